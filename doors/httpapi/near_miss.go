@@ -12,7 +12,8 @@ import (
 
 // A change ignores query parameters and headers that it does not know, because proxies and tracers
 // add their own. The checks in this file refuse those that the caller meant as part of the change.
-// If they were ignored, a capture would take the whole hold, or a retry would charge again.
+// If they were ignored, a capture would take the whole hold, a retry would charge again, or a dry
+// run would move money.
 
 // checkQuery refuses a query parameter of a POST that is named like one of its fields or headers.
 func checkQuery(r *http.Request, route *route) error {
@@ -21,8 +22,11 @@ func checkQuery(r *http.Request, route *route) error {
 	}
 	// URL.Query would drop the parameters that it cannot parse.
 	for pair := range strings.FieldsFuncSeq(r.URL.RawQuery, func(c rune) bool { return c == '&' || c == ';' }) {
-		name, _, _ := strings.Cut(pair, "=")
+		name, value, _ := strings.Cut(pair, "=")
 		name = queryName(name)
+		if err := checkDryRun(name, value); err != nil {
+			return err
+		}
 		field := strings.TrimSuffix(letters(name), "units")
 		same := func(fd protoreflect.FieldDescriptor) bool { return letters(string(fd.Name())) == field }
 		if i := slices.IndexFunc(route.bodyFields(), same); i >= 0 {
@@ -34,6 +38,33 @@ func checkQuery(r *http.Request, route *route) error {
 		}
 		if route.changes && header != "" && r.Header.Get(header) == "" {
 			return invalid(name, "it is ignored in the URL: send it as the header %s", header)
+		}
+	}
+	return nil
+}
+
+// dryRuns has the letters of the names with which other APIs try a change without making it.
+var dryRuns = []string{"dryrun", "dry", "preview", "simulate", "validateonly", "checkonly", "whatif", "noop"}
+
+// checkDryRun refuses a parameter or a header that asks for a dry run, which would really move the
+// money.
+func checkDryRun(name, value string) error {
+	isOff := slices.Contains([]string{"false", "0", "no", "off"}, strings.ToLower(value))
+	if isOff || !slices.Contains(dryRuns, strings.TrimPrefix(letters(name), "x")) {
+		return nil
+	}
+	return invalid(name, "there is no dry run, and nothing was done: to try a change, use a test cluster")
+}
+
+// checkDryRunHeaders knows only Dry-Run and its variants, because gateways add headers such as
+// X-Preview.
+func checkDryRunHeaders(header http.Header) error {
+	for name, values := range header {
+		if !strings.Contains(name, "Dry") {
+			continue
+		}
+		if err := checkDryRun(name, values[0]); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -20,6 +20,7 @@ func TestNearMisses(t *testing.T) {
 	s := open(t)
 	t.Run("a lost amount is not all", s.sub(testLostAmount))
 	t.Run("the key in another place", s.sub(testMisplacedKey))
+	t.Run("a dry run moves nothing", s.sub(testDryRun))
 	t.Run("quoted keys", s.sub(testQuotedKeys))
 	t.Run("quoted keys during an upgrade", s.sub(testQuotedKeysDuringUpgrade))
 	t.Run("paths and methods", s.sub(testPathsAndMethods))
@@ -89,6 +90,19 @@ func testMisplacedKey(s *site) {
 	}
 	s.want(200, "POST", "/v1/debits", debit, "X-Request-Id", "from-a-proxy")
 	s.posted("keyed", "80.00")
+}
+
+func testDryRun(s *site) {
+	s.funded("tried")
+	const debit = `{"account": "tried", "amount": "10"}`
+	for _, query := range []string{"dry_run=true", "dryRun=All", "trace=7&dry-run", "validate_only=1", "preview=true"} {
+		s.says(s.want(400, "POST", "/v1/debits?"+query, debit), "no dry run")
+		s.want(400, "POST", "/v1/batch?"+query, `{"requests": [{"path": "/v1/debits", "key": "tried-1", "body": `+debit+`}]}`)
+	}
+	s.ask("POST", "/v1/batch", `{"requests": [{"path": "/v1/debits?dry_run=true", "key": "tried-2", "body": `+debit+`}]}`)
+	s.says(s.want(400, "POST", "/v1/debits", debit, "X-Dry-Run", "true"), "no dry run")
+	s.posted("tried", "100.00")
+	s.want(200, "POST", "/v1/debits?dry_run=false", debit)
 }
 
 func (s *site) connect(string) (*client.Client, error) {
@@ -186,6 +200,11 @@ func testAdvice(s *site) {
 	s.says(s.want(422, "POST", "/v1/credits", `{"account": "advised", "amount": "20"}`), "room below the ceiling 11.00")
 	grant := s.want(200, "POST", "/v1/grants", `{"account": "advised", "amount": "5", "only": ["7"]}`)
 	s.says(s.want(422, "POST", "/v1/debits", `{"account": "advised", "amount": "100"}`), "5.00 of its credit pays only for")
+	s.funded("packed")
+	s.want(200, "POST", "/v1/grants", `{"account": "packed", "amount": "103", "price": "40"}`)
+	const transfer = `{"debit_account": "packed", "credit_account": "advised", "amount": "103"}`
+	s.want(200, "POST", "/v1/accounts/advised/limits", `{"ceiling": "1000"}`)
+	s.says(s.want(422, "POST", "/v1/transfers", transfer), "turns credit into cash that can be paid out")
 	s.says(s.want(422, "POST", "/v1/reversals", fmt.Sprintf(`{"sequence": %v}`, grant["sequence"])), "use POST /v1/grants/{grant}/revoke")
 	s.says(s.want(422, "POST", "/v1/bounded-changes", `{"account": "advised", "amount": "1", "bound": "90"}`),
 		"asked 1.00, the most that would pass is 0.00")

@@ -9,6 +9,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -137,7 +138,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, route *route) err
 		return err
 	}
 	if route.method == http.MethodPost {
-		if err := checkQuery(r, route); err != nil {
+		if err := cmp.Or(checkQuery(r, route), checkDryRunHeaders(r.Header)); err != nil {
 			return err
 		}
 	}
