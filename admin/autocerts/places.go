@@ -61,7 +61,7 @@ func (d Directory) Create(_ context.Context, files Files) error {
 
 // Replace implements Place.
 func (d Directory) Replace(_ context.Context, name string, content []byte) error {
-	return durable.WriteFile(filepath.Join(string(d), name), content, modeOf(name))
+	return durable.ReplaceFile(filepath.Join(string(d), name), content, modeOf(name))
 }
 
 func modeOf(name string) fs.FileMode {

@@ -24,7 +24,7 @@ func (w *writer) put(name, content string, mode fs.FileMode) error {
 		return err
 	}
 	w.Changed = true
-	return durable.WriteFile(path, []byte(content), mode)
+	return durable.ReplaceFile(path, []byte(content), mode)
 }
 
 // putOnce writes a file that an operator may edit, unless it exists.

@@ -191,7 +191,7 @@ func writeReport(report *importer.Report, path string) error {
 		return nil
 	}
 	var data bytes.Buffer
-	if err := errors.Join(render.WriteJSON(&data, report), durable.WriteFile(path, data.Bytes(), 0o644)); err != nil {
+	if err := errors.Join(render.WriteJSON(&data, report), durable.ReplaceFile(path, data.Bytes(), 0o644)); err != nil {
 		return fmt.Errorf("write the report: %w", err)
 	}
 	return nil
@@ -203,11 +203,12 @@ func reportWritable(path string) error {
 	if path == "" {
 		return nil
 	}
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return cli.Usagef("--report %s: it exists and is not a regular file; nothing was sent", path)
+	target, err := durable.Replaceable(path)
+	if err != nil {
+		return cli.Usagef("--report: %v; nothing was sent", err)
 	}
 	// The report is written to another file in the same directory and then renamed.
-	probe, err := os.CreateTemp(filepath.Dir(path), ".ballast-report-*")
+	probe, err := os.CreateTemp(filepath.Dir(target), ".ballast-report-*")
 	if err != nil {
 		return cli.Usagef("--report %s: a file cannot be created there (%v); nothing was sent", path, err)
 	}

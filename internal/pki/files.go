@@ -83,5 +83,5 @@ func ReadFile(path string) ([]byte, error) {
 
 // Replace atomically replaces a certificate file with the renewed certificate.
 func Replace(certificate string, pair Pair) error {
-	return durable.WriteFile(certificate, pair.Certificate, certificateMode)
+	return durable.ReplaceFile(certificate, pair.Certificate, certificateMode)
 }

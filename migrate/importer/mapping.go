@@ -168,7 +168,7 @@ func (m Mapping) Save(name string) error {
 	if err := toml.NewEncoder(&text).Encode(m); err != nil {
 		return err
 	}
-	if err := durable.WriteFile(name, text.Bytes(), 0o644); err != nil {
+	if err := durable.ReplaceFile(name, text.Bytes(), 0o644); err != nil {
 		return fmt.Errorf("--save-map: %w", err)
 	}
 	return nil

@@ -16,22 +16,28 @@ type WholeFile struct {
 	Path string // the requested one
 	Out  io.Writer
 	file *os.File // nil: standard output
+	// target is Path, or the file to which Path is a symbolic link.
+	target string
 }
 
 // WholeTarget opens the target. It refuses an existing file at once, before any work is done. Keep
-// checks again.
+// checks again. Even with force, it refuses what is not a regular file.
 func (a *App) WholeTarget(path string, force bool) (*WholeFile, error) {
 	if path == "-" {
 		return &WholeFile{Path: path, Out: a.Out}, nil
 	}
+	target, err := durable.Replaceable(path)
+	if err != nil {
+		return nil, CodeError{Code: ExitFailed, Err: fmt.Errorf("%w: choose another name, or use - to write to standard output", err)}
+	}
 	if _, err := os.Lstat(path); err == nil && !force {
 		return nil, fileExists(path)
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.incomplete")
+	f, err := os.CreateTemp(filepath.Dir(target), filepath.Base(target)+".*.incomplete")
 	if err != nil {
 		return nil, CodeError{Code: ExitFailed, Err: fmt.Errorf("cannot create a temporary file next to %s: %w", path, err)}
 	}
-	return &WholeFile{Path: path, Out: f, file: f}, nil
+	return &WholeFile{Path: path, Out: f, file: f, target: target}, nil
 }
 
 func fileExists(path string) error {
@@ -46,12 +52,12 @@ func (t *WholeFile) Keep(force bool) error {
 	name := t.file.Name()
 	err := errors.Join(t.file.Sync(), t.file.Close())
 	if err == nil && force {
-		err = os.Rename(name, t.Path)
+		err = os.Rename(name, t.target)
 	} else if err == nil {
-		err = link(name, t.Path)
+		err = link(name, t.target)
 	}
 	if err == nil {
-		err = durable.SyncDir(filepath.Dir(t.Path))
+		err = durable.SyncDir(filepath.Dir(t.target))
 	}
 	if err != nil {
 		return CodeError{Code: ExitFailed, Err: errors.Join(err, removeLeft(name))}
