@@ -50,7 +50,11 @@ func openBooks[B any](
 	}
 	refused := map[string]error{} // in this round, by member name
 	for {
-		status, endpoint, err := cli.ChooseSource(cli.LookAround(wait, c), from.from, func(s *ballastv1.StatusResponse) error {
+		answers := cli.LookAround(wait, c)
+		if err := cli.CheckMember(answers, from.from); err != nil {
+			return nil, err
+		}
+		status, endpoint, err := cli.ChooseSource(answers, from.from, func(s *ballastv1.StatusResponse) error {
 			return refused[s.GetName()]
 		})
 		if err == nil {

@@ -47,6 +47,9 @@ func flagError(cmd *cobra.Command, err error) error {
 		return cli.Usagef("-%s is not a flag; amounts are positive: debit lowers a balance, credit raises it", unknown.GetSpecifiedShortnames())
 	}
 	if errors.As(err, &unknown) {
+		if unknown.GetSpecifiedName() == "member" && namesMemberWithFrom(cmd) {
+			return cli.Usagef("unknown flag: --member. Did you mean --from?")
+		}
 		if near := spelling.Flags(unknown.GetSpecifiedName(), cmd.Flags()); near != nil {
 			return cli.Usagef("unknown flag: --%s. Did you mean %s?", unknown.GetSpecifiedName(), strings.Join(near, " or "))
 		}
@@ -54,6 +57,9 @@ func flagError(cmd *cobra.Command, err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
 		name, value := invalid.GetFlag().Name, invalid.GetValue()
+		if mixedUp := mixUpOf(cmd, name, value); mixedUp != nil {
+			return mixedUp
+		}
 		_, notTime := timetext.Parse(value)
 		switch kind := invalid.GetFlag().Value.Type(); {
 		case kind == "duration" && isDigits(value):

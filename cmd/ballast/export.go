@@ -81,9 +81,6 @@ func newExportAccountsCommand(a *cli.App) *cobra.Command {
 		Args: cli.Args("FILE"),
 	}
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, args []string) (err error) {
-		if isDigits(e.when.at) {
-			return cli.Usagef("--at takes a time here, not a sequence number")
-		}
 		if e.period, err = e.when.period(); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,8 +59,8 @@ func newRoot(a *cli.App) *cobra.Command {
 		Version:       version.String(),
 		Args:          cobra.ArbitraryArgs,
 		RunE:          cli.ChooseVerb,
-		PersistentPreRunE: func(*cobra.Command, []string) error {
-			return a.CheckFlags()
+		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
+			return cmp.Or(a.CheckFlags(), checkMixUps(cmd))
 		},
 	}
 	root.CompletionOptions.HiddenDefaultCmd = false

@@ -122,7 +122,11 @@ func openBackup(ctx context.Context, a *cli.App, c *client.Client, from string, 
 		}
 	}
 	for said := time.Now(); ; {
-		status, endpoint, err := cli.ChooseSource(cli.LookAround(wait, c), from, backsUp(least))
+		answers := cli.LookAround(wait, c)
+		if err := cli.CheckMember(answers, from); err != nil {
+			return nil, "", err
+		}
+		status, endpoint, err := cli.ChooseSource(answers, from, backsUp(least))
 		if err == nil {
 			b, err := c.Operator().Backup(ctx, endpoint, least, from != "")
 			return b, status.GetName(), err

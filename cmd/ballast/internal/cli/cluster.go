@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
@@ -50,6 +52,22 @@ func ChooseSource(
 		return nil, "", err
 	}
 	return found, endpoint, nil
+}
+
+// CheckMember returns a usage error if the members that answer know no member with this name.
+// Waiting for it would make a healthy cluster look unavailable.
+func CheckMember(answers []client.MemberStatus, name string) error {
+	var names []string
+	for _, answer := range answers {
+		for _, member := range answer.Status.GetMembers() {
+			names = append(names, member.GetName())
+		}
+	}
+	if name == "" || names == nil || slices.Contains(names, name) {
+		return nil
+	}
+	slices.Sort(names)
+	return Usagef("The cluster has no member with the name %q. The members are: %s", name, strings.Join(slices.Compact(names), ", "))
 }
 
 // WholeJournal returns an error if a member lacks entries.
