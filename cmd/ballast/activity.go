@@ -87,6 +87,9 @@ func (v *activityView) text(a *cli.App) {
 		balances = []string{balances[0], "below " + v.parent + " (" + v.Ledger + ")"}
 	}
 	fmt.Fprintln(a.Out, listed("", balances))
+	if len(v.Events) > 0 {
+		fmt.Fprintln(a.Out, "TIME (UTC)           EVENT")
+	}
 	for _, e := range v.Events {
 		var parts []string
 		if e.Refused() {

@@ -387,7 +387,7 @@ func TestOperationGet(t *testing.T) {
 		"\none,applied,1,1,alice,0,500,,500,usd,,5.00,,,\"credit of 5.00 to alice") {
 		t.Errorf("%s", got)
 	}
-	if r, want := s.run("operation", "get", "one"), "SEQUENCE  TIME                 ACCOUNT  KIND    AMOUNT  POSTED  REFERENCE\n"+
+	if r, want := s.run("operation", "get", "one"), "SEQUENCE  TIME (UTC)           ACCOUNT  KIND    AMOUNT  POSTED  REFERENCE\n"+
 		"       1  2023-11-14 22:13:20  alice    credit    5.00    5.00  order-7\n"; r.out != want ||
 		r.err != "Next: ballast account activity alice\n" {
 		t.Errorf("%+v\nwant\n%s", r, want)

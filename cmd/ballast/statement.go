@@ -247,6 +247,7 @@ func showPeriodTimes(grid *render.Grid, p *ballastv1.Period) {
 func showTimesIn(grid *render.Grid, zone *time.Location) {
 	for i := range grid.Columns {
 		if column := &grid.Columns[i]; column.Time {
+			column.Zone = zone.String()
 			column.Show = func(cell string) string {
 				at, _ := time.Parse(time.RFC3339Nano, cell) // timetext.Format has written it
 				return at.In(zone).Format(time.DateTime)

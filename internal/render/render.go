@@ -46,8 +46,11 @@ type Column struct {
 	// Show formats a cell for tables if it is not empty, for example BytesCell. Without it, tables
 	// show the same as CSV.
 	Show func(cell string) string
-	// Time makes a table show RFC 3339 in UTC to the second, as "2026-01-31 12:00:00".
+	// Time makes a table show RFC 3339 in UTC to the second, as "2026-01-31 12:00:00". The
+	// heading then names the zone.
 	Time bool
+	// Zone is named in a table's heading, if the cells are times or dates that do not name it.
+	Zone string
 	// Drop, from 1, is the order in which columns are omitted from a table that is too wide; 0
 	// means never. Columns without any value are omitted first.
 	Drop int
@@ -118,7 +121,10 @@ func (g *Grid) writeCSV(w io.Writer) error {
 func (g *Grid) writeTable(w io.Writer) error {
 	lines := [][]string{make([]string, len(g.Columns))}
 	for i, c := range g.Columns {
-		lines[0][i] = strings.ToUpper(strings.ReplaceAll(cmp.Or(c.Title, c.Name), "_", " "))
+		lines[0][i] = strings.ToUpper(c.words())
+		if zone := g.zoneOf(c); zone != "" && g.hasValue(i) {
+			lines[0][i] += " (" + zone + ")"
+		}
 	}
 	for _, row := range g.Rows {
 		line := make([]string, len(row))
@@ -153,15 +159,25 @@ func (g *Grid) writeTable(w io.Writer) error {
 			return err
 		}
 	}
-	return g.writeOmitted(w, lines[0], shown)
+	return g.writeOmitted(w, shown)
+}
+
+func (c Column) words() string { return strings.ReplaceAll(cmp.Or(c.Title, c.Name), "_", " ") }
+
+// zoneOf returns the zone that a column's heading must name, if any. A wide table has RFC 3339.
+func (g *Grid) zoneOf(c Column) string {
+	if c.Time && !g.Wide {
+		return cmp.Or(c.Zone, "UTC")
+	}
+	return c.Zone
 }
 
 // writeOmitted tells a terminal which columns have values but did not fit.
-func (g *Grid) writeOmitted(w io.Writer, header []string, shown []bool) error {
+func (g *Grid) writeOmitted(w io.Writer, shown []bool) error {
 	var omitted []string
 	for i, c := range g.Columns {
 		if !shown[i] && !c.Wide && g.hasValue(i) {
-			omitted = append(omitted, strings.ToLower(header[i]))
+			omitted = append(omitted, strings.ToLower(c.words()))
 		}
 	}
 	if g.Screen == 0 || omitted == nil {

@@ -62,7 +62,7 @@ func TestTablesFitTheScreen(t *testing.T) {
 		}
 		return out.String()
 	}
-	if got, want := table(), "ID  AT                   SECOND\na   2026-01-31 12:00:00  "+long+"\n"; got != want {
+	if got, want := table(), "ID  AT (UTC)             SECOND\na   2026-01-31 12:00:00  "+long+"\n"; got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	g.Wide = true

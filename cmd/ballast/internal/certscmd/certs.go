@@ -92,13 +92,13 @@ func writeCertificates(a *cli.App, views []certificateView) error {
 		{Name: "file", Drop: 2},
 		{Name: "identity", Show: identityCell},
 		{Name: "hosts", Drop: 3},
-		{Name: "ends"},
+		{Name: "ends", Zone: "UTC"},
 		{Name: "days_left", Right: true},
 		{Name: "state"},
 		{Name: "serial", Drop: 1},
 	}}
 	for _, v := range views {
-		g.Add(v.File, v.Identity, strings.Join(v.Hosts, " "), v.NotAfter.Format("2006-01-02"), fmt.Sprint(v.DaysLeft), v.State, v.Serial)
+		g.Add(v.File, v.Identity, strings.Join(v.Hosts, " "), v.NotAfter.UTC().Format("2006-01-02"), fmt.Sprint(v.DaysLeft), v.State, v.Serial)
 	}
 	return a.Write(g, map[string]any{"certificates": views})
 }
