@@ -55,7 +55,8 @@ func TestAValueForAnotherCommandNamesTheRightFlag(t *testing.T) {
 		"certs issue --member node-1=127.0.0.1":                   "with --host",
 		"token create shop --role archiver":                       "certs issue --role archiver",
 	} {
-		if r := s.run(strings.Fields(line)...); r.code != cli.ExitUsage || !strings.Contains(r.err, want) || strings.Contains(r.err, "secret") {
+		r := s.run(strings.Fields(line)...)
+		if r.code != cli.ExitUsage || !strings.Contains(r.err, want) || strings.Contains(r.err, "secret") {
 			t.Errorf("%s: exit %d, want %q in:\n%s", line, r.code, want, r.err)
 		}
 	}
@@ -99,7 +100,8 @@ func TestOnlyARegularFileIsReplaced(t *testing.T) {
 	} {
 		for _, path := range []string{"pipe", "folder", "to-pipe", "to-nothing"} {
 			before := kindOf(path)
-			if r := s.run(append(strings.Fields(command), path)...); r.code == cli.ExitDone || !strings.Contains(r.err, path) || kindOf(path) != before {
+			r := s.run(append(strings.Fields(command), path)...)
+			if r.code == cli.ExitDone || !strings.Contains(r.err, path) || kindOf(path) != before {
 				t.Fatalf("%s %s: exit %d, and it is now %v\n%s", command, path, r.code, kindOf(path), r.err)
 			}
 		}
@@ -108,7 +110,8 @@ func TestOnlyARegularFileIsReplaced(t *testing.T) {
 		t.Errorf("without --force: exit %d\n%s", r.code, r.err)
 	}
 	s.must("export", "accounts", "latest.csv", "--force")
-	if data, err := os.ReadFile("old.csv"); err != nil || !strings.Contains(string(data), "alice") || kindOf("latest.csv") != os.ModeSymlink {
+	data, err := os.ReadFile("old.csv")
+	if err != nil || !strings.Contains(string(data), "alice") || kindOf("latest.csv") != os.ModeSymlink {
 		t.Errorf("the link is now %v, and its file has %q, %v", kindOf("latest.csv"), data, err)
 	}
 	if left, _ := filepath.Glob("*.incomplete"); left != nil {

@@ -98,7 +98,8 @@ func writeCertificates(a *cli.App, views []certificateView) error {
 		{Name: "serial", Drop: 1},
 	}}
 	for _, v := range views {
-		g.Add(v.File, v.Identity, strings.Join(v.Hosts, " "), v.NotAfter.UTC().Format("2006-01-02"), fmt.Sprint(v.DaysLeft), v.State, v.Serial)
+		ends := v.NotAfter.UTC().Format("2006-01-02")
+		g.Add(v.File, v.Identity, strings.Join(v.Hosts, " "), ends, fmt.Sprint(v.DaysLeft), v.State, v.Serial)
 	}
 	return a.Write(g, map[string]any{"certificates": views})
 }
