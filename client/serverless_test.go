@@ -9,7 +9,9 @@ import (
 
 func serverlessInAnOutage(u *customer) {
 	c := u.connect(client.WithServerless(true))
-	hold, stopped, ended := u.hold(c, 10), u.meter(c, 10), u.meter(c, 10)
+	hold := u.hold(c, 10)
+	stopped := u.meter(c, 10)
+	ended := u.meter(c, 10)
 	wantErr(u.T, stopped.Add(u.Context(), 8), nil)
 	wantErr(u.T, ended.Add(u.Context(), 4), nil)
 	u.setDown(true)

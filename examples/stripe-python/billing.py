@@ -124,7 +124,7 @@ def correct_renewal(subscription: Json, item: Json, invoice: Json, cents: int, e
         with suppress(ballast.GrantEndedError):  # an allowance does not sell a free period again, so a grant does
             ballast.revoke_grant(renewal.id, id="rebill-" + renewal.id)
             rest = max(renewal.amount - sum(g.spent + g.held for g in grants), Decimal(1).scaleb(-renewal.scale))
-            terms = sale(cents, currency) | {
+            terms: Json = sale(cents, currency) | {
                 "expires_at": instant(item["current_period_end"]),
                 "id": "days-" + event_id,
             }
@@ -170,7 +170,7 @@ def sell_short_period(subscription: Json, item: Json, invoice: Json, whole_secon
         cents = line["net"]
     if not granted_since(account, start):
         with suppress(ballast.GrantEndedError):  # the event came after the period
-            terms = sale(cents, subscription["currency"]) | {"reference": reference, "id": "days-" + event_id}
+            terms: Json = sale(cents, subscription["currency"]) | {"reference": reference, "id": "days-" + event_id}
             ballast.create_grant(account, (credit * share).quantize(credit), expires_at=instant(end), **terms)
 
 
