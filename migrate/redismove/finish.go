@@ -54,8 +54,9 @@ func (m *mover) cleanUp(ctx context.Context) error {
 				n.server.Address(), fenceSetting)
 		}
 		if n.err == nil && s.isFenced(n) {
-			failed = errors.Join(failed, m.setMinReplicas(ctx, n, n.minReplicas()%fenceUnit))
+			failed = errors.Join(failed, m.removeFence(ctx, n))
 		}
+		m.warnOfRewrite(n)
 	}
 	m.board.setServers(s)
 	if failed != nil {
@@ -65,10 +66,6 @@ func (m *mover) cleanUp(ctx context.Context) error {
 		if _, err := redis.DoContext(n.conn, ctx, "DEL", s.markerKey); err != nil {
 			m.caution("the key %s is left on %s. Delete it yourself: %v", s.markerKey, n.server.Address(), err)
 		}
-	}
-	if !m.NoFence {
-		m.board.note("If the fence was written to a configuration file, that file may now have a line \"user default\", " +
-			"which overrides a later change of requirepass. Delete the line if it was not there before.")
 	}
 	m.board.note("The move of ledger %s is finished.", m.Ledger)
 	return errFinished

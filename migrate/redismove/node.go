@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -41,11 +42,22 @@ type state struct {
 	info   redisbook.Info
 	marker int64             // 0: none
 	config map[string]string // empty if the server refuses CONFIG
-	swaps  string            // how often SWAPDB was called
+	stats  string            // INFO commandstats; empty if the server refuses that
+}
+
+// calls returns how often the server has run a command, such as "swapdb" or "config|set".
+func (s *state) calls(command string) int {
+	_, text, _ := strings.Cut(s.stats, "cmdstat_"+command+":calls=")
+	text, _, _ = strings.Cut(text, ",")
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		return 0
+	}
+	return n
 }
 
 // identity changes when the server's data may have changed without a report. SWAPDB sends none.
-func (n *node) identity() string { return n.info["run_id"] + " " + n.swaps }
+func (n *node) identity() string { return fmt.Sprint(n.info["run_id"], " ", n.calls("swapdb")) }
 
 // ask reads the state of servers, all at the same time.
 func (s *servers) ask(ctx context.Context, nodes []*node) {
@@ -140,12 +152,10 @@ func (s *state) read(ctx context.Context, server *redisbook.Server, markerKey st
 	if err != nil {
 		return err
 	}
-	stats, err := redis.String(redis.DoContext(s.conn, ctx, "INFO", "commandstats"))
+	s.stats, err = redis.String(redis.DoContext(s.conn, ctx, "INFO", "commandstats"))
 	if err != nil && !errors.As(err, new(redis.Error)) {
 		return err
 	}
-	_, stats, _ = strings.Cut(stats, "cmdstat_swapdb:")
-	s.swaps, _, _ = strings.Cut(stats, ",")
 	s.config, err = redis.StringMap(redis.DoContext(s.conn, ctx, "CONFIG", "GET", "min-replicas-*"))
 	if errors.As(err, new(redis.Error)) {
 		return nil // only the fence needs it

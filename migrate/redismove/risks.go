@@ -64,8 +64,8 @@ func (m *mover) risks(ctx context.Context, accepted []string) (obstacles, cautio
 		cautions = append(cautions, m.carrier.Unread)
 	}
 	if !m.NoFence {
-		unfenceable, unsaved := m.fenceRisks(ctx, risk)
-		obstacles, cautions = append(obstacles, unfenceable...), append(cautions, unsaved...)
+		unfenceable := m.fenceRisks(risk)
+		obstacles = append(obstacles, unfenceable...)
 	}
 	expectsIDs := len(m.IDs.Prefixes())+len(m.IDs.Unknown) > 0
 	if expectsIDs && (m.NoFence || slices.Contains(accepted, riskOtherKeys)) {
@@ -86,15 +86,12 @@ func (m *mover) risks(ctx context.Context, accepted []string) (obstacles, cautio
 	return obstacles, cautions, err
 }
 
-// fenceRisks returns why servers cannot get the fence, and why they would lose it in a restart.
-func (m *mover) fenceRisks(ctx context.Context, risk func(name, format string, args ...any)) (found, unsaved []string) {
+// fenceRisks returns why servers cannot get the fence.
+func (m *mover) fenceRisks(risk func(name, format string, args ...any)) (found []string) {
 	s := m.servers
 	for _, n := range s.ours {
 		if err := s.checkFenceable(n); err != nil {
 			found = append(found, err.Error())
-		} else if err := n.checkRewrite(ctx); err != nil {
-			unsaved = append(unsaved, fmt.Sprintf("the fence on %s does not survive a restart, because %v. Leave the mover running: "+
-				"it raises the fence again, and reports what was written", n.server.Address(), err))
 		}
 	}
 	for _, n := range s.strangers() {
@@ -104,11 +101,11 @@ func (m *mover) fenceRisks(ctx context.Context, risk func(name, format string, a
 	for _, n := range s.silent() {
 		risk(riskReplicas, "a server does not answer, and would accept writes if it came back as a primary (%v). If it is gone for good", n.err)
 	}
-	if strings.HasPrefix(s.primary.info["redis_version"], "6.") {
+	if s.primary.isRedis6() {
 		risk(riskScripts, "Redis 6 cannot refuse the writes of Lua scripts. If no script changes balances, or if you have stopped "+
 			"those scripts")
 	}
-	return found, unsaved
+	return found
 }
 
 // membersPatience limits the wait for a member that is down.

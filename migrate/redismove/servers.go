@@ -38,6 +38,10 @@ type serverNotes struct {
 	Addresses []string // the proven ones
 	Marker    int64
 	Keys      string // the rules and the unit
+	// Fences has a note for each process with the fence, by its run id.
+	Fences map[string]fenceNote
+	// Rewritten has the addresses of the servers whose files may have been rewritten with the fence.
+	Rewritten map[string]bool
 }
 
 // markerSlack is by how much a marker may be behind, in seconds. A failover may lose that much.
@@ -56,14 +60,22 @@ func openServers(o Options, begun bool) (*servers, error) {
 			"every balance. Give the same flags as before, or --accept %s", riskKeys)
 	}
 	if trusted {
-		s.notes = serverNotes{Connect: s.first.String(), Primary: s.first.Address()}
+		s.notes = serverNotes{Connect: s.first.String(), Primary: s.first.Address(), Fences: s.notes.Fences, Rewritten: s.notes.Rewritten}
 	} else if s.notes.Connect != s.first.String() {
 		s.notes.Connect, s.notes.Primary = s.first.String(), ""
 	}
 	s.notes.Keys = keys
+	// A move without such notes may have been begun by release 0.6.0, which rewrote the files.
+	inherited := begun && s.notes.Fences == nil && !o.NoFence
+	if s.notes.Fences == nil || !begun {
+		s.notes.Fences, s.notes.Rewritten = map[string]fenceNote{}, map[string]bool{}
+	}
 	for _, address := range append([]string{s.first.Address()}, s.notes.Addresses...) {
 		n, _ := s.at(address)
 		n.proven = true
+		if inherited {
+			s.notes.Rewritten[address] = true
+		}
 	}
 	return s, err
 }

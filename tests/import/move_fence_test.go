@@ -110,19 +110,18 @@ func moveWithModule(m *move) {
 		m.t.Skipf("no module can be compiled here: %v\n%s", err, out)
 	}
 	m.usePrimary("--loadmodule", module)
-	m.restartsWithoutFence("mo", "it has modules")
+	m.restartsWithoutFence("mo")
 }
 
 func moveWithUser(m *move) {
 	m.usePrimary("--user", "billing", "on", "nopass", "+get")
-	m.restartsWithoutFence("ursula", "CONFIG REWRITE could")
+	m.restartsWithoutFence("ursula")
 }
 
 // restartsWithoutFence checks a primary that would not start after CONFIG REWRITE.
-func (m *move) restartsWithoutFence(account, reason string) {
+func (m *move) restartsWithoutFence(account string) {
 	m.primary.Do(m.t, "SET b:"+account+" 2000")
 	m.follow()
-	m.says("redis move switch --dry-run", 0, "does not survive a restart", reason)
 	m.says("redis move switch", 0, "go:")
 	m.killMover()
 	m.primary.Do(m.t, "SAVE")

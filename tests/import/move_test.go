@@ -41,6 +41,11 @@ func TestMove(t *testing.T) {
 		"abandoned": {0, moveAbandoned},
 		"module":    {0, moveWithModule},
 		"user":      {0, moveWithUser},
+		"password":  {0, moveWithPassword},
+		"sentinel":  {1, moveWithSentinel},
+		"saved":     {0, moveWithSavedFence},
+		"inherited": {0, moveWithInheritedFence},
+		"uncounted": {0, moveWithResetStatistics},
 		"stranger":  {0, moveWithStranger},
 		"hidden":    {0, moveWithHiddenReplicas},
 		"idle":      {0, moveWithIdleConnections},
@@ -175,8 +180,6 @@ func moveWithFailovers(m *move) {
 	m.says("redis move switch --accept replicas", 0, "go:")
 
 	m.killMover()
-	m.primary.Restart(m.t)
-	m.answers("DECRBY b:fay 1", "NOREPLICAS")
 	m.primary = m.replicas[1]
 	m.primary.Do(m.t, "REPLICAOF NO ONE")
 	m.answers("DECRBY b:fay 1", "NOREPLICAS")
