@@ -2,7 +2,9 @@ package redis_test
 
 import (
 	"bytes"
+	"fmt"
 	"net"
+	"os"
 	"os/exec"
 	"strings"
 	"sync"
@@ -77,6 +79,32 @@ func TestRedisPy(t *testing.T) {
 		if out, err := exec.CommandContext(t.Context(), python, script, address).CombinedOutput(); err != nil {
 			t.Errorf("%s: %v\n%s", script, err, out)
 		}
+	}
+}
+
+// phpredis cannot read an error of EXEC in exec(), so the guide has it send raw commands.
+func TestPHPRedisLearnsOfARefusal(t *testing.T) {
+	if out, err := exec.CommandContext(t.Context(), "php", "-r", "new Redis();").CombinedOutput(); err != nil {
+		t.Skipf("phpredis is not installed (Debian: php-cli php-redis): %v %s", err, out)
+	}
+	guide, err := os.ReadFile("../../docs/guides/redis.md")
+	must(t, err)
+	_, shown, _ := strings.Cut(string(guide), "```php\n")
+	shown, _, _ = strings.Cut(shown, "```")
+	s := open(t, map[string]string{"redis_keys": "{account}"})
+	host, port, err := net.SplitHostPort(s.address)
+	must(t, err)
+	// The same connection must still work afterwards.
+	const program = `$redis = new Redis(); $redis->connect($argv[1], (int) $argv[2]);
+		try { %s echo json_encode($answers); } catch (RedisException $e) { echo $e->getMessage(); } echo ' ', $redis->get('alice');`
+	s.connect().want("100", "BALLAST.CREDIT alice 100 first")
+	for _, c := range []struct{ id, begins, ends string }{{"order-1", "EXECABORT INSUFFICIENT", " 100"}, {"order-2", "[600]", " 600"}} {
+		code := fmt.Sprintf(program, strings.Replace(shown, "order-1", c.id, 1))
+		out, err := exec.CommandContext(t.Context(), "php", "-r", code, host, port).CombinedOutput()
+		if err != nil || !strings.HasPrefix(string(out), c.begins) || !strings.HasSuffix(string(out), c.ends) {
+			t.Errorf("%s: %v %s", c.id, err, out)
+		}
+		s.connect().want("1100", "BALLAST.CREDIT alice 1000 second")
 	}
 }
 
