@@ -125,7 +125,12 @@ func idsBringer(
 			return fmt.Errorf("the balances were sent, but some ids were not sent. Run the same command again: %w", err)
 		}
 		if carrier.Unread != "" {
-			a.Note("warning: %s", carrier.Unread)
+			a.Note("warning: %s. The changes of the other ids can take effect twice", carrier.Unread)
+		}
+		for _, source := range rules.Sources() {
+			if source.Missing {
+				a.Note("warning: %s. Check --scripts and --ids", source.Text)
+			}
 		}
 		a.Note("Ballast knows %s that Redis has applied.", render.Count(carrier.Count(), "id", "ids"))
 		return nil

@@ -29,23 +29,34 @@ const (
 	perCall = limits.Batch / 2
 	// maxValue limits how many bytes of a marker's value are read.
 	maxValue = 256
+	// largeKey is from how many members reading a set or hash takes long enough to mention.
+	largeKey = 50_000
+	// forever is the lifetime from which a key counts as one that does not expire.
+	forever = 100 * 365 * 24 * time.Hour
 )
 
 // Carrier reads markers, and uses up their ids in a ledger. Doing that twice changes nothing. It
-// remembers each id in about 40 bytes, so that it sends none twice. It is not for concurrent use.
+// remembers each id in about 40 bytes, so that it sends none twice, and in about 200 bytes after
+// Follow. It is not for concurrent use.
 type Carrier struct {
 	*Rules
 	Ledger string
 	// Now and Submit are those of a client. Submit may retry.
 	Now    func() time.Time
 	Submit func(context.Context, ...*ballastv1.Operation) ([]*ballastv1.Result, error)
-	// Large has a set or hash whose ids took several round trips, if there was one.
+	// LeaveClaims keeps claims from being sent.
+	LeaveClaims bool
+	// Large has a set or hash with very many ids, if there was one.
 	Large string
 	// Unread describes a key that fits a pattern and whose type fits no rule, if there was one.
 	Unread string
 
 	known   map[[16]byte]struct{}
-	pending map[string]bool
+	pending map[string]int64 // when each id expires in Redis
+	// These are nil without Follow.
+	keys     map[string]*keyState
+	recorded map[string]Record
+	released map[string]bool
 }
 
 func digest(id string) [16]byte {
@@ -121,8 +132,9 @@ func (c *Carrier) read(ctx context.Context, conn redis.Conn, keys []string) erro
 	if len(keys) == 0 {
 		return nil
 	}
+	asked := c.Now()
 	for _, key := range keys {
-		if err := errors.Join(conn.Send("TYPE", key), conn.Send("GETRANGE", key, 0, maxValue)); err != nil {
+		if err := errors.Join(conn.Send("TYPE", key), conn.Send("GETRANGE", key, 0, maxValue), conn.Send("PTTL", key)); err != nil {
 			return err
 		}
 	}
@@ -131,72 +143,137 @@ func (c *Carrier) read(ctx context.Context, conn redis.Conn, keys []string) erro
 		return err
 	}
 	for i, key := range keys {
-		kind, err := redis.String(replies[2*i], nil)
-		if err != nil {
-			return fmt.Errorf("read ids with TYPE: %w", err)
+		var kind string
+		var left int64
+		if _, err := redis.Scan([]any{replies[3*i], replies[3*i+2]}, &kind, &left); err != nil {
+			return fmt.Errorf("read ids with TYPE and PTTL: %w", err)
 		}
-		rules := slices.DeleteFunc(c.rulesOf(key), func(rule rule) bool { return rule.Type != kind })
-		if len(rules) == 0 && len(c.patterns) > 0 && kind != "none" {
-			c.Unread = fmt.Sprintf("--ids names the %s %.80q, but no declared script keeps its ids in such a key. Those ids are not "+
-				"imported, so their changes can take effect twice", kind, key)
+		value, err := redis.String(replies[3*i+1], nil)
+		if err != nil && kind == String {
+			return fmt.Errorf("read ids with GETRANGE: %w", err)
 		}
+		now := &keyState{kind: kind}
+		if left >= 0 && left < forever.Milliseconds() {
+			now.expires = asked.Add(time.Duration(left) * time.Millisecond).UnixNano()
+		}
+		if left == -2 { // the key has gone since TYPE, and Redis reports that
+			now.expires = asked.UnixNano()
+		}
+		if err := c.readKey(ctx, conn, key, value, now); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readKey takes the markers of a key. now has the key's type and expiry.
+func (c *Carrier) readKey(ctx context.Context, conn redis.Conn, key, value string, now *keyState) error {
+	rules := slices.DeleteFunc(c.rulesOf(key), func(rule *rule) bool {
+		return rule.Type != now.kind || rule.byValue() && rule.Value != value
+	})
+	owners := ownersOf(rules, value)
+	rules = slices.DeleteFunc(rules, func(rule *rule) bool { return rule.script == "" && !slices.Contains(owners, rule) })
+	before := c.keys[key]
+	if before != nil && before.kind != now.kind {
+		c.forget(key, before)
+		before = nil
+	}
+	if len(owners) == 0 {
+		if len(c.patterns) > 0 && now.kind != "none" {
+			c.Unread = fmt.Sprintf("--ids names the %s %.80q, but only ids in strings, sets and hashes can be brought", now.kind, key)
+		}
+		return nil
+	}
+	// Scripts delete the markers of holds, and that must not be taken for a release.
+	now.owner = owners[max(0, slices.IndexFunc(owners, func(rule *rule) bool { return rule.isHold }))]
+	if c.keys != nil {
+		c.keys[key] = now
+	}
+	take := func(member string, isNew bool) (seen int64) {
 		for _, rule := range rules {
-			if kind == String {
-				err = c.readString(ctx, rule, key, replies[2*i+1])
-			} else {
-				err = c.readMembers(ctx, conn, rule, key)
+			ids := rule.ids(key, member)
+			rule.fitted = rule.fitted || len(ids) > 0
+			if isNew && len(ids) > 0 && slices.Contains(owners, rule) {
+				rule.found++
 			}
-			if err != nil {
-				return err
+			seen = max(seen, c.add(ids, now))
+		}
+		return seen
+	}
+	if now.kind == String {
+		c.hasUUIDs = c.hasUUIDs || isUUID(key)
+		now.seen = take("", before == nil)
+		return c.flushIfFull(ctx)
+	}
+	return c.readMembers(ctx, conn, key, before, now, take)
+}
+
+// readMembers reads all members of a set, or all fields of a hash, and passes the new ones to take.
+func (c *Carrier) readMembers(
+	ctx context.Context, conn redis.Conn, key string, before, now *keyState, take func(member string, isNew bool) int64,
+) error {
+	command := "SSCAN"
+	step := 1
+	if now.kind == Hash {
+		command, step = "HSCAN", 2
+	}
+	var old map[string]int64
+	if before != nil {
+		old = before.members
+	}
+	now.members = make(map[string]int64, len(old))
+	err := scan(ctx, conn, command, redis.Args{key}, "*", func(page []string) error {
+		for i := 0; i < len(page); i += step {
+			if seen, known := old[page[i]]; known {
+				now.members[page[i]] = seen
+			} else if _, repeated := now.members[page[i]]; !repeated && !c.balances.IsBalance(key, page[i]) {
+				now.members[page[i]] = take(page[i], true)
+			}
+		}
+		return c.flushIfFull(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	if len(now.members) >= largeKey {
+		c.Large = key
+	}
+	if before != nil && c.hasClaims(before.owner) {
+		for member := range old {
+			if _, stays := now.members[member]; !stays {
+				c.release(key, member, before)
 			}
 		}
 	}
 	return nil
 }
 
-func (c *Carrier) readString(ctx context.Context, rule rule, key string, reply any) error {
-	if value, err := redis.String(reply, nil); rule.byValue && (err != nil || value != rule.Value) {
-		return err
-	}
-	c.hasUUIDs = c.hasUUIDs || isUUID(key)
-	return c.add(ctx, rule.ids(key, ""))
-}
-
-// readMembers reads all members of a set, or all fields of a hash.
-func (c *Carrier) readMembers(ctx context.Context, conn redis.Conn, rule rule, key string) error {
-	command := "SSCAN"
-	step := 1
-	pages := 0
-	if rule.Type == Hash {
-		command, step = "HSCAN", 2
-	}
-	return scan(ctx, conn, command, redis.Args{key}, "*", func(page []string) error {
-		pages++
-		if pages > 1 {
-			c.Large = key
-		}
-		var ids []string
-		for i := 0; i < len(page); i += step {
-			if !c.balances.IsBalance(key, page[i]) {
-				ids = append(ids, rule.ids(key, page[i])...)
-			}
-		}
-		return c.add(ctx, ids)
-	})
-}
-
-func (c *Carrier) add(ctx context.Context, ids []string) error {
+// add queues the ids of a marker, and returns when the marker was written, at the latest.
+func (c *Carrier) add(ids []string, in *keyState) (seen int64) {
 	for _, id := range ids {
+		seen = max(seen, c.arrival(id))
 		// Ballast refuses every call with an id that is not valid, so such a repeat moves nothing.
 		valid := len(id) <= limits.ID && utf8.ValidString(id) && !strings.ContainsFunc(id, unicode.IsControl)
-		if _, known := c.known[digest(id)]; known || !valid {
+		if c.knows(id) || !valid || c.LeaveClaims && c.hasClaims(in.owner) {
 			continue
 		}
 		if c.pending == nil {
-			c.pending = map[string]bool{}
+			c.pending = map[string]int64{}
 		}
-		c.pending[id] = true
+		c.pending[id] = 0
+		if c.keys != nil { // only a follower needs the expiry, and an import must send the same each time
+			c.pending[id] = in.expires
+		}
 	}
+	return seen
+}
+
+func (c *Carrier) knows(id string) bool {
+	_, known := c.known[digest(id)]
+	return known
+}
+
+func (c *Carrier) flushIfFull(ctx context.Context) error {
 	if len(c.pending) < perCall {
 		return nil
 	}
@@ -208,11 +285,12 @@ func (c *Carrier) flush(ctx context.Context) error {
 	for len(c.pending) > 0 {
 		var ops []*ballastv1.Operation
 		inCall := map[string]bool{} // a UUID is the same id in any letter case, and a call has each id once
-		for id := range c.pending {
+		for id, expires := range c.pending {
 			if folded := strings.ToLower(id); len(ops) < perCall && !inCall[folded] {
 				inCall[folded] = true
 				record := NewRecord(c.Ledger, id)
 				record.IssuedAt = c.Now().UnixNano() // the time in a UUID may be too old, or too early
+				record.EventTime = expires
 				ops = append(ops, record)
 			}
 		}

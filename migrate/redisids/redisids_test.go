@@ -114,3 +114,21 @@ func TestMarkerOfTheScriptThatBuildsItsKey(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
+
+// Two scripts get their whole keys, and each has markers in only one of the patterns.
+func TestMarkersGoWhereTheirScriptHasOthers(t *testing.T) {
+	server := redistest.Start(t)
+	conn, err := redis.DialContext(t.Context(), "tcp", server.Address)
+	must(t, err)
+	defer conn.Close()
+	rules, _ := rulesFor(t, "'SET', KEYS[2], 1, 'NX' => KEYS[2] | 'SADD', KEYS[2], ARGV[2]", "KEYS[2] .. ':' .. ARGV[2]", "paid:* seen:*")
+	server.Do(t, "SET paid:1 1", "SADD seen:alice 1")
+	carrier := &Carrier{Rules: rules, Ledger: "usd", Now: time.Now}
+	carrier.Skip("paid:1")
+	carrier.Skip("seen:alice:1")
+	must(t, carrier.BringAll(t.Context(), conn, nil))
+	got := fmt.Sprint(rules.Markers("paid:bob:2"), rules.Markers("seen:bob:2"))
+	if want := "[{string paid:bob:2  1 0s}] [{set seen:bob 2 present 0s}]"; got != want || rules.HasClaims() {
+		t.Errorf("%s, want %s; claims: %v", got, want, rules.HasClaims())
+	}
+}

@@ -3,6 +3,9 @@
 // A script recognises a repeated call by a marker: a key, a field of a hash, or a member of a set.
 // Rules translate between markers and the ids that the Redis door gives to the same calls. A
 // Carrier reads the markers of a server, and uses up their ids in Ballast.
+//
+// A marker that a program writes without a script is a claim. It does not prove that money has
+// moved, so the Carrier also tells which claims are in doubt (claims.go).
 package redisids
 
 import (
@@ -35,29 +38,67 @@ type Rules struct {
 	// Warnings are for the operator.
 	Warnings []string
 
-	rules    []rule
-	patterns []scripts.Expression // of the keys; none: any key that a rule fits
+	rules    []*rule
+	patterns []pattern // none: any key that a rule fits
 	balances *redisbook.Book
 	// hasUUIDs means that a key which was found by its value is a bare UUID. Otherwise such ids are
 	// taken for those that Ballast's libraries make, which no script gets.
 	hasUUIDs bool
 }
 
-// rule is the marker of one script, and the id that is declared for it.
-type rule struct {
-	scriptcheck.Marker
-	id scripts.Expression
-	// byValue means that any key could be the marker, so only its value tells.
-	byValue bool
-	// isHold means that the marker is a reservation, which other scripts read and delete.
-	isHold bool
+// pattern names keys that have ids. The zero value stands for all keys.
+type pattern struct {
+	text string
+	keys scripts.Expression
 }
 
-var anyText = scripts.Term{Kind: scripts.Key, Index: 1}
+// rule is one way in which the keys of one pattern may have ids: the marker of a script and the id
+// that is declared for it, or a marker that a program writes without a script.
+type rule struct {
+	scriptcheck.Marker
+	id      scripts.Expression
+	pattern pattern
+	script  string // the beginning of its hash; empty if there is no script
+	// isHold means that the marker is a reservation, which other scripts read and delete.
+	isHold bool
+
+	// fitted means that a marker in Redis has fitted the rule. found counts the markers that belong
+	// to the rule rather than to another one.
+	fitted bool
+	found  int
+	// released means that a program has deleted one of the rule's string keys before it expired.
+	released bool
+}
+
+// getsKey reports whether the rule's script gets its whole key from the program.
+func (r *rule) getsKey() bool { return r.script != "" && len(r.Key.Inputs()) == len(r.Key) }
+
+// byValue reports whether any key could be the marker, so that only its value tells.
+func (r *rule) byValue() bool { return r.getsKey() && r.pattern.text == "" }
+
+func (r *rule) fits(key string) bool {
+	return len(calls(r.Key, key, inputs{})) > 0 && (r.pattern.text == "" || len(calls(r.pattern.keys, key, inputs{})) > 0)
+}
+
+var (
+	anyText   = scripts.Term{Kind: scripts.Key, Index: 1}
+	anyMember = scripts.Term{Kind: scripts.Arg, Index: 1}
+)
+
+// plainRules returns the rules for programs without scripts. The id is the key of a string, and
+// KEY:MEMBER for a set or a hash, as in the drafts of scripts.
+func plainRules(p pattern) []*rule {
+	rules := []*rule{{Marker: scriptcheck.Marker{Place: scripts.Place{Key: p.keys}, Type: String, Value: "1"}, id: p.keys, pattern: p}}
+	for _, kind := range []string{Set, Hash} {
+		marker := scriptcheck.Marker{Place: scripts.Place{Key: p.keys, Field: scripts.Expression{anyMember}}, Type: kind, Value: "1"}
+		rules = append(rules, &rule{Marker: marker, id: slices.Concat(p.keys, scripts.Expression{{Text: ":"}, anyMember}), pattern: p})
+	}
+	return rules
+}
 
 // NewRules finds the markers of declared scripts, whose texts are in sources. patterns, such as
-// "paid:*", name the keys that have ids. If no script has its marker there, each such key is an id.
-// Keys that have balances are never ids.
+// "paid:*", name the keys that have ids, also those that no script writes. Keys that have balances
+// are never ids.
 func NewRules(ctx context.Context, declared scripts.Scripts, sources map[string]string, patterns []string, balances *redisbook.Book) (
 	*Rules, error,
 ) {
@@ -67,14 +108,14 @@ func NewRules(ctx context.Context, declared scripts.Scripts, sources map[string]
 		if text == "" || strings.ContainsAny(before+after, `*?[]\`) {
 			return nil, fmt.Errorf("%q: expected a key, or a pattern with one *, such as 'paid:*'", text)
 		}
-		pattern := scripts.Expression{{Text: before}}
+		p := pattern{text, scripts.Expression{{Text: before}}}
 		if hasStar {
-			pattern = append(pattern, anyText)
+			p.keys = append(p.keys, anyText)
 		}
 		if after != "" {
-			pattern = append(pattern, scripts.Term{Text: after})
+			p.keys = append(p.keys, scripts.Term{Text: after})
 		}
-		r.patterns = append(r.patterns, pattern)
+		r.patterns = append(r.patterns, p)
 	}
 	for _, hash := range slices.Sorted(maps.Keys(declared)) {
 		// Only one call ends a hold, and Ballast has no hold that Redis has made.
@@ -84,18 +125,15 @@ func NewRules(ctx context.Context, declared scripts.Scripts, sources map[string]
 			}
 		}
 	}
-	ofScripts := r.rules
-	for _, pattern := range r.patterns {
-		if !slices.ContainsFunc(ofScripts, func(rule rule) bool { return mayOverlap(pattern, rule.Key) }) {
-			r.rules = append(r.rules, rule{Marker: scriptcheck.Marker{Place: scripts.Place{Key: pattern}, Type: String, Value: "1"}, id: pattern})
-		}
-	}
 	// If two scripts can have the same marker, it belongs to the one that spells out more of its
 	// name. After that, the longer lifetime counts. 0 is the longest.
-	slices.SortStableFunc(r.rules, func(a, b rule) int {
+	slices.SortStableFunc(r.rules, func(a, b *rule) int {
 		return cmp.Or(cmp.Compare(len(constantsOf(b.Key, b.Field)), len(constantsOf(a.Key, a.Field))),
 			cmp.Compare(uint64(b.Lifetime-1), uint64(a.Lifetime-1)))
 	})
+	for _, p := range r.patterns {
+		r.rules = append(r.rules, plainRules(p)...)
+	}
 	return r, ctx.Err()
 }
 
@@ -104,16 +142,20 @@ func (r *Rules) add(ctx context.Context, hash, source string, script scripts.Scr
 	if err != nil {
 		return err
 	}
-	isArgument := len(marker.Key.Inputs()) == len(marker.Key)
-	added := rule{Marker: marker, id: script.ID, isHold: script.Do == scripts.Hold, byValue: isArgument && len(r.patterns) == 0}
+	added := rule{Marker: marker, id: script.ID, script: fmt.Sprintf("%.8s", hash), isHold: script.Do == scripts.Hold}
+	patterns := slices.DeleteFunc(slices.Clone(r.patterns), func(p pattern) bool { return !mayOverlap(p.keys, marker.Key) })
 	switch {
-	case added.byValue && (marker.Type != String || marker.Value == ""):
+	case len(patterns) > 0:
+	case len(r.patterns) > 0:
+		return fmt.Errorf("--ids leaves out their keys, %s. Add a pattern for those keys to --ids", marker.Key)
+	case added.getsKey() && (marker.Type != String || marker.Value == ""):
 		return fmt.Errorf("the calling program chooses the keys that hold the ids (%s). Name them with --ids, such as --ids 'paid:*'", marker.Key)
-	case added.byValue:
+	case added.getsKey():
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the program chooses the keys for the ids of script %.8s, so every other key that "+
 			"holds %q counts as an id. Name them with --ids, such as --ids 'paid:*'", hash, marker.Value))
-	case len(r.patterns) > 0 && !slices.ContainsFunc(r.patterns, func(p scripts.Expression) bool { return mayOverlap(p, marker.Key) }):
-		return fmt.Errorf("--ids leaves out their keys, %s. Add a pattern for those keys to --ids", marker.Key)
+		fallthrough
+	default:
+		patterns = []pattern{{}}
 	}
 	if i := slices.IndexFunc(r.rules, added.sharesIDs); i >= 0 {
 		r.Unknown = append(r.Unknown, fmt.Sprintf("script %.8s keeps its ids in %s, and another one in %s, but their declarations make "+
@@ -121,12 +163,16 @@ func (r *Rules) add(ctx context.Context, hash, source string, script scripts.Scr
 			"redis scripts",
 			hash, marker.Place, r.rules[i].Place))
 	}
-	r.rules = append(r.rules, added)
+	for _, p := range patterns {
+		inPattern := added
+		inPattern.pattern = p
+		r.rules = append(r.rules, &inPattern)
+	}
 	return nil
 }
 
 // sharesIDs reports whether two scripts keep ids apart that are the same for Ballast.
-func (r rule) sharesIDs(other rule) bool {
+func (r *rule) sharesIDs(other *rule) bool {
 	ours, theirs := constantsOf(r.Key, r.Field), constantsOf(other.Key, other.Field)
 	return constantsOf(r.id) == constantsOf(other.id) && ours != theirs && ours != "" && theirs != ""
 }
@@ -148,8 +194,8 @@ func prefixOf(e scripts.Expression) string {
 
 // Prefixes returns texts with one of which every key with ids begins; none if there are no rules.
 func (r *Rules) Prefixes() (prefixes []string) {
-	for _, pattern := range r.patterns {
-		prefixes = append(prefixes, prefixOf(pattern))
+	for _, p := range r.patterns {
+		prefixes = append(prefixes, prefixOf(p.keys))
 	}
 	for _, rule := range r.rules {
 		if len(r.patterns) == 0 {
@@ -159,18 +205,54 @@ func (r *Rules) Prefixes() (prefixes []string) {
 	return slices.Compact(slices.Sorted(slices.Values(prefixes)))
 }
 
-// rulesOf returns the rules whose marker may be in a key.
-func (r *Rules) rulesOf(key string) (found []rule) {
-	fits := func(e scripts.Expression) bool { return len(calls(e, key, inputs{})) > 0 }
-	if strings.HasPrefix(key, redisbook.MarkerPrefix) || len(r.patterns) > 0 && !slices.ContainsFunc(r.patterns, fits) {
-		return nil
-	}
+// where returns the rules that meet a condition.
+func (r *Rules) where(wanted func(*rule) bool) (found []*rule) {
 	for _, rule := range r.rules {
-		if fits(rule.Key) && !r.hasBalance(key, rule.Type) {
+		if wanted(rule) {
 			found = append(found, rule)
 		}
 	}
 	return found
+}
+
+// rulesOf returns the rules whose marker may be in a key.
+func (r *Rules) rulesOf(key string) []*rule {
+	return r.where(func(rule *rule) bool { return r.mayHave(rule, key) })
+}
+
+func (r *Rules) mayHave(rule *rule, key string) bool {
+	return !strings.HasPrefix(key, redisbook.MarkerPrefix) && rule.fits(key) && !r.hasBalance(key, rule.Type)
+}
+
+// ownersOf returns those of a marker's rules to which it belongs: the scripts that build this key,
+// or else the scripts that get their key and store this value, or else a program without a script.
+func ownersOf(rules []*rule, value string) []*rule {
+	for _, owns := range []func(*rule) bool{
+		func(r *rule) bool { return r.script != "" && !r.getsKey() },
+		func(r *rule) bool { return r.getsKey() && (r.Type != String || r.Value == "" || r.Value == value) },
+		func(r *rule) bool { return r.script == "" },
+	} {
+		if owners := slices.DeleteFunc(slices.Clone(rules), func(r *rule) bool { return !owns(r) }); len(owners) > 0 {
+			return owners
+		}
+	}
+	return nil
+}
+
+// isInUse reports whether programs may store ids by a rule, judging by the markers in Redis. A
+// script is ruled out for a pattern only if both have markers, and none together.
+func (r *Rules) isInUse(of *rule) bool {
+	patternHas := func(wanted func(*rule) bool) bool {
+		return slices.ContainsFunc(r.rules, func(other *rule) bool { return other.pattern.text == of.pattern.text && wanted(other) })
+	}
+	switch {
+	case of.fitted:
+		return true
+	case of.script == "":
+		return of.Type == String && !patternHas(func(other *rule) bool { return other.fitted || other.script != "" })
+	}
+	return !patternHas(func(other *rule) bool { return other.fitted }) ||
+		!slices.ContainsFunc(r.rules, func(other *rule) bool { return other.script == of.script && other.fitted })
 }
 
 // hasBalance reports whether a key has a balance, and so cannot be a marker of this type. Only a
@@ -182,11 +264,11 @@ func (r *Rules) hasBalance(key, kind string) bool {
 
 // Names reports whether a key is known by its name to have ids.
 func (r *Rules) Names(key string) bool {
-	return slices.ContainsFunc(r.rulesOf(key), func(rule rule) bool { return !rule.byValue })
+	return slices.ContainsFunc(r.rulesOf(key), func(rule *rule) bool { return !rule.byValue() })
 }
 
 // ids returns the ids that a marker stands for. field is empty for a string.
-func (r rule) ids(key, field string) (ids []string) {
+func (r *rule) ids(key, field string) (ids []string) {
 	for _, inKey := range calls(r.Key, key, inputs{}) {
 		for _, all := range calls(r.Field, field, inKey) {
 			ids = append(ids, all.fill(r.id))
@@ -210,12 +292,21 @@ func (m Marker) isAt(other Marker) bool {
 // id can be divided into a key and a field in several ways, there is a marker for each.
 func (r *Rules) Markers(id string) (markers []Marker) {
 	for _, rule := range r.rules {
-		for _, call := range calls(rule.id, id, inputs{}) {
-			// A script may read a value that varies as an amount, and 0 moves nothing.
-			m := Marker{rule.Type, call.fill(rule.Key), call.fill(rule.Field), cmp.Or(rule.Value, "0"), rule.Lifetime}
-			if !rule.isHold && !(rule.byValue && isUUID(id) && !r.hasUUIDs) && r.mayWrite(m) && !slices.ContainsFunc(markers, m.isAt) {
+		for _, m := range r.markersBy(rule, id) {
+			if !rule.isHold && !(rule.byValue() && isUUID(id) && !r.hasUUIDs) && !slices.ContainsFunc(markers, m.isAt) {
 				markers = append(markers, m)
 			}
+		}
+	}
+	return markers
+}
+
+func (r *Rules) markersBy(rule *rule, id string) (markers []Marker) {
+	for _, call := range calls(rule.id, id, inputs{}) {
+		// A script may read a value that varies as an amount, and 0 moves nothing.
+		m := Marker{rule.Type, call.fill(rule.Key), call.fill(rule.Field), cmp.Or(rule.Value, "0"), rule.Lifetime}
+		if r.isInUse(rule) && r.mayHave(rule, m.Key) && !r.balances.IsBalance(m.Key, m.Field) {
+			markers = append(markers, m)
 		}
 	}
 	return markers
@@ -224,8 +315,4 @@ func (r *Rules) Markers(id string) (markers []Marker) {
 func isUUID(id string) bool {
 	_, is := client.IssuedAt(id)
 	return is
-}
-
-func (r *Rules) mayWrite(m Marker) bool {
-	return !r.balances.IsBalance(m.Key, m.Field) && !r.hasBalance(m.Key, m.Type) && len(r.rulesOf(m.Key)) > 0
 }

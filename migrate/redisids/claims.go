@@ -1,0 +1,151 @@
+package redisids
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// A program without a script claims an id, and moves the money afterwards. If that fails, it may
+// release the id. Ballast uses up every id that it is brought, so no payment counts twice. But a
+// claim proves no payment if it was released, or if it is so recent that its program may not have
+// moved the money yet.
+
+// expirySlack is by how much the clocks of Redis and Ballast may drift apart in a key's lifetime.
+const expirySlack = time.Second
+
+// keyState is a key with ids, as it was last read. Times are Unix nanoseconds.
+type keyState struct {
+	kind    string
+	owner   *rule
+	expires int64 // 0: never
+	// seen is when a string was last written, at the latest. members has the same for each member.
+	seen    int64
+	members map[string]int64
+}
+
+// Record is what the entry of an id in Ballast tells, in Unix nanoseconds.
+type Record struct {
+	// Brought is the entry's time. Expires, its event time, is when the marker expires; 0: never.
+	Brought, Expires int64
+}
+
+// Follow runs bringAll, which must read all keys. After that, the Carrier must be given each key
+// that changes, and can tell which claims are in doubt. recorded has the ids that were brought to
+// Ballast before, so that no release is missed while no Carrier runs.
+func (c *Carrier) Follow(recorded map[string]Record, bringAll func() error) error {
+	c.keys, c.released = map[string]*keyState{}, map[string]bool{}
+	c.Large, c.Unread = "", ""
+	c.recorded = recorded
+	defer func() { c.recorded = nil }()
+	for _, rule := range c.rules {
+		rule.found = 0
+	}
+	for id := range recorded {
+		c.Skip(id)
+	}
+	for id, expires := range c.pending { // a call has failed, and will be repeated
+		recorded[id] = Record{Brought: c.Now().UnixNano(), Expires: expires}
+	}
+	for id := range recorded {
+		c.released[id] = true // until its marker is found
+	}
+	if err := bringAll(); err != nil {
+		return err
+	}
+	ofClaims := c.where(c.hasClaims)
+	maps.DeleteFunc(c.released, func(id string, _ bool) bool {
+		isClaim := slices.ContainsFunc(ofClaims, func(rule *rule) bool { return len(c.markersBy(rule, id)) > 0 })
+		return !isClaim || c.hasExpired(recorded[id].Expires)
+	})
+	c.released = maps.Collect(maps.All(c.released)) // a map does not shrink
+	return nil
+}
+
+// arrival notes that Redis has an id, and returns since when, at the latest.
+func (c *Carrier) arrival(id string) int64 {
+	delete(c.released, id)
+	if record, has := c.recorded[id]; has {
+		return record.Brought
+	}
+	return c.Now().UnixNano()
+}
+
+func (c *Carrier) hasExpired(expires int64) bool {
+	return expires != 0 && expires <= c.Now().Add(expirySlack).UnixNano()
+}
+
+// forget notes that a key is gone.
+func (c *Carrier) forget(key string, was *keyState) {
+	delete(c.keys, key)
+	if was.kind == String {
+		was.owner.released = was.owner.released || !was.owner.isHold && !c.hasExpired(was.expires)
+		c.release(key, "", was)
+	}
+	for member := range was.members {
+		c.release(key, member, was)
+	}
+}
+
+// release notes that a marker is gone. A claim that has expired counts as paid, as it does for the
+// program.
+func (c *Carrier) release(key, member string, in *keyState) {
+	if c.hasExpired(in.expires) || !c.hasClaims(in.owner) {
+		return
+	}
+	for _, id := range in.owner.ids(key, member) {
+		if _, pending := c.pending[id]; pending || c.knows(id) {
+			c.released[id] = true
+		}
+	}
+}
+
+// hasClaims reports whether a rule's markers may be claims. A script that gets its whole key does
+// not vouch for a pattern if a program has released an id there, or if more patterns have markers
+// of its type than there are such scripts.
+func (r *Rules) hasClaims(of *rule) bool {
+	switch {
+	case of.script == "":
+		return r.isInUse(of)
+	case !of.getsKey() || of.byValue():
+		return false
+	}
+	patterns, scripts := map[string]bool{}, map[string]bool{}
+	for _, other := range r.rules {
+		if other.getsKey() && other.Type == of.Type {
+			scripts[other.script] = true
+			if other.found > 0 {
+				patterns[other.pattern.text] = true
+			}
+		}
+	}
+	return of.released || of.found > 0 && len(patterns) > len(scripts)
+}
+
+// HasClaims reports whether programs may keep ids without a script.
+func (r *Rules) HasClaims() bool { return slices.ContainsFunc(r.rules, r.hasClaims) }
+
+// Released returns the claims that Ballast has and that Redis has lost before their expiry.
+func (c *Carrier) Released() []string { return slices.Sorted(maps.Keys(c.released)) }
+
+// ClaimedSince returns the claims in Redis that may have been made at a time or later.
+func (c *Carrier) ClaimedSince(since time.Time) (ids []string) {
+	ofClaims := c.where(c.hasClaims)
+	if len(ofClaims) == 0 {
+		return nil
+	}
+	for key, state := range c.keys {
+		if !slices.Contains(ofClaims, state.owner) {
+			continue
+		}
+		if state.seen >= since.UnixNano() {
+			ids = append(ids, state.owner.ids(key, "")...)
+		}
+		for member, seen := range state.members {
+			if seen >= since.UnixNano() {
+				ids = append(ids, state.owner.ids(key, member)...)
+			}
+		}
+	}
+	return ids
+}

@@ -1,0 +1,141 @@
+package redisids
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/redisbook"
+)
+
+// Source is a script or a pattern, with what was found for it.
+type Source struct {
+	// Text says how the ids are stored, and how many were found.
+	Text string
+	// Missing means that no id was found, although some are to be expected.
+	Missing bool
+}
+
+var storage = map[string]string{String: "string keys", Set: "set members", Hash: "hash fields"}
+
+// Sources describes the ids of each script, and then those of each pattern.
+func (r *Rules) Sources() (sources []Source) {
+	found := map[string]int{}
+	for _, rule := range r.rules {
+		found[rule.script] += rule.found
+	}
+	for _, rule := range r.rules {
+		if n, first := found[rule.script]; first && rule.script != "" {
+			delete(found, rule.script)
+			text := fmt.Sprintf("script %s keeps %s as %s (%s)", rule.script, countIDs(n), storage[rule.Type], rule.Place)
+			sources = append(sources, Source{text, n == 0 && !rule.isHold})
+		}
+	}
+	for _, p := range r.patterns {
+		var parts []string
+		for _, rule := range r.where(func(rule *rule) bool { return rule.pattern.text == p.text && rule.found > 0 }) {
+			writer := "script " + rule.script
+			if rule.script == "" {
+				writer = "a program without a script"
+			} else if r.hasClaims(rule) {
+				writer += " or a program without a script"
+			}
+			parts = append(parts, fmt.Sprintf("%s as %s, from %s", countIDs(rule.found), storage[rule.Type], writer))
+		}
+		if len(parts) == 0 {
+			sources = append(sources, Source{fmt.Sprintf("the pattern '%s' has no id", p.text), true})
+			continue
+		}
+		sources = append(sources, Source{Text: fmt.Sprintf("the pattern '%s' has %s", p.text, strings.Join(parts, ", and "))})
+	}
+	return sources
+}
+
+func countIDs(n int) string {
+	if n == 0 {
+		return "no id"
+	}
+	return render.Count(n, "id", "ids")
+}
+
+// PlainForms returns the forms of the ids that programs without a script must send to Ballast, such
+// as paid:* or seen:MEMBER.
+func (r *Rules) PlainForms() (forms []string) {
+	for _, rule := range r.where(func(rule *rule) bool { return rule.script == "" && rule.found > 0 }) {
+		forms = append(forms, rule.pattern.text+map[string]string{Set: ":MEMBER", Hash: ":FIELD"}[rule.Type])
+	}
+	return forms
+}
+
+// maxLookalikes is how many keys Lookalikes names for a script.
+const maxLookalikes = 5
+
+// Lookalikes describes keys that the patterns leave out, and that a script which gets its whole key
+// may have written. Such a key is a string with the script's constant value. If the script has no
+// such value, its type is enough where the ids that were found may all be those of another script.
+// between runs before each page of keys.
+func (r *Rules) Lookalikes(ctx context.Context, conn redis.Conn, between func(context.Context) error) (found []string, err error) {
+	suspects := map[string]*rule{}
+	for _, of := range r.where(func(rule *rule) bool { return rule.getsKey() && !rule.byValue() }) {
+		sharesType := func(other *rule) bool { return other.getsKey() && other.Type == of.Type && other.script != of.script }
+		if of.Type == String && of.Value != "" || slices.ContainsFunc(r.rules, sharesType) {
+			suspects[of.script] = of
+		}
+	}
+	if len(suspects) == 0 {
+		return nil, nil
+	}
+	examples := map[string][]string{}
+	err = scan(ctx, conn, "SCAN", nil, "*", func(page []string) error {
+		if err := between(ctx); err != nil {
+			return err
+		}
+		return r.eachOtherKey(ctx, conn, page, func(key, kind, value string) {
+			prefix, _, _ := strings.Cut(key, ":")
+			for script, rule := range suspects {
+				resembles := kind == rule.Type && (kind != String || rule.Value == "" || rule.Value == value)
+				named := slices.ContainsFunc(examples[script], func(other string) bool { return strings.HasPrefix(other, prefix+":") })
+				if resembles && !named && len(examples[script]) < maxLookalikes {
+					examples[script] = append(examples[script], key)
+				}
+			}
+		})
+	})
+	for _, script := range slices.Sorted(maps.Keys(examples)) {
+		found = append(found, fmt.Sprintf("--ids leaves out keys that look like the ids of script %s, such as %.80q", script, examples[script]))
+	}
+	return found, err
+}
+
+// eachOtherKey passes on the type and the value of each key that has neither a balance nor ids.
+func (r *Rules) eachOtherKey(ctx context.Context, conn redis.Conn, page []string, take func(key, kind, value string)) error {
+	page = slices.DeleteFunc(page, func(key string) bool {
+		place, _ := r.balances.Find(key)
+		return place != keys.Nowhere || strings.HasPrefix(key, redisbook.MarkerPrefix) || r.Names(key)
+	})
+	if len(page) == 0 {
+		return nil
+	}
+	for _, key := range page {
+		if err := errors.Join(conn.Send("TYPE", key), conn.Send("GETRANGE", key, 0, maxValue)); err != nil {
+			return err
+		}
+	}
+	replies, err := redis.Values(redis.DoContext(conn, ctx, ""))
+	if err != nil {
+		return err
+	}
+	for i, key := range page {
+		kind, _ := replies[2*i].(string) // an ACL may hide the key
+		value, _ := replies[2*i+1].([]byte)
+		take(key, kind, string(value))
+	}
+	return nil
+}
