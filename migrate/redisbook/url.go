@@ -105,6 +105,9 @@ func (s *Server) String() string {
 // Address returns the host and port, or the path of a socket.
 func (s *Server) Address() string { return s.address }
 
+// Database returns the number of the database.
+func (s *Server) Database() int { return s.database }
+
 // At returns the server at an address, with the same login and database.
 func (s *Server) At(address string) *Server {
 	other := *s

@@ -42,7 +42,8 @@ func (n *node) isRedis6() bool { return strings.HasPrefix(n.info["redis_version"
 
 // removeFence gives a server its own setting back, also in its file if the fence was saved there.
 func (m *mover) removeFence(ctx context.Context, n *node) error {
-	s, address, file := m.servers, n.server.Address(), n.info["config_file"]
+	s := m.servers
+	address, file := n.server.Address(), n.info["config_file"]
 	note, fence := s.noteFence(n), n.minReplicas()
 	saved := file != "" && (note.FromFile || n.calls("config|rewrite") > note.Rewrites)
 	unwritten, err := s.setMinReplicas(ctx, n, fence%fenceUnit, saved)

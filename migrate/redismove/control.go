@@ -1,6 +1,7 @@
 package redismove
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -39,6 +40,8 @@ type Request struct {
 	Accept  []string
 	DryRun  bool
 	MaxStop time.Duration
+	// ClaimTime is for how long before a switch a claim is in doubt; 0: DefaultClaimTime.
+	ClaimTime time.Duration
 }
 
 // Answer is the state after a step.
@@ -51,6 +54,10 @@ type Answer struct {
 	Terms []Terms `json:"terms,omitempty"`
 	// StoppedSeconds is for how long neither side took writes in this step.
 	StoppedSeconds float64 `json:"stopped_seconds,omitempty"`
+	// Checks are what Switch has checked before it stopped any writes.
+	Checks []Check `json:"checks,omitempty"`
+	// InDoubt are the ids whose payments may be missing.
+	InDoubt []Doubt `json:"in_doubt,omitempty"`
 	// Cautions are the warnings about this step.
 	Cautions []string `json:"cautions,omitempty"`
 	// Error says why the step was not taken. Unknown means that it may yet be.
@@ -65,6 +72,8 @@ type request struct {
 	done     chan error
 	stopped  time.Duration
 	cautions []string
+	checks   []Check
+	doubts   map[string]string // of a dry run
 }
 
 func (r *request) checkWanted(context.Context) error {
@@ -123,6 +132,7 @@ func (m *mover) serve(ctx context.Context, listener net.Listener) error {
 			if json.NewDecoder(conn).Decode(&r.Request) != nil {
 				return
 			}
+			r.ClaimTime = cmp.Or(r.ClaimTime, DefaultClaimTime)
 			running.Go(func() {
 				_, _ = io.Copy(io.Discard, conn) // it ends with the connection
 				close(r.gone)
@@ -154,8 +164,12 @@ func (m *mover) answer(r *request) *Answer {
 				queue = m.requests
 				continue
 			}
-			a := m.board.show(r.Step == Back)
+			a := m.show(r)
 			a.StoppedSeconds, a.Cautions = r.stopped.Seconds(), r.cautions
+			a.Checks = r.checks
+			if r.doubts != nil {
+				a.InDoubt = m.unsettled(r.doubts)
+			}
 			if err != nil && !errors.Is(err, errFinished) {
 				a.Error, a.Unknown = err.Error(), errors.Is(err, context.Canceled)
 			}
@@ -170,7 +184,13 @@ func (m *mover) answer(r *request) *Answer {
 			}
 		}
 	}
-	return m.board.show(r.Step == Back)
+	return m.show(r)
+}
+
+func (m *mover) show(r *request) *Answer {
+	a := m.board.show(r.Step == Back)
+	a.InDoubt = m.unsettled(m.board.inDoubt())
+	return a
 }
 
 // Errors of Ask. After ErrNoAnswer, the step may have been taken.

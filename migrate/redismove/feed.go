@@ -44,6 +44,8 @@ type feedNotes struct {
 	Moved    map[string]movement
 	// HasIDs means that applied ids were brought to the ledger.
 	HasIDs bool
+	// Settled has the ids in doubt whose payments an operator has booked.
+	Settled map[string]bool
 	// DebtLimits has those that others than the mover have set.
 	DebtLimits map[string]int64
 	// TopUps has the accounts with an open one.
@@ -64,7 +66,7 @@ func openFeed(o Options, changed *nameSet) (*feed, error) {
 	f := &feed{
 		path: filepath.Join(o.Dir, "feed.json"), changed: changed, advanced: make(chan struct{}),
 		notes: feedNotes{
-			Ledger: o.Ledger, Moved: map[string]movement{},
+			Ledger: o.Ledger, Moved: map[string]movement{}, Settled: map[string]bool{},
 			DebtLimits: map[string]int64{}, TopUps: map[string]bool{}, Rehearsed: map[string]bool{},
 		},
 	}
@@ -107,6 +109,9 @@ func (f *feed) watch(ctx context.Context, c *client.Client, from client.Position
 		for _, e := range part.GetEntries() {
 			f.notes.Newest = e.GetSequence()
 			f.notes.HasIDs = f.notes.HasIDs || opinfo.AppliedElsewhere(e)
+			if id, settles := strings.CutPrefix(e.GetOperationId(), settledPrefix); settles {
+				f.notes.Settled[id] = true
+			}
 			moved := reconcile.Moved(e)
 			f.see(e, e.GetDebitAccount(), e.GetDebitPosted()+moved)
 			f.see(e, e.GetCreditAccount(), e.GetCreditPosted()-moved)
@@ -216,6 +221,12 @@ func (f *feed) hasIDs() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.notes.HasIDs
+}
+
+func (f *feed) isSettled(id string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.notes.Settled[id]
 }
 
 func (f *feed) recordedAfter(sequence uint64) bool {

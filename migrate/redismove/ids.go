@@ -11,6 +11,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/migrate/reconcile"
 	"github.com/ballastdb/ballast/migrate/redisbook"
 	"github.com/ballastdb/ballast/migrate/redisids"
@@ -34,14 +35,40 @@ func (m *mover) trackIDs(ctx context.Context) (*tracker, error) {
 	return track(ctx, m.servers.primary.server, &book, m.Timeout)
 }
 
+// bringAllIDs compares all ids of both sides.
 func (m *mover) bringAllIDs(ctx context.Context) error {
 	if !m.bringsIDs() {
 		return nil
 	}
-	if err := m.connect(ctx); err != nil {
-		return err
+	recorded, err := m.recordedIDs(ctx)
+	if err == nil {
+		err = m.connect(ctx)
 	}
-	return m.carrier.BringAll(ctx, m.conn, m.guardIfDue)
+	if err == nil {
+		err = m.carrier.Follow(recorded, func() error { return m.carrier.BringAll(ctx, m.conn, m.guardIfDue) })
+	}
+	if err == nil {
+		m.idsScanned = time.Now()
+	}
+	return err
+}
+
+// recordedIDs returns the ids that were brought to Ballast. They matter only while Redis serves.
+func (m *mover) recordedIDs(ctx context.Context) (map[string]redisids.Record, error) {
+	recorded := map[string]redisids.Record{}
+	if err := m.feed.awaitEntry(ctx, m.newest); err != nil || !m.phase.copiesFromRedis() || !m.feed.hasIDs() {
+		return recorded, err
+	}
+	filter := &ballastv1.WatchFilter{Ledger: m.Ledger, Kinds: []ballastv1.EntryKind{ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET}}
+	var position uint64
+	return recorded, m.readEntries(ctx, filter, &position, func(entries []*ballastv1.Entry) error {
+		for _, e := range entries {
+			if opinfo.AppliedElsewhere(e) {
+				recorded[e.GetOperationId()] = redisids.Record{Brought: e.GetLogTime(), Expires: e.GetEventTime()}
+			}
+		}
+		return m.guardIfDue(ctx)
+	})
 }
 
 // carryIDs brings over the ids that were applied since the last call.
@@ -54,12 +81,23 @@ func (m *mover) carryIDs(ctx context.Context, between ...func(context.Context) e
 	if !m.bringsIDs() || m.phase == Stopped { // the keys that have changed are the mover's own
 		return nil
 	}
+	if m.idsScanned.IsZero() {
+		if err := m.bringAllIDs(ctx); err != nil {
+			return err
+		}
+	}
 	if err := inOrder(ctx, m.idTracker.flush, m.connect); err != nil {
 		return err
 	}
-	err := m.carrier.Bring(ctx, m.conn, m.idTracker.keys.take())
-	m.board.update(func(s *Status) { s.IDs = m.carrier.Count() })
-	return err
+	if err := m.carrier.Bring(ctx, m.conn, m.idTracker.keys.take()); err != nil {
+		return err
+	}
+	var sources []string
+	for _, source := range m.IDs.Sources() {
+		sources = append(sources, source.Text)
+	}
+	m.board.update(func(s *Status) { s.IDs, s.IDSources = m.carrier.Count(), sources })
+	return m.closeDoubts()
 }
 
 // carryIDsIfDue takes at most a fifth of the time, because each change of a set reads all of it.
@@ -97,32 +135,43 @@ func (m *mover) returnIDs(ctx context.Context, between []func(context.Context) e
 	if err == nil && m.idsReturned == 0 {
 		m.idsReturned, err = m.lastSwitch(ctx)
 	}
-	for newest := m.feed.newestEntry(); err == nil && m.idsReturned < newest; {
-		err = m.returnIDsUpTo(ctx, newest, between)
-		if status, is := errors.AsType[*client.StatusError](err); is && errors.Is(err, client.ErrExpired) {
-			m.idsReturned, err = status.OldestSequence-1, nil // checkIDsKept has told the operator
-		}
+	if err != nil {
+		return err
 	}
-	return err
-}
-
-func (m *mover) returnIDsUpTo(ctx context.Context, newest uint64, between []func(context.Context) error) error {
-	filter := client.WithFilter(&ballastv1.WatchFilter{Ledger: m.Ledger})
-	for part, err := range m.client.Watch(ctx, client.From(client.Position{Sequence: m.idsReturned}), filter) {
-		if err == nil {
-			err = inOrder(ctx, between...)
-		}
-		if err != nil {
+	return m.readEntries(ctx, &ballastv1.WatchFilter{Ledger: m.Ledger}, &m.idsReturned, func(entries []*ballastv1.Entry) error {
+		if err := inOrder(ctx, between...); err != nil {
 			return err
 		}
-		for some := range slices.Chunk(m.markersFor(part.GetEntries()), 4*perCall) {
+		for some := range slices.Chunk(m.markersFor(entries), 4*perCall) {
 			if err := m.writeBehindFence(ctx, some); err != nil {
 				return err
 			}
 		}
-		m.idsReturned = max(m.idsReturned, part.GetSequence())
-		if m.idsReturned >= newest {
-			return nil
+		return nil
+	})
+}
+
+// readEntries passes on the entries after a position, up to the ledger's newest one, and advances
+// the position. It skips entries that have expired; the operator has accepted that.
+func (m *mover) readEntries(
+	ctx context.Context, filter *ballastv1.WatchFilter, position *uint64, take func([]*ballastv1.Entry) error,
+) error {
+	for newest := m.feed.newestEntry(); *position < newest && ctx.Err() == nil; {
+		for part, err := range m.client.Watch(ctx, client.From(client.Position{Sequence: *position}), client.WithFilter(filter)) {
+			if status, is := errors.AsType[*client.StatusError](err); is && errors.Is(err, client.ErrExpired) {
+				*position = status.OldestSequence - 1
+				break
+			}
+			if err == nil {
+				err = take(part.GetEntries())
+			}
+			if err != nil {
+				return err
+			}
+			*position = max(*position, part.GetSequence())
+			if *position >= newest {
+				break
+			}
 		}
 	}
 	return ctx.Err()
@@ -134,15 +183,16 @@ func (m *mover) markersFor(entries []*ballastv1.Entry) (writes []write) {
 		if reconcile.Moved(e) == 0 || e.GetReference() == limits.StandbyReference {
 			continue
 		}
+		id := strings.TrimPrefix(e.GetOperationId(), settledPrefix)
 		age := max(0, time.Since(time.Unix(0, e.GetLogTime())))
-		for _, marker := range m.IDs.Markers(e.GetOperationId()) {
+		for _, marker := range m.IDs.Markers(id) {
 			w := write{key: marker.Key, field: marker.Field, text: marker.Value, markerType: marker.Type}
 			if marker.Lifetime > 0 {
 				w.lifetime = marker.Lifetime - age
 			}
 			if marker.Lifetime == 0 || w.lifetime >= time.Millisecond {
 				writes = append(writes, w)
-				m.carrier.Skip(e.GetOperationId())
+				m.carrier.Skip(id)
 			}
 		}
 	}

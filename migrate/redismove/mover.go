@@ -7,7 +7,8 @@
 //
 // Which side serves is recorded in Ballast alone (phase.go). The fence that makes Redis refuse
 // writes follows from that record (fence.go). An operator's commands reach the mover through a
-// socket (control.go). Applied ids move with the balances (ids.go).
+// socket (control.go). Applied ids move with the balances (ids.go), and those that prove no
+// payment are named (doubts.go). A switch begins with a checklist (checklist.go).
 package redismove
 
 import (
@@ -106,6 +107,7 @@ type mover struct {
 	unsure   bool
 	carrier  *redisids.Carrier
 	idsDue   time.Time
+	doubts   doubtNotes
 	current  *request // the step that is being taken, or nil
 
 	// These last for one session.
@@ -116,6 +118,8 @@ type mover struct {
 	idTracker *tracker
 	// idsReturned is the sequence number up to which going back has written ids to Redis.
 	idsReturned uint64
+	// idsScanned is when all ids were last read; zero if that is due.
+	idsScanned time.Time
 }
 
 // fatalError ends the mover. After any other error, it connects to Redis again.
@@ -136,7 +140,7 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 	m.returned = map[string]int64{}
 	m.carrier = &redisids.Carrier{Rules: o.IDs, Ledger: o.Ledger, Now: c.Now, Submit: m.submit}
 	m.feed, err = openFeed(o, &m.changed)
-	if err != nil {
+	if err := errors.Join(err, m.loadDoubts()); err != nil {
 		return err
 	}
 	group, running := errgroup.WithContext(ctx)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/limits"
@@ -132,7 +133,12 @@ func (m *mover) record(ctx context.Context, phase Phase) error {
 		clear(m.accepted)
 		clear(m.returned)
 		m.unsure, m.idsReturned = false, 0
+		if phase.copiesFromRedis() && m.IDs.HasClaims() {
+			m.idsScanned = time.Time{} // for the claims that were left
+		}
 	}
+	// A program may go on claiming in Redis, and then send the same id to Ballast.
+	m.carrier.LeaveClaims = !phase.copiesFromRedis()
 	m.version++
 	m.phase, m.recorded = phase, results[0].GetSequence()
 	m.board.setPhase(phase)

@@ -27,6 +27,8 @@ type Status struct {
 	Left     int  `json:"left"`
 	// IDs is how many ids are known to both sides.
 	IDs int `json:"ids"`
+	// IDSources say, for each script and pattern, how its ids are stored and how many were found.
+	IDSources []string `json:"id_sources,omitempty"`
 	// LagSeconds is the age of the oldest change that may not be compared yet.
 	LagSeconds float64 `json:"lag_seconds"`
 	// Differ counts the accounts with a Difference, and WithTerms those with Terms.
@@ -125,6 +127,7 @@ type board struct {
 	now         Status
 	differences map[string]Difference
 	terms       map[string]string
+	doubts      map[string]string // why each id is in doubt
 	shown       []shownList
 	current     time.Time // all changes before it are compared
 	troubled    time.Time // since when
@@ -189,6 +192,20 @@ func (b *board) setWarnings(warnings []string) {
 			b.say("warning: %s", warning)
 		}
 	})
+}
+
+func (b *board) setDoubts(reasons map[string]string) {
+	b.update(func(*Status) { b.doubts = maps.Clone(reasons) })
+}
+
+// inDoubt returns the ids in doubt as of the last stop. While Redis serves, programs can claim a
+// released id again, so such ids are left out.
+func (b *board) inDoubt() (reasons map[string]string) {
+	b.update(func(s *Status) {
+		reasons = maps.Clone(b.doubts)
+		maps.DeleteFunc(reasons, func(_, reason string) bool { return reason == Released && !s.Phase.ballastServes() })
+	})
+	return reasons
 }
 
 func (b *board) setTrouble(text string) {

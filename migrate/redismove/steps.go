@@ -150,8 +150,10 @@ func (r *request) duringStop(ctx context.Context, steps ...func(context.Context)
 
 // switchOver hands the balances to Ballast. If it fails before it sends "go", Redis serves again.
 func (m *mover) switchOver(ctx context.Context, r *request) error {
-	checkRisks := func(ctx context.Context) error { return m.checkRisks(ctx, r.Accept) }
-	if err := inOrder(ctx, m.checkAgreed, checkRisks); err != nil || r.DryRun {
+	if err := m.checkAll(ctx, r); err != nil || r.DryRun {
+		return err
+	}
+	if err := m.awaitClaims(ctx, r); err != nil {
 		return err
 	}
 	// The record proves that Ballast takes writes from this mover.
@@ -161,12 +163,15 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 	if err := inOrder(ctx, m.catchUp, m.checkAgreed, m.checkLag(r), r.checkWanted); err != nil {
 		return err
 	}
-	stop, checkStopped := m.fenceAll, m.checkFenced
+	since := m.client.Now().Add(-r.ClaimTime)
+	openDoubts := func(context.Context) error { return m.openDoubts(since) }
+	steps := []func(context.Context) error{openDoubts, m.fenceAll, m.settle, m.checkPrimary, m.checkFenced}
 	if m.NoFence {
-		stop, checkStopped = m.quietness()
+		awaitQuiet, checkQuiet := m.quietness()
+		steps = []func(context.Context) error{awaitQuiet, openDoubts, m.settle, m.checkPrimary, checkQuiet}
 	}
 	started := time.Now()
-	err := r.duringStop(ctx, stop, m.settle, m.checkPrimary, checkStopped, m.checkAgreed)
+	err := r.duringStop(ctx, append(steps, m.checkAgreed)...)
 	if err != nil {
 		return cmp.Or(m.serveFromRedis(context.WithoutCancel(ctx)), err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
@@ -60,25 +61,77 @@ func (m *mover) writeBehindFence(ctx context.Context, writes []write) error {
 		return errTakenOver
 	}
 	s.notes.Marker += markerSlack + 1
-	var names, values redis.Args
-	for _, w := range append(writes, write{key: s.markerKey, text: strconv.FormatInt(s.notes.Marker, 10)}) {
-		names, values = names.Add(w.key), values.Add(w.field, w.text, w.markerType, w.lifetime.Milliseconds())
+	writes = append(writes, write{key: s.markerKey, text: strconv.FormatInt(s.notes.Marker, 10)})
+	err = m.writeAtOnce(ctx, writes)
+	if isCrossSlot(err) {
+		err = m.writeKeyByKey(ctx, writes)
 	}
-	setFence := func(value int) error {
-		if s.primary.minReplicas() < fenceUnit {
-			return nil
-		}
-		return m.conn.Send("CONFIG", "SET", fenceSetting, value)
-	}
-	script := redis.Args{writeScript, len(names)}.Add(names...).Add(values...)
-	err = errors.Join(m.conn.Send("MULTI"), setFence(0), m.conn.Send("EVAL", script...), setFence(s.primary.minReplicas()))
 	if err != nil {
-		return err
-	}
-	replies, err := redis.Values(redis.DoContext(m.conn, ctx, "EXEC"))
-	if err := errors.Join(err, firstError(replies)); err != nil {
 		return fmt.Errorf("write to Redis: %w", err)
 	}
 	s.trusted = false
 	return nil
+}
+
+func scriptFor(writes ...write) redis.Args {
+	var names, values redis.Args
+	for _, w := range writes {
+		names, values = names.Add(w.key), values.Add(w.field, w.text, w.markerType, w.lifetime.Milliseconds())
+	}
+	return redis.Args{writeScript, len(names)}.Add(names...).Add(values...)
+}
+
+func (m *mover) writeAtOnce(ctx context.Context, writes []write) error {
+	fence := m.servers.primary.minReplicas()
+	setFence := func(value int) error {
+		if fence < fenceUnit {
+			return nil
+		}
+		return m.conn.Send("CONFIG", "SET", fenceSetting, value)
+	}
+	if err := errors.Join(m.conn.Send("MULTI"), setFence(0), m.conn.Send("EVAL", scriptFor(writes...)...), setFence(fence)); err != nil {
+		return err
+	}
+	replies, err := redis.Values(redis.DoContext(m.conn, ctx, "EXEC"))
+	return errors.Join(err, firstError(replies))
+}
+
+// isCrossSlot reports whether a sharded database has refused keys of several shards in one call.
+func isCrossSlot(err error) bool { return err != nil && strings.Contains(err.Error(), "CROSSSLOT") }
+
+// writeKeyByKey is for a sharded database, which has no fence. No transaction spans its shards, so
+// another mover's marker stops only the next call.
+func (m *mover) writeKeyByKey(ctx context.Context, writes []write) error {
+	for _, w := range writes {
+		if err := m.conn.Send("EVAL", scriptFor(w)...); err != nil {
+			return err
+		}
+	}
+	replies, err := redis.Values(redis.DoContext(m.conn, ctx, ""))
+	return errors.Join(err, firstError(replies))
+}
+
+// tryWayBack sends the commands of writeBehindFence with a script that writes nothing.
+func (m *mover) tryWayBack(ctx context.Context) error {
+	if err := m.connect(ctx); err != nil {
+		return err
+	}
+	defer m.disconnect() // a refusal may leave a transaction open
+	key := m.servers.markerKey
+	script := redis.Args{"return 1", 2, key, m.anyKey()}
+	err := errors.Join(m.conn.Send("WATCH", key), m.conn.Send("MULTI"), m.conn.Send("EVAL", script...))
+	if err != nil {
+		return err
+	}
+	reply, err := redis.DoContext(m.conn, ctx, "EXEC")
+	replies, _ := reply.([]any)
+	return errors.Join(err, firstError(replies))
+}
+
+// anyKey returns the key that some account would have.
+func (m *mover) anyKey() string {
+	if at := m.Book.Rules.Locations(sampleAccount); len(at) > 0 {
+		return at[0].Key
+	}
+	return m.servers.markerKey
 }

@@ -106,7 +106,8 @@ func TestMoveBringsIDs(t *testing.T) {
 	s.says("redis move rehearse --end", 0)
 	s.says("redis move accept "+s.code(), 0)
 	s.hasEarned("usd", 0)
-	s.says("redis move switch --accept other-keys", 0, "go:", `every other key that holds "1" counts as an id`)
+	s.says("redis move switch --accept other-keys", 1, "keeps no id as set members ('charged', ARGV[2])", "--accept ids")
+	s.says("redis move switch --accept other-keys,ids", 0, "go:", `every other key that holds "1" counts as an id`)
 	s.delivers(before, door, repeated)
 	s.delivers(early, door, repeated)
 	s.delivers(late, door, 123)
@@ -133,7 +134,7 @@ func TestMoveBringsIDs(t *testing.T) {
 	s.follow("--scripts", os.Getenv("BALLAST_REDIS_SCRIPTS"), "--ids 'paid:*'")
 	s.says("redis move switch --accept other-keys", 1, "--ids leaves out their keys, 'charged'", "--accept ids")
 	s.follow("--ids 'payed:*'")
-	s.says("redis move switch --dry-run --accept other-keys", 0, "has found no id")
+	s.says("redis move switch --dry-run --accept other-keys", 1, "the pattern 'payed:*' has no id")
 }
 
 // A program pays and charges without a pause, and turns to the other side when it is refused. After

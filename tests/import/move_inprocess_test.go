@@ -77,7 +77,7 @@ func (m *innerMove) run(patterns ...string) {
 // takes asks for a step, and checks a part of the reason why it is refused; empty if it is not.
 func (m *innerMove) takes(step redismove.Step, refusal string, accept ...string) *redismove.Answer {
 	m.t.Helper()
-	request := redismove.Request{Step: step, Accept: append(accept, "other-keys"), MaxStop: time.Minute}
+	request := redismove.Request{Step: step, Accept: append(accept, "other-keys"), MaxStop: time.Minute, ClaimTime: time.Millisecond}
 	answer, err := redismove.Ask(m.t.Context(), m.dir, request, patience)
 	m.check(err)
 	if !strings.Contains(answer.Error, refusal) || refusal == "" && answer.Error != "" {
@@ -148,9 +148,8 @@ func TestMoveIgnoresNoNamedKey(t *testing.T) {
 	m := newInnerMove(t, 0)
 	m.primary.Do(t, "SADD charged a", "SET paid:b 1", "ZADD seen 1 c")
 	m.run("charged", "paid:*", "seen")
-	if answer := m.takes(redismove.Switch, ""); !strings.Contains(fmt.Sprint(answer.Cautions), `the zset "seen"`) {
-		t.Errorf("the cautions are %q", answer.Cautions)
-	}
+	m.takes(redismove.Switch, `the zset "seen"`)
+	m.takes(redismove.Switch, "", "ids")
 	m.knows("a", "paid:b")
 }
 

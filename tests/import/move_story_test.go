@@ -16,6 +16,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/redistest"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -25,12 +26,14 @@ var (
 	moveStop     = flag.Duration("move-stop", 0, "for how long its writes may stop; 0: any time")
 
 	consoleBlock = regexp.MustCompile("(?ms)^```console\n(.*?)^```")
+	firstBlock   = regexp.MustCompile("(?s)\\A.*?```console\n(.*?)```")
+	figures      = regexp.MustCompile(`[\d.]+ (balances|ids|s\b|members?)`)
 	shownCode    = regexp.MustCompile(`accept [0-9a-f]{8}`)
 	varying      = regexp.MustCompile(`accept [0-9a-f]{8}|\d+ balances|[\d.]+ s\b`)
 )
 
-// The test types the guide while programs change the balances. It kills the mover during the first
-// copy, and Ballast's leader after the first switch.
+// The test types the guide, from its second section on, while programs change the balances. It kills
+// the mover during the first copy, and Ballast's leader after the first switch.
 func TestMoveThereBackAndThere(t *testing.T) {
 	t.Setenv("BALLAST_REDIS_KEYS", "balance:{account}")
 	c := startDev(t)
@@ -38,19 +41,13 @@ func TestMoveThereBackAndThere(t *testing.T) {
 	w := startWriters(m)
 	ours := strings.NewReplacer("old:6379", m.primary.Address, "-h old", "-u redis://"+m.primary.Address)
 	code, handovers := "", 0
-	for _, shown := range strings.Split(m.guide(consoleBlock), "$ ")[1:] {
+	m.says("ledger create usd --asset USD --scale 2", 0)
+	m.command = "ballast redis move run --match 'balance:*' --minor-units --ledger usd --connect redis://" + m.primary.Address
+	m.startMover()
+	c.waitForEntries(uint64(*moveBalances / 2))
+	m.follow()
+	for _, shown := range strings.Split(strings.TrimPrefix(m.guide(consoleBlock), m.guide(firstBlock)), "$ ")[1:] {
 		line, want, _ := strings.Cut(ours.Replace(shown), "\n")
-		if command, inBackground := strings.CutSuffix(line, " &"); inBackground {
-			m.command = command
-			m.startMover()
-			c.waitForEntries(uint64(*moveBalances / 2))
-			m.startMover()
-			continue
-		}
-		if strings.HasSuffix(line, "finish") { // Redis would take their changes again
-			w.stop()
-			m.says("redis move status --wait", 0, "0 differences")
-		}
 		w.takeLongestStop()
 		started := time.Now()
 		got, exit := m.typed(shownCode.ReplaceAllString(line, code))
@@ -72,8 +69,34 @@ func TestMoveThereBackAndThere(t *testing.T) {
 	if handovers != 3 {
 		t.Errorf("the guide has %d handovers", handovers)
 	}
+	w.stop() // Redis would take their changes again
+	m.agrees()
+	m.says("redis move finish", 0, "finished: Ballast serves.")
 	m.has("alice", 2000)
 	m.moverFinishes()
+}
+
+// The test types the first section of the guide.
+func TestMoveAsUsual(t *testing.T) {
+	m, pay := startWithDraft(t, "balance:{account}")
+	m.replicate(redistest.Start(t))
+	m.primary.Do(t, "MSET balance:alice 5000 balance:bob 0 paid:1 1 paid:2 1")
+	for _, shown := range strings.Split(m.guide(firstBlock), "$ ")[1:] {
+		line, want, _ := strings.Cut(strings.NewReplacer("old:6379", m.primary.Address, "\\\n", "").Replace(shown), "\n")
+		if command, inBackground := strings.CutSuffix(line, " &"); inBackground {
+			m.command = command
+			m.startMover()
+			continue
+		}
+		got, exit := m.typed(line)
+		if exit != 0 || figures.ReplaceAllString(got, "") != figures.ReplaceAllString(want, "") {
+			t.Fatalf("$ %s\n%sexit %d, and the guide shows\n%s", line, got, exit, want)
+		}
+	}
+	m.moverFinishes()
+	if repeat, fresh := pay("balance:alice", "paid:1"), pay("balance:alice", "paid:3"); repeat != "-1" || fresh != "10000" {
+		t.Errorf("a repeated payment: %s; a new one: %s", repeat, fresh)
+	}
 }
 
 // guide returns what the first group of a pattern matches in the guide.

@@ -99,7 +99,7 @@ func TestImportFromRedisCluster(t *testing.T) {
 // alone. A payment that came during the standby is credited when it is repeated.
 func TestMoveOverRESP3WithAnEarlyPayment(t *testing.T) {
 	m, pay := startWithDraft(t, "balance:{account}")
-	m.primary.Do(t, "ACL SETUSER mover on >secret ~* +@all -config -subscribe -client|id", "MSET balance:alice 0 balance:total 0")
+	m.primary.Do(t, "ACL SETUSER mover on >secret ~* +@all -config -subscribe -client|id", "MSET balance:alice 0 balance:total 0 paid:1 1")
 	m.command = "ballast redis move run --connect redis://mover:secret@" + m.primary.Address +
 		" --match 'balance:*' --exclude balance:total --minor-units --ledger usd --no-fence --scripts scripts.toml --ids 'paid:*'"
 	m.startMover()

@@ -176,7 +176,8 @@ func newSwitchCommand(a *cli.App) *cobra.Command {
 		Use:   "switch",
 		Short: "Stop Redis's writes, and let Ballast serve",
 		Long: "Make Redis and its replicas refuse writes, bring over the last changes, compare them, and say \"go\". Ballast then\n" +
-			"serves. If anything fails before that, Redis serves again.",
+			"serves. If anything fails before that, Redis serves again. Ids whose payments may be missing are listed as\n" +
+			"in doubt.",
 		Example: "  ballast redis move switch --dry-run\n  ballast redis move switch",
 	})
 }
@@ -208,6 +209,11 @@ func handingOver(a *cli.App, step redismove.Step, risks []string, cmd *cobra.Com
 	if step != redismove.Finish {
 		quantity.DurationVar(cmd.Flags(), &r.MaxStop, "max-stop", 10*time.Second, "give up if writes have been stopped for this long")
 	}
+	if step == redismove.Switch {
+		cmd.Flags().Lookup("dry-run").Usage = "only print the checklist"
+		quantity.DurationVar(cmd.Flags(), &r.ClaimTime, "claim-time", redismove.DefaultClaimTime,
+			"the longest time that a program takes from claiming an id to crediting")
+	}
 	addAcceptFlag(cmd, &r.Accept, risks)
 	return asking(a, cmd, func([]string) redismove.Request { return r })
 }
@@ -215,6 +221,9 @@ func handingOver(a *cli.App, step redismove.Step, risks []string, cmd *cobra.Com
 func showAnswer(a *cli.App, r redismove.Request, answer *redismove.Answer) error {
 	grid := gridOf(answer)
 	if a.Format != render.Table {
+		if len(answer.InDoubt) > 0 {
+			a.Note("warning: %s in doubt. See the field in_doubt of -o json.", render.Count(len(answer.InDoubt), "id is", "ids are"))
+		}
 		return a.Write(grid, answer)
 	}
 	if len(grid.Rows) > 0 {
@@ -222,6 +231,13 @@ func showAnswer(a *cli.App, r redismove.Request, answer *redismove.Answer) error
 			return err
 		}
 	}
+	showsChecks := r.DryRun && len(answer.Checks) > 0
+	if showsChecks {
+		for _, c := range answer.Checks {
+			cli.Sayf(a.Out, checkIndent, "%-8s  %-8s  %s", c.Topic, c.Result, c.Detail)
+		}
+	}
+	showDoubts(a, answer.InDoubt)
 	cli.Sayf(a.Out, 2, "%s", headline(r, answer))
 	if answer.Code != "" {
 		a.Note("To keep the balances of the side that serves: ballast redis move accept %s", answer.Code)
@@ -229,11 +245,32 @@ func showAnswer(a *cli.App, r redismove.Request, answer *redismove.Answer) error
 	warnings := answer.Cautions
 	if r.Step == redismove.Show || r.Step == redismove.Wait {
 		warnings = answer.Warnings
+		for _, source := range answer.IDSources {
+			a.Note("ids: %s", source)
+		}
+	}
+	if showsChecks { // they include the warnings
+		return nil
 	}
 	for _, warning := range warnings {
 		a.Note("warning: %s", warning)
 	}
 	return nil
+}
+
+// checkIndent is the width of a check's topic and result.
+const checkIndent = 20
+
+// showDoubts prints plain lines, because a table would shorten the commands on a terminal.
+func showDoubts(a *cli.App, doubts []redismove.Doubt) {
+	if len(doubts) == 0 {
+		return
+	}
+	cli.Sayf(a.Out, 2, "%s in doubt. Ballast treats such an id as paid. If your records show that its payment was not credited, "+
+		"run its command after the switch:", render.Count(len(doubts), "id is", "ids are"))
+	for _, d := range doubts {
+		fmt.Fprintf(a.Out, "  %s (%s): %s\n", cli.ShellWord(d.ID), d.Reason, d.Command)
+	}
 }
 
 func gridOf(answer *redismove.Answer) *render.Grid {
@@ -258,6 +295,9 @@ func headline(r redismove.Request, answer *redismove.Answer) string {
 	switch {
 	case word == "", answer.Error != "":
 		return answer.String()
+	case r.DryRun && r.Step == redismove.Switch && len(answer.Cautions) > 0:
+		return fmt.Sprintf("%s. The switch would go ahead, despite %s.", answer.Serving(),
+			render.Count(len(answer.Cautions), "warning", "warnings"))
 	case r.DryRun:
 		return answer.Serving() + ". Nothing is in the way."
 	case r.Step == redismove.Finish:

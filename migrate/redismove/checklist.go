@@ -1,0 +1,141 @@
+package redismove
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Check is one thing that the mover has checked before a switch.
+type Check struct {
+	// Topic is balances, ids, writers, way back or clients.
+	Topic  string `json:"topic"`
+	Result Result `json:"result"`
+	Detail string `json:"detail"`
+}
+
+// Result is the outcome of a Check.
+type Result string
+
+// Results. Only Blocks stops a switch. Accepted is a check that the operator has waived.
+const (
+	OK       Result = "ok"
+	Warning  Result = "warning"
+	Accepted Result = "accepted"
+	Blocks   Result = "blocks"
+)
+
+// checklist collects the checks of one topic after the other.
+type checklist struct {
+	accepted []string
+	topic    string
+	checks   []Check
+	// other describes something in Redis that is neither a balance nor an id; empty if there is none.
+	other string
+}
+
+func (l *checklist) add(result Result, format string, args ...any) {
+	l.checks = append(l.checks, Check{l.topic, result, fmt.Sprintf(format, args...)})
+}
+
+// risk adds a finding that blocks the switch unless the operator has accepted it. The advice ends
+// with the condition for accepting it.
+func (l *checklist) risk(name, finding, advice string) {
+	if slices.Contains(l.accepted, name) {
+		l.add(Accepted, "%s", finding)
+		return
+	}
+	l.add(Blocks, "%s. %s, switch with --accept %s", finding, advice, name)
+}
+
+// refusal adds the error of a check if it is a refusal, and returns any other error.
+func (l *checklist) refusal(result Result, err error) error {
+	if errors.As(err, new(refusalError)) {
+		l.add(result, "%v", err)
+		return nil
+	}
+	return err
+}
+
+// okIfEmpty adds a good result if the present topic has no other.
+func (l *checklist) okIfEmpty(format string, args ...any) {
+	if !slices.ContainsFunc(l.checks, func(c Check) bool { return c.Topic == l.topic }) {
+		l.add(OK, format, args...)
+	}
+}
+
+func (l *checklist) details(results ...Result) (details []string) {
+	for _, c := range l.checks {
+		if slices.Contains(results, c.Result) {
+			details = append(details, c.Detail)
+		}
+	}
+	return details
+}
+
+// checkSetup adds the checks that do not depend on the moment.
+func (m *mover) checkSetup(ctx context.Context, l *checklist) (err error) {
+	if err := m.connect(ctx); err != nil {
+		return err
+	}
+	l.other, err = m.Book.OtherData(ctx, m.conn, m.servers.primary.info, m.IDs.Names)
+	if err != nil {
+		return err
+	}
+	for _, topic := range []struct {
+		name  string
+		check func(context.Context, *checklist) error
+	}{{"ids", m.checkIDs}, {writersTopic, m.checkWriters}, {"way back", m.checkWayBack}, {"clients", m.checkClients}} {
+		l.topic = topic.name
+		if err := topic.check(ctx, l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+const writersTopic = "writers"
+
+// warn says at the start what the operator would otherwise learn at the switch.
+func (m *mover) warn(ctx context.Context) error {
+	if !m.phase.copiesFromRedis() {
+		return nil
+	}
+	l := &checklist{}
+	err := m.checkSetup(ctx, l)
+	m.board.setWarnings(slices.Concat(m.keyWarnings(), l.details(Blocks, Warning)))
+	return err
+}
+
+// checkAll runs the checklist of a switch, and refuses the switch if anything blocks it.
+func (m *mover) checkAll(ctx context.Context, r *request) error {
+	l := &checklist{accepted: r.Accept, topic: "balances"}
+	if err := errors.Join(m.checkBalances(ctx, l, r), m.checkSetup(ctx, l)); err != nil {
+		return err
+	}
+	if r.DryRun && m.NoFence { // the switch itself checks this during its stop
+		l.topic = writersTopic
+		awaitQuiet, _ := m.quietness()
+		if err := awaitQuiet(ctx); err == nil {
+			l.add(OK, "no balance has changed for %s", quietTime)
+		} else if err := l.refusal(Warning, err); err != nil {
+			return err
+		}
+	}
+	if r.DryRun {
+		r.doubts = m.presentDoubts()
+	}
+	first := func(c Check) int {
+		return slices.IndexFunc(l.checks, func(other Check) bool { return other.Topic == c.Topic })
+	}
+	r.checks = slices.SortedStableFunc(slices.Values(l.checks), func(a, b Check) int { return first(a) - first(b) })
+	for _, text := range l.details(Warning) {
+		m.caution("%s", text)
+	}
+	if obstacles := l.details(Blocks); len(obstacles) > 0 {
+		return refusef("%s", strings.Join(obstacles, ".\nAlso, "))
+	}
+	return nil
+}

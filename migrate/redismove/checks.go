@@ -1,0 +1,195 @@
+package redismove
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/redisbook"
+)
+
+// This file has the topics of the checklist.
+
+func (m *mover) checkBalances(ctx context.Context, l *checklist, r *request) error {
+	for _, err := range []error{m.checkAgreed(ctx), m.checkLag(r)(ctx), m.checkRehearsal(ctx, r.Accept)} {
+		if err := l.refusal(Blocks, err); err != nil {
+			return err
+		}
+	}
+	status := m.board.status()
+	l.okIfEmpty("%s compared, 0 differences, lag %.2f s", render.Count(status.Balances, "balance", "balances"), status.LagSeconds)
+	for _, warning := range m.keyWarnings() {
+		l.add(Warning, "%s", warning)
+	}
+	return nil
+}
+
+func (m *mover) keyWarnings() []string {
+	warnings := slices.Clone(m.Book.Warnings())
+	if shared := m.Book.SharedKeys(); len(shared) > 0 {
+		warnings = append(warnings, fmt.Sprintf("each change of the hash %q makes the mover compare all its fields, so the switch takes "+
+			"longer as the hash grows", shared[0]))
+	}
+	return warnings
+}
+
+func (m *mover) checkIDs(ctx context.Context, l *checklist) error {
+	const otherwise = "If a repeated change may take effect twice"
+	for _, reason := range m.unknownIDs() {
+		l.risk(riskIDs, reason, otherwise)
+	}
+	for _, warning := range m.IDs.Warnings {
+		l.add(Warning, "%s", warning)
+	}
+	if l.other != "" && len(m.IDs.Prefixes())+len(m.IDs.Unknown) == 0 {
+		l.add(Warning, "Redis has %s. If they remember the ids of payments, a repeated payment is credited twice after the switch. "+
+			"To bring the ids, start the mover with --scripts or --ids", l.other)
+	}
+	if !m.bringsIDs() {
+		l.okIfEmpty("no ids are brought, and Redis has nothing but balances")
+		return nil
+	}
+	for _, source := range m.IDs.Sources() {
+		if source.Missing {
+			l.risk(riskIDs, source.Text, "Check --scripts and --ids. If Redis has no such id")
+		} else {
+			l.add(OK, "%s", source.Text)
+		}
+	}
+	if m.carrier.Unread != "" {
+		l.risk(riskIDs, m.carrier.Unread, otherwise)
+	}
+	if m.carrier.Large != "" {
+		l.add(Warning, "writes stop while the mover reads all the ids in %q, because Redis does not say which are new", m.carrier.Large)
+	}
+	if n := len(m.unsettled(m.presentDoubts())); n > 0 {
+		l.add(Warning, "%s in doubt", render.Count(n, "id is", "ids are"))
+	}
+	lookalikes, err := m.IDs.Lookalikes(ctx, m.conn, m.guardIfDue)
+	for _, finding := range lookalikes {
+		l.risk(riskIDs, finding, "If those keys remember payments, add them to --ids. Otherwise")
+	}
+	return err
+}
+
+func (m *mover) checkWriters(_ context.Context, l *checklist) error {
+	if m.NoFence {
+		l.add(OK, "there is no fence, so you must stop the writers")
+	} else {
+		m.checkFence(l)
+	}
+	if m.bringsIDs() && m.IDs.HasClaims() {
+		l.add(OK, "programs may claim an id and credit afterwards, so the switch lists the claims within --claim-time as in doubt")
+	}
+	switch {
+	case l.other == "":
+	case !m.NoFence:
+		l.risk(riskOtherKeys, "the switch makes Redis refuse all writes, also to "+l.other,
+			"If programs must write there, start the mover with --no-fence. Otherwise")
+	case m.bringsIDs() && !slices.Contains(l.accepted, riskOtherKeys):
+		l.add(Warning, "Redis has %s. If they remember payments, add them to --ids. Otherwise, give --accept %s", l.other, riskOtherKeys)
+	}
+	return nil
+}
+
+func (m *mover) checkFence(l *checklist) {
+	s := m.servers
+	for _, n := range s.ours {
+		if err := s.checkFenceable(n); err != nil {
+			l.add(Blocks, "%v", err)
+		}
+	}
+	l.okIfEmpty("the fence can stop writes on the primary and %s", render.Count(len(s.ours)-1, "replica", "replicas"))
+	for _, n := range s.strangers() {
+		l.risk(riskReplicas, fmt.Sprintf("a replica is listed at %s, but the server there does not replicate from the primary, so the "+
+			"mover leaves it alone", n.server.Address()),
+			"Set replica-announce-ip and replica-announce-port. If the real replica is never promoted")
+	}
+	for _, n := range s.silent() {
+		l.risk(riskReplicas, fmt.Sprintf("a server does not answer, and would accept writes if it came back as a primary (%v)", n.err),
+			"If it is gone for good")
+	}
+	if s.primary.isRedis6() {
+		l.risk(riskScripts, "Redis 6 cannot refuse the writes of Lua scripts",
+			"If no script changes balances, or if you have stopped those scripts")
+	}
+}
+
+func (m *mover) checkWayBack(ctx context.Context, l *checklist) error {
+	switch err := m.tryWayBack(ctx); {
+	case err == nil:
+		l.add(OK, "Redis runs the mover's transactions and scripts")
+	case isCrossSlot(err):
+		l.add(Warning, "the database is sharded, so going back writes key by key, and cannot stop another mover's writes. "+
+			"Never run two movers at a time")
+	case errors.As(err, new(redis.Error)):
+		l.add(Warning, "going back would fail, because Redis answers: %v. Allow WATCH, MULTI, EXEC and EVAL", err)
+	default:
+		return err
+	}
+	return nil
+}
+
+// checkClients says what programs must change. They may use another door after the switch, so
+// nothing here blocks it.
+func (m *mover) checkClients(ctx context.Context, l *checklist) error {
+	m.checkMembers(ctx, l)
+	if database := m.Book.Server.Database(); database != 0 {
+		l.add(Warning, "programs use database %d, but Ballast has only database 0 and refuses SELECT %d. Remove the number from their URLs",
+			database, database)
+	}
+	own := 1
+	if m.bringsIDs() {
+		own++
+	}
+	if n, err := strconv.Atoi(m.servers.primary.info["tracking_clients"]); err == nil && n > own {
+		l.add(Warning, "%s CLIENT TRACKING, which Ballast refuses. Switch off client-side caching in your programs",
+			render.Count(n-own, "other connection uses", "other connections use"))
+	}
+	if forms := m.IDs.PlainForms(); len(forms) > 0 {
+		l.add(Warning, "programs that claim ids without a script must stop claiming, and send each id with its change: KEY?id=%s",
+			strings.Join(forms, " or KEY?id="))
+	}
+	return nil
+}
+
+// membersPatience limits the wait for a member that is down.
+const membersPatience = 4 * time.Second
+
+// sampleAccount stands for any account.
+const sampleAccount = "ACCOUNT"
+
+// checkMembers checks that the members read the keys as the mover does.
+func (m *mover) checkMembers(ctx context.Context, l *checklist) {
+	ctx, cancel := context.WithTimeout(ctx, membersPatience)
+	defer cancel()
+	agreeing := 0
+	for _, member := range m.client.Operator().StatusOfAll(ctx) {
+		theirs, err := keys.Parse(member.Status.GetRedisKeys())
+		if err != nil || member.Status.GetRedisAddress() == "" { // it may be down, or too old to say
+			continue
+		}
+		for _, at := range m.Book.Rules.Locations(sampleAccount) {
+			at.Decimals = at.Decimals || m.Book.Unit == redisbook.Major && m.Book.Scale > 0
+			if !slices.Contains(theirs.Locations(sampleAccount), at) {
+				l.add(Warning, "the member at %s has redis_keys = %q, so it would not read %q as the mover does. If Redis clients are to "+
+					"use Ballast, correct that before the switch", member.Endpoint, theirs.Text(), strings.TrimSpace(at.Key+" "+at.Field))
+				return
+			}
+		}
+		agreeing++
+	}
+	if agreeing == 0 {
+		l.add(Warning, "no member reports a redis_address to the mover. If Redis clients are to use Ballast, check that setting and redis_keys")
+		return
+	}
+	l.add(OK, "redis_keys fits on %s; each change needs an id", render.Count(agreeing, "member", "members"))
+}

@@ -1,0 +1,121 @@
+package redismove
+
+import (
+	"context"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// DefaultClaimTime is the longest time that a program is taken to need from claiming an id to
+// moving the money.
+const DefaultClaimTime = 10 * time.Second
+
+// settledPrefix makes the id under which an operator books the payment of an id in doubt.
+const settledPrefix = "settled:"
+
+// Why an id is in doubt.
+const (
+	// Released: Redis has lost the id before its expiry.
+	Released = "released"
+	// Recent: the id was claimed so shortly before writes stopped that its payment may be missing.
+	Recent = "recent"
+)
+
+// Doubt is an id that Ballast takes for applied, although its money may not have moved.
+type Doubt struct {
+	ID     string `json:"id"`
+	Reason string `json:"reason"`
+	// Command books the payment, once its account and amount are filled in.
+	Command string `json:"command"`
+}
+
+// doubtNotes keep the ids in doubt for a mover that is started again.
+type doubtNotes struct {
+	Reasons map[string]string // by id
+	// Since is set from just before writes stop until all claims of that moment have been read.
+	// Claims from this time on are in doubt.
+	Since time.Time `json:",omitzero"`
+}
+
+func (m *mover) doubtsPath() string { return filepath.Join(m.Dir, "doubts.json") }
+
+func (m *mover) loadDoubts() error {
+	m.doubts.Reasons = map[string]string{}
+	err := load(m.doubtsPath(), &m.doubts)
+	m.board.setDoubts(m.doubts.Reasons)
+	return err
+}
+
+// awaitClaims waits until the claims that the mover has found, and whose age it does not know, are
+// too old to be in doubt.
+func (m *mover) awaitClaims(ctx context.Context, r *request) error {
+	left := func() time.Duration { return r.ClaimTime - time.Since(m.idsScanned) }
+	if !m.bringsIDs() || !m.IDs.HasClaims() || left() <= 0 {
+		return nil
+	}
+	m.board.note("The switch waits %.1f s, because the mover does not know how old the first claims are (--claim-time).", left().Seconds())
+	for left() > 0 {
+		if err := inOrder(ctx, r.checkWanted, m.pass, func(ctx context.Context) error { return sleep(ctx, passEvery) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// openDoubts notes that writes are about to stop. A stop can cut a claim off from its payment even
+// if the switch then fails, or the mover is killed.
+func (m *mover) openDoubts(since time.Time) error {
+	if !m.bringsIDs() {
+		return nil
+	}
+	m.doubts.Since = since
+	return m.saveDoubts(since)
+}
+
+// closeDoubts completes the list after a stop. All ids must have been read since that stop.
+func (m *mover) closeDoubts() error {
+	since := m.doubts.Since
+	if since.IsZero() {
+		return nil
+	}
+	m.doubts.Since = time.Time{}
+	return m.saveDoubts(since)
+}
+
+func (m *mover) saveDoubts(since time.Time) error {
+	m.doubts.Reasons = m.presentDoubts()
+	for _, id := range m.carrier.ClaimedSince(since) {
+		m.doubts.Reasons[id] = Recent
+	}
+	m.board.setDoubts(m.doubts.Reasons)
+	return store(m.doubtsPath(), m.doubts)
+}
+
+// presentDoubts returns the claims that earlier stops may have cut off, and those that are released
+// now. A program may have claimed an id again that was released earlier.
+func (m *mover) presentDoubts() map[string]string {
+	reasons := map[string]string{}
+	for _, id := range m.carrier.Released() {
+		reasons[id] = Released
+	}
+	for id, reason := range m.doubts.Reasons {
+		if reason == Recent {
+			reasons[id] = Recent
+		}
+	}
+	return reasons
+}
+
+// unsettled lists the ids in doubt whose payments no operator has booked.
+func (m *mover) unsettled(reasons map[string]string) (doubts []Doubt) {
+	for _, id := range slices.Sorted(maps.Keys(reasons)) {
+		if !m.feed.isSettled(id) {
+			doubts = append(doubts, Doubt{id, reasons[id], "ballast credit ACCOUNT AMOUNT --id " + activity.ShellWord(settledPrefix+id)})
+		}
+	}
+	return doubts
+}

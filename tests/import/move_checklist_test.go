@@ -1,0 +1,133 @@
+package importtest
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/ballastdb/ballast/doors/redis/scripts"
+)
+
+// Three scripts get the keys of their ids from the program. --ids forgets one pattern at a time.
+func TestMoveNamesAForgottenPattern(t *testing.T) {
+	const inHash = `if redis.call('HSETNX', KEYS[2], ARGV[2], 1) == 0 then return -1 end
+return redis.call('INCRBY', KEYS[1], ARGV[1])`
+	const twin = paymentScript + " -- bonuses"
+	m := newMove(t, startDev(t, oneNode), 0)
+	var text string
+	for source, id := range map[string]string{paymentScript: "KEYS[2]", twin: "KEYS[2]", inHash: "KEYS[2] .. ':' .. ARGV[2]"} {
+		text += fmt.Sprintf("[[script]]\nsha1 = %q\nsource = %q\nid = %q\ndo = 'credit'\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\n"+
+			"applied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), source, id)
+	}
+	m.check(os.WriteFile(filepath.Join(m.dir, "scripts.toml"), []byte(text), 0o600))
+	m.says("ledger create usd --asset USD --scale 2", 0)
+	m.command = "ballast redis move run --keys 'b:{account}' --ledger usd --no-fence --scripts scripts.toml --connect redis://" +
+		m.primary.Address
+	m.primary.Do(t, "MSET b:alice 5000 paid:1 1 bonus:1 1 session:1 x", "HSET transfers:alice tr_1 1")
+
+	m.follow("--ids 'paid:*,bonus:*'")
+	m.says("redis move switch", 1, "script "+scripts.Hash(inHash)[:8]+" keeps no id as hash fields", "--accept ids")
+	m.follow("--ids 'paid:*,transfers:*'")
+	m.says("redis move switch", 1, `look like the ids of script `+scripts.Hash(twin)[:8]+`, such as ["bonus:1"]`, "--accept ids")
+	m.follow("--ids 'paid:*,bonus:*,transfers:*'")
+	m.says("redis move switch --dry-run", 0, "ids ok the pattern 'transfers:*' has 1 id as hash fields, from script",
+		`writers warning Redis has other keys such as "session:1"`)
+	m.doubtsAre("switch")
+
+	m.says("credit alice 1.00 --id transfers:alice:tr_2", 0)
+	m.says("credit alice 1.00 --id paid:alice:2", 0)
+	m.says("redis move back", 0, "back:")
+	m.answers("HGET transfers:alice tr_2", "1")
+	m.answers("GET paid:alice:2", "1")
+	m.answers("EXISTS transfers:alice:tr_2 paid:alice", "0")
+
+	// A third pattern of strings is one more than the two scripts can vouch for.
+	m.primary.Do(t, "SET claimed:1 1")
+	m.follow("--ids 'paid:*,bonus:*,transfers:*,claimed:*'")
+	m.primary.Do(t, "DEL claimed:1")
+	m.doubtsAre("switch --claim-time 1ms", "claimed:1 released")
+}
+
+func moveWithWarnings(m *move) {
+	m.primary.Do(m.t, "SELECT 2", "SET b:wim 2000", "ACL SETUSER mover on >sesame ~* &* +@all -eval")
+	_, err := m.dial(m.primary.Address).Do("CLIENT", "TRACKING", "ON")
+	m.check(err)
+	m.follow("--connect redis://mover:sesame@" + m.primary.Address + "/2")
+	out := m.says("redis move switch --dry-run", 0, "balances ok 1 balance compared", "way back warning going back would fail",
+		"clients warning programs use database 2", "1 other connection uses CLIENT TRACKING", "would go ahead, despite 4 warnings")
+	if strings.Contains(out, "Nothing is in the way") {
+		m.t.Error(out)
+	}
+	m.primary.Do(m.t, "SELECT 2", "MSET b:wim x session 1")
+	m.says("redis move switch --dry-run", 1, "balances blocks 1 account differs", "writers blocks the switch makes Redis refuse",
+		"clients warning")
+	m.says("redis move switch --dry-run --accept other-keys", 1, "writers accepted the switch makes Redis refuse")
+}
+
+// shards returns an address in front of the primary that refuses scripts with several keys, as a
+// sharded database does.
+func (m *move) shards() string {
+	listener, err := new(net.ListenConfig).Listen(m.t.Context(), "tcp", "127.0.0.1:0")
+	m.check(err)
+	var relays sync.WaitGroup
+	m.t.Cleanup(func() {
+		m.killMover()
+		listener.Close()
+		relays.Wait()
+	})
+	relay := func(caller net.Conn) {
+		defer caller.Close()
+		server, err := new(net.Dialer).DialContext(m.t.Context(), "tcp", m.primary.Address)
+		if err != nil {
+			return
+		}
+		defer server.Close()
+		relays.Go(func() {
+			for answers := bufio.NewReader(server); ; {
+				line, err := answers.ReadString('\n')
+				if strings.HasPrefix(line, "-ERR unknown command 'CROSSSLOT'") {
+					line = "-CROSSSLOT Keys in request don't hash to the same slot\r\n"
+				}
+				if _, lost := io.WriteString(caller, line); err != nil || lost != nil {
+					return
+				}
+			}
+		})
+		for in, out := redis.NewConn(caller, 0, 0), redis.NewConn(server, 0, 0); ; {
+			words, err := redis.Strings(in.Receive())
+			if err != nil {
+				return
+			}
+			if words[0] == "EVAL" && words[2] != "1" {
+				words = []string{"CROSSSLOT"}
+			}
+			if out.Send(words[0], redis.Args{}.AddFlat(words[1:])...) != nil || out.Flush() != nil {
+				return
+			}
+		}
+	}
+	relays.Go(func() {
+		for caller, err := listener.Accept(); err == nil; caller, err = listener.Accept() {
+			relays.Go(func() { relay(caller) })
+		}
+	})
+	return listener.Addr().String()
+}
+
+func moveBackToShards(m *move) {
+	m.primary.Do(m.t, "MSET b:sha 1000 b:shi 1000 shard:1 1")
+	m.follow("--no-fence --ids 'shard:*' --connect redis://" + m.shards())
+	m.says("redis move switch --claim-time 1ms", 0, "go:", "the database is sharded")
+	m.says("transfer sha shi 1.00 --id shard:2", 0)
+	m.says("redis move back", 0, "back:")
+	m.answers("MGET b:sha b:shi shard:2", "[900 1100 1]")
+	m.agrees()
+}
