@@ -23,8 +23,10 @@ import (
 const Version = 6
 
 const (
-	// perPage is how many keys or members one round trip to Redis reads.
-	perPage = 1000
+	// perPage is how many keys one round trip to Redis reads. membersPerPage is larger, because
+	// writes are stopped while a set is read for the last time.
+	perPage        = 1000
+	membersPerPage = 5000
 	// perCall is how many ids one call brings to Ballast.
 	perCall = limits.Batch / 2
 	// maxValue limits how many bytes of a marker's value are read.
@@ -111,11 +113,17 @@ func (c *Carrier) Bring(ctx context.Context, conn redis.Conn, keys []string) err
 
 // scan passes on each page of SCAN, or of the same command for a key.
 func scan(ctx context.Context, conn redis.Conn, command string, key redis.Args, glob string, take func([]string) error) error {
+	count := perPage
+	if key != nil {
+		count = membersPerPage
+	}
 	for cursor := "0"; ; {
 		var page []string
-		reply, err := redis.Values(redis.DoContext(conn, ctx, command, key.Add(cursor, "MATCH", glob, "COUNT", perPage)...))
+		reply, err := redis.Values(redis.DoContext(conn, ctx, command, key.Add(cursor, "MATCH", glob, "COUNT", count)...))
 		if err == nil {
-			_, err = redis.Scan(reply, &cursor, &page)
+			var items any // Scan would convert each item by reflection
+			_, err = redis.Scan(reply, &cursor, &items)
+			page, err = redis.Strings(items, err)
 		}
 		if err != nil {
 			return fmt.Errorf("read ids with %s: %w", command, err)
