@@ -32,7 +32,7 @@ type checklist struct {
 	accepted []string
 	topic    string
 	checks   []Check
-	// other describes something in Redis that is neither a balance nor an id; empty if there is none.
+	// other describes something in Redis that is neither a balance nor an id, if it has any.
 	other string
 }
 

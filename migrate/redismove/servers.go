@@ -40,7 +40,7 @@ type serverNotes struct {
 	Keys      string // the rules and the unit
 	// Fences has a note for each process with the fence, by its run id.
 	Fences map[string]fenceNote
-	// Rewritten has the addresses of the servers whose files may have been rewritten with the fence.
+	// Rewritten has the addresses of servers whose files may have been rewritten with the fence.
 	Rewritten map[string]bool
 }
 

@@ -134,9 +134,9 @@ type webhook struct {
 	inRedis, tooSlow bool
 }
 
-// handler claims a payment's id in Redis, credits, and releases the claim if that fails. If one side
-// refuses writes, it turns to the other. A payment that fails is delivered again later, and so are
-// some that succeed.
+// handler claims a payment's id in Redis, credits, and releases the claim if that fails. If one
+// side refuses writes, it turns to the other. A payment that fails is delivered again later, and so
+// are some that succeed.
 type handler struct {
 	client    *client.Client
 	conn      redis.Conn

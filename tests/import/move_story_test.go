@@ -32,8 +32,8 @@ var (
 	varying      = regexp.MustCompile(`accept [0-9a-f]{8}|\d+ balances|[\d.]+ s\b`)
 )
 
-// The test types the guide, from its second section on, while programs change the balances. It kills
-// the mover during the first copy, and Ballast's leader after the first switch.
+// The test types the guide, from its second section on, while programs change the balances. It
+// kills the mover during the first copy, and Ballast's leader after the first switch.
 func TestMoveThereBackAndThere(t *testing.T) {
 	t.Setenv("BALLAST_REDIS_KEYS", "balance:{account}")
 	c := startDev(t)
