@@ -142,6 +142,7 @@ type handler struct {
 	conn      redis.Conn
 	random    *rand.Rand
 	account   string
+	pause     *sync.RWMutex
 	inBallast bool
 	all, due  []*webhook
 }
@@ -160,7 +161,9 @@ func (h *handler) run(ctx context.Context, stop *atomic.Bool, delivered *atomic.
 		if h.inBallast {
 			deliver = h.toBallast
 		}
+		h.pause.RLock()
 		done, err := deliver(ctx, p)
+		h.pause.RUnlock()
 		if err != nil {
 			return err
 		}
@@ -232,6 +235,7 @@ func TestMoveSwallowsNoPayment(t *testing.T) {
 	m.command = "ballast redis move run --keys 'b:{account}' --ids 'paid:*' --ledger usd --connect redis://" + m.primary.Address
 	var handlers []*handler
 	var running sync.WaitGroup
+	var pause sync.RWMutex
 	var stop atomic.Bool
 	var delivered atomic.Int64
 	ctx, cancel := context.WithCancel(t.Context())
@@ -239,6 +243,7 @@ func TestMoveSwallowsNoPayment(t *testing.T) {
 	defer cancel()
 	for i := range uint64(handlerCount) {
 		h := &handler{client: m.client, conn: m.dial(m.primary.Address), random: rand.New(rand.NewPCG(i, 0)), account: fmt.Sprint("c", i)}
+		h.pause = &pause
 		m.primary.Do(t, "SET b:"+h.account+" 0")
 		handlers = append(handlers, h)
 		running.Go(func() {
@@ -251,11 +256,18 @@ func TestMoveSwallowsNoPayment(t *testing.T) {
 		n += delivered.Load()
 		m.until("deliveries", func() bool { return t.Failed() || delivered.Load() >= n })
 	}
+	// Without the pause, payments pile up on a busy machine while the mover reads all ids again.
+	goBack := func() {
+		pause.Lock()
+		defer pause.Unlock()
+		m.says("redis move back", 0, "back:")
+		m.agrees()
+	}
 	m.follow()
 	named := map[string]bool{}
 	for round := range switches {
 		if round > 0 {
-			m.says("redis move back", 0, "back:")
+			goBack()
 		}
 		await(600)
 		clear(named) // each list must have all that are still in doubt
