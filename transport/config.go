@@ -81,6 +81,10 @@ type Config struct {
 	Tell func() FollowerStatus
 	// Clock answers ReadClock. Default time.Now.
 	Clock func() time.Time
+	// Times returns the two times that a leader sends with its appends, and LeaderTimes gets them on
+	// the other members: see AppendEntriesRequest. Neither may wait. Default: no times are sent.
+	Times       func() (cluster, median int64)
+	LeaderTimes func(cluster, median int64)
 	// Checkpoints answers another member that compares its state with this one's, newest first.
 	// Default: none.
 	Checkpoints func() []Checkpoint
@@ -300,6 +304,12 @@ func (c *Config) hooks() {
 	}
 	if c.Clock == nil {
 		c.Clock = time.Now
+	}
+	if c.Times == nil {
+		c.Times = func() (cluster, median int64) { return 0, 0 }
+	}
+	if c.LeaderTimes == nil {
+		c.LeaderTimes = func(int64, int64) {}
 	}
 	if c.Strain == nil {
 		c.Strain = func() float64 { return 1 }

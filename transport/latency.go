@@ -52,9 +52,10 @@ func (h *reportedLatency) read(now time.Time) float64 {
 // whichever is higher.
 func (t *Transport) LatencyRatio() float64 { return max(t.config.Strain(), t.heard.read(time.Now())) }
 
-// appendMessage encodes an append and adds the latency ratio.
+// appendMessage encodes an append and adds the latency ratio and the leader's times.
 func (p *peer) appendMessage(r *raft.AppendEntriesRequest) *raftv1.AppendEntriesRequest {
 	m := appendToWire(p.leaderEnvelope(), r)
 	m.CommitStrain = uint32(min(p.transport.config.Strain()*100, math.MaxUint32))
+	m.ClusterTime, m.MedianTime = p.transport.config.Times()
 	return m
 }

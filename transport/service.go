@@ -147,6 +147,9 @@ func (s *service) AppendEntries(ctx context.Context, m *raftv1.AppendEntriesRequ
 		return nil, err
 	}
 	s.transport.heard.note(m, time.Now())
+	if m.GetTerm() >= s.transport.config.CurrentTerm() { // a former leader may have slept
+		s.transport.config.LeaderTimes(m.GetClusterTime(), m.GetMedianTime())
+	}
 	if len(m.GetEntries()) > 0 {
 		if err := s.transport.config.Room(); err != nil {
 			return nil, raftError(err)

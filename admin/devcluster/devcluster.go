@@ -197,11 +197,12 @@ func (m *Member) writeConfig(config Config) error {
 		HTTPAddress     string `toml:"http_address"`
 		RedisAddress    string `toml:"redis_address"`
 		LogFormat       string `toml:"log_format"`
+		ClockStepLimit  string `toml:"clock_step_limit"` // a laptop may sleep for any time
 		ListenHost      string `toml:"listen_host,omitempty"`
 		WithoutTLS      string `toml:"listen_without_tls,omitempty"`
 	}{
 		m.DataDir(), m.ClientAddress, m.MemberAddress, m.OperatorAddress, m.HTTPAddress, m.RedisAddress,
-		"text", config.ListenHost, withoutTLS,
+		"text", "unlimited", config.ListenHost, withoutTLS,
 	})
 	if err != nil {
 		return err

@@ -85,3 +85,6 @@ func CheckTestTime(field string, at int64) error {
 // The state refuses anything more than a minute ahead of log time, and cannot forget that refusal
 // until the operation's time has come.
 const MaxIssuedAhead = time.Hour
+
+// MaxEarly is how far ahead of log time an operation may be issued. Beyond that it is TOO_EARLY.
+const MaxEarly = time.Minute

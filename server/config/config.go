@@ -82,6 +82,9 @@ type Config struct {
 	HeartbeatTimeout time.Duration
 	// ElectionTimeout is how long a candidate waits for votes. It is at least HeartbeatTimeout.
 	ElectionTimeout time.Duration
+	// ClockStepLimit is the largest step forward of the voters' clocks that log time follows by
+	// itself. 0 means that there is no limit.
+	ClockStepLimit time.Duration
 	// DiskLow is how many bytes should be free on the data directory's disk. DiskReserve is the
 	// size of a file that reserves space for when the disk is full. 0 turns this off, and
 	// resources.Auto means a part of the disk.

@@ -128,6 +128,10 @@ func Keys() []Key {
 			}, 50*time.Millisecond, time.Minute),
 		},
 		{
+			"clock_step_limit", "2h", "largest step of the members' clocks that log time follows by itself, 1m to 87600h, or unlimited",
+			clockStepLimit,
+		},
+		{
 			"disk_low", "auto", "free space below which the disk is low: a size such as 512MiB, 0 for never, or auto", size(func(c *Config) *int64 {
 				return &c.DiskLow
 			}),
@@ -144,6 +148,17 @@ func Keys() []Key {
 			}, 100*time.Millisecond, 10*time.Minute),
 		},
 	}, loginKeys()...)
+}
+
+func clockStepLimit(c *Config, v string) error {
+	if strings.EqualFold(v, "unlimited") {
+		c.ClockStepLimit = 0
+		return nil
+	}
+	if err := duration(func(c *Config) *time.Duration { return &c.ClockStepLimit }, time.Minute, 10*365*24*time.Hour)(c, v); err != nil {
+		return fmt.Errorf("%w, or unlimited", err)
+	}
+	return nil
 }
 
 func redisKeys(c *Config, v string) (err error) {

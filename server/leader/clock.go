@@ -3,8 +3,6 @@ package leader
 import (
 	"cmp"
 	"context"
-	"errors"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,13 +10,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/cluster"
 )
-
-// ClockReader reads another member's clock.
-type ClockReader interface {
-	ReadClock(ctx context.Context, id raft.ServerID, address raft.ServerAddress) (time.Time, error)
-}
 
 // ClockConfig configures a Clock. Zero times mean the defaults.
 type ClockConfig struct {
@@ -32,6 +26,8 @@ type ClockConfig struct {
 	Logger  hclog.Logger
 	// State says whether the cluster has a test clock. nil: it has none.
 	State TestClockState
+	// StepLimit is the largest step forward that the time follows by itself. 0: there is no limit.
+	StepLimit time.Duration
 	// Timeout bounds reading the clocks. Default 500 ms.
 	Timeout time.Duration
 	// Grace is how long to wait for voters beyond a majority. Default 20 ms.
@@ -40,35 +36,36 @@ type ClockConfig struct {
 	Tolerance time.Duration
 }
 
-// Clock is the time for a leader's stamps: the median of the voters' clocks, so that no single
-// wrong clock can change it.
+// Clock is the cluster's time. It follows the median of the voters' clocks, so that no single wrong
+// clock can change it.
 //
 //	time = offset + elapsed
 //
-// The offset is set when a term begins, and then adjusted regularly. In between, only elapsed time
-// counts. At the beginning of a term, the time may step forward, but never behind the last leader's
-// stamps. Within a term, an adjustment makes it run at most at double or at half speed, so a jump
-// of the median takes effect slowly.
+// The leader adjusts the offset regularly, and in between only elapsed time counts. If the median
+// is ahead, the time steps forward to it, unless that is further than StepLimit: see clock_step.go.
+// If the median is behind, the time runs at half speed. The other members take the time from their
+// leader, and continue it when they are elected: see clock_follow.go.
 //
 // If the cluster has a test clock, its time counts instead: see clock_stopped.go.
 type Clock struct {
 	cfg   ClockConfig
 	start atomic.Int64 // see StartAt
+	// reading is held while the voters' clocks are read, so that readings take effect in order.
+	reading wait.Mutex
 
-	mu       sync.Mutex
-	term     uint64        // for which the offset was set; 0: never
+	mu   sync.Mutex
+	term uint64 // for which the offset was set; 0: never
+	// known is set once a majority of the clocks has agreed, here or at a leader. Until then there
+	// is no time to compare a step with.
+	known    bool
 	offset   time.Duration // Unix time minus elapsed
+	median   time.Duration // the same for the median of the voters' clocks
 	adjusted time.Duration // elapsed time at the last setting
 	logTime  int64         // latest seen, Unix nanoseconds
 	seenAt   time.Duration // elapsed time when it was first seen
 	view     clocks        // the last reading of the voters' clocks
-}
-
-// clocks has the voters' clocks as offsets to Elapsed.
-type clocks struct {
-	known   bool
-	median  time.Duration
-	offsets map[raft.ServerID]*time.Duration // nil: no answer
+	readings uint64        // how many readings have begun
+	own      time.Duration // offset of this member's clock at the last reading
 }
 
 // NewClock returns a Clock that shows the member's own time until it is set.
@@ -90,7 +87,7 @@ func (c *Clock) Now() time.Time {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.term == 0 {
+	if c.term == 0 && !c.known {
 		return c.cfg.Own()
 	}
 	return time.Unix(0, int64(c.offset+c.cfg.Elapsed()))
@@ -117,113 +114,77 @@ func (c *Clock) Observe(logTime int64) {
 }
 
 // Set reads the voters' clocks and sets the time for term, or adjusts it if it was already set.
-// After an error, the time is unchanged.
+// Callers that wait at the same time share one reading, which begins after their calls. After an
+// error, the time is unchanged.
 func (c *Clock) Set(ctx context.Context, term uint64) error {
-	view, own, err := c.median(ctx)
+	c.mu.Lock()
+	before := c.readings
+	c.mu.Unlock()
+	if err := c.reading.LockWithin(ctx); err != nil {
+		return err
+	}
+	defer c.reading.Unlock()
+	if !c.beginReading(term, before) {
+		return nil
+	}
+	own := c.ownOffset()
+	view, err := c.readVoters(ctx)
 	if err != nil {
 		return err
 	}
-	median := view.median
-	if off := own - median; off.Abs() > c.cfg.Tolerance {
+	if off := own - c.adjust(term, view, own); off.Abs() > c.cfg.Tolerance {
 		c.cfg.Logger.Warn("this member's clock is off: correct it; proposals carry the median of the voters' clocks", "off", off)
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	now := c.cfg.Elapsed()
-	c.view = view
-	if c.term == term {
-		since := now - c.adjusted
-		median = min(max(median, c.offset-since/2), c.offset+since)
-	} else if c.logTime > 0 {
-		// The last leader's time, continued to now. After a restart, the log is read faster than it
-		// was written, so this lies in the past.
-		median = max(median, time.Duration(c.logTime)-c.seenAt)
-	}
-	c.term, c.offset, c.adjusted = term, median, now
 	return nil
 }
 
-var errNoClocks = errors.New("no majority of the voters reported its time")
-
-// median reads the voters' clocks and returns them, with their median and this member's own clock,
-// as offsets to Elapsed. For an even number, it takes the lower of the two middle values: if one of
-// two clocks is far ahead, the other one counts.
-func (c *Clock) median(ctx context.Context) (view clocks, own time.Duration, err error) {
-	future := c.cfg.Raft.GetConfiguration()
-	if err := future.Error(); err != nil {
-		return view, 0, err
+// beginReading reports whether a caller still needs a reading. before is how many readings had
+// begun when it called.
+func (c *Clock) beginReading(term, before uint64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.term > term || c.term == term && c.readings > before {
+		return false
 	}
-	view.offsets = map[raft.ServerID]*time.Duration{}
-	own = time.Duration(c.cfg.Own().UnixNano()) - c.cfg.Elapsed()
-	var offsets []time.Duration
-	var others []raft.Server
-	for _, s := range future.Configuration().Servers {
-		switch {
-		case s.Suffrage != raft.Voter:
-		case s.ID == c.cfg.LocalID:
-			offsets, view.offsets[s.ID] = append(offsets, own), &own
-		default:
-			others, view.offsets[s.ID] = append(others, s), nil
+	c.readings++
+	return true
+}
+
+// adjust moves the time towards a reading of the voters' clocks, and returns the median's offset.
+func (c *Clock) adjust(term uint64, view clocks, own time.Duration) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.cfg.Elapsed()
+	low, high, _ := view.bounds()
+	if c.term != term {
+		c.beginTerm(term, low, now)
+	}
+	if !c.known {
+		c.median = c.offset
+	}
+	// The median moves only as far as a majority proves. So one wrong clock changes nothing even if
+	// another voter does not answer.
+	c.median = min(max(c.median, low), high)
+	if step := c.median - c.offset; !c.tooFarBehind() {
+		c.offset += max(step, -(now-c.adjusted)/2)
+		if c.known && step > c.cfg.Tolerance {
+			c.cfg.Logger.Info("the voters' clocks have stepped forward, and log time follows them", "step", step)
 		}
 	}
-	voters := len(offsets) + len(others)
-	for _, r := range c.ask(ctx, others, voters/2+1-len(offsets)) {
-		offsets, view.offsets[r.id] = append(offsets, r.offset), &r.offset
-	}
-	if len(offsets) < voters/2+1 {
-		return view, 0, errNoClocks
-	}
-	slices.Sort(offsets)
-	view.known, view.median = true, offsets[(len(offsets)-1)/2]
-	return view, own, nil
+	c.known = c.known || view.settled(c.cfg.Tolerance)
+	c.view, c.own, c.adjusted = view, own, now
+	return c.median
 }
 
-// clockReading is the reading of one member's clock.
-type clockReading struct {
-	id     raft.ServerID
-	offset time.Duration
-}
-
-// ask reads the other voters' clocks. It returns all of them, or those read in time once there are
-// enough.
-func (c *Clock) ask(ctx context.Context, others []raft.Server, enough int) []clockReading {
-	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
-	var reading sync.WaitGroup
-	defer reading.Wait()
-	defer cancel()
-	answers := make(chan *clockReading, len(others))
-	for _, s := range others {
-		reading.Go(func() { answers <- c.read(ctx, s) })
+// beginTerm chooses the time from which a term starts. The caller holds mu.
+func (c *Clock) beginTerm(term uint64, low, now time.Duration) {
+	c.term = term
+	if !c.known {
+		c.offset, c.adjusted = low, now
 	}
-	var readings []clockReading
-	var grace <-chan time.Time
-	if enough <= 0 {
-		grace = time.After(c.cfg.Grace)
+	if c.logTime > 0 {
+		// The last leader's time, continued to now. After a restart, the log is read faster than it
+		// was written, so this lies in the past.
+		c.offset = max(c.offset, time.Duration(c.logTime)-c.seenAt)
 	}
-	for range others {
-		select {
-		case answer := <-answers:
-			if answer == nil {
-				continue
-			}
-			if readings = append(readings, *answer); len(readings) == enough {
-				grace = time.After(c.cfg.Grace)
-			}
-		case <-grace:
-			return readings
-		}
-	}
-	return readings
-}
-
-// read returns the offset of one member's clock, or nil if it does not answer. It assumes that the
-// clock was read half-way between question and answer.
-func (c *Clock) read(ctx context.Context, s raft.Server) *clockReading {
-	asked := c.cfg.Elapsed()
-	told, err := c.cfg.Members.ReadClock(ctx, s.ID, s.Address)
-	if err != nil {
-		c.cfg.Logger.Debug("a member did not report its time", "member", s.ID, "error", err)
-		return nil
-	}
-	return &clockReading{s.ID, time.Duration(told.UnixNano()) - (asked+c.cfg.Elapsed())/2}
 }

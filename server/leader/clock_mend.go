@@ -21,11 +21,16 @@ func (c *Clock) Mend(ctx context.Context, term uint64, forward time.Duration) (t
 	if c.TestTime() != 0 {
 		return 0, outcome.Precondition("this cluster has a test clock, which does not follow the voters' clocks: use ballast clock advance")
 	}
-	view, _, err := c.median(ctx)
+	if err := c.reading.LockWithin(ctx); err != nil {
+		return 0, outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
+	}
+	defer c.reading.Unlock()
+	view, err := c.readVoters(ctx)
 	if err != nil {
 		return 0, outcome.Retryable("the voters' clocks cannot be read: %v", err)
 	}
-	if failure := c.agree(view); failure != nil {
+	median, _, _ := view.bounds()
+	if failure := c.agree(view, median); failure != nil {
 		return 0, failure
 	}
 	c.mu.Lock()
@@ -33,7 +38,7 @@ func (c *Clock) Mend(ctx context.Context, term uint64, forward time.Duration) (t
 	if c.term != term {
 		return 0, outcome.NotReady()
 	}
-	step := view.median - c.offset
+	step := median - c.offset
 	slack := max(c.cfg.Tolerance, forward.Abs()/100)
 	switch {
 	case step < -c.cfg.Tolerance:
@@ -46,16 +51,17 @@ func (c *Clock) Mend(ctx context.Context, term uint64, forward time.Duration) (t
 			"and give the current value", step.Round(time.Millisecond), forward)
 	}
 	c.cfg.Logger.Warn("an operator moves log time forward", "step", step)
-	c.view, c.offset, c.adjusted = view, view.median, c.cfg.Elapsed()
+	c.view, c.adjusted = view, c.cfg.Elapsed()
+	c.offset, c.median = median, median
 	return step, nil
 }
 
 // agree returns nil if the clocks of a majority of the voters are within the tolerance of the
 // median.
-func (c *Clock) agree(view clocks) *outcome.Failure {
+func (c *Clock) agree(view clocks, median time.Duration) *outcome.Failure {
 	near := 0
 	for _, offset := range view.offsets {
-		if offset != nil && (*offset-view.median).Abs() <= c.cfg.Tolerance {
+		if offset != nil && (*offset-median).Abs() <= c.cfg.Tolerance {
 			near++
 		}
 	}
@@ -72,18 +78,18 @@ func (c *Clock) Status(term uint64, leads bool) *ballastv1.ClockStatus {
 	s := &ballastv1.ClockStatus{Own: c.cfg.Own().UnixNano(), TestTime: c.TestTime()}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !leads || c.term != term || !c.view.known {
+	if !leads || c.term != term || c.term == 0 {
 		return s
 	}
 	now := c.cfg.Elapsed()
-	s.Cluster, s.Median = int64(c.offset+now), int64(c.view.median+now)
+	s.Cluster, s.Median = int64(c.offset+now), int64(c.median+now)
 	if s.TestTime != 0 {
 		s.Cluster = s.Median // there is nothing to correct
 	}
 	for id, offset := range c.view.offsets {
 		m := &ballastv1.MemberClock{Name: cluster.Name(id)}
 		if offset != nil {
-			m.Offset = durationpb.New(*offset - c.view.median)
+			m.Offset = durationpb.New(*offset - c.median)
 		}
 		s.Members = append(s.Members, m)
 	}

@@ -47,6 +47,9 @@ type TermLoopConfig struct {
 	// returns the latest log time of the state.
 	Clock   TermClock
 	LogTime func() int64
+	// ClockJumped reports whether the clock must be adjusted before ClockPeriod has passed. May be
+	// nil.
+	ClockJumped func() bool
 	// Elected wakes the loop when leadership may have changed, so that the marker does not wait for
 	// a Tick. Raft's LeaderCh is one. May be nil.
 	Elected <-chan bool
@@ -93,6 +96,8 @@ type TermLoopConfig struct {
 // records a checkpoint. Run is its only goroutine.
 type TermLoop struct {
 	cfg TermLoopConfig
+	// woken takes a request for a step.
+	woken chan struct{}
 
 	mu         sync.Mutex
 	markerTerm uint64
@@ -117,7 +122,7 @@ func NewTermLoop(cfg TermLoopConfig) *TermLoop {
 	cfg.ClockPeriod = cmp.Or(cfg.ClockPeriod, time.Second)
 	cfg.HistoryPeriod = cmp.Or(cfg.HistoryPeriod, 10*time.Second)
 	cfg.Timeout = cmp.Or(cfg.Timeout, 5*time.Second)
-	return &TermLoop{cfg: cfg, changed: make(chan struct{})}
+	return &TermLoop{cfg: cfg, woken: make(chan struct{}, 1), changed: make(chan struct{})}
 }
 
 // Run performs the duties until ctx ends.
@@ -126,10 +131,19 @@ func (l *TermLoop) Run(ctx context.Context) {
 		l.Step(ctx, time.Now())
 		select {
 		case <-l.cfg.Elected:
+		case <-l.woken:
 		case <-time.After(wait.UntilTick(l.cfg.Tick)):
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// Wake asks for a step before the next Tick. It does not wait.
+func (l *TermLoop) Wake() {
+	select {
+	case l.woken <- struct{}{}:
+	default:
 	}
 }
 
@@ -229,7 +243,8 @@ func (l *TermLoop) survey(ctx context.Context, now time.Time) {
 // the term continues.
 func (l *TermLoop) setClock(ctx context.Context, term uint64, now time.Time) bool {
 	ready := l.cfg.Clock.Ready(term)
-	if ready && now.Sub(l.clockSet) < l.cfg.ClockPeriod {
+	jumped := l.cfg.ClockJumped != nil && l.cfg.ClockJumped()
+	if ready && !jumped && now.Sub(l.clockSet) < l.cfg.ClockPeriod {
 		return true
 	}
 	l.clockSet = now

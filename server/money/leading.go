@@ -16,7 +16,10 @@ func (m *Service) mayWrite(ctx context.Context) *outcome.Failure {
 		return m.hinted(failure)
 	}
 	m.awaitLeader(ctx)
-	return m.leadsAndIsReady()
+	if failure := m.leadsAndIsReady(); failure != nil {
+		return failure
+	}
+	return m.checkClock(ctx, false)
 }
 
 // readyWait is how long a call waits for a new leader to become ready. It usually takes one commit.

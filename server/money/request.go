@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"math/bits"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -38,6 +39,8 @@ type admission struct {
 	// limit. The state would otherwise have to remember their refusal until their time has come.
 	latest int64
 	later  func() int64
+	// compareClocks reads the voters' clocks, and returns the cluster's time after that. May be nil.
+	compareClocks func() (now int64, _ *outcome.Failure)
 	// original returns what an entry moved that is to be reversed. Its errors are *outcome.Failure.
 	original originalFunc
 	// payment does the same for a payment that is to be charged back, and charge for a refund.
@@ -65,6 +68,9 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 		return nil, failure
 	}
 	if failure := a.replaceCodeNames(operations); failure != nil {
+		return nil, failure
+	}
+	if failure := a.followCaller(operations); failure != nil {
 		return nil, failure
 	}
 	reader, latest := operationReader{original: a.original, payment: a.payment, charge: a.charge, hasZone: a.hasZone}, a.latest
@@ -111,6 +117,23 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 		}
 	}
 	return encoded, nil
+}
+
+// isEarly reports whether the state could refuse an operation with this issue time as TOO_EARLY.
+func (a *admission) isEarly(issuedAt int64) bool {
+	return issuedAt > a.latest-int64(format.MaxIssuedAhead-format.MaxEarly)
+}
+
+// followCaller brings the time up to date if an operation seems early. Its caller may have seen a
+// step of the clocks before this leader has.
+func (a *admission) followCaller(operations []*ballastv1.Operation) *outcome.Failure {
+	early := func(p *ballastv1.Operation) bool { return a.isEarly(p.GetIssuedAt()) }
+	if a.compareClocks == nil || !slices.ContainsFunc(operations, early) {
+		return nil
+	}
+	now, failure := a.compareClocks()
+	a.now, a.latest = now, now+int64(format.MaxIssuedAhead)
+	return failure
 }
 
 // append encodes an operation and records whether history must be searched for it.

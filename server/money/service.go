@@ -84,6 +84,8 @@ type Config struct {
 	// leader has committed the marker of its term. Both only save callers a retry, and may be nil.
 	AwaitElection func(ctx context.Context)
 	Marked        func(ctx context.Context, term uint64) error
+	// Clock is the source of the Coalescer's stamps. nil: the time is always right.
+	Clock Clock
 	// Joined reports whether the state has reached the entry that added this member. Before that it
 	// may be empty, and stale reads are refused. nil: it has.
 	Joined func() bool
@@ -184,6 +186,10 @@ func (m *Service) admission(ctx context.Context) *admission {
 		version: m.cfg.Store.ClusterVersion(), // first: if it is raised meanwhile, since is the newer of the two
 		since:   m.cfg.Store.RemembersSince(), now: latest - int64(format.MaxIssuedAhead), next: m.nextAttempt,
 		latest: latest, later: m.latestIssueByLog, store: m.cfg.Store, scope: access.ScopeOf(ctx), books: m,
+		compareClocks: func() (int64, *outcome.Failure) {
+			failure := m.checkClock(ctx, true)
+			return m.cfg.Coalescer.Stamp(), failure
+		},
 		original: func(sequence uint64, madeBy string) (format.Original, *format.Extension, error) {
 			return m.original(ctx, sequence, func(e *format.Entry) bool { return m.isMeant(e, madeBy) })
 		},

@@ -14,7 +14,7 @@ func (w *wireOperations) encodeSimple(a *admission) (encoded []byte, ok bool) {
 	group := 0
 	var op format.Operation
 	for i := range w.spans {
-		if !readSimple(w.at(i), &op) || format.Validate(&op) != nil || op.IssuedAt > a.latest || !a.fits(&op) || !ids.Add(op.ID) {
+		if !readSimple(w.at(i), &op) || format.Validate(&op) != nil || a.isEarly(op.IssuedAt) || !a.fits(&op) || !ids.Add(op.ID) {
 			return nil, false
 		}
 		if !a.scope.Allows(&op, a.books) {

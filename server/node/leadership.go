@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/hashicorp/raft"
@@ -60,7 +61,7 @@ func (ls *leadership) writeProblem() string {
 	if !ls.leading() {
 		return ""
 	}
-	if refusal := ls.gate.PassWrite(); refusal != nil {
+	if refusal := cmp.Or(ls.gate.PassWrite(), ls.proposing.clock.PassWrite()); refusal != nil {
 		return refusal.Message
 	}
 	return ls.fitness.Stall()

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -23,6 +24,7 @@ import (
 	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/gate"
 	"github.com/ballastdb/ballast/server/grpcserver"
+	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/metrics"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots/pull"
@@ -42,6 +44,8 @@ type process struct {
 	calls, diskReads stopwatch.Meter
 	// started is when this process started, by the host's clock.
 	started time.Time
+	// clusterClock is nil until raft runs.
+	clusterClock atomic.Pointer[leader.Clock]
 	// starting answers callers until all parts have started.
 	starting *grpcserver.Starting
 	// undo stops what the parts have started.

@@ -29,7 +29,9 @@ type proposing struct {
 func (pr *proposing) startWriting() error {
 	pr.clock = leader.NewClock(leader.ClockConfig{
 		Own: pr.Host.Clock, Raft: pr.raft, LocalID: pr.id, Members: pr.transport, State: pr.machine, Logger: pr.Logger.Named("clock"),
+		StepLimit: pr.Config.ClockStepLimit,
 	})
+	pr.clusterClock.Store(pr.clock)
 	pr.coalescer = commit.NewCoalescer(commit.CoalescerConfig{
 		Raft: pr.raft, Now: pr.clock.Now, Logger: pr.Logger.Named("coalescer"),
 		Seal: commit.SealOperations(pr.machine.ClusterVersion), Open: commit.OpenResponse,
@@ -41,7 +43,7 @@ func (pr *proposing) startWriting() error {
 	})
 	pr.duties = leader.NewTermLoop(leader.TermLoopConfig{
 		Raft: pr.raft, Duties: pr.proposer, Clock: pr.clock, LogTime: pr.logTime, Elected: pr.raft.LeaderCh(), Self: pr.self(),
-		Announced: pr.machine.Member, FirstVersion: pr.Host.FirstVersion,
+		Announced: pr.machine.Member, FirstVersion: pr.Host.FirstVersion, ClockJumped: pr.clock.Jumped,
 		New: pr.machine.New, TestTime: pr.clock.TestTime, Survey: pr.machine.NewSurvey().Step,
 		Applied: pr.machine.Applied, Covered: pr.machine.LastCheckpointCovers, NextDue: pr.machine.NextDue, Expirable: pr.machine.Expirable,
 		Logger: pr.Logger.Named("leader"),

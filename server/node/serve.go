@@ -54,6 +54,7 @@ func (sv *services) makeServices() error {
 		Joined:       sv.inRoster, Ready: sv.proposing.readyToLead,
 		Leader: cluster.LeaderHint(sv.raft, sv.machine), Logger: sv.Logger.Named("money"), Calls: &sv.calls,
 		Abandoned: sv.security.Guard.CountAbandoned,
+		Clock:     sv.proposing.clock,
 	})
 	sv.books = money.NewBooks(money.BooksConfig{
 		Raft: sv.raft, Store: sv.machine, Gate: sv.gate, Logger: sv.Logger.Named("books"), Pace: sv.transport.Wait,

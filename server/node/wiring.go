@@ -139,6 +139,8 @@ func (n *node) openTransport() (err error) {
 		NewestSnapshot: n.snapshots.NewestIndex,
 		Journal:        integrity.JournalServer{Machine: n.machine},
 		Clock:          n.Host.Clock,
+		Times:          n.times,
+		LeaderTimes:    n.followTimes,
 		Checkpoints:    func() []transport.Checkpoint { return integrity.Checkpoints(n.machine) }, SearchHistory: n.machine.EntriesOf,
 		Census: n.parts.census.Answer, BeforeVote: n.parts.census.BeforeVote, Misaddressed: n.parts.census.NoteMisaddressed,
 		Opening: n.parts.census.Opening(), BeforeOffer: n.parts.census.BeforeOffer, BeforePreVote: n.parts.census.TakesPart,

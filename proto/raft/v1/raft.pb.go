@@ -334,7 +334,11 @@ type AppendEntriesRequest struct {
 	LeaderCommitIndex uint64                 `protobuf:"varint,8,opt,name=leader_commit_index,json=leaderCommitIndex,proto3" json:"leader_commit_index,omitempty"`
 	// Commit latency at the leader, in percent of the usual; 0: unknown. It lets the receiver's bulk
 	// work yield to callers too.
-	CommitStrain  uint32 `protobuf:"varint,9,opt,name=commit_strain,json=commitStrain,proto3" json:"commit_strain,omitempty"`
+	CommitStrain uint32 `protobuf:"varint,9,opt,name=commit_strain,json=commitStrain,proto3" json:"commit_strain,omitempty"`
+	// The leader's time for stamps, and the median of the voters' clocks, in Unix nanoseconds. Both
+	// are 0 if the leader does not know them yet, or is older than release 0.7.0.
+	ClusterTime   int64 `protobuf:"varint,10,opt,name=cluster_time,json=clusterTime,proto3" json:"cluster_time,omitempty"`
+	MedianTime    int64 `protobuf:"varint,11,opt,name=median_time,json=medianTime,proto3" json:"median_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -428,6 +432,20 @@ func (x *AppendEntriesRequest) GetLeaderCommitIndex() uint64 {
 func (x *AppendEntriesRequest) GetCommitStrain() uint32 {
 	if x != nil {
 		return x.CommitStrain
+	}
+	return 0
+}
+
+func (x *AppendEntriesRequest) GetClusterTime() int64 {
+	if x != nil {
+		return x.ClusterTime
+	}
+	return 0
+}
+
+func (x *AppendEntriesRequest) GetMedianTime() int64 {
+	if x != nil {
+		return x.MedianTime
 	}
 	return 0
 }
@@ -3045,7 +3063,7 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"extensions\x18\x05 \x01(\fR\n" +
 	"extensions\x12\x1f\n" +
 	"\vappended_at\x18\x06 \x01(\x03R\n" +
-	"appendedAt\"\xe3\x02\n" +
+	"appendedAt\"\xa7\x03\n" +
 	"\x14AppendEntriesRequest\x12-\n" +
 	"\benvelope\x18\x01 \x01(\v2\x11.raft.v1.EnvelopeR\benvelope\x12'\n" +
 	"\x06header\x18\x02 \x01(\v2\x0f.raft.v1.HeaderR\x06header\x12\x12\n" +
@@ -3055,7 +3073,11 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"\rprev_log_term\x18\x06 \x01(\x04R\vprevLogTerm\x12(\n" +
 	"\aentries\x18\a \x03(\v2\x0e.raft.v1.EntryR\aentries\x12.\n" +
 	"\x13leader_commit_index\x18\b \x01(\x04R\x11leaderCommitIndex\x12#\n" +
-	"\rcommit_strain\x18\t \x01(\rR\fcommitStrain\"\xa6\x02\n" +
+	"\rcommit_strain\x18\t \x01(\rR\fcommitStrain\x12!\n" +
+	"\fcluster_time\x18\n" +
+	" \x01(\x03R\vclusterTime\x12\x1f\n" +
+	"\vmedian_time\x18\v \x01(\x03R\n" +
+	"medianTime\"\xa6\x02\n" +
 	"\x15AppendEntriesResponse\x12'\n" +
 	"\x06header\x18\x01 \x01(\v2\x0f.raft.v1.HeaderR\x06header\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x19\n" +

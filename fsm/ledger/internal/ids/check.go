@@ -2,7 +2,6 @@ package ids
 
 import (
 	"math"
-	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/page"
@@ -11,7 +10,7 @@ import (
 // This file decides what is known about an operation before it is evaluated.
 
 // maxAhead is how far ahead of log time an operation may be issued.
-const maxAhead = int64(time.Minute)
+const maxAhead = int64(format.MaxEarly)
 
 // verdict is what is known about an operation before its effect is evaluated.
 type verdict uint8
