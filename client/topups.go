@@ -124,9 +124,14 @@ func (c *Client) SettleTopUp(ctx context.Context, id string, s Settlement, optio
 func (c *Client) LeaseTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error) {
 	request := &ballastv1.LeaseTopUpsRequest{Worker: worker, Limit: limit, Timeout: int64(lease)}
 	answer := &ballastv1.LeaseTopUpsResponse{}
+	asked := time.Now()
 	err := c.Read(ctx, ballastv1.MoneyService_LeaseTopUps_FullMethodName, request, answer)
 	if err != nil {
 		return nil, err
+	}
+	if leased := answer.GetTopUps(); len(leased) > 0 {
+		// A worker with a wrong clock would otherwise charge the card, and be unable to settle.
+		c.clock.observe(time.Since(asked), leased[0].GetLeasedAt())
 	}
 	return answer.GetTopUps(), nil
 }

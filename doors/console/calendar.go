@@ -30,7 +30,7 @@ func (v *pageRequest) readCalendar() {
 	ctx, cancel := context.WithTimeout(v.ctx, clockTimeout)
 	defer cancel()
 	if v.Now, v.TestClock, _ = v.client.Clock(ctx, client.Stale()); !v.TestClock {
-		v.Now = time.Now()
+		v.Now = v.Clock()
 	}
 	name := v.r.FormValue("zone")
 	if cookie, err := v.r.Cookie(zoneCookie); name == "" && err == nil {

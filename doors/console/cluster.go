@@ -50,7 +50,7 @@ type member struct {
 func (v *pageRequest) cluster() error {
 	ctx, cancel := context.WithTimeout(v.ctx, statusTime)
 	defer cancel()
-	page := &cluster{At: time.Now().UnixNano(), Secured: v.Certificate != nil}
+	page := &cluster{At: v.Clock().UnixNano(), Secured: v.Certificate != nil}
 	page.fold(v.client.Operator().StatusOfAll(ctx))
 	if page.Secured {
 		v.console.addCertificates(ctx, page.Members)

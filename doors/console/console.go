@@ -54,7 +54,7 @@ type Config struct {
 	Links  *Links
 	// TakeLink calls Links.Take at another member.
 	TakeLink func(ctx context.Context, member, code string) (token string, err error)
-	// Clock returns the current time, which decides when links expire.
+	// Clock returns the time of day, for pages and for the expiry of links.
 	Clock func() time.Time
 	// Certificate returns what the member at a client address presents. It is nil without TLS.
 	Certificate func(ctx context.Context, address string) (*ballastv1.Certificate, error)

@@ -19,9 +19,9 @@ var words = template.FuncMap{
 	"short":   trimAmounts,
 	"capital": capitalized,
 	"bytes":   render.Bytes,
-	"ends": func(nanoseconds int64) string {
-		if until := time.Until(time.Unix(0, nanoseconds)); until > 0 {
-			return "in " + left(until)
+	"ends": func(nanoseconds, now int64) string {
+		if nanoseconds > now {
+			return "in " + left(time.Duration(nanoseconds-now))
 		}
 		return "has ended"
 	},

@@ -140,8 +140,8 @@ func reset(c *session, _ []string) reply {
 	return status("RESET")
 }
 
-func timeCommand(*session, []string) reply {
-	now := time.Now()
+func timeCommand(c *session, _ []string) reply {
+	now := c.server.config.Now()
 	return list(text(strconv.FormatInt(now.Unix(), 10)), text(strconv.Itoa(now.Nanosecond()/1000)))
 }
 

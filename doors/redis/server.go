@@ -60,6 +60,8 @@ type Config struct {
 	ConnectAsMember func() (*client.Client, error)
 	// AnswerTime limits how long a command waits for the cluster. 0 means DefaultAnswerTime.
 	AnswerTime time.Duration
+	// Now answers TIME. nil means time.Now.
+	Now func() time.Time
 	// Ready reports whether this member has started.
 	Ready func() bool
 	// Keys maps keys to accounts.
@@ -103,6 +105,9 @@ type Server struct {
 // New makes a server. It answers nothing before Serve.
 func New(cfg Config) *Server {
 	cfg.AnswerTime = cmp.Or(cfg.AnswerTime, DefaultAnswerTime)
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
 	s := &Server{
 		config: cfg, callers: callers.New(cfg.Connect), turns: newTurns(), open: map[*session]bool{},
 		refused: refusedScripts{byHash: map[string]*SeenScript{}},

@@ -13,7 +13,7 @@ import (
 // connections use the new certificates, and existing ones stay as they are.
 type Store struct {
 	files Files
-	now   func() time.Time
+	clock atomic.Pointer[func() time.Time]
 
 	reloading sync.Mutex
 	current   atomic.Pointer[bundle]
@@ -29,7 +29,8 @@ func Open(files Files, now func() time.Time) (*Store, error) {
 	if now == nil {
 		now = time.Now
 	}
-	s := &Store{files: files, now: now}
+	s := &Store{files: files}
+	s.SetClock(now)
 	b, err := load(files, now())
 	if err != nil {
 		return nil, fmt.Errorf("TLS: %w", err)
@@ -37,6 +38,11 @@ func Open(files Files, now func() time.Time) (*Store, error) {
 	s.current.Store(b)
 	return s, nil
 }
+
+// SetClock replaces the clock that decides whether certificates are valid.
+func (s *Store) SetClock(now func() time.Time) { s.clock.Store(&now) }
+
+func (s *Store) now() time.Time { return (*s.clock.Load())() }
 
 // Identity returns the identity in our own certificate. It never changes.
 func (s *Store) Identity() Identity { return s.current.Load().identity }

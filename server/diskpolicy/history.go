@@ -22,6 +22,8 @@ type History struct {
 	// Missing returns how many bytes of the journal are still to be fetched from other members.
 	Missing func() uint64
 	Logger  hclog.Logger
+	// Now returns the time of day. Only WatchGrowth needs it.
+	Now func() time.Time
 
 	growth atomic.Pointer[resources.Growth] // nil: not measured yet
 }
@@ -64,7 +66,7 @@ const growthTick = 10 * time.Second
 // result stays.
 func (h *History) WatchGrowth(ctx context.Context) {
 	for wait.For(ctx, growthTick) == nil {
-		growth, err := h.Machine.JournalGrowth(ctx, cmp.Or(h.Machine.TestTime(), time.Now().UnixNano()))
+		growth, err := h.Machine.JournalGrowth(ctx, cmp.Or(h.Machine.TestTime(), h.Now().UnixNano()))
 		if err == nil {
 			h.growth.Store(&growth)
 		}

@@ -41,7 +41,7 @@ func callerTable() []scrapedMetric {
 					return
 				}
 				for name, ends := range f.EndingTokens() {
-					tell(time.Until(time.Unix(0, ends)).Seconds(), name)
+					tell(time.Unix(0, ends).Sub(f.Now()).Seconds(), name)
 				}
 			}, "token"),
 		gauge("ballast_caller_certificate_left_seconds", "Seconds until a caller's certificate expires; negative if it has expired. "+

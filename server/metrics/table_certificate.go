@@ -18,7 +18,7 @@ func certificateTable() []scrapedMetric {
 	return []scrapedMetric{
 		gauge("ballast_certificate_left_seconds",
 			"Seconds until this member's certificate expires; negative if it has expired. Missing without TLS.",
-			withTLS(func(f *status.Facts) time.Duration { return time.Until(f.CertificateEnds) })),
+			withTLS(func(f *status.Facts) time.Duration { return f.CertificateEnds.Sub(f.Now()) })),
 		gauge("ballast_certificate_life_seconds", "Seconds for which this member's certificate is valid in all. Missing without TLS.",
 			withTLS(func(f *status.Facts) time.Duration { return f.CertificateLife })),
 	}

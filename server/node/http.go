@@ -33,7 +33,7 @@ func (ds *doors) serveHTTP(on net.Listener) {
 		return address
 	}}
 	pages := console.Config{
-		Client: server.Client, Caller: cfg.Caller, Clock: ds.Host.Clock,
+		Client: server.Client, Caller: cfg.Caller, Clock: ds.timeOfDay,
 		Member: ds.dir.Identity().Name, Links: &ds.links, TakeLink: ds.takeLink,
 	}
 	if ds.TLS != nil {
@@ -41,7 +41,9 @@ func (ds *doors) serveHTTP(on net.Listener) {
 		pages.EndSession = sessions.End
 	}
 	if ds.Config.Login.Issuer != "" {
-		pages.Login = login.New(login.Config(ds.Config.Login), sessions, ds.Logger.Named("login"))
+		company := login.New(login.Config(ds.Config.Login), sessions, ds.Logger.Named("login"))
+		company.Now = ds.timeOfDay
+		pages.Login = company
 	}
 	server.Handle(console.Path, console.New(pages))
 	done := make(chan struct{})

@@ -27,7 +27,7 @@ type linkService struct {
 
 // TakeLink implements raftv1.LinkServiceServer.
 func (s linkService) TakeLink(_ context.Context, r *raftv1.TakeLinkRequest) (*raftv1.TakeLinkResponse, error) {
-	return &raftv1.TakeLinkResponse{Token: s.doors.links.Take(r.GetCode(), s.doors.Host.Clock())}, nil
+	return &raftv1.TakeLinkResponse{Token: s.doors.links.Take(r.GetCode(), s.doors.timeOfDay())}, nil
 }
 
 // takeLink uses up another member's link. The token is empty if there is no such member or link.

@@ -77,7 +77,7 @@ func (mo *monitoring) startFitness() error {
 }
 
 func (mo *monitoring) endingTokens() map[string]int64 {
-	return mo.tokens.Ending(mo.machine.TokenSecrets(), mo.Host.Clock())
+	return mo.tokens.Ending(mo.machine.TokenSecrets(), mo.timeOfDay())
 }
 
 // uninformed returns why this member may not know which tokens are valid, or "". Tokens may have

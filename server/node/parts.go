@@ -35,7 +35,7 @@ func (n *node) openTokens() error {
 		Cluster: n.dir.Identity().ClusterID, Started: func() bool { return n.starting.Ended() },
 		Token:      func(hash [32]byte) (tokens.Token, bool) { return n.machine.Token(hash) },
 		Leader:     func() *ballastv1.LeaderHint { return cluster.LeaderHint(n.raft, n.machine)() },
-		Uninformed: n.monitoring.uninformed, Watch: &n.monitoring.tokens, Clock: n.Host.Clock,
+		Uninformed: n.monitoring.uninformed, Watch: &n.monitoring.tokens, Clock: n.timeOfDay,
 	}
 	return n.secure(n.dir.Identity(), n.parts.tokens.Bearer)
 }
@@ -104,6 +104,7 @@ func (n *node) openHistory() error {
 	})
 	n.parts.history = &diskpolicy.History{
 		Machine: n.machine, Room: n.room, Missing: func() uint64 { return n.parts.backfill.Progress().Bytes }, Logger: n.Logger,
+		Now: n.timeOfDay,
 	}
 	return nil
 }

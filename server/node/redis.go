@@ -31,7 +31,7 @@ func (ds *doors) serveRedis(on net.Listener) {
 		Plain: redis.PlainWrites(ds.Config.RedisPlainWrites), Ledger: ds.Config.RedisLedger,
 		TTL: ds.Config.RedisTTL, Scripts: ds.Config.RedisScripts, AnswerTime: ds.RedisAnswerTime,
 		Name: cluster.Name(ds.id), Leader: ds.leaderName, ConnectAsMember: func() (*client.Client, error) { return connect("") },
-		LeaderIsMaster: ds.Config.RedisSentinelMaster == "leader", Failed: ds.countRedis,
+		LeaderIsMaster: ds.Config.RedisSentinelMaster == "leader", Now: ds.timeOfDay, Failed: ds.countRedis,
 	}
 	if ds.TLS != nil {
 		cfg.Check = ds.parts.tokens.Check

@@ -61,6 +61,7 @@ func (p *process) secure(id datadir.Identity, bearer func(secret string) (access
 	if err := CheckIdentity(p.TLS, id); err != nil {
 		return err
 	}
+	p.TLS.SetClock(p.timeOfDay)
 	p.security.Guard.Bearers(bearer)
 	p.spawn("end the watch over tokens", p.security.Guard.Run)
 	LogCertificate(p.Logger, p.TLS)

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/status"
 )
@@ -13,6 +15,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	if v := mo.parts.checker.Verdict(); v.Judgement != leader.Undecided {
 		f.Verdict = &v
 	}
+	f.ClockAhead = time.Since(mo.timeOfDay())
 	if mo.TLS != nil {
 		c := mo.TLS.Certificate()
 		f.CertificateEnds, f.CertificateLife = c.NotAfter, c.NotAfter.Sub(c.NotBefore)

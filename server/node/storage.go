@@ -66,7 +66,7 @@ func (st *stores) openAudit() (err error) {
 
 // recorder returns the recorder of operators' actions.
 func (st *stores) recorder() *audit.Recorder {
-	return audit.NewRecorder(audit.Config{Log: st.audit, By: access.Caller, Clock: st.Host.Clock, Logger: st.Logger.Named("audit")})
+	return audit.NewRecorder(audit.Config{Log: st.audit, By: access.Caller, Clock: st.timeOfDay, Logger: st.Logger.Named("audit")})
 }
 
 func (st *stores) openStateMachine(

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"google.golang.org/grpc/codes"
 
@@ -49,7 +48,7 @@ func (s Sessions) OpenSession(ctx context.Context, r *raftv1.OpenSessionRequest)
 	by := byLogin + access.Caller(ctx)
 	made := tokens.Token{
 		Name: callername.NewSessionToken(r.GetUser()), Role: uint8(role), Hash: [32]byte(r.GetHash()), Cluster: s.Tokens.cluster,
-		Expires: time.Now().Add(callername.SessionTime).UnixNano(), By: by[:min(len(by), tokens.MaxBy)],
+		Expires: s.Tokens.now().Add(callername.SessionTime).UnixNano(), By: by[:min(len(by), tokens.MaxBy)],
 	}
 	err := s.Tokens.change(ctx, func(ctx context.Context) (err error) {
 		if _, exists := s.find(r.GetHash()); exists {
@@ -69,7 +68,7 @@ func (s Sessions) OpenSession(ctx context.Context, r *raftv1.OpenSessionRequest)
 // Sessions get at most half of all tokens, so that an operator can always make one.
 func (s Sessions) makeRoom(ctx context.Context, user string) error {
 	var own, old []tokens.Token
-	all, now := s.all(), time.Now().UnixNano()
+	all, now := s.all(), s.Tokens.now().UnixNano()
 	for _, t := range all {
 		if t.Expires <= now {
 			old = append(old, t)

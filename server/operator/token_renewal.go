@@ -14,7 +14,7 @@ import (
 
 // RenewToken implements ballastv1.TokenRenewalServiceServer.
 func (t *Tokens) RenewToken(ctx context.Context, r *ballastv1.RenewTokenRequest) (*ballastv1.RenewTokenResponse, error) {
-	if err := checkSecret(r.GetHash(), r.GetExpires()); err != nil {
+	if err := t.checkSecret(r.GetHash(), r.GetExpires()); err != nil {
 		return nil, err
 	}
 	by := access.Caller(ctx)

@@ -68,7 +68,7 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 	if err := tlsauth.CheckName(r.GetName()); err != nil {
 		return nil, outcome.Invalid("name: %v", err)
 	}
-	if err := checkSecret(r.GetHash(), r.GetExpires()); err != nil {
+	if err := t.checkSecret(r.GetHash(), r.GetExpires()); err != nil {
 		return nil, err
 	}
 	if len(r.GetLedgers()) > maxTokenLedgers || role == tlsauth.Operator && len(r.GetLedgers()) > 0 {
@@ -102,12 +102,20 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 	return &ballastv1.CreateTokenResponse{Token: t.proto(made)}, nil
 }
 
-func checkSecret(hash []byte, expires int64) error {
-	ends := time.Unix(0, expires)
+// now returns the time by which tokens expire.
+func (t *Tokens) now() time.Time {
+	if clock := t.operator.cfg.Clock; clock != nil {
+		return clock.Median()
+	}
+	return time.Now()
+}
+
+func (t *Tokens) checkSecret(hash []byte, expires int64) error {
+	ends, now := time.Unix(0, expires), t.now()
 	switch {
 	case len(hash) != len(tokens.Token{}.Hash):
 		return outcome.Invalid("hash: want 32 bytes, found %d", len(hash))
-	case !ends.After(time.Now()) || ends.After(time.Now().Add(longestToken)):
+	case !ends.After(now) || ends.After(now.Add(longestToken)):
 		return outcome.Invalid("expires: want a time within 10 years, found %s", ends.UTC().Format(time.RFC3339))
 	}
 	return nil

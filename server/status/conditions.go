@@ -25,7 +25,7 @@ func Conditions(f *Facts) []conditions.Condition {
 // detect returns the conditions that follow from facts which the status has no fields for.
 func detect(f *Facts) (found []conditions.Condition) {
 	if !f.CertificateEnds.IsZero() {
-		found = conditions.OfCertificate(f.CertificateEnds.Add(-f.CertificateLife), f.CertificateEnds, time.Now())
+		found = conditions.OfCertificate(f.CertificateEnds.Add(-f.CertificateLife), f.CertificateEnds, f.Now())
 	}
 	if f.Disk != nil && f.Disk.Err != nil {
 		found = append(found, conditions.OfDiskError(f.Disk.Err))

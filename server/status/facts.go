@@ -27,6 +27,8 @@ type Facts struct {
 	// the member starts. Tokens end at Unix nanoseconds.
 	Workers      func() []*ballastv1.Worker
 	EndingTokens func() map[string]int64
+	// ClockAhead is how far this member's clock is ahead of the median of the voters' clocks.
+	ClockAhead time.Duration
 	// CertificateEnds is when this member's certificate expires, or zero if it has none.
 	CertificateEnds time.Time
 	// CertificateLife is how long that certificate is valid in all.
@@ -276,3 +278,6 @@ func ReadRaft(r cluster.Raft, self raft.ServerID, applied uint64) RaftFacts {
 	}
 	return f
 }
+
+// Now returns the time of day by the voters' clocks.
+func (f *Facts) Now() time.Time { return time.Now().Add(-f.ClockAhead) }

@@ -59,6 +59,9 @@ type Sessions interface {
 // said about this member goes only into the log.
 type Login struct {
 	Sessions
+	// Now decides whether an ID token has expired. Set it before the first sign-in. nil: time.Now.
+	Now func() time.Time
+
 	cfg    Config
 	logger hclog.Logger
 	client *http.Client
@@ -135,7 +138,7 @@ func (l *Login) exchange(ctx context.Context, back, secret, code string) (claims
 		return nil, fmt.Errorf("redeem the code: %w", err)
 	}
 	raw, _ := granted.Extra("id_token").(string)
-	id, err := provider.Verifier(&oidc.Config{ClientID: l.cfg.ClientID}).Verify(ctx, raw)
+	id, err := provider.Verifier(&oidc.Config{ClientID: l.cfg.ClientID, Now: l.Now}).Verify(ctx, raw)
 	if err != nil {
 		return nil, fmt.Errorf("verify the ID token: %w", err)
 	}
