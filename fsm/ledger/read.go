@@ -41,6 +41,21 @@ type Account struct {
 	Unwritten, UnwrittenRestricted int64
 }
 
+// At returns the state as readers see it at a later time, if nothing is applied until then. Caps
+// have moved on to that time. Whatever else time changes needs an entry, so the result stops just
+// before NextDue. It shares the pages of s, and is only for reading while s cannot change.
+func (s *State) At(now int64) *State {
+	if due, ok := s.NextDue(); ok {
+		now = min(now, due-1)
+	}
+	if now <= s.meta.logTime || s.clock.on {
+		return s
+	}
+	later := *s
+	later.meta.logTime = now
+	return &later
+}
+
 // Account returns an account by id, or false if there is none.
 func (s *State) Account(id []byte) (Account, bool) {
 	slot, ok := s.find(id)

@@ -73,6 +73,7 @@ type Coalescer struct {
 	cfg    CoalescerConfig
 	queue  *queue
 	flight *flight
+	stamps stamps
 	// proposals go from the packer to the completer. The buffer has the size of InFlight, so the
 	// packer never waits.
 	proposals chan proposed
@@ -87,6 +88,7 @@ type proposed struct {
 	future   raft.ApplyFuture
 	requests []*pending
 	count    int
+	stamp    int64
 	at       time.Time // when raft received it
 	call     *stopwatch.Call
 }
@@ -98,6 +100,7 @@ func NewCoalescer(cfg CoalescerConfig) *Coalescer {
 		cfg:       cfg,
 		queue:     newQueue(&cfg),
 		flight:    newFlight(cfg.InFlight),
+		stamps:    stamps{now: cfg.Now},
 		proposals: make(chan proposed, cfg.InFlight),
 		closing:   make(chan struct{}),
 		abandoned: make(chan struct{}),
@@ -215,8 +218,10 @@ func (c *Coalescer) propose(batch []*pending) {
 		parts[i] = p.Part
 		count += p.Count
 	}
-	data, err := c.cfg.Seal(c.Stamp(), parts)
+	stamp := c.stamps.take()
+	data, err := c.cfg.Seal(stamp, parts)
 	if err != nil {
+		c.stamps.release(stamp)
 		c.cfg.Logger.Error("cannot make a proposal", "operations", count, "error", err)
 		failure := outcome.NotDone(codes.Internal, "the operations cannot be encoded")
 		failure.Cause = err
@@ -227,7 +232,7 @@ func (c *Coalescer) propose(batch []*pending) {
 	c.cfg.Observer.Proposed(count, len(data))
 	begun, call := time.Now(), c.cfg.Calls.Start()
 	future := c.cfg.Raft.Apply(data, c.cfg.EnqueueTimeout)
-	c.proposals <- proposed{future: future, requests: batch, count: count, at: begun, call: call}
+	c.proposals <- proposed{future: future, requests: batch, count: count, stamp: stamp, at: begun, call: call}
 }
 
 // complete is the completer's loop. It answers proposals in the order in which they were made, as
@@ -236,6 +241,7 @@ func (c *Coalescer) complete() {
 	defer close(c.done)
 	for p := range c.proposals {
 		err := p.future.Error()
+		c.stamps.release(p.stamp)
 		p.call.Stop(false)
 		now := time.Now()
 		if err != nil {

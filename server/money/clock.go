@@ -2,7 +2,9 @@ package money
 
 import (
 	"context"
+	"time"
 
+	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -31,4 +33,48 @@ func (m *Service) checkClock(ctx context.Context, callerIsAhead bool) *outcome.F
 		clock.Compare(ctx, term)
 	}
 	return clock.PassWrite()
+}
+
+// readTime returns the time at which reads show the state, or 0 for its log time. A member that has
+// not heard from a leader does not trust its own clock.
+func (m *Service) readTime() int64 {
+	if m.cfg.Clock == nil || !m.cfg.Clock.Known() {
+		return 0
+	}
+	return m.cfg.Coalescer.ReadTime()
+}
+
+const (
+	// freshLogTime is how old log time may be without a read waiting for what has fallen due. It
+	// spares the reads of a busy cluster a wait for the next commit.
+	freshLogTime = 10 * time.Millisecond
+	// dueWait bounds that wait, because reads must go on when nothing can be committed.
+	dueWait = 250 * time.Millisecond
+)
+
+// awaitDue makes a leader's read wait if a hold, a grant or an allowance has fallen due since the
+// last entry. The leader would write that within its next step anyway, so the read adds no write.
+func (m *Service) awaitDue(ctx context.Context) {
+	_ = m.checkClock(ctx, false) // reads go on while writes are stopped
+	now := m.readTime()
+	applied, overdue := m.overdue(now)
+	if !overdue || m.cfg.Wake == nil {
+		return
+	}
+	m.cfg.Wake()
+	ctx, cancel := context.WithTimeout(ctx, dueWait)
+	defer cancel()
+	for overdue && m.cfg.Store.WaitApplied(ctx, applied+1) == nil {
+		applied, overdue = m.overdue(now)
+	}
+}
+
+// overdue reports whether something has fallen due between log time and now. It also returns the
+// index of the state.
+func (m *Service) overdue(now int64) (applied uint64, overdue bool) {
+	m.cfg.Store.ReadIndexed(func(s *ledger.State, index uint64) {
+		due, ok := s.NextDue()
+		applied, overdue = index, ok && due <= now && now-s.LogTime() > int64(freshLogTime)
+	})
+	return applied, overdue
 }

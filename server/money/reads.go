@@ -145,7 +145,7 @@ func ledgersOf(s *ledger.State, names []string, only string) (found []ledger.Led
 }
 
 // read waits until the state is as fresh as requested, calls fn with it, and returns which state
-// that was.
+// that was. fn sees the state at the present time, which may be long after its log time.
 func (m *Service) read(
 	ctx context.Context, consistency ballastv1.Consistency, fn func(*ledger.State),
 ) (*ballastv1.ReadState, error) {
@@ -155,9 +155,10 @@ func (m *Service) read(
 	if err != nil {
 		return nil, err
 	}
+	now := m.readTime()
 	m.cfg.Store.ReadIndexed(func(s *ledger.State, index uint64) {
 		seen.Index, seen.LogTime = index, s.LogTime()
-		fn(s)
+		fn(s.At(now))
 	})
 	if failure := m.cfg.Gate.Err(); failure != nil {
 		return nil, m.hinted(failure)
@@ -212,6 +213,7 @@ func (m *Service) fresh(ctx context.Context, consistency ballastv1.Consistency) 
 		if _, err := m.cfg.Reads.Wait(ctx); err != nil {
 			return nil, m.hinted(err)
 		}
+		m.awaitDue(ctx)
 		return &ballastv1.ReadState{}, nil
 	case ballastv1.Consistency_CONSISTENCY_STALE:
 		if failure := m.joined(); failure != nil {

@@ -84,8 +84,11 @@ type Config struct {
 	// leader has committed the marker of its term. Both only save callers a retry, and may be nil.
 	AwaitElection func(ctx context.Context)
 	Marked        func(ctx context.Context, term uint64) error
-	// Clock is the source of the Coalescer's stamps. nil: the time is always right.
+	// Clock is the source of the Coalescer's stamps. nil: writes trust that time, and reads
+	// show the state at its log time.
 	Clock Clock
+	// Wake makes the leader write what is due, without waiting for that. May be nil.
+	Wake func()
 	// Joined reports whether the state has reached the entry that added this member. Before that it
 	// may be empty, and stale reads are refused. nil: it has.
 	Joined func() bool

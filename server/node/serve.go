@@ -53,8 +53,7 @@ func (sv *services) makeServices() error {
 		LeaderCommit: func(ctx context.Context) uint64 { return sv.monitoring.progress.LeaderCommit(ctx) }, // progress is made later
 		Joined:       sv.inRoster, Ready: sv.proposing.readyToLead,
 		Leader: cluster.LeaderHint(sv.raft, sv.machine), Logger: sv.Logger.Named("money"), Calls: &sv.calls,
-		Abandoned: sv.security.Guard.CountAbandoned,
-		Clock:     sv.proposing.clock,
+		Clock: sv.proposing.clock, Wake: sv.proposing.duties.Wake, Abandoned: sv.security.Guard.CountAbandoned,
 	})
 	sv.books = money.NewBooks(money.BooksConfig{
 		Raft: sv.raft, Store: sv.machine, Gate: sv.gate, Logger: sv.Logger.Named("books"), Pace: sv.transport.Wait,

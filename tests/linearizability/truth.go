@@ -49,6 +49,7 @@ func askAccounts(ctx context.Context, c *client.Client, truth *history.Truth) er
 	}
 	answer, err := c.Accounts(ctx, ids)
 	truth.Accounts, truth.LogTime = answer.GetAccounts(), answer.GetState().GetLogTime()
+	truth.Ahead = time.Until(time.Unix(0, truth.LogTime))
 	return err
 }
 

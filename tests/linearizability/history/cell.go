@@ -194,7 +194,12 @@ func (c *cell) shows(i int, door Door, r *Read) bool {
 		return !slices.ContainsFunc(r.Accounts, wrong) && !slices.ContainsFunc(r.Unknown, exists)
 	}
 	if books := c.steps[i].books; r.LogTime != 0 {
-		return books.Now() <= r.LogTime && r.LogTime <= c.lastsUntil(i) && same(books.AsRead(r.LogTime))
+		readAt := r.LogTime - int64(r.Ahead)
+		if i+1 < len(c.steps) { // a read must not show a time after that of the next entry
+			readAt = min(readAt, c.lastsUntil(i))
+		}
+		return books.Now() <= r.LogTime && r.LogTime <= c.lastsUntil(i) &&
+			(same(books.AsRead(r.LogTime)) || same(books.AsReadLater(r.LogTime, readAt)))
 	}
 	return c.anyState(i, same)
 }

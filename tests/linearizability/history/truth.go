@@ -5,6 +5,7 @@ import (
 	"math"
 	"path"
 	"slices"
+	"time"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/tests/linearizability/model"
@@ -20,6 +21,8 @@ type Truth struct {
 	// Accounts were read at one index, at LogTime. They include the system accounts.
 	Accounts []*ballastv1.Account
 	LogTime  int64
+	// Ahead is as in Read.
+	Ahead time.Duration
 	// Entries has the entries of these accounts until then, each once, in order of sequence.
 	Entries []*ballastv1.Entry
 	// Operations has the outcome of each id that NeedsOperation returns.
@@ -45,7 +48,8 @@ func NeedsOperation(calls []*Call) (ids []string) {
 // finalRead returns the final state of a cell's accounts as one more read.
 func (t *Truth) finalRead(cell string) *Call {
 	accounts := slices.DeleteFunc(slices.Clone(t.Accounts), func(a *ballastv1.Account) bool { return path.Dir(a.GetId()) != cell })
-	return &Call{Door: GRPC, Start: t.Time, End: math.MaxInt64 - 1, Outcome: Answered, Read: &Read{Accounts: accounts, LogTime: t.LogTime}}
+	read := &Read{Accounts: accounts, LogTime: t.LogTime, Ahead: t.Ahead}
+	return &Call{Door: GRPC, Start: t.Time, End: math.MaxInt64 - 1, Outcome: Answered, Read: read}
 }
 
 // automatic reports whether the store wrote an entry by itself.

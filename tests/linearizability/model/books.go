@@ -65,9 +65,13 @@ func (b *Books) At(now int64) *Books {
 //
 // A grant that has ended or has too much credit waits for its own holds. The store may also notice
 // the account's other holds on that occasion, so both views are right.
-func (b *Books) AsRead(now int64) (views []*Books) {
+func (b *Books) AsRead(now int64) []*Books { return b.AsReadLater(now, now) }
+
+// AsReadLater is AsRead for a read that was made some time after log time. Caps need no entry to
+// start a new window, so the read shows them as they are at that time.
+func (b *Books) AsReadLater(now, readAt int64) (views []*Books) {
 	capped := b.clone()
-	capped.startWindows(max(b.now, now))
+	capped.startWindows(max(b.now, now, readAt))
 	for _, awaits := range []holdFilter{anyHold, hold.pinsGrant} {
 		c := b.clone()
 		c.passTime(now, awaits)
