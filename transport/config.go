@@ -176,7 +176,8 @@ type Timeouts struct {
 	// Heartbeat bounds one heartbeat. Set it above the usual stall of the receiver's disk, because
 	// heartbeats queue behind raft's writes. Default 1 s.
 	Heartbeat time.Duration
-	// Vote bounds a vote, a pre-vote and a transfer of leadership. Default 1 s.
+	// Vote bounds a pre-vote and a transfer of leadership. A vote waits for the voter's disk, and may
+	// take 12 times as long. Default 1 s.
 	Vote time.Duration
 	// Confirm bounds ConfirmTerm, in addition to its context. Default 1 s.
 	Confirm time.Duration

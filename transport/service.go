@@ -184,8 +184,13 @@ func (s *service) RequestVote(ctx context.Context, m *raftv1.RequestVoteRequest)
 	if err := s.transport.config.BeforeVote(ctx, raft.ServerID(r.ID), raft.ServerAddress(r.Addr)); err != nil {
 		return nil, refuse(err)
 	}
+	s.transport.back(voteCandidacy(r)) // a pre-vote that waits behind this vote is answered first
 	r.LeadershipTransfer = r.LeadershipTransfer || s.silent() != ""
-	return exchange(ctx, s.transport, r, voteAnswerToWire)
+	answer, err := exchange(ctx, s.transport, r, voteAnswerToWire)
+	if answer.GetGranted() {
+		s.transport.elections.backVoted(voteCandidacy(r))
+	}
+	return answer, err
 }
 
 // RequestPreVote implements raftv1.RaftServiceServer.
@@ -210,6 +215,9 @@ func (s *service) RequestPreVote(ctx context.Context, m *raftv1.RequestPreVoteRe
 	answer, err := exchange(ctx, s.transport, r, preVoteAnswerToWire)
 	if err == nil && !answer.GetGranted() {
 		s.transport.refusedPreVote()
+	}
+	if answer.GetGranted() {
+		answer.Granted = s.transport.back(preVoteCandidacy(r))
 	}
 	return answer, err
 }

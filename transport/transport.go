@@ -39,6 +39,7 @@ type Transport struct {
 	journalPace *pace.Pace      // of the journal, for members that lack it
 	heard       reportedLatency // from the leader
 	failover    failover
+	elections   slowElections
 	succession  succession
 
 	// calls ends with StopCalls. That ends every call in progress, and every handler that still
@@ -291,12 +292,16 @@ func (t *Transport) RequestVote(
 	if err != nil {
 		return err
 	}
+	t.elections.backVoted(voteCandidacy(args))
 	if err := t.config.BeforeVote(t.calls, id, p.address); err != nil {
 		return err
 	}
-	m := voteToWire(p.envelope(), args)
-	return finish(resp, voteAnswerFromWire)(call(p, p.control, "vote request", t.config.Timeouts.Vote,
-		raftv1.RaftServiceClient.RequestVote, m))
+	m, asked := voteToWire(p.envelope(), args), time.Now()
+	answer, err := call(p, p.control, "vote request", voteLimitFactor*t.config.Timeouts.Vote, raftv1.RaftServiceClient.RequestVote, m)
+	if answer.GetGranted() {
+		t.elections.noteVote(time.Since(asked))
+	}
+	return finish(resp, voteAnswerFromWire)(answer, err)
 }
 
 // RequestPreVote asks whether the peer would vote for this member. If the peer does not support
@@ -311,9 +316,15 @@ func (t *Transport) RequestPreVote(
 	if err := t.config.BeforePreVote(); err != nil {
 		return err
 	}
+	if !t.mayBack(preVoteCandidacy(args)) {
+		return errBacksAnother
+	}
 	m := preVoteToWire(p.envelope(), args)
-	return preVoteError(finish(resp, preVoteAnswerFromWire)(call(p, p.control, "pre-vote request", t.config.Timeouts.Vote,
-		raftv1.RaftServiceClient.RequestPreVote, m)))
+	answer, err := call(p, p.control, "pre-vote request", t.config.Timeouts.Vote, raftv1.RaftServiceClient.RequestPreVote, m)
+	if answer.GetGranted() {
+		t.back(preVoteCandidacy(args))
+	}
+	return preVoteError(finish(resp, preVoteAnswerFromWire)(answer, err))
 }
 
 // TimeoutNow makes the peer start an election, so that it becomes the next leader.

@@ -27,6 +27,9 @@ type Self interface {
 	TryDisk(ctx context.Context) *ballastv1.DiskTrial
 	// Others returns the other members of the latest configuration.
 	Others() []roster.Member
+	// Informed reports whether this member's state is current. Otherwise it may lack the others'
+	// addresses: after a start, the log is applied only once there is a leader.
+	Informed() bool
 	// Reach connects to an address of another member, makes a request and closes the connection.
 	// clock is the other member's clock, or zero if this way does not show it.
 	Reach(ctx context.Context, member roster.Member, way ballastv1.Way) (clock time.Time, err error)
@@ -108,6 +111,9 @@ func (e *Examiner) examineNow(ctx context.Context) *ballastv1.ExamineResponse {
 	for _, m := range e.self.Others() {
 		for _, way := range []ballastv1.Way{ballastv1.Way_WAY_MEMBER, ballastv1.Way_WAY_CLIENT, ballastv1.Way_WAY_OPERATOR} {
 			r := &ballastv1.Reach{Name: nameOf(m), Way: way, Address: addressOf(m, way)}
+			if r.GetAddress() == "" && !e.self.Informed() {
+				continue
+			}
 			answer.Reaches = append(answer.Reaches, r)
 			parts.Go(func() {
 				select {

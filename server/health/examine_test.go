@@ -21,6 +21,8 @@ import (
 type member struct {
 	others []roster.Member
 	reach  func(ctx context.Context, m roster.Member, way ballastv1.Way) (time.Time, error)
+	// uninformed means that it has not applied its log yet.
+	uninformed bool
 
 	mu           sync.Mutex
 	looks        int
@@ -37,6 +39,7 @@ func (m *member) TryDisk(ctx context.Context) *ballastv1.DiskTrial {
 }
 
 func (m *member) Others() []roster.Member { return m.others }
+func (m *member) Informed() bool          { return !m.uninformed }
 func (m *member) Now() time.Time          { return time.Now() }
 
 func (m *member) Reach(ctx context.Context, other roster.Member, way ballastv1.Way) (time.Time, error) {
@@ -171,4 +174,21 @@ func TestWhoGoesAwayLeavesNothing(t *testing.T) {
 			t.Errorf("got %v, %v", answer, err)
 		}
 	})
+}
+
+func TestMissingAddressesAreAFaultOnlyOnceTheLogIsApplied(t *testing.T) {
+	for uninformed, want := range map[bool]int{true: 0, false: 2} {
+		self := &member{
+			others: []roster.Member{{ID: "node-2/x", MemberAddress: "m:1"}}, uninformed: uninformed,
+			reach: func(context.Context, roster.Member, ballastv1.Way) (time.Time, error) { return time.Time{}, nil },
+		}
+		answer, err := NewExaminer(self).Examine(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		reaches := answer.GetReaches()
+		if len(reaches) != 1+want || reaches[0].GetTook() == nil || want > 0 && reaches[1].GetError() == "" {
+			t.Errorf("uninformed: %v; the member has tried %v", uninformed, reaches)
+		}
+	}
 }

@@ -40,6 +40,9 @@ type Member struct {
 	Disk   Disk
 	// LogWrites returns the times of the raft log's writes. It must not wait.
 	LogWrites func() stopwatch.Reading
+	// DiskTimed gets the time of a write to this member's disk, in every round. It must not wait. May
+	// be nil.
+	DiskTimed func(time.Duration)
 	// Queued reports whether operations wait to be proposed.
 	Queued func() bool
 	// Standing may wait for the state's lock.
@@ -151,6 +154,9 @@ func (m *Monitor) Run(ctx context.Context, member Member) {
 func (m *Monitor) round(ctx context.Context, member Member) {
 	o := m.observeOthers(ctx, member)
 	disk, idle := m.diskTime(member)
+	if member.DiskTimed != nil {
+		member.DiskTimed(disk)
+	}
 	o.own.report = &raftv1.CheckFitnessResponse{Work: int64(m.workTime()), Disk: int64(disk), CannotRead: cannotRead(member.DiskReads.Read())}
 	o.standing = *m.standing.Load()
 	m.judge.observe(o)

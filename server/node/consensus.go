@@ -95,6 +95,20 @@ func (co *consensus) silentLeader() raft.ServerAddress {
 	return leader
 }
 
+// adaptElections gives raft an election timeout that is long enough for the disks.
+func (co *consensus) adaptElections(diskTime time.Duration) {
+	_, leader := co.raft.LeaderWithID()
+	rc := co.raft.ReloadableConfig()
+	timeout := co.transport.ElectionTimeout(co.Config.ElectionTimeout, diskTime, leader != "")
+	if timeout == rc.ElectionTimeout {
+		return
+	}
+	rc.ElectionTimeout = timeout
+	if err := co.raft.ReloadConfig(rc); err != nil { // cannot happen: it is at least the configured timeout
+		co.Logger.Error("the election timeout could not be changed", "timeout", timeout, "error", err)
+	}
+}
+
 // setTransfers applies the replicated settings to the transport.
 func (co *consensus) setTransfers(s upkeep.Settings) {
 	rate := func(v uint64) int { return int(min(v, math.MaxInt)) }

@@ -142,6 +142,9 @@ func (l selfExaminer) Others() (list []roster.Member) {
 	return list
 }
 
+// Informed implements health.Self.
+func (l selfExaminer) Informed() bool { return l.uninformed() == "" }
+
 // Reach implements health.Self.
 func (l selfExaminer) Reach(ctx context.Context, m roster.Member, way ballastv1.Way) (time.Time, error) {
 	address := m.ClientAddress
