@@ -70,3 +70,14 @@ func TestClockMovesNoFurtherThanNeeded(t *testing.T) {
 		}
 	})
 }
+
+func TestClockDropsItsCorrectionWhenTheLocalClockSteps(t *testing.T) {
+	wrong := -12 * time.Hour
+	c := &logClock{local: func() time.Time { return time.Now().Round(0).Add(wrong) }}
+	c.observe(0, time.Now().UnixNano())
+	for _, wrong = range []time.Duration{wrong, 0} {
+		if off := time.Until(c.now()); off.Abs() > leastStep {
+			t.Errorf("with a local clock that is off by %v, the corrected one is off by %v", wrong, off)
+		}
+	}
+}

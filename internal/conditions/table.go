@@ -45,7 +45,8 @@ var (
 		"do not run ballast cluster recover while a majority may still start: acknowledged writes that only the others have would be lost")
 	NoLeader = define("no-leader", Critical, "leader-lost.md", "BallastQuorumLost",
 		"a majority answers, but there is no leader",
-		"check again in a few seconds: an election takes about one; if there is still no leader, find out which members cannot reach each other",
+		"check again in a few seconds: an election takes about one, or up to a minute if the disks are slow; "+
+			"if there is still no leader, find out which disks hang or which members cannot reach each other",
 		"do not restart all members at once: each would have to load its data and catch up again")
 	LeaderSilent = define("leader-silent", Critical, "leader-lost.md", "",
 		"the members follow a leader that does not answer you",
@@ -260,9 +261,9 @@ var (
 		"this machine's clock is more than 10 s off the members'",
 		"correct the clock of this machine: operations that are stamped with it may be refused as too early or too old",
 		"do not change the members' clocks")
-	LogTimeBehind = define("log-time-behind", Warning, "", "",
+	LogTimeBehind = define("log-time-behind", Warning, "clocks-jumped.md", "",
 		"log time is more than 2 s behind the voters' median",
-		"if the clocks are right, wait: log time catches up at double speed; to correct it at once: ballast clock mend --forward",
+		"if the clocks are wrong, correct them; if they are right, run ballast clock mend --forward",
 		"do not correct it while a clock is wrong: holds that expire because of that stay expired")
 	LogTimeAhead = define("log-time-ahead", Warning, "", "",
 		"log time is more than 2 s ahead of it",

@@ -34,7 +34,7 @@ func newClockStory() *clockStory {
 		Elapsed: func() time.Duration { return s.elapsed },
 		Raft:    r, LocalID: fakes.IDA, Members: s, Logger: hclog.NewNullLogger(),
 		// These clocks answer at once or report an error, so no timeout is needed.
-		Grace: time.Hour, Timeout: time.Hour,
+		Grace: time.Hour, Timeout: time.Hour, StepLimit: stepLimit,
 	})
 	return s
 }
@@ -67,7 +67,13 @@ func (s *clockStory) off(t *testing.T, want time.Duration) {
 	}
 }
 
-const year = 365 * 24 * time.Hour
+const year, stepLimit = 365 * 24 * time.Hour, 2 * time.Hour
+
+func (s *clockStory) setAll(ahead time.Duration) {
+	for _, id := range []raft.ServerID{fakes.IDA, fakes.IDB, fakes.IDC} {
+		s.ahead[id] = ahead
+	}
+}
 
 func TestOneWrongClockMovesNothing(t *testing.T) {
 	for _, wrong := range []raft.ServerID{fakes.IDA, fakes.IDB} {
@@ -98,21 +104,82 @@ func TestTwoClocksOfThree(t *testing.T) {
 	}
 }
 
-// TestAMedianThatStepsIsFollowedSlowly: at most double speed, or half.
-func TestAMedianThatStepsIsFollowedSlowly(t *testing.T) {
+func TestOneWrongClockMovesNothingWhileAVoterIsSilent(t *testing.T) {
+	for _, by := range []time.Duration{year, time.Hour, -time.Hour} {
+		s := newClockStory()
+		s.set(t, 1, 0)
+		s.elapsed = time.Minute
+		s.ahead[fakes.IDA], s.silent[fakes.IDC] = by, true
+		s.set(t, 1, 0)
+		s.set(t, 2, 0)
+		if got := s.clock.Median(); !got.Equal(s.shows(fakes.IDB)) || s.clock.PassWrite() != nil {
+			t.Errorf("with a clock off by %v, the median is %v, and writes get %v", by, got, s.clock.PassWrite())
+		}
+	}
+}
+
+// The first time of a cluster that starts may come from a wrong clock. The limit does not apply to
+// its correction.
+func TestAStartWithOneWrongClockOfTwo(t *testing.T) {
+	s := newClockStory()
+	s.ahead[fakes.IDA], s.silent[fakes.IDC] = -year, true
+	s.clock.Observe(epoch.Add(-72 * time.Hour).UnixNano())
+	s.set(t, 1, -72*time.Hour)
+	clear(s.silent)
+	s.set(t, 1, 0)
+}
+
+func TestAStepForwardIsFollowedAtOnceAndAStepBackSlowly(t *testing.T) {
 	s := newClockStory()
 	s.set(t, 1, 0)
-	for _, id := range []raft.ServerID{fakes.IDA, fakes.IDB, fakes.IDC} {
-		s.ahead[id] = 90 * time.Second
+	s.setAll(stepLimit)
+	if !s.clock.Jumped() {
+		t.Error("the step of its own clock goes unnoticed")
 	}
-	s.elapsed = time.Minute
-	s.set(t, 1, time.Minute)
-	s.elapsed += time.Minute
-	s.set(t, 1, 90*time.Second)
+	s.set(t, 1, stepLimit)
+	if s.clock.Jumped() {
+		t.Error("a step that was followed is still reported")
+	}
 	clear(s.ahead)
 	s.elapsed += time.Minute
-	s.set(t, 1, time.Minute)
-	s.set(t, 2, 0) // a new term steps
+	s.set(t, 1, stepLimit-30*time.Second)
+}
+
+func TestAStepBeyondTheLimitIsNotFollowed(t *testing.T) {
+	s := newClockStory()
+	s.set(t, 1, 0)
+	s.setAll(stepLimit + time.Second)
+	for term := range uint64(2) {
+		s.elapsed += time.Hour
+		s.set(t, 1+term, 0)
+		if s.clock.PassWrite() == nil || !s.clock.Median().Equal(s.shows(fakes.IDB)) {
+			t.Errorf("writes get %v, and the median is %v", s.clock.PassWrite(), s.clock.Median())
+		}
+	}
+	clear(s.ahead)
+	s.set(t, 2, 0)
+	if failure := s.clock.PassWrite(); failure != nil {
+		t.Errorf("with the right clocks, writes get %v", failure)
+	}
+}
+
+func TestAFollowerTakesItsLeadersTimes(t *testing.T) {
+	s := newClockStory()
+	s.ahead[fakes.IDA] = year
+	s.clock.Follow(0, 0) // an older leader
+	if s.clock.Known() {
+		t.Error("the time is known")
+	}
+	s.clock.Follow(epoch.Add(time.Minute).UnixNano(), epoch.UnixNano())
+	s.elapsed = medianLifetime
+	s.off(t, time.Minute)
+	if got := s.clock.Median(); !got.Equal(s.shows(fakes.IDB)) {
+		t.Errorf("the median is %v", got)
+	}
+	s.elapsed++
+	if got := s.clock.Median(); !got.Equal(s.shows(fakes.IDA)) {
+		t.Errorf("without news, the median is %v", got)
+	}
 }
 
 // TestAfterARestart: old log time from the log does not hold the clock back.

@@ -5,6 +5,7 @@
 //	story.go                        draws a story from a seed; play.go plays it
 //	faults.go events.go disaster.go what can happen; endless.go has what does not heal
 //	intermittent.go                 what comes and goes
+//	together.go                     what hits all members at once
 //	network.go host.go disk.go      what replaces the real world
 //	operator.go                     follows the runbooks
 //	observer.go services.go books.go suffering.go  check the promises

@@ -168,8 +168,7 @@ func TestFeedEndsAtAMemberThatIsCutOff(t *testing.T) {
 }
 
 // A follower's clock that jumps by a year, and then the leader's, moves log time by nothing: writes
-// go on, and a hold of an hour stays open. Log time follows only a majority's clocks, and at once
-// only by command.
+// go on, and a hold of an hour stays open. Log time follows only a majority's clocks.
 func TestClocksThatJump(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	scene(t, three, func(w *world) {
@@ -202,13 +201,7 @@ func TestClocksThatJump(t *testing.T) {
 			time.Sleep(3 * time.Second) // until the leader has compared the clocks again
 		}
 
-		for _, h := range w.members() {
-			h.clockError.Store(int64(time.Hour))
-		}
-		w.await("log time cannot be mended", 10*time.Second, func(ctx context.Context) error {
-			_, err := w.client.Operator().MendClock(ctx, time.Hour)
-			return err
-		})
+		w.setClocks(time.Hour)
 		w.await("the hold does not expire", 10*time.Second, func(ctx context.Context) error {
 			h, err := w.client.GetHold(ctx, hold)
 			if err == nil && h.GetState() != ballastv1.HoldState_HOLD_STATE_EXPIRED {

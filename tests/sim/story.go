@@ -103,6 +103,7 @@ func newStory(seed uint64) story {
 	if r := rand.New(rand.NewPCG(seed, 7)); r.IntN(2) == 0 {
 		s.chapters = append(s.chapters, drawIntermittent(r, members))
 	}
+	s.chapters = append(s.chapters, drawTogether(seed)...)
 	if members >= 3 {
 		s.chapters = append(s.chapters, drawRot(seed, members)...)
 		s.chapters = append(s.chapters, drawEndless(r, members))

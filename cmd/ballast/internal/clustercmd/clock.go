@@ -86,8 +86,8 @@ func newClockMendCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "mend --forward DURATION",
 		Short: "Set log time forward to the members' clocks",
-		Long: "Set log time forward if it is behind the members' clocks; otherwise it catches up at double speed. DURATION is how far" +
-			" it is behind, as shown by ballast clock show. Holds that expire within that time expire at once.",
+		Long: "Set log time forward if the members' clocks have stepped further than clock_step_limit, and are right. DURATION is how far" +
+			" log time is behind, as shown by ballast clock show. Holds and grants that expire within that time expire at once.",
 		Example: "  ballast clock mend --forward 1h",
 		Args:    cli.Args(),
 	}

@@ -1,0 +1,61 @@
+package money_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/money"
+	"github.com/ballastdb/ballast/server/outcome"
+	"github.com/ballastdb/ballast/server/servertest"
+	"github.com/ballastdb/ballast/server/servertest/fakes"
+)
+
+// steadyClock is a clock that never steps.
+type steadyClock struct{}
+
+func (steadyClock) Known() bool                     { return true }
+func (steadyClock) Jumped() bool                    { return false }
+func (steadyClock) Compare(context.Context, uint64) {}
+func (steadyClock) PassWrite() *outcome.Failure     { return nil }
+
+// No loop runs in this member, so only a read can cause an entry.
+func TestAReadCausesAnEntryOnlyForWhatIsDue(t *testing.T) {
+	var m *servertest.Member
+	ticks := 0
+	m = servertest.New(t, func(c *money.Config) {
+		c.Clock = steadyClock{}
+		c.Wake = func() {
+			ticks++
+			if err := NewProposerOf(m).Tick(fakes.Context(t)); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	m.Open(t, "x")
+	for _, op := range []*ballastv1.Operation{
+		client.NewCredit("x", 100, client.WithID("credit")),
+		client.NewSetVelocity("x", []client.Cap{{Window: time.Minute, Limit: 50}}, client.WithID("cap")),
+		client.NewDebit("x", 10, client.WithID("debit")),
+		client.NewHold("x", 20, client.HoldTerms{Timeout: time.Hour}, client.WithID("hold")),
+	} {
+		m.Submit(t, "APPLIED", op)
+	}
+	began := m.Now
+	for _, c := range []struct {
+		after         time.Duration
+		counted, held int64
+		ticks         int
+	}{{time.Second, 30, 20, 0}, {time.Hour - 1, 0, 20, 0}, {time.Hour, 0, 0, 1}, {24 * time.Hour, 0, 0, 1}} {
+		m.Now = began.Add(c.after)
+		answer, err := m.Money.GetAccounts(fakes.Context(t), &ballastv1.GetAccountsRequest{Ids: []string{"x"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if a := answer.GetAccounts()[0]; a.GetCaps()[0].GetCounted() != c.counted || a.GetHeld() != c.held || ticks != c.ticks {
+			t.Errorf("after %v and %d entries, the account is %v", c.after, ticks, a)
+		}
+	}
+}
