@@ -41,7 +41,7 @@ func TestAReadCausesAnEntryOnlyForWhatIsDue(t *testing.T) {
 		client.NewDebit("x", 10, client.WithID("debit")),
 		client.NewHold("x", 20, client.HoldTerms{Timeout: time.Hour}, client.WithID("hold")),
 	} {
-		m.Submit(t, "APPLIED", op)
+		m.Submit(t, "APPLIED", m.Stamped(op))
 	}
 	began := m.Now
 	for _, c := range []struct {

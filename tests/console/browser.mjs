@@ -44,7 +44,7 @@ const cases = {
     for (const [hours, url, says] of [
       [1, given.links.unused, "This link has ended"], [1, home, "Find a customer"], [9, home, "Your session has ended"], [0, home, "Find a customer"],
     ]) {
-      await order({ do: "set the clock", member: given.asked, hours });
+      await order({ do: "set the clocks", member: given.asked, hours });
       await page.goto(url);
       await see(says);
     }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/faults"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
 // patience bounds the whole look of the browser, which takes minutes beside a compiler.
@@ -54,7 +55,7 @@ type said struct {
 	// Took, and Again at the next look, in milliseconds.
 	Took, Again         int
 	Do, Member, Account string
-	// Hours is how far ahead to set the member's clock.
+	// Hours is how far ahead to set the members' clocks.
 	Hours time.Duration
 }
 
@@ -149,6 +150,31 @@ func (s *shop) browse(t *testing.T, g given) {
 	}
 }
 
+// setClocks sets all members' clocks ahead, and waits until one member has heard of that.
+func (s *shop) setClocks(ctx context.Context, asked *testcluster.Member, ahead time.Duration) {
+	for _, m := range s.cluster.Members {
+		must(s.t, m.SetFaults(faults.Faults{ClockOffset: ahead}))
+	}
+	leader := s.leader(ctx)
+	must(s.t, testcluster.Until(ctx, "the leader has read the clocks", func(ctx context.Context) error {
+		status, err := leader.Status(ctx)
+		if median := time.Unix(0, status.GetClock().GetMedian()); err == nil && (time.Until(median)-ahead).Abs() > time.Minute {
+			return fmt.Errorf("their median is %v", median)
+		}
+		return err
+	}))
+	read := time.Now()
+	must(s.t, testcluster.Until(ctx, "a later heartbeat has arrived", func(ctx context.Context) error {
+		const onItsWay = 200 * time.Millisecond
+		passed := time.Since(read)
+		status, err := asked.Status(ctx)
+		if err == nil && asked != leader && passed-status.GetLastContact().AsDuration() < onItsWay {
+			return fmt.Errorf("the last one came %v ago", status.GetLastContact().AsDuration())
+		}
+		return err
+	}))
+}
+
 // obey does what the browser asks for.
 func (s *shop) obey(ctx context.Context, says said) any {
 	switch m := s.cluster.Named(says.Member); says.Do {
@@ -156,8 +182,8 @@ func (s *shop) obey(ctx context.Context, says said) any {
 		must(s.t, m.Kill())
 	case "start":
 		must(s.t, m.Start())
-	case "set the clock":
-		must(s.t, m.SetFaults(faults.Faults{ClockOffset: says.Hours * time.Hour}))
+	case "set the clocks":
+		s.setClocks(ctx, m, says.Hours*time.Hour)
 	case "revoke":
 		must(s.t, s.operator.Operator().RevokeToken(ctx, s.session))
 	case "let another member lead":

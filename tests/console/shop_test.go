@@ -34,7 +34,11 @@ type shop struct {
 func openShop(t *testing.T) *shop {
 	t.Helper()
 	s := &shop{t: t, program: filepath.Join(testbuild.Programs(t, "ballast"), "ballast")}
-	cluster, err := testcluster.New(t.Context(), testcluster.Options{TLS: true, HTTP: true, Dir: t.TempDir()})
+	cluster, err := testcluster.New(t.Context(), testcluster.Options{
+		TLS: true, HTTP: true, Dir: t.TempDir(), CertificateAge: 40 * day,
+		// Log time must not follow the steps that end sessions.
+		Config: map[string]string{"log_level": "debug", "clock_step_limit": "1m"},
+	})
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()

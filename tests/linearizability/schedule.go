@@ -100,7 +100,8 @@ func Schedule(r *rand.Rand, length time.Duration, from []Fault) (steps []Step) {
 		s.Faults = append(s.Faults, draw(r, from))
 		if r.IntN(4) == 0 && !s.Faults[0].Fault.alone() {
 			second := draw(r, from)
-			if !second.Fault.alone() && (second.Target != s.Faults[0].Target || second.Fault != s.Faults[0].Fault) {
+			twoClocks := second.Fault == JumpClock && s.Faults[0].Fault == JumpClock // log time would follow them
+			if !second.Fault.alone() && !twoClocks && (second.Target != s.Faults[0].Target || second.Fault != s.Faults[0].Fault) {
 				s.Faults = append(s.Faults, second)
 			}
 		}

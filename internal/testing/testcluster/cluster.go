@@ -61,6 +61,8 @@ type Options struct {
 	Redis bool
 	// TLS secures all connections with the cluster's own certificate authority.
 	TLS bool
+	// CertificateAge backdates the certificates, for members whose clocks start in the past.
+	CertificateAge time.Duration
 	// Peers makes members start on empty volumes, and form by themselves with a permit.
 	Peers bool
 	// Clock gives the cluster a test clock that starts at this time. It does not work with Peers.
@@ -100,7 +102,7 @@ func New(ctx context.Context, options Options) (*Cluster, error) {
 	}
 	if options.TLS {
 		var err error
-		if c.security, err = newSecurity(options.Dir, c.ID); err != nil {
+		if c.security, err = newSecurity(options.Dir, c.ID, options.CertificateAge); err != nil {
 			return nil, err
 		}
 	}

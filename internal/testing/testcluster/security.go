@@ -25,15 +25,17 @@ type security struct {
 	dir       string
 	authority *pki.Authority
 	operator  *tlsauth.Store
+	// age is how long before its issue a certificate becomes valid.
+	age time.Duration
 }
 
-func newSecurity(dir string, cluster uuid.UUID) (*security, error) {
+func newSecurity(dir string, cluster uuid.UUID, age time.Duration) (*security, error) {
 	// It is older than the certificates that IssueFor dates back.
-	authority, err := pki.NewAuthority(cluster, 2*life, time.Now().Add(-life))
+	authority, err := pki.NewAuthority(cluster, age+2*life, time.Now().Add(-age-life))
 	if err != nil {
 		return nil, err
 	}
-	s := &security{dir: filepath.Join(dir, "tls"), authority: authority}
+	s := &security{dir: filepath.Join(dir, "tls"), authority: authority, age: age}
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -54,7 +56,7 @@ func (s *security) issue(id tlsauth.Identity, hosts []string) (tlsauth.Files, er
 	if err != nil {
 		return tlsauth.Files{}, err
 	}
-	pair, err := s.authority.Issue(pki.Request{Identity: id, Hosts: hosts, Life: life}, time.Now())
+	pair, err := s.authority.Issue(pki.Request{Identity: id, Hosts: hosts, Life: s.age + life}, time.Now().Add(-s.age))
 	if err != nil {
 		return tlsauth.Files{}, err
 	}
