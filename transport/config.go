@@ -81,8 +81,8 @@ type Config struct {
 	Tell func() FollowerStatus
 	// Clock answers ReadClock. Default time.Now.
 	Clock func() time.Time
-	// Times returns the two times that a leader sends with its appends, and LeaderTimes gets them on
-	// the other members: see AppendEntriesRequest. Neither may wait. Default: no times are sent.
+	// Times returns the two times that a leader sends with its appends, and LeaderTimes gets them
+	// on the other members: see AppendEntriesRequest. Neither may wait. Default: no times are sent.
 	Times       func() (cluster, median int64)
 	LeaderTimes func(cluster, median int64)
 	// Checkpoints answers another member that compares its state with this one's, newest first.
@@ -176,8 +176,8 @@ type Timeouts struct {
 	// Heartbeat bounds one heartbeat. Set it above the usual stall of the receiver's disk, because
 	// heartbeats queue behind raft's writes. Default 1 s.
 	Heartbeat time.Duration
-	// Vote bounds a pre-vote and a transfer of leadership. A vote waits for the voter's disk, and may
-	// take 12 times as long. Default 1 s.
+	// Vote bounds a pre-vote and a transfer of leadership. A vote waits for the voter's disk, and
+	// may take 12 times as long. Default 1 s.
 	Vote time.Duration
 	// Confirm bounds ConfirmTerm, in addition to its context. Default 1 s.
 	Confirm time.Duration

@@ -40,8 +40,8 @@ type Member struct {
 	Disk   Disk
 	// LogWrites returns the times of the raft log's writes. It must not wait.
 	LogWrites func() stopwatch.Reading
-	// DiskTimed gets the time of a write to this member's disk, in every round. It must not wait. May
-	// be nil.
+	// DiskTimed gets the time of a write to this member's disk, in every round. It must not wait.
+	// May be nil.
 	DiskTimed func(time.Duration)
 	// Queued reports whether operations wait to be proposed.
 	Queued func() bool

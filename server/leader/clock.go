@@ -66,6 +66,7 @@ type Clock struct {
 	view     clocks        // the last reading of the voters' clocks
 	readings uint64        // how many readings have begun
 	own      time.Duration // offset of this member's clock at the last reading
+	jumpedAt time.Duration // elapsed time when a reading last found that offset changed
 }
 
 // NewClock returns a Clock that shows the member's own time until it is set.
@@ -172,7 +173,11 @@ func (c *Clock) adjust(term uint64, view clocks, own time.Duration) time.Duratio
 		}
 	}
 	c.known = c.known || view.settled(c.cfg.Tolerance)
-	c.view, c.own, c.adjusted = view, own, now
+	if (own - c.own).Abs() > c.cfg.Tolerance {
+		c.jumpedAt = now
+	}
+	c.own = own
+	c.view, c.adjusted = view, now
 	return c.median
 }
 

@@ -35,13 +35,18 @@ func (c *Clock) PassWrite() *outcome.Failure {
 	return f
 }
 
-// Jumped reports whether this member's own clock was set, or its machine has slept, since the
-// voters' clocks were last read. The others' clocks may then have stepped too.
+// stepSpread is how long after this member's clock the others' clocks are expected to step.
+const stepSpread = 2 * time.Second
+
+// Jumped reports whether this member's own clock was set, or its machine has slept, and the time
+// has not followed yet. The others' clocks may step a moment later, so a reading in which they have
+// not stepped settles the question only after stepSpread.
 func (c *Clock) Jumped() bool {
 	own := c.ownOffset()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return (own - c.own).Abs() > c.cfg.Tolerance
+	alone := (own-c.median).Abs() > c.cfg.Tolerance && c.cfg.Elapsed()-c.jumpedAt < stepSpread
+	return alone || (own-c.own).Abs() > c.cfg.Tolerance
 }
 
 // Compare reads the voters' clocks ahead of the next regular reading, if the time is set for term.

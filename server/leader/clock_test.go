@@ -145,6 +145,19 @@ func TestAStepForwardIsFollowedAtOnceAndAStepBackSlowly(t *testing.T) {
 	s.set(t, 1, stepLimit-30*time.Second)
 }
 
+func TestTheOthersClocksMayStepAMomentLater(t *testing.T) {
+	s := newClockStory()
+	s.set(t, 1, 0)
+	s.elapsed, s.ahead[fakes.IDA] = time.Minute, time.Hour
+	for _, want := range []bool{true, false} {
+		s.set(t, 1, 0)
+		if s.clock.Jumped() != want {
+			t.Errorf("%v after its own clock has stepped, Jumped is not %v", s.elapsed-time.Minute, want)
+		}
+		s.elapsed += stepSpread
+	}
+}
+
 func TestAStepBeyondTheLimitIsNotFollowed(t *testing.T) {
 	s := newClockStory()
 	s.set(t, 1, 0)

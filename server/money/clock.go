@@ -23,7 +23,7 @@ type Clock interface {
 
 // checkClock returns why a leader's time is not good for writes, or nil. The leader reads the
 // voters' clocks only once a second, and must not judge a call by the time before a step. So
-// checkClock reads them first if this member's clock has stepped, or if the caller's clock is ahead.
+// checkClock reads them first if this member's clock has stepped, or the caller's clock is ahead.
 func (m *Service) checkClock(ctx context.Context, callerIsAhead bool) *outcome.Failure {
 	clock := m.cfg.Clock
 	if clock == nil {

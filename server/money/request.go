@@ -39,7 +39,7 @@ type admission struct {
 	// limit. The state would otherwise have to remember their refusal until their time has come.
 	latest int64
 	later  func() int64
-	// compareClocks reads the voters' clocks, and returns the cluster's time after that. May be nil.
+	// compareClocks reads the voters' clocks, and then returns the cluster's time. May be nil.
 	compareClocks func() (now int64, _ *outcome.Failure)
 	// original returns what an entry moved that is to be reversed. Its errors are *outcome.Failure.
 	original originalFunc

@@ -67,8 +67,12 @@ func TestReadsOfAQuietClusterAreTrueNow(t *testing.T) {
 	}
 	spendable := func(ctx context.Context, from *client.Client, want int64, options ...client.ReadOption) error {
 		for key := range keys {
-			if budget, err := from.GetBudget(ctx, key, options...); err != nil || budget.GetSpendable() != want {
-				return fmt.Errorf("%s can spend %d, want %d: %w", key, budget.GetSpendable(), want, err)
+			budget, err := from.GetBudget(ctx, key, options...)
+			if err != nil {
+				return err
+			}
+			if budget.GetSpendable() != want {
+				return fmt.Errorf("%s can spend %d, want %d", key, budget.GetSpendable(), want)
 			}
 		}
 		return nil
@@ -78,7 +82,7 @@ func TestReadsOfAQuietClusterAreTrueNow(t *testing.T) {
 	must(t, err)
 
 	stepTo(24 * time.Hour)
-	must(t, spendable(ctx, c, 10))
+	must(t, testcluster.Until(ctx, "the leader shows the new room", func(ctx context.Context) error { return spendable(ctx, c, 10) }))
 	for _, m := range b.followers() {
 		follower, err := client.New([]string{m.ClientAddress})
 		must(t, err)
@@ -95,17 +99,20 @@ func TestReadsOfAQuietClusterAreTrueNow(t *testing.T) {
 
 	stepTo(49 * time.Hour)
 	must(t, testcluster.Until(ctx, "the hold expires", func(ctx context.Context) error {
-		if record, err := c.GetHold(ctx, hold); err != nil || record.GetState() != ballastv1.HoldState_HOLD_STATE_EXPIRED {
-			return fmt.Errorf("it is %v: %w", record, err)
+		record, err := c.GetHold(ctx, hold)
+		if err == nil && record.GetState() != ballastv1.HoldState_HOLD_STATE_EXPIRED {
+			return fmt.Errorf("it is %v", record)
 		}
-		return nil
+		return err
 	}))
 }
 
 func TestAWorkerWithAWrongClockSettlesItsTopUps(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 1})
 	policy := client.TopUpPolicy{Threshold: 30, Amount: 50, BackOff: time.Second, KeyLifetime: time.Hour}
-	b.submitAll([]*operation{client.NewCredit("account-0", 30), client.NewSetTopUpPolicy("account-0", policy), client.NewDebit("account-0", 1)})
+	b.submitAll([]*operation{
+		client.NewCredit("account-0", 30), client.NewSetTopUpPolicy("account-0", policy), client.NewDebit("account-0", 1),
+	})
 	worker, err := client.New(b.cluster.Endpoints(), client.WithClock(func() time.Time { return time.Now().Add(24 * time.Hour) }))
 	must(t, err)
 	defer worker.Close()
