@@ -47,7 +47,7 @@ func callerTable() []scrapedMetric {
 		gauge("ballast_caller_certificate_left_seconds", "Seconds until a caller's certificate expires; negative if it has expired. "+
 			"Only for certificates that end soon.", func(f *status.Facts, tell emitFunc) {
 			for id, ends := range f.Callers.Ending {
-				tell(time.Until(ends).Seconds(), id.Path())
+				tell(ends.Sub(f.Now()).Seconds(), id.Path())
 			}
 		}, "identity"),
 		counter("ballast_caller_failures_total", "Calls that failed on their way in, or whose callers stopped waiting. "+

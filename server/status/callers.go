@@ -23,7 +23,7 @@ type CallerFacts struct {
 const maxCallersShown = 5
 
 // ofCallers names the callers that keep failing, or soon will.
-func ofCallers(f CallerFacts) (found []conditions.Condition) {
+func ofCallers(f CallerFacts, now time.Time) (found []conditions.Condition) {
 	for _, s := range f.Failures {
 		if s.Persistent && len(found) < maxCallersShown {
 			found = append(found, conditions.CallerFails.New("%d calls of %s to its %s port have failed in %s, the last from %s: %s",
@@ -36,7 +36,7 @@ func ofCallers(f CallerFacts) (found []conditions.Condition) {
 	})
 	for _, id := range soonest[:min(len(soonest), maxCallersShown)] {
 		found = append(found, conditions.CallerCertificateEnding.New("the certificate of the caller %s %s",
-			id.Path(), conditions.Expiry(time.Until(f.Ending[id]))))
+			id.Path(), conditions.Expiry(f.Ending[id].Sub(now))))
 	}
 	return found
 }
