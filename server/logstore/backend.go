@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -51,6 +52,9 @@ func openBackend(kind Kind, path string, logger hclog.Logger) (backend, error) {
 	if exists(path) {
 		if err := settle(path); err != nil {
 			return nil, fmt.Errorf("cannot sync the existing raft log: %w", err)
+		}
+		if _, err := checkFiles(kind, path, true); err != nil {
+			return nil, fmt.Errorf("open the raft log %s: %w", path, err)
 		}
 	} else if err := makeLog(kind, path, logger); err != nil {
 		return nil, fmt.Errorf("make the raft log %s: %w", path, err)
@@ -112,15 +116,10 @@ func boltOptions() *bbolt.Options {
 // openWAL opens an existing log. raft-wal has no lock that ends with the process, so the data
 // directory's lock keeps other processes out.
 func openWAL(path string, logger hclog.Logger) (backend, error) {
-	if meta := filepath.Join(path, metadb.FileName); !exists(meta) {
-		// Without this check, raft-wal would start an empty log.
-		return nil, fmt.Errorf("cannot open the raft log %s: its file %s is missing; the log store is damaged, replace this member",
-			path, metadb.FileName)
-	}
 	meta, data := &metadb.BoltMetaDB{}, newDataSync()
 	files := newSegmentFiles(data)
 	log, err := openSegments(path, meta, files, logger, segmentBytes)
-	if errors.Is(err, types.ErrCorrupt) || errors.Is(err, fs.ErrNotExist) {
+	if _, named := errors.AsType[*DamagedError](err); !named && vfs.IsDamage(err) && !errors.Is(err, syscall.EIO) { // EIO: maybe a write
 		err = &DamagedError{Reason: err}
 	}
 	if err != nil {
@@ -207,8 +206,10 @@ func (w walLog) Get(key []byte) ([]byte, error) {
 
 // SetUint64 implements raft.StableStore.
 func (w walLog) SetUint64(key []byte, value uint64) error {
-	return w.Set(key, binary.BigEndian.AppendUint64(nil, value))
+	return w.Set(key, encodeTerm(value))
 }
+
+func encodeTerm(term uint64) []byte { return binary.BigEndian.AppendUint64(nil, term) }
 
 // GetUint64 implements raft.StableStore.
 func (w walLog) GetUint64(key []byte) (uint64, error) {
@@ -217,7 +218,7 @@ func (w walLog) GetUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, fmt.Errorf("%s: expected 8 bytes, found %d; the log store is damaged, replace this member", key, len(value))
+		return 0, fmt.Errorf("%s: expected 8 bytes, found %d; the log store is damaged", key, len(value))
 	}
 	return binary.BigEndian.Uint64(value), nil
 }

@@ -2,6 +2,7 @@ package logstore
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/hashicorp/raft"
@@ -55,6 +56,19 @@ func ConfigurationsOnDisk(log raft.LogStore, snapshots []*raft.SnapshotMeta) (al
 		last = all[len(all)-1]
 	}
 	return all, last, nil
+}
+
+// NewestConfiguration returns the last configuration among entries, or before if there is none.
+func NewestConfiguration(entries iter.Seq2[*raft.Log, error], before raft.Configuration) (raft.Configuration, error) {
+	for entry, err := range entries {
+		if err != nil {
+			return before, err
+		}
+		if entry.Type == raft.LogConfiguration {
+			before = raft.DecodeConfiguration(entry.Data)
+		}
+	}
+	return before, nil
 }
 
 // TermKey is the key under which raft v1.7.3 stores its term. Raft does not export it

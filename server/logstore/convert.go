@@ -3,6 +3,7 @@ package logstore
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"time"
 
@@ -76,7 +77,7 @@ func copyLog(dir string, from, to Kind, path string, logger hclog.Logger) (err e
 	if err := copyWords(source, target); err != nil {
 		return err
 	}
-	return copyEntries(source, target, logger)
+	return storeEntries(target, source.entries(source.bounds()), logger)
 }
 
 // copyWords copies the term and the vote. It omits the words about entries in the file that are not
@@ -99,31 +100,35 @@ func copyWords(source *Store, target backend) error {
 	return nil
 }
 
-func copyEntries(source *Store, target backend, logger hclog.Logger) error {
-	first, last := source.bounds()
-	if last == 0 {
-		return nil
-	}
+// storeEntries appends entries to a new log.
+func storeEntries(target backend, entries iter.Seq2[*raft.Log, error], logger hclog.Logger) error {
 	told := time.Now()
 	var batch []*raft.Log
 	bytes := uint64(0)
-	for index := first; index <= last; index++ {
-		log := new(raft.Log)
-		if err := source.GetLog(index, log); err != nil {
-			return fmt.Errorf("read entry %d: %w", index, err)
-		}
-		batch, bytes = append(batch, log), bytes+weigh(log)
-		if bytes < convertBytes && len(batch) < convertEntries && index < last {
-			continue
+	flush := func() error {
+		if len(batch) == 0 {
+			return nil
 		}
 		if err := target.StoreLogs(withChecksums(batch)); err != nil {
-			return fmt.Errorf("write entries up to %d: %w", index, err)
+			return fmt.Errorf("write entries from %d on: %w", batch[0].Index, err)
 		}
 		batch, bytes = nil, 0
+		return nil
+	}
+	for log, err := range entries {
+		if err != nil {
+			return err
+		}
+		if batch, bytes = append(batch, log), bytes+weigh(log); bytes < convertBytes && len(batch) < convertEntries {
+			continue
+		}
+		if err := flush(); err != nil {
+			return err
+		}
 		if time.Since(told) >= convertProgressInterval {
 			told = time.Now()
-			logger.Info("converting the raft log", "entry", index, "of", last)
+			logger.Info("copying the raft log", "entry", log.Index)
 		}
 	}
-	return nil
+	return flush()
 }

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"iter"
+	"runtime/debug"
 	"slices"
 
 	"github.com/hashicorp/raft"
@@ -78,6 +80,9 @@ func stripChecksum(log *raft.Log) error {
 
 // read reads an entry from the files and checks it.
 func (s *Store) read(index uint64, log *raft.Log) (err error) {
+	s.files.RLock()
+	defer s.files.RUnlock()
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // bbolt follows damaged offsets in mapped memory
 	defer func() {
 		if p := recover(); p != nil { // the libraries panic on some invalid bytes
 			err = &DamagedError{index, fmt.Errorf("it cannot be decoded: %v", p)}
@@ -109,6 +114,7 @@ func (s *Store) excuse(err error) error {
 	if !ok || h == nil {
 		return err
 	}
+	s.NoteDamage(err)
 	if covered, _ := h.Snapshot(); damaged.Index < covered {
 		s.logger.Warn("a damaged entry of the raft log is left out, because the snapshot covers it", "error", err)
 		return raft.ErrLogNotFound
@@ -124,28 +130,51 @@ func (s *Store) excuse(err error) error {
 func (s *Store) Verify(from uint64) error {
 	first, last := s.bounds()
 	for index := max(from, first, 1); index <= last; index++ {
-		err := s.read(index, new(raft.Log))
-		if err == nil || s.deleted(index) {
-			continue
+		if err := s.verifyEntry(index, new(raft.Log)); err != nil {
+			return err
 		}
-		if errors.Is(err, raft.ErrLogNotFound) {
-			err = &DamagedError{index, err}
-		}
-		return err
 	}
 	return nil
 }
 
-// deleted reports whether an entry is outside the log, once a running delete has ended.
-func (s *Store) deleted(index uint64) bool {
+// verifyEntry reads an entry, unless it has been deleted.
+func (s *Store) verifyEntry(index uint64, log *raft.Log) error {
+	if first, last := s.bounds(); index < first || index > last || s.read(index, log) == nil {
+		return nil
+	}
+	// It may be in the middle of being deleted or replaced.
 	s.appends.Lock()
 	defer s.appends.Unlock()
-	first, last := s.bounds()
-	return index < first || index > last
+	if first, last := s.bounds(); index < first || index > last {
+		return nil
+	}
+	err := s.read(index, log)
+	if errors.Is(err, raft.ErrLogNotFound) {
+		err = &DamagedError{index, err}
+	}
+	return err
+}
+
+// entries yields the entries from first to last. It ends after an error.
+func (s *Store) entries(first, last uint64) iter.Seq2[*raft.Log, error] {
+	return func(yield func(*raft.Log, error) bool) {
+		for index := max(first, 1); index <= last; index++ {
+			log := new(raft.Log)
+			if err := s.read(index, log); err != nil {
+				yield(log, fmt.Errorf("read entry %d: %w", index, err))
+				return
+			}
+			if !yield(log, nil) {
+				return
+			}
+		}
+	}
 }
 
 // VerifyEnd checks that the next Open would find all entries. The log may be in use.
 func (s *Store) VerifyEnd() error {
+	s.files.RLock()
+	defer s.files.RUnlock()
 	files, ok := s.backend.(yieldingBackend)
 	if !ok {
 		return nil
@@ -171,10 +200,19 @@ func reaches(end, synced uint64) error {
 func (s *Store) noteEnd() {
 	s.disk.writing.Lock()
 	defer s.disk.writing.Unlock()
-	if last := s.last.Load(); last > s.noted && s.hooks.Load() != nil && s.disk.failed == nil {
-		if err := s.backend.Set([]byte(endKey), encodeWord(last)); err != nil {
-			s.logger.Warn("the end of the raft log could not be recorded", "error", err)
-		}
+	last := s.last.Load()
+	if last == 0 || s.hooks.Load() == nil || s.disk.failed != nil {
+		return
+	}
+	var err error
+	if last > s.noted {
+		err = s.backend.Set([]byte(endKey), encodeWord(last))
+	}
+	if err == nil && last != s.closed {
+		err = s.backend.Set([]byte(closedKey), encodeWord(last))
+	}
+	if err != nil {
+		s.logger.Warn("the end of the raft log could not be recorded", "error", err)
 	}
 }
 

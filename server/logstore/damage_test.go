@@ -73,14 +73,8 @@ func wholeOrRefused(t *testing.T, disk *vfs.Mem, what string) {
 func TestNoFlippedBitLosesAnEntrySilently(t *testing.T) {
 	for _, stopped := range []bool{true, false} {
 		whole, name, used := smallLog(t, stopped)
-		lastAppend := bytes.Index(whole.Bytes(name), []byte("<entry 7>")) &^ 7
 		for bit := range 8 * used {
 			if bit%8 > 0 && bit%64 != 1 && !slow.Enabled() { // the lowest of each byte, and one more of a frame's kind
-				continue
-			}
-			// After a crash, a longer frame in the last append looks like a torn write.
-			header := whole.Bytes(name)[bit/8&^7:]
-			if !stopped && bit/8 >= lastAppend-frameHeader && bit/8%8 >= 4 && bytes.HasPrefix(header, []byte{1, 0, 0, 0}) {
 				continue
 			}
 			disk := whole.Clone()

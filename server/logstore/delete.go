@@ -184,6 +184,7 @@ func (s *Store) deleteDownwards(low uint64) error {
 
 func (s *Store) deleteOnce(low, high uint64) error {
 	if high == s.last.Load() {
+		s.cuts++
 		if err := s.forgetEnd(low); err != nil {
 			return err
 		}

@@ -24,6 +24,7 @@ const (
 	boltName   = "log.db"
 	walName    = "wal"
 	tempSuffix = ".tmp"
+	newSuffix  = ".new" // see replace.go
 )
 
 // walMode is the mode of the directory of segments.
@@ -38,6 +39,14 @@ func (k Kind) path(dir string) string {
 		return filepath.Join(dir, walName)
 	}
 	return filepath.Join(dir, boltName)
+}
+
+// current is like path, but prefers a complete replacement that is not in its place yet.
+func (k Kind) current(dir string) string {
+	if _, err := os.Lstat(k.path(dir) + newSuffix); err == nil {
+		return k.path(dir) + newSuffix
+	}
+	return k.path(dir)
 }
 
 // other returns the other kind.
@@ -59,7 +68,7 @@ func (k Kind) check() error {
 func Find(dir string) ([]Kind, error) {
 	var found []Kind
 	for _, k := range Kinds() {
-		switch _, err := os.Lstat(k.path(dir)); {
+		switch _, err := os.Lstat(k.current(dir)); {
 		case err == nil:
 			found = append(found, k)
 		case !errors.Is(err, fs.ErrNotExist):

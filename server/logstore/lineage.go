@@ -12,22 +12,29 @@ type lineage map[uint64]uint64
 
 func (l lineage) has(p place) bool { return p.index <= l[p.term] }
 
-// lineageOf returns the lineage of an entry. Each of logs has some entries of one valid log, by
-// index.
-func lineageOf(end place, logs [][]place) lineage {
-	line := lineage{end.term: end.index}
+// lineageOf returns the lineage of the log that has all the known entries.
+func lineageOf(logs [][]place, known ...place) lineage {
+	line := lineage{}
+	for _, p := range known {
+		line[p.term] = max(line[p.term], p.index)
+	}
+	line.grow(logs)
+	return line
+}
+
+// grow adds what follows from other logs. Each has some entries of one valid log, by index.
+func (l lineage) grow(logs [][]place) {
 	for grown := true; grown; {
 		grown = false
 		for _, log := range logs {
 			shared := false
 			for _, p := range slices.Backward(log) {
-				if shared = shared || line.has(p); shared && !line.has(p) {
-					line[p.term], grown = p.index, true
+				if shared = shared || l.has(p); shared && !l.has(p) {
+					l[p.term], grown = p.index, true
 				}
 			}
 		}
 	}
-	return line
 }
 
 // mostUpToDate returns the last entry of the log that would win an election.

@@ -1,9 +1,11 @@
 package logstore
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"maps"
 )
 
 // These words say which parts of the file do not belong to the log. They are records of fixed size:
@@ -22,6 +24,9 @@ const (
 	cutKey = "ballast.cut"
 	// endKey holds one number: the log reached this index when the member last stopped.
 	endKey = "ballast.end"
+	// closedKey holds one number: the log has no entry after this index. It is written when the
+	// member stops, and emptied before the next append.
+	closedKey = "ballast.closed"
 )
 
 func encodeWord(numbers ...uint64) []byte {
@@ -34,14 +39,14 @@ func encodeWord(numbers ...uint64) []byte {
 
 func decodeWord(name string, record []byte, count int) ([]uint64, error) {
 	if want := 1 + 8*count + 4; len(record) != want {
-		return nil, fmt.Errorf("%s: expected %d bytes, found %d; the log store is damaged, replace this member", name, want, len(record))
+		return nil, fmt.Errorf("%s: expected %d bytes, found %d; the log store is damaged", name, want, len(record))
 	}
 	if record[0] != wordVersion {
 		return nil, fmt.Errorf("%s: expected version %d, found %d; run the version of ballastd that wrote it", name, wordVersion, record[0])
 	}
 	body, sum := record[:len(record)-4], binary.BigEndian.Uint32(record[len(record)-4:])
 	if found := crc32.Checksum(body, castagnoli()); found != sum {
-		return nil, fmt.Errorf("%s: expected checksum %08x, found %08x; the log store is damaged, replace this member", name, sum, found)
+		return nil, fmt.Errorf("%s: expected checksum %08x, found %08x; the log store is damaged", name, sum, found)
 	}
 	numbers := make([]uint64, count)
 	for i := range numbers {
@@ -52,7 +57,7 @@ func decodeWord(name string, record []byte, count int) ([]uint64, error) {
 
 // readWord reads such a record. It returns nil if the record was never written or was emptied.
 func (s *Store) readWord(name string, count int) ([]uint64, error) {
-	record, err := s.backend.Get([]byte(name))
+	record, err := s.get([]byte(name))
 	switch {
 	case err != nil && err.Error() == errKeyNotFound.Error():
 		return nil, nil
@@ -61,7 +66,11 @@ func (s *Store) readWord(name string, count int) ([]uint64, error) {
 	case len(record) == 0:
 		return nil, nil
 	}
-	return decodeWord(name, record, count)
+	numbers, err := decodeWord(name, record, count)
+	if err != nil {
+		return nil, &DamagedError{Reason: err}
+	}
+	return numbers, nil
 }
 
 // readIndex reads a word of one number, 0 if there is none.
@@ -79,5 +88,45 @@ func (s *Store) setWord(name string, numbers ...uint64) error {
 	if len(numbers) > 0 {
 		record = encodeWord(numbers...)
 	}
-	return s.write("write "+name, func() error { return s.backend.Set([]byte(name), record) })
+	return s.write("write "+name, func() error { return s.set([]byte(name), record) })
+}
+
+func (s *Store) get(key []byte) ([]byte, error) {
+	s.files.RLock()
+	defer s.files.RUnlock()
+	return s.backend.Get(key)
+}
+
+// set writes a value, within a write.
+func (s *Store) set(key, value []byte) error {
+	return s.remember(key, value, s.backend.Set(key, value))
+}
+
+// remember keeps a value in memory unless its write has failed, and returns that error.
+func (s *Store) remember(key, value []byte, failed error) error {
+	if failed == nil {
+		s.files.Lock()
+		defer s.files.Unlock()
+		s.promised[string(key)] = bytes.Clone(value)
+	}
+	return failed
+}
+
+func (s *Store) rememberedWords() map[string][]byte {
+	s.files.RLock()
+	defer s.files.RUnlock()
+	return maps.Clone(s.promised)
+}
+
+// rememberWords reads the words that the log has when it is opened.
+func (s *Store) rememberWords() error {
+	s.promised = map[string][]byte{}
+	for _, key := range []string{TermKey, voteKey, wipedKey, cutKey, endKey, closedKey} {
+		value, err := s.get([]byte(key))
+		if err != nil && err.Error() != errKeyNotFound.Error() {
+			return fmt.Errorf("read %s: %w", key, err)
+		}
+		s.promised[key] = value
+	}
+	return nil
 }

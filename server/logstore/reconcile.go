@@ -14,8 +14,6 @@ type emptiable interface {
 	// Contains reports whether the log has the entry with this index and term (held), or one of
 	// another term (conflict).
 	Contains(index, term uint64) (held, conflict bool, err error)
-	// Verify reads all entries from an index on.
-	Verify(from uint64) error
 	// DeleteRange deletes the entries from first to last.
 	DeleteRange(first, last uint64) error
 	// Wipe deletes all entries.
@@ -28,8 +26,7 @@ type emptiable interface {
 // have entries that were never committed, so it is deleted. If the log begins after the snapshot,
 // entries are lost, and the member must not start: loadSnapshot would have fetched a newer snapshot
 // if any member had one. If the log conflicts with a snapshot that came from another member, its
-// entries from there on were never committed, so they are deleted. A damaged entry
-// from the snapshot on is a *DamagedError: the member must not go on without it.
+// entries from there on were never committed, so they are deleted.
 func Reconcile(log emptiable, snapshots raft.SnapshotStore, logger hclog.Logger) error {
 	list, err := snapshots.List()
 	if err != nil {
@@ -46,9 +43,6 @@ func Reconcile(log emptiable, snapshots raft.SnapshotStore, logger hclog.Logger)
 	last, err := log.LastIndex()
 	if err != nil {
 		return fmt.Errorf("read the raft log: %w", err)
-	}
-	if err := log.Verify(covered); err != nil {
-		return err
 	}
 	switch {
 	case last == 0:

@@ -69,7 +69,7 @@ func ReadRemains(dir string) (*Remains, error) {
 		lost := fmt.Errorf("there is no raft log in %s", dir)
 		return &Remains{EndLost: true, TermLost: lost, VoteLost: lost}, nil
 	}
-	r, path := &Remains{Kind: found[0]}, found[0].path(dir)
+	r, path := &Remains{Kind: found[0]}, found[0].current(dir)
 	if r.Kind == WAL {
 		var meta walRecords
 		if meta, err = readWALRecords(path); err == nil {
@@ -103,6 +103,44 @@ func (r *Remains) Entries(from uint64) iter.Seq2[*raft.Log, error] {
 			}
 		}
 	}
+}
+
+// IntactFrom returns the index after the last gap, or First if there is none.
+func (r *Remains) IntactFrom() uint64 {
+	if n := len(r.Gaps); n > 0 {
+		return r.Gaps[n-1].Last + 1
+	}
+	return r.First
+}
+
+// Loss returns what a member with a snapshot of this index has lost, or nil if it lacks nothing.
+func (r *Remains) Loss(snapshot uint64) *DamagedError {
+	for _, gap := range r.Gaps {
+		if gap.Last > snapshot {
+			return &DamagedError{max(gap.First, snapshot+1), fmt.Errorf("%v cannot be read", gap)}
+		}
+	}
+	if r.EndLost {
+		return &DamagedError{Reason: fmt.Errorf("it may have had entries after %d", max(r.Last, snapshot))}
+	}
+	if lost := cmp.Or(r.TermLost, r.VoteLost); lost != nil {
+		return &DamagedError{Reason: fmt.Errorf("its term or its vote cannot be read: %w", lost)}
+	}
+	return nil
+}
+
+// Contains is like Store.Contains, for the intact entries.
+func (r *Remains) Contains(index, term uint64) (held, conflict bool, err error) {
+	p := r.place(index)
+	return p.index == index && p.term == term, p.index == index && p.term != term, nil
+}
+
+// place returns the place of an entry, or the zero value if the entry is not intact.
+func (r *Remains) place(index uint64) place {
+	if at := position(r.places, index); at < len(r.places) && r.places[at].index == index {
+		return r.places[at]
+	}
+	return place{}
 }
 
 // position returns the position of the first place at or after an index.
@@ -174,7 +212,7 @@ func (w words) numbers(name string, count int) []uint64 {
 // missing says why the absence of a key proves nothing: its name may be what is damaged.
 func (w words) missing(name string) error {
 	for key := range w.values {
-		if !slices.Contains([]string{TermKey, voteKey, endKey, cutKey, wipedKey, raftVoteTerm, raftVoteCandidate}, key) {
+		if !slices.Contains([]string{TermKey, voteKey, endKey, closedKey, cutKey, wipedKey, raftVoteTerm, raftVoteCandidate}, key) {
 			return fmt.Errorf("%s is missing, and there is an unknown key %q", name, key)
 		}
 	}
@@ -187,12 +225,16 @@ func (r *Remains) finish(w words) {
 	if len(r.places) > 0 {
 		r.Last = max(r.Last, r.places[len(r.places)-1].index)
 	}
+	// A wal goes on without its words, so only current ones say that nothing was appended since.
+	if closed := w.numbers(closedKey, 1)[0]; r.EndLost && closed >= max(r.Last, 1) && (r.Kind != WAL || w.lost == nil) {
+		r.Last, r.EndLost = closed, false
+	}
 	r.readPromises(w)
 	r.First = max(r.First, w.numbers(wipedKey, 1)[0]+1)
 	r.places = r.places[position(r.places, r.First):]
 	cut := w.numbers(cutKey, 2)
-	if at := position(r.places, cut[0]); at < len(r.places) && r.places[at].index == cut[0] && r.places[at].term != cut[1] {
-		r.places, r.Last, r.EndLost = r.places[:at], cut[0]-1, false
+	if _, conflict, _ := r.Contains(cut[0], cut[1]); conflict {
+		r.places, r.Last, r.EndLost = r.places[:position(r.places, cut[0])], cut[0]-1, false
 	}
 	if r.Last < r.First {
 		r.First, r.Last = 0, 0

@@ -81,8 +81,8 @@ func (r *Remains) addStrays(bolt *boltFile) {
 		}
 	}
 	own := mostUpToDate(logs[:1])
-	line := lineageOf(own, logs)
-	if longer := lineageOf(mostUpToDate(logs), logs); r.EndLost && (own.index == 0 || longer.has(own)) {
+	line := lineageOf(logs, own)
+	if longer := lineageOf(logs, mostUpToDate(logs)); r.EndLost && (own.index == 0 || longer.has(own)) {
 		line = longer
 	}
 	for _, p := range slices.Concat(logs[1:]...) {

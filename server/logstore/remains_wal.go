@@ -40,13 +40,20 @@ func readWALRecords(dir string) (walRecords, error) {
 	defer file.Close()
 	bolt := openBoltFile(file)
 	records := walRecords{words: bolt.words(metadb.StableBucket)}
-	if list, found := bolt.words(metadb.MetaBucket).values[metadb.MetaKey]; !found || json.Unmarshal(list, &records.list) != nil {
+	if list, found := bolt.words(metadb.MetaBucket).values[metadb.MetaKey]; !found || decodeList(list, &records.list) != nil {
 		records.list = types.PersistentState{}
 		bolt.note(errors.New("the list of segments cannot be read"))
 	}
 	bolt.checkFreePages()
 	records.flaw = bolt.flaw
 	return records, bolt.err
+}
+
+// decodeList refuses unknown fields, because a damaged name would leave its value at zero.
+func decodeList(data []byte, list *types.PersistentState) error {
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.DisallowUnknownFields()
+	return decoder.Decode(list)
 }
 
 // findSegments returns the segments in a directory, in the order in which they were made. It goes

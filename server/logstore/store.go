@@ -56,10 +56,18 @@ type Options struct {
 // Store is a raft.LogStore and a raft.StableStore. Its methods may be called from several
 // goroutines.
 type Store struct {
+	// files guards backend, which the scrub may replace, and promised. Lock it after appends and
+	// disk.writing. Either of those is enough to use backend.
+	files   sync.RWMutex
 	backend backend
-	kind    Kind
-	path    string
-	logger  hclog.Logger
+	// promised has the words as they were last written.
+	promised map[string][]byte
+	// damage is what was found since the files were opened, or nil.
+	damage atomic.Pointer[DamagedError]
+
+	kind   Kind
+	path   string
+	logger hclog.Logger
 
 	disk  disk
 	hooks atomic.Pointer[Hooks]
@@ -72,8 +80,10 @@ type Store struct {
 	// wiped is the last index of entries that may still be in the file but are not part of the log
 	// (see wipe.go).
 	wiped uint64
-	// noted is the index under endKey.
-	noted uint64
+	// noted and closed are the indexes under endKey and closedKey.
+	noted, closed uint64
+	// cuts counts the deletes that included the last entry.
+	cuts uint64
 
 	// keeping guards retainer and weighed. Lock it after all others.
 	keeping  sync.Mutex
@@ -103,6 +113,9 @@ func Open(options Options) (*Store, error) {
 		return nil, errNoLogger
 	}
 	path := options.Kind.path(options.Dir)
+	if err := finishReplacing(path); err != nil {
+		return nil, err
+	}
 	files, err := openBackend(options.Kind, path, options.Logger)
 	if err != nil {
 		return nil, err
@@ -144,6 +157,12 @@ func (s *Store) load() error {
 		return err
 	}
 	if s.noted, err = s.readIndex(endKey); err != nil {
+		return err
+	}
+	if s.closed, err = s.readIndex(closedKey); err != nil {
+		return err
+	}
+	if err := s.rememberWords(); err != nil {
 		return err
 	}
 	if err := reaches(max(last, s.wiped), s.noted); err != nil && s.kind != WAL { // see checkTail
@@ -191,19 +210,21 @@ func (s *Store) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.Log{l
 
 // StoreLogs writes entries in one transaction. They are on the disk when the call returns nil. They
 // must continue the log without a gap.
-func (s *Store) StoreLogs(logs []*raft.Log) error { return s.append(logs, s.backend.StoreLogs) }
+func (s *Store) StoreLogs(logs []*raft.Log) error { return s.append(logs, backend.StoreLogs) }
 
 // StoreLogsBeside is StoreLogs for a caller that has other work for the processor in the meantime.
 // It takes up to a tenth of a millisecond longer.
 func (s *Store) StoreLogsBeside(logs []*raft.Log) error {
-	if files, ok := s.backend.(yieldingBackend); ok {
-		return s.append(logs, files.StoreLogsBeside)
-	}
-	return s.StoreLogs(logs)
+	return s.append(logs, func(b backend, logs []*raft.Log) error {
+		if files, ok := b.(yieldingBackend); ok {
+			return files.StoreLogsBeside(logs)
+		}
+		return b.StoreLogs(logs)
+	})
 }
 
 // append calls write to add entries at the end of the log.
-func (s *Store) append(logs []*raft.Log, write func([]*raft.Log) error) error {
+func (s *Store) append(logs []*raft.Log, write func(backend, []*raft.Log) error) error {
 	if len(logs) == 0 {
 		return nil
 	}
@@ -212,7 +233,13 @@ func (s *Store) append(logs []*raft.Log, write func([]*raft.Log) error) error {
 	if err := s.checkFollows(logs); err != nil {
 		return err
 	}
-	if err := s.write("store entries", func() error { return write(withChecksums(logs)) }); err != nil {
+	if s.closed > 0 {
+		if err := s.setWord(closedKey); err != nil {
+			return err
+		}
+		s.closed = 0
+	}
+	if err := s.write("store entries", func() error { return write(s.backend, withChecksums(logs)) }); err != nil {
 		return err
 	}
 	if s.last.Load() == 0 {

@@ -48,7 +48,7 @@ func (s *Store) SetUint64(key []byte, value uint64) error {
 		s.heldTerm = value
 		return nil
 	}
-	return s.write("set a number", func() error { return s.backend.SetUint64(key, value) })
+	return s.write("set a number", func() error { return s.remember(key, encodeTerm(value), s.backend.SetUint64(key, value)) })
 }
 
 // Set writes a value. It writes the candidate of a vote together with the term kept for it.
@@ -56,7 +56,7 @@ func (s *Store) Set(key, value []byte) error {
 	if guardsVote(key, raftVoteCandidate) {
 		return s.setVote(value)
 	}
-	return s.write("set a value", func() error { return s.backend.Set(key, value) })
+	return s.write("set a value", func() error { return s.set(key, value) })
 }
 
 func (s *Store) setVote(candidate []byte) error {
@@ -69,7 +69,7 @@ func (s *Store) setVote(candidate []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := s.write("write a vote", func() error { return s.backend.Set([]byte(voteKey), record) }); err != nil {
+	if err := s.write("write a vote", func() error { return s.set([]byte(voteKey), record) }); err != nil {
 		return err
 	}
 	s.heldTerm = 0
@@ -83,6 +83,8 @@ func (s *Store) GetUint64(key []byte) (uint64, error) {
 		term, _, err := s.readVote()
 		return term, err
 	}
+	s.files.RLock()
+	defer s.files.RUnlock()
 	return s.backend.GetUint64(key)
 }
 
@@ -92,12 +94,12 @@ func (s *Store) Get(key []byte) ([]byte, error) {
 		_, candidate, err := s.readVote()
 		return candidate, err
 	}
-	return s.backend.Get(key)
+	return s.get(key)
 }
 
 // readVote reads the vote on the disk, without a held term.
 func (s *Store) readVote() (uint64, []byte, error) {
-	record, err := s.backend.Get([]byte(voteKey))
+	record, err := s.get([]byte(voteKey))
 	if err != nil {
 		if err.Error() == errKeyNotFound.Error() {
 			return 0, nil, errKeyNotFound
@@ -120,7 +122,7 @@ func encodeVote(term uint64, candidate []byte) ([]byte, error) {
 
 func decodeVote(record []byte) (uint64, []byte, error) {
 	if len(record) < voteOverhead || len(record) > voteOverhead+maxCandidateBytes {
-		return 0, nil, fmt.Errorf("vote: expected %d to %d bytes, found %d; the log store is damaged, replace this member",
+		return 0, nil, fmt.Errorf("vote: expected %d to %d bytes, found %d; the log store is damaged",
 			voteOverhead, voteOverhead+maxCandidateBytes, len(record))
 	}
 	if record[0] != voteVersion {
@@ -128,7 +130,7 @@ func decodeVote(record []byte) (uint64, []byte, error) {
 	}
 	body, sum := record[:len(record)-4], record[len(record)-4:]
 	if found := crc32.Checksum(body, castagnoli()); found != binary.BigEndian.Uint32(sum) {
-		return 0, nil, fmt.Errorf("vote: expected checksum %x, found %x; the log store is damaged, replace this member", sum, found)
+		return 0, nil, fmt.Errorf("vote: expected checksum %x, found %x; the log store is damaged", sum, found)
 	}
 	return binary.BigEndian.Uint64(body[1:]), bytes.Clone(body[9:]), nil
 }

@@ -154,7 +154,7 @@ func findEntries(file io.ReaderAt, index []byte) error {
 			length := int64(binary.LittleEndian.Uint32(header[4:]))
 			at += (length + frameHeader - 1) / frameHeader * frameHeader
 		default:
-			return fmt.Errorf("expected an entry at byte %d, found none; the log store is damaged, replace this member", at)
+			return fmt.Errorf("expected an entry at byte %d, found none; the log store is damaged", at)
 		}
 	}
 	return nil

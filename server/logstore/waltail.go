@@ -39,7 +39,7 @@ func checkTail(dir string, meta types.MetaStore, disk types.VFS) error {
 	}
 	noted, err := decodeWord(endKey, record, 1)
 	if err != nil {
-		return err
+		return &DamagedError{Reason: err}
 	}
 	return reaches(end, noted[0])
 }
@@ -110,6 +110,8 @@ func scanAppends(data []byte, start int, before uint64) (end uint64, damage erro
 		return end, fmt.Errorf("there is no valid frame at byte %d of the newest segment", next.end)
 	case next.complete && !lacksSector(data, next.start, next.end):
 		return end, errChecksum
+	case hasWrongLength(data, next.start):
+		return end, errors.New("a frame does not have the length of its entry")
 	}
 	for at := max(next.start, segmentHeader) + frameHeader; at < len(data); at += frameHeader {
 		if later := readAppend(data, at); later.intact && later.entries > 0 && later.first > end {
@@ -156,6 +158,23 @@ func readAppend(data []byte, start int) walAppend {
 		a.end += frameHeader + padded(int(number))
 	}
 	return a
+}
+
+// hasWrongLength reports whether an intact entry of the append at start has a frame of another
+// length. That would otherwise look like a torn write, because the frame leads into zeros.
+func hasWrongLength(data []byte, start int) bool {
+	for at := max(start, segmentHeader); at+frameHeader < len(data) && data[at] == segment.FrameEntry; {
+		log, size := decodeWALEntry(data[at+frameHeader:])
+		if log == nil || !hasChecksum(log) || stripChecksum(log) != nil || at+frameHeader+size == len(data) {
+			return false
+		}
+		length := int(binary.LittleEndian.Uint32(data[at+4:]))
+		if padded(length) != padded(size) && length != size+1 { // the time has one more byte in some zones
+			return true
+		}
+		at += frameHeader + padded(length)
+	}
+	return false
 }
 
 // lacksSector reports whether a whole sector within a range is zeros.

@@ -38,6 +38,7 @@ func (s *Store) wipe(last uint64) error {
 			return err
 		}
 		s.wiped = last
+		s.cuts++
 	}
 	s.setBounds(0, 0)
 	s.keeping.Lock()

@@ -1,0 +1,101 @@
+package logstore
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/internal/durable"
+)
+
+// A damaged log is never patched. A new one is written beside it, and is renamed to a name with
+// newSuffix once it is complete. From then on it is the log, even if a crash leaves the old one.
+
+// nobody is the candidate of a vote that takes the place of a lost one. It is no member's address,
+// so raft grants no other vote in that term.
+const nobody = "nobody"
+
+// promisesFor returns the words of a member that is in a term and grants no vote in it.
+func promisesFor(term uint64) map[string][]byte {
+	vote, _ := encodeVote(term, []byte(nobody)) // it refuses only long candidates
+	return map[string][]byte{TermKey: encodeTerm(term), voteKey: vote}
+}
+
+// Rebuild replaces the damaged log in dir, from which r was read, by one with its entries from an
+// index on. These must be intact. If the term or the vote is lost, term must be at least the highest
+// one in which the member may have voted. Otherwise it is ignored.
+func (r *Remains) Rebuild(dir string, from, term uint64, logger hclog.Logger) error {
+	promises := map[string][]byte{TermKey: encodeTerm(r.Term), voteKey: r.vote}
+	if r.TermLost != nil || r.VoteLost != nil {
+		promises = promisesFor(max(term, r.Term))
+	}
+	if from < r.IntactFrom() {
+		return fmt.Errorf("cannot rebuild the raft log from entry %d on: it is intact only from entry %d on", from, r.IntactFrom())
+	}
+	return replaceLog(dir, r.Kind, promises, r.Entries(from), logger)
+}
+
+// replaceLog writes a log into dir, in place of the one that may be there.
+func replaceLog(dir string, kind Kind, promises map[string][]byte, entries iter.Seq2[*raft.Log, error], logger hclog.Logger) error {
+	path := kind.path(dir)
+	if err := finishReplacing(path); err != nil {
+		return err
+	}
+	target, err := openBackend(kind, path+tempSuffix, logger)
+	if err == nil {
+		err = errors.Join(storeWords(target, promises), storeEntries(target, entries, logger), target.Close())
+	}
+	if err == nil {
+		err = commitReplacement(path)
+	}
+	return errors.Join(err, finishReplacing(path))
+}
+
+// commitReplacement makes the complete log under the temporary name the valid one.
+func commitReplacement(path string) error {
+	if err := settle(path + tempSuffix); err != nil {
+		return err
+	}
+	return durable.Rename(path+tempSuffix, path+newSuffix)
+}
+
+// finishReplacing removes an incomplete replacement, and moves a complete one into place.
+func finishReplacing(path string) error {
+	if err := removeTemp(path); err != nil {
+		return err
+	}
+	info, err := os.Lstat(path + newSuffix)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err == nil && info.IsDir() {
+		err = durable.RemoveAll(path)
+	}
+	if err != nil {
+		return err
+	}
+	return durable.Rename(path+newSuffix, path)
+}
+
+func removeTemp(path string) error {
+	if !exists(path + tempSuffix) {
+		return nil
+	}
+	return durable.RemoveAll(path + tempSuffix)
+}
+
+func storeWords(target backend, values map[string][]byte) error {
+	for key, value := range values {
+		if len(value) == 0 {
+			continue
+		}
+		if err := target.Set([]byte(key), value); err != nil {
+			return fmt.Errorf("write %s: %w", key, err)
+		}
+	}
+	return nil
+}

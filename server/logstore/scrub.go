@@ -1,0 +1,269 @@
+package logstore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/internal/vfs"
+)
+
+const (
+	// readWeight is the least that an entry counts, because each one costs a read of its own.
+	readWeight = 4 << 10
+	// scrubPiece is how much a step of the scrub reads.
+	scrubPiece = 256 << 10
+	// coveredPerPass is how many of the entries before the snapshot a pass reads. The next pass goes
+	// on from there, so a long log does not keep the scrub from the entries that a start needs.
+	coveredPerPass = 4096
+	// keptByRewrite is how much of the entries before the snapshot a rewritten log keeps at most.
+	keptByRewrite = 64 << 20
+)
+
+// Scrub reads the log of a running member again and again, and writes it anew if it is damaged. It
+// implements repair.Part.
+type Scrub struct {
+	store *Store
+	// needed and covered are what is left of this pass, after and before the snapshot.
+	needed, covered Gap
+	passing         bool
+}
+
+// Scrub returns a scrub of the log. Only one may run, and Attach must come first.
+func (s *Store) Scrub() *Scrub { return &Scrub{store: s} }
+
+// Name implements repair.Part.
+func (*Scrub) Name() string { return "log" }
+
+// Next implements repair.Part. Damage ends the pass, and every pass reports it until it is repaired.
+func (sc *Scrub) Next(ctx context.Context) (bytes int, more bool, err error) {
+	s := sc.store
+	if s.damage.Load() == nil {
+		bytes, more, err = sc.read()
+		if !s.NoteDamage(err) {
+			return bytes, more, err
+		}
+	}
+	sc.passing = false
+	damage := s.damage.Load()
+	if failed := s.rewrite(ctx); failed != nil {
+		return bytes, false, fmt.Errorf("%w; the log is not repaired yet: %s", damage, failed.Error())
+	}
+	s.logger.Warn("the raft log was damaged, and has been written anew", "damage", damage, "first", s.first.Load())
+	return bytes, false, err
+}
+
+func (sc *Scrub) read() (bytes int, more bool, err error) {
+	s := sc.store
+	snapshot, _ := s.hooks.Load().Snapshot()
+	first, last := s.bounds()
+	if !sc.passing {
+		sc.dropCache(last)
+		if sc.covered.First < first || sc.covered.First >= snapshot {
+			sc.covered.First = max(first, 1)
+		}
+		sc.needed, sc.covered.Last, sc.passing = Gap{first, last}, min(sc.covered.First+coveredPerPass, max(snapshot, 1))-1, true
+		return readWeight, true, s.VerifyWords()
+	}
+	sc.needed.First = max(sc.needed.First, snapshot, 1)
+	for _, left := range []*Gap{&sc.needed, &sc.covered} {
+		for ; left.First <= left.Last; left.First++ {
+			if bytes >= scrubPiece {
+				return bytes, true, nil
+			}
+			var log raft.Log
+			if err := s.verifyEntry(left.First, &log); err != nil {
+				return bytes, true, err
+			}
+			bytes += max(len(log.Data), readWeight)
+		}
+	}
+	sc.passing = false
+	return bytes, false, nil
+}
+
+// NoteDamage makes the scrub repair the log if err is a *DamagedError, and reports whether it is.
+func (s *Store) NoteDamage(err error) bool {
+	damaged, ok := errors.AsType[*DamagedError](err)
+	if ok {
+		s.damage.CompareAndSwap(nil, damaged)
+	}
+	return ok
+}
+
+// VerifyWords checks that the files have the term and the vote that were last written, and that
+// the next Open would find its way to the entries. The log may be in use.
+func (s *Store) VerifyWords() error {
+	if s.compareWords() == nil {
+		return nil
+	}
+	// A write may have been under way. The libraries also write by themselves: raft-wal lists its
+	// next segment in the background, and an append or an empty delete waits for that.
+	s.appends.Lock()
+	defer s.appends.Unlock()
+	s.disk.writing.Lock()
+	defer s.disk.writing.Unlock()
+	if s.disk.failed != nil {
+		return nil
+	}
+	if s.kind == WAL {
+		if err := s.backend.DeleteRange(math.MaxUint64, math.MaxUint64); err != nil {
+			return err
+		}
+	}
+	return s.compareWords()
+}
+
+func (s *Store) compareWords() error {
+	w, err := checkFiles(s.kind, s.path, false)
+	if err != nil {
+		return err
+	}
+	for key, value := range s.rememberedWords() {
+		if !bytes.Equal(w.values[key], value) {
+			return &DamagedError{Reason: fmt.Errorf("expected [%x] under the key %s, found [%x]", value, key, w.values[key])}
+		}
+	}
+	return nil
+}
+
+// rewrite replaces the files by new ones, with the term and the vote from memory and the entries
+// after the last damaged one. If the snapshot does not cover that one, it asks for a newer snapshot
+// and fails. Writes wait only while the newest entries are copied and the files are exchanged.
+func (s *Store) rewrite(ctx context.Context) (err error) {
+	h := s.hooks.Load()
+	snapshot, _ := h.Snapshot()
+	s.appends.Lock()
+	cuts := s.cuts
+	s.appends.Unlock()
+	from := s.intactBefore(snapshot)
+	defer s.Pin(from, time.Now().Add(time.Hour)).Release()
+	if err := s.Verify(snapshot + 1); err != nil {
+		if h.Damaged != nil {
+			h.Damaged()
+		}
+		return fmt.Errorf("it needs a newer snapshot first, because %w", err)
+	}
+	if err := finishReplacing(s.path); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, removeTemp(s.path)) }()
+	target, err := openBackend(s.kind, s.path+tempSuffix, s.logger)
+	if err != nil {
+		return err
+	}
+	next := from
+	copyRest := func() error {
+		return storeEntries(target, func(yield func(*raft.Log, error) bool) {
+			for log, err := range s.entries(next, s.last.Load()) {
+				if next++; !yield(log, errors.Join(err, ctx.Err())) {
+					return
+				}
+			}
+		}, s.logger)
+	}
+	if err := errors.Join(copyRest(), settle(s.path+tempSuffix)); err != nil {
+		return errors.Join(err, target.Close())
+	}
+	s.appends.Lock()
+	defer s.appends.Unlock()
+	if s.cuts != cuts || s.first.Load() > from {
+		return errors.Join(errors.New("entries were deleted while they were copied"), target.Close())
+	}
+	if err := copyRest(); err != nil {
+		return errors.Join(err, target.Close())
+	}
+	return s.exchange(target, from)
+}
+
+// intactBefore returns the lowest index from which all entries up to a snapshot's can be read,
+// within keptByRewrite.
+func (s *Store) intactBefore(snapshot uint64) uint64 {
+	first, last := s.bounds()
+	from := max(min(snapshot, last)+1, first)
+	for kept := 0; from > max(first, 1) && kept < keptByRewrite; from-- {
+		var log raft.Log
+		if s.read(from-1, &log) != nil {
+			break
+		}
+		kept += len(log.Data) + entryFrame
+	}
+	return from
+}
+
+// entryFrame is about what a store adds to an entry's data.
+const entryFrame = 256
+
+// exchange completes target, which has all entries from an index on, and continues with its files.
+// The caller holds appends.
+func (s *Store) exchange(target backend, from uint64) error {
+	var abandoned error // before the commit, the old files stay in use
+	closeTarget := target.Close
+	err := s.write("exchange the files", func() error {
+		promises := s.rememberedWords()
+		maps.DeleteFunc(promises, func(key string, _ []byte) bool { return key != TermKey && key != voteKey && key != cutKey })
+		abandoned, closeTarget = errors.Join(storeWords(target, promises), target.Close()), func() error { return nil }
+		if abandoned != nil {
+			return nil
+		}
+		if abandoned = commitReplacement(s.path); abandoned != nil && !exists(s.path+newSuffix) {
+			return nil
+		}
+		s.files.Lock()
+		defer s.files.Unlock()
+		s.promised = promises
+		if err := errors.Join(abandoned, s.reopen(from)); err != nil {
+			return errors.New(err.Error()) // it must not be tried again, even if the disk was full
+		}
+		return nil
+	})
+	if err = errors.Join(err, abandoned, closeTarget()); err != nil {
+		return err
+	}
+	s.keeping.Lock()
+	s.retainer.weights.dropBelow(from)
+	s.keeping.Unlock()
+	s.damage.Store(nil)
+	return nil
+}
+
+// reopen closes the old files and opens their replacement. The caller holds all locks but keeping.
+func (s *Store) reopen(from uint64) error {
+	if err := errors.Join(s.backend.Close(), finishReplacing(s.path)); err != nil {
+		return err
+	}
+	files, err := openBackend(s.kind, s.path, s.logger)
+	if err != nil {
+		return err
+	}
+	s.backend, s.wiped, s.noted, s.closed = files, 0, 0, 0
+	if from > s.last.Load() {
+		s.setBounds(0, 0)
+	} else {
+		s.first.Store(from)
+	}
+	return nil
+}
+
+// dropCache makes the scrub read a wal from the disk, and not from the kernel's cache, if nothing
+// was appended since the last pass. Appends drop the cache themselves, and would have to wait for
+// the pages that they write to. The kernel keeps the pages of bbolt, which are mapped.
+func (sc *Scrub) dropCache(last uint64) {
+	if sc.store.kind != WAL || last != sc.needed.Last {
+		return
+	}
+	paths, _ := filepath.Glob(filepath.Join(sc.store.path, "*.wal"))
+	for _, path := range paths {
+		if file, err := os.Open(path); err == nil {
+			_, _ = vfs.Evict(file), file.Close() // only a hint
+		}
+	}
+}
