@@ -152,9 +152,9 @@ type Config struct {
 	// Room returns an error if the disk has no room for log entries. Appends without entries are
 	// still answered. Default: nil.
 	Room func() error
-	// Covered returns index and term of this member's latest snapshot if it has no log, otherwise
-	// 0. Default: 0.
-	Covered func() (index, term uint64)
+	// Covered returns index and term of this member's latest snapshot if it has no log, or if its
+	// log begins after the entry previous. Otherwise it returns 0. Default: 0.
+	Covered func(previous uint64) (index, term uint64)
 	// Gather is how long entries for non-voters are collected, at most, before the next append.
 	// Stale reads from such a member can be older by up to twice this time. Default 50 ms.
 	Gather time.Duration
@@ -337,7 +337,7 @@ func (c *Config) hooks() {
 		c.Tell = func() FollowerStatus { return FollowerStatus{} }
 	}
 	if c.Covered == nil {
-		c.Covered = func() (index, term uint64) { return 0, 0 }
+		c.Covered = func(uint64) (index, term uint64) { return 0, 0 }
 	}
 	if c.SearchHistory == nil {
 		c.SearchHistory = func(context.Context, [][]byte, uint64) ([][]byte, error) {

@@ -163,7 +163,7 @@ func (s *service) AppendEntries(ctx context.Context, m *raftv1.AppendEntriesRequ
 	if err := s.admitAppend(m.GetEnvelope(), r); err != nil {
 		return nil, err
 	}
-	if index, term := s.transport.config.Covered(); index > 0 {
+	if index, term := s.transport.config.Covered(r.PrevLogEntry); index > 0 {
 		skipCovered(r, index, term)
 	}
 	answer, err := s.transport.answerAppend(ctx, r)
@@ -289,9 +289,9 @@ func (s *service) serveAppends(stream raftv1.RaftService_AppendEntriesPipelineSe
 // and term, contains. They are committed, so the leader has the same. Raft then compares the rest
 // with the snapshot.
 //
-// This is for a member that took in a snapshot by itself and so has no log. A leader that still has
-// its whole log would never find a common entry with it: raft only steps backwards from entry to
-// entry, never forward to the snapshot.
+// This is for a member that took in a snapshot by itself and so lacks the older entries. A leader
+// that still has its whole log would never find a common entry with it: raft only steps backwards
+// from entry to entry, never forward to the snapshot.
 func skipCovered(r *raft.AppendEntriesRequest, index, term uint64) {
 	if isHeartbeat(r) || r.PrevLogEntry >= index {
 		return
@@ -301,6 +301,8 @@ func skipCovered(r *raft.AppendEntriesRequest, index, term uint64) {
 		return // raft refuses it
 	}
 	r.PrevLogEntry, r.PrevLogTerm, r.Entries = index, term, r.Entries[skip:]
+	// Raft would commit its own later entries too, although the leader has not confirmed them.
+	r.LeaderCommitIndex = min(r.LeaderCommitIndex, index+uint64(len(r.Entries)))
 }
 
 // received is one message of a stream, or the error that ended it.

@@ -49,7 +49,7 @@ func TestCoveredEntriesAreSkipped(t *testing.T) {
 // TestRepairedMemberIsFound shows what the leader learns about entries that the snapshot covers.
 func TestRepairedMemberIsFound(t *testing.T) {
 	a := startMember(t, "a", nil)
-	b := startMember(t, "b", func(c *Config) { c.Covered = func() (uint64, uint64) { return 7, 2 } })
+	b := startMember(t, "b", func(c *Config) { c.Covered = func(uint64) (uint64, uint64) { return 7, 2 } })
 	follows := make(chan uint64, 1)
 	b.answerAll(t, func(rpc raft.RPC) (any, error) {
 		follows <- rpc.Command.(*raft.AppendEntriesRequest).PrevLogEntry

@@ -148,10 +148,10 @@ func (st *stores) foundDamaged(*snapshots.DamagedError) {
 	st.snapshots.Store.NoteDamage()
 }
 
-// covered returns index and term of the latest snapshot while the log is empty. That is so after
-// the member received a snapshot that is newer than its log.
-func (st *stores) covered() (index, term uint64) {
-	if last, err := st.log.LastIndex(); err != nil || last > 0 {
+// covered returns index and term of the latest snapshot if the log is empty, or begins after an
+// entry. That is so after the member received a snapshot, or lost old entries of its log.
+func (st *stores) covered(previous uint64) (index, term uint64) {
+	if first, err := st.log.FirstIndex(); err != nil || first > 0 && first <= max(previous, 1) {
 		return 0, 0
 	}
 	return st.snapshots.NewestSnapshot()
