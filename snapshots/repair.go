@@ -43,6 +43,17 @@ func (s *Store) Named() (index, term uint64) {
 	return index, term
 }
 
+// NewestNamed returns the index of the newest snapshot in a directory according to its file name,
+// or 0. It reads no file.
+func NewestNamed(fsys vfs.FS, dir string) (uint64, error) {
+	s, _, err := scan(vfs.ReadOnly(fsys), dir)
+	if err != nil {
+		return 0, err
+	}
+	index, _ := s.Named()
+	return index, nil
+}
+
 // newestPath returns the path of the newest manifest.
 func (s *Store) newestPath() string {
 	s.mu.Lock()

@@ -111,6 +111,9 @@ type Config struct {
 	// Outgrown is called on a leader when a member refused its snapshot as too old. The leader must
 	// take a newer one. It must not wait. Default: nothing.
 	Outgrown func()
+	// SnapshotWanted is called when another member needs a snapshot of at least an index. It must
+	// not wait. Default: nothing.
+	SnapshotWanted func(index uint64)
 	// Strain returns the current commit latency as a multiple of the usual one, as measured by this
 	// member. Above 1.5, transfers to members that catch up slow down, here and on the followers.
 	// Default: 1.
@@ -364,6 +367,9 @@ func (c *Config) hooks() {
 	}
 	if c.Misaddressed == nil {
 		c.Misaddressed = func(raft.ServerID, raft.ServerAddress) {}
+	}
+	if c.SnapshotWanted == nil {
+		c.SnapshotWanted = func(uint64) {}
 	}
 	if c.Outgrown == nil {
 		c.Outgrown = func() {}

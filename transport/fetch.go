@@ -22,13 +22,19 @@ const maxManifestBytes = 768 << 20
 // FetchManifest fetches the encoded manifest of a member's latest snapshot. ErrNotHere: it has
 // none. ErrUnreachable, ErrBusy: ask another member, or try again later.
 func (t *Transport) FetchManifest(ctx context.Context, m raft.Server) ([]byte, error) {
+	return t.FetchManifestFrom(ctx, m, 0)
+}
+
+// FetchManifestFrom is FetchManifest for a member that needs a snapshot from an index on. It may get
+// an older one. The other member then takes a newer one for a later call, if it can.
+func (t *Transport) FetchManifestFrom(ctx context.Context, m raft.Server, index uint64) ([]byte, error) {
 	p, err := t.peer(m.ID, m.Address)
 	if err != nil {
 		return nil, err
 	}
 	var manifest []byte
 	size := uint64(0)
-	request := &raftv1.FetchManifestRequest{Envelope: p.envelope(), Header: t.header()}
+	request := &raftv1.FetchManifestRequest{Envelope: p.envelope(), Header: t.header(), LeastIndex: index}
 	err = fetch(ctx, p, "manifest", func(ctx context.Context) (grpc.ServerStreamingClient[raftv1.FetchManifestResponse], error) {
 		return p.installs.client.FetchManifest(ctx, request)
 	}, func(answer *raftv1.FetchManifestResponse) error {

@@ -175,6 +175,7 @@ func (s *service) FetchManifest(r *raftv1.FetchManifestRequest, stream raftv1.Ra
 		if t.config.Pages == nil {
 			return servesNone("pages")
 		}
+		t.config.SnapshotWanted(r.GetLeastIndex())
 		manifest, err := t.config.Pages.Manifest()
 		if err != nil {
 			return err

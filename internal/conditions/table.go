@@ -190,6 +190,10 @@ var (
 		"the background check found damage on a member's disk",
 		"check the disk and the memory of its host (smartctl, dmesg, a memory test); the member repairs what it can, and its log has the details",
 		"do not copy files from another member")
+	LogIncomplete = define("log-incomplete", Critical, "damaged.md", "BallastQuorumLost",
+		"a member cannot start, because its raft log is damaged and the other members have not made up for the loss",
+		"start the members that are down; if there is still no leader, stop all members and run ballastd join-logs",
+		"do not delete or replace a data directory, and do not restore a backup before you have tried to join the logs")
 	SnapshotIncomplete = define("snapshot-incomplete", Critical, "damaged.md", "BallastQuorumLost",
 		"a member cannot start, because no member that answers has a good copy of a part of its snapshot",
 		"start the members that are down; if all of them answer, restore the archive or a backup",

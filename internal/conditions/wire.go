@@ -15,7 +15,8 @@ func Report(s *ballastv1.StatusResponse, found []Condition) {
 	for _, c := range found { // the command line of 0.5.0 and older shows only the state
 		s.State += "; " + c.String()
 	}
-	if !slices.ContainsFunc(found, SnapshotIncomplete.Is) { // its activity would advise waiting
+	// The activity of a member that cannot repair itself would advise waiting.
+	if !slices.ContainsFunc(found, SnapshotIncomplete.Is) && !slices.ContainsFunc(found, LogIncomplete.Is) {
 		found = append(ofActivity(s), found...)
 	}
 	for _, c := range found {

@@ -81,12 +81,14 @@ func (d *Dir) RefuseDamaged(damage error) error {
 	}
 }
 
-// RefuseDamagedLog refuses a data directory whose raft log has lost entries.
+// RefuseDamagedLog refuses a data directory whose raft log has lost entries that the other members
+// cannot replace.
 func (d *Dir) RefuseDamagedLog(damage error) error {
 	return &RefusedError{
 		Problem: Damaged, Dir: d.root, Expected: "a raft log with all entries that this member may have acknowledged",
-		Found:  "that " + damage.Error(),
-		Remedy: "if the other members have no leader, keep this directory and see docs/runbooks/damaged.md; otherwise " + giveUp(d.root),
+		Found: "that " + damage.Error(),
+		Remedy: "keep this directory, and see what can be recovered (docs/runbooks/damaged.md): ballastd join-logs " + d.root +
+			", with the data directories of the other members if there are any",
 	}
 }
 

@@ -3,6 +3,7 @@ package datadir
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -184,6 +185,12 @@ func checkComplete(layout Layout) error {
 		}
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
+		}
+	}
+	// A start repairs a wal that has lost its list of segments, and finishes replacing one.
+	for _, dir := range []string{"wal", "wal.new"} {
+		if segments, _ := fs.Glob(os.DirFS(layout.Raft()), dir+"/*.wal"); len(segments) > 0 {
+			return nil
 		}
 	}
 	return incomplete(layout, layout.logs()...)

@@ -80,8 +80,8 @@ func NewChecker(cfg CheckerConfig) *Checker {
 		Raft: in.cfg.Raft, Probe: in.cfg.Snapshots.Store.Probe, HandOver: in.cfg.HandOver, Logger: in.cfg.Logger.Named("snapshots"),
 	})
 	in.scrub = repair.NewScrub(repair.ScrubConfig{
-		Parts: []repair.Part{in.cfg.Machine.MemoryScrub(), in.cfg.Snapshots.Store.Scrub(), in.cfg.Machine.JournalScrub()}, Found: in.foundDamage,
-		Logger: in.cfg.Logger.Named("scrub"),
+		Parts: []repair.Part{in.cfg.Machine.MemoryScrub(), in.cfg.Snapshots.Store.Scrub(), in.cfg.Machine.JournalScrub(), in.cfg.Log.Scrub()},
+		Found: in.foundDamage, Logger: in.cfg.Logger.Named("scrub"),
 	})
 	return in
 }

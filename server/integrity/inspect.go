@@ -1,6 +1,7 @@
 package integrity
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +12,6 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/integrity/repair"
-	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/snapshots"
 )
 
@@ -25,9 +25,8 @@ const (
 		"check that with ballast snapshot verify, and if it finds new damage, replace the disk (docs/runbooks/disk-replaced.md)"
 	runningRepairsJournal = "run ballast status: the member fetches these entries if another member has them; with 0 copies of the " +
 		"history, see " + copies.Runbook + "; statements that need them are refused meanwhile; balances are correct"
-	runningCoversLog = "the member takes a snapshot, after which the entry is not needed; " +
-		"run ballast snapshot verify again before you restart it"
-	runningLosesLog = "the member would not start again: take a backup while it runs, then replace it (docs/runbooks/damaged.md)"
+	runningRepairsLog = "the member writes its log anew, after a snapshot if it needs one; " +
+		"run ballast snapshot verify again before you restart it, and if the damage stays, see docs/runbooks/damaged.md"
 )
 
 // Inspect implements operator.Inspector. Damage that it finds is repaired like damage that the
@@ -105,15 +104,12 @@ func (i *Checker) read(ctx context.Context, report *ballastv1.SnapshotReport, pr
 
 // readLog reads the part of the raft log that a start needs.
 func (i *Checker) readLog(report *ballastv1.SnapshotReport) error {
-	do, err := runningCoversLog, i.cfg.Log.Verify(i.cfg.Snapshots.NewestIndex())
-	if err == nil {
-		do, err = runningLosesLog, i.cfg.Log.VerifyEnd()
-	}
-	if _, damaged := errors.AsType[*logstore.DamagedError](err); !damaged {
+	log := i.cfg.Log
+	err := cmp.Or(log.Verify(i.cfg.Snapshots.NewestIndex()), log.VerifyWords(), log.VerifyEnd())
+	if !log.NoteDamage(err) {
 		return err
 	}
-	i.cfg.Snapshots.Store.NoteDamage()
-	found(report, "", err.Error(), do)
+	found(report, "", err.Error(), runningRepairsLog)
 	return nil
 }
 

@@ -16,24 +16,34 @@ import (
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/integrity/repair"
-	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
 	"github.com/ballastdb/ballast/transport"
 )
 
+// Log is what a Loader needs of the raft log. *logstore.Store implements it.
+type Log interface {
+	FirstIndex() (uint64, error)
+	Contains(index, term uint64) (held, conflict bool, err error)
+	Verify(from uint64) error
+}
+
 // LoaderConfig configures a Loader.
 type LoaderConfig struct {
-	FS    vfs.FS
-	Dir   *datadir.Dir
-	Log   *logstore.Store
-	Owner snapshots.Owner
+	ID       raft.ServerID
+	Identity transport.Identity
+	FS       vfs.FS
+	Dir      *datadir.Dir
+	Log      Log
+	Owner    snapshots.Owner
 	// Fits returns an error if a state with this many pages does not fit in memory.
 	Fits func(pages uint64) error
 	// Connect finds the other members, given the configuration of the damaged snapshot, and serves
 	// them pages unless that is nil. end closes the connections.
 	Connect func(_ raft.Configuration, pages transport.Pages) (members *transport.Transport, peers []raft.Server, end func() error, err error)
+	// WhenRoom repeats a write until the disk has space for it.
+	WhenRoom func(context.Context, func() error) error
 	// Fatal must end the process.
 	Fatal  func(error)
 	Logger hclog.Logger
@@ -231,9 +241,13 @@ func (ld *Loader) noteStuck(lack *snapshots.MissingError) {
 		ld.stuck.Store(nil)
 		return
 	}
-	now := describeLack(lack)
+	ld.noteCondition("the snapshot cannot be repaired", describeLack(lack))
+}
+
+// noteCondition records why the start cannot go on, and logs it if that is news.
+func (ld *Loader) noteCondition(message string, now conditions.Condition) {
 	if before := ld.stuck.Swap(&now); before == nil || *before != now {
-		ld.cfg.Logger.Error("the snapshot cannot be repaired", "because", now.String())
+		ld.cfg.Logger.Error(message, "because", now.String())
 	}
 }
 

@@ -111,7 +111,7 @@ func integrityTable() []scrapedMetric {
 				}
 			}),
 		counter("ballast_scrub_passes_total", "Complete passes of the background check for damaged data since this member started, "+
-			"for each part: memory, packs, journal.", scrub(func(s *status.ScrubFacts) float64 { return float64(s.Passes) }), "part"),
+			"for each part: memory, packs, journal, log.", scrub(func(s *status.ScrubFacts) float64 { return float64(s.Passes) }), "part"),
 		gauge("ballast_scrub_pass_bytes", "Bytes read so far in the current pass of the background check.",
 			scrub(func(s *status.ScrubFacts) float64 { return float64(s.Bytes) }), "part"),
 		gauge("ballast_scrub_damaged", "Damaged places found in the current pass of the background check or, if there are none so far, "+

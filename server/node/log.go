@@ -10,17 +10,36 @@ import (
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
+	"github.com/ballastdb/ballast/snapshots"
 )
 
-func (st *stores) openLog() (err error) {
-	st.log, err = logstore.Open(logstore.Options{
+// openIntactLog opens the log, or leaves it closed and notes its damage for loadSnapshot.
+func (st *stores) openIntactLog() error {
+	err := st.openLog()
+	if damaged, ok := errors.AsType[*logstore.DamagedError](err); ok {
+		st.logDamage, err = damaged, nil
+	}
+	return err
+}
+
+// openLog opens the log, and reads what this start needs of it.
+func (st *stores) openLog() error {
+	snapshot, err := snapshots.NewestNamed(st.Host.FS, st.dir.Snapshots())
+	if err != nil {
+		return fmt.Errorf("open the snapshots: %w", err)
+	}
+	log, err := logstore.Open(logstore.Options{
 		Dir: st.dir.Raft(), Kind: logstore.Kind(st.Config.LogStore),
 		Logger: st.Logger.Named("log"), Fatal: st.room.Fatal, Room: st.room.FindRoom,
 		WriteLimit: st.Config.LogWriteLimit, BeforeWrite: st.Host.BeforeLogWrite,
 	})
 	if err != nil {
-		return st.refuseDamagedLog(refuseKind(st.dir.Root(), err))
+		return refuseKind(st.dir.Root(), err)
 	}
+	if err := log.VerifyStart(snapshot); err != nil {
+		return errors.Join(err, log.Close())
+	}
+	st.log = log
 	st.undo.pushClose("close the raft log", st.log.Close)
 	st.cache = logstore.NewCache(st.log, logstore.CacheBytes)
 	st.asyncLog = logstore.NewAsyncLogStore(st.cache, st.log.StoreLogsBeside)
@@ -45,6 +64,14 @@ func (co *consensus) startTrimmingLog() error {
 		co.room.TrimLog(ctx, co.log, co.machine, co.raft.CurrentTerm)
 	})
 	return nil
+}
+
+// snapshotWanted asks for a snapshot if another member needs one of at least an index, and the next
+// one would reach it.
+func (st *stores) snapshotWanted(index uint64) {
+	if applied, _ := st.machine.Applied(); applied >= index && st.snapshots.NewestIndex() < index {
+		st.snapshots.Store.NoteDamage()
+	}
 }
 
 // refuseDamagedLog turns damage in the log into a refusal of the data directory.

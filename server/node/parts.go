@@ -40,11 +40,19 @@ func (n *node) openTokens() error {
 	return n.secure(n.dir.Identity(), n.parts.tokens.Bearer)
 }
 
+// loadSnapshot loads the latest snapshot. If the log is damaged, it also repairs and opens that.
 func (n *node) loadSnapshot(ctx context.Context) error {
-	return n.parts.loader.Load(ctx, integrity.LoaderConfig{
-		FS: n.Host.FS, Dir: n.dir, Log: n.log, Owner: n.owner(), Fits: n.memory.fits, Connect: n.connectForRepair,
-		Fatal: n.Fatal, Logger: n.Logger,
-	})
+	cfg := integrity.LoaderConfig{
+		ID: n.id, Identity: n.identity, FS: n.Host.FS, Dir: n.dir, Log: n.log, Owner: n.owner(), Fits: n.memory.fits,
+		Connect: n.connectForRepair, WhenRoom: n.room.WhenRoom, Fatal: n.Fatal, Logger: n.Logger,
+	}
+	if n.logDamage == nil {
+		return n.parts.loader.Load(ctx, cfg)
+	}
+	if err := n.parts.loader.LoadWithDamagedLog(ctx, cfg, n.logDamage); err != nil {
+		return err
+	}
+	return n.refuseDamagedLog(n.openLog())
 }
 
 // connectForRepair finds the members from which the loader may fetch a snapshot, and serves them

@@ -26,6 +26,7 @@ type stores struct {
 	dir       *datadir.Dir
 	audit     *audit.Log
 	log       *logstore.Store
+	logDamage *logstore.DamagedError // why log is not open yet
 	cache     *logstore.Cache
 	asyncLog  *logstore.AsyncLogStore // the log that raft writes to, in front of cache
 	machine   *fsm.FSM

@@ -291,8 +291,8 @@ func (r *Recovery) checkLost() error {
 func (s *Survivor) fit() error {
 	switch {
 	case s.Log != nil:
-		return fmt.Errorf("%s: %w; keep this directory, and recover a member whose raft log is intact; if there is none, "+
-			"restore the archive or a backup (docs/runbooks/damaged.md)", s.Dir, s.Log)
+		return fmt.Errorf("%s: %w; keep this directory, and run ballastd join-logs on the data directories of all members "+
+			"(docs/runbooks/damaged.md)", s.Dir, s.Log)
 	case s.Condemned != nil:
 		return fmt.Errorf("%s: the state of this member was found wrong (%s): recover another member", s.Dir, s.Condemned.Reason)
 	case len(s.Damage) > 0:

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/internal/copies"
@@ -76,30 +74,16 @@ func LookAt(dir string, verify bool) (l *Report, err error) {
 		return nil, fmt.Errorf("read the journal: %w", err)
 	}
 	l.Journal, l.Needed, l.Held = &report, needed, held
-	if err := verifyLog(d, l.Snapshots.Index); err != nil && !errors.As(err, &l.Log) {
-		return nil, fmt.Errorf("read the raft log: %w", err)
+	log, err := logstore.ReadRemains(d.Raft())
+	if _, converting := errors.AsType[*logstore.KindError](err); converting {
+		return l, nil
 	}
-	if l.Log != nil {
-		remains, err := logstore.ReadRemains(d.Raft())
-		if err != nil {
-			return nil, err
-		}
-		l.logGaps = logGaps(remains)
-		return l, remains.Close()
-	}
-	return l, nil
-}
-
-// verifyLog reads a stopped member's raft log from an index on, if there is a log.
-func verifyLog(d *datadir.Dir, from uint64) error {
-	if kinds, err := logstore.Find(d.Raft()); err != nil || len(kinds) != 1 {
-		return err
-	}
-	log, err := openStopped(d, hclog.NewNullLogger())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return errors.Join(log.Verify(from), log.Close())
+	l.Log = log.Loss(l.Snapshots.Index)
+	l.logGaps = logGaps(log)
+	return l, log.Close()
 }
 
 const (
@@ -113,7 +97,8 @@ const (
 		"so statements that need them are refused; balances are correct; they are lost unless an archive or a backup has them, " +
 		"and writes with callers' own ids can fail (" + copies.Runbook + ")"
 	repairTorn = "nothing: a crash left an incomplete end of the file, which the member writes again from its log when it starts"
-	replaceLog = "keep this directory; if the other members have a leader, replace this member; otherwise see docs/runbooks/damaged.md"
+	repairLog  = "systemctl start ballastd, while the other members run: the member first fetches what it has lost from them; " +
+		"if they have no leader, or there are none, keep this directory and run ballastd join-logs (docs/runbooks/damaged.md)"
 )
 
 // Findings returns all problems. None: everything that was examined is undamaged.
@@ -126,7 +111,7 @@ func (l *Report) Findings() (list []Finding) {
 		snapshot = rewriteSnapshot
 	}
 	if l.Log != nil {
-		list = append(list, Finding{What: strings.Join(append([]string{l.Log.Error()}, l.logGaps...), "; "), Do: replaceLog})
+		list = append(list, Finding{What: strings.Join(append([]string{l.Log.Error()}, l.logGaps...), "; "), Do: repairLog})
 	}
 	for _, d := range l.Snapshots.Damage {
 		what := fmt.Sprint(d.Reason)

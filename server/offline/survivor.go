@@ -97,6 +97,9 @@ func Survey(dir string, logger hclog.Logger) (s *Survivor, err error) {
 		return nil, err
 	}
 	log, err := openStopped(d, logger)
+	if errors.As(err, &s.Log) {
+		return s, nil
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -263,6 +263,8 @@ func beginning(f *Facts) string {
 		return "cannot start until its data directory can be written"
 	case slices.ContainsFunc(f.Conditions, conditions.SnapshotIncomplete.Is):
 		return "cannot repair its snapshot"
+	case slices.ContainsFunc(f.Conditions, conditions.LogIncomplete.Is):
+		return "cannot repair its raft log"
 	case f.Progress.Phase == PhaseRepairing && i == nil:
 		return "cannot use its latest snapshot and is looking for an undamaged one on the other members, which must run; do not restart it"
 	case f.Progress.Phase == PhaseRepairing:

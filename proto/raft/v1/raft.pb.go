@@ -1753,9 +1753,12 @@ func (x *FetchPagesResponse) GetItems() []byte {
 
 // FetchManifestRequest asks for a manifest.
 type FetchManifestRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Envelope      *Envelope              `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"`
-	Header        *Header                `protobuf:"bytes,2,opt,name=header,proto3" json:"header,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Envelope *Envelope              `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"`
+	Header   *Header                `protobuf:"bytes,2,opt,name=header,proto3" json:"header,omitempty"`
+	// The asker needs a snapshot of at least this index. A member whose latest one is older still
+	// sends that, and takes a newer one if it can. 0: any will do.
+	LeastIndex    uint64 `protobuf:"varint,3,opt,name=least_index,json=leastIndex,proto3" json:"least_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1802,6 +1805,13 @@ func (x *FetchManifestRequest) GetHeader() *Header {
 		return x.Header
 	}
 	return nil
+}
+
+func (x *FetchManifestRequest) GetLeastIndex() uint64 {
+	if x != nil {
+		return x.LeastIndex
+	}
+	return 0
 }
 
 // FetchManifestResponse is a part of the manifest.
@@ -3174,10 +3184,12 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"\x05wants\x18\x05 \x01(\fR\x05wants\x12\x16\n" +
 	"\x06urgent\x18\x06 \x01(\bR\x06urgent\"*\n" +
 	"\x12FetchPagesResponse\x12\x14\n" +
-	"\x05items\x18\x01 \x01(\fR\x05items\"n\n" +
+	"\x05items\x18\x01 \x01(\fR\x05items\"\x8f\x01\n" +
 	"\x14FetchManifestRequest\x12-\n" +
 	"\benvelope\x18\x01 \x01(\v2\x11.raft.v1.EnvelopeR\benvelope\x12'\n" +
-	"\x06header\x18\x02 \x01(\v2\x0f.raft.v1.HeaderR\x06header\"A\n" +
+	"\x06header\x18\x02 \x01(\v2\x0f.raft.v1.HeaderR\x06header\x12\x1f\n" +
+	"\vleast_index\x18\x03 \x01(\x04R\n" +
+	"leastIndex\"A\n" +
 	"\x15FetchManifestResponse\x12\x12\n" +
 	"\x04size\x18\x01 \x01(\x04R\x04size\x12\x14\n" +
 	"\x05chunk\x18\x02 \x01(\fR\x05chunk\"\xc5\x02\n" +
