@@ -72,7 +72,7 @@ func run(ctx context.Context, args []string, io stdio) int {
 	defer log.Flush()
 	root.AddCommand(initCommand(io), runCommand(io, log), configCommand(io), convertLogCommand(io), recoverCommand(io),
 		snapshotCommand(io), restoreCommand(io), backupCommand(io), archiveCommand(io), historyCommand(io),
-		versionCommand(io), manpages.Command(failed))
+		joinLogsCommand(io), versionCommand(io), manpages.Command(failed))
 
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {

@@ -57,8 +57,7 @@ func (d *Dir) KeepAside(epoch uint64) (err error) {
 		return err
 	}
 	for _, e := range entries {
-		if e.Name() == vfs.LostFound || e.Name() == derivedName || strings.HasPrefix(e.Name(), reservePrefix) ||
-			strings.HasPrefix(e.Name(), keptPrefix) {
+		if !worthCopying(e.Name()) {
 			continue
 		}
 		copyOne := copyFile
@@ -73,6 +72,11 @@ func (d *Dir) KeepAside(epoch uint64) (err error) {
 		return err
 	}
 	return durable.Rename(to, d.Kept(epoch))
+}
+
+// worthCopying reports whether a copy of a data directory needs the file or folder with this name.
+func worthCopying(name string) bool {
+	return name != vfs.LostFound && name != derivedName && !strings.HasPrefix(name, reservePrefix) && !strings.HasPrefix(name, keptPrefix)
 }
 
 // SetEpoch durably makes this the data directory of a recovered cluster. From then on the member

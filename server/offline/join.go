@@ -1,0 +1,435 @@
+package offline
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/archive"
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/datadir"
+	"github.com/ballastdb/ballast/server/logstore"
+	"github.com/ballastdb/ballast/snapshots"
+	"github.com/ballastdb/ballast/transport"
+)
+
+// JoinMember is a stopped member whose log is joined with others.
+type JoinMember struct {
+	logstore.Source
+	Dir *datadir.Dir
+	// SnapshotIncomplete means that its snapshot needs pages from other members.
+	SnapshotIncomplete bool
+	// RolledBack means that another member remembers more of it than its directory has.
+	RolledBack bool
+
+	configuration raft.Configuration // of its snapshot
+	heard         []datadir.Heard
+}
+
+// ID returns its server id.
+func (m *JoinMember) ID() raft.ServerID {
+	return transport.ServerID(m.Dir.Identity().Name, m.Dir.Identity().Incarnation)
+}
+
+// Join is the plan to make new data directories from those of stopped members, all with one log
+// that has the intact entries of theirs. It locks the old directories until Close, and never changes
+// them.
+type Join struct {
+	*logstore.Joined
+	Members []*JoinMember
+	// Listed has the members that the joined log lists. They get new directories. Absent has those
+	// that it lists and whose directories were not given.
+	Listed []*JoinMember
+	Absent []raft.Server
+	// At is when the last entry was written, by the leader's clock. Zero: not known.
+	At time.Time
+	// Doubt says why acknowledged writes may be missing, and is empty if none can be. With a doubt,
+	// the new directories begin a new recovery epoch, without the absent members.
+	Doubt string
+
+	configuration raft.Configuration
+	logger        hclog.Logger
+}
+
+// PlanJoin reads the data directories of stopped members of one cluster.
+func PlanJoin(dirs []string, logger hclog.Logger) (_ *Join, err error) {
+	j := &Join{logger: logger}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, j.Close())
+		}
+	}()
+	var sources []logstore.Source
+	for _, path := range dirs {
+		m, err := j.read(path)
+		if err != nil {
+			return nil, err
+		}
+		sources = append(sources, m.Source)
+	}
+	if j.Joined, err = logstore.Join(sources); err != nil {
+		return nil, err
+	}
+	if err := j.findMembers(); err != nil {
+		return nil, err
+	}
+	for entry, err := range j.Entries(j.Last) {
+		if err != nil {
+			return nil, err
+		}
+		j.At = entry.AppendedAt
+	}
+	j.Doubt = j.doubt()
+	return j, nil
+}
+
+// Close releases the old directories.
+func (j *Join) Close() (err error) {
+	for _, m := range j.Members {
+		if m.Log != nil {
+			err = errors.Join(err, m.Log.Close())
+		}
+		err = errors.Join(err, m.Dir.Close())
+	}
+	return err
+}
+
+// read adds the member in a data directory.
+func (j *Join) read(path string) (*JoinMember, error) {
+	d, err := datadir.Inspect(path)
+	if err != nil {
+		return nil, err
+	}
+	m := &JoinMember{Dir: d}
+	j.Members = append(j.Members, m)
+	for _, other := range j.Members[:len(j.Members)-1] {
+		switch a, b := other.Dir.Identity(), d.Identity(); {
+		case a.ClusterID != b.ClusterID || a.RecoveryEpoch != b.RecoveryEpoch:
+			return nil, fmt.Errorf("%s belongs to cluster %s in recovery epoch %d, but %s to cluster %s in epoch %d: leave one of them out",
+				other.Dir.Root(), a.ClusterID, a.RecoveryEpoch, d.Root(), b.ClusterID, b.RecoveryEpoch)
+		case other.ID() == m.ID():
+			return nil, fmt.Errorf("%s and %s both belong to the member %s: give only the newer one", other.Dir.Root(), d.Root(), b.Name)
+		}
+	}
+	if m.Log, err = logstore.ReadRemains(d.Raft()); err != nil {
+		return nil, err
+	}
+	if m.heard, err = d.Heard(); err != nil {
+		j.logger.Warn("the stored reports of the other members cannot be read", "error", err)
+	}
+	for _, h := range m.heard {
+		if h.ID == string(m.ID()) {
+			m.Applied = h.Applied
+		}
+	}
+	if err := m.readState(); err != nil {
+		return nil, fmt.Errorf("read %s: %w", d.Root(), err)
+	}
+	return m, nil
+}
+
+// readState reads the member's snapshot.
+func (m *JoinMember) readState() error {
+	store, err := snapshots.OpenDamaged(vfs.ReadOnly(vfs.OS{}), m.Dir.Snapshots())
+	if err != nil {
+		return err
+	}
+	m.SnapshotIndex, m.SnapshotTerm = store.Named()
+	m.configuration = store.Configuration()
+	if err := store.Close(); err != nil {
+		return err
+	}
+	report, err := snapshots.Check(vfs.OS{}, m.Dir.Snapshots(), true)
+	if err != nil {
+		return err
+	}
+	m.SnapshotIncomplete = report.Incomplete
+	return nil
+}
+
+// newestSnapshot returns the member with the best copy of the newest snapshot.
+func (j *Join) newestSnapshot() *JoinMember {
+	quality := func(m *JoinMember) int {
+		if !m.SnapshotIncomplete {
+			return len(m.configuration.Servers) + 1
+		}
+		return min(len(m.configuration.Servers), 1)
+	}
+	return slices.MaxFunc(j.Members, func(a, b *JoinMember) int {
+		return cmp.Or(cmp.Compare(a.SnapshotIndex, b.SnapshotIndex), cmp.Compare(quality(a), quality(b)))
+	})
+}
+
+// findMembers finds the configuration at the end of the joined log, and compares the members with it.
+func (j *Join) findMembers() (err error) {
+	var base raft.Configuration
+	from := uint64(1)
+	for _, m := range j.Members {
+		if m.SnapshotIndex >= max(from, j.First)-1 && len(m.configuration.Servers) > 0 {
+			base, from = m.configuration, m.SnapshotIndex+1
+		}
+	}
+	if j.configuration, err = logstore.NewestConfiguration(j.Entries(from), base); err != nil {
+		return err
+	}
+	for _, s := range j.configuration.Servers {
+		if i := slices.IndexFunc(j.Members, func(m *JoinMember) bool { return m.ID() == s.ID }); i >= 0 {
+			j.Listed = append(j.Listed, j.Members[i])
+		} else {
+			j.Absent = append(j.Absent, s)
+		}
+	}
+	if len(j.Listed) == 0 {
+		return fmt.Errorf("these directories can be joined only up to index %d, and none of them was a member by then: "+
+			"add the directories of other members, or restore the archive or a backup (docs/runbooks/damaged.md)", j.Last)
+	}
+	for _, m := range j.Members {
+		m.RolledBack = slices.ContainsFunc(j.reports(), func(h datadir.Heard) bool { return h.ID == string(m.ID()) && h.Boots > m.Dir.Boots() })
+	}
+	return nil
+}
+
+// reports returns all that the members have stored of each other's progress.
+func (j *Join) reports() (all []datadir.Heard) {
+	for _, m := range j.Members {
+		all = append(all, m.heard...)
+	}
+	return all
+}
+
+// doubt says why the joined log may lack a committed entry. It lacks none if it would win the votes
+// of enough members that every majority has one of them.
+func (j *Join) doubt() string {
+	for _, h := range j.reports() {
+		if h.Applied > j.Last {
+			return fmt.Sprintf("the cluster had committed its log up to index %d at least", h.Applied)
+		}
+	}
+	voters, covered, absent, forgetful := 0, 0, 0, false
+	for _, s := range j.configuration.Servers {
+		if s.Suffrage != raft.Voter {
+			continue
+		}
+		voters++
+		i := slices.IndexFunc(j.Listed, func(m *JoinMember) bool { return m.ID() == s.ID })
+		if i < 0 {
+			absent++
+			continue
+		}
+		m := j.Listed[i]
+		whole := j.Covers(m.Source) && !m.RolledBack
+		if whole {
+			covered++
+		}
+		forgetful = forgetful || !whole || m.Log.TermLost != nil || m.Log.VoteLost != nil
+	}
+	switch needed := voters - voters/2; {
+	case covered < needed && j.Beyond > j.Last:
+		return fmt.Sprintf("the logs go on up to index %d", j.Beyond)
+	case covered < needed:
+		return fmt.Sprintf("it takes the ends of %d voters' logs to be certain, and %d are known", needed, covered)
+	case absent > 0 && forgetful:
+		return "a member may have forgotten what it has promised to one whose directory is missing"
+	}
+	return ""
+}
+
+// Phrase returns the text that confirms a join with a doubt. It says what is given up.
+func (j *Join) Phrase() string { return fmt.Sprintf("give up every change after index %d", j.Last) }
+
+// joinSuffix ends the name of the folder of new directories until all of them are complete.
+const joinSuffix = ".incomplete"
+
+// Write makes the folder into, with a data directory for each listed member under its name. The
+// folder appears only when it is complete, so an interrupted join can be repeated.
+func (j *Join) Write(into, phrase string) (err error) {
+	if j.Doubt != "" && phrase != j.Phrase() {
+		return ErrPhrase
+	}
+	if into, err = j.checkTarget(into); err != nil {
+		return err
+	}
+	epoch, term := j.Members[0].Dir.Identity().RecoveryEpoch, j.highestTerm()
+	var more []*raft.Log
+	if j.Doubt != "" {
+		epoch, term = nextEpoch(epoch, time.Now()), term+1
+		if more, err = j.newHistory(term); err != nil {
+			return err
+		}
+	}
+	temp := into + joinSuffix
+	if err := durable.RemoveAll(temp); err != nil {
+		return err
+	}
+	if err := durable.Mkdir(temp, 0o700); err != nil {
+		return err
+	}
+	for _, m := range j.Listed {
+		if err := j.writeMember(m, filepath.Join(temp, m.Dir.Identity().Name), epoch, term, more); err != nil {
+			return errors.Join(fmt.Errorf("write the new directory of %s: %w", m.Dir.Identity().Name, err), os.RemoveAll(temp))
+		}
+	}
+	return durable.Rename(temp, into)
+}
+
+// checkTarget returns the absolute path of a folder that does not exist yet, and whose making
+// touches no old directory.
+func (j *Join) checkTarget(into string) (string, error) {
+	into, err := filepath.Abs(into)
+	if err != nil {
+		return "", err
+	}
+	if _, err := os.Lstat(into); err == nil {
+		return "", fmt.Errorf("%s exists already: name a new folder, which this command creates", into)
+	}
+	parent, err := filepath.EvalSymlinks(filepath.Dir(into))
+	if err != nil {
+		return "", fmt.Errorf("the parent of %s must exist: %w", into, err)
+	}
+	within := func(dir, path string) bool {
+		rel, err := filepath.Rel(dir, path)
+		return err == nil && filepath.IsLocal(rel)
+	}
+	for _, m := range j.Members {
+		old, err := filepath.Abs(m.Dir.Root())
+		if err == nil {
+			old, err = filepath.EvalSymlinks(old)
+		}
+		if err != nil {
+			return "", err
+		}
+		if within(old, parent) || within(filepath.Join(parent, filepath.Base(into)+joinSuffix), old) {
+			return "", fmt.Errorf("making %s would change the data directory %s: name a folder elsewhere", into, m.Dir.Root())
+		}
+	}
+	return into, nil
+}
+
+func (j *Join) highestTerm() uint64 {
+	term := j.LastTerm
+	for _, m := range j.Members {
+		term = max(term, m.Log.Term)
+	}
+	for _, h := range j.reports() {
+		term = max(term, h.Term)
+	}
+	return term
+}
+
+// newHistory returns the first entries of a new recovery epoch, as a recovery writes them: the
+// precautions, and a configuration without the absent members.
+func (j *Join) newHistory(term uint64) (entries []*raft.Log, err error) {
+	var present raft.Configuration
+	for _, s := range j.configuration.Servers {
+		if !slices.Contains(j.Absent, s) {
+			present.Servers = append(present.Servers, s)
+		}
+	}
+	if !slices.ContainsFunc(present.Servers, func(s raft.Server) bool { return s.Suffrage == raft.Voter }) {
+		present.Servers[0].Suffrage = raft.Voter
+	}
+	sequence, err := j.lastSequence()
+	if err != nil {
+		return nil, err
+	}
+	id := j.Members[0].Dir.Identity()
+	commands, err := takePrecautions(archive.History{Cluster: id.ClusterID, Epoch: id.RecoveryEpoch}.String(), sequence, false)
+	if err != nil {
+		return nil, err
+	}
+	for i, data := range append(commands, raft.EncodeConfiguration(present)) {
+		entries = append(entries, &raft.Log{Index: j.Last + 1 + uint64(i), Term: term, Type: raft.LogCommand, Data: data, AppendedAt: time.Now()})
+	}
+	entries[len(commands)].Type = raft.LogConfiguration
+	return entries, nil
+}
+
+// lastSequence returns the newest entry of the history that the joined log leads to. The members'
+// journals cannot tell, because they may go on beyond it. If no snapshot is whole, the entry is that
+// of the newest snapshot, which every later history has too.
+func (j *Join) lastSequence() (uint64, error) {
+	m := j.newestSnapshot()
+	if m.SnapshotIncomplete {
+		report, err := snapshots.Check(vfs.OS{}, m.Dir.Snapshots(), false)
+		if err != nil {
+			return 0, err
+		}
+		state, err := fsm.NewCopy(report.Meta)
+		if err != nil {
+			return 0, fmt.Errorf("no member can read the manifest of snapshot %d: %w", m.SnapshotIndex, err)
+		}
+		return state.Point().Journal.Sequence, nil
+	}
+	state, err := readSnapshot(m.Dir)
+	if err != nil {
+		return 0, err
+	}
+	for entry, err := range j.Entries(m.SnapshotIndex + 1) {
+		if err == nil {
+			_, err = state.Apply(entry, fsm.AllOperations)
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	return state.Point().Journal.Sequence, nil
+}
+
+// readSnapshot returns the state in a directory's snapshot, whose pages are intact, without changing
+// a file.
+func readSnapshot(d *datadir.Dir) (_ *fsm.Copy, err error) {
+	report, err := snapshots.Check(vfs.OS{}, d.Snapshots(), false)
+	if err != nil || report.Manifest == "" {
+		return fsm.EmptyCopy(), err
+	}
+	state, err := fsm.NewCopy(report.Meta)
+	if err != nil {
+		return nil, err
+	}
+	store, err := snapshots.OpenDamaged(vfs.ReadOnly(vfs.OS{}), d.Snapshots())
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	pages, err := store.Newest()
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(pages.Walk(state.Page), pages.Close()); err != nil {
+		return nil, err
+	}
+	state.SkipJournal()
+	return state, state.Verify()
+}
+
+// joinRecord is what the audit log says about a join.
+type joinRecord struct {
+	Index uint64 `json:"index"`
+	Doubt string `json:"doubt,omitempty"`
+}
+
+// writeMember makes a member's new directory. If the log begins after the member's own snapshot, its
+// start fetches a newer one. An empty log would not tell it that, so it gets the newest one here.
+func (j *Join) writeMember(m *JoinMember, to string, epoch, term uint64, more []*raft.Log) error {
+	options := datadir.CloneOptions{Snapshots: m.Dir, Epoch: epoch}
+	if m.SnapshotIndex < j.SnapshotIndex && (j.First > j.Last || !slices.Contains(j.Listed, j.newestSnapshot())) {
+		options.Snapshots = j.newestSnapshot().Dir
+	}
+	clone, err := m.Dir.CloneWithoutLog(to, options)
+	if err != nil {
+		return err
+	}
+	if err := j.Joined.Write(clone.Raft(), m.Log.Kind, term, more, j.logger); err != nil {
+		return err
+	}
+	return record(clone, "JoinLogs", joinRecord{Index: j.Last, Doubt: j.Doubt})
+}
