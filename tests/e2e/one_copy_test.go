@@ -21,15 +21,25 @@ import (
 
 var (
 	rotSeed    = flag.Uint64("rot.seed", 1, "seed of TestOneGoodCopyIsEnough")
+	rotSeeds   = flag.Uint64("rot.seeds", 1, "how many seeds TestOneGoodCopyIsEnough tries")
 	rotProgram = flag.String("rot.program", "", "another ballastd for TestOneGoodCopyIsEnough")
 )
 
-// Every member is damaged at once, and each page and block keeps one good copy. No operator helps.
-// The slow tier adds a compressed segment, and damages members that keep running.
+// Every member is damaged at once, and each page, block and log entry keeps one good copy. An
+// operator helps only if a majority says that the logs must be joined. Even seeds use boltdb. The
+// slow tier adds a compressed segment, and damages members that keep running.
 func TestOneGoodCopyIsEnough(t *testing.T) {
-	b := openBank(t, testcluster.Options{Program: *rotProgram})
-	program, r := ballastProgram(t), rand.New(rand.NewPCG(*rotSeed, 0))
-	rounds, kinds := []int{3}, []string{rot.Page, rot.Plain} // how many members are stopped
+	t.Parallel()
+	for seed := *rotSeed; seed < *rotSeed+*rotSeeds; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { oneGoodCopyIsEnough(t, seed) })
+	}
+}
+
+func oneGoodCopyIsEnough(t *testing.T, seed uint64) {
+	config := map[string]string{"log_level": "debug", "log_store": []string{"boltdb", "wal"}[seed%2]}
+	b := openBank(t, testcluster.Options{Program: *rotProgram, Config: config})
+	program, r := ballastProgram(t), rand.New(rand.NewPCG(seed, 0))
+	rounds, kinds := []int{3}, []string{rot.Page, rot.Plain, rot.CoveredEntry, rot.LogEntry} // how many members are stopped
 	if slow.Enabled() {
 		b.finishSegment()
 		b.expected["account-0"] += 130_000
@@ -41,7 +51,8 @@ func TestOneGoodCopyIsEnough(t *testing.T) {
 	for _, stopped := range rounds {
 		b.bulk(2, 500)
 		b.takeSnapshots()
-		b.credit(4)
+		b.credit(8)
+		b.checkEqual()
 		want, err := exportOf(b, program, b.leader())
 		must(t, err)
 		down := r.Perm(3)[:stopped]
@@ -54,7 +65,7 @@ func TestOneGoodCopyIsEnough(t *testing.T) {
 		}
 		hits, err := rot.Spread(r, disks)
 		must(t, err)
-		t.Logf("seed %d, %d members stopped: damaged %v", *rotSeed, stopped, hits)
+		t.Logf("seed %d, %d members stopped: damaged %v", seed, stopped, hits)
 		for _, kind := range kinds {
 			if hits[kind] == 0 {
 				t.Fatalf("no %s was damaged", kind)
@@ -63,6 +74,7 @@ func TestOneGoodCopyIsEnough(t *testing.T) {
 		for _, i := range down {
 			must(t, b.cluster.Members[i].Start())
 		}
+		b.awaitLogs()
 		for _, m := range b.cluster.Members {
 			b.waitSnapshotIntact(m)
 		}
@@ -78,6 +90,33 @@ func TestOneGoodCopyIsEnough(t *testing.T) {
 		b.checkEqual()
 		b.check()
 	}
+}
+
+// awaitLogs waits until no member has lost anything of its log. If a majority cannot start, it joins
+// the logs.
+func (b *bank) awaitLogs() {
+	b.t.Helper()
+	all := b.cluster.Members
+	must(b.t, testcluster.Until(b.ctx(), "whole raft logs", func(ctx context.Context) error {
+		var errs []error
+		stuck := 0
+		for _, m := range all {
+			if !m.Running() {
+				return testcluster.Final(fmt.Errorf("%s has ended", m.Name))
+			}
+			if lacksLog(ctx, m) {
+				stuck++
+			}
+			errs = append(errs, rot.CheckLog(rot.Disk{FS: vfs.OS{}, Dir: m.DataDir()}))
+		}
+		if stuck > len(all)/2 {
+			into := filepath.Join(b.t.TempDir(), "joined")
+			must(b.t, b.cluster.StopAll(b.ctx()))
+			b.joinLogs(all, 0, []string{"--into", into}, "It has every acknowledged write")
+			b.startJoined(all, into)
+		}
+		return errors.Join(errs...)
+	}))
 }
 
 // exportOf returns all entries, as one member exports them.
@@ -177,67 +216,4 @@ func flipInPlace(t *testing.T, path string, at int64) {
 	must(t, err)
 	_, err = file.WriteAt([]byte{b[0] ^ 0x20}, at)
 	must(t, errors.Join(err, file.Close()))
-}
-
-// damageLog damages the raft log's entry that has an operation's id.
-func damageLog(t *testing.T, m *testcluster.Member, id string) (undo func()) {
-	t.Helper()
-	paths, err := filepath.Glob(filepath.Join(m.DataDir(), "raft", "wal", "*.wal"))
-	must(t, err)
-	data, err := os.ReadFile(paths[len(paths)-1])
-	must(t, err)
-	undo = func() { flipInPlace(t, paths[len(paths)-1], int64(bytes.Index(data, []byte(id)))) }
-	undo()
-	return undo
-}
-
-func TestDamagedRaftLogStopsItsMember(t *testing.T) {
-	b := openBank(t, testcluster.Options{})
-	refused := func(m *testcluster.Member) {
-		t.Helper()
-		must(t, m.Start())
-		if code, err := m.Wait(b.ctx()); code != 78 || err != nil {
-			t.Fatalf("%s ended with code %d, %v", m.Name, code, err)
-		}
-		b.says(m, "found that the raft log is damaged at entry", "docs/runbooks/damaged.md; otherwise give the member up")
-	}
-	b.creditOnce("before-the-snapshot")
-	b.takeSnapshots()
-	for i := range 3 {
-		b.creditOnce(fmt.Sprint("invoice-", i))
-	}
-	b.checkEqual()
-
-	// At different places on all members, the last append included: no member starts.
-	must(t, b.cluster.StopAll(b.ctx()))
-	var undo []func()
-	for i, m := range b.cluster.Members {
-		undo = append(undo, damageLog(t, m, fmt.Sprint("invoice-", i)))
-		refused(m)
-	}
-	program := besideDaemon(b, ballastProgram(t))
-	for _, m := range b.cluster.Members {
-		wantBallast(b, program, 1, []string{"cluster", "recover", "--config", m.Dir + "/ballastd.toml"},
-			"the raft log is damaged at entry", "restore the archive or a backup")
-	}
-
-	// On one member: the others serve. An entry that their snapshots cover does not stop them.
-	for i, m := range b.cluster.Members[:2] {
-		undo[i]()
-		damageLog(t, m, "before-the-snapshot")
-		must(t, m.Start())
-	}
-	refused(b.cluster.Members[2])
-	b.check()
-	b.creditOnce("while-running")
-
-	// If its log is damaged while it runs, a member takes a snapshot that covers the entry.
-	m := b.leader()
-	b.credit(4)
-	damageLog(t, m, "while-running")
-	b.waitSays(1, "the raft log is damaged at entry", "snapshot", "verify", m.Name)
-	b.waitSays(0, "no damage", "snapshot", "verify", m.Name)
-	must(t, m.Kill())
-	must(t, m.Start())
-	b.check()
 }

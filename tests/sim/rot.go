@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/offline"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/tests/internal/rot"
 )
@@ -30,8 +32,9 @@ func drawRot(seed uint64, members int) []chapter {
 	return []chapter{drawChapter(r, &rotDisks, members)}
 }
 
-// rot damages the snapshots and journals of all members, of which some are killed first. It leaves
-// one good copy of everything, and waits until every disk is intact again.
+// rot damages the snapshots, journals and raft logs of all members, of which some are killed first.
+// It leaves one good copy of everything, and waits until every disk is intact again. If the members
+// have no leader and say that the logs must be joined, the operator does that.
 func (b *blow) rot() {
 	b.command(b.flood)
 	b.command(b.takeSnapshot)
@@ -53,14 +56,51 @@ func (b *blow) rot() {
 	for _, up := range ups {
 		up()
 	}
+	stuck := 0
 	b.await("the members do not repair their disks", healLimit, func(context.Context) error {
 		time.Sleep(2 * time.Second) // reading all disks takes real time
+		if stuck++; !b.logsNeedJoining() {
+			stuck = 0
+		} else if stuck == 10 {
+			b.joinLogs()
+		}
 		var errs []error
 		for _, h := range b.members() {
 			errs = append(errs, intact(h.files()))
 		}
 		return errors.Join(errs...)
 	})
+}
+
+func (b *blow) logsNeedJoining() (needed bool) {
+	v := b.observer.look()
+	for _, status := range v {
+		for _, c := range status.GetConditions() {
+			needed = needed || c.GetName() == conditions.LogIncomplete.Name
+		}
+	}
+	return needed && v.leader(b.epoch.Load()) == nil
+}
+
+// joinLogs follows docs/runbooks/damaged.md.
+func (b *blow) joinLogs() {
+	var dirs []string
+	hosts := b.members()
+	for _, h := range hosts {
+		defer h.down(terminate)()
+		dirs = append(dirs, h.files().Dir)
+	}
+	join, into := must(offline.PlanJoin(dirs, b.logger("operator", nil))), b.newPath()
+	err := errors.Join(join.Write(into, ""), join.Close())
+	b.say("the operator joins the logs up to index %d", join.Last)
+	b.count("the logs were joined", 1)
+	if err != nil {
+		b.broken("the logs cannot be joined without a loss", "%s: %v", join.Doubt, err)
+		return
+	}
+	for _, h := range hosts {
+		h.mount(filepath.Join(into, h.name))
+	}
 }
 
 // files returns a host's data directory as its member sees it, whether that runs or not.
@@ -73,8 +113,11 @@ func (h *host) files() rot.Disk {
 	return rot.Disk{FS: vfs.OS{}, Dir: h.volume}
 }
 
-// intact reads a disk's snapshot and journal.
+// intact reads a disk's raft log, snapshot and journal.
 func intact(d rot.Disk) error {
+	if err := rot.CheckLog(d); err != nil {
+		return err
+	}
 	snapshot, err := snapshots.Check(d.FS, filepath.Join(d.Dir, "snapshots"), true)
 	if err != nil {
 		return err

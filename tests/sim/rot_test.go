@@ -4,12 +4,16 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 func TestDisksOfAllMembersHeal(t *testing.T) {
-	for seed := range uint64(3) {
+	for seed := range vfs.Seeds(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			scene(t, three, func(w *world) { rotDisks.do(&blow{world: w, rand: rand.New(rand.NewPCG(seed, 0))}) })
+			cluster := three
+			cluster.LogStore = []string{"boltdb", "wal"}[seed%2]
+			scene(t, cluster, func(w *world) { rotDisks.do(&blow{world: w, rand: rand.New(rand.NewPCG(seed, 0))}) })
 		})
 	}
 }

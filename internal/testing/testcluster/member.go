@@ -86,6 +86,9 @@ func (m *Member) init(ctx context.Context) error {
 }
 
 func (m *Member) initData(ctx context.Context, more ...string) error {
+	if kind := m.cluster.options.Config["log_store"]; kind != "" {
+		more = append(more, "--log-store", kind)
+	}
 	cmd := exec.CommandContext(ctx, m.cluster.binary, append([]string{
 		"init", "--data-dir", m.DataDir(), "--cluster-id", m.cluster.ID.String(), "--name", m.Name,
 	}, more...)...)

@@ -1,6 +1,6 @@
-// Package rot damages the snapshots and journals of all members of a cluster, and leaves one good
-// copy of each page and each block. It reads the files by their description in docs/internals, so
-// it works on those of older releases too.
+// Package rot damages the snapshots, journals and raft logs of all members of a cluster, and leaves
+// one good copy of each page, block and entry. It reads the files by their description in
+// docs/internals, so it works on those of older releases too.
 package rot
 
 import (
@@ -96,7 +96,7 @@ func Spread(r *rand.Rand, disks []Disk) (hits map[string]int, err error) {
 		}
 		hits[e.kind]++
 	}
-	return hits, nil
+	return hits, s.spreadOverLogs(r, disks, hits)
 }
 
 func (e extent) flip(r *rand.Rand) error {
