@@ -40,6 +40,10 @@ func TestCoveredEntriesAreSkipped(t *testing.T) {
 			t.Errorf("%s: follows an entry of term %d", c.name, r.PrevLogTerm)
 		}
 	}
+	ahead := &raft.AppendEntriesRequest{Term: 5, PrevLogEntry: 2, PrevLogTerm: 1, LeaderCommitIndex: 20}
+	if skipCovered(ahead, snapshot, term); ahead.LeaderCommitIndex != snapshot {
+		t.Errorf("entries up to %d are committed, although the leader has confirmed none after the snapshot", ahead.LeaderCommitIndex)
+	}
 	heartbeat := &raft.AppendEntriesRequest{Term: 5}
 	if skipCovered(heartbeat, snapshot, term); heartbeat.PrevLogEntry != 0 {
 		t.Error("a heartbeat is changed")

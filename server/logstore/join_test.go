@@ -62,16 +62,20 @@ func TestJoinRespectsLogMatching(t *testing.T) {
 		want     []int
 		covered  int
 	}{
-		"each lacks another entry":        {logs: [][]int{{1, -1, 1, 1}, {1, 1, -1, 1}, {1, 1, 1, -1}}, want: []int{1, 1, 1, 1}, covered: 3},
-		"a longer log of an older term":   {logs: [][]int{{1, 1, 1, 1, 1}, {1, -2, 2}, {1, 2, -2}}, want: []int{1, 2, 2}, covered: 3},
-		"a stale entry fills no gap":      {logs: [][]int{{1, 1, 1}, {1, -2, 2}, {1, -2, 2}}, want: []int{1}},
-		"nor one before a later term":     {logs: [][]int{{1, 1}, {1, -2, 3}, {1, -2, 3}}, want: []int{1}},
-		"the end of the term before":      {logs: [][]int{{1, 1}, {1, -1, 2}, {1, -1, 2}}, want: []int{1, 1, 2}, covered: 3},
-		"an entry that was applied":       {logs: [][]int{{1, -1, 3}, {1, -1, 3}, {1, 1}}, applied: 2, want: []int{1, 1, 3}, covered: 3},
-		"a gap in an uncommitted tail":    {logs: [][]int{{1, 1, -1, 1}, {1, 1}, {-1, 1}}, want: []int{1, 1}, covered: 2},
-		"a last entry that nobody has":    {logs: [][]int{{1, 1, -1}, {1, 1, -1}, {1, 1}}, want: []int{1, 1}, covered: 1},
-		"a gap that a snapshot covers":    {logs: [][]int{{1, -1, 1, -1}, {1, -1, 1, 1}}, snapshot: place{index: 2, term: 1}, want: []int{1, 1}, covered: 2},
-		"a log that a snapshot overrules": {logs: [][]int{{1, 2, 2}, {1, 3, 3, 3}}, snapshot: place{index: 2, term: 2}, want: []int{1, 2, 2}, covered: 1},
+		"each lacks another entry":      {logs: [][]int{{1, -1, 1, 1}, {1, 1, -1, 1}, {1, 1, 1, -1}}, want: []int{1, 1, 1, 1}, covered: 3},
+		"a longer log of an older term": {logs: [][]int{{1, 1, 1, 1, 1}, {1, -2, 2}, {1, 2, -2}}, want: []int{1, 2, 2}, covered: 3},
+		"a stale entry fills no gap":    {logs: [][]int{{1, 1, 1}, {1, -2, 2}, {1, -2, 2}}, want: []int{1}},
+		"nor one before a later term":   {logs: [][]int{{1, 1}, {1, -2, 3}, {1, -2, 3}}, want: []int{1}},
+		"the end of the term before":    {logs: [][]int{{1, 1}, {1, -1, 2}, {1, -1, 2}}, want: []int{1, 1, 2}, covered: 3},
+		"an entry that was applied":     {logs: [][]int{{1, -1, 3}, {1, -1, 3}, {1, 1}}, applied: 2, want: []int{1, 1, 3}, covered: 3},
+		"a gap in an uncommitted tail":  {logs: [][]int{{1, 1, -1, 1}, {1, 1}, {-1, 1}}, want: []int{1, 1}, covered: 2},
+		"a last entry that nobody has":  {logs: [][]int{{1, 1, -1}, {1, 1, -1}, {1, 1}}, want: []int{1, 1}, covered: 1},
+		"a gap that a snapshot covers": {
+			logs: [][]int{{1, -1, 1, -1}, {1, -1, 1, 1}}, snapshot: place{index: 2, term: 1}, want: []int{1, 1}, covered: 2,
+		},
+		"a log that a snapshot overrules": {
+			logs: [][]int{{1, 2, 2}, {1, 3, 3, 3}}, snapshot: place{index: 2, term: 2}, want: []int{1, 2, 2}, covered: 1,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachKind(t, func(t *testing.T, kind Kind) {

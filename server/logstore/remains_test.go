@@ -15,11 +15,12 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// smallSegments makes a wal change its segment every hundred entries or so.
+// smallSegments makes a wal change its segment every hundred entries or so, and keeps bbolt's file
+// small.
 func smallSegments(t testing.TB) {
-	before := segmentBytes
-	segmentBytes = 16 << 10
-	t.Cleanup(func() { segmentBytes = before })
+	segment, mapped := segmentBytes, initialMapBytes
+	segmentBytes, initialMapBytes = 16<<10, 0
+	t.Cleanup(func() { segmentBytes, initialMapBytes = segment, mapped })
 }
 
 // wide returns marked entries of a term, of which about thirty fill a page.
@@ -78,7 +79,7 @@ func requireRemains(t *testing.T, dir string, want []*raft.Log, what string) (r 
 	for _, log := range want {
 		named := slices.ContainsFunc(r.Gaps, func(g Gap) bool { return g.First <= log.Index && log.Index <= g.Last })
 		if found[log.Index] == (named || log.Index > r.Last && r.EndLost) && log.Index >= r.First {
-			t.Fatalf("%s: entry %d: found %v, but the log has %d to %d with the gaps %v", what, log.Index, found[log.Index], r.First, r.Last, r.Gaps)
+			t.Fatalf("%s: entry %d: found %v, in %d to %d with the gaps %v", what, log.Index, found[log.Index], r.First, r.Last, r.Gaps)
 		}
 	}
 	return r, len(found)

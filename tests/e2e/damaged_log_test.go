@@ -70,17 +70,16 @@ func damageLog(t *testing.T, m *testcluster.Member, text string, how func([]byte
 	}
 }
 
-// lacksLog reports whether a member says that it cannot repair its log.
-func lacksLog(ctx context.Context, m *testcluster.Member) bool {
+func reportsCondition(ctx context.Context, m *testcluster.Member, name string) bool {
 	s, _ := m.Operator().Status(ctx, &ballastv1.StatusRequest{WhileStarting: true})
-	return slices.ContainsFunc(s.GetConditions(), func(c *ballastv1.Condition) bool { return c.GetName() == "log-incomplete" })
+	return slices.ContainsFunc(s.GetConditions(), func(c *ballastv1.Condition) bool { return c.GetName() == name })
 }
 
-func (b *bank) waitLacksLog(m *testcluster.Member) {
+func (b *bank) waitReportsCondition(m *testcluster.Member, name string) {
 	b.t.Helper()
-	must(b.t, testcluster.Until(b.ctx(), m.Name+" cannot repair its log", func(ctx context.Context) error {
-		if !lacksLog(ctx, m) {
-			return errors.New("it does not say so")
+	must(b.t, testcluster.Until(b.ctx(), m.Name+" reports "+name, func(ctx context.Context) error {
+		if !reportsCondition(ctx, m, name) {
+			return errors.New("it does not")
 		}
 		return nil
 	}))
@@ -166,12 +165,12 @@ func TestRunningMemberRepairsItsLog(t *testing.T) {
 	})
 }
 
-func TestDoctorNamesADamagedLogUntilItIsRepaired(t *testing.T) {
+func TestStatusNamesADamagedLogUntilItIsRepaired(t *testing.T) {
 	eachLogStore(t, 1, func(t *testing.T, b *bank) {
 		b.pay(1, 5)
 		m := b.leader()
 		damageLog(t, m, payment(3), flipBit)
-		b.waitSays(1, "1 damaged place in its log", "cluster", "doctor")
+		b.waitReportsCondition(m, "damaged")
 		b.saysSoon(m, "has been written anew")
 		must(t, m.Kill())
 		must(t, m.Start())
@@ -201,7 +200,7 @@ func TestMemberWithADamagedLogVotesOnlyAfterItsRepair(t *testing.T) {
 				must(t, errors.Join(damaged.Kill(), leader.Kill()))
 				damage(t, damaged)
 				must(t, errors.Join(damaged.Start(), lagging.Start()))
-				b.waitLacksLog(damaged)
+				b.waitReportsCondition(damaged, "log-incomplete")
 				must(t, leader.Start())
 				b.saysSoon(damaged, "the raft log is repaired")
 				b.pay(10, 11)
@@ -223,7 +222,7 @@ func TestJoinedLogsHaveEveryWrite(t *testing.T) {
 			damageLog(t, m, payment(5+5*i), flipBit)
 			must(t, m.Start())
 		}
-		b.waitSays(1, "stop all members and run ballastd join-logs", "cluster", "doctor")
+		b.waitSays(3, "stop all members and run ballastd join-logs", "cluster", "doctor")
 		must(t, b.cluster.StopAll(b.ctx()))
 		wantBallast(b, b.cluster.Binary(), 1, []string{"recover", "--config", all[0].Dir + "/ballastd.toml"}, "ballastd join-logs")
 

@@ -92,8 +92,8 @@ func oneGoodCopyIsEnough(t *testing.T, seed uint64) {
 	}
 }
 
-// awaitLogs waits until no member has lost anything of its log. If a majority cannot start, it joins
-// the logs.
+// awaitLogs waits until no member has lost anything of its log. If a majority cannot start, it
+// joins the logs.
 func (b *bank) awaitLogs() {
 	b.t.Helper()
 	all := b.cluster.Members
@@ -104,7 +104,7 @@ func (b *bank) awaitLogs() {
 			if !m.Running() {
 				return testcluster.Final(fmt.Errorf("%s has ended", m.Name))
 			}
-			if lacksLog(ctx, m) {
+			if reportsCondition(ctx, m, "log-incomplete") {
 				stuck++
 			}
 			errs = append(errs, rot.CheckLog(rot.Disk{FS: vfs.OS{}, Dir: m.DataDir()}))

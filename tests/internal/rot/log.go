@@ -67,7 +67,7 @@ func (s *survey) spreadOverLogs(r *rand.Rand, disks []Disk, hits map[string]int)
 				hits[CoveredRange]++
 			}
 		}
-		// Without the term of a log's last entry, a join may be unable to prove that nothing is lost.
+		// Without the term of a log's last entry, a join may fail to prove that nothing is lost.
 		for _, id := range ids[covered:max(covered, len(ids)-1)] {
 			copies[id], holders[id] = append(copies[id], log.entries[id]), append(holders[id], i)
 		}
