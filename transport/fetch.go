@@ -25,8 +25,8 @@ func (t *Transport) FetchManifest(ctx context.Context, m raft.Server) ([]byte, e
 	return t.FetchManifestFrom(ctx, m, 0)
 }
 
-// FetchManifestFrom is FetchManifest for a member that needs a snapshot from an index on. It may get
-// an older one. The other member then takes a newer one for a later call, if it can.
+// FetchManifestFrom is FetchManifest for a member that needs a snapshot from an index on. It may
+// get an older one. The other member then takes a newer one for a later call, if it can.
 func (t *Transport) FetchManifestFrom(ctx context.Context, m raft.Server, index uint64) ([]byte, error) {
 	p, err := t.peer(m.ID, m.Address)
 	if err != nil {

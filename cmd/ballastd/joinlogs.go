@@ -57,7 +57,8 @@ func joinLogsCommand(io stdio) *cobra.Command {
 func describeJoin(j *offline.Join) string {
 	var text strings.Builder
 	for _, m := range j.Members {
-		fmt.Fprintf(&text, "%s in %s: snapshot %d, log %d to %d\n", m.Dir.Identity().Name, m.Dir.Root(), m.SnapshotIndex, m.Log.First, m.Log.Last)
+		fmt.Fprintf(&text, "%s in %s: snapshot %d, log %d to %d\n",
+			m.Dir.Identity().Name, m.Dir.Root(), m.SnapshotIndex, m.Log.First, m.Log.Last)
 		for _, problem := range problemsOf(m) {
 			fmt.Fprintf(&text, "  %s\n", problem)
 		}

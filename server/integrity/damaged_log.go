@@ -99,8 +99,8 @@ func (ld *Loader) LoadWithDamagedLog(ctx context.Context, cfg LoaderConfig, dama
 	return nil
 }
 
-// awaitOthers returns a plan once it can be carried out. Meanwhile it serves this member's snapshot,
-// which may cover what another member has lost.
+// awaitOthers returns a plan once it can be carried out. Meanwhile it serves this member's
+// snapshot, which may cover what another member has lost.
 func (ld *Loader) awaitOthers(ctx context.Context, remains *logstore.Remains) (_ *damagedLog, err error) {
 	store, err := snapshots.OpenDamaged(ld.cfg.FS, ld.cfg.Dir.Snapshots())
 	if err != nil {

@@ -103,7 +103,7 @@ func (s *Store) VerifyStart(snapshot uint64) error {
 	if r.readPromises(w); r.TermLost != nil || r.VoteLost != nil {
 		return &DamagedError{Reason: cmp.Or(r.TermLost, r.VoteLost)}
 	}
-	if s.kind != WAL || last > 0 && first <= snapshot+1 {
+	if s.kind != WAL || first <= snapshot+1 {
 		return nil
 	}
 	// The first index in the list of segments has no checksum, and could hide entries.

@@ -21,8 +21,9 @@ const (
 	readWeight = 4 << 10
 	// scrubPiece is how much a step of the scrub reads.
 	scrubPiece = 256 << 10
-	// coveredPerPass is how many of the entries before the snapshot a pass reads. The next pass goes
-	// on from there, so a long log does not keep the scrub from the entries that a start needs.
+	// coveredPerPass is how many of the entries before the snapshot a pass reads. The next pass
+	// goes on from there, so a long log does not keep the scrub from the entries that a start
+	// needs.
 	coveredPerPass = 4096
 	// keptByRewrite is how much of the entries before the snapshot a rewritten log keeps at most.
 	keptByRewrite = 64 << 20
@@ -43,7 +44,8 @@ func (s *Store) Scrub() *Scrub { return &Scrub{store: s} }
 // Name implements repair.Part.
 func (*Scrub) Name() string { return "log" }
 
-// Next implements repair.Part. Damage ends the pass, and every pass reports it until it is repaired.
+// Next implements repair.Part. Damage ends the pass, and every pass reports it until it is
+// repaired.
 func (sc *Scrub) Next(ctx context.Context) (bytes int, more bool, err error) {
 	s := sc.store
 	if s.damage.Load() == nil {

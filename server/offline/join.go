@@ -41,8 +41,8 @@ func (m *JoinMember) ID() raft.ServerID {
 }
 
 // Join is the plan to make new data directories from those of stopped members, all with one log
-// that has the intact entries of theirs. It locks the old directories until Close, and never changes
-// them.
+// that has the intact entries of theirs. It locks the old directories until Close, and never
+// changes them.
 type Join struct {
 	*logstore.Joined
 	Members []*JoinMember
@@ -169,7 +169,8 @@ func (j *Join) newestSnapshot() *JoinMember {
 	})
 }
 
-// findMembers finds the configuration at the end of the joined log, and compares the members with it.
+// findMembers finds the configuration at the end of the joined log, and compares the members with
+// it.
 func (j *Join) findMembers() (err error) {
 	var base raft.Configuration
 	from := uint64(1)
@@ -347,15 +348,17 @@ func (j *Join) newHistory(term uint64) (entries []*raft.Log, err error) {
 		return nil, err
 	}
 	for i, data := range append(commands, raft.EncodeConfiguration(present)) {
-		entries = append(entries, &raft.Log{Index: j.Last + 1 + uint64(i), Term: term, Type: raft.LogCommand, Data: data, AppendedAt: time.Now()})
+		entries = append(entries, &raft.Log{
+			Index: j.Last + 1 + uint64(i), Term: term, Type: raft.LogCommand, Data: data, AppendedAt: time.Now(),
+		})
 	}
 	entries[len(commands)].Type = raft.LogConfiguration
 	return entries, nil
 }
 
 // lastSequence returns the newest entry of the history that the joined log leads to. The members'
-// journals cannot tell, because they may go on beyond it. If no snapshot is whole, the entry is that
-// of the newest snapshot, which every later history has too.
+// journals cannot tell, because they may go on beyond it. If no snapshot is whole, the entry is
+// that of the newest snapshot, which every later history has too.
 func (j *Join) lastSequence() (uint64, error) {
 	m := j.newestSnapshot()
 	if m.SnapshotIncomplete {
@@ -384,8 +387,8 @@ func (j *Join) lastSequence() (uint64, error) {
 	return state.Point().Journal.Sequence, nil
 }
 
-// readSnapshot returns the state in a directory's snapshot, whose pages are intact, without changing
-// a file.
+// readSnapshot returns the state in a directory's snapshot, whose pages are intact, without
+// changing a file.
 func readSnapshot(d *datadir.Dir) (_ *fsm.Copy, err error) {
 	report, err := snapshots.Check(vfs.OS{}, d.Snapshots(), false)
 	if err != nil || report.Manifest == "" {
@@ -417,8 +420,9 @@ type joinRecord struct {
 	Doubt string `json:"doubt,omitempty"`
 }
 
-// writeMember makes a member's new directory. If the log begins after the member's own snapshot, its
-// start fetches a newer one. An empty log would not tell it that, so it gets the newest one here.
+// writeMember makes a member's new directory. If the log begins after the member's own snapshot,
+// its start fetches a newer one. An empty log would not tell it that, so it gets the newest one
+// here.
 func (j *Join) writeMember(m *JoinMember, to string, epoch, term uint64, more []*raft.Log) error {
 	options := datadir.CloneOptions{Snapshots: m.Dir, Epoch: epoch}
 	if m.SnapshotIndex < j.SnapshotIndex && (j.First > j.Last || !slices.Contains(j.Listed, j.newestSnapshot())) {

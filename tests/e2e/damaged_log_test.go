@@ -148,7 +148,7 @@ func TestRunningMemberRepairsItsLog(t *testing.T) {
 		leader, followers := b.leader(), b.followers()
 		damageLog(t, followers[0], payment(50), zeroPage)
 		damageLog(t, followers[1], payment(100), flipBit)
-		damageLog(t, leader, "ballast.vote", flipBit)
+		damageLog(t, leader, payment(1), flipBit)
 		for _, m := range b.cluster.Members {
 			b.saysSoon(m, "the scrub found damage")
 			b.saysSoon(m, "has been written anew")
