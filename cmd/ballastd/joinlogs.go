@@ -117,7 +117,8 @@ func describeJoined(j *offline.Join, into string) string {
 	}
 	text.WriteString("Move each member's old directory aside and keep it. Put the new one in its place, and start the members.\n")
 	if j.Doubt != "" {
-		text.WriteString("They begin a new recovery epoch. Before callers return, get back what the cluster lacks (docs/operating/dropped.md):\n" +
+		text.WriteString("They begin a new recovery epoch.\n" +
+			"Before callers return, get back what the cluster lacks (docs/operating/dropped.md):\n" +
 			"  ballast dropped numbers HIGHEST_SEQUENCE_NUMBER\n" +
 			"  ballast dropped apply OLD_DATA_DIR --all\n")
 	}
