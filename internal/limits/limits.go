@@ -49,5 +49,11 @@ const (
 	MaxFixedPeriod   = int64(400 * 24 * time.Hour)
 )
 
+// DefaultBackOff and DefaultKeyLifetime are the terms of a top-up policy that is given none.
+const (
+	DefaultBackOff     = time.Hour
+	DefaultKeyLifetime = 23 * time.Hour
+)
+
 // DefaultPriority is the priority of a grant that is given none.
 const DefaultPriority = 50

@@ -99,6 +99,14 @@ func KindName(kind ballastv1.EntryKind) string {
 	return strings.ToLower(strings.TrimPrefix(kind.String(), "ENTRY_KIND_"))
 }
 
+// GroupPlaceName returns "first", "middle" or "last", or "" for an entry that is in no group.
+func GroupPlaceName(e *ballastv1.Entry) string {
+	if e.GetGroupPlace() == 0 {
+		return ""
+	}
+	return strings.ToLower(strings.TrimPrefix(e.GetGroupPlace().String(), "GROUP_PLACE_"))
+}
+
 // ErrNewerKind means that a newer program has made an entry.
 var ErrNewerKind = errors.New("this program is older than the cluster")
 

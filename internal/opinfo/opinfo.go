@@ -74,6 +74,8 @@ const (
 	InCurrency
 	// Either marks names of which an operation gives only one.
 	Either
+	// Removable marks a term that a merge can remove: see merge.go.
+	Removable
 )
 
 // Class returns the field's class without its flags.

@@ -147,6 +147,30 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Cause:  fmt.Sprintf("account {account} would have more than %d caps in all its lists", limits.AccountCaps),
 		Remedy: seeCaps, Once: "it has fewer",
 	},
+	ballastv1.ResultCode_RESULT_CODE_ALLOWANCE_OFF: {
+		Cause:  "the allowance of account {account} is off, and stays off",
+		Remedy: "To start it again, give all of its terms and leave out [keep_off]", Once: "it is on again",
+	},
+	ballastv1.ResultCode_RESULT_CODE_INCOMPLETE_TERMS: {
+		Fault: Missing, Cause: "account {account} has no such allowance that is on, so there are no terms to keep",
+		Remedy: "To start one, give an amount and [every]", Once: "it has one",
+		variants: []variant{{
+			when: isKind[ballastv1.SetTopUpPolicy], cause: "account {account} has no top-up policy, so there are no terms to keep",
+			remedy: "Set one with [threshold] and what to charge", once: "it has one",
+		}},
+	},
+	ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS: {
+		Cause:  "the new terms do not fit those that account {account} keeps",
+		Remedy: "A free allowance has no price, so remove the term free when you give one", Once: "it has other terms",
+		variants: []variant{{
+			when: isKind[ballastv1.SetTopUpPolicy], once: "it has other terms",
+			remedy: "A target must be at least the threshold. The amount must fit the cap on the sum, and be a multiple of the rounding unit",
+		}, {
+			when: isKind[ballastv1.SetVelocity], remedy: seeCaps, once: "it has fewer",
+			cause: fmt.Sprintf("with those that it keeps, account {account} would have more than %d caps in this list, or more than %d "+
+				"rolling ones", limits.AllCaps, limits.Caps),
+		}},
+	},
 	ballastv1.ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED: {
 		Available: "left", Room: true, Cause: "this is above your daily limit for goodwill and refunds: {amounts}{in_ledger}",
 		Once:       "the next day has begun in UTC, or an operator has raised the limit",

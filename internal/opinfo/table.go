@@ -4,13 +4,15 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ballastdb/ballast/internal/limits"
 )
 
 // Values of fields that a person may leave out, on the command line and over HTTP.
 const (
 	DefaultHoldTimeout  = 15 * time.Minute
-	DefaultBackOff      = time.Hour
-	DefaultKeyLifetime  = 23 * time.Hour
+	DefaultBackOff      = limits.DefaultBackOff
+	DefaultKeyLifetime  = limits.DefaultKeyLifetime
 	DefaultLeaseTimeout = time.Minute
 	DefaultLeaseLimit   = 1
 )
@@ -68,9 +70,10 @@ var kinds = table{
 	"SetTopUpPolicy": {
 		Result: SettingResult,
 		fields: fields{
-			"account": Account | Credited | Required, "source_account": Account | Debited, "payment_reference": Plain,
-			"threshold": Money, "amount": Money, "target": Money, "round_to": Money, "back_off": Duration, "key_lifetime": Duration,
-			"expires_in": Duration,
+			"account": Account | Credited | Required, "threshold": Money, "amount": Money, "target": Money, "remove": Plain,
+			"source_account": Account | Debited | Removable, "payment_reference": Plain | Removable, "round_to": Money | Removable,
+			"back_off": Duration | Removable, "key_lifetime": Duration | Removable, "expires_in": Duration | Removable,
+			"count_cap": Plain | Removable, "sum_cap": Plain | Removable, "ignore_holds": Plain | Removable,
 		},
 		defaults: defaults{"back_off": int64(DefaultBackOff), "key_lifetime": int64(DefaultKeyLifetime)},
 	},
@@ -86,8 +89,9 @@ var kinds = table{
 		"grant": Grant | Required, "amount": Money | AllIfMissing, "refund": Money | InCurrency, "currency": Plain,
 	}},
 	"SetAllowance": {Result: SettingResult, fields: fields{
-		"account": Account | Required, "amount": Money, "rollover": Money, "every": Plain, "from": Plain, "timezone": Plain,
-		"price": Money | InCurrency, "currency": Plain, "name": Plain, "only": Plain,
+		"account": Account | Required, "amount": Money, "every": Plain, "from": Plain, "timezone": Plain,
+		"price": Money | InCurrency, "currency": Plain, "name": Plain, "only": Plain, "remove": Plain,
+		"rollover": Money | Removable, "times": Plain | Removable, "priority": Plain | Removable, "free": Plain | Removable,
 	}},
 
 	"Payout": {Result: AmountResult, fields: fields{"account": Account | Required, "amount": Money}},
@@ -116,9 +120,9 @@ var requests = table{
 		"account": Account | Required, "before_sequence": Plain, "after_sequence": Plain, "from_time": Instant, "until_time": Instant,
 	}},
 	"GetPastBalanceRequest": {fields: fields{"account": Account | Required, "sequence": Plain, "time": Instant}},
-	"GetRefusalsRequest":    {fields: fields{"account": Account | Required}},
+	"GetRefusalsRequest":    {fields: fields{"account": Account | Required, "page_token": Plain}},
 	"GetOperationRequest":   {fields: fields{"id": OperationID | Required}},
-	"FindEntriesRequest":    {fields: fields{"text": Plain | Required}},
+	"FindEntriesRequest":    {fields: fields{"text": Plain | Required, "page_token": Plain}},
 	"GetEntryRequest":       {fields: fields{"sequence": Plain | Required}}, // the answer shows the ledger
 
 	"FilterStatementRequest": {fields: fields{"code": Plain, "reference": Plain}},
@@ -188,7 +192,7 @@ var answers = map[protoreflect.Name]fields{
 		"debit_posted": Money, "credit_posted": Money, "available": Money, "asked": Money, "amount": Money, "answered_at": Instant,
 		"restricted": Money, "next_allowance_at": Instant,
 	},
-	"Effect":          {"room": Money, "owed_again": Money, "next_grant_at": Instant},
+	"Effect":          {"room": Money, "owed_again": Money, "next_grant_at": Instant, "expired": Money},
 	"ReversalPreview": {"change": Money},
 	"CreditChange": {
 		"granted": Money, "revoked": Money, "charge": Money | InCurrency, "refund": Money | InCurrency,
@@ -197,6 +201,7 @@ var answers = map[protoreflect.Name]fields{
 	"SubmitResponse":       {"log_time": Instant},
 	"ReadState":            {"log_time": Instant, "age": Duration},
 	"GetOperationResponse": {"horizon": Instant, "history_begins": Instant},
+	"FindEntriesResponse":  {"history_begins": Instant},
 	"Refusal":              {"time": Instant},
 	"WatchResponse":        {"log_time": Instant},
 	"GetClockResponse":     {"time": Instant},
@@ -214,6 +219,7 @@ var answers = map[protoreflect.Name]fields{
 	"Entry": {
 		"log_time": Instant, "event_time": Instant, "amount": Money, "debit_posted": Money, "credit_posted": Money, "asked": Money,
 		"due_time": Instant, "excess": Money, "disputed": Money, "debit_restricted": Money, "credit_restricted": Money,
+		"other_debt": Money,
 	},
 	"ChargebackRecord": {"amount": Money | InCurrency, "expired": Money, "breakage": Money | InCurrency},
 	"LimitsAfter":      {"floor": Money, "ceiling": Money, "debt_limit": Money},

@@ -26,15 +26,16 @@ var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 	"CaptureHold":    {"overrun": 3, "spend_grants": 3},
 	"CreateAccount":  {"parent": 3, "debt_limit": 3},
 	"SetLimits":      {"debt_limit": 3},
-	"SetVelocity":    {"calendar_caps": 3, "only": 4},
+	"SetVelocity":    {"calendar_caps": 3, "only": 4, "merge": 7},
 	"CalendarCap":    {"alerts": 4},
 	"SetLowBalance":  {"ignore_holds": 3},
-	"SetTopUpPolicy": {"ignore_holds": 3, "expires_in": 3, "resume": 4},
+	"SetTopUpPolicy": {"ignore_holds": 3, "expires_in": 3, "resume": 4, "merge": 7},
 	"CreateGrant":    {"price": 4, "only": 4, "starts_at": 4, "warn": 4},
 	"RevokeGrant":    {"amount": 4, "refund": 5},
-	"SetAllowance":   {"price": 4, "name": 4, "only": 4, "all_codes": 4, "alerts": 4, "prorate": 4},
+	"SetAllowance":   {"price": 4, "name": 4, "only": 4, "all_codes": 4, "alerts": 4, "prorate": 4, "merge": 7, "keep_off": 7},
 
-	"ListAccountsRequest": {"below": 4},
+	"ListAccountsRequest":    {"below": 4},
+	"FilterStatementRequest": {"kinds": 7},
 }
 
 // Need is the cluster version that a request needs, and the path of the field that needs it. The

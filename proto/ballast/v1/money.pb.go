@@ -1099,8 +1099,8 @@ type Account struct {
 	Floor int64 `protobuf:"varint,6,opt,name=floor,proto3" json:"floor,omitempty"`
 	// The highest balance that a credit may leave. Absent: none.
 	Ceiling *int64 `protobuf:"varint,7,opt,name=ceiling,proto3,oneof" json:"ceiling,omitempty"`
-	// posted - held - restricted - floor: what any debit may take, minor units, limited to the range
-	// of int64.
+	// posted - held - restricted - floor, minor units, limited to the range of int64. It ignores the
+	// account's own freeze and caps: for what a debit may take now, read the budget's `spendable`.
 	Available int64 `protobuf:"varint,8,opt,name=available,proto3" json:"available,omitempty"`
 	// Counts the account's changes, from 1. With a parent, from cluster version 4 on, it also counts
 	// those of all ancestors, because `available` depends on them.
@@ -1855,8 +1855,17 @@ type Entry struct {
 	// Present and true if this credit or debit books a balance from another system, and on the
 	// reversal of such an entry. It is neither a sale nor usage.
 	OpeningBalance *bool `protobuf:"varint,75,opt,name=opening_balance,json=openingBalance,proto3,oneof" json:"opening_balance,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// A capture, its overrun or a reversal without a `code`: the code of its hold or charge, under
+	// which reports count it. 0 if that has none. Absent for other entries, from members before
+	// 0.7.0, and if the member lacks the entry of that hold or charge.
+	InheritedCode *uint32 `protobuf:"varint,76,opt,name=inherited_code,json=inheritedCode,proto3,oneof" json:"inherited_code,omitempty"`
+	// The name that `inherited_code` has now. Absent: it has none.
+	InheritedCodeName *string `protobuf:"bytes,77,opt,name=inherited_code_name,json=inheritedCodeName,proto3,oneof" json:"inherited_code_name,omitempty"`
+	// What a new grant has paid of debt that no charge made, such as an overdraft from a transfer.
+	// Minor units. It is negative if the refund of that grant brings the debt back. Absent: nothing.
+	OtherDebt     *int64 `protobuf:"varint,78,opt,name=other_debt,json=otherDebt,proto3,oneof" json:"other_debt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Entry) Reset() {
@@ -2230,6 +2239,27 @@ func (x *Entry) GetOpeningBalance() bool {
 		return *x.OpeningBalance
 	}
 	return false
+}
+
+func (x *Entry) GetInheritedCode() uint32 {
+	if x != nil && x.InheritedCode != nil {
+		return *x.InheritedCode
+	}
+	return 0
+}
+
+func (x *Entry) GetInheritedCodeName() string {
+	if x != nil && x.InheritedCodeName != nil {
+		return *x.InheritedCodeName
+	}
+	return ""
+}
+
+func (x *Entry) GetOtherDebt() int64 {
+	if x != nil && x.OtherDebt != nil {
+		return *x.OtherDebt
+	}
+	return 0
 }
 
 // AllowanceAlert says that the spending of an allowance's period has reached a level.
@@ -5514,7 +5544,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x14ListAccountsResponse\x12/\n" +
 	"\baccounts\x18\x01 \x03(\v2\x13.ballast.v1.AccountR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xfa\x0f\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xb9\x11\n" +
 	"\x05Entry\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x19\n" +
 	"\blog_time\x18\x02 \x01(\x03R\alogTime\x12)\n" +
@@ -5570,13 +5600,20 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\frefusing_cap\x18I \x01(\v2\x17.ballast.v1.RefusingCapR\vrefusingCap\x12<\n" +
 	"\vgroup_place\x18J \x01(\x0e2\x16.ballast.v1.GroupPlaceH\x04R\n" +
 	"groupPlace\x88\x01\x01\x12,\n" +
-	"\x0fopening_balance\x18K \x01(\bH\x05R\x0eopeningBalance\x88\x01\x01B\v\n" +
+	"\x0fopening_balance\x18K \x01(\bH\x05R\x0eopeningBalance\x88\x01\x01\x12*\n" +
+	"\x0einherited_code\x18L \x01(\rH\x06R\rinheritedCode\x88\x01\x01\x123\n" +
+	"\x13inherited_code_name\x18M \x01(\tH\aR\x11inheritedCodeName\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"other_debt\x18N \x01(\x03H\bR\totherDebt\x88\x01\x01B\v\n" +
 	"\t_disputedB\x12\n" +
 	"\x10_reverses_payoutB\x13\n" +
 	"\x11_debit_restrictedB\x14\n" +
 	"\x12_credit_restrictedB\x0e\n" +
 	"\f_group_placeB\x12\n" +
-	"\x10_opening_balance\"\xa4\x01\n" +
+	"\x10_opening_balanceB\x11\n" +
+	"\x0f_inherited_codeB\x16\n" +
+	"\x14_inherited_code_nameB\r\n" +
+	"\v_other_debt\"\xa4\x01\n" +
 	"\x0eAllowanceAlert\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\apercent\x18\x02 \x01(\rR\apercent\x12\x14\n" +

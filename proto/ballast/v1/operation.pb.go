@@ -208,6 +208,12 @@ const (
 	ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED ResultCode = 56
 	// A charger named a hold that a writer has made with `no_grants`, for a transfer or a payout.
 	ResultCode_RESULT_CODE_HOLD_RESERVED ResultCode = 57
+	// The allowance is switched off or has ended, and the operation has `keep_off`.
+	ResultCode_RESULT_CODE_ALLOWANCE_OFF ResultCode = 58
+	// A `merge` leaves out a required term, and there is no allowance or policy to keep it from.
+	ResultCode_RESULT_CODE_INCOMPLETE_TERMS ResultCode = 59
+	// The terms of a `merge` do not fit those that are kept.
+	ResultCode_RESULT_CODE_CONFLICTING_TERMS ResultCode = 60
 )
 
 // Enum value maps for ResultCode.
@@ -271,6 +277,9 @@ var (
 		55: "RESULT_CODE_TOO_MANY_CAPS",
 		56: "RESULT_CODE_DAILY_LIMIT_EXCEEDED",
 		57: "RESULT_CODE_HOLD_RESERVED",
+		58: "RESULT_CODE_ALLOWANCE_OFF",
+		59: "RESULT_CODE_INCOMPLETE_TERMS",
+		60: "RESULT_CODE_CONFLICTING_TERMS",
 	}
 	ResultCode_value = map[string]int32{
 		"RESULT_CODE_UNSPECIFIED":          0,
@@ -331,6 +340,9 @@ var (
 		"RESULT_CODE_TOO_MANY_CAPS":        55,
 		"RESULT_CODE_DAILY_LIMIT_EXCEEDED": 56,
 		"RESULT_CODE_HOLD_RESERVED":        57,
+		"RESULT_CODE_ALLOWANCE_OFF":        58,
+		"RESULT_CODE_INCOMPLETE_TERMS":     59,
+		"RESULT_CODE_CONFLICTING_TERMS":    60,
 	}
 )
 
@@ -1611,7 +1623,10 @@ type SetVelocity struct {
 	// Up to 8 codes, each by a name or its number: these caps count and refuse only charges with one
 	// of them. Each set of codes has its own list, and an account has up to 8 caps in all its lists.
 	// Empty: the list for all charges. Needs cluster version 4.
-	Only          []string `protobuf:"bytes,4,rep,name=only,proto3" json:"only,omitempty"`
+	Only []string `protobuf:"bytes,4,rep,name=only,proto3" json:"only,omitempty"`
+	// Keep the list's caps for other windows and periods, and the alerts of a calendar cap that names
+	// none. A cap for a new period gets the zone of the others. Needs cluster version 7.
+	Merge         *bool `protobuf:"varint,5,opt,name=merge,proto3,oneof" json:"merge,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1672,6 +1687,13 @@ func (x *SetVelocity) GetOnly() []string {
 		return x.Only
 	}
 	return nil
+}
+
+func (x *SetVelocity) GetMerge() bool {
+	if x != nil && x.Merge != nil {
+		return *x.Merge
+	}
+	return false
 }
 
 // AddExtra adds room to a calendar cap until its present window ends. The cap's alerts are then
@@ -2473,7 +2495,8 @@ type SetTopUpPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to top up.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	// Removes the policy. No other field except `account` may be set.
+	// Removes the policy. No other field except `account` may be set, unless you send back all that a
+	// read has returned.
 	Off bool `protobuf:"varint,2,opt,name=off,proto3" json:"off,omitempty"`
 	// Minor units, at least 1: a top-up is made when less than this is available.
 	Threshold int64 `protobuf:"varint,3,opt,name=threshold,proto3" json:"threshold,omitempty"`
@@ -2512,7 +2535,13 @@ type SetTopUpPolicy struct {
 	ExpiresIn int64 `protobuf:"varint,14,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
 	// Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a
 	// paused policy stays paused. Needs cluster version 4.
-	Resume        bool `protobuf:"varint,15,opt,name=resume,proto3" json:"resume,omitempty"`
+	Resume bool `protobuf:"varint,15,opt,name=resume,proto3" json:"resume,omitempty"`
+	// Keep the terms that you leave out. `amount` and `target` replace each other. If the account has
+	// no policy, `back_off` is 1 hour and `key_lifetime` 23 hours. Needs cluster version 7.
+	Merge *bool `protobuf:"varint,16,opt,name=merge,proto3,oneof" json:"merge,omitempty"`
+	// With `merge`: the terms to remove, by the names of their fields. A policy cannot be without
+	// `threshold`, or without both `amount` and `target`.
+	Remove        []string `protobuf:"bytes,17,rep,name=remove,proto3" json:"remove,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2650,6 +2679,20 @@ func (x *SetTopUpPolicy) GetResume() bool {
 		return x.Resume
 	}
 	return false
+}
+
+func (x *SetTopUpPolicy) GetMerge() bool {
+	if x != nil && x.Merge != nil {
+		return *x.Merge
+	}
+	return false
+}
+
+func (x *SetTopUpPolicy) GetRemove() []string {
+	if x != nil {
+		return x.Remove
+	}
+	return nil
 }
 
 // TopUpCount limits the number of top-ups in a sliding window of log time. It counts in the same
@@ -3239,7 +3282,8 @@ type SetAllowance struct {
 	// The account.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// Ends the allowance when the present period has run out, or at once with `prorate`, which then
-	// needs cluster version 5. No other field except `account` and `name` may be set.
+	// needs cluster version 5. No other field except `account` and `name` may be set, unless you send
+	// back all that a read has returned.
 	Off bool `protobuf:"varint,2,opt,name=off,proto3" json:"off,omitempty"`
 	// Minor units for each period, 1 to 2^63-1.
 	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
@@ -3288,7 +3332,16 @@ type SetAllowance struct {
 	// Put `amount` and `price` in force for the rest of the present period, and book the difference
 	// at once. With other periods, the old plan ends so. The answer's `effect` has the money to charge
 	// or refund. Not together with `now`.
-	Prorate       *bool `protobuf:"varint,18,opt,name=prorate,proto3,oneof" json:"prorate,omitempty"`
+	Prorate *bool `protobuf:"varint,18,opt,name=prorate,proto3,oneof" json:"prorate,omitempty"`
+	// Keep the terms that you leave out. An allowance that is off keeps only its codes, its alerts,
+	// and its schedule while its last period runs out. This field and the following ones need cluster
+	// version 7.
+	Merge *bool `protobuf:"varint,19,opt,name=merge,proto3,oneof" json:"merge,omitempty"`
+	// With `merge`: the terms to remove, out of "rollover", "times", "priority" and "free".
+	Remove []string `protobuf:"bytes,20,rep,name=remove,proto3" json:"remove,omitempty"`
+	// If the allowance is switched off or has ended, refuse the operation as ALLOWANCE_OFF instead of
+	// starting the allowance again.
+	KeepOff       *bool `protobuf:"varint,21,opt,name=keep_off,json=keepOff,proto3,oneof" json:"keep_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3445,6 +3498,27 @@ func (x *SetAllowance) GetAlerts() []uint32 {
 func (x *SetAllowance) GetProrate() bool {
 	if x != nil && x.Prorate != nil {
 		return *x.Prorate
+	}
+	return false
+}
+
+func (x *SetAllowance) GetMerge() bool {
+	if x != nil && x.Merge != nil {
+		return *x.Merge
+	}
+	return false
+}
+
+func (x *SetAllowance) GetRemove() []string {
+	if x != nil {
+		return x.Remove
+	}
+	return nil
+}
+
+func (x *SetAllowance) GetKeepOff() bool {
+	if x != nil && x.KeepOff != nil {
+		return *x.KeepOff
 	}
 	return false
 }
@@ -3698,8 +3772,9 @@ type Result struct {
 	NextAllowanceAt *int64 `protobuf:"varint,16,opt,name=next_allowance_at,json=nextAllowanceAt,proto3,oneof" json:"next_allowance_at,omitempty"`
 	// APPLIED: what an allowance's terms, a revocation, a chargeback, its reversal or extra room did.
 	// From cluster version 6 on, a void, a capture, a refund or a reversal has it too, if credit that
-	// came back was revoked or granted again. Absent for allowances before cluster version 5, and if
-	// the entry has expired.
+	// came back was revoked or granted again. From version 7 on, they have it if such credit expired,
+	// and so do caps and top-up policies if a term was removed. Absent for allowances before cluster
+	// version 5, and if the entry has expired.
 	Effect        *Effect `protobuf:"bytes,20,opt,name=effect,proto3" json:"effect,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3868,7 +3943,14 @@ type Effect struct {
 	OwedAgain *int64 `protobuf:"varint,4,opt,name=owed_again,json=owedAgain,proto3,oneof" json:"owed_again,omitempty"`
 	// If an allowance's terms granted no credit: when its next grant comes, Unix nanoseconds. Absent
 	// if none will come, and before cluster version 6.
-	NextGrantAt   *int64 `protobuf:"varint,5,opt,name=next_grant_at,json=nextGrantAt,proto3,oneof" json:"next_grant_at,omitempty"`
+	NextGrantAt *int64 `protobuf:"varint,5,opt,name=next_grant_at,json=nextGrantAt,proto3,oneof" json:"next_grant_at,omitempty"`
+	// After a refund, a reversal, a void or a capture: credit that went back to grants that have
+	// ended, and expired at once. Minor units. Absent if none did, and before cluster version 7.
+	Expired *int64 `protobuf:"varint,6,opt,name=expired,proto3,oneof" json:"expired,omitempty"`
+	// The terms that the operation has removed or reset to their defaults, such as "free" or
+	// "sum_cap". A cap is named by its period or window, such as "month" or "1h0m0s", and its alerts
+	// as in "month.alerts". Empty before cluster version 7.
+	Removed       []string `protobuf:"bytes,7,rep,name=removed,proto3" json:"removed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3938,12 +4020,27 @@ func (x *Effect) GetNextGrantAt() int64 {
 	return 0
 }
 
+func (x *Effect) GetExpired() int64 {
+	if x != nil && x.Expired != nil {
+		return *x.Expired
+	}
+	return 0
+}
+
+func (x *Effect) GetRemoved() []string {
+	if x != nil {
+		return x.Removed
+	}
+	return nil
+}
+
 // CreditChange is credit that an account got or lost, and the money for the caller to move.
 type CreditChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Credit that was granted, minor units. Absent: none.
 	Granted *int64 `protobuf:"varint,1,opt,name=granted,proto3,oneof" json:"granted,omitempty"`
-	// Credit that was taken back, minor units. Absent: none.
+	// Credit that was taken back, minor units. From cluster version 7 on, that includes the credit of
+	// a grant that had not started. Absent: none.
 	Revoked *int64 `protobuf:"varint,2,opt,name=revoked,proto3,oneof" json:"revoked,omitempty"`
 	// The money to charge. Absent: none, or the credit has no price.
 	Charge *int64 `protobuf:"varint,3,opt,name=charge,proto3,oneof" json:"charge,omitempty"`
@@ -4235,12 +4332,14 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\vcredits_too\x18\x03 \x01(\bR\n" +
 	"creditsToo\"(\n" +
 	"\fCloseAccount\x12\x18\n" +
-	"\aaccount\x18\x01 \x01(\tR\aaccount\"\xa6\x01\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\"\xcb\x01\n" +
 	"\vSetVelocity\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12+\n" +
 	"\x04caps\x18\x02 \x03(\v2\x17.ballast.v1.VelocityCapR\x04caps\x12<\n" +
 	"\rcalendar_caps\x18\x03 \x03(\v2\x17.ballast.v1.CalendarCapR\fcalendarCaps\x12\x12\n" +
-	"\x04only\x18\x04 \x03(\tR\x04only\"h\n" +
+	"\x04only\x18\x04 \x03(\tR\x04only\x12\x19\n" +
+	"\x05merge\x18\x05 \x01(\bH\x00R\x05merge\x88\x01\x01B\b\n" +
+	"\x06_merge\"h\n" +
 	"\bAddExtra\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\tR\x06period\x12\x16\n" +
@@ -4290,7 +4389,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"ExtendHold\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\tR\x04hold\x12\x18\n" +
-	"\atimeout\x18\x02 \x01(\x03R\atimeout\"\xf8\x03\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\"\xb5\x04\n" +
 	"\x0eSetTopUpPolicy\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03off\x18\x02 \x01(\bR\x03off\x12\x1c\n" +
@@ -4308,7 +4407,10 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\fignore_holds\x18\r \x01(\bR\vignoreHolds\x12\x1d\n" +
 	"\n" +
 	"expires_in\x18\x0e \x01(\x03R\texpiresIn\x12\x16\n" +
-	"\x06resume\x18\x0f \x01(\bR\x06resume\":\n" +
+	"\x06resume\x18\x0f \x01(\bR\x06resume\x12\x19\n" +
+	"\x05merge\x18\x10 \x01(\bH\x00R\x05merge\x88\x01\x01\x12\x16\n" +
+	"\x06remove\x18\x11 \x03(\tR\x06removeB\b\n" +
+	"\x06_merge\":\n" +
 	"\n" +
 	"TopUpCount\x12\x16\n" +
 	"\x06window\x18\x01 \x01(\x03R\x06window\x12\x14\n" +
@@ -4358,7 +4460,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\bcurrency\x18\x04 \x01(\tH\x02R\bcurrency\x88\x01\x01B\t\n" +
 	"\a_amountB\t\n" +
 	"\a_refundB\v\n" +
-	"\t_currency\"\x9a\x04\n" +
+	"\t_currency\"\x84\x05\n" +
 	"\fSetAllowance\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03off\x18\x02 \x01(\bR\x03off\x12\x16\n" +
@@ -4378,7 +4480,10 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x04only\x18\x0f \x03(\tR\x04only\x12 \n" +
 	"\tall_codes\x18\x10 \x01(\bH\x04R\ballCodes\x88\x01\x01\x12\x16\n" +
 	"\x06alerts\x18\x11 \x03(\rR\x06alerts\x12\x1d\n" +
-	"\aprorate\x18\x12 \x01(\bH\x05R\aprorate\x88\x01\x01B\v\n" +
+	"\aprorate\x18\x12 \x01(\bH\x05R\aprorate\x88\x01\x01\x12\x19\n" +
+	"\x05merge\x18\x13 \x01(\bH\x06R\x05merge\x88\x01\x01\x12\x16\n" +
+	"\x06remove\x18\x14 \x03(\tR\x06remove\x12\x1e\n" +
+	"\bkeep_off\x18\x15 \x01(\bH\aR\akeepOff\x88\x01\x01B\v\n" +
 	"\t_priorityB\b\n" +
 	"\x06_priceB\v\n" +
 	"\t_currencyB\a\n" +
@@ -4386,7 +4491,9 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"_all_codesB\n" +
 	"\n" +
-	"\b_prorate\"L\n" +
+	"\b_prorateB\b\n" +
+	"\x06_mergeB\v\n" +
+	"\t_keep_off\"L\n" +
 	"\x06Payout\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x10\n" +
@@ -4422,17 +4529,21 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x11next_allowance_at\x18\x10 \x01(\x03H\x01R\x0fnextAllowanceAt\x88\x01\x01\x12*\n" +
 	"\x06effect\x18\x14 \x01(\v2\x12.ballast.v1.EffectR\x06effectB\r\n" +
 	"\v_restrictedB\x14\n" +
-	"\x12_next_allowance_at\"\xea\x01\n" +
+	"\x12_next_allowance_at\"\xaf\x02\n" +
 	"\x06Effect\x122\n" +
 	"\achanges\x18\x01 \x03(\v2\x18.ballast.v1.CreditChangeR\achanges\x12\x1c\n" +
 	"\tunchanged\x18\x02 \x01(\bR\tunchanged\x12\x17\n" +
 	"\x04room\x18\x03 \x01(\x03H\x00R\x04room\x88\x01\x01\x12\"\n" +
 	"\n" +
 	"owed_again\x18\x04 \x01(\x03H\x01R\towedAgain\x88\x01\x01\x12'\n" +
-	"\rnext_grant_at\x18\x05 \x01(\x03H\x02R\vnextGrantAt\x88\x01\x01B\a\n" +
+	"\rnext_grant_at\x18\x05 \x01(\x03H\x02R\vnextGrantAt\x88\x01\x01\x12\x1d\n" +
+	"\aexpired\x18\x06 \x01(\x03H\x03R\aexpired\x88\x01\x01\x12\x18\n" +
+	"\aremoved\x18\a \x03(\tR\aremovedB\a\n" +
 	"\x05_roomB\r\n" +
 	"\v_owed_againB\x10\n" +
-	"\x0e_next_grant_at\"\xc7\x02\n" +
+	"\x0e_next_grant_atB\n" +
+	"\n" +
+	"\b_expired\"\xc7\x02\n" +
 	"\fCreditChange\x12\x1d\n" +
 	"\agranted\x18\x01 \x01(\x03H\x00R\agranted\x88\x01\x01\x12\x1d\n" +
 	"\arevoked\x18\x02 \x01(\x03H\x01R\arevoked\x88\x01\x01\x12\x1b\n" +
@@ -4465,7 +4576,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x1aTOP_UP_OUTCOME_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18TOP_UP_OUTCOME_SUCCEEDED\x10\x01\x12\x1b\n" +
 	"\x17TOP_UP_OUTCOME_DECLINED\x10\x02\x12\x1a\n" +
-	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\x8c\x0e\n" +
+	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xf0\x0e\n" +
 	"\n" +
 	"ResultCode\x12\x1b\n" +
 	"\x17RESULT_CODE_UNSPECIFIED\x10\x00\x12\x17\n" +
@@ -4526,7 +4637,10 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x17RESULT_CODE_UNKNOWN_CAP\x106\x12\x1d\n" +
 	"\x19RESULT_CODE_TOO_MANY_CAPS\x107\x12$\n" +
 	" RESULT_CODE_DAILY_LIMIT_EXCEEDED\x108\x12\x1d\n" +
-	"\x19RESULT_CODE_HOLD_RESERVED\x109B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x19RESULT_CODE_HOLD_RESERVED\x109\x12\x1d\n" +
+	"\x19RESULT_CODE_ALLOWANCE_OFF\x10:\x12 \n" +
+	"\x1cRESULT_CODE_INCOMPLETE_TERMS\x10;\x12!\n" +
+	"\x1dRESULT_CODE_CONFLICTING_TERMS\x10<B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_operation_proto_rawDescOnce sync.Once
@@ -4664,7 +4778,9 @@ func file_ballast_v1_operation_proto_init() {
 	}
 	file_ballast_v1_operation_proto_msgTypes[5].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[6].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[9].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[16].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[21].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[26].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[28].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[29].OneofWrappers = []any{}

@@ -2739,7 +2739,9 @@ func (x *MendClockResponse) GetForward() *durationpb.Duration {
 type GetAuditRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most this many, 1 to 1,000; 0: 100.
-	Limit         uint32 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"`
+	Limit uint32 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"`
+	// From the previous page. Empty: the first.
+	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2781,11 +2783,21 @@ func (x *GetAuditRequest) GetLimit() uint32 {
 	return 0
 }
 
+func (x *GetAuditRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
 // GetAuditResponse lists them.
 type GetAuditResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Newest first.
-	Entries       []*AuditEntry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	Entries []*AuditEntry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	// For the next page. Empty: the member keeps no older action. Absent: the member is older than
+	// 0.7.0, and has sent the newest actions whatever page you asked for.
+	NextPageToken *string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3,oneof" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2825,6 +2837,13 @@ func (x *GetAuditResponse) GetEntries() []*AuditEntry {
 		return x.Entries
 	}
 	return nil
+}
+
+func (x *GetAuditResponse) GetNextPageToken() string {
+	if x != nil && x.NextPageToken != nil {
+		return *x.NextPageToken
+	}
+	return ""
 }
 
 // AuditEntry is one action of an operator.
@@ -5856,11 +5875,15 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x10MendClockRequest\x123\n" +
 	"\aforward\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\aforward\"H\n" +
 	"\x11MendClockResponse\x123\n" +
-	"\aforward\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\aforward\"'\n" +
+	"\aforward\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\aforward\"F\n" +
 	"\x0fGetAuditRequest\x12\x14\n" +
-	"\x05limit\x18\x01 \x01(\rR\x05limit\"D\n" +
+	"\x05limit\x18\x01 \x01(\rR\x05limit\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\"\x85\x01\n" +
 	"\x10GetAuditResponse\x120\n" +
-	"\aentries\x18\x01 \x03(\v2\x16.ballast.v1.AuditEntryR\aentries\"\xd1\x01\n" +
+	"\aentries\x18\x01 \x03(\v2\x16.ballast.v1.AuditEntryR\aentries\x12+\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tH\x00R\rnextPageToken\x88\x01\x01B\x12\n" +
+	"\x10_next_page_token\"\xd1\x01\n" +
 	"\n" +
 	"AuditEntry\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12\x0e\n" +
@@ -6344,6 +6367,7 @@ func file_ballast_v1_operator_proto_init() {
 		return
 	}
 	file_ballast_v1_operator_proto_msgTypes[3].OneofWrappers = []any{}
+	file_ballast_v1_operator_proto_msgTypes[23].OneofWrappers = []any{}
 	file_ballast_v1_operator_proto_msgTypes[37].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

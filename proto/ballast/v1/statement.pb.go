@@ -30,7 +30,9 @@ type FilterStatementRequest struct {
 	// reports, a capture or a refund without a code counts under that of its hold or charge.
 	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	// Only entries with exactly this reference.
-	Reference     string `protobuf:"bytes,3,opt,name=reference,proto3" json:"reference,omitempty"`
+	Reference string `protobuf:"bytes,3,opt,name=reference,proto3" json:"reference,omitempty"`
+	// Only entries of these kinds. It needs cluster version 7, because older members ignore it.
+	Kinds         []EntryKind `protobuf:"varint,4,rep,packed,name=kinds,proto3,enum=ballast.v1.EntryKind" json:"kinds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -86,6 +88,13 @@ func (x *FilterStatementRequest) GetReference() string {
 	return ""
 }
 
+func (x *FilterStatementRequest) GetKinds() []EntryKind {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
 // FilterStatementResponse answers a FilterStatementRequest.
 type FilterStatementResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -137,11 +146,12 @@ var File_ballast_v1_statement_proto protoreflect.FileDescriptor
 const file_ballast_v1_statement_proto_rawDesc = "" +
 	"\n" +
 	"\x1aballast/v1/statement.proto\x12\n" +
-	"ballast.v1\x1a\x16ballast/v1/money.proto\"\x89\x01\n" +
+	"ballast.v1\x1a\x16ballast/v1/money.proto\"\xb6\x01\n" +
 	"\x16FilterStatementRequest\x12=\n" +
 	"\tstatement\x18\x01 \x01(\v2\x1f.ballast.v1.GetStatementRequestR\tstatement\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x1c\n" +
-	"\treference\x18\x03 \x01(\tR\treference\"O\n" +
+	"\treference\x18\x03 \x01(\tR\treference\x12+\n" +
+	"\x05kinds\x18\x04 \x03(\x0e2\x15.ballast.v1.EntryKindR\x05kinds\"O\n" +
 	"\x17FilterStatementResponse\x124\n" +
 	"\x04page\x18\x01 \x01(\v2 .ballast.v1.GetStatementResponseR\x04page2n\n" +
 	"\x10StatementService\x12Z\n" +
@@ -164,18 +174,20 @@ var file_ballast_v1_statement_proto_goTypes = []any{
 	(*FilterStatementRequest)(nil),  // 0: ballast.v1.FilterStatementRequest
 	(*FilterStatementResponse)(nil), // 1: ballast.v1.FilterStatementResponse
 	(*GetStatementRequest)(nil),     // 2: ballast.v1.GetStatementRequest
-	(*GetStatementResponse)(nil),    // 3: ballast.v1.GetStatementResponse
+	(EntryKind)(0),                  // 3: ballast.v1.EntryKind
+	(*GetStatementResponse)(nil),    // 4: ballast.v1.GetStatementResponse
 }
 var file_ballast_v1_statement_proto_depIdxs = []int32{
 	2, // 0: ballast.v1.FilterStatementRequest.statement:type_name -> ballast.v1.GetStatementRequest
-	3, // 1: ballast.v1.FilterStatementResponse.page:type_name -> ballast.v1.GetStatementResponse
-	0, // 2: ballast.v1.StatementService.FilterStatement:input_type -> ballast.v1.FilterStatementRequest
-	1, // 3: ballast.v1.StatementService.FilterStatement:output_type -> ballast.v1.FilterStatementResponse
-	3, // [3:4] is the sub-list for method output_type
-	2, // [2:3] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	3, // 1: ballast.v1.FilterStatementRequest.kinds:type_name -> ballast.v1.EntryKind
+	4, // 2: ballast.v1.FilterStatementResponse.page:type_name -> ballast.v1.GetStatementResponse
+	0, // 3: ballast.v1.StatementService.FilterStatement:input_type -> ballast.v1.FilterStatementRequest
+	1, // 4: ballast.v1.StatementService.FilterStatement:output_type -> ballast.v1.FilterStatementResponse
+	4, // [4:5] is the sub-list for method output_type
+	3, // [3:4] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_statement_proto_init() }

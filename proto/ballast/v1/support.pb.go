@@ -27,7 +27,11 @@ type GetRefusalsRequest struct {
 	// Id of the account.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// How fresh the answer must be.
-	Consistency   Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	Consistency Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	// 1 to 1,000; 0: 20.
+	PageSize uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// From the previous page. Empty: the first.
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -76,13 +80,30 @@ func (x *GetRefusalsRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+func (x *GetRefusalsRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *GetRefusalsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
 // GetRefusalsResponse has the refusals.
 type GetRefusalsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// At most 20, newest first.
+	// Newest first.
 	Refusals []*Refusal `protobuf:"bytes,1,rep,name=refusals,proto3" json:"refusals,omitempty"`
 	// What the read saw.
-	State         *ReadState `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	State *ReadState `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// For the next page. Empty: this was the last. Absent: the member is older than 0.7.0, and has
+	// sent the newest 20 whatever page you asked for.
+	NextPageToken *string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3,oneof" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -129,6 +150,13 @@ func (x *GetRefusalsResponse) GetState() *ReadState {
 		return x.State
 	}
 	return nil
+}
+
+func (x *GetRefusalsResponse) GetNextPageToken() string {
+	if x != nil && x.NextPageToken != nil {
+		return *x.NextPageToken
+	}
+	return ""
 }
 
 // Refusal is an operation that was refused.
@@ -230,7 +258,11 @@ type FindEntriesRequest struct {
 	// An operation id or a reference, 1 to 255 bytes.
 	Text string `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
 	// How fresh the answer must be.
-	Consistency   Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	Consistency Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	// The most entries, and the most refusals, on a page: 1 to 1,000. 0: 100 entries and 20 refusals.
+	PageSize uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// From the previous page. Empty: the first.
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -279,18 +311,39 @@ func (x *FindEntriesRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+func (x *FindEntriesRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *FindEntriesRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
 // FindEntriesResponse has the entries.
 type FindEntriesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// At most 100, oldest first.
+	// Oldest first.
 	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// True: this member could not search all of its history, and another one may find more.
+	// True: this member could not search all of its history, and another one may find more. For a
+	// request without `page_size` and `page_token`, it is also true if there is a next page.
 	Incomplete bool `protobuf:"varint,2,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	// What the read saw.
 	State *ReadState `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
-	// Refused operations, newest first, at most 20. For an operation that was refused with its group,
-	// this has the operation that caused that.
-	Refusals      []*Refusal `protobuf:"bytes,4,rep,name=refusals,proto3" json:"refusals,omitempty"`
+	// Refused operations, newest first. For an operation that was refused with its group, this has
+	// the operation that caused that.
+	Refusals []*Refusal `protobuf:"bytes,4,rep,name=refusals,proto3" json:"refusals,omitempty"`
+	// For the next page. Empty: this was the last. Absent: the member is older than 0.7.0, and has
+	// sent the first 100 entries and 20 refusals whatever page you asked for.
+	NextPageToken *string `protobuf:"bytes,5,opt,name=next_page_token,json=nextPageToken,proto3,oneof" json:"next_page_token,omitempty"`
+	// Set if older history has expired, and so was not searched: the log time of the oldest entry that
+	// is kept, Unix nanoseconds.
+	HistoryBegins int64 `protobuf:"varint,6,opt,name=history_begins,json=historyBegins,proto3" json:"history_begins,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -353,35 +406,60 @@ func (x *FindEntriesResponse) GetRefusals() []*Refusal {
 	return nil
 }
 
+func (x *FindEntriesResponse) GetNextPageToken() string {
+	if x != nil && x.NextPageToken != nil {
+		return *x.NextPageToken
+	}
+	return ""
+}
+
+func (x *FindEntriesResponse) GetHistoryBegins() int64 {
+	if x != nil {
+		return x.HistoryBegins
+	}
+	return 0
+}
+
 var File_ballast_v1_support_proto protoreflect.FileDescriptor
 
 const file_ballast_v1_support_proto_rawDesc = "" +
 	"\n" +
 	"\x18ballast/v1/support.proto\x12\n" +
-	"ballast.v1\x1a\x16ballast/v1/money.proto\x1a\x1aballast/v1/operation.proto\"i\n" +
+	"ballast.v1\x1a\x16ballast/v1/money.proto\x1a\x1aballast/v1/operation.proto\"\xa5\x01\n" +
 	"\x12GetRefusalsRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x129\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"s\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\rR\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xb4\x01\n" +
 	"\x13GetRefusalsResponse\x12/\n" +
 	"\brefusals\x18\x01 \x03(\v2\x13.ballast.v1.RefusalR\brefusals\x12+\n" +
-	"\x05state\x18\x02 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xcf\x01\n" +
+	"\x05state\x18\x02 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\x12+\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tH\x00R\rnextPageToken\x88\x01\x01B\x12\n" +
+	"\x10_next_page_token\"\xcf\x01\n" +
 	"\aRefusal\x12!\n" +
 	"\foperation_id\x18\x01 \x01(\tR\voperationId\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12)\n" +
 	"\x04kind\x18\x03 \x01(\x0e2\x15.ballast.v1.EntryKindR\x04kind\x12*\n" +
 	"\x06result\x18\x04 \x01(\v2\x12.ballast.v1.ResultR\x06result\x12\x1c\n" +
 	"\treference\x18\x05 \x01(\tR\treference\x12\x18\n" +
-	"\aspender\x18\x06 \x01(\tR\aspender\"c\n" +
+	"\aspender\x18\x06 \x01(\tR\aspender\"\x9f\x01\n" +
 	"\x12FindEntriesRequest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x129\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\xc0\x01\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\rR\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xa8\x02\n" +
 	"\x13FindEntriesResponse\x12+\n" +
 	"\aentries\x18\x01 \x03(\v2\x11.ballast.v1.EntryR\aentries\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\x02 \x01(\bR\n" +
 	"incomplete\x12+\n" +
 	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\x12/\n" +
-	"\brefusals\x18\x04 \x03(\v2\x13.ballast.v1.RefusalR\brefusals2\xb0\x01\n" +
+	"\brefusals\x18\x04 \x03(\v2\x13.ballast.v1.RefusalR\brefusals\x12+\n" +
+	"\x0fnext_page_token\x18\x05 \x01(\tH\x00R\rnextPageToken\x88\x01\x01\x12%\n" +
+	"\x0ehistory_begins\x18\x06 \x01(\x03R\rhistoryBeginsB\x12\n" +
+	"\x10_next_page_token2\xb0\x01\n" +
 	"\x0eSupportService\x12N\n" +
 	"\vGetRefusals\x12\x1e.ballast.v1.GetRefusalsRequest\x1a\x1f.ballast.v1.GetRefusalsResponse\x12N\n" +
 	"\vFindEntries\x12\x1e.ballast.v1.FindEntriesRequest\x1a\x1f.ballast.v1.FindEntriesResponseB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
@@ -439,6 +517,8 @@ func file_ballast_v1_support_proto_init() {
 	}
 	file_ballast_v1_money_proto_init()
 	file_ballast_v1_operation_proto_init()
+	file_ballast_v1_support_proto_msgTypes[1].OneofWrappers = []any{}
+	file_ballast_v1_support_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

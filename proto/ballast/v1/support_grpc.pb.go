@@ -31,10 +31,11 @@ const (
 // changes nothing. Any call can fail with INVALID_ARGUMENT (names the field), NOT_FOUND (no such
 // account), UNAVAILABLE or DEADLINE_EXCEEDED.
 type SupportServiceClient interface {
-	// GetRefusals lists the newest refused operations of an account. Refusals are kept for the id
-	// window, or less if very many operations are refused.
+	// GetRefusals lists the refused operations of an account, a page at a time. Refusals are kept for
+	// the id window, or less if very many operations are refused.
 	GetRefusals(ctx context.Context, in *GetRefusalsRequest, opts ...grpc.CallOption) (*GetRefusalsResponse, error)
-	// FindEntries finds entries by the id of their operation, or by their reference.
+	// FindEntries finds entries and refusals by the id of their operation, or by their reference, a
+	// page at a time.
 	FindEntries(ctx context.Context, in *FindEntriesRequest, opts ...grpc.CallOption) (*FindEntriesResponse, error)
 }
 
@@ -74,10 +75,11 @@ func (c *supportServiceClient) FindEntries(ctx context.Context, in *FindEntriesR
 // changes nothing. Any call can fail with INVALID_ARGUMENT (names the field), NOT_FOUND (no such
 // account), UNAVAILABLE or DEADLINE_EXCEEDED.
 type SupportServiceServer interface {
-	// GetRefusals lists the newest refused operations of an account. Refusals are kept for the id
-	// window, or less if very many operations are refused.
+	// GetRefusals lists the refused operations of an account, a page at a time. Refusals are kept for
+	// the id window, or less if very many operations are refused.
 	GetRefusals(context.Context, *GetRefusalsRequest) (*GetRefusalsResponse, error)
-	// FindEntries finds entries by the id of their operation, or by their reference.
+	// FindEntries finds entries and refusals by the id of their operation, or by their reference, a
+	// page at a time.
 	FindEntries(context.Context, *FindEntriesRequest) (*FindEntriesResponse, error)
 	mustEmbedUnimplementedSupportServiceServer()
 }

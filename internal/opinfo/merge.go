@@ -1,0 +1,81 @@
+package opinfo
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// This file says which terms of an allowance or a top-up policy a request gives, keeps and removes.
+
+// Terms is the message of an operation that can keep and remove terms.
+type Terms interface {
+	proto.Message
+	GetMerge() bool
+	GetRemove() []string
+}
+
+// CheckRemove returns what is wrong with the field `remove`, or nil.
+func CheckRemove(terms Terms) error {
+	if len(terms.GetRemove()) > 0 && !terms.GetMerge() {
+		return errors.New("can be sent only together with merge")
+	}
+	m := terms.ProtoReflect()
+	for _, name := range terms.GetRemove() {
+		switch fd := m.Descriptor().Fields().ByName(protoreflect.Name(name)); {
+		case fd == nil || !OfField(fd).Has(Removable):
+			return fmt.Errorf("%.40q cannot be removed this way: the terms are %s", name, strings.Join(removable(m.Descriptor()), ", "))
+		case m.Has(fd):
+			return fmt.Errorf("%s is given too: either give it or remove it", name)
+		}
+	}
+	return nil
+}
+
+func removable(d protoreflect.MessageDescriptor) (names []string) {
+	for i := range d.Fields().Len() {
+		if fd := d.Fields().Get(i); OfField(fd).Has(Removable) {
+			names = append(names, string(fd.Name()))
+		}
+	}
+	return names
+}
+
+// Keeps reports whether a request merges, and neither gives nor removes the term in a field.
+func Keeps(terms Terms, field protoreflect.Name) bool {
+	m := terms.ProtoReflect()
+	return terms.GetMerge() && !m.Has(m.Descriptor().Fields().ByName(field)) && !slices.Contains(terms.GetRemove(), string(field))
+}
+
+// AllowanceAsSent returns an allowance that was read in the form in which it is set. A read of one
+// that is off has its last terms, with their start. Any other is returned as it is.
+func AllowanceAsSent(p *ballastv1.SetAllowance) *ballastv1.SetAllowance {
+	wasRead := p.GetAmount() > 0 && p.GetEvery() != "" && p.GetFrom() != "" && p.Priority != nil && !p.GetNow() && !p.GetMerge()
+	if !p.GetOff() || !wasRead {
+		return p
+	}
+	return &ballastv1.SetAllowance{Account: p.GetAccount(), Name: p.Name, Off: true, Prorate: p.Prorate}
+}
+
+// PolicyAsSent does the same for a top-up policy. A read names its source even if that is the
+// ledger's own account.
+func PolicyAsSent(p *ballastv1.SetTopUpPolicy) *ballastv1.SetTopUpPolicy {
+	source := p.GetSourceAccount()
+	switch wasRead := p.GetThreshold() > 0 && source != "" && !p.GetResume() && !p.GetMerge(); {
+	case p.GetOff() && wasRead:
+		return &ballastv1.SetTopUpPolicy{Account: p.GetAccount(), Off: true}
+	case !strings.HasPrefix(source, "@") || !strings.HasSuffix(source, "/credits"):
+		return p
+	}
+	p = proto.CloneOf(p)
+	if p.SourceAccount = ""; p.GetMerge() {
+		p.Remove = append(p.Remove, "source_account")
+	}
+	return p
+}
