@@ -93,6 +93,12 @@ var (
 	ErrDailyLimitExceeded = reason(ballastv1.ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED)
 	// ErrHoldReserved: a charger named a hold that a writer has made with WithNoGrants.
 	ErrHoldReserved = reason(ballastv1.ResultCode_RESULT_CODE_HOLD_RESERVED)
+	// ErrAllowanceOff: the allowance is off, and WithKeepOff has kept it so.
+	ErrAllowanceOff = reason(ballastv1.ResultCode_RESULT_CODE_ALLOWANCE_OFF)
+	// ErrIncompleteTerms: a merge lacks a required term, and the account has none to keep.
+	ErrIncompleteTerms = reason(ballastv1.ResultCode_RESULT_CODE_INCOMPLETE_TERMS)
+	// ErrConflictingTerms: the terms of a merge do not fit those that are kept.
+	ErrConflictingTerms = reason(ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS)
 
 	// ErrNotAPayment: what was to be charged back is no credit, paid grant or top-up.
 	ErrNotAPayment = reason(ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT)

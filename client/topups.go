@@ -43,8 +43,6 @@ type TopUpPolicy struct {
 
 // NewSetTopUpPolicy makes an operation that sets or replaces an account's top-up policy.
 func NewSetTopUpPolicy(account string, p TopUpPolicy, options ...OpOption) *ballastv1.Operation {
-	p.BackOff = cmp.Or(p.BackOff, opinfo.DefaultBackOff)
-	p.KeyLifetime = cmp.Or(p.KeyLifetime, opinfo.DefaultKeyLifetime)
 	k := &ballastv1.SetTopUpPolicy{
 		Account: account, Threshold: p.Threshold, Amount: p.Amount, Target: p.Target, SourceAccount: p.Source,
 		BackOff: int64(p.BackOff), KeyLifetime: int64(p.KeyLifetime), RoundTo: p.RoundTo, PaymentReference: p.Payment,
@@ -55,7 +53,12 @@ func NewSetTopUpPolicy(account string, p TopUpPolicy, options ...OpOption) *ball
 	if p.SumCap != (Cap{}) {
 		k.SumCap = &ballastv1.VelocityCap{Window: int64(p.SumCap.Window), Limit: p.SumCap.Limit}
 	}
-	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: k}}, options)
+	op := build(&ballastv1.Operation{Kind: &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: k}}, options)
+	if !k.GetMerge() {
+		k.BackOff = cmp.Or(k.GetBackOff(), int64(opinfo.DefaultBackOff))
+		k.KeyLifetime = cmp.Or(k.GetKeyLifetime(), int64(opinfo.DefaultKeyLifetime))
+	}
+	return op
 }
 
 // NewRemoveTopUpPolicy makes an operation that removes an account's top-up policy.

@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/quantity"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -74,8 +76,18 @@ func checkPriority(field string, priority uint32) error {
 	return nil
 }
 
+// unlessKept returns what is wrong with a term, unless a merge keeps that term.
+func unlessKept(k opinfo.Terms, field protoreflect.Name, problem error) error {
+	if opinfo.Keeps(k, field) {
+		return nil
+	}
+	return problem
+}
+
 func validateAllowance(k *ballastv1.SetAllowance) error {
-	if err := checkAccount("set_allowance.account", k.GetAccount()); err != nil {
+	k = opinfo.AllowanceAsSent(k)
+	err := first(checkAccount("set_allowance.account", k.GetAccount()), inField("set_allowance.remove", opinfo.CheckRemove(k)))
+	if err != nil {
 		return err
 	}
 	switch {
@@ -90,19 +102,21 @@ func validateAllowance(k *ballastv1.SetAllowance) error {
 	case k.GetAllCodes() && len(k.GetOnly()) > 0:
 		return invalidf("set_allowance.all_codes", "together with only, expected one of them")
 	}
-	return first(checkAmount("set_allowance.amount", k.GetAmount()), checkEvery("set_allowance.every", k.GetEvery()),
+	return first(unlessKept(k, "amount", checkAmount("set_allowance.amount", k.GetAmount())),
+		unlessKept(k, "every", checkEvery("set_allowance.every", k.GetEvery())),
 		checkThreshold("set_allowance.rollover", k.GetRollover()), checkPriority("set_allowance.priority", k.GetPriority()),
 		checkPrice("set_allowance", k.Price, 0, k.GetCurrency(), k.GetFree()),
 		inField("set_allowance.only", limits.CheckOnly(k.GetOnly())), inField("set_allowance.alerts", limits.CheckAlerts(k.GetAlerts())))
 }
 
 // setsTerms reports whether k has more than the fields that may go with off. An empty currency and
-// a false all_codes count as absent.
+// a false option count as absent.
 func setsTerms(k *ballastv1.SetAllowance) bool {
 	bare := &ballastv1.SetAllowance{
 		Account: k.GetAccount(), Name: k.Name, Off: k.GetOff(), Prorate: k.Prorate, Currency: k.Currency, AllCodes: k.AllCodes,
+		Merge: k.Merge, KeepOff: k.KeepOff,
 	}
-	return k.GetCurrency() != "" || k.GetAllCodes() || !proto.Equal(k, bare)
+	return k.GetCurrency() != "" || k.GetAllCodes() || k.GetMerge() || k.GetKeepOff() || !proto.Equal(k, bare)
 }
 
 func checkEvery(field, every string) error {

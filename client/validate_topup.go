@@ -1,25 +1,29 @@
 package client
 
 import (
+	"cmp"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 func validateTopUpPolicy(k *ballastv1.SetTopUpPolicy) error {
-	if err := checkAccount("set_top_up_policy.account", k.GetAccount()); err != nil {
+	k = opinfo.PolicyAsSent(k)
+	err := first(checkAccount("set_top_up_policy.account", k.GetAccount()), inField("set_top_up_policy.remove", opinfo.CheckRemove(k)))
+	if err != nil {
 		return err
 	}
 	if k.GetOff() {
-		if !proto.Equal(k, &ballastv1.SetTopUpPolicy{Account: k.GetAccount(), Off: true}) {
+		if k.GetMerge() || !proto.Equal(k, &ballastv1.SetTopUpPolicy{Account: k.GetAccount(), Off: true, Merge: k.Merge}) {
 			return invalidf("set_top_up_policy.off", "together with other fields, expected the account alone")
 		}
 		return nil
 	}
-	if proto.Equal(k, &ballastv1.SetTopUpPolicy{Account: k.GetAccount(), Resume: true}) {
+	if proto.Equal(k, &ballastv1.SetTopUpPolicy{Account: k.GetAccount(), Resume: true, Merge: k.Merge}) {
 		return nil
 	}
 	if source := k.GetSourceAccount(); source != "" {
@@ -35,19 +39,24 @@ func validateTopUpPolicy(k *ballastv1.SetTopUpPolicy) error {
 			return err
 		}
 	}
-	return first(checkAmount("set_top_up_policy.threshold", k.GetThreshold()), checkTopUpAmount(k), checkTopUpCaps(k), checkRoundTo(k),
-		checkGrantLifetime("set_top_up_policy.expires_in", k.GetExpiresIn()),
-		checkSpan("set_top_up_policy.back_off", k.GetBackOff(), limits.MinBackOff, limits.MaxBackOff),
-		checkSpan("set_top_up_policy.key_lifetime", k.GetKeyLifetime(), limits.MinKeyLifetime, limits.MaxKeyLifetime))
+	backOff, keyLifetime := k.GetBackOff(), k.GetKeyLifetime()
+	if k.GetMerge() {
+		backOff, keyLifetime = cmp.Or(backOff, int64(opinfo.DefaultBackOff)), cmp.Or(keyLifetime, int64(opinfo.DefaultKeyLifetime))
+	}
+	return first(unlessKept(k, "threshold", checkAmount("set_top_up_policy.threshold", k.GetThreshold())),
+		checkTopUpAmount(k), checkTopUpCaps(k), checkRoundTo(k), checkGrantLifetime("set_top_up_policy.expires_in", k.GetExpiresIn()),
+		checkSpan("set_top_up_policy.back_off", backOff, limits.MinBackOff, limits.MaxBackOff),
+		checkSpan("set_top_up_policy.key_lifetime", keyLifetime, limits.MinKeyLifetime, limits.MaxKeyLifetime))
 }
 
 func checkTopUpAmount(k *ballastv1.SetTopUpPolicy) error {
 	switch {
+	case opinfo.Keeps(k, "amount") && opinfo.Keeps(k, "target"):
 	case (k.GetAmount() == 0) == (k.GetTarget() == 0):
 		return invalidf("set_top_up_policy.amount", "%d with a target of %d, expected one of them", k.GetAmount(), k.GetTarget())
 	case k.GetAmount() < 0:
 		return checkAmount("set_top_up_policy.amount", k.GetAmount())
-	case k.GetTarget() != 0 && k.GetTarget() < k.GetThreshold():
+	case k.GetTarget() != 0 && k.GetTarget() < max(1, k.GetThreshold()):
 		return invalidf("set_top_up_policy.target", "%d, expected at least the threshold, %d", k.GetTarget(), k.GetThreshold())
 	}
 	return nil

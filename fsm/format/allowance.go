@@ -105,11 +105,11 @@ func validateSetAllowance(op *Operation) *FieldError {
 	case a.Name != "" && !limits.IsAllowanceName(a.Name):
 		return errAllowanceName
 	case a.Off && *a != AllowanceTerms{Off: true, Name: a.Name, Prorate: a.Prorate},
-		a.Off && t.fields()&(fieldGrantOrder|fieldPrice|fieldCurrency|fieldOnly) != 0:
+		a.Off && t.fields()&(fieldGrantOrder|fieldPrice|fieldCurrency|fieldOnly|fieldKeep|fieldKeepOff) != 0:
 		return errOff
 	case a.Off:
 		return nil
-	case a.Amount <= 0:
+	case a.Amount < 0, a.Amount == 0 && !op.Keeps(TermAmount):
 		return errAmount
 	case a.Rollover < 0:
 		return errRollover
@@ -118,5 +118,9 @@ func validateSetAllowance(op *Operation) *FieldError {
 	case a.Alerts != Alerts{} && (!a.HasAlerts || !a.Alerts.Valid()):
 		return errAllowanceAlerts
 	}
-	return cmp.Or(t.Allowance.Validate(), validateCreditTerms(t))
+	schedule := t.Allowance.Schedule
+	if op.Keeps(TermEvery) { // a fixed length allows every start that a period can have
+		schedule.Period, schedule.Length = PeriodFixed, MinFixedPeriod
+	}
+	return cmp.Or(schedule.Validate(), validateCreditTerms(t))
 }

@@ -22,7 +22,18 @@ type Effect struct {
 	// NextGrant is when an allowance next grants credit, in Unix nanoseconds. It is set only if the
 	// operation has set the allowance's terms and granted nothing.
 	NextGrant int64
+
+	// The fields below need cluster version 7.
+
+	// Expired is credit that came back to grants that have ended, and expired at once. Unstarted is
+	// what a revocation took of a grant that had not started, which Credit leaves out.
+	Expired, Unstarted int64
+	// Removed names the terms that the operation has removed, as ballast.v1.Effect does.
+	Removed []string
 }
+
+// maxRemoved is more than the terms of an allowance, a policy or a list of caps.
+const maxRemoved = 16
 
 // Money is an amount in minor units of a currency, or of the ledger if Currency is empty.
 type Money struct {
@@ -60,7 +71,8 @@ func (v *Effect) charge(amount int64, currency string) {
 
 func (v *Effect) code(c *coder) {
 	hasOwedAgain, hasNextGrant := v.OwedAgain != 0, v.NextGrant != 0
-	c.flags(&v.Unchanged, &hasOwedAgain, &hasNextGrant)
+	hasExpired, hasUnstarted, hasRemoved := v.Expired != 0, v.Unstarted != 0, len(v.Removed) > 0
+	c.flags(&v.Unchanged, &hasOwedAgain, &hasNextGrant, &hasExpired, &hasUnstarted, &hasRemoved)
 	c.ints(&v.Credit)
 	c.optionalInt(hasOwedAgain, &v.OwedAgain)
 	c.optionalInt(hasNextGrant, &v.NextGrant)
@@ -68,5 +80,14 @@ func (v *Effect) code(c *coder) {
 	for i := range v.Charges {
 		c.ints(&v.Charges[i].Amount)
 		c.text(&v.Charges[i].Currency)
+	}
+	c.optionalInt(hasExpired, &v.Expired)
+	c.optionalInt(hasUnstarted, &v.Unstarted)
+	if hasRemoved {
+		length(c, &v.Removed, maxRemoved)
+		c.require(len(v.Removed) > 0)
+		for i := range v.Removed {
+			c.text(&v.Removed[i])
+		}
 	}
 }

@@ -67,6 +67,7 @@ type Extension struct {
 	AllowanceAlert *AllowanceAlert
 	// Effect is set on an EntryAllowanceSet, and on a revocation with a refund. From cluster
 	// version 6 on, any operation's entry has it if the entries after it grant or revoke credit.
+	// From version 7 on, every entry has it for which one of that version's fields is set.
 	Effect *Effect
 }
 

@@ -45,6 +45,8 @@ const (
 	fieldPeriod
 	fieldRefund // with HasRefund
 	fieldOpeningBalance
+	fieldKeep
+	fieldKeepOff
 )
 
 // termNames has the names in ballast.v1 of the fields that cluster version 3 added to older kinds.
@@ -118,13 +120,20 @@ func (t *Terms) fields() fieldSet {
 		fieldWarn.only(t.Warn != 0) |
 		fieldPeriod.only(t.Period != 0) |
 		fieldRefund.only(t.HasRefund || t.Refund != 0) |
-		fieldOpeningBalance.only(t.OpeningBalance)
+		fieldOpeningBalance.only(t.OpeningBalance) |
+		fieldKeep.only(t.Keep != 0) |
+		fieldKeepOff.only(t.KeepOff)
 }
 
 // Since returns the lowest cluster version at which the operation may be proposed, and the field,
 // as ballast.v1 calls it, that needs this version.
 func (op *Operation) Since() (version uint32, field string) {
-	if op.GetTerms().OpeningBalance {
+	switch t := op.GetTerms(); {
+	case t.Keep != 0:
+		return Version7, "merge"
+	case t.KeepOff:
+		return Version7, "keep_off"
+	case t.OpeningBalance:
 		return Version6, "opening_balance"
 	}
 	if op.IsAppliedElsewhere() {

@@ -1,5 +1,7 @@
 package format
 
+import "strings"
+
 // Kind says what an operation does. The numbers are part of the proposal and entry formats, so they
 // never change. They are below maxKinds, and mean nothing else.
 type Kind uint8
@@ -54,6 +56,8 @@ type kindInfo struct {
 	resultHasAmount bool
 	// grows reports whether it creates something that stays in memory. nil: it never does.
 	grows func(op *Operation) bool
+	// makes names that for people, in the plural.
+	makes string
 }
 
 // kinds is the table of kinds. A number without a kind has the zero value.
@@ -93,17 +97,17 @@ var kinds = [256]kindInfo{
 	KindCreateLedger: {
 		since: Version1, entry: EntryLedgerCreated, validate: validateCreateLedger,
 		fields: fieldLedger | fieldAsset,
-		grows:  always,
+		grows:  always, makes: "ledgers",
 	},
 	KindCreateAccount: {
 		since: Version1, entry: EntryAccountCreated, validate: validateCreateAccount,
 		fields: fieldCredit | fieldLedger | fieldFloor | fieldCeiling | fieldDebtLimit | fieldParent,
-		grows:  always,
+		grows:  always, makes: "accounts",
 	},
 	KindSetLimits: {
 		since: Version1, entry: EntryLimitsSet, validate: validateSetLimits,
 		fields: fieldCredit | fieldFloor | fieldCeiling | fieldNoCeiling | fieldDebtLimit | fieldIfVersion,
-		grows:  func(op *Operation) bool { return op.GetTerms().DebtLimit > 0 },
+		grows:  func(op *Operation) bool { return op.GetTerms().DebtLimit > 0 }, makes: "debt limits",
 	},
 	KindSetFrozen: {
 		since: Version1, entry: EntryFrozenSet, validate: validateSetFrozen,
@@ -115,18 +119,18 @@ var kinds = [256]kindInfo{
 	},
 	KindSetVelocity: {
 		since: Version1, entry: EntryVelocitySet, validate: validateSetVelocity,
-		fields: fieldCredit | fieldCaps | fieldCalendarCaps | fieldOnly | fieldIfVersion,
-		grows:  func(op *Operation) bool { return op.fields()&(fieldCaps|fieldCalendarCaps) != 0 },
+		fields: fieldCredit | fieldCaps | fieldCalendarCaps | fieldOnly | fieldKeep | fieldIfVersion,
+		grows:  func(op *Operation) bool { return op.fields()&(fieldCaps|fieldCalendarCaps) != 0 }, makes: "caps",
 	},
 	KindSetLowBalance: {
 		since: Version1, entry: EntryLowBalanceSet, validate: validateSetLowBalance,
 		fields: fieldCredit | fieldAmount | fieldIgnoreHolds | fieldIfVersion,
-		grows:  func(op *Operation) bool { return op.Amount > 0 },
+		grows:  func(op *Operation) bool { return op.Amount > 0 }, makes: "low-balance thresholds",
 	},
 	KindHold: {
 		since: Version1, entry: EntryHoldCreated, validate: validateHold, resultHasAmount: true,
 		fields: fieldDebit | fieldAmount | fieldTimeout | fieldParts | fieldNoGrants | fieldIfVersion,
-		grows:  always,
+		grows:  always, makes: "holds",
 	},
 	KindCapture: {
 		since: Version1, entry: EntryHoldCaptured, validate: validateCapture, resultHasAmount: true,
@@ -143,7 +147,7 @@ var kinds = [256]kindInfo{
 	KindSetTopUp: {
 		since: Version1, entry: EntryTopUpPolicySet, validate: validateTopUpPolicy,
 		fields: fieldCredit | fieldTopUp | fieldResume | fieldIfVersion | policyFields,
-		grows:  func(op *Operation) bool { return !op.GetTopUp().Off },
+		grows:  func(op *Operation) bool { return !op.GetTopUp().Off }, makes: "top-up policies",
 	},
 	KindLeaseTopUp: {
 		since: Version1, entry: EntryTopUpLeased, validate: validateTopUp, resultHasAmount: true,
@@ -157,7 +161,7 @@ var kinds = [256]kindInfo{
 		since: Version3, entry: EntryGrantCreated, validate: validateGrant,
 		fields: fieldCredit | fieldAmount | fieldExpires | fieldLifetime | fieldGrantOrder | fieldPrice | fieldCurrency |
 			fieldOnly | fieldStarts | fieldWarn | fieldIfVersion,
-		grows: always,
+		grows: always, makes: "grants",
 	},
 	KindExtendGrant: {
 		since: Version3, entry: EntryGrantExtended, validate: validateExtendGrant,
@@ -169,8 +173,9 @@ var kinds = [256]kindInfo{
 	},
 	KindSetAllowance: {
 		since: Version3, entry: EntryAllowanceSet, validate: validateSetAllowance,
-		fields: fieldCredit | fieldAllowance | fieldGrantOrder | fieldPrice | fieldCurrency | fieldOnly | fieldIfVersion,
-		grows:  func(op *Operation) bool { return !op.GetTerms().Allowance.Off },
+		fields: fieldCredit | fieldAllowance | fieldGrantOrder | fieldPrice | fieldCurrency | fieldOnly | fieldKeep | fieldKeepOff |
+			fieldIfVersion,
+		grows: func(op *Operation) bool { return !op.GetTerms().Allowance.Off }, makes: "allowances",
 	},
 	KindPayout: {
 		since: Version4, entry: EntryPayout, validate: validatePayout, resultHasAmount: true,
@@ -203,7 +208,7 @@ func Kinds() (all []Kind) {
 func (k Kind) Bounded() bool { return k == KindBoundedCredit || k == KindBoundedDebit }
 
 // policyFields are the terms of a policy that lie outside TopUpFields.
-const policyFields = fieldDebit | fieldAmount | fieldCaps | fieldIgnoreHolds | fieldLifetime
+const policyFields = fieldDebit | fieldAmount | fieldCaps | fieldIgnoreHolds | fieldLifetime | fieldKeep
 
 // Since returns the cluster version from which the kind exists, or 0 if this program does not know
 // it.
@@ -221,4 +226,16 @@ func (k Kind) ResultHasAmount() bool { return kinds[k].resultHasAmount }
 func (op *Operation) Grows() bool {
 	grows := kinds[op.Kind].grows
 	return grows != nil && grows(op)
+}
+
+// WhatGrows lists for people what the operations create for which Grows can hold.
+func WhatGrows() string {
+	var names []string
+	for _, k := range Kinds() {
+		if kinds[k].grows != nil {
+			names = append(names, kinds[k].makes)
+		}
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " and " + names[last]
 }

@@ -64,11 +64,14 @@ const (
 	CodeTooManyCaps        Code = 55
 	CodeDailyLimitExceeded Code = 56
 	CodeHoldReserved       Code = 57
+	CodeAllowanceOff       Code = 58
+	CodeIncompleteTerms    Code = 59
+	CodeConflictingTerms   Code = 60
 	// CodeNotSearched is for the leader only, which then searches history and proposes the
 	// operation again. It is never recorded.
 	CodeNotSearched Code = 0x7fff
 	// CodeNewest is the highest code that this version returns.
-	CodeNewest = CodeHoldReserved
+	CodeNewest = CodeConflictingTerms
 )
 
 // Side names one of an operation's two accounts.

@@ -19,6 +19,9 @@ const (
 	PeriodFixed Period = 5
 )
 
+// PeriodNames has the names of the calendar's periods in ballast.v1.
+var PeriodNames = [...]string{PeriodDay: "day", PeriodWeek: "week", PeriodMonth: "month", PeriodYear: "year"}
+
 // Limits of schedules, in nanoseconds.
 const (
 	// MinFixedPeriod and MaxFixedPeriod limit Schedule.Length: 1 hour to 400 days.

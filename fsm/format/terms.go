@@ -72,6 +72,14 @@ type Terms struct {
 	// OpeningBalance books a balance from another system, or corrects one. It needs cluster version
 	// 6 (KindCredit, KindDebit).
 	OpeningBalance bool
+
+	// The fields below need cluster version 7.
+
+	// Keep has the terms that stay as they are: see merge.go (KindSetAllowance, KindSetVelocity,
+	// KindSetTopUp).
+	Keep TermSet
+	// KeepOff refuses to start an allowance again that is off (KindSetAllowance).
+	KeepOff bool
 }
 
 var noTerms Terms
@@ -90,9 +98,10 @@ func (t *Terms) code(c *coder) {
 	hasCurrency, hasPayment := t.Currency != "", len(t.Payment) > 0
 	hasStart, hasWarning := t.Starts != 0, t.Warn != 0
 	hasAlerts, hasPeriod := haveAlerts(t.Caps), t.Period != 0
+	hasKeep := t.Keep != 0
 	c.flags(&t.Overrun, &t.SpendGrants, &t.InParts, &t.IgnoreHolds, &t.Free, &t.HasDebtLimit, &hasGrant, &hasAllowance, &hasParent, &hasCaps,
 		&t.Resume, &t.NoGrants, &t.HasPrice, &hasCurrency, &hasPayment, &t.HasOnly, &hasStart, &hasWarning, &hasAlerts, &hasPeriod,
-		&t.HasRefund, &t.OpeningBalance)
+		&t.HasRefund, &t.OpeningBalance, &hasKeep, &t.KeepOff)
 	if t.HasDebtLimit {
 		c.ints(&t.DebtLimit)
 	}
@@ -141,6 +150,10 @@ func (t *Terms) code(c *coder) {
 	}
 	if t.HasRefund {
 		c.ints(&t.Refund)
+	}
+	if hasKeep {
+		codeUint(c, &t.Keep)
+		c.require(t.Keep != 0)
 	}
 }
 

@@ -119,9 +119,9 @@ func validateTopUpPolicy(op *Operation) *FieldError {
 		return nil
 	case len(op.Debit) > 0 && (!isAccount(op.Debit) || bytes.Equal(op.Debit, op.Credit)):
 		return errSource
-	case f.Threshold <= 0:
+	case f.Threshold < 0, f.Threshold == 0 && !op.Keeps(TermThreshold):
 		return errThreshold
-	case op.Amount < 0, (op.Amount == 0) == (f.Target == 0), f.Target != 0 && f.Target < f.Threshold:
+	case op.Amount < 0, (op.Amount == 0) == (f.Target == 0) && !op.Keeps(TermAmount), f.Target != 0 && f.Target < max(1, f.Threshold):
 		return errTarget
 	case f.BackOff < MinBackOff || f.BackOff > MaxBackOff:
 		return errBackOff
@@ -150,7 +150,7 @@ func roundsWell(op *Operation, unit int64) bool {
 		return true
 	case unit < 0:
 		return false
-	case op.Amount != 0:
+	case op.Amount != 0, op.Keeps(TermAmount):
 		return op.Amount%unit == 0
 	default:
 		return unit <= op.GetTopUp().Target && (sum.Window == 0 || unit <= sum.Limit)

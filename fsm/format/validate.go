@@ -71,7 +71,7 @@ func validate(op *Operation) *FieldError {
 	switch foreign := op.fields() &^ kind.fields; {
 	case foreign&fieldIfVersion != 0:
 		return errVersion
-	case foreign != 0:
+	case foreign != 0, op.GetTerms().Keep != 0 && op.Keeps(^keepable[op.Kind]):
 		return errForeign
 	}
 	return nil

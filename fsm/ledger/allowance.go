@@ -58,9 +58,12 @@ func (u *unit) evaluateSetAllowance(r *request) {
 		a = u.findAllowance(d, nameOfAllowance(terms.Name))
 	}
 	was := u.stateOf(a)
-	if terms.Off {
+	switch {
+	case terms.Off:
 		u.endAllowance(r, t, a, &was)
-	} else {
+	case r.op.Terms.KeepOff && was.exists() && !was.on:
+		r.refuse(CodeAllowanceOff, SideCredit)
+	case u.mergeAllowance(r, &was):
 		a = u.setAllowance(r, t, &was)
 	}
 	if r.res.Code == CodeApplied && u.follows(entriesTellTheirEffect) {
@@ -70,6 +73,7 @@ func (u *unit) evaluateSetAllowance(r *request) {
 			effect.NextGrant = a.window.end
 		}
 		u.entryAt(r.res.Sequence).extend().Effect = effect
+		u.tellRemoved(r, was.removedIn(new(u.stateOf(a))))
 	}
 }
 

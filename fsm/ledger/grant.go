@@ -288,6 +288,7 @@ func (u *unit) evaluateRevokeGrant(r *request) {
 	}
 	u.describeRevoked(u.post(r, EntryGrantRevoked, mv, amount), g)
 	r.tellAmount(amount)
+	u.tellUnstarted(r, credit-amount)
 }
 
 func (u *unit) endRevoked(g *grantDraft) {

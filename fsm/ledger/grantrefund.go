@@ -21,7 +21,7 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 	pool, breakage := u.beginWithdrawal(g), g.price.expired
 	g.price.revoked += amount
 	share := u.takeShareOfPool(r, g, pool)
-	credit, before := g.left, g.price.value
+	credit, unstarted, before := g.left, g.waiting, g.price.value
 	g.revoked += g.left + g.waiting
 	g.left, g.waiting = 0, 0
 	g.returns.refunded = true
@@ -51,6 +51,7 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 	e.extend().Effect = u.effectFrom(first)
 	e.Extension.Effect.OwedAgain = owed
 	r.tellAmount(credit)
+	u.tellUnstarted(r, unstarted)
 }
 
 // checkGrantRefund returns the money that goes back, in the form of the grant's price.

@@ -160,25 +160,3 @@ func (c *planChange) checkRoomForGrant() bool {
 	}
 	return true
 }
-
-// effectFrom adds up what the unit's entries from a sequence number on have sold and taken back.
-func (u *unit) effectFrom(sequence uint64) *format.Effect {
-	effect := new(format.Effect)
-	for ; sequence <= u.newestSequence(); sequence++ {
-		e := u.entryAt(sequence)
-		effect.Add(e.Kind, e.Amount, &e.grant)
-	}
-	return effect
-}
-
-// noteEffect records in an operation's own entry what all of its entries have sold and taken back.
-// A void or a refund does that too, if its credit comes back to a downgraded or revoked grant.
-func (u *unit) noteEffect(res *format.Result, first uint64) {
-	own, all := u.entryAt(res.Sequence), u.effectFrom(first)
-	if x := own.Extension; x != nil && x.Effect != nil {
-		x.Effect.Credit, x.Effect.Charges = all.Credit, all.Charges
-	} else if all.Credit != 0 || len(all.Charges) > 0 {
-		own.extend().Effect = all
-		res.HasEffect = true
-	}
-}

@@ -132,7 +132,10 @@ func (u *unit) evaluateSetTopUp(r *request) {
 		u.acceptChange(r, EntryTopUpPolicySet, t).describe().Policy = &TopUpTerms{}
 		u.dropPolicy(t)
 	case r.op.SetsPolicy():
-		u.setPolicy(r, t)
+		if was := u.policyTermsOf(t); u.mergePolicy(r, &was) {
+			u.setPolicy(r, t)
+			u.tellRemoved(r, was.removedIn(new(u.policyTermsOf(t))))
+		}
 	case t.flags&flagTopUp == 0: // there is nothing to resume
 		r.refuse(CodeUnknownTopUp, SideCredit)
 	default:
@@ -212,10 +215,7 @@ func (u *unit) acceptPolicy(r *request, p *policyDraft) {
 		p.startAfresh(t)
 	}
 	e := u.acceptChange(r, EntryTopUpPolicySet, t)
-	e.describe().Policy = &TopUpTerms{
-		On: true, Source: p.source, Threshold: p.threshold, Amount: p.amount, Target: p.target, BackOff: p.backOff, KeyLifetime: p.keyLifetime,
-		RoundTo: p.unit, CountCap: p.caps[CapCount].Cap, SumCap: p.caps[CapSum].Cap, Payment: string(p.payment[:p.paymentLen]),
-	}
+	e.describe().Policy = new(u.policyTermsOf(t).TopUpTerms)
 	if !more.Empty() {
 		e.extend().Terms = new(more)
 	}

@@ -7,12 +7,25 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 )
 
-// evaluateSetVelocity replaces one list of an account's caps, rolling and calendar caps alike.
+// evaluateSetVelocity replaces one list of an account's caps, or merges caps into it.
 func (u *unit) evaluateSetVelocity(r *request) {
-	t := u.openToChange(r)
+	switch t, only := u.openToChange(r), r.op.GetTerms().Only; {
+	case t == nil:
+	case !u.follows(answersNameRemovedTerms):
+		u.setCaps(r, t)
+	default:
+		if was := u.capTermsOf(t, only); u.mergeCaps(r, t, &was) {
+			u.setCaps(r, t)
+			u.tellRemoved(r, was.removedIn(new(u.capTermsOf(t, only))))
+		}
+	}
+}
+
+// setCaps replaces one list of an account's caps, rolling and calendar caps alike.
+func (u *unit) setCaps(r *request, t *accountDraft) {
 	terms := r.op.GetTerms()
 	switch {
-	case t == nil || !u.checkCapCount(r, t):
+	case !u.checkCapCount(r, t):
 	case terms.HasOnly:
 		u.setCodeCaps(r, t)
 	case u.setCalendarCaps(r, t, terms.Caps):

@@ -113,6 +113,12 @@ const (
 	answersNameAllMoney      rule = Version6 // see noteEffect
 )
 
+// What answers say from version 7 on.
+const (
+	answersNameLostCredit   rule = Version7 // see format.Effect.Expired and Unstarted
+	answersNameRemovedTerms rule = Version7 // see terms.go
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

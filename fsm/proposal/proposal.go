@@ -115,7 +115,7 @@ const (
 	Version5 = format.Version5
 	// Version6 brings opening balances, and the sinks for Kafka and NATS.
 	Version6 = format.Version6
-	// Version7 brings sinks of kinds that the members do not know.
+	// Version7 brings sinks of kinds that the members do not know, and merges of terms.
 	Version7 = format.Version7
 )
 

@@ -133,12 +133,16 @@ func rareForms() map[protoreflect.Name][]*ballastv1.Operation {
 		"set_top_up_policy": {
 			op("", &ballastv1.SetTopUpPolicy{Account: "x", Off: true}),
 			op("", &ballastv1.SetTopUpPolicy{Account: "x", Resume: true}),
+			op("", &ballastv1.SetTopUpPolicy{Account: "x", Merge: new(true), Remove: []string{"sum_cap"}}),
+			op("", &ballastv1.SetTopUpPolicy{Account: "x", Off: true, Threshold: 1, Amount: 1, SourceAccount: "@usd/credits"}),
 			op("", &ballastv1.SetTopUpPolicy{
 				Account: "x", Threshold: 2, Target: 100, BackOff: limits.MinBackOff, KeyLifetime: limits.MinKeyLifetime,
 			}),
 		},
 		"set_allowance": {
 			op("", &ballastv1.SetAllowance{Account: "x", Off: true}),
+			op("", &ballastv1.SetAllowance{Account: "x", Merge: new(true), Remove: []string{"free"}}),
+			op("", &ballastv1.SetAllowance{Account: "x", Off: true, Amount: 1, Every: "day", From: "2027-01-01", Priority: new(uint32)}),
 			op("", &ballastv1.SetAllowance{Account: "x", Amount: 1, Every: "1h", Price: new(int64(1)), Currency: new("USD")}),
 		},
 		"set_velocity": {op("", &ballastv1.SetVelocity{Account: "x"})},

@@ -98,7 +98,7 @@ func fillAccountChange(p *ballastv1.Operation, o *format.Operation, t *format.Te
 		p.Kind = &ballastv1.Operation_SetVelocity{SetVelocity: setVelocityProto(o, t)}
 	case format.KindAddExtra:
 		p.Kind = &ballastv1.Operation_AddExtra{AddExtra: &ballastv1.AddExtra{
-			Account: account, Period: periodNames[t.Period], Amount: o.Amount, Only: codeTexts(&t.Only),
+			Account: account, Period: format.PeriodNames[t.Period], Amount: o.Amount, Only: codeTexts(&t.Only),
 		}}
 	case format.KindSetLowBalance:
 		p.Kind = &ballastv1.Operation_SetLowBalance{SetLowBalance: &ballastv1.SetLowBalance{
@@ -132,6 +132,11 @@ func fillCredit(p *ballastv1.Operation, o *format.Operation, t *format.Terms) {
 		if t.Allowance.HasAlerts && len(allowance.Alerts) == 0 {
 			allowance.Alerts = []uint32{0}
 		}
+		if t.Keep != 0 {
+			allowance.Priority = new(uint32(t.Priority))
+		}
+		allowance.Merge, allowance.Remove = mergeProto(allowance, t.Keep)
+		allowance.KeepOff = unlessZero(t.KeepOff)
 		p.Kind = &ballastv1.Operation_SetAllowance{SetAllowance: allowance}
 	case format.KindSetTopUp:
 		policy := policyProto(&format.TopUpTerms{
@@ -141,6 +146,7 @@ func fillCredit(p *ballastv1.Operation, o *format.Operation, t *format.Terms) {
 		policy.IgnoreHolds = t.IgnoreHolds
 		policy.ExpiresIn = t.Lifetime
 		policy.Resume = t.Resume
+		policy.Merge, policy.Remove = mergeProto(policy, t.Keep)
 		p.Kind = &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: policy}
 	case format.KindLeaseTopUp:
 		p.Kind = &ballastv1.Operation_LeaseTopUp{LeaseTopUp: &ballastv1.LeaseTopUp{TopUp: string(f.ID), Timeout: o.Timeout}}

@@ -33,6 +33,9 @@ func (r *operationReader) setVelocity(v *ballastv1.SetVelocity) error {
 			return err
 		}
 	}
+	if v.GetMerge() {
+		r.terms.Keep = format.TermCaps
+	}
 	return r.only(v.GetOnly(), false)
 }
 
@@ -49,13 +52,13 @@ func (r *operationReader) addCalendarCap(p *ballastv1.CalendarCap) error {
 
 func (r *operationReader) addExtra(p *ballastv1.AddExtra) error {
 	r.op.Kind, r.op.Credit, r.op.Amount = format.KindAddExtra, r.bytes(p.GetAccount()), p.GetAmount()
-	r.terms.Period = format.Period(max(0, slices.Index(periodNames[:], p.GetPeriod())))
+	r.terms.Period = format.Period(max(0, slices.Index(format.PeriodNames[:], p.GetPeriod())))
 	return r.only(p.GetOnly(), false)
 }
 
 // setVelocityProto is the reverse of setVelocity.
 func setVelocityProto(o *format.Operation, t *format.Terms) *ballastv1.SetVelocity {
-	p := &ballastv1.SetVelocity{Account: string(o.Credit), Only: codeTexts(&t.Only)}
+	p := &ballastv1.SetVelocity{Account: string(o.Credit), Only: codeTexts(&t.Only), Merge: unlessZero(t.Keep != 0)}
 	for _, c := range o.Caps {
 		if c.Window != 0 {
 			p.Caps = append(p.Caps, capProto(c))
@@ -118,7 +121,7 @@ func refusingCapProto(c *format.RefusingCap, code uint32) *ballastv1.RefusingCap
 		return nil
 	}
 	return &ballastv1.RefusingCap{
-		Limit: c.Limit, Period: periodNames[c.Period], Timezone: c.Zone, Window: c.Window, RoomAt: c.RoomAt, Code: unlessZero(code),
+		Limit: c.Limit, Period: format.PeriodNames[c.Period], Timezone: c.Zone, Window: c.Window, RoomAt: c.RoomAt, Code: unlessZero(code),
 	}
 }
 

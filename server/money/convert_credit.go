@@ -71,8 +71,12 @@ func (r *operationReader) setAllowance(p *ballastv1.SetAllowance) (err error) {
 	r.currency(p.GetCurrency())
 	a.Name, a.Prorate, a.HasAlerts = p.GetName(), p.GetProrate(), len(p.GetAlerts()) > 0
 	a.Alerts, err = alertsOf(p.GetAlerts())
-	switch err = cmp.Or(err, r.only(p.GetOnly(), p.GetAllCodes())); {
+	r.terms.KeepOff = p.GetKeepOff()
+	switch err = cmp.Or(err, r.only(p.GetOnly(), p.GetAllCodes()), r.merge(p)); {
 	case p == nil || err != nil:
+	case !a.Off && r.terms.Keep&format.TermEvery != 0:
+		r.terms.Priority = priorityOf(p.Priority)
+		err = r.startAndZone(&a.Schedule, p.GetFrom(), p.GetTimezone())
 	case !a.Off:
 		r.terms.Priority = priorityOf(p.Priority)
 		a.Schedule, err = r.schedule("every", p.GetEvery(), p.GetFrom(), p.GetTimezone())
@@ -173,7 +177,7 @@ func fillExtension(p *ballastv1.Entry, e *fsm.StatementEntry) {
 		}
 	}
 	p.Chargeback, p.Disputed, p.ReversesPayout = chargebackProto(x.Chargeback), unlessZero(x.Disputed), unlessZero(x.OfPayout)
-	p.OpeningBalance = unlessZero(x.OpeningBalance)
+	p.OpeningBalance, p.OtherDebt = unlessZero(x.OpeningBalance), unlessZero(x.OtherDebt)
 	fillCaps(p, e)
 	t := x.Terms
 	if t == nil {

@@ -144,7 +144,7 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 	case *ballastv1.Operation_ExtendHold:
 		op.Kind, op.Hold, op.Timeout = format.KindExtend, r.bytes(k.ExtendHold.GetHold()), k.ExtendHold.GetTimeout()
 	case *ballastv1.Operation_SetTopUpPolicy:
-		return r.setTopUpPolicy(k.SetTopUpPolicy)
+		return r.setTopUpPolicy(opinfo.PolicyAsSent(k.SetTopUpPolicy))
 	case *ballastv1.Operation_LeaseTopUp:
 		op.Kind, op.Timeout = format.KindLeaseTopUp, k.LeaseTopUp.GetTimeout()
 		op.TopUp = &format.TopUpFields{ID: r.bytes(k.LeaseTopUp.GetTopUp())}
@@ -167,7 +167,7 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 		t.Payment = r.bytes(b.GetPayment())
 		r.currency(b.GetCurrency())
 	case *ballastv1.Operation_SetAllowance:
-		return r.setAllowance(k.SetAllowance)
+		return r.setAllowance(opinfo.AllowanceAsSent(k.SetAllowance))
 	default:
 		return &format.FieldError{Field: "kind", Problem: "want one of the kinds that this version knows, found none"}
 	}
@@ -215,7 +215,7 @@ func (r *operationReader) setTopUpPolicy(p *ballastv1.SetTopUpPolicy) error {
 		}
 		op.Caps[1] = format.Cap{Window: c.GetWindow(), Limit: c.GetLimit()}
 	}
-	return nil
+	return r.mergePolicy(p)
 }
 
 func (r *operationReader) settleTopUp(s *ballastv1.SettleTopUp) error {

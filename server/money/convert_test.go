@@ -142,6 +142,12 @@ func TestOperationConversionIsComplete(t *testing.T) {
 			p.GetRevokeGrant().Refund = new(int64(3))
 		case "create_grant.warn":
 			p.GetCreateGrant().ExpiresIn = 3
+		case "set_top_up_policy.remove":
+			k := p.GetSetTopUpPolicy()
+			k.Merge, k.Remove = new(true), []string{"round_to", "expires_in"}
+		case "set_allowance.remove":
+			k := p.GetSetAllowance()
+			k.Merge, k.Remove, k.Every, k.From = new(true), []string{"rollover", "free"}, "", "2027-01-31"
 		case "payout.all":
 			p.GetPayout().Amount = 0
 		}
@@ -277,7 +283,9 @@ func TestAnswersAreFilledCompletely(t *testing.T) {
 	} {
 		fields := m.ProtoReflect().Descriptor().Fields()
 		for i := range fields.Len() {
-			if !m.ProtoReflect().Has(fields.Get(i)) {
+			// Only operations have the first three, and entriesProto adds the others.
+			others := []protoreflect.Name{"merge", "remove", "keep_off", "inherited_code", "inherited_code_name"}
+			if !m.ProtoReflect().Has(fields.Get(i)) && !slices.Contains(others, fields.Get(i).Name()) {
 				t.Errorf("%s is left empty", fields.Get(i).FullName())
 			}
 		}

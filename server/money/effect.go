@@ -12,10 +12,10 @@ import (
 // The memory of ids has no room for what an operation did. So an answer takes that from the
 // operation's entry, the first time and on each repeat.
 
-// hasEffect reports whether the answers to a kind of operation have an effect.
+// hasEffect reports whether every answer to a kind of operation is worth a read of its entry.
 func hasEffect(op *ballastv1.Operation) bool {
 	return op.GetSetAllowance() != nil || op.GetRevokeGrant() != nil || op.GetChargeback() != nil || op.GetAddExtra() != nil ||
-		op.GetReverse() != nil
+		op.GetReverse() != nil || op.GetSetVelocity() != nil || op.GetSetTopUpPolicy() != nil
 }
 
 // mayHaveEffect reports whether an answer to any other kind may have one. That is rare, so first
@@ -65,20 +65,24 @@ func effectOf(e *format.Entry) *ballastv1.Effect {
 }
 
 func effectProto(v *format.Effect) *ballastv1.Effect {
-	p := &ballastv1.Effect{Unchanged: v.Unchanged, OwedAgain: unlessZero(v.OwedAgain), NextGrantAt: unlessZero(v.NextGrant)}
+	p := &ballastv1.Effect{
+		Unchanged: v.Unchanged, OwedAgain: unlessZero(v.OwedAgain), NextGrantAt: unlessZero(v.NextGrant), Expired: unlessZero(v.Expired),
+		Removed: v.Removed,
+	}
 	for _, m := range v.Charges {
 		p.Changes = append(p.Changes, &ballastv1.CreditChange{
 			Charge: unlessZero(max(0, m.Amount)), Refund: unlessZero(max(0, -m.Amount)), Currency: unlessZero(m.Currency),
 		})
 	}
-	if v.Credit == 0 {
+	credit := v.Credit - v.Unstarted
+	if credit == 0 {
 		return p
 	}
 	if len(p.Changes) == 0 {
 		p.Changes = []*ballastv1.CreditChange{{}}
 	}
-	p.Changes[0].Granted = unlessZero(max(0, v.Credit))
-	p.Changes[0].Revoked = unlessZero(max(0, -v.Credit))
+	p.Changes[0].Granted = unlessZero(max(0, credit))
+	p.Changes[0].Revoked = unlessZero(max(0, -credit))
 	return p
 }
 

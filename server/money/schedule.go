@@ -15,8 +15,6 @@ import (
 
 // This file converts the periods, dates and time zones of allowances and caps.
 
-var periodNames = [...]string{format.PeriodDay: "day", format.PeriodWeek: "week", format.PeriodMonth: "month", format.PeriodYear: "year"}
-
 // localLayouts are the ways to write a time by a zone's clocks, the shortest first.
 var localLayouts = []string{time.DateOnly, "2006-01-02T15:04", "2006-01-02T15:04:05"}
 
@@ -72,7 +70,7 @@ func shiftsOf(location *time.Location) (shifts []format.Shift) {
 func (r *operationReader) schedule(field, period, from, timezone string) (v format.Schedule, err error) {
 	if months, ok := limits.ParseMonths(period); ok && field == "every" {
 		v.Period, v.Length = format.PeriodMonth, months
-	} else if v.Period = format.Period(max(0, slices.Index(periodNames[:], period))); v.Period == 0 {
+	} else if v.Period = format.Period(max(0, slices.Index(format.PeriodNames[:], period))); v.Period == 0 {
 		if field != "every" {
 			return v, &format.FieldError{Field: field, Problem: "want day, week, month or year"}
 		}
@@ -82,17 +80,23 @@ func (r *operationReader) schedule(field, period, from, timezone string) (v form
 			return v, &format.FieldError{Field: field, Problem: "want day, week, month, year, 2months to 12months, or a length from 1h to 400d"}
 		}
 	}
+	err = r.startAndZone(&v, from, timezone)
+	return v, err
+}
+
+// startAndZone converts the rest of a schedule. Its period is 0 if a merge keeps that.
+func (r *operationReader) startAndZone(v *format.Schedule, from, timezone string) error {
 	rules, ok := loadZone(timezone)
 	if !ok {
-		return v, &format.FieldError{Field: "timezone", Problem: "want the name of a time zone, such as Europe/Berlin"}
+		return &format.FieldError{Field: "timezone", Problem: "want the name of a time zone, such as Europe/Berlin"}
 	}
 	if v.From, v.Unconverted, ok = parseFrom(from, v.Period); !ok {
-		return v, &format.FieldError{Field: "from", Problem: "want a date in the years 2000 to 2099, such as 2027-01-31 or 2027-01-31T06:00"}
+		return &format.FieldError{Field: "from", Problem: "want a date in the years 2000 to 2099, such as 2027-01-31 or 2027-01-31T06:00"}
 	}
 	if v.Zone = timezone; rules != nil {
 		r.addZone(rules)
 	}
-	return v, nil
+	return nil
 }
 
 // addZone lets the operation carry a zone into the log, unless the state has it or an earlier
@@ -137,5 +141,5 @@ func scheduleTexts(v *format.Schedule) (period, from string) {
 	if v.Length != 0 {
 		return limits.FormatMonths(v.Length), from
 	}
-	return periodNames[v.Period], from
+	return format.PeriodNames[v.Period], from
 }
