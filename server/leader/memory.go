@@ -80,9 +80,9 @@ func (m *Memory) check(ctx context.Context, answers []cluster.Answer) {
 		if now.Next(level, limit) < resources.Low {
 			return ""
 		}
-		return fmt.Sprintf("no new accounts, ledgers, holds or policies: the memory of %s is %s, and with this state a member may need %s; "+
-			"give it more memory (docs/runbooks/memory-low.md); payments go on, and creation resumes by itself once there is room",
-			cluster.Name(smallest), render.Bytes(limit), render.Bytes(now.Needs(limit).Install))
+		return fmt.Sprintf("new %s are refused: the memory of %s is %s, and with this state a member may need %s; "+
+			"give it more memory (docs/runbooks/memory-low.md); credits and debits go on, and the rest resumes by itself once there is room",
+			format.WhatGrows(), cluster.Name(smallest), render.Bytes(limit), render.Bytes(now.Needs(limit).Install))
 	})
 	m.fitIDs(ctx, limit, state)
 }
