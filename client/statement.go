@@ -29,7 +29,13 @@ type Stretch struct {
 	Code string
 	// Reference selects the entries with exactly this reference.
 	Reference string
+	// Kinds selects the entries of some kinds. It needs cluster version 7. It is a pointer so that
+	// stretches can be compared.
+	Kinds *Kinds
 }
+
+// Kinds are kinds of entries.
+type Kinds []ballastv1.EntryKind
 
 // Statement lists an account's entries below sequence number before (0: all), newest first.
 // Iteration stops after the first error, which is ErrUnknownAccount if there is no such account.
@@ -54,8 +60,9 @@ func (c *Client) History(ctx context.Context, account string, of Stretch, option
 	})
 }
 
-// StatementPage reads the first page of a Stretch. With a Code or a Reference, the member looks at
-// 10,000 entries at most. So a page may be empty, and is the last only if it names no next one.
+// StatementPage reads the first page of a Stretch. With a Code, a Reference or Kinds, the member
+// looks at 10,000 entries at most. So a page may be empty, and is the last only if it names no next
+// one.
 //
 // If there is no such account, the error is ErrUnknownAccount. If the member is too old to filter,
 // it is errors.ErrUnsupported.
@@ -69,10 +76,16 @@ func (c *Client) StatementPage(
 	}
 	page := &ballastv1.GetStatementResponse{}
 	var err error
-	if of.Code == "" && of.Reference == "" {
+	if of.Code == "" && of.Reference == "" && of.Kinds == nil {
 		err = c.Read(ctx, ballastv1.MoneyService_GetStatement_FullMethodName, request, page)
 	} else {
 		filter := &ballastv1.FilterStatementRequest{Statement: request, Code: of.Code, Reference: of.Reference}
+		if of.Kinds != nil {
+			filter.Kinds = *of.Kinds
+		}
+		if err := c.checkVersionOfRead(ctx, filter); err != nil {
+			return nil, err
+		}
 		answer := &ballastv1.FilterStatementResponse{}
 		err = c.readInHook(ctx, r.stale(), ballastv1.StatementService_FilterStatement_FullMethodName, filter, answer)
 		page = answer.GetPage()

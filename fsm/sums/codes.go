@@ -35,15 +35,30 @@ const (
 	walkHolds    = 1 << 10
 )
 
-// CodesIn returns a function that finds the code under which sums count an entry. It reads earlier
-// entries with reader. expired is the newest entry that has expired.
-func CodesIn(reader *fsm.Reader, expired uint64) func(*format.Entry) (uint32, error) {
-	f := codeFinder{reader: reader, expired: expired, size: walkHolds}
-	return func(e *format.Entry) (uint32, error) {
-		code, err := f.of(e)
-		return code.number, err
-	}
+// Codes finds the codes under which sums count entries.
+type Codes struct{ finder codeFinder }
+
+// CodesIn returns Codes that read earlier entries with reader. expired is the newest entry that has
+// expired.
+func CodesIn(reader *fsm.Reader, expired uint64) *Codes {
+	return &Codes{codeFinder{reader: reader, expired: expired, size: walkHolds}}
 }
+
+// Of returns the code under which an entry counts. known is false if the entry that has the code
+// has expired, and sums then count it under 0.
+func (c *Codes) Of(e *format.Entry) (code uint32, known bool, err error) {
+	c.finder.note(e)
+	found, err := c.finder.of(e)
+	return found.number, !found.unknown, err
+}
+
+// Inherits reports whether an entry can count under the code of an earlier one.
+func Inherits(e *format.Entry) bool {
+	return e.Code == 0 && (e.Kind == format.EntryHoldCaptured || e.Kind == format.EntryReversal || mayBeExcess(e))
+}
+
+// mayBeExcess reports whether an entry is an overrun right after another entry of its account.
+func mayBeExcess(e *format.Entry) bool { return e.More().Overrun && e.PrevDebit == e.Sequence-1 }
 
 // of returns the code under which an entry counts.
 func (f *codeFinder) of(e *format.Entry) (entryCode, error) {
@@ -54,7 +69,7 @@ func (f *codeFinder) of(e *format.Entry) (entryCode, error) {
 		return f.ofHold(e)
 	case e.Kind == format.EntryReversal:
 		return f.ofEarlier(e.Original, func(*format.Entry) bool { return true })
-	case e.More().Overrun && e.PrevDebit == e.Sequence-1:
+	case mayBeExcess(e):
 		return f.ofEarlier(e.PrevDebit, func(capture *format.Entry) bool { return capture.More().Excess != 0 })
 	}
 	return entryCode{}, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -27,8 +28,7 @@ import (
 // BookStore is the source of exports. *fsm.FSM implements it.
 type BookStore interface {
 	commit.AppliedState
-	CodeStore
-	ReadIndexed(read func(state *ledger.State, index uint64))
+	entryStore
 	// PinAccounts keeps all accounts as they are now, for reading. It fails once more than most
 	// bytes have changed before they were read.
 	PinAccounts(most uint64) (*fsm.Accounts, error)
@@ -235,9 +235,12 @@ func (b *Books) ExportEntries(
 			break
 		}
 		at = entries[len(entries)-1].Sequence
-		if piece := entriesProto(entries, r.GetLedger(), callers); len(piece) > 0 {
+		var piece []*ballastv1.Entry
+		switch piece, err = entriesProto(b.cfg.Store, selectEntries(entries, r.GetLedger(), callers)); {
+		case err != nil && !errors.Is(err, fsm.ErrExpired): // a code may expire while the export runs
+		case len(piece) > 0:
 			err = d.send(&ballastv1.ExportEntriesResponse{Entries: piece}, len(piece))
-		} else {
+		default:
 			err = d.goOn()
 		}
 	}
@@ -255,15 +258,12 @@ func callerFilter(text string) (callername.Filter, *outcome.Failure) {
 	return filter, nil
 }
 
-// entriesProto converts the entries of some callers in the ledger only, or in all ledgers if it is
+// selectEntries keeps the entries of some callers in the ledger only, or in all ledgers if it is
 // empty.
-func entriesProto(entries []fsm.StatementEntry, only string, callers callername.Filter) (piece []*ballastv1.Entry) {
-	for i := range entries {
-		if (only == "" || entries[i].LedgerName == only) && callers.Selects(string(entries[i].Caller)) {
-			piece = append(piece, EntryProto(&entries[i]))
-		}
-	}
-	return piece
+func selectEntries(entries []fsm.StatementEntry, only string, callers callername.Filter) []fsm.StatementEntry {
+	return slices.DeleteFunc(entries, func(e fsm.StatementEntry) bool {
+		return only != "" && e.LedgerName != only || !callers.Selects(string(e.Caller))
+	})
 }
 
 // begin refuses what this member cannot export, and waits until its state has the requested index.

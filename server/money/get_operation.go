@@ -37,7 +37,7 @@ func (m *Service) GetOperation(ctx context.Context, r *ballastv1.GetOperationReq
 	}
 	if known.result.Code == format.CodeApplied {
 		if e, err := m.cfg.Store.NamedEntry(known.result.Sequence); err == nil { // it may have expired or not have arrived yet
-			response.Entry = EntryProto(&e)
+			response.Entry = m.shownEntries(e)[0]
 			response.Result.Effect = effectOf(&e.Entry)
 		}
 		return response, nil
@@ -70,7 +70,7 @@ func (m *Service) answerFromHistory(ctx context.Context, response *ballastv1.Get
 	}
 	var answer format.Result
 	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { answer = s.AnswerOf(&found) })
-	response.Known, response.InGroup, response.Entry, response.Result = true, false, EntryProto(&e), &ballastv1.Result{}
+	response.Known, response.InGroup, response.Entry, response.Result = true, false, m.shownEntries(e)[0], &ballastv1.Result{}
 	fillResult(response.Result, &answer)
 	response.Result.Effect = effectOf(&found)
 	return nil

@@ -67,14 +67,11 @@ func (m *Service) statement(
 		return nil, m.hinted(failure)
 	}
 	seen.Index, seen.LogTime = st.Index, st.LogTime
-	response := &ballastv1.GetStatementResponse{Scale: uint32(st.Account.Scale), State: seen}
+	response := &ballastv1.GetStatementResponse{Scale: uint32(st.Account.Scale), State: seen, Entries: m.shownEntries(st.Entries...)}
 	if query.Forward {
 		response.NextAfterSequence = st.Next
 	} else {
 		response.NextBeforeSequence = st.Next
-	}
-	for i := range st.Entries {
-		response.Entries = append(response.Entries, EntryProto(&st.Entries[i]))
 	}
 	return response, nil
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
-	"github.com/ballastdb/ballast/fsm/sums"
 	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -46,16 +45,20 @@ type entryFilter func(*format.Entry) (bool, error)
 // statementFilter returns the filter of a request. A capture matches the code of its hold, and a
 // refund that of its charge, as in usage. The filter looks those up with reader.
 func (m *Service) statementFilter(r *ballastv1.FilterStatementRequest, reader *fsm.Reader) (entryFilter, error) {
-	hasReference := func(e *format.Entry) bool { return r.GetReference() == "" || string(e.Reference) == r.GetReference() }
+	kinds, failure := kindsOf("kinds", r.GetKinds())
+	if failure != nil {
+		return nil, failure
+	}
+	passes := func(e *format.Entry) bool { // all but the code
+		return (len(kinds) == 0 || kinds[e.Kind]) && (r.GetReference() == "" || string(e.Reference) == r.GetReference())
+	}
 	if r.GetCode() == "" {
-		return func(e *format.Entry) (bool, error) { return hasReference(e), nil }, nil
+		return func(e *format.Entry) (bool, error) { return passes(e), nil }, nil
 	}
 	var account ledger.Account
 	var known bool
-	var expired uint64
 	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) {
 		account, known = s.Account([]byte(r.GetStatement().GetAccount()))
-		expired = s.Beginning().Sequence
 	})
 	if !known {
 		return nil, fsm.ErrUnknownAccount
@@ -64,12 +67,12 @@ func (m *Service) statementFilter(r *ballastv1.FilterStatementRequest, reader *f
 	if failure != nil {
 		return nil, failure
 	}
-	codeOf := sums.CodesIn(reader, expired)
+	codes := codesIn(m.cfg.Store, reader)
 	return func(e *format.Entry) (bool, error) {
-		if !hasReference(e) {
+		if !passes(e) {
 			return false, nil
 		}
-		code, err := codeOf(e)
+		code, _, err := codes.Of(e)
 		return code == wanted, err
 	}, nil
 }

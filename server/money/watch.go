@@ -218,10 +218,7 @@ func (w *watcher) search(ctx context.Context, until uint64) (list []*ballastv1.E
 		return nil, err
 	}
 	w.position, w.link = sequence, link
-	for i := range entries {
-		list = append(list, EntryProto(&entries[i]))
-	}
-	return list, nil
+	return w.money.shownEntries(entries...), nil
 }
 
 // send sends a message, unless the state is corrupt. It waits while the caller does not read, and

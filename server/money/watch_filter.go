@@ -6,8 +6,6 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
-	"github.com/ballastdb/ballast/fsm/ledger"
-	"github.com/ballastdb/ballast/fsm/sums"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -37,18 +35,16 @@ func newWatchFilter(f *ballastv1.WatchFilter, ledgers []string) (*watchFilter, *
 	if n := len(f.GetCodes()); n > MaxWatchCodes {
 		return nil, outcome.Invalid("filter.codes: want at most %d, found %d", MaxWatchCodes, n)
 	}
-	accounts, kinds, codes := map[string]bool{}, map[format.EntryKind]bool{}, map[uint32]bool{}
+	kinds, failure := kindsOf("filter.kinds", f.GetKinds())
+	if failure != nil {
+		return nil, failure
+	}
+	accounts, codes := map[string]bool{}, map[uint32]bool{}
 	for i, id := range f.GetAccounts() {
 		if n := len(id); n < 1 || n > format.MaxAccountLen {
 			return nil, outcome.Invalid("filter.accounts[%d]: want 1 to %d bytes, found %d", i, format.MaxAccountLen, n)
 		}
 		accounts[id] = true
-	}
-	for i, kind := range f.GetKinds() {
-		if kind < 1 || kind > ballastv1.EntryKind(format.EntryNewest) {
-			return nil, outcome.Invalid("filter.kinds[%d]: want a kind of entry that this version knows, found %d", i, kind)
-		}
-		kinds[format.EntryKind(kind)] = true
 	}
 	for _, code := range f.GetCodes() {
 		codes[code] = true
@@ -66,20 +62,30 @@ func newWatchFilter(f *ballastv1.WatchFilter, ledgers []string) (*watchFilter, *
 	return &watchFilter{passes: passes, codes: codes}, nil
 }
 
+// kindsOf checks the kinds of entries in a field of a filter.
+func kindsOf(field string, list []ballastv1.EntryKind) (map[format.EntryKind]bool, *outcome.Failure) {
+	kinds := map[format.EntryKind]bool{}
+	for i, kind := range list {
+		if kind < 1 || kind > ballastv1.EntryKind(format.EntryNewest) {
+			return nil, outcome.Invalid("%s[%d]: want a kind of entry that this version knows, found %d", field, i, kind)
+		}
+		kinds[format.EntryKind(kind)] = true
+	}
+	return kinds, nil
+}
+
 // apply removes the entries that do not match. A code selects what usage counts under it, as in a
 // statement, so apply may read the hold of a capture, and the charge of a refund.
 func (f *watchFilter) apply(store Store, entries []fsm.StatementEntry) (_ []fsm.StatementEntry, err error) {
 	reader := store.OpenReader()
 	defer func() { err = errors.Join(err, reader.Close()) }()
-	var expired uint64
-	store.ReadIndexed(func(s *ledger.State, _ uint64) { expired = s.Beginning().Sequence })
-	codeOf := sums.CodesIn(reader, expired)
+	codes := codesIn(store, reader)
 	matches := entries[:0]
 	for i := range entries {
 		e := &entries[i]
 		wanted := f.passes(e)
 		if wanted && len(f.codes) > 0 {
-			code, err := codeOf(&e.Entry)
+			code, _, err := codes.Of(&e.Entry)
 			if err != nil {
 				return nil, err
 			}

@@ -39,6 +39,7 @@ type Event struct {
 	// Code is the caller's code of an entry, and CodeName its name.
 	Code     uint32 `json:"code,omitempty"`
 	CodeName string `json:"code_name,omitempty"`
+	Inherited
 	// Caller is who made the entry. A refusal has none.
 	Caller string `json:"caller,omitempty"`
 	// RefusedBy is the level above this account that refused. Cap names the cap, for people.
@@ -90,7 +91,7 @@ func ofEntry(e *ballastv1.Entry, account *ballastv1.Account) *Event {
 		What: opinfo.KindName(e.GetKind()), Sequence: e.GetSequence(), Amount: amount.Format(shown, scale), AmountUnits: digits(shown),
 		Reference: e.GetReference(), Operation: e.GetOperationId(), Grant: e.GetGrant().GetId(), Parts: PartsOf(e),
 		Next: nextStep(e, account), Detail: detailOf(e, scale), At: EffectiveTime(e), units: side.Units, words: KindInWords(e),
-		Entry: e, Code: e.GetCode(), CodeName: e.GetCodeName(), Caller: e.GetCaller(),
+		Entry: e, Code: e.GetCode(), CodeName: e.GetCodeName(), Inherited: InheritedBy(e), Caller: e.GetCaller(),
 	}
 	if account.GetSystem() { // its late entries lie between others, so only log times are in order
 		event.At = e.GetLogTime()
