@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,6 +28,24 @@ func (c *Client) checkClusterVersion(ctx context.Context, ops []*ballastv1.Opera
 // checkVersionOfRead does the same for a read. An older member would ignore a filter.
 func (c *Client) checkVersionOfRead(ctx context.Context, request proto.Message) error {
 	return c.requireVersion(ctx, opinfo.NeedOf(request.ProtoReflect()))
+}
+
+// errNoPages is the error for a member that has ignored a page token.
+var errNoPages = fmt.Errorf("%w: the member that answered is older than 0.7.0, and has only the first page: upgrade all members",
+	errors.ErrUnsupported)
+
+// checkPaged keeps the first page from being taken for a later one. In the lists that had no pages
+// before 0.7.0, next_page_token is optional, and newer members always set it.
+func checkPaged(request, answer proto.Message) error {
+	paged, ok := request.(interface{ GetPageToken() string })
+	if !ok || paged.GetPageToken() == "" {
+		return nil
+	}
+	m := answer.ProtoReflect()
+	if next := m.Descriptor().Fields().ByName("next_page_token"); next != nil && next.HasPresence() && !m.Has(next) {
+		return errNoPages
+	}
+	return nil
 }
 
 func (c *Client) requireVersion(ctx context.Context, need opinfo.Need) error {

@@ -68,8 +68,8 @@ func (f *FSM) FindOperations(ctx context.Context, ids [][]byte) (found Found, er
 }
 
 // FindReference finds entries with a reference in some ledgers, or in all if none is named, oldest
-// first. It returns at most limit entries.
-func (f *FSM) FindReference(ctx context.Context, reference []byte, ledgers []string, limit int) (found Found, err error) {
+// first. It returns at most limit entries, all above the sequence number after.
+func (f *FSM) FindReference(ctx context.Context, reference []byte, ledgers []string, after uint64, limit int) (found Found, err error) {
 	r := f.newReader(f.finder.Reference(format.ReferenceKey(f.finder.Seed(), reference)))
 	defer func() { err = errors.Join(err, r.cursor.Close()) }()
 	places := r.hits.Dense
@@ -77,9 +77,8 @@ func (f *FSM) FindReference(ctx context.Context, reference []byte, ledgers []str
 		places = append(places, index.Range{After: hit.Sequence - 1, Until: hit.Sequence})
 	}
 	slices.SortFunc(places, func(a, b index.Range) int { return cmp.Compare(a.After, b.After) })
-	after := uint64(0) // places may overlap
 	for _, place := range places {
-		place.After = max(place.After, after)
+		place.After = max(place.After, after) // places may overlap
 		err := r.read(ctx, place, func(e *format.Entry) bool {
 			if after = e.Sequence; string(e.Reference) == string(reference) && format.Asked(e.Kind) && f.within(e, ledgers) {
 				r.found.Entries = append(r.found.Entries, FoundEntry{0, *e})

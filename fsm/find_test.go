@@ -55,7 +55,7 @@ func TestFindsEveryOperation(t *testing.T) {
 			}
 		}
 		for _, limit := range []int{7, references, 2 * references} {
-			found, err := f.FindReference(t.Context(), []byte("reference"), nil, limit)
+			found, err := f.FindReference(t.Context(), []byte("reference"), nil, 0, limit)
 			must(t, err)
 			if len(found.Entries) != min(limit, references) || !slices.IsSortedFunc(found.Entries, func(a, b FoundEntry) int {
 				return cmp.Compare(a.Sequence, b.Sequence)
@@ -74,7 +74,7 @@ func TestFindsEveryOperation(t *testing.T) {
 				t.Errorf("%d of the %d entries of ledger %s were found, %v", len(found), some, name, err)
 			}
 		}
-		if one, err := f.FindReference(t.Context(), []byte("order 7"), nil, 5); err != nil || len(one.Entries) != 1 ||
+		if one, err := f.FindReference(t.Context(), []byte("order 7"), nil, 0, 5); err != nil || len(one.Entries) != 1 ||
 			string(one.Entries[0].OperationID) != upper {
 			t.Errorf("by its reference was found: %+v, %v", one.Entries, err)
 		}

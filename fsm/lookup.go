@@ -10,10 +10,12 @@ import (
 	"github.com/ballastdb/ballast/internal/opid"
 )
 
-// Lookup returns entries whose operation id or reference equals text, oldest first, and at most
-// limit of each kind. They are of the named ledgers, or of all if none is named. whole is false if
-// a part of history could not be searched here. An id also finds its late charge.
-func (f *FSM) Lookup(ctx context.Context, text []byte, ledgers []string, limit int) (entries []StatementEntry, whole bool, err error) {
+// Lookup returns entries whose operation id or reference equals text: the first limit of those
+// above the sequence number after. They are of the named ledgers, or of all if none is named. whole
+// is false if a part of history could not be searched here. An id also finds its late charge.
+func (f *FSM) Lookup(
+	ctx context.Context, text []byte, ledgers []string, after uint64, limit int,
+) (entries []StatementEntry, whole bool, err error) {
 	var newest uint64
 	f.Read(func(s *ledger.State) { newest = s.Sequence() })
 	if err := f.WaitIndexed(ctx, newest); err != nil {
@@ -27,16 +29,19 @@ func (f *FSM) Lookup(ctx context.Context, text []byte, ledgers []string, limit i
 	if err != nil {
 		return nil, false, err
 	}
-	byID.Entries = slices.DeleteFunc(byID.Entries, func(found FoundEntry) bool { return !f.within(&found.Entry, ledgers) })
-	byReference, err := f.FindReference(ctx, text, ledgers, limit)
+	byID.Entries = slices.DeleteFunc(byID.Entries, func(found FoundEntry) bool {
+		return found.Sequence <= after || !f.within(&found.Entry, ledgers)
+	})
+	byReference, err := f.FindReference(ctx, text, ledgers, after, limit)
 	if err != nil {
 		return nil, false, err
 	}
-	for _, found := range slices.Concat(byID.Entries[:min(limit, len(byID.Entries))], byReference.Entries) {
+	for _, found := range slices.Concat(byID.Entries, byReference.Entries) {
 		entries = append(entries, StatementEntry{Entry: found.Entry})
 	}
 	slices.SortFunc(entries, func(a, b StatementEntry) int { return cmp.Compare(a.Sequence, b.Sequence) })
 	entries = slices.CompactFunc(entries, func(a, b StatementEntry) bool { return a.Sequence == b.Sequence })
+	entries = entries[:min(limit, len(entries))]
 	f.name(entries)
 	return entries, len(byID.Unknown)+len(byReference.Unknown) == 0, nil
 }

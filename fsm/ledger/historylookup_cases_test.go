@@ -323,7 +323,7 @@ func TestOverruledRefusalStaysOverruled(t *testing.T) {
 		if again := st.do(op); !again.Replayed || again.Sequence != first.Sequence {
 			t.Errorf("upgraded %t: entry %d took effect, and its retry got %+v", upgraded, first.Sequence, again)
 		}
-		if n := len(st.s.Refusals([]byte("a"), 20)); n != 2 {
+		if n := len(st.s.Refusals([]byte("a"), 0, 20)); n != 2 {
 			t.Errorf("upgraded %t: support finds %d refusals, want both", upgraded, n)
 		}
 	}

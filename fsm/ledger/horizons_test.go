@@ -162,12 +162,12 @@ func TestRefusalIsFoundAtItsAccount(t *testing.T) {
 	c.want(CodeInsufficientFunds, debit("order", "a", 1), debit("order/2", "b", 2000))
 	c.want(CodeApplied, Operation{Kind: KindSetFrozen, Credit: []byte("b"), Frozen: true, FrozenCredits: true})
 	c.want(CodeAccountFrozen, Operation{ID: []byte("t"), Kind: KindTransfer, Debit: []byte("a"), Credit: []byte("b"), Amount: 1})
-	if list := c.s.Refusals([]byte("b"), 20); len(list) != 2 || list[0].ID != "t" || list[1].ID != "order/2" {
+	if list := c.s.Refusals([]byte("b"), 0, 20); len(list) != 2 || list[0].ID != "t" || list[1].ID != "order/2" {
 		t.Errorf("refusals of b: %+v", list)
 	}
 	var found []Refusal
 	for bucket := range RefusalBuckets {
-		found = append(found, c.s.RefusedFor([]byte("order"), nil, bucket, 20)...)
+		found = append(found, c.s.RefusedFor([]byte("order"), nil, bucket, 0, 20)...)
 	}
 	if len(found) != 1 || found[0].ID != "order/2" || found[0].Code != CodeInsufficientFunds {
 		t.Errorf("the group's key finds %+v", found)

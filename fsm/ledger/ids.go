@@ -108,13 +108,14 @@ func (s *State) CauseOf(id []byte) Result { return s.ids.CauseOf(id) }
 
 // Refusals returns an account's newest refusals, newest first, at most limit. It reads the
 // remembered answers. These are kept in 64 buckets, chosen by account. So a flood of refusals on
-// one account evicts only refusals of accounts in the same bucket.
-func (s *State) Refusals(account []byte, limit int) (list []Refusal) {
+// one account evicts only refusals of accounts in the same bucket. The list begins below a Place,
+// or with 0 at the newest refusal.
+func (s *State) Refusals(account []byte, below uint64, limit int) (list []Refusal) {
 	slot, ok := s.find(account)
 	if !ok {
 		return nil
 	}
-	for refusal := range s.ids.RefusalsAt(slot) {
+	for refusal := range s.ids.RefusalsAt(slot, below) {
 		if list = append(list, refusal); len(list) >= limit {
 			break
 		}
@@ -125,9 +126,9 @@ func (s *State) Refusals(account []byte, limit int) (list []Refusal) {
 // RefusedFor returns the refusals in a bucket that have this operation id or reference, newest
 // first, at most limit. For an operation that was refused with its group, it returns the refusal
 // that caused that. They are on accounts of the named ledgers, or of all if none is named. Search
-// one bucket at a time, so that callers need not wait for all.
-func (s *State) RefusedFor(text []byte, ledgers []string, bucket, limit int) (list []Refusal) {
-	for refusal := range s.ids.RefusalsWith(text, bucket) {
+// one bucket at a time, so that callers need not wait for all. below is as for Refusals.
+func (s *State) RefusedFor(text []byte, ledgers []string, bucket int, below uint64, limit int) (list []Refusal) {
+	for refusal := range s.ids.RefusalsWith(text, bucket, below) {
 		if _, of, _, known := s.AccountNames(refusal.Account - 1); known && (len(ledgers) == 0 || slices.Contains(ledgers, of)) {
 			list = append(list, refusal)
 		}

@@ -22,7 +22,7 @@ func TestRefusals(t *testing.T) {
 	})
 	refusals := func() string {
 		var out strings.Builder
-		for _, r := range st.s.Refusals([]byte("alice"), 20) {
+		for _, r := range st.s.Refusals([]byte("alice"), 0, 20) {
 			fmt.Fprintf(&out, "%s code %d %q %q %d of %d\n", st.since(r.Time), r.Code, r.ID, r.Reference, r.Asked, r.Available)
 		}
 		return out.String()
@@ -38,8 +38,8 @@ func TestRefusals(t *testing.T) {
 	for _, text := range []string{"an-id-of-more-than-16-bytes", "0190A0B0-C0D0-7000-8000-000000000001", "order_7", "first", long} {
 		all, others := 0, 0
 		for bucket := range RefusalBuckets {
-			all += len(st.s.RefusedFor([]byte(text), []string{"eur", "usd"}, bucket, 20))
-			others += len(st.s.RefusedFor([]byte(text), []string{"eur"}, bucket, 20))
+			all += len(st.s.RefusedFor([]byte(text), []string{"eur", "usd"}, bucket, 0, 20))
+			others += len(st.s.RefusedFor([]byte(text), []string{"eur"}, bucket, 0, 20))
 		}
 		if all != 1 || others != 0 {
 			t.Errorf("%d refusals are found for %s, and %d in another ledger", all, text, others)
@@ -49,10 +49,10 @@ func TestRefusals(t *testing.T) {
 	if got := refusals(); got != want {
 		t.Errorf("after bob's\n%swant\n%s", got, want)
 	}
-	if n := len(st.s.Refusals([]byte("bob"), 20)); n != 20 {
+	if n := len(st.s.Refusals([]byte("bob"), 0, 20)); n != 20 {
 		t.Errorf("bob has %d, want 20", n)
 	}
-	if n := len(st.s.Refusals([]byte("nobody"), 20)); n != 0 {
+	if n := len(st.s.Refusals([]byte("nobody"), 0, 20)); n != 0 {
 		t.Errorf("an account that does not exist has %d", n)
 	}
 }
@@ -84,7 +84,7 @@ func TestRepeatsAreOneRefusal(t *testing.T) {
 		st.must(CodeInsufficientFunds, st.do(debitOf("invoice", 50)))
 		st.now += second
 	}
-	if list := st.s.Refusals([]byte("a"), 20); len(list) != 1 || list[0].Time != first {
+	if list := st.s.Refusals([]byte("a"), 0, 20); len(list) != 1 || list[0].Time != first {
 		t.Errorf("%+v", list)
 	}
 }
@@ -100,7 +100,7 @@ func TestCarriedRefusalKeepsItsTexts(t *testing.T) {
 		st.now++
 		st.do(debitOf(fmt.Sprint(i), 50))
 	}
-	for _, r := range st.s.Refusals([]byte("a"), 100) {
+	for _, r := range st.s.Refusals([]byte("a"), 0, 100) {
 		if r.Asked == 99 && (r.ID != string(op.ID) || r.Reference != "order 7") {
 			t.Errorf("listed with id %q and reference %q", r.ID, r.Reference)
 		}

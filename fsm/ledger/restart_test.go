@@ -60,7 +60,7 @@ func TestRestartsAgainstModel(t *testing.T) {
 			})
 			view.Close()
 			for b := range RefusalBuckets {
-				w.s.RefusedFor([]byte("r"), nil, b, 100)
+				w.s.RefusedFor([]byte("r"), nil, b, 0, 100)
 			}
 		}
 	})

@@ -34,7 +34,7 @@ func TestAnswersStayFinalWithATestClock(t *testing.T) {
 		paid, refused := issuedAt(debit("paid", "a", 1), c.now), issuedAt(debit("refused", "a", 2000), c.now)
 		c.want(CodeApplied, paid)
 		c.want(CodeInsufficientFunds, refused)
-		if got := c.s.Refusals([]byte("a"), 1)[0].Time; got != start || c.s.LogTime() != start {
+		if got := c.s.Refusals([]byte("a"), 0, 1)[0].Time; got != start || c.s.LogTime() != start {
 			t.Errorf("refused at %d, log time %d, want %d", got, c.s.LogTime(), start)
 		}
 

@@ -38,7 +38,7 @@ type Store interface {
 	// AwaitWritten waits until the entries about all that fell due by an instant are written.
 	AwaitWritten(ctx context.Context, at int64) error
 	// Lookup finds entries by operation id or reference in the named ledgers. None: in all.
-	Lookup(ctx context.Context, text []byte, ledgers []string, limit int) (entries []fsm.StatementEntry, whole bool, err error)
+	Lookup(ctx context.Context, text []byte, ledgers []string, after uint64, limit int) (entries []fsm.StatementEntry, whole bool, err error)
 	// Recall searches history for operations before they are proposed. Ids with a time from
 	// RemembersSince on need no search; 0: history is not searched. Requested reads the entry that
 	// took effect under an id.

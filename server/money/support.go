@@ -3,6 +3,7 @@ package money
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/ballastdb/ballast/fsm"
@@ -13,16 +14,15 @@ import (
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
-// Limits of SupportService's answers.
-const (
-	maxRefusals  = 20
-	maxFound     = 100
-	maxFoundText = 255
-)
+const maxFoundText = 255
 
 // GetRefusals implements ballastv1.SupportServiceServer.
 func (m *Service) GetRefusals(ctx context.Context, r *ballastv1.GetRefusalsRequest) (*ballastv1.GetRefusalsResponse, error) {
 	if failure := checkRead("account", r.GetAccount(), format.MaxAccountLen); failure != nil {
+		return nil, failure
+	}
+	page, failure := supportPageOf(r.GetPageSize(), r.GetPageToken())
+	if failure != nil {
 		return nil, failure
 	}
 	response, known := &ballastv1.GetRefusalsResponse{}, false
@@ -31,9 +31,12 @@ func (m *Service) GetRefusals(ctx context.Context, r *ballastv1.GetRefusalsReque
 		if _, known = s.Account([]byte(r.GetAccount())); !known {
 			return
 		}
-		for _, refusal := range s.Refusals([]byte(r.GetAccount()), maxRefusals) {
+		found := s.Refusals([]byte(r.GetAccount()), page.below[0], page.refusals+1)
+		for _, refusal := range found[:min(len(found), page.refusals)] {
 			response.Refusals = append(response.Refusals, refusalProto(s, &refusal))
+			page.below[0] = refusal.Place
 		}
+		response.NextPageToken = page.nextToken(len(found) > page.refusals)
 	})
 	if err == nil && !known {
 		return nil, outcome.UnknownAccount(r.GetAccount())
@@ -57,39 +60,65 @@ func (m *Service) FindEntries(ctx context.Context, r *ballastv1.FindEntriesReque
 	if failure := checkRead("text", r.GetText(), maxFoundText); failure != nil {
 		return nil, failure
 	}
+	page, failure := supportPageOf(r.GetPageSize(), r.GetPageToken())
+	if failure != nil {
+		return nil, failure
+	}
 	ctx, cancel := m.withTimeout(ctx, 0)
 	defer cancel()
 	response := &ballastv1.FindEntriesResponse{}
 	var err error
-	if response.State, err = m.read(ctx, r.GetConsistency(), func(*ledger.State) {}); err != nil {
+	response.State, err = m.read(ctx, r.GetConsistency(), func(s *ledger.State) { response.HistoryBegins = s.Beginning().Time })
+	if err != nil {
 		return nil, err
 	}
 	var whole bool
 	entries, err := inTurn(ctx, m.pageReads, func() (found []fsm.StatementEntry, err error) {
-		found, whole, err = m.cfg.Store.Lookup(ctx, []byte(r.GetText()), access.Ledgers(ctx), maxFound)
+		found, whole, err = m.cfg.Store.Lookup(ctx, []byte(r.GetText()), access.Ledgers(ctx), page.after, page.entries+1)
 		return found, err
 	})
 	if err != nil {
 		return nil, journalFailure(ctx, err)
 	}
-	response.Incomplete = !whole
-	for i := range entries[:min(len(entries), maxFound)] {
-		response.Entries = append(response.Entries, EntryProto(&entries[i]))
+	response.Entries = m.shownEntries(entries[:min(len(entries), page.entries)]...)
+	if n := len(response.GetEntries()); n > 0 {
+		page.after = response.GetEntries()[n-1].GetSequence()
 	}
-	response.Refusals = m.refusedFor([]byte(r.GetText()), access.Ledgers(ctx))
+	var more bool
+	response.Refusals, more = m.refusedFor([]byte(r.GetText()), access.Ledgers(ctx), page)
+	more = more || len(entries) > page.entries
+	response.NextPageToken = page.nextToken(more)
+	// A caller that knows no pages must not take the first one for everything.
+	response.Incomplete = !whole || more && r.GetPageSize() == 0 && r.GetPageToken() == ""
 	return response, nil
 }
 
-// refusedFor returns the newest refusals with an operation id or a reference, on accounts of these
-// ledgers. No ledgers: all.
-func (m *Service) refusedFor(text []byte, ledgers []string) (refusals []*ballastv1.Refusal) {
+// refusedFor returns a page's refusals with an operation id or a reference, on accounts of these
+// ledgers. No ledgers: all. It moves the page past them, and reports whether there are more.
+func (m *Service) refusedFor(text []byte, ledgers []string, page *supportPage) (refusals []*ballastv1.Refusal, more bool) {
+	type candidate struct {
+		ledger.Refusal
+		bucket int
+		// order never rises within a bucket, as Time may. So a page takes a bucket's newest records.
+		order int64
+	}
+	var found []candidate
 	for bucket := range ledger.RefusalBuckets {
 		m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) {
-			for _, refusal := range s.RefusedFor(text, ledgers, bucket, maxRefusals) {
-				refusals = append(refusals, refusalProto(s, &refusal))
+			order := int64(math.MaxInt64)
+			for _, refusal := range s.RefusedFor(text, ledgers, bucket, page.below[bucket], page.refusals+1) {
+				order = min(order, refusal.Time)
+				found = append(found, candidate{refusal, bucket, order})
 			}
 		})
 	}
+	slices.SortStableFunc(found, func(a, b candidate) int { return cmp.Compare(b.order, a.order) })
+	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) {
+		for _, c := range found[:min(len(found), page.refusals)] {
+			refusals = append(refusals, refusalProto(s, &c.Refusal))
+			page.below[c.bucket] = c.Place
+		}
+	})
 	slices.SortStableFunc(refusals, func(a, b *ballastv1.Refusal) int { return cmp.Compare(b.GetTime(), a.GetTime()) })
-	return refusals[:min(len(refusals), maxRefusals)]
+	return refusals, len(found) > page.refusals
 }

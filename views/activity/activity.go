@@ -3,13 +3,14 @@
 package activity
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
-
-	"google.golang.org/grpc/codes"
 
 	"github.com/google/uuid"
 
@@ -40,10 +41,28 @@ type Page struct {
 	Events []*Event
 	// Older selects the next page; nil if this is the last.
 	Older *Range
-	// NoRefusals means that a member runs a version that cannot list refusals.
+	// NoRefusals means that a member runs a version that cannot list all refusals.
 	NoRefusals bool
 	// Expired means that the account has older entries that are no longer kept.
 	Expired bool
+}
+
+// NextToken returns Older as a text for Range.StartAt. It is empty on the last page.
+func (p *Page) NextToken() string {
+	if p.Older == nil {
+		return ""
+	}
+	return fmt.Sprintf("%d-%d", p.Older.Before, p.Older.Until)
+}
+
+// StartAt makes the range begin where a page's NextToken says. It returns false if the text is no
+// such token. The empty text stands for the first page.
+func (r *Range) StartAt(token string) bool {
+	before, until, _ := strings.Cut(cmp.Or(token, "0-0"), "-")
+	var wrongBefore, wrongUntil error
+	r.Before, wrongBefore = strconv.ParseUint(before, 10, 64)
+	r.Until, wrongUntil = strconv.ParseInt(until, 10, 64)
+	return wrongBefore == nil && wrongUntil == nil
 }
 
 // Read reads the entries and refusals of an account and merges them.
@@ -57,9 +76,8 @@ func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r R
 		return nil, err
 	}
 	page := &Page{Expired: expired}
-	refusals, err := c.Refusals(ctx, account.GetId(), options...)
-	var status *client.StatusError
-	if errors.As(err, &status) && status.Code == codes.Unimplemented {
+	refusals, err := refusalsIn(ctx, c, account.GetId(), r, options)
+	if errors.Is(err, errors.ErrUnsupported) {
 		page.NoRefusals = true
 	} else if err != nil {
 		return nil, err
@@ -69,9 +87,7 @@ func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r R
 		if names == nil {
 			names = CodesFor(ctx, c, account.GetLedger(), refusal.GetResult().GetCap(), options...)
 		}
-		if r.Until == 0 || refusal.GetTime() < r.Until {
-			all = append(all, ofRefusal(refusal, account.GetScale(), names))
-		}
+		all = append(all, ofRefusal(refusal, account.GetScale(), names))
 	}
 	slices.SortStableFunc(all, func(x, y *Event) int { return int(min(1, max(-1, y.At-x.At))) })
 	page.Events, page.Older = Cut(all, r)
@@ -79,6 +95,27 @@ func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r R
 		return nil, err
 	}
 	return page, nil
+}
+
+// refusalsIn reads the refusals that a page may have, and one more to show that older ones follow.
+// With an error, it returns those that it has read.
+func refusalsIn(ctx context.Context, c *client.Client, account string, r Range, options []client.ReadOption) ([]*ballastv1.Refusal, error) {
+	if r.Until == 0 { // otherwise newer ones must be passed over
+		options = append(slices.Clone(options), client.WithPageSize(uint32(min(r.Limit+1, 1000))))
+	}
+	var list []*ballastv1.Refusal
+	for refusal, err := range c.ListRefusals(ctx, account, options...) {
+		if err != nil {
+			return list, err
+		}
+		if r.Until != 0 && refusal.GetTime() >= r.Until {
+			continue
+		}
+		if list = append(list, refusal); len(list) > r.Limit && refusal.GetTime() != list[len(list)-2].GetTime() {
+			break
+		}
+	}
+	return list, nil
 }
 
 // Cut ends a page after r.Limit events, and returns where the next one starts.

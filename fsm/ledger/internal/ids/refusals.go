@@ -13,13 +13,17 @@ type Refusal struct {
 	Time int64
 	Kind format.Kind
 	format.Result
+	// Place counts the records of the bucket in which it was found, from 1. It is the same on all
+	// members.
+	Place uint64
 }
 
-// RefusalsAt yields the remembered refusals that name the account at slot, newest first.
-func (s *Store) RefusalsAt(slot uint32) iter.Seq[Refusal] {
+// RefusalsAt yields the remembered refusals that name the account at slot, newest first. It
+// begins below a Place, or with 0 at the newest.
+func (s *Store) RefusalsAt(slot uint32, below uint64) iter.Seq[Refusal] {
 	return func(yield func(Refusal) bool) {
 		q := &s.refused[BucketOf(CellOf(s.books.AccountID(slot)))]
-		for pos, r := range q.refusals() {
+		for pos, r := range q.refusals(below) {
 			if r.account() == slot+1 && !r.repeats() && !yield(q.refusalAt(pos)) {
 				return
 			}
@@ -29,12 +33,12 @@ func (s *Store) RefusalsAt(slot uint32) iter.Seq[Refusal] {
 
 // RefusalsWith yields the refusals in a bucket that have this operation id or reference, newest
 // first. For an operation that was refused with its group, it yields the refusal that caused that,
-// or the zero value if that is not known.
-func (s *Store) RefusalsWith(text []byte, bucket int) iter.Seq[Refusal] {
+// or the zero value if that is not known. below is as for RefusalsAt.
+func (s *Store) RefusalsWith(text []byte, bucket int, below uint64) iter.Seq[Refusal] {
 	return func(yield func(Refusal) bool) {
 		key, q := s.keyFor(text), &s.refused[bucket]
 		var texts []byte
-		for pos, r := range q.refusals() {
+		for pos, r := range q.refusals(below) {
 			texts = q.textsAt(texts[:0], pos)
 			_, reference, _ := cutTexts(texts)
 			if r.repeats() || !r.matches(&key) && (len(reference) == 0 || string(reference) != string(text)) {
@@ -43,6 +47,7 @@ func (s *Store) RefusalsWith(text []byte, bucket int) iter.Seq[Refusal] {
 			refusal := q.refusalAt(pos)
 			if r.code() == format.CodeGroupRefused {
 				refusal = s.causeOf(r)
+				refusal.Place = pos + 1
 			}
 			if !yield(refusal) {
 				return
@@ -75,10 +80,15 @@ func (s *Store) causeOf(r record) Refusal {
 	return Refusal{}
 }
 
-// refusals yields the positions and records of a bucket's refusals, newest first.
-func (q *idQueue) refusals() iter.Seq2[uint64, record] {
+// refusals yields the positions and records of a bucket's refusals, newest first. below is as for
+// RefusalsAt.
+func (q *idQueue) refusals(below uint64) iter.Seq2[uint64, record] {
 	return func(yield func(uint64, record) bool) {
-		for pos := q.Tail(); pos > q.Head(); {
+		end := q.Tail()
+		if below != 0 {
+			end = min(end, below-1)
+		}
+		for pos := end; pos > q.Head(); {
 			pos--
 			if r := record(q.Get(pos)); !r.isText() && !yield(pos, r) {
 				return
@@ -106,7 +116,7 @@ func (q *idQueue) refusalAt(pos uint64) Refusal {
 	k := r.key()
 	id, reference, terms := cutTexts(q.textsAt(nil, pos))
 	refusal := Refusal{ID: k.id() + string(id), Reference: string(reference), Time: r.keep(), Kind: r.kind(), Result: r.result()}
-	refusal.CapTerms = terms
+	refusal.CapTerms, refusal.Place = terms, pos+1
 	return refusal
 }
 
