@@ -249,15 +249,25 @@ func (o *Operator) MendClock(ctx context.Context, forward time.Duration) (time.D
 }
 
 // Audit returns what operators did at the member at endpoint: the newest limit actions, newest
-// first.
-func (o *Operator) Audit(ctx context.Context, endpoint string, limit int) ([]*ballastv1.AuditEntry, error) {
-	var answer *ballastv1.GetAuditResponse
-	err := o.at(ctx, endpoint, func(ctx context.Context, l *link) (err error) {
-		answer, err = l.operator.GetAudit(ctx,
-			&ballastv1.GetAuditRequest{Limit: uint32(limit)}) // the member refuses what is too large
-		return err
-	})
-	return answer.GetEntries(), err
+// first, or with a limit of 0 the newest 100. A member older than 0.7.0 returns at most 1,000.
+func (o *Operator) Audit(ctx context.Context, endpoint string, limit int) (list []*ballastv1.AuditEntry, _ error) {
+	const largestPage = 1000
+	request := &ballastv1.GetAuditRequest{}
+	for {
+		request.Limit = uint32(min(limit-len(list), largestPage)) // the member refuses a negative one
+		var page *ballastv1.GetAuditResponse
+		err := o.at(ctx, endpoint, func(ctx context.Context, l *link) (err error) {
+			page, err = l.operator.GetAudit(ctx, request)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, page.GetEntries()...)
+		if request.PageToken = page.GetNextPageToken(); request.PageToken == "" || len(list) >= limit {
+			return list, nil
+		}
+	}
 }
 
 // LeaderStatus asks the presumed leader for its view of itself and the cluster.

@@ -47,11 +47,14 @@ func TestAudit(t *testing.T) {
 		!strings.Contains(out, `"outcome": "FailedPrecondition"`) {
 		t.Errorf("as JSON: %s", out)
 	}
+	if out := s.must("audit", "--limit", "1", "-o", "json"); !strings.Contains(out, `"more": true`) {
+		t.Errorf("nothing says that there are older actions:\n%s", out)
+	}
 	f.audit = nil
 	if out := s.must("audit", "-o", "json"); !strings.Contains(out, `"actions": []`) {
 		t.Errorf("nothing is shown as %s", out)
 	}
-	for _, limit := range []string{"0", "1001", "-1"} {
+	for _, limit := range []string{"0", "-1"} {
 		if r := s.run("audit", "--limit", limit); r.code != cli.ExitUsage {
 			t.Errorf("--limit %s: exit %d, %s", limit, r.code, r.err)
 		}

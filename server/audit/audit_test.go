@@ -39,7 +39,7 @@ func open(t *testing.T, fsys vfs.FS) *Log {
 
 func newest(t *testing.T, l *Log, limit int) []Entry {
 	t.Helper()
-	list, err := l.Newest(limit)
+	list, err := l.Newest(limit, time.Time{})
 	must(t, err)
 	return list
 }
@@ -112,14 +112,18 @@ func TestLogIsBounded(t *testing.T) {
 	long := strings.Repeat("x", 5000)
 	const lines = 6000
 	for i := range lines {
-		must(t, l.Append(Entry{ID: fmt.Sprint(i), Request: long}))
+		must(t, l.Append(Entry{ID: fmt.Sprint(i), Time: time.Unix(0, int64(i)), Request: long}))
 	}
 	if used := m.Used(); used > (olderFiles+1)*maxFileBytes || used < olderFiles*maxFileBytes/2 {
 		t.Errorf("%d bytes", used)
 	}
-	list := newest(t, l, MaxEntries+1)
+	list := newest(t, l, MaxEntries)
 	if len(list) != MaxEntries || list[0].ID != fmt.Sprint(lines-1) || list[999].ID != fmt.Sprint(lines-1000) {
 		t.Errorf("%d entries from %s", len(list), list[0].ID)
+	}
+	next, err := l.Newest(2, list[999].Time)
+	if must(t, err); len(next) != 2 || next[0].ID != fmt.Sprint(lines-1001) {
+		t.Errorf("the next page has %v", next)
 	}
 }
 

@@ -30,7 +30,7 @@ const (
 	olderFiles   = 4
 	// maxText bounds the request and the error in a line, in bytes.
 	maxText = 1 << 10
-	// MaxEntries bounds how many actions are read at once.
+	// MaxEntries bounds how many actions a page has.
 	MaxEntries = 1000
 )
 
@@ -160,9 +160,9 @@ func (l *Log) rotate() error {
 	return l.fs.SyncDir(l.dir)
 }
 
-// Newest returns up to limit actions, newest first, each as in its last line.
-func (l *Log) Newest(limit int) ([]Entry, error) {
-	limit = min(max(limit, 1), MaxEntries)
+// Newest returns up to limit actions, newest first, each as in its last line. Unless before is
+// zero, the list begins after the action with exactly that time.
+func (l *Log) Newest(limit int, before time.Time) ([]Entry, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var list []Entry
@@ -181,7 +181,13 @@ func (l *Log) Newest(limit int) ([]Entry, error) {
 				continue
 			}
 			over[e.ID] = e.ID != ""
-			if list = append(list, e); len(list) == limit {
+			if !before.IsZero() {
+				if e.Time.Equal(before) {
+					before = time.Time{}
+				}
+				continue
+			}
+			if list = append(list, e); len(list) >= limit {
 				return list, nil
 			}
 		}

@@ -3,6 +3,7 @@ package operator
 import (
 	"cmp"
 	"context"
+	"strconv"
 	"strings"
 	"time"
 
@@ -25,13 +26,25 @@ func (o *Service) GetAudit(_ context.Context, r *ballastv1.GetAuditRequest) (*ba
 	}
 	limit = cmp.Or(limit, defaultAudit)
 	if o.cfg.Audit == nil {
-		return &ballastv1.GetAuditResponse{}, nil
+		return &ballastv1.GetAuditResponse{NextPageToken: new("")}, nil
 	}
-	list, err := o.cfg.Audit(limit)
+	var before time.Time
+	if token := r.GetPageToken(); token != "" {
+		nanoseconds, err := strconv.ParseInt(token, 36, 64)
+		if err != nil {
+			return nil, outcome.Invalid("page_token: want the next_page_token of the previous page, found %q", outcome.Clip(token))
+		}
+		before = time.Unix(0, nanoseconds)
+	}
+	list, err := o.cfg.Audit(limit+1, before)
 	if err != nil {
 		return nil, outcome.Unknown(codes.Internal, "the audit log cannot be read: check the disk", err)
 	}
-	answer := &ballastv1.GetAuditResponse{}
+	answer := &ballastv1.GetAuditResponse{NextPageToken: new("")}
+	if len(list) > limit {
+		list = list[:limit]
+		answer.NextPageToken = new(strconv.FormatInt(list[limit-1].Time.UnixNano(), 36))
+	}
 	for _, e := range list {
 		p := &ballastv1.AuditEntry{
 			Time: e.Time.UnixNano(), By: e.By, From: e.From, Call: e.Call[strings.LastIndexByte(e.Call, '/')+1:], Request: e.Request,

@@ -92,7 +92,7 @@ type Config struct {
 	Clock *leader.Clock
 	// Audit returns the latest actions of operators on this member, newest first. nil: there is no
 	// audit log.
-	Audit func(limit int) ([]audit.Entry, error)
+	Audit func(limit int, before time.Time) ([]audit.Entry, error)
 	// Examine makes this member examine itself and its connections to the others. Its error is the
 	// context's. nil: not supported.
 	Examine func(ctx context.Context) (*ballastv1.ExamineResponse, error)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -41,10 +42,10 @@ func NewAuditCommand(a *cli.App) *cobra.Command {
 		Example: "  ballast audit --limit 20\n  ballast audit -o json",
 		Args:    cli.Args(),
 	}
-	cmd.Flags().IntVar(&limit, "limit", limit, "at most this many actions, 1 to 1000")
+	cmd.Flags().IntVar(&limit, "limit", limit, "at most this many actions")
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, _ []string) error {
-		if limit < 1 || limit > 1000 {
-			return cli.Usagef("--limit %d: expected 1 to 1000", limit)
+		if limit < 1 {
+			return cli.Usagef("--limit %d: it must be 1 or more", limit)
 		}
 		list := []auditView{}
 		answered := false
@@ -60,7 +61,7 @@ func NewAuditCommand(a *cli.App) *cobra.Command {
 				a.Note("%s has not started, so its actions are missing here", m.Status.GetName())
 				continue
 			}
-			entries, err := c.Operator().Audit(ctx, m.Endpoint, limit)
+			entries, err := c.Operator().Audit(ctx, m.Endpoint, min(limit, math.MaxInt32)+1) // one more shows whether there are more
 			if err != nil {
 				return cli.OperatorError(err)
 			}
@@ -76,6 +77,7 @@ func NewAuditCommand(a *cli.App) *cobra.Command {
 			return cli.OperatorError(last)
 		}
 		slices.SortStableFunc(list, func(a, b auditView) int { return cmp.Compare(b.at, a.at) })
+		more := len(list) > limit
 		list = list[:min(len(list), limit)]
 		g := &render.Grid{Columns: []render.Column{
 			{Name: "time", Time: true},
@@ -93,7 +95,11 @@ func NewAuditCommand(a *cli.App) *cobra.Command {
 			}
 			g.Add(v.Time, v.Member, v.By, v.From, v.Call, v.Outcome, v.Request, v.Error)
 		}
-		return a.Write(g, map[string]any{"actions": list})
+		if err := a.Write(g, map[string]any{"actions": list, "more": more}); err != nil || !more {
+			return err
+		}
+		a.Note("There are older actions. To see them, raise --limit.")
+		return nil
 	})
 	return cmd
 }
