@@ -83,6 +83,21 @@ var entryColumns = []column[*ballastv1.Entry]{
 	{"grant", func(e *ballastv1.Entry) cell { return text(e.GetGrant().GetId()) }},
 	{"code_name", func(e *ballastv1.Entry) cell { return text(e.GetCodeName()) }},
 	{"caller", func(e *ballastv1.Entry) cell { return text(e.GetCaller()) }},
+	{"effective_code", func(e *ballastv1.Entry) cell {
+		code, _ := activity.EffectiveCode(e)
+		return number(uint64(code))
+	}},
+	{"effective_code_name", func(e *ballastv1.Entry) cell {
+		_, name := activity.EffectiveCode(e)
+		return text(name)
+	}},
+	{"group_place", func(e *ballastv1.Entry) cell { return text(opinfo.GroupPlaceName(e)) }},
+	{"other_debt", func(e *ballastv1.Entry) cell {
+		if e.GetOtherDebt() == 0 {
+			return text("")
+		}
+		return money(e.GetOtherDebt(), e.GetScale())
+	}},
 }
 
 func money(units int64, scale uint32) cell {

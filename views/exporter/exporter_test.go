@@ -10,6 +10,9 @@ import (
 	"testing"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
 	"github.com/ballastdb/ballast/internal/csvtext"
@@ -85,14 +88,41 @@ func TestEntries(t *testing.T) {
 	})
 	want := `sequence,log_time,kind,ledger,debit_account,credit_account,amount,debit_posted,credit_posted,operation,` +
 		`event_time,code,reference,hold,hold_remaining,hold_released,hold_expires,asked,reversed_sequence,details,effective_time,spender,` +
-		`grant,code_name,caller
+		`grant,code_name,caller,effective_code,effective_code_name,group_place,other_debt
 12,2023-11-14T22:13:20.000000001Z,hold_captured,usd,alice,@usd/debits,1.500,-0.001,1.501,op,2020-09-13T12:26:40Z,42,a` + "\t" +
-		`b,h,0.020,0.005,2023-11-14T22:13:21Z,2.000,3,,2023-11-14T22:13:20.000000001Z,,,gpt-4,token:shop
+		`b,h,0.020,0.005,2023-11-14T22:13:21Z,2.000,3,,2023-11-14T22:13:20.000000001Z,,,gpt-4,token:shop,42,gpt-4,,
 13,2023-11-14T22:13:20.000000002Z,frozen_set,usd,,alice,0.000,,-0.001,op2,,0,,,,,,,0,"{""freeze"":{""frozen"":true}}",` +
-		`2023-11-14T22:13:20.000000002Z,,,,
+		`2023-11-14T22:13:20.000000002Z,,,,,0,,,
 `
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+// A field that Details leaves out must show in a column, so that an export loses none.
+func TestEveryFieldOfAnEntryIsExported(t *testing.T) {
+	samples := map[protoreflect.Kind]any{
+		protoreflect.BoolKind: true, protoreflect.StringKind: "x", protoreflect.EnumKind: protoreflect.EnumNumber(1),
+		protoreflect.Int64Kind: int64(2), protoreflect.Uint32Kind: uint32(2), protoreflect.Uint64Kind: uint64(2),
+	}
+	plain := &ballastv1.Entry{DebitAccount: "a", CreditAccount: "b"}
+	without := write(t, Entries, CSV, "entries", true, plain)
+	fields := plain.ProtoReflect().Descriptor().Fields()
+	for i := range fields.Len() {
+		e, fd := proto.CloneOf(plain), fields.Get(i)
+		switch m := e.ProtoReflect(); {
+		case fd.IsList() && fd.Message() != nil:
+			m.Mutable(fd).List().AppendMutable()
+		case fd.IsList():
+			m.Mutable(fd).List().Append(protoreflect.ValueOf(samples[fd.Kind()]))
+		case fd.Message() != nil:
+			m.Mutable(fd)
+		default:
+			m.Set(fd, protoreflect.ValueOf(samples[fd.Kind()]))
+		}
+		if write(t, Entries, CSV, "entries", true, e) == without {
+			t.Errorf("no column shows %s", fd.Name())
+		}
 	}
 }
 
