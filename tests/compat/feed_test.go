@@ -5,6 +5,7 @@ package compat
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -71,20 +72,16 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 			query := "SELECT * FROM ballast." + table
 			credittest.Same(t, table+" in "+connect, credittest.Rows(t, connect, query), credittest.Rows(t, fresh, query))
 		}
-		const progress = "SELECT schema_version, reread_after, callers_after, additions_after FROM ballast.position"
-		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"5   "})
+		const progress = "SELECT schema_version, reread_after, callers_after, additions_after, codes_after FROM ballast.position"
+		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"6    "})
 	}
-	if r == v050 || r == v060 {
-		must(t, sink(old, migrated)) // its tables are the newest
-		return
-	}
-	refusal := fmt.Sprintf("expected %d, schema ballast has 5", r.clusterVersion)
-	if err := sink(old, migrated); err == nil || !strings.Contains(err.Error(), refusal) {
+	refusal := regexp.MustCompile(fmt.Sprintf("expected %d, (but )?schema ballast has 6", min(r.clusterVersion, 5)))
+	if err := sink(old, migrated); err == nil || !refusal.MatchString(err.Error()) {
 		t.Errorf("the old sink on migrated tables: %v", err)
 	}
 }
 
-const sinkTables = "ledgers accounts holds top_ups entries grants grant_parts allowances calendar_caps code_caps"
+const sinkTables = "ledgers accounts holds top_ups entries grants grant_parts allowances calendar_caps code_caps codes"
 
 // TestSinkWithoutCallers lets the sink of 0.3.0 write entries of cluster version 4. This build then
 // migrates its tables, which must become equal to new ones.
@@ -114,7 +111,7 @@ func TestSinkWithoutCallers(t *testing.T) {
 		credittest.Same(t, table, credittest.Rows(t, migrated, query), credittest.Rows(t, fresh, query))
 	}
 	credittest.Same(t, "callers", credittest.Rows(t, migrated, "SELECT DISTINCT caller FROM ballast.entries"), []string{"anonymous", "system"})
-	if err := sink(old, migrated); err == nil || !strings.Contains(err.Error(), "expected 3, schema ballast has 5") {
+	if err := sink(old, migrated); err == nil || !strings.Contains(err.Error(), "expected 3, schema ballast has 6") {
 		t.Errorf("the old sink on migrated tables: %v", err)
 	}
 }

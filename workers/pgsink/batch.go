@@ -33,6 +33,8 @@ type batch struct {
 	statements []statement
 	// named has entries whose rows exist and lack their callers: see migrate_callers.go.
 	named []*ballastv1.Entry
+	// uncoded has the entries whose inherited codes the feed has not told: see codes.go.
+	uncoded stretch
 }
 
 type openedAccount struct {
@@ -103,6 +105,7 @@ func (b *batch) add(e *ballastv1.Entry) error {
 	if err != nil {
 		return err
 	}
+	b.noteUncoded(e)
 	b.entries, b.logTime = append(b.entries, row), e.GetLogTime()
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_LEDGER_CREATED:
@@ -212,7 +215,7 @@ func ending(kind ballastv1.EntryKind) string {
 var entryColumns = []string{
 	"sequence", "log_time", "log_time_ns", "kind", "ledger", "debit_account", "credit_account", "amount", "debit_posted", "credit_posted",
 	"operation_id", "event_time", "event_time_ns", "code", "reference", "hold_id", "hold_remaining", "hold_released", "asked",
-	"reversed_sequence", "details", "due_time", "due_time_ns", "spenders", "caller",
+	"reversed_sequence", "details", "due_time", "due_time_ns", "spenders", "caller", "inherited_code", "other_debt", "group_place",
 }
 
 func entryRow(e *ballastv1.Entry) ([]any, error) {
@@ -226,6 +229,7 @@ func entryRow(e *ballastv1.Entry) ([]any, error) {
 		orNull(e.GetDebitAccount()), orNull(e.GetCreditAccount()), numeric(e.GetAmount(), scale), nil, nil,
 		e.GetOperationId(), nil, nil, int64(e.GetCode()), e.GetReference(), nil, nil, nil, nil, nil, orNull(details),
 		instant(e.GetDueTime()), nil, e.GetSpenders(), orNull(e.GetCaller()),
+		nil, otherDebt(e), orNull(opinfo.GroupPlaceName(e)),
 	}
 	set := func(column int, is bool, value any) {
 		if is {
@@ -242,7 +246,12 @@ func entryRow(e *ballastv1.Entry) ([]any, error) {
 	set(18, e.GetAsked() != 0, numeric(e.GetAsked(), scale))
 	set(19, e.GetReversedSequence() != 0, int64(e.GetReversedSequence()))
 	set(22, e.GetDueTime() != 0, e.GetDueTime())
+	set(25, e.GetInheritedCode() != 0, int64(e.GetInheritedCode()))
 	return row, nil
+}
+
+func otherDebt(e *ballastv1.Entry) pgtype.Numeric {
+	return orNone(e.GetOtherDebt() != 0, e.GetOtherDebt(), e.GetScale())
 }
 
 func orNull(s string) any {

@@ -27,23 +27,25 @@ const oldestSchemaVersion = 2
 
 // pass adds what the entries of one cluster version have, and older sinks left out.
 type pass struct {
-	// version is both the cluster version and the version of the tables that ddl makes.
-	version int
-	ddl     string
+	// version is that of the tables that ddl makes. The entries of cluster version since and later
+	// need the pass.
+	version, since int
+	ddl            string
 	// column of position has the entry up to which the pass is done, or null if it is over.
 	column   string
 	complete func(*batch, *ballastv1.Entry) error
 }
 
 var (
-	creditPass   = pass{version: 3, ddl: ddl3, column: "reread_after", complete: (*batch).complete}
-	callerPass   = pass{version: 4, ddl: ddl4, column: "callers_after", complete: (*batch).completeCaller}
-	additionPass = pass{version: 5, ddl: ddl5, column: "additions_after", complete: (*batch).completeAdditions}
+	creditPass   = pass{version: 3, since: 3, ddl: ddl3, column: "reread_after", complete: (*batch).complete}
+	callerPass   = pass{version: 4, since: 4, ddl: ddl4, column: "callers_after", complete: (*batch).completeCaller}
+	additionPass = pass{version: 5, since: 5, ddl: ddl5, column: "additions_after", complete: (*batch).completeAdditions}
+	codePass     = pass{version: 6, since: 1, ddl: ddl6, column: "codes_after", complete: (*batch).completeColumns}
 )
 
 // migrate does the first step, for tables of an older version.
 func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) error {
-	passes := []pass{creditPass, callerPass, additionPass}[from-oldestSchemaVersion:]
+	passes := []pass{creditPass, callerPass, additionPass, codePass}[from-oldestSchemaVersion:]
 	for _, p := range passes {
 		_, err := tx.Exec(ctx, inSchema(p.ddl, d.schema))
 		if isCode(err, notPermitted) {
@@ -66,7 +68,7 @@ func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) 
 	c.Logger.Info("migrating the tables", "schema", d.schema, "from_version", from, "to_version", SchemaVersion)
 	for _, p := range passes {
 		_, err := tx.Exec(ctx, d.in("UPDATE %s.position SET schema_version = $1, "+p.column+" = CASE WHEN $2 AND sequence > 0 THEN 0 END"),
-			p.version, int(version) >= p.version)
+			p.version, int(version) >= p.since)
 		if err != nil {
 			return err
 		}
@@ -196,6 +198,9 @@ func (s *sink) writeReread(ctx context.Context, d *database, p pass, b *batch, a
 		if tag.RowsAffected() != 1 {
 			return errMoved
 		}
-		return runSteps(ctx, tx, b, d.insertGrants, d.updateGrants, d.insertParts, d.sendStatements, d.updateCallers)
+		if p.column == codePass.column {
+			b.uncoded = stretch{after, until}
+		}
+		return runSteps(ctx, tx, b, d.insertGrants, d.updateGrants, d.insertParts, d.sendStatements, d.updateCallers, d.inheritCodes)
 	})
 }

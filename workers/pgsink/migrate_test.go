@@ -32,6 +32,9 @@ func (b *expiredBook) Watch(ctx context.Context, from client.Position) iter.Seq2
 	}
 }
 
+const dropVersion6 = `DROP TABLE codes; ALTER TABLE position DROP codes_after;
+	ALTER TABLE entries DROP inherited_code, DROP other_debt, DROP group_place`
+
 // TestMigrationReadsAgain checks which entries a migration reads. tests/compat has what it makes of
 // them, with the real sink of 0.2.0.
 func TestMigrationReadsAgain(t *testing.T) {
@@ -39,20 +42,20 @@ func TestMigrationReadsAgain(t *testing.T) {
 	for schema, want := range map[string]struct {
 		version uint32
 		oldest  uint64
-		kind    string // of entry 5, as the old sink wrote it
-		starts  []uint64
+		kind    string   // of entry 5, as the old sink wrote it
+		starts  []uint64 // the pass for version 6 comes last
 		err     error
 	}{
-		"not_raised":    {version: 2, oldest: 1, kind: "kind"},
-		"raised":        {version: 3, oldest: 1, kind: "kind", starts: []uint64{0}},
-		"expired":       {version: 3, oldest: 20, kind: "kind", starts: []uint64{0, 19}},
+		"not_raised":    {version: 2, oldest: 1, kind: "kind", starts: []uint64{0}},
+		"raised":        {version: 3, oldest: 1, kind: "kind", starts: []uint64{0, 0}},
+		"expired":       {version: 3, oldest: 20, kind: "kind", starts: []uint64{0, 19, 0, 19}},
 		"expired_grant": {version: 3, oldest: 20, kind: "'26'", err: ErrOtherVersion},
 	} {
 		c, b := configOf(connect, schema), newBook(1).grow(50).withoutCallers(math.MaxInt)
 		if err := errors.Join(Create(t.Context(), &c), Run(t.Context(), b, c)); err != nil {
 			t.Fatal(err)
 		}
-		pgtest.Do(t, connect, "SET search_path = "+schema, "DROP TABLE grants, grant_parts, allowances, calendar_caps, code_caps",
+		pgtest.Do(t, connect, "SET search_path = "+schema, dropVersion6, "DROP TABLE grants, grant_parts, allowances, calendar_caps, code_caps",
 			"ALTER TABLE position DROP reread_after, DROP callers_after, DROP additions_after", "ALTER TABLE entries DROP caller",
 			"ALTER TABLE accounts DROP parent, DROP debt_limit, DROP restricted", "ALTER TABLE holds DROP spender",
 			"ALTER TABLE entries DROP due_time, DROP due_time_ns, DROP spenders", "UPDATE position SET schema_version = 2",
@@ -103,7 +106,7 @@ func TestMigrationAddsCallers(t *testing.T) {
 			if err := errors.Join(Create(t.Context(), &config), Run(t.Context(), b, config)); err != nil {
 				t.Fatal(err)
 			}
-			pgtest.Do(t, connect, "SET search_path = "+schema, "ALTER TABLE position DROP callers_after, DROP additions_after",
+			pgtest.Do(t, connect, "SET search_path = "+schema, dropVersion6, "ALTER TABLE position DROP callers_after, DROP additions_after",
 				"ALTER TABLE entries DROP caller",
 				"ALTER TABLE grants DROP price, DROP currency, DROP deferred", "ALTER TABLE grant_parts DROP deferred_change",
 				"DROP TABLE code_caps", "ALTER TABLE calendar_caps DROP alerts",
@@ -123,16 +126,15 @@ func TestMigrationAddsCallers(t *testing.T) {
 					t.Fatalf("the run was not interrupted halfway: %v, %v", err, begun)
 				}
 			}
-			b.told = 0
 			if err := Run(t.Context(), feed, config); err != nil {
 				t.Fatal(err)
 			}
-			if c.raised == math.MaxInt && b.told > 20 {
-				t.Errorf("%d parts of the feed were read, although no entry of the tables has a caller", b.told)
+			if whole := slices.Index(feed.starts, 0); c.raised == math.MaxInt && slices.Contains(feed.starts[whole+1:], 0) {
+				t.Errorf("watches start after %v, although no entry of the tables has a caller", feed.starts)
 			}
 			b.withoutCallers(oldest-1).check(t, connect, schema)
-			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "5" {
-				t.Errorf("the version and the progress are %q, want 5 and none", got)
+			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "6" {
+				t.Errorf("the version and the progress are %q, want 6 and none", got)
 			}
 		})
 	}
@@ -146,15 +148,16 @@ func TestMigrationBeginsAtTheFirstAddition(t *testing.T) {
 		oldest uint64
 		starts []uint64
 	}{
-		"kept":        {1, []uint64{9}},
-		"expired":     {20, []uint64{9, 19}},
-		"all_expired": {math.MaxInt, []uint64{9}},
+		"kept":        {1, []uint64{9, 0}},
+		"expired":     {20, []uint64{9, 19, 0, 19}},
+		"all_expired": {math.MaxInt, []uint64{9, 0}},
 	} {
 		c, b := configOf(connect, schema), newBook(1).grow(50)
 		if err := errors.Join(Create(t.Context(), &c), Run(t.Context(), b, c)); err != nil {
 			t.Fatal(err)
 		}
-		pgtest.Do(t, connect, "SET search_path = "+schema, "ALTER TABLE position DROP additions_after", "UPDATE position SET schema_version = 4",
+		pgtest.Do(t, connect, "SET search_path = "+schema, dropVersion6, "ALTER TABLE position DROP additions_after",
+			"UPDATE position SET schema_version = 4",
 			`UPDATE entries SET kind = 'allowance_granted', details = '{"grant": {"first_sequence": "5"}}' WHERE sequence IN (5, 10)`)
 		position := uint64(len(b.entries))
 		feed := &expiredBook{book: b.grow(20), oldest: min(want.oldest, position+1)}

@@ -10,7 +10,7 @@ import (
 )
 
 // SchemaVersion is the version of the tables that this program writes.
-const SchemaVersion = 5
+const SchemaVersion = 6
 
 // DefaultSchema is the default name of the schema with the tables.
 const DefaultSchema = "ballast"
@@ -25,6 +25,8 @@ var (
 	ddl4 string
 	//go:embed schema5.sql
 	ddl5 string
+	//go:embed schema6.sql
+	ddl6 string
 )
 
 // schemaName matches names that are safe to put into statements.
@@ -41,7 +43,7 @@ func CheckSchema(name string) error {
 
 // DDL returns the statements that make the tables in a schema of this name. CheckSchema must have
 // accepted the name.
-func DDL(name string) string { return inSchema(ddl2+ddl3+ddl4+ddl5, name) }
+func DDL(name string) string { return inSchema(ddl2+ddl3+ddl4+ddl5+ddl6, name) }
 
 func inSchema(ddl, name string) string {
 	made := strings.ReplaceAll(ddl, "ballast.", quoted(name)+".")

@@ -40,6 +40,8 @@ type Config struct {
 	// ClusterVersion, if set, returns the cluster version that is in force. It lets a migration
 	// skip reading the entries again.
 	ClusterVersion func(context.Context) (uint32, error)
+	// Codes, if set, returns the codes of a ledger that have a name.
+	Codes func(ctx context.Context, ledger string) (client.Codes, error)
 	// Batch is about how many entries a transaction has; default 5,000.
 	Batch int
 	// Timeout limits connecting, each transaction, and a lock without a feed; default 30 s.
@@ -129,6 +131,7 @@ type sink struct {
 	lastReport time.Time
 	// stoppedAt is the position of the tables when the feed fell silent.
 	stoppedAt client.Position
+	names     codeNames
 }
 
 // reportError reports an error that the sink waits out. The log has it once, and again after a
@@ -197,6 +200,9 @@ func (s *sink) session(ctx context.Context) (wrote bool, err error) {
 	if err := s.rereadAdditions(ctx, d); err != nil {
 		return false, err
 	}
+	if err := s.rereadCodes(ctx, d); err != nil {
+		return false, err
+	}
 	begun := d.at.Sequence
 	err = s.follow(ctx, d)
 	return d.at.Sequence > begun, err
@@ -237,6 +243,7 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 			if err := b.add(e); err != nil {
 				return err
 			}
+			s.names.see(e)
 		}
 		b.to = client.PositionOf(part)
 		caughtUp := part.GetSequence() >= part.GetNewestSequence()
@@ -244,6 +251,9 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 			err = d.verify(ctx, s.config.Timeout)
 		} else if caughtUp || len(b.entries) >= s.config.Batch {
 			b, err = s.commit(ctx, d, b)
+		}
+		if err == nil && len(b.entries) == 0 { // the tables have the ledgers of all entries so far
+			err = s.nameCodes(ctx, d)
 		}
 		if err != nil {
 			return err

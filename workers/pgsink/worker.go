@@ -17,6 +17,7 @@ import (
 // DATABASE.SCHEMA, with the certificate and the state of w.
 func RunWorker(ctx context.Context, cluster *client.Client, heartbeat time.Duration, c Config, w workers.Worker) error {
 	from := clientFeed{cluster, heartbeat}
+	c.Codes = func(ctx context.Context, ledger string) (client.Codes, error) { return cluster.Codes(ctx, ledger) }
 	if c.Once {
 		return Run(ctx, from, c)
 	}

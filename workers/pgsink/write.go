@@ -17,7 +17,8 @@ func (d *database) write(ctx context.Context, b *batch) error {
 			return err
 		}
 		err := runSteps(ctx, tx, b, d.insertLedgers, d.insertAccounts, d.updateAccounts, d.insertHolds, d.updateHolds,
-			d.insertTopUps, d.updateTopUps, d.insertGrants, d.updateGrants, d.insertParts, d.sendStatements, d.insertEntries)
+			d.insertTopUps, d.updateTopUps, d.insertGrants, d.updateGrants, d.insertParts, d.sendStatements, d.insertEntries,
+			d.inheritCodes)
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,75 @@
+package pgsink
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// Naming a code makes no entry, so the sink asks the cluster for the names: every namesEvery, and
+// as soon as an entry shows a name that is new to it.
+const (
+	namesEvery = time.Minute
+	// namesTime limits how long the feed waits for one round. The ledgers are in random order, so
+	// that later rounds reach those that were left.
+	namesTime = 5 * time.Second
+)
+
+// codeNames decides when the table of codes is brought up to date.
+type codeNames struct {
+	due  time.Time
+	seen map[[2]string]bool // by ledger and name
+}
+
+func (n *codeNames) see(e *ballastv1.Entry) {
+	name := [2]string{e.GetLedger(), e.GetCodeName()}
+	if e.GetCodeName() == "" && e.GetKind() != ballastv1.EntryKind_ENTRY_KIND_LEDGER_CREATED || n.seen[name] {
+		return
+	}
+	if n.seen == nil {
+		n.seen = map[[2]string]bool{}
+	}
+	n.seen[name], n.due = true, time.Time{}
+}
+
+// nameCodes brings the table of codes up to date, if that is due.
+func (s *sink) nameCodes(ctx context.Context, d *database) error {
+	if s.config.Codes == nil || time.Now().Before(s.names.due) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.config.Timeout)
+	defer cancel()
+	rows, _ := d.conn.Query(ctx, d.in("SELECT name FROM %s.ledgers ORDER BY random()"), pgx.QueryExecModeExec) // rows has the error
+	all, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	if err != nil {
+		return err
+	}
+	ledgers, codes, names := s.readNames(ctx, all)
+	_, err = d.conn.Exec(ctx, d.in(`INSERT INTO %s.codes SELECT * FROM unnest($1::text[], $2::bigint[], $3::text[])
+		ON CONFLICT (ledger, code) DO UPDATE SET name = excluded.name WHERE codes.name <> excluded.name`),
+		pgx.QueryExecModeExec, ledgers, codes, names)
+	if err == nil {
+		s.names.due = time.Now().Add(namesEvery)
+	}
+	return err
+}
+
+// readNames returns the columns of the table of codes, as far as the cluster answers in time.
+func (s *sink) readNames(ctx context.Context, all []string) (ledgers []string, codes []int64, names []string) {
+	ctx, cancel := context.WithTimeout(ctx, min(namesTime, s.config.Timeout/2))
+	defer cancel()
+	for _, ledger := range all {
+		named, err := s.config.Codes(ctx, ledger)
+		if err != nil {
+			s.config.Logger.Warn("the names of some codes could not be read; the sink tries again in a minute", "ledger", ledger, "error", err)
+			break
+		}
+		for _, c := range named {
+			ledgers, codes, names = append(ledgers, ledger), append(codes, int64(c.GetCode())), append(names, c.GetName())
+		}
+	}
+	return ledgers, codes, names
+}
