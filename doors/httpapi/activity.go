@@ -1,10 +1,6 @@
 package httpapi
 
 import (
-	"fmt"
-	"strconv"
-	"strings"
-
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -40,14 +36,10 @@ func (c *call) activity() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	next := ""
-	if page.Older != nil {
-		next = fmt.Sprintf("%d-%d", page.Older.Before, page.Older.Until)
-	}
 	return object{
 		{"account", render(account.ProtoReflect())},
 		{"events", append([]*activity.Event{}, page.Events...)}, // a list, even if it is empty
-		{"next_page_token", next},
+		{"next_page_token", page.NextToken()},
 		{"refusals_missing", page.NoRefusals},
 	}, nil
 }
@@ -61,14 +53,7 @@ func partOf(request *ballastv1.ListHoldsRequest) (r activity.Range, err error) {
 	if r.Limit > maxEventsOnPage {
 		return r, invalid("page_size", "expected 1 to %d, or 0 for %d, found %d", maxEventsOnPage, eventsOnPage, r.Limit)
 	}
-	if request.GetPageToken() == "" {
-		return r, nil
-	}
-	before, until, _ := strings.Cut(request.GetPageToken(), "-")
-	var wrongBefore, wrongUntil error
-	r.Before, wrongBefore = strconv.ParseUint(before, 10, 64)
-	r.Until, wrongUntil = strconv.ParseInt(until, 10, 64)
-	if wrongBefore != nil || wrongUntil != nil {
+	if !r.StartAt(request.GetPageToken()) {
 		return r, invalid("page_token", "expected the next_page_token of the previous page, found %.80q", request.GetPageToken())
 	}
 	return r, nil

@@ -30,7 +30,7 @@ func (c *call) checkOmittedCaps(op *ballastv1.Operation, body []byte, path strin
 	if given.Rolling == nil && given.Calendar == nil {
 		return invalid(join(path, "caps"), "it is missing")
 	}
-	if _, isNew := c.created[opinfo.Name{Field: opinfo.Account, ID: k.GetAccount()}]; isNew {
+	if _, isNew := c.created[opinfo.Name{Field: opinfo.Account, ID: k.GetAccount()}]; isNew || k.GetMerge() {
 		return nil
 	}
 	account, err := c.client.Account(c.r.Context(), k.GetAccount())
@@ -62,7 +62,8 @@ func (c *call) capsFor(account *ballastv1.Account, only []string) (*ballastv1.Co
 
 // omitted returns an error about the first list that the account has and the request leaves out.
 func (g *givenCaps) omitted(account *ballastv1.CodeCaps, path string) error {
-	const list = "it is missing, but the account has such caps: send them again to keep them, or [] to remove them"
+	const list = "it is missing, but the account has such caps: send them again to keep them, or [] to remove them. " +
+		"To change only the caps that you name, add \"merge\": true"
 	switch {
 	case g.Rolling == nil && len(account.GetCaps()) > 0:
 		return invalid(join(path, "caps"), list)

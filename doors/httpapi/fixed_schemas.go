@@ -87,7 +87,7 @@ var fixedSchemas = object{
 		{"account", reference("Account")},
 		{"events", described(listOf(reference("Event")), "Newest first.")},
 		{"next_page_token", described(text, "For the next page. Empty: this was the last.")},
-		{"refusals_missing", described(boolean, "The cluster is being upgraded, and a member cannot list refusals yet.")},
+		{"refusals_missing", described(boolean, "The cluster is being upgraded, and a member cannot list all refusals yet.")},
 	})},
 	{"Event", objectOf("An entry or a refusal on an account.", []string{"time", "what", "amount", "amount_units", "next"}, object{
 		{"time", described(instant, "The instant from which the event counts.")},
@@ -103,6 +103,8 @@ var fixedSchemas = object{
 		{"reason", described(text, "Why it was refused, for people.")},
 		{"code", described(number, "The caller's code of the entry.")},
 		{"code_name", described(text, "The name of that code.")},
+		{"inherited_code", described(number, "A capture or a refund without a code: that of its hold or charge, under which it counts.")},
+		{"inherited_code_name", described(text, "The name of that code.")},
 		{"reference", described(text, "The caller's reference.")},
 		{"operation", described(text, "The operation's id.")},
 		{"caller", described(text, "Who made the entry, as in `Entry`. A refusal has none.")},

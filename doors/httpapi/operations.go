@@ -103,7 +103,7 @@ func (c *call) addOperation(kind protoreflect.FieldDescriptor, body []byte, path
 	op := &ballastv1.Operation{Id: idOf(c.key, len(c.ops))}
 	m := op.ProtoReflect()
 	what := m.Mutable(kind).Message()
-	r := reader{belongs: func(name string) string { return misplaced(name, c.route.named) }}
+	r := reader{belongs: func(name string) string { return misplaced(name, c.route.named) }, terms: newTermsReader(what)}
 	if err := c.readPath(&r, what); err != nil {
 		return err
 	}

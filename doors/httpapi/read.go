@@ -26,6 +26,8 @@ type reader struct {
 	codeNames []string
 	// belongs says where an unknown field belongs, if anywhere; nil: nothing can be misplaced.
 	belongs func(name string) string
+	// terms is set for an allowance, caps or a top-up policy.
+	terms *termsReader
 }
 
 type waiting struct {
@@ -58,7 +60,7 @@ func (r *reader) setAmounts(ledgerScale *uint32) error {
 				a.text, amount.Format(1_250_075, scale))
 		}
 		switch name := a.field.Name(); {
-		case opinfo.OfField(a.field).Has(opinfo.Signed):
+		case opinfo.OfField(a.field).Has(opinfo.Signed), units == 0 && r.terms.hasTarget():
 		case units <= 0 && name == "amount": // on the wire, 0 means everything
 			return invalid(a.path, "%q: expected more than 0", a.text)
 		case units > 0 && name == "floor":
@@ -66,7 +68,7 @@ func (r *reader) setAmounts(ledgerScale *uint32) error {
 		}
 		a.to.Set(a.field, protoreflect.ValueOfInt64(units))
 	}
-	return nil
+	return r.terms.finish()
 }
 
 func join(path, name string) string {
@@ -117,13 +119,13 @@ func isGiven(given []rawProperty, name string) bool {
 }
 
 // setsTerms reports whether the message has terms to complete. It has none if it removes a setting,
-// or only resumes a policy.
+// merges, or only resumes a policy.
 func (t target) setsTerms(given []rawProperty) bool {
 	has := func(name protoreflect.Name) bool {
 		fd := t.message.Descriptor().Fields().ByName(name)
 		return fd != nil && t.message.Has(fd)
 	}
-	return !has("off") && (!has("resume") || isGiven(given, "threshold")) // amounts are set later
+	return !has("off") && !merges(t.message) && (!has("resume") || isGiven(given, "threshold")) // amounts are set later
 }
 
 // target is a message and the fields that callers may set in it.
@@ -150,9 +152,14 @@ func (r *reader) property(name string, value json.RawMessage, path string, into 
 	for _, t := range into {
 		for _, fd := range t.fields {
 			if string(fd.Name()) == name {
-				return r.field(t.message, fd, value, join(path, name))
+				field := givenField{t.message, fd, join(path, name), value}
+				r.terms.note(field)
+				return r.field(t.message, fd, value, field.path)
 			}
 		}
+	}
+	if r.terms != nil && r.terms.accepts(name, value, join(path, name), into[0].message) {
+		return nil
 	}
 	var known []string
 	for _, t := range into {

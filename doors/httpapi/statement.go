@@ -42,14 +42,19 @@ func (c *call) statement(plain []protoreflect.FieldDescriptor) (any, error) {
 
 func (c *call) statementPage(filter *ballastv1.FilterStatementRequest) (*ballastv1.GetStatementResponse, error) {
 	r := filter.GetStatement()
-	if filter.GetCode() == "" && filter.GetReference() == "" {
+	if filter.GetCode() == "" && filter.GetReference() == "" && len(filter.GetKinds()) == 0 {
 		page := &ballastv1.GetStatementResponse{}
 		return page, c.client.Read(c.r.Context(), ballastv1.MoneyService_GetStatement_FullMethodName, r, page)
 	}
-	page, err := c.client.StatementPage(c.r.Context(), r.GetAccount(), client.Stretch{
+	stretch := client.Stretch{
 		After: r.GetAfterSequence(), Before: r.GetBeforeSequence(), From: time.Unix(0, r.GetFromTime()), Until: time.Unix(0, r.GetUntilTime()),
 		Forward: r.GetForward(), Code: filter.GetCode(), Reference: filter.GetReference(),
-	}, append(freshness(r.GetConsistency()), client.WithPageSize(r.GetPageSize()))...)
+	}
+	if len(filter.GetKinds()) > 0 {
+		stretch.Kinds = new(client.Kinds(filter.GetKinds()))
+	}
+	options := append(freshness(r.GetConsistency()), client.WithPageSize(r.GetPageSize()))
+	page, err := c.client.StatementPage(c.r.Context(), r.GetAccount(), stretch, options...)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil, &problem{http.StatusNotImplemented, "not_implemented", "The member is too old for filters. Upgrade all members.", nil}
 	}

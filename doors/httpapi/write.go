@@ -44,9 +44,13 @@ func (o *object) addMoney(name string, units int64, scale *uint32) {
 
 // isGRPCOnly reports whether a field is left out of answers. With `reversed` or `previews`, the
 // libraries' getEntry would not return an entry, because they unwrap only answers that have one
-// field. `rows` ends a stream.
+// field. `rows` ends a stream. The others are options of requests, which no answer has.
 func isGRPCOnly(fd protoreflect.FieldDescriptor) bool {
-	return fd.FullName() == "ballast.v1.GetEntryResponse.reversed" || fd.Name() == "previews" || fd.Name() == "rows"
+	switch fd.Name() {
+	case "previews", "rows", "merge", "remove", "keep_off":
+		return true
+	}
+	return fd.FullName() == "ballast.v1.GetEntryResponse.reversed"
 }
 
 // writer converts wire messages to JSON objects.
