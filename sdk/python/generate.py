@@ -16,6 +16,9 @@ SCHEMAS: Schema = API["components"]["schemas"]
 APPLIED: Schema = SCHEMAS["Applied"]
 NOTICE = "# Generated from docs/openapi.json by `make sdk-types`. Do not edit.\n"
 BATCH = "/v1/batch"  # the library uses it by itself
+# These routes had no pages when they were released, so their methods keep what they return. One joins all pages.
+# The other returns the first, and a second method lists all.
+JOINED, FIRST_PAGE, ALL_PAGES = "find", "get_refusals", "listRefusals"
 SCALARS = {"string": "str", "integer": "int", "boolean": "bool", "object": "dict[str, Any]", None: "Any"}
 CHANGE = {
     "id": {"type": "string", "description": "Names the change, which takes effect once. Default: a new UUIDv7."},
@@ -137,11 +140,18 @@ class Method:
         schema = next(form["schema"] for form in content.values() if "$ref" in form.get("schema", {}))
         whole = answers.hint(schema, "")
         parts = {name: part for name, part in resolve(schema)["properties"].items() if name != "state"}
+        if self.name == FIRST_PAGE:
+            del parts["next_page_token"], fields["page_token"]
+            self.summary = f"Returns an account's newest refused operations. {snake(ALL_PAGES)} has all of them."
+        elif self.name == JOINED:
+            self.summary = "Finds all entries and refusals with an operation id or reference."
         lists = [name for name, part in parts.items() if part.get("type") == "array"]
         self.how, self.result = "call", f"types.{whole}"
         self.route.append(self.result)
         if "application/x-ndjson" in content:
             self.how = "stream"
+        elif self.name == JOINED:
+            self.route.append("joins_pages=True")
         elif any(f"next_{field}" in parts for field in fields):
             item = answers.hint(parts[lists[0]]["items"], whole + pascal(lists[0]).removesuffix("s"))
             self.how, self.result = "pages", f"types.{item}, types.{whole}"
@@ -201,9 +211,10 @@ def exports(names: list[str]) -> str:
 
 def files() -> dict[str, str]:
     methods = [
-        Method(verb, path, operation)
+        Method(verb, path, operation | {"operationId": name})
         for path, verbs in API["paths"].items()
         for verb, operation in verbs.items()
+        for name in [operation["operationId"], *([ALL_PAGES] * (snake(operation["operationId"]) == FIRST_PAGE))]
         if path != BATCH
     ]
     for name, schema in SCHEMAS.items():

@@ -162,6 +162,29 @@ def test_lists_fetch_their_pages(cluster: Cluster, client: Ballast, alice: str) 
     assert asyncio.run(forward())[2:] == sequences
 
 
+def test_a_search_and_refusals_have_all_their_pages(client: Ballast, alice: str) -> None:
+    for _ in range(3):
+        client.debit(alice, "0.01", reference=f"stream-{alice}")
+    for _ in range(21):
+        with pytest.raises(ballast.InsufficientFundsError):
+            client.debit(alice, "100000.00", reference=f"stream-{alice}")
+    found = client.find(f"stream-{alice}", page_size=2)
+    assert (len(found.entries), len(found.refusals), found.incomplete) == (3, 21, False)
+    assert len(client.get_refusals(alice)) == 20
+    assert len(list(client.list_refusals(alice, page_size=8))) == 21
+
+
+def test_a_merge_keeps_terms_and_a_read_can_be_sent_back(client: Ballast, alice: str) -> None:
+    client.set_allowance(alice, amount="5.00", every="month", free=True)
+    client.set_allowance(alice, amount="8.00", merge=True, keep_off=True)
+    terms = client.get_allowance(alice).allowance
+    assert terms is not None
+    assert (terms.amount, terms.free) == (Decimal("8.00"), True)
+    effect = client.set_allowance(**terms.to_dict()).effect
+    assert effect is not None
+    assert effect.unchanged
+
+
 def test_the_feed_continues_at_a_position(client: Ballast, alice: str) -> None:
     start = next(client.watch(from_now=True))
     client.debit(alice, "1.00", reference="line\u2028break")

@@ -6,6 +6,16 @@ const api = JSON.parse(readFileSync(new URL("../../../docs/openapi.json", import
 const schemas = api.components.schemas;
 const groupOperation = api.paths["/v1/groups"].post.requestBody.content["application/json"].schema.properties.operations.items;
 
+// Two routes had no pages when they were released, so their methods keep what they return. find joins all pages.
+// getRefusals returns the first, and listRefusals has all.
+function methodsOf(route) {
+  if (route.operationId === "find") return [{ ...route, summary: "Finds all entries and refusals with an operation id or reference." }];
+  if (route.operationId !== "getRefusals") return [route];
+  const summary = "Returns an account's newest refused operations. listRefusals has all of them.";
+  const parameters = route.parameters.filter(({ name }) => name !== "page_token");
+  return [{ ...route, summary, parameters }, { ...route, operationId: "listRefusals" }];
+}
+
 const camel = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
 const pascal = (name) => camel(`_${name}`);
 const nameOf = (reference) => reference.$ref.split("/").at(-1);
@@ -47,7 +57,11 @@ function objectOf(fields, inRequest, orElse = "") {
 /** Returns the result type of a route, and the expression that calls it. */
 function callOf(route, method, about, path, input) {
   const answer = nameOf(Object.values(route.responses["200"].content)[0].schema);
-  const fields = fieldsOf(schemas[answer]).filter(({ name }) => name !== "state");
+  const hidden = route.operationId === "getRefusals" ? ["state", "next_page_token"] : ["state"];
+  const fields = fieldsOf(schemas[answer]).filter(({ name }) => !hidden.includes(name));
+  if (route.operationId === "find") {
+    return [`Promise<types.${answer}>`, `joinPages((query) => this.#transport.read<types.${answer}>(${about}, ${path}, query), ${input})`];
+  }
   if (route.responses["200"].content["application/x-ndjson"]) {
     return [`AsyncGenerator<types.${answer}, void>`, `this.#transport.watch(${path}, ${input})`];
   }
@@ -113,13 +127,13 @@ write(
 );
 
 const routes = Object.entries(api.paths)
-  .flatMap(([path, methods]) => Object.entries(methods).map(([method, route]) => [path, method, route]))
+  .flatMap(([path, methods]) => Object.entries(methods).flatMap(([method, route]) => methodsOf(route).map((one) => [path, method, one])))
   .filter(([path]) => path !== "/v1/batch") // the transport uses it by itself
   .map((route) => methodOf(...route));
 write(
   "routes.ts",
   `import { optionsObject, pathSegment } from "../encode.js";
-import { Pages } from "../pages.js";
+import { joinPages, Pages } from "../pages.js";
 import type { Abortable, ChangeOptions, Transport } from "../transport.js";
 import type * as types from "./types.js";
 `,

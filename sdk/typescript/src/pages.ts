@@ -40,3 +40,22 @@ export class Pages<Item, Page> implements AsyncIterable<Item> {
     return items;
   }
 }
+
+/** What a search has found. */
+interface Found {
+  entries: unknown[];
+  refusals: unknown[];
+  incomplete: boolean;
+}
+
+/** Returns the entries and refusals of all pages of a search as one answer. */
+export async function joinPages<Page extends Found>(read: (query: Fields) => Promise<Page>, query: Fields): Promise<Page> {
+  const pages: Page[] = [];
+  for await (const page of new Pages(read, { ...query, page_size: query.page_size || 1000 }, "entries").pages()) pages.push(page);
+  return {
+    ...pages.at(-1)!,
+    entries: pages.flatMap((page) => page.entries),
+    refusals: pages.flatMap((page) => page.refusals),
+    incomplete: pages.some((page) => page.incomplete),
+  };
+}

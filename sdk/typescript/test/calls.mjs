@@ -107,6 +107,26 @@ test("a slip that could move another amount is not sent", async (t) => {
   }
 });
 
+test("a search and refusals have all their pages", async () => {
+  const account = await funded();
+  const reference = `stream-${account}`;
+  const amounts = [...Array(3).fill("0.01"), ...Array(21).fill("100000.00")];
+  await Promise.allSettled(amounts.map((amount) => ballast.debit(account, amount, { reference })));
+  const { entries, refusals, incomplete } = await ballast.find(reference, { page_size: 2 });
+  assert.deepEqual([entries.length, refusals.length, incomplete], [3, 21, false]);
+  assert.equal((await ballast.getRefusals(account)).length, 20);
+  assert.equal((await ballast.listRefusals(account, { page_size: 8 }).toArray()).length, 21);
+});
+
+test("a merge keeps terms, and a read can be sent back", async () => {
+  const account = await funded();
+  await ballast.setAllowance(account, { amount: "5.00", every: "month", free: true });
+  await ballast.setAllowance(account, { amount: "8.00", merge: true, keep_off: true });
+  const { allowance } = await ballast.getAllowance(account);
+  assert.deepEqual([allowance.amount, allowance.free], ["8.00", true]);
+  assert.equal((await ballast.setAllowance(account, allowance)).effect.unchanged, true);
+});
+
 test("lists fetch their pages, in both directions", async () => {
   const account = await funded("paged-0");
   await Promise.all([1, 2, 3, 4].map((n) => funded(`paged-${n}`)));

@@ -8,7 +8,7 @@ from contextlib import suppress
 from typing import Any
 
 from ._loop import change, run
-from ._pages import AsyncPages, Pages
+from ._pages import AsyncPages, Pages, join_pages
 from ._session import AroundCall, Session, Settings, checked_id
 from ._token import Token
 from ._wire import Fields, Route
@@ -67,6 +67,8 @@ class Client:
         return await self._session().call(route, fields)
 
     async def _result(self, route: Route, fields: Fields) -> Any:
+        if route.joins_pages:
+            return await join_pages(self._answer, route, fields)
         answer = await self._answer(route, fields)
         return getattr(answer, route.field) if route.field else answer
 

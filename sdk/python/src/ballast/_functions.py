@@ -51,6 +51,7 @@ __all__ = [
     "list_grants",
     "list_holds",
     "list_ledgers",
+    "list_refusals",
     "list_spenders",
     "list_top_ups",
     "meter",
@@ -106,6 +107,7 @@ get_usage = default.get_usage
 list_spenders = default.list_spenders
 get_activity = default.get_activity
 get_refusals = default.get_refusals
+list_refusals = default.list_refusals
 list_holds = default.list_holds
 list_grants = default.list_grants
 set_allowance = default.set_allowance

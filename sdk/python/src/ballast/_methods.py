@@ -40,6 +40,7 @@ GET_USAGE = Route("get_usage", "GET", "/v1/accounts/{account}/usage", types.GetU
 LIST_SPENDERS = Route("list_spenders", "GET", "/v1/accounts/{account}/spenders", types.ListSpendersAnswer, field="spenders")
 GET_ACTIVITY = Route("get_activity", "GET", "/v1/accounts/{account}/activity", types.Activity, field="events")
 GET_REFUSALS = Route("get_refusals", "GET", "/v1/accounts/{account}/refusals", types.GetRefusalsAnswer, field="refusals")
+LIST_REFUSALS = Route("list_refusals", "GET", "/v1/accounts/{account}/refusals", types.GetRefusalsAnswer, field="refusals")
 LIST_HOLDS = Route("list_holds", "GET", "/v1/accounts/{account}/holds", types.ListHoldsAnswer, field="holds")
 LIST_GRANTS = Route("list_grants", "GET", "/v1/accounts/{account}/grants", types.ListGrantsAnswer, field="grants")
 SET_ALLOWANCE = Route("set_allowance", "POST", "/v1/accounts/{account}/allowance", types.AppliedSetting, has_id=True, batched=True)
@@ -68,7 +69,7 @@ EXTEND_GRANT = Route("extend_grant", "POST", "/v1/grants/{grant}/extend", types.
 REVOKE_GRANT = Route("revoke_grant", "POST", "/v1/grants/{grant}/revoke", types.AppliedSetting, has_id=True, batched=True)
 GET_OPERATION = Route("get_operation", "GET", "/v1/operations/{id}", types.GetOperationAnswer)
 GET_ENTRY = Route("get_entry", "GET", "/v1/entries/{sequence}", types.GetEntryAnswer, field="entry")
-FIND = Route("find", "GET", "/v1/find", types.FindEntriesAnswer)
+FIND = Route("find", "GET", "/v1/find", types.FindEntriesAnswer, joins_pages=True)
 LIST_TOP_UPS = Route("list_top_ups", "GET", "/v1/top-ups", types.ListTopUpsAnswer, field="top_ups")
 GET_TOP_UP = Route("get_top_up", "GET", "/v1/top-ups/{id}", types.GetTopUpAnswer, field="top_up")
 LEASE_TOP_UPS = Route("lease_top_ups", "POST", "/v1/top-ups/lease", types.LeaseTopUpsAnswer, field="top_ups")
@@ -132,7 +133,7 @@ class Methods(Caller):
         return self._call(SET_FROZEN, {"account": account, "frozen": frozen, **options})
 
     def set_caps(self, account: str, **options: Unpack[params.SetCapsOptions]) -> types.AppliedSetting:
-        """Replaces an account's caps for all charges, or for a set of codes."""
+        """Replaces an account's caps for all charges, or for a set of codes. With merge, it keeps the others."""
         return self._call(SET_CAPS, {"account": account, **options})
 
     def add_extra(self, account: str, period: str, amount: Amount, **options: Unpack[params.AddExtraOptions]) -> types.AppliedSetting:
@@ -177,8 +178,12 @@ class Methods(Caller):
         return self._pages(GET_ACTIVITY, {"account": account, **options})
 
     def get_refusals(self, account: str, **options: Unpack[params.GetRefusalsOptions]) -> list[types.Refusal]:
-        """Lists an account's newest refused operations."""
+        """Returns an account's newest refused operations. list_refusals has all of them."""
         return self._call(GET_REFUSALS, {"account": account, **options})
+
+    def list_refusals(self, account: str, **options: Unpack[params.ListRefusalsOptions]) -> Pages[types.Refusal, types.GetRefusalsAnswer]:
+        """Lists an account's refused operations, newest first, a page at a time."""
+        return self._pages(LIST_REFUSALS, {"account": account, **options})
 
     def list_holds(self, account: str, **options: Unpack[params.ListHoldsOptions]) -> Pages[types.HoldRecord, types.ListHoldsAnswer]:
         """Lists an account's open holds, a page at a time."""
@@ -189,7 +194,7 @@ class Methods(Caller):
         return self._pages(LIST_GRANTS, {"account": account, **options})
 
     def set_allowance(self, account: str, **options: Unpack[params.SetAllowanceOptions]) -> types.AppliedSetting:
-        """Sets, replaces or ends an allowance of an account."""
+        """Sets, replaces or ends an allowance of an account. With merge, it keeps the terms that you leave out."""
         return self._call(SET_ALLOWANCE, {"account": account, **options})
 
     def get_allowance(self, account: str, **options: Unpack[params.GetAllowanceOptions]) -> types.GetAllowanceAnswer:
@@ -201,7 +206,7 @@ class Methods(Caller):
         return self._call(LIST_ALLOWANCES, {"account": account, **options})
 
     def set_top_up_policy(self, account: str, **options: Unpack[params.SetTopUpPolicyOptions]) -> types.AppliedSetting:
-        """Sets or removes an account's top-up policy."""
+        """Sets or removes an account's top-up policy. With merge, it keeps the terms that you leave out."""
         return self._call(SET_TOP_UP_POLICY, {"account": account, **options})
 
     def get_top_up_policy(self, account: str, **options: Unpack[params.GetTopUpPolicyOptions]) -> types.GetTopUpPolicyAnswer:
@@ -293,7 +298,7 @@ class Methods(Caller):
         return self._call(GET_ENTRY, {"sequence": sequence, **options})
 
     def find(self, text: str, **options: Unpack[params.FindOptions]) -> types.FindEntriesAnswer:
-        """Finds entries and refusals by operation id or reference."""
+        """Finds all entries and refusals with an operation id or reference."""
         return self._call(FIND, {"text": text, **options})
 
     def list_top_ups(self, **options: Unpack[params.ListTopUpsOptions]) -> Pages[types.TopUpRecord, types.ListTopUpsAnswer]:
@@ -379,7 +384,7 @@ class AsyncMethods(AsyncCaller):
         return await self._call(SET_FROZEN, {"account": account, "frozen": frozen, **options})
 
     async def set_caps(self, account: str, **options: Unpack[params.SetCapsOptions]) -> types.AppliedSetting:
-        """Replaces an account's caps for all charges, or for a set of codes."""
+        """Replaces an account's caps for all charges, or for a set of codes. With merge, it keeps the others."""
         return await self._call(SET_CAPS, {"account": account, **options})
 
     async def add_extra(self, account: str, period: str, amount: Amount, **options: Unpack[params.AddExtraOptions]) -> types.AppliedSetting:
@@ -424,8 +429,12 @@ class AsyncMethods(AsyncCaller):
         return self._pages(GET_ACTIVITY, {"account": account, **options})
 
     async def get_refusals(self, account: str, **options: Unpack[params.GetRefusalsOptions]) -> list[types.Refusal]:
-        """Lists an account's newest refused operations."""
+        """Returns an account's newest refused operations. list_refusals has all of them."""
         return await self._call(GET_REFUSALS, {"account": account, **options})
+
+    def list_refusals(self, account: str, **options: Unpack[params.ListRefusalsOptions]) -> AsyncPages[types.Refusal, types.GetRefusalsAnswer]:
+        """Lists an account's refused operations, newest first, a page at a time."""
+        return self._pages(LIST_REFUSALS, {"account": account, **options})
 
     def list_holds(self, account: str, **options: Unpack[params.ListHoldsOptions]) -> AsyncPages[types.HoldRecord, types.ListHoldsAnswer]:
         """Lists an account's open holds, a page at a time."""
@@ -436,7 +445,7 @@ class AsyncMethods(AsyncCaller):
         return self._pages(LIST_GRANTS, {"account": account, **options})
 
     async def set_allowance(self, account: str, **options: Unpack[params.SetAllowanceOptions]) -> types.AppliedSetting:
-        """Sets, replaces or ends an allowance of an account."""
+        """Sets, replaces or ends an allowance of an account. With merge, it keeps the terms that you leave out."""
         return await self._call(SET_ALLOWANCE, {"account": account, **options})
 
     async def get_allowance(self, account: str, **options: Unpack[params.GetAllowanceOptions]) -> types.GetAllowanceAnswer:
@@ -448,7 +457,7 @@ class AsyncMethods(AsyncCaller):
         return await self._call(LIST_ALLOWANCES, {"account": account, **options})
 
     async def set_top_up_policy(self, account: str, **options: Unpack[params.SetTopUpPolicyOptions]) -> types.AppliedSetting:
-        """Sets or removes an account's top-up policy."""
+        """Sets or removes an account's top-up policy. With merge, it keeps the terms that you leave out."""
         return await self._call(SET_TOP_UP_POLICY, {"account": account, **options})
 
     async def get_top_up_policy(self, account: str, **options: Unpack[params.GetTopUpPolicyOptions]) -> types.GetTopUpPolicyAnswer:
@@ -540,7 +549,7 @@ class AsyncMethods(AsyncCaller):
         return await self._call(GET_ENTRY, {"sequence": sequence, **options})
 
     async def find(self, text: str, **options: Unpack[params.FindOptions]) -> types.FindEntriesAnswer:
-        """Finds entries and refusals by operation id or reference."""
+        """Finds all entries and refusals with an operation id or reference."""
         return await self._call(FIND, {"text": text, **options})
 
     def list_top_ups(self, **options: Unpack[params.ListTopUpsOptions]) -> AsyncPages[types.TopUpRecord, types.ListTopUpsAnswer]:

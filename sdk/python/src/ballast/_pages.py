@@ -11,6 +11,22 @@ Item = TypeVar("Item")
 Page = TypeVar("Page", bound=Record)
 
 
+async def join_pages(call: Callable[[Route, Fields], Awaitable[Record]], route: Route, fields: Fields) -> Record:
+    """Returns the entries and refusals of all pages of a search as one answer."""
+    fields = fields | {"page_size": fields.get("page_size") or 1000}
+    entries: list[Fields] = []
+    refusals: list[Fields] = []
+    incomplete = False
+    while True:
+        page = (await call(route, fields)).to_dict()
+        entries += page["entries"]
+        refusals += page["refusals"]
+        incomplete = incomplete or page["incomplete"]
+        if not page.get("next_page_token"):
+            return route.answer(page | {"entries": entries, "refusals": refusals, "incomplete": incomplete})
+        fields["page_token"] = page["next_page_token"]
+
+
 class _Pages(Generic[Item, Page]):
     page: Page
     """The newest page that was fetched, with the fields that stand beside its items."""

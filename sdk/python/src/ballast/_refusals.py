@@ -10,11 +10,13 @@ __all__ = [
     "AccountClosedError",
     "AccountExistsError",
     "AccountFrozenError",
+    "AllowanceOffError",
     "AlreadyReversedError",
     "BalanceOverflowError",
     "BoundExceededError",
     "CeilingExceededError",
     "ConflictError",
+    "ConflictingTermsError",
     "CurrencyMismatchError",
     "DailyLimitExceededError",
     "EntryExpiredError",
@@ -32,6 +34,7 @@ __all__ = [
     "HoldExpiredError",
     "HoldReservedError",
     "HoldVoidedError",
+    "IncompleteTermsError",
     "InsufficientFundsError",
     "LedgerExistsError",
     "LedgerMismatchError",
@@ -283,3 +286,15 @@ class DailyLimitExceededError(RefusedError):
 
 class HoldReservedError(RefusedError):
     code = "hold_reserved"
+
+
+class AllowanceOffError(RefusedError):
+    code = "allowance_off"
+
+
+class IncompleteTermsError(RefusedError):
+    code = "incomplete_terms"
+
+
+class ConflictingTermsError(RefusedError):
+    code = "conflicting_terms"

@@ -185,6 +185,7 @@ class Route:
     field: str | None = None
     has_id: bool = False
     batched: bool = False
+    joins_pages: bool = False
 
     def encode(self, fields: Fields) -> tuple[str, bytes]:
         """Returns the request's path with its query, and its body."""

@@ -284,6 +284,9 @@ class SetCapsOptions(TypedDict, total=False):
     """Up to 8 codes, each by a name or its number: these caps count and refuse only charges with one of them. Each set
     of codes has its own list, and an account has up to 8 caps in all its lists. Empty: the list for all charges. Needs
     cluster version 4."""
+    merge: bool
+    """Keep the list's caps for other windows and periods, and the alerts of a calendar cap that names none. A cap for a
+    new period gets the zone of the others. Needs cluster version 7."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -438,6 +441,8 @@ class GetStatementOptions(TypedDict, total=False):
     capture or a refund without a code counts under that of its hold or charge."""
     reference: str
     """Only entries with exactly this reference."""
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused"]]
+    """Only entries of these kinds. It needs cluster version 7, because older members ignore it."""
 
 
 class GetPastBalanceOptions(TypedDict, total=False):
@@ -510,6 +515,19 @@ class GetRefusalsOptions(TypedDict, total=False):
 
     consistency: Literal["linearizable", "stale"]
     """How fresh the answer must be."""
+    page_size: int
+    """1 to 1,000; 0: 20."""
+
+
+class ListRefusalsOptions(TypedDict, total=False):
+    """The options of list_refusals."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+    page_size: int
+    """1 to 1,000; 0: 20."""
+    page_token: str
+    """From the previous page. Empty: the first."""
 
 
 class ListHoldsOptions(TypedDict, total=False):
@@ -542,7 +560,8 @@ class SetAllowanceOptions(TypedDict, total=False):
 
     off: bool
     """Ends the allowance when the present period has run out, or at once with `prorate`, which then needs cluster
-    version 5. No other field except `account` and `name` may be set."""
+    version 5. No other field except `account` and `name` may be set, unless you send back all that a read has
+    returned."""
     amount: Amount
     """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
     every: str
@@ -588,6 +607,14 @@ class SetAllowanceOptions(TypedDict, total=False):
     prorate: bool
     """Put `amount` and `price` in force for the rest of the present period, and book the difference at once. With other
     periods, the old plan ends so. The answer's `effect` has the money to charge or refund. Not together with `now`."""
+    merge: bool
+    """Keep the terms that you leave out. An allowance that is off keeps only its codes, its alerts, and its schedule
+    while its last period runs out. This field and the following ones need cluster version 7."""
+    remove: Sequence[str]
+    """With `merge`: the terms to remove, out of "rollover", "times", "priority" and "free"."""
+    keep_off: bool
+    """If the allowance is switched off or has ended, refuse the operation as ALLOWANCE_OFF instead of starting the
+    allowance again."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -651,7 +678,8 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     """The options of set_top_up_policy."""
 
     off: bool
-    """Removes the policy. No other field except `account` may be set."""
+    """Removes the policy. No other field except `account` may be set, unless you send back all that a read has
+    returned."""
     threshold: Amount
     """An amount, more than 0: a top-up is made when less than this is available. A decimal of the ledger, such as
     "5.00"."""
@@ -693,6 +721,12 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     resume: bool
     """Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a paused policy stays
     paused. Needs cluster version 4."""
+    merge: bool
+    """Keep the terms that you leave out. `amount` and `target` replace each other. If the account has no policy,
+    `back_off` is 1 hour and `key_lifetime` 23 hours. Needs cluster version 7."""
+    remove: Sequence[str]
+    """With `merge`: the terms to remove, by the names of their fields. A policy cannot be without `threshold`, or
+    without both `amount` and `target`."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1318,6 +1352,9 @@ class OperationSetVelocity(TypedDict, total=False):
     """Up to 8 codes, each by a name or its number: these caps count and refuse only charges with one of them. Each set
     of codes has its own list, and an account has up to 8 caps in all its lists. Empty: the list for all charges. Needs
     cluster version 4."""
+    merge: bool
+    """Keep the list's caps for other windows and periods, and the alerts of a calendar cap that names none. A cap for a
+    new period gets the zone of the others. Needs cluster version 7."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1619,7 +1656,8 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     account: str
     """The account to top up."""
     off: bool
-    """Removes the policy. No other field except `account` may be set."""
+    """Removes the policy. No other field except `account` may be set, unless you send back all that a read has
+    returned."""
     threshold: Amount
     """An amount, more than 0: a top-up is made when less than this is available. A decimal of the ledger, such as
     "5.00"."""
@@ -1661,6 +1699,12 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     resume: bool
     """Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a paused policy stays
     paused. Needs cluster version 4."""
+    merge: bool
+    """Keep the terms that you leave out. `amount` and `target` replace each other. If the account has no policy,
+    `back_off` is 1 hour and `key_lifetime` 23 hours. Needs cluster version 7."""
+    remove: Sequence[str]
+    """With `merge`: the terms to remove, by the names of their fields. A policy cannot be without `threshold`, or
+    without both `amount` and `target`."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1836,7 +1880,8 @@ class OperationSetAllowance(TypedDict, total=False):
     """The account."""
     off: bool
     """Ends the allowance when the present period has run out, or at once with `prorate`, which then needs cluster
-    version 5. No other field except `account` and `name` may be set."""
+    version 5. No other field except `account` and `name` may be set, unless you send back all that a read has
+    returned."""
     amount: Amount
     """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
     every: str
@@ -1882,6 +1927,14 @@ class OperationSetAllowance(TypedDict, total=False):
     prorate: bool
     """Put `amount` and `price` in force for the rest of the present period, and book the difference at once. With other
     periods, the old plan ends so. The answer's `effect` has the money to charge or refund. Not together with `now`."""
+    merge: bool
+    """Keep the terms that you leave out. An allowance that is off keeps only its codes, its alerts, and its schedule
+    while its last period runs out. This field and the following ones need cluster version 7."""
+    remove: Sequence[str]
+    """With `merge`: the terms to remove, out of "rollover", "times", "priority" and "free"."""
+    keep_off: bool
+    """If the allowance is switched off or has ended, refuse the operation as ALLOWANCE_OFF instead of starting the
+    allowance again."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -2382,6 +2435,10 @@ class FindOptions(TypedDict, total=False):
 
     consistency: Literal["linearizable", "stale"]
     """How fresh the answer must be."""
+    page_size: int
+    """The most entries, and the most refusals, on a page: 1 to 1,000. 0: 100 entries and 20 refusals."""
+    page_token: str
+    """From the previous page. Empty: the first."""
 
 
 class ListTopUpsOptions(TypedDict, total=False):

@@ -17,7 +17,8 @@ class CreditChange(Record):
     granted_units: int | None
     """`granted` in minor units: a whole number."""
     revoked: Decimal | None
-    """Credit that was taken back. Absent: none. A decimal of the ledger, such as "5.00"."""
+    """Credit that was taken back. From cluster version 7 on, that includes the credit of a grant that had not started.
+    Absent: none. A decimal of the ledger, such as "5.00"."""
     revoked_units: int | None
     """`revoked` in minor units: a whole number."""
     charge: Decimal | None
@@ -61,6 +62,15 @@ class Effect(Record):
     next_grant_at: datetime | None
     """If an allowance's terms granted no credit: when its next grant comes. Absent if none will come, and before
     cluster version 6."""
+    expired: Decimal | None
+    """After a refund, a reversal, a void or a capture: credit that went back to grants that have ended, and expired at
+    once. An amount. Absent if none did, and before cluster version 7. A decimal of the ledger, such as "5.00"."""
+    expired_units: int | None
+    """`expired` in minor units: a whole number."""
+    removed: list[str]
+    """The terms that the operation has removed or reset to their defaults, such as "free" or "sum_cap". A cap is named
+    by its period or window, such as "month" or "1h0m0s", and its alerts as in "month.alerts". Empty before cluster
+    version 7."""
 
 
 class Applied(Record):
@@ -568,8 +578,8 @@ class Account(Record):
     ceiling_units: int | None
     """`ceiling` in minor units: a whole number."""
     available: Decimal
-    """posted - held - restricted - floor: what any debit may take, limited to the range of int64. A decimal of the
-    ledger, such as "5.00"."""
+    """posted - held - restricted - floor, limited to the range of int64. It ignores the account's own freeze and caps:
+    for what a debit may take now, read the budget's `spendable`. A decimal of the ledger, such as "5.00"."""
     available_units: int
     """`available` in minor units: a whole number."""
     version: int
@@ -764,7 +774,8 @@ class SetTopUpPolicy(Record):
     account: str
     """The account to top up."""
     off: bool
-    """Removes the policy. No other field except `account` may be set."""
+    """Removes the policy. No other field except `account` may be set, unless you send back all that a read has
+    returned."""
     threshold: Decimal
     """An amount, more than 0: a top-up is made when less than this is available. A decimal of the ledger, such as
     "5.00"."""
@@ -928,7 +939,8 @@ class SetAllowance(Record):
     """The account."""
     off: bool
     """Ends the allowance when the present period has run out, or at once with `prorate`, which then needs cluster
-    version 5. No other field except `account` and `name` may be set."""
+    version 5. No other field except `account` and `name` may be set, unless you send back all that a read has
+    returned."""
     amount: Decimal
     """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
     amount_units: int
@@ -1162,6 +1174,18 @@ class Entry(Record):
     opening_balance: bool | None
     """Present and true if this credit or debit books a balance from another system, and on the reversal of such an
     entry. It is neither a sale nor usage."""
+    inherited_code: int | None
+    """A capture, its overrun or a reversal without a `code`: the code of its hold or charge, under which reports count
+    it. 0 if that has none. Absent for other entries, from members before 0.7.0, and if the member lacks the entry of
+    that hold or charge."""
+    inherited_code_name: str | None
+    """The name that `inherited_code` has now. Absent: it has none."""
+    other_debt: Decimal | None
+    """What a new grant has paid of debt that no charge made, such as an overdraft from a transfer. An amount. It is
+    negative if the refund of that grant brings the debt back. Absent: nothing. A decimal of the ledger, such as
+    "5.00"."""
+    other_debt_units: int | None
+    """`other_debt` in minor units: a whole number."""
 
 
 class GetStatementAnswer(Record):
@@ -1300,6 +1324,10 @@ class Event(Record):
     """The caller's code of the entry."""
     code_name: str | None
     """The name of that code."""
+    inherited_code: int | None
+    """A capture or a refund without a code: that of its hold or charge, under which it counts."""
+    inherited_code_name: str | None
+    """The name of that code."""
     reference: str | None
     """The caller's reference."""
     operation: str | None
@@ -1339,13 +1367,13 @@ class Activity(Record):
     next_page_token: str
     """For the next page. Empty: this was the last."""
     refusals_missing: bool
-    """The cluster is being upgraded, and a member cannot list refusals yet."""
+    """The cluster is being upgraded, and a member cannot list all refusals yet."""
 
 
 class Result(Record):
     """Result is the final answer to one attempt of one operation."""
 
-    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps", "daily_limit_exceeded", "hold_reserved"]
+    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps", "daily_limit_exceeded", "hold_reserved", "allowance_off", "incomplete_terms", "conflicting_terms"]
     """The outcome."""
     replayed: bool
     """True if the operation was answered before this request, and this repeats that answer."""
@@ -1429,8 +1457,11 @@ class GetRefusalsAnswer(Record):
     """GetRefusalsResponse has the refusals."""
 
     refusals: list[Refusal]
-    """At most 20, newest first."""
+    """Newest first."""
     state: ReadState
+    next_page_token: str | None
+    """For the next page. Empty: this was the last. Absent: the member is older than 0.7.0, and has sent the newest 20
+    whatever page you asked for."""
 
 
 class HoldRecord(Record):
@@ -1758,13 +1789,19 @@ class FindEntriesAnswer(Record):
     """FindEntriesResponse has the entries."""
 
     entries: list[Entry]
-    """At most 100, oldest first."""
+    """Oldest first."""
     incomplete: bool
-    """True: this member could not search all of its history, and another one may find more."""
+    """True: this member could not search all of its history, and another one may find more. For a request without
+    `page_size` and `page_token`, it is also true if there is a next page."""
     state: ReadState
     refusals: list[Refusal]
-    """Refused operations, newest first, at most 20. For an operation that was refused with its group, this has the
-    operation that caused that."""
+    """Refused operations, newest first. For an operation that was refused with its group, this has the operation that
+    caused that."""
+    next_page_token: str | None
+    """For the next page. Empty: this was the last. Absent: the member is older than 0.7.0, and has sent the first 100
+    entries and 20 refusals whatever page you asked for."""
+    history_begins: datetime | None
+    """Set if older history has expired, and so was not searched: the log time of the oldest entry that is kept."""
 
 
 class TopUpRecord(Record):
