@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"html/template"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -16,9 +17,6 @@ import (
 	"github.com/ballastdb/ballast/views/activity"
 )
 
-// childrenShown limits the list of the accounts below one.
-const childrenShown = 20
-
 // credit is the part of the customer's page about grants, allowances and budgets.
 type credit struct {
 	// Grants have money left, held or still to come, in the order in which they are spent.
@@ -28,9 +26,10 @@ type credit struct {
 	// Ancestors are the accounts above this one, the root first.
 	Ancestors []*ballastv1.Account
 	// Budgets are the caps of this account, then those of its ancestors.
-	Budgets      []budget
-	Children     []*ballastv1.Account
-	MoreChildren bool
+	Budgets  []budget
+	Children []*ballastv1.Account
+	// MoreChildren is the address of the page with the next of them, if there are more.
+	MoreChildren string
 }
 
 // budget is a cap with its use, in minor units.
@@ -104,16 +103,11 @@ func (v *pageRequest) readAncestors(page *credit, account string) error {
 }
 
 func (v *pageRequest) readChildren(page *credit, account string) error {
-	for child, err := range v.client.ListChildren(v.ctx, account, append(v.read(), client.WithPageSize(childrenShown+1))...) {
-		if err != nil {
-			return err
-		}
-		if page.MoreChildren = len(page.Children) == childrenShown; page.MoreChildren {
-			break
-		}
-		page.Children = append(page.Children, child)
-	}
-	return nil
+	part, err := readPart(v, "children", func(options ...client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
+		return v.client.ListChildren(v.ctx, account, options...)
+	})
+	page.Children, page.MoreChildren = part.Items, part.Next
+	return err
 }
 
 func budgetsOf(account *ballastv1.Account) (all []budget) {

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"iter"
 	"net/http"
 	"slices"
 	"strconv"
@@ -10,9 +11,6 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
-
-// holdsShown limits the list of open holds.
-const holdsShown = 20
 
 // customer is the content of the page about a customer.
 type customer struct {
@@ -25,12 +23,13 @@ type customer struct {
 	// Acts means that the page offers actions.
 	Acts bool
 	// Found is what led here, if the user did not search for the account's id.
-	Found     *matches
-	Done      *receipt
-	Usage     *usage
-	Codes     client.Codes
-	Holds     []openHold
-	MoreHolds bool
+	Found *matches
+	Done  *receipt
+	Usage *usage
+	Codes client.Codes
+	Holds []openHold
+	// MoreHolds is the address of the page with older holds, if there are any.
+	MoreHolds string
 }
 
 // openHold is a hold with the reference of its first entry.
@@ -125,17 +124,15 @@ func (v *pageRequest) readHolds(page *customer) error {
 	if page.Payer().GetHeld() == 0 {
 		return nil
 	}
-	for hold, err := range v.client.ListHolds(v.ctx, page.Account.GetId(), v.read(client.WithPageSize(holdsShown+1))...) {
-		if err != nil {
-			return err
-		}
-		if page.MoreHolds = len(page.Holds) == holdsShown; page.MoreHolds {
-			break
-		}
+	part, err := readPart(v, "holds", func(options ...client.ReadOption) iter.Seq2[*ballastv1.HoldRecord, error] {
+		return v.client.ListHolds(v.ctx, page.Account.GetId(), options...)
+	})
+	page.MoreHolds = part.Next
+	for _, hold := range part.Items {
 		first, _ := v.client.Entry(v.ctx, hold.GetFirstSequence(), client.Stale()) // without it, the hold's id is shown
 		page.Holds = append(page.Holds, openHold{hold, cmp.Or(first.GetReference(), hold.GetId())})
 	}
-	return nil
+	return err
 }
 
 // Payer returns the account that has the money.

@@ -77,7 +77,7 @@ func (f filter) Narrowed() bool { return f.Code+f.Text+f.From+f.To != "" }
 func (f filter) endsAt(e *activity.Event) bool { return e.At < f.from }
 
 func (f filter) matches(r *row) bool {
-	if !f.kind.matches(r) || f.Code != "" && (r.Refused() || r.coded.GetCode() != f.code) {
+	if code, _ := activity.EffectiveCode(r.coded); !f.kind.matches(r) || f.Code != "" && (r.Refused() || code != f.code) {
 		return false
 	}
 	texts := []string{r.Reference, r.Operation, r.Hold.GetReference(), r.Hold.GetOperationId()}

@@ -42,7 +42,7 @@ func rowsOf(events []*activity.Event, account string) []*row {
 		case id != "":
 			r.Hold, continued[id] = holds[id], continued[id] || !r.onlyHolds()
 		}
-		if e.GetCode() == 0 {
+		if codeOf(e) == "" { // a member before 0.7.0 sends no inherited code
 			r.coded = cmp.Or(r.Hold, codes[e.GetReversedSequence()])
 		}
 		if capture != nil && e.GetSequence() == capture.Sequence+1 { // the amount above the hold
@@ -194,10 +194,11 @@ func readable(id string) string {
 func (r *row) Code() string { return codeOf(r.coded) }
 
 func codeOf(e *ballastv1.Entry) string {
-	if e.GetCode() == 0 {
+	code, name := activity.EffectiveCode(e)
+	if code == 0 {
 		return ""
 	}
-	return cmp.Or(e.GetCodeName(), fmt.Sprint("code ", e.GetCode()))
+	return cmp.Or(name, fmt.Sprint("code ", code))
 }
 
 // Duplicate reports whether the event is a likely duplicate that was not refunded.

@@ -2,6 +2,7 @@ package console
 
 import (
 	"errors"
+	"iter"
 	"net/http"
 	"slices"
 	"strconv"
@@ -13,8 +14,8 @@ import (
 	"github.com/ballastdb/ballast/views/activity"
 )
 
-// accountsShown limits a list of accounts.
-const accountsShown = 20
+// matchesShown is the most entries, and the most refusals, on a page of what a search has found.
+const matchesShown = 100
 
 // matches is what a search has found.
 type matches struct {
@@ -26,8 +27,12 @@ type matches struct {
 	// Accounts have ids that start like the query. Similar means that only a part of it matches.
 	Accounts []*ballastv1.Account
 	Similar  bool
+	// More is the address of the next page of any of these lists. It is empty on the last one.
+	More string
 	// Partly means that this member could not search its whole history.
 	Partly bool
+	// HistoryBegins is set if older entries have expired, Unix nanoseconds.
+	HistoryBegins int64
 }
 
 // search finds an account by its id, an operation id, a reference, or an entry number such as #17.
@@ -97,11 +102,17 @@ func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
 }
 
 func (v *pageRequest) findEntries(found *matches) error {
-	answer, err := v.client.Find(v.ctx, found.Query, v.read()...)
+	answer, err := v.client.FindPage(v.ctx, found.Query, v.r.FormValue("page"), v.read(client.WithPageSize(matchesShown))...)
 	if err != nil {
 		return err
 	}
 	found.Entries, found.Refusals, found.Partly = answer.Entries, answer.Refusals, !answer.Whole
+	if answer.Next != "" {
+		found.More = address(customerPath, "q", found.Query, "page", answer.Next)
+	}
+	if !answer.HistoryBegins.IsZero() {
+		found.HistoryBegins = answer.HistoryBegins.UnixNano()
+	}
 	digits, numbered := strings.CutPrefix(found.Query, "#")
 	sequence, _ := strconv.ParseUint(digits, 10, 64)
 	if !numbered || sequence == 0 {
@@ -133,23 +144,16 @@ func (v *pageRequest) guess(found *matches) error {
 
 // listAccounts lists accounts whose ids start with prefix.
 func (v *pageRequest) listAccounts(found *matches, prefix string) error {
-	for account, err := range v.client.ListAccounts(v.ctx, client.Filter{Prefix: prefix}, v.read(client.WithPageSize(accountsShown))...) {
-		var said *client.StatusError
-		if errors.Is(err, client.ErrInvalid) || errors.As(err, &said) && !errors.Is(err, client.ErrUnavailable) {
-			return nil // no id can start with this text, or the user may not list accounts
-		}
-		if err != nil {
-			return err
-		}
-		if found.Accounts = append(found.Accounts, account); found.Full() {
-			break
-		}
+	part, err := readPart(v, "accounts", func(options ...client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
+		return v.client.ListAccounts(v.ctx, client.Filter{Prefix: prefix}, options...)
+	})
+	var said *client.StatusError
+	if errors.Is(err, client.ErrInvalid) || errors.As(err, &said) && !errors.Is(err, client.ErrUnavailable) {
+		return nil // no id can start with this text, or the user may not list accounts
 	}
-	return nil
+	found.Accounts, found.More = part.Items, part.Next
+	return err
 }
-
-// Full reports whether there may be more accounts.
-func (m *matches) Full() bool { return len(m.Accounts) == accountsShown }
 
 // Owner returns the account that an entry is about.
 func (*matches) Owner(e *ballastv1.Entry) string { return activity.AccountOf(e) }

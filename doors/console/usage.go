@@ -80,7 +80,7 @@ func (v *pageRequest) topSpenders(ctx context.Context, page *customer, shown per
 			break
 		}
 	}
-	if !page.MoreChildren && !slices.ContainsFunc(top, func(s *ballastv1.Spender) bool { return s.GetParent() != id }) {
+	if page.MoreChildren == "" && !slices.ContainsFunc(top, func(s *ballastv1.Spender) bool { return s.GetParent() != id }) {
 		return nil
 	}
 	return top
