@@ -355,6 +355,11 @@ func accountGrid(accounts []*accountView) *render.Grid {
 		{Name: "caps", Show: shortWindows, Wide: !any(func(v *accountView) bool { return len(v.Caps)+len(v.CalendarCaps)+len(v.CodeCaps) > 0 })},
 		{Name: "low_balance", Right: true, Wide: !any(func(v *accountView) bool { return v.LowBalance != "" })},
 	}}
+	if any(func(v *accountView) bool {
+		return slices.Contains(v.Flags, "closed") || slices.Contains(v.Flags, "frozen")
+	}) {
+		g.Columns[slices.IndexFunc(g.Columns, func(c render.Column) bool { return c.Name == "flags" })].Drop = 0
+	}
 	for _, v := range accounts {
 		// A ledger's own accounts have no floor. JSON has the lowest possible number instead, which
 		// means nothing to people. So the cell stays empty.

@@ -74,12 +74,19 @@ func newAccountCapCommand(a *cli.App) *cobra.Command {
 			}
 			return applyAndSubmit(ctx, a, c, &flags, client.NewAddExtra(args[0], extra), of(account))
 		}
-		caps, kept, err := terms.merge(cmd.Flags(), args[1:], account, capsOf(list, flags.firstEntry(ctx, c)))
+		present := capsOf(list, flags.firstEntry(ctx, c))
+		named, err := terms.read(cmd.Flags(), args[1:], account, present)
 		if err != nil {
 			return err
 		}
-		caps.Only = only
-		if err := applyAndSubmit(ctx, a, c, &flags, client.NewSetCaps(args[0], caps), of(account)); err != nil {
+		named.Only = only
+		var kept []string
+		if terms.off || terms.replace {
+			err = applyAndSubmit(ctx, a, c, &flags, client.NewSetCaps(args[0], named), of(account))
+		} else {
+			kept, err = addCaps(ctx, a, c, &flags, cmd.Flags(), account, present, named)
+		}
+		if err != nil {
 			return err
 		}
 		tellMinutes(a, args[1:])
@@ -156,20 +163,19 @@ func (f *capFlags) readExtra(only []string, d denomination) (extra client.Extra,
 	return extra, err
 }
 
-// merge returns the list that the command asks for, and in words the caps that it keeps unnamed.
-func (f *capFlags) merge(
-	flags *pflag.FlagSet, texts []string, account *ballastv1.Account, present client.Caps,
-) (caps client.Caps, kept []string, err error) {
-	named, err := f.read(flags, texts, account, present)
-	if err != nil || f.off || f.replace {
-		return named, nil, err
-	}
-	caps, kept = mergeCaps(present, named, of(account))
+// addCaps sets the named caps of a list, and returns in words the present ones that it keeps.
+func addCaps(
+	ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, given *pflag.FlagSet, account *ballastv1.Account,
+	present, named client.Caps,
+) (kept []string, _ error) {
+	id := account.GetId()
+	caps, kept := mergeCaps(present, named, of(account))
 	if len(kept) > 0 && (len(caps.Rolling) > limits.Caps || len(caps.Rolling)+len(caps.Calendar) > limits.AllCaps) {
-		err = cli.Usagef("Nothing was changed. Account %q also has %s, and the limit is four caps, of which at most two can be rolling. "+
-			"List all the caps that you want, and add --replace.", account.GetId(), strings.Join(kept, " "))
+		return nil, cli.Usagef("Nothing was changed. Account %q also has %s, and the limit is four caps, of which at most two can be "+
+			"rolling. List all the caps that you want, and add --replace.", id, strings.Join(kept, " "))
 	}
-	return caps, kept, err
+	caps.Only = named.Only
+	return kept, submitTerms(ctx, a, c, flags, mergeCapsOf(id, named, given), client.NewSetCaps(id, caps), of(account))
 }
 
 // read parses caps such as 10.00/day and 100.00/1h.

@@ -20,7 +20,9 @@ type spenderView struct {
 
 type spenderList struct {
 	Spenders []spenderView `json:"spenders"`
-	Read     *readView     `json:"read,omitempty"`
+	// More means that --limit has left some out.
+	More bool      `json:"more"`
+	Read *readView `json:"read,omitempty"`
 }
 
 func newAccountSpendersCommand(a *cli.App) *cobra.Command {
@@ -46,15 +48,20 @@ func newAccountSpendersCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return accountError(err, args[0])
 			}
+			if list.More = limit > 0 && uint(len(list.Spenders)) == limit; list.More {
+				break
+			}
 			v := spenderView{Account: spender.GetAccount(), Parent: spender.GetParent()}
 			v.Spent, v.SpentUnits = denomination{scale: spender.GetScale()}.withUnits(spender.GetSpent())
 			g.Add(v.Account, v.Parent, v.Spent)
-			if list.Spenders = append(list.Spenders, v); uint(len(list.Spenders)) == limit {
-				break
-			}
+			list.Spenders = append(list.Spenders, v)
 		}
 		list.Read = read.viewIfStale()
-		return read.write(a, g, list)
+		if err := read.write(a, g, list); err != nil || !list.More {
+			return err
+		}
+		a.Note("More accounts have spent. To see all of them, leave out --limit.")
+		return nil
 	})
 	when.addFlags(cmd.Flags(), "what was spent in")
 	when.addBounds(cmd.Flags())

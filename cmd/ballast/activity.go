@@ -27,13 +27,18 @@ import (
 type activityView struct {
 	*accountView
 	Events []*activity.Event `json:"events"`
-	Read   *readView         `json:"read,omitempty"`
-	parent string
+	// NextPage is the value of --page for older events. It is empty if there are none.
+	NextPage string `json:"next_page"`
+	// RefusalsMissing means that a member is too old to list all refusals.
+	RefusalsMissing bool      `json:"refusals_missing,omitempty"`
+	Read            *readView `json:"read,omitempty"`
+	parent          string
 }
 
 func newAccountActivityCommand(a *cli.App) *cobra.Command {
 	var read readFlags
-	var limit int
+	var part activity.Range
+	var token string
 	cmd := &cobra.Command{
 		Use:   "activity ACCOUNT",
 		Short: "Show what happened on an account, including refusals",
@@ -43,14 +48,17 @@ func newAccountActivityCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args("ACCOUNT"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		if limit < 1 {
-			return cli.Usagef("--limit %d: it must be 1 or more", limit)
+		if part.Limit < 1 {
+			return cli.Usagef("--limit %d: it must be 1 or more", part.Limit)
+		}
+		if !part.StartAt(token) {
+			return cli.Usagef("--page %q: give the value that the page before has printed", token)
 		}
 		account, err := c.Account(ctx, args[0], read.options()...)
 		if err != nil {
 			return accountError(err, args[0])
 		}
-		page, err := activity.Read(ctx, c, account, activity.Range{Limit: limit}, read.choice()...)
+		page, err := activity.Read(ctx, c, account, part, read.choice()...)
 		if err != nil {
 			return err
 		}
@@ -58,8 +66,12 @@ func newAccountActivityCommand(a *cli.App) *cobra.Command {
 			a.Note("Refusals are missing: a member runs an older version.")
 		}
 		view := &activityView{accountView: viewAccount(account), Events: append([]*activity.Event{}, page.Events...), parent: account.GetParent()}
+		view.NextPage, view.RefusalsMissing = page.NextToken(), page.NoRefusals
 		if read.stale {
 			view.Read = read.view()
+		}
+		if view.NextPage != "" && a.Format != render.JSON {
+			defer a.Note("There are older events: --page %s", view.NextPage)
 		}
 		if a.Format != render.Table {
 			return a.Write(view.grid(), view)
@@ -69,7 +81,8 @@ func newAccountActivityCommand(a *cli.App) *cobra.Command {
 		read.printAge(a)
 		return nil
 	})
-	cmd.Flags().IntVar(&limit, "limit", 20, "at most this many events")
+	cmd.Flags().IntVar(&part.Limit, "limit", 20, "at most this many events")
+	cmd.Flags().Var(cli.NotEmpty(&token), "page", "continue with older events, from the `position` that the page before has printed")
 	read.addFlags(cmd.Flags())
 	return cmd
 }
@@ -109,8 +122,8 @@ func (v *activityView) text(a *cli.App) {
 		} else {
 			parts = entryParts(e)
 		}
-		if e.Code != 0 {
-			parts = append(parts, "code "+client.CodeLabel(e.Code, e.CodeName))
+		if code, name := activity.EffectiveCode(e.Entry); code != 0 {
+			parts = append(parts, "code "+client.CodeLabel(code, name))
 		}
 		if e.Reference != "" {
 			parts = append(parts, "reference "+e.Reference)
@@ -198,6 +211,8 @@ func (v *activityView) grid() *render.Grid {
 		{Name: "code", Right: true},
 		{Name: "code_name"},
 		{Name: "caller"},
+		{Name: "inherited_code", Right: true},
+		{Name: "inherited_code_name"},
 	}}
 	number := func(n uint64) string {
 		if n == 0 {
@@ -207,7 +222,8 @@ func (v *activityView) grid() *render.Grid {
 	}
 	for _, e := range v.Events {
 		g.Add(e.Time, e.What, number(e.Sequence), e.Amount, e.Balance, e.Available, e.Reason, e.Reference, e.Operation,
-			number(e.TwiceOf), number(e.UndoneBy), e.Next, e.Refunded, e.Spender, e.Grant, number(uint64(e.Code)), e.CodeName, e.Caller)
+			number(e.TwiceOf), number(e.UndoneBy), e.Next, e.Refunded, e.Spender, e.Grant, number(uint64(e.Code)), e.CodeName, e.Caller,
+			number(uint64(e.InheritedCode)), e.InheritedCodeName)
 	}
 	return g
 }
@@ -255,7 +271,7 @@ func newFindCommand(a *cli.App) *cobra.Command {
 		Example: "  ballast find invoice-17",
 		Args:    cli.Args("TEXT"),
 	}
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, args []string) error {
 		what, err := c.Find(ctx, args[0], read.options()...)
 		if err != nil {
 			return err
@@ -271,10 +287,10 @@ func newFindCommand(a *cli.App) *cobra.Command {
 			{Name: "operation", Drop: 2},
 			{Name: "caller", Wide: true},
 		}}
-		found, accounts := []foundEntry{}, []string{}
+		found, accounts, isListed := []foundEntry{}, []string{}, map[string]bool{"": true}
 		leadTo := func(account string) {
-			if account != "" && !slices.Contains(accounts, account) {
-				accounts = append(accounts, account)
+			if !isListed[account] {
+				accounts, isListed[account] = append(accounts, account), true
 			}
 		}
 		for _, e := range what.Entries {
@@ -307,12 +323,20 @@ func newFindCommand(a *cli.App) *cobra.Command {
 			a.Note("%s was refused on account %s at %s UTC: %s", subject, f.Account, inSeconds(r.GetTime()), f.Reason)
 		}
 		if len(found) > 0 || a.Format == render.JSON {
-			if err := a.Write(g, map[string]any{"entries": found, "refusals": refused, "accounts": accounts, "whole": what.Whole}); err != nil {
+			view := map[string]any{"entries": found, "refusals": refused, "accounts": accounts, "whole": what.Whole}
+			if !what.HistoryBegins.IsZero() {
+				view["history_begins"] = timetext.Format(what.HistoryBegins.UnixNano())
+			}
+			if err := a.Write(g, view); err != nil {
 				return err
 			}
 		}
 		if !what.Whole {
-			a.Note("This member could not search all of its history. Try again, or ask another member.")
+			a.Note("There may be more: this member could not search all of its history, or is older than 0.7.0. " +
+				"Try again, or ask another member.")
+		}
+		if !what.HistoryBegins.IsZero() {
+			a.Note("Entries before %s have expired, and were not searched.", timetext.Words(what.HistoryBegins.UnixNano()))
 		}
 		for _, account := range accounts {
 			a.Note("Next: ballast account activity %s", cli.ShellWord(account))

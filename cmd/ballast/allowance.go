@@ -27,7 +27,7 @@ func newAllowanceCommand(a *cli.App) *cobra.Command {
 type allowanceFlags struct {
 	every, from, timezone, rollover string
 	times, priority                 uint32
-	free, now, off                  bool
+	free, now, off, keepOff         bool
 	paid                            priceFlags
 	allowanceExtraFlags
 }
@@ -43,6 +43,7 @@ func (f *allowanceFlags) addFlags(flags *pflag.FlagSet) {
 	f.paid.addFlags(flags, "`amount` that the customer pays for each period; 0 removes it")
 	flags.BoolVar(&f.now, "now", false, "grant the difference to a higher amount at once")
 	f.allowanceExtraFlags.addFlags(flags)
+	flags.BoolVar(&f.keepOff, "keep-off", false, "if the allowance is off, do not start it again")
 	flags.BoolVar(&f.off, "off", false, "end it after this period, or with --prorate now")
 }
 
@@ -109,7 +110,7 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		Args: cli.Args("ACCOUNT", "[AMOUNT]"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		if err := cli.Excludes(cmd.Flags(), "off", allowanceTermFlags...); err != nil {
+		if err := cmp.Or(cli.Excludes(cmd.Flags(), "off", allowanceTermFlags...), cli.Excludes(cmd.Flags(), "off", "keep-off")); err != nil {
 			return err
 		}
 		noAmount := onOrOff(args[1:], allowance.off, "AMOUNT", "20.00")
@@ -135,6 +136,9 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		}
 		repeated := flags.firstEntry(ctx, c).GetAllowance()
 		old := cmp.Or(repeated, keptTerms(present))
+		if allowance.keepOff { // the cluster refuses if the allowance is off
+			old = cmp.Or(repeated, present.GetAllowance())
+		}
 		terms, err := allowance.terms(cmd.Flags(), old, d)
 		if err != nil {
 			return err
@@ -159,11 +163,15 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		op := client.NewSetAllowance(args[0], terms, append(options, price)...)
+		op := client.NewSetAllowance(args[0], terms, append(options, price, optionIf(allowance.keepOff, client.WithKeepOff()))...)
 		if terms.Free && op.GetSetAllowance().GetPrice() > 0 {
 			return cli.Usagef("a free allowance cannot have a price: give --free=false with --price")
 		}
-		if err := applyAndSubmit(ctx, a, c, &flags, op, d); err != nil {
+		merge := allowanceTerms.merge(op, cmd.Flags())
+		if len(args) == 1 {
+			merge.GetSetAllowance().Amount = 0
+		}
+		if err := submitTerms(ctx, a, c, &flags, merge, op, d); err != nil {
 			return err
 		}
 		warnOfPriceInUnits(ctx, a, c, op.GetSetAllowance(), d)
@@ -191,6 +199,7 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 	allowance.addFlags(cmd.Flags())
 	flags.addFlags(cmd.Flags())
 	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "reference", "retry-refused")
+	cli.MarkRare(cmd.Flags(), "docs/concepts/allowances.md", "keep-off")
 	return cmd
 }
 

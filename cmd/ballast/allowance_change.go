@@ -166,13 +166,14 @@ func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 		tellRevocation(a, view)
 	case op.GetChargeback() == nil:
 		tellReturnedCredit(a, view.Changes)
+		view.tellLostCredit(a)
 	}
 }
 
 func tellRevocation(a *cli.App, view *operationView) {
 	change := view.Changes[0]
-	if change.Revoked != "" && change.Revoked != view.Amount {
-		a.Note("It revoked %s, including its share of the rollover.", change.Revoked)
+	if change.Revoked != "" && change.Revoked != cmp.Or(view.Revoked, view.Amount) {
+		a.Note("It revoked %s, including its share of the rollover and credit that had not started.", change.Revoked)
 	}
 	if change.Refund != "" {
 		a.Note("%s", change.moneyInWords())

@@ -201,6 +201,7 @@ type appliedView struct {
 	Replayed  bool   `json:"replayed"`
 	Sequence  uint64 `json:"sequence,omitempty"`
 	Refusal   string `json:"refusal,omitempty"`
+	effectView
 }
 
 // applyGroup submits the group and shows the outcome.
@@ -225,6 +226,15 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 		views[i] = appliedView{
 			Line: group[i].number, Operation: ops[i].GetId(), IssuedAt: timetext.Format(ops[i].GetIssuedAt()), Result: opinfo.CodeName(r.GetCode()),
 			Replayed: r.GetReplayed(), Sequence: r.GetSequence(),
+		}
+		if r.GetEffect() != nil && a.Format == render.JSON {
+			e, err := c.Entry(ctx, r.GetSequence()) // for its scale
+			if err != nil {
+				a.Note("Line %d took effect, but what it did could not be read. See: ballast operation get %s", group[i].number,
+					cli.ShellWord(ops[i].GetId()))
+				continue
+			}
+			views[i].effectView = viewEffect(r.GetEffect(), denomination{ledger: e.GetLedger(), scale: e.GetScale()})
 		}
 		if !opinfo.Applied(r) && !opinfo.RefusedWithGroup(r) {
 			views[i].Refusal = client.AsRefusal(ops[i], r).Error()

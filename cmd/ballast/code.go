@@ -194,11 +194,13 @@ func (f *codeFlag) Set(text string) (err error) {
 type statementFilter struct {
 	code      codeFlag
 	reference string
+	kinds     []string
 }
 
 func (f *statementFilter) addFlags(flags *pflag.FlagSet) {
 	flags.Var(&f.code, "code", "only entries with this code, a number or its name; 0: those without one")
 	flags.StringVar(&f.reference, "reference", "", "only entries with exactly this reference `text`")
+	flags.StringArrayVar(&f.kinds, "kind", nil, "only this `kind`, such as debit or reversal; can be repeated")
 }
 
 func (f *statementFilter) apply(flags *pflag.FlagSet, to *client.Stretch) error {
@@ -208,7 +210,11 @@ func (f *statementFilter) apply(flags *pflag.FlagSet, to *client.Stretch) error 
 	if to.Reference = f.reference; flags.Changed("code") {
 		to.Code = f.code.String()
 	}
-	return nil
+	kinds, err := cli.ParseKinds(f.kinds)
+	if len(kinds) > 0 {
+		to.Kinds = new(client.Kinds(kinds))
+	}
+	return err
 }
 
 // readNames reads the names of codes if --code has one. A name belongs to a ledger, so the watch is

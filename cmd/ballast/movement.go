@@ -250,7 +250,7 @@ func (f *reverseFlags) reverse(ctx context.Context, a *cli.App, c *client.Client
 	if err := applyAndSubmit(ctx, a, c, &f.operationFlags, op, d); err != nil {
 		return err
 	}
-	tellUnrefunded(ctx, a, c, op, d)
+	tellOverrun(ctx, a, c, sequence, d)
 	tellPause(ctx, a, c, op)
 	return nil
 }

@@ -107,6 +107,14 @@ func applyAndSubmit(
 // submit sends one operation and shows its outcome.
 func submit(ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, op *ballastv1.Operation, d denomination) error {
 	results, err := c.Submit(ctx, op)
+	return showOutcome(ctx, a, c, flags, op, d, results, err)
+}
+
+// showOutcome shows what Submit has returned for one operation.
+func showOutcome(
+	ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, op *ballastv1.Operation, d denomination,
+	results []*ballastv1.Result, err error,
+) error {
 	if said, is := errors.AsType[*client.StatusError](err); is && errors.Is(err, client.ErrUnknownCode) {
 		return cli.Usagef("Nothing was changed. --%s", strings.TrimPrefix(said.Message, "operations[0]."))
 	}
@@ -233,14 +241,7 @@ type operationView struct {
 	// Revoked is the part taken from a grant that has not started. Amount is then 0.
 	Revoked      string `json:"revoked,omitempty"`
 	RevokedUnits string `json:"revoked_units,omitempty"`
-	// The fields from Changes to NextGrantAt are the answer's effect; absent if it has none.
-	Changes        []*periodChange `json:"changes,omitzero"`
-	Unchanged      bool            `json:"unchanged,omitempty"`
-	Room           string          `json:"room,omitempty"`
-	RoomUnits      string          `json:"room_units,omitempty"`
-	OwedAgain      string          `json:"owed_again,omitempty"`
-	OwedAgainUnits string          `json:"owed_again_units,omitempty"`
-	NextGrantAt    string          `json:"next_grant_at,omitempty"`
+	effectView
 
 	// RefusedBy is the account that a refusal is about, if that is not Account. If an account with
 	// a parent spends, it is the level that refused. Cap is the cap that refused.
@@ -296,7 +297,7 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 		show(opinfo.Amount(op, result), &v.Amount, &v.AmountUnits)
 	}
 	if applied && result.GetAmount() == 0 {
-		v.Revoked, v.RevokedUnits = d.unlessZero(op.GetRevokeGrant().GetAmount())
+		v.Revoked, v.RevokedUnits = d.unlessZero(unstartedCredit(op, result))
 	}
 	switch posted, known := opinfo.Posted(op, result); {
 	case layout == opinfo.TransferResult:
@@ -317,13 +318,7 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 		show(result.GetAvailable(), &v.Available, &v.AvailableUnits)
 		v.Restricted, v.RestrictedUnits = d.unlessZero(result.GetRestricted())
 	}
-	if effect := result.GetEffect(); effect != nil && effect.Room != nil {
-		show(effect.GetRoom(), &v.Room, &v.RoomUnits)
-	} else if effect != nil {
-		v.Changes, v.Unchanged = viewChanges(effect, d), effect.GetUnchanged()
-		v.OwedAgain, v.OwedAgainUnits = d.unlessZero(effect.GetOwedAgain())
-		v.NextGrantAt = timetext.Format(effect.GetNextGrantAt())
-	}
+	v.effectView = viewEffect(result.GetEffect(), d)
 	v.NextAllowanceAt = timetext.Format(result.GetNextAllowanceAt())
 	return v
 }

@@ -49,6 +49,7 @@ type knownView struct {
 	Excess string `json:"excess,omitempty"`
 	// Refunded is the sum of a refund with two entries, of which Entry is the first.
 	Refunded string `json:"refunded,omitempty"`
+	effectView
 	// InGroup means that it was refused in a group. Cause is the operation of that group that was
 	// refused for a reason of its own, if that is another one.
 	InGroup bool          `json:"in_group,omitempty"`
@@ -166,6 +167,7 @@ func viewKnown(id string, answer *ballastv1.GetOperationResponse) *knownView {
 		if e.GetExcess() != 0 {
 			v.Excess = d.format(e.GetExcess())
 		}
+		v.effectView = viewEffect(result.GetEffect(), d)
 		v.denominate(d, result)
 	}
 	v.InGroup = answer.GetInGroup() || opinfo.RefusedWithGroup(result)
@@ -197,6 +199,9 @@ func (v *knownView) denominate(d denomination, result *ballastv1.Result) {
 func (v *knownView) explain(a *cli.App) {
 	if v.Refunded != "" {
 		a.Note("It refunded %s in all: the overrun in this entry, and the capture in a later one.", v.Refunded)
+	}
+	if v.Entry != nil && v.Entry.Kind == "reversal" {
+		v.tellLostCredit(a)
 	}
 	if v.Excess != "" {
 		a.Note("It also took %s above the hold, in entry %d.", v.Excess, v.Sequence+1)
@@ -242,7 +247,7 @@ func (v *knownView) nextForGroup() string {
 // addRefusal adds what only the list of refusals has: the kind and the reference, or the refusal
 // that caused that of a group. If the list cannot be read, they are left out.
 func (v *knownView) addRefusal(ctx context.Context, c *client.Client, result *ballastv1.Result, options ...client.ReadOption) {
-	found, err := c.Find(ctx, v.Operation, options...)
+	found, err := c.FindPage(ctx, v.Operation, "", options...)
 	if err != nil {
 		return
 	}

@@ -37,11 +37,7 @@ func newRefundCommand(a *cli.App) *cobra.Command {
 			}
 			op = client.NewRefundPart(args[0], units)
 		}
-		if err := applyAndSubmit(ctx, a, c, &flags.operationFlags, op, d); err != nil {
-			return err
-		}
-		tellUnrefunded(ctx, a, c, op, d)
-		return nil
+		return applyAndSubmit(ctx, a, c, &flags.operationFlags, op, d)
 	})
 	flags.addFlags(cmd.Flags())
 	cmd.Flags().Lookup("ledger").Hidden = true

@@ -41,8 +41,9 @@ type entryView struct {
 	EventTime       string `json:"event_time"`
 	Code            uint32 `json:"code"`
 	CodeName        string `json:"code_name,omitempty"`
-	Reference       string `json:"reference"`
-	Caller          string `json:"caller,omitempty"`
+	activity.Inherited
+	Reference string `json:"reference"`
+	Caller    string `json:"caller,omitempty"`
 	// Hold is the id of the hold that the entry is about. Remaining is what it still holds
 	// afterwards, and Released what the entry gave back. Held is the change of the total that the
 	// account holds.
@@ -76,6 +77,16 @@ func (v entryView) alertInWords() string {
 		return ""
 	}
 	return fmt.Sprintf("%d%%", v.AlertPercent)
+}
+
+// shownCodeName returns the name of the code under which the entry counts, if that has one.
+func (v entryView) shownCodeName() string { return cmp.Or(v.CodeName, v.InheritedCodeName) }
+
+func (v entryView) inheritedCode() string {
+	if v.InheritedCode == 0 {
+		return ""
+	}
+	return strconv.FormatUint(uint64(v.InheritedCode), 10)
 }
 
 type statementView struct {
@@ -217,10 +228,10 @@ func showStatement(a *cli.App, view *statementView, f *statementFlags) error {
 		a.Note("older entries of %s have expired: the oldest available of all accounts is entry %d of %s",
 			view.Account, view.Oldest, view.OldestTime)
 	}
-	if view.NextBefore > 0 && a.Format == render.Table {
+	if view.NextBefore > 0 && a.Format != render.JSON {
 		a.Note("older entries, if any: --before %d", view.NextBefore)
 	}
-	if view.NextAfter > 0 && a.Format == render.Table {
+	if view.NextAfter > 0 && a.Format != render.JSON {
 		a.Note("newer entries, if any: --after %d", view.NextAfter)
 	}
 	f.read.printAge(a)
@@ -306,7 +317,7 @@ func viewEntry(entry *ballastv1.Entry, account string, d denomination) entryView
 		Allowance:    cmp.Or(entry.GetGrant().GetAllowance(), entry.GetAllowance().GetName(), entry.GetAllowanceAlert().GetName()),
 		AlertPercent: cmp.Or(entry.GetAllowanceAlert().GetPercent(), entry.GetAlert().GetCap().GetAlertPercent()),
 
-		OpeningBalance: entry.GetOpeningBalance(),
+		OpeningBalance: entry.GetOpeningBalance(), Inherited: activity.InheritedBy(entry),
 	}
 	v.Restricted, v.RestrictedUnits = d.unlessZero(side.Restricted)
 	if h := entry.GetHold(); h != nil {
@@ -331,7 +342,7 @@ func (v *statementView) count(field func(entryView) string) (n int) {
 // yieldsToCodes reports whether a table that is too wide leaves a field out before the names of
 // codes: at most half of the entries have it, and no more than have such a name.
 func (v *statementView) yieldsToCodes(field func(entryView) string) bool {
-	return v.count(field) <= min(len(v.Entries)/2, v.count(func(e entryView) string { return e.CodeName }))
+	return v.count(field) <= min(len(v.Entries)/2, v.count(entryView.shownCodeName))
 }
 
 // grid returns the rows. A brief table has room for one time, so it shows that from which each
@@ -343,7 +354,7 @@ func (v *statementView) grid(brief bool) *render.Grid {
 		timeColumn = "time"
 	}
 	codeColumn := render.Column{Name: "code", Right: true, Drop: 2}
-	if brief && has(func(e entryView) string { return e.CodeName }) {
+	if brief && has(entryView.shownCodeName) {
 		codeColumn = render.Column{Name: "code", Drop: 8}
 	}
 	priceColumn := render.Column{Name: "price", Right: true, Wide: true}
@@ -384,7 +395,7 @@ func (v *statementView) grid(brief bool) *render.Grid {
 		at, code := e.LogTime, strconv.FormatUint(uint64(e.Code), 10)
 		kind, price := e.Kind, e.Price
 		if brief {
-			at, code = cmp.Or(e.DueTime, at), cmp.Or(e.CodeName, code)
+			at, code = cmp.Or(e.DueTime, at), cmp.Or(e.shownCodeName(), e.inheritedCode(), code)
 			price = e.inWords()
 		}
 		if brief && e.OpeningBalance && kind != "reversal" {
@@ -402,6 +413,10 @@ func (v *statementView) grid(brief bool) *render.Grid {
 			return "true"
 		}
 		return ""
+	})
+	addColumnIfUsed(g, render.Column{Name: "inherited_code", Right: true, Wide: true}, v.Entries, entryView.inheritedCode)
+	addColumnIfUsed(g, render.Column{Name: "inherited_code_name", Wide: true}, v.Entries, func(e entryView) string {
+		return e.InheritedCodeName
 	})
 	return g
 }

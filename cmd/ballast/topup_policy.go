@@ -254,7 +254,12 @@ func newTopUpPolicyCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := applyAndSubmit(ctx, a, c, &flags, op, d); err != nil {
+		if policy.given(cmd.Flags()) && !policy.replace {
+			err = submitTerms(ctx, a, c, &flags, policyTerms.merge(op, cmd.Flags()), op, d)
+		} else {
+			err = applyAndSubmit(ctx, a, c, &flags, op, d)
+		}
+		if err != nil {
 			return err
 		}
 		if len(policy.kept) > 0 && a.Format == render.Table {

@@ -14,7 +14,7 @@ import (
 // JSON.
 type feedCredit struct {
 	DueTime      string            `json:"due_time,omitempty"`
-	Parts        []activity.Part   `json:"parts,omitempty"`
+	Parts        []feedPart        `json:"parts,omitempty"`
 	Grant        *feedGrant        `json:"grant,omitempty"`
 	Overrun      bool              `json:"overrun,omitempty"`
 	Excess       string            `json:"excess,omitempty"`
@@ -32,6 +32,8 @@ type feedCredit struct {
 	Chargeback     *activity.Chargeback `json:"chargeback,omitempty"`
 	Disputed       string               `json:"disputed,omitempty"`
 	DisputedUnits  string               `json:"disputed_units,omitempty"`
+	OtherDebt      string               `json:"other_debt,omitempty"`
+	OtherDebtUnits string               `json:"other_debt_units,omitempty"`
 	ReversesPayout bool                 `json:"reverses_payout,omitempty"`
 	OpeningBalance bool                 `json:"opening_balance,omitempty"`
 
@@ -40,6 +42,28 @@ type feedCredit struct {
 	CreditRestricted      string              `json:"credit_restricted,omitempty"`
 	CreditRestrictedUnits string              `json:"credit_restricted_units,omitempty"`
 	AllowanceAlert        *feedAllowanceAlert `json:"allowance_alert,omitempty"`
+}
+
+// feedPart is a grant's share in an entry, with all that the entry says about that grant.
+type feedPart struct {
+	activity.Part
+	First        uint64 `json:"first_sequence"`
+	Held         string `json:"held"`
+	HeldUnits    string `json:"held_units"`
+	Waiting      string `json:"waiting,omitempty"`
+	WaitingUnits string `json:"waiting_units,omitempty"`
+	Restricted   bool   `json:"restricted,omitempty"`
+}
+
+func viewFeedParts(e *ballastv1.Entry, d denomination) (parts []feedPart) {
+	for i, part := range activity.PartsOf(e) {
+		p := e.GetParts()[i]
+		v := feedPart{Part: part, First: p.GetFirstSequence(), Restricted: p.GetRestricted()}
+		v.Held, v.HeldUnits = d.withUnits(p.GetHeld())
+		v.Waiting, v.WaitingUnits = d.unlessZero(p.GetWaiting())
+		parts = append(parts, v)
+	}
+	return parts
 }
 
 type feedAllowanceAlert struct {
@@ -83,6 +107,7 @@ type feedAllowance struct {
 	priceView
 	allowanceExtrasView
 	Prorate bool `json:"prorate,omitempty"`
+	Now     bool `json:"now,omitempty"`
 }
 
 type feedCalendarCap struct {
@@ -114,11 +139,12 @@ func viewFeedCredit(e *ballastv1.Entry, d denomination) feedCredit {
 		return one
 	}
 	v := feedCredit{
-		DueTime: dueTime(e), Parts: activity.PartsOf(e), Overrun: e.GetOverrun(),
+		DueTime: dueTime(e), Parts: viewFeedParts(e, d), Overrun: e.GetOverrun(),
 		Spenders: e.GetSpenders(), Payer: e.GetPayer(), Parent: e.GetParent(),
 		Chargeback: activity.ChargebackOf(e), ReversesPayout: e.GetReversesPayout(), OpeningBalance: e.GetOpeningBalance(),
 	}
 	v.Disputed, v.DisputedUnits = d.unlessZero(e.GetDisputed())
+	v.OtherDebt, v.OtherDebtUnits = d.unlessZero(e.GetOtherDebt())
 	v.Excess, v.ExcessUnits = d.unlessZero(e.GetExcess())
 	v.DebitRestricted, v.DebitRestrictedUnits = d.unlessZero(e.GetDebitRestricted())
 	v.CreditRestricted, v.CreditRestrictedUnits = d.unlessZero(e.GetCreditRestricted())
@@ -142,7 +168,7 @@ func viewFeedCredit(e *ballastv1.Entry, d denomination) feedCredit {
 		v.Allowance = &feedAllowance{
 			Off: a.GetOff(), Every: a.GetEvery(), From: a.GetFrom(), Timezone: a.GetTimezone(), Times: a.GetTimes(),
 			Priority: a.Priority, Free: a.GetFree(), priceView: viewPrice(a.GetPrice(), a.GetCurrency(), d),
-			allowanceExtrasView: viewAllowanceExtras(a), Prorate: a.GetProrate(),
+			allowanceExtrasView: viewAllowanceExtras(a), Prorate: a.GetProrate(), Now: a.GetNow(),
 		}
 		if !a.GetOff() {
 			v.Allowance.Amount, v.Allowance.AmountUnits = amount(a.GetAmount())

@@ -13,8 +13,8 @@ import (
 // notInFeed has the fields of an entry that ballast watch names differently, or leaves out.
 var notInFeed = []string{
 	"operation_id", "top_up_policy.account", "allowance.account", "parts.released", "parts.charged_back", "only_numbers", "cap.cap",
-	// Left out.
-	"parts.first_sequence", "parts.held", "parts.restricted", "parts.waiting", "allowance.now", "allowance.all_codes", "group_place",
+	// Options of requests, which no entry has.
+	"allowance.all_codes", "allowance.merge", "allowance.remove", "allowance.keep_off", "top_up_policy.merge", "top_up_policy.remove",
 }
 
 // HTTP writes every field of the wire, so the command line must not fall behind it.

@@ -37,8 +37,10 @@ type feedView struct {
 	EventTime string `json:"event_time,omitempty"`
 	Code      uint32 `json:"code,omitempty"`
 	CodeName  string `json:"code_name,omitempty"`
-	Reference string `json:"reference,omitempty"`
-	Caller    string `json:"caller,omitempty"`
+	activity.Inherited
+	Reference  string `json:"reference,omitempty"`
+	Caller     string `json:"caller,omitempty"`
+	GroupPlace string `json:"group_place,omitempty"`
 
 	Asked            string `json:"asked,omitempty"`
 	AskedUnits       string `json:"asked_units,omitempty"`
@@ -143,6 +145,7 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 		CreditAccount: e.GetCreditAccount(),
 		EventTime:     timetext.Format(e.GetEventTime()), Code: e.GetCode(), CodeName: e.GetCodeName(), Reference: e.GetReference(),
 		ReversedSequence: e.GetReversedSequence(), feedCredit: viewFeedCredit(e, d), Caller: e.GetCaller(),
+		Inherited: activity.InheritedBy(e), GroupPlace: opinfo.GroupPlaceName(e),
 	}
 	if v.DebitAccount != "" {
 		v.Amount, v.AmountUnits = amount(e.GetAmount())
@@ -233,8 +236,8 @@ func viewFeedPolicy(p *ballastv1.SetTopUpPolicy, d denomination) *feedPolicy {
 func entryInWords(e *ballastv1.Entry) string {
 	d := denomination{ledger: e.GetLedger(), scale: e.GetScale()}
 	text := e.GetLedger() + ": " + changeInWords(e, d) + sourcesInWords(e, d)
-	if e.GetCode() != 0 {
-		text += ", code " + client.CodeLabel(e.GetCode(), e.GetCodeName())
+	if code, name := activity.EffectiveCode(e); code != 0 {
+		text += ", code " + client.CodeLabel(code, name)
 	}
 	if e.GetReference() != "" {
 		text += fmt.Sprintf(", reference %q", e.GetReference())

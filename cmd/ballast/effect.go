@@ -1,0 +1,66 @@
+package main
+
+import (
+	"cmp"
+
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/timetext"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// effectView is what an operation did beyond the balances, in JSON. All fields are absent if its
+// answer has no effect.
+type effectView struct {
+	Changes        []*periodChange `json:"changes,omitzero"`
+	Unchanged      bool            `json:"unchanged,omitempty"`
+	Room           string          `json:"room,omitempty"`
+	RoomUnits      string          `json:"room_units,omitempty"`
+	OwedAgain      string          `json:"owed_again,omitempty"`
+	OwedAgainUnits string          `json:"owed_again_units,omitempty"`
+	NextGrantAt    string          `json:"next_grant_at,omitempty"`
+	Expired        string          `json:"expired,omitempty"`
+	ExpiredUnits   string          `json:"expired_units,omitempty"`
+	Removed        []string        `json:"removed,omitempty"`
+
+	// lost is credit that came back and was taken at once, without money for it; empty if none was.
+	lost string
+}
+
+func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
+	switch {
+	case effect == nil:
+		return v
+	case effect.Room != nil:
+		v.Room, v.RoomUnits = d.withUnits(effect.GetRoom())
+		return v
+	}
+	v.Changes, v.Unchanged, v.Removed = viewChanges(effect, d), effect.GetUnchanged(), effect.GetRemoved()
+	v.OwedAgain, v.OwedAgainUnits = d.unlessZero(effect.GetOwedAgain())
+	v.NextGrantAt = timetext.Format(effect.GetNextGrantAt())
+	v.Expired, v.ExpiredUnits = d.unlessZero(effect.GetExpired())
+	lost := effect.GetExpired()
+	for _, change := range v.Changes {
+		if change.moneyInWords() == "" {
+			lost += change.revoked
+		}
+	}
+	v.lost, _ = d.unlessZero(lost)
+	return v
+}
+
+// tellLostCredit says if a refund or a release has given the customer less than its amount.
+func (v *effectView) tellLostCredit(a *cli.App) {
+	if v.lost != "" {
+		a.Note("%s went back to grants that have ended, and cannot be spent. To give it anyway: ballast grant create", v.lost)
+	}
+}
+
+// unstartedCredit returns what a revocation that moved nothing has taken from a grant before its
+// start. Before cluster version 7, only the operation can tell that.
+func unstartedCredit(op *ballastv1.Operation, result *ballastv1.Result) int64 {
+	revoke, changes := op.GetRevokeGrant(), result.GetEffect().GetChanges()
+	if revoke == nil || revoke.Refund != nil || len(changes) == 0 {
+		return revoke.GetAmount()
+	}
+	return cmp.Or(changes[0].GetRevoked(), revoke.GetAmount())
+}
