@@ -133,6 +133,9 @@ var badFields = map[string][]any{
 
 	"SetVelocity.only": badOnly, "CalendarCap.alerts": badAlerts,
 	"AddExtra.account": badAccount, "AddExtra.period": {"", "24h", "Day"}, "AddExtra.amount": {int64(0)}, "AddExtra.only": badOnly,
+
+	"SetVelocity.merge": Anything, "SetAllowance.merge": Anything, "SetTopUpPolicy.merge": Anything, "SetAllowance.keep_off": Anything,
+	"SetAllowance.remove": {[]string{"rollover"}}, "SetTopUpPolicy.remove": {[]string{"round_to"}}, // without merge
 }
 
 // goodFields has values that make an operation valid if its fields depend on each other, or if a
@@ -151,7 +154,7 @@ var goodFields = map[string]any{
 	"CreateGrant.price": int64(4), "CreateGrant.currency": "USD", "SetAllowance.price": int64(4), "SetAllowance.currency": "JPY",
 	"Chargeback.currency": "EUR", "CreateGrant.only": []string{"7"}, "SetAllowance.only": []string{"7"},
 	"SetVelocity.only": []string{"7"}, "AddExtra.period": "day", "AddExtra.only": []string{"7"}, "RevokeGrant.currency": "",
-	"Chargeback.made_by": "",
+	"Chargeback.made_by": "", "SetAllowance.remove": []string{}, "SetTopUpPolicy.remove": []string{},
 }
 
 func KeyOf(fd protoreflect.FieldDescriptor) string {

@@ -11,8 +11,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-
-	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
 	"github.com/ballastdb/ballast/internal/csvtext"
