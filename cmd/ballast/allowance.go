@@ -40,7 +40,7 @@ func (f *allowanceFlags) addFlags(flags *pflag.FlagSet) {
 	flags.Uint32Var(&f.times, "times", 0, "end after this many periods")
 	flags.Uint32Var(&f.priority, "priority", limits.DefaultPriority, priorityHelp)
 	flags.BoolVar(&f.free, "free", false, "the customer does not pay for it")
-	f.paid.addFlags(flags, "`amount` that the customer pays for each period; 0 removes it")
+	f.paid.addFlags(flags, "`amount` paid for each period; 0 removes it")
 	flags.BoolVar(&f.now, "now", false, "grant the difference to a higher amount at once")
 	f.allowanceExtraFlags.addFlags(flags)
 	flags.BoolVar(&f.keepOff, "keep-off", false, "if the allowance is off, do not start it again")
