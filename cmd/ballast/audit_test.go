@@ -43,12 +43,12 @@ func TestAudit(t *testing.T) {
 			t.Errorf("%q is missing in %q", want, lines[1])
 		}
 	}
-	if out := s.must("audit", "--limit", "1", "-o", "json"); strings.Count(out, `"call"`) != 1 ||
-		!strings.Contains(out, `"outcome": "FailedPrecondition"`) {
-		t.Errorf("as JSON: %s", out)
+	cut := s.run("audit", "--limit", "1", "-o", "json")
+	if cut.code != cli.ExitDone || strings.Count(cut.out, `"call"`) != 1 || !strings.Contains(cut.out, `"outcome": "FailedPrecondition"`) {
+		t.Errorf("as JSON: exit %d, %s", cut.code, cut.out)
 	}
-	if out := s.must("audit", "--limit", "1", "-o", "json"); !strings.Contains(out, `"more": true`) {
-		t.Errorf("nothing says that there are older actions:\n%s", out)
+	if !strings.Contains(cut.out, `"more": true`) || !strings.Contains(cut.err, "There are older actions") {
+		t.Errorf("nothing says that there are older actions:\n%s%s", cut.out, cut.err)
 	}
 	f.audit = nil
 	if out := s.must("audit", "-o", "json"); !strings.Contains(out, `"actions": []`) {
@@ -76,7 +76,7 @@ func TestAuditLimitsAllMembersTogether(t *testing.T) {
 			f.audit = append(f.audit, &ballastv1.AuditEntry{Time: fakeTime - n*2e9 - int64(i)*1e9, Call: "Bootstrap"})
 		}
 	}
-	got := s.must("audit", "--endpoints", s.endpoint+","+endpoint, "--limit", "3", "-o", "csv")
+	got := s.run("audit", "--endpoints", s.endpoint+","+endpoint, "--limit", "3", "-o", "csv").out
 	var members []string
 	for _, line := range strings.Split(strings.TrimSpace(got), "\n")[1:] {
 		members = append(members, strings.Split(line, ",")[1])

@@ -82,8 +82,9 @@ var badFields = map[string][]any{
 	"BoundedChange.partial": Anything,
 	"Hold.account":          badAccount, "Hold.amount": badAmount, "Hold.timeout": badTimeout, "Hold.in_parts": Anything,
 	"CaptureHold.hold": badID, "CaptureHold.amount": badPart, "CaptureHold.credit_account": optional(badAccount), "CaptureHold.last": Anything,
-	"SetTopUpPolicy.account": badAccount, "SetTopUpPolicy.source_account": optional(append([]any{"account"}, badAccount...)),
-	// together with others
+	"SetTopUpPolicy.account": badAccount, "SetTopUpPolicy.source_account": append(
+		[]any{"account", "@usd/debits", strings.Repeat("x", format.MaxAccountLen+1)}, badText...),
+	// together with others, unless they are those of a read
 	"SetTopUpPolicy.off": {true},
 	// together with an amount
 	"SetTopUpPolicy.threshold": badAmount, "SetTopUpPolicy.amount": badAmount, "SetTopUpPolicy.target": {int64(1), int64(-1)},
@@ -154,7 +155,7 @@ var goodFields = map[string]any{
 	"CreateGrant.price": int64(4), "CreateGrant.currency": "USD", "SetAllowance.price": int64(4), "SetAllowance.currency": "JPY",
 	"Chargeback.currency": "EUR", "CreateGrant.only": []string{"7"}, "SetAllowance.only": []string{"7"},
 	"SetVelocity.only": []string{"7"}, "AddExtra.period": "day", "AddExtra.only": []string{"7"}, "RevokeGrant.currency": "",
-	"Chargeback.made_by": "", "SetAllowance.remove": []string{}, "SetTopUpPolicy.remove": []string{},
+	"Chargeback.made_by": "", "SetAllowance.remove": []string{}, "SetTopUpPolicy.remove": []string{}, "SetTopUpPolicy.resume": true,
 }
 
 func KeyOf(fd protoreflect.FieldDescriptor) string {

@@ -5,6 +5,8 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -119,7 +121,12 @@ func figuresOfRows(t *testing.T, rows []map[string]string) figures {
 }
 
 func figuresOfExport(t *testing.T, dev *devCluster) figures {
-	lines, err := csv.NewReader(strings.NewReader(dev.must("export", "entries", "-", "--ledger", "usd", "--bare", "--raw"))).ReadAll()
+	path := filepath.Join(t.TempDir(), "entries.csv")
+	dev.must("export", "entries", path, "--ledger", "usd", "--bare", "--raw")
+	file, err := os.Open(path)
+	noError(t, err)
+	defer file.Close()
+	lines, err := csv.NewReader(file).ReadAll()
 	noError(t, err)
 	var rows []map[string]string
 	for _, line := range lines[1:] {
