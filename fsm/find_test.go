@@ -67,7 +67,7 @@ func TestFindsEveryOperation(t *testing.T) {
 			t.Fatalf("entries with the reference are in %v", within)
 		}
 		for name, some := range within {
-			found, whole, err := f.Lookup(t.Context(), []byte("reference"), []string{name, "another"}, some)
+			found, whole, err := f.Lookup(t.Context(), []byte("reference"), []string{name, "another"}, 0, some)
 			if err != nil || !whole || len(found) != some || slices.ContainsFunc(found, func(e StatementEntry) bool {
 				return e.LedgerName != name
 			}) {
