@@ -23,8 +23,8 @@ var (
 	// ErrDiskLow: the cluster has stopped writes because a disk is almost full. They resume once
 	// there is space. Also ErrUnavailable.
 	ErrDiskLow = errors.New("disk low")
-	// ErrMemoryLow: a voter's memory is low, so operations that make the state grow are refused. The
-	// message lists them. Credits and debits go on. Also ErrUnavailable.
+	// ErrMemoryLow: a voter's memory is low, so operations that make the state grow are refused.
+	// The message lists them. Credits and debits go on. Also ErrUnavailable.
 	ErrMemoryLow = errors.New("memory low")
 	// ErrExpired: the entries needed for this are no longer kept. The *StatusError names the oldest
 	// entry that is available.

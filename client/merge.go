@@ -16,8 +16,8 @@ import (
 // ErrIncompleteTerms. If the terms do not fit those that are kept, it is ErrConflictingTerms.
 func WithMerge() OpOption { return withField("WithMerge", "merge", true) }
 
-// WithRemove does the same as WithMerge for an allowance or a policy, and removes some of its terms.
-// Each has the name of its field in the API, such as "rollover" or "sum_cap".
+// WithRemove does the same as WithMerge for an allowance or a policy, and removes some of its
+// terms. Each has the name of its field in the API, such as "rollover" or "sum_cap".
 func WithRemove(terms ...string) OpOption {
 	return func(op *ballastv1.Operation) {
 		switch a, p := op.GetSetAllowance(), op.GetSetTopUpPolicy(); {

@@ -264,7 +264,8 @@ func (o *Operator) Audit(ctx context.Context, endpoint string, limit int) (list 
 			return nil, err
 		}
 		list = append(list, page.GetEntries()...)
-		if request.PageToken = page.GetNextPageToken(); request.PageToken == "" || len(list) >= limit {
+		request.PageToken = page.GetNextPageToken()
+		if request.PageToken == "" || len(list) >= limit {
 			return list, nil
 		}
 	}

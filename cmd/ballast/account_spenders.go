@@ -48,7 +48,8 @@ func newAccountSpendersCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return accountError(err, args[0])
 			}
-			if list.More = limit > 0 && uint(len(list.Spenders)) == limit; list.More {
+			list.More = limit > 0 && uint(len(list.Spenders)) == limit
+			if list.More {
 				break
 			}
 			v := spenderView{Account: spender.GetAccount(), Parent: spender.GetParent()}

@@ -287,7 +287,8 @@ func newFindCommand(a *cli.App) *cobra.Command {
 			{Name: "operation", Drop: 2},
 			{Name: "caller", Wide: true},
 		}}
-		found, accounts, isListed := []foundEntry{}, []string{}, map[string]bool{"": true}
+		found, accounts := []foundEntry{}, []string{}
+		isListed := map[string]bool{"": true}
 		leadTo := func(account string) {
 			if !isListed[account] {
 				accounts, isListed[account] = append(accounts, account), true

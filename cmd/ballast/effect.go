@@ -34,7 +34,8 @@ func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
 		v.Room, v.RoomUnits = d.withUnits(effect.GetRoom())
 		return v
 	}
-	v.Changes, v.Unchanged, v.Removed = viewChanges(effect, d), effect.GetUnchanged(), effect.GetRemoved()
+	v.Changes, v.Unchanged = viewChanges(effect, d), effect.GetUnchanged()
+	v.Removed = effect.GetRemoved()
 	v.OwedAgain, v.OwedAgainUnits = d.unlessZero(effect.GetOwedAgain())
 	v.NextGrantAt = timetext.Format(effect.GetNextGrantAt())
 	v.Expired, v.ExpiredUnits = d.unlessZero(effect.GetExpired())

@@ -35,8 +35,9 @@ var (
 	}
 )
 
-// merge returns a copy of an operation that keeps the terms for which no flag was given, and removes
-// those that were given as zero. What the operation has in place of the kept terms does not matter.
+// merge returns a copy of an operation that keeps the terms for which no flag was given, and
+// removes those that were given as zero. What the operation has in place of the kept terms does not
+// matter.
 func (t flagsOfTerms) merge(op *ballastv1.Operation, flags *pflag.FlagSet) *ballastv1.Operation {
 	op = proto.CloneOf(op)
 	var remove []string

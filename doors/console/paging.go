@@ -30,7 +30,8 @@ func readPart[T any](v *pageRequest, field string, list func(...client.ReadOptio
 			part.Next = address(customerPath, "q", v.query, field, strconv.FormatUint(seen, 10))
 			break
 		}
-		if seen++; seen > skip {
+		seen++
+		if seen > skip {
 			part.Items = append(part.Items, item)
 		}
 	}

@@ -71,7 +71,8 @@ func (v *Effect) charge(amount int64, currency string) {
 
 func (v *Effect) code(c *coder) {
 	hasOwedAgain, hasNextGrant := v.OwedAgain != 0, v.NextGrant != 0
-	hasExpired, hasUnstarted, hasRemoved := v.Expired != 0, v.Unstarted != 0, len(v.Removed) > 0
+	hasExpired, hasUnstarted := v.Expired != 0, v.Unstarted != 0
+	hasRemoved := len(v.Removed) > 0
 	c.flags(&v.Unchanged, &hasOwedAgain, &hasNextGrant, &hasExpired, &hasUnstarted, &hasRemoved)
 	c.ints(&v.Credit)
 	c.optionalInt(hasOwedAgain, &v.OwedAgain)

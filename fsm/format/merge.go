@@ -3,8 +3,8 @@ package format
 // An operation that merges names the terms that it keeps, in Terms.Keep. It has their defaults in
 // their places, which count if there is nothing to keep. All of this needs cluster version 7.
 
-// TermSet is a set of terms of an allowance, a list of caps or a top-up policy. The bits are stored,
-// so they never change.
+// TermSet is a set of terms of an allowance, a list of caps or a top-up policy. The bits are
+// stored, so they never change.
 type TermSet uint32
 
 // Terms that an operation can keep.

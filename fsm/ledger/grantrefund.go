@@ -21,7 +21,8 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 	pool, breakage := u.beginWithdrawal(g), g.price.expired
 	g.price.revoked += amount
 	share := u.takeShareOfPool(r, g, pool)
-	credit, unstarted, before := g.left, g.waiting, g.price.value
+	credit, before := g.left, g.price.value
+	unstarted := g.waiting
 	g.revoked += g.left + g.waiting
 	g.left, g.waiting = 0, 0
 	g.returns.refunded = true

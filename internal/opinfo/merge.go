@@ -74,7 +74,8 @@ func PolicyAsSent(p *ballastv1.SetTopUpPolicy) *ballastv1.SetTopUpPolicy {
 		return p
 	}
 	p = proto.CloneOf(p)
-	if p.SourceAccount = ""; p.GetMerge() {
+	p.SourceAccount = ""
+	if p.GetMerge() {
 		p.Remove = append(p.Remove, "source_account")
 	}
 	return p

@@ -122,7 +122,8 @@ func TestLogIsBounded(t *testing.T) {
 		t.Errorf("%d entries from %s", len(list), list[0].ID)
 	}
 	next, err := l.Newest(2, list[999].Time)
-	if must(t, err); len(next) != 2 || next[0].ID != fmt.Sprint(lines-1001) {
+	must(t, err)
+	if len(next) != 2 || next[0].ID != fmt.Sprint(lines-1001) {
 		t.Errorf("the next page has %v", next)
 	}
 }

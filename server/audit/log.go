@@ -187,7 +187,8 @@ func (l *Log) Newest(limit int, before time.Time) ([]Entry, error) {
 				}
 				continue
 			}
-			if list = append(list, e); len(list) >= limit {
+			list = append(list, e)
+			if len(list) >= limit {
 				return list, nil
 			}
 		}

@@ -34,7 +34,8 @@ func (r *operationReader) merge(p opinfo.Terms) error {
 	fields := p.ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {
 		name := fields.Get(i).Name()
-		if all |= termFields[name]; !opinfo.Keeps(p, name) {
+		all |= termFields[name]
+		if !opinfo.Keeps(p, name) {
 			changed |= termFields[name]
 		}
 	}
@@ -51,8 +52,8 @@ func (r *operationReader) mergePolicy(p opinfo.Terms) error {
 	return r.merge(p)
 }
 
-// mergeProto is the reverse of merge. It clears the fields of p that have terms to keep, and returns
-// the fields `merge` and `remove`.
+// mergeProto is the reverse of merge. It clears the fields of p that have terms to keep, and
+// returns the fields `merge` and `remove`.
 func mergeProto(p opinfo.Terms, keep format.TermSet) (merge *bool, remove []string) {
 	if keep == 0 {
 		return nil, nil

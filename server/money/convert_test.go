@@ -147,7 +147,8 @@ func TestOperationConversionIsComplete(t *testing.T) {
 			k.Merge, k.Remove = new(true), []string{"round_to", "expires_in"}
 		case "set_allowance.remove":
 			k := p.GetSetAllowance()
-			k.Merge, k.Remove, k.Every, k.From = new(true), []string{"rollover", "free"}, "", "2027-01-31"
+			k.Merge, k.Remove = new(true), []string{"rollover", "free"}
+			k.Every, k.From = "", "2027-01-31"
 		case "payout.all":
 			p.GetPayout().Amount = 0
 		}

@@ -70,7 +70,8 @@ func (m *Service) answerFromHistory(ctx context.Context, response *ballastv1.Get
 	}
 	var answer format.Result
 	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { answer = s.AnswerOf(&found) })
-	response.Known, response.InGroup, response.Entry, response.Result = true, false, m.shownEntries(e)[0], &ballastv1.Result{}
+	response.Known, response.InGroup = true, false
+	response.Entry, response.Result = m.shownEntries(e)[0], &ballastv1.Result{}
 	fillResult(response.Result, &answer)
 	response.Result.Effect = effectOf(&found)
 	return nil

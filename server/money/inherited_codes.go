@@ -33,7 +33,8 @@ func entriesProto(store entryStore, entries []fsm.StatementEntry) (list []*balla
 		e := &entries[i]
 		p := EntryProto(e)
 		code, known, err := codes.Of(&e.Entry)
-		if unread = cmp.Or(unread, err); err == nil && known && sums.Inherits(&e.Entry) {
+		unread = cmp.Or(unread, err)
+		if err == nil && known && sums.Inherits(&e.Entry) {
 			p.InheritedCode, p.InheritedCodeName = new(code), unlessZero(store.CodeName(e.LedgerName, code))
 		}
 		list = append(list, p)

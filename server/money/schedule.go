@@ -68,9 +68,10 @@ func shiftsOf(location *time.Location) (shifts []format.Shift) {
 // schedule converts a schedule from the wire. field is the name of the period's field. The zone
 // joins the operation's facts if the state needs it.
 func (r *operationReader) schedule(field, period, from, timezone string) (v format.Schedule, err error) {
+	v.Period = format.Period(max(0, slices.Index(format.PeriodNames[:], period)))
 	if months, ok := limits.ParseMonths(period); ok && field == "every" {
 		v.Period, v.Length = format.PeriodMonth, months
-	} else if v.Period = format.Period(max(0, slices.Index(format.PeriodNames[:], period))); v.Period == 0 {
+	} else if v.Period == 0 {
 		if field != "every" {
 			return v, &format.FieldError{Field: field, Problem: "want day, week, month or year"}
 		}

@@ -99,7 +99,8 @@ func (m *Service) refusedFor(text []byte, ledgers []string, page *supportPage) (
 	type candidate struct {
 		ledger.Refusal
 		bucket int
-		// order never rises within a bucket, as Time may. So a page takes a bucket's newest records.
+		// order never rises within a bucket, as Time may. So a page takes the newest records
+		// of a bucket.
 		order int64
 	}
 	var found []candidate

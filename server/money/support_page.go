@@ -28,7 +28,8 @@ const (
 
 func supportPageOf(size uint32, token string) (p *supportPage, failure *outcome.Failure) {
 	p = &supportPage{refusals: defaultRefusals}
-	if p.entries, failure = pageSize(size); size != 0 {
+	p.entries, failure = pageSize(size)
+	if size != 0 {
 		p.refusals = p.entries
 	}
 	if failure == nil && token != "" && !p.readToken(token) {

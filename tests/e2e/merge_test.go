@@ -95,7 +95,8 @@ func TestWhatWasReadCanBeSentBack(t *testing.T) {
 	} {
 		e.commands(c.command)
 		read := text(e.get(c.path)[c.field])
-		if e.has(e.post(c.path, read), "result", "applied"); text(e.get(c.path)[c.field]) != read {
+		e.has(e.post(c.path, read), "result", "applied")
+		if text(e.get(c.path)[c.field]) != read {
 			t.Errorf("sending back %s has made it %v", read, e.get(c.path)[c.field])
 		}
 	}
@@ -162,8 +163,8 @@ func TestAMergeEqualsReadingAndSendingBack(t *testing.T) {
 	}
 }
 
-// oneTermOf changes one term to that of a sample, or removes it: as a merge for the account ann, and
-// in all terms that were read.
+// oneTermOf changes one term to that of a sample, or removes it: as a merge for the account ann,
+// and in all terms that were read.
 func oneTermOf(sample, read protoreflect.Message, random *rand.Rand) (merge, whole *ballastv1.Operation) {
 	fields := sample.Descriptor().Fields()
 	fd := fields.Get(random.IntN(fields.Len()))

@@ -81,7 +81,11 @@ func (e *editor) distinct(path string, lists ...string) int {
 
 // The clock stands still, so all refusals of an account have the same time.
 func TestListsHaveAllTheirPages(t *testing.T) {
-	const charges, refusals, others = 1100, 1050, 30
+	const (
+		charges  = 1100
+		refusals = 1050
+		others   = 30
+	)
 	e := startEditor(t)
 	c := e.connect()
 	stream := client.WithReference("stream-1")
@@ -135,7 +139,8 @@ func TestListsShowKindsAndFlags(t *testing.T) {
 		e.json("statement ann --kind reversal --kind credit"),
 		e.request(http.MethodGet, "/accounts/ann/statement?kinds=reversal&kinds=credit", ""),
 	} {
-		if e.has(page, "entries.0.kind", "reversal"); len(page["entries"].([]any)) != 2 {
+		e.has(page, "entries.0.kind", "reversal")
+		if len(page["entries"].([]any)) != 2 {
 			t.Errorf("want a reversal and a credit in %v", page)
 		}
 	}

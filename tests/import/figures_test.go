@@ -52,7 +52,8 @@ func (f figures) add(r warehouseRow) {
 	_, to, toSystem := strings.Cut(r.credit, "@usd/")
 	if r.debit != "" && !fromSystem {
 		column := map[string]string{"credits": "revoked", "debits": "used", "expired": "expired", "": "transferred_out"}[to]
-		if f[column+" "+r.code] += r.amount; r.kind != "reversal" && (to == "debits" || to == "") {
+		f[column+" "+r.code] += r.amount
+		if r.kind != "reversal" && (to == "debits" || to == "") {
 			f["free "+column] += free
 		}
 	}
@@ -64,7 +65,8 @@ func (f figures) add(r warehouseRow) {
 	case r.rest.GetReversesPayout(), r.rest.GetChargeback() != nil && from == "credits":
 		f["revoked "+r.code] -= r.amount
 	case g != nil && r.kind != "top_up_succeeded":
-		if f["granted "+r.code] += r.amount; g.GetFree() { // it may pay earlier debt
+		f["granted "+r.code] += r.amount
+		if g.GetFree() { // it may pay earlier debt
 			f["free used"] += max(0, r.amount-g.GetLeft()) - r.otherDebt
 			f["free transferred_out"] += r.otherDebt
 		}
@@ -171,8 +173,8 @@ func figuresOfFeed(t *testing.T, c *client.Client) figures {
 	return f
 }
 
-// playCodes adds entries that count under the code of an earlier one, and a free grant that pays the
-// debt from a transfer.
+// playCodes adds entries that count under the code of an earlier one, and a free grant that pays
+// the debt from a transfer.
 func playCodes(t *testing.T, c *client.Client) {
 	_, err := c.NameCode(t.Context(), "usd", 9001, "chat")
 	noError(t, err)

@@ -111,7 +111,8 @@ func refusalsIn(ctx context.Context, c *client.Client, account string, r Range, 
 		if r.Until != 0 && refusal.GetTime() >= r.Until {
 			continue
 		}
-		if list = append(list, refusal); len(list) > r.Limit && refusal.GetTime() != list[len(list)-2].GetTime() {
+		list = append(list, refusal)
+		if len(list) > r.Limit && refusal.GetTime() != list[len(list)-2].GetTime() {
 			break
 		}
 	}

@@ -68,7 +68,9 @@ func (s *sink) readNames(ctx context.Context, all []string) (ledgers []string, c
 			break
 		}
 		for _, c := range named {
-			ledgers, codes, names = append(ledgers, ledger), append(codes, int64(c.GetCode())), append(names, c.GetName())
+			ledgers = append(ledgers, ledger)
+			codes = append(codes, int64(c.GetCode()))
+			names = append(names, c.GetName())
 		}
 	}
 	return ledgers, codes, names
