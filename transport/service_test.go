@@ -41,7 +41,8 @@ func TestCoveredEntriesAreSkipped(t *testing.T) {
 		}
 	}
 	ahead := &raft.AppendEntriesRequest{Term: 5, PrevLogEntry: 2, PrevLogTerm: 1, LeaderCommitIndex: 20}
-	if skipCovered(ahead, snapshot, term); ahead.LeaderCommitIndex != snapshot {
+	skipCovered(ahead, snapshot, term)
+	if ahead.LeaderCommitIndex != snapshot {
 		t.Errorf("entries up to %d are committed, although the leader has confirmed none after the snapshot", ahead.LeaderCommitIndex)
 	}
 	heartbeat := &raft.AppendEntriesRequest{Term: 5}

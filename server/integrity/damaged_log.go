@@ -229,7 +229,9 @@ func (p *poll) add(servers []raft.Server) {
 func (p *poll) ask(ctx context.Context) answers {
 	question := census.Question(p.cfg.ID, p.cfg.Identity)
 	question.WantsData = true
-	a, lastTerm, answered := answers{term: p.term}, uint64(0), map[raft.ServerID]bool{}
+	a := answers{term: p.term}
+	lastTerm := uint64(0)
+	answered := map[raft.ServerID]bool{}
 	var configuration []raft.Server
 	for _, s := range slices.Collect(maps.Keys(p.servers)) {
 		answer, err := p.members.Census(ctx, s.Address, question)
@@ -246,7 +248,9 @@ func (p *poll) ask(ctx context.Context) answers {
 		if data.GetLastTerm() < lastTerm || data.GetLastTerm() == lastTerm && data.GetLastIndex() <= a.last {
 			continue
 		}
-		a.last, lastTerm, configuration = data.GetLastIndex(), data.GetLastTerm(), nil
+		a.last = data.GetLastIndex()
+		lastTerm = data.GetLastTerm()
+		configuration = nil
 		for _, m := range answer.GetMembers() {
 			listed := raft.Server{ID: raft.ServerID(m.GetId()), Address: raft.ServerAddress(m.GetAddress())}
 			if !m.GetVoter() {

@@ -115,16 +115,25 @@ func parsePage(data []byte, offset int64) (items []boltItem, branch, sound bool)
 	}
 	for at := pageHeader; at < min(pageHeader+count*pageElement, len(data)-pageElement+1); at += pageElement {
 		field := func(i int) int { return int(binary.LittleEndian.Uint32(data[at+4*i:])) }
-		item, key, keySize, valueSize := boltItem{bucket: field(0) == 1}, at+field(1), field(2), field(3)
+		item := boltItem{bucket: field(0) == 1}
+		key := at + field(1)
+		keySize := field(2)
+		valueSize := field(3)
 		if branch {
-			item, key, keySize, valueSize = boltItem{page: binary.LittleEndian.Uint64(data[at+8:])}, at+field(0), field(1), 0
+			item = boltItem{page: binary.LittleEndian.Uint64(data[at+8:])}
+			key = at + field(0)
+			keySize = field(1)
+			valueSize = 0
 		}
 		sound = sound && key == next && (branch || field(0) <= 1)
-		if next = key + keySize + valueSize; next > len(data) || keySize == 0 {
+		next = key + keySize + valueSize
+		if next > len(data) || keySize == 0 {
 			sound = false
 			continue
 		}
-		item.key, item.value, item.offset = data[key:key+keySize], data[key+keySize:next], offset+int64(key+keySize)
+		item.key = data[key : key+keySize]
+		item.value = data[key+keySize : next]
+		item.offset = offset + int64(key+keySize)
 		sound = sound && (len(items) == 0 || bytes.Compare(items[len(items)-1].key, item.key) < 0)
 		items = append(items, item)
 	}

@@ -100,7 +100,8 @@ func (s *Store) VerifyStart(snapshot uint64) error {
 	if term, err := s.termOf(last); last > 0 && err == nil {
 		r.places = []place{{index: last, term: term}}
 	}
-	if r.readPromises(w); r.TermLost != nil || r.VoteLost != nil {
+	r.readPromises(w)
+	if r.TermLost != nil || r.VoteLost != nil {
 		return &DamagedError{Reason: cmp.Or(r.TermLost, r.VoteLost)}
 	}
 	if s.kind != WAL || first <= snapshot+1 {

@@ -119,7 +119,8 @@ func storeEntries(target backend, entries iter.Seq2[*raft.Log, error], logger hc
 		if err != nil {
 			return err
 		}
-		if batch, bytes = append(batch, log), bytes+weigh(log); bytes < convertBytes && len(batch) < convertEntries {
+		batch, bytes = append(batch, log), bytes+weigh(log)
+		if bytes < convertBytes && len(batch) < convertEntries {
 			continue
 		}
 		if err := flush(); err != nil {

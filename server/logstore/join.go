@@ -137,7 +137,8 @@ func (j *Joined) Covers(s Source) bool {
 	}
 	last := r.place(r.Last)
 	if last.index != r.Last { // damaged: its term is at most the member's
-		if last.term = r.Term; r.TermLost != nil {
+		last.term = r.Term
+		if r.TermLost != nil {
 			return false
 		}
 	}

@@ -83,7 +83,9 @@ func TestJoinRespectsLogMatching(t *testing.T) {
 				for _, terms := range c.logs {
 					sources = append(sources, sourceOf(t, kind, terms...))
 				}
-				sources[0].SnapshotIndex, sources[0].SnapshotTerm, sources[len(sources)-1].Applied = c.snapshot.index, c.snapshot.term, c.applied
+				sources[0].SnapshotIndex = c.snapshot.index
+				sources[0].SnapshotTerm = c.snapshot.term
+				sources[len(sources)-1].Applied = c.applied
 				j, err := Join(sources)
 				must(t, err)
 				covered := len(slices.DeleteFunc(slices.Clone(sources), func(s Source) bool { return !j.Covers(s) }))
@@ -100,7 +102,9 @@ func TestJoinIsALeadersLogAndKnowsWhenItIsWhole(t *testing.T) {
 	smallSegments(t)
 	for seed := range vfs.Seeds(40) {
 		rng := rand.New(rand.NewPCG(seed, 0))
-		logs, led, committed := [][]int{{1}, {1}, {1}}, [][]int{{1}}, []int{1}
+		logs := [][]int{{1}, {1}, {1}}
+		led := [][]int{{1}}
+		committed := []int{1}
 		for term := 2; term < 7; term++ {
 			pair := rng.Perm(3)[:2]
 			leader := slices.MaxFunc(pair, func(a, b int) int {

@@ -29,7 +29,8 @@ func (l lineage) grow(logs [][]place) {
 		for _, log := range logs {
 			shared := false
 			for _, p := range slices.Backward(log) {
-				if shared = shared || l.has(p); shared && !l.has(p) {
+				shared = shared || l.has(p)
+				if shared && !l.has(p) {
 					l[p.term], grown = p.index, true
 				}
 			}

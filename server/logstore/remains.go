@@ -234,7 +234,9 @@ func (r *Remains) finish(w words) {
 	r.places = r.places[position(r.places, r.First):]
 	cut := w.numbers(cutKey, 2)
 	if _, conflict, _ := r.Contains(cut[0], cut[1]); conflict {
-		r.places, r.Last, r.EndLost = r.places[:position(r.places, cut[0])], cut[0]-1, false
+		r.places = r.places[:position(r.places, cut[0])]
+		r.Last = cut[0] - 1
+		r.EndLost = false
 	}
 	if r.Last < r.First {
 		r.First, r.Last = 0, 0

@@ -46,7 +46,8 @@ func (r *Remains) readBolt(path string) error {
 	})
 	slices.SortStableFunc(r.places, byIndex)
 	r.places = slices.CompactFunc(r.places, sameIndex)
-	if r.EndLost = r.EndLost || bolt.stale != nil; bolt.flaw != nil {
+	r.EndLost = r.EndLost || bolt.stale != nil
+	if bolt.flaw != nil {
 		r.addStrays(bolt)
 	}
 	if at := position(r.places, wiped+1); at < len(r.places) {

@@ -150,7 +150,9 @@ type segmentScan struct {
 // checksum, so it is found even if the frames before it are lost.
 func scanSegment(data []byte, before uint64, file int32) *segmentScan {
 	s := &segmentScan{before: before, last: before, appends: []int{0}, explained: segmentHeader}
-	previous, previousEnd, vouched := place{index: before}, segmentHeader, 0
+	previous := place{index: before}
+	previousEnd := segmentHeader
+	vouched := 0
 	for at, used := segmentHeader, len(bytes.TrimRight(data, "\x00")); at+frameHeader < used; {
 		log, size := decodeWALEntry(data[at+frameHeader:])
 		fits := log != nil && log.Term >= max(previous.term, 1) &&
@@ -163,7 +165,10 @@ func scanSegment(data []byte, before uint64, file int32) *segmentScan {
 		if fits && (hasChecksum(log) || at < vouched) && stripChecksum(log) == nil {
 			previous = place{log.Index, log.Term, int64(at + frameHeader), int32(size), file}
 			at += frameHeader + padded(size)
-			s.places, s.last, s.explained, previousEnd = append(s.places, previous), log.Index, at, at
+			s.places = append(s.places, previous)
+			s.last = log.Index
+			s.explained = at
+			previousEnd = at
 			continue
 		}
 		at = s.skip(data, at)

@@ -72,7 +72,9 @@ func (sc *Scrub) read() (bytes int, more bool, err error) {
 		if sc.covered.First < first || sc.covered.First >= snapshot {
 			sc.covered.First = max(first, 1)
 		}
-		sc.needed, sc.covered.Last, sc.passing = Gap{first, last}, min(sc.covered.First+coveredPerPass, max(snapshot, 1))-1, true
+		sc.needed = Gap{first, last}
+		sc.covered.Last = min(sc.covered.First+coveredPerPass, max(snapshot, 1)) - 1
+		sc.passing = true
 		return readWeight, true, s.VerifyWords()
 	}
 	sc.needed.First = max(sc.needed.First, snapshot, 1)
@@ -166,7 +168,8 @@ func (s *Store) rewrite(ctx context.Context) (err error) {
 	copyRest := func() error {
 		return storeEntries(target, func(yield func(*raft.Log, error) bool) {
 			for log, err := range s.entries(next, s.last.Load()) {
-				if next++; !yield(log, errors.Join(err, ctx.Err())) {
+				next++
+				if !yield(log, errors.Join(err, ctx.Err())) {
 					return
 				}
 			}
@@ -216,7 +219,8 @@ func (s *Store) exchange(target backend, from uint64) error {
 		if abandoned != nil {
 			return nil
 		}
-		if abandoned = commitReplacement(s.path); abandoned != nil && !exists(s.path+newSuffix) {
+		abandoned = commitReplacement(s.path)
+		if abandoned != nil && !exists(s.path+newSuffix) {
 			return nil
 		}
 		s.files.Lock()
@@ -246,7 +250,10 @@ func (s *Store) reopen(from uint64) error {
 	if err != nil {
 		return err
 	}
-	s.backend, s.wiped, s.noted, s.closed = files, 0, 0, 0
+	s.backend = files
+	s.wiped = 0
+	s.noted = 0
+	s.closed = 0
 	if from > s.last.Load() {
 		s.setBounds(0, 0)
 	} else {

@@ -46,12 +46,16 @@ func requireStart(t *testing.T, s *Store, want []*raft.Log, what string) {
 // Whatever is damaged, a start has everything after its snapshot, or knows what it has lost.
 func TestStartRepairsTheLogOrKnowsItsLoss(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
-		source, rng, rebuilt := t.TempDir(), rand.New(rand.NewPCG(3, 4)), 0
+		source := t.TempDir()
+		rng := rand.New(rand.NewPCG(3, 4))
+		rebuilt := 0
 		want := usedLog(t, source, kind)
 		for path, whole := range logFiles(t, source) {
 			used := len(bytes.TrimRight(whole, "\x00"))
 			for round := range int(vfs.Seeds(2)) * (used/4096 + 1) {
-				dir, data, page := t.TempDir(), bytes.Clone(whole), round/2%(used/4096+1)*4096
+				dir := t.TempDir()
+				data := bytes.Clone(whole)
+				page := round / 2 % (used/4096 + 1) * 4096
 				if part := data[page:min(page+4096, len(data))]; round%2 == 0 {
 					clear(part)
 				} else {

@@ -215,7 +215,10 @@ func (j *Join) doubt() string {
 			return fmt.Sprintf("the cluster had committed its log up to index %d at least", h.Applied)
 		}
 	}
-	voters, covered, absent, forgetful := 0, 0, 0, false
+	voters := 0
+	covered := 0
+	absent := 0
+	forgetful := false
 	for _, s := range j.configuration.Servers {
 		if s.Suffrage != raft.Voter {
 			continue

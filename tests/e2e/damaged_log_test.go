@@ -281,7 +281,9 @@ func TestJoinStopsAtAnEntryThatNoMemberHas(t *testing.T) {
 
 func TestOnlyMemberWithADamagedLog(t *testing.T) {
 	eachLogStore(t, 1, func(t *testing.T, b *bank) {
-		all, m, into := b.cluster.Members, b.leader(), filepath.Join(t.TempDir(), "joined")
+		all := b.cluster.Members
+		m := b.leader()
+		into := filepath.Join(t.TempDir(), "joined")
 		b.pay(1, 5)
 		must(t, m.Kill())
 		damageLog(t, m, "ballast.vote", flipBit) // it has promised nothing to others

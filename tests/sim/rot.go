@@ -59,7 +59,8 @@ func (b *blow) rot() {
 	stuck := 0
 	b.await("the members do not repair their disks", healLimit, func(context.Context) error {
 		time.Sleep(2 * time.Second) // reading all disks takes real time
-		if stuck++; !b.logsNeedJoining() {
+		stuck++
+		if !b.logsNeedJoining() {
 			stuck = 0
 		} else if stuck == 10 {
 			b.joinLogs()

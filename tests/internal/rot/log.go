@@ -45,7 +45,9 @@ type raftLog struct {
 // copy of each is left. One member may lose its vote.
 func (s *survey) spreadOverLogs(r *rand.Rand, disks []Disk, hits map[string]int) error {
 	var doomed []extent
-	copies, victim, all := map[entryID][][]extent{}, r.IntN(len(disks)), r.IntN(2) == 0
+	copies := map[entryID][][]extent{}
+	victim := r.IntN(len(disks))
+	all := r.IntN(2) == 0
 	holders := map[entryID][]int{}
 	for i, d := range disks {
 		log, err := s.readLog(d)
@@ -137,7 +139,9 @@ func (s *survey) readLog(d Disk) (*raftLog, error) {
 
 // findInSegment follows the frames, as far as earlier damage lets it.
 func (l *raftLog) findInSegment(file vfs.File, b []byte) {
-	const header, entryFrame, commitFrame = 8, 1, 3
+	const header = 8
+	const entryFrame = 1
+	const commitFrame = 3
 	for at := uint64(32); at+header < uint64(len(b)) && b[at] != 0; at += header {
 		if b[at] == commitFrame {
 			continue
