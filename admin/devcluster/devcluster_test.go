@@ -310,7 +310,7 @@ func TestConfigFile(t *testing.T) {
 	got, err := os.ReadFile(m.ConfigFile())
 	want := fmt.Sprintf("# Written by ballast dev at every start.\ndata_dir = %q\nclient_address = \"127.0.0.1:7401\"\n"+
 		"member_address = \"127.0.0.1:7411\"\noperator_address = \"127.0.0.1:7421\"\nhttp_address = \"127.0.0.1:7431\"\nredis_address = "+
-		"\"127.0.0.1:7441\"\nlog_format = \"text\"\n", m.DataDir())
+		"\"127.0.0.1:7441\"\nlog_format = \"text\"\nclock_step_limit = \"unlimited\"\n", m.DataDir())
 	if err != nil || string(got) != want {
 		t.Fatalf("%s, %v; want %s", got, err, want)
 	}
