@@ -94,7 +94,11 @@ func entriesOf(t *testing.T, m *servertest.Member) (all []*ballastv1.Entry) {
 			t.Fatal(err)
 		}
 		for i := range entries {
-			all = append(all, money.EntryProto(&entries[i]))
+			entry := money.EntryProto(&entries[i])
+			if entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED {
+				entry.InheritedCode = new(uint32(0)) // no hold of these tests has a code
+			}
+			all = append(all, entry)
 			at++
 			if entries[i].Sequence != at {
 				t.Fatalf("entry %d follows %d", entries[i].Sequence, at-1)
