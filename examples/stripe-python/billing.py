@@ -192,6 +192,39 @@ def follow_active(subscription: Json, item: Json, invoice: Json, marks: Json) ->
         sell_short_period(subscription, item, invoice, anchor - add_periods(anchor, -1, item), marks["id"])
 
 
+def money_returned(entry: ballast.types.Entry) -> Decimal:
+    result = ballast.get_operation(entry.operation_id).result
+    changes = result.effect.changes if result and result.effect else []
+    return sum((change.refund or 0 for change in changes), Decimal(0))
+
+
+def take_back(grant: ballast.types.GrantRecord, refund: Decimal, currency: str, marks: Json) -> None:
+    """Takes back the credit that some money has bought."""
+    if refund <= 0:
+        return
+    price, deferred = grant.price or grant.amount, grant.deferred or 0
+    kept = math.ceil(Fraction(deferred - refund) * grant.amount_units / Fraction(price))
+    if kept <= grant.held_units:  # what is left is worth no more than the refund
+        ballast.revoke_grant(grant.id, refund=refund, currency=currency, **marks)
+    elif (units := grant.left_units + grant.held_units - kept) > 0:
+        ballast.revoke_grant(grant.id, amount=Decimal(units).scaleb(-grant.scale), **marks)
+
+
+def return_rest(subscription: Json, invoice: Json, marks: Json) -> None:
+    """Books the credit of a cancellation, less the refunds that pay it out and have arrived first."""
+    account, currency, ended = subscription["customer"], subscription["currency"], instant(subscription["ended_at"])
+    if ballast.get_operation(marks["id"]).known:
+        return
+    last = {g.id: g for g in plan_grants(account) if g.origin == "allowance" and g.expires_at and g.expires_at > ended}
+    entries = list(ballast.get_statement(account, code=CODE, from_time=ended))
+    if refunds := [e for e in entries if e.operation_id.startswith("refund-") and e.grant and e.grant.id in last]:
+        booked = sum(money_returned(e) for e in entries if e in refunds or e.operation_id.endswith("-rest"))
+        credit = money(-invoice.get("total_excluding_tax", invoice["total"]), currency)
+        take_back(last[refunds[0].grant.id], credit - booked, currency, marks)
+    else:
+        ballast.set_allowance(account, off=True, prorate=True, **marks)
+
+
 def follow_subscription(event: Json, invoice: Json) -> None:
     subscription, marks = event["data"]["object"], {"id": event["id"], "code": CODE}
     account, status, item = subscription["customer"], subscription["status"], subscription["items"]["data"][0]
@@ -214,7 +247,7 @@ def follow_subscription(event: Json, invoice: Json) -> None:
         if (
             invoice.get("total", 0) < 0 and invoice["created"] > subscription["ended_at"] - 60
         ):  # not an earlier downgrade
-            ballast.set_allowance(account, off=True, prorate=True, code=CODE, id=event["id"] + "-rest")
+            return_rest(subscription, invoice, {"id": event["id"] + "-rest", "code": CODE})
     elif status == "trialing":
         end_plan(subscription, item["current_period_end"], marks)
         end = subscription["trial_end"]
@@ -240,25 +273,17 @@ def returned_before(grant: ballast.types.GrantRecord, charge_id: str) -> Decimal
     for entry in ballast.get_statement(grant.account, code=CODE, after_sequence=grant.first_sequence, forward=True):
         is_in_period = grant.origin == "allowance" and grant.expires_at and entry.log_time <= grant.expires_at
         if entry.reference == charge_id or (entry.operation_id.endswith("-rest") and is_in_period):
-            result = ballast.get_operation(entry.operation_id).result
-            returned += sum(change.refund or 0 for change in result.effect.changes) if result and result.effect else 0
+            returned += money_returned(entry)
     return returned
 
 
 def follow_refund(charge: Json, invoice: Json) -> None:
-    """Takes back the credit that the refunded money has bought. The event has the sum of all of a charge's refunds."""
+    """Books what is new of a charge's refunds. The event has the sum of all of them."""
     grant, currency = ballast.get_grant(grant_of(charge["payment_intent"], invoice)), charge["currency"]
-    price, deferred = grant.price or grant.amount, grant.deferred or 0
     share = Decimal(charge["amount_refunded"]) / charge["amount"]  # so tax is refunded in proportion
-    refund = (price * share).quantize(money(1, currency)) - returned_before(grant, charge["id"])
-    if refund <= 0:
-        return
+    refund = ((grant.price or grant.amount) * share).quantize(money(1, currency)) - returned_before(grant, charge["id"])
     marks: Json = {"id": f"refund-{charge['id']}-{charge['amount_refunded']}", "code": CODE, "reference": charge["id"]}
-    kept = math.ceil(Fraction(deferred - refund) * grant.amount_units / Fraction(price))
-    if kept <= grant.held_units:  # what is left is worth no more than the refund
-        ballast.revoke_grant(grant.id, refund=refund, currency=currency, **marks)
-    elif (units := grant.left_units + grant.held_units - kept) > 0:
-        ballast.revoke_grant(grant.id, amount=Decimal(units).scaleb(-grant.scale), **marks)
+    take_back(grant, refund, currency, marks)
 
 
 def follow_dispute(dispute: Json, invoice: Json) -> None:

@@ -89,6 +89,7 @@ want("free_once", "0.00", "0.00", "100.00")
 first = {
     name: send(name, invoice("create", line(2000)))
     for name in ("later", "free_later", "goodwill", "spent", "old", "paid_out", "back", "unordered", "not_prorated", "prorated")
+    + ("refund_first", "part_first", "goodwill_first", "upgrade_back", "base_back")
 }
 
 # Refunds from the dashboard. These payments include 19% tax.
@@ -101,11 +102,14 @@ want("goodwill", "20.00", "20.00", "0.00")
 ballast.debit("spent", "90.00")
 refund("pi_spent", 2380, 595, first["spent"])
 want("spent", "20.00", "5.00", "0.00")
+refund("pi_spent", 2380, 1190, first["spent"])
+want("spent", "20.00", "10.00", "0.00")
 ballast.create_account("pack", ledger="usd")
 ballast.create_grant("pack", "100.00", price="77.77", id="pi_pack")
 ballast.debit("pack", "13.13")
 refund("pi_pack", 7777, 1001)
 want("pack", "77.77", "10.01", "73.99")
+refund("pi_goodwill_first", 2000, 200, first["goodwill_first"])
 
 advance(NOON)
 REST = (NOON, "02-01")
@@ -116,6 +120,23 @@ want("days", "7.50", "0.00", "50.00")
 send("paid_out", invoice("update", line(-1000, prorated=REST), total=-1000), status="canceled", ended_at=at(NOON))
 refund("pi_paid_out", 2000, 1000, first["paid_out"])
 want("paid_out", "20.00", "10.00", "50.00")
+
+# The refund that pays out a cancellation's credit may arrive before the cancellation.
+refund("pi_refund_first", 2000, 1000, first["refund_first"])
+refund("pi_part_first", 2000, 400, first["part_first"])
+for name in ("refund_first", "part_first", "goodwill_first"):
+    send(name, invoice("update", line(-1000, prorated=REST), total=-1000), status="canceled", ended_at=at(NOON))
+refund("pi_part_first", 2000, 1000, first["part_first"])
+want("refund_first", "20.00", "10.00", "50.00")
+want("part_first", "20.00", "10.00", "50.00")
+want("goodwill_first", "20.00", "12.00", "40.00")
+
+# A period with an upgrade has two payments, and each can be refunded.
+for name in ("upgrade_back", "base_back"):
+    upgraded = send(name, invoice("update", line(2500, prorated=REST), line(-1000, prorated=REST)), PRO)
+    refund("pi_" + name, *((1500, 1500, upgraded) if name == "upgrade_back" else (2000, 2000, first[name])))
+want("upgrade_back", "35.00", "15.00", "100.00")
+want("base_back", "35.00", "20.00", "150.00")
 
 # Stripe gives the rest of the old period back only if the new invoice says so.
 YEAR: Json = {"plan": YEARLY, "period": (NOON, "12-31"), "billing_cycle_anchor": at(NOON)}
