@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -24,6 +25,7 @@ import (
 // warehouseRow is what a warehouse needs of an entry. rest has the fields of the column details.
 type warehouseRow struct {
 	kind, debit, credit, code string
+	sequence                  uint64
 	amount, otherDebt         int64
 	rest                      *ballastv1.Entry
 }
@@ -75,6 +77,14 @@ func (f figures) add(r warehouseRow) {
 	}
 }
 
+func figuresOf(rows []warehouseRow) figures {
+	f := figures{}
+	for _, r := range rows {
+		f.add(r)
+	}
+	return f
+}
+
 func noError(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -103,26 +113,27 @@ func figuresOfReport(t *testing.T, c *client.Client) figures {
 	return f
 }
 
-// figuresOfRows adds up rows of an export or a table, by the names of the export's columns.
-func figuresOfRows(t *testing.T, rows []map[string]string) figures {
-	f := figures{}
+// parseRows reads rows of an export or a table, by the names of the export's columns.
+func parseRows(t *testing.T, rows []map[string]string) (parsed []warehouseRow) {
 	for _, row := range rows {
 		r := warehouseRow{
 			kind: row["kind"], debit: row["debit_account"], credit: row["credit_account"], rest: &ballastv1.Entry{},
 			code: cmp.Or(row["effective_code_name"], row["effective_code"]),
 		}
 		var err error
+		r.sequence, err = strconv.ParseUint(row["sequence"], 10, 64)
+		noError(t, err)
 		r.amount, err = amount.Parse(row["amount"], 2)
 		noError(t, err)
 		r.otherDebt, err = amount.Parse(cmp.Or(row["other_debt"], "0"), 2)
 		noError(t, err)
 		noError(t, protojson.Unmarshal([]byte(cmp.Or(row["details"], "{}")), r.rest))
-		f.add(r)
+		parsed = append(parsed, r)
 	}
-	return f
+	return parsed
 }
 
-func figuresOfExport(t *testing.T, dev *devCluster) figures {
+func rowsOfExport(t *testing.T, dev *devCluster) []warehouseRow {
 	path := filepath.Join(t.TempDir(), "entries.csv")
 	dev.must("export", "entries", path, "--ledger", "usd", "--bare", "--raw")
 	file, err := os.Open(path)
@@ -138,39 +149,38 @@ func figuresOfExport(t *testing.T, dev *devCluster) figures {
 		}
 		rows = append(rows, row)
 	}
-	return figuresOfRows(t, rows)
+	return parseRows(t, rows)
 }
 
-func figuresOfTables(t *testing.T, connect string) figures {
+func rowsOfTables(t *testing.T, connect string) []warehouseRow {
 	var rows []map[string]string
 	for _, text := range credittest.Rows(t, connect, `SELECT to_json(r) FROM (
 		SELECT kind, debit_account, credit_account, amount::text, other_debt::text, details::text, c.name AS effective_code_name,
-			coalesce(inherited_code, e.code)::text AS effective_code
+			coalesce(inherited_code, e.code)::text AS effective_code, sequence::text
 		FROM ballast.entries e LEFT JOIN ballast.codes c ON (c.ledger, c.code) = (e.ledger, coalesce(inherited_code, e.code))
 		WHERE e.ledger = 'usd') r`) {
 		var row map[string]string
 		noError(t, json.Unmarshal([]byte(text), &row))
 		rows = append(rows, row)
 	}
-	return figuresOfRows(t, rows)
+	return parseRows(t, rows)
 }
 
-func figuresOfFeed(t *testing.T, c *client.Client) figures {
-	f := figures{}
+func rowsOfFeed(t *testing.T, c *client.Client) (rows []warehouseRow) {
 	for part, err := range c.Watch(t.Context(), client.From(client.Position{}), client.WithFilter(&ballastv1.WatchFilter{Ledger: "usd"})) {
 		noError(t, err)
 		for _, e := range part.GetEntries() {
-			f.add(warehouseRow{
+			rows = append(rows, warehouseRow{
 				kind: opinfo.KindName(e.GetKind()), debit: e.GetDebitAccount(), credit: e.GetCreditAccount(), rest: e,
 				code:   cmp.Or(e.GetCodeName(), e.GetInheritedCodeName(), fmt.Sprint(cmp.Or(e.GetCode(), e.GetInheritedCode()))),
-				amount: e.GetAmount(), otherDebt: e.GetOtherDebt(),
+				amount: e.GetAmount(), otherDebt: e.GetOtherDebt(), sequence: e.GetSequence(),
 			})
 		}
 		if part.GetSequence() >= part.GetNewestSequence() {
 			break
 		}
 	}
-	return f
+	return rows
 }
 
 // playCodes adds entries that count under the code of an earlier one, and a free grant that pays
@@ -214,9 +224,16 @@ func TestReportsFiguresFromEachSource(t *testing.T) {
 	if want["used chat"] != 1200 || want["refunded chat"] != 500 || want["free transferred_out"] < 200 {
 		t.Fatalf("the history lacks what this test is about: %v", want)
 	}
-	credittest.Same(t, "the export", figuresOfExport(t, dev).lines(), want.lines())
-	credittest.Same(t, "the feed", figuresOfFeed(t, c).lines(), want.lines())
-	credittest.Same(t, "the tables", figuresOfTables(t, connect).lines(), want.lines())
+	revenue := revenueOfReport(t, c)
+	if revenue["added "] == 0 || revenue["breakage "] == 0 || revenue["sold JPY"] == 0 {
+		t.Fatalf("the history lacks what the revenue report is about: %v", revenue)
+	}
+	for source, rows := range map[string][]warehouseRow{
+		"the export": rowsOfExport(t, dev), "the feed": rowsOfFeed(t, c), "the tables": rowsOfTables(t, connect),
+	} {
+		credittest.Same(t, source, figuresOf(rows).lines(), want.lines())
+		credittest.Same(t, "the revenue in "+source, revenueOf(rows).lines(), revenue.lines())
+	}
 
 	// A migration makes the same rows, and the tables follow a new name without a new entry.
 	rows := credittest.Rows(t, connect, "SELECT * FROM ballast.entries")
@@ -226,5 +243,5 @@ func TestReportsFiguresFromEachSource(t *testing.T) {
 	credittest.Same(t, "migrated entries", credittest.Rows(t, connect, "SELECT * FROM ballast.entries"), rows)
 	dev.must("code", "rename", "chat", "talk", "--ledger", "usd")
 	sink()
-	credittest.Same(t, "the tables after a rename", figuresOfTables(t, connect).lines(), figuresOfReport(t, c).lines())
+	credittest.Same(t, "the tables after a rename", figuresOf(rowsOfTables(t, connect)).lines(), figuresOfReport(t, c).lines())
 }
