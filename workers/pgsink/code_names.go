@@ -9,8 +9,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Naming a code makes no entry, so the sink asks the cluster for the names: every namesEvery, and
-// as soon as an entry shows a name that is new to it.
+// Naming a code makes no entry, so the sink asks the cluster for the names: those of all ledgers
+// every namesEvery, and those of one ledger as soon as an entry shows that it or a name is new.
 const (
 	namesEvery = time.Minute
 	// namesTime limits how long the feed waits for one round. The ledgers are in random order, so
@@ -22,6 +22,8 @@ const (
 type codeNames struct {
 	due  time.Time
 	seen map[[2]string]bool // by ledger and name
+	// changed has the ledgers that cannot wait until due.
+	changed []string
 }
 
 func (n *codeNames) see(e *ballastv1.Entry) {
@@ -32,17 +34,20 @@ func (n *codeNames) see(e *ballastv1.Entry) {
 	if n.seen == nil {
 		n.seen = map[[2]string]bool{}
 	}
-	n.seen[name], n.due = true, time.Time{}
+	n.seen[name] = true
+	n.changed = append(n.changed, e.GetLedger())
 }
 
 // nameCodes brings the table of codes up to date, if that is due.
 func (s *sink) nameCodes(ctx context.Context, d *database) error {
-	if s.config.Codes == nil || time.Now().Before(s.names.due) {
+	isDue := !time.Now().Before(s.names.due)
+	if s.config.Codes == nil || !isDue && len(s.names.changed) == 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Timeout)
 	defer cancel()
-	rows, _ := d.conn.Query(ctx, d.in("SELECT name FROM %s.ledgers ORDER BY random()"), pgx.QueryExecModeExec) // rows has the error
+	rows, _ := d.conn.Query(ctx, d.in("SELECT name FROM %s.ledgers WHERE $1 OR name = ANY ($2::text[]) ORDER BY random()"),
+		pgx.QueryExecModeExec, isDue, s.names.changed) // rows has the error
 	all, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return err
@@ -51,10 +56,14 @@ func (s *sink) nameCodes(ctx context.Context, d *database) error {
 	_, err = d.conn.Exec(ctx, d.in(`INSERT INTO %s.codes SELECT * FROM unnest($1::text[], $2::bigint[], $3::text[])
 		ON CONFLICT (ledger, code) DO UPDATE SET name = excluded.name WHERE codes.name <> excluded.name`),
 		pgx.QueryExecModeExec, ledgers, codes, names)
-	if err == nil {
+	if err != nil {
+		return err
+	}
+	s.names.changed = nil
+	if isDue {
 		s.names.due = time.Now().Add(namesEvery)
 	}
-	return err
+	return nil
 }
 
 // readNames returns the columns of the table of codes, as far as the cluster answers in time.
