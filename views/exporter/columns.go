@@ -85,6 +85,10 @@ var entryColumns = []column[*ballastv1.Entry]{
 	{"caller", func(e *ballastv1.Entry) cell { return text(e.GetCaller()) }},
 	{"effective_code", func(e *ballastv1.Entry) cell {
 		code, _ := activity.EffectiveCode(e)
+		inherits := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED || e.GetReversedSequence() != 0
+		if code == 0 && inherits && e.InheritedCode == nil { // 0 would pass for an answer
+			return text("")
+		}
 		return number(uint64(code))
 	}},
 	{"effective_code_name", func(e *ballastv1.Entry) cell {

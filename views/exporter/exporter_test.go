@@ -97,6 +97,20 @@ func TestEntries(t *testing.T) {
 	}
 }
 
+// A member of 0.6.0 sends no inherited code, nor does one whose hold or charge has expired.
+func TestAnUnknownEffectiveCodeIsEmpty(t *testing.T) {
+	for _, e := range []*ballastv1.Entry{
+		{Kind: ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED}, {Kind: ballastv1.EntryKind_ENTRY_KIND_REVERSAL, ReversedSequence: 1},
+	} {
+		unknown := write(t, Entries, CSV, "entries", true, e)
+		e.InheritedCode = new(uint32(0))
+		none := write(t, Entries, CSV, "entries", true, e)
+		if !strings.HasSuffix(unknown, ",,,,\n") || !strings.HasSuffix(none, ",0,,,\n") {
+			t.Errorf("an unknown code gives\n%s\nand no code gives\n%s", unknown, none)
+		}
+	}
+}
+
 // A field that Details leaves out must show in a column, so that an export loses none.
 func TestEveryFieldOfAnEntryIsExported(t *testing.T) {
 	samples := map[protoreflect.Kind]any{
