@@ -116,7 +116,8 @@ func signed(units int64, positive bool) int64 {
 
 func valued(r warehouseRow, pays bool) *side {
 	s := &side{warehouseRow: r, pays: pays, toPlain: signed(r.amount, !pays), gains: figures{}}
-	if s.hasParts = len(r.rest.GetParts()) > 0 && pays == (r.debit != "" && r.kind != "reversal"); s.hasParts {
+	s.hasParts = len(r.rest.GetParts()) > 0 && pays == (r.debit != "" && r.kind != "reversal")
+	if s.hasParts {
 		for _, p := range r.rest.GetParts() {
 			credit := signed(p.GetAmount(), r.kind == "reversal")
 			if p.GetReleased() {
@@ -142,7 +143,8 @@ func valued(r warehouseRow, pays bool) *side {
 
 // gain counts credit that a grant has gained, and returns its value.
 func (s *side) gain(credit int64, free bool, value *ballastv1.GrantValue) (worth int64) {
-	if worth = value.GetChange(); value == nil && !free {
+	worth = value.GetChange()
+	if value == nil && !free {
 		worth = credit
 	}
 	s.toPlain -= credit
