@@ -16,7 +16,7 @@ func (c *Copy) Named(e *format.Entry) (_ *StatementEntry, ok bool) {
 	named.nameWith(func(slot uint32) (string, string, uint8, bool) {
 		id, ledgerName, scale, known := c.state.books.AccountNames(slot)
 		if later, noted := c.later.accounts[slot]; noted {
-			id, ledgerName, scale, known = later.id, later.ledger.Name, later.ledger.Scale, true
+			return later.id, later.ledger.Name, later.ledger.Scale, true
 		}
 		ok = ok && known
 		return id, ledgerName, scale, known
