@@ -1,6 +1,7 @@
 package logstore
 
 import (
+	"fmt"
 	"iter"
 	"slices"
 
@@ -63,6 +64,10 @@ func Join(sources []Source) (*Joined, error) {
 	j := &Joined{
 		SnapshotIndex: snapshot.index, First: snapshot.index + 1, Last: snapshot.index, LastTerm: snapshot.term, Beyond: end.index,
 		sources: sources, line: lineageOf(logs, append(committed, end)...),
+	}
+	if index := j.line.fork(append(logs, committed), snapshot.index); index > 0 {
+		return nil, fmt.Errorf("these members have committed different entries at index %d, so their logs cannot be joined: "+
+			"give only the directories of one history (docs/runbooks/two-histories.md)", index)
 	}
 	for j.First > 1 && j.find(j.First-1) != nil {
 		j.First--

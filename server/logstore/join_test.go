@@ -141,3 +141,15 @@ func TestJoinIsALeadersLogAndKnowsWhenItIsWhole(t *testing.T) {
 		}
 	}
 }
+
+// A leader on a disk that was rolled back has committed other entries than the first member.
+func TestJoinRefusesTwoHistories(t *testing.T) {
+	smallSegments(t)
+	kept, later := sourceOf(t, WAL, 1, 1, 1), sourceOf(t, WAL, 1, 2, 2, 2)
+	kept.Applied, later.Applied = 3, 4
+	for _, sources := range [][]Source{{kept, later}, {later, kept}} {
+		if j, err := Join(sources); err == nil {
+			t.Errorf("they were joined to the terms %v", termsOf(t, j, WAL))
+		}
+	}
+}

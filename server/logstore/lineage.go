@@ -12,6 +12,24 @@ type lineage map[uint64]uint64
 
 func (l lineage) has(p place) bool { return p.index <= l[p.term] }
 
+// fork returns an index after a snapshot's at which the lineage has entries of two terms, or 0 if
+// the logs show none. Only committed entries of two histories lead to that.
+func (l lineage) fork(logs [][]place, snapshot uint64) uint64 {
+	for _, log := range logs {
+		for i, p := range log {
+			if i > 0 && log[i-1].term == p.term || !l.has(p) {
+				continue
+			}
+			for term, last := range l {
+				if index := max(p.index, snapshot+1); term < p.term && last >= index {
+					return index
+				}
+			}
+		}
+	}
+	return 0
+}
+
 // lineageOf returns the lineage of the log that has all the known entries.
 func lineageOf(logs [][]place, known ...place) lineage {
 	line := lineage{}

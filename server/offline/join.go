@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/durable"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/snapshots"
@@ -33,6 +34,7 @@ type JoinMember struct {
 
 	configuration raft.Configuration // of its snapshot
 	heard         []datadir.Heard
+	found         census.Findings
 }
 
 // ID returns its server id.
@@ -131,6 +133,11 @@ func (j *Join) read(path string) (*JoinMember, error) {
 			m.Applied = h.Applied
 		}
 	}
+	found, err := d.Findings()
+	if err != nil {
+		return nil, err
+	}
+	m.found = census.Findings(found)
 	if err := m.readState(); err != nil {
 		return nil, fmt.Errorf("read %s: %w", d.Root(), err)
 	}
@@ -210,6 +217,11 @@ func (j *Join) reports() (all []datadir.Heard) {
 // doubt says why the joined log may lack a committed entry. It lacks none if it would win the votes
 // of enough members that every majority has one of them.
 func (j *Join) doubt() string {
+	for _, m := range j.Members {
+		if m.found.KeepsLog() {
+			return m.Dir.Identity().Name + " has found that a leader lost committed entries (docs/runbooks/two-histories.md)"
+		}
+	}
 	for _, h := range j.reports() {
 		if h.Applied > j.Last {
 			return fmt.Sprintf("the cluster had committed its log up to index %d at least", h.Applied)
