@@ -2,6 +2,7 @@ package census
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -29,6 +30,24 @@ func (ct *Taker) askBeforeStart(ctx context.Context, members Ask, known []raft.S
 		}
 	}
 	return answers
+}
+
+// RefuseDuplicate is for a member that must repair its data before its first census. It returns the
+// refusal if another process answers under the member's id at its address in a configuration. Of
+// cfg, it needs only what describes the member, and Dir.
+func RefuseDuplicate(ctx context.Context, cfg TakerConfig, members Ask, c raft.Configuration) error {
+	self, listed := censusMembers(c).withID(string(cfg.ID))
+	if !listed {
+		return nil
+	}
+	report := Report{ID: self.ID, Epoch: cfg.Identity.Epoch, QuestionOnly: true}
+	for _, a := range askAll(ctx, members, report, cfg.Identity, []raft.ServerAddress{raft.ServerAddress(self.Address)}) {
+		if a.ID == self.ID {
+			refusal := (&Taker{cfg: cfg}).refusal(Verdict{Status: Duplicate, Original: self.Address}, report)
+			return errors.Join(refusal, cfg.Dir.Uncount())
+		}
+	}
+	return nil
 }
 
 // recordedSelf returns this member as its latest snapshot lists it. Other members name its address

@@ -1,9 +1,11 @@
 package node
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -25,6 +27,18 @@ func cloned(t *testing.T, c config.Config) config.Config {
 	}
 	c.DataDir = clone
 	return c
+}
+
+// damageTerm damages the name under which a stopped member's raft log keeps its term.
+func damageTerm(t *testing.T, c config.Config) {
+	t.Helper()
+	path := filepath.Join(c.DataDir, "raft", "log.db")
+	if c.LogStore == "wal" {
+		path = filepath.Join(c.DataDir, "raft", "wal", "wal-meta.db")
+	}
+	data, err := os.ReadFile(path)
+	must(t, err)
+	must(t, os.WriteFile(path, bytes.ReplaceAll(data, []byte("CurrentTerm"), []byte("CurrentTerN")), 0o600))
 }
 
 // dialUnless makes a member fail to reach the addresses that are cut off.
@@ -95,6 +109,15 @@ func TestCopyOfADiskNeverEvictsARunningMember(t *testing.T) {
 
 			t.Log("the clone has other addresses")
 			endsAsDuplicate(t, start(t, at(cloned(t, original), 238)), original)
+
+			t.Log("the clone has a damaged log, and could repair it only with a member that it cannot reach")
+			damaged := at(cloned(t, original), 238)
+			damageTerm(t, damaged)
+			boots := bootsOf(t, damaged)
+			endsAsDuplicate(t, startWith(t, damaged, dialUnless(func(address string) bool { return address == c[2].MemberAddress })), original)
+			if after := bootsOf(t, damaged); after != boots {
+				t.Errorf("the refused start was counted: %d, then %d", boots, after)
+			}
 
 			t.Log("the clone cannot reach the original")
 			firewall := dialUnless(func(address string) bool { return address == original.MemberAddress })

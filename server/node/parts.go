@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 
 	"github.com/hashicorp/raft"
 
@@ -44,7 +45,10 @@ func (n *node) openTokens() error {
 func (n *node) loadSnapshot(ctx context.Context) error {
 	cfg := integrity.LoaderConfig{
 		ID: n.id, Identity: n.identity, FS: n.Host.FS, Dir: n.dir, Log: n.log, Owner: n.owner(), Fits: n.memory.fits,
-		Connect: n.connectForRepair, WhenRoom: n.room.WhenRoom, Fatal: n.Fatal, Logger: n.Logger,
+		WhenRoom: n.room.WhenRoom, Fatal: n.Fatal, Logger: n.Logger,
+		Connect: func(c raft.Configuration, pages transport.Pages) (*transport.Transport, []raft.Server, func() error, error) {
+			return n.connectForRepair(ctx, c, pages)
+		},
 	}
 	if n.logDamage == nil {
 		return n.parts.loader.Load(ctx, cfg)
@@ -56,8 +60,10 @@ func (n *node) loadSnapshot(ctx context.Context) error {
 }
 
 // connectForRepair finds the members from which the loader may fetch a snapshot, and serves them
-// pages: they may be in repair too.
-func (n *node) connectForRepair(c raft.Configuration, pages transport.Pages) (*transport.Transport, []raft.Server, func() error, error) {
+// pages: they may be in repair too. It refuses a copy of a running member, which needs no repair.
+func (n *node) connectForRepair(
+	ctx context.Context, c raft.Configuration, pages transport.Pages,
+) (*transport.Transport, []raft.Server, func() error, error) {
 	members, err := n.callers(pages)
 	if err != nil {
 		return nil, nil, nil, err
@@ -66,10 +72,16 @@ func (n *node) connectForRepair(c raft.Configuration, pages transport.Pages) (*t
 	endSearch := run(func(ctx context.Context) { n.locator().Follow(ctx, peers, members.Redirect) }) // the others may have moved
 	server := members.RepairServer(n.security.ServerOptions()...)
 	stop := serve(server, n.front.listeners.member.Lend(), n.failed)
-	return members, peers, func() error {
+	end := func() error {
 		stop(server.Stop)
 		return joinClose(endSearch(), members)
-	}, nil
+	}
+	// Only now does this process turn its own question away at once.
+	self := census.TakerConfig{ID: n.id, Identity: n.identity, OperatorAddress: n.Config.OperatorAddress, Dir: n.dir}
+	if err := census.RefuseDuplicate(ctx, self, members.Census, c); err != nil {
+		return nil, nil, nil, errors.Join(err, end())
+	}
+	return members, peers, end, nil
 }
 
 func (n *node) locator() forming.Locator {
