@@ -134,7 +134,9 @@ func (ld *Loader) awaitOthers(ctx context.Context, remains *logstore.Remains) (_
 	}
 	defer func() { err = errors.Join(err, end()) }()
 	p := newPoll(ld.cfg, members, slices.Concat(configuration.Servers, peers), snapshotTerm)
-	if len(configuration.Servers) > 0 && len(otherVoters(configuration.Servers, ld.cfg.ID)) == 0 || len(p.servers) == 0 {
+	// Lost entries may have added voters, so the configuration counts only if none is lost.
+	onlyVoter := plan.needed <= snapshot && len(configuration.Servers) > 0 && len(otherVoters(configuration.Servers, ld.cfg.ID)) == 0
+	if onlyVoter || len(p.servers) == 0 {
 		if plan.needed > snapshot { // no other member had to store its entries
 			return nil, ld.cfg.Dir.RefuseDamagedLog(loss)
 		}
