@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/ballastdb/ballast/internal/durable"
 )
@@ -56,6 +57,18 @@ func (d *Dir) Heard() ([]Heard, error) {
 		return nil, fmt.Errorf("%s: %w; the file is rewritten when the other members next answer", path, err)
 	}
 	return members, nil
+}
+
+// Applied returns the newest log index that this member has stored as applied, or 0 if it cannot be
+// read.
+func (d *Dir) Applied() uint64 {
+	heard, _ := d.Heard()
+	for _, h := range heard {
+		if strings.HasSuffix(h.ID, "/"+d.identity.Incarnation.String()) {
+			return h.Applied
+		}
+	}
+	return 0
 }
 
 // WriteHeard replaces the note durably.

@@ -11,13 +11,13 @@ import (
 // lockPoll is how often InspectWhenFree tries the lock.
 const lockPoll = 50 * time.Millisecond
 
-// InspectWhenFree is Inspect for a member that starts. If another process holds the lock, it calls
+// InspectWhenFree is InspectForRepair with patience. If another process holds the lock, it calls
 // waiting once and tries again until timeout. A process that was killed keeps its lock until the
 // kernel has freed its memory, which can take seconds.
 func InspectWhenFree(ctx context.Context, dir string, timeout time.Duration, waiting func(holder string)) (*Dir, error) {
 	deadline := time.Now().Add(timeout)
 	for first := true; ; first = false {
-		d, err := Inspect(dir)
+		d, err := InspectForRepair(dir)
 		var refused *RefusedError
 		if locked := errors.As(err, &refused) && refused.Problem == Locked; !locked || time.Now().After(deadline) {
 			return d, err

@@ -54,7 +54,13 @@ func (d *Dir) Count() error {
 // Inspect locks and checks a data directory like Open, but changes nothing in it. Use it to examine
 // the data of a member that does not run, or to free space on a disk that is too full to count the
 // boot.
-func Inspect(dir string) (_ *Dir, err error) {
+func Inspect(dir string) (*Dir, error) { return lockAndCheck(dir, false) }
+
+// InspectForRepair is Inspect, but accepts a directory without any file of a raft log if it knows
+// other members. The caller must not mistake that for an empty log.
+func InspectForRepair(dir string) (*Dir, error) { return lockAndCheck(dir, true) }
+
+func lockAndCheck(dir string, forRepair bool) (_ *Dir, err error) {
 	layout := Layout{filepath.Clean(dir)}
 	if err := checkDirectory(layout.root); err != nil {
 		return nil, err
@@ -87,7 +93,14 @@ func Inspect(dir string) (_ *Dir, err error) {
 	if err := checkComplete(layout); err != nil {
 		return nil, err
 	}
-	return &Dir{Layout: layout, identity: identity, boots: boot.Boots, lock: held, format: format}, nil
+	d := &Dir{Layout: layout, identity: identity, boots: boot.Boots, lock: held, format: format}
+	if peers, _ := d.Peers(); forRepair && len(peers) > 0 {
+		return d, nil
+	}
+	if err := checkHasLog(layout); err != nil {
+		return nil, err
+	}
+	return d, nil
 }
 
 // Identity says which member this is.
@@ -166,8 +179,7 @@ func load[T any](layout Layout, path string, decode func([]byte) (T, error)) (T,
 	return record, nil
 }
 
-// checkComplete checks that everything Init made still exists. A member that started on an empty
-// log with its old identity would forget what it has acknowledged.
+// checkComplete checks that the directories that Init made still exist.
 func checkComplete(layout Layout) error {
 	for _, dir := range layout.directories() {
 		info, err := os.Stat(dir)
@@ -178,6 +190,12 @@ func checkComplete(layout Layout) error {
 			return err
 		}
 	}
+	return nil
+}
+
+// checkHasLog checks that there are files of a raft log. A member that started on an empty log with
+// its old identity would forget what it has acknowledged.
+func checkHasLog(layout Layout) error {
 	for _, log := range layout.logs() {
 		info, err := os.Stat(log)
 		if err == nil && info.Mode().IsRegular() && info.Size() > 0 {

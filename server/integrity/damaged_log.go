@@ -1,6 +1,7 @@
 package integrity
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,8 +29,8 @@ import (
 //   - Lost entries are replaced by a snapshot that covers them.
 //   - If it is not known where the log ended, all other voters must say where theirs end. The
 //     snapshot must reach the most up-to-date of them.
-//   - If the term or the vote is lost, all other voters must say their terms. The member takes the
-//     highest, and grants no vote in it.
+//   - Then, or if the term or the vote is lost, all other voters must say their terms. The member
+//     takes the highest, and grants no vote in it.
 
 const (
 	// askEvery is the pause between two rounds of questions.
@@ -66,7 +67,7 @@ func planDamagedLog(r *logstore.Remains, snapshot uint64) *damagedLog {
 	if r.EndLost {
 		l.needed, l.from = unknown, unknown
 	}
-	if r.TermLost != nil || r.VoteLost != nil {
+	if r.PromisesLost() {
 		l.term = unknown
 	}
 	return l
@@ -81,6 +82,7 @@ func (ld *Loader) LoadWithDamagedLog(ctx context.Context, cfg LoaderConfig, dama
 		return err
 	}
 	defer func() { err = errors.Join(err, remains.Close()) }()
+	remains.Kind = cmp.Or(remains.Kind, cfg.LogKind)
 	cfg.Logger.Error("the raft log is damaged, so this member first repairs it", "damage", damage, "gaps", fmt.Sprint(remains.Gaps))
 	plan, err := ld.awaitOthers(ctx, remains)
 	if err != nil {
@@ -109,6 +111,7 @@ func (ld *Loader) awaitOthers(ctx context.Context, remains *logstore.Remains) (_
 	own := ld.raftStore(store)
 	defer func() { err = errors.Join(err, own.Close(), store.Close()) }()
 	snapshot, snapshotTerm := store.Named()
+	remains.NoteApplied(ld.cfg.Dir.Applied(), snapshot)
 	plan, loss := planDamagedLog(remains, snapshot), remains.Loss(snapshot)
 	if loss == nil {
 		return plan, nil

@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/integrity/repair"
+	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
@@ -37,6 +38,8 @@ type LoaderConfig struct {
 	Dir      *datadir.Dir
 	Log      Log
 	Owner    snapshots.Owner
+	// LogKind is the kind of log to write if all files of the old one are lost.
+	LogKind logstore.Kind
 	// Fits returns an error if a state with this many pages does not fit in memory.
 	Fits func(pages uint64) error
 	// Connect finds the other members, given the configuration of the damaged snapshot, and serves

@@ -86,9 +86,10 @@ func checkList(list types.PersistentState, found []types.SegmentInfo) error {
 }
 
 // VerifyStart checks what a start needs of a log that was just opened: the term, the vote, and the
-// entries from a snapshot's index on. It fails with a *DamagedError if the log is at fault.
-func (s *Store) VerifyStart(snapshot uint64) error {
-	if err := s.Verify(snapshot); err != nil {
+// entries from a snapshot's index on, at least up to one that the member is known to have applied.
+// It fails with a *DamagedError if the log is at fault.
+func (s *Store) VerifyStart(snapshot, applied uint64) error {
+	if err := cmp.Or(s.Verify(snapshot), reaches(max(s.last.Load(), snapshot), applied)); err != nil {
 		return err
 	}
 	w, err := checkFiles(s.kind, s.path, false)

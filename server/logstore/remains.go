@@ -113,6 +113,16 @@ func (r *Remains) IntactFrom() uint64 {
 	return r.First
 }
 
+// NoteApplied takes an index that the member is known to have applied. If neither the log nor the
+// snapshot reaches it, the end of the log is lost, even if that looks like a torn write.
+func (r *Remains) NoteApplied(applied, snapshot uint64) {
+	r.EndLost = r.EndLost || applied > max(r.Last, snapshot)
+}
+
+// PromisesLost reports whether the term or the vote may be wrong. Files that lack the end of the log
+// may be older ones, with an older vote.
+func (r *Remains) PromisesLost() bool { return r.TermLost != nil || r.VoteLost != nil || r.EndLost }
+
 // Loss returns what a member with a snapshot of this index has lost, or nil if it lacks nothing.
 func (r *Remains) Loss(snapshot uint64) *DamagedError {
 	for _, gap := range r.Gaps {

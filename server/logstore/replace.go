@@ -26,11 +26,11 @@ func promisesFor(term uint64) map[string][]byte {
 }
 
 // Rebuild replaces the damaged log in dir, from which r was read, by one with its entries from an
-// index on. These must be intact. If the term or the vote is lost, term must be at least the
+// index on. These must be intact. If the promises are lost, term must be at least the
 // highest one in which the member may have voted. Otherwise it is ignored.
 func (r *Remains) Rebuild(dir string, from, term uint64, logger hclog.Logger) error {
 	promises := map[string][]byte{TermKey: encodeTerm(r.Term), voteKey: r.vote}
-	if r.TermLost != nil || r.VoteLost != nil {
+	if r.PromisesLost() {
 		promises = promisesFor(max(term, r.Term))
 	}
 	if from < r.IntactFrom() {

@@ -78,7 +78,7 @@ func startsAfterRepair(t *testing.T, dir string, kind Kind, want []*raft.Log, wh
 	t.Helper()
 	s, err := Open(Options{Dir: dir, Kind: kind, Logger: hclog.NewNullLogger(), Fatal: func(error) {}})
 	if err == nil {
-		if err = s.VerifyStart(200); err == nil {
+		if err = s.VerifyStart(200, 0); err == nil {
 			requireStart(t, s, want, what)
 		}
 		must(t, s.Close())
@@ -96,7 +96,7 @@ func startsAfterRepair(t *testing.T, dir string, kind Kind, want []*raft.Log, wh
 	must(t, errors.Join(r.Rebuild(dir, r.IntactFrom(), 3, hclog.NewNullLogger()), r.Close()))
 	s = openTest(t, dir, kind)
 	defer s.Close()
-	must(t, s.VerifyStart(200))
+	must(t, s.VerifyStart(200, 0))
 	requireStart(t, s, want, what)
 	return true
 }
@@ -164,7 +164,7 @@ func TestScrubWritesADamagedLogAnew(t *testing.T) {
 		must(t, errors.Join(scrubOnce(t, sc), s.StoreLogs(wide(3, 301, 302))))
 		s = reopen(t, s, dir)
 		defer s.Close()
-		must(t, s.VerifyStart(200))
+		must(t, s.VerifyStart(200, 0))
 		requireBounds(t, s, 41, 302)
 		requireStart(t, s, want, "after the scrub")
 	})

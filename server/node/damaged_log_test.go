@@ -2,9 +2,11 @@ package node
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -89,4 +91,60 @@ func (r *running) awaitRaft(t *testing.T) {
 	r.awaitStart(t, "raft runs", func(s *ballastv1.StatusResponse) bool {
 		return s.GetRaftState() != ballastv1.RaftState_RAFT_STATE_UNSPECIFIED
 	})
+}
+
+// Nothing in the log itself shows these losses. The member must wait for every voter all the same,
+// and then come back by itself.
+func TestLogIsLostWithoutATrace(t *testing.T) {
+	for _, loss := range []struct {
+		store    string
+		allFiles bool
+	}{{"wal", false}, {"wal", true}, {"boltdb", true}} {
+		c := withPeers(t)
+		var members []*running
+		for i := range c {
+			c[i].LogStore = loss.store
+			members = append(members, start(t, c[i]))
+		}
+		recorded(t, members...).do(t, &ballastv1.Operation{
+			Kind: &ballastv1.Operation_CreateLedger{CreateLedger: &ballastv1.CreateLedger{Name: "last-ledger", Asset: "USD", Scale: 6}},
+		})
+		applied := recorded(t, members...).status(t).GetAppliedIndex()
+		eventually(t, "the write is applied", func() bool { return members[0].status(t).GetAppliedIndex() >= applied })
+		raftDir := filepath.Join(c[0].DataDir, "raft")
+		meta := filepath.Join(raftDir, "wal", "wal-meta.db")
+		crashed, _ := os.ReadFile(meta) // a stop records the end of the log there, but a crash does not
+		members[0].end(t)
+		members[1].end(t)
+		if loss.allFiles {
+			must(t, errors.Join(os.RemoveAll(raftDir), os.Mkdir(raftDir, 0o700)))
+		} else {
+			must(t, os.WriteFile(meta, crashed, 0o600))
+			zeroInWAL(t, c[0], "last-ledger", 64<<10)
+		}
+
+		if report, err := offline.LookAt(c[0].DataDir, true); err != nil || report.Log == nil {
+			t.Errorf("%+v: the check finds no damage in the log: %v", loss, err)
+		}
+		join, err := offline.PlanJoin([]string{c[0].DataDir, c[1].DataDir}, hclog.NewNullLogger())
+		must(t, err)
+		if join.Doubt == "" {
+			t.Errorf("%+v: a join without the third member claims to have every write", loss)
+		}
+		must(t, errors.Join(join.Write(filepath.Join(t.TempDir(), "joined"), join.Phrase()), join.Close()))
+
+		members[0] = start(t, c[0])
+		members[0].awaitStart(t, "it waits for the other voter", func(s *ballastv1.StatusResponse) bool {
+			return slices.ContainsFunc(s.GetConditions(), func(c *ballastv1.Condition) bool { return c.GetName() == "log-incomplete" })
+		})
+		members[1] = start(t, c[1])
+		members[0].awaitRaft(t)
+		recorded(t, members...)
+		if got := members[0].status(t).GetAppliedIndex(); got < applied {
+			t.Errorf("%+v: it has applied index %d, but had applied %d", loss, got, applied)
+		}
+		for _, r := range members {
+			r.end(t)
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,9 @@ func (st *stores) openLog() error {
 	if err != nil {
 		return fmt.Errorf("open the snapshots: %w", err)
 	}
+	if found, err := logstore.Find(st.dir.Raft()); err != nil || len(found) == 0 { // Open would make an empty one
+		return cmp.Or[error](err, &logstore.DamagedError{Reason: errors.New("its files are missing")})
+	}
 	log, err := logstore.Open(logstore.Options{
 		Dir: st.dir.Raft(), Kind: logstore.Kind(st.Config.LogStore),
 		Logger: st.Logger.Named("log"), Fatal: st.room.Fatal, Room: st.room.FindRoom,
@@ -36,7 +40,7 @@ func (st *stores) openLog() error {
 	if err != nil {
 		return refuseKind(st.dir.Root(), err)
 	}
-	if err := log.VerifyStart(snapshot); err != nil {
+	if err := log.VerifyStart(snapshot, st.dir.Applied()); err != nil {
 		return errors.Join(err, log.Close())
 	}
 	st.log = log

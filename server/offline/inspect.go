@@ -51,7 +51,7 @@ type Finding struct {
 // refuses the directory of a running member (*datadir.RefusedError). With verify, it reads every
 // page, the whole journal, and the raft log from the snapshot on.
 func LookAt(dir string, verify bool) (l *Report, err error) {
-	d, err := datadir.Inspect(dir)
+	d, err := datadir.InspectForRepair(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -81,6 +81,11 @@ func LookAt(dir string, verify bool) (l *Report, err error) {
 	if err != nil {
 		return nil, err
 	}
+	snapshot, err := snapshots.NewestNamed(vfs.OS{}, d.Snapshots())
+	if err != nil {
+		return nil, errors.Join(err, log.Close())
+	}
+	log.NoteApplied(d.Applied(), snapshot)
 	l.Log = log.Loss(l.Snapshots.Index)
 	l.logGaps = logGaps(log)
 	return l, log.Close()

@@ -107,7 +107,7 @@ func (j *Join) Close() (err error) {
 
 // read adds the member in a data directory.
 func (j *Join) read(path string) (*JoinMember, error) {
-	d, err := datadir.Inspect(path)
+	d, err := datadir.InspectForRepair(path)
 	if err != nil {
 		return nil, err
 	}
@@ -128,11 +128,6 @@ func (j *Join) read(path string) (*JoinMember, error) {
 	if m.heard, err = d.Heard(); err != nil {
 		j.logger.Warn("the stored reports of the other members cannot be read", "error", err)
 	}
-	for _, h := range m.heard {
-		if h.ID == string(m.ID()) {
-			m.Applied = h.Applied
-		}
-	}
 	found, err := d.Findings()
 	if err != nil {
 		return nil, err
@@ -141,6 +136,8 @@ func (j *Join) read(path string) (*JoinMember, error) {
 	if err := m.readState(); err != nil {
 		return nil, fmt.Errorf("read %s: %w", d.Root(), err)
 	}
+	m.Applied = d.Applied()
+	m.Log.NoteApplied(m.Applied, m.SnapshotIndex)
 	return m, nil
 }
 
@@ -447,7 +444,11 @@ func (j *Join) writeMember(m *JoinMember, to string, epoch, term uint64, more []
 	if err != nil {
 		return err
 	}
-	if err := j.Joined.Write(clone.Raft(), m.Log.Kind, term, more, j.logger); err != nil {
+	kind := m.Log.Kind
+	for _, other := range j.Members { // if it has lost all files of its log
+		kind = cmp.Or(kind, other.Log.Kind)
+	}
+	if err := j.Joined.Write(clone.Raft(), cmp.Or(kind, logstore.WAL), term, more, j.logger); err != nil {
 		return err
 	}
 	return record(clone, "JoinLogs", joinRecord{Index: j.Last, Doubt: j.Doubt})

@@ -74,7 +74,7 @@ func Survey(dir string, logger hclog.Logger) (s *Survivor, err error) {
 	if err != nil {
 		return nil, err
 	}
-	d, err := datadir.Inspect(dir)
+	d, err := datadir.InspectForRepair(dir)
 	if err != nil {
 		return nil, err
 	}
