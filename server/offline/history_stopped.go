@@ -106,7 +106,10 @@ func (h *StoppedHistory) readJournal(ctx context.Context, state *fsm.Copy, yield
 // loadState returns the state in the latest snapshot. If there is none, or if it is damaged, it
 // returns the empty state, to which a log that begins with its first entry can be applied.
 func (h *StoppedHistory) loadState() (*fsm.Copy, error) {
-	state, err := h.snapshot()
+	state, err := readSnapshot(h.dir.Snapshots())
+	if state != nil {
+		h.begin, h.end = state.Begin(), state.Journal()
+	}
 	_, damaged := errors.AsType[*snapshots.DamagedError](err)
 	if damaged || errors.Is(err, fsm.ErrCorruptSnapshot) || errors.Is(err, fs.ErrNotExist) {
 		state, h.snapshotDamage = fsm.EmptyCopy(), err
@@ -117,9 +120,11 @@ func (h *StoppedHistory) loadState() (*fsm.Copy, error) {
 	return state, nil
 }
 
-func (h *StoppedHistory) snapshot() (_ *fsm.Copy, err error) {
+// readSnapshot returns the state in the latest snapshot of a folder, without changing a file. If
+// only the manifest can be read, it returns an error and a state that knows just its position.
+func readSnapshot(dir string) (_ *fsm.Copy, err error) {
 	disk := vfs.ReadOnly(vfs.OS{})
-	report, err := snapshots.Check(disk, h.dir.Snapshots(), false)
+	report, err := snapshots.Check(disk, dir, false)
 	switch {
 	case err != nil:
 		return nil, err
@@ -132,18 +137,17 @@ func (h *StoppedHistory) snapshot() (_ *fsm.Copy, err error) {
 	if err != nil {
 		return nil, err
 	}
-	h.begin, h.end = state.Begin(), state.Journal()
-	store, err := snapshots.OpenDamaged(disk, h.dir.Snapshots())
+	store, err := snapshots.OpenDamaged(disk, dir)
 	if err != nil {
-		return nil, err
+		return state, err
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	pages, err := store.Newest()
 	if err != nil {
-		return nil, err
+		return state, err
 	}
 	if err := errors.Join(pages.Walk(state.Page), pages.Close()); err != nil {
-		return nil, err
+		return state, err
 	}
 	state.SkipJournal()
 	return state, state.Verify()

@@ -373,19 +373,13 @@ func (j *Join) newHistory(term uint64) (entries []*raft.Log, err error) {
 // that of the newest snapshot, which every later history has too.
 func (j *Join) lastSequence() (uint64, error) {
 	m := j.newestSnapshot()
-	if m.SnapshotIncomplete {
-		report, err := snapshots.Check(vfs.OS{}, m.Dir.Snapshots(), false)
-		if err != nil {
-			return 0, err
-		}
-		state, err := fsm.NewCopy(report.Meta)
-		if err != nil {
-			return 0, fmt.Errorf("no member can read the manifest of snapshot %d: %w", m.SnapshotIndex, err)
-		}
+	state, err := readSnapshot(m.Dir.Snapshots())
+	switch {
+	case state == nil:
+		return 0, fmt.Errorf("no member can read the manifest of snapshot %d: %w", m.SnapshotIndex, err)
+	case m.SnapshotIncomplete:
 		return state.Point().Journal.Sequence, nil
-	}
-	state, err := readSnapshot(m.Dir)
-	if err != nil {
+	case err != nil:
 		return 0, err
 	}
 	for entry, err := range j.Entries(m.SnapshotIndex + 1) {
@@ -397,33 +391,6 @@ func (j *Join) lastSequence() (uint64, error) {
 		}
 	}
 	return state.Point().Journal.Sequence, nil
-}
-
-// readSnapshot returns the state in a directory's snapshot, whose pages are intact, without
-// changing a file.
-func readSnapshot(d *datadir.Dir) (_ *fsm.Copy, err error) {
-	report, err := snapshots.Check(vfs.OS{}, d.Snapshots(), false)
-	if err != nil || report.Manifest == "" {
-		return fsm.EmptyCopy(), err
-	}
-	state, err := fsm.NewCopy(report.Meta)
-	if err != nil {
-		return nil, err
-	}
-	store, err := snapshots.OpenDamaged(vfs.ReadOnly(vfs.OS{}), d.Snapshots())
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	pages, err := store.Newest()
-	if err != nil {
-		return nil, err
-	}
-	if err := errors.Join(pages.Walk(state.Page), pages.Close()); err != nil {
-		return nil, err
-	}
-	state.SkipJournal()
-	return state, state.Verify()
 }
 
 // joinRecord is what the audit log says about a join.
