@@ -119,8 +119,8 @@ func (r *Remains) NoteApplied(applied, snapshot uint64) {
 	r.EndLost = r.EndLost || applied > max(r.Last, snapshot)
 }
 
-// PromisesLost reports whether the term or the vote may be wrong. Files that lack the end of the log
-// may be older ones, with an older vote.
+// PromisesLost reports whether the term or the vote may be wrong. Files that lack the end of the
+// log may be older ones, with an older vote.
 func (r *Remains) PromisesLost() bool { return r.TermLost != nil || r.VoteLost != nil || r.EndLost }
 
 // Loss returns what a member with a snapshot of this index has lost, or nil if it lacks nothing.

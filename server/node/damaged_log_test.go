@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/offline"
@@ -96,6 +97,7 @@ func (r *running) awaitRaft(t *testing.T) {
 // Nothing in the log itself shows these losses. The member must wait for every voter all the same,
 // and then come back by itself.
 func TestLogIsLostWithoutATrace(t *testing.T) {
+	slow.Test(t)
 	for _, loss := range []struct {
 		store    string
 		allFiles bool

@@ -22,9 +22,10 @@ import (
 func cloned(t *testing.T, c config.Config) config.Config {
 	t.Helper()
 	clone := filepath.Join(t.TempDir(), "clone")
-	if out, err := exec.CommandContext(t.Context(), "cp", "-a", c.DataDir, clone).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	eventually(t, "a copy during which no temporary file vanishes", func() bool {
+		must(t, os.RemoveAll(clone))
+		return exec.CommandContext(t.Context(), "cp", "-a", c.DataDir, clone).Run() == nil
+	})
 	c.DataDir = clone
 	return c
 }
@@ -111,10 +112,12 @@ func TestCopyOfADiskNeverEvictsARunningMember(t *testing.T) {
 			endsAsDuplicate(t, start(t, at(cloned(t, original), 238)), original)
 
 			t.Log("the clone has a damaged log, and could repair it only with a member that it cannot reach")
-			damaged := at(cloned(t, original), 238)
+			damaged := cloned(t, original)
 			damageTerm(t, damaged)
 			boots := bootsOf(t, damaged)
-			endsAsDuplicate(t, startWith(t, damaged, dialUnless(func(address string) bool { return address == c[2].MemberAddress })), original)
+			withoutThird := dialUnless(func(address string) bool { return address == c[2].MemberAddress })
+			endsAsDuplicate(t, startWith(t, at(damaged, 238), withoutThird), original)
+			endsAsDuplicate(t, startWith(t, damaged, sameAddresses), original)
 			if after := bootsOf(t, damaged); after != boots {
 				t.Errorf("the refused start was counted: %d, then %d", boots, after)
 			}
