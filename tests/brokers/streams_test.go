@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 )
 
@@ -83,4 +84,25 @@ func testPurged(b *bank) {
 	must(b.t, stream.Purge(b.t.Context()))
 	newest := b.wantWork(to, "after-purge")
 	b.wantBooks(to, newest)
+}
+
+// testLeaderless plays a replica that answers for a stream without a leader. Such a replica may be
+// behind, and must not make the stream look recreated.
+func testLeaderless(b *bank) {
+	to := startNATS(b.t, "")
+	replica := to.connect().Conn()
+	for subject, answer := range map[string]string{
+		"NAMES":        `{"total": 1, "streams": ["BALLAST"]}`,
+		"INFO.BALLAST": `{"config": {"name": "BALLAST", "storage": "file", "num_replicas": 3}, "cluster": {"name": "hub"}}`,
+	} {
+		_, err := replica.Subscribe("$JS.hub.API.STREAM."+subject, func(m *nats.Msg) { _ = m.Respond([]byte(answer)) })
+		must(b.t, err)
+	}
+	must(b.t, replica.Flush())
+	sink, _ := b.startSink(to, "leaderless", "--domain=hub")
+	defer sink.kill()
+	sink.awaitOutput("waiting for the broker")
+	if !strings.Contains(sink.output(), "the stream BALLAST has no leader") {
+		b.t.Error("the sink believes a replica without a leader")
+	}
 }

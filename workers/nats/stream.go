@@ -61,7 +61,11 @@ func (c *connection) lookUp(ctx context.Context) (*jetstream.StreamInfo, error) 
 	} else if err != nil {
 		return nil, err
 	}
-	return stream.CachedInfo(), nil
+	info := stream.CachedInfo()
+	if info.Cluster != nil && info.Cluster.Leader == "" { // any replica answers then, also one that is behind
+		return nil, fmt.Errorf("the stream %s has no leader: check that most of the servers with its replicas run", name)
+	}
+	return info, nil
 }
 
 // checkStream returns an error if a stream would drop messages that it has acknowledged, or can
