@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -186,5 +187,22 @@ func TestRecreated(t *testing.T) {
 		if strings.Contains(sink.output(), warning) {
 			t.Error("a new sink warns of its empty destination")
 		}
+	})
+}
+
+// testOvertaken has another sink fill a recreated destination before the first sink looks again.
+func testOvertaken(b *bank) {
+	eachBroker(b.t, func(t *testing.T, startBroker func() broker) {
+		b, to := b.in(t), startBroker()
+		sink, name := b.startSink(to, "overtaken", fmt.Sprint("--after=", b.wantWork(to, "old-filler")))
+		defer sink.kill()
+		sink.awaitOutput("sending events")
+		must(t, b.load(1, 1))
+		b.awaitSaved(name)
+		must(t, syscall.Kill(sink.PID(), syscall.SIGSTOP))
+		recreate(to)
+		b.wantWork(to, "new-filler")
+		must(t, syscall.Kill(sink.PID(), syscall.SIGCONT))
+		sink.awaitOutput("was recreated, or has lost messages")
 	})
 }

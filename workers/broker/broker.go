@@ -49,6 +49,8 @@ type Destination struct {
 	Name string
 	// End counts the messages that it has ever stored. It is nil if the broker does not say.
 	End *uint64
+	// ID changes if it is recreated. It is empty if the broker does not say.
+	ID string
 	// Warnings describe the settings with which a consumer may not get every message.
 	Warnings []string
 }

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,8 +22,10 @@ type publisher struct {
 	warned      map[string]bool
 	// end is the highest End so far. A destination with a lower End has lost messages.
 	end uint64
-	// lost is set if a Receipt has shown such a loss. An inspection does not set it, because a new
-	// leader of the destination may report an old End for a moment.
+	// id is the first ID that the destination has had.
+	id string
+	// lost is set if a Receipt or another ID has shown such a loss. A low End alone does not set it,
+	// because a new leader of the destination may report an old End for a moment.
 	lost error
 }
 
@@ -36,6 +39,7 @@ func (p *publisher) disconnect() {
 
 func (p *publisher) forgetDestination() {
 	p.end = 0
+	p.id = ""
 	p.lost = nil
 	p.inspectAt = time.Time{}
 }
@@ -55,6 +59,11 @@ func (p *publisher) inspect(ctx context.Context) (err error) {
 	p.inspectAt = time.Now().Add(inspectInterval)
 	for _, warning := range p.destination.Warnings {
 		p.warn(warning)
+	}
+	p.id = cmp.Or(p.id, p.destination.ID)
+	if id := p.destination.ID; id != "" && id != p.id {
+		p.lost = p.explainLoss()
+		return p.lost
 	}
 	if end := p.destination.End; end != nil {
 		if *end < p.end {

@@ -42,6 +42,9 @@ func (c *connection) Inspect(ctx context.Context) (found broker.Destination, err
 		return found, fmt.Errorf("the leader of %s cannot be reached at %s, the address that it advertises: "+
 			"check that this broker runs, and check its advertised.listeners: %w", found.Name, address, err)
 	}
+	if id := cluster.Topics[0].TopicID; id != [16]byte{} {
+		found.ID = string(id[:])
+	}
 	found.End = c.readEnd(ctx, leader)
 	settings, err := c.readSettings(ctx, leader)
 	if err != nil {

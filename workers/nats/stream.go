@@ -34,6 +34,10 @@ func (c *connection) Inspect(ctx context.Context) (broker.Destination, error) {
 		c.first = info.State.FirstSeq
 	}
 	found := broker.Destination{Name: c.name(), End: &info.State.LastSeq}
+	// The time of creation is no ID: in 2.10, it changes after a change of settings and a restart.
+	if state := info.State; state.FirstSeq == 1 && state.Msgs > 0 && !state.FirstTime.IsZero() {
+		found.ID = state.FirstTime.UTC().String()
+	}
 	if settings.Discard == jetstream.DiscardOld && (settings.MaxMsgs > 0 || settings.MaxBytes > 0) {
 		found.Warnings = append(found.Warnings, "max_msgs or max_bytes deletes old messages, even unread ones: "+
 			"with the discard policy new, the sink would wait instead")
