@@ -93,6 +93,9 @@ type sink struct {
 	Status  SinkStatus
 	// Created means that the cluster did not have the sink before this process.
 	Created bool
+	// Vacant means that nobody held the lease before this turn: the sink is new, or has stopped in
+	// good order, or an operator has set its position.
+	Vacant bool
 	// holder identifies this process in the cluster's record.
 	holder string
 	// loggedAt is when the log last had Status.LastError.
@@ -141,6 +144,7 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 				s.Logger.Info("sending events", "sink", s.Name, "after_entry", record.GetPosition())
 				s.Status.Standby = false
 				s.Created = s.Created || record.GetRevision() == 0
+				s.Vacant = holder == ""
 				s.noteRecord(saved.GetSink(), saved.GetNewestSequence())
 				return newTurn(s, saved.GetSink(), asked), nil
 			}

@@ -86,6 +86,27 @@ func testPurged(b *bank) {
 	b.wantBooks(to, newest)
 }
 
+// testGaps refills streams that remember the ids of messages which they lack, although their
+// oldest message does not show that.
+func testGaps(b *bank) {
+	refill := func(to broker, stream natsServer, name, subjects string) {
+		b.wantWork(to, name)
+		opened, err := stream.connect().Stream(b.t.Context(), "BALLAST")
+		must(b.t, err)
+		must(b.t, opened.Purge(b.t.Context(), jetstream.WithPurgeSubject(subjects)))
+		b.start("sink", "set", "nats/"+name, "--after=0").wantExit(0)
+		b.wantBooks(to, b.wantWork(to, name))
+	}
+	shared := startNATS(b.t, "").withStream(jetstream.StreamConfig{Subjects: []string{"ballast.>"}, Duplicates: time.Hour})
+	b.wantWork(subjectOf{shared, "kept"}, "gaps-kept")
+	refill(subjectOf{shared, "purged"}, shared, "gaps-subject", "ballast.purged.*")
+
+	interest := startNATS(b.t, "").withStream(jetstream.StreamConfig{Retention: jetstream.InterestPolicy, Duplicates: time.Hour})
+	_, err := interest.connect().CreateConsumer(b.t.Context(), "BALLAST", jetstream.ConsumerConfig{Durable: "reader"})
+	must(b.t, err)
+	refill(interest, interest, "gaps-interest", "ballast.*")
+}
+
 // testLeaderless plays a replica that answers for a stream without a leader. Such a replica may be
 // behind, and must not make the stream look recreated.
 func testLeaderless(b *bank) {

@@ -73,8 +73,9 @@ type Connection interface {
 	// before the first Publish.
 	Inspect(ctx context.Context) (Destination, error)
 	// Publish stores the first messages of a batch. That may be fewer than all, even without an
-	// error. An error is about the next message.
-	Publish(ctx context.Context, batch []Message) (Receipt, error)
+	// error. An error is about the next message. If a message repeats one of the destination's
+	// first old messages, it is sent on purpose, and is no retry.
+	Publish(ctx context.Context, batch []Message, old uint64) (Receipt, error)
 	Close()
 }
 
@@ -107,7 +108,7 @@ func Run(ctx context.Context, cluster workers.SinkCluster, c workers.SinkConfig,
 	return workers.RunSink(ctx, cluster, c, func(t *workers.Turn) workers.Delivery {
 		// If an operator or another process has changed the sink, the destination may be a new one.
 		if previous == nil || previous.Record.GetRevision() != t.Record.GetRevision() {
-			p.forgetDestination()
+			p.forgetDestination(t.Vacant)
 		}
 		previous = t
 		return &delivery{Turn: t, publisher: p}

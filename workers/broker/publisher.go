@@ -27,6 +27,9 @@ type publisher struct {
 	// lost is set if a Receipt or another ID has shown such a loss. A low End alone does not set it,
 	// because a new leader of the destination may report an old End for a moment.
 	lost error
+	// old is the End at the start of a vacant turn. No message before it awaits a retry.
+	old    uint64
+	vacant bool
 }
 
 func (p *publisher) disconnect() {
@@ -37,7 +40,9 @@ func (p *publisher) disconnect() {
 	p.inspectAt = time.Time{}
 }
 
-func (p *publisher) forgetDestination() {
+func (p *publisher) forgetDestination(vacant bool) {
+	p.vacant = vacant
+	p.old = 0
 	p.end = 0
 	p.id = ""
 	p.lost = nil
@@ -68,6 +73,10 @@ func (p *publisher) inspect(ctx context.Context) (err error) {
 	if end := p.destination.End; end != nil {
 		if *end < p.end {
 			return p.explainLoss()
+		}
+		if p.vacant {
+			p.old = *end
+			p.vacant = false
 		}
 		p.end = *end
 	}
@@ -112,7 +121,7 @@ func (p *publisher) publish(turn context.Context, batch []Message, resumed bool)
 	ctx, stop := context.WithTimeout(context.WithoutCancel(turn), Timeout)
 	defer stop()
 	defer context.AfterFunc(turn, func() { time.AfterFunc(stopTimeout, stop) })()
-	receipt, err := p.connection.Publish(ctx, batch)
+	receipt, err := p.connection.Publish(ctx, batch, p.old)
 	if receipt.End > 0 && receipt.End <= p.end {
 		p.lost = p.explainLoss()
 		return 0, p.lost

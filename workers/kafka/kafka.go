@@ -153,7 +153,7 @@ type connection struct {
 // Publish implements broker.Connection. It sends one record batch, which Kafka stores whole or not
 // at all. With several in flight, a broker that has forgotten the producer could refuse the first
 // and store the second.
-func (c *connection) Publish(ctx context.Context, batch []broker.Message) (broker.Receipt, error) {
+func (c *connection) Publish(ctx context.Context, batch []broker.Message, _ uint64) (broker.Receipt, error) {
 	count, size := 1, len(batch[0].Body)+recordBytes
 	for count < len(batch) && size+len(batch[count].Body)+recordBytes <= c.batchBytes {
 		size += len(batch[count].Body) + recordBytes

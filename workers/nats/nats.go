@@ -26,11 +26,9 @@ const (
 	// ackTimeout limits the wait for one acknowledgement. A stream that changes its leader drops
 	// messages without an answer.
 	ackTimeout = 2 * time.Second
-	// idInProcess is the server's code for errNotStored.
+	// idInProcess is the server's code for a duplicate of a message that it has not stored.
 	idInProcess jetstream.ErrorCode = 10158
 )
-
-var errNotStored = errors.New("the stream reports the message as a duplicate, but does not have it")
 
 // Config says where messages go.
 type Config struct {
@@ -194,6 +192,8 @@ type connection struct {
 	stream string
 	// first is the stream's oldest message, or 0 if consumers remove messages.
 	first uint64
+	// hasGaps means that the stream may also lack messages after first.
+	hasGaps bool
 	// idSuffix sets this sink's ids apart in a stream that may also take other subjects. The stream
 	// would otherwise drop an event as a repeat if another sink has sent that event.
 	idSuffix string
@@ -205,7 +205,7 @@ type connection struct {
 // Publish implements broker.Connection. No message has a Nats-Expected header, which could keep the
 // order of several messages in flight. Replicas and mirrors check those headers again, against
 // their own state, and then drop messages that the stream has acknowledged.
-func (c *connection) Publish(ctx context.Context, batch []broker.Message) (receipt broker.Receipt, err error) {
+func (c *connection) Publish(ctx context.Context, batch []broker.Message, old uint64) (receipt broker.Receipt, err error) {
 	var answers []jetstream.PubAckFuture
 	for _, m := range batch[:min(len(batch), c.config.InFlight)] {
 		answer, err := c.send(m, nats.Header{jetstream.MsgIDHeader: {m.ID + c.idSuffix}})
@@ -220,7 +220,7 @@ func (c *connection) Publish(ctx context.Context, batch []broker.Message) (recei
 		ack, err := c.await(ctx, answer)
 		// A stream can remember the id of a message that it never stored or has purged, and would
 		// block that id for the whole duplicate window.
-		if errors.Is(err, errNotStored) || codeOf(err) == idInProcess {
+		if codeOf(err) == idInProcess || err == nil && ack.Duplicate && c.mayLack(ack.Sequence, old) {
 			if answer, err = c.send(batch[i], nats.Header{}); err == nil {
 				ack, err = c.await(ctx, answer)
 			}
@@ -236,6 +236,12 @@ func (c *connection) Publish(ctx context.Context, batch []broker.Message) (recei
 	return receipt, nil
 }
 
+// mayLack reports whether a message that the stream calls a duplicate must be sent again. A stream
+// with gaps is still believed after a retry, because a consumer may have removed the first copy.
+func (c *connection) mayLack(sequence, old uint64) bool {
+	return sequence < max(c.first, 1) || c.hasGaps && sequence <= old // 2.10 answers with 0 for idInProcess
+}
+
 func (c *connection) send(m broker.Message, header nats.Header) (jetstream.PubAckFuture, error) {
 	header.Set("event-id", m.ID)
 	return c.js.PublishMsgAsync(&nats.Msg{Subject: c.subject(m), Header: header, Data: m.Body}, jetstream.WithRetryAttempts(0))
@@ -246,12 +252,9 @@ func (c *connection) subject(m broker.Message) string { return c.config.Subject 
 func (c *connection) await(ctx context.Context, answer jetstream.PubAckFuture) (*jetstream.PubAck, error) {
 	select {
 	case ack := <-answer.Ok():
-		switch {
-		case c.stream != "" && ack.Stream != c.stream, c.config.Domain != "" && ack.Domain != c.config.Domain:
+		if c.stream != "" && ack.Stream != c.stream || c.config.Domain != "" && ack.Domain != c.config.Domain {
 			return nil, fmt.Errorf("another stream, %s in the domain %q, takes that subject: let only one stream take %s.*",
 				ack.Stream, ack.Domain, c.config.Subject)
-		case ack.Duplicate && ack.Sequence < max(c.first, 1): // 2.10 answers with 0 for idInProcess
-			return nil, errNotStored
 		}
 		return ack, nil
 	case err := <-answer.Err():

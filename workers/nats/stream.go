@@ -33,6 +33,7 @@ func (c *connection) Inspect(ctx context.Context) (broker.Destination, error) {
 	if settings.Retention == jetstream.LimitsPolicy {
 		c.first = info.State.FirstSeq
 	}
+	c.hasGaps = settings.Retention != jetstream.LimitsPolicy || info.State.NumDeleted > 0
 	found := broker.Destination{Name: c.name(), End: &info.State.LastSeq}
 	// The time of creation is no ID: in 2.10, it changes after a change of settings and a restart.
 	if state := info.State; state.FirstSeq == 1 && state.Msgs > 0 && !state.FirstTime.IsZero() {
