@@ -200,12 +200,14 @@ func (f *policyFlags) read(d denomination) (client.TopUpPolicy, error) {
 		}
 		p.SumCap.Window = window
 	}
-	return p, f.checkUnit(&p)
+	return p, f.checkAmounts(&p)
 }
 
-// checkUnit says in the user's own words why a unit does not fit the amounts.
-func (f *policyFlags) checkUnit(p *client.TopUpPolicy) error {
+// checkAmounts says in the user's own words why the amounts and their unit do not fit together.
+func (f *policyFlags) checkAmounts(p *client.TopUpPolicy) error {
 	switch {
+	case p.Target != 0 && p.Target < p.Threshold:
+		return cli.Usagef("--up-to %s is less than --below %s", f.upTo, f.below)
 	case p.RoundTo == 0:
 	case p.Amount%p.RoundTo != 0:
 		return cli.Usagef("--charge %s is not a multiple of --round-to %s", f.charge, f.roundTo)
