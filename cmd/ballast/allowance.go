@@ -87,9 +87,15 @@ func (f *allowanceFlags) terms(flags *pflag.FlagSet, present *ballastv1.SetAllow
 // today, as it does before cluster version 4.
 func zoneStartsSchedule(ctx context.Context, c *client.Client) bool { return isBelowVersion(ctx, c, 4) }
 
+// isBelowVersion is also true if the version cannot be read.
 func isBelowVersion(ctx context.Context, c *client.Client, version uint32) bool {
-	answer, _ := c.Operation(ctx, c.NewID()) // every role may ask this, and any id will do
-	return answer.GetClusterVersion() < version
+	present, _ := clusterVersion(ctx, c)
+	return present < version
+}
+
+func clusterVersion(ctx context.Context, c *client.Client) (uint32, error) {
+	answer, err := c.Operation(ctx, c.NewID()) // every role may ask this, and any id will do
+	return answer.GetClusterVersion(), err
 }
 
 func changesOnlyZone(present *ballastv1.SetAllowance, t client.Allowance) bool {

@@ -38,6 +38,8 @@ type fakeCluster struct {
 	answerNothing  bool
 	settings       *ballastv1.Settings
 	backup         []byte
+	// failLookup ends GetOperation.
+	failLookup error
 	// awaited is called by whoever waits for a snapshot; nil: nobody waits.
 	awaited func(context.Context)
 	marks   uint64
@@ -450,6 +452,9 @@ func (f *fakeCluster) GetPastBalance(_ context.Context, r *ballastv1.GetPastBala
 func (f *fakeCluster) GetOperation(_ context.Context, request *ballastv1.GetOperationRequest) (*ballastv1.GetOperationResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.failLookup != nil {
+		return nil, f.failLookup
+	}
 	result := f.results[request.GetId()]
 	answer := &ballastv1.GetOperationResponse{Known: result != nil, Result: result, Horizon: fakeTime}
 	for _, e := range f.entries {

@@ -71,7 +71,11 @@ func mergeCapsOf(account string, named client.Caps, flags *pflag.FlagSet) *balla
 func submitTerms(
 	ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, merge, whole *ballastv1.Operation, d denomination,
 ) error {
-	if isBelowVersion(ctx, c, mergeVersion) {
+	version, err := clusterVersion(ctx, c)
+	if err != nil {
+		return err
+	}
+	if version < mergeVersion {
 		return applyAndSubmit(ctx, a, c, flags, whole, d)
 	}
 	isRepeat := flags.isRepeat(ctx, c)

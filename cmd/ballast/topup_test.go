@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -19,6 +22,17 @@ func TestNoTopUpPolicy(t *testing.T) {
 	}
 }
 
+// TestTermsNeedTheClusterVersion: all terms, sent in place of a merge, could undo another change.
+func TestTermsNeedTheClusterVersion(t *testing.T) {
+	f, s := start(t)
+	f.open("alice", 0, 0)
+	f.failLookup = status.Error(codes.Internal, "the look-up has failed")
+	r := s.run("topup", "policy", "alice", "--below", "1", "--charge", "5")
+	if r.code == cli.ExitOK || !strings.Contains(r.err, "the look-up has failed") || len(f.sent) != 0 {
+		t.Errorf("exit %d after sending %v\n%s", r.code, f.sent, r.err)
+	}
+}
+
 // TestPolicyThatCannotRound: a unit that does not go with the amounts is refused in the caller's
 // words.
 func TestPolicyThatCannotRound(t *testing.T) {
@@ -28,6 +42,7 @@ func TestPolicyThatCannotRound(t *testing.T) {
 		"--charge 50.00 --round-to 0.30":              "--charge 50.00 is not a multiple of --round-to 0.30",
 		"--up-to 50.00 --round-to 60":                 "--round-to 60 is more than --up-to 50.00",
 		"--up-to 50.00 --round-to 20 --sum 10.00/24h": "--round-to 20 is more than --sum 10.00/24h allows",
+		"--up-to 0.50":                                "--up-to 0.50 is less than --below 1",
 		"--up-to 50.00 --round-to 0":                  "--round-to",
 		"--up-to 50.00 --round-to 0.001":              "--round-to",
 	} {
