@@ -239,7 +239,9 @@ func (s *service) ConfirmTerm(ctx context.Context, m *raftv1.ConfirmTermRequest)
 	if err := s.admitID(ctx, m.GetEnvelope(), nil); err != nil {
 		return nil, err
 	}
-	return &raftv1.ConfirmTermResponse{Term: s.transport.config.CurrentTerm(), Clock: s.transport.config.Clock().UnixNano()}, nil
+	config := &s.transport.config
+	stamp, _ := config.Times()
+	return &raftv1.ConfirmTermResponse{Term: config.CurrentTerm(), Clock: config.Clock().UnixNano(), ClusterTime: stamp}, nil
 }
 
 // AppendEntriesPipeline implements raftv1.RaftServiceServer. It answers appends one after the other

@@ -371,13 +371,14 @@ func (t *Transport) ConfirmTerm(ctx context.Context, id raft.ServerID, address r
 	return answer.GetTerm(), err
 }
 
-// ReadClock asks a member for the time of its clock. It does not wait for an unreachable member.
-func (t *Transport) ReadClock(ctx context.Context, id raft.ServerID, address raft.ServerAddress) (time.Time, error) {
+// ReadClock asks a member for the time of its clock, and for the first of its Config.Times. It does
+// not wait for an unreachable member.
+func (t *Transport) ReadClock(ctx context.Context, id raft.ServerID, address raft.ServerAddress) (own time.Time, stamp int64, _ error) {
 	answer, err := t.confirm(ctx, id, address)
 	if err == nil && answer.GetClock() == 0 {
 		err = fmt.Errorf("member %s does not report its clock, because its version is older", id)
 	}
-	return time.Unix(0, answer.GetClock()), err
+	return time.Unix(0, answer.GetClock()), answer.GetClusterTime(), err
 }
 
 func (t *Transport) confirm(ctx context.Context, id raft.ServerID, address raft.ServerAddress) (*raftv1.ConfirmTermResponse, error) {

@@ -3,6 +3,7 @@ package leader
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -158,7 +159,7 @@ func (c *Clock) adjust(term uint64, view clocks, own time.Duration) time.Duratio
 	now := c.cfg.Elapsed()
 	low, high, _ := view.bounds()
 	if c.term != term {
-		c.beginTerm(term, low, now)
+		c.beginTerm(term, view.stamps, low, now)
 	}
 	if !c.known {
 		c.median = c.offset
@@ -181,10 +182,18 @@ func (c *Clock) adjust(term uint64, view clocks, own time.Duration) time.Duratio
 	return c.median
 }
 
-// beginTerm chooses the time from which a term starts. The caller holds mu.
-func (c *Clock) beginTerm(term uint64, low, now time.Duration) {
+// beginTerm chooses the time from which a term starts. A member that has heard no leader since its
+// start takes the time for stamps from the other voters. Only if none knows that time do the clocks
+// decide. The caller holds mu.
+func (c *Clock) beginTerm(term uint64, stamps []time.Duration, low, now time.Duration) {
 	c.term = term
-	if !c.known {
+	switch {
+	case c.known:
+	case len(stamps) > 0:
+		c.known, c.adjusted = true, now
+		c.offset = slices.Max(stamps)
+		c.median = c.offset
+	default:
 		c.offset, c.adjusted = low, now
 	}
 	if c.logTime > 0 {

@@ -10,15 +10,17 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// ClockReader reads another member's clock.
+// ClockReader reads another member's clock, and its time for stamps as Times returns it.
 type ClockReader interface {
-	ReadClock(ctx context.Context, id raft.ServerID, address raft.ServerAddress) (time.Time, error)
+	ReadClock(ctx context.Context, id raft.ServerID, address raft.ServerAddress) (own time.Time, stamp int64, _ error)
 }
 
 // clocks has the voters' clocks as offsets to Elapsed.
 type clocks struct {
 	// offsets has an entry for every voter, which is nil if the voter did not answer.
 	offsets map[raft.ServerID]*time.Duration
+	// stamps has the time for stamps of each other voter that knows it.
+	stamps []time.Duration
 }
 
 // bounds returns the range in which the median lies: a majority of the voters shows low or later,
@@ -65,7 +67,7 @@ func (c *Clock) readVoters(ctx context.Context) (clocks, error) {
 			others = append(others, s)
 		}
 	}
-	c.ask(ctx, others, view)
+	c.ask(ctx, others, &view)
 	if _, _, ok := view.bounds(); !ok {
 		return clocks{}, errNoClocks
 	}
@@ -81,10 +83,11 @@ func (c *Clock) ownOffset() time.Duration {
 type clockReading struct {
 	id     raft.ServerID
 	offset time.Duration
+	stamp  *time.Duration // nil: the member does not know the time for stamps
 }
 
 // ask adds the other voters' clocks to view. Once the median is settled, it waits only for Grace.
-func (c *Clock) ask(ctx context.Context, others []raft.Server, view clocks) {
+func (c *Clock) ask(ctx context.Context, others []raft.Server, view *clocks) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	var reading sync.WaitGroup
 	defer reading.Wait()
@@ -100,8 +103,12 @@ func (c *Clock) ask(ctx context.Context, others []raft.Server, view clocks) {
 		}
 		select {
 		case answer := <-answers:
-			if answer != nil {
-				view.offsets[answer.id] = &answer.offset
+			if answer == nil {
+				continue
+			}
+			view.offsets[answer.id] = &answer.offset
+			if answer.stamp != nil {
+				view.stamps = append(view.stamps, *answer.stamp)
 			}
 		case <-grace:
 			return
@@ -113,10 +120,15 @@ func (c *Clock) ask(ctx context.Context, others []raft.Server, view clocks) {
 // clock was read half-way between question and answer.
 func (c *Clock) read(ctx context.Context, s raft.Server) *clockReading {
 	asked := c.cfg.Elapsed()
-	told, err := c.cfg.Members.ReadClock(ctx, s.ID, s.Address)
+	told, stamp, err := c.cfg.Members.ReadClock(ctx, s.ID, s.Address)
 	if err != nil {
 		c.cfg.Logger.Debug("a member did not report its time", "member", s.ID, "error", err)
 		return nil
 	}
-	return &clockReading{s.ID, time.Duration(told.UnixNano()) - (asked+c.cfg.Elapsed())/2}
+	at := (asked + c.cfg.Elapsed()) / 2
+	reading := &clockReading{id: s.ID, offset: time.Duration(told.UnixNano()) - at}
+	if stamp != 0 {
+		reading.stamp = new(time.Duration(stamp) - at)
+	}
+	return reading
 }

@@ -41,11 +41,11 @@ func newClockStory() *clockStory {
 
 func (s *clockStory) shows(id raft.ServerID) time.Time { return epoch.Add(s.elapsed + s.ahead[id]) }
 
-func (s *clockStory) ReadClock(_ context.Context, id raft.ServerID, _ raft.ServerAddress) (time.Time, error) {
+func (s *clockStory) ReadClock(_ context.Context, id raft.ServerID, _ raft.ServerAddress) (time.Time, int64, error) {
 	if s.silent[id] {
-		return time.Time{}, errors.New("silent")
+		return time.Time{}, 0, errors.New("silent")
 	}
-	return s.shows(id), nil
+	return s.shows(id), 0, nil
 }
 
 // set sets the clock for a term. It must then differ from the true time by want.

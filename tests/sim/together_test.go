@@ -148,6 +148,51 @@ func TestAStepBeyondTheLimitStopsWrites(t *testing.T) {
 	})
 }
 
+// restartAsLeader restarts the leader so that it is elected again before it hears another leader.
+// One follower is down from then on. The other has kept running, but has a shorter log.
+func (w *world) restartAsLeader(meanwhile func(leader *host)) (end func()) {
+	leader, followers := w.leader(), w.followers()
+	reconnect := w.isolate(followers[0])
+	for range 10 { // more than the appends on their way, which arrive later
+		w.credit()
+	}
+	end = followers[1].down(kill)
+	start := leader.down(kill)
+	reconnect()
+	meanwhile(leader)
+	start()
+	w.awaitLeader()
+	w.want(w.leader() == leader, "another member leads")
+	return end
+}
+
+func TestARestartedLeaderKeepsToTheLimit(t *testing.T) {
+	scene(t, three, func(w *world) {
+		hold := w.holdFor(time.Hour)
+		defer w.restartAsLeader(func(*host) { w.setClocks(aYear) })()
+		w.want(w.holdState(hold) == ballastv1.HoldState_HOLD_STATE_OPEN, "the hold has ended")
+		w.awaitPage(w.leader(), "/metrics", http.StatusOK, "ballast_writes_blocked 1")
+		w.setClocks(0)
+		w.observer.awaitPayment(3 * time.Second)
+	})
+}
+
+func TestARestartedLeaderWithAWrongClockTakesTheTimeFromAVoter(t *testing.T) {
+	scene(t, three, func(w *world) {
+		defer w.restartAsLeader(func(leader *host) {
+			leader.clockError.Store(int64(-aYear))
+			time.Sleep(90 * time.Second) // the last stamp is then too old for the callers
+		})()
+		caller := w.clientAhead(0)
+		defer caller.Close()
+		_, err := caller.Credit(context.Background(), filler, 1)
+		w.want(err == nil, "a caller with the right time gets: %v", err)
+		status, text := w.postCredit(w.leader(), "over-http")
+		w.want(status == http.StatusOK, "HTTP answers %d %s", status, text)
+		w.setClocks(0)
+	})
+}
+
 func TestARestartAfterALongStopServesAtOnce(t *testing.T) {
 	scene(t, three, func(w *world) {
 		var starts []func()

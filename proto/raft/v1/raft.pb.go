@@ -2096,7 +2096,9 @@ type ConfirmTermResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Term  uint64                 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
 	// The receiver's clock, Unix nanoseconds.
-	Clock         int64 `protobuf:"varint,2,opt,name=clock,proto3" json:"clock,omitempty"`
+	Clock int64 `protobuf:"varint,2,opt,name=clock,proto3" json:"clock,omitempty"`
+	// The receiver's time for stamps, as in AppendEntriesRequest. 0 if it does not know that time.
+	ClusterTime   int64 `protobuf:"varint,3,opt,name=cluster_time,json=clusterTime,proto3" json:"cluster_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2141,6 +2143,13 @@ func (x *ConfirmTermResponse) GetTerm() uint64 {
 func (x *ConfirmTermResponse) GetClock() int64 {
 	if x != nil {
 		return x.Clock
+	}
+	return 0
+}
+
+func (x *ConfirmTermResponse) GetClusterTime() int64 {
+	if x != nil {
+		return x.ClusterTime
 	}
 	return 0
 }
@@ -3210,10 +3219,11 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"fileOffset\x12\x1b\n" +
 	"\tfile_size\x18\x04 \x01(\x04R\bfileSize\"C\n" +
 	"\x12ConfirmTermRequest\x12-\n" +
-	"\benvelope\x18\x01 \x01(\v2\x11.raft.v1.EnvelopeR\benvelope\"?\n" +
+	"\benvelope\x18\x01 \x01(\v2\x11.raft.v1.EnvelopeR\benvelope\"b\n" +
 	"\x13ConfirmTermResponse\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
-	"\x05clock\x18\x02 \x01(\x03R\x05clock\"C\n" +
+	"\x05clock\x18\x02 \x01(\x03R\x05clock\x12!\n" +
+	"\fcluster_time\x18\x03 \x01(\x03R\vclusterTime\"C\n" +
 	"\x12CheckpointsRequest\x12-\n" +
 	"\benvelope\x18\x01 \x01(\v2\x11.raft.v1.EnvelopeR\benvelope\"L\n" +
 	"\x13CheckpointsResponse\x125\n" +
