@@ -53,6 +53,8 @@ type Clock struct {
 	start atomic.Int64 // see StartAt
 	// reading is held while the voters' clocks are read, so that readings take effect in order.
 	reading wait.Mutex
+	// readErr is the error of the last reading. reading guards it.
+	readErr error
 
 	mu   sync.Mutex
 	term uint64 // for which the offset was set; 0: never
@@ -127,10 +129,11 @@ func (c *Clock) Set(ctx context.Context, term uint64) error {
 	}
 	defer c.reading.Unlock()
 	if !c.beginReading(term, before) {
-		return nil
+		return c.readErr
 	}
 	own := c.ownOffset()
 	view, err := c.readVoters(ctx)
+	c.readErr = err
 	if err != nil {
 		return err
 	}

@@ -50,10 +50,10 @@ func (c *Clock) Jumped() bool {
 }
 
 // Compare reads the voters' clocks ahead of the next regular reading, if the time is set for term.
-// If that fails, the time is unchanged.
-func (c *Clock) Compare(ctx context.Context, term uint64) {
-	if c.TestTime() == 0 && c.Ready(term) {
-		// Other callers may share this reading. The regular one logs what fails.
-		_ = c.Set(context.WithoutCancel(ctx), term)
+// After an error, the time is unchanged.
+func (c *Clock) Compare(ctx context.Context, term uint64) error {
+	if c.TestTime() != 0 || !c.Ready(term) {
+		return nil
 	}
+	return c.Set(context.WithoutCancel(ctx), term) // other callers may share this reading
 }

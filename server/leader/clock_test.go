@@ -158,6 +158,22 @@ func TestTheOthersClocksMayStepAMomentLater(t *testing.T) {
 	}
 }
 
+func TestAComparisonFailsUntilAMajorityHasResumed(t *testing.T) {
+	s := newClockStory()
+	s.set(t, 1, 0)
+	s.setAll(time.Hour)
+	s.silent[fakes.IDB] = true
+	s.silent[fakes.IDC] = true
+	if err := s.clock.Compare(t.Context(), 1); err == nil || !s.clock.Jumped() {
+		t.Errorf("with one clock of three, the error is %v, and Jumped is %v", err, s.clock.Jumped())
+	}
+	clear(s.silent)
+	if err := s.clock.Compare(t.Context(), 1); err != nil {
+		t.Fatal(err)
+	}
+	s.off(t, time.Hour)
+}
+
 func TestAStepBeyondTheLimitIsNotFollowed(t *testing.T) {
 	s := newClockStory()
 	s.set(t, 1, 0)

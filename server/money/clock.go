@@ -16,7 +16,7 @@ type Clock interface {
 	// Jumped reports whether this member's clock has stepped since the voters' clocks were read.
 	Jumped() bool
 	// Compare reads the voters' clocks, and follows them.
-	Compare(ctx context.Context, term uint64)
+	Compare(ctx context.Context, term uint64) error
 	// PassWrite returns why the time is not good for writes, or nil.
 	PassWrite() *outcome.Failure
 }
@@ -24,13 +24,16 @@ type Clock interface {
 // checkClock returns why a leader's time is not good for writes, or nil. The leader reads the
 // voters' clocks only once a second, and must not judge a call by the time before a step. So
 // checkClock reads them first if this member's clock has stepped, or the caller's clock is ahead.
+// If they cannot be read, as while machines resume one by one, the caller must try again.
 func (m *Service) checkClock(ctx context.Context, callerIsAhead bool) *outcome.Failure {
 	clock := m.cfg.Clock
 	if clock == nil {
 		return nil
 	}
 	if term, leads := cluster.Leads(m.cfg.Raft); leads && (callerIsAhead || clock.Jumped()) {
-		clock.Compare(ctx, term)
+		if err := clock.Compare(ctx, term); err != nil {
+			return outcome.Retryable("a clock may have stepped, and the voters' clocks cannot be read: %v; try again", err)
+		}
 	}
 	return clock.PassWrite()
 }

@@ -2,8 +2,11 @@ package money_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
+
+	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -16,10 +19,28 @@ import (
 // steadyClock is a clock that never steps.
 type steadyClock struct{}
 
-func (steadyClock) Known() bool                     { return true }
-func (steadyClock) Jumped() bool                    { return false }
-func (steadyClock) Compare(context.Context, uint64) {}
-func (steadyClock) PassWrite() *outcome.Failure     { return nil }
+func (steadyClock) Known() bool                           { return true }
+func (steadyClock) Jumped() bool                          { return false }
+func (steadyClock) Compare(context.Context, uint64) error { return nil }
+func (steadyClock) PassWrite() *outcome.Failure           { return nil }
+
+// lonelyClock is the clock of a leader that cannot read the others' clocks.
+type lonelyClock struct{ steadyClock }
+
+func (lonelyClock) Compare(context.Context, uint64) error { return errors.New("no answer") }
+
+func TestAnEarlyCallerIsNotJudgedWithoutTheVotersClocks(t *testing.T) {
+	m := servertest.New(t, func(c *money.Config) { c.Clock = lonelyClock{} })
+	m.Open(t, "x")
+	for _, ahead := range []time.Duration{30 * time.Minute, 90 * time.Minute} {
+		op := client.NewCredit("x", 1, client.WithID(ahead.String()))
+		op.IssuedAt = m.Now.Add(ahead).UnixNano()
+		_, err := m.Money.Submit(fakes.Context(t), &ballastv1.SubmitRequest{Operations: []*ballastv1.Operation{op}})
+		servertest.WantFailure(t, err, codes.Unavailable, "try again")
+		m.Now = m.Now.Add(ahead)
+		m.Submit(t, "APPLIED", op)
+	}
+}
 
 // No loop runs in this member, so only a read can cause an entry.
 func TestAReadCausesAnEntryOnlyForWhatIsDue(t *testing.T) {
