@@ -3,6 +3,7 @@ package grpcserver
 import (
 	"context"
 	"errors"
+	"time"
 
 	"google.golang.org/grpc"
 
@@ -15,7 +16,7 @@ import (
 
 // Measure returns the options with which a server measures the calls that should be answered at
 // once. A search or a report takes as long as its caller's question demands, so it is left out.
-// The requests on a stream are measured where they are served. A call whose caller has left is
+// The requests on a stream are measured where they are served. A call that has timed out is
 // counted, however short its deadline was.
 func (m *Starting) Measure(calls *stopwatch.Meter) []grpc.ServerOption {
 	prompt := map[string]bool{}
@@ -38,7 +39,7 @@ func (m *Starting) Measure(calls *stopwatch.Meter) []grpc.ServerOption {
 		call := calls.Start()
 		answer, err := handle(ctx, request)
 		stop(call, err)
-		if m.Count != nil && ctx.Err() != nil && !access.WasEnded(ctx) {
+		if m.Count != nil && timedOut(ctx, call) && !access.WasEnded(ctx) {
 			m.Count(ctx, callfailures.Deadline)
 		}
 		return answer, err
@@ -51,4 +52,18 @@ func (m *Starting) Measure(calls *stopwatch.Meter) []grpc.ServerOption {
 		return err
 	}
 	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(unary), grpc.ChainStreamInterceptor(stream)}
+}
+
+// deadlineSlack is how long before its deadline a call may end and still count as timed out. The
+// caller's timer usually fires first, and the member then sees only a cancellation.
+const deadlineSlack = 50 * time.Millisecond
+
+// timedOut reports whether a caller has left because the answer took too long. Healthy callers
+// cancel calls too, for example when their own users leave.
+func timedOut(ctx context.Context, call *stopwatch.Call) bool {
+	if ctx.Err() == nil {
+		return false
+	}
+	deadline, has := ctx.Deadline()
+	return has && time.Until(deadline) < deadlineSlack || call.IsSlow()
 }
