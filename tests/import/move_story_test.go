@@ -27,7 +27,7 @@ var (
 
 	consoleBlock = regexp.MustCompile("(?ms)^```console\n(.*?)^```")
 	firstBlock   = regexp.MustCompile("(?s)\\A.*?```console\n(.*?)```")
-	figures      = regexp.MustCompile(`[\d.]+ (balances|ids|s\b|members?)`)
+	moveFigures  = regexp.MustCompile(`[\d.]+ (balances|ids|s\b|members?)`)
 	shownCode    = regexp.MustCompile(`accept [0-9a-f]{8}`)
 	varying      = regexp.MustCompile(`accept [0-9a-f]{8}|\d+ balances|[\d.]+ s\b`)
 )
@@ -89,7 +89,7 @@ func TestMoveAsUsual(t *testing.T) {
 			continue
 		}
 		got, exit := m.typed(line)
-		if exit != 0 || figures.ReplaceAllString(got, "") != figures.ReplaceAllString(want, "") {
+		if exit != 0 || moveFigures.ReplaceAllString(got, "") != moveFigures.ReplaceAllString(want, "") {
 			t.Fatalf("$ %s\n%sexit %d, and the guide shows\n%s", line, got, exit, want)
 		}
 	}
