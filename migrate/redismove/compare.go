@@ -169,7 +169,7 @@ func (m *mover) difference(p pair) Difference {
 		return m.describe(p, Refused, "no rule has a key for it")
 	case m.phase == Switched && !theirs.Exists && agreed != 0:
 		d = m.describe(p, Written, "its key is gone; it had "+m.format(agreed)+" at the switch")
-	case unknown && m.NoFence && (theirs.Exists || agreed != 0):
+	case unknown && (m.NoFence || m.fenceWasDown) && (theirs.Exists || agreed != 0):
 		d = m.describe(p, Written, "it may have been changed only by the mover, which was "+
 			"interrupted; it had "+m.format(agreed)+" at the switch")
 	case m.phase.copiesFromRedis(), !theirs.Exists, unknown:

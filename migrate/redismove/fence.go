@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strconv"
 
 	"github.com/gomodule/redigo/redis"
@@ -100,6 +101,7 @@ func (m *mover) mendFence(ctx context.Context) error {
 	case m.phase.copiesFromRedis():
 		return m.liftFence(ctx)
 	}
+	m.fenceWasDown = m.fenceWasDown || slices.ContainsFunc(wrong, func(n *node) bool { return n.info.Primary() == "" })
 	if err := m.raiseFence(ctx, wrong...); err != nil {
 		return err
 	}

@@ -109,6 +109,8 @@ type mover struct {
 	idsDue   time.Time
 	doubts   doubtNotes
 	current  *request // the step that is being taken, or nil
+	// fenceWasDown means that a primary was found without the fence since the switch.
+	fenceWasDown bool
 
 	// These last for one session.
 	conn      redis.Conn

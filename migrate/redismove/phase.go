@@ -133,6 +133,7 @@ func (m *mover) record(ctx context.Context, phase Phase) error {
 		clear(m.accepted)
 		clear(m.returned)
 		m.unsure, m.idsReturned = false, 0
+		m.fenceWasDown = false
 		if phase.copiesFromRedis() && m.IDs.HasClaims() {
 			m.idsScanned = time.Time{} // for the claims that were left
 		}

@@ -140,6 +140,30 @@ func moveKilledWithWriterOnTheWayBack(m *move) {
 	m.answers("MGET b:udo b:uli b:uma b:uri b:ute b:unborn", "[2300 1900 1900 1900 2000 300]")
 }
 
+// Redis restarts without the fence while no mover runs, first after the switch and then on the way
+// back, where a new mover does not know what the old one wrote.
+func moveWithRestartedRedis(m *move) {
+	writeUnfenced := func(command string) {
+		m.killMover()
+		m.primary.Do(m.t, "SAVE")
+		m.primary.Restart(m.t)
+		m.primary.Do(m.t, command)
+		m.startMover()
+	}
+	m.primary.Do(m.t, "SET b:ria 2000")
+	m.follow()
+	m.says("redis move switch", 0, "go:")
+	writeUnfenced("INCRBY b:rob 300")
+	m.says("redis move finish", 1, "rob written 3.00")
+	m.answers("INCRBY b:rob 1", "NOREPLICAS")
+	m.says("redis move accept "+m.code(), 0, " 0 differences")
+
+	m.says("debit ria 1.00", 0)
+	m.says("redis move back --max-stop 1ns", 1, "Ballast serves")
+	writeUnfenced("INCRBY b:ria 500")
+	m.says("redis move finish", 1, "ria written 24.00 19.00")
+}
+
 // A replica keeps the mover's key until its new primary has sent its data.
 func moveWithReusedReplica(m *move) {
 	m.primary.Do(m.t, "SET b:rae 2000")

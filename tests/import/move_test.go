@@ -34,6 +34,7 @@ func TestMove(t *testing.T) {
 		"debts":     {0, moveWithPassingDebts},
 		"writer":    {0, moveWithWriterOnTheWayBack},
 		"unsure":    {0, moveKilledWithWriterOnTheWayBack},
+		"restarted": {0, moveWithRestartedRedis},
 		"reused":    {1, moveWithReusedReplica},
 		"card":      {0, moveBackWithOpenTopUp},
 		"books":     {0, moveWithCleanBooks},
