@@ -164,8 +164,8 @@ func (c *Carrier) read(ctx context.Context, conn redis.Conn, keys []string) erro
 		if left >= 0 && left < forever.Milliseconds() {
 			now.expires = asked.Add(time.Duration(left) * time.Millisecond).UnixNano()
 		}
-		if left == -2 { // the key has gone since TYPE, and Redis reports that
-			now.expires = asked.UnixNano()
+		if left == -2 { // the key has gone since TYPE
+			now.kind = "none"
 		}
 		if err := c.readKey(ctx, conn, key, value, now); err != nil {
 			return err
@@ -246,11 +246,9 @@ func (c *Carrier) readMembers(
 	if len(now.members) >= largeKey {
 		c.Large = key
 	}
-	if before != nil && c.hasClaims(before.owner) {
-		for member := range old {
-			if _, stays := now.members[member]; !stays {
-				c.release(key, member, before)
-			}
+	for member := range old {
+		if _, stays := now.members[member]; !stays {
+			c.release(key, member, before)
 		}
 	}
 	return nil

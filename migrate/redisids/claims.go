@@ -9,7 +9,8 @@ import (
 // A program without a script claims an id, and moves the money afterwards. If that fails, it may
 // release the id. Ballast uses up every id that it is brought, so no payment counts twice. But a
 // claim proves no payment if it was released, or if it is so recent that its program may not have
-// moved the money yet.
+// moved the money yet. An id that Redis has lost is in doubt even if a script has such ids, because
+// a program may share the script's keys, and a failover may lose a payment.
 
 // expirySlack is by how much the clocks of Redis and Ballast may drift apart in a key's lifetime.
 const expirySlack = time.Second
@@ -28,6 +29,8 @@ type keyState struct {
 type Record struct {
 	// Brought is the entry's time. Expires, its event time, is when the marker expires; 0: never.
 	Brought, Expires int64
+	// Released means that the marker was seen to go before its expiry. The times then tell nothing.
+	Released bool
 }
 
 // Follow runs bringAll, which must read all keys. After that, the Carrier must be given each key
@@ -53,19 +56,35 @@ func (c *Carrier) Follow(recorded map[string]Record, bringAll func() error) erro
 	if err := bringAll(); err != nil {
 		return err
 	}
-	ofClaims := c.where(c.hasClaims)
-	maps.DeleteFunc(c.released, func(id string, _ bool) bool {
-		isClaim := slices.ContainsFunc(ofClaims, func(rule *rule) bool { return len(c.markersBy(rule, id)) > 0 })
-		return !isClaim || c.hasExpired(recorded[id].Expires)
-	})
-	c.released = maps.Collect(maps.All(c.released)) // a map does not shrink
+	gone := c.released
+	c.released = map[string]bool{}
+	for id := range gone {
+		if record := recorded[id]; record.Released || !c.hasExpired(record.Expires) {
+			c.noteGone(id, record)
+		}
+	}
 	return nil
+}
+
+// noteGone notes an id for which Redis has no marker, although that marker has not expired.
+func (c *Carrier) noteGone(id string, record Record) {
+	if record.Released {
+		c.released[id] = true
+	}
+	for _, of := range c.rules {
+		for _, marker := range c.markersBy(of, id) {
+			mayBeHold := slices.ContainsFunc(c.rulesOf(marker.Key), func(other *rule) bool { return other.isHold })
+			if c.hasClaims(of) || !mayBeHold && !of.byValue() {
+				c.released[id], of.released = true, true
+			}
+		}
+	}
 }
 
 // arrival notes that Redis has an id, and returns since when, at the latest.
 func (c *Carrier) arrival(id string) int64 {
 	delete(c.released, id)
-	if record, has := c.recorded[id]; has {
+	if record, has := c.recorded[id]; has && !record.Released {
 		return record.Brought
 	}
 	return c.Now().UnixNano()
@@ -79,7 +98,6 @@ func (c *Carrier) hasExpired(expires int64) bool {
 func (c *Carrier) forget(key string, was *keyState) {
 	delete(c.keys, key)
 	if was.kind == String {
-		was.owner.released = was.owner.released || !was.owner.isHold && !c.hasExpired(was.expires)
 		c.release(key, "", was)
 	}
 	for member := range was.members {
@@ -88,11 +106,13 @@ func (c *Carrier) forget(key string, was *keyState) {
 }
 
 // release notes that a marker is gone. A claim that has expired counts as paid, as it does for the
-// program.
+// program. Scripts delete the markers of holds, and a key that only its value has given away may be
+// no marker at all.
 func (c *Carrier) release(key, member string, in *keyState) {
-	if c.hasExpired(in.expires) || !c.hasClaims(in.owner) {
+	if c.hasExpired(in.expires) || (in.owner.isHold || in.owner.byValue()) && !c.hasClaims(in.owner) {
 		return
 	}
+	in.owner.released = true
 	for _, id := range in.owner.ids(key, member) {
 		if _, pending := c.pending[id]; pending || c.knows(id) {
 			c.released[id] = true
@@ -100,13 +120,15 @@ func (c *Carrier) release(key, member string, in *keyState) {
 	}
 }
 
-// hasClaims reports whether a rule's markers may be claims. A script that gets its whole key does
-// not vouch for a pattern if a program has released an id there, or if more patterns have markers
-// of its type than there are such scripts.
+// hasClaims reports whether a rule's markers may be claims. A script does not vouch for a pattern
+// in which an id was released. One that gets its whole key does not either if more patterns have
+// markers of its type than there are such scripts.
 func (r *Rules) hasClaims(of *rule) bool {
 	switch {
 	case of.script == "":
 		return r.isInUse(of)
+	case of.released:
+		return true
 	case !of.getsKey() || of.byValue():
 		return false
 	}
@@ -119,14 +141,14 @@ func (r *Rules) hasClaims(of *rule) bool {
 			}
 		}
 	}
-	return of.released || of.found > 0 && len(patterns) > len(scripts)
+	return of.found > 0 && len(patterns) > len(scripts)
 }
 
 // HasClaims reports whether programs may keep ids without a script.
 func (r *Rules) HasClaims() bool { return slices.ContainsFunc(r.rules, r.hasClaims) }
 
-// Released returns the claims that Ballast has and that Redis has lost before their expiry.
-func (c *Carrier) Released() []string { return slices.Sorted(maps.Keys(c.released)) }
+// Released returns the ids that Ballast has and that Redis has lost before their expiry.
+func (c *Carrier) Released() []string { return slices.Collect(maps.Keys(c.released)) }
 
 // ClaimedSince returns the claims in Redis that may have been made at a time or later.
 func (c *Carrier) ClaimedSince(since time.Time) (ids []string) {

@@ -66,7 +66,7 @@ type rule struct {
 	// to the rule rather than to another one.
 	fitted bool
 	found  int
-	// released means that a program has deleted one of the rule's string keys before it expired.
+	// released means that Redis has lost one of the rule's markers before it expired.
 	released bool
 }
 

@@ -76,10 +76,11 @@ func (m *mover) openDoubts(since time.Time) error {
 	return m.saveDoubts(since)
 }
 
-// closeDoubts completes the list after a stop. All ids must have been read since that stop.
-func (m *mover) closeDoubts() error {
+// updateDoubts saves each release at once, because it later looks like an expiry. It also completes
+// the list after a stop, so all ids must have been read since that stop.
+func (m *mover) updateDoubts() error {
 	since := m.doubts.Since
-	if since.IsZero() {
+	if !m.phase.copiesFromRedis() || since.IsZero() && maps.Equal(m.doubts.Reasons, m.presentDoubts()) {
 		return nil
 	}
 	m.doubts.Since = time.Time{}
@@ -88,8 +89,10 @@ func (m *mover) closeDoubts() error {
 
 func (m *mover) saveDoubts(since time.Time) error {
 	m.doubts.Reasons = m.presentDoubts()
-	for _, id := range m.carrier.ClaimedSince(since) {
-		m.doubts.Reasons[id] = Recent
+	if !since.IsZero() {
+		for _, id := range m.carrier.ClaimedSince(since) {
+			m.doubts.Reasons[id] = Recent
+		}
 	}
 	m.board.setDoubts(m.doubts.Reasons)
 	return store(m.doubtsPath(), m.doubts)

@@ -109,7 +109,7 @@ func (f *feed) watch(ctx context.Context, c *client.Client, from client.Position
 		for _, e := range part.GetEntries() {
 			f.notes.Newest = e.GetSequence()
 			f.notes.HasIDs = f.notes.HasIDs || opinfo.AppliedElsewhere(e)
-			if id, settles := strings.CutPrefix(e.GetOperationId(), settledPrefix); settles {
+			if id, settles := strings.CutPrefix(e.GetOperationId(), settledPrefix); settles && f.notes.Phase != Rehearsing {
 				f.notes.Settled[id] = true
 			}
 			moved := reconcile.Moved(e)

@@ -64,7 +64,9 @@ func (m *mover) recordedIDs(ctx context.Context) (map[string]redisids.Record, er
 	return recorded, m.readEntries(ctx, filter, &position, func(entries []*ballastv1.Entry) error {
 		for _, e := range entries {
 			if opinfo.AppliedElsewhere(e) {
-				recorded[e.GetOperationId()] = redisids.Record{Brought: e.GetLogTime(), Expires: e.GetEventTime()}
+				id := e.GetOperationId()
+				released := m.doubts.Reasons[id] == Released
+				recorded[id] = redisids.Record{Brought: e.GetLogTime(), Expires: e.GetEventTime(), Released: released}
 			}
 		}
 		return m.guardIfDue(ctx)
@@ -97,7 +99,7 @@ func (m *mover) carryIDs(ctx context.Context, between ...func(context.Context) e
 		sources = append(sources, source.Text)
 	}
 	m.board.update(func(s *Status) { s.IDs, s.IDSources = m.carrier.Count(), sources })
-	return m.closeDoubts()
+	return m.updateDoubts()
 }
 
 // carryIDsIfDue takes at most a fifth of the time, because each change of a set reads all of it.

@@ -134,7 +134,7 @@ func (m *mover) record(ctx context.Context, phase Phase) error {
 		clear(m.returned)
 		m.unsure, m.idsReturned = false, 0
 		m.fenceWasDown = false
-		if phase.copiesFromRedis() && m.IDs.HasClaims() {
+		if phase.copiesFromRedis() && (m.IDs.HasClaims() || len(m.doubts.Reasons) > 0) {
 			m.idsScanned = time.Time{} // for the claims that were left
 		}
 	}

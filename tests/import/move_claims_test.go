@@ -77,6 +77,46 @@ func moveWithReleasedClaims(m *move) {
 	m.answers("EXISTS rel:now", "1") // a repeat must not be credited there
 }
 
+// A released claim stays in doubt after the time at which it would have expired, however often the
+// mover reads all ids again. A rehearsal does not settle it, because its money is taken back.
+func moveLongAfterRelease(m *move) {
+	const pattern = "--ids 'late:*'"
+	m.primary.Do(m.t, "SET b:lea 0", "SET late:kept 1")
+	m.follow(pattern)
+	m.primary.Do(m.t, "SET late:lost 1 EX 3", "SET late:paid 1 EX 3")
+	m.agrees()
+	m.primary.Do(m.t, "SET late:lost 1") // Ballast keeps the first expiry, and the test need not hurry
+	m.agrees()
+	m.primary.Do(m.t, "DEL late:lost")
+	m.agrees()
+	m.until("an expiry", func() bool { return m.ask(m.primary, "EXISTS late:paid") == "0" })
+	m.follow(pattern)
+	m.doubtsAre("switch --claim-time 1ms", "late:lost released")
+	m.follow(pattern)
+	m.says("redis move back", 0, "back:")
+	m.says("redis move rehearse", 0)
+	m.says("credit lea 1.00 --id settled:late:lost", 0)
+	m.says("redis move rehearse --end", 0)
+	m.says("redis move accept "+m.code(), 0)
+	m.doubtsAre("switch --claim-time 1ms", "late:lost released")
+}
+
+// A program claims ids among those of a script, which builds its keys or gets them. One release is
+// seen by a mover, and one happens while none runs.
+func TestMoveNamesReleasesAmongTheIDsOfScripts(t *testing.T) {
+	s := newShop(t)
+	const patterns = "--ids 'paid:*,charged'"
+	s.primary.Do(t, "MSET credit:alice 0 paid:1 1 paid:2 1 paid:3 1", "SADD charged 1 2 3")
+	s.follow(patterns)
+	s.primary.Do(t, "DEL paid:1", "SREM charged 1")
+	s.doubtsAre("switch --dry-run", "charged:1 released", "paid:1 released")
+	s.killMover()
+	s.primary.Do(t, "DEL paid:2", "SREM charged 2")
+	s.follow(patterns)
+	s.says("redis move switch --dry-run", 0, "or a program without a script")
+	s.doubtsAre("switch --claim-time 1ms", "charged:1 released", "charged:2 released", "paid:1 released", "paid:2 released")
+}
+
 // One claim is older than the mover, which cannot know its age, and so waits.
 func moveWithClaimCutOff(m *move) {
 	m.primary.Do(m.t, "SET b:cal 0", "SET cut:old 1")

@@ -48,6 +48,7 @@ func TestMove(t *testing.T) {
 		"inherited": {0, moveWithInheritedFence},
 		"uncounted": {0, moveWithResetStatistics},
 		"released":  {0, moveWithReleasedClaims},
+		"late":      {0, moveLongAfterRelease},
 		"cutoff":    {0, moveWithClaimCutOff},
 		"failed":    {0, moveKilledAfterCuttingOff},
 		"claiming":  {0, moveWhileProgramsGoOnClaiming},
