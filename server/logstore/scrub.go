@@ -69,7 +69,7 @@ func (sc *Scrub) read() (bytes int, more bool, err error) {
 	first, last := s.bounds()
 	if !sc.passing {
 		sc.dropCache(last)
-		if sc.covered.First < first || sc.covered.First >= snapshot {
+		if sc.covered.First < max(first, 1) || sc.covered.First >= snapshot {
 			sc.covered.First = max(first, 1)
 		}
 		sc.needed = Gap{first, last}

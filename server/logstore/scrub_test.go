@@ -170,6 +170,19 @@ func TestScrubWritesADamagedLogAnew(t *testing.T) {
 	})
 }
 
+// A log is empty after a repair, and after a snapshot was installed.
+func TestScrubFindsNothingInAnEmptyLog(t *testing.T) {
+	eachKind(t, func(t *testing.T, kind Kind) {
+		s := openTest(t, t.TempDir(), kind)
+		defer s.Close()
+		s.Attach(hooks(80, 80, 3))
+		sc := s.Scrub()
+		must(t, scrubOnce(t, sc))
+		must(t, s.StoreLogs(wide(3, 81, 82)))
+		must(t, scrubOnce(t, sc))
+	})
+}
+
 // The scrub finds nothing in a log that changes, and rewriting one loses nothing.
 func TestScrubBesideWrites(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
