@@ -107,7 +107,7 @@ func (j *Join) Close() (err error) {
 
 // read adds the member in a data directory.
 func (j *Join) read(path string) (*JoinMember, error) {
-	d, err := datadir.InspectForRepair(path)
+	d, err := j.inspect(path)
 	if err != nil {
 		return nil, err
 	}
@@ -139,6 +139,36 @@ func (j *Join) read(path string) (*JoinMember, error) {
 	m.Applied = d.Applied()
 	m.Log.NoteApplied(m.Applied, m.SnapshotIndex)
 	return m, nil
+}
+
+// inspect locks a data directory. It replaces the remedies that are meant for a member that starts,
+// because they give up data that the join may need.
+func (j *Join) inspect(path string) (*datadir.Dir, error) {
+	d, err := datadir.InspectForRepair(path)
+	refused, ok := errors.AsType[*datadir.RefusedError](err)
+	if !ok {
+		return d, err
+	}
+	switch refused.Problem {
+	case datadir.WrongOwner, datadir.WrongMode, datadir.Newer: // their remedies are harmless
+	case datadir.Locked:
+		for _, m := range j.Members {
+			if sameFile(m.Dir.Root(), path) {
+				return nil, fmt.Errorf("%s and %s are the same directory: give each data directory once", m.Dir.Root(), path)
+			}
+		}
+		refused.Remedy = "stop that process first"
+	default:
+		refused.Remedy = "give each member's data directory itself (data_dir in its configuration), and check that its disk is mounted; " +
+			"if this path is right, keep the directory as it is, and leave it out of the command"
+	}
+	return nil, err
+}
+
+func sameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
 // readState reads the member's snapshot.
