@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -31,6 +32,7 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 	root.SetIn(io.In)
 	root.SetOut(io.Out)
 	root.SetErr(io.Err)
+	began := time.Now()
 	err := root.ExecuteContext(ctx)
 	code := exitCode(err)
 	switch {
@@ -41,6 +43,9 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 		fmt.Fprintln(io.Err, "error: memory low:", cli.InWords(err))
 	case code == cli.ExitUnavailable:
 		fmt.Fprintln(io.Err, "error: unavailable:", cli.InWords(err))
+		if advice := a.TimeoutAdvice(time.Since(began)); advice != "" {
+			fmt.Fprintln(io.Err, advice)
+		}
 		fmt.Fprintln(io.Err, "Run ballast status to see which members answer and what to do. Reads with --stale need only one member.")
 	default:
 		fmt.Fprintln(io.Err, "error:", cli.InWords(err))

@@ -4,6 +4,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -129,6 +130,16 @@ func (a *App) WithTimeout(do Verb) func(*cobra.Command, []string) error {
 		defer cancel()
 		return do(ctx, c, args)
 	})
+}
+
+// TimeoutAdvice suggests a longer --timeout if a command has failed after all of one that is
+// shorter than the default. Otherwise it returns "".
+func (a *App) TimeoutAdvice(waited time.Duration) string {
+	if a.Timeout >= defaultTimeout || waited < a.Timeout {
+		return ""
+	}
+	return fmt.Sprintf("--timeout %s may be too short, because it includes the time to connect. Try a longer timeout: the default is %s.",
+		a.Timeout, defaultTimeout)
 }
 
 // Connected runs a verb with a client. --timeout limits each call, but not the whole verb.
