@@ -51,7 +51,7 @@ func measured(s *ballastv1.StatusResponse, known []Condition) (found []Condition
 	}
 	for _, scrub := range s.GetScrubs() {
 		if n := scrub.GetDamaged(); n > 0 {
-			found = append(found, Damaged.New("%s in its %s", render.Count(n, "damaged place", "damaged places"), scrub.GetPart()))
+			found = append(found, ofDamage(scrub.GetPart(), render.Count(n, "damaged place", "damaged places")))
 		}
 	}
 	if problem, left := s.GetJournal().GetIndexProblem(), s.GetJournal().GetUnindexedEntries(); problem != "" {
@@ -113,4 +113,14 @@ func memorySpace(m *ballastv1.MemoryStatus) []Condition {
 		c.Do = "add memory to the machine, or replace the member with one on a larger machine"
 	}
 	return []Condition{c.CriticalIf(level != "low")}
+}
+
+// ofDamage returns the condition for places that the scrub has found in a part of a member's data.
+func ofDamage(part, places string) Condition {
+	if part != "log" {
+		return Damaged.New("%s in its %s", places, part)
+	}
+	c := Damaged.New("%s in its raft log", places)
+	c.Page = LogIncomplete.Runbook
+	return c
 }

@@ -188,7 +188,7 @@ var (
 		"do not mount it for writing again before fsck has checked it, and do not wipe it: what is still readable may be needed")
 	Damaged = define("damaged", Critical, "disk-replaced.md", "BallastDamaged",
 		"the background check found damage on a member's disk",
-		"check the disk and the memory of its host (smartctl, dmesg, a memory test); the member repairs what it can, and its log has the details",
+		"check the disk and the memory of its host (smartctl, dmesg, a memory test); the member repairs what it can, and logs the details",
 		"do not copy files from another member")
 	LogIncomplete = define("log-incomplete", Critical, "damaged.md", "BallastQuorumLost",
 		"a member cannot start, because its raft log is damaged and the other members have not made up for the loss",
