@@ -253,15 +253,15 @@ var (
 
 // Clocks.
 var (
-	ClockOff = define("clock-off", Warning, "", "",
+	ClockOff = define("clock-off", Warning, "clocks-jumped.md", "",
 		"a member's clock is more than 2 s off the median",
 		"correct the clock of its host, and check time synchronisation there (chronyc tracking, timedatectl); "+
 			"log time follows the median, so no harm is done yet", "do not set the other clocks to match it, and do not change log time")
-	ClocksDisagree = define("clocks-disagree", Critical, "", "",
+	ClocksDisagree = define("clocks-disagree", Critical, "clocks-jumped.md", "",
 		"no majority of the clocks is within 2 s of their median",
 		"correct the clocks of the hosts, the worst first: ballast clock show lists them",
 		"do not run ballast clock mend before a majority of the clocks agrees")
-	CallerClock = define("caller-clock", Warning, "", "",
+	CallerClock = define("caller-clock", Warning, "clocks-jumped.md", "",
 		"this machine's clock is more than 10 s off the members'",
 		"correct the clock of this machine: operations that are stamped with it may be refused as too early or too old",
 		"do not change the members' clocks")
@@ -269,7 +269,7 @@ var (
 		"log time is more than 2 s behind the voters' median",
 		"if the clocks are wrong, correct them; if they are right, run ballast clock mend --forward",
 		"do not correct it while a clock is wrong: holds that expire because of that stay expired")
-	LogTimeAhead = define("log-time-ahead", Warning, "", "",
+	LogTimeAhead = define("log-time-ahead", Warning, "clocks-jumped.md", "",
 		"log time is more than 2 s ahead of it",
 		"nothing: log time runs at half speed until the clocks have caught up", "do not set clocks forward to match it")
 	TestClock = define("test-clock", Note, "", "",
