@@ -5,6 +5,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -180,8 +181,9 @@ func isWithdrawn(refused error) bool {
 // is counted.
 func (g *Guard) Refused(conn net.Conn, why error) {
 	remote := conn.RemoteAddr().String()
-	g.say("a connection was refused", "unknown", host(remote), why.Error())
-	if cause, _ := callfailures.Of(why, ""); cause == callfailures.Handshake {
+	cause, caller := callfailures.Of(why, "")
+	g.say("a connection was refused", cmp.Or(caller, "unknown"), host(remote), why.Error())
+	if cause == callfailures.Handshake {
 		g.CountAt(conn.LocalAddr(), remote, cause, "")
 	}
 }
