@@ -47,7 +47,7 @@ func (tc *TokenCheck) Bearer(secret string) (Bearer, error) {
 	used := tc.Watch.Recorder(&t, tc.Clock())
 	switch ends := time.Unix(0, t.Expires); {
 	case !known:
-		return Bearer{}, errors.New("unknown token: it was revoked or belongs to another cluster (ballast token list)")
+		return Bearer{}, errors.New("unknown token: it is mistyped, was revoked, or belongs to another cluster (ballast token list)")
 	case t.Cluster != tc.Cluster:
 		return Bearer{}, tokenError(t.Name, fmt.Errorf("the token %s was created before this cluster was restored from a backup: "+
 			"an operator must confirm it (ballast token confirm %s)", t.Name, t.Name))
