@@ -118,3 +118,27 @@ func TestOnlyARegularFileIsReplaced(t *testing.T) {
 		t.Errorf("left behind: %q", left)
 	}
 }
+
+func TestAFlagIsNoValue(t *testing.T) {
+	f, s := start(t)
+	f.open("alice", 5000, 0)
+	for line, want := range map[string]string{
+		"debit alice 1 --id --overrun":          "write --id=--overrun",
+		"debit alice 1 --id --reference call-1": "write --id=--reference",
+		"debit alice 1 --id --reference=secret": "write --id=--reference=...",
+		"debit alice 1 --id -o json":            "write --id=-o",
+		"debit alice 1 --reference --raw":       "write --reference=--raw",
+		"debit alice 1 --id --help":             "write --id=--help",
+		"--endpoints --raw debit alice 1":       "write --endpoints=--raw",
+		"hold create alice 1 --id --in-parts":   "write --id=--in-parts",
+	} {
+		r := s.run(strings.Fields(line)...)
+		if r.code != cli.ExitUsage || !strings.Contains(r.err, want) || strings.Contains(r.err, "secret") {
+			t.Errorf("%s: want %q: %+v", line, want, r)
+		}
+	}
+	s.says("balance alice", "50.00")
+	s.do("debit alice 1 --id=--overrun --raw", "debit alice 1 --reference --other", "debit alice 1 --raw --id one",
+		"account create bob --ledger usd --floor -5")
+	s.says("operation get -- --overrun", "alice")
+}

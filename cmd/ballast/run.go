@@ -33,7 +33,10 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 	root.SetOut(io.Out)
 	root.SetErr(io.Err)
 	began := time.Now()
-	err := root.ExecuteContext(ctx)
+	err := checkValuesGiven(root, args)
+	if err == nil {
+		err = root.ExecuteContext(ctx)
+	}
 	code := exitCode(err)
 	switch {
 	case err == nil || err.Error() == "":
