@@ -243,13 +243,19 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 			}
 		}
 	}
-	if failed >= 0 && a.Format != render.JSON {
-		return refusedGroup(views[failed], opinfo.OfRefusal(ops[failed], results[failed]), flags)
+	if failed < 0 {
+		return showAppliedGroup(a, flags, views)
 	}
-	if err := a.Write(groupGrid(views), views); err != nil || failed < 0 {
-		return err
+	if a.Format == render.JSON {
+		if err := a.Write(nil, views); err != nil {
+			return err
+		}
 	}
 	return refusedGroup(views[failed], opinfo.OfRefusal(ops[failed], results[failed]), flags)
+}
+
+func showAppliedGroup(a *cli.App, flags *applyFlags, views []appliedView) error {
+	return writeApplied(a, "group "+flags.id, retryFlags(&ballastv1.Operation{Id: flags.id, Attempt: flags.attempt}), groupGrid(views), views)
 }
 
 func refusedGroup(v appliedView, why opinfo.Refusal, flags *applyFlags) error {

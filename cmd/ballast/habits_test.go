@@ -142,3 +142,25 @@ func TestAFlagIsNoValue(t *testing.T) {
 		"account create bob --ledger usd --floor -5")
 	s.says("operation get -- --overrun", "alice")
 }
+
+type fullDisk struct{}
+
+func (fullDisk) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
+
+func TestAnUnwrittenAnswerNamesItsID(t *testing.T) {
+	f, s := start(t)
+	f.open("alice", 0, 0)
+	s.in = `{"credit": {"account": "alice", "amount": 100}}`
+	for _, line := range []string{"credit alice 1", "credit alice 1 -o json", "credit alice 1 -o csv", "apply -"} {
+		var said strings.Builder
+		code := run(t.Context(), strings.Fields(line+" --timeout 1m --endpoints "+s.endpoint),
+			cli.Streams{In: strings.NewReader(s.in), Out: fullDisk{}, Err: &said})
+		_, retry, _ := strings.Cut(said.String(), "run the same command with ")
+		retry, _, _ = strings.Cut(retry, ".")
+		if code != cli.ExitFailed || !strings.Contains(said.String(), "was applied, but") || retry == "" {
+			t.Fatalf("%s: exit %d\n%s", line, code, &said)
+		}
+		s.do(line + " " + retry)
+	}
+	s.says("balance alice", " 4.00")
+}

@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"os/signal"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -145,11 +148,24 @@ func showApplied(ctx context.Context, a *cli.App, c *client.Client, op *ballastv
 	case changesPeriod(op) && view.Changes == nil:
 		view.Changes = readPeriodChanges(ctx, c, view.Sequence, d)
 	}
-	if err := a.Write(view.grid(op), view); err != nil {
+	if err := writeApplied(a, "operation "+op.GetId(), retryFlags(op), view.grid(op), view); err != nil {
 		return err
 	}
 	if a.Format != render.JSON {
 		tellEffect(a, op, view)
+	}
+	return nil
+}
+
+// writeApplied writes the answer to a change that took effect. If it cannot, the error says so,
+// because a caller who takes the command for failed would make the change twice.
+func writeApplied(a *cli.App, what, retry string, grid *render.Grid, view any) error {
+	brokenPipe := make(chan os.Signal, 1)
+	signal.Notify(brokenPipe, syscall.SIGPIPE) // or a closed pipe would end the program silently
+	defer signal.Stop(brokenPipe)
+	if err := a.Write(grid, view); err != nil {
+		return fmt.Errorf("%s was applied, but its answer could not be written: %w\n"+
+			"To see the answer, run the same command with %s. Without that id, the change would be made twice", what, err, retry)
 	}
 	return nil
 }
