@@ -199,6 +199,10 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 		for i, element := range elements {
 			at := fmt.Sprintf("%s[%d]", path, i)
 			if fd.Message() != nil {
+				element, at, err := withoutUse(fd, element, at)
+				if err != nil {
+					return err
+				}
 				if err := r.object(element, at, all(list.AppendMutable().Message())); err != nil {
 					return err
 				}

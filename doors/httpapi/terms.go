@@ -62,6 +62,32 @@ func (t *termsReader) accepts(name string, value json.RawMessage, path string, i
 	return fd != nil && name == "account" && account == in.Get(fd).String()
 }
 
+// capUses has the messages in which an account lists a cap together with its use.
+var capUses = map[protoreflect.Name]protoreflect.MessageDescriptor{
+	"VelocityCap": (&ballastv1.CapUse{}).ProtoReflect().Descriptor(),
+	"CalendarCap": (&ballastv1.CalendarCapUse{}).ProtoReflect().Descriptor(),
+}
+
+// withoutUse returns the field cap and its path, if an element of a list is a cap as an account
+// lists it. It returns any other element as it is.
+func withoutUse(list protoreflect.FieldDescriptor, element json.RawMessage, path string) (json.RawMessage, string, error) {
+	use := capUses[list.Message().Name()]
+	if use == nil {
+		return element, path, nil
+	}
+	given, err := properties(element, path)
+	at := slices.IndexFunc(given, func(p rawProperty) bool { return p.name == "cap" })
+	if err != nil || at < 0 {
+		return element, path, err
+	}
+	for _, p := range given {
+		if use.Fields().ByName(protoreflect.Name(strings.TrimSuffix(p.name, "_units"))) == nil {
+			return nil, "", invalid(join(path, p.name), "there is no such field beside cap: write the cap's terms inside cap")
+		}
+	}
+	return given[at].value, join(path, "cap"), nil
+}
+
 // finish must be called once the amounts are set. It checks the minor units, and lets a merge
 // remove the terms that were given as zero.
 func (t *termsReader) finish() error {

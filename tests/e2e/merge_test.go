@@ -103,6 +103,18 @@ func TestWhatWasReadCanBeSentBack(t *testing.T) {
 	e.commands("account cap ann 5.00/day --alert 50%,80%")
 	use := e.request(http.MethodGet, "/accounts/ann", "")["calendar_caps"].([]any)[0].(map[string]any)
 	e.has(e.post("caps", `{"calendar_caps": [`+text(use["cap"])+`]}`), "result", "applied", "effect", "<nil>")
+	e.commands("credit ann 9.00", "account cap ann 9.00/1h", "debit ann 1.00")
+	caps := func() string {
+		account := e.request(http.MethodGet, "/accounts/ann", "")
+		return text(map[string]any{"caps": account["caps"], "calendar_caps": account["calendar_caps"]})
+	}
+	read := caps()
+	e.has(e.post("caps", read), "result", "applied", "effect", "<nil>")
+	if caps() != read {
+		t.Errorf("sending back %s has made it %s", read, caps())
+	}
+	e.has(e.post("caps", `{"calendar_caps": [{"cap": `+text(use["cap"])+`, "limit": "7.00"}], "merge": true}`),
+		"status", "400", "field", "calendar_caps[0].limit")
 
 	// Nothing about money is guessed.
 	allowance := e.dev.HTTP + "/v1/accounts/ann/allowance"

@@ -46,6 +46,17 @@ def test_a_cap_counts_only_its_codes_and_gets_extra_room(client: Ballast, alice:
     assert (use.used, use.extra, use.cap.alerts) == (Decimal("3.00"), Decimal("1.00"), [50, 100])
 
 
+def test_caps_can_be_sent_back_as_they_were_read(client: Ballast, alice: str) -> None:
+    client.set_caps(alice, calendar_caps=[{"period": "year", "limit": "5.00", "alerts": [50, 80]}])
+    client.set_caps(alice, caps=[{"window": "1h", "limit": "3.00"}], merge=True)
+    client.debit(alice, "1.00")
+    read = client.get_account(alice)
+    client.set_caps(alice, caps=read.caps, calendar_caps=read.calendar_caps)  # type: ignore[arg-type]
+    client.set_caps(alice, caps=[], calendar_caps=[item.cap for item in read.calendar_caps])  # type: ignore[misc]
+    after = client.get_account(alice)
+    assert (after.caps, after.calendar_caps) == ([], read.calendar_caps)
+
+
 def test_the_questions_of_a_dashboard(client: Ballast, alice: str) -> None:
     for key, amount in (f"{alice}-1", "2.00"), (f"{alice}-2", "4.00"):
         client.create_account(key, parent=alice)

@@ -125,6 +125,8 @@ def _plain(value: object) -> object:
     # None is sent as null. If it were left out, a capture of None would take the whole hold.
     if value is None or isinstance(value, str | int):
         return value
+    if isinstance(value, Record):
+        return value.to_dict()
     if isinstance(value, dict):
         return {name.removesuffix("_"): _plain(item) for name, item in value.items()}
     if isinstance(value, list | tuple):
