@@ -227,7 +227,7 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 			Line: group[i].number, Operation: ops[i].GetId(), IssuedAt: timetext.Format(ops[i].GetIssuedAt()), Result: opinfo.CodeName(r.GetCode()),
 			Replayed: r.GetReplayed(), Sequence: r.GetSequence(),
 		}
-		if r.GetEffect() != nil && a.Format == render.JSON {
+		if r.GetEffect() != nil && (a.Format == render.JSON || returnsCredit(ops[i])) {
 			e, err := c.Entry(ctx, r.GetSequence()) // for its scale
 			if err != nil {
 				a.Note("Line %d took effect, but what it did could not be read. See: ballast operation get %s", group[i].number,
@@ -255,7 +255,21 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 }
 
 func showAppliedGroup(a *cli.App, flags *applyFlags, views []appliedView) error {
-	return writeApplied(a, "group "+flags.id, retryFlags(&ballastv1.Operation{Id: flags.id, Attempt: flags.attempt}), groupGrid(views), views)
+	retry := retryFlags(&ballastv1.Operation{Id: flags.id, Attempt: flags.attempt})
+	if err := writeApplied(a, "group "+flags.id, retry, groupGrid(views), views); err != nil {
+		return err
+	}
+	for _, v := range views {
+		if v.lost != "" && a.Format != render.JSON {
+			a.Note("Line %d: %s %s", v.Line, v.lost, lostCredit)
+		}
+	}
+	return nil
+}
+
+// returnsCredit reports whether an operation may give credit back to a grant.
+func returnsCredit(op *ballastv1.Operation) bool {
+	return op.GetRefund() != nil || op.GetReverse() != nil || op.GetVoidHold() != nil || op.GetCaptureHold() != nil
 }
 
 func refusedGroup(v appliedView, why opinfo.Refusal, flags *applyFlags) error {
@@ -277,12 +291,16 @@ func groupGrid(views []appliedView) *render.Grid {
 			{Name: "line", Right: true}, {Name: "operation"}, {Name: "result"}, {Name: "sequence", Right: true}, {Name: "issued_at"},
 		},
 	}
+	if slices.ContainsFunc(views, func(v appliedView) bool { return v.Expired != "" }) {
+		g.Columns = append(g.Columns, expiredColumn)
+	}
 	for _, v := range views {
 		result := v.Result
 		if v.Replayed {
 			result += " before"
 		}
-		g.Add(strconv.Itoa(v.Line), v.Operation, result, strconv.FormatUint(v.Sequence, 10), v.IssuedAt)
+		cells := []string{strconv.Itoa(v.Line), v.Operation, result, strconv.FormatUint(v.Sequence, 10), v.IssuedAt, v.Expired}
+		g.Add(cells[:len(g.Columns)]...)
 	}
 	return g
 }

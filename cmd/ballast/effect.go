@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -49,10 +50,16 @@ func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
 	return v
 }
 
+// expiredColumn is left out of narrow tables, because a note says the same.
+var expiredColumn = render.Column{Name: "expired", Right: true, Wide: true}
+
+// lostCredit follows the amount in a note.
+const lostCredit = "went back to grants that have ended, and cannot be spent. To give it anyway: ballast grant create"
+
 // tellLostCredit says if a refund or a release has given the customer less than its amount.
 func (v *effectView) tellLostCredit(a *cli.App) {
 	if v.lost != "" {
-		a.Note("%s went back to grants that have ended, and cannot be spent. To give it anyway: ballast grant create", v.lost)
+		a.Note("%s %s", v.lost, lostCredit)
 	}
 }
 

@@ -392,6 +392,10 @@ func (v *operationView) grid(op *ballastv1.Operation) *render.Grid {
 		add("restricted", v.Restricted, true)
 	}
 	g.Columns = append(g.Columns, render.Column{Name: "issued_at", Wide: true})
-	g.Add(append(cells, v.IssuedAt)...)
+	cells = append(cells, v.IssuedAt)
+	if v.Expired != "" {
+		g.Columns, cells = append(g.Columns, expiredColumn), append(cells, v.Expired)
+	}
+	g.Add(cells...)
 	return g
 }

@@ -200,7 +200,7 @@ func (v *knownView) explain(a *cli.App) {
 	if v.Refunded != "" {
 		a.Note("It refunded %s in all: the overrun in this entry, and the capture in a later one.", v.Refunded)
 	}
-	if v.Entry != nil && v.Entry.Kind == "reversal" {
+	if v.Entry != nil && (v.Entry.Kind == "reversal" || v.Entry.Hold != "") {
 		v.tellLostCredit(a)
 	}
 	if v.Excess != "" {
@@ -332,6 +332,7 @@ func (v *knownView) grid() *render.Grid {
 		{name: "did", cell: v.Did},
 		{name: "kind", cell: v.Kind},
 		{name: "reference", cell: v.Reference},
+		{name: "expired", cell: v.Expired, right: true},
 	} {
 		g.Columns = append(g.Columns, render.Column{Name: c.name, Right: c.right})
 		cells = append(cells, c.cell)

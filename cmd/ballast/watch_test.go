@@ -64,14 +64,14 @@ func feedOfAll() (entries []*ballastv1.Entry, words []string) {
 	add("hold 'ride 1': captured 2.50 from alice (now 7.50) to @usd/debits (now 92.50), 1.50 still held",
 		ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED,
 		move(hold("", &ballastv1.HoldChange{Remaining: 150})))
-	add("hold 'ride 1': captured 2.50 from alice (now 7.50) to @usd/debits (now 92.50), 1.50 available again",
+	add("hold 'ride 1': captured 2.50 from alice (now 7.50) to @usd/debits (now 92.50), 1.50 released",
 		ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED,
 		move(hold("", &ballastv1.HoldChange{Released: 150, Ended: true})))
 	add("hold 'ride 1' of alice extended until 2023-11-14 22:13:20 UTC",
 		ballastv1.EntryKind_ENTRY_KIND_HOLD_EXTENDED, hold("alice", &ballastv1.HoldChange{Remaining: 400}))
-	add("hold 'ride 1' of alice voided, 4.00 available again",
+	add("hold 'ride 1' of alice voided, 4.00 released",
 		ballastv1.EntryKind_ENTRY_KIND_HOLD_VOIDED, hold("alice", &ballastv1.HoldChange{Released: 400}))
-	add("hold 'ride 1' of alice expired, 4.00 available again", ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED,
+	add("hold 'ride 1' of alice expired, 4.00 released", ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED,
 		hold("alice", &ballastv1.HoldChange{Released: 400}))
 	topUp := func(u *ballastv1.TopUpChange) *ballastv1.Entry {
 		u.Id, u.Amount, u.Lease = "t1", 3000, 2

@@ -338,7 +338,7 @@ func holdInWords(e *ballastv1.Entry, d denomination) string {
 	hold := "hold " + cli.ShellWord(h.GetId())
 	released := ""
 	if h.GetReleased() != 0 {
-		released = ", " + d.format(h.GetReleased()) + " available again"
+		released = ", " + d.format(h.GetReleased()) + " released"
 	}
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED:

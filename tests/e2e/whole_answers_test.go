@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -164,7 +166,20 @@ func TestEveryDoorNamesLostCredit(t *testing.T) {
 	}
 	e.has(e.json("operation get back"), "expired", "4.00")
 	e.has(e.request(http.MethodGet, "/operations/back", ""), "result.effect.expired_units", "400")
-	e.says("hold void job", "3.00 went back to grants that have ended")
+	e.says("hold void job --id void", "3.00 went back to grants that have ended")
+	e.says("operation get void", "3.00 went back to grants that have ended")
+	e.says("account activity ann", "hold voided, 3.00 released")
+	group := filepath.Join(t.TempDir(), "group.ndjson")
+	must(t, os.WriteFile(group, []byte(`{"id": "rest", "refund": {"charge": "request-1"}}`), 0o600))
+	e.says("apply "+group, "Line 1: 5.00 went back to grants that have ended")
+	for line, want := range map[string]string{
+		"refund request-1 4.00 --id back": "4.00", "operation get back": "4.00", "apply " + group: "5.00",
+	} {
+		out, err := e.run(strings.Fields(line + " -o csv")...)
+		if err != nil || !strings.Contains(out, ",expired\n") || !strings.Contains(out, ","+want+"\n") {
+			t.Errorf("the CSV of %s lacks the %s that expired: %v\n%s", line, want, err, out)
+		}
+	}
 
 	e.commands("grant create ann 50.00 --starts 2027-06-01 --id paid", "grant create ann 9.00 --free --starts 2027-06-01 --id gift")
 	e.has(e.request(http.MethodPost, "/grants/paid/revoke", `{}`), "effect.changes.0.revoked", "50.00")

@@ -106,7 +106,7 @@ func ofEntry(e *ballastv1.Entry, account *ballastv1.Account) *Event {
 		event.Spender = spender
 	}
 	if released := e.GetHold().GetReleased(); released != 0 && side.Units == 0 {
-		event.words += ", " + amount.Format(released, scale) + " available again"
+		event.words += ", " + amount.Format(released, scale) + " released" // which may expire at once
 	}
 	switch {
 	case side.Units == 0 || IsSystem(e.GetDebitAccount()) || IsSystem(e.GetCreditAccount()):
