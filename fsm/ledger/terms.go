@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -88,8 +89,8 @@ func (was *policyTerms) removedIn(is *policyTerms) (removed removedTerms) {
 type capTerms struct {
 	rolling  []format.Cap
 	calendar []format.CalendarCap
-	// alerts has the number of alerts of each calendar cap.
-	alerts []int
+	// alerts has the levels of each calendar cap.
+	alerts [][]uint8
 }
 
 // capTermsOf returns an account's list for a set of codes. It opens drafts, which may change the
@@ -114,7 +115,7 @@ func (u *unit) capTermsOf(t *accountDraft, only format.CodeSet) (v capTerms) {
 		schedule := format.Schedule{Period: c.calendar.period, Zone: u.state.zones.scheduleOf(&c.calendar).Zone}
 		v.calendar = append(v.calendar, format.CalendarCap{Schedule: schedule, Limit: c.limit, AlertPercent: c.alerts.levels[0]})
 		levels := format.NewAlerts(c.alerts.levels[:]...)
-		v.alerts = append(v.alerts, len(levels.List()))
+		v.alerts = append(v.alerts, levels.List())
 	}
 	return v
 }
@@ -133,9 +134,20 @@ func (v *capTerms) removedIn(is *capTerms) (removed removedTerms) {
 		period := v.calendar[n].Period
 		if i := is.indexOf(period); i < 0 {
 			removed = append(removed, format.PeriodNames[period])
-		} else if is.alerts[i] < v.alerts[n] {
-			removed = append(removed, format.PeriodNames[period]+".alerts")
+		} else if len(is.alerts[i]) < len(v.alerts[n]) {
+			removed.noteAlerts(format.PeriodNames[period]+".alerts", v.alerts[n], is.alerts[i])
 		}
 	}
 	return removed
+}
+
+// noteAlerts names a cap's alerts as a whole if none is left, and otherwise each one that is gone.
+func (v *removedTerms) noteAlerts(name string, had, has []uint8) {
+	if len(has) == 0 {
+		*v = append(*v, name)
+		return
+	}
+	for _, level := range had {
+		v.note(name+"."+strconv.Itoa(int(level)), true, slices.Contains(has, level))
+	}
 }

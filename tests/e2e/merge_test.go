@@ -79,6 +79,17 @@ func TestAProgramChangesOneCapAndOneTermOfAPolicy(t *testing.T) {
 	e.has(e.post("top-up-policy", `{"threshold": "5.00", "amount": "20.00"}`), "effect.removed", "[source_account back_off payment_reference]")
 }
 
+func TestRemovedNamesOnlyTheAlertsThatAreGone(t *testing.T) {
+	e := startEditor(t)
+	setDay := func(more string) map[string]any {
+		return e.post("caps", `{"calendar_caps": [{"period": "day", "limit": "5.00"`+more+`}]}`)
+	}
+	e.has(setDay(`, "alerts": [50, 80, 100]`), "effect", "<nil>")
+	e.has(setDay(""), "effect.removed", "[day.alerts.50]")
+	e.has(e.request(http.MethodGet, "/accounts/ann", ""), "calendar_caps.0.cap.alerts", "[80 100]")
+	e.has(setDay(`, "alerts": [0]`), "effect.removed", "[day.alerts]")
+}
+
 func TestWhatWasReadCanBeSentBack(t *testing.T) {
 	e := startEditor(t)
 	text := func(value any) string {
