@@ -320,6 +320,8 @@ func newFindCommand(a *cli.App) *cobra.Command {
 			subject := args[0]
 			if causedRefusalOf(args[0], r) {
 				subject = fmt.Sprintf("The group of %s did nothing: its operation %s", args[0], f.Operation)
+			} else if f.Operation != "" && !strings.EqualFold(f.Operation, args[0]) {
+				subject = fmt.Sprintf("Operation %s with the reference %s", f.Operation, args[0])
 			}
 			a.Note("%s was refused on account %s at %s UTC: %s", subject, f.Account, inSeconds(r.GetTime()), f.Reason)
 		}

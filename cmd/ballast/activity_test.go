@@ -77,7 +77,8 @@ func TestActivity(t *testing.T) {
 		r.err != "alice is an account of ledger usd.\nNext: ballast account activity alice\n" {
 		t.Errorf("find an account: %+v", r)
 	}
-	refused := "call-9 was refused on account alice at 2023-11-14 22:13:20 UTC: insufficient funds\nNext: ballast account activity alice\n"
+	refused := "Operation too-much with the reference call-9 was refused on account alice at 2023-11-14 22:13:20 UTC: " +
+		"insufficient funds\nNext: ballast account activity alice\n"
 	if r := s.run("find", "call-9"); r.code != cli.ExitDone || r.err != refused {
 		t.Errorf("find a refusal: %+v", r)
 	}

@@ -59,6 +59,8 @@ func TestEverydayWords(t *testing.T) {
 		{"statement", "alice", "--zebra", "unknown flag: --zebra (see: ballast statement --help)"},
 		{"audit", "list", `unexpected argument "list"`},
 		{"hold", "alice", "5", "Did you mean: hold create?"},
+		{"account", "delete", "alice", "Did you mean: account close?"},
+		{"account", "refusals", "alice", "Did you mean: account activity?"},
 		{"deposit", "alice", "5", "Did you mean: credit?"},
 		{"history", "alice", "Did you mean: account activity, statement?"},
 		{"balance", "alice", "-o", "yaml", `-o "yaml": expected table, wide, json, csv or xlsx`},

@@ -30,6 +30,8 @@ func explainRefusal(
 		return compareAccounts(ctx, c, op.GetCreateAccount(), text, way)
 	case ballastv1.ResultCode_RESULT_CODE_CONFLICT:
 		return usedBefore(ctx, c, op.GetId(), result, text), way
+	case ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY:
+		return explainNoCharge(ctx, c, op.GetRefund().GetCharge(), text, way)
 	case ballastv1.ResultCode_RESULT_CODE_TOO_OLD:
 		return explainTooOld(ctx, c, op, text, way)
 	case ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT, ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH:
@@ -107,6 +109,23 @@ func tryAgain(op *ballastv1.Operation, ownID bool) string {
 		return "run the command again"
 	}
 	return fmt.Sprintf("run the same command with --id %s --retry-refused", cli.ShellWord(op.GetId()))
+}
+
+// explainNoCharge names the right command if a refund has the id of a credit or a grant, which will
+// never become a charge. Otherwise it returns text and way.
+func explainNoCharge(ctx context.Context, c *client.Client, id, text, way string) (string, string) {
+	if id == "" {
+		return text, way
+	}
+	known, _ := c.Operation(ctx, id) // without an answer, the general advice stays
+	switch e := known.GetEntry(); e.GetKind() {
+	case ballastv1.EntryKind_ENTRY_KIND_CREDIT:
+		way = fmt.Sprintf("nothing was done. That id belongs to a credit. To take the credit back: ballast reverse %d --ledger %s",
+			e.GetSequence(), e.GetLedger())
+	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED:
+		way = "nothing was done. That id belongs to a grant. To take the grant back: ballast grant revoke " + cli.ShellWord(id)
+	}
+	return text, way
 }
 
 // explainTooOld returns more exact texts for TOO_OLD if history shows that the id did not take

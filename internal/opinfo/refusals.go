@@ -149,7 +149,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	},
 	ballastv1.ResultCode_RESULT_CODE_ALLOWANCE_OFF: {
 		Cause:  "the allowance of account {account} is off, and stays off",
-		Remedy: "To start it again, give all of its terms and leave out [keep_off]", Once: "it is on again",
+		Remedy: "To start it again, make a new operation with all of its terms and without [keep_off]",
 	},
 	ballastv1.ResultCode_RESULT_CODE_INCOMPLETE_TERMS: {
 		Fault: Missing, Cause: "account {account} has no such allowance that is on, so there are no terms to keep",

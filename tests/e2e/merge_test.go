@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -46,6 +47,9 @@ func TestAProgramChangesOneTermOfAnAllowance(t *testing.T) {
 	e.commands("allowance set ann --free", "allowance set ann --off")
 	e.has(e.post("allowance", raise), "code", "allowance_off")
 	e.says("allowance set ann 9.00 --keep-off", "is off, and stays off")
+	if out, _ := e.run("allowance", "set", "ann", "9.00", "--keep-off"); !strings.HasSuffix(out, "without --keep-off\n") {
+		t.Errorf("the advice does not end with how to start the allowance:\n%s", out)
+	}
 	e.has(e.get("allowance"), "allowance.off", "true", "allowance.amount", "8.00")
 	e.has(e.json("allowance set ann 9.00"), "removed", "[free]")
 }

@@ -40,6 +40,8 @@ func TestRefundsByID(t *testing.T) {
 	for _, id := range []string{"paid", "open", "back", "own"} {
 		e.says("refund "+id, "has no charge with the id")
 	}
+	e.says("refund paid", "To take the credit back: ballast reverse")
+	e.says("refund open", "Once the charge is booked")
 	e.says("refund none", "nothing was charged under the id")
 	e.says("refund parts", "Give the id of one capture")
 	e.says("refund part 0", "positive")

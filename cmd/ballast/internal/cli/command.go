@@ -44,6 +44,12 @@ var otherWords = map[string][]string{
 	"history": {"account activity", "statement"}, "entries": {"statement"}, "search": {"find"}, "health": {"status"}, "info": {"status"},
 }
 
+// otherVerbs is like otherWords, for a word after a noun.
+var otherVerbs = map[string]string{
+	"account delete": "account close", "account remove": "account close",
+	"account refusals": "account activity", "account history": "account activity",
+}
+
 // usualVerbs are suggested to people who leave out the verb, as in "ballast hold alice 5".
 var usualVerbs = map[string]string{
 	"hold": "hold create", "account": "account get", "operation": "operation get", "grant": "grant create", "allowance": "allowance set",
@@ -90,6 +96,9 @@ const maxSuggestions = 3
 func meantBy(cmd *cobra.Command, name string) (full []string) {
 	if meant := otherWords[name]; meant != nil && !cmd.HasParent() {
 		return meant
+	}
+	if meant := otherVerbs[cmd.Name()+" "+name]; meant != "" {
+		return []string{meant}
 	}
 	for _, noun := range cmd.Commands() {
 		for _, verb := range noun.Commands() {
