@@ -128,7 +128,9 @@ func TestRepairIsSeen(t *testing.T) {
 // TestLostSnapshotsAreRepairedFromAnother: all snapshots of a follower are gone, and the beginning
 // of its log was deleted long ago: it does not start with a gap, nor does it have to be given up.
 func TestLostSnapshotsAreRepairedFromAnother(t *testing.T) {
-	b := openBank(t, testcluster.Options{})
+	// The only segment of so small a wal would still have the deleted entries, and the member would
+	// use those.
+	b := openBank(t, testcluster.Options{Config: map[string]string{"log_store": "boltdb", "log_level": "debug"}})
 	m := b.followers()[0]
 	retention, weight := uint64(1<<20), uint64(16<<10)
 	b.set(&ballastv1.Settings{
