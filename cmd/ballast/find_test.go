@@ -27,9 +27,13 @@ func (s *session) do(commands ...string) {
 func TestAHoldIsFoundWithAllItsEntries(t *testing.T) {
 	m, s := startMember(t)
 	m.Submit(t, "APPLIED", fakes.Credit("pay", "ann", 5000))
-	s.do("hold create ann 1 --id job", "hold create ann 3 --id call --in-parts", "hold create ann 1 --id left --for 1m",
-		"hold create ann 1 --id over", "hold capture job 0.4 --id job/charge", "hold capture call 1", "hold capture over 2 --overrun",
-		"hold extend call --for 1h", "hold capture call 1", "hold void call")
+	for _, command := range []string{
+		"create ann 1 --id job", "create ann 3 --id call --in-parts", "create ann 1 --id left --for 1m", "create ann 1 --id over",
+		"capture job 0.4 --id job/charge", "capture call 1 --id first", "capture over 2 --overrun --id above",
+		"extend call --for 1h --id longer", "capture call 1 --id second", "void call --id end",
+	} {
+		s.do("hold " + command + " --issued-at " + m.Now.UTC().Format(time.RFC3339Nano))
+	}
 	m.Pass(t, 2*time.Minute)
 	c, err := client.New([]string{s.endpoint}, client.WithTimeout(time.Minute))
 	if err != nil {
