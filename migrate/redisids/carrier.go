@@ -46,8 +46,8 @@ type Carrier struct {
 	// Now and Submit are those of a client. Submit may retry.
 	Now    func() time.Time
 	Submit func(context.Context, ...*ballastv1.Operation) ([]*ballastv1.Result, error)
-	// LeaveClaims keeps claims from being sent.
-	LeaveClaims bool
+	// OnlyReads keeps the ids that are read from being sent.
+	OnlyReads bool
 	// Large has a set or hash with very many ids, if there was one.
 	Large string
 	// Unread describes a key that fits a pattern and whose type fits no rule, if there was one.
@@ -58,7 +58,7 @@ type Carrier struct {
 	// These are nil without Follow.
 	keys     map[string]*keyState
 	recorded map[string]Record
-	released map[string]bool
+	released map[string]Loss
 }
 
 func digest(id string) [16]byte {
@@ -192,7 +192,7 @@ func (c *Carrier) readKey(ctx context.Context, conn redis.Conn, key, value strin
 		}
 		return nil
 	}
-	// Scripts delete the markers of holds, and that must not be taken for a release.
+	// If the marker may be that of a hold, its loss may be routine.
 	now.owner = owners[max(0, slices.IndexFunc(owners, func(rule *rule) bool { return rule.isHold }))]
 	if c.keys != nil {
 		c.keys[key] = now
@@ -260,7 +260,7 @@ func (c *Carrier) add(ids []string, in *keyState) (seen int64) {
 		seen = max(seen, c.arrival(id))
 		// Ballast refuses every call with an id that is not valid, so such a repeat moves nothing.
 		valid := len(id) <= limits.ID && utf8.ValidString(id) && !strings.ContainsFunc(id, unicode.IsControl)
-		if c.knows(id) || !valid || c.LeaveClaims && c.hasClaims(in.owner) {
+		if c.knows(id) || !valid || c.OnlyReads {
 			continue
 		}
 		if c.pending == nil {

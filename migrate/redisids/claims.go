@@ -1,6 +1,7 @@
 package redisids
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -9,8 +10,19 @@ import (
 // A program without a script claims an id, and moves the money afterwards. If that fails, it may
 // release the id. Ballast uses up every id that it is brought, so no payment counts twice. But a
 // claim proves no payment if it was released, or if it is so recent that its program may not have
-// moved the money yet. An id that Redis has lost is in doubt even if a script has such ids, because
-// a program may share the script's keys, and a failover may lose a payment.
+// moved the money yet. Redis does not say who has written a key, so a script's marker may be a
+// claim too.
+
+// Loss says what it means that Redis has lost an id before its expiry.
+type Loss int
+
+const (
+	// Unexpected is a release, or a payment that a failover has lost.
+	Unexpected Loss = iota
+	// MayBeRoutine is harmless if only scripts write ids. Scripts delete the markers of holds, and a
+	// key that only its value has given away may be no marker at all.
+	MayBeRoutine
+)
 
 // expirySlack is by how much the clocks of Redis and Ballast may drift apart in a key's lifetime.
 const expirySlack = time.Second
@@ -37,7 +49,7 @@ type Record struct {
 // that changes, and can tell which claims are in doubt. recorded has the ids that were brought to
 // Ballast before, so that no release is missed while no Carrier runs.
 func (c *Carrier) Follow(recorded map[string]Record, bringAll func() error) error {
-	c.keys, c.released = map[string]*keyState{}, map[string]bool{}
+	c.keys, c.released = map[string]*keyState{}, map[string]Loss{}
 	c.Large, c.Unread = "", ""
 	c.recorded = recorded
 	defer func() { c.recorded = nil }()
@@ -51,13 +63,13 @@ func (c *Carrier) Follow(recorded map[string]Record, bringAll func() error) erro
 		recorded[id] = Record{Brought: c.Now().UnixNano(), Expires: expires}
 	}
 	for id := range recorded {
-		c.released[id] = true // until its marker is found
+		c.released[id] = Unexpected // until its marker is found
 	}
 	if err := bringAll(); err != nil {
 		return err
 	}
 	gone := c.released
-	c.released = map[string]bool{}
+	c.released = map[string]Loss{}
 	for id := range gone {
 		if record := recorded[id]; record.Released || !c.hasExpired(record.Expires) {
 			c.noteGone(id, record)
@@ -69,15 +81,24 @@ func (c *Carrier) Follow(recorded map[string]Record, bringAll func() error) erro
 // noteGone notes an id for which Redis has no marker, although that marker has not expired.
 func (c *Carrier) noteGone(id string, record Record) {
 	if record.Released {
-		c.released[id] = true
+		c.released[id] = Unexpected
 	}
 	for _, of := range c.rules {
 		for _, marker := range c.markersBy(of, id) {
-			mayBeHold := slices.ContainsFunc(c.rulesOf(marker.Key), func(other *rule) bool { return other.isHold })
-			if c.hasClaims(of) || !mayBeHold && !of.byValue() {
-				c.released[id], of.released = true, true
-			}
+			owners := slices.DeleteFunc(c.rulesOf(marker.Key), func(other *rule) bool { return other != of && !other.isHold })
+			c.noteLoss(id, owners...)
 		}
+	}
+}
+
+// noteLoss notes an id whose marker is gone, and has belonged to one of some rules.
+func (c *Carrier) noteLoss(id string, owners ...*rule) {
+	switch {
+	case slices.ContainsFunc(owners, (*rule).buildsHold):
+	case slices.ContainsFunc(owners, func(owner *rule) bool { return owner.isHold || owner.byValue() }):
+		c.released[id] = MayBeRoutine
+	default:
+		c.released[id] = Unexpected
 	}
 }
 
@@ -106,60 +127,24 @@ func (c *Carrier) forget(key string, was *keyState) {
 }
 
 // release notes that a marker is gone. A claim that has expired counts as paid, as it does for the
-// program. Scripts delete the markers of holds, and a key that only its value has given away may be
-// no marker at all.
+// program.
 func (c *Carrier) release(key, member string, in *keyState) {
-	if c.hasExpired(in.expires) || (in.owner.isHold || in.owner.byValue()) && !c.hasClaims(in.owner) {
+	if c.hasExpired(in.expires) {
 		return
 	}
-	in.owner.released = true
 	for _, id := range in.owner.ids(key, member) {
 		if _, pending := c.pending[id]; pending || c.knows(id) {
-			c.released[id] = true
+			c.noteLoss(id, in.owner)
 		}
 	}
 }
-
-// hasClaims reports whether a rule's markers may be claims. A script does not vouch for a pattern
-// in which an id was released. One that gets its whole key does not either if more patterns have
-// markers of its type than there are such scripts.
-func (r *Rules) hasClaims(of *rule) bool {
-	switch {
-	case of.script == "":
-		return r.isInUse(of)
-	case of.released:
-		return true
-	case !of.getsKey() || of.byValue():
-		return false
-	}
-	patterns, scripts := map[string]bool{}, map[string]bool{}
-	for _, other := range r.rules {
-		if other.getsKey() && other.Type == of.Type {
-			scripts[other.script] = true
-			if other.found > 0 {
-				patterns[other.pattern.text] = true
-			}
-		}
-	}
-	return of.found > 0 && len(patterns) > len(scripts)
-}
-
-// HasClaims reports whether programs may keep ids without a script.
-func (r *Rules) HasClaims() bool { return slices.ContainsFunc(r.rules, r.hasClaims) }
 
 // Released returns the ids that Ballast has and that Redis has lost before their expiry.
-func (c *Carrier) Released() []string { return slices.Collect(maps.Keys(c.released)) }
+func (c *Carrier) Released() iter.Seq2[string, Loss] { return maps.All(c.released) }
 
-// ClaimedSince returns the claims in Redis that may have been made at a time or later.
-func (c *Carrier) ClaimedSince(since time.Time) (ids []string) {
-	ofClaims := c.where(c.hasClaims)
-	if len(ofClaims) == 0 {
-		return nil
-	}
+// WrittenSince returns the ids in Redis that may have been written at a time or later.
+func (c *Carrier) WrittenSince(since time.Time) (ids []string) {
 	for key, state := range c.keys {
-		if !slices.Contains(ofClaims, state.owner) {
-			continue
-		}
 		if state.seen >= since.UnixNano() {
 			ids = append(ids, state.owner.ids(key, "")...)
 		}

@@ -84,6 +84,10 @@ func TestMarkersAndIDs(t *testing.T) {
 		if markers := fmt.Sprint(rules.Markers(c.id)); !slices.Equal(sent, []string{c.id}) || markers != c.markers || rules.Unknown != nil {
 			t.Errorf("%s: brought %q, want %q; writes %s, want %s; %q", c.command, sent, c.id, markers, c.markers, rules.Unknown)
 		}
+		if forms := rules.Forms(); len(forms) != 1 || strings.Contains(forms[0], "*") ||
+			(forms[0] == "ID (for the key done:ID)") != (c.declared == "ARGV[2]") {
+			t.Errorf("%s with the id %s: the forms are %q", c.command, c.declared, forms)
+		}
 		if markers := rules.Markers("b:alice"); slices.ContainsFunc(markers, func(m Marker) bool { return m.Key == "b:alice" }) {
 			t.Errorf("%s: a marker would be written to a balance", c.command)
 		}
@@ -128,7 +132,7 @@ func TestMarkersGoWhereTheirScriptHasOthers(t *testing.T) {
 	carrier.Skip("seen:alice:1")
 	must(t, carrier.BringAll(t.Context(), conn, nil))
 	got := fmt.Sprint(rules.Markers("paid:bob:2"), rules.Markers("seen:bob:2"))
-	if want := "[{string paid:bob:2  1 0s}] [{set seen:bob 2 present 0s}]"; got != want || rules.HasClaims() {
-		t.Errorf("%s, want %s; claims: %v", got, want, rules.HasClaims())
+	if want := "[{string paid:bob:2  1 0s}] [{set seen:bob 2 present 0s}]"; got != want || rules.HasPlainIDs() {
+		t.Errorf("%s, want %s; plain ids: %v", got, want, rules.HasPlainIDs())
 	}
 }

@@ -66,12 +66,13 @@ type rule struct {
 	// to the rule rather than to another one.
 	fitted bool
 	found  int
-	// released means that Redis has lost one of the rule's markers before it expired.
-	released bool
 }
 
 // getsKey reports whether the rule's script gets its whole key from the program.
 func (r *rule) getsKey() bool { return r.script != "" && len(r.Key.Inputs()) == len(r.Key) }
+
+// buildsHold reports whether the names of the rule's markers show that they are holds.
+func (r *rule) buildsHold() bool { return r.isHold && !r.getsKey() }
 
 // byValue reports whether any key could be the marker, so that only its value tells.
 func (r *rule) byValue() bool { return r.getsKey() && r.pattern.text == "" }

@@ -11,6 +11,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/doors/redis/scripts"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/redisbook"
 )
@@ -41,13 +42,11 @@ func (r *Rules) Sources() (sources []Source) {
 	for _, p := range r.patterns {
 		var parts []string
 		for _, rule := range r.where(func(rule *rule) bool { return rule.pattern.text == p.text && rule.found > 0 }) {
-			writer := "script " + rule.script
+			writer := "like those of script " + rule.script
 			if rule.script == "" {
-				writer = "a program without a script"
-			} else if r.hasClaims(rule) {
-				writer += " or a program without a script"
+				writer = "from a program without a script"
 			}
-			parts = append(parts, fmt.Sprintf("%s as %s, from %s", countIDs(rule.found), storage[rule.Type], writer))
+			parts = append(parts, fmt.Sprintf("%s as %s, %s", countIDs(rule.found), storage[rule.Type], writer))
 		}
 		if len(parts) == 0 {
 			sources = append(sources, Source{fmt.Sprintf("the pattern '%s' has no id", p.text), true})
@@ -65,13 +64,40 @@ func countIDs(n int) string {
 	return render.Count(n, "id", "ids")
 }
 
-// PlainForms returns the forms of the ids that programs without a script must send to Ballast, such
-// as paid:* or seen:MEMBER.
-func (r *Rules) PlainForms() (forms []string) {
-	for _, rule := range r.where(func(rule *rule) bool { return rule.script == "" && rule.found > 0 }) {
-		forms = append(forms, rule.pattern.text+map[string]string{Set: ":MEMBER", Hash: ":FIELD"}[rule.Type])
+// HasPlainIDs reports whether Redis has an id that no declared script can have written.
+func (r *Rules) HasPlainIDs() bool {
+	return slices.ContainsFunc(r.rules, func(rule *rule) bool { return rule.script == "" && rule.found > 0 })
+}
+
+// Forms returns the forms in which Ballast has the ids that were found, such as paid:ID or
+// seen:MEMBER. If a declaration makes the id differ from its key, the form names that key too.
+func (r *Rules) Forms() (forms []string) {
+	for _, rule := range r.where(func(rule *rule) bool { return rule.found > 0 && !rule.buildsHold() }) {
+		key := sketch(rule.Key, "ID")
+		if rule.getsKey() && !rule.byValue() {
+			key = sketch(rule.pattern.keys, "ID")
+		}
+		for _, form := range rule.ids(key, sketch(rule.Field, map[string]string{Set: "MEMBER", Hash: "FIELD"}[rule.Type])) {
+			if !strings.HasPrefix(form, key) {
+				form += " (for the key " + key + ")"
+			}
+			forms = append(forms, form)
+		}
 	}
-	return forms
+	return slices.Compact(slices.Sorted(slices.Values(forms)))
+}
+
+// sketch writes an expression with a placeholder for each input.
+func sketch(e scripts.Expression, placeholder string) string {
+	var text strings.Builder
+	for _, term := range e {
+		if term.Kind == scripts.Constant {
+			text.WriteString(term.Text)
+		} else {
+			text.WriteString(placeholder)
+		}
+	}
+	return text.String()
 }
 
 // maxLookalikes is how many keys Lookalikes names for a script.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/ballastdb/ballast/internal/render"
 )
 
 // Check is one thing that the mover has checked before a switch.
@@ -32,6 +34,8 @@ type checklist struct {
 	accepted []string
 	topic    string
 	checks   []Check
+	// onlyScripts is the operator's word that no id is a claim.
+	onlyScripts bool
 	// other describes something in Redis that is neither a balance nor an id, if it has any.
 	other string
 }
@@ -87,7 +91,7 @@ func (m *mover) checkSetup(ctx context.Context, l *checklist) (err error) {
 	for _, topic := range []struct {
 		name  string
 		check func(context.Context, *checklist) error
-	}{{"ids", m.checkIDs}, {writersTopic, m.checkWriters}, {"way back", m.checkWayBack}, {"clients", m.checkClients}} {
+	}{{idsTopic, m.checkIDs}, {writersTopic, m.checkWriters}, {"way back", m.checkWayBack}, {"clients", m.checkClients}} {
 		l.topic = topic.name
 		if err := topic.check(ctx, l); err != nil {
 			return err
@@ -96,7 +100,10 @@ func (m *mover) checkSetup(ctx context.Context, l *checklist) (err error) {
 	return nil
 }
 
-const writersTopic = "writers"
+const (
+	idsTopic     = "ids"
+	writersTopic = "writers"
+)
 
 // warn says at the start what the operator would otherwise learn at the switch.
 func (m *mover) warn(ctx context.Context) error {
@@ -111,7 +118,7 @@ func (m *mover) warn(ctx context.Context) error {
 
 // checkAll runs the checklist of a switch, and refuses the switch if anything blocks it.
 func (m *mover) checkAll(ctx context.Context, r *request) error {
-	l := &checklist{accepted: r.Accept, topic: "balances"}
+	l := &checklist{accepted: r.Accept, onlyScripts: r.OnlyScripts, topic: "balances"}
 	if err := errors.Join(m.checkBalances(ctx, l, r), m.checkSetup(ctx, l)); err != nil {
 		return err
 	}
@@ -124,8 +131,11 @@ func (m *mover) checkAll(ctx context.Context, r *request) error {
 			return err
 		}
 	}
-	if r.DryRun {
-		r.doubts = m.presentDoubts()
+	if r.DryRun { // the switch itself lists the ids in doubt after its stop
+		l.topic, r.doubts = idsTopic, m.presentDoubts(!r.OnlyScripts)
+		if n := len(m.unsettled(r.doubts)); n > 0 {
+			l.add(Warning, "%s in doubt", render.Count(n, "id is", "ids are"))
+		}
 	}
 	first := func(c Check) int {
 		return slices.IndexFunc(l.checks, func(other Check) bool { return other.Topic == c.Topic })

@@ -1,6 +1,7 @@
 package redismove
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,9 +71,6 @@ func (m *mover) checkIDs(ctx context.Context, l *checklist) error {
 	if m.carrier.Large != "" {
 		l.add(Warning, "writes stop while the mover reads all the ids in %q, because Redis does not say which are new", m.carrier.Large)
 	}
-	if n := len(m.unsettled(m.presentDoubts())); n > 0 {
-		l.add(Warning, "%s in doubt", render.Count(n, "id is", "ids are"))
-	}
 	lookalikes, err := m.IDs.Lookalikes(ctx, m.conn, m.guardIfDue)
 	for _, finding := range lookalikes {
 		l.risk(riskIDs, finding, "If those keys remember payments, add them to --ids. Otherwise")
@@ -86,8 +84,13 @@ func (m *mover) checkWriters(_ context.Context, l *checklist) error {
 	} else {
 		m.checkFence(l)
 	}
-	if m.bringsIDs() && m.IDs.HasClaims() {
-		l.add(OK, "programs may claim an id and credit afterwards, so the switch lists the claims within --claim-time as in doubt")
+	switch {
+	case !m.bringsIDs() || !l.onlyScripts:
+	case m.IDs.HasPlainIDs():
+		l.add(Blocks, "--claim-time 0 says that only scripts write ids, but Redis has ids that no declared script writes. "+
+			"Give the longest time from claiming an id to crediting")
+	default:
+		l.add(Accepted, "--claim-time 0 says that only scripts write ids, so no recent id is listed as in doubt")
 	}
 	switch {
 	case l.other == "":
@@ -154,9 +157,9 @@ func (m *mover) checkClients(ctx context.Context, l *checklist) error {
 		l.add(Warning, "%s CLIENT TRACKING, which Ballast refuses. Switch off client-side caching in your programs",
 			render.Count(n-own, "other connection uses", "other connections use"))
 	}
-	if forms := m.IDs.PlainForms(); len(forms) > 0 {
-		l.add(Warning, "programs that claim ids without a script must stop claiming, and send each id with its change: KEY?id=%s",
-			strings.Join(forms, " or KEY?id="))
+	if m.bringsIDs() && !l.onlyScripts {
+		l.add(Warning, "a program that claims ids without a script must stop claiming, and send each id with its change: KEY?id=%s. "+
+			"If only scripts write ids, switch with --claim-time 0", cmp.Or(strings.Join(m.IDs.Forms(), " or KEY?id="), "ID"))
 	}
 	return nil
 }

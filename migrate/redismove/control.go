@@ -40,8 +40,10 @@ type Request struct {
 	Accept  []string
 	DryRun  bool
 	MaxStop time.Duration
-	// ClaimTime is for how long before a switch a claim is in doubt; 0: DefaultClaimTime.
+	// ClaimTime is for how long before a switch a new id is in doubt; 0: DefaultClaimTime.
 	ClaimTime time.Duration
+	// OnlyScripts is the operator's word that no id is a claim. ClaimTime then has no effect.
+	OnlyScripts bool
 }
 
 // Answer is the state after a step.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ballastdb/ballast/migrate/redisids"
 	"github.com/ballastdb/ballast/views/activity"
 )
 
@@ -21,8 +22,11 @@ const settledPrefix = "settled:"
 const (
 	// Released: Redis has lost the id before its expiry.
 	Released = "released"
-	// Recent: the id was claimed so shortly before writes stopped that its payment may be missing.
+	// Recent: the id was written so shortly before writes stopped that its payment may be missing.
 	Recent = "recent"
+	// unlisted: Redis has lost the id, but that may be routine. The id becomes Released at a switch,
+	// unless only scripts write ids.
+	unlisted = "unlisted"
 )
 
 // Doubt is an id that Ballast takes for applied, although its money may not have moved.
@@ -37,7 +41,7 @@ type Doubt struct {
 type doubtNotes struct {
 	Reasons map[string]string // by id
 	// Since is set from just before writes stop until all claims of that moment have been read.
-	// Claims from this time on are in doubt.
+	// Ids from this time on are in doubt.
 	Since time.Time `json:",omitzero"`
 }
 
@@ -50,14 +54,14 @@ func (m *mover) loadDoubts() error {
 	return err
 }
 
-// awaitClaims waits until the claims that the mover has found, and whose age it does not know, are
+// awaitClaims waits until the ids that the mover has found, and whose age it does not know, are
 // too old to be in doubt.
 func (m *mover) awaitClaims(ctx context.Context, r *request) error {
 	left := func() time.Duration { return r.ClaimTime - time.Since(m.idsScanned) }
-	if !m.bringsIDs() || !m.IDs.HasClaims() || left() <= 0 {
+	if !m.bringsIDs() || r.OnlyScripts || left() <= 0 {
 		return nil
 	}
-	m.board.note("The switch waits %.1f s, because the mover does not know how old the first claims are (--claim-time).", left().Seconds())
+	m.board.note("The switch waits %.1f s, because the mover does not know how old the first ids are (--claim-time).", left().Seconds())
 	for left() > 0 {
 		if err := inOrder(ctx, r.checkWanted, m.pass, func(ctx context.Context) error { return sleep(ctx, passEvery) }); err != nil {
 			return err
@@ -68,8 +72,8 @@ func (m *mover) awaitClaims(ctx context.Context, r *request) error {
 
 // openDoubts notes that writes are about to stop. A stop can cut a claim off from its payment even
 // if the switch then fails, or the mover is killed.
-func (m *mover) openDoubts(since time.Time) error {
-	if !m.bringsIDs() {
+func (m *mover) openDoubts(r *request, since time.Time) error {
+	if !m.bringsIDs() || r.OnlyScripts {
 		return nil
 	}
 	m.doubts.Since = since
@@ -80,7 +84,7 @@ func (m *mover) openDoubts(since time.Time) error {
 // the list after a stop, so all ids must have been read since that stop.
 func (m *mover) updateDoubts() error {
 	since := m.doubts.Since
-	if !m.phase.copiesFromRedis() || since.IsZero() && maps.Equal(m.doubts.Reasons, m.presentDoubts()) {
+	if !m.phase.copiesFromRedis() || since.IsZero() && maps.Equal(m.doubts.Reasons, m.presentDoubts(false)) {
 		return nil
 	}
 	m.doubts.Since = time.Time{}
@@ -88,9 +92,9 @@ func (m *mover) updateDoubts() error {
 }
 
 func (m *mover) saveDoubts(since time.Time) error {
-	m.doubts.Reasons = m.presentDoubts()
+	m.doubts.Reasons = m.presentDoubts(!since.IsZero())
 	if !since.IsZero() {
-		for _, id := range m.carrier.ClaimedSince(since) {
+		for _, id := range m.carrier.WrittenSince(since) {
 			m.doubts.Reasons[id] = Recent
 		}
 	}
@@ -99,11 +103,15 @@ func (m *mover) saveDoubts(since time.Time) error {
 }
 
 // presentDoubts returns the claims that earlier stops may have cut off, and those that are released
-// now. A program may have claimed an id again that was released earlier.
-func (m *mover) presentDoubts() map[string]string {
+// now. A program may have claimed an id again that was released earlier. withRoutine also lists the
+// losses that may be routine, and they stay listed once they are saved.
+func (m *mover) presentDoubts(withRoutine bool) map[string]string {
 	reasons := map[string]string{}
-	for _, id := range m.carrier.Released() {
-		reasons[id] = Released
+	for id, loss := range m.carrier.Released() {
+		reasons[id] = unlisted
+		if withRoutine || loss == redisids.Unexpected || m.doubts.Reasons[id] == Released {
+			reasons[id] = Released
+		}
 	}
 	for id, reason := range m.doubts.Reasons {
 		if reason == Recent {
@@ -116,7 +124,7 @@ func (m *mover) presentDoubts() map[string]string {
 // unsettled lists the ids in doubt whose payments no operator has booked.
 func (m *mover) unsettled(reasons map[string]string) (doubts []Doubt) {
 	for _, id := range slices.Sorted(maps.Keys(reasons)) {
-		if !m.feed.isSettled(id) {
+		if reasons[id] != unlisted && !m.feed.isSettled(id) {
 			doubts = append(doubts, Doubt{id, reasons[id], "ballast credit ACCOUNT AMOUNT --id " + activity.ShellWord(settledPrefix+id)})
 		}
 	}

@@ -65,7 +65,7 @@ func (m *mover) recordedIDs(ctx context.Context) (map[string]redisids.Record, er
 		for _, e := range entries {
 			if opinfo.AppliedElsewhere(e) {
 				id := e.GetOperationId()
-				released := m.doubts.Reasons[id] == Released
+				released := m.doubts.Reasons[id] == Released || m.doubts.Reasons[id] == unlisted
 				recorded[id] = redisids.Record{Brought: e.GetLogTime(), Expires: e.GetEventTime(), Released: released}
 			}
 		}

@@ -134,12 +134,12 @@ func (m *mover) record(ctx context.Context, phase Phase) error {
 		clear(m.returned)
 		m.unsure, m.idsReturned = false, 0
 		m.fenceWasDown = false
-		if phase.copiesFromRedis() && (m.IDs.HasClaims() || len(m.doubts.Reasons) > 0) {
-			m.idsScanned = time.Time{} // for the claims that were left
+		if phase.copiesFromRedis() {
+			m.idsScanned = time.Time{} // for the ids that were only read
 		}
 	}
 	// A program may go on claiming in Redis, and then send the same id to Ballast.
-	m.carrier.LeaveClaims = !phase.copiesFromRedis()
+	m.carrier.OnlyReads = !phase.copiesFromRedis()
 	m.version++
 	m.phase, m.recorded = phase, results[0].GetSequence()
 	m.board.setPhase(phase)

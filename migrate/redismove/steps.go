@@ -150,6 +150,9 @@ func (r *request) duringStop(ctx context.Context, steps ...func(context.Context)
 
 // switchOver hands the balances to Ballast. If it fails before it sends "go", Redis serves again.
 func (m *mover) switchOver(ctx context.Context, r *request) error {
+	if r.ClaimTime < 0 {
+		return refusef("--claim-time must not be negative")
+	}
 	if err := m.checkAll(ctx, r); err != nil || r.DryRun {
 		return err
 	}
@@ -164,7 +167,7 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 		return err
 	}
 	since := m.client.Now().Add(-r.ClaimTime)
-	openDoubts := func(context.Context) error { return m.openDoubts(since) }
+	openDoubts := func(context.Context) error { return m.openDoubts(r, since) }
 	steps := []func(context.Context) error{openDoubts, m.fenceAll, m.settle, m.checkPrimary, m.checkFenced}
 	if m.NoFence {
 		awaitQuiet, checkQuiet := m.quietness()

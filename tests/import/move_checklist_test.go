@@ -38,9 +38,9 @@ return redis.call('INCRBY', KEYS[1], ARGV[1])`
 	m.follow("--ids 'paid:*,transfers:*'")
 	m.says("redis move switch", 1, `look like the ids of script `+scripts.Hash(twin)[:8]+`, such as ["bonus:1"]`, "--accept ids")
 	m.follow("--ids 'paid:*,bonus:*,transfers:*'")
-	m.says("redis move switch --dry-run", 0, "ids ok the pattern 'transfers:*' has 1 id as hash fields, from script",
+	m.says("redis move switch --dry-run", 0, "ids ok the pattern 'transfers:*' has 1 id as hash fields, like those of script",
 		`writers warning Redis has other keys such as "session:1"`)
-	m.doubtsAre("switch")
+	m.doubtsAre("switch --claim-time 0")
 
 	m.says("credit alice 1.00 --id transfers:alice:tr_2", 0)
 	m.says("credit alice 1.00 --id paid:alice:2", 0)
@@ -49,11 +49,10 @@ return redis.call('INCRBY', KEYS[1], ARGV[1])`
 	m.answers("GET paid:alice:2", "1")
 	m.answers("EXISTS transfers:alice:tr_2 paid:alice", "0")
 
-	// A third pattern of strings is one more than the two scripts can vouch for.
 	m.primary.Do(t, "SET claimed:1 1")
 	m.follow("--ids 'paid:*,bonus:*,transfers:*,claimed:*'")
 	m.primary.Do(t, "DEL claimed:1")
-	m.doubtsAre("switch --claim-time 1ms", "claimed:1 released")
+	m.doubtsAre("switch --claim-time 0", "claimed:1 released")
 }
 
 func moveWithWarnings(m *move) {

@@ -63,8 +63,10 @@ func moveWithReleasedClaims(m *move) {
 	m.check(os.RemoveAll(filepath.Join(m.dir, "redis-move")))
 	m.primary.Do(m.t, "DEL rel:unseen", "HDEL rel-hash b")
 	m.follow(patterns)
+	m.says("redis move switch --claim-time -1s", 1, "must not be negative")
+	m.says("redis move switch --claim-time 0", 1, "Redis has ids that no declared script writes")
 	m.says("redis move switch --claim-time 1ms", 0, "go:", "4 ids are in doubt",
-		"rel:now (released): ballast credit ACCOUNT AMOUNT --id settled:rel:now", "KEY?id=rel:* or KEY?id=rel-set:MEMBER")
+		"rel:now (released): ballast credit ACCOUNT AMOUNT --id settled:rel:now", "KEY?id=rel-set:MEMBER or KEY?id=rel:ID")
 	m.says("credit rex 50.00 --id rel:kept", 1, "applied in another system")
 	m.says("credit rex 50.00 --id rel-hash:a", 1, "applied in another system")
 	for range 2 {
@@ -113,8 +115,53 @@ func TestMoveNamesReleasesAmongTheIDsOfScripts(t *testing.T) {
 	s.killMover()
 	s.primary.Do(t, "DEL paid:2", "SREM charged 2")
 	s.follow(patterns)
-	s.says("redis move switch --dry-run", 0, "or a program without a script")
-	s.doubtsAre("switch --claim-time 1ms", "charged:1 released", "charged:2 released", "paid:1 released", "paid:2 released")
+	s.doubtsAre("switch --claim-time 0", "charged:1 released", "charged:2 released", "paid:1 released", "paid:2 released")
+}
+
+// A program claims ids in the keys and in the set of scripts, and the fence cuts off its credits.
+// Nothing tells these claims from the ids of the scripts.
+func TestMoveNamesClaimsAmongTheIDsOfScripts(t *testing.T) {
+	s := newShop(t)
+	s.primary.Do(t, "MSET credit:zed 0 paid:old 1 paid:kept 1", "SADD charged old")
+	s.follow("--ids 'paid:*,charged'")
+	s.says("redis move switch --dry-run", 0, "clients warning a program that claims ids without a script must stop claiming",
+		"KEY?id=charged:MEMBER or KEY?id=paid:ID")
+	s.says("redis move switch --dry-run --claim-time 0", 0, "writers accepted --claim-time 0 says that only scripts write ids",
+		"Nothing is in the way")
+	s.primary.Do(t, "DEL paid:old")
+	n := 0
+	var out string
+	var switching sync.WaitGroup
+	switching.Go(func() { out, _ = s.typed("ballast redis move switch --claim-time 3s") })
+	s.until("the fence", func() bool {
+		n++
+		return s.ask(s.primary, fmt.Sprint("SET paid:", n, " 1 NX")) != "OK" || s.ask(s.primary, fmt.Sprint("SADD charged ", n)) != "1"
+	})
+	switching.Wait()
+	for _, want := range []string{fmt.Sprint("paid:", n-1, " (recent)"), fmt.Sprint("charged:", n-1, " (recent)"), "paid:old (released)"} {
+		if !strings.Contains(out, want) || strings.Contains(out, "charged:old") || strings.Count(out, "in doubt") != 1 {
+			t.Fatalf("want %q, no old id, and one count:\n%s", want, out)
+		}
+	}
+}
+
+// Without --ids, a key that goes may have been a lock with the script's value, or else a claim.
+func TestMoveNamesLossesThatMayBeRoutine(t *testing.T) {
+	s := newShop(t)
+	s.primary.Do(t, "MSET credit:zed 0 paid:1 1 paid:2 1 paid:3 1", "SADD charged 1")
+	s.follow("--no-fence")
+	s.primary.Do(t, "DEL paid:1")
+	s.agrees()
+	s.killMover()
+	s.primary.Do(t, "DEL paid:2")
+	s.follow("--no-fence")
+	s.doubtsAre("switch --dry-run --claim-time 0")
+	s.doubtsAre("switch --dry-run", "paid:1 released", "paid:2 released")
+	s.doubtsAre("switch --claim-time 1ms", "paid:1 released", "paid:2 released")
+	s.primary.Do(t, "SET paid:late 1 NX") // a claim, whose credit goes to Ballast
+	s.agrees()
+	s.says("credit zed 7.00 --id paid:late", 0)
+	s.has("zed", 700)
 }
 
 // One claim is older than the mover, which cannot know its age, and so waits.

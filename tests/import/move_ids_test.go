@@ -107,7 +107,7 @@ func TestMoveBringsIDs(t *testing.T) {
 	s.says("redis move accept "+s.code(), 0)
 	s.hasEarned("usd", 0)
 	s.says("redis move switch --accept other-keys", 1, "keeps no id as set members ('charged', ARGV[2])", "--accept ids")
-	s.says("redis move switch --accept other-keys,ids", 0, "go:", `every other key that holds "1" counts as an id`)
+	s.says("redis move switch --accept other-keys,ids --claim-time 0", 0, "go:", `every other key that holds "1" counts as an id`)
 	s.delivers(before, door, repeated)
 	s.delivers(early, door, repeated)
 	s.delivers(late, door, 123)
@@ -195,8 +195,9 @@ func TestMovePaysNobodyTwice(t *testing.T) {
 
 	flags := []string{s.allow("following|the fence|going back|ids"), "--ids 'paid:*,charged'"}
 	s.follow(flags...)
+	const there = "switch --claim-time 0"
 	again := 0
-	for i, handover := range []struct{ step, to string }{{"switch", s.door}, {"back", s.primary.Address}, {"switch", s.door}} {
+	for i, handover := range []struct{ step, to string }{{there, s.door}, {"back", s.primary.Address}, {there, s.door}} {
 		s.startMover(flags...)
 		awaitRound()
 		t.Log(s.says("redis move "+handover.step, 0, "Writes stopped"))

@@ -110,7 +110,7 @@ func TestMoveOverRESP3WithAnEarlyPayment(t *testing.T) {
 		t.Fatalf("before the switch: %s", answer)
 	}
 	m.has("alice", 700)
-	m.says("redis move switch", 0, "go:")
+	m.says("redis move switch --claim-time 0", 0, "go:")
 	if first, second := pay("balance:alice", "paid:44"), pay("balance:alice", "paid:44"); first != "5700" || second != "-1" {
 		t.Errorf("after the switch: %s, then %s", first, second)
 	}

@@ -212,10 +212,13 @@ func handingOver(a *cli.App, step redismove.Step, risks []string, cmd *cobra.Com
 	if step == redismove.Switch {
 		cmd.Flags().Lookup("dry-run").Usage = "only print the checklist"
 		quantity.DurationVar(cmd.Flags(), &r.ClaimTime, "claim-time", redismove.DefaultClaimTime,
-			"the longest time that a program takes from claiming an id to crediting")
+			"the longest time that a program takes from claiming an id to crediting; 0: only scripts write ids")
 	}
 	addAcceptFlag(cmd, &r.Accept, risks)
-	return asking(a, cmd, func([]string) redismove.Request { return r })
+	return asking(a, cmd, func([]string) redismove.Request {
+		r.OnlyScripts = step == redismove.Switch && r.ClaimTime == 0
+		return r
+	})
 }
 
 func showAnswer(a *cli.App, r redismove.Request, answer *redismove.Answer) error {
