@@ -19,8 +19,8 @@ type Loss int
 const (
 	// Unexpected is a release, or a payment that a failover has lost.
 	Unexpected Loss = iota
-	// MayBeRoutine is harmless if only scripts write ids. Scripts delete the markers of holds, and a
-	// key that only its value has given away may be no marker at all.
+	// MayBeRoutine is harmless if only scripts write ids. Scripts delete the markers of holds, and
+	// a key that only its value has given away may be no marker at all.
 	MayBeRoutine
 )
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -134,5 +135,42 @@ func TestMarkersGoWhereTheirScriptHasOthers(t *testing.T) {
 	got := fmt.Sprint(rules.Markers("paid:bob:2"), rules.Markers("seen:bob:2"))
 	if want := "[{string paid:bob:2  1 0s}] [{set seen:bob 2 present 0s}]"; got != want || rules.HasPlainIDs() {
 		t.Errorf("%s, want %s; plain ids: %v", got, want, rules.HasPlainIDs())
+	}
+}
+
+// A script that gets the keys of its holds could have any key in the patterns, also a claim. One
+// that builds them has only its own.
+func TestLossesBesideHolds(t *testing.T) {
+	server := redistest.Start(t)
+	conn, err := redis.DialContext(t.Context(), "tcp", server.Address)
+	must(t, err)
+	defer conn.Close()
+	balances, err := keys.Parse("b:{account}")
+	must(t, err)
+	for key, want := range map[string]map[string]Loss{
+		"KEYS[2]":            {"hold:1": MayBeRoutine, "paid:1": MayBeRoutine},
+		"'hold:' .. ARGV[2]": {"paid:1": Unexpected},
+	} {
+		source := "if not redis.call('SET', " + key + ", ARGV[1], 'NX') then return -1 end\nredis.call('DECRBY', KEYS[1], ARGV[1])\nreturn 1"
+		declared, err := scripts.Parse(fmt.Sprintf("[[script]]\nsha1 = %q\ndo = 'hold'\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\nid = %q\n"+
+			"applied = '1'\ninsufficient = '0'\nunknown = '0'\n", scripts.Hash(source), key))
+		must(t, err)
+		rules, err := NewRules(t.Context(), declared, map[string]string{scripts.Hash(source): source}, []string{"hold:*", "paid:*"},
+			&redisbook.Book{Rules: balances})
+		must(t, err)
+		carrier := &Carrier{Rules: rules, Ledger: "usd", Now: time.Now}
+		follow := func() {
+			recorded := map[string]Record{"hold:1": {}, "paid:1": {}, "paid:2": {}}
+			must(t, carrier.Follow(recorded, func() error { return carrier.BringAll(t.Context(), conn, nil) }))
+		}
+		server.Do(t, "MSET hold:1 500 paid:1 1 paid:2 1")
+		follow()
+		server.Do(t, "DEL hold:1 paid:1")
+		must(t, carrier.Bring(t.Context(), conn, []string{"hold:1", "paid:1"}))
+		seen := maps.Collect(carrier.Released())
+		follow()
+		if unseen := maps.Collect(carrier.Released()); !maps.Equal(seen, want) || !maps.Equal(unseen, want) {
+			t.Errorf("holds in %s: lost %v, and after a restart %v, want %v", key, seen, unseen, want)
+		}
 	}
 }

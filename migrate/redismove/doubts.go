@@ -24,8 +24,8 @@ const (
 	Released = "released"
 	// Recent: the id was written so shortly before writes stopped that its payment may be missing.
 	Recent = "recent"
-	// unlisted: Redis has lost the id, but that may be routine. The id becomes Released at a switch,
-	// unless only scripts write ids.
+	// unlisted: Redis has lost the id, but that may be routine. The id becomes Released at a
+	// switch, unless only scripts write ids.
 	unlisted = "unlisted"
 )
 
