@@ -81,7 +81,7 @@ func checkStream(info *jetstream.StreamInfo) error {
 		return broker.Refusef("the stream %s could lose entries: create it with file storage, acknowledgements and the default persist mode",
 			s.Name)
 	case s.MaxMsgsPerSubject > 0 && !s.DiscardNewPerSubject:
-		return broker.Refusef("the stream %s would keep only the last %d entries of each kind: remove max_msgs_per_subject, "+
+		return broker.Refusef("the stream %s would drop old entries, because max_msgs_per_subject is %d: remove that limit, "+
 			"or set discard_new_per_subject", s.Name, s.MaxMsgsPerSubject)
 	case s.Sealed, s.AllowMsgCounter:
 		return broker.Refusef("the stream %s takes no entries, because it is sealed or holds counters: use another stream", s.Name)
