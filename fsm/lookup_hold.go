@@ -69,7 +69,8 @@ func (f *FSM) newestOfHold(ctx context.Context, made *format.Entry) (sequence ui
 		}
 		for i := range page.Entries {
 			if e := &page.Entries[i]; e.PrevHold == sequence {
-				if sequence = e.Sequence; e.Ended {
+				sequence = e.Sequence
+				if e.Ended {
 					return sequence, true, nil
 				}
 			}

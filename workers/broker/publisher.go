@@ -24,8 +24,8 @@ type publisher struct {
 	end uint64
 	// id is the first ID that the destination has had.
 	id string
-	// lost is set if a Receipt or another ID has shown such a loss. A low End alone does not set it,
-	// because a new leader of the destination may report an old End for a moment.
+	// lost is set if a Receipt or another ID has shown such a loss. A low End alone does not set
+	// it, because a new leader of the destination may report an old End for a moment.
 	lost error
 	// old is the End at the start of a vacant turn. No message before it awaits a retry.
 	old    uint64
