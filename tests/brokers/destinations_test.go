@@ -40,7 +40,7 @@ func (b *bank) wantWarnings(to broker, name string, reasons []string, flags ...s
 
 func testStreamSettings(b *bank) {
 	server := startNATS(b.t, "")
-	b.wantRefusal(server.withStream(jetstream.StreamConfig{MaxMsgsPerSubject: 5}), "only the last 5 entries of each kind")
+	b.wantRefusal(server.withStream(jetstream.StreamConfig{MaxMsgsPerSubject: 5}), "max_msgs_per_subject is 5")
 	b.wantRefusal(server.withStream(jetstream.StreamConfig{MaxMsgsPerSubject: 5, Discard: jetstream.DiscardNew}), "max_msgs_per_subject")
 	b.wantRefusal(server.withStream(jetstream.StreamConfig{NoAck: true}), "acknowledgements")
 	limits := jetstream.StreamConfig{MaxMsgs: 1e6, MaxMsgsPerSubject: 1e6, Discard: jetstream.DiscardNew, DiscardNewPerSubject: true}
