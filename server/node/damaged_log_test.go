@@ -65,6 +65,10 @@ func TestFirstMemberLosesTheEntriesThatAddedAnother(t *testing.T) {
 		return err == nil
 	})
 	recorded(t, first, second)
+	// The second member is no majority, so its snapshot can cover only what it has applied by now.
+	eventually(t, "the second member has applied the whole log", func() bool {
+		return second.status(t).GetAppliedIndex() >= first.status(t).GetLog().GetLastIndex()
+	})
 	first.end(t)
 	zeroInWAL(t, c, added.GetId(), 1)
 	first = start(t, c)
