@@ -35,7 +35,7 @@ func TestAPlatformForFunctionsIsRecognized(t *testing.T) {
 	u.setDown(true)
 	lasting, err := os.MkdirTemp("/var/tmp", "ballast-") //nolint:usetesting // it must be outside /tmp
 	wantErr(t, err, nil)
-	t.Cleanup(func() { os.RemoveAll(lasting) })
+	t.Cleanup(func() { _ = os.RemoveAll(lasting) })
 	expect := func(serverless bool, options ...client.Option) {
 		t.Helper()
 		if _, err := u.connect(options...).Charge(t.Context(), u.account, 1); (err != nil) != serverless {
