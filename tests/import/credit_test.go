@@ -109,7 +109,8 @@ func checkDocumentedQueries(t *testing.T, connect string) {
 		query = strings.ReplaceAll(query, "team-a", "team")
 		got = append(got, strings.Join(credittest.Rows(t, connect, query), ", "))
 	}
-	credittest.Same(t, "the answers", got, []string{"alice 73.50, bob 0.00", "7.60", "key-1 8.50, key-2 2.00"})
+	credittest.Same(t, "the answers", got,
+		[]string{"alice 73.50, bob 0.00", "7.60", "0  13.00, 7  3.00, 8  0.30, 9  2.50", "key-1 8.50, key-2 2.00"})
 }
 
 // TestBooksOfGrantsAndBudgets reads the same history with each command.
