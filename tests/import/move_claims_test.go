@@ -83,7 +83,7 @@ func moveWithReleasedClaims(m *move) {
 // mover reads all ids again. A rehearsal does not settle it, because its money is taken back.
 func moveLongAfterRelease(m *move) {
 	const pattern = "--ids 'late:*'"
-	m.primary.Do(m.t, "SET b:lea 0", "SET late:kept 1")
+	m.primary.Do(m.t, "SET b:lars 0", "SET late:kept 1")
 	m.follow(pattern)
 	m.primary.Do(m.t, "SET late:lost 1 EX 3", "SET late:paid 1 EX 3")
 	m.agrees()
@@ -97,7 +97,7 @@ func moveLongAfterRelease(m *move) {
 	m.follow(pattern)
 	m.says("redis move back", 0, "back:")
 	m.says("redis move rehearse", 0)
-	m.says("credit lea 1.00 --id settled:late:lost", 0)
+	m.says("credit lars 1.00 --id settled:late:lost", 0)
 	m.says("redis move rehearse --end", 0)
 	m.says("redis move accept "+m.code(), 0)
 	m.doubtsAre("switch --claim-time 1ms", "late:lost released")
