@@ -195,7 +195,7 @@ def follow_active(subscription: Json, item: Json, invoice: Json, marks: Json) ->
 def money_returned(entry: ballast.types.Entry) -> Decimal:
     result = ballast.get_operation(entry.operation_id).result
     changes = result.effect.changes if result and result.effect else []
-    return sum((change.refund or 0 for change in changes), Decimal(0))
+    return sum((change.refund for change in changes if change.refund), Decimal(0))
 
 
 def take_back(grant: ballast.types.GrantRecord, refund: Decimal, currency: str, marks: Json) -> None:
@@ -219,8 +219,8 @@ def return_rest(subscription: Json, invoice: Json, marks: Json) -> None:
     entries = list(ballast.get_statement(account, code=CODE, from_time=ended))
     if refunds := [e for e in entries if e.operation_id.startswith("refund-") and e.grant and e.grant.id in last]:
         booked = sum(money_returned(e) for e in entries if e in refunds or e.operation_id.endswith("-rest"))
-        credit = money(-invoice.get("total_excluding_tax", invoice["total"]), currency)
-        take_back(last[refunds[0].grant.id], credit - booked, currency, marks)
+        credit = money(-invoice["total_excluding_tax" if "total_excluding_tax" in invoice else "total"], currency)
+        take_back(next(last[e.grant.id] for e in refunds if e.grant), credit - booked, currency, marks)
     else:
         ballast.set_allowance(account, off=True, prorate=True, **marks)
 
