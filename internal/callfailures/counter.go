@@ -40,7 +40,8 @@ type Series struct {
 	Total uint64
 	// Host is where the latest failed call came from.
 	Host string
-	// Streak counts the failures since the last long pause, which began at Since.
+	// Streak counts the latest failures in a row, with no long pause between them. Since is the
+	// time of the first one.
 	Streak uint64
 	Since  time.Time
 	// Persistent means that the streak is long enough to need an operator, and has not ended.

@@ -36,7 +36,7 @@ const (
 	// askEvery is the pause between two rounds of questions.
 	askEvery = time.Second
 	// patientRounds is how many rounds a cluster with a leader may take to offer a snapshot, before
-	// an operator is told.
+	// the member reports the condition log-incomplete.
 	patientRounds = 30
 	unknown       = math.MaxUint64
 )

@@ -69,7 +69,7 @@ func TestJoinRespectsLogMatching(t *testing.T) {
 		"the end of the term before":    {logs: [][]int{{1, 1}, {1, -1, 2}, {1, -1, 2}}, want: []int{1, 1, 2}, covered: 3},
 		"an entry that was applied":     {logs: [][]int{{1, -1, 3}, {1, -1, 3}, {1, 1}}, applied: 2, want: []int{1, 1, 3}, covered: 3},
 		"a gap in an uncommitted tail":  {logs: [][]int{{1, 1, -1, 1}, {1, 1}, {-1, 1}}, want: []int{1, 1}, covered: 2},
-		"a last entry that nobody has":  {logs: [][]int{{1, 1, -1}, {1, 1, -1}, {1, 1}}, want: []int{1, 1}, covered: 1},
+		"a last entry that no log has":  {logs: [][]int{{1, 1, -1}, {1, 1, -1}, {1, 1}}, want: []int{1, 1}, covered: 1},
 		"a gap that a snapshot covers": {
 			logs: [][]int{{1, -1, 1, -1}, {1, -1, 1, 1}}, snapshot: place{index: 2, term: 1}, want: []int{1, 1}, covered: 2,
 		},

@@ -15,13 +15,13 @@ import (
 // A damaged log is never patched. A new one is written beside it, and is renamed to a name with
 // newSuffix once it is complete. From then on it is the log, even if a crash leaves the old one.
 
-// nobody is the candidate of a vote that takes the place of a lost one. It is no member's address,
+// placeholderCandidate is stored in place of a lost vote's candidate. No member has this address,
 // so raft grants no other vote in that term.
-const nobody = "nobody"
+const placeholderCandidate = "nobody"
 
 // promisesFor returns the words of a member that is in a term and grants no vote in it.
 func promisesFor(term uint64) map[string][]byte {
-	vote, _ := encodeVote(term, []byte(nobody)) // it refuses only long candidates
+	vote, _ := encodeVote(term, []byte(placeholderCandidate)) // it refuses only long candidates
 	return map[string][]byte{TermKey: encodeTerm(term), voteKey: vote}
 }
 

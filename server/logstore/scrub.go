@@ -262,9 +262,9 @@ func (s *Store) reopen(from uint64) error {
 	return nil
 }
 
-// dropCache makes the scrub read a wal from the disk, and not from the kernel's cache, if nothing
-// was appended since the last pass. Appends drop the cache themselves, and would have to wait for
-// the pages that they write to. The kernel keeps the pages of bbolt, which are mapped.
+// dropCache makes the scrub read a wal from the disk, and not from the kernel's cache, if the
+// log is idle. In a busy log, appends drop the cache themselves, and would have to wait for the
+// pages that they write to. The kernel keeps the pages of bbolt, which are mapped.
 func (sc *Scrub) dropCache(last uint64) {
 	if sc.store.kind != WAL || last != sc.needed.Last {
 		return

@@ -32,7 +32,7 @@ func requireStart(t *testing.T, s *Store, want []*raft.Log, what string) {
 	t.Helper()
 	term, err := CurrentTerm(s)
 	candidate, unread := s.Get([]byte(raftVoteCandidate))
-	if err := errors.Join(err, unread); err != nil || term < 3 || string(candidate) != "n2" && string(candidate) != nobody {
+	if err := errors.Join(err, unread); err != nil || term < 3 || string(candidate) != "n2" && string(candidate) != placeholderCandidate {
 		t.Fatalf("%s: term %d, vote for %q, %v", what, term, candidate, err)
 	}
 	for _, log := range want[200:] {

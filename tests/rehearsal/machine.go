@@ -16,7 +16,8 @@ const (
 	// cache has the images, and what each job has left: its dist/, logs and timelines.
 	cache = ".cache/rehearsal"
 	// inside is where a root has the scripts, and the files through which steps set variables.
-	inside    = "/opt/rehearsal"
+	inside = "/opt/rehearsal"
+	// workspace is where GitHub's runners put the checkout. It exists only inside a job's root.
 	workspace = "/home/runner/work/ballast"
 )
 
