@@ -79,6 +79,8 @@ func (g *generator) action(kind format.Kind) action {
 	return a
 }
 
+func (g *generator) follows(version uint32) bool { return g.pair.first.state.Version() >= version }
+
 func (g *generator) amount() int64 {
 	if g.oneIn(2) {
 		return pick[int64](g, 5, 10, 10, 20, 30)
@@ -157,7 +159,7 @@ func (g *generator) debit(a *action) bool {
 
 // opening may make a credit or a debit book a balance from another system.
 func (g *generator) opening(a *action) bool {
-	a.Terms.OpeningBalance = g.pair.first.state.Version() >= format.Version6 && g.uses("opening balances")
+	a.Terms.OpeningBalance = g.follows(format.Version6) && g.uses("opening balances")
 	return true
 }
 
@@ -298,7 +300,34 @@ func (g *generator) allowance(a *action) bool {
 	g.planTerms(a)
 	g.order(a)
 	g.price(a, pick(g, 0, g.amount(), g.amount(), g.amount()))
+	if g.follows(format.Version7) && g.uses("merges") {
+		g.mergeAllowance(a, &was)
+	}
 	return true
+}
+
+// mergeAllowance makes an operation keep some terms. It puts the present ones in their places,
+// where the judge reads them.
+func (g *generator) mergeAllowance(a *action, was *ledger.Allowance) {
+	t := a.Terms.Allowance
+	a.Terms.KeepOff = g.oneIn(3)
+	if was.Off || was.Amount == 0 {
+		return
+	}
+	for _, kept := range []struct {
+		term format.TermSet
+		fill func()
+	}{
+		{format.TermAmount, func() { t.Amount = was.Amount }},
+		{format.TermRollover, func() { t.Rollover = was.Rollover }},
+		{format.TermTimes, func() { t.Times = was.Times }},
+		{format.TermPriority, func() { a.Terms.Priority = was.Priority }},
+	} {
+		if g.oneIn(2) {
+			a.Terms.Keep |= kept.term
+			kept.fill()
+		}
+	}
 }
 
 func (g *generator) limits(a *action) bool {
@@ -363,6 +392,10 @@ func (g *generator) policy(a *action) bool {
 	a.Terms.Lifetime = orZero(g, "top-ups that expire", g.duration())
 	if a.account == "a" && g.oneIn(8) {
 		a.Debit = []byte("b")
+	}
+	if policy.On && g.follows(format.Version7) && g.uses("merges") {
+		a.Terms.Keep = format.TermBackOff
+		a.TopUp.BackOff = policy.BackOff
 	}
 	return true
 }

@@ -102,7 +102,10 @@ func optionsSet(op *format.Operation) map[string]bool {
 	return set
 }
 
-func hasNamedValues(v reflect.Value) bool { return v.CanUint() && v.Type().PkgPath() != "" }
+// hasNamedValues is false for a TermSet, whose names are those of its bits.
+func hasNamedValues(v reflect.Value) bool {
+	return v.CanUint() && v.Type().PkgPath() != "" && v.Type() != reflect.TypeFor[format.TermSet]()
+}
 
 // accepted returns the options that Validate accepts, if one of them is added to a sample.
 func accepted(samples []format.Operation) map[string]bool {
