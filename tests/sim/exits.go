@@ -30,9 +30,12 @@ func (p *process) judgeEnd() error {
 		h.judgeRefusal(refused)
 		return refused
 	}
-	if p.diskExplains(p.failure) {
+	switch {
+	case p.diskExplains(p.failure):
 		h.w.count("a member ended because of its disk", 1)
-	} else {
+	case strings.Contains(p.failure.Error(), "removes the entries that were never committed"): // see diskpolicy.Offers.CutLog
+		h.w.count("a member ended to cut its log", 1)
+	default:
 		h.w.broken("a member ended without a fault", "%s: %v", h.name, p.failure)
 	}
 	return nil
