@@ -64,6 +64,13 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH: {
 		Fault: Clashes, Cause: "account {account} has changed: its version is {version}, not {if_version}",
 	},
+	ballastv1.ResultCode_RESULT_CODE_LABEL_MISMATCH: {
+		Fault: Clashes, Cause: "account {account} does not have the labels that [if_labels] requires", Once: "it has them",
+	},
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_LABELS: {
+		Cause:  fmt.Sprintf("account {account} would have more than %d labels", limits.Labels),
+		Remedy: "Take some away with [remove]", Once: "it has fewer",
+	},
 	ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY: {
 		Cause:  "account {account} still has money posted or held, or a grant that has not started",
 		Remedy: "End its holds, revoke its grants, and pay out its cash or settle its debt", Once: "it is empty",

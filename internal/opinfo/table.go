@@ -39,13 +39,14 @@ var kinds = table{
 	}},
 	"CreateAccount": {Result: SettingResult, fields: fields{
 		"account": Account | Credited | Created | Required, "ledger": Ledger, "floor": Money, "ceiling": Money, "debt_limit": Money,
-		"parent": Account | Debited,
+		"parent": Account | Debited, "labels": Plain,
 	}},
 	"SetLimits": {Result: SettingResult, fields: fields{
 		"account": Account | Required, "floor": Money, "ceiling": Money, "debt_limit": Money,
 	}},
 	"SetFrozen":    {Result: SettingResult, fields: fields{"account": Account | Required, "frozen": Plain | Required}},
 	"CloseAccount": {Result: SettingResult, fields: fields{"account": Account | Required}},
+	"SetLabels":    {Result: SettingResult, fields: fields{"account": Account | Required, "labels": Plain, "remove": Plain}},
 	"SetVelocity":  {Result: SettingResult, fields: fields{"account": Account | Required, "only": Plain}},
 	"AddExtra": {Result: SettingResult, fields: fields{
 		"account": Account | Required, "period": Plain | Required, "amount": Money | Signed | Required, "only": Plain,
@@ -105,9 +106,11 @@ var kinds = table{
 // limited to ledgers is denied a request without a row.
 var requests = table{
 	"SubmitRequest":       {},
+	"PreviewRequest":      {},
 	"SubmitStreamRequest": {fields: fields{"tag": Plain, "timeout": Duration}},
 	"Operation": {fields: fields{
 		"id": OperationID, "issued_at": Instant, "event_time": Instant, "reference": Plain, "if_version": Plain, "code_name": Plain,
+		"if_labels": Plain,
 	}},
 	"VelocityCap": {fields: fields{"window": Duration | Required, "limit": Money | Required}},
 	"CalendarCap": {fields: fields{"period": Plain | Required, "limit": Money | Required, "timezone": Plain, "from": Plain}},
@@ -116,6 +119,7 @@ var requests = table{
 	"ListLedgersRequest":  {fields: fields{"name": Plain}}, // the answer leaves out other ledgers
 	"GetAccountsRequest":  {fields: fields{"ids": Account | Required}},
 	"ListAccountsRequest": {Scope: AllUnlessNamed, fields: fields{"prefix": Plain, "ledger": Ledger, "page_token": Plain, "below": Money}},
+	"AccountFilter":       {fields: fields{"prefix": Plain, "labels": Plain, "search": Plain, "expires_before": Instant, "below": Money}},
 	"GetStatementRequest": {fields: fields{
 		"account": Account | Required, "before_sequence": Plain, "after_sequence": Plain, "from_time": Instant, "until_time": Instant,
 	}},
@@ -199,6 +203,8 @@ var answers = map[protoreflect.Name]fields{
 		"forfeited": Money | InCurrency, "reinstated": Money | InCurrency,
 	},
 	"SubmitResponse":       {"log_time": Instant},
+	"PreviewResponse":      {"log_time": Instant},
+	"PreviewedTopUp":       {"amount": Money},
 	"ReadState":            {"log_time": Instant, "age": Duration},
 	"GetOperationResponse": {"horizon": Instant, "history_begins": Instant},
 	"FindEntriesResponse":  {"history_begins": Instant},

@@ -15,7 +15,7 @@ import (
 var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 	"Operation": {
 		"code_name": 3, "create_grant": 3, "extend_grant": 3, "revoke_grant": 3, "set_allowance": 3,
-		"add_extra": 4, "payout": 4, "chargeback": 4, "refund": 5,
+		"add_extra": 4, "payout": 4, "chargeback": 4, "refund": 5, "set_labels": 7, "if_labels": 7,
 	},
 	"Credit":         {"opening_balance": 6},
 	"Debit":          {"overrun": 3, "opening_balance": 6},
@@ -24,7 +24,7 @@ var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 	"Reverse":        {"in_parts": 3},
 	"Hold":           {"no_grants": 4},
 	"CaptureHold":    {"overrun": 3, "spend_grants": 3},
-	"CreateAccount":  {"parent": 3, "debt_limit": 3},
+	"CreateAccount":  {"parent": 3, "debt_limit": 3, "labels": 7},
 	"SetLimits":      {"debt_limit": 3},
 	"SetVelocity":    {"calendar_caps": 3, "only": 4, "merge": 7},
 	"CalendarCap":    {"alerts": 4},
@@ -34,7 +34,11 @@ var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 	"RevokeGrant":    {"amount": 4, "refund": 5},
 	"SetAllowance":   {"price": 4, "name": 4, "only": 4, "all_codes": 4, "alerts": 4, "prorate": 4, "merge": 7, "keep_off": 7},
 
-	"ListAccountsRequest":    {"below": 4},
+	"ListAccountsRequest":    {"below": 4, "filter": 7, "count": 7},
+	"ExportAccountsRequest":  {"filter": 7},
+	"ExportReportRequest":    {"filter": 7, "top": 7},
+	"ExportBalancesRequest":  {"filter": 7},
+	"ExportRevenueRequest":   {"filter": 7},
 	"FilterStatementRequest": {"kinds": 7},
 }
 
@@ -85,7 +89,7 @@ func NeedOf(m protoreflect.Message) (need Need) {
 			need = Need{f.since, string(fd.Name())}
 		}
 		switch {
-		case fd.Message() == nil:
+		case fd.Message() == nil, fd.IsMap():
 		case fd.IsList():
 			list := m.Get(fd).List()
 			for i := range list.Len() {

@@ -132,6 +132,8 @@ type ExportAccountsRequest struct {
 	Ledger string `protobuf:"bytes,3,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	// Also system accounts.
 	IncludeSystem bool `protobuf:"varint,4,opt,name=include_system,json=includeSystem,proto3" json:"include_system,omitempty"`
+	// Only accounts that pass this filter now. Needs cluster version 7.
+	Filter        *AccountFilter `protobuf:"bytes,5,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -192,6 +194,13 @@ func (x *ExportAccountsRequest) GetIncludeSystem() bool {
 		return x.IncludeSystem
 	}
 	return false
+}
+
+func (x *ExportAccountsRequest) GetFilter() *AccountFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
 }
 
 // ExportAccountsResponse is a piece of an export. The first has only the head, the last only the
@@ -430,14 +439,15 @@ const file_ballast_v1_books_proto_rawDesc = "" +
 	"\blog_time\x18\x04 \x01(\x03R\alogTime\x12\x1a\n" +
 	"\bsequence\x18\x05 \x01(\x04R\bsequence\x12'\n" +
 	"\x0foldest_sequence\x18\a \x01(\x04R\x0eoldestSequence\x12#\n" +
-	"\rexpected_rows\x18\x06 \x01(\x04R\fexpectedRows\"\x98\x01\n" +
+	"\rexpected_rows\x18\x06 \x01(\x04R\fexpectedRows\"\xcb\x01\n" +
 	"\x15ExportAccountsRequest\x12\x1f\n" +
 	"\vleast_index\x18\x01 \x01(\x04R\n" +
 	"leastIndex\x12\x1f\n" +
 	"\vfrom_leader\x18\x02 \x01(\bR\n" +
 	"fromLeader\x12\x16\n" +
 	"\x06ledger\x18\x03 \x01(\tR\x06ledger\x12%\n" +
-	"\x0einclude_system\x18\x04 \x01(\bR\rincludeSystem\"\x96\x01\n" +
+	"\x0einclude_system\x18\x04 \x01(\bR\rincludeSystem\x121\n" +
+	"\x06filter\x18\x05 \x01(\v2\x19.ballast.v1.AccountFilterR\x06filter\"\x96\x01\n" +
 	"\x16ExportAccountsResponse\x12)\n" +
 	"\x04head\x18\x01 \x01(\v2\x15.ballast.v1.BooksHeadR\x04head\x12/\n" +
 	"\baccounts\x18\x02 \x03(\v2\x13.ballast.v1.AccountR\baccounts\x12\x17\n" +
@@ -480,23 +490,25 @@ var file_ballast_v1_books_proto_goTypes = []any{
 	(*ExportAccountsResponse)(nil), // 2: ballast.v1.ExportAccountsResponse
 	(*ExportEntriesRequest)(nil),   // 3: ballast.v1.ExportEntriesRequest
 	(*ExportEntriesResponse)(nil),  // 4: ballast.v1.ExportEntriesResponse
-	(*Account)(nil),                // 5: ballast.v1.Account
-	(*Entry)(nil),                  // 6: ballast.v1.Entry
+	(*AccountFilter)(nil),          // 5: ballast.v1.AccountFilter
+	(*Account)(nil),                // 6: ballast.v1.Account
+	(*Entry)(nil),                  // 7: ballast.v1.Entry
 }
 var file_ballast_v1_books_proto_depIdxs = []int32{
-	0, // 0: ballast.v1.ExportAccountsResponse.head:type_name -> ballast.v1.BooksHead
-	5, // 1: ballast.v1.ExportAccountsResponse.accounts:type_name -> ballast.v1.Account
-	0, // 2: ballast.v1.ExportEntriesResponse.head:type_name -> ballast.v1.BooksHead
-	6, // 3: ballast.v1.ExportEntriesResponse.entries:type_name -> ballast.v1.Entry
-	1, // 4: ballast.v1.BooksService.ExportAccounts:input_type -> ballast.v1.ExportAccountsRequest
-	3, // 5: ballast.v1.BooksService.ExportEntries:input_type -> ballast.v1.ExportEntriesRequest
-	2, // 6: ballast.v1.BooksService.ExportAccounts:output_type -> ballast.v1.ExportAccountsResponse
-	4, // 7: ballast.v1.BooksService.ExportEntries:output_type -> ballast.v1.ExportEntriesResponse
-	6, // [6:8] is the sub-list for method output_type
-	4, // [4:6] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	5, // 0: ballast.v1.ExportAccountsRequest.filter:type_name -> ballast.v1.AccountFilter
+	0, // 1: ballast.v1.ExportAccountsResponse.head:type_name -> ballast.v1.BooksHead
+	6, // 2: ballast.v1.ExportAccountsResponse.accounts:type_name -> ballast.v1.Account
+	0, // 3: ballast.v1.ExportEntriesResponse.head:type_name -> ballast.v1.BooksHead
+	7, // 4: ballast.v1.ExportEntriesResponse.entries:type_name -> ballast.v1.Entry
+	1, // 5: ballast.v1.BooksService.ExportAccounts:input_type -> ballast.v1.ExportAccountsRequest
+	3, // 6: ballast.v1.BooksService.ExportEntries:input_type -> ballast.v1.ExportEntriesRequest
+	2, // 7: ballast.v1.BooksService.ExportAccounts:output_type -> ballast.v1.ExportAccountsResponse
+	4, // 8: ballast.v1.BooksService.ExportEntries:output_type -> ballast.v1.ExportEntriesResponse
+	7, // [7:9] is the sub-list for method output_type
+	5, // [5:7] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_books_proto_init() }

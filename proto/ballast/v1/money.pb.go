@@ -75,6 +75,63 @@ func (Consistency) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_money_proto_rawDescGZIP(), []int{0}
 }
 
+// AccountStatus is something that a filter can ask of an account.
+type AccountStatus int32
+
+const (
+	// No condition.
+	AccountStatus_ACCOUNT_STATUS_UNSPECIFIED AccountStatus = 0
+	// The account itself is frozen.
+	AccountStatus_ACCOUNT_STATUS_FROZEN AccountStatus = 1
+	// Its posted balance is below 0.
+	AccountStatus_ACCOUNT_STATUS_IN_DEBT AccountStatus = 2
+	// It is closed.
+	AccountStatus_ACCOUNT_STATUS_CLOSED AccountStatus = 3
+)
+
+// Enum value maps for AccountStatus.
+var (
+	AccountStatus_name = map[int32]string{
+		0: "ACCOUNT_STATUS_UNSPECIFIED",
+		1: "ACCOUNT_STATUS_FROZEN",
+		2: "ACCOUNT_STATUS_IN_DEBT",
+		3: "ACCOUNT_STATUS_CLOSED",
+	}
+	AccountStatus_value = map[string]int32{
+		"ACCOUNT_STATUS_UNSPECIFIED": 0,
+		"ACCOUNT_STATUS_FROZEN":      1,
+		"ACCOUNT_STATUS_IN_DEBT":     2,
+		"ACCOUNT_STATUS_CLOSED":      3,
+	}
+)
+
+func (x AccountStatus) Enum() *AccountStatus {
+	p := new(AccountStatus)
+	*p = x
+	return p
+}
+
+func (x AccountStatus) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (AccountStatus) Descriptor() protoreflect.EnumDescriptor {
+	return file_ballast_v1_money_proto_enumTypes[1].Descriptor()
+}
+
+func (AccountStatus) Type() protoreflect.EnumType {
+	return &file_ballast_v1_money_proto_enumTypes[1]
+}
+
+func (x AccountStatus) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use AccountStatus.Descriptor instead.
+func (AccountStatus) EnumDescriptor() ([]byte, []int) {
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{1}
+}
+
 // EntryKind says what an entry records.
 type EntryKind int32
 
@@ -179,6 +236,8 @@ const (
 	// A cap has refused for the first time in its window. This is automatic: the operation id is
 	// "cap-refused", and the reference is the id of the refused operation.
 	EntryKind_ENTRY_KIND_CAP_REFUSED EntryKind = 43
+	// Labels were set or removed. The entry has their keys, and never a value.
+	EntryKind_ENTRY_KIND_LABELS_SET EntryKind = 44
 )
 
 // Enum value maps for EntryKind.
@@ -228,6 +287,7 @@ var (
 		41: "ENTRY_KIND_CODE_CAPS_SET",
 		42: "ENTRY_KIND_CAP_EXTRA_ADDED",
 		43: "ENTRY_KIND_CAP_REFUSED",
+		44: "ENTRY_KIND_LABELS_SET",
 	}
 	EntryKind_value = map[string]int32{
 		"ENTRY_KIND_UNSPECIFIED":       0,
@@ -274,6 +334,7 @@ var (
 		"ENTRY_KIND_CODE_CAPS_SET":     41,
 		"ENTRY_KIND_CAP_EXTRA_ADDED":   42,
 		"ENTRY_KIND_CAP_REFUSED":       43,
+		"ENTRY_KIND_LABELS_SET":        44,
 	}
 )
 
@@ -288,11 +349,11 @@ func (x EntryKind) String() string {
 }
 
 func (EntryKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_money_proto_enumTypes[1].Descriptor()
+	return file_ballast_v1_money_proto_enumTypes[2].Descriptor()
 }
 
 func (EntryKind) Type() protoreflect.EnumType {
-	return &file_ballast_v1_money_proto_enumTypes[1]
+	return &file_ballast_v1_money_proto_enumTypes[2]
 }
 
 func (x EntryKind) Number() protoreflect.EnumNumber {
@@ -301,7 +362,7 @@ func (x EntryKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EntryKind.Descriptor instead.
 func (EntryKind) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{1}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{2}
 }
 
 // GroupPlace says where an operation stood in its atomic group.
@@ -345,11 +406,11 @@ func (x GroupPlace) String() string {
 }
 
 func (GroupPlace) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_money_proto_enumTypes[2].Descriptor()
+	return file_ballast_v1_money_proto_enumTypes[3].Descriptor()
 }
 
 func (GroupPlace) Type() protoreflect.EnumType {
-	return &file_ballast_v1_money_proto_enumTypes[2]
+	return &file_ballast_v1_money_proto_enumTypes[3]
 }
 
 func (x GroupPlace) Number() protoreflect.EnumNumber {
@@ -358,7 +419,7 @@ func (x GroupPlace) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use GroupPlace.Descriptor instead.
 func (GroupPlace) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{2}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{3}
 }
 
 // HoldState says whether a hold is open, or how it ended.
@@ -406,11 +467,11 @@ func (x HoldState) String() string {
 }
 
 func (HoldState) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_money_proto_enumTypes[3].Descriptor()
+	return file_ballast_v1_money_proto_enumTypes[4].Descriptor()
 }
 
 func (HoldState) Type() protoreflect.EnumType {
-	return &file_ballast_v1_money_proto_enumTypes[3]
+	return &file_ballast_v1_money_proto_enumTypes[4]
 }
 
 func (x HoldState) Number() protoreflect.EnumNumber {
@@ -419,7 +480,7 @@ func (x HoldState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use HoldState.Descriptor instead.
 func (HoldState) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{3}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{4}
 }
 
 // TopUpState says whether a top-up is open, or how it ended.
@@ -467,11 +528,11 @@ func (x TopUpState) String() string {
 }
 
 func (TopUpState) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_money_proto_enumTypes[4].Descriptor()
+	return file_ballast_v1_money_proto_enumTypes[5].Descriptor()
 }
 
 func (TopUpState) Type() protoreflect.EnumType {
-	return &file_ballast_v1_money_proto_enumTypes[4]
+	return &file_ballast_v1_money_proto_enumTypes[5]
 }
 
 func (x TopUpState) Number() protoreflect.EnumNumber {
@@ -480,7 +541,7 @@ func (x TopUpState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TopUpState.Descriptor instead.
 func (TopUpState) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{4}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{5}
 }
 
 // TopUpObstacle is what holds a top-up back. If there are several, the first of these is named.
@@ -540,11 +601,11 @@ func (x TopUpObstacle) String() string {
 }
 
 func (TopUpObstacle) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_money_proto_enumTypes[5].Descriptor()
+	return file_ballast_v1_money_proto_enumTypes[6].Descriptor()
 }
 
 func (TopUpObstacle) Type() protoreflect.EnumType {
-	return &file_ballast_v1_money_proto_enumTypes[5]
+	return &file_ballast_v1_money_proto_enumTypes[6]
 }
 
 func (x TopUpObstacle) Number() protoreflect.EnumNumber {
@@ -553,7 +614,7 @@ func (x TopUpObstacle) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TopUpObstacle.Descriptor instead.
 func (TopUpObstacle) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{5}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{6}
 }
 
 // GrantOrigin says what made a grant.
@@ -601,11 +662,11 @@ func (x GrantOrigin) String() string {
 }
 
 func (GrantOrigin) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_money_proto_enumTypes[6].Descriptor()
+	return file_ballast_v1_money_proto_enumTypes[7].Descriptor()
 }
 
 func (GrantOrigin) Type() protoreflect.EnumType {
-	return &file_ballast_v1_money_proto_enumTypes[6]
+	return &file_ballast_v1_money_proto_enumTypes[7]
 }
 
 func (x GrantOrigin) Number() protoreflect.EnumNumber {
@@ -614,7 +675,7 @@ func (x GrantOrigin) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use GrantOrigin.Descriptor instead.
 func (GrantOrigin) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{6}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{7}
 }
 
 // ReadState says what a read saw.
@@ -1136,7 +1197,9 @@ type Account struct {
 	// `available`. Absent: none.
 	Restricted *int64 `protobuf:"varint,23,opt,name=restricted,proto3,oneof" json:"restricted,omitempty"`
 	// Its caps for certain codes. `available` leaves them out.
-	CodeCaps      []*CodeCaps `protobuf:"bytes,24,rep,name=code_caps,json=codeCaps,proto3" json:"code_caps,omitempty"`
+	CodeCaps []*CodeCaps `protobuf:"bytes,24,rep,name=code_caps,json=codeCaps,proto3" json:"code_caps,omitempty"`
+	// Its labels. A charger gets none.
+	Labels        map[string]string `protobuf:"bytes,25,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1335,6 +1398,13 @@ func (x *Account) GetRestricted() int64 {
 func (x *Account) GetCodeCaps() []*CodeCaps {
 	if x != nil {
 		return x.CodeCaps
+	}
+	return nil
+}
+
+func (x *Account) GetLabels() map[string]string {
+	if x != nil {
+		return x.Labels
 	}
 	return nil
 }
@@ -1593,9 +1663,14 @@ type ListAccountsRequest struct {
 	// How fresh the answer must be.
 	Consistency Consistency `protobuf:"varint,6,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
 	// Only open accounts without a parent that have less than this `available`, minor units. It needs
-	// `ledger`, and cluster version 4. A page looks at up to 4,096 accounts, so one that is short or
-	// empty may have a next one.
-	Below         *int64 `protobuf:"varint,7,opt,name=below,proto3,oneof" json:"below,omitempty"`
+	// `ledger`, and cluster version 4. From a member before 0.7.0, a page that is short or empty may
+	// have a next one.
+	Below *int64 `protobuf:"varint,7,opt,name=below,proto3,oneof" json:"below,omitempty"`
+	// More conditions. `prefix` and `below` may be given here or in the filter, but not in both.
+	// Needs cluster version 7.
+	Filter *AccountFilter `protobuf:"bytes,8,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Also count the selected accounts of all pages. Needs cluster version 7.
+	Count         *bool `protobuf:"varint,9,opt,name=count,proto3,oneof" json:"count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1679,6 +1754,116 @@ func (x *ListAccountsRequest) GetBelow() int64 {
 	return 0
 }
 
+func (x *ListAccountsRequest) GetFilter() *AccountFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *ListAccountsRequest) GetCount() bool {
+	if x != nil && x.Count != nil {
+		return *x.Count
+	}
+	return false
+}
+
+// AccountFilter selects accounts for a list, an export or a report. All of its conditions must
+// hold. It looks at accounts as they are now, also in a report about the past. Members before 0.7.0
+// ignore it, so send it only at cluster version 7.
+type AccountFilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id begins with this.
+	Prefix string `protobuf:"bytes,1,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	// The account has all of these labels, at most 16. A charger may not set it.
+	Labels map[string]string `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The value of one of its labels contains this text, in any letter case. At most 200 bytes. A
+	// charger may not set it.
+	Search string `protobuf:"bytes,3,opt,name=search,proto3" json:"search,omitempty"`
+	// The account has this status. A system account has none.
+	Status AccountStatus `protobuf:"varint,4,opt,name=status,proto3,enum=ballast.v1.AccountStatus" json:"status,omitempty"`
+	// The account has credit left in a grant that ends before this instant, Unix nanoseconds. The
+	// grants of allowances count too. 0: no condition.
+	ExpiresBefore int64 `protobuf:"varint,5,opt,name=expires_before,json=expiresBefore,proto3" json:"expires_before,omitempty"`
+	// The account is open, has no parent, and has less than this `available`, minor units. The
+	// request must name a ledger.
+	Below         *int64 `protobuf:"varint,6,opt,name=below,proto3,oneof" json:"below,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AccountFilter) Reset() {
+	*x = AccountFilter{}
+	mi := &file_ballast_v1_money_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AccountFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AccountFilter) ProtoMessage() {}
+
+func (x *AccountFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_money_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AccountFilter.ProtoReflect.Descriptor instead.
+func (*AccountFilter) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *AccountFilter) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
+func (x *AccountFilter) GetLabels() map[string]string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *AccountFilter) GetSearch() string {
+	if x != nil {
+		return x.Search
+	}
+	return ""
+}
+
+func (x *AccountFilter) GetStatus() AccountStatus {
+	if x != nil {
+		return x.Status
+	}
+	return AccountStatus_ACCOUNT_STATUS_UNSPECIFIED
+}
+
+func (x *AccountFilter) GetExpiresBefore() int64 {
+	if x != nil {
+		return x.ExpiresBefore
+	}
+	return 0
+}
+
+func (x *AccountFilter) GetBelow() int64 {
+	if x != nil && x.Below != nil {
+		return *x.Below
+	}
+	return 0
+}
+
 // ListAccountsResponse is one page.
 type ListAccountsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1687,14 +1872,16 @@ type ListAccountsResponse struct {
 	// For the next page. Empty: this was the last.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// What the read saw.
-	State         *ReadState `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	State *ReadState `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	// If the request has `count`: the number of selected accounts, those of earlier pages included.
+	Total         *uint64 `protobuf:"varint,4,opt,name=total,proto3,oneof" json:"total,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListAccountsResponse) Reset() {
 	*x = ListAccountsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[13]
+	mi := &file_ballast_v1_money_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1706,7 +1893,7 @@ func (x *ListAccountsResponse) String() string {
 func (*ListAccountsResponse) ProtoMessage() {}
 
 func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[13]
+	mi := &file_ballast_v1_money_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1719,7 +1906,7 @@ func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsResponse.ProtoReflect.Descriptor instead.
 func (*ListAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{13}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListAccountsResponse) GetAccounts() []*Account {
@@ -1741,6 +1928,13 @@ func (x *ListAccountsResponse) GetState() *ReadState {
 		return x.State
 	}
 	return nil
+}
+
+func (x *ListAccountsResponse) GetTotal() uint64 {
+	if x != nil && x.Total != nil {
+		return *x.Total
+	}
+	return 0
 }
 
 // Entry is the immutable record of an operation that took effect.
@@ -1863,14 +2057,16 @@ type Entry struct {
 	InheritedCodeName *string `protobuf:"bytes,77,opt,name=inherited_code_name,json=inheritedCodeName,proto3,oneof" json:"inherited_code_name,omitempty"`
 	// What a new grant has paid of debt that no charge made, such as an overdraft from a transfer.
 	// Minor units. It is negative if the refund of that grant brings the debt back. Absent: nothing.
-	OtherDebt     *int64 `protobuf:"varint,78,opt,name=other_debt,json=otherDebt,proto3,oneof" json:"other_debt,omitempty"`
+	OtherDebt *int64 `protobuf:"varint,78,opt,name=other_debt,json=otherDebt,proto3,oneof" json:"other_debt,omitempty"`
+	// Labels set, and account opened with labels: their keys.
+	LabelKeys     *LabelKeys `protobuf:"bytes,79,opt,name=label_keys,json=labelKeys,proto3" json:"label_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_ballast_v1_money_proto_msgTypes[14]
+	mi := &file_ballast_v1_money_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +2078,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[14]
+	mi := &file_ballast_v1_money_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +2091,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{14}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Entry) GetSequence() uint64 {
@@ -2262,6 +2458,68 @@ func (x *Entry) GetOtherDebt() int64 {
 	return 0
 }
 
+func (x *Entry) GetLabelKeys() *LabelKeys {
+	if x != nil {
+		return x.LabelKeys
+	}
+	return nil
+}
+
+// LabelKeys says which labels an operation has changed. Read the account for their values.
+type LabelKeys struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The keys that were given a value, sorted.
+	Set []string `protobuf:"bytes,1,rep,name=set,proto3" json:"set,omitempty"`
+	// The keys that were removed, sorted.
+	Removed       []string `protobuf:"bytes,2,rep,name=removed,proto3" json:"removed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LabelKeys) Reset() {
+	*x = LabelKeys{}
+	mi := &file_ballast_v1_money_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LabelKeys) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LabelKeys) ProtoMessage() {}
+
+func (x *LabelKeys) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_money_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LabelKeys.ProtoReflect.Descriptor instead.
+func (*LabelKeys) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *LabelKeys) GetSet() []string {
+	if x != nil {
+		return x.Set
+	}
+	return nil
+}
+
+func (x *LabelKeys) GetRemoved() []string {
+	if x != nil {
+		return x.Removed
+	}
+	return nil
+}
+
 // AllowanceAlert says that the spending of an allowance's period has reached a level.
 type AllowanceAlert struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2283,7 +2541,7 @@ type AllowanceAlert struct {
 
 func (x *AllowanceAlert) Reset() {
 	*x = AllowanceAlert{}
-	mi := &file_ballast_v1_money_proto_msgTypes[15]
+	mi := &file_ballast_v1_money_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2295,7 +2553,7 @@ func (x *AllowanceAlert) String() string {
 func (*AllowanceAlert) ProtoMessage() {}
 
 func (x *AllowanceAlert) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[15]
+	mi := &file_ballast_v1_money_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2308,7 +2566,7 @@ func (x *AllowanceAlert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowanceAlert.ProtoReflect.Descriptor instead.
 func (*AllowanceAlert) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{15}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AllowanceAlert) GetName() string {
@@ -2372,7 +2630,7 @@ type ChargebackRecord struct {
 
 func (x *ChargebackRecord) Reset() {
 	*x = ChargebackRecord{}
-	mi := &file_ballast_v1_money_proto_msgTypes[16]
+	mi := &file_ballast_v1_money_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2384,7 +2642,7 @@ func (x *ChargebackRecord) String() string {
 func (*ChargebackRecord) ProtoMessage() {}
 
 func (x *ChargebackRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[16]
+	mi := &file_ballast_v1_money_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2397,7 +2655,7 @@ func (x *ChargebackRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargebackRecord.ProtoReflect.Descriptor instead.
 func (*ChargebackRecord) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{16}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ChargebackRecord) GetPaymentSequence() uint64 {
@@ -2450,7 +2708,7 @@ type LimitsAfter struct {
 
 func (x *LimitsAfter) Reset() {
 	*x = LimitsAfter{}
-	mi := &file_ballast_v1_money_proto_msgTypes[17]
+	mi := &file_ballast_v1_money_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2462,7 +2720,7 @@ func (x *LimitsAfter) String() string {
 func (*LimitsAfter) ProtoMessage() {}
 
 func (x *LimitsAfter) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[17]
+	mi := &file_ballast_v1_money_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2475,7 +2733,7 @@ func (x *LimitsAfter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsAfter.ProtoReflect.Descriptor instead.
 func (*LimitsAfter) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{17}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LimitsAfter) GetFloor() int64 {
@@ -2512,7 +2770,7 @@ type FreezeAfter struct {
 
 func (x *FreezeAfter) Reset() {
 	*x = FreezeAfter{}
-	mi := &file_ballast_v1_money_proto_msgTypes[18]
+	mi := &file_ballast_v1_money_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2524,7 +2782,7 @@ func (x *FreezeAfter) String() string {
 func (*FreezeAfter) ProtoMessage() {}
 
 func (x *FreezeAfter) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[18]
+	mi := &file_ballast_v1_money_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2537,7 +2795,7 @@ func (x *FreezeAfter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeAfter.ProtoReflect.Descriptor instead.
 func (*FreezeAfter) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{18}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FreezeAfter) GetFrozen() bool {
@@ -2569,7 +2827,7 @@ type LowBalanceAfter struct {
 
 func (x *LowBalanceAfter) Reset() {
 	*x = LowBalanceAfter{}
-	mi := &file_ballast_v1_money_proto_msgTypes[19]
+	mi := &file_ballast_v1_money_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2581,7 +2839,7 @@ func (x *LowBalanceAfter) String() string {
 func (*LowBalanceAfter) ProtoMessage() {}
 
 func (x *LowBalanceAfter) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[19]
+	mi := &file_ballast_v1_money_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2594,7 +2852,7 @@ func (x *LowBalanceAfter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LowBalanceAfter.ProtoReflect.Descriptor instead.
 func (*LowBalanceAfter) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{19}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LowBalanceAfter) GetThreshold() int64 {
@@ -2641,7 +2899,7 @@ type TopUpChange struct {
 
 func (x *TopUpChange) Reset() {
 	*x = TopUpChange{}
-	mi := &file_ballast_v1_money_proto_msgTypes[20]
+	mi := &file_ballast_v1_money_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2911,7 @@ func (x *TopUpChange) String() string {
 func (*TopUpChange) ProtoMessage() {}
 
 func (x *TopUpChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[20]
+	mi := &file_ballast_v1_money_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2924,7 @@ func (x *TopUpChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpChange.ProtoReflect.Descriptor instead.
 func (*TopUpChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{20}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TopUpChange) GetId() string {
@@ -2741,7 +2999,7 @@ type HoldChange struct {
 
 func (x *HoldChange) Reset() {
 	*x = HoldChange{}
-	mi := &file_ballast_v1_money_proto_msgTypes[21]
+	mi := &file_ballast_v1_money_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2753,7 +3011,7 @@ func (x *HoldChange) String() string {
 func (*HoldChange) ProtoMessage() {}
 
 func (x *HoldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[21]
+	mi := &file_ballast_v1_money_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2766,7 +3024,7 @@ func (x *HoldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldChange.ProtoReflect.Descriptor instead.
 func (*HoldChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{21}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HoldChange) GetId() string {
@@ -2848,7 +3106,7 @@ type GetStatementRequest struct {
 
 func (x *GetStatementRequest) Reset() {
 	*x = GetStatementRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[22]
+	mi := &file_ballast_v1_money_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +3118,7 @@ func (x *GetStatementRequest) String() string {
 func (*GetStatementRequest) ProtoMessage() {}
 
 func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[22]
+	mi := &file_ballast_v1_money_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +3131,7 @@ func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementRequest.ProtoReflect.Descriptor instead.
 func (*GetStatementRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{22}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetStatementRequest) GetAccount() string {
@@ -2959,7 +3217,7 @@ type GetStatementResponse struct {
 
 func (x *GetStatementResponse) Reset() {
 	*x = GetStatementResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[23]
+	mi := &file_ballast_v1_money_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2971,7 +3229,7 @@ func (x *GetStatementResponse) String() string {
 func (*GetStatementResponse) ProtoMessage() {}
 
 func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[23]
+	mi := &file_ballast_v1_money_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2984,7 +3242,7 @@ func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementResponse.ProtoReflect.Descriptor instead.
 func (*GetStatementResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{23}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetStatementResponse) GetEntries() []*Entry {
@@ -3042,7 +3300,7 @@ type GetPastBalanceRequest struct {
 
 func (x *GetPastBalanceRequest) Reset() {
 	*x = GetPastBalanceRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[24]
+	mi := &file_ballast_v1_money_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3054,7 +3312,7 @@ func (x *GetPastBalanceRequest) String() string {
 func (*GetPastBalanceRequest) ProtoMessage() {}
 
 func (x *GetPastBalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[24]
+	mi := &file_ballast_v1_money_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3067,7 +3325,7 @@ func (x *GetPastBalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPastBalanceRequest.ProtoReflect.Descriptor instead.
 func (*GetPastBalanceRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetPastBalanceRequest) GetAccount() string {
@@ -3154,7 +3412,7 @@ type GetPastBalanceResponse struct {
 
 func (x *GetPastBalanceResponse) Reset() {
 	*x = GetPastBalanceResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[25]
+	mi := &file_ballast_v1_money_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3166,7 +3424,7 @@ func (x *GetPastBalanceResponse) String() string {
 func (*GetPastBalanceResponse) ProtoMessage() {}
 
 func (x *GetPastBalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[25]
+	mi := &file_ballast_v1_money_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3179,7 +3437,7 @@ func (x *GetPastBalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPastBalanceResponse.ProtoReflect.Descriptor instead.
 func (*GetPastBalanceResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GetPastBalanceResponse) GetPosted() int64 {
@@ -3251,7 +3509,7 @@ type GetOperationRequest struct {
 
 func (x *GetOperationRequest) Reset() {
 	*x = GetOperationRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[26]
+	mi := &file_ballast_v1_money_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3263,7 +3521,7 @@ func (x *GetOperationRequest) String() string {
 func (*GetOperationRequest) ProtoMessage() {}
 
 func (x *GetOperationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[26]
+	mi := &file_ballast_v1_money_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3276,7 +3534,7 @@ func (x *GetOperationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOperationRequest.ProtoReflect.Descriptor instead.
 func (*GetOperationRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetOperationRequest) GetId() string {
@@ -3321,7 +3579,7 @@ type GetOperationResponse struct {
 
 func (x *GetOperationResponse) Reset() {
 	*x = GetOperationResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[27]
+	mi := &file_ballast_v1_money_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3333,7 +3591,7 @@ func (x *GetOperationResponse) String() string {
 func (*GetOperationResponse) ProtoMessage() {}
 
 func (x *GetOperationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[27]
+	mi := &file_ballast_v1_money_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3346,7 +3604,7 @@ func (x *GetOperationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOperationResponse.ProtoReflect.Descriptor instead.
 func (*GetOperationResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetOperationResponse) GetKnown() bool {
@@ -3446,7 +3704,7 @@ type HoldRecord struct {
 
 func (x *HoldRecord) Reset() {
 	*x = HoldRecord{}
-	mi := &file_ballast_v1_money_proto_msgTypes[28]
+	mi := &file_ballast_v1_money_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3458,7 +3716,7 @@ func (x *HoldRecord) String() string {
 func (*HoldRecord) ProtoMessage() {}
 
 func (x *HoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[28]
+	mi := &file_ballast_v1_money_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3471,7 +3729,7 @@ func (x *HoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRecord.ProtoReflect.Descriptor instead.
 func (*HoldRecord) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HoldRecord) GetId() string {
@@ -3592,7 +3850,7 @@ type GetHoldRequest struct {
 
 func (x *GetHoldRequest) Reset() {
 	*x = GetHoldRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[29]
+	mi := &file_ballast_v1_money_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3604,7 +3862,7 @@ func (x *GetHoldRequest) String() string {
 func (*GetHoldRequest) ProtoMessage() {}
 
 func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[29]
+	mi := &file_ballast_v1_money_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3617,7 +3875,7 @@ func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldRequest.ProtoReflect.Descriptor instead.
 func (*GetHoldRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetHoldRequest) GetId() string {
@@ -3647,7 +3905,7 @@ type GetHoldResponse struct {
 
 func (x *GetHoldResponse) Reset() {
 	*x = GetHoldResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[30]
+	mi := &file_ballast_v1_money_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3659,7 +3917,7 @@ func (x *GetHoldResponse) String() string {
 func (*GetHoldResponse) ProtoMessage() {}
 
 func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[30]
+	mi := &file_ballast_v1_money_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3672,7 +3930,7 @@ func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldResponse.ProtoReflect.Descriptor instead.
 func (*GetHoldResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{30}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetHoldResponse) GetHold() *HoldRecord {
@@ -3706,7 +3964,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[31]
+	mi := &file_ballast_v1_money_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3718,7 +3976,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[31]
+	mi := &file_ballast_v1_money_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3731,7 +3989,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{31}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListHoldsRequest) GetAccount() string {
@@ -3777,7 +4035,7 @@ type ListHoldsResponse struct {
 
 func (x *ListHoldsResponse) Reset() {
 	*x = ListHoldsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[32]
+	mi := &file_ballast_v1_money_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3789,7 +4047,7 @@ func (x *ListHoldsResponse) String() string {
 func (*ListHoldsResponse) ProtoMessage() {}
 
 func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[32]
+	mi := &file_ballast_v1_money_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3802,7 +4060,7 @@ func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
 func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{32}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListHoldsResponse) GetHolds() []*HoldRecord {
@@ -3876,7 +4134,7 @@ type TopUpRecord struct {
 
 func (x *TopUpRecord) Reset() {
 	*x = TopUpRecord{}
-	mi := &file_ballast_v1_money_proto_msgTypes[33]
+	mi := &file_ballast_v1_money_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3888,7 +4146,7 @@ func (x *TopUpRecord) String() string {
 func (*TopUpRecord) ProtoMessage() {}
 
 func (x *TopUpRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[33]
+	mi := &file_ballast_v1_money_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3901,7 +4159,7 @@ func (x *TopUpRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpRecord.ProtoReflect.Descriptor instead.
 func (*TopUpRecord) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{33}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *TopUpRecord) GetId() string {
@@ -4045,7 +4303,7 @@ type LeaseTopUpsRequest struct {
 
 func (x *LeaseTopUpsRequest) Reset() {
 	*x = LeaseTopUpsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[34]
+	mi := &file_ballast_v1_money_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4057,7 +4315,7 @@ func (x *LeaseTopUpsRequest) String() string {
 func (*LeaseTopUpsRequest) ProtoMessage() {}
 
 func (x *LeaseTopUpsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[34]
+	mi := &file_ballast_v1_money_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4070,7 +4328,7 @@ func (x *LeaseTopUpsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUpsRequest.ProtoReflect.Descriptor instead.
 func (*LeaseTopUpsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{34}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LeaseTopUpsRequest) GetWorker() string {
@@ -4105,7 +4363,7 @@ type LeaseTopUpsResponse struct {
 
 func (x *LeaseTopUpsResponse) Reset() {
 	*x = LeaseTopUpsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[35]
+	mi := &file_ballast_v1_money_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4117,7 +4375,7 @@ func (x *LeaseTopUpsResponse) String() string {
 func (*LeaseTopUpsResponse) ProtoMessage() {}
 
 func (x *LeaseTopUpsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[35]
+	mi := &file_ballast_v1_money_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4130,7 +4388,7 @@ func (x *LeaseTopUpsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUpsResponse.ProtoReflect.Descriptor instead.
 func (*LeaseTopUpsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LeaseTopUpsResponse) GetTopUps() []*TopUpRecord {
@@ -4153,7 +4411,7 @@ type GetTopUpRequest struct {
 
 func (x *GetTopUpRequest) Reset() {
 	*x = GetTopUpRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[36]
+	mi := &file_ballast_v1_money_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4165,7 +4423,7 @@ func (x *GetTopUpRequest) String() string {
 func (*GetTopUpRequest) ProtoMessage() {}
 
 func (x *GetTopUpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[36]
+	mi := &file_ballast_v1_money_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4178,7 +4436,7 @@ func (x *GetTopUpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpRequest.ProtoReflect.Descriptor instead.
 func (*GetTopUpRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{36}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *GetTopUpRequest) GetId() string {
@@ -4208,7 +4466,7 @@ type GetTopUpResponse struct {
 
 func (x *GetTopUpResponse) Reset() {
 	*x = GetTopUpResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[37]
+	mi := &file_ballast_v1_money_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4220,7 +4478,7 @@ func (x *GetTopUpResponse) String() string {
 func (*GetTopUpResponse) ProtoMessage() {}
 
 func (x *GetTopUpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[37]
+	mi := &file_ballast_v1_money_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4233,7 +4491,7 @@ func (x *GetTopUpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpResponse.ProtoReflect.Descriptor instead.
 func (*GetTopUpResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{37}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetTopUpResponse) GetTopUp() *TopUpRecord {
@@ -4267,7 +4525,7 @@ type ListTopUpsRequest struct {
 
 func (x *ListTopUpsRequest) Reset() {
 	*x = ListTopUpsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[38]
+	mi := &file_ballast_v1_money_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4279,7 +4537,7 @@ func (x *ListTopUpsRequest) String() string {
 func (*ListTopUpsRequest) ProtoMessage() {}
 
 func (x *ListTopUpsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[38]
+	mi := &file_ballast_v1_money_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4292,7 +4550,7 @@ func (x *ListTopUpsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopUpsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopUpsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{38}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListTopUpsRequest) GetIncludeEnded() bool {
@@ -4338,7 +4596,7 @@ type ListTopUpsResponse struct {
 
 func (x *ListTopUpsResponse) Reset() {
 	*x = ListTopUpsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[39]
+	mi := &file_ballast_v1_money_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4350,7 +4608,7 @@ func (x *ListTopUpsResponse) String() string {
 func (*ListTopUpsResponse) ProtoMessage() {}
 
 func (x *ListTopUpsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[39]
+	mi := &file_ballast_v1_money_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4363,7 +4621,7 @@ func (x *ListTopUpsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopUpsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopUpsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{39}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListTopUpsResponse) GetTopUps() []*TopUpRecord {
@@ -4400,7 +4658,7 @@ type GetTopUpPolicyRequest struct {
 
 func (x *GetTopUpPolicyRequest) Reset() {
 	*x = GetTopUpPolicyRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[40]
+	mi := &file_ballast_v1_money_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4412,7 +4670,7 @@ func (x *GetTopUpPolicyRequest) String() string {
 func (*GetTopUpPolicyRequest) ProtoMessage() {}
 
 func (x *GetTopUpPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[40]
+	mi := &file_ballast_v1_money_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4425,7 +4683,7 @@ func (x *GetTopUpPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetTopUpPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{40}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GetTopUpPolicyRequest) GetAccount() string {
@@ -4479,7 +4737,7 @@ type GetTopUpPolicyResponse struct {
 
 func (x *GetTopUpPolicyResponse) Reset() {
 	*x = GetTopUpPolicyResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[41]
+	mi := &file_ballast_v1_money_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4491,7 +4749,7 @@ func (x *GetTopUpPolicyResponse) String() string {
 func (*GetTopUpPolicyResponse) ProtoMessage() {}
 
 func (x *GetTopUpPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[41]
+	mi := &file_ballast_v1_money_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4504,7 +4762,7 @@ func (x *GetTopUpPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpPolicyResponse.ProtoReflect.Descriptor instead.
 func (*GetTopUpPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{41}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetTopUpPolicyResponse) GetPolicy() *SetTopUpPolicy {
@@ -4611,7 +4869,7 @@ type ListLedgersRequest struct {
 
 func (x *ListLedgersRequest) Reset() {
 	*x = ListLedgersRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[42]
+	mi := &file_ballast_v1_money_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4623,7 +4881,7 @@ func (x *ListLedgersRequest) String() string {
 func (*ListLedgersRequest) ProtoMessage() {}
 
 func (x *ListLedgersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[42]
+	mi := &file_ballast_v1_money_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4636,7 +4894,7 @@ func (x *ListLedgersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLedgersRequest.ProtoReflect.Descriptor instead.
 func (*ListLedgersRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{42}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListLedgersRequest) GetConsistency() Consistency {
@@ -4666,7 +4924,7 @@ type ListLedgersResponse struct {
 
 func (x *ListLedgersResponse) Reset() {
 	*x = ListLedgersResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[43]
+	mi := &file_ballast_v1_money_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4678,7 +4936,7 @@ func (x *ListLedgersResponse) String() string {
 func (*ListLedgersResponse) ProtoMessage() {}
 
 func (x *ListLedgersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[43]
+	mi := &file_ballast_v1_money_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4691,7 +4949,7 @@ func (x *ListLedgersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLedgersResponse.ProtoReflect.Descriptor instead.
 func (*ListLedgersResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{43}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListLedgersResponse) GetLedgers() []*Ledger {
@@ -4730,7 +4988,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[44]
+	mi := &file_ballast_v1_money_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4742,7 +5000,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[44]
+	mi := &file_ballast_v1_money_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4755,7 +5013,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{44}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *WatchRequest) GetAfterSequence() uint64 {
@@ -4812,7 +5070,7 @@ type WatchFilter struct {
 
 func (x *WatchFilter) Reset() {
 	*x = WatchFilter{}
-	mi := &file_ballast_v1_money_proto_msgTypes[45]
+	mi := &file_ballast_v1_money_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4824,7 +5082,7 @@ func (x *WatchFilter) String() string {
 func (*WatchFilter) ProtoMessage() {}
 
 func (x *WatchFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[45]
+	mi := &file_ballast_v1_money_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4837,7 +5095,7 @@ func (x *WatchFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchFilter.ProtoReflect.Descriptor instead.
 func (*WatchFilter) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{45}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *WatchFilter) GetLedger() string {
@@ -4891,7 +5149,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[46]
+	mi := &file_ballast_v1_money_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4903,7 +5161,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[46]
+	mi := &file_ballast_v1_money_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4916,7 +5174,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{46}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *WatchResponse) GetEntries() []*Entry {
@@ -4980,7 +5238,7 @@ type CalendarCapUse struct {
 
 func (x *CalendarCapUse) Reset() {
 	*x = CalendarCapUse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[47]
+	mi := &file_ballast_v1_money_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4992,7 +5250,7 @@ func (x *CalendarCapUse) String() string {
 func (*CalendarCapUse) ProtoMessage() {}
 
 func (x *CalendarCapUse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[47]
+	mi := &file_ballast_v1_money_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5005,7 +5263,7 @@ func (x *CalendarCapUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarCapUse.ProtoReflect.Descriptor instead.
 func (*CalendarCapUse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{47}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CalendarCapUse) GetCap() *CalendarCap {
@@ -5075,7 +5333,7 @@ type GrantPart struct {
 
 func (x *GrantPart) Reset() {
 	*x = GrantPart{}
-	mi := &file_ballast_v1_money_proto_msgTypes[48]
+	mi := &file_ballast_v1_money_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5087,7 +5345,7 @@ func (x *GrantPart) String() string {
 func (*GrantPart) ProtoMessage() {}
 
 func (x *GrantPart) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[48]
+	mi := &file_ballast_v1_money_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5100,7 +5358,7 @@ func (x *GrantPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantPart.ProtoReflect.Descriptor instead.
 func (*GrantPart) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{48}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GrantPart) GetGrant() string {
@@ -5204,7 +5462,7 @@ type GrantValue struct {
 
 func (x *GrantValue) Reset() {
 	*x = GrantValue{}
-	mi := &file_ballast_v1_money_proto_msgTypes[49]
+	mi := &file_ballast_v1_money_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5216,7 +5474,7 @@ func (x *GrantValue) String() string {
 func (*GrantValue) ProtoMessage() {}
 
 func (x *GrantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[49]
+	mi := &file_ballast_v1_money_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5229,7 +5487,7 @@ func (x *GrantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
 func (*GrantValue) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{49}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GrantValue) GetCurrency() string {
@@ -5314,7 +5572,7 @@ type GrantChange struct {
 
 func (x *GrantChange) Reset() {
 	*x = GrantChange{}
-	mi := &file_ballast_v1_money_proto_msgTypes[50]
+	mi := &file_ballast_v1_money_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5326,7 +5584,7 @@ func (x *GrantChange) String() string {
 func (*GrantChange) ProtoMessage() {}
 
 func (x *GrantChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[50]
+	mi := &file_ballast_v1_money_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5339,7 +5597,7 @@ func (x *GrantChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantChange.ProtoReflect.Descriptor instead.
 func (*GrantChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{50}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GrantChange) GetId() string {
@@ -5483,7 +5741,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x06Ledger\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05asset\x18\x02 \x01(\tR\x05asset\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x80\x06\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xf4\x06\n" +
 	"\aAccount\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x14\n" +
@@ -5513,7 +5771,11 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\n" +
 	"restricted\x18\x17 \x01(\x03H\x01R\n" +
 	"restricted\x88\x01\x01\x121\n" +
-	"\tcode_caps\x18\x18 \x03(\v2\x14.ballast.v1.CodeCapsR\bcodeCapsB\n" +
+	"\tcode_caps\x18\x18 \x03(\v2\x14.ballast.v1.CodeCapsR\bcodeCaps\x127\n" +
+	"\x06labels\x18\x19 \x03(\v2\x1f.ballast.v1.Account.LabelsEntryR\x06labels\x1a9\n" +
+	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
 	"\n" +
 	"\b_ceilingB\r\n" +
 	"\v_restricted\"\x87\x01\n" +
@@ -5530,7 +5792,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x13GetAccountsResponse\x12/\n" +
 	"\baccounts\x18\x01 \x03(\v2\x13.ballast.v1.AccountR\baccounts\x12\x18\n" +
 	"\aunknown\x18\x02 \x03(\tR\aunknown\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\x88\x02\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xe0\x02\n" +
 	"\x13ListAccountsRequest\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12%\n" +
@@ -5539,12 +5801,28 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\n" +
 	"page_token\x18\x05 \x01(\tR\tpageToken\x129\n" +
 	"\vconsistency\x18\x06 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\x12\x19\n" +
-	"\x05below\x18\a \x01(\x03H\x00R\x05below\x88\x01\x01B\b\n" +
-	"\x06_below\"\x9c\x01\n" +
+	"\x05below\x18\a \x01(\x03H\x00R\x05below\x88\x01\x01\x121\n" +
+	"\x06filter\x18\b \x01(\v2\x19.ballast.v1.AccountFilterR\x06filter\x12\x19\n" +
+	"\x05count\x18\t \x01(\bH\x01R\x05count\x88\x01\x01B\b\n" +
+	"\x06_belowB\b\n" +
+	"\x06_count\"\xb8\x02\n" +
+	"\rAccountFilter\x12\x16\n" +
+	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12=\n" +
+	"\x06labels\x18\x02 \x03(\v2%.ballast.v1.AccountFilter.LabelsEntryR\x06labels\x12\x16\n" +
+	"\x06search\x18\x03 \x01(\tR\x06search\x121\n" +
+	"\x06status\x18\x04 \x01(\x0e2\x19.ballast.v1.AccountStatusR\x06status\x12%\n" +
+	"\x0eexpires_before\x18\x05 \x01(\x03R\rexpiresBefore\x12\x19\n" +
+	"\x05below\x18\x06 \x01(\x03H\x00R\x05below\x88\x01\x01\x1a9\n" +
+	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\b\n" +
+	"\x06_below\"\xc1\x01\n" +
 	"\x14ListAccountsResponse\x12/\n" +
 	"\baccounts\x18\x01 \x03(\v2\x13.ballast.v1.AccountR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xb9\x11\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\x12\x19\n" +
+	"\x05total\x18\x04 \x01(\x04H\x00R\x05total\x88\x01\x01B\b\n" +
+	"\x06_total\"\xef\x11\n" +
 	"\x05Entry\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x19\n" +
 	"\blog_time\x18\x02 \x01(\x03R\alogTime\x12)\n" +
@@ -5604,7 +5882,9 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x0einherited_code\x18L \x01(\rH\x06R\rinheritedCode\x88\x01\x01\x123\n" +
 	"\x13inherited_code_name\x18M \x01(\tH\aR\x11inheritedCodeName\x88\x01\x01\x12\"\n" +
 	"\n" +
-	"other_debt\x18N \x01(\x03H\bR\totherDebt\x88\x01\x01B\v\n" +
+	"other_debt\x18N \x01(\x03H\bR\totherDebt\x88\x01\x01\x124\n" +
+	"\n" +
+	"label_keys\x18O \x01(\v2\x15.ballast.v1.LabelKeysR\tlabelKeysB\v\n" +
 	"\t_disputedB\x12\n" +
 	"\x10_reverses_payoutB\x13\n" +
 	"\x11_debit_restrictedB\x14\n" +
@@ -5613,7 +5893,10 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x10_opening_balanceB\x11\n" +
 	"\x0f_inherited_codeB\x16\n" +
 	"\x14_inherited_code_nameB\r\n" +
-	"\v_other_debt\"\xa4\x01\n" +
+	"\v_other_debt\"7\n" +
+	"\tLabelKeys\x12\x10\n" +
+	"\x03set\x18\x01 \x03(\tR\x03set\x12\x18\n" +
+	"\aremoved\x18\x02 \x03(\tR\aremoved\"\xa4\x01\n" +
 	"\x0eAllowanceAlert\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\apercent\x18\x02 \x01(\rR\apercent\x12\x14\n" +
@@ -5897,7 +6180,12 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\vConsistency\x12\x1b\n" +
 	"\x17CONSISTENCY_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18CONSISTENCY_LINEARIZABLE\x10\x01\x12\x15\n" +
-	"\x11CONSISTENCY_STALE\x10\x02*\x8c\n" +
+	"\x11CONSISTENCY_STALE\x10\x02*\x81\x01\n" +
+	"\rAccountStatus\x12\x1e\n" +
+	"\x1aACCOUNT_STATUS_UNSPECIFIED\x10\x00\x12\x19\n" +
+	"\x15ACCOUNT_STATUS_FROZEN\x10\x01\x12\x1a\n" +
+	"\x16ACCOUNT_STATUS_IN_DEBT\x10\x02\x12\x19\n" +
+	"\x15ACCOUNT_STATUS_CLOSED\x10\x03*\xa7\n" +
 	"\n" +
 	"\tEntryKind\x12\x1a\n" +
 	"\x16ENTRY_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -5944,7 +6232,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x1aENTRY_KIND_ALLOWANCE_ALERT\x10(\x12\x1c\n" +
 	"\x18ENTRY_KIND_CODE_CAPS_SET\x10)\x12\x1e\n" +
 	"\x1aENTRY_KIND_CAP_EXTRA_ADDED\x10*\x12\x1a\n" +
-	"\x16ENTRY_KIND_CAP_REFUSED\x10+*n\n" +
+	"\x16ENTRY_KIND_CAP_REFUSED\x10+\x12\x19\n" +
+	"\x15ENTRY_KIND_LABELS_SET\x10,*n\n" +
 	"\n" +
 	"GroupPlace\x12\x1b\n" +
 	"\x17GROUP_PLACE_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -6009,186 +6298,196 @@ func file_ballast_v1_money_proto_rawDescGZIP() []byte {
 	return file_ballast_v1_money_proto_rawDescData
 }
 
-var file_ballast_v1_money_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_ballast_v1_money_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_ballast_v1_money_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
+var file_ballast_v1_money_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_ballast_v1_money_proto_goTypes = []any{
 	(Consistency)(0),               // 0: ballast.v1.Consistency
-	(EntryKind)(0),                 // 1: ballast.v1.EntryKind
-	(GroupPlace)(0),                // 2: ballast.v1.GroupPlace
-	(HoldState)(0),                 // 3: ballast.v1.HoldState
-	(TopUpState)(0),                // 4: ballast.v1.TopUpState
-	(TopUpObstacle)(0),             // 5: ballast.v1.TopUpObstacle
-	(GrantOrigin)(0),               // 6: ballast.v1.GrantOrigin
-	(*ReadState)(nil),              // 7: ballast.v1.ReadState
-	(*SubmitRequest)(nil),          // 8: ballast.v1.SubmitRequest
-	(*SubmitResponse)(nil),         // 9: ballast.v1.SubmitResponse
-	(*SubmitStreamRequest)(nil),    // 10: ballast.v1.SubmitStreamRequest
-	(*SubmitStreamResponse)(nil),   // 11: ballast.v1.SubmitStreamResponse
-	(*StreamFailure)(nil),          // 12: ballast.v1.StreamFailure
-	(*Ledger)(nil),                 // 13: ballast.v1.Ledger
-	(*Account)(nil),                // 14: ballast.v1.Account
-	(*CodeCaps)(nil),               // 15: ballast.v1.CodeCaps
-	(*CapUse)(nil),                 // 16: ballast.v1.CapUse
-	(*GetAccountsRequest)(nil),     // 17: ballast.v1.GetAccountsRequest
-	(*GetAccountsResponse)(nil),    // 18: ballast.v1.GetAccountsResponse
-	(*ListAccountsRequest)(nil),    // 19: ballast.v1.ListAccountsRequest
-	(*ListAccountsResponse)(nil),   // 20: ballast.v1.ListAccountsResponse
-	(*Entry)(nil),                  // 21: ballast.v1.Entry
-	(*AllowanceAlert)(nil),         // 22: ballast.v1.AllowanceAlert
-	(*ChargebackRecord)(nil),       // 23: ballast.v1.ChargebackRecord
-	(*LimitsAfter)(nil),            // 24: ballast.v1.LimitsAfter
-	(*FreezeAfter)(nil),            // 25: ballast.v1.FreezeAfter
-	(*LowBalanceAfter)(nil),        // 26: ballast.v1.LowBalanceAfter
-	(*TopUpChange)(nil),            // 27: ballast.v1.TopUpChange
-	(*HoldChange)(nil),             // 28: ballast.v1.HoldChange
-	(*GetStatementRequest)(nil),    // 29: ballast.v1.GetStatementRequest
-	(*GetStatementResponse)(nil),   // 30: ballast.v1.GetStatementResponse
-	(*GetPastBalanceRequest)(nil),  // 31: ballast.v1.GetPastBalanceRequest
-	(*GetPastBalanceResponse)(nil), // 32: ballast.v1.GetPastBalanceResponse
-	(*GetOperationRequest)(nil),    // 33: ballast.v1.GetOperationRequest
-	(*GetOperationResponse)(nil),   // 34: ballast.v1.GetOperationResponse
-	(*HoldRecord)(nil),             // 35: ballast.v1.HoldRecord
-	(*GetHoldRequest)(nil),         // 36: ballast.v1.GetHoldRequest
-	(*GetHoldResponse)(nil),        // 37: ballast.v1.GetHoldResponse
-	(*ListHoldsRequest)(nil),       // 38: ballast.v1.ListHoldsRequest
-	(*ListHoldsResponse)(nil),      // 39: ballast.v1.ListHoldsResponse
-	(*TopUpRecord)(nil),            // 40: ballast.v1.TopUpRecord
-	(*LeaseTopUpsRequest)(nil),     // 41: ballast.v1.LeaseTopUpsRequest
-	(*LeaseTopUpsResponse)(nil),    // 42: ballast.v1.LeaseTopUpsResponse
-	(*GetTopUpRequest)(nil),        // 43: ballast.v1.GetTopUpRequest
-	(*GetTopUpResponse)(nil),       // 44: ballast.v1.GetTopUpResponse
-	(*ListTopUpsRequest)(nil),      // 45: ballast.v1.ListTopUpsRequest
-	(*ListTopUpsResponse)(nil),     // 46: ballast.v1.ListTopUpsResponse
-	(*GetTopUpPolicyRequest)(nil),  // 47: ballast.v1.GetTopUpPolicyRequest
-	(*GetTopUpPolicyResponse)(nil), // 48: ballast.v1.GetTopUpPolicyResponse
-	(*ListLedgersRequest)(nil),     // 49: ballast.v1.ListLedgersRequest
-	(*ListLedgersResponse)(nil),    // 50: ballast.v1.ListLedgersResponse
-	(*WatchRequest)(nil),           // 51: ballast.v1.WatchRequest
-	(*WatchFilter)(nil),            // 52: ballast.v1.WatchFilter
-	(*WatchResponse)(nil),          // 53: ballast.v1.WatchResponse
-	(*CalendarCapUse)(nil),         // 54: ballast.v1.CalendarCapUse
-	(*GrantPart)(nil),              // 55: ballast.v1.GrantPart
-	(*GrantValue)(nil),             // 56: ballast.v1.GrantValue
-	(*GrantChange)(nil),            // 57: ballast.v1.GrantChange
-	(*Operation)(nil),              // 58: ballast.v1.Operation
-	(*Result)(nil),                 // 59: ballast.v1.Result
-	(*Failure)(nil),                // 60: ballast.v1.Failure
-	(*VelocityCap)(nil),            // 61: ballast.v1.VelocityCap
-	(*SetTopUpPolicy)(nil),         // 62: ballast.v1.SetTopUpPolicy
-	(*SetAllowance)(nil),           // 63: ballast.v1.SetAllowance
-	(*CalendarCap)(nil),            // 64: ballast.v1.CalendarCap
-	(*RefusingCap)(nil),            // 65: ballast.v1.RefusingCap
+	(AccountStatus)(0),             // 1: ballast.v1.AccountStatus
+	(EntryKind)(0),                 // 2: ballast.v1.EntryKind
+	(GroupPlace)(0),                // 3: ballast.v1.GroupPlace
+	(HoldState)(0),                 // 4: ballast.v1.HoldState
+	(TopUpState)(0),                // 5: ballast.v1.TopUpState
+	(TopUpObstacle)(0),             // 6: ballast.v1.TopUpObstacle
+	(GrantOrigin)(0),               // 7: ballast.v1.GrantOrigin
+	(*ReadState)(nil),              // 8: ballast.v1.ReadState
+	(*SubmitRequest)(nil),          // 9: ballast.v1.SubmitRequest
+	(*SubmitResponse)(nil),         // 10: ballast.v1.SubmitResponse
+	(*SubmitStreamRequest)(nil),    // 11: ballast.v1.SubmitStreamRequest
+	(*SubmitStreamResponse)(nil),   // 12: ballast.v1.SubmitStreamResponse
+	(*StreamFailure)(nil),          // 13: ballast.v1.StreamFailure
+	(*Ledger)(nil),                 // 14: ballast.v1.Ledger
+	(*Account)(nil),                // 15: ballast.v1.Account
+	(*CodeCaps)(nil),               // 16: ballast.v1.CodeCaps
+	(*CapUse)(nil),                 // 17: ballast.v1.CapUse
+	(*GetAccountsRequest)(nil),     // 18: ballast.v1.GetAccountsRequest
+	(*GetAccountsResponse)(nil),    // 19: ballast.v1.GetAccountsResponse
+	(*ListAccountsRequest)(nil),    // 20: ballast.v1.ListAccountsRequest
+	(*AccountFilter)(nil),          // 21: ballast.v1.AccountFilter
+	(*ListAccountsResponse)(nil),   // 22: ballast.v1.ListAccountsResponse
+	(*Entry)(nil),                  // 23: ballast.v1.Entry
+	(*LabelKeys)(nil),              // 24: ballast.v1.LabelKeys
+	(*AllowanceAlert)(nil),         // 25: ballast.v1.AllowanceAlert
+	(*ChargebackRecord)(nil),       // 26: ballast.v1.ChargebackRecord
+	(*LimitsAfter)(nil),            // 27: ballast.v1.LimitsAfter
+	(*FreezeAfter)(nil),            // 28: ballast.v1.FreezeAfter
+	(*LowBalanceAfter)(nil),        // 29: ballast.v1.LowBalanceAfter
+	(*TopUpChange)(nil),            // 30: ballast.v1.TopUpChange
+	(*HoldChange)(nil),             // 31: ballast.v1.HoldChange
+	(*GetStatementRequest)(nil),    // 32: ballast.v1.GetStatementRequest
+	(*GetStatementResponse)(nil),   // 33: ballast.v1.GetStatementResponse
+	(*GetPastBalanceRequest)(nil),  // 34: ballast.v1.GetPastBalanceRequest
+	(*GetPastBalanceResponse)(nil), // 35: ballast.v1.GetPastBalanceResponse
+	(*GetOperationRequest)(nil),    // 36: ballast.v1.GetOperationRequest
+	(*GetOperationResponse)(nil),   // 37: ballast.v1.GetOperationResponse
+	(*HoldRecord)(nil),             // 38: ballast.v1.HoldRecord
+	(*GetHoldRequest)(nil),         // 39: ballast.v1.GetHoldRequest
+	(*GetHoldResponse)(nil),        // 40: ballast.v1.GetHoldResponse
+	(*ListHoldsRequest)(nil),       // 41: ballast.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),      // 42: ballast.v1.ListHoldsResponse
+	(*TopUpRecord)(nil),            // 43: ballast.v1.TopUpRecord
+	(*LeaseTopUpsRequest)(nil),     // 44: ballast.v1.LeaseTopUpsRequest
+	(*LeaseTopUpsResponse)(nil),    // 45: ballast.v1.LeaseTopUpsResponse
+	(*GetTopUpRequest)(nil),        // 46: ballast.v1.GetTopUpRequest
+	(*GetTopUpResponse)(nil),       // 47: ballast.v1.GetTopUpResponse
+	(*ListTopUpsRequest)(nil),      // 48: ballast.v1.ListTopUpsRequest
+	(*ListTopUpsResponse)(nil),     // 49: ballast.v1.ListTopUpsResponse
+	(*GetTopUpPolicyRequest)(nil),  // 50: ballast.v1.GetTopUpPolicyRequest
+	(*GetTopUpPolicyResponse)(nil), // 51: ballast.v1.GetTopUpPolicyResponse
+	(*ListLedgersRequest)(nil),     // 52: ballast.v1.ListLedgersRequest
+	(*ListLedgersResponse)(nil),    // 53: ballast.v1.ListLedgersResponse
+	(*WatchRequest)(nil),           // 54: ballast.v1.WatchRequest
+	(*WatchFilter)(nil),            // 55: ballast.v1.WatchFilter
+	(*WatchResponse)(nil),          // 56: ballast.v1.WatchResponse
+	(*CalendarCapUse)(nil),         // 57: ballast.v1.CalendarCapUse
+	(*GrantPart)(nil),              // 58: ballast.v1.GrantPart
+	(*GrantValue)(nil),             // 59: ballast.v1.GrantValue
+	(*GrantChange)(nil),            // 60: ballast.v1.GrantChange
+	nil,                            // 61: ballast.v1.Account.LabelsEntry
+	nil,                            // 62: ballast.v1.AccountFilter.LabelsEntry
+	(*Operation)(nil),              // 63: ballast.v1.Operation
+	(*Result)(nil),                 // 64: ballast.v1.Result
+	(*Failure)(nil),                // 65: ballast.v1.Failure
+	(*VelocityCap)(nil),            // 66: ballast.v1.VelocityCap
+	(*SetTopUpPolicy)(nil),         // 67: ballast.v1.SetTopUpPolicy
+	(*SetAllowance)(nil),           // 68: ballast.v1.SetAllowance
+	(*CalendarCap)(nil),            // 69: ballast.v1.CalendarCap
+	(*RefusingCap)(nil),            // 70: ballast.v1.RefusingCap
 }
 var file_ballast_v1_money_proto_depIdxs = []int32{
-	58, // 0: ballast.v1.SubmitRequest.operations:type_name -> ballast.v1.Operation
-	59, // 1: ballast.v1.SubmitResponse.results:type_name -> ballast.v1.Result
-	58, // 2: ballast.v1.SubmitStreamRequest.operations:type_name -> ballast.v1.Operation
-	9,  // 3: ballast.v1.SubmitStreamResponse.response:type_name -> ballast.v1.SubmitResponse
-	12, // 4: ballast.v1.SubmitStreamResponse.failure:type_name -> ballast.v1.StreamFailure
-	60, // 5: ballast.v1.StreamFailure.failure:type_name -> ballast.v1.Failure
-	16, // 6: ballast.v1.Account.caps:type_name -> ballast.v1.CapUse
-	54, // 7: ballast.v1.Account.calendar_caps:type_name -> ballast.v1.CalendarCapUse
-	15, // 8: ballast.v1.Account.code_caps:type_name -> ballast.v1.CodeCaps
-	16, // 9: ballast.v1.CodeCaps.caps:type_name -> ballast.v1.CapUse
-	54, // 10: ballast.v1.CodeCaps.calendar_caps:type_name -> ballast.v1.CalendarCapUse
-	61, // 11: ballast.v1.CapUse.cap:type_name -> ballast.v1.VelocityCap
-	0,  // 12: ballast.v1.GetAccountsRequest.consistency:type_name -> ballast.v1.Consistency
-	14, // 13: ballast.v1.GetAccountsResponse.accounts:type_name -> ballast.v1.Account
-	7,  // 14: ballast.v1.GetAccountsResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 15: ballast.v1.ListAccountsRequest.consistency:type_name -> ballast.v1.Consistency
-	14, // 16: ballast.v1.ListAccountsResponse.accounts:type_name -> ballast.v1.Account
-	7,  // 17: ballast.v1.ListAccountsResponse.state:type_name -> ballast.v1.ReadState
-	1,  // 18: ballast.v1.Entry.kind:type_name -> ballast.v1.EntryKind
-	28, // 19: ballast.v1.Entry.hold:type_name -> ballast.v1.HoldChange
-	61, // 20: ballast.v1.Entry.caps:type_name -> ballast.v1.VelocityCap
-	24, // 21: ballast.v1.Entry.limits:type_name -> ballast.v1.LimitsAfter
-	25, // 22: ballast.v1.Entry.freeze:type_name -> ballast.v1.FreezeAfter
-	26, // 23: ballast.v1.Entry.low_balance:type_name -> ballast.v1.LowBalanceAfter
-	27, // 24: ballast.v1.Entry.top_up:type_name -> ballast.v1.TopUpChange
-	62, // 25: ballast.v1.Entry.top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
-	55, // 26: ballast.v1.Entry.parts:type_name -> ballast.v1.GrantPart
-	57, // 27: ballast.v1.Entry.grant:type_name -> ballast.v1.GrantChange
-	63, // 28: ballast.v1.Entry.allowance:type_name -> ballast.v1.SetAllowance
-	64, // 29: ballast.v1.Entry.calendar_caps:type_name -> ballast.v1.CalendarCap
-	54, // 30: ballast.v1.Entry.alert:type_name -> ballast.v1.CalendarCapUse
-	23, // 31: ballast.v1.Entry.chargeback:type_name -> ballast.v1.ChargebackRecord
-	22, // 32: ballast.v1.Entry.allowance_alert:type_name -> ballast.v1.AllowanceAlert
-	54, // 33: ballast.v1.Entry.cap:type_name -> ballast.v1.CalendarCapUse
-	65, // 34: ballast.v1.Entry.refusing_cap:type_name -> ballast.v1.RefusingCap
-	2,  // 35: ballast.v1.Entry.group_place:type_name -> ballast.v1.GroupPlace
-	0,  // 36: ballast.v1.GetStatementRequest.consistency:type_name -> ballast.v1.Consistency
-	21, // 37: ballast.v1.GetStatementResponse.entries:type_name -> ballast.v1.Entry
-	7,  // 38: ballast.v1.GetStatementResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 39: ballast.v1.GetPastBalanceRequest.consistency:type_name -> ballast.v1.Consistency
-	7,  // 40: ballast.v1.GetPastBalanceResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 41: ballast.v1.GetOperationRequest.consistency:type_name -> ballast.v1.Consistency
-	59, // 42: ballast.v1.GetOperationResponse.result:type_name -> ballast.v1.Result
-	7,  // 43: ballast.v1.GetOperationResponse.state:type_name -> ballast.v1.ReadState
-	21, // 44: ballast.v1.GetOperationResponse.entry:type_name -> ballast.v1.Entry
-	3,  // 45: ballast.v1.HoldRecord.state:type_name -> ballast.v1.HoldState
-	0,  // 46: ballast.v1.GetHoldRequest.consistency:type_name -> ballast.v1.Consistency
-	35, // 47: ballast.v1.GetHoldResponse.hold:type_name -> ballast.v1.HoldRecord
-	7,  // 48: ballast.v1.GetHoldResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 49: ballast.v1.ListHoldsRequest.consistency:type_name -> ballast.v1.Consistency
-	35, // 50: ballast.v1.ListHoldsResponse.holds:type_name -> ballast.v1.HoldRecord
-	7,  // 51: ballast.v1.ListHoldsResponse.state:type_name -> ballast.v1.ReadState
-	4,  // 52: ballast.v1.TopUpRecord.state:type_name -> ballast.v1.TopUpState
-	40, // 53: ballast.v1.LeaseTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
-	0,  // 54: ballast.v1.GetTopUpRequest.consistency:type_name -> ballast.v1.Consistency
-	40, // 55: ballast.v1.GetTopUpResponse.top_up:type_name -> ballast.v1.TopUpRecord
-	7,  // 56: ballast.v1.GetTopUpResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 57: ballast.v1.ListTopUpsRequest.consistency:type_name -> ballast.v1.Consistency
-	40, // 58: ballast.v1.ListTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
-	7,  // 59: ballast.v1.ListTopUpsResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 60: ballast.v1.GetTopUpPolicyRequest.consistency:type_name -> ballast.v1.Consistency
-	62, // 61: ballast.v1.GetTopUpPolicyResponse.policy:type_name -> ballast.v1.SetTopUpPolicy
-	7,  // 62: ballast.v1.GetTopUpPolicyResponse.state:type_name -> ballast.v1.ReadState
-	5,  // 63: ballast.v1.GetTopUpPolicyResponse.held_back:type_name -> ballast.v1.TopUpObstacle
-	0,  // 64: ballast.v1.ListLedgersRequest.consistency:type_name -> ballast.v1.Consistency
-	13, // 65: ballast.v1.ListLedgersResponse.ledgers:type_name -> ballast.v1.Ledger
-	7,  // 66: ballast.v1.ListLedgersResponse.state:type_name -> ballast.v1.ReadState
-	52, // 67: ballast.v1.WatchRequest.filter:type_name -> ballast.v1.WatchFilter
-	1,  // 68: ballast.v1.WatchFilter.kinds:type_name -> ballast.v1.EntryKind
-	21, // 69: ballast.v1.WatchResponse.entries:type_name -> ballast.v1.Entry
-	64, // 70: ballast.v1.CalendarCapUse.cap:type_name -> ballast.v1.CalendarCap
-	56, // 71: ballast.v1.GrantPart.value:type_name -> ballast.v1.GrantValue
-	6,  // 72: ballast.v1.GrantChange.origin:type_name -> ballast.v1.GrantOrigin
-	56, // 73: ballast.v1.GrantChange.value:type_name -> ballast.v1.GrantValue
-	8,  // 74: ballast.v1.MoneyService.Submit:input_type -> ballast.v1.SubmitRequest
-	10, // 75: ballast.v1.MoneyService.SubmitStream:input_type -> ballast.v1.SubmitStreamRequest
-	17, // 76: ballast.v1.MoneyService.GetAccounts:input_type -> ballast.v1.GetAccountsRequest
-	19, // 77: ballast.v1.MoneyService.ListAccounts:input_type -> ballast.v1.ListAccountsRequest
-	29, // 78: ballast.v1.MoneyService.GetStatement:input_type -> ballast.v1.GetStatementRequest
-	31, // 79: ballast.v1.MoneyService.GetPastBalance:input_type -> ballast.v1.GetPastBalanceRequest
-	33, // 80: ballast.v1.MoneyService.GetOperation:input_type -> ballast.v1.GetOperationRequest
-	36, // 81: ballast.v1.MoneyService.GetHold:input_type -> ballast.v1.GetHoldRequest
-	38, // 82: ballast.v1.MoneyService.ListHolds:input_type -> ballast.v1.ListHoldsRequest
-	41, // 83: ballast.v1.MoneyService.LeaseTopUps:input_type -> ballast.v1.LeaseTopUpsRequest
-	43, // 84: ballast.v1.MoneyService.GetTopUp:input_type -> ballast.v1.GetTopUpRequest
-	45, // 85: ballast.v1.MoneyService.ListTopUps:input_type -> ballast.v1.ListTopUpsRequest
-	47, // 86: ballast.v1.MoneyService.GetTopUpPolicy:input_type -> ballast.v1.GetTopUpPolicyRequest
-	49, // 87: ballast.v1.MoneyService.ListLedgers:input_type -> ballast.v1.ListLedgersRequest
-	51, // 88: ballast.v1.MoneyService.Watch:input_type -> ballast.v1.WatchRequest
-	9,  // 89: ballast.v1.MoneyService.Submit:output_type -> ballast.v1.SubmitResponse
-	11, // 90: ballast.v1.MoneyService.SubmitStream:output_type -> ballast.v1.SubmitStreamResponse
-	18, // 91: ballast.v1.MoneyService.GetAccounts:output_type -> ballast.v1.GetAccountsResponse
-	20, // 92: ballast.v1.MoneyService.ListAccounts:output_type -> ballast.v1.ListAccountsResponse
-	30, // 93: ballast.v1.MoneyService.GetStatement:output_type -> ballast.v1.GetStatementResponse
-	32, // 94: ballast.v1.MoneyService.GetPastBalance:output_type -> ballast.v1.GetPastBalanceResponse
-	34, // 95: ballast.v1.MoneyService.GetOperation:output_type -> ballast.v1.GetOperationResponse
-	37, // 96: ballast.v1.MoneyService.GetHold:output_type -> ballast.v1.GetHoldResponse
-	39, // 97: ballast.v1.MoneyService.ListHolds:output_type -> ballast.v1.ListHoldsResponse
-	42, // 98: ballast.v1.MoneyService.LeaseTopUps:output_type -> ballast.v1.LeaseTopUpsResponse
-	44, // 99: ballast.v1.MoneyService.GetTopUp:output_type -> ballast.v1.GetTopUpResponse
-	46, // 100: ballast.v1.MoneyService.ListTopUps:output_type -> ballast.v1.ListTopUpsResponse
-	48, // 101: ballast.v1.MoneyService.GetTopUpPolicy:output_type -> ballast.v1.GetTopUpPolicyResponse
-	50, // 102: ballast.v1.MoneyService.ListLedgers:output_type -> ballast.v1.ListLedgersResponse
-	53, // 103: ballast.v1.MoneyService.Watch:output_type -> ballast.v1.WatchResponse
-	89, // [89:104] is the sub-list for method output_type
-	74, // [74:89] is the sub-list for method input_type
-	74, // [74:74] is the sub-list for extension type_name
-	74, // [74:74] is the sub-list for extension extendee
-	0,  // [0:74] is the sub-list for field type_name
+	63, // 0: ballast.v1.SubmitRequest.operations:type_name -> ballast.v1.Operation
+	64, // 1: ballast.v1.SubmitResponse.results:type_name -> ballast.v1.Result
+	63, // 2: ballast.v1.SubmitStreamRequest.operations:type_name -> ballast.v1.Operation
+	10, // 3: ballast.v1.SubmitStreamResponse.response:type_name -> ballast.v1.SubmitResponse
+	13, // 4: ballast.v1.SubmitStreamResponse.failure:type_name -> ballast.v1.StreamFailure
+	65, // 5: ballast.v1.StreamFailure.failure:type_name -> ballast.v1.Failure
+	17, // 6: ballast.v1.Account.caps:type_name -> ballast.v1.CapUse
+	57, // 7: ballast.v1.Account.calendar_caps:type_name -> ballast.v1.CalendarCapUse
+	16, // 8: ballast.v1.Account.code_caps:type_name -> ballast.v1.CodeCaps
+	61, // 9: ballast.v1.Account.labels:type_name -> ballast.v1.Account.LabelsEntry
+	17, // 10: ballast.v1.CodeCaps.caps:type_name -> ballast.v1.CapUse
+	57, // 11: ballast.v1.CodeCaps.calendar_caps:type_name -> ballast.v1.CalendarCapUse
+	66, // 12: ballast.v1.CapUse.cap:type_name -> ballast.v1.VelocityCap
+	0,  // 13: ballast.v1.GetAccountsRequest.consistency:type_name -> ballast.v1.Consistency
+	15, // 14: ballast.v1.GetAccountsResponse.accounts:type_name -> ballast.v1.Account
+	8,  // 15: ballast.v1.GetAccountsResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 16: ballast.v1.ListAccountsRequest.consistency:type_name -> ballast.v1.Consistency
+	21, // 17: ballast.v1.ListAccountsRequest.filter:type_name -> ballast.v1.AccountFilter
+	62, // 18: ballast.v1.AccountFilter.labels:type_name -> ballast.v1.AccountFilter.LabelsEntry
+	1,  // 19: ballast.v1.AccountFilter.status:type_name -> ballast.v1.AccountStatus
+	15, // 20: ballast.v1.ListAccountsResponse.accounts:type_name -> ballast.v1.Account
+	8,  // 21: ballast.v1.ListAccountsResponse.state:type_name -> ballast.v1.ReadState
+	2,  // 22: ballast.v1.Entry.kind:type_name -> ballast.v1.EntryKind
+	31, // 23: ballast.v1.Entry.hold:type_name -> ballast.v1.HoldChange
+	66, // 24: ballast.v1.Entry.caps:type_name -> ballast.v1.VelocityCap
+	27, // 25: ballast.v1.Entry.limits:type_name -> ballast.v1.LimitsAfter
+	28, // 26: ballast.v1.Entry.freeze:type_name -> ballast.v1.FreezeAfter
+	29, // 27: ballast.v1.Entry.low_balance:type_name -> ballast.v1.LowBalanceAfter
+	30, // 28: ballast.v1.Entry.top_up:type_name -> ballast.v1.TopUpChange
+	67, // 29: ballast.v1.Entry.top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
+	58, // 30: ballast.v1.Entry.parts:type_name -> ballast.v1.GrantPart
+	60, // 31: ballast.v1.Entry.grant:type_name -> ballast.v1.GrantChange
+	68, // 32: ballast.v1.Entry.allowance:type_name -> ballast.v1.SetAllowance
+	69, // 33: ballast.v1.Entry.calendar_caps:type_name -> ballast.v1.CalendarCap
+	57, // 34: ballast.v1.Entry.alert:type_name -> ballast.v1.CalendarCapUse
+	26, // 35: ballast.v1.Entry.chargeback:type_name -> ballast.v1.ChargebackRecord
+	25, // 36: ballast.v1.Entry.allowance_alert:type_name -> ballast.v1.AllowanceAlert
+	57, // 37: ballast.v1.Entry.cap:type_name -> ballast.v1.CalendarCapUse
+	70, // 38: ballast.v1.Entry.refusing_cap:type_name -> ballast.v1.RefusingCap
+	3,  // 39: ballast.v1.Entry.group_place:type_name -> ballast.v1.GroupPlace
+	24, // 40: ballast.v1.Entry.label_keys:type_name -> ballast.v1.LabelKeys
+	0,  // 41: ballast.v1.GetStatementRequest.consistency:type_name -> ballast.v1.Consistency
+	23, // 42: ballast.v1.GetStatementResponse.entries:type_name -> ballast.v1.Entry
+	8,  // 43: ballast.v1.GetStatementResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 44: ballast.v1.GetPastBalanceRequest.consistency:type_name -> ballast.v1.Consistency
+	8,  // 45: ballast.v1.GetPastBalanceResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 46: ballast.v1.GetOperationRequest.consistency:type_name -> ballast.v1.Consistency
+	64, // 47: ballast.v1.GetOperationResponse.result:type_name -> ballast.v1.Result
+	8,  // 48: ballast.v1.GetOperationResponse.state:type_name -> ballast.v1.ReadState
+	23, // 49: ballast.v1.GetOperationResponse.entry:type_name -> ballast.v1.Entry
+	4,  // 50: ballast.v1.HoldRecord.state:type_name -> ballast.v1.HoldState
+	0,  // 51: ballast.v1.GetHoldRequest.consistency:type_name -> ballast.v1.Consistency
+	38, // 52: ballast.v1.GetHoldResponse.hold:type_name -> ballast.v1.HoldRecord
+	8,  // 53: ballast.v1.GetHoldResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 54: ballast.v1.ListHoldsRequest.consistency:type_name -> ballast.v1.Consistency
+	38, // 55: ballast.v1.ListHoldsResponse.holds:type_name -> ballast.v1.HoldRecord
+	8,  // 56: ballast.v1.ListHoldsResponse.state:type_name -> ballast.v1.ReadState
+	5,  // 57: ballast.v1.TopUpRecord.state:type_name -> ballast.v1.TopUpState
+	43, // 58: ballast.v1.LeaseTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
+	0,  // 59: ballast.v1.GetTopUpRequest.consistency:type_name -> ballast.v1.Consistency
+	43, // 60: ballast.v1.GetTopUpResponse.top_up:type_name -> ballast.v1.TopUpRecord
+	8,  // 61: ballast.v1.GetTopUpResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 62: ballast.v1.ListTopUpsRequest.consistency:type_name -> ballast.v1.Consistency
+	43, // 63: ballast.v1.ListTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
+	8,  // 64: ballast.v1.ListTopUpsResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 65: ballast.v1.GetTopUpPolicyRequest.consistency:type_name -> ballast.v1.Consistency
+	67, // 66: ballast.v1.GetTopUpPolicyResponse.policy:type_name -> ballast.v1.SetTopUpPolicy
+	8,  // 67: ballast.v1.GetTopUpPolicyResponse.state:type_name -> ballast.v1.ReadState
+	6,  // 68: ballast.v1.GetTopUpPolicyResponse.held_back:type_name -> ballast.v1.TopUpObstacle
+	0,  // 69: ballast.v1.ListLedgersRequest.consistency:type_name -> ballast.v1.Consistency
+	14, // 70: ballast.v1.ListLedgersResponse.ledgers:type_name -> ballast.v1.Ledger
+	8,  // 71: ballast.v1.ListLedgersResponse.state:type_name -> ballast.v1.ReadState
+	55, // 72: ballast.v1.WatchRequest.filter:type_name -> ballast.v1.WatchFilter
+	2,  // 73: ballast.v1.WatchFilter.kinds:type_name -> ballast.v1.EntryKind
+	23, // 74: ballast.v1.WatchResponse.entries:type_name -> ballast.v1.Entry
+	69, // 75: ballast.v1.CalendarCapUse.cap:type_name -> ballast.v1.CalendarCap
+	59, // 76: ballast.v1.GrantPart.value:type_name -> ballast.v1.GrantValue
+	7,  // 77: ballast.v1.GrantChange.origin:type_name -> ballast.v1.GrantOrigin
+	59, // 78: ballast.v1.GrantChange.value:type_name -> ballast.v1.GrantValue
+	9,  // 79: ballast.v1.MoneyService.Submit:input_type -> ballast.v1.SubmitRequest
+	11, // 80: ballast.v1.MoneyService.SubmitStream:input_type -> ballast.v1.SubmitStreamRequest
+	18, // 81: ballast.v1.MoneyService.GetAccounts:input_type -> ballast.v1.GetAccountsRequest
+	20, // 82: ballast.v1.MoneyService.ListAccounts:input_type -> ballast.v1.ListAccountsRequest
+	32, // 83: ballast.v1.MoneyService.GetStatement:input_type -> ballast.v1.GetStatementRequest
+	34, // 84: ballast.v1.MoneyService.GetPastBalance:input_type -> ballast.v1.GetPastBalanceRequest
+	36, // 85: ballast.v1.MoneyService.GetOperation:input_type -> ballast.v1.GetOperationRequest
+	39, // 86: ballast.v1.MoneyService.GetHold:input_type -> ballast.v1.GetHoldRequest
+	41, // 87: ballast.v1.MoneyService.ListHolds:input_type -> ballast.v1.ListHoldsRequest
+	44, // 88: ballast.v1.MoneyService.LeaseTopUps:input_type -> ballast.v1.LeaseTopUpsRequest
+	46, // 89: ballast.v1.MoneyService.GetTopUp:input_type -> ballast.v1.GetTopUpRequest
+	48, // 90: ballast.v1.MoneyService.ListTopUps:input_type -> ballast.v1.ListTopUpsRequest
+	50, // 91: ballast.v1.MoneyService.GetTopUpPolicy:input_type -> ballast.v1.GetTopUpPolicyRequest
+	52, // 92: ballast.v1.MoneyService.ListLedgers:input_type -> ballast.v1.ListLedgersRequest
+	54, // 93: ballast.v1.MoneyService.Watch:input_type -> ballast.v1.WatchRequest
+	10, // 94: ballast.v1.MoneyService.Submit:output_type -> ballast.v1.SubmitResponse
+	12, // 95: ballast.v1.MoneyService.SubmitStream:output_type -> ballast.v1.SubmitStreamResponse
+	19, // 96: ballast.v1.MoneyService.GetAccounts:output_type -> ballast.v1.GetAccountsResponse
+	22, // 97: ballast.v1.MoneyService.ListAccounts:output_type -> ballast.v1.ListAccountsResponse
+	33, // 98: ballast.v1.MoneyService.GetStatement:output_type -> ballast.v1.GetStatementResponse
+	35, // 99: ballast.v1.MoneyService.GetPastBalance:output_type -> ballast.v1.GetPastBalanceResponse
+	37, // 100: ballast.v1.MoneyService.GetOperation:output_type -> ballast.v1.GetOperationResponse
+	40, // 101: ballast.v1.MoneyService.GetHold:output_type -> ballast.v1.GetHoldResponse
+	42, // 102: ballast.v1.MoneyService.ListHolds:output_type -> ballast.v1.ListHoldsResponse
+	45, // 103: ballast.v1.MoneyService.LeaseTopUps:output_type -> ballast.v1.LeaseTopUpsResponse
+	47, // 104: ballast.v1.MoneyService.GetTopUp:output_type -> ballast.v1.GetTopUpResponse
+	49, // 105: ballast.v1.MoneyService.ListTopUps:output_type -> ballast.v1.ListTopUpsResponse
+	51, // 106: ballast.v1.MoneyService.GetTopUpPolicy:output_type -> ballast.v1.GetTopUpPolicyResponse
+	53, // 107: ballast.v1.MoneyService.ListLedgers:output_type -> ballast.v1.ListLedgersResponse
+	56, // 108: ballast.v1.MoneyService.Watch:output_type -> ballast.v1.WatchResponse
+	94, // [94:109] is the sub-list for method output_type
+	79, // [79:94] is the sub-list for method input_type
+	79, // [79:79] is the sub-list for extension type_name
+	79, // [79:79] is the sub-list for extension extendee
+	0,  // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_money_proto_init() }
@@ -6204,25 +6503,27 @@ func file_ballast_v1_money_proto_init() {
 	}
 	file_ballast_v1_money_proto_msgTypes[7].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[12].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[13].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[14].OneofWrappers = []any{}
-	file_ballast_v1_money_proto_msgTypes[17].OneofWrappers = []any{}
-	file_ballast_v1_money_proto_msgTypes[24].OneofWrappers = []any{
+	file_ballast_v1_money_proto_msgTypes[15].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[19].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[26].OneofWrappers = []any{
 		(*GetPastBalanceRequest_Sequence)(nil),
 		(*GetPastBalanceRequest_Time)(nil),
 	}
-	file_ballast_v1_money_proto_msgTypes[25].OneofWrappers = []any{}
-	file_ballast_v1_money_proto_msgTypes[41].OneofWrappers = []any{}
-	file_ballast_v1_money_proto_msgTypes[47].OneofWrappers = []any{}
-	file_ballast_v1_money_proto_msgTypes[48].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[27].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[43].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[49].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[50].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[51].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[52].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_money_proto_rawDesc), len(file_ballast_v1_money_proto_rawDesc)),
-			NumEnums:      7,
-			NumMessages:   51,
+			NumEnums:      8,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -214,6 +214,10 @@ const (
 	ResultCode_RESULT_CODE_INCOMPLETE_TERMS ResultCode = 59
 	// The terms of a `merge` do not fit those that are kept.
 	ResultCode_RESULT_CODE_CONFLICTING_TERMS ResultCode = 60
+	// The account lacks a label of `if_labels`, or has another value for it.
+	ResultCode_RESULT_CODE_LABEL_MISMATCH ResultCode = 61
+	// The account would have more than 16 labels.
+	ResultCode_RESULT_CODE_TOO_MANY_LABELS ResultCode = 62
 )
 
 // Enum value maps for ResultCode.
@@ -280,6 +284,8 @@ var (
 		58: "RESULT_CODE_ALLOWANCE_OFF",
 		59: "RESULT_CODE_INCOMPLETE_TERMS",
 		60: "RESULT_CODE_CONFLICTING_TERMS",
+		61: "RESULT_CODE_LABEL_MISMATCH",
+		62: "RESULT_CODE_TOO_MANY_LABELS",
 	}
 	ResultCode_value = map[string]int32{
 		"RESULT_CODE_UNSPECIFIED":          0,
@@ -343,6 +349,8 @@ var (
 		"RESULT_CODE_ALLOWANCE_OFF":        58,
 		"RESULT_CODE_INCOMPLETE_TERMS":     59,
 		"RESULT_CODE_CONFLICTING_TERMS":    60,
+		"RESULT_CODE_LABEL_MISMATCH":       61,
+		"RESULT_CODE_TOO_MANY_LABELS":      62,
 	}
 )
 
@@ -432,6 +440,11 @@ type Operation struct {
 	// the operation is about does not exist, the whole request fails with INVALID_ARGUMENT, and no id
 	// is used up. Needs cluster version 3.
 	CodeName string `protobuf:"bytes,44,opt,name=code_name,json=codeName,proto3" json:"code_name,omitempty"`
+	// Apply the operation only if the account has all of these labels, at most 16. Otherwise it is
+	// refused as LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by
+	// earlier operations of the same group count. This field is not content, so a retry may differ in
+	// it. A charger may not set it. Needs cluster version 7.
+	IfLabels map[string]string `protobuf:"bytes,45,rep,name=if_labels,json=ifLabels,proto3" json:"if_labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// What to do. Required.
 	//
 	// Types that are valid to be assigned to Kind:
@@ -464,6 +477,7 @@ type Operation struct {
 	//	*Operation_Chargeback
 	//	*Operation_AddExtra
 	//	*Operation_Refund
+	//	*Operation_SetLabels
 	Kind          isOperation_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -574,6 +588,13 @@ func (x *Operation) GetCodeName() string {
 		return x.CodeName
 	}
 	return ""
+}
+
+func (x *Operation) GetIfLabels() map[string]string {
+	if x != nil {
+		return x.IfLabels
+	}
+	return nil
 }
 
 func (x *Operation) GetKind() isOperation_Kind {
@@ -835,6 +856,15 @@ func (x *Operation) GetRefund() *Refund {
 	return nil
 }
 
+func (x *Operation) GetSetLabels() *SetLabels {
+	if x != nil {
+		if x, ok := x.Kind.(*Operation_SetLabels); ok {
+			return x.SetLabels
+		}
+	}
+	return nil
+}
+
 type isOperation_Kind interface {
 	isOperation_Kind()
 }
@@ -980,6 +1010,11 @@ type Operation_Refund struct {
 	Refund *Refund `protobuf:"bytes,57,opt,name=refund,proto3,oneof"`
 }
 
+type Operation_SetLabels struct {
+	// Sets or removes labels of an account. Needs cluster version 7.
+	SetLabels *SetLabels `protobuf:"bytes,58,opt,name=set_labels,json=setLabels,proto3,oneof"`
+}
+
 func (*Operation_Credit) isOperation_Kind() {}
 
 func (*Operation_Debit) isOperation_Kind() {}
@@ -1035,6 +1070,8 @@ func (*Operation_Chargeback) isOperation_Kind() {}
 func (*Operation_AddExtra) isOperation_Kind() {}
 
 func (*Operation_Refund) isOperation_Kind() {}
+
+func (*Operation_SetLabels) isOperation_Kind() {}
 
 // Credit raises the posted balance of an account.
 type Credit struct {
@@ -1337,7 +1374,9 @@ type CreateAccount struct {
 	// The account whose money this one spends, under the caps and freezes of every level. The new
 	// account has its parent's ledger, so `ledger` may be empty, and no floor, ceiling or debt limit.
 	// The parent never changes, and there are at most four levels. Needs cluster version 3.
-	Parent        string `protobuf:"bytes,6,opt,name=parent,proto3" json:"parent,omitempty"`
+	Parent string `protobuf:"bytes,6,opt,name=parent,proto3" json:"parent,omitempty"`
+	// Its first labels: see SetLabels. It inherits none from a parent. Needs cluster version 7.
+	Labels        map[string]string `protobuf:"bytes,7,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1414,6 +1453,83 @@ func (x *CreateAccount) GetParent() string {
 	return ""
 }
 
+func (x *CreateAccount) GetLabels() map[string]string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+// SetLabels sets some labels of an account and removes others. Labels that it does not name stay.
+// It also works on a closed account. An account has at most 16 labels.
+//
+// Values can be erased, so they are in no entry and are not content: a retry that differs only in
+// values gets the first answer.
+type SetLabels struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The account to change.
+	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// The labels to set. A key has 1 to 32 of a-z, 0-9, '-', '_', '.', and begins with a letter. A
+	// value has 1 to 200 bytes of UTF-8 without control characters.
+	Labels map[string]string `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The keys to remove, at most 16. The account need not have them. Both fields may be empty only
+	// if the operation has `if_labels`.
+	Remove        []string `protobuf:"bytes,3,rep,name=remove,proto3" json:"remove,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetLabels) Reset() {
+	*x = SetLabels{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetLabels) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetLabels) ProtoMessage() {}
+
+func (x *SetLabels) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetLabels.ProtoReflect.Descriptor instead.
+func (*SetLabels) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *SetLabels) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *SetLabels) GetLabels() map[string]string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *SetLabels) GetRemove() []string {
+	if x != nil {
+		return x.Remove
+	}
+	return nil
+}
+
 // SetLimits changes the limits that are present and leaves the others.
 type SetLimits struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1434,7 +1550,7 @@ type SetLimits struct {
 
 func (x *SetLimits) Reset() {
 	*x = SetLimits{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[6]
+	mi := &file_ballast_v1_operation_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1446,7 +1562,7 @@ func (x *SetLimits) String() string {
 func (*SetLimits) ProtoMessage() {}
 
 func (x *SetLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[6]
+	mi := &file_ballast_v1_operation_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1459,7 +1575,7 @@ func (x *SetLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLimits.ProtoReflect.Descriptor instead.
 func (*SetLimits) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{6}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SetLimits) GetAccount() string {
@@ -1513,7 +1629,7 @@ type SetFrozen struct {
 
 func (x *SetFrozen) Reset() {
 	*x = SetFrozen{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[7]
+	mi := &file_ballast_v1_operation_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1641,7 @@ func (x *SetFrozen) String() string {
 func (*SetFrozen) ProtoMessage() {}
 
 func (x *SetFrozen) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[7]
+	mi := &file_ballast_v1_operation_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1654,7 @@ func (x *SetFrozen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFrozen.ProtoReflect.Descriptor instead.
 func (*SetFrozen) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{7}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetFrozen) GetAccount() string {
@@ -1573,7 +1689,7 @@ type CloseAccount struct {
 
 func (x *CloseAccount) Reset() {
 	*x = CloseAccount{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[8]
+	mi := &file_ballast_v1_operation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1701,7 @@ func (x *CloseAccount) String() string {
 func (*CloseAccount) ProtoMessage() {}
 
 func (x *CloseAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[8]
+	mi := &file_ballast_v1_operation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1714,7 @@ func (x *CloseAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseAccount.ProtoReflect.Descriptor instead.
 func (*CloseAccount) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{8}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CloseAccount) GetAccount() string {
@@ -1633,7 +1749,7 @@ type SetVelocity struct {
 
 func (x *SetVelocity) Reset() {
 	*x = SetVelocity{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[9]
+	mi := &file_ballast_v1_operation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1761,7 @@ func (x *SetVelocity) String() string {
 func (*SetVelocity) ProtoMessage() {}
 
 func (x *SetVelocity) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[9]
+	mi := &file_ballast_v1_operation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1774,7 @@ func (x *SetVelocity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetVelocity.ProtoReflect.Descriptor instead.
 func (*SetVelocity) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{9}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SetVelocity) GetAccount() string {
@@ -1714,7 +1830,7 @@ type AddExtra struct {
 
 func (x *AddExtra) Reset() {
 	*x = AddExtra{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[10]
+	mi := &file_ballast_v1_operation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1842,7 @@ func (x *AddExtra) String() string {
 func (*AddExtra) ProtoMessage() {}
 
 func (x *AddExtra) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[10]
+	mi := &file_ballast_v1_operation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1739,7 +1855,7 @@ func (x *AddExtra) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddExtra.ProtoReflect.Descriptor instead.
 func (*AddExtra) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{10}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AddExtra) GetAccount() string {
@@ -1786,7 +1902,7 @@ type VelocityCap struct {
 
 func (x *VelocityCap) Reset() {
 	*x = VelocityCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[11]
+	mi := &file_ballast_v1_operation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1798,7 +1914,7 @@ func (x *VelocityCap) String() string {
 func (*VelocityCap) ProtoMessage() {}
 
 func (x *VelocityCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[11]
+	mi := &file_ballast_v1_operation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1811,7 +1927,7 @@ func (x *VelocityCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VelocityCap.ProtoReflect.Descriptor instead.
 func (*VelocityCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{11}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *VelocityCap) GetWindow() int64 {
@@ -1848,7 +1964,7 @@ type SetLowBalance struct {
 
 func (x *SetLowBalance) Reset() {
 	*x = SetLowBalance{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[12]
+	mi := &file_ballast_v1_operation_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1860,7 +1976,7 @@ func (x *SetLowBalance) String() string {
 func (*SetLowBalance) ProtoMessage() {}
 
 func (x *SetLowBalance) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[12]
+	mi := &file_ballast_v1_operation_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1873,7 +1989,7 @@ func (x *SetLowBalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLowBalance.ProtoReflect.Descriptor instead.
 func (*SetLowBalance) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{12}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetLowBalance) GetAccount() string {
@@ -1917,7 +2033,7 @@ type TransferUpTo struct {
 
 func (x *TransferUpTo) Reset() {
 	*x = TransferUpTo{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[13]
+	mi := &file_ballast_v1_operation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2045,7 @@ func (x *TransferUpTo) String() string {
 func (*TransferUpTo) ProtoMessage() {}
 
 func (x *TransferUpTo) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[13]
+	mi := &file_ballast_v1_operation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2058,7 @@ func (x *TransferUpTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferUpTo.ProtoReflect.Descriptor instead.
 func (*TransferUpTo) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{13}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TransferUpTo) GetDebitAccount() string {
@@ -1994,7 +2110,7 @@ type BoundedChange struct {
 
 func (x *BoundedChange) Reset() {
 	*x = BoundedChange{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[14]
+	mi := &file_ballast_v1_operation_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2006,7 +2122,7 @@ func (x *BoundedChange) String() string {
 func (*BoundedChange) ProtoMessage() {}
 
 func (x *BoundedChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[14]
+	mi := &file_ballast_v1_operation_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2019,7 +2135,7 @@ func (x *BoundedChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundedChange.ProtoReflect.Descriptor instead.
 func (*BoundedChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{14}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BoundedChange) GetAccount() string {
@@ -2075,7 +2191,7 @@ type Reverse struct {
 
 func (x *Reverse) Reset() {
 	*x = Reverse{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[15]
+	mi := &file_ballast_v1_operation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2087,7 +2203,7 @@ func (x *Reverse) String() string {
 func (*Reverse) ProtoMessage() {}
 
 func (x *Reverse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[15]
+	mi := &file_ballast_v1_operation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2100,7 +2216,7 @@ func (x *Reverse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reverse.ProtoReflect.Descriptor instead.
 func (*Reverse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{15}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Reverse) GetSequence() uint64 {
@@ -2147,7 +2263,7 @@ type Refund struct {
 
 func (x *Refund) Reset() {
 	*x = Refund{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[16]
+	mi := &file_ballast_v1_operation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2159,7 +2275,7 @@ func (x *Refund) String() string {
 func (*Refund) ProtoMessage() {}
 
 func (x *Refund) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[16]
+	mi := &file_ballast_v1_operation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2172,7 +2288,7 @@ func (x *Refund) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refund.ProtoReflect.Descriptor instead.
 func (*Refund) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{16}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Refund) GetCharge() string {
@@ -2214,7 +2330,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[17]
+	mi := &file_ballast_v1_operation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2226,7 +2342,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[17]
+	mi := &file_ballast_v1_operation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2239,7 +2355,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{17}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Hold) GetAccount() string {
@@ -2303,7 +2419,7 @@ type CaptureHold struct {
 
 func (x *CaptureHold) Reset() {
 	*x = CaptureHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[18]
+	mi := &file_ballast_v1_operation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2315,7 +2431,7 @@ func (x *CaptureHold) String() string {
 func (*CaptureHold) ProtoMessage() {}
 
 func (x *CaptureHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[18]
+	mi := &file_ballast_v1_operation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2328,7 +2444,7 @@ func (x *CaptureHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureHold.ProtoReflect.Descriptor instead.
 func (*CaptureHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{18}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CaptureHold) GetHold() string {
@@ -2384,7 +2500,7 @@ type VoidHold struct {
 
 func (x *VoidHold) Reset() {
 	*x = VoidHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[19]
+	mi := &file_ballast_v1_operation_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2396,7 +2512,7 @@ func (x *VoidHold) String() string {
 func (*VoidHold) ProtoMessage() {}
 
 func (x *VoidHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[19]
+	mi := &file_ballast_v1_operation_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2409,7 +2525,7 @@ func (x *VoidHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidHold.ProtoReflect.Descriptor instead.
 func (*VoidHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{19}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *VoidHold) GetHold() string {
@@ -2433,7 +2549,7 @@ type ExtendHold struct {
 
 func (x *ExtendHold) Reset() {
 	*x = ExtendHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	mi := &file_ballast_v1_operation_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +2561,7 @@ func (x *ExtendHold) String() string {
 func (*ExtendHold) ProtoMessage() {}
 
 func (x *ExtendHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	mi := &file_ballast_v1_operation_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +2574,7 @@ func (x *ExtendHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendHold.ProtoReflect.Descriptor instead.
 func (*ExtendHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{20}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExtendHold) GetHold() string {
@@ -2548,7 +2664,7 @@ type SetTopUpPolicy struct {
 
 func (x *SetTopUpPolicy) Reset() {
 	*x = SetTopUpPolicy{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[21]
+	mi := &file_ballast_v1_operation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2560,7 +2676,7 @@ func (x *SetTopUpPolicy) String() string {
 func (*SetTopUpPolicy) ProtoMessage() {}
 
 func (x *SetTopUpPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[21]
+	mi := &file_ballast_v1_operation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2573,7 +2689,7 @@ func (x *SetTopUpPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopUpPolicy.ProtoReflect.Descriptor instead.
 func (*SetTopUpPolicy) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{21}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetTopUpPolicy) GetAccount() string {
@@ -2709,7 +2825,7 @@ type TopUpCount struct {
 
 func (x *TopUpCount) Reset() {
 	*x = TopUpCount{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[22]
+	mi := &file_ballast_v1_operation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2837,7 @@ func (x *TopUpCount) String() string {
 func (*TopUpCount) ProtoMessage() {}
 
 func (x *TopUpCount) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[22]
+	mi := &file_ballast_v1_operation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2850,7 @@ func (x *TopUpCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpCount.ProtoReflect.Descriptor instead.
 func (*TopUpCount) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{22}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TopUpCount) GetWindow() int64 {
@@ -2766,7 +2882,7 @@ type LeaseTopUp struct {
 
 func (x *LeaseTopUp) Reset() {
 	*x = LeaseTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[23]
+	mi := &file_ballast_v1_operation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2778,7 +2894,7 @@ func (x *LeaseTopUp) String() string {
 func (*LeaseTopUp) ProtoMessage() {}
 
 func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[23]
+	mi := &file_ballast_v1_operation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2791,7 +2907,7 @@ func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUp.ProtoReflect.Descriptor instead.
 func (*LeaseTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{23}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *LeaseTopUp) GetTopUp() string {
@@ -2827,7 +2943,7 @@ type SettleTopUp struct {
 
 func (x *SettleTopUp) Reset() {
 	*x = SettleTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	mi := &file_ballast_v1_operation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2839,7 +2955,7 @@ func (x *SettleTopUp) String() string {
 func (*SettleTopUp) ProtoMessage() {}
 
 func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	mi := &file_ballast_v1_operation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2852,7 +2968,7 @@ func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTopUp.ProtoReflect.Descriptor instead.
 func (*SettleTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SettleTopUp) GetTopUp() string {
@@ -2905,7 +3021,7 @@ type CalendarCap struct {
 
 func (x *CalendarCap) Reset() {
 	*x = CalendarCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[25]
+	mi := &file_ballast_v1_operation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +3033,7 @@ func (x *CalendarCap) String() string {
 func (*CalendarCap) ProtoMessage() {}
 
 func (x *CalendarCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[25]
+	mi := &file_ballast_v1_operation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +3046,7 @@ func (x *CalendarCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarCap.ProtoReflect.Descriptor instead.
 func (*CalendarCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CalendarCap) GetPeriod() string {
@@ -3020,7 +3136,7 @@ type CreateGrant struct {
 
 func (x *CreateGrant) Reset() {
 	*x = CreateGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[26]
+	mi := &file_ballast_v1_operation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3032,7 +3148,7 @@ func (x *CreateGrant) String() string {
 func (*CreateGrant) ProtoMessage() {}
 
 func (x *CreateGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[26]
+	mi := &file_ballast_v1_operation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3045,7 +3161,7 @@ func (x *CreateGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateGrant.ProtoReflect.Descriptor instead.
 func (*CreateGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CreateGrant) GetAccount() string {
@@ -3142,7 +3258,7 @@ type ExtendGrant struct {
 
 func (x *ExtendGrant) Reset() {
 	*x = ExtendGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[27]
+	mi := &file_ballast_v1_operation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3154,7 +3270,7 @@ func (x *ExtendGrant) String() string {
 func (*ExtendGrant) ProtoMessage() {}
 
 func (x *ExtendGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[27]
+	mi := &file_ballast_v1_operation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3167,7 +3283,7 @@ func (x *ExtendGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGrant.ProtoReflect.Descriptor instead.
 func (*ExtendGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ExtendGrant) GetGrant() string {
@@ -3214,7 +3330,7 @@ type RevokeGrant struct {
 
 func (x *RevokeGrant) Reset() {
 	*x = RevokeGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[28]
+	mi := &file_ballast_v1_operation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3226,7 +3342,7 @@ func (x *RevokeGrant) String() string {
 func (*RevokeGrant) ProtoMessage() {}
 
 func (x *RevokeGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[28]
+	mi := &file_ballast_v1_operation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3239,7 +3355,7 @@ func (x *RevokeGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrant.ProtoReflect.Descriptor instead.
 func (*RevokeGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RevokeGrant) GetGrant() string {
@@ -3348,7 +3464,7 @@ type SetAllowance struct {
 
 func (x *SetAllowance) Reset() {
 	*x = SetAllowance{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	mi := &file_ballast_v1_operation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3360,7 +3476,7 @@ func (x *SetAllowance) String() string {
 func (*SetAllowance) ProtoMessage() {}
 
 func (x *SetAllowance) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	mi := &file_ballast_v1_operation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3373,7 +3489,7 @@ func (x *SetAllowance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAllowance.ProtoReflect.Descriptor instead.
 func (*SetAllowance) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SetAllowance) GetAccount() string {
@@ -3540,7 +3656,7 @@ type Payout struct {
 
 func (x *Payout) Reset() {
 	*x = Payout{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[30]
+	mi := &file_ballast_v1_operation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3552,7 +3668,7 @@ func (x *Payout) String() string {
 func (*Payout) ProtoMessage() {}
 
 func (x *Payout) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[30]
+	mi := &file_ballast_v1_operation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3565,7 +3681,7 @@ func (x *Payout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Payout.ProtoReflect.Descriptor instead.
 func (*Payout) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{30}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Payout) GetAccount() string {
@@ -3617,7 +3733,7 @@ type Chargeback struct {
 
 func (x *Chargeback) Reset() {
 	*x = Chargeback{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[31]
+	mi := &file_ballast_v1_operation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3745,7 @@ func (x *Chargeback) String() string {
 func (*Chargeback) ProtoMessage() {}
 
 func (x *Chargeback) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[31]
+	mi := &file_ballast_v1_operation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3758,7 @@ func (x *Chargeback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chargeback.ProtoReflect.Descriptor instead.
 func (*Chargeback) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{31}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Chargeback) GetOf() isChargeback_Of {
@@ -3782,7 +3898,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[32]
+	mi := &file_ballast_v1_operation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3794,7 +3910,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[32]
+	mi := &file_ballast_v1_operation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3807,7 +3923,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{32}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Result) GetCode() ResultCode {
@@ -3934,7 +4050,8 @@ type Effect struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The credit and the money that moved, one for each currency. The first has the credit.
 	Changes []*CreditChange `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
-	// The allowance had these terms already, or there was none to end.
+	// The allowance had these terms already, or there was none to end. After a change of labels: the
+	// account had these labels already.
 	Unchanged bool `protobuf:"varint,2,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
 	// After extra room: what the cap still allows in its present window, minor units.
 	Room *int64 `protobuf:"varint,3,opt,name=room,proto3,oneof" json:"room,omitempty"`
@@ -3957,7 +4074,7 @@ type Effect struct {
 
 func (x *Effect) Reset() {
 	*x = Effect{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[33]
+	mi := &file_ballast_v1_operation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3969,7 +4086,7 @@ func (x *Effect) String() string {
 func (*Effect) ProtoMessage() {}
 
 func (x *Effect) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[33]
+	mi := &file_ballast_v1_operation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3982,7 +4099,7 @@ func (x *Effect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Effect.ProtoReflect.Descriptor instead.
 func (*Effect) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{33}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Effect) GetChanges() []*CreditChange {
@@ -4059,7 +4176,7 @@ type CreditChange struct {
 
 func (x *CreditChange) Reset() {
 	*x = CreditChange{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[34]
+	mi := &file_ballast_v1_operation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4071,7 +4188,7 @@ func (x *CreditChange) String() string {
 func (*CreditChange) ProtoMessage() {}
 
 func (x *CreditChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[34]
+	mi := &file_ballast_v1_operation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4084,7 +4201,7 @@ func (x *CreditChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditChange.ProtoReflect.Descriptor instead.
 func (*CreditChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{34}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CreditChange) GetGranted() int64 {
@@ -4158,7 +4275,7 @@ type RefusingCap struct {
 
 func (x *RefusingCap) Reset() {
 	*x = RefusingCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[35]
+	mi := &file_ballast_v1_operation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4170,7 +4287,7 @@ func (x *RefusingCap) String() string {
 func (*RefusingCap) ProtoMessage() {}
 
 func (x *RefusingCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[35]
+	mi := &file_ballast_v1_operation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4183,7 +4300,7 @@ func (x *RefusingCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusingCap.ProtoReflect.Descriptor instead.
 func (*RefusingCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RefusingCap) GetLimit() int64 {
@@ -4233,7 +4350,7 @@ var File_ballast_v1_operation_proto protoreflect.FileDescriptor
 const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"\x1aballast/v1/operation.proto\x12\n" +
-	"ballast.v1\"\xa1\x0f\n" +
+	"ballast.v1\"\xd8\x10\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x1b\n" +
@@ -4249,7 +4366,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"optimistic\x18+ \x01(\bR\n" +
 	"optimistic\x12\x1b\n" +
-	"\tcode_name\x18, \x01(\tR\bcodeName\x12,\n" +
+	"\tcode_name\x18, \x01(\tR\bcodeName\x12@\n" +
+	"\tif_labels\x18- \x03(\v2#.ballast.v1.Operation.IfLabelsEntryR\bifLabels\x12,\n" +
 	"\x06credit\x18\n" +
 	" \x01(\v2\x12.ballast.v1.CreditH\x00R\x06credit\x12)\n" +
 	"\x05debit\x18\v \x01(\v2\x11.ballast.v1.DebitH\x00R\x05debit\x122\n" +
@@ -4284,7 +4402,12 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"chargeback\x187 \x01(\v2\x16.ballast.v1.ChargebackH\x00R\n" +
 	"chargeback\x123\n" +
 	"\tadd_extra\x188 \x01(\v2\x14.ballast.v1.AddExtraH\x00R\baddExtra\x12,\n" +
-	"\x06refund\x189 \x01(\v2\x12.ballast.v1.RefundH\x00R\x06refundB\x06\n" +
+	"\x06refund\x189 \x01(\v2\x12.ballast.v1.RefundH\x00R\x06refund\x126\n" +
+	"\n" +
+	"set_labels\x18: \x01(\v2\x15.ballast.v1.SetLabelsH\x00R\tsetLabels\x1a;\n" +
+	"\rIfLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x06\n" +
 	"\x04kind\"c\n" +
 	"\x06Credit\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
@@ -4303,7 +4426,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\fCreateLedger\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05asset\x18\x02 \x01(\tR\x05asset\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xb9\x01\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xb3\x02\n" +
 	"\rCreateAccount\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x14\n" +
@@ -4311,9 +4434,20 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\aceiling\x18\x04 \x01(\x03H\x00R\aceiling\x88\x01\x01\x12\x1d\n" +
 	"\n" +
 	"debt_limit\x18\x05 \x01(\x03R\tdebtLimit\x12\x16\n" +
-	"\x06parent\x18\x06 \x01(\tR\x06parentB\n" +
+	"\x06parent\x18\x06 \x01(\tR\x06parent\x12=\n" +
+	"\x06labels\x18\a \x03(\v2%.ballast.v1.CreateAccount.LabelsEntryR\x06labels\x1a9\n" +
+	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
 	"\n" +
-	"\b_ceiling\"\xc7\x01\n" +
+	"\b_ceiling\"\xb3\x01\n" +
+	"\tSetLabels\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x129\n" +
+	"\x06labels\x18\x02 \x03(\v2!.ballast.v1.SetLabels.LabelsEntryR\x06labels\x12\x16\n" +
+	"\x06remove\x18\x03 \x03(\tR\x06remove\x1a9\n" +
+	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc7\x01\n" +
 	"\tSetLimits\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x19\n" +
 	"\x05floor\x18\x02 \x01(\x03H\x00R\x05floor\x88\x01\x01\x12\x1d\n" +
@@ -4576,7 +4710,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x1aTOP_UP_OUTCOME_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18TOP_UP_OUTCOME_SUCCEEDED\x10\x01\x12\x1b\n" +
 	"\x17TOP_UP_OUTCOME_DECLINED\x10\x02\x12\x1a\n" +
-	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xf0\x0e\n" +
+	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xb1\x0f\n" +
 	"\n" +
 	"ResultCode\x12\x1b\n" +
 	"\x17RESULT_CODE_UNSPECIFIED\x10\x00\x12\x17\n" +
@@ -4640,7 +4774,9 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x19RESULT_CODE_HOLD_RESERVED\x109\x12\x1d\n" +
 	"\x19RESULT_CODE_ALLOWANCE_OFF\x10:\x12 \n" +
 	"\x1cRESULT_CODE_INCOMPLETE_TERMS\x10;\x12!\n" +
-	"\x1dRESULT_CODE_CONFLICTING_TERMS\x10<B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x1dRESULT_CODE_CONFLICTING_TERMS\x10<\x12\x1e\n" +
+	"\x1aRESULT_CODE_LABEL_MISMATCH\x10=\x12\x1f\n" +
+	"\x1bRESULT_CODE_TOO_MANY_LABELS\x10>B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_operation_proto_rawDescOnce sync.Once
@@ -4655,7 +4791,7 @@ func file_ballast_v1_operation_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operation_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_ballast_v1_operation_proto_goTypes = []any{
 	(TopUpOutcome)(0),      // 0: ballast.v1.TopUpOutcome
 	(ResultCode)(0),        // 1: ballast.v1.ResultCode
@@ -4665,80 +4801,88 @@ var file_ballast_v1_operation_proto_goTypes = []any{
 	(*Transfer)(nil),       // 5: ballast.v1.Transfer
 	(*CreateLedger)(nil),   // 6: ballast.v1.CreateLedger
 	(*CreateAccount)(nil),  // 7: ballast.v1.CreateAccount
-	(*SetLimits)(nil),      // 8: ballast.v1.SetLimits
-	(*SetFrozen)(nil),      // 9: ballast.v1.SetFrozen
-	(*CloseAccount)(nil),   // 10: ballast.v1.CloseAccount
-	(*SetVelocity)(nil),    // 11: ballast.v1.SetVelocity
-	(*AddExtra)(nil),       // 12: ballast.v1.AddExtra
-	(*VelocityCap)(nil),    // 13: ballast.v1.VelocityCap
-	(*SetLowBalance)(nil),  // 14: ballast.v1.SetLowBalance
-	(*TransferUpTo)(nil),   // 15: ballast.v1.TransferUpTo
-	(*BoundedChange)(nil),  // 16: ballast.v1.BoundedChange
-	(*Reverse)(nil),        // 17: ballast.v1.Reverse
-	(*Refund)(nil),         // 18: ballast.v1.Refund
-	(*Hold)(nil),           // 19: ballast.v1.Hold
-	(*CaptureHold)(nil),    // 20: ballast.v1.CaptureHold
-	(*VoidHold)(nil),       // 21: ballast.v1.VoidHold
-	(*ExtendHold)(nil),     // 22: ballast.v1.ExtendHold
-	(*SetTopUpPolicy)(nil), // 23: ballast.v1.SetTopUpPolicy
-	(*TopUpCount)(nil),     // 24: ballast.v1.TopUpCount
-	(*LeaseTopUp)(nil),     // 25: ballast.v1.LeaseTopUp
-	(*SettleTopUp)(nil),    // 26: ballast.v1.SettleTopUp
-	(*CalendarCap)(nil),    // 27: ballast.v1.CalendarCap
-	(*CreateGrant)(nil),    // 28: ballast.v1.CreateGrant
-	(*ExtendGrant)(nil),    // 29: ballast.v1.ExtendGrant
-	(*RevokeGrant)(nil),    // 30: ballast.v1.RevokeGrant
-	(*SetAllowance)(nil),   // 31: ballast.v1.SetAllowance
-	(*Payout)(nil),         // 32: ballast.v1.Payout
-	(*Chargeback)(nil),     // 33: ballast.v1.Chargeback
-	(*Result)(nil),         // 34: ballast.v1.Result
-	(*Effect)(nil),         // 35: ballast.v1.Effect
-	(*CreditChange)(nil),   // 36: ballast.v1.CreditChange
-	(*RefusingCap)(nil),    // 37: ballast.v1.RefusingCap
+	(*SetLabels)(nil),      // 8: ballast.v1.SetLabels
+	(*SetLimits)(nil),      // 9: ballast.v1.SetLimits
+	(*SetFrozen)(nil),      // 10: ballast.v1.SetFrozen
+	(*CloseAccount)(nil),   // 11: ballast.v1.CloseAccount
+	(*SetVelocity)(nil),    // 12: ballast.v1.SetVelocity
+	(*AddExtra)(nil),       // 13: ballast.v1.AddExtra
+	(*VelocityCap)(nil),    // 14: ballast.v1.VelocityCap
+	(*SetLowBalance)(nil),  // 15: ballast.v1.SetLowBalance
+	(*TransferUpTo)(nil),   // 16: ballast.v1.TransferUpTo
+	(*BoundedChange)(nil),  // 17: ballast.v1.BoundedChange
+	(*Reverse)(nil),        // 18: ballast.v1.Reverse
+	(*Refund)(nil),         // 19: ballast.v1.Refund
+	(*Hold)(nil),           // 20: ballast.v1.Hold
+	(*CaptureHold)(nil),    // 21: ballast.v1.CaptureHold
+	(*VoidHold)(nil),       // 22: ballast.v1.VoidHold
+	(*ExtendHold)(nil),     // 23: ballast.v1.ExtendHold
+	(*SetTopUpPolicy)(nil), // 24: ballast.v1.SetTopUpPolicy
+	(*TopUpCount)(nil),     // 25: ballast.v1.TopUpCount
+	(*LeaseTopUp)(nil),     // 26: ballast.v1.LeaseTopUp
+	(*SettleTopUp)(nil),    // 27: ballast.v1.SettleTopUp
+	(*CalendarCap)(nil),    // 28: ballast.v1.CalendarCap
+	(*CreateGrant)(nil),    // 29: ballast.v1.CreateGrant
+	(*ExtendGrant)(nil),    // 30: ballast.v1.ExtendGrant
+	(*RevokeGrant)(nil),    // 31: ballast.v1.RevokeGrant
+	(*SetAllowance)(nil),   // 32: ballast.v1.SetAllowance
+	(*Payout)(nil),         // 33: ballast.v1.Payout
+	(*Chargeback)(nil),     // 34: ballast.v1.Chargeback
+	(*Result)(nil),         // 35: ballast.v1.Result
+	(*Effect)(nil),         // 36: ballast.v1.Effect
+	(*CreditChange)(nil),   // 37: ballast.v1.CreditChange
+	(*RefusingCap)(nil),    // 38: ballast.v1.RefusingCap
+	nil,                    // 39: ballast.v1.Operation.IfLabelsEntry
+	nil,                    // 40: ballast.v1.CreateAccount.LabelsEntry
+	nil,                    // 41: ballast.v1.SetLabels.LabelsEntry
 }
 var file_ballast_v1_operation_proto_depIdxs = []int32{
-	3,  // 0: ballast.v1.Operation.credit:type_name -> ballast.v1.Credit
-	4,  // 1: ballast.v1.Operation.debit:type_name -> ballast.v1.Debit
-	5,  // 2: ballast.v1.Operation.transfer:type_name -> ballast.v1.Transfer
-	6,  // 3: ballast.v1.Operation.create_ledger:type_name -> ballast.v1.CreateLedger
-	7,  // 4: ballast.v1.Operation.create_account:type_name -> ballast.v1.CreateAccount
-	8,  // 5: ballast.v1.Operation.set_limits:type_name -> ballast.v1.SetLimits
-	9,  // 6: ballast.v1.Operation.set_frozen:type_name -> ballast.v1.SetFrozen
-	10, // 7: ballast.v1.Operation.close_account:type_name -> ballast.v1.CloseAccount
-	11, // 8: ballast.v1.Operation.set_velocity:type_name -> ballast.v1.SetVelocity
-	15, // 9: ballast.v1.Operation.transfer_up_to:type_name -> ballast.v1.TransferUpTo
-	17, // 10: ballast.v1.Operation.reverse:type_name -> ballast.v1.Reverse
-	14, // 11: ballast.v1.Operation.set_low_balance:type_name -> ballast.v1.SetLowBalance
-	16, // 12: ballast.v1.Operation.bounded_change:type_name -> ballast.v1.BoundedChange
-	19, // 13: ballast.v1.Operation.hold:type_name -> ballast.v1.Hold
-	20, // 14: ballast.v1.Operation.capture_hold:type_name -> ballast.v1.CaptureHold
-	21, // 15: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
-	22, // 16: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
-	23, // 17: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
-	25, // 18: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
-	26, // 19: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
-	28, // 20: ballast.v1.Operation.create_grant:type_name -> ballast.v1.CreateGrant
-	29, // 21: ballast.v1.Operation.extend_grant:type_name -> ballast.v1.ExtendGrant
-	30, // 22: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
-	31, // 23: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
-	32, // 24: ballast.v1.Operation.payout:type_name -> ballast.v1.Payout
-	33, // 25: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
-	12, // 26: ballast.v1.Operation.add_extra:type_name -> ballast.v1.AddExtra
-	18, // 27: ballast.v1.Operation.refund:type_name -> ballast.v1.Refund
-	13, // 28: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
-	27, // 29: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
-	24, // 30: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
-	13, // 31: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
-	0,  // 32: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
-	1,  // 33: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
-	37, // 34: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
-	35, // 35: ballast.v1.Result.effect:type_name -> ballast.v1.Effect
-	36, // 36: ballast.v1.Effect.changes:type_name -> ballast.v1.CreditChange
-	37, // [37:37] is the sub-list for method output_type
-	37, // [37:37] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	39, // 0: ballast.v1.Operation.if_labels:type_name -> ballast.v1.Operation.IfLabelsEntry
+	3,  // 1: ballast.v1.Operation.credit:type_name -> ballast.v1.Credit
+	4,  // 2: ballast.v1.Operation.debit:type_name -> ballast.v1.Debit
+	5,  // 3: ballast.v1.Operation.transfer:type_name -> ballast.v1.Transfer
+	6,  // 4: ballast.v1.Operation.create_ledger:type_name -> ballast.v1.CreateLedger
+	7,  // 5: ballast.v1.Operation.create_account:type_name -> ballast.v1.CreateAccount
+	9,  // 6: ballast.v1.Operation.set_limits:type_name -> ballast.v1.SetLimits
+	10, // 7: ballast.v1.Operation.set_frozen:type_name -> ballast.v1.SetFrozen
+	11, // 8: ballast.v1.Operation.close_account:type_name -> ballast.v1.CloseAccount
+	12, // 9: ballast.v1.Operation.set_velocity:type_name -> ballast.v1.SetVelocity
+	16, // 10: ballast.v1.Operation.transfer_up_to:type_name -> ballast.v1.TransferUpTo
+	18, // 11: ballast.v1.Operation.reverse:type_name -> ballast.v1.Reverse
+	15, // 12: ballast.v1.Operation.set_low_balance:type_name -> ballast.v1.SetLowBalance
+	17, // 13: ballast.v1.Operation.bounded_change:type_name -> ballast.v1.BoundedChange
+	20, // 14: ballast.v1.Operation.hold:type_name -> ballast.v1.Hold
+	21, // 15: ballast.v1.Operation.capture_hold:type_name -> ballast.v1.CaptureHold
+	22, // 16: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
+	23, // 17: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
+	24, // 18: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
+	26, // 19: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
+	27, // 20: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
+	29, // 21: ballast.v1.Operation.create_grant:type_name -> ballast.v1.CreateGrant
+	30, // 22: ballast.v1.Operation.extend_grant:type_name -> ballast.v1.ExtendGrant
+	31, // 23: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
+	32, // 24: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
+	33, // 25: ballast.v1.Operation.payout:type_name -> ballast.v1.Payout
+	34, // 26: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
+	13, // 27: ballast.v1.Operation.add_extra:type_name -> ballast.v1.AddExtra
+	19, // 28: ballast.v1.Operation.refund:type_name -> ballast.v1.Refund
+	8,  // 29: ballast.v1.Operation.set_labels:type_name -> ballast.v1.SetLabels
+	40, // 30: ballast.v1.CreateAccount.labels:type_name -> ballast.v1.CreateAccount.LabelsEntry
+	41, // 31: ballast.v1.SetLabels.labels:type_name -> ballast.v1.SetLabels.LabelsEntry
+	14, // 32: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
+	28, // 33: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
+	25, // 34: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
+	14, // 35: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
+	0,  // 36: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
+	1,  // 37: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
+	38, // 38: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
+	36, // 39: ballast.v1.Result.effect:type_name -> ballast.v1.Effect
+	37, // 40: ballast.v1.Effect.changes:type_name -> ballast.v1.CreditChange
+	41, // [41:41] is the sub-list for method output_type
+	41, // [41:41] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operation_proto_init() }
@@ -4775,30 +4919,31 @@ func file_ballast_v1_operation_proto_init() {
 		(*Operation_Chargeback)(nil),
 		(*Operation_AddExtra)(nil),
 		(*Operation_Refund)(nil),
+		(*Operation_SetLabels)(nil),
 	}
 	file_ballast_v1_operation_proto_msgTypes[5].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[6].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[9].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[16].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[21].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[26].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[28].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[7].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[10].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[17].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[22].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[27].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[29].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[31].OneofWrappers = []any{
+	file_ballast_v1_operation_proto_msgTypes[30].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[32].OneofWrappers = []any{
 		(*Chargeback_Payment)(nil),
 		(*Chargeback_Sequence)(nil),
 	}
-	file_ballast_v1_operation_proto_msgTypes[32].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[33].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[34].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[35].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operation_proto_rawDesc), len(file_ballast_v1_operation_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   36,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

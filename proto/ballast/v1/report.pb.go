@@ -916,7 +916,13 @@ type ExportReportRequest struct {
 	// Report at this log index or a later one; the member waits for it. 0: its current index.
 	LeastIndex uint64 `protobuf:"varint,8,opt,name=least_index,json=leastIndex,proto3" json:"least_index,omitempty"`
 	// Allow the report even from a leader with followers, which slows down the cluster.
-	FromLeader    bool `protobuf:"varint,9,opt,name=from_leader,json=fromLeader,proto3" json:"from_leader,omitempty"`
+	FromLeader bool `protobuf:"varint,9,opt,name=from_leader,json=fromLeader,proto3" json:"from_leader,omitempty"`
+	// Only accounts that pass this filter now. Needs cluster version 7.
+	Filter *AccountFilter `protobuf:"bytes,10,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Only the rows of so many accounts that spent the most, at most 1,000, the largest first. Spent is
+	// `used` less `refunded`, and accounts that spent nothing are left out. The totals are still those
+	// of all selected accounts. 0: all rows. Needs cluster version 7.
+	Top           uint32 `protobuf:"varint,11,opt,name=top,proto3" json:"top,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1014,6 +1020,20 @@ func (x *ExportReportRequest) GetFromLeader() bool {
 	return false
 }
 
+func (x *ExportReportRequest) GetFilter() *AccountFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *ExportReportRequest) GetTop() uint32 {
+	if x != nil {
+		return x.Top
+	}
+	return 0
+}
+
 // ExportReportResponse is a piece of a report. The first has only the head, and the last only the
 // number of rows.
 type ExportReportResponse struct {
@@ -1104,7 +1124,9 @@ type ExportBalancesRequest struct {
 	// Export at this log index or a later one; the member waits for it. 0: its current index.
 	LeastIndex uint64 `protobuf:"varint,6,opt,name=least_index,json=leastIndex,proto3" json:"least_index,omitempty"`
 	// Allow the export even from a leader with followers, which slows down the cluster.
-	FromLeader    bool `protobuf:"varint,7,opt,name=from_leader,json=fromLeader,proto3" json:"from_leader,omitempty"`
+	FromLeader bool `protobuf:"varint,7,opt,name=from_leader,json=fromLeader,proto3" json:"from_leader,omitempty"`
+	// Only accounts that pass this filter now. Needs cluster version 7.
+	Filter        *AccountFilter `protobuf:"bytes,8,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1186,6 +1208,13 @@ func (x *ExportBalancesRequest) GetFromLeader() bool {
 		return x.FromLeader
 	}
 	return false
+}
+
+func (x *ExportBalancesRequest) GetFilter() *AccountFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
 }
 
 // ExportBalancesResponse is a piece of an export. The first has only the head, and the last only
@@ -1624,7 +1653,7 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\x05codes\x18\x03 \x03(\v2\x14.ballast.v1.CodeSumsR\x05codes\x12'\n" +
 	"\x04days\x18\x04 \x03(\v2\x13.ballast.v1.DaySumsR\x04days\x12\x1a\n" +
 	"\baccounts\x18\x05 \x01(\x04R\baccounts\x12#\n" +
-	"\runknown_codes\x18\x06 \x01(\x04R\funknownCodes\"\xc1\x02\n" +
+	"\runknown_codes\x18\x06 \x01(\x04R\funknownCodes\"\x86\x03\n" +
 	"\x13ExportReportRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12*\n" +
 	"\x06period\x18\x02 \x01(\v2\x12.ballast.v1.PeriodR\x06period\x12\x1a\n" +
@@ -1637,13 +1666,16 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\vleast_index\x18\b \x01(\x04R\n" +
 	"leastIndex\x12\x1f\n" +
 	"\vfrom_leader\x18\t \x01(\bR\n" +
-	"fromLeader\"\xcb\x01\n" +
+	"fromLeader\x121\n" +
+	"\x06filter\x18\n" +
+	" \x01(\v2\x19.ballast.v1.AccountFilterR\x06filter\x12\x10\n" +
+	"\x03top\x18\v \x01(\rR\x03top\"\xcb\x01\n" +
 	"\x14ExportReportResponse\x12*\n" +
 	"\x04head\x18\x01 \x01(\v2\x16.ballast.v1.ReportHeadR\x04head\x123\n" +
 	"\baccounts\x18\x02 \x03(\v2\x17.ballast.v1.AccountSumsR\baccounts\x120\n" +
 	"\x06totals\x18\x03 \x01(\v2\x18.ballast.v1.ReportTotalsR\x06totals\x12\x17\n" +
 	"\x04rows\x18\x04 \x01(\x04H\x00R\x04rows\x88\x01\x01B\a\n" +
-	"\x05_rows\"\xf1\x01\n" +
+	"\x05_rows\"\xa4\x02\n" +
 	"\x15ExportBalancesRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12%\n" +
@@ -1653,7 +1685,8 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\vleast_index\x18\x06 \x01(\x04R\n" +
 	"leastIndex\x12\x1f\n" +
 	"\vfrom_leader\x18\a \x01(\bR\n" +
-	"fromLeader\"\x9e\x01\n" +
+	"fromLeader\x121\n" +
+	"\x06filter\x18\b \x01(\v2\x19.ballast.v1.AccountFilterR\x06filter\"\x9e\x01\n" +
 	"\x16ExportBalancesResponse\x12*\n" +
 	"\x04head\x18\x01 \x01(\v2\x16.ballast.v1.ReportHeadR\x04head\x126\n" +
 	"\bbalances\x18\x02 \x03(\v2\x1a.ballast.v1.AccountBalanceR\bbalances\x12\x17\n" +
@@ -1725,8 +1758,9 @@ var file_ballast_v1_report_proto_goTypes = []any{
 	(*AccountBalance)(nil),         // 13: ballast.v1.AccountBalance
 	(*GetUsageRequest)(nil),        // 14: ballast.v1.GetUsageRequest
 	(*GetUsageResponse)(nil),       // 15: ballast.v1.GetUsageResponse
-	(Consistency)(0),               // 16: ballast.v1.Consistency
-	(*ReadState)(nil),              // 17: ballast.v1.ReadState
+	(*AccountFilter)(nil),          // 16: ballast.v1.AccountFilter
+	(Consistency)(0),               // 17: ballast.v1.Consistency
+	(*ReadState)(nil),              // 18: ballast.v1.ReadState
 }
 var file_ballast_v1_report_proto_depIdxs = []int32{
 	0,  // 0: ballast.v1.Period.by:type_name -> ballast.v1.TimeBasis
@@ -1747,32 +1781,34 @@ var file_ballast_v1_report_proto_depIdxs = []int32{
 	4,  // 15: ballast.v1.ReportTotals.codes:type_name -> ballast.v1.CodeSums
 	6,  // 16: ballast.v1.ReportTotals.days:type_name -> ballast.v1.DaySums
 	1,  // 17: ballast.v1.ExportReportRequest.period:type_name -> ballast.v1.Period
-	7,  // 18: ballast.v1.ExportReportResponse.head:type_name -> ballast.v1.ReportHead
-	3,  // 19: ballast.v1.ExportReportResponse.accounts:type_name -> ballast.v1.AccountSums
-	8,  // 20: ballast.v1.ExportReportResponse.totals:type_name -> ballast.v1.ReportTotals
-	0,  // 21: ballast.v1.ExportBalancesRequest.by:type_name -> ballast.v1.TimeBasis
-	7,  // 22: ballast.v1.ExportBalancesResponse.head:type_name -> ballast.v1.ReportHead
-	13, // 23: ballast.v1.ExportBalancesResponse.balances:type_name -> ballast.v1.AccountBalance
-	1,  // 24: ballast.v1.GetUsageRequest.period:type_name -> ballast.v1.Period
-	16, // 25: ballast.v1.GetUsageRequest.consistency:type_name -> ballast.v1.Consistency
-	7,  // 26: ballast.v1.GetUsageResponse.head:type_name -> ballast.v1.ReportHead
-	2,  // 27: ballast.v1.GetUsageResponse.sums:type_name -> ballast.v1.Sums
-	2,  // 28: ballast.v1.GetUsageResponse.free:type_name -> ballast.v1.Sums
-	4,  // 29: ballast.v1.GetUsageResponse.codes:type_name -> ballast.v1.CodeSums
-	5,  // 30: ballast.v1.GetUsageResponse.children:type_name -> ballast.v1.ChildSums
-	6,  // 31: ballast.v1.GetUsageResponse.days:type_name -> ballast.v1.DaySums
-	17, // 32: ballast.v1.GetUsageResponse.state:type_name -> ballast.v1.ReadState
-	9,  // 33: ballast.v1.ReportService.ExportReport:input_type -> ballast.v1.ExportReportRequest
-	11, // 34: ballast.v1.ReportService.ExportBalances:input_type -> ballast.v1.ExportBalancesRequest
-	14, // 35: ballast.v1.ReportService.GetUsage:input_type -> ballast.v1.GetUsageRequest
-	10, // 36: ballast.v1.ReportService.ExportReport:output_type -> ballast.v1.ExportReportResponse
-	12, // 37: ballast.v1.ReportService.ExportBalances:output_type -> ballast.v1.ExportBalancesResponse
-	15, // 38: ballast.v1.ReportService.GetUsage:output_type -> ballast.v1.GetUsageResponse
-	36, // [36:39] is the sub-list for method output_type
-	33, // [33:36] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	16, // 18: ballast.v1.ExportReportRequest.filter:type_name -> ballast.v1.AccountFilter
+	7,  // 19: ballast.v1.ExportReportResponse.head:type_name -> ballast.v1.ReportHead
+	3,  // 20: ballast.v1.ExportReportResponse.accounts:type_name -> ballast.v1.AccountSums
+	8,  // 21: ballast.v1.ExportReportResponse.totals:type_name -> ballast.v1.ReportTotals
+	0,  // 22: ballast.v1.ExportBalancesRequest.by:type_name -> ballast.v1.TimeBasis
+	16, // 23: ballast.v1.ExportBalancesRequest.filter:type_name -> ballast.v1.AccountFilter
+	7,  // 24: ballast.v1.ExportBalancesResponse.head:type_name -> ballast.v1.ReportHead
+	13, // 25: ballast.v1.ExportBalancesResponse.balances:type_name -> ballast.v1.AccountBalance
+	1,  // 26: ballast.v1.GetUsageRequest.period:type_name -> ballast.v1.Period
+	17, // 27: ballast.v1.GetUsageRequest.consistency:type_name -> ballast.v1.Consistency
+	7,  // 28: ballast.v1.GetUsageResponse.head:type_name -> ballast.v1.ReportHead
+	2,  // 29: ballast.v1.GetUsageResponse.sums:type_name -> ballast.v1.Sums
+	2,  // 30: ballast.v1.GetUsageResponse.free:type_name -> ballast.v1.Sums
+	4,  // 31: ballast.v1.GetUsageResponse.codes:type_name -> ballast.v1.CodeSums
+	5,  // 32: ballast.v1.GetUsageResponse.children:type_name -> ballast.v1.ChildSums
+	6,  // 33: ballast.v1.GetUsageResponse.days:type_name -> ballast.v1.DaySums
+	18, // 34: ballast.v1.GetUsageResponse.state:type_name -> ballast.v1.ReadState
+	9,  // 35: ballast.v1.ReportService.ExportReport:input_type -> ballast.v1.ExportReportRequest
+	11, // 36: ballast.v1.ReportService.ExportBalances:input_type -> ballast.v1.ExportBalancesRequest
+	14, // 37: ballast.v1.ReportService.GetUsage:input_type -> ballast.v1.GetUsageRequest
+	10, // 38: ballast.v1.ReportService.ExportReport:output_type -> ballast.v1.ExportReportResponse
+	12, // 39: ballast.v1.ReportService.ExportBalances:output_type -> ballast.v1.ExportBalancesResponse
+	15, // 40: ballast.v1.ReportService.GetUsage:output_type -> ballast.v1.GetUsageResponse
+	38, // [38:41] is the sub-list for method output_type
+	35, // [35:38] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_report_proto_init() }

@@ -263,7 +263,9 @@ type ExportRevenueRequest struct {
 	// Report at this log index or a later one; the member waits for it. 0: its current index.
 	LeastIndex uint64 `protobuf:"varint,4,opt,name=least_index,json=leastIndex,proto3" json:"least_index,omitempty"`
 	// Allow the report even from a leader with followers, which slows down the cluster.
-	FromLeader    bool `protobuf:"varint,5,opt,name=from_leader,json=fromLeader,proto3" json:"from_leader,omitempty"`
+	FromLeader bool `protobuf:"varint,5,opt,name=from_leader,json=fromLeader,proto3" json:"from_leader,omitempty"`
+	// Only accounts that pass this filter now. Needs cluster version 7.
+	Filter        *AccountFilter `protobuf:"bytes,6,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -331,6 +333,13 @@ func (x *ExportRevenueRequest) GetFromLeader() bool {
 		return x.FromLeader
 	}
 	return false
+}
+
+func (x *ExportRevenueRequest) GetFilter() *AccountFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
 }
 
 // ExportRevenueResponse is a revenue report, or a piece of its stream. The first piece has only the
@@ -403,7 +412,7 @@ var File_ballast_v1_revenue_proto protoreflect.FileDescriptor
 const file_ballast_v1_revenue_proto_rawDesc = "" +
 	"\n" +
 	"\x18ballast/v1/revenue.proto\x12\n" +
-	"ballast.v1\x1a\x17ballast/v1/report.proto\"\xdf\x05\n" +
+	"ballast.v1\x1a\x16ballast/v1/money.proto\x1a\x17ballast/v1/report.proto\"\xdf\x05\n" +
 	"\aRevenue\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x14\n" +
 	"\x05scale\x18\x02 \x01(\rR\x05scale\x12\x14\n" +
@@ -428,7 +437,7 @@ const file_ballast_v1_revenue_proto_rawDesc = "" +
 	"\x0eclosing_ending\x18\x14 \x01(\x03H\x00R\rclosingEnding\x88\x01\x01\x12.\n" +
 	"\x10opening_balances\x18\x15 \x01(\x03H\x01R\x0fopeningBalances\x88\x01\x01B\x11\n" +
 	"\x0f_closing_endingB\x13\n" +
-	"\x11_opening_balances\"\xb8\x01\n" +
+	"\x11_opening_balances\"\xeb\x01\n" +
 	"\x14ExportRevenueRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12*\n" +
 	"\x06period\x18\x02 \x01(\v2\x12.ballast.v1.PeriodR\x06period\x12\x1a\n" +
@@ -436,7 +445,8 @@ const file_ballast_v1_revenue_proto_rawDesc = "" +
 	"\vleast_index\x18\x04 \x01(\x04R\n" +
 	"leastIndex\x12\x1f\n" +
 	"\vfrom_leader\x18\x05 \x01(\bR\n" +
-	"fromLeader\"\x9a\x01\n" +
+	"fromLeader\x121\n" +
+	"\x06filter\x18\x06 \x01(\v2\x19.ballast.v1.AccountFilterR\x06filter\"\x9a\x01\n" +
 	"\x15ExportRevenueResponse\x12*\n" +
 	"\x04head\x18\x01 \x01(\v2\x16.ballast.v1.ReportHeadR\x04head\x123\n" +
 	"\n" +
@@ -465,19 +475,21 @@ var file_ballast_v1_revenue_proto_goTypes = []any{
 	(*ExportRevenueRequest)(nil),  // 1: ballast.v1.ExportRevenueRequest
 	(*ExportRevenueResponse)(nil), // 2: ballast.v1.ExportRevenueResponse
 	(*Period)(nil),                // 3: ballast.v1.Period
-	(*ReportHead)(nil),            // 4: ballast.v1.ReportHead
+	(*AccountFilter)(nil),         // 4: ballast.v1.AccountFilter
+	(*ReportHead)(nil),            // 5: ballast.v1.ReportHead
 }
 var file_ballast_v1_revenue_proto_depIdxs = []int32{
 	3, // 0: ballast.v1.ExportRevenueRequest.period:type_name -> ballast.v1.Period
-	4, // 1: ballast.v1.ExportRevenueResponse.head:type_name -> ballast.v1.ReportHead
-	0, // 2: ballast.v1.ExportRevenueResponse.currencies:type_name -> ballast.v1.Revenue
-	1, // 3: ballast.v1.RevenueService.ExportRevenue:input_type -> ballast.v1.ExportRevenueRequest
-	2, // 4: ballast.v1.RevenueService.ExportRevenue:output_type -> ballast.v1.ExportRevenueResponse
-	4, // [4:5] is the sub-list for method output_type
-	3, // [3:4] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	4, // 1: ballast.v1.ExportRevenueRequest.filter:type_name -> ballast.v1.AccountFilter
+	5, // 2: ballast.v1.ExportRevenueResponse.head:type_name -> ballast.v1.ReportHead
+	0, // 3: ballast.v1.ExportRevenueResponse.currencies:type_name -> ballast.v1.Revenue
+	1, // 4: ballast.v1.RevenueService.ExportRevenue:input_type -> ballast.v1.ExportRevenueRequest
+	2, // 5: ballast.v1.RevenueService.ExportRevenue:output_type -> ballast.v1.ExportRevenueResponse
+	5, // [5:6] is the sub-list for method output_type
+	4, // [4:5] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_revenue_proto_init() }
@@ -485,6 +497,7 @@ func file_ballast_v1_revenue_proto_init() {
 	if File_ballast_v1_revenue_proto != nil {
 		return
 	}
+	file_ballast_v1_money_proto_init()
 	file_ballast_v1_report_proto_init()
 	file_ballast_v1_revenue_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ballast_v1_revenue_proto_msgTypes[2].OneofWrappers = []any{}
