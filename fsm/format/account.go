@@ -26,6 +26,10 @@ func validateCreateAccount(op *Operation) *FieldError {
 	switch {
 	case !isAccount(op.Credit) && !op.opensStandby():
 		return errAccount
+	case !op.GetTerms().Labels.Valid():
+		return errLabels
+	case op.NamesStandby() && len(op.GetTerms().Labels) > 0:
+		return errForeign
 	case len(op.GetTerms().Parent) > 0:
 		return validateCreateChild(op)
 	case !isLedger(op.Ledger):

@@ -69,13 +69,15 @@ func (c *coder) flags(values ...*bool) {
 }
 
 // bytes codes a text of up to MaxIDLen bytes. What it reads aliases the buffer.
-func (c *coder) bytes(v *[]byte) {
+func (c *coder) bytes(v *[]byte) { c.bytesUpTo(v, MaxIDLen) }
+
+func (c *coder) bytesUpTo(v *[]byte, limit uint64) {
 	n := uint64(len(*v))
 	if codeUint(c, &n); !c.reading {
 		c.b = append(c.b, *v...)
 		return
 	}
-	if c.require(n <= MaxIDLen && n <= uint64(len(c.b))); !c.failed && n > 0 {
+	if c.require(n <= limit && n <= uint64(len(c.b))); !c.failed && n > 0 {
 		*v, c.b = c.b[:n:n], c.b[n:]
 	}
 }

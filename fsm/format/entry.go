@@ -56,8 +56,10 @@ const (
 	EntryCodeCapsSet   EntryKind = 41
 	EntryCapExtraAdded EntryKind = 42
 	EntryCapRefused    EntryKind = 43
+	// An EntryLabelsSet needs cluster version 7. The Terms of its Extension have the keys.
+	EntryLabelsSet EntryKind = 44
 	// EntryNewest is the highest kind that this version writes.
-	EntryNewest = EntryCapRefused
+	EntryNewest = EntryLabelsSet
 )
 
 // Entry is the immutable record of an operation that took effect. Its byte slices alias the buffer

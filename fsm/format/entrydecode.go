@@ -144,6 +144,8 @@ func (e *Entry) decodeDetails(b []byte) error {
 		return e.requireExtension(b, e.More().Grant != nil)
 	case EntryAllowanceSet:
 		return e.requireExtension(b, e.More().Terms != nil && e.More().Terms.Allowance != nil)
+	case EntryLabelsSet:
+		return e.requireExtension(b, e.More().Terms != nil)
 	case EntryCapAlert:
 		return e.requireExtension(b, e.More().Alert != nil)
 	case EntryAllowanceAlert:

@@ -47,6 +47,8 @@ const (
 	fieldOpeningBalance
 	fieldKeep
 	fieldKeepOff
+	fieldLabels
+	fieldRemovedLabels
 )
 
 // termNames has the names in ballast.v1 of the fields that cluster version 3 added to older kinds.
@@ -122,13 +124,21 @@ func (t *Terms) fields() fieldSet {
 		fieldRefund.only(t.HasRefund || t.Refund != 0) |
 		fieldOpeningBalance.only(t.OpeningBalance) |
 		fieldKeep.only(t.Keep != 0) |
-		fieldKeepOff.only(t.KeepOff)
+		fieldKeepOff.only(t.KeepOff) |
+		fieldLabels.only(len(t.Labels) > 0) |
+		fieldRemovedLabels.only(len(t.RemovedLabels) > 0)
 }
 
 // Since returns the lowest cluster version at which the operation may be proposed, and the field,
 // as ballast.v1 calls it, that needs this version.
 func (op *Operation) Since() (version uint32, field string) {
 	switch t := op.GetTerms(); {
+	case op.Kind == KindSetLabels:
+		return Version7, "kind"
+	case len(t.Labels) > 0:
+		return Version7, "labels"
+	case op.HasLabelCondition():
+		return Version7, "if_labels"
 	case t.Keep != 0:
 		return Version7, "merge"
 	case t.KeepOff:

@@ -37,6 +37,7 @@ const (
 	KindChargeback    Kind = 47
 	KindAddExtra      Kind = 48
 	KindRefund        Kind = 49
+	KindSetLabels     Kind = 50
 )
 
 // maxKinds limits the numbers of kinds, because the record of an operation id has six bits for one.
@@ -101,7 +102,7 @@ var kinds = [256]kindInfo{
 	},
 	KindCreateAccount: {
 		since: Version1, entry: EntryAccountCreated, validate: validateCreateAccount,
-		fields: fieldCredit | fieldLedger | fieldFloor | fieldCeiling | fieldDebtLimit | fieldParent,
+		fields: fieldCredit | fieldLedger | fieldFloor | fieldCeiling | fieldDebtLimit | fieldParent | fieldLabels,
 		grows:  always, makes: "accounts",
 	},
 	KindSetLimits: {
@@ -188,6 +189,11 @@ var kinds = [256]kindInfo{
 	KindAddExtra: {
 		since: Version4, entry: EntryCapExtraAdded, validate: validateAddExtra,
 		fields: fieldCredit | fieldAmount | fieldPeriod | fieldOnly | fieldIfVersion,
+	},
+	KindSetLabels: {
+		since: Version7, entry: EntryLabelsSet, validate: validateSetLabels,
+		fields: fieldCredit | fieldLabels | fieldRemovedLabels | fieldIfVersion,
+		grows:  func(op *Operation) bool { return len(op.GetTerms().Labels) > 0 }, makes: "labels",
 	},
 }
 

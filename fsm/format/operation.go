@@ -59,8 +59,8 @@ type Operation struct {
 	Debit []byte
 	// Credit is the credited account (KindCredit, KindTransfer, KindCapture, KindUpTo), or the
 	// account to create or change (KindCreateAccount, KindSetLimits, KindSetFrozen,
-	// KindCloseAccount, KindSetVelocity, KindSetLowBalance, KindSetTopUp). For KindCapture and
-	// KindUpTo, empty means the ledger's system account.
+	// KindCloseAccount, KindSetVelocity, KindSetLowBalance, KindSetTopUp, KindSetLabels). For
+	// KindCapture and KindUpTo, empty means the ledger's system account.
 	Credit []byte
 	// Amount is positive and in minor units (KindCredit, KindDebit, KindTransfer, KindHold,
 	// KindUpTo). Some kinds also accept 0: everything (KindCapture, KindReverse, KindPayout,
@@ -101,6 +101,9 @@ type Operation struct {
 	// reversal it is the account that the reversal debits, unless that is the ledger's system
 	// account. Kinds that create something do not have it.
 	IfVersion uint64
+	// IfLabels is a condition on the same account: it must have these labels. It is no part of the
+	// operation's content, and needs cluster version 7.
+	IfLabels Labels
 	// Optimistic means that the caller keeps the id while it retries with newer versions. It
 	// needs cluster version 3.
 	Optimistic bool

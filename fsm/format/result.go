@@ -67,11 +67,13 @@ const (
 	CodeAllowanceOff       Code = 58
 	CodeIncompleteTerms    Code = 59
 	CodeConflictingTerms   Code = 60
+	CodeLabelMismatch      Code = 61
+	CodeTooManyLabels      Code = 62
 	// CodeNotSearched is for the leader only, which then searches history and proposes the
 	// operation again. It is never recorded.
 	CodeNotSearched Code = 0x7fff
 	// CodeNewest is the highest code that this version returns.
-	CodeNewest = CodeConflictingTerms
+	CodeNewest = CodeTooManyLabels
 )
 
 // Side names one of an operation's two accounts.

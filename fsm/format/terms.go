@@ -80,6 +80,9 @@ type Terms struct {
 	Keep TermSet
 	// KeepOff refuses to start an allowance again that is off (KindSetAllowance).
 	KeepOff bool
+	// Labels are the labels to set (KindCreateAccount, KindSetLabels), and RemovedLabels the keys to
+	// remove (KindSetLabels). In an entry and in the content, Labels has only the keys.
+	Labels, RemovedLabels Labels
 }
 
 var noTerms Terms
@@ -98,10 +101,10 @@ func (t *Terms) code(c *coder) {
 	hasCurrency, hasPayment := t.Currency != "", len(t.Payment) > 0
 	hasStart, hasWarning := t.Starts != 0, t.Warn != 0
 	hasAlerts, hasPeriod := haveAlerts(t.Caps), t.Period != 0
-	hasKeep := t.Keep != 0
+	hasKeep, hasLabels, hasRemovedLabels := t.Keep != 0, len(t.Labels) > 0, len(t.RemovedLabels) > 0
 	c.flags(&t.Overrun, &t.SpendGrants, &t.InParts, &t.IgnoreHolds, &t.Free, &t.HasDebtLimit, &hasGrant, &hasAllowance, &hasParent, &hasCaps,
 		&t.Resume, &t.NoGrants, &t.HasPrice, &hasCurrency, &hasPayment, &t.HasOnly, &hasStart, &hasWarning, &hasAlerts, &hasPeriod,
-		&t.HasRefund, &t.OpeningBalance, &hasKeep, &t.KeepOff)
+		&t.HasRefund, &t.OpeningBalance, &hasKeep, &t.KeepOff, &hasLabels, &hasRemovedLabels)
 	if t.HasDebtLimit {
 		c.ints(&t.DebtLimit)
 	}
@@ -155,6 +158,8 @@ func (t *Terms) code(c *coder) {
 		codeUint(c, &t.Keep)
 		c.require(t.Keep != 0)
 	}
+	t.Labels.code(c, hasLabels)
+	t.RemovedLabels.code(c, hasRemovedLabels)
 }
 
 // appendPayload encodes the terms for the operation's appendPayload. Terms that set nothing ask for
@@ -162,6 +167,10 @@ func (t *Terms) code(c *coder) {
 func (t *Terms) appendPayload(dst []byte) []byte {
 	if t.fields() == 0 {
 		return dst
+	}
+	if len(t.Labels) > 0 {
+		t = new(*t)
+		t.Labels = t.Labels.Keys()
 	}
 	c := coder{b: dst}
 	t.code(&c)
@@ -189,7 +198,7 @@ type Facts struct {
 // ByCharger returns Facts.ByCharger.
 func (op *Operation) ByCharger() bool { return op.Facts != nil && op.Facts.ByCharger }
 
-// AppendTerms appends the operation's Terms and Facts in the form that proposals carry.
+// AppendTerms appends the operation's Terms, Facts and IfLabels in the form that proposals carry.
 func AppendTerms(dst []byte, op *Operation) []byte {
 	c := coder{b: dst}
 	op.codeTerms(&c)
@@ -205,9 +214,10 @@ func DecodeTerms(b []byte, op *Operation) (rest []byte, ok bool) {
 }
 
 func (op *Operation) codeTerms(c *coder) {
-	hasTerms, hasFacts := op.Terms != nil, op.Facts != nil
-	c.flags(&hasTerms, &hasFacts)
-	c.require(hasTerms || hasFacts)
+	hasTerms, hasFacts, hasIfLabels := op.Terms != nil, op.Facts != nil, len(op.IfLabels) > 0
+	c.flags(&hasTerms, &hasFacts, &hasIfLabels)
+	c.require(hasTerms || hasFacts || hasIfLabels)
+	op.IfLabels.code(c, hasIfLabels)
 	if present(c, hasTerms, &op.Terms) {
 		op.Terms.code(c)
 	}

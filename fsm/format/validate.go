@@ -73,6 +73,8 @@ func validate(op *Operation) *FieldError {
 		return errVersion
 	case foreign != 0, op.GetTerms().Keep != 0 && op.Keeps(^keepable[op.Kind]):
 		return errForeign
+	case op.HasLabelCondition():
+		return validateLabelCondition(op)
 	}
 	return nil
 }

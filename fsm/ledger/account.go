@@ -36,6 +36,9 @@ func (u *unit) evaluateCreateAccount(r *request) {
 	t := u.create(a, op.Credit)
 	t.standby = op.NamesStandby()
 	t.parent = parent
+	if labels := op.GetTerms().Labels; len(labels) > 0 {
+		u.setLabels(t, labels)
+	}
 	u.setDebtLimit(r, t) // a new account owes nothing
 	u.describeLimits(u.acceptChange(r, EntryAccountCreated, t), t)
 }
@@ -44,7 +47,7 @@ func (u *unit) evaluateCreateAccount(r *request) {
 // returns nil if the account is unknown, has another version or is closed.
 func (u *unit) openToChange(r *request) *accountDraft {
 	t := u.openNamed(r, SideCredit)
-	if t == nil || !u.checkVersion(r, t, SideCredit) {
+	if t == nil || !u.checkConditions(r, t, SideCredit) {
 		return nil
 	}
 	if t.flags&flagClosed != 0 {

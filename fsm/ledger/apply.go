@@ -59,6 +59,7 @@ func (s *State) Apply(index uint64, now int64, ops []Operation, out *Output) {
 			continue
 		}
 		s.applyUnit(ops[:n], states, named, out.Results[done:done+n], out)
+		s.noteStrayValues(ops[:n], out.Results[done:done+n])
 		ops = ops[n:]
 	}
 	s.repaySources(out)

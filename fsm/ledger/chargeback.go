@@ -32,7 +32,7 @@ func (u *unit) evaluateChargeback(r *request) {
 		return
 	}
 	t := p.account
-	if !u.checkVersion(r, t, SideDebit) || r.refusedBy(u.levelsOf(t), flagClosed, CodeAccountClosed) {
+	if !u.checkConditions(r, t, SideDebit) || r.refusedBy(u.levelsOf(t), flagClosed, CodeAccountClosed) {
 		return
 	}
 	if p.grant != nil {

@@ -58,6 +58,9 @@ func (s *State) commit(u *unit, out *Output) {
 	if len(u.lows) > 0 {
 		s.commitLows(u)
 	}
+	if len(u.labels) > 0 {
+		s.commitLabels(u)
+	}
 	if len(u.topUps) > 0 {
 		s.commitTopUps(u)
 	}

@@ -11,7 +11,7 @@ import (
 // movement belongs in both. It returns false if nothing was done.
 func (s *State) applyFast(op *Operation, id *ids.OpState, m *namedAccounts, res *Result, out *Output) bool {
 	plain := op.Kind == KindCredit || op.Kind == KindDebit || op.Kind == KindTransfer
-	if !plain || op.Linked || op.Attempt != 1 || op.HasMore() || Validate(op) != nil || !s.ids.IsNew(op, id) {
+	if !plain || op.Linked || op.Attempt != 1 || op.HasMore() || op.HasLabelCondition() || Validate(op) != nil || !s.ids.IsNew(op, id) {
 		return false
 	}
 	if !s.resolveFast(op, m) {

@@ -224,7 +224,7 @@ func (u *unit) openGrantToChange(r *request) *grantDraft {
 	switch {
 	case g.expires <= u.now() && !r.op.GetTerms().HasRefund:
 		r.refuse(CodeGrantEnded, SideNone)
-	case !u.checkVersion(r, t, SideDebit):
+	case !u.checkConditions(r, t, SideDebit):
 	case t.flags&flagClosed != 0:
 		r.refuse(CodeAccountClosed, SideDebit)
 	default:

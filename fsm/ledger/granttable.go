@@ -60,9 +60,11 @@ const (
 )
 
 const (
-	offGrantFlags  = 77
-	offGrantSource = 84
-	offPaidBefore  = 120
+	offGrantLeft    = 16
+	offGrantExpires = 40
+	offGrantFlags   = 77
+	offGrantSource  = 84
+	offPaidBefore   = 120
 )
 
 // numbers returns the grant's signed numbers by their places in the record, in steps of 8 bytes.

@@ -176,6 +176,7 @@ func operationsOfKind() map[Kind][]func(*cluster) Operation {
 		KindExtendGrant:  {onGrant(Terms{Lifetime: 90 * second})},
 		KindRevokeGrant:  {onGrant(Terms{})},
 		KindSetAllowance: {just(Operation{Credit: a, Terms: &Terms{Allowance: monthly}})},
+		KindSetLabels:    {just(Operation{Credit: a, Terms: &Terms{Labels: NewLabels(map[string]string{"plan": "pro"})}})},
 		KindAddExtra: {func(c *cluster) Operation {
 			c.want(CodeApplied, Operation{Kind: KindSetVelocity, Credit: a, Terms: &Terms{Caps: []CalendarCap{{Schedule: monthly.Schedule}}}})
 			return Operation{Credit: a, Amount: 5, Terms: &Terms{Period: PeriodMonth}}

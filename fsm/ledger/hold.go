@@ -87,7 +87,7 @@ func (u *unit) evaluateHold(r *request) {
 	from, amount, id := u.levelsOf(t), r.op.Amount, u.textOf(r.op)
 	_, fits := add(from.payer().held, amount)
 	switch existing := u.openHold(id); {
-	case !u.checkVersion(r, t, SideDebit):
+	case !u.checkConditions(r, t, SideDebit):
 	case r.refusedBy(from, flagClosed, CodeAccountClosed):
 	case existing != nil:
 		r.refuse(CodeHoldExists, SideNone)
@@ -183,7 +183,7 @@ func (u *unit) openToSettle(r *request) (*holdDraft, levels) {
 
 func (u *unit) evaluateVoid(r *request) {
 	h, from := u.openToSettle(r)
-	if h == nil || !u.checkVersion(r, from.spender(), SideDebit) {
+	if h == nil || !u.checkConditions(r, from.spender(), SideDebit) {
 		return
 	}
 	released := u.endHold(h, HoldVoided, from)
@@ -193,7 +193,7 @@ func (u *unit) evaluateVoid(r *request) {
 
 func (u *unit) evaluateExtend(r *request) {
 	h, from := u.openToSettle(r)
-	if h == nil || !u.checkVersion(r, from.spender(), SideDebit) {
+	if h == nil || !u.checkConditions(r, from.spender(), SideDebit) {
 		return
 	}
 	h.expires = max(h.expires, u.state.expiry(r.op.Timeout))

@@ -34,4 +34,5 @@ var kinds = [256]func(u *unit, r *request){
 	KindPayout:        (*unit).evaluatePayout,
 	KindChargeback:    (*unit).evaluateChargeback,
 	KindAddExtra:      (*unit).evaluateAddExtra,
+	KindSetLabels:     (*unit).evaluateSetLabels,
 }

@@ -46,6 +46,8 @@ const (
 	tableBills         = 43 // see bill.go
 	tableReturns       = 44 // see returns.go
 	tablePayoffs       = 45 // see payoff.go
+	tableLabels        = 46 // see labeltable.go
+	tableErasures      = 47 // see labels.go
 	tableDailySums     = 50 // see dailylimit.go
 	tableRefused       = 64 // queues 64 to 127 with ids of refused operations, one for each bucket
 )
@@ -77,6 +79,7 @@ const (
 	pinBytes       = 24
 	zoneBytes      = offZoneShifts + 8*MaxShifts
 	familyBytes    = 16
+	erasureBytes   = 16
 	budgetBytes    = 16 + MaxAllCaps*calendarCapBytes
 	capListBytes   = offListRolling + MaxCaps*capBytes
 )

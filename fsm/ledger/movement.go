@@ -134,7 +134,7 @@ func (u *unit) openMovement(r *request) (mv movement, ok bool) {
 // checkMovement checks the caller's condition on the version, and then that no account is closed or
 // frozen.
 func (u *unit) checkMovement(r *request, mv movement) bool {
-	return u.checkVersion(r, mv.subject(), mv.side) && r.checkOpen(mv)
+	return u.checkConditions(r, mv.subject(), mv.side) && r.checkOpen(mv)
 }
 
 // checkPayee checks that the credited account can receive money from the debited one.

@@ -5,6 +5,11 @@ import . "github.com/ballastdb/ballast/fsm/format"
 // This file has the rules for conditions on a version. internal/ids/optimistic.go says what a
 // failed condition means for the operation's id.
 
+// checkConditions checks what the operation requires of an account.
+func (u *unit) checkConditions(r *request, t *accountDraft, side Side) bool {
+	return u.checkVersion(r, t, side) && u.checkLabels(r, t, side)
+}
+
 // checkVersion checks the operation's condition on an account's version.
 func (u *unit) checkVersion(r *request, t *accountDraft, side Side) bool {
 	if r.op.IfVersion == 0 {

@@ -22,10 +22,10 @@ func (u *unit) setDebtLimit(r *request, t *accountDraft) bool {
 	return true
 }
 
-// describeLimits records an account's limits in an entry, and the parent of a new one.
+// describeLimits records an account's limits in an entry, and a new one's parent and keys of labels.
 func (u *unit) describeLimits(e *entryDraft, t *accountDraft) {
 	e.describeAccount(t)
-	after := Terms{Parent: e.Op.GetTerms().Parent, HasDebtLimit: e.Op.GetTerms().HasDebtLimit}
+	after := Terms{Parent: e.Op.GetTerms().Parent, HasDebtLimit: e.Op.GetTerms().HasDebtLimit, Labels: e.Op.GetTerms().Labels.Keys()}
 	if d := u.walletOf(t); d != nil && d.debtLimit != 0 {
 		after.HasDebtLimit = true
 		after.DebtLimit = d.debtLimit

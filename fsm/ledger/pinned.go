@@ -25,6 +25,10 @@ type Pinned struct {
 	walletOf       map[uint32]pinnedWallet
 	restrictedOf   map[uint32]restricted
 	parentOf       map[uint32]uint32
+	// labelRecords has a copy of the table of labels in pieces, and labelsOf the first record of
+	// each account: see PinLabels.
+	labelRecords [][]byte
+	labelsOf     map[uint32]uint32
 	// parents has the accounts that have children. A parent is read before its children.
 	parents          map[uint32]*Account
 	inheritsVersions bool
@@ -42,7 +46,7 @@ type sideView struct {
 	note func(rec []byte)
 }
 
-type pinnedWallet struct{ granted, debtLimit int64 }
+type pinnedWallet struct{ granted, debtLimit, expiry int64 }
 
 // PinAccounts pins the accounts as they are written, so the caller should wait until HasDue is
 // false. It takes only as long as listing the ledgers. The caller must have exclusive access, and
@@ -53,7 +57,7 @@ func (s *State) PinAccounts(lock sync.Locker) *Pinned {
 		ledgers: s.Ledgers(), count: s.accounts.Len(), logTime: s.meta.logTime, inheritsVersions: s.follows(versionsIncludeAncestors),
 		capsOf: map[uint32][MaxCaps]CapUse{}, calendarCapsOf: map[uint32][]CalendarCapUse{}, lowOf: map[uint32]int64{},
 		walletOf: map[uint32]pinnedWallet{}, parentOf: map[uint32]uint32{}, parents: map[uint32]*Account{},
-		codeCapsOf: map[uint32][]CodeCaps{},
+		codeCapsOf: map[uint32][]CodeCaps{}, restrictedOf: map[uint32]restricted{},
 	}
 	p.sides = []sideView{
 		{s.space.ViewOf(lock, tableVelocity), velocityBytes, p.noteCaps},
@@ -62,12 +66,33 @@ func (s *State) PinAccounts(lock sync.Locker) *Pinned {
 		{s.space.ViewOf(lock, tableLow), lowBytes, p.noteLow},
 		{s.space.ViewOf(lock, tableWallets), walletBytes, p.noteWallet},
 		{s.space.ViewOf(lock, tableFamilies), familyBytes, p.noteParent},
-	}
-	if s.extras.table.Len() > 0 { // otherwise no grant is restricted
-		p.restrictedOf = map[uint32]restricted{}
-		p.sides = append(p.sides, sideView{s.space.ViewOf(lock, tableGrants), grantBytes, p.noteRestricted})
+		{s.space.ViewOf(lock, tableGrants), grantBytes, p.noteGrant}, // after the wallets
 	}
 	return p
+}
+
+// labelsPerPiece is the number of records in a piece of Pinned.labelRecords.
+const labelsPerPiece = page.Size / labelBytes
+
+// PinLabels makes the pinned accounts come with their labels. Reading them takes as much memory
+// again as the labels have in the state. Call it right after PinAccounts.
+func (s *State) PinLabels(p *Pinned, lock sync.Locker) {
+	p.labelsOf = map[uint32]uint32{}
+	slot := uint32(0)
+	p.sides = append(p.sides, sideView{s.space.ViewOf(lock, tableLabels), labelBytes, func(rec []byte) {
+		if slot%labelsPerPiece == 0 {
+			p.labelRecords = append(p.labelRecords, make([]byte, page.Size))
+		}
+		copy(p.labelRecord(uint64(slot)), rec)
+		if rec[offLabelFirst] != 0 {
+			p.labelsOf[le.Uint32(rec[offLabelAccount:])] = slot
+		}
+		slot++
+	}})
+}
+
+func (p *Pinned) labelRecord(slot uint64) []byte {
+	return p.labelRecords[slot/labelsPerPiece][slot%labelsPerPiece*labelBytes:][:labelBytes]
 }
 
 // These functions also get the empty records after a table's last one.
@@ -103,11 +128,16 @@ func (p *Pinned) noteLow(rec []byte) {
 func (p *Pinned) noteWallet(rec []byte) {
 	var v wallet
 	if v.decode(rec); v.left != 0 || v.debtLimit != 0 {
-		p.walletOf[v.account] = pinnedWallet{v.left, v.debtLimit}
+		p.walletOf[v.account] = pinnedWallet{granted: v.left, debtLimit: v.debtLimit}
 	}
 }
 
-func (p *Pinned) noteRestricted(rec []byte) {
+func (p *Pinned) noteGrant(rec []byte) {
+	if left, account := i64(rec[offGrantLeft:]), le.Uint32(rec[offAccount:]); left > 0 {
+		w := p.walletOf[account]
+		w.expiry = nextExpiry(w.expiry, left, i64(rec[offGrantExpires:]))
+		p.walletOf[account] = w
+	}
 	if rec[offGrantFlags]&flagGrantRestricted != 0 {
 		var g grant
 		g.decode(rec)
@@ -205,6 +235,10 @@ func (p *Pinned) read(rec []byte, slot uint32) (Account, error) {
 	a.CodeCaps = p.codeCapsOf[slot]
 	a.setWallet(&stored, p.walletOf[slot].granted, p.walletOf[slot].debtLimit, p.restrictedOf[slot])
 	a.setLow(&stored, p.lowOf[slot])
+	a.NextExpiry = p.walletOf[slot].expiry
+	if first, ok := p.labelsOf[slot]; ok {
+		a.Labels = appendChain(nil, first, p.labelRecord)
+	}
 	if parent, isChild := p.parentOf[slot]; isChild {
 		a.inherit(p.parents[parent], p.inheritsVersions)
 	}

@@ -41,6 +41,7 @@ type State struct {
 	families   familyTable
 	budgets    budgetTable
 	clock      clockTable
+	labels     labelTable
 
 	// Decoded copies of records. flush writes them back.
 	meta     meta

@@ -74,6 +74,8 @@ func (s *State) declareTables() *ids.Tables {
 		{id: tableReturns, recordBytes: returnsBytes, field: &s.returns.table, forget: s.returns.forgetDerived, rebuild: s.linker(&s.returns)},
 		{id: tableDailySums, recordBytes: dailySumBytes, field: &s.dailySums},
 		{id: tablePayoffs, recordBytes: payoffsBytes, field: &s.payoffs.table, forget: s.payoffs.forgetDerived, rebuild: s.linker(&s.payoffs)},
+		{id: tableLabels, recordBytes: labelBytes, field: &s.labels.table, forget: s.labels.forgetDerived, rebuild: s.rebuildLabels},
+		{id: tableErasures, recordBytes: erasureBytes, field: &s.labels.erasures},
 	}
 	for _, row := range s.tables {
 		*row.field = s.space.Table(row.id, row.recordBytes)

@@ -119,7 +119,7 @@ func (u *unit) evaluateTopUp(r *request) {
 	switch isLeased := d.leased > u.now(); {
 	case d.state != TopUpOpen:
 		r.refuse(CodeTopUpEnded, SideNone)
-	case !u.checkVersion(r, t, SideCredit):
+	case !u.checkConditions(r, t, SideCredit):
 	case r.op.Kind == KindLeaseTopUp && isLeased, f.Lease != 0 && f.Lease != d.lease:
 		r.refuse(CodeTopUpLeased, SideNone)
 	case f.Outcome == OutcomeDeclined && f.Lease == 0 && isLeased:

@@ -48,6 +48,7 @@ type unit struct {
 	velocities  []*velocityDraft
 	budgets     []*budgetDraft
 	lows        []*lowDraft
+	labels      []*labelDraft
 	reversals   []reversal
 	dailySums   []*dailySum
 	topUps      []*topUpDraft
@@ -81,7 +82,8 @@ type accountDraft struct {
 	budget   *budgetDraft
 	capLists []capList
 	policy   *policyDraft
-	low      *lowDraft // only if the unit sets the threshold
+	low      *lowDraft   // only if the unit sets the threshold
+	labels   *labelDraft // only if the unit changes them
 }
 
 // newLedger is a ledger that the unit creates.
@@ -118,6 +120,7 @@ func (s *State) newUnit() *unit {
 	u.velocities = u.velocities[:0]
 	u.budgets = u.budgets[:0]
 	u.lows = u.lows[:0]
+	u.labels = u.labels[:0]
 	u.reversals = u.reversals[:0]
 	u.dailySums = u.dailySums[:0]
 	u.topUps = u.topUps[:0]

@@ -39,7 +39,7 @@ const (
 	fieldTopUp
 	fieldFound
 	fieldOptimistic // flag
-	fieldTerms      // with the leader's facts
+	fieldTerms      // with the leader's facts, and the condition on labels
 )
 
 // knownFields has the fields of each format version.
@@ -50,6 +50,7 @@ var knownFields = [FormatVersion + 1]uint64{
 	4: fieldTerms<<1 - 1,
 	5: fieldTerms<<1 - 1,
 	6: fieldTerms<<1 - 1,
+	7: fieldTerms<<1 - 1,
 }
 
 // searchedFlag is stored with the kind. It means that issued_at is followed by the log time up to
@@ -191,7 +192,7 @@ func fieldsOf(op *format.Operation) uint64 {
 	set(op.Last, fieldLast)
 	set(op.IfVersion != 0, fieldIfVersion)
 	set(op.Optimistic, fieldOptimistic)
-	set(op.Terms != nil || op.Facts != nil, fieldTerms)
+	set(op.Terms != nil || op.Facts != nil || len(op.IfLabels) > 0, fieldTerms)
 	set(op.Entry != 0, fieldEntry)
 	set(op.Original != format.Original{}, fieldOriginal)
 	set(op.Caps != [format.MaxCaps]format.Cap{}, fieldCaps)

@@ -99,8 +99,8 @@ func (k Kind) String() string {
 // that has the number of the cluster version. Version 2 adds longer texts, the results of the
 // leader's search of history, and the rounding unit of top-ups. Version 3 adds the fields that
 // docs/internals/proposal.md marks with it. Version 4 names the callers of operations. Version 5
-// adds refunds, and version 6 opening balances.
-const FormatVersion = 6
+// adds refunds, version 6 opening balances, and version 7 merges and labels.
+const FormatVersion = 7
 
 // Cluster versions. docs/older-versions.md says what each of them brings.
 const (
@@ -115,7 +115,7 @@ const (
 	Version5 = format.Version5
 	// Version6 brings opening balances, and the sinks for Kafka and NATS.
 	Version6 = format.Version6
-	// Version7 brings sinks of kinds that the members do not know, and merges of terms.
+	// Version7 brings sinks of kinds that the members do not know, merges of terms, and labels.
 	Version7 = format.Version7
 )
 
