@@ -30,30 +30,31 @@ type Accounts struct {
 	ended  error  // guarded by the FSM's mu
 }
 
-// PinAccounts returns a view of all accounts as they are. It can be read until more than most bytes
-// have changed before they were read. The caller must close it. It may fail with ErrDue.
+// PinAccounts returns a view of all accounts as they are, with their labels. It can be read until
+// more than most bytes have changed before they were read. The caller must close it. It may fail
+// with ErrDue.
 func (f *FSM) PinAccounts(most uint64) (*Accounts, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.pinAccounts(most)
+	return f.pinAccounts(most, true)
 }
 
-// PinWith does the same as PinAccounts, and lets see read the state that it pins. It also pins
-// more, with ledger.State.PinFreeCredit or PinHoldings. What that returns is complete from the
-// first account that Each yields.
+// PinWith does the same as PinAccounts, with labels only on request, and lets see read the state
+// that it pins. It also pins more, with ledger.State.PinFreeCredit or PinHoldings. What that
+// returns is complete from the first account that Each yields.
 func PinWith[T any](
-	f *FSM, most uint64, see func(s *ledger.State, index uint64), more func(*ledger.State, *ledger.Pinned, sync.Locker) T,
+	f *FSM, most uint64, labels bool, see func(s *ledger.State, index uint64), more func(*ledger.State, *ledger.Pinned, sync.Locker) T,
 ) (a *Accounts, pinned T, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if a, err = f.pinAccounts(most); err != nil {
+	if a, err = f.pinAccounts(most, labels); err != nil {
 		return nil, pinned, err
 	}
 	see(f.state.books, f.index)
 	return a, more(f.state.books, a.pinned, f.mu.RLocker()), nil
 }
 
-func (f *FSM) pinAccounts(most uint64) (*Accounts, error) {
+func (f *FSM) pinAccounts(most uint64, labels bool) (*Accounts, error) {
 	if err := f.halted(); err != nil {
 		return nil, err
 	}
@@ -61,9 +62,13 @@ func (f *FSM) pinAccounts(most uint64) (*Accounts, error) {
 	if books.HasDue() {
 		return nil, ErrDue
 	}
+	pinned := books.PinAccounts(f.mu.RLocker())
+	if labels {
+		books.PinLabels(pinned, f.mu.RLocker())
+	}
 	return &Accounts{
 		Index: f.index, LogTime: books.LogTime(), Sequence: books.Sequence(),
-		f: f, state: f.state, pinned: books.PinAccounts(f.mu.RLocker()), most: most,
+		f: f, state: f.state, pinned: pinned, most: most,
 	}, nil
 }
 

@@ -3,80 +3,11 @@ package ledger
 import (
 	"bytes"
 	"cmp"
-	"container/heap"
 	"encoding/binary"
 	"slices"
 	"sort"
 	"sync"
 )
-
-// AccountQuery selects accounts for a listing.
-type AccountQuery struct {
-	Prefix        string // only ids that start with it
-	Ledger        string // only accounts of this ledger; empty: all
-	After         string // only ids that sort after it
-	Limit         int    // largest number of accounts, at least 1
-	IncludeSystem bool
-	// If HasBelow is set, only open accounts with money of their own are listed, and only if less
-	// than Below is available.
-	HasBelow bool
-	Below    int64
-}
-
-// maxExamined is how many accounts one call of Accounts looks at. It blocks changes of the state
-// meanwhile.
-const maxExamined = 4096
-
-// afterSystemIDs sorts after the ids of all system accounts, and before all later ids.
-const afterSystemIDs = "@\xff"
-
-// Accounts lists accounts sorted by the bytes of their ids. next is empty at the end of the list;
-// otherwise it is the id of the last account that it has looked at. With HasBelow there may be more
-// to come, however few it returns.
-// Call PrepareListing until it returns true first; otherwise this call does all of that work.
-func (s *State) Accounts(q AccountQuery) (accounts []Account, next string) {
-	for !s.PrepareListing(q) {
-	}
-	l := s.listingFor(q)
-	l.mu.Lock()
-	runs := slices.Clone(l.runs)
-	l.mu.Unlock()
-
-	if _, known := s.ledgerSlots[q.Ledger]; q.Ledger != "" && !known {
-		return nil, ""
-	}
-	var last []byte
-	for m, examined := s.merge(runs, q), 0; m.Len() > 0; {
-		slot := m.cursors[0][0]
-		id := s.idAt(slot)
-		switch {
-		case !bytes.HasPrefix(id, []byte(q.Prefix)):
-			return accounts, ""
-		case id[0] == '@' && !q.IncludeSystem:
-			q.After = afterSystemIDs
-			m = s.merge(runs, q)
-		case len(accounts) == q.Limit, q.HasBelow && examined == maxExamined:
-			return accounts, string(last)
-		default:
-			if found, ok := s.selected(slot, &q); ok {
-				accounts = append(accounts, found)
-			}
-			last = id
-			examined++
-			m.advance()
-		}
-	}
-	return accounts, ""
-}
-
-// selected returns the account at slot, unless the query's amount rules it out.
-func (s *State) selected(slot uint32, q *AccountQuery) (Account, bool) {
-	if q.HasBelow && s.storedAccount(slot).flags&(flagChild|flagClosed|flagSystem) != 0 {
-		return Account{}, false
-	}
-	found, _ := s.AccountBySlot(slot)
-	return found, !q.HasBelow || found.Available < q.Below
-}
 
 // listing holds the order of ids as runs of slots, each sorted by id. Ids never change and accounts
 // are never removed, so a run stays valid, and new accounts only change the last run. It takes 4
@@ -170,58 +101,7 @@ func (s *State) joinRuns(l *listing, old, added []uint32) []uint32 {
 	return append(run, old...)
 }
 
-// merged is a heap of the remaining part of each run, ordered by its first id.
-type merged struct {
-	s       *State
-	cursors [][]uint32
-}
-
-// merge cuts each run to the query's ledger, and starts it at the first matching id.
-func (s *State) merge(runs [][]uint32, q AccountQuery) *merged {
-	m := &merged{s: s}
-	prefix, behind := []byte(q.Prefix), []byte(q.After)
-	for _, run := range runs {
-		if q.Ledger != "" {
-			only := s.ledgerSlots[q.Ledger]
-			run = run[s.firstOfLedger(run, only):s.firstOfLedger(run, only+1)]
-		}
-		i := sort.Search(len(run), func(i int) bool {
-			id := s.idAt(run[i])
-			return bytes.Compare(id, prefix) >= 0 && (len(behind) == 0 || bytes.Compare(id, behind) > 0)
-		})
-		if i < len(run) {
-			m.cursors = append(m.cursors, run[i:])
-		}
-	}
-	heap.Init(m)
-	return m
-}
-
 // firstOfLedger returns where a ledger's accounts begin in a run that is sorted by ledger.
 func (s *State) firstOfLedger(run []uint32, ledger uint32) int {
 	return sort.Search(len(run), func(i int) bool { return s.listedIn(s.ledgerListing, run[i]).ledger >= ledger })
-}
-
-func (m *merged) advance() {
-	if rest := m.cursors[0][1:]; len(rest) > 0 {
-		m.cursors[0] = rest
-		heap.Fix(m, 0)
-		return
-	}
-	heap.Pop(m)
-}
-
-// Len, Less, Swap, Push and Pop implement heap.Interface.
-func (m *merged) Len() int { return len(m.cursors) }
-
-func (m *merged) Less(i, j int) bool {
-	return bytes.Compare(m.s.idAt(m.cursors[i][0]), m.s.idAt(m.cursors[j][0])) < 0
-}
-func (m *merged) Swap(i, j int) { m.cursors[i], m.cursors[j] = m.cursors[j], m.cursors[i] }
-func (m *merged) Push(x any)    { m.cursors = append(m.cursors, x.([]uint32)) }
-
-func (m *merged) Pop() any {
-	last := m.cursors[len(m.cursors)-1]
-	m.cursors = m.cursors[:len(m.cursors)-1]
-	return last
 }

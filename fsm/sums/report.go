@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
@@ -21,6 +22,10 @@ type Query struct {
 	// also the ledger's own accounts, and with Children also those with a parent.
 	Accounts         []string
 	System, Children bool
+	// Filter narrows both selections, by the accounts as they are now.
+	Filter ledger.Filter
+	// Top asks only for the rows of so many accounts that spent the most. 0: all rows.
+	Top int
 	// Totals asks for totals.
 	Totals bool
 	// Preserve is how many bytes of changed accounts to keep while the report runs.
@@ -29,7 +34,7 @@ type Query struct {
 
 // selects reports whether a query without named accounts is about an account.
 func (q *Query) selects(a *ledger.Account) bool {
-	return (q.Ledger == "" || a.Ledger == q.Ledger) && (q.System || !a.System) && (q.Children || a.Parent == "")
+	return (q.Ledger == "" || a.Ledger == q.Ledger) && (q.System || !a.System) && (q.Children || a.Parent == "") && q.Filter.Selects(a)
 }
 
 // Row has the sums of one account.
@@ -92,7 +97,9 @@ func (r *Report) readNamed(state *ledger.State) error {
 		case a.System && state.HasDue():
 			return fsm.ErrDue
 		}
-		r.named = append(r.named, a)
+		if found, _ := state.AccountBySlot(a.slot); r.query.Filter.Selects(&found) {
+			r.named = append(r.named, a)
+		}
 	}
 	slices.SortFunc(r.named, func(a, b account) int { return cmp.Compare(a.slot, b.slot) })
 	r.named = slices.CompactFunc(r.named, func(a, b account) bool { return a.slot == b.slot })
@@ -111,7 +118,8 @@ func (r *Report) readAll() error {
 		}
 	})
 	if err == nil && !small {
-		r.pinned, r.free, err = fsm.PinWith(r.store.machine, r.query.Preserve, see, (*ledger.State).PinFreeCredit)
+		q := &r.query
+		r.pinned, r.free, err = fsm.PinWith(r.store.machine, q.Preserve, q.Filter.ReadsLabels(), see, (*ledger.State).PinFreeCredit)
 	}
 	if err != nil {
 		return err
@@ -150,7 +158,33 @@ func (r *Report) Close() error {
 // that were opened after the period, unless they have a movement that counts by its end. While it
 // has nothing to yield, it calls working now and then. It stops at the first error: that of either
 // function, ErrOverflow, ErrTooLarge, or that of a read of the accounts or the journal.
+//
+// With Query.Top it yields the largest spenders instead, in that order, and at its end.
 func (r *Report) Each(working func() error, yield func(*Row) error) error {
+	if r.query.Top == 0 {
+		return r.each(working, yield)
+	}
+	var top []Row
+	err := r.each(working, func(row *Row) error {
+		top = rank(top, row, r.query.Top)
+		return nil
+	})
+	for i := 0; i < len(top) && err == nil; i++ {
+		err = yield(&top[i])
+	}
+	return err
+}
+
+// rank adds a row to the at most n that have spent the most. Older accounts win a tie.
+func rank(top []Row, row *Row, n int) []Row {
+	at := sort.Search(len(top), func(i int) bool { return top[i].All.spent() < row.All.spent() })
+	if at == n || row.All.spent() <= 0 {
+		return top
+	}
+	return slices.Insert(top[:min(len(top), n-1)], at, *row)
+}
+
+func (r *Report) each(working func() error, yield func(*Row) error) error {
 	emit := func(row *Row) error {
 		if r.query.Totals && row.inTotals() {
 			r.tally.merge(&r.sum, &row.Sums)

@@ -59,6 +59,7 @@ type Revenue struct {
 type RevenueReport struct {
 	*view
 	period   Period
+	filter   ledger.Filter
 	named    map[uint32]bool // nil: all accounts
 	pinned   *fsm.Accounts
 	holdings *ledger.Holdings
@@ -79,13 +80,13 @@ type RevenueReport struct {
 // OpenRevenue begins the revenue report of a ledger, or of some of its accounts. Of the query, it
 // ignores System, Children and Totals. It fails like OpenReport.
 func (s *Store) OpenRevenue(q Query) (r *RevenueReport, err error) {
-	r = &RevenueReport{view: s.openView(s.machine.OpenKeepingReader, 0), period: q.Period, rows: []*Revenue{{}}}
+	r = &RevenueReport{view: s.openView(s.machine.OpenKeepingReader, 0), period: q.Period, filter: q.Filter, rows: []*Revenue{{}}}
 	var unknown error
 	see := func(state *ledger.State, index uint64) {
 		r.see(state, index, q.Ledger)
 		unknown = r.name(state, q.Accounts)
 	}
-	r.pinned, r.holdings, err = fsm.PinWith(s.machine, q.Preserve, see, (*ledger.State).PinHoldings)
+	r.pinned, r.holdings, err = fsm.PinWith(s.machine, q.Preserve, q.Filter.ReadsLabels(), see, (*ledger.State).PinHoldings)
 	if err = cmp.Or(err, unknown); err == nil {
 		err = cmp.Or(r.checkKept(&q.Period), r.checkHoles(&q.Period))
 	}
@@ -160,7 +161,7 @@ func (r *RevenueReport) readPresent() error {
 	h, now := r.holdings, &r.rows[0].Closing
 	r.selected = make([]bool, r.pinned.Count())
 	err := r.pinned.Each(func(a *ledger.Account) error {
-		if a.Ledger == r.Ledger.Name && !a.System && (r.named == nil || r.named[a.Slot]) {
+		if a.Ledger == r.Ledger.Name && !a.System && (r.named == nil || r.named[a.Slot]) && r.filter.Selects(a) {
 			r.selected[a.Slot] = true
 			h.Granted[a.Slot] = a.Posted - h.Granted[a.Slot] // its memory becomes that of plain
 			r.addPosition(now, new(positionOf(h.Granted[a.Slot], h.Disputed[a.Slot])))

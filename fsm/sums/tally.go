@@ -26,6 +26,9 @@ type Columns struct {
 	Closing int64
 }
 
+// spent returns what was used, less what was refunded.
+func (c *Columns) spent() int64 { return c.Moved[Used] - c.Moved[Refunded] }
+
 // Sums are the columns of all money, and of the part of it that is free credit.
 type Sums struct {
 	All, Free Columns

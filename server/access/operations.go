@@ -101,6 +101,13 @@ func (s Scope) Allows(op *format.Operation, books Books) bool {
 	return holds != nil && holds(op, books) && !op.IsCopy() && !op.BooksOpeningBalance()
 }
 
+// ReadsLabels reports whether a caller may read labels, select by them or test them. Labels may
+// have personal data, which a program that only charges does not need.
+func (s Scope) ReadsLabels() bool { return s != Charges }
+
+// LabelsDenial tells a caller why ReadsLabels does not hold, and what to do.
+const LabelsDenial = "a charger may not read labels, select by them or test them: use another token or certificate"
+
 // Denial tells a caller why an operation is not allowed, and what to do.
 func (s Scope) Denial() string {
 	if s == Actions {

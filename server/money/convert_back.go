@@ -12,7 +12,7 @@ import (
 func OperationProto(o *format.Operation) *ballastv1.Operation {
 	p := &ballastv1.Operation{
 		Id: string(o.Text()), Attempt: o.Attempt, IssuedAt: o.IssuedAt, EventTime: o.EventTime, Code: o.Code, Reference: string(o.Reference),
-		Linked: o.Linked, IfVersion: o.IfVersion, Optimistic: o.Optimistic,
+		Linked: o.Linked, IfVersion: o.IfVersion, Optimistic: o.Optimistic, IfLabels: o.IfLabels.Map(),
 	}
 	terms := cmp.Or(o.Terms, &format.Terms{})
 	fillMovement(p, o, terms)
@@ -83,7 +83,11 @@ func fillAccountChange(p *ballastv1.Operation, o *format.Operation, t *format.Te
 	case format.KindCreateAccount:
 		p.Kind = &ballastv1.Operation_CreateAccount{CreateAccount: &ballastv1.CreateAccount{
 			Account: account, Ledger: string(o.Ledger), Floor: o.Floor, Ceiling: limitIf(o.HasCeiling, o.Ceiling), DebtLimit: t.DebtLimit,
-			Parent: string(t.Parent),
+			Parent: string(t.Parent), Labels: t.Labels.Map(),
+		}}
+	case format.KindSetLabels:
+		p.Kind = &ballastv1.Operation_SetLabels{SetLabels: &ballastv1.SetLabels{
+			Account: account, Labels: t.Labels.Map(), Remove: t.RemovedLabels.KeyList(),
 		}}
 	case format.KindSetLimits:
 		p.Kind = &ballastv1.Operation_SetLimits{SetLimits: &ballastv1.SetLimits{

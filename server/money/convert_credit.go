@@ -187,6 +187,9 @@ func fillExtension(p *ballastv1.Entry, e *fsm.StatementEntry) {
 		p.Allowance = allowanceProto(e.CreditAccount, t)
 		p.Allowance.Only = namedCodes(e, &t.Only)
 	}
+	if e.Kind == format.EntryLabelsSet || len(t.Labels) > 0 {
+		p.LabelKeys = &ballastv1.LabelKeys{Set: t.Labels.KeyList(), Removed: t.RemovedLabels.KeyList()}
+	}
 	if p.Limits != nil {
 		p.Limits.DebtLimit, p.Parent = t.DebtLimit, string(t.Parent)
 	}

@@ -47,7 +47,11 @@ func (r *operationReader) read(p *ballastv1.Operation) (*format.Operation, error
 	if r.op.IssuedAt == 0 {
 		r.op.IssuedAt = r.now
 	}
-	if err := r.kind(p); err != nil {
+	err := r.kind(p)
+	if err == nil {
+		r.op.IfLabels, err = readLabels("if_labels", p.GetIfLabels())
+	}
+	if err != nil {
 		return nil, err
 	}
 	if !r.terms.Empty() {
@@ -81,7 +85,7 @@ func (r *operationReader) lookUp(p *ballastv1.Operation) (err error) {
 	return err
 }
 
-func (r *operationReader) kind(p *ballastv1.Operation) error {
+func (r *operationReader) kind(p *ballastv1.Operation) (err error) {
 	op, t := &r.op, &r.terms
 	switch k := p.GetKind().(type) {
 	case *ballastv1.Operation_Credit:
@@ -102,6 +106,10 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 		op.HasFloor, op.Floor = c.GetFloor() != 0, c.GetFloor()
 		op.HasCeiling, op.Ceiling = c.Ceiling != nil, c.GetCeiling()
 		t.HasDebtLimit, t.DebtLimit, t.Parent = c.GetDebtLimit() != 0, c.GetDebtLimit(), r.bytes(c.GetParent())
+		t.Labels, err = readLabels("labels", c.GetLabels())
+		return err
+	case *ballastv1.Operation_SetLabels:
+		return r.setLabels(k.SetLabels)
 	case *ballastv1.Operation_SetLimits:
 		l := k.SetLimits
 		op.Kind, op.Credit, op.NoCeiling = format.KindSetLimits, r.bytes(l.GetAccount()), l.GetNoCeiling()

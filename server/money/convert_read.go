@@ -9,7 +9,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// accountProto converts an account. The codes of its caps are numbers: see nameCodesOf.
+// accountProto converts an account without its labels: see shownAccounts. The codes of its caps are
+// numbers: see nameCodesOf.
 func accountProto(a *ledger.Account) *ballastv1.Account {
 	p := &ballastv1.Account{
 		Id: a.ID, Ledger: a.Ledger, Scale: uint32(a.Scale), Posted: a.Posted, Held: a.Held, Floor: a.Floor,

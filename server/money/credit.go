@@ -167,9 +167,7 @@ func (m *Service) GetBudget(ctx context.Context, r *ballastv1.GetBudgetRequest) 
 		return nil, outcome.Invalid("account: want a customer's account, found the system account %q, which has no budget", a.ID)
 	}
 	response := &ballastv1.GetBudgetResponse{Spendable: spendable, Ledger: a.Ledger, Scale: uint32(a.Scale), State: state}
-	for i := range levels {
-		response.Levels = append(response.Levels, accountProto(&levels[i]))
-	}
+	response.Levels = shownAccounts(ctx, levels...)
 	nameCodesOf(m.cfg.Store, response.GetLevels())
 	return response, nil
 }
@@ -207,9 +205,7 @@ func (m *Service) ListChildren(ctx context.Context, r *ballastv1.ListChildrenReq
 		return known
 	})
 	response := &ballastv1.ListChildrenResponse{NextPageToken: numberedToken(uint64(next)), State: state}
-	for i := range children {
-		response.Accounts = append(response.Accounts, accountProto(&children[i]))
-	}
+	response.Accounts = shownAccounts(ctx, children...)
 	nameCodesOf(m.cfg.Store, response.GetAccounts())
 	return answerRead(response, err)
 }

@@ -95,6 +95,10 @@ func (b *Books) ExportAccounts(
 	r *ballastv1.ExportAccountsRequest, stream grpc.ServerStreamingServer[ballastv1.ExportAccountsResponse],
 ) error {
 	ctx := stream.Context()
+	filter, failure := readFilter(ctx, r.GetFilter(), r.GetLedger())
+	if failure != nil {
+		return failure
+	}
 	if failure := b.begin(ctx, r.GetFromLeader(), r.GetLedger(), r.GetLeastIndex()); failure != nil {
 		return failure
 	}
@@ -121,10 +125,10 @@ func (b *Books) ExportAccounts(
 		return d.send(&ballastv1.ExportAccountsResponse{Accounts: piece}, rows)
 	}
 	err = accounts.each(func(a *ledger.Account) error {
-		if a.System && !r.GetIncludeSystem() || r.GetLedger() != "" && a.Ledger != r.GetLedger() {
+		if a.System && !r.GetIncludeSystem() || r.GetLedger() != "" && a.Ledger != r.GetLedger() || !filter.Selects(a) {
 			return nil
 		}
-		if piece = append(piece, accountProto(a)); len(piece) < pieceRows {
+		if piece = append(piece, shownAccounts(ctx, *a)...); len(piece) < pieceRows {
 			return nil
 		}
 		return flush()

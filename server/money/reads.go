@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/pace"
@@ -36,16 +38,16 @@ func (m *Service) GetAccounts(
 	}
 	response := &ballastv1.GetAccountsResponse{}
 	var err error
-	response.State, err = m.readAccounts(ctx, r.GetConsistency(), func(s *ledger.State) []*ballastv1.Account {
-		response.Accounts, response.Unknown = nil, nil
+	response.Accounts, response.State, err = m.readAccounts(ctx, r.GetConsistency(), func(s *ledger.State) (accounts []ledger.Account) {
+		accounts, response.Unknown = make([]ledger.Account, 0, len(r.GetIds())), nil
 		for _, id := range r.GetIds() {
 			if a, ok := s.Account([]byte(id)); ok {
-				response.Accounts = append(response.Accounts, accountProto(&a))
+				accounts = append(accounts, a)
 			} else {
 				response.Unknown = append(response.Unknown, id)
 			}
 		}
-		return response.Accounts
+		return accounts
 	})
 	return answerRead(response, err)
 }
@@ -54,41 +56,71 @@ func (m *Service) GetAccounts(
 func (m *Service) ListAccounts(
 	ctx context.Context, r *ballastv1.ListAccountsRequest,
 ) (*ballastv1.ListAccountsResponse, error) {
-	query, failure := accountQuery(r)
+	query, failure := accountQuery(ctx, r)
 	if failure != nil {
 		return nil, failure
 	}
+	ctx, cancel := m.withTimeout(ctx, 0)
+	defer cancel()
 	// The order of ids is built in small steps, so that the lock is held only briefly.
 	for prepared := false; !prepared && ctx.Err() == nil; {
 		m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { prepared = s.PrepareListing(query) })
 	}
+	search := ledger.NewSearch(query)
+	if query.MayTakeLong() {
+		if err := m.searchInSteps(ctx, r.GetConsistency(), search); err != nil {
+			return nil, err
+		}
+	}
 	response := &ballastv1.ListAccountsResponse{}
 	var err error
-	response.State, err = m.readAccounts(ctx, r.GetConsistency(), func(s *ledger.State) []*ballastv1.Account {
-		accounts, next := s.Accounts(query)
-		response.Accounts = nil
-		for i := range accounts {
-			response.Accounts = append(response.Accounts, accountProto(&accounts[i]))
-		}
+	response.Accounts, response.State, err = m.readAccounts(ctx, r.GetConsistency(), func(s *ledger.State) []ledger.Account {
+		accounts, next := s.Page(search)
 		response.NextPageToken = pageToken(next)
-		return response.Accounts
+		return accounts
 	})
+	if query.Count {
+		response.Total = &search.Total
+	}
 	return answerRead(response, err)
 }
 
-func accountQuery(r *ballastv1.ListAccountsRequest) (ledger.AccountQuery, *outcome.Failure) {
-	query := ledger.AccountQuery{Prefix: r.GetPrefix(), Ledger: r.GetLedger(), IncludeSystem: r.GetIncludeSystem()}
-	if n := len(r.GetPrefix()); n > format.MaxAccountLen {
-		return query, outcome.Invalid("prefix: want at most %d bytes, found %d", format.MaxAccountLen, n)
+// searchInSteps completes a search without holding up writes. Searches take turns step by step, so
+// that all of them together get the time of one background job.
+func (m *Service) searchInSteps(ctx context.Context, consistency ballastv1.Consistency, search *ledger.Search) error {
+	if _, err := m.awaitFresh(ctx, consistency); err != nil {
+		return err
 	}
+	caller := access.Caller(ctx)
+	for done := false; !done; {
+		release, err := m.searches.Take(ctx, caller)
+		if err == nil {
+			m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { done = s.Step(search) })
+			m.searching.Rest()
+			release()
+		}
+		if err = ctx.Err(); err != nil {
+			return outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
+		}
+	}
+	return nil
+}
+
+func accountQuery(ctx context.Context, r *ballastv1.ListAccountsRequest) (ledger.AccountQuery, *outcome.Failure) {
+	query := ledger.AccountQuery{Ledger: r.GetLedger(), IncludeSystem: r.GetIncludeSystem(), Count: r.GetCount()}
 	if r.GetLedger() != "" && !format.ValidLedgerName([]byte(r.GetLedger())) {
 		return query, outcome.Invalid("ledger: want 1 to %d characters from a-z, 0-9, '-', '_', '.', found %q",
 			format.MaxLedgerLen, outcome.Clip(r.GetLedger()))
 	}
-	if query.HasBelow, query.Below = r.Below != nil, r.GetBelow(); query.HasBelow && query.Ledger == "" {
-		return query, outcome.Invalid("ledger: this field is required, because the filter \"below\" works only within one ledger")
+	filter := &ballastv1.AccountFilter{Prefix: r.GetPrefix(), Below: r.Below}
+	if more := r.GetFilter(); more != nil && (filter.GetPrefix() != "" && more.GetPrefix() != "" || filter.Below != nil && more.Below != nil) {
+		return query, outcome.Invalid("filter: give prefix and below either in the request or in its filter, not in both")
 	}
+	proto.Merge(filter, r.GetFilter())
 	var failure *outcome.Failure
+	if query.Filter, failure = readFilter(ctx, filter, query.Ledger); failure != nil {
+		return query, failure
+	}
 	if query.Limit, failure = pageSize(r.GetPageSize()); failure != nil {
 		return query, failure
 	}
@@ -171,21 +203,22 @@ func (m *Service) read(
 // written. So if one of them is a system account and entries are outstanding, readAccounts waits
 // for those and reads again. The accounts of an answer then always add up.
 func (m *Service) readAccounts(
-	ctx context.Context, consistency ballastv1.Consistency, fn func(*ledger.State) []*ballastv1.Account,
-) (*ballastv1.ReadState, error) {
+	ctx context.Context, consistency ballastv1.Consistency, fn func(*ledger.State) []ledger.Account,
+) ([]*ballastv1.Account, *ballastv1.ReadState, error) {
 	for {
 		var early bool
-		var accounts []*ballastv1.Account
+		var accounts []ledger.Account
 		seen, err := m.read(ctx, consistency, func(s *ledger.State) {
 			accounts = fn(s)
-			early = s.HasDue() && slices.ContainsFunc(accounts, (*ballastv1.Account).GetSystem)
+			early = s.HasDue() && slices.ContainsFunc(accounts, func(a ledger.Account) bool { return a.System })
 		})
 		if err != nil || !early {
-			nameCodesOf(m.cfg.Store, accounts)
-			return seen, err
+			shown := shownAccounts(ctx, accounts...)
+			nameCodesOf(m.cfg.Store, shown)
+			return shown, seen, err
 		}
 		if err := m.awaitWritten(ctx, seen.GetLogTime()); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 }
@@ -204,6 +237,12 @@ func (m *Service) awaitWritten(ctx context.Context, at int64) error {
 // in its result.
 func (m *Service) fresh(ctx context.Context, consistency ballastv1.Consistency) (*ballastv1.ReadState, error) {
 	pace.NoteCall()
+	return m.awaitFresh(ctx, consistency)
+}
+
+// awaitFresh does the same as fresh for a read that is itself long work, and so is no reason for
+// such work to give way.
+func (m *Service) awaitFresh(ctx context.Context, consistency ballastv1.Consistency) (*ballastv1.ReadState, error) {
 	if failure := m.cfg.Gate.Pass(); failure != nil {
 		return nil, m.hinted(failure)
 	}

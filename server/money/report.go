@@ -136,7 +136,10 @@ func (s *Reports) ExportReport(r *ballastv1.ExportReportRequest, stream grpc.Ser
 	}
 	q := sums.Query{
 		Ledger: r.GetLedger(), Period: period, Accounts: r.GetAccounts(), Totals: true,
-		System: r.GetIncludeSystem(), Children: r.GetIncludeChildren(),
+		System: r.GetIncludeSystem(), Children: r.GetIncludeChildren(), Top: int(r.GetTop()),
+	}
+	if q.Top > maxReportAccounts {
+		return outcome.Invalid("top: want at most %d, found %d", maxReportAccounts, q.Top)
 	}
 	if !r.GetByDay() {
 		q.Period.Zone = nil
@@ -187,6 +190,7 @@ func (s *Reports) ExportBalances(
 type reportRequest interface {
 	GetLeastIndex() uint64
 	GetFromLeader() bool
+	GetFilter() *ballastv1.AccountFilter
 }
 
 // reportPieces makes the messages of a stream.
@@ -200,7 +204,11 @@ type reportPieces[T any] struct {
 
 func streamReport[T any](s *Reports, stream grpc.ServerStreamingServer[T], r reportRequest, q sums.Query, pieces reportPieces[T]) error {
 	ctx, b, places := stream.Context(), s.books, s.ledgers
-	if failure := checkNamed(q.Accounts); failure != nil {
+	failure := checkNamed(q.Accounts)
+	if failure == nil {
+		q.Filter, failure = readFilter(ctx, r.GetFilter(), q.Ledger)
+	}
+	if failure != nil {
 		return failure
 	}
 	if failure := b.begin(ctx, r.GetFromLeader(), q.Ledger, r.GetLeastIndex()); failure != nil {

@@ -246,6 +246,9 @@ func invalidOperation(i int, p *ballastv1.Operation, err error) *outcome.Failure
 // found describes the value of a field of an operation or of its kind.
 func found(m protoreflect.Message, name string) string {
 	if fd := m.Descriptor().Fields().ByName(protoreflect.Name(name)); fd != nil {
+		if fd.IsMap() || fd.IsList() {
+			return "" // the problem says which element is wrong
+		}
 		if text := m.Get(fd).String(); fd.Kind() == protoreflect.StringKind && len(text) > format.MaxIDLen {
 			return fmt.Sprintf(", found %d bytes (%q): send a hash of it, such as SHA-256 with its 64 "+
 				"hexadecimal digits", len(text), outcome.Clip(text))

@@ -29,6 +29,10 @@ func (s *Reports) ExportRevenue(
 	if failure := checkNamed(r.GetAccounts()); failure != nil {
 		return failure
 	}
+	filter, failure := readFilter(ctx, r.GetFilter(), r.GetLedger())
+	if failure != nil {
+		return failure
+	}
 	if failure := b.begin(ctx, r.GetFromLeader(), r.GetLedger(), r.GetLeastIndex()); failure != nil {
 		return failure
 	}
@@ -37,7 +41,7 @@ func (s *Reports) ExportRevenue(
 		return failure
 	}
 	defer d.end()
-	q := sums.Query{Ledger: r.GetLedger(), Period: period, Accounts: r.GetAccounts(), Preserve: b.cfg.Preserve}
+	q := sums.Query{Ledger: r.GetLedger(), Period: period, Accounts: r.GetAccounts(), Filter: filter, Preserve: b.cfg.Preserve}
 	report, err := whenWritten(ctx, b, func() (*sums.RevenueReport, error) { return s.store.OpenRevenue(q) })
 	if err != nil {
 		return b.failure(ctx, reportFailure(ctx, err))

@@ -17,6 +17,9 @@ var byCharger = &format.Facts{ByCharger: true}
 // checkScope denies an operation that is outside the caller's scope. A hold may be made between
 // this check and the operation, so the state decides whether it is reserved.
 func (a *admission) checkScope(i int, op *format.Operation) *outcome.Failure {
+	if op.HasLabelCondition() && !a.scope.ReadsLabels() {
+		return outcome.NotDone(codes.PermissionDenied, fmt.Sprintf("operations[%d].if_labels: %s", i, access.LabelsDenial))
+	}
 	if !a.scope.Allows(op, a.books) {
 		return outcome.NotDone(codes.PermissionDenied, fmt.Sprintf("operations[%d]: %s", i, a.scope.Denial()))
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/fair"
+	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
@@ -131,6 +132,9 @@ type Service struct {
 	naming *fair.Pool
 	// pageReads bounds the statements, past balances and searches that read history at a time.
 	pageReads *fair.Pool
+	// searches gives listings their turns, and guards searching.
+	searches  *fair.Pool
+	searching pace.Slices
 }
 
 // New returns the money service. It has no goroutines between calls.
@@ -146,6 +150,7 @@ func New(cfg Config) *Service {
 	cfg.Store = limitedStore{Store: cfg.Store, places: newReadPlaces()}
 	return &Service{
 		cfg: cfg, watches: newPlaces(cfg.Watches), watchReads: newTurns(), naming: newTurns(), pageReads: newReadPlaces(),
+		searches: newTurns(),
 	}
 }
 

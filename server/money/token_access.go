@@ -179,8 +179,10 @@ func (c *ledgerCheck) endOperation() {
 
 func (c *ledgerCheck) value(fd protoreflect.FieldDescriptor, v protoreflect.Value) error {
 	switch f := opinfo.OfField(fd); {
-	case f.Class() == opinfo.Unclassified, fd.IsMap():
+	case f.Class() == opinfo.Unclassified, fd.IsMap() && (f != opinfo.Plain || fd.MapValue().Message() != nil):
 		return c.deny("%s cannot be checked", fd.Name())
+	case fd.IsMap():
+		return nil
 	case fd.Message() != nil:
 		return c.message(v.Message())
 	case f.IsName():
