@@ -37,6 +37,9 @@ type exportChunk[T any] struct {
 func (c *Client) ExportAccounts(
 	ctx context.Context, endpoint string, request *ballastv1.ExportAccountsRequest,
 ) (*Books[*ballastv1.Account], error) {
+	if err := c.checkVersionOfRead(ctx, request); err != nil {
+		return nil, err
+	}
 	in, err := receiveFrom(ctx, c, endpoint, func(ctx context.Context, l *link) (func() (*ballastv1.ExportAccountsResponse, error), error) {
 		stream, err := l.books.ExportAccounts(ctx, request)
 		if err != nil {

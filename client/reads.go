@@ -105,6 +105,28 @@ type Filter struct {
 	// Below selects open accounts without a parent that have less than this available, in minor
 	// units. It needs Ledger, and cluster version 4.
 	Below *int64
+	// Match selects by labels, status and expiring credit, as exports and reports do. It needs
+	// cluster version 7.
+	Match *ballastv1.AccountFilter
+}
+
+func (f Filter) request(r *readConfig) *ballastv1.ListAccountsRequest {
+	return &ballastv1.ListAccountsRequest{
+		Prefix: f.Prefix, Ledger: f.Ledger, IncludeSystem: f.System, Below: f.Below, Filter: f.Match,
+		PageSize: r.pageSize, Consistency: r.consistency,
+	}
+}
+
+// CountAccounts returns how many accounts a filter selects. It needs cluster version 7.
+func (c *Client) CountAccounts(ctx context.Context, filter Filter, options ...ReadOption) (uint64, error) {
+	r := newRead(options)
+	request, answer := filter.request(r), &ballastv1.ListAccountsResponse{}
+	request.PageSize, request.Count = 1, new(true)
+	if err := c.Read(ctx, ballastv1.MoneyService_ListAccounts_FullMethodName, request, answer); err != nil {
+		return 0, err
+	}
+	r.state(answer.GetState())
+	return answer.GetTotal(), nil
 }
 
 // ListAccounts lists accounts in order of id. Each page is consistent in itself, but later pages
@@ -113,10 +135,7 @@ type Filter struct {
 func (c *Client) ListAccounts(ctx context.Context, filter Filter, options ...ReadOption) iter.Seq2[*ballastv1.Account, error] {
 	r := newRead(options)
 	return listed(func() nextPage[*ballastv1.Account] {
-		request := &ballastv1.ListAccountsRequest{
-			Prefix: filter.Prefix, Ledger: filter.Ledger, IncludeSystem: filter.System, Below: filter.Below,
-			PageSize: r.pageSize, Consistency: r.consistency,
-		}
+		request := filter.request(r)
 		return func() ([]*ballastv1.Account, bool, error) {
 			page := &ballastv1.ListAccountsResponse{}
 			err := c.Read(ctx, ballastv1.MoneyService_ListAccounts_FullMethodName, request, page)

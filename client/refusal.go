@@ -42,6 +42,10 @@ var (
 	ErrNotEmpty = reason(ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY)
 	// ErrVersionMismatch: the account changed after it was read. See WithIfVersion.
 	ErrVersionMismatch = reason(ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH)
+	// ErrLabelMismatch: the account lacks a label that WithIfLabel requires.
+	ErrLabelMismatch = reason(ballastv1.ResultCode_RESULT_CODE_LABEL_MISMATCH)
+	// ErrTooManyLabels: the account would have more than 16 labels.
+	ErrTooManyLabels = reason(ballastv1.ResultCode_RESULT_CODE_TOO_MANY_LABELS)
 	// ErrSameAccount: the account to credit is the one that is debited.
 	ErrSameAccount = reason(ballastv1.ResultCode_RESULT_CODE_SAME_ACCOUNT)
 	// ErrUnknownLedger: no ledger has this name.

@@ -55,7 +55,7 @@ func (r *Report[T]) Close() { r.books.Close() }
 func (c *Client) ExportReport(
 	ctx context.Context, endpoint string, request *ballastv1.ExportReportRequest,
 ) (*Report[*ballastv1.AccountSums], error) {
-	return openReport(ctx, c, endpoint,
+	return openReport(ctx, c, endpoint, request,
 		func(ctx context.Context, l *link, from source) (grpc.ServerStreamingClient[ballastv1.ExportReportResponse], error) {
 			r := proto.CloneOf(request)
 			r.LeastIndex, r.FromLeader = max(r.GetLeastIndex(), from.leastIndex), r.GetFromLeader() || from.mayLead
@@ -71,7 +71,7 @@ func (c *Client) ExportReport(
 func (c *Client) ExportBalances(
 	ctx context.Context, endpoint string, request *ballastv1.ExportBalancesRequest,
 ) (*Report[*ballastv1.AccountBalance], error) {
-	return openReport(ctx, c, endpoint,
+	return openReport(ctx, c, endpoint, request,
 		func(ctx context.Context, l *link, from source) (grpc.ServerStreamingClient[ballastv1.ExportBalancesResponse], error) {
 			r := proto.CloneOf(request)
 			r.LeastIndex, r.FromLeader = max(r.GetLeastIndex(), from.leastIndex), r.GetFromLeader() || from.mayLead
@@ -94,7 +94,7 @@ type Revenue struct {
 // money. It chooses a member and fails like ExportReport. If the member is older than 0.4.0, the
 // error is errors.ErrUnsupported.
 func (c *Client) ExportRevenue(ctx context.Context, endpoint string, request *ballastv1.ExportRevenueRequest) (*Revenue, error) {
-	report, err := openReport(ctx, c, endpoint,
+	report, err := openReport(ctx, c, endpoint, request,
 		func(ctx context.Context, l *link, from source) (grpc.ServerStreamingClient[ballastv1.ExportRevenueResponse], error) {
 			r := proto.CloneOf(request)
 			r.LeastIndex, r.FromLeader = max(r.GetLeastIndex(), from.leastIndex), r.GetFromLeader() || from.mayLead
@@ -155,9 +155,12 @@ type reportPiece[R any] interface {
 
 // openReport returns the report of the first member that sends a head.
 func openReport[R, T any, P reportPiece[R]](
-	ctx context.Context, c *Client, endpoint string,
+	ctx context.Context, c *Client, endpoint string, request proto.Message,
 	call func(context.Context, *link, source) (grpc.ServerStreamingClient[R], error), read func(*Report[T], *R) exportChunk[T],
 ) (*Report[T], error) {
+	if err := c.checkVersionOfRead(ctx, request); err != nil {
+		return nil, err
+	}
 	sources, err := c.sources(ctx, endpoint)
 	for _, from := range sources {
 		var in *incoming[R]

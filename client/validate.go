@@ -155,7 +155,7 @@ func validate(op *ballastv1.Operation) error {
 			return err
 		}
 	}
-	if err := checkCodeName(op); err != nil {
+	if err := first(checkCodeName(op), checkLabelCondition(op)); err != nil {
 		return err
 	}
 	if op.GetIfVersion() != 0 && (op.GetCreateLedger() != nil || op.GetCreateAccount() != nil) {
@@ -174,7 +174,9 @@ func validate(op *ballastv1.Operation) error {
 		if k := kind.CreateAccount; op.GetReference() == limits.StandbyReference && isStandbyAccount(k) {
 			return checkLedger("create_account.ledger", k.GetLedger())
 		}
-		return validateCreateAccount(kind.CreateAccount)
+		return first(validateCreateAccount(kind.CreateAccount), checkLabels("create_account.labels", kind.CreateAccount.GetLabels(), nil))
+	case *ballastv1.Operation_SetLabels:
+		return validateSetLabels(op)
 	case *ballastv1.Operation_SetLimits:
 		return validateSetLimits(kind.SetLimits)
 	case *ballastv1.Operation_SetFrozen:
