@@ -83,6 +83,10 @@ func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAc
 		opened := len(u.accounts)
 		used := u.evaluate(&ops[i], &named[i], &results[i])
 		if s.anyDue(u.accounts[opened:]) {
+			if s.preview != nil {
+				s.preview.due = true
+				return
+			}
 			s.catchUpTouched(u, ops, named, out)
 			u = s.newUnit()
 			i = -1 // start again

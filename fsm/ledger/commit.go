@@ -23,6 +23,10 @@ func (s *State) commit(u *unit, out *Output) {
 	}
 	u.committed = true
 	u.finish()
+	if s.preview != nil {
+		s.preview.note(u)
+		return
+	}
 
 	s.commitLedgers(u)
 	for _, t := range u.accounts {

@@ -59,6 +59,7 @@ type State struct {
 	unit       unit
 	repayments []repayment // empty between calls
 	noFastPath bool        // skips applyFast, so that tests can compare both paths
+	preview    *Preview    // set in the private copy that makes one
 }
 
 // ErrState is wrapped by the errors of Rebuild. It means that the pages do not hold a ledger state

@@ -255,6 +255,10 @@ func (u *unit) leasedAmount(p *policyDraft) int64 {
 // only finish may call it, when nothing can refuse the unit any more.
 func (u *unit) makeTopUp(p *policyDraft, amount int64) {
 	t, now := p.owner, u.now()
+	if preview := u.state.preview; preview != nil {
+		preview.noteTopUp(t, amount)
+		return
+	}
 	p.count(amount)
 	p.made++
 	slot, rec := u.state.topUps.next(u.state.index)

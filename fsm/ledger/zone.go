@@ -94,17 +94,26 @@ func (s *State) learnZones(facts *Facts) {
 		if !z.Valid() || s.HasZone(z) || !known && len(t.zones) == maxZones {
 			continue
 		}
-		var rec []byte
-		if known {
-			rec = t.table.Begin(uint64(slot))
-		} else {
-			_, rec = t.table.Append(s.index)
+		if !known {
 			slot, t.zones = uint32(len(t.zones)), append(t.zones, nil)
 		}
-		encodeZone(rec, z)
-		t.table.End(uint64(slot), s.index)
-		t.zones[slot], t.byName[z.Name] = decodeZone(rec), slot
+		t.zones[slot], t.byName[z.Name] = &Zone{Name: z.Name, Shifts: slices.Clone(z.Shifts)}, slot
+		if s.preview == nil {
+			t.store(slot, s.index)
+		}
 	}
+}
+
+// store writes the record of the zone at slot.
+func (t *zoneTable) store(slot uint32, index uint64) {
+	var rec []byte
+	if uint64(slot) < t.table.Len() {
+		rec = t.table.Begin(uint64(slot))
+	} else {
+		_, rec = t.table.Append(index)
+	}
+	encodeZone(rec, t.zones[slot])
+	t.table.End(uint64(slot), index)
 }
 
 func encodeZone(rec []byte, z *Zone) {

@@ -49,6 +49,8 @@ func Rules() Table {
 		ballastv1.MoneyService_Watch_FullMethodName:          reader,
 		ballastv1.MoneyService_GetPastBalance_FullMethodName: charger,
 
+		ballastv1.PreviewService_Preview_FullMethodName: submit,
+
 		ballastv1.SupportService_GetRefusals_FullMethodName: lookup,
 		ballastv1.SupportService_FindEntries_FullMethodName: console,
 

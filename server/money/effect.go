@@ -15,7 +15,7 @@ import (
 // hasEffect reports whether every answer to a kind of operation is worth a read of its entry.
 func hasEffect(op *ballastv1.Operation) bool {
 	return op.GetSetAllowance() != nil || op.GetRevokeGrant() != nil || op.GetChargeback() != nil || op.GetAddExtra() != nil ||
-		op.GetReverse() != nil || op.GetSetVelocity() != nil || op.GetSetTopUpPolicy() != nil
+		op.GetReverse() != nil || op.GetSetVelocity() != nil || op.GetSetTopUpPolicy() != nil || op.GetSetLabels() != nil
 }
 
 // mayHaveEffect reports whether an answer to any other kind may have one. That is rare, so first
@@ -26,15 +26,25 @@ func mayHaveEffect(r format.Result) bool { return r.HasEffect || r.Replayed && r
 func (m *Service) respond(applied commit.Applied, operations []*ballastv1.Operation) *ballastv1.SubmitResponse {
 	response := submitResponse(applied, operations, m.refuserOf)
 	for i, result := range response.GetResults() {
-		if !hasEffect(operations[i]) && !mayHaveEffect(applied.Results[i]) || result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
-			continue
-		}
-		e, err := m.cfg.Store.NamedEntry(result.GetSequence())
-		if err == nil { // it may have expired, and the operation has taken effect all the same
-			result.Effect = effectOf(&e.Entry)
+		if tellsEffect(operations[i], applied.Results[i]) {
+			result.Effect = m.writtenEffect(result.GetSequence())
 		}
 	}
 	return response
+}
+
+func tellsEffect(op *ballastv1.Operation, r format.Result) bool {
+	return r.Code == format.CodeApplied && (hasEffect(op) || mayHaveEffect(r))
+}
+
+// writtenEffect returns the effect in an entry, or nil. The entry may have expired, and its
+// operation has taken effect all the same.
+func (m *Service) writtenEffect(sequence uint64) *ballastv1.Effect {
+	e, err := m.cfg.Store.NamedEntry(sequence)
+	if err != nil {
+		return nil
+	}
+	return effectOf(&e.Entry)
 }
 
 // effectOf returns what the operation of an entry did, or nil if the entry does not tell.

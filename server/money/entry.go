@@ -27,7 +27,7 @@ func (m *Service) GetEntry(ctx context.Context, r *ballastv1.GetEntryRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	previews, err := m.preview(ctx, r.GetPreview())
+	previews, err := m.previewReversals(ctx, r.GetPreview())
 	if err != nil {
 		return nil, err
 	}
@@ -48,8 +48,8 @@ func (m *Service) visibleEntry(ctx context.Context, sequence uint64) (*fsm.State
 	return &e, nil
 }
 
-// preview works out what a group of reversals would do.
-func (m *Service) preview(ctx context.Context, reversals []*ballastv1.Reverse) (previews []*ballastv1.ReversalPreview, _ error) {
+// previewReversals works out what a group of reversals would do.
+func (m *Service) previewReversals(ctx context.Context, reversals []*ballastv1.Reverse) (previews []*ballastv1.ReversalPreview, _ error) {
 	if len(reversals) > format.MaxGroup {
 		return nil, outcome.Invalid("preview: want at most %d reversals, found %d", format.MaxGroup, len(reversals))
 	}

@@ -59,9 +59,7 @@ func (m *Service) searchHistory(ctx context.Context, encoded []byte, count int) 
 	defer decoders.Put(decoder)
 	ops, err := decoder.Reopen(encoded, count)
 	if err != nil {
-		failure := outcome.NotDone(codes.Internal, "the operations cannot be encoded")
-		failure.Cause = err
-		return nil, 0, failure
+		return nil, 0, notEncoded(err)
 	}
 	if err := m.cfg.Store.Recall(ctx, ops); err != nil {
 		m.cfg.Logger.Warn("history could not be searched for operation ids", "operations", count, "error", err)
@@ -78,6 +76,12 @@ func (m *Service) searchHistory(ctx context.Context, encoded []byte, count int) 
 		}
 	}
 	return searched, count, nil
+}
+
+func notEncoded(err error) *outcome.Failure {
+	failure := outcome.NotDone(codes.Internal, "the operations cannot be encoded")
+	failure.Cause = err
+	return failure
 }
 
 // notSearched returns the failure of a call for which history could not be searched.
@@ -126,9 +130,11 @@ func (m *Service) settle(s *submission) (commit.Applied, *outcome.Failure) {
 	}
 }
 
+func isUndecided(r format.Result) bool { return r.Code == format.CodeNotSearched }
+
 // undecided returns the operations that must be searched for again, encoded, and their positions.
 func undecided(encoded []byte, results []format.Result) (again []byte, places []int) {
-	if !slices.ContainsFunc(results, func(r format.Result) bool { return r.Code == format.CodeNotSearched }) {
+	if !slices.ContainsFunc(results, isUndecided) {
 		return nil, nil
 	}
 	var decoder proposal.Decoder

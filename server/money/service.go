@@ -124,6 +124,7 @@ type Service struct {
 	ballastv1.UnimplementedStatementServiceServer
 	ballastv1.UnimplementedCreditServiceServer
 	ballastv1.UnimplementedAllowanceServiceServer
+	ballastv1.UnimplementedPreviewServiceServer
 	cfg Config
 	// watches bounds the number of watches, watchReads how many read at the same time. Together
 	// they use one core at most.

@@ -35,6 +35,7 @@ var answerScopes = map[protoreflect.Name]answerScope{
 
 	"SubmitResponse":         ofRequest,
 	"SubmitStreamResponse":   ofRequest,
+	"PreviewResponse":        ofRequest,
 	"GetPastBalanceResponse": ofRequest,
 	"GetTopUpPolicyResponse": ofRequest,
 	"GetAllowanceResponse":   ofRequest,

@@ -98,6 +98,7 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 	starting.Register(client, ballastv1.EntryService_ServiceDesc, func() any { return sv.money })
 	starting.Register(client, ballastv1.CreditService_ServiceDesc, func() any { return sv.money })
 	starting.Register(client, ballastv1.AllowanceService_ServiceDesc, func() any { return sv.money })
+	starting.Register(client, ballastv1.PreviewService_ServiceDesc, func() any { return sv.money })
 	starting.Register(client, ballastv1.BooksService_ServiceDesc, func() any { return sv.books })
 	starting.Register(client, ballastv1.ReportService_ServiceDesc, func() any { return sv.reports })
 	starting.Register(client, ballastv1.SpenderService_ServiceDesc, func() any { return sv.reports })

@@ -149,6 +149,7 @@ func (m *Member) Serve(t *testing.T, payments *money.Service, operators *operato
 		ballastv1.RegisterEntryServiceServer(s, payments)
 		ballastv1.RegisterCreditServiceServer(s, payments)
 		ballastv1.RegisterAllowanceServiceServer(s, payments)
+		ballastv1.RegisterPreviewServiceServer(s, payments)
 		books := money.NewBooks(money.BooksConfig{Raft: m.Raft, Store: m.Fsm, Gate: m.Gate, Logger: logger, ClusterID: ClusterID, Member: "a"})
 		ballastv1.RegisterBooksServiceServer(s, books)
 		store := sums.New(sums.Config{Machine: m.Fsm, Dir: m.Dir, Logger: logger})

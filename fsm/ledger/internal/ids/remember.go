@@ -98,6 +98,9 @@ func (u *Unit) rememberRefusals(results []format.Result, exact bool) {
 		leaveOpen(results)
 		return
 	}
+	if u.readOnly {
+		return
+	}
 	explained := false
 	for i := range u.states {
 		isCause := results[i].Code != format.CodeGroupRefused && results[i].Code != format.CodeApplied

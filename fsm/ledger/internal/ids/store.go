@@ -90,6 +90,8 @@ type Store struct {
 	byCall       callIndex   // see refusalindex.go
 
 	unit Unit // reused, so that the usual operation does not allocate
+	// readOnly is set in the copy that ReadOnly returns.
+	readOnly bool
 }
 
 // New returns an empty store with the default settings.
@@ -103,6 +105,16 @@ func New(t *Tables, books Books) *Store {
 	}
 	s.Reset()
 	return s
+}
+
+// ReadOnly returns a copy that answers units as the store would at a later point of the log, and
+// remembers nothing. It shares the pages, and is valid only while they cannot change.
+func (s *Store) ReadOnly(log Log) *Store {
+	c := new(*s)
+	c.unit = Unit{Store: c}
+	c.readOnly = true
+	c.SetLog(log)
+	return c
 }
 
 // SetLog tells the store where the log stands, and moves the horizon along with the id window.

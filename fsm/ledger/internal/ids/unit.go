@@ -67,7 +67,9 @@ func (u *Unit) Content(i int) uint64 { return u.states[i].payload }
 
 // Accept records that all operations took effect.
 func (u *Unit) Accept() {
-	u.end()
+	if u.end(); u.readOnly {
+		return
+	}
 	keep, tail := u.keep(), u.done.Tail()
 	for i := range u.states {
 		u.rememberDone(&u.states[i], u.ops[i].Kind, &u.results[i], keep)
@@ -182,7 +184,7 @@ func (u *Unit) answerKnown(results []format.Result) bool {
 		if failed < 0 {
 			failed = i
 		}
-		if m.hadNoSubject { // this call may have another issued_at than the recorded one
+		if m.hadNoSubject && !u.readOnly { // this call may have another issued_at than the recorded one
 			u.noteUnknownSubject()
 		}
 		toRemember = toRemember || m.keepable

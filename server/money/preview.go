@@ -1,0 +1,106 @@
+package money
+
+import (
+	"context"
+	"slices"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/fsm/proposal"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/commit"
+	"github.com/ballastdb/ballast/server/outcome"
+)
+
+// maxPreviewed is how many operations one call previews. Writes wait for that as long as for the
+// largest group.
+const maxPreviewed = format.MaxGroup
+
+// Preview implements ballastv1.PreviewServiceServer. It checks and encodes operations as submit
+// does, and then reads their results instead of proposing them.
+func (m *Service) Preview(ctx context.Context, r *ballastv1.PreviewRequest) (*ballastv1.PreviewResponse, error) {
+	ctx, cancel := m.withTimeout(ctx, 0)
+	defer cancel()
+	operations := r.GetOperations()
+	if len(operations) > maxPreviewed {
+		return nil, outcome.Invalid("operations: want 1 to %d in a preview, found %d", maxPreviewed, len(operations))
+	}
+	if failure := m.mayWrite(ctx); failure != nil {
+		return nil, failure
+	}
+	a := m.admission(ctx)
+	encoded, failure := encodeRequest(operations, a)
+	if failure != nil {
+		return nil, failure
+	}
+	ops, err := new(proposal.Decoder).Reopen(encoded, len(operations))
+	if err != nil {
+		return nil, notEncoded(err)
+	}
+	caller := []byte(access.CallerName(ctx))
+	for i := range ops {
+		ops[i].Caller = caller
+	}
+	for search := a.search; ; search = true {
+		if search {
+			if err := m.cfg.Store.Recall(ctx, ops); err != nil {
+				return nil, notSearched(ctx, err)
+			}
+		}
+		response, results, err := m.previewWhenWritten(ctx, operations, ops)
+		if err != nil || !slices.ContainsFunc(results, isUndecided) {
+			return answerRead(response, err)
+		}
+	}
+}
+
+// previewWhenWritten previews operations once nothing is due that they could meet.
+func (m *Service) previewWhenWritten(
+	ctx context.Context, operations []*ballastv1.Operation, ops []format.Operation,
+) (response *ballastv1.PreviewResponse, results []format.Result, _ error) {
+	for {
+		seen, err := m.read(ctx, ballastv1.Consistency_CONSISTENCY_LINEARIZABLE, func(s *ledger.State) {
+			if p, ok := s.Preview(ops); ok {
+				response, results = previewProto(p, operations, s.LogTime()), p.Results
+			}
+		})
+		if err != nil {
+			return nil, nil, err
+		}
+		if response != nil {
+			break
+		}
+		if m.cfg.Store.WaitApplied(ctx, seen.GetIndex()+1) != nil {
+			return nil, nil, outcome.Retryable("many grants or holds have just ended, and their entries are still being written: " +
+				"try again in a few seconds")
+		}
+	}
+	for i, result := range results {
+		if result.Replayed && tellsEffect(operations[i], result) {
+			response.Results[i].Effect = m.writtenEffect(result.Sequence)
+		}
+	}
+	return response, results, nil
+}
+
+// previewProto converts a preview, apart from the effects of operations that took effect earlier.
+func previewProto(p *ledger.Preview, operations []*ballastv1.Operation, now int64) *ballastv1.PreviewResponse {
+	results := submitResponse(commit.Applied{Results: p.Results, LogTime: now}, operations, p.RefuserOf).GetResults()
+	for i, result := range p.Results {
+		if result.Code != format.CodeApplied || result.Replayed {
+			continue
+		}
+		results[i].Sequence = 0 // another operation may get that number
+		if tellsEffect(operations[i], result) {
+			results[i].Effect = effectOf(&p.Entries[i])
+		}
+	}
+	response := &ballastv1.PreviewResponse{Results: results, LogTime: now}
+	for _, t := range p.TopUps {
+		response.TopUps = append(response.TopUps, &ballastv1.PreviewedTopUp{
+			Operation: uint32(t.Operation), Account: t.Account, Ledger: t.Ledger, Scale: uint32(t.Scale), Amount: t.Amount,
+		})
+	}
+	return response
+}
