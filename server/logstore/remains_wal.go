@@ -56,6 +56,12 @@ func decodeList(data []byte, list *types.PersistentState) error {
 	return decoder.Decode(list)
 }
 
+// segmentNamed returns what a file's name says about a segment, or false if it names none.
+func segmentNamed(name string) (info types.SegmentInfo, ok bool) {
+	_, err := fmt.Sscanf(name, "%020d-%016x.wal", &info.BaseIndex, &info.ID)
+	return info, err == nil && name == segment.FileName(info)
+}
+
 // findSegments returns the segments in a directory, in the order in which they were made. It goes
 // by the files' names, because the list of segments has no checksum.
 func findSegments(fsys vfs.FS, dir string, list types.PersistentState) ([]types.SegmentInfo, error) {
@@ -65,8 +71,7 @@ func findSegments(fsys vfs.FS, dir string, list types.PersistentState) ([]types.
 	}
 	var found []types.SegmentInfo
 	for _, name := range names {
-		var info types.SegmentInfo
-		if _, err := fmt.Sscanf(name, "%020d-%016x.wal", &info.BaseIndex, &info.ID); err == nil && name == segment.FileName(info) {
+		if info, isSegment := segmentNamed(name); isSegment {
 			found = append(found, info)
 		}
 	}

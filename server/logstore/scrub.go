@@ -5,11 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -56,7 +54,7 @@ func (sc *Scrub) Next(ctx context.Context) (bytes int, more bool, err error) {
 	}
 	sc.passing = false
 	damage := s.damage.Load()
-	if failed := s.rewrite(ctx); failed != nil {
+	if failed := s.repair(ctx); failed != nil {
 		return bytes, false, fmt.Errorf("%w; the log is not repaired yet: %s", damage, failed.Error())
 	}
 	s.logger.Warn("the raft log was damaged, and has been written anew", "damage", damage, "first", s.first.Load())
@@ -139,54 +137,18 @@ func (s *Store) compareWords() error {
 	return nil
 }
 
-// rewrite replaces the files by new ones, with the term and the vote from memory and the entries
-// after the last damaged one. If the snapshot does not cover that one, it asks for a newer snapshot
-// and fails. Writes wait only while the newest entries are copied and the files are exchanged.
-func (s *Store) rewrite(ctx context.Context) (err error) {
+// repair rewrites the log from the entry after the last damaged one. If the snapshot does not cover
+// that one, it asks for a newer snapshot and fails.
+func (s *Store) repair(ctx context.Context) error {
 	h := s.hooks.Load()
 	snapshot, _ := h.Snapshot()
-	s.appends.Lock()
-	cuts := s.cuts
-	s.appends.Unlock()
-	from := s.intactBefore(snapshot)
-	defer s.Pin(from, time.Now().Add(time.Hour)).Release()
 	if err := s.Verify(snapshot + 1); err != nil {
 		if h.Damaged != nil {
 			h.Damaged()
 		}
 		return fmt.Errorf("it needs a newer snapshot first, because %w", err)
 	}
-	if err := finishReplacing(s.path); err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, removeTemp(s.path)) }()
-	target, err := openBackend(s.kind, s.path+tempSuffix, s.logger)
-	if err != nil {
-		return err
-	}
-	next := from
-	copyRest := func() error {
-		return storeEntries(target, func(yield func(*raft.Log, error) bool) {
-			for log, err := range s.entries(next, s.last.Load()) {
-				next++
-				if !yield(log, errors.Join(err, ctx.Err())) {
-					return
-				}
-			}
-		}, s.logger)
-	}
-	if err := errors.Join(copyRest(), settle(s.path+tempSuffix)); err != nil {
-		return errors.Join(err, target.Close())
-	}
-	s.appends.Lock()
-	defer s.appends.Unlock()
-	if s.cuts != cuts || s.first.Load() > from {
-		return errors.Join(errors.New("entries were deleted while they were copied"), target.Close())
-	}
-	if err := copyRest(); err != nil {
-		return errors.Join(err, target.Close())
-	}
-	return s.exchange(target, from)
+	return s.rewrite(ctx, func() uint64 { return s.intactBefore(snapshot) })
 }
 
 // intactBefore returns the lowest index from which all entries up to a snapshot's can be read,
@@ -206,61 +168,6 @@ func (s *Store) intactBefore(snapshot uint64) uint64 {
 
 // entryFrame is about what a store adds to an entry's data.
 const entryFrame = 256
-
-// exchange completes target, which has all entries from an index on, and continues with its files.
-// The caller holds appends.
-func (s *Store) exchange(target backend, from uint64) error {
-	var abandoned error // before the commit, the old files stay in use
-	closeTarget := target.Close
-	err := s.write("exchange the files", func() error {
-		promises := s.rememberedWords()
-		maps.DeleteFunc(promises, func(key string, _ []byte) bool { return key != TermKey && key != voteKey && key != cutKey })
-		abandoned, closeTarget = errors.Join(storeWords(target, promises), target.Close()), func() error { return nil }
-		if abandoned != nil {
-			return nil
-		}
-		abandoned = commitReplacement(s.path)
-		if abandoned != nil && !exists(s.path+newSuffix) {
-			return nil
-		}
-		s.files.Lock()
-		defer s.files.Unlock()
-		s.promised = promises
-		if err := errors.Join(abandoned, s.reopen(from)); err != nil {
-			return errors.New(err.Error()) // it must not be tried again, even if the disk was full
-		}
-		return nil
-	})
-	if err = errors.Join(err, abandoned, closeTarget()); err != nil {
-		return err
-	}
-	s.keeping.Lock()
-	s.retainer.weights.dropBelow(from)
-	s.keeping.Unlock()
-	s.damage.Store(nil)
-	return nil
-}
-
-// reopen closes the old files and opens their replacement. The caller holds all locks but keeping.
-func (s *Store) reopen(from uint64) error {
-	if err := errors.Join(s.backend.Close(), finishReplacing(s.path)); err != nil {
-		return err
-	}
-	files, err := openBackend(s.kind, s.path, s.logger)
-	if err != nil {
-		return err
-	}
-	s.backend = files
-	s.wiped = 0
-	s.noted = 0
-	s.closed = 0
-	if from > s.last.Load() {
-		s.setBounds(0, 0)
-	} else {
-		s.first.Store(from)
-	}
-	return nil
-}
 
 // dropCache makes the scrub read a wal from the disk, and not from the kernel's cache, if the
 // log is idle. In a busy log, appends drop the cache themselves, and would have to wait for the

@@ -85,6 +85,9 @@ type Store struct {
 	// cuts counts the deletes that included the last entry.
 	cuts uint64
 
+	// rewriting is held by a rewrite. Lock it before all others.
+	rewriting wait.Mutex
+
 	// keeping guards retainer and weighed. Lock it after all others.
 	keeping  sync.Mutex
 	retainer retainer
