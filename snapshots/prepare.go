@@ -48,7 +48,24 @@ func (s *RaftStore) Prepare(index, term uint64, clusterVersion uint32, ended fun
 	} else if at, its := s.Store.At(); at == index && its == term && index > 0 && guard.On(guardShouldSnapshot) {
 		return p, nil
 	}
-	w, err := s.Store.Begin(index, term, clusterVersion)
+	return s.prepare(p, clusterVersion, ended)
+}
+
+// PrepareWhole does the same as Prepare, but always writes all pages. Once the snapshot is
+// published, and readers of older ones have ended, no pack has an older version of any page.
+func (s *RaftStore) PrepareWhole(index, term uint64, clusterVersion uint32, ended func() error) (*Prepared, error) {
+	p, err := s.prepare(&Prepared{store: s, index: index, term: term}, clusterVersion, ended)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.writer.writeWhole(); err != nil {
+		return nil, errors.Join(err, p.Drop())
+	}
+	return p, nil
+}
+
+func (s *RaftStore) prepare(p *Prepared, clusterVersion uint32, ended func() error) (*Prepared, error) {
+	w, err := s.Store.Begin(p.index, p.term, clusterVersion)
 	if err != nil {
 		return nil, err
 	}

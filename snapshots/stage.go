@@ -216,6 +216,14 @@ func (s *RaftStore) dropOlderArea(index uint64) (err error) {
 	return a.discard()
 }
 
+// Receiving reports whether pages of another member's snapshot are being staged, or wait in the
+// staging area. Such a snapshot may build on packs that the newest one does not use.
+func (s *RaftStore) Receiving() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.staging || s.staged != nil || s.area != nil
+}
+
 // claim returns the staged snapshot to the holder of its token.
 func (s *RaftStore) claim(token []byte, index, term, configuration uint64) (*install, error) {
 	s.mu.Lock()

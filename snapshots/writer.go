@@ -37,6 +37,17 @@ func (s *Store) Begin(index, term uint64, clusterVersion uint32) (*Writer, error
 	return s.begin(index, term, formatAt(clusterVersion), &s.writing)
 }
 
+// writeWhole makes a writer that has no page yet reuse nothing of the newest snapshot. So all older
+// packs are removed, with the replaced versions of pages that they contain.
+func (w *Writer) writeWhole() error {
+	base := w.base
+	if base == nil {
+		return nil
+	}
+	w.base, w.manifest.packs, w.place = nil, nil, 0
+	return base.Close()
+}
+
 // beginStaged starts a snapshot that is prepared while others are taken, for as long as that takes.
 // Call Prepare, and Commit when it is to be published. Until then, it keeps the packs that it
 // builds on. Only one can be staged at a time; otherwise it fails with ErrBusy.

@@ -15,5 +15,6 @@ func (mo *monitoring) conditions() []conditions.Condition {
 		mo.parts.census.Conditions(),
 		mo.parts.checker.Conditions(),
 		mo.leadership.preference.Conditions(),
+		mo.snapshotting.eraser.Conditions(),
 	)
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/status"
@@ -38,6 +39,7 @@ type snapshotting struct {
 	staging      *diskpolicy.Staging
 	latencyRatio *pace.LatencyRatio // how much bulk work slows down callers
 	offers       *diskpolicy.Offers
+	eraser       *diskpolicy.Eraser
 }
 
 // paceSnapshots slows this member's own snapshots down for callers. Waits are short because of the
@@ -90,6 +92,27 @@ func (sn *snapshotting) startMarking() error {
 		Logger:  sn.Logger.Named("marks"),
 	})
 	sn.spawn("end committing marks", sn.cadence.Run)
+	return nil
+}
+
+// startErasing removes the erased values of labels from this member's files.
+func (sn *snapshotting) startErasing() error {
+	sn.eraser = &diskpolicy.Eraser{
+		Newest: func() (erasure, applied uint64) {
+			sn.machine.ReadIndexed(func(s *ledger.State, index uint64) { erasure, applied = s.NewestErasure(), index })
+			return erasure, applied
+		},
+		Retention:    func() time.Duration { return sn.machine.Upkeep().LogRetentionTime },
+		TakeSnapshot: sn.snapshotter.TakeWhole,
+		PurgeLog: func(ctx context.Context, through uint64) error {
+			if err := sn.room.RoomForSnapshot(sn.log.Status().Bytes); err != nil {
+				return err
+			}
+			return sn.log.Purge(ctx, through)
+		},
+		Notes: sn.dir, Logger: sn.Logger.Named("eraser"),
+	}
+	sn.spawn("end removing erased values", sn.eraser.Run)
 	return nil
 }
 

@@ -96,6 +96,7 @@ func (n *node) build(ctx context.Context) error {
 		n.services.makeServices,
 		n.services.startReports,
 		n.snapshotting.startTakingNewer,
+		n.snapshotting.startErasing,
 		n.startChecking,
 		n.leadership.startRoom,
 		n.services.serveMembers,

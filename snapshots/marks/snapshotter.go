@@ -59,6 +59,8 @@ type Snapshotter struct {
 	// saved is Mark.Changed of the newest mark that was published, and damaged is the damaged
 	// snapshot's index at the last check. Only Run uses them.
 	saved, damaged uint64
+	// wholes has the requests of TakeWhole.
+	wholes chan chan error
 
 	mu     sync.Mutex
 	status Status
@@ -73,7 +75,7 @@ func NewSnapshotter(cfg SnapshotterConfig) *Snapshotter {
 	if cfg.Clock == nil {
 		cfg.Clock = time.Now
 	}
-	return &Snapshotter{cfg: cfg, changed: make(chan struct{})}
+	return &Snapshotter{cfg: cfg, changed: make(chan struct{}), wholes: make(chan chan error)}
 }
 
 // Run takes snapshots until ctx ends. It then gives up the one that is being written.
@@ -83,7 +85,13 @@ func (s *Snapshotter) Run(ctx context.Context) {
 	for {
 		select {
 		case m := <-s.cfg.Machine.Marks():
-			s.take(ctx, m)
+			_ = s.take(ctx, m, false) // the next mark makes up for a failure
+		case result := <-s.wholes:
+			m, err := s.cfg.Machine.PinExact()
+			if err == nil {
+				err = s.take(ctx, m, true)
+			}
+			result <- err
 		case <-check.C:
 			check.Reset(s.replaceDamaged(ctx))
 		case <-ctx.Done():
@@ -111,8 +119,28 @@ func (s *Snapshotter) replaceDamaged(ctx context.Context) time.Duration {
 	if err != nil { // a mark or an install is under way, and replaces the snapshot
 		return damageCheck
 	}
-	s.take(ctx, m)
+	_ = s.take(ctx, m, false) // the next call tries again
 	return damageRetry
+}
+
+// TakeWhole takes a snapshot of the present state without a mark, and writes all of its pages anew:
+// see snapshots.RaftStore.PrepareWhole. It fails if a mark or an install gets in its way.
+func (s *Snapshotter) TakeWhole(ctx context.Context) error {
+	result := make(chan error, 1)
+	select {
+	case s.wholes <- result:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	select {
+	case err := <-result:
+		if err == nil && s.cfg.Store.Receiving() {
+			return errors.New("this member is receiving another member's snapshot")
+		}
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // Status returns the current status.
@@ -152,26 +180,31 @@ func (s *Snapshotter) Taken(ctx context.Context, index uint64) (uint64, error) {
 	}
 }
 
-// take handles one mark.
-func (s *Snapshotter) take(ctx context.Context, m *fsm.Mark) {
+// take handles one mark, and logs how that went.
+func (s *Snapshotter) take(ctx context.Context, m *fsm.Mark, whole bool) error {
 	s.mu.Lock()
 	s.status.Writing, s.status.OfPages = m.Index(), m.Pages()
 	s.pages.Store(0)
 	s.mu.Unlock()
 	began := s.cfg.Clock()
-	written, err := s.publish(ctx, m)
+	written, err := s.publish(ctx, m, whole)
 	s.note(m, written, s.cfg.Clock().Sub(began), err)
 	m.Release()
 	s.mu.Lock() // waiting callers now see the result and that the mark is released
 	defer s.mu.Unlock()
 	close(s.changed)
 	s.changed = make(chan struct{})
+	return err
 }
 
 // publish writes the snapshot and makes raft publish it.
-func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark) (written uint64, err error) {
+func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark, whole bool) (written uint64, err error) {
+	prepare, pages := s.cfg.Store.Prepare, min(m.Changed()-s.saved, m.Pages()) // with those of marks that were skipped or failed
+	if whole {
+		prepare, pages = s.cfg.Store.PrepareWhole, m.Pages()
+	}
 	if s.cfg.Room != nil {
-		if err := s.cfg.Room(s.estimate(m)); err != nil {
+		if err := s.cfg.Room(estimate(m, pages)); err != nil {
 			return 0, err
 		}
 	}
@@ -180,7 +213,7 @@ func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark) (written uint64,
 		work.Rest()
 		return errors.Join(ctx.Err(), m.Err())
 	}
-	p, err := s.cfg.Store.Prepare(m.Index(), m.Term(), m.ClusterVersion(), ended)
+	p, err := prepare(m.Index(), m.Term(), m.ClusterVersion(), ended)
 	if err != nil {
 		return 0, err
 	}
@@ -199,10 +232,9 @@ func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark) (written uint64,
 	return p.Written(), nil
 }
 
-// estimate returns about how many bytes a snapshot writes. It includes the changes of earlier marks
-// that were skipped or failed.
-func (s *Snapshotter) estimate(m *fsm.Mark) uint64 {
-	bytes := min(m.Changed()-s.saved, m.Pages()) * page.Size
+// estimate returns about how many bytes a snapshot writes for so many pages.
+func estimate(m *fsm.Mark, pages uint64) uint64 {
+	bytes := pages * page.Size
 	if snapshots.Compresses(m.ClusterVersion()) {
 		return bytes / compression
 	}
