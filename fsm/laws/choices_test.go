@@ -46,6 +46,7 @@ var choices = []choice{
 	{format.KindLeaseTopUp, "lease top-up", 2, (*generator).lease},
 	{format.KindSettleTopUp, "settle top-up", 6, (*generator).settle},
 	{format.KindCloseAccount, "close account", 1, (*generator).closeAccount},
+	{format.KindSetLabels, "set labels", 1, (*generator).relabel},
 	{format.KindCreateAccount, "create account", 0, nil}, // see generator.open
 	{format.KindCreateLedger, "create ledger", 0, nil},
 }
@@ -67,6 +68,9 @@ func (g *generator) action(kind format.Kind) action {
 	if g.pair.second == nil && g.oneIn(6) { // two runs have different versions
 		a.IfVersion = pick[uint64](g, 1, 1, 1, 2)
 		a.Optimistic = g.oneIn(2)
+	}
+	if g.pair.second == nil && g.follows(format.Version7) && g.oneIn(12) {
+		a.IfLabels = g.labels()
 	}
 	if g.oneIn(10) {
 		a.Code = 7
@@ -118,6 +122,9 @@ func (g *generator) level(a *action) []byte {
 
 func (g *generator) rootAccount(id string) format.Operation {
 	op := format.Operation{Kind: format.KindCreateAccount, Credit: []byte(id), Ledger: []byte("usd"), Terms: &format.Terms{}}
+	if g.follows(format.Version7) && g.oneIn(2) {
+		op.Terms.Labels = g.labels()
+	}
 	if op.HasFloor = g.oneIn(2); op.HasFloor {
 		op.Floor = -pick[int64](g, 10, 50, 50, 300)
 	}
@@ -306,8 +313,8 @@ func (g *generator) allowance(a *action) bool {
 	return true
 }
 
-// mergeAllowance makes an operation keep some terms. It puts the present ones in their places,
-// where the judge reads them.
+// mergeAllowance makes an operation keep some terms. It puts the present ones in their places, where
+// the judge reads them.
 func (g *generator) mergeAllowance(a *action, was *ledger.Allowance) {
 	t := a.Terms.Allowance
 	a.Terms.KeepOff = g.oneIn(3)
@@ -328,6 +335,20 @@ func (g *generator) mergeAllowance(a *action, was *ledger.Allowance) {
 			kept.fill()
 		}
 	}
+}
+
+func (g *generator) labels() format.Labels {
+	return format.NewLabels(map[string]string{"plan": pick(g, "pro", "pro", "free")})
+}
+
+func (g *generator) relabel(a *action) bool {
+	a.Credit = g.level(a)
+	if g.oneIn(4) {
+		a.Terms.RemovedLabels = g.labels().Keys()
+	} else {
+		a.Terms.Labels = g.labels()
+	}
+	return g.follows(format.Version7)
 }
 
 func (g *generator) limits(a *action) bool {

@@ -84,7 +84,7 @@ func (c *coverage) gaps() (gaps []string) {
 }
 
 // ofEveryKind has the options that work alike for all kinds, so that one use is enough.
-var ofEveryKind = []string{"Linked", "EventTime", "Code", "Reference", "Optimistic"}
+var ofEveryKind = []string{"Linked", "EventTime", "Code", "Reference", "Optimistic", "IfLabels"}
 
 // optionsSet returns the names of the options that an operation sets. An option with named values
 // is also listed with its value.

@@ -32,6 +32,7 @@ func (r *Reading) Aspects() map[string]any {
 		"floor": r.Floor, "ceiling": [2]any{r.HasCeiling, r.Ceiling}, "debt limit": r.DebtLimit,
 		"freeze": [2]bool{r.Frozen, r.FrozenCredits}, "threshold": [2]any{r.LowBalance, r.LowIgnoresHolds},
 		"rolling caps": rolling, "calendar caps": calendar, "allowance": r.Allowances, "policy": policy, "top-up": topUp,
+		"labels": string(r.Labels),
 	}
 }
 
@@ -50,6 +51,8 @@ func named(op *format.Operation) map[string]bool {
 		return map[string]bool{"rolling caps": true, "calendar caps": true}
 	case format.KindSetAllowance:
 		return map[string]bool{"allowance": true, "posted": true, "grants": true}
+	case format.KindSetLabels:
+		return map[string]bool{"labels": true}
 	case format.KindSetTopUp:
 		return map[string]bool{}
 	}
