@@ -210,7 +210,7 @@ func (w *walk) answer(d protoreflect.MessageDescriptor) {
 
 // message looks at a message and at all that it contains, each once.
 func (w *walk) message(d protoreflect.MessageDescriptor, role string, look func(protoreflect.MessageDescriptor)) {
-	if d == nil || slices.Contains(w.seen, role+string(d.FullName())) {
+	if d == nil || d.IsMapEntry() || slices.Contains(w.seen, role+string(d.FullName())) {
 		return
 	}
 	w.seen = append(w.seen, role+string(d.FullName()))

@@ -67,7 +67,7 @@ func TestStateGrowsWithTheSmallestVoter(t *testing.T) {
 			t.Errorf("%s: %v", step.what, failure)
 		}
 		if failure != nil && (failure.Reason != ballastv1.Reason_REASON_MEMORY_LOW ||
-			!strings.Contains(failure.Message, "grants and allowances") ||
+			!strings.Contains(failure.Message, "grants, allowances and labels") ||
 			!strings.Contains(failure.Message, "memory of b is 400.0 MiB") && step.limit <= small) {
 			t.Errorf("%s: %+v", step.what, failure)
 		}

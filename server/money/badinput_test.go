@@ -37,9 +37,22 @@ var (
 	badCurrency = append([]any{"US", "USDT", "$", "ABC"}, badText...)
 	badOnly     = []any{[]string{""}, []string{"0"}, []string{"7", "No Name"}, strings.Fields("1 2 3 4 5 6 7 8 9")}
 	badAlerts   = []any{[]uint32{101}, []uint32{256 + 50}, []uint32{0, 50}, []uint32{1, 2, 3, 4, 5}}
+	badLabels   = []any{
+		map[string]string{"": "x"}, map[string]string{"Plan": "x"}, map[string]string{"1st": "x"}, map[string]string{"a=b": "x"},
+		map[string]string{strings.Repeat("k", 33): "x"}, map[string]string{"k": ""}, map[string]string{"k": strings.Repeat("é", 101)},
+		map[string]string{"k": "a\nb"}, map[string]string{"k": "a\xffb"}, manyLabels(format.MaxLabels + 1),
+	}
 	// Anything: every value of the field's type is valid.
 	Anything []any
 )
+
+func manyLabels(n int) map[string]string {
+	labels := map[string]string{}
+	for i := range n {
+		labels[fmt.Sprint("k", i)] = "x"
+	}
+	return labels
+}
 
 // optional removes the empty value from bad, because the field may be empty.
 func optional(bad []any) []any {
@@ -137,6 +150,9 @@ var badFields = map[string][]any{
 
 	"SetVelocity.merge": Anything, "SetAllowance.merge": Anything, "SetTopUpPolicy.merge": Anything, "SetAllowance.keep_off": Anything,
 	"SetAllowance.remove": {[]string{"rollover"}}, "SetTopUpPolicy.remove": {[]string{"round_to"}}, // without merge
+
+	"Operation.if_labels": badLabels, "CreateAccount.labels": badLabels, "SetLabels.labels": badLabels, "SetLabels.account": badAccount,
+	"SetLabels.remove": {[]string{""}, []string{"Plan"}, []string{"plan"}, slices.Repeat([]string{"k"}, 17)}, // plan is also set
 }
 
 // goodFields has values that make an operation valid if its fields depend on each other, or if a
@@ -156,6 +172,7 @@ var goodFields = map[string]any{
 	"Chargeback.currency": "EUR", "CreateGrant.only": []string{"7"}, "SetAllowance.only": []string{"7"},
 	"SetVelocity.only": []string{"7"}, "AddExtra.period": "day", "AddExtra.only": []string{"7"}, "RevokeGrant.currency": "",
 	"Chargeback.made_by": "", "SetAllowance.remove": []string{}, "SetTopUpPolicy.remove": []string{}, "SetTopUpPolicy.resume": true,
+	"SetLabels.labels": map[string]string{"plan": "pro"}, "SetLabels.remove": []string{"trial"},
 }
 
 func KeyOf(fd protoreflect.FieldDescriptor) string {
@@ -170,6 +187,8 @@ func fillGood(m protoreflect.Message) {
 		good, ok := goodFields[KeyOf(fd)]
 		switch name := string(fd.Name()); {
 		case ok:
+		case fd.IsMap():
+			continue
 		case fd.IsList() && fd.Message() != nil:
 			fillGood(m.Mutable(fd).List().AppendMutable().Message())
 			continue
@@ -187,8 +206,15 @@ func fillGood(m protoreflect.Message) {
 	}
 }
 
-// SetField gives a field a value, which may be a list.
+// SetField gives a field a value, which may be a list or a map.
 func SetField(m protoreflect.Message, fd protoreflect.FieldDescriptor, value any) {
+	if labels, isMap := value.(map[string]string); isMap {
+		m.Clear(fd)
+		for key, text := range labels {
+			m.Mutable(fd).Map().Set(protoreflect.ValueOfString(key).MapKey(), protoreflect.ValueOfString(text))
+		}
+		return
+	}
 	if !fd.IsList() {
 		m.Set(fd, protoreflect.ValueOf(value))
 		return
@@ -219,7 +245,7 @@ func eachOperation(t *testing.T, do func(kind string, o *ballastv1.Operation)) {
 func refusedRequest(operations ...*ballastv1.Operation) *outcome.Failure {
 	latest := time.Unix(1_800_000_000, 0).Add(time.Hour).UnixNano()
 	_, failure := encodeRequest(operations, &admission{
-		version: format.Version5, since: 1, payment: noPayment, charge: noPayment,
+		version: format.Version7, since: 1, payment: noPayment, charge: noPayment,
 		latest: latest, later: func() int64 {
 			return latest
 		}, next: func(_ []byte, attempt uint32) uint32 { return attempt },
@@ -243,7 +269,7 @@ func EachField(m protoreflect.Message, do func(m protoreflect.Message, fd protor
 			for j := range m.Get(fd).List().Len() {
 				EachField(m.Get(fd).List().Get(j).Message(), do)
 			}
-		case fd.Message() != nil:
+		case fd.Message() != nil && !fd.IsMap():
 			if m.Has(fd) {
 				EachField(m.Get(fd).Message(), do)
 			}

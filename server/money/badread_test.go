@@ -45,6 +45,12 @@ var badReads = map[string][]any{
 	"ListAccountsRequest.include_system": money.Anything, "ListAccountsRequest.below": {int64(5)}, // without a ledger
 	"ListAccountsRequest.page_size": badPageSize, "ListAccountsRequest.page_token": badPageToken,
 	"ListAccountsRequest.consistency": badConsistency,
+	"ListAccountsRequest.count":       money.Anything,
+
+	"AccountFilter.prefix": {strings.Repeat("x", 65)}, "AccountFilter.search": {strings.Repeat("x", 201)},
+	"AccountFilter.labels":         {map[string]string{"Plan": "pro"}, map[string]string{"plan": ""}},
+	"AccountFilter.status":         {protoreflect.EnumNumber(4), protoreflect.EnumNumber(257), protoreflect.EnumNumber(-1)},
+	"AccountFilter.expires_before": {int64(-1)}, "AccountFilter.below": {int64(5)}, // without a ledger
 
 	"GetStatementRequest.account": badLookup, "GetStatementRequest.before_sequence": money.Anything,
 	"GetStatementRequest.after_sequence": money.Anything, "GetStatementRequest.forward": money.Anything,
@@ -91,7 +97,8 @@ var goodReads = []proto.Message{
 	&ballastv1.WatchRequest{Filter: &ballastv1.WatchFilter{}},
 	&ballastv1.GetPastBalanceRequest{Account: "alice", At: &ballastv1.GetPastBalanceRequest_Sequence{Sequence: 2}},
 	&ballastv1.GetTopUpRequest{Id: "x"}, &ballastv1.ListTopUpsRequest{}, &ballastv1.GetTopUpPolicyRequest{Account: "alice"},
-	&ballastv1.ExportAccountsRequest{}, &ballastv1.ExportEntriesRequest{},
+	&ballastv1.ExportAccountsRequest{Filter: &ballastv1.AccountFilter{}}, &ballastv1.ExportEntriesRequest{},
+	&ballastv1.ListAccountsRequest{Filter: &ballastv1.AccountFilter{}},
 }
 
 // ask makes the call for this request and receives one answer.

@@ -167,6 +167,11 @@ func editsOf(message protoreflect.MessageDescriptor, kind protoreflect.FieldDesc
 		if fd.IsList() {
 			edits = append(edits, func(m protoreflect.Message) { double(m.Mutable(fd).List()) })
 		}
+		if fd.IsMap() {
+			for _, labels := range append([]any{map[string]string{"x": "y"}, manyLabels(limits.Labels)}, badLabels...) {
+				edits = append(edits, func(m protoreflect.Message) { SetField(m, fd, labels) })
+			}
+		}
 		for _, value := range edgesOf(fd) {
 			edits = append(edits, func(m protoreflect.Message) {
 				if fd.IsList() {
@@ -179,7 +184,7 @@ func editsOf(message protoreflect.MessageDescriptor, kind protoreflect.FieldDesc
 		if fd != kind {
 			all = append(all, edits)
 		}
-		if fd.Message() == nil {
+		if fd.Message() == nil || fd.IsMap() {
 			continue
 		}
 		for _, inner := range editsOf(fd.Message(), kind) {

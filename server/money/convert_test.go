@@ -25,11 +25,13 @@ func setEach(m proto.Message, check func(field string, with proto.Message)) {
 	fields := m.ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {
 		fd := fields.Get(i)
-		if fd.Message() != nil {
+		if fd.Message() != nil && !fd.IsMap() {
 			continue
 		}
 		with := proto.Clone(m)
-		if fd.IsList() {
+		if fd.IsMap() {
+			SetField(with.ProtoReflect(), fd, map[string]string{"name": "Ann", "plan": "pro"})
+		} else if fd.IsList() {
 			with.ProtoReflect().Mutable(fd).List().Append(valueOf(fd))
 		} else {
 			with.ProtoReflect().Set(fd, valueOf(fd))
@@ -85,6 +87,7 @@ func validKinds() map[protoreflect.Name]any {
 			{Period: "year", Timezone: "Asia/Tokyo", From: "2027-04-01", AlertPercent: 9},
 		}},
 		"add_extra":       &ballastv1.AddExtra{Account: "x", Period: "day", Amount: -1},
+		"set_labels":      &ballastv1.SetLabels{Account: "x", Labels: map[string]string{"x": "y"}},
 		"set_low_balance": &ballastv1.SetLowBalance{Account: "x", Threshold: 1},
 		"transfer_up_to":  &ballastv1.TransferUpTo{DebitAccount: "x", Amount: 1},
 		"bounded_change":  &ballastv1.BoundedChange{Account: "x", Amount: -1},
@@ -120,8 +123,8 @@ func TestOperationConversionIsComplete(t *testing.T) {
 	reader.charge = reader.payment
 	check := func(name string, p *ballastv1.Operation) {
 		t.Helper()
-		if strings.HasPrefix(name, "create_") && strings.HasSuffix(name, ".if_version") {
-			return // there is no version before it is created
+		if strings.HasPrefix(name, "create_") && strings.Contains(name, ".if_") {
+			return // there is neither a version nor a label before it is created
 		}
 		switch name { // fields that are valid without others
 		case "set_top_up_policy.off":
@@ -261,6 +264,7 @@ func TestAnswersAreFilledCompletely(t *testing.T) {
 		fill(reflect.ValueOf(v).Elem())
 	}
 	result.Side = format.SideCredit
+	account.Labels = format.NewLabels(map[string]string{"plan": "pro"})
 	entry.Policy.On, policy.On = false, false // an off that is set
 	entries := &ballastv1.Entry{}             // what only entries of one kind have, of all kinds
 	for entry.Kind = 1; entry.Kind <= format.EntryNewest; entry.Kind++ {
@@ -277,7 +281,8 @@ func TestAnswersAreFilledCompletely(t *testing.T) {
 	answer.Results[0].Effect = effectOf(&entry.Entry)
 	for _, m := range []proto.Message{
 		entries.GetAllowanceAlert(),
-		answer, answer.GetResults()[0], accountProto(&account), ledgerProto(&info), entries, entries.GetHold(), entries.GetLimits(),
+		answer, answer.GetResults()[0], shownAccounts(t.Context(), account)[0], ledgerProto(&info),
+		entries, entries.GetHold(), entries.GetLimits(),
 		entries.GetFreeze(), entries.GetLowBalance(), entries.GetChargeback(), entries.GetGrant().GetValue(),
 		grantProto(&grant), entries.GetGrant(), entries.GetParts()[0], entries.GetAllowance(), entries.GetAlert(), entries.GetAlert().GetCap(),
 		holdProto(&hold), capProto(entry.Caps[0]), entries.GetTopUp(), entries.GetTopUpPolicy(), topUpProto(&topUp), told, told.GetPolicy(),

@@ -81,7 +81,7 @@ func TestSpendersAtAnyDepthInStablePages(t *testing.T) {
 	}
 }
 
-func TestAccountsBelowAnAmountInBoundedPages(t *testing.T) {
+func TestAccountsBelowAnAmountInFullPages(t *testing.T) {
 	m := servertest.New(t, nil)
 	m.RaiseVersion(t, format.Version4)
 	m.Open(t, "a-low", "a-exact", "a-closed", "z-low")
@@ -95,7 +95,7 @@ func TestAccountsBelowAnAmountInBoundedPages(t *testing.T) {
 	m.Submit(t, strings.TrimSpace(strings.Repeat("APPLIED ", len(rich))), rich...)
 
 	var pages []string
-	for q := (&ballastv1.ListAccountsRequest{Ledger: "usd", Below: new(int64(500))}); len(pages) == 0 || q.GetPageToken() != ""; {
+	for q := (&ballastv1.ListAccountsRequest{Ledger: "usd", Below: new(int64(500)), PageSize: 1}); len(pages) == 0 || q.GetPageToken() != ""; {
 		page, err := m.Money.ListAccounts(fakes.Context(t), q)
 		if err != nil {
 			t.Fatal(err)

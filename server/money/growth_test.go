@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
+	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
 
 // While memory is low, exactly those operations are refused that leave something in the state,
@@ -22,7 +23,7 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 			l.Threshold = 5 // 0 takes it away
 		}
 		now := admission{
-			latest: math.MaxInt64, version: format.Version5, since: 1, payment: noPayment, charge: noPayment,
+			latest: math.MaxInt64, version: format.Version7, since: 1, payment: noPayment, charge: noPayment,
 			noGrowth:   func() *outcome.Failure { return low },
 			tookEffect: func([]byte) bool { return false },
 			original: func(uint64, string) (format.Original, *format.Extension, error) {
@@ -42,9 +43,15 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 	})
 	slices.Sort(refused)
 	want := []string{
-		"create_account", "create_grant", "create_ledger", "hold", "set_allowance", "set_low_balance", "set_top_up_policy", "set_velocity",
+		"create_account", "create_grant", "create_ledger", "hold", "set_allowance", "set_labels", "set_low_balance", "set_top_up_policy",
+		"set_velocity",
 	}
 	if !slices.Equal(refused, want) {
 		t.Errorf("refused are %q, want %q", refused, want)
+	}
+	erase := fakes.Op("erase", &ballastv1.SetLabels{Account: "alice", Remove: []string{"name"}})
+	now := admission{latest: math.MaxInt64, version: format.Version7, noGrowth: func() *outcome.Failure { return low }}
+	if _, failure := encodeRequest([]*ballastv1.Operation{erase}, &now); failure != nil {
+		t.Errorf("the removal of a label: %v", failure)
 	}
 }
