@@ -4,7 +4,9 @@ package compat
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -36,6 +38,7 @@ func testRollingUpgrade(t *testing.T, r release) {
 	}
 	u.keepLittleLog()
 	check := u.load(old.ballast())
+	labels := map[string]string{"plan": "pro", "name": "Acme Ltd"}
 
 	one, two, three := u.cluster.Member(1), u.cluster.Member(2), u.cluster.Member(3)
 	u.restart(one, current.ballastd())
@@ -49,12 +52,20 @@ func testRollingUpgrade(t *testing.T, r release) {
 	if before := u.clusterVersion(); before != r.clusterVersion {
 		t.Errorf("the cluster has version %d before it is raised, want %d", before, r.clusterVersion)
 	}
+	if _, err := c.SetLabels(u.ctx(), "bulk", labels, nil); !errors.Is(err, client.ErrInvalid) {
+		t.Errorf("labels before the raise: %v", err)
+	}
 	u.raise()
 	if after := u.clusterVersion(); after != fsm.SupportedVersion {
 		t.Errorf("the cluster has version %d after it is raised, want %d", after, fsm.SupportedVersion)
 	}
+	_, err = c.SetLabels(u.ctx(), "bulk", labels, nil)
+	must(t, err)
 	u.restart(one, current.ballastd()) // it fetches a snapshot in the newest format
-	u.work()
+	u.lead(one)
+	if bulk, err := c.Account(u.ctx(), "bulk"); err != nil || !maps.Equal(bulk.GetLabels(), labels) {
+		t.Errorf("the labels after the upgrade are %v: %v", bulk.GetLabels(), err)
+	}
 
 	check()
 	must(t, u.cluster.WaitEqual(u.ctx()))

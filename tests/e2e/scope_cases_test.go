@@ -69,6 +69,7 @@ var scopeCases = []scopeCase{
 	{writersOnly, "set_velocity", "accounts/{account}/caps", `"account":"ann","caps":[]`, ""},
 	{writersOnly, "add_extra", "accounts/{account}/caps/extra", `"account":"ann","period":"day","amount":"1"`, ""},
 	{writersOnly, "set_low_balance", "accounts/{account}/low-balance", `"account":"ann","threshold":"1"`, ""},
+	{writersOnly, "set_labels", "accounts/{account}/labels", `"account":"ann","labels":{"plan":"pro"}`, ""},
 	{writersOnly, "set_allowance", "accounts/{account}/allowance", `"account":"ann","amount":"1","every":"month"`, ""},
 	{writersOnly, "set_top_up_policy", "accounts/{account}/top-up-policy", `"account":"ann","off":true`, ""},
 }

@@ -65,6 +65,8 @@ func limitedCalls(hold, grant, topUp string) map[protoreflect.FullName]limitedCa
 		"RevenueService.ExportRevenue": {&ballastv1.ExportRevenueRequest{Ledger: "usd", FromLeader: true}, may, not},
 		"SpenderService.ListSpenders":  {&ballastv1.ListSpendersRequest{Account: "in-usd"}, may, not},
 
+		"PreviewService.Preview": {&ballastv1.PreviewRequest{Operations: credit()}, may, not},
+
 		"AllowanceService.ListAllowances": {&ballastv1.ListAllowancesRequest{Account: "in-usd"}, may, not},
 
 		"CodeService.NameCode":   {&ballastv1.NameCodeRequest{Ledger: "usd", Code: 7, Name: "seven"}, may, not},

@@ -134,6 +134,7 @@ var jobs = map[string]job{
 	"CreditService.GetBudget":    {text: `{"account": "mine"}`},
 	"CreditService.ListChildren": {text: `{"account": "org"}`},
 
+	"PreviewService.Preview":          {text: ops},
 	"AllowanceService.ListAllowances": {text: `{"account": "eva"}`},
 	"SpenderService.ListSpenders":     {text: `{"account": "quiet", ` + month + `}`},
 

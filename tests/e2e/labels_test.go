@@ -1,0 +1,261 @@
+package e2e
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/klauspost/compress/s2"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/ballastdb/ballast/internal/tlsauth"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func (b *bank) label(account string, labels map[string]string, remove ...string) {
+	b.t.Helper()
+	_, err := b.client.SetLabels(b.ctx(), account, labels, remove)
+	must(b.t, err)
+}
+
+// Values are removed, replaced, refused and only tested, while one member is down. Afterwards no
+// file of any member has them, and the labels that were kept are whole.
+func TestErasedValuesLeaveAllFiles(t *testing.T) {
+	t.Parallel()
+	for _, store := range []string{"wal", "boltdb"} {
+		t.Run(store, func(t *testing.T) { erasedValuesLeaveAllFiles(t, store) })
+	}
+}
+
+func erasedValuesLeaveAllFiles(t *testing.T, store string) {
+	const removed, replaced, refused, tested, kept = "ann@example.com", "Old Street 1", "bob@example.com", "eve@example.com", "Kept Ltd"
+	b := openBank(t, testcluster.Options{Config: map[string]string{"log_level": "debug", "log_store": store}})
+	b.label("account-0", map[string]string{"email": removed})
+	b.label("account-1", map[string]string{"street": replaced})
+	b.label("account-2", map[string]string{"name": kept})
+	b.takeSnapshots()
+	for _, m := range b.cluster.Members {
+		if files := filesWith(t, m.Dir, removed); !strings.Contains(files, ".pack") || !strings.Contains(files, "raft") {
+			t.Fatalf("before the erasure, the search finds the value only in %q", files)
+		}
+	}
+	down := b.followers()[0]
+	must(t, down.Kill())
+	b.label("account-0", nil, "email")
+	b.label("account-1", map[string]string{"street": "New Street 2"})
+	b.takeSnapshot() // a patch keeps the old page
+	_, unknown := b.client.SetLabels(b.ctx(), "nobody", map[string]string{"email": refused}, nil)
+	_, mismatch := b.client.Credit(b.ctx(), "account-3", 1, client.WithIfLabel("email", tested))
+	if !errors.Is(unknown, client.ErrUnknownAccount) || !errors.Is(mismatch, client.ErrLabelMismatch) {
+		t.Fatalf("%v, and %v", unknown, mismatch)
+	}
+	b.set(&ballastv1.Settings{LogRetentionTime: durationpb.New(time.Second)})
+	awaitErased := func(m *testcluster.Member) {
+		began := time.Now()
+		must(t, testcluster.Until(b.ctx(), "the values are gone from "+m.Name, func(context.Context) error {
+			if files := filesWith(t, m.Dir, removed, replaced, refused, tested); files != "" {
+				return errors.New(files)
+			}
+			return nil
+		}))
+		t.Logf("%s: no file has a value after %.1f s", m.Name, time.Since(began).Seconds())
+	}
+	for _, m := range b.cluster.Members {
+		if m != down {
+			awaitErased(m)
+		}
+	}
+	must(t, down.Start())
+	b.credit(8)
+	awaitErased(down)
+
+	must(t, b.cluster.StopAll(b.ctx()))
+	for _, m := range b.cluster.Members {
+		if files := filesWith(t, m.Dir, removed, replaced, refused, tested); files != "" || filesWith(t, m.Dir, kept) == "" {
+			t.Errorf("%s has erased values in %q, or lacks the one that was kept", m.Name, files)
+		}
+	}
+	must(t, b.cluster.StartAll())
+	b.check()
+	b.wantLabels(map[string]string{"account-1": "street=New Street 2", "account-2": "name=" + kept})
+}
+
+// filesWith names the files below dir that have one of the values, compressed or not.
+func filesWith(t *testing.T, dir string, values ...string) (files string) {
+	t.Helper()
+	must(t, filepath.WalkDir(dir, func(path string, file fs.DirEntry, err error) error {
+		var data []byte
+		if err == nil && file.Type().IsRegular() && !strings.HasPrefix(file.Name(), "reserve") {
+			data, err = os.ReadFile(path)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			files += " " + path + " (it has just been replaced)"
+			return nil
+		}
+		if filepath.Ext(path) == ".pack" {
+			data = append(data, unpacked(data)...)
+		}
+		if slices.ContainsFunc(values, func(value string) bool { return bytes.Contains(data, []byte(value)) }) {
+			files += " " + path
+		}
+		return err
+	}))
+	return files
+}
+
+// unpacked returns all blocks of a pack, also those that no manifest names. It follows
+// docs/internals/snapshots.md, and finds the end of each block by its checksum.
+func unpacked(pack []byte) (pages []byte) {
+	table := crc32.MakeTable(crc32.Castagnoli)
+	for start, end, sum := 24, 28, uint32(0); end < len(pack); {
+		sum = crc32.Update(sum, table, pack[end:end+1])
+		if end++; end < start+7 || sum != binary.LittleEndian.Uint32(pack[start:]) {
+			continue
+		}
+		page, err := s2.Decode(nil, pack[start+6:end])
+		if err != nil {
+			continue
+		}
+		width := max(1, int(binary.LittleEndian.Uint16(pack[start+4:])))
+		for rows, i := len(page)/width, 0; i < rows*width; i++ {
+			pages = append(pages, page[i%width*rows+i/width])
+		}
+		start, end, sum = end, end+4, 0
+	}
+	return pages
+}
+
+// wantLabels compares the labels of all accounts, as each member has them.
+func (b *bank) wantLabels(want map[string]string) {
+	b.t.Helper()
+	b.checkEqual()
+	for _, m := range b.cluster.Members {
+		books, err := b.client.ExportAccounts(b.ctx(), m.ClientAddress, &ballastv1.ExportAccountsRequest{FromLeader: true})
+		must(b.t, err)
+		got := map[string]string{}
+		for a, err := range books.Rows() {
+			must(b.t, err)
+			for _, key := range slices.Sorted(maps.Keys(a.GetLabels())) {
+				got[a.GetId()] = strings.TrimSpace(got[a.GetId()] + " " + key + "=" + a.GetLabels()[key])
+			}
+		}
+		if !maps.Equal(got, want) {
+			b.t.Errorf("%s has the labels %v, want %v", m.Name, got, want)
+		}
+	}
+}
+
+// One member is restored from a backup, and two new ones join it.
+func TestLabelsAfterARestoreAndOnNewMembers(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1})
+	long := strings.Repeat("ü", 100)
+	b.label("account-0", map[string]string{"plan": "pro", "name": long, "trial": "yes"})
+	b.label("account-1", map[string]string{"plan": "free"})
+	b.takeSnapshot()
+	b.label("account-0", nil, "trial")
+	file := filepath.Join(t.TempDir(), "bank.backup")
+	b.ballastOut(ballastProgram(t), "backup", file, "--timeout", "1m")
+	to := newEmptyCluster(t)
+	must(t, to.Member(1).Restore(b.ctx(), file))
+	restored := formRestored(t, to)
+	restored.wantLabels(map[string]string{"account-0": "name=" + long + " plan=pro", "account-1": "plan=free"})
+	if n, err := restored.client.CountAccounts(b.ctx(), client.Filter{Match: onPlan("free")}); n != 1 || err != nil {
+		t.Errorf("%d accounts are on the free plan: %v", n, err)
+	}
+}
+
+func onPlan(plan string) *ballastv1.AccountFilter {
+	return &ballastv1.AccountFilter{Labels: map[string]string{"plan": plan}}
+}
+
+func TestAChargerKnowsNoLabels(t *testing.T) {
+	t.Parallel()
+	cluster := testcluster.Start(t, testcluster.Options{Members: 1, TLS: true})
+	writer, charger, ctx := dial(t, cluster, tlsauth.Writer), dial(t, cluster, tlsauth.Charger), t.Context()
+	labels := client.WithLabels(map[string]string{"plan": "pro"})
+	_, err := writer.Atomic(ctx, client.NewCreateLedger("usd", "USD", 2), client.NewCreateAccount("ann", "usd", client.Limits{}, labels),
+		client.NewCreateChildAccount("key", "ann", labels), client.NewCredit("ann", 500))
+	must(t, err)
+	for c, want := range map[*client.Client]int{writer: 6, charger: 0} {
+		ann, err := c.Account(ctx, "ann")
+		must(t, err)
+		budget, err := c.GetBudget(ctx, "key")
+		must(t, err)
+		read := append(budget.GetLevels(), ann)
+		for a, err := range c.ListAccounts(ctx, client.Filter{}) {
+			must(t, err)
+			read = append(read, a)
+		}
+		for a, err := range c.ListChildren(ctx, "ann") {
+			must(t, err)
+			read = append(read, a)
+		}
+		if got := strings.Count(fmt.Sprint(read), `"pro"`); got != want {
+			t.Errorf("%d of %d accounts came with labels, want %d", got, len(read), want)
+		}
+	}
+	test := func() *operation { return client.NewDebit("ann", 1, client.WithIfLabel("plan", "pro")) }
+	_, selecting := charger.CountAccounts(ctx, client.Filter{Match: onPlan("pro")})
+	_, searching := charger.CountAccounts(ctx, client.Filter{Match: &ballastv1.AccountFilter{Search: "p"}})
+	_, requiring := charger.Submit(ctx, test())
+	_, previewing := charger.Preview(ctx, test())
+	_, crediting := charger.Preview(ctx, client.NewCredit("ann", 1))
+	for _, err := range []error{selecting, searching, requiring, previewing} {
+		wantRefused(t, err, codes.PermissionDenied, "a charger may not read labels")
+	}
+	wantRefused(t, crediting, codes.PermissionDenied, "role writer")
+	_, err = charger.CountAccounts(ctx, client.Filter{Match: &ballastv1.AccountFilter{Status: ballastv1.AccountStatus_ACCOUNT_STATUS_FROZEN}})
+	must(t, err)
+}
+
+func TestReportsSelectByTodaysLabels(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1})
+	for i, spent := range []int64{30, 70, 50, 0} {
+		account := fmt.Sprint("account-", i)
+		_, err := b.client.Credit(b.ctx(), account, 100)
+		must(t, err)
+		if spent > 0 {
+			_, err = b.client.Debit(b.ctx(), account, spent, client.ID(account))
+			must(t, err)
+		}
+		b.label(account, map[string]string{"plan": []string{"pro", "pro", "free", "pro"}[i]})
+	}
+	_, err := b.client.RefundPart(b.ctx(), "account-1", 45)
+	must(t, err)
+	for want, request := range map[string]*ballastv1.ExportReportRequest{
+		"account-0 account-1 account-3 100": {Filter: onPlan("pro")},
+		"account-1 70":                      {Filter: onPlan("pro"), Accounts: []string{"account-1", "account-2"}},
+		"account-2 account-0 150":           {Top: 2},
+		"account-0 account-1 100":           {Filter: onPlan("pro"), Top: 9},
+	} {
+		request.Ledger = "usd"
+		report, err := b.client.ExportReport(b.ctx(), "", request)
+		must(t, err)
+		got := ""
+		for row, err := range report.Rows() {
+			must(t, err)
+			got += row.GetAccount() + " "
+		}
+		if got += fmt.Sprint(report.Totals.GetSums().GetUsed()); got != want {
+			t.Errorf("%v: %s, want %s", request, got, want)
+		}
+	}
+	revenue, err := b.client.ExportRevenue(b.ctx(), "", &ballastv1.ExportRevenueRequest{Ledger: "usd", Filter: onPlan("free")})
+	if must(t, err); revenue.Currencies[0].GetEarned() != 50 {
+		t.Errorf("the free plan has earned %v", revenue.Currencies)
+	}
+}
