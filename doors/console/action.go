@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 // An action is one operation or group. Its form gets the operation's id before it is shown, and
@@ -25,7 +26,7 @@ type action struct {
 	Name, Title string
 	// HasAmount means that the user enters an amount, and reviews it before it moves.
 	HasAmount bool
-	// plan fills in what will happen, and returns the operations. They must follow from the form's
+	// plan describes the action, and returns its operations. They must follow from the form's
 	// fields alone, so that they are the same each time the form is sent.
 	plan func(*pageRequest, *form) ([]*ballastv1.Operation, error)
 }
@@ -110,9 +111,6 @@ func (f *form) answer(v *pageRequest) (err error) {
 		return notFound(err)
 	}
 	f.Asset = v.assetOf(f.Account.GetLedger())
-	if f.Account.GetClosed() {
-		f.Obstacle = "This account is closed."
-	}
 	ops, unplanned := f.plan(v, f)
 	// This read comes last, so that the form never takes its own effect for somebody else's.
 	earlier, err := v.client.Operation(v.ctx, f.Fields.Get("id"))
@@ -124,14 +122,17 @@ func (f *form) answer(v *pageRequest) (err error) {
 	case unplanned != nil:
 		return notFound(unplanned)
 	}
-	filledIn := f.posted || f.Fields.Has("review")
-	if filledIn {
-		reference := f.Writer + beforeReason + f.reason()
-		for _, op := range ops {
-			op.Id, op.Reference = f.Fields.Get("id"), reference
+	var reason string
+	if f.filledIn() {
+		reason = f.reason()
+	}
+	f.Reviewing = f.filledIn() && len(f.Problems) == 0
+	confirmed := f.posted && f.Reviewing && f.Outdated == ""
+	if !confirmed && len(ops) > 0 && f.Obstacle == "" && f.Problems["amount"] == "" {
+		if err := f.preview(v, ops, earlier.GetClusterVersion()); err != nil {
+			return err
 		}
 	}
-	f.Reviewing = filledIn && len(f.Problems) == 0
 	switch {
 	case !f.posted:
 		return v.render(http.StatusOK, "action", f.Title, f)
@@ -139,6 +140,9 @@ func (f *form) answer(v *pageRequest) (err error) {
 		return v.render(http.StatusConflict, "action", f.Title, f)
 	case len(f.Problems) > 0:
 		return v.render(http.StatusUnprocessableEntity, "action", f.Title, f)
+	}
+	for _, op := range ops {
+		op.Id, op.Reference = f.Fields.Get("id"), f.Writer+beforeReason+reason
 	}
 	return f.submit(v, ops)
 }
@@ -189,11 +193,20 @@ func (f *form) conclude(v *pageRequest, result *ballastv1.Result, repeated bool)
 }
 
 func (f *form) refusalInWords(result *ballastv1.Result) string {
-	if errors.Is(client.AsRefusal(nil, result), client.ErrExceedsEntry) && f.HasAmount {
+	cause := opinfo.OfCode(result.GetCode()).StaffCause
+	switch refusal := client.AsRefusal(nil, result); {
+	case errors.Is(refusal, client.ErrExceedsEntry) && f.HasAmount:
 		return "Only " + f.text(result.GetAvailable()) + " of this charge is left to refund."
+	case errors.Is(refusal, client.ErrDailyLimitExceeded) && f.HasAmount:
+		return cause + " You can give " + f.text(result.GetAvailable()) + " more today."
+	case errors.Is(refusal, client.ErrAccountFrozen) && !activity.IsSystem(result.GetAccount()):
+		return "The account " + result.GetAccount() + " is frozen, so this money cannot move. Unfreeze it first."
+	case errors.Is(refusal, client.ErrAccountClosed):
+		return "The account " + result.GetAccount() + " is closed."
+	case errors.Is(refusal, client.ErrHasParent):
+		return "This account has no money of its own. Give the credit to the account at the top, which pays for it."
+	case errors.Is(refusal, client.ErrOverflow):
+		return "This amount is too large."
 	}
-	if errors.Is(client.AsRefusal(nil, result), client.ErrDailyLimitExceeded) && f.HasAmount {
-		return opinfo.OfCode(result.GetCode()).StaffCause + " You can give " + f.text(result.GetAvailable()) + " more today."
-	}
-	return cmp.Or(opinfo.OfCode(result.GetCode()).StaffCause, "The cluster refused it: "+opinfo.CodeInWords(result.GetCode())+".")
+	return cmp.Or(cause, "The cluster refuses it: "+opinfo.CodeInWords(result.GetCode())+".")
 }

@@ -89,10 +89,11 @@ func TestBadInputMovesNothing(t *testing.T) {
 	form := s.read("goodwill?account=ann", "Entries cannot be erased")
 	for amount, says := range map[string]string{
 		"": "with digits", "1,50": "with digits", "1e3": "with digits", "0": "more than zero", "-5": "more than zero",
-		"1.005": "has 2 decimals", "92233720368547758.07": "too large", "999999999999999999999": "too large",
+		"1.005": "has 2 decimals", "999999999999999999999": "too large",
 	} {
 		s.send("goodwill", fieldsOf(form, "amount", amount, "reason", "sorry"), 422, says)
 	}
+	s.read("goodwill?"+fieldsOf(form, "amount", "92233720368547758.07", "reason", "sorry", "review", "yes").Encode(), "too large", "Review")
 	for reason, says := range map[string]string{
 		" \n": "Write down the reason", "a\x00b": "cannot be stored", "\xff": "cannot be stored", strings.Repeat("é", 88): "Shorten the reason",
 	} {

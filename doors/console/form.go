@@ -45,6 +45,10 @@ type form struct {
 	Unanswered string
 
 	posted bool // the button was pressed
+	// describe adds the previewed results to Changes and Effects. It may be nil. If there is no
+	// preview, caveat says what else may happen.
+	describe func([]*ballastv1.Result)
+	caveat   string
 }
 
 type otherForm struct{ Text, To string }
@@ -60,6 +64,9 @@ type change struct {
 	Name          string
 	Before, After int64
 }
+
+// filledIn reports whether the user has sent the fields, for a review or for good.
+func (f *form) filledIn() bool { return f.posted || f.Fields.Has("review") }
 
 // reason returns the reason in one line, and notes what is wrong with it.
 func (f *form) reason() string {
@@ -78,7 +85,7 @@ func (f *form) reason() string {
 // amount returns the amount in minor units, and notes what is wrong with it. It is 0 until the user
 // has entered a valid one.
 func (f *form) amount() int64 {
-	if !f.posted && !f.Fields.Has("review") {
+	if !f.filledIn() {
 		return 0
 	}
 	scale := f.Account.GetScale()

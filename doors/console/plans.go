@@ -2,13 +2,11 @@ package console
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -34,15 +32,6 @@ func planGoodwill(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	if err != nil || !slices.Contains(lifetimes, lifetime(days)) {
 		return nil, badForm()
 	}
-	if account.GetParent() != "" {
-		f.Obstacle = "This account has no money of its own. Give the credit to the account at the top, which pays for it."
-	}
-	if account.GetFrozenCredits() {
-		f.Obstacle = "This account is frozen so that no money can come in. Unfreeze it first."
-	}
-	if units > math.MaxInt64-max(account.GetPosted(), 0) {
-		f.Problems["amount"] = "This amount is too large."
-	}
 	lasts := time.Duration(days) * 24 * time.Hour
 	ending := "It never expires."
 	if lasts != 0 {
@@ -50,7 +39,9 @@ func planGoodwill(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	}
 	f.Lifetimes, f.Button = lifetimes, "Give "+f.text(units)
 	f.Facts = []fact{{Name: "Available", Value: f.text(account.GetAvailable())}}
-	f.Changes = []change{{"Balance of " + account.GetId(), account.GetPosted(), account.GetPosted() + units}}
+	f.describe = func(results []*ballastv1.Result) {
+		f.Changes = []change{{"Balance of " + account.GetId(), account.GetPosted(), results[0].GetCreditPosted()}}
+	}
 	f.Effects = []string{
 		"The customer gets a grant of " + f.text(units) + ", which is spent before the plain balance.", ending,
 		"The books show it as free credit, not as money paid in.",
@@ -58,7 +49,8 @@ func planGoodwill(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	if account.GetPosted() < 0 {
 		f.Effects = append(f.Effects, "It first pays off what the customer owes.")
 	}
-	return one(client.NewCreateGrant(account.GetId(), units, client.GrantTerms{Expires: client.Expiry{In: lasts}, Free: true})), nil
+	// Until there is an amount, the preview of the smallest one finds what is in the way.
+	return one(client.NewCreateGrant(account.GetId(), max(units, 1), client.GrantTerms{Expires: client.Expiry{In: lasts}, Free: true})), nil
 }
 
 func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
@@ -69,14 +61,9 @@ func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	if id := f.Account.GetId(); id != hold.GetAccount() && id != hold.GetSpender() {
 		return nil, client.ErrUnknownHold
 	}
-	payer, err := v.client.Account(v.ctx, hold.GetAccount(), v.read()...)
+	spender, err := v.client.Account(v.ctx, cmp.Or(hold.GetSpender(), hold.GetAccount()), v.read()...)
 	if err != nil {
 		return nil, err
-	}
-	if state := hold.GetState(); state == ballastv1.HoldState_HOLD_STATE_CAPTURED {
-		f.Obstacle = opinfo.OfCode(ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED).StaffCause
-	} else if state != ballastv1.HoldState_HOLD_STATE_OPEN {
-		f.Obstacle = "This hold has ended, so it holds nothing."
 	}
 	first, _ := v.client.Entry(v.ctx, hold.GetFirstSequence(), v.read()...) // without it, only the reference is missing
 	held := f.text(hold.GetRemaining())
@@ -87,10 +74,11 @@ func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 		{Name: "Made", At: hold.GetCreated()},
 		{Name: "Expires", At: hold.GetExpires()},
 	}
-	f.Changes = []change{{"Held on " + payer.GetId(), payer.GetHeld(), payer.GetHeld() - hold.GetRemaining()}}
-	f.Effects = []string{"The hold ends, and " + held + " is available again.", "If its work is still running, the capture will be refused."}
-	if len(first.GetParts()) > 0 {
-		f.Effects = append(f.Effects, "Held money that came from an ended grant expires at once.")
+	f.Effects = []string{"The hold of " + held + " ends.", "If its work is still running, the capture will be refused."}
+	f.caveat, f.describe = lossCaveat, func(results []*ballastv1.Result) {
+		effects, _ := describeReturn(f.text, hold.GetScale(), results...)
+		f.Effects = append(f.Effects, effects...)
+		f.Changes = []change{{"Available to " + spender.GetId(), spender.GetAvailable(), results[0].GetAvailable()}}
 	}
 	return one(client.NewVoidHold(hold.GetId())), nil
 }
@@ -113,10 +101,8 @@ func planUnfreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 		f.Obstacle = "This account is not frozen."
 	}
 	f.Button = "Unfreeze " + f.Account.GetId()
-	f.Effects = []string{
-		"Charges, holds and captures are accepted again, unless an account above this one is frozen.",
-		"If the account has automatic top-ups and is low on money, the customer's card is charged.",
-	}
+	f.Effects = []string{"Charges, holds and captures are accepted again, unless an account above this one is frozen."}
+	f.caveat = "If the account has automatic top-ups and is low on money, the customer's card is charged."
 	if f.Account.GetFrozenCredits() {
 		f.Effects = append(f.Effects, "Money can come in again. The current freeze refuses that too.")
 	}

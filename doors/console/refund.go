@@ -33,6 +33,14 @@ func (c charge) refund(units int64) *ballastv1.Operation {
 	return op
 }
 
+// takenFrom says who pays for the refund, if that is another customer.
+func (c charge) takenFrom() []string {
+	if activity.IsSystem(c.GetCreditAccount()) {
+		return nil
+	}
+	return []string{"It is taken from " + c.GetCreditAccount() + ", which received it."}
+}
+
 // planRefund refunds a charge with its overrun. If other charges took effect with it, it refunds
 // them all, unless the user has asked for this one alone.
 func planRefund(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
@@ -62,7 +70,7 @@ func planRefund(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	}
 	ops, err := plan(v, f, charges)
 	f.Caution = strings.TrimSpace(f.Caution + " " + staying)
-	f.Effects = append(f.Effects, "A refund cannot be undone.")
+	f.Effects, f.caveat = append(f.Effects, "A refund cannot be undone."), lossCaveat
 	return ops, err
 }
 
@@ -113,14 +121,12 @@ func planRefundOfCharge(v *pageRequest, f *form, parts []charge) (ops []*ballast
 			planned, ops = planned+share, append(ops, part.refund(share))
 		}
 	}
-	previews, err := v.previewRefunds(ops)
-	if err != nil {
-		return nil, err
-	}
 	f.Button = "Refund " + f.text(units)
-	f.Effects = append([]string{f.text(units) + " goes" + whereRefundsGo}, v.sideEffects(last, units, previews)...)
-	if len(previews) > 0 {
-		f.Changes = []change{{"Balance of " + payer.GetId(), payer.GetPosted(), payer.GetPosted() + sumOfChanges(previews)}}
+	f.Effects = append([]string{f.text(units) + " goes" + whereRefundsGo}, last.takenFrom()...)
+	f.describe = func(results []*ballastv1.Result) {
+		effects, kept := describeReturn(f.text, first.GetScale(), results...)
+		f.Effects = append(f.Effects, effects...)
+		f.Changes = []change{{"Balance of " + payer.GetId(), payer.GetPosted(), payer.GetPosted() + kept}}
 	}
 	return ops, nil
 }
@@ -138,14 +144,22 @@ func planRefundOfGroup(v *pageRequest, f *form, charges []charge) (ops []*ballas
 	}
 	f.Facts = []fact{{Name: "Time", At: activity.EffectiveTime(charges[0].Entry)}}
 	f.Effects = []string{"What is left of each charge goes" + whereRefundsGo}
+	var open []charge // in the order of ops
 	for _, c := range slices.Backward(charges) {
 		if c.rest() > 0 {
-			ops = append(ops, c.refund(c.rest()))
+			open, ops = append(open, c), append(ops, c.refund(c.rest()))
 		}
 	}
-	previews, err := v.previewRefunds(ops)
-	if err != nil {
-		return nil, err
+	note := func(c charge, effects []string) {
+		for _, effect := range effects {
+			f.Effects = append(f.Effects, fmt.Sprintf("Entry #%d: %s", c.GetSequence(), effect))
+		}
+	}
+	f.describe = func(results []*ballastv1.Result) {
+		for i, c := range slices.Backward(open) {
+			effects, _ := describeReturn(v.moneyOf(c.Entry), c.GetScale(), results[i])
+			note(c, effects)
+		}
 	}
 	var totals totals
 	for i, code := range v.codesOf(charges) {
@@ -162,15 +176,10 @@ func planRefundOfGroup(v *pageRequest, f *form, charges []charge) (ops []*ballas
 			value += " (" + c.GetReference() + ")"
 		}
 		f.Facts = append(f.Facts, fact{Name: fmt.Sprint("Entry #", c.GetSequence()), Value: value})
-		if c.rest() == 0 {
-			continue
+		if c.rest() > 0 {
+			note(c, c.takenFrom())
+			totals.add(c.GetDebitAccount(), c.rest(), text)
 		}
-		last := max(0, len(previews)-1) // they are in the order of ops
-		for _, effect := range v.sideEffects(c, c.rest(), previews[last:]) {
-			f.Effects = append(f.Effects, fmt.Sprintf("Entry #%d: %s", c.GetSequence(), effect))
-		}
-		previews = previews[:last]
-		totals.add(c.GetDebitAccount(), c.rest(), text)
 	}
 	f.Facts = append(f.Facts, fact{Name: "Total to refund", Value: totals.join("%s to %s", ", ")})
 	f.Button = "Refund " + plural(len(ops), "charge")
@@ -219,61 +228,6 @@ func (all *totals) join(format, separator string) string {
 		texts = append(texts, fmt.Sprintf(format, t.text(t.units), t.account))
 	}
 	return strings.Join(texts, separator)
-}
-
-// previewRefunds asks the cluster what reversals would do. It returns nothing if that is not known.
-func (v *pageRequest) previewRefunds(ops []*ballastv1.Operation) ([]*ballastv1.ReversalPreview, error) {
-	if len(ops) == 0 {
-		return nil, nil
-	}
-	request, answer := &ballastv1.GetEntryRequest{Sequence: ops[0].GetReverse().GetSequence()}, &ballastv1.GetEntryResponse{}
-	for _, op := range ops {
-		request.Preview = append(request.Preview, op.GetReverse())
-	}
-	if err := v.client.Read(v.ctx, ballastv1.EntryService_GetEntry_FullMethodName, request, answer); err != nil && !unimplemented(err) {
-		return nil, err
-	}
-	return answer.GetPreviews(), nil
-}
-
-func sumOfChanges(previews []*ballastv1.ReversalPreview) (sum int64) {
-	for _, p := range previews {
-		sum += p.GetChange()
-	}
-	return sum
-}
-
-// sideEffects says what else a refund of so many minor units of a charge does.
-func (v *pageRequest) sideEffects(c charge, units int64, previews []*ballastv1.ReversalPreview) (effects []string) {
-	text := v.moneyOf(c.Entry)
-	if receiver := c.GetCreditAccount(); !activity.IsSystem(receiver) {
-		effects = append(effects, "It is taken from "+receiver+", which received it.")
-	}
-	if len(previews) == 0 {
-		return append(effects, "The result cannot be worked out at present. What goes back to a grant that has ended is lost at once.")
-	}
-	lost := units - sumOfChanges(previews)
-	for _, p := range previews {
-		for _, change := range p.GetEffect().GetChanges() {
-			if change.GetRefund() == 0 {
-				continue
-			}
-			lost -= change.GetRevoked()
-			money := activity.MoneyInWords(change.GetRefund(), change.GetCurrency(), c.GetScale())
-			if change.GetCurrency() == "" {
-				money = text(change.GetRefund())
-			}
-			if change.GetRevoked() != 0 {
-				effects = append(effects, text(change.GetRevoked())+" of it is revoked at once, because its plan was reduced or its grant revoked.")
-			}
-			effects = append(effects, money+" of the price is booked as returned. Refund that money with your payment processor.")
-		}
-	}
-	if lost > 0 {
-		effects = append(effects, text(lost)+" of it came from grants that have ended or were reduced, and is lost at once. "+
-			"To give the customer that part too, give goodwill credit.")
-	}
-	return effects
 }
 
 // readRefunded reads how much of each entry is refunded.

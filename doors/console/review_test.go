@@ -21,6 +21,9 @@ func TestReviewsTellTheTruth(t *testing.T) {
 		"a transfer":                 refundOfATransfer,
 		"a stricter freeze":          freezeAfterAStricterOne,
 		"a captured hold":            releaseOfACapturedHold,
+		"a hold of an ended grant":   releaseToAnEndedGrant,
+		"a top-up":                   unfreezingChargesACard,
+		"refusals":                   refusalsComeBeforeTheButton,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := *shared
@@ -97,7 +100,7 @@ func refundOfAGroup(s *site) {
 		"2.80 USD to studio")
 
 	s.do(client.NewSetFrozen("quota", client.FullyFrozen))
-	refused := s.send("refund", fieldsOf(review, "reason", "outage"), 409, "account frozen")
+	refused := s.send("refund", fieldsOf(review, "reason", "outage"), 409, "The account quota is frozen")
 	s.read("?q=studio", "Available 87.20")
 	s.do(client.NewSetFrozen("quota", client.Thawed))
 	again := fieldsOf(s.read(s.link(refused, "Start again")), "reason", "outage")
@@ -135,7 +138,7 @@ func freezeAfterAStricterOne(s *site) {
 	s.do(client.NewSetFrozen("fraud", client.FullyFrozen))
 	s.send("freeze", fieldsOf(form, "reason", "suspect"), 409, "frozen already")
 	s.read("?q=fraud", "Frozen, credits too")
-	s.read("goodwill?account=fraud", "no money can come in", "!Review")
+	s.read("goodwill?account=fraud", "The account fraud is frozen", "!Review")
 	s.read("unfreeze?account=fraud", "Money can come in again")
 }
 
@@ -144,5 +147,35 @@ func releaseOfACapturedHold(s *site) {
 	s.do(client.NewHold("rider", 1000, anHour, client.WithID("ride")))
 	form := s.read("release?account=rider&hold=ride")
 	s.do(client.NewCaptureHold("ride", client.Capture{Amount: 700}))
+	s.read("release?account=rider&hold=ride", "You can refund the charge instead", "!What will happen")
 	s.send("release", fieldsOf(form, "reason", "stuck"), 409, "You can refund the charge instead")
+}
+
+func releaseToAnEndedGrant(s *site) {
+	s.customer("guest")
+	s.do(client.NewCreateGrant("guest", 400, client.GrantTerms{}, client.WithID("welcome")),
+		client.NewHold("guest", 1000, anHour, client.WithID("stay")), client.NewRevokeGrant("welcome"))
+	form := s.read("release?account=guest&hold=stay", "Available to guest 94.00 → 100.00", "4.00 USD of it came from grants that have ended")
+	s.send("release", fieldsOf(form, "reason", "stuck"), 200, "Available 100.00")
+}
+
+func unfreezingChargesACard(s *site) {
+	s.customer("low")
+	s.do(client.NewDebit("low", 9900), client.NewSetFrozen("low", client.DebitsFrozen))
+	s.read("unfreeze?account=low", "What will happen", "!card")
+	s.do(client.NewSetTopUpPolicy("low", client.TopUpPolicy{Threshold: 500, Amount: 2000, Payment: "pm_1"}))
+	form := s.read("unfreeze?account=low", "An automatic top-up of 20.00 USD starts for low")
+	s.read("?q=low", "Frozen", "!Top-up opened")
+	s.send("unfreeze", fieldsOf(form, "reason", "cleared"), 200, "low was unfrozen", "Top-up opened")
+}
+
+// A review that is refused leaves no trace, and its form can still be used.
+func refusalsComeBeforeTheButton(s *site) {
+	s.do(client.NewCreateAccount("capped", "usd", client.Limits{Ceiling: new(int64(1000))}), client.NewCreateChildAccount("part", "capped"),
+		client.NewCreateAccount("gone", "usd", client.Limits{}), client.NewCloseAccount("gone"))
+	s.read("goodwill?account=part", "no money of its own", "!Review")
+	s.read("freeze?account=gone", "The account gone is closed", "!What will happen")
+	refused := s.read("goodwill?account=capped&amount=10.01&reason=sorry&review=yes", "above the account's ceiling", "!What will happen")
+	review := s.read("goodwill?"+fieldsOf(refused, "amount", "10", "reason", "sorry", "review", "yes").Encode(), "0.00 → 10.00")
+	s.send("goodwill", fieldsOf(review), 200, "Done.", "Available 10.00", "!refusal")
 }

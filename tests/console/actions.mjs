@@ -17,7 +17,7 @@ const actions = {
   },
   async release(tab) {
     await follow(link("Release", tab));
-    await see("20.00 USD is available again", tab);
+    await see(/Available to \S+\s+52\.50 → 72\.50/, tab);
     await tab.getByLabel("Reason").fill("The job crashed");
     return button("Release 20.00 USD", tab);
   },

@@ -1,0 +1,71 @@
+package console
+
+import (
+	"strings"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// versionOfEffects is the cluster version from which answers name the credit that expires at once.
+// Below it, figures from a preview could be too high.
+const versionOfEffects = 7
+
+// preview asks the cluster what the form's operations would do, and writes that into the form.
+func (f *form) preview(v *pageRequest, ops []*ballastv1.Operation, clusterVersion uint32) error {
+	answer, err := v.client.Preview(v.ctx, client.Group(ops...)...)
+	if err != nil && !unimplemented(err) {
+		return err
+	}
+	switch results := answer.GetResults(); {
+	case err == nil && !opinfo.Applied(results[0]):
+		if refusal := f.refusalInWords(results[results[0].GetFailedMember()]); f.HasAmount && f.filledIn() {
+			f.Problems["amount"], f.Reviewing = refusal, false
+		} else {
+			f.Obstacle = refusal
+		}
+	case err != nil || clusterVersion < versionOfEffects:
+		f.Effects = append(f.Effects, strings.TrimSpace("The result cannot be shown until the cluster's upgrade is finished. "+f.caveat))
+	case f.describe != nil:
+		f.describe(results)
+	}
+	for _, t := range answer.GetTopUps() {
+		f.Effects = append(f.Effects, "An automatic top-up of "+amountText(t.GetAmount(), t.GetScale())+" "+v.assetOf(t.GetLedger())+
+			" starts for "+t.GetAccount()+", so the customer's card is charged.")
+	}
+	return nil
+}
+
+// lossCaveat stands in for describeReturn if there is no preview.
+const lossCaveat = "What goes back to a grant that has ended is lost at once."
+
+// describeReturn says what becomes of the credit that refunds or a release give back. kept is the
+// part that stays with the customer, in minor units.
+func describeReturn(text func(int64) string, scale uint32, results ...*ballastv1.Result) (effects []string, kept int64) {
+	var lost int64
+	for _, result := range results {
+		kept += result.GetAmount() - result.GetEffect().GetExpired()
+		lost += result.GetEffect().GetExpired()
+		for _, change := range result.GetEffect().GetChanges() {
+			if kept += change.GetGranted() - change.GetRevoked(); change.GetRefund() == 0 {
+				lost += change.GetRevoked()
+				continue
+			}
+			money := activity.MoneyInWords(change.GetRefund(), change.GetCurrency(), scale)
+			if change.GetCurrency() == "" {
+				money = text(change.GetRefund())
+			}
+			if change.GetRevoked() != 0 {
+				effects = append(effects, text(change.GetRevoked())+" of it is revoked at once, because its plan was reduced or its grant revoked.")
+			}
+			effects = append(effects, money+" of the price is booked as returned. Refund that money with your payment processor.")
+		}
+	}
+	if lost > 0 {
+		effects = append(effects, text(lost)+" of it came from grants that have ended or were reduced, and is lost at once. "+
+			"To give the customer that part too, give goodwill credit.")
+	}
+	return effects, kept
+}
