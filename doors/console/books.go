@@ -103,15 +103,14 @@ func (v *pageRequest) sendFile(what, suffix, mediaType string, write func(*books
 		}}
 	}
 	file := &download{to: v.w, name: page.Ledger.GetName() + "-" + page.At() + suffix, mediaType: mediaType}
-	err = write(page, file)
-	if err != nil && file.begun {
-		panic(http.ErrAbortHandler) // the browser must not keep a part of the file as if it were whole
-	}
+	err = file.end(write(page, file))
 	if errors.Is(err, client.ErrExpired) || errors.Is(err, errors.ErrUnsupported) {
 		return &noticeError{http.StatusConflict, notice{Title: "There is no such " + what, Text: whyNoSums(err)}}
 	}
 	return err
 }
+
+const csvType = "text/csv; charset=utf-8"
 
 // download sets the headers of a file at the first write. Until then an error can be a page.
 type download struct {
@@ -127,6 +126,14 @@ func (d *download) Write(p []byte) (int, error) {
 		d.begun = true
 	}
 	return d.to.Write(p)
+}
+
+// end returns the error of the file's writer, if it can still be shown as a page.
+func (d *download) end(err error) error {
+	if err != nil && d.begun {
+		panic(http.ErrAbortHandler) // the browser must not keep a part of the file as if it were whole
+	}
+	return err
 }
 
 func (b *books) wirePeriod() *ballastv1.Period {

@@ -1,4 +1,4 @@
-// Package console shows a cluster in a browser: a customer's account, the books, and the members.
+// Package console shows a cluster in a browser: the customers, the books, and the members.
 // It stores nothing. It sends each request with the user's own credentials, so the members decide
 // what that user may see and do. docs/guides/console.md is the user's guide.
 package console
@@ -20,6 +20,7 @@ const Path = "/console/"
 // The pages that a reader can open.
 const (
 	customerPath = Path
+	accountsPath = Path + "accounts.csv"
 	booksPath    = Path + "books"
 	workbookPath = Path + "books.xlsx"
 	roundedPath  = Path + "journal-rounded.csv"
@@ -30,7 +31,7 @@ const (
 const (
 	// answerTime limits how long a page may take to get its data.
 	answerTime = 10 * time.Second
-	// reportTime is the limit for the books, which add up a whole ledger.
+	// reportTime is the limit for the books, rankings and downloads, which read a whole ledger.
 	reportTime = 5 * time.Minute
 )
 
@@ -75,7 +76,7 @@ var files embed.FS
 var templates = func() map[string]*template.Template {
 	frame := template.Must(template.New("frame.html").Funcs(words).ParseFS(pages, "pages/frame.html", "pages/chart.html"))
 	all := map[string]*template.Template{}
-	for _, name := range []string{"customer", "search", "action", "books", "cluster", "notice"} {
+	for _, name := range []string{"accounts", "customer", "search", "action", "books", "cluster", "notice"} {
 		all[name] = template.Must(template.Must(frame.Clone()).ParseFS(pages, "pages/"+name+".html"))
 	}
 	return all
@@ -86,7 +87,14 @@ var templates = func() map[string]*template.Template {
 func New(cfg Config) http.Handler {
 	c := &console{Config: cfg, certificates: certificates{known: map[string]seen{}}}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+customerPath+"{$}", c.serve(answerTime, (*pageRequest).search))
+	mux.HandleFunc("GET "+customerPath+"{$}", func(w http.ResponseWriter, r *http.Request) {
+		if r.FormValue("top") != "" {
+			c.serve(reportTime, (*pageRequest).spenders)(w, r)
+		} else {
+			c.serve(answerTime, (*pageRequest).search)(w, r)
+		}
+	})
+	mux.HandleFunc("GET "+accountsPath, c.serve(reportTime, (*pageRequest).accountsFile))
 	mux.HandleFunc("GET "+booksPath, c.serve(reportTime, (*pageRequest).books))
 	mux.HandleFunc("GET "+journalPath, c.serve(reportTime, (*pageRequest).journal))
 	mux.HandleFunc("GET "+roundedPath, c.serve(reportTime, (*pageRequest).roundedJournal))

@@ -68,7 +68,7 @@ func (v *pageRequest) customer(account *ballastv1.Account, found *matches) (err 
 	if !account.GetSystem() {
 		page.Usage = v.readUsage(page)
 	}
-	return v.render(http.StatusOK, "customer", account.GetId(), page)
+	return v.render(http.StatusOK, "customer", cmp.Or(nameOf(account), account.GetId()), page)
 }
 
 // readReceipt describes the action that led to this page. Its words come from the entry, so that an

@@ -43,7 +43,7 @@ func TestRefusedAndChargedTwice(t *testing.T) {
 		}
 	}
 	s.read("?q=offer-3", "Found “offer-3”", "ann Refused insufficient funds", "bob Refused insufficient funds")
-	s.read("?q=an", "Accounts that begin with “an”", "ann usd 55.00", "!Nothing")
+	s.read("?q=an", "Accounts that begin with “an”", "ann usd 75.00 55.00", "!Nothing")
 	s.read("?q=ANN", "Accounts that begin with “ANN”", "ann usd", "!Nothing")
 	s.read("?q=anna-17", "Accounts similar to “anna-17”", "ann usd", "!Nothing")
 	s.read("?q=%23999", "Nothing matches “#999”")

@@ -34,12 +34,18 @@ type site struct {
 
 func open(t *testing.T) *site {
 	t.Helper()
+	return openAt(t, 0)
+}
+
+// openAt opens a site whose cluster has an older version. 0: the newest.
+func openAt(t *testing.T, version uint32) *site {
+	t.Helper()
 	t.Parallel() // most of a test is the wait for the first election
 	host := testmember.Host()
 	s := &site{t: t, host: host, url: "http://" + testaddr.Of(host, 7431)}
 	s.browser = &http.Client{Transport: &http.Transport{}, Timeout: 30 * time.Second}
 	s.browser.Jar, _ = cookiejar.New(nil) // never fails
-	s.client = testmember.Start(t, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
+	s.client = testmember.StartAt(t, version, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
 	t.Cleanup(s.browser.CloseIdleConnections)
 	_, err := s.client.CreateLedger(t.Context(), "usd", "USD", 2)
 	must(t, err)
@@ -130,11 +136,12 @@ func (s *site) expect(page string, texts ...string) {
 // link returns the address of the link with a text, without the console's path.
 func (s *site) link(page, text string) string {
 	s.t.Helper()
-	match := regexp.MustCompile(`href="/console/([^"#]*)[^>]*>` + regexp.QuoteMeta(text) + `</a>`).FindStringSubmatch(page)
+	match := regexp.MustCompile(`href="/console/([^"]*)[^>]*>` + regexp.QuoteMeta(text) + `</a>`).FindStringSubmatch(page)
 	if match == nil {
 		s.t.Fatalf("there is no link %q in:\n%s", text, textOf(page))
 	}
-	return html.UnescapeString(match[1])
+	address, _, _ := strings.Cut(html.UnescapeString(match[1]), "#")
+	return address
 }
 
 // do submits operations that must take effect, and returns the entry of the last.

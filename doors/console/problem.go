@@ -44,15 +44,12 @@ func (c *console) badAddress(w http.ResponseWriter, problem string) {
 // failed shows why there is no answer.
 func (c *console) failed(w http.ResponseWriter, r *http.Request, err error) {
 	var said *client.StatusError
-	var wrong *client.InvalidError
 	var told *noticeError
 	switch {
 	case errors.As(err, &told):
 		c.notice(w, told.status, told.notice)
-	case errors.As(err, &wrong):
-		c.badAddress(w, wrong.Problem)
-	case errors.As(err, &said) && said.Code == codes.InvalidArgument:
-		c.badAddress(w, grpctext.Plain(said.Message))
+	case whyInvalid(err) != "":
+		c.badAddress(w, whyInvalid(err))
 	case errors.As(err, &said) && said.Code == codes.Unauthenticated:
 		c.signIn(w, r, sessionEnded)
 	case errors.As(err, &said) && said.Code == codes.PermissionDenied:
@@ -68,6 +65,19 @@ func (c *console) failed(w http.ResponseWriter, r *http.Request, err error) {
 	default:
 		c.notice(w, http.StatusServiceUnavailable, notice{Title: "No answer", Text: "Reload the page in a moment. " + err.Error()})
 	}
+}
+
+// whyInvalid says what is wrong with a request. It is empty for any other error.
+func whyInvalid(err error) string {
+	var said *client.StatusError
+	var wrong *client.InvalidError
+	switch {
+	case errors.As(err, &wrong):
+		return wrong.Problem
+	case errors.As(err, &said) && said.Code == codes.InvalidArgument:
+		return grpctext.Plain(said.Message)
+	}
+	return ""
 }
 
 // denied reports whether the session may not make a call, or has ended.

@@ -95,7 +95,7 @@ type view struct {
 // render sends the page of a template.
 func (v *pageRequest) render(status int, name, title string, body any) error {
 	write(v.w, status, name, &view{
-		session: v.session, calendar: v.calendar, Title: title, Page: name, Query: v.query, State: v.state, Body: body,
+		session: v.session, calendar: v.calendar, Title: inert(title), Page: name, Query: v.query, State: v.state, Body: body,
 	})
 	return nil
 }

@@ -81,7 +81,7 @@ func (v *pageRequest) roundedJournal() error {
 }
 
 func (v *pageRequest) sendJournal(write func(*report.Revenue, io.Writer, string, bool, ...string) error) error {
-	return v.sendFile("journal", "-journal.csv", "text/csv; charset=utf-8", func(page *books, to io.Writer) error {
+	return v.sendFile("journal", "-journal.csv", csvType, func(page *books, to io.Writer) error {
 		r, err := v.askRevenue(page)
 		if err != nil {
 			return err

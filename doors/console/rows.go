@@ -119,6 +119,8 @@ func (c *customer) Note(r *row) string {
 		return amountText(hold.GetRemaining(), e.GetScale()) + " stayed on hold"
 	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED:
 		return amountText(e.GetAmount()+hold.GetReleased(), e.GetScale()) + " was held"
+	case e.GetLabelKeys() != nil: // a key may look like an amount
+		return strings.TrimLeft(r.Detail, ":, ")
 	case e.GetParent() != "":
 		return "below " + e.GetParent()
 	case e.GetCap() != nil:

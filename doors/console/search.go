@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"errors"
 	"iter"
 	"net/http"
@@ -29,6 +30,11 @@ type matches struct {
 	Similar  bool
 	// More is the address of the next page of any of these lists. It is empty on the last one.
 	More string
+	// Labelled are the first accounts that have the query in the value of a label. LabelsProblem
+	// says why labels could not be searched.
+	Labelled      []*ballastv1.Account
+	MoreLabelled  bool
+	LabelsProblem string
 	// Partly means that this member could not search its whole history.
 	Partly bool
 	// HistoryBegins is set if older entries have expired, Unix nanoseconds.
@@ -36,7 +42,8 @@ type matches struct {
 }
 
 // search finds an account by its id, an operation id, a reference, or an entry number such as #17.
-// If exactly one account matches, it shows that customer's page.
+// If exactly one account matches, it shows that customer's page. If none does, it lists those with
+// the text in a label, or with a similar id. Without a text, it shows the first page.
 func (v *pageRequest) search() error {
 	typed := v.r.FormValue("q")
 	v.query = strings.TrimSpace(typed)
@@ -53,10 +60,7 @@ func (v *pageRequest) search() error {
 		}
 	}
 	if v.query == "" {
-		if err := v.listAccounts(found, ""); err != nil {
-			return err
-		}
-		return v.render(http.StatusOK, "search", "Customers", found)
+		return v.showList(v.readAccounts)
 	}
 	account, err := v.client.Account(v.ctx, v.query, v.read()...)
 	if noAccount(err) {
@@ -90,6 +94,7 @@ func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
 	}
 	switch accounts = slices.Compact(accounts); {
 	case len(accounts) == 0:
+		v.findLabelled(found)
 		return nil, v.guess(found)
 	case len(accounts) > 1 || accounts[0] == "":
 		return nil, nil // the matches are shown instead
@@ -126,6 +131,44 @@ func (v *pageRequest) findEntries(found *matches) error {
 	return err
 }
 
+// findLabelled looks at every account, so it runs only if nothing else was found.
+func (v *pageRequest) findLabelled(found *matches) {
+	if v.r.Form.Has("accounts") { // a later page of the accounts with a similar id
+		return
+	}
+	ctx, cancel := context.WithTimeout(v.ctx, scanTime)
+	defer cancel()
+	part, err := readPart(v, "labelled", func(options ...client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
+		return v.inAllLedgers(ctx, client.Filter{Match: &ballastv1.AccountFilter{Search: found.Query}}, options)
+	})
+	found.Labelled, found.MoreLabelled = part.Items, part.Next != ""
+	// The request is invalid if the text is too long for a label, or the cluster has no labels yet.
+	if err != nil && whyInvalid(err) == "" {
+		found.LabelsProblem = why(err)
+	}
+}
+
+// inAllLedgers lists accounts. A session that is limited to some ledgers must ask for each of them.
+func (v *pageRequest) inAllLedgers(ctx context.Context, f client.Filter, options []client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
+	return func(yield func(*ballastv1.Account, error) bool) {
+		for names := []string{""}; len(names) > 0; names = names[1:] {
+			f.Ledger = names[0]
+			for account, err := range v.client.ListAccounts(ctx, f, options...) {
+				if denied(err) && f.Ledger == "" {
+					var ledgers []*ballastv1.Ledger
+					ledgers, err = v.client.Ledgers(ctx, options...)
+					for _, l := range ledgers {
+						names = append(names, l.GetName())
+					}
+				}
+				if (account != nil || err != nil) && !yield(account, err) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // guess lists accounts that the user may have meant. Users type a part of an id, write capital
 // letters, and make mistakes towards its end.
 func (v *pageRequest) guess(found *matches) error {
@@ -138,6 +181,9 @@ func (v *pageRequest) guess(found *matches) error {
 				return err
 			}
 		}
+		if len(found.Labelled) > 0 {
+			break
+		}
 	}
 	return nil
 }
@@ -145,7 +191,7 @@ func (v *pageRequest) guess(found *matches) error {
 // listAccounts lists accounts whose ids start with prefix.
 func (v *pageRequest) listAccounts(found *matches, prefix string) error {
 	part, err := readPart(v, "accounts", func(options ...client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
-		return v.client.ListAccounts(v.ctx, client.Filter{Prefix: prefix}, options...)
+		return v.inAllLedgers(v.ctx, client.Filter{Prefix: prefix}, options)
 	})
 	var said *client.StatusError
 	if errors.Is(err, client.ErrInvalid) || errors.As(err, &said) && !errors.Is(err, client.ErrUnavailable) {

@@ -30,13 +30,17 @@ var releasedServices = []string{
 }
 
 // failCalls makes the site a console whose calls reach the member only if fail returns nil.
-func (s *site) failCalls(fail func(method string) error) {
+func (s *site) failCalls(fail func(method string) error) { s.failAfter(0, fail) }
+
+// failAfter does the same as failCalls, but first passes on so many messages of the answer.
+func (s *site) failAfter(messages int, fail func(method string) error) {
 	member, err := grpc.NewClient(testaddr.Of(s.host, 7401), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must(s.t, err)
 	proxy := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 		method, _ := grpc.MethodFromServerStream(stream)
-		if err := fail(method); err != nil {
-			return err
+		failure, left := fail(method), messages
+		if failure != nil && left == 0 {
+			return failure
 		}
 		call, err := member.NewStream(stream.Context(), &grpc.StreamDesc{ServerStreams: true}, method)
 		if err != nil {
@@ -46,6 +50,9 @@ func (s *site) failCalls(fail func(method string) error) {
 		for err = errors.Join(stream.RecvMsg(&message), call.SendMsg(&message), call.CloseSend()); err == nil; {
 			if err = call.RecvMsg(&message); err == nil {
 				err = stream.SendMsg(&message)
+			}
+			if left--; failure != nil && left == 0 {
+				return failure
 			}
 		}
 		if errors.Is(err, io.EOF) {
@@ -83,7 +90,28 @@ func TestActionsDuringAnUpgrade(t *testing.T) {
 		return status.Error(codes.Unimplemented, "unknown service")
 	})
 	s.signInAs("eve")
-	s.send("refund", fieldsOf(s.review("ann", charge, "10")), 200, "Done. 10.00 USD was refunded", "too old to add up periods")
+	review := s.review("ann", charge, "10", "The result cannot be shown until the cluster's upgrade is finished", "!→")
+	s.send("refund", fieldsOf(review), 200, "Done. 10.00 USD was refunded", "too old to add up periods")
+}
+
+// Below cluster version 7 there are no labels, and answers do not name the credit that expires.
+func TestOlderClusterVersion(t *testing.T) {
+	s := openAt(t, 6)
+	s.customer("ann")
+	s.many(51, func(int) map[string]string { return nil })
+	first := s.read("", "ann usd 100.00", "c-048", "!c-049", "!52 accounts")
+	s.read(s.link(first, "Next page"), "c-050", "!ann usd")
+	s.read("?prefix=c-00&below=1", "10 accounts", "!ann usd")
+	s.read("?q=an", "Accounts that begin with", "!could not be searched")
+	for _, query := range []string{"label=plan%3Dpro", "status=frozen", "top=5"} {
+		s.read("?"+query, "needs cluster version 7", "!ann usd", "!Download")
+	}
+	s.see(200, "GET", "/console/"+s.link(first, "Download CSV"), "# whole: accounts, 52 rows")
+	s.see(409, "GET", "/console/accounts.csv?prefix=c", "needs cluster version 7")
+
+	s.signInAs("eve")
+	review := s.review("ann", s.do(client.NewDebit("ann", 4000)), "10", "a grant that has ended is lost at once", "!→")
+	s.send("refund", fieldsOf(review), 200, "Available 70.00")
 }
 
 // A page must not say that nothing happened if the entries have expired.

@@ -18,6 +18,9 @@ var words = template.FuncMap{
 	"aligned": aligned,
 	"short":   trimAmounts,
 	"capital": capitalized,
+	"nameOf":  nameOf,
+	"labels":  labelsOf,
+	"inert":   inert,
 	"bytes":   render.Bytes,
 	"ends": func(nanoseconds, now int64) string {
 		if nanoseconds > now {
