@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
+	"maps"
 	"net/http"
 	"regexp"
 	"strconv"
@@ -85,9 +86,10 @@ func (a action) serve(v *pageRequest) error {
 		return badForm()
 	}
 	v.fresh = true
+	sent := maps.Clone(f.Fields) // a plan may change them, and a second try must be the same as the first
 	err := f.answer(v)
 	if f.posted && unanswered(err) {
-		f.Unanswered, f.Reviewing = why(err), true
+		f.Fields, f.Unanswered, f.Reviewing = sent, why(err), true
 		return v.render(http.StatusServiceUnavailable, "action", a.Title, f)
 	}
 	return err
@@ -112,7 +114,7 @@ func (f *form) answer(v *pageRequest) (err error) {
 	}
 	f.Asset = v.assetOf(f.Account.GetLedger())
 	ops, unplanned := f.plan(v, f)
-	// This read comes last, so that the form never takes its own effect for somebody else's.
+	// This read follows the plan's, so that the form never takes its own effect for somebody else's.
 	earlier, err := v.client.Operation(v.ctx, f.Fields.Get("id"))
 	switch {
 	case err != nil:

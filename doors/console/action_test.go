@@ -15,6 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
 )
@@ -210,6 +213,27 @@ func TestUnansweredActionIsOfferedAgain(t *testing.T) {
 	}
 	through.Store(s.client)
 	s.send("goodwill", offered, 200, "Done.", "Available 105.00")
+}
+
+// Trying again must not confirm a colleague's refund that the user has never seen.
+func TestUnansweredRefundStaysOutdated(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	charge := s.do(client.NewDebit("ann", 4000))
+	var failing atomic.Bool
+	s.failCalls(func(method string) error {
+		if failing.Load() && strings.HasSuffix(method, "/Preview") {
+			return status.Error(codes.Internal, "the member has a fault")
+		}
+		return nil
+	})
+	s.signInAs("eve")
+	review := s.review("ann", charge, "10")
+	s.do(client.NewReverse(charge, 1000))
+	failing.Store(true)
+	offered := s.send("refund", fieldsOf(review), 503, "Try again")
+	failing.Store(false)
+	s.send("refund", fieldsOf(offered), 409, "somebody has refunded a part")
 }
 
 // A damaged address is not the cluster's fault, and reloading would not help.
