@@ -57,20 +57,24 @@ func (v *pageRequest) readAccounts(page *accountList) error {
 	}
 	err := v.client.Read(v.ctx, ballastv1.MoneyService_ListAccounts_FullMethodName, request, answer)
 	if denied(err) && filter.Ledger == "" {
-		if page.Limited = len(page.Ledgers) > 1; len(page.Ledgers) == 0 {
+		if len(page.Ledgers) == 0 {
 			return nil
 		}
+		page.Limited = len(page.Ledgers) > 1
 		page.chooseFirstLedger()
 		return v.readAccounts(page)
 	}
 	if err != nil {
 		return err
 	}
-	v.state, page.Accounts, page.Later = answer.GetState(), answer.GetAccounts(), request.GetPageToken() != ""
+	v.state = answer.GetState()
+	page.Accounts = answer.GetAccounts()
+	page.Later = request.GetPageToken() != ""
 	if token := answer.GetNextPageToken(); token != "" {
 		page.Next = page.With("page", token)
 	}
-	if page.Total = uint64(len(page.Accounts)); page.Later || page.Next != "" {
+	page.Total = uint64(len(page.Accounts))
+	if page.Later || page.Next != "" {
 		ctx, cancel := context.WithTimeout(v.ctx, scanTime)
 		defer cancel()
 		page.Total, _ = v.client.CountAccounts(ctx, filter, client.Stale()) // the list is of use without it

@@ -97,9 +97,9 @@ func TestFirstPageSelectsAccounts(t *testing.T) {
 	s.do(client.NewCreateLedger("points", "PTS", 0))
 	s.read("?ledger=points", "No account matches")
 	for query, says := range map[string]string{
-		"label=pro": "KEY=VALUE", "label=plan%3Da&label=plan%3Db": "given twice", "status=rich": "There is no status", "below=5": "Choose a ledger",
+		"label=pro": "KEY=VALUE", "label=plan%3Da&label=plan%3Db": "given twice", "status=rich": "There is no status",
 		"ledger=gold": "There is no ledger", "ledger=usd&below=1.005": "decimal", "expires_before=soon": "must look like",
-		"search=" + strings.Repeat("x", 201): "at most 200 bytes",
+		"search=" + strings.Repeat("x", 201): "at most 200 bytes", "below=5": "Choose a ledger",
 	} {
 		s.read("?"+query, says, "Has the label", "!c-000", "!Download")
 		if code, _ := s.status("accounts.csv?" + query); code == http.StatusOK {
@@ -132,7 +132,8 @@ func TestListsAskLittleAndHideNoFailure(t *testing.T) {
 		return nil
 	})
 	for query, want := range map[string]int{"": 2, "?status=frozen": 1, "?label=name%3DM%C3%BCller+007": 1, "?q=c-007": 0, "?q=ller": 2} {
-		if s.read(query); len(lists) != want {
+		s.read(query)
+		if len(lists) != want {
 			t.Errorf("%q lists accounts %d times, want %d", query, len(lists), want)
 		}
 		for len(lists) > 0 {

@@ -89,7 +89,8 @@ func (a action) serve(v *pageRequest) error {
 	sent := maps.Clone(f.Fields) // a plan may change them, and a second try must be the same as the first
 	err := f.answer(v)
 	if f.posted && unanswered(err) {
-		f.Fields, f.Unanswered, f.Reviewing = sent, why(err), true
+		f.Fields = sent
+		f.Unanswered, f.Reviewing = why(err), true
 		return v.render(http.StatusServiceUnavailable, "action", a.Title, f)
 	}
 	return err

@@ -15,11 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
+	"github.com/ballastdb/ballast/server/outcome"
 )
 
 // post sends a form and follows the answer, as a browser does.
@@ -223,7 +221,7 @@ func TestUnansweredRefundStaysOutdated(t *testing.T) {
 	var failing atomic.Bool
 	s.failCalls(func(method string) error {
 		if failing.Load() && strings.HasSuffix(method, "/Preview") {
-			return status.Error(codes.Internal, "the member has a fault")
+			return outcome.NotFound("the member cannot preview") // the client does not retry this
 		}
 		return nil
 	})

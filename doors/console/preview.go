@@ -49,7 +49,8 @@ func describeReturn(text func(int64) string, scale uint32, results ...*ballastv1
 		kept += result.GetAmount() - result.GetEffect().GetExpired()
 		lost += result.GetEffect().GetExpired()
 		for _, change := range result.GetEffect().GetChanges() {
-			if kept += change.GetGranted() - change.GetRevoked(); change.GetRefund() == 0 {
+			kept += change.GetGranted() - change.GetRevoked()
+			if change.GetRefund() == 0 {
 				lost += change.GetRevoked()
 				continue
 			}

@@ -51,7 +51,8 @@ func (s *site) failAfter(messages int, fail func(method string) error) {
 			if err = call.RecvMsg(&message); err == nil {
 				err = stream.SendMsg(&message)
 			}
-			if left--; failure != nil && left == 0 {
+			left--
+			if failure != nil && left == 0 {
 				return failure
 			}
 		}
