@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { actionCases } from "./actions.mjs";
+import { customerCases } from "./customers.mjs";
 import { loginCases } from "./login.mjs";
 import { pictures } from "./pictures.mjs";
 import { browser, button, context, follow, given, home, link, order, page, patience, row, see, tell, wrong } from "./session.mjs";
@@ -162,7 +163,7 @@ async function measure() {
   }
 }
 
-const plan = given.pictures ? pictures : given.measure ? { measure } : given.issuer ? loginCases : cases;
+const plan = given.pictures ? pictures : given.measure ? { measure } : given.issuer ? loginCases : given.limited ? customerCases : cases;
 try {
   for (const [name, look] of Object.entries(plan)) {
     const began = Date.now();
