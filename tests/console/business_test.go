@@ -36,6 +36,12 @@ type business struct {
 
 var otherCustomers = []string{"blue-harbor", "fernhill", "kite-labs", "northwind", "orbit-ai", "papermill", "quartz", "tidewater"}
 
+var otherNames = []string{"Blue Harbor", "Fernhill", "Kite Labs", "Northwind Ltd", "Orbit AI", "Papermill", "Quartz Inc.", "Tidewater"}
+
+func labelled(name, host, plan string) client.OpOption {
+	return client.WithLabels(map[string]string{"name": name, "email": "billing@" + host + ".example", "plan": plan})
+}
+
 var daily = client.CalendarCap{Period: client.Day, Limit: 150 * dollar, Timezone: "Europe/Berlin"}
 
 func monthly(dollars int64) client.CalendarCap {
@@ -74,16 +80,17 @@ func (b *business) open() {
 		must(b.t, err)
 	}
 	b.do(
-		client.NewCreateAccount("acme-gmbh", "usd", client.Limits{}),
+		client.NewCreateAccount("acme-gmbh", "usd", client.Limits{}, labelled("Acme GmbH", "acme", "pro")),
 		client.NewSetAllowance("acme-gmbh", client.Allowance{Amount: 200 * dollar, Every: client.Month, Timezone: "Europe/Berlin"}),
 		client.NewCreateChildAccount("acme-production", "acme-gmbh"), client.NewCreateChildAccount("acme-staging", "acme-gmbh"),
 		client.NewSetCaps("acme-gmbh", client.Caps{Calendar: []client.CalendarCap{monthly(2000)}}),
 		client.NewSetCaps("acme-production", client.Caps{Calendar: []client.CalendarCap{daily, monthly(1500)}}),
 	)
-	for _, customer := range otherCustomers {
+	for i, customer := range otherCustomers {
+		labels := labelled(otherNames[i], customer, []string{"free", "pro"}[min(i/3, 1)])
 		trial := client.GrantTerms{Expires: client.Expiry{In: 40 * day}, Free: true, Priority: new(uint32(60))}
 		b.do(
-			client.NewCreateAccount(customer, "usd", client.Limits{}), client.NewCreateGrant(customer, 50*dollar, trial),
+			client.NewCreateAccount(customer, "usd", client.Limits{}, labels), client.NewCreateGrant(customer, 50*dollar, trial),
 			client.NewSetAllowance(customer, client.Allowance{Amount: 100 * dollar, Every: client.Month, Timezone: "Europe/Berlin"}),
 		)
 	}
