@@ -115,7 +115,7 @@ func (f *form) answer(v *pageRequest) (err error) {
 	}
 	f.Asset = v.assetOf(f.Account.GetLedger())
 	ops, unplanned := f.plan(v, f)
-	// This read follows the plan's, so that the form never takes its own effect for somebody else's.
+	// This read follows the plan, so that the form never takes its own effect for somebody else's.
 	earlier, err := v.client.Operation(v.ctx, f.Fields.Get("id"))
 	switch {
 	case err != nil:

@@ -45,7 +45,7 @@ type given struct {
 	Pictures string `json:"pictures,omitempty"`
 	// Issuer is the company's login, to try in place of the other cases.
 	Issuer string `json:"issuer,omitempty"`
-	// Limited is a token for some ledgers. With it, the browser tries the lists of customers instead.
+	// Limited is a token for some ledgers. With it, the browser tries only the lists of customers.
 	Limited string `json:"limited,omitempty"`
 	// Measure are pages to open again and again, in place of the test.
 	Measure []string `json:"measure,omitempty"`
