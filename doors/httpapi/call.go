@@ -113,11 +113,18 @@ func (c *call) readQuery(r *reader, into ...target) error {
 	if err != nil {
 		return invalid("", "the URL cannot be read: %v", err)
 	}
+	into = withSelection(query, into)
 	for name, texts := range query {
 		fd := fieldNamed(name, into)
 		// An unset variable must not select everything. Only the first page has an empty token.
 		if fd != nil && name != "page_token" && slices.Contains(texts, "") {
 			return invalid(name, "it is empty: send a value, or leave the parameter out")
+		}
+		if fd == selectedLabels {
+			if err := selectLabels(texts, into); err != nil {
+				return err
+			}
+			continue
 		}
 		var given any = texts[0]
 		if fd != nil && fd.IsList() {
@@ -140,7 +147,7 @@ func (c *call) readQuery(r *reader, into ...target) error {
 func fieldNamed(name string, in []target) protoreflect.FieldDescriptor {
 	for _, t := range in {
 		for _, fd := range t.fields {
-			if string(fd.Name()) == name {
+			if nameOf(fd) == name {
 				return fd
 			}
 		}

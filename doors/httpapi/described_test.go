@@ -23,7 +23,7 @@ type schema struct {
 	Required   []string
 	Items      *schema
 	OneOf      []*schema
-	Open       bool `json:"additionalProperties"`
+	Open       any `json:"additionalProperties"`
 }
 
 type content map[string]struct{ Schema *schema }
@@ -96,7 +96,7 @@ func conforms(t testing.TB, at string, s *schema, value any) {
 	case map[string]any:
 		is = "object"
 		for name, member := range v {
-			if !s.Open {
+			if s.Open == nil {
 				conforms(t, at+"."+name, s.Properties[name], member)
 			}
 		}

@@ -101,8 +101,9 @@ func (s *schemas) parameters(r *route) (all []object) {
 		add(attemptHeader, "header", "A new attempt after a refusal: next, or its number from 2.", false, text)
 	}
 	if r.method == http.MethodGet {
-		for _, fd := range r.input {
-			add(string(fd.Name()), "query", describe(fd), opinfo.OfField(fd).Has(opinfo.Required), s.input(fd))
+		own, selection := splitFilter(r.input)
+		for _, fd := range slices.Concat(own, selection) {
+			add(nameOf(fd), "query", describe(fd), opinfo.OfField(fd).Has(opinfo.Required), s.input(fd))
 		}
 	}
 	return all
@@ -146,6 +147,10 @@ func (s *schemas) input(fd protoreflect.FieldDescriptor) object {
 		return described(codeSchema, "The caller's own classification of the entry: a number, or a name that it has in the ledger.")
 	case fd == watchedCodes:
 		return described(listOf(codeSchema), description+" Names need `ledger`.")
+	case fd == selectedLabels:
+		return described(listOf(text), description)
+	case fd.IsMap():
+		return s.field(fd, description)
 	case fd.Message() != nil && fd.IsList():
 		return described(listOf(s.request(describeMessage(fd.Message()), fieldsOf(fd.Message()))), description)
 	case fd.Message() != nil:
@@ -161,6 +166,8 @@ func (s *schemas) input(fd protoreflect.FieldDescriptor) object {
 func (s *schemas) field(fd protoreflect.FieldDescriptor, description string) object {
 	one := number
 	switch class := opinfo.OfField(fd).Class(); {
+	case fd.IsMap():
+		one = labelsSchema
 	case fd.Message() != nil && !fd.IsList():
 		return s.answer(fd.Message()) // OpenAPI 3.0 ignores a description beside a reference
 	case fd.Message() != nil:

@@ -16,6 +16,9 @@ func enumText(e protoreflect.EnumDescriptor, number protoreflect.EnumNumber) str
 	if value == nil { // from a later version
 		return "unknown"
 	}
+	if value.Name() == "ACCOUNT_STATUS_IN_DEBT" { // as on the command line and in the console
+		return "in-debt"
+	}
 	return strings.ToLower(strings.TrimPrefix(string(value.Name()), enumPrefix(e)))
 }
 

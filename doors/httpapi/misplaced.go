@@ -49,7 +49,10 @@ func beside(path string, given []rawProperty) error {
 // that shows the operation with the property inside.
 func outside(m rawProperty, path, kind, advice string) error {
 	fields := append(fieldsOf(kindNamed(kind).Message()), details...)
-	if slices.ContainsFunc(fields, func(fd protoreflect.FieldDescriptor) bool { return string(fd.Name()) == m.name }) {
+	if fd := fieldNamed(m.name, []target{{fields: fields}}); fd != nil {
+		if fd.IsMap() { // no error repeats a label's value
+			m.value = []byte("{...}")
+		}
 		inside := fmt.Sprintf("{%q: {..., %q: %.40s}}", kind, m.name, m.value)
 		return invalid(join(path, m.name), advice, inside)
 	}

@@ -43,6 +43,9 @@ var alwaysSet = map[protoreflect.Name][]protoreflect.Name{
 
 // isAlwaysPresent reports whether writer writes a field in every answer.
 func isAlwaysPresent(fd protoreflect.FieldDescriptor) bool {
+	if fd.IsMap() { // older members send no labels, and callers' fakes of an account have none
+		return false
+	}
 	if !fd.HasPresence() && opinfo.OfField(fd).Class() != opinfo.Instant {
 		return true
 	}

@@ -151,7 +151,7 @@ func fieldsOf(d protoreflect.MessageDescriptor, but ...string) (fields []protore
 func (r *reader) property(name string, value json.RawMessage, path string, into []target) error {
 	for _, t := range into {
 		for _, fd := range t.fields {
-			if string(fd.Name()) == name {
+			if nameOf(fd) == name {
 				field := givenField{t.message, fd, join(path, name), value}
 				r.terms.note(field)
 				return r.field(t.message, fd, value, field.path)
@@ -164,7 +164,7 @@ func (r *reader) property(name string, value json.RawMessage, path string, into 
 	var known []string
 	for _, t := range into {
 		for _, fd := range t.fields {
-			known = append(known, string(fd.Name()))
+			known = append(known, nameOf(fd))
 		}
 	}
 	if r.belongs != nil {
@@ -189,6 +189,9 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 	}
 	if oneof := fd.ContainingOneof(); oneof != nil && m.WhichOneof(oneof) != nil {
 		return invalid(path, "send either this or %s, not both", m.WhichOneof(oneof).Name())
+	}
+	if fd.IsMap() {
+		return readLabels(m.Mutable(fd).Map(), value, path)
 	}
 	if fd.IsList() {
 		var elements []json.RawMessage
@@ -258,7 +261,8 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 
 // isEndOfPeriod reports whether 0 in this field of a read would mean all time.
 func isEndOfPeriod(fd protoreflect.FieldDescriptor) bool {
-	return strings.HasPrefix(string(fd.Name()), "until") && opinfo.OfField(fd).Class() == opinfo.Instant
+	isEnd := strings.HasPrefix(string(fd.Name()), "until") || fd.Name() == "expires_before"
+	return isEnd && opinfo.OfField(fd).Class() == opinfo.Instant
 }
 
 func isEndOfNewGrant(fd protoreflect.FieldDescriptor) bool {
@@ -284,7 +288,7 @@ func scalar(fd protoreflect.FieldDescriptor, value json.RawMessage, path string)
 		}
 		return protoreflect.ValueOfBool(text == "true"), nil
 	case protoreflect.EnumKind:
-		name := enumPrefix(fd.Enum()) + strings.ToUpper(text)
+		name := enumPrefix(fd.Enum()) + strings.ToUpper(strings.ReplaceAll(text, "-", "_"))
 		found := fd.Enum().Values().ByName(protoreflect.Name(name))
 		if found == nil || found.Number() == 0 || strings.ToLower(text) != text {
 			return v, invalid(path, "expected one of %s, found %.40s", strings.Join(enumTexts(fd.Enum()), ", "), value)

@@ -37,7 +37,11 @@ func (c *call) serveReport(request proto.Message, period *ballastv1.Period, ask 
 	if err := c.readQuery(r, all(period.ProtoReflect()), all(request.ProtoReflect(), notInReportQuery...)); err != nil {
 		return err
 	}
-	if _, err := c.scaleOfLedger(c.r.PathValue("ledger")); err != nil {
+	scale, err := c.scaleOfLedger(c.r.PathValue("ledger"))
+	if err != nil {
+		return err
+	}
+	if err := r.setAmounts(scale); err != nil {
 		return err
 	}
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(reportTime + requestTime)) // without one, it needs none
@@ -61,7 +65,7 @@ type reportAnswer interface {
 func (c *call) report() (any, error) {
 	request := &ballastv1.ExportReportRequest{Period: &ballastv1.Period{}}
 	return nil, c.serveReport(request, request.GetPeriod(), func(ctx context.Context) (reportAnswer, error) {
-		request.TotalsOnly = len(request.GetAccounts()) == 0
+		request.TotalsOnly = len(request.GetAccounts()) == 0 && request.GetTop() == 0
 		report, err := c.client.ExportReport(ctx, "", request)
 		if err != nil {
 			return nil, err

@@ -27,15 +27,16 @@ var routes = []route{
 	read("/v1/ledgers/{ledger}/codes/rename", "CodeService.RenameCode", "renameCode",
 		"Changes the name that is shown for a code. The former name keeps working.").posted().servedBy((*call).renameCode),
 	reportRoute("/v1/ledgers/{ledger}/report", "ReportService.ExportReport", "getReport",
-		"Adds up a ledger's entries over a period. It has rows only for the accounts that you name.").servedBy((*call).report),
+		"Adds up a ledger's entries over a period. It has rows only for named accounts, or with top.").servedBy((*call).report),
 	reportRoute("/v1/ledgers/{ledger}/revenue", "RevenueService.ExportRevenue", "getRevenue",
 		"Adds up what a ledger's customers have paid in a period, and what became of that money.").servedBy((*call).revenue),
 
 	change("/v1/accounts", "create_account", "createAccount", "Opens an account."),
 	read("/v1/accounts", "MoneyService.ListAccounts", "listAccounts",
-		"Lists accounts in order of id, a page at a time. With below, an empty page may have a next one."),
+		"Lists all accounts or a selection, in order of id, a page at a time. With below, an empty page may have a next one."),
 	accountRoute("/v1/accounts/{id}", "getAccount", "Reads an account with its balance."),
 	read("/v1/balances", "MoneyService.GetAccounts", "getAccounts", "Reads several accounts at the same instant."),
+	change("/v1/accounts/{account}/labels", "set_labels", "setLabels", "Sets and removes labels of an account. Its other labels stay."),
 	change("/v1/accounts/{account}/limits", "set_limits", "setLimits", "Changes an account's floor, ceiling or debt limit."),
 	change("/v1/accounts/{account}/frozen", "set_frozen", "setFrozen", "Freezes or thaws an account."),
 	change("/v1/accounts/{account}/caps", "set_velocity", "setCaps",
@@ -161,6 +162,7 @@ var operation = (&ballastv1.Operation{}).ProtoReflect().Descriptor()
 var details = []protoreflect.FieldDescriptor{
 	operation.Fields().ByName("reference"), operation.Fields().ByName("code"),
 	operation.Fields().ByName("event_time"), operation.Fields().ByName("if_version"), operation.Fields().ByName("optimistic"),
+	operation.Fields().ByName("if_labels"),
 }
 
 // change returns a route that submits one kind of operation. kind is its name in Operation.

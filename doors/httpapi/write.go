@@ -87,6 +87,8 @@ func (w *writer) addField(o object, m protoreflect.Message, fd protoreflect.Fiel
 	name, v := string(fd.Name()), m.Get(fd)
 	switch class := opinfo.OfField(fd).Class(); {
 	case fd.HasPresence() && !m.Has(fd), isGRPCOnly(fd):
+	case fd.IsMap():
+		o = append(o, property{name, writeLabels(v.Map())})
 	case fd.IsList():
 		o = append(o, property{name, w.list(fd, v.List(), scale)})
 	case class == opinfo.Money:

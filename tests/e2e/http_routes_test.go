@@ -23,6 +23,7 @@ var requests = map[string]string{
 	"POST /v1/ledgers/{ledger}/codes":           `{"code": 1, "name": "one"}`,
 	"POST /v1/ledgers/{ledger}/codes/rename":    `{"name": "one", "new_name": "uno"}`,
 	"GET /v1/accounts":                          "?ledger=usd",
+	"POST /v1/accounts/{account}/labels":        `{"labels": {"plan": "pro"}}`,
 	"POST /v1/accounts/{account}/limits":        `{"floor": "-1"}`,
 	"POST /v1/accounts/{account}/frozen":        `{"frozen": false}`,
 	"POST /v1/accounts/{account}/top-up-policy": `{"threshold": "10", "amount": "50", "back_off": "1h", "key_lifetime": "24h"}`,
