@@ -135,7 +135,7 @@ var changeRoutes = map[string]*route{}
 
 func init() {
 	for i := range routes {
-		if routes[i].readOperations != nil {
+		if routes[i].readOperations != nil && !routes[i].isPreview() {
 			changeRoutes[routes[i].path] = &routes[i]
 		}
 	}

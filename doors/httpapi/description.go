@@ -30,6 +30,7 @@ var Description = sync.OnceValue(func() []byte {
 		}
 		paths[place].value = append(paths[place].value.(object), property{strings.ToLower(r.method), schemas.route(&r)})
 	}
+	schemas.answer(previewedTopUp) // only fixed schemas refer to it
 	text, err := json.MarshalIndent(object{
 		{"openapi", "3.0.3"},
 		{"info", object{{"title", "Ballast"}, {"version", "1"}, {"description", "Balances over HTTP. Amounts are decimal text of the ledger, " +
@@ -94,10 +95,12 @@ func (s *schemas) parameters(r *route) (all []object) {
 	for _, fd := range r.named {
 		add(string(fd.Name()), "path", describe(fd), true, s.input(fd))
 	}
-	if r.changes {
+	if r.isPreview() {
+		add(keyHeader, "header", "The key that the real call would have. It is looked up, but not used up.", false, text)
+	} else if r.changes {
 		add(keyHeader, "header", "Names the change. However often it is repeated with the same key, it takes effect once.", false, text)
 	}
-	if r.changes && r.rpc == nil { // only operations have attempts
+	if r.readOperations != nil { // only operations have attempts
 		add(attemptHeader, "header", "A new attempt after a refusal: next, or its number from 2.", false, text)
 	}
 	if r.method == http.MethodGet {

@@ -77,6 +77,7 @@ var fixedSchemas = object{
 		{"replayed", described(boolean, "This is the first answer, given again. A member of release 0.2.0 says that only in `operations`.")},
 		{"operations", described(listOf(reference("Applied")), "The answer to each operation, in order.")},
 	})},
+	{"Preview", previewSchema},
 	{"BatchAnswer", objectOf("The answers to a batch.", []string{"answers"}, object{{"answers", described(listOf(
 		objectOf("What the change would have got by itself.", []string{"status", "replayed", "body"}, object{
 			{"status", described(number, "The HTTP status.")},
@@ -145,6 +146,8 @@ var fixedSchemas = object{
 		unitsOf("asked"),
 		{"available", decimal("The most that would have passed.")},
 		unitsOf("available"),
+		{"preview", described(boolean, "True if a preview has this refusal. The preview has not recorded it.")},
+		{"top_ups", described(listOf(reference("PreviewedTopUp")), "In a preview, the top-ups that the refusal would open.")},
 		{"ask", described(text, "GET this path for the outcome of the operation.")},
 		{"oldest_sequence", described(number, "If entries have expired, the oldest one that is kept.")},
 	})},

@@ -27,8 +27,14 @@ type site struct {
 
 func open(t testing.TB) *site {
 	t.Helper()
+	return openAt(t, 0)
+}
+
+// openAt is open for a cluster with an older cluster version.
+func openAt(t testing.TB, version uint32) *site {
+	t.Helper()
 	host := testmember.Host()
-	testmember.Start(t, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
+	testmember.StartAt(t, version, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
 	s := &site{t: t, host: host, url: "http://" + testaddr.Of(host, 7431)}
 	s.own = &http.Client{Transport: &http.Transport{}, Timeout: 30 * time.Second}
 	t.Cleanup(s.own.CloseIdleConnections)

@@ -53,7 +53,7 @@ func checkDryRun(name, value string) error {
 	if isOff || !slices.Contains(dryRuns, strings.TrimPrefix(letters(name), "x")) {
 		return nil
 	}
-	return invalid(name, "there is no dry run, and nothing was done: to try a change, use a test cluster")
+	return invalid(name, "there is no such option, and nothing was done: to try a change, leave it out and use POST "+previewPath)
 }
 
 // checkDryRunHeaders knows only Dry-Run and its variants, because gateways add headers such as

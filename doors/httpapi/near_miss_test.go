@@ -96,11 +96,11 @@ func testDryRun(s *site) {
 	s.funded("tried")
 	const debit = `{"account": "tried", "amount": "10"}`
 	for _, query := range []string{"dry_run=true", "dryRun=All", "trace=7&dry-run", "validate_only=1", "preview=true"} {
-		s.says(s.want(400, "POST", "/v1/debits?"+query, debit), "no dry run")
+		s.says(s.want(400, "POST", "/v1/debits?"+query, debit), "POST /v1/preview")
 		s.want(400, "POST", "/v1/batch?"+query, `{"requests": [{"path": "/v1/debits", "key": "tried-1", "body": `+debit+`}]}`)
 	}
 	s.ask("POST", "/v1/batch", `{"requests": [{"path": "/v1/debits?dry_run=true", "key": "tried-2", "body": `+debit+`}]}`)
-	s.says(s.want(400, "POST", "/v1/debits", debit, "X-Dry-Run", "true"), "no dry run")
+	s.says(s.want(400, "POST", "/v1/debits", debit, "X-Dry-Run", "true"), "POST /v1/preview")
 	s.posted("tried", "100.00")
 	s.want(200, "POST", "/v1/debits?dry_run=false", debit)
 }

@@ -30,14 +30,7 @@ const nextAttempt = "next"
 
 // change serves a route that submits operations.
 func (c *call) change() (any, error) {
-	body, err := c.body(c.route.maxBody)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.readHeaders(); err != nil {
-		return nil, err
-	}
-	if err := c.prepare(body); err != nil {
+	if err := c.readChange(); err != nil {
 		return nil, err
 	}
 	c.w.Header().Set(keyHeader, c.key)
@@ -45,6 +38,23 @@ func (c *call) change() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	return c.answerChange(results)
+}
+
+// readChange makes the operations of a request from its headers and its body.
+func (c *call) readChange() error {
+	body, err := c.body(c.route.maxBody)
+	if err != nil {
+		return err
+	}
+	if err := c.readHeaders(); err != nil {
+		return err
+	}
+	return c.prepare(body)
+}
+
+// answerChange returns the outcome of a request, and sets the header that marks a repeat.
+func (c *call) answerChange(results []*ballastv1.Result) (any, error) {
 	if results[0].GetReplayed() {
 		c.w.Header().Set(replayedHeader, "true")
 	}

@@ -54,7 +54,11 @@ func (c *call) refusal(op *ballastv1.Operation, r *ballastv1.Result, scale *uint
 	ctx, cancel := context.WithTimeout(c.r.Context(), detailsTimeout)
 	defer cancel()
 	cause := refused.Cause(ctx, c.client, client.Stale())
-	p := &problem{statusOfFault[why.Fault], opinfo.CodeName(r.GetCode()), "Refused: " + cause, refusalFields(op, r, scale)}
+	verdict := "Refused: "
+	if c.route.isPreview() {
+		verdict = "Would be refused: "
+	}
+	p := &problem{statusOfFault[why.Fault], opinfo.CodeName(r.GetCode()), verdict + cause, refusalFields(op, r, scale)}
 	if scale == nil && why.ComparesAmounts() {
 		p.detail += " (minor units)"
 	}
@@ -66,7 +70,8 @@ func (c *call) refusal(op *ballastv1.Operation, r *ballastv1.Result, scale *uint
 	if why.Remedy != "" {
 		p.detail += " " + why.Remedy + "."
 	}
-	if why.Transient() && c.givenKey != "" {
+	isRecorded := c.givenKey != "" && (r.GetReplayed() || !c.route.isPreview())
+	if why.Transient() && isRecorded {
 		p.detail += fmt.Sprintf(" This answer is final for this attempt. Once %s, repeat the request with %s: %d.",
 			why.Once, attemptHeader, max(r.GetAttempt(), 1)+1)
 	} else if why.Transient() {

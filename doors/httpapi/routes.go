@@ -84,6 +84,7 @@ var routes = []route{
 	change("/v1/payouts", "payout", "payout", "Returns cash to a customer. It takes no grant, no held money and no overdraft."),
 	change("/v1/chargebacks", "chargeback", "chargeback", "Takes back the credit that a disputed payment bought."),
 	group("/v1/groups", "submitGroup", "Does several operations together: all take effect or none does."),
+	previewRoute("preview", "Says what one operation or a group would do now, or how it would be refused. It changes nothing."),
 	batch("/v1/batch", "submitBatch", "Does several independent changes, each with its own key and its own answer."),
 
 	change("/v1/holds", "hold", "createHold", "Sets an amount aside. The hold's id is that of the operation."),
@@ -122,7 +123,7 @@ type route struct {
 	// changes means that it takes an Idempotency-Key.
 	changes bool
 	// request is the wire message that the route stands for: a kind of operation, or the request of
-	// rpc. A group and a batch have neither.
+	// rpc. A group and a batch have neither, and a preview has only rpc.
 	request protoreflect.MessageDescriptor
 	rpc     protoreflect.MethodDescriptor
 	// named are the fields in the path's braces. input are the other fields, which come from the
@@ -136,8 +137,8 @@ type route struct {
 	// slow means that the answer may take reportTime.
 	slow  bool
 	serve func(*call) (any, error)
-	// readOperations reads a body of at most maxBody bytes. Only routes that submit operations have
-	// it.
+	// readOperations reads a body of at most maxBody bytes. Only routes that submit or preview
+	// operations have it.
 	readOperations func(c *call, body []byte) error
 	maxBody        int64
 }
@@ -146,7 +147,9 @@ func (r *route) isGroup() bool { return r.readOperations != nil && r.request == 
 
 // Serves reports whether a route stands for a kind of operation, or for the request of a call.
 func Serves(request protoreflect.FullName) bool {
-	return slices.ContainsFunc(routes, func(r route) bool { return r.request != nil && r.request.FullName() == request })
+	return slices.ContainsFunc(routes, func(r route) bool {
+		return r.request != nil && r.request.FullName() == request || r.rpc != nil && r.rpc.Input().FullName() == request
+	})
 }
 
 // Largest request bodies in bytes. Only groups and batches are long.

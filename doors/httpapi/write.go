@@ -44,13 +44,14 @@ func (o *object) addMoney(name string, units int64, scale *uint32) {
 
 // isGRPCOnly reports whether a field is left out of answers. With `reversed` or `previews`, the
 // libraries' getEntry would not return an entry, because they unwrap only answers that have one
-// field. `rows` ends a stream. The others are options of requests, which no answer has.
+// field. `rows` ends a stream. The others are options of requests, which no answer has. A preview
+// has only one group, so its top-ups need no position.
 func isGRPCOnly(fd protoreflect.FieldDescriptor) bool {
 	switch fd.Name() {
 	case "previews", "rows", "merge", "remove", "keep_off":
 		return true
 	}
-	return fd.FullName() == "ballast.v1.GetEntryResponse.reversed"
+	return fd.FullName() == "ballast.v1.GetEntryResponse.reversed" || fd.FullName() == "ballast.v1.PreviewedTopUp.operation"
 }
 
 // writer converts wire messages to JSON objects.

@@ -43,6 +43,7 @@ var requests = map[string]string{
 	"POST /v1/refunds":                          `{"charge": "CHARGE"}`,
 	"POST /v1/chargebacks":                      `{"sequence": SEQUENCE}`,
 	"POST /v1/groups":                           `{"operations": [{"credit": {"account": "in-usd", "amount": "1"}}]}`,
+	"POST /v1/preview":                          `{"operations": [{"credit": {"account": "in-usd", "amount": "1"}}]}`,
 	"POST /v1/holds":                            `{"account": "in-usd", "amount": "1", "timeout": "1h"}`,
 	"POST /v1/holds/{hold}/capture":             `{"amount": "1"}`,
 	"POST /v1/holds/{hold}/extend":              `{"timeout": "2h"}`,
