@@ -19,6 +19,11 @@ BATCH = "/v1/batch"  # the library uses it by itself
 # These routes had no pages when they were released, so their methods keep what they return. One joins all pages.
 # The other returns the first, and a second method lists all.
 JOINED, FIRST_PAGE, ALL_PAGES = "find", "get_refusals", "listRefusals"
+# The list of accounts has a second method, which only counts.
+LISTED, COUNTED, PREVIEW = "list_accounts", "count_accounts", "preview"
+SECOND_METHODS = {FIRST_PAGE: [ALL_PAGES], LISTED: [COUNTED]}
+# In a query, each label is a parameter label=KEY=VALUE.
+LABELS = {"type": "object", "additionalProperties": {"type": "string"}}
 SCALARS = {"string": "str", "integer": "int", "boolean": "bool", "object": "dict[str, Any]", None: "Any"}
 CHANGE = {
     "id": {"type": "string", "description": "Names the change, which takes effect once. Default: a new UUIDv7."},
@@ -50,6 +55,10 @@ def resolve(schema: Schema) -> Schema:
     return found
 
 
+def is_labels(schema: Schema) -> bool:
+    return schema.get("additionalProperties") == LABELS["additionalProperties"]
+
+
 class Classes:
     """The classes of one module: those of answers, or those of requests."""
 
@@ -71,6 +80,8 @@ class Classes:
             return f"{'list' if self.of_answers else 'Sequence'}[{self.hint(schema['items'], name.removesuffix('s'))}]"
         if "properties" in schema:
             return self.define(name, schema)
+        if is_labels(schema):
+            return f"{'dict' if self.of_answers else 'Mapping'}[str, str]"
         if "enum" in schema:
             return f"Literal{json.dumps(schema['enum'])}"
         if schema.get("format") == "date-time":
@@ -92,7 +103,7 @@ class Classes:
             code = f"class {name}({base}):\n{docstring(schema.get('description', name + '.'))}\n"
             for field, about in fields.items():
                 hint = self.hint(about, name + pascal(field))
-                if self.of_answers and field not in schema.get("required", []):
+                if self.of_answers and field not in schema.get("required", []) and not is_labels(about):
                     hint += " | None"
                 code += f"    {identifier(field)}: {hint}\n{docstring(about.get('description'))}"
             self.code[name] = code.rstrip() + "\n"
@@ -120,16 +131,22 @@ class Method:
         fields = {p["name"]: p["schema"] for p in parameters if p["in"] != "header"} | body.get("properties", {})
         required = [p["name"] for p in parameters if p.get("required") and p["in"] != "header"]
         required += body.get("required", [])
+        if fields.pop("label", None):
+            fields["labels"] = LABELS | {"description": "The account has all of these labels."}
+        self.fixed = ""
 
         self.route = [json.dumps(self.name), json.dumps(verb.upper()), json.dumps(path)]
         self.read_answer(operation["responses"]["200"]["content"], fields)
         self.positional = {
             field: qualified(requests.hint(fields.pop(field), pascal(field)), requests, "params") for field in required
         }
-        if "Idempotency-Key" in headers:
+        if self.name == PREVIEW:
+            fields |= CHANGE | {"id": {"type": "string", "description": "It is looked up, but not used up."}}
+            self.route.append("previews=True")
+        elif "Idempotency-Key" in headers:
             fields["id"] = CHANGE["id"]
             self.route.append("has_id=True")
-        if "Idempotency-Attempt" in headers:
+        if "Idempotency-Attempt" in headers and self.name != PREVIEW:
             fields["retry_refused"] = CHANGE["retry_refused"]
             self.route.append("batched=True")
         options = {"description": f"The options of {self.name}.", "properties": fields}
@@ -152,6 +169,11 @@ class Method:
             self.how = "stream"
         elif self.name == JOINED:
             self.route.append("joins_pages=True")
+        elif self.name == COUNTED:
+            del fields["count"], fields["page_size"], fields["page_token"]
+            self.summary, self.result = f"Returns how many accounts {LISTED} would yield.", "int"
+            self.fixed = '"count": True, "page_size": 1, '
+            self.route.append('field="total"')
         elif any(f"next_{field}" in parts for field in fields):
             item = answers.hint(parts[lists[0]]["items"], whole + pascal(lists[0]).removesuffix("s"))
             self.how, self.result = "pages", f"types.{item}, types.{whole}"
@@ -167,7 +189,7 @@ class Method:
         result = result.format(prefix, self.result)
         awaits = is_async and self.how == "call"
         arguments = "".join(f"{identifier(field)}: {hint}, " for field, hint in self.positional.items())
-        given = "".join(f'"{field}": {identifier(field)}, ' for field in self.positional)
+        given = self.fixed + "".join(f'"{field}": {identifier(field)}, ' for field in self.positional)
         arguments += f"**options: Unpack[params.{self.options}]"
         return (
             f"    {'async ' * awaits}def {self.name}(self, {arguments}) -> {result}:\n"
@@ -214,7 +236,7 @@ def files() -> dict[str, str]:
         Method(verb, path, operation | {"operationId": name})
         for path, verbs in API["paths"].items()
         for verb, operation in verbs.items()
-        for name in [operation["operationId"], *([ALL_PAGES] * (snake(operation["operationId"]) == FIRST_PAGE))]
+        for name in [operation["operationId"], *SECOND_METHODS.get(snake(operation["operationId"]), [])]
         if path != BATCH
     ]
     for name, schema in SCHEMAS.items():
@@ -222,7 +244,7 @@ def files() -> dict[str, str]:
             answers.hint(schema, name)
     names = ["hold", "meter", "charge", "queue_refund", "charge_stats", *(m.name for m in methods)]
     imports = {
-        "collections.abc": "AsyncIterator Iterator Sequence",
+        "collections.abc": "AsyncIterator Iterator Mapping Sequence",
         "datetime": "datetime timedelta",
         "decimal": "Decimal",
         "typing": "TYPE_CHECKING Any Literal TypedDict",

@@ -89,7 +89,7 @@ class Caller(Client):
     def _call(self, route: Route, fields: Fields) -> Any:
         id = checked_id(fields.get("id")) if route.has_id else None
         call = self._result(route, fields | {"id": id} if id else fields)
-        return change(call, route.answer, id) if id and route.batched else run(call, id, route.method == "POST")
+        return change(call, route.answer, id) if id and route.batched else run(call, id, route.changes)
 
     def _pages(self, route: Route, fields: Fields) -> Pages[Any, Any]:
         return Pages(self._answer, route, fields)

@@ -5,7 +5,7 @@ from datetime import datetime
 from decimal import Decimal
 from typing import Any
 
-from .types import Problem, RefusingCap
+from .types import PreviewedTopUp, Problem, RefusingCap
 
 __all__ = [
     "AuthenticationError",
@@ -71,6 +71,10 @@ class RefusedError(BallastError):
         self.next_allowance_at: datetime | None = self._problem.next_allowance_at
         """If funds were lacking, when an allowance next brings credit that could pay."""
         self.attempt: int | None = self._problem.attempt
+        self.preview: bool = bool(self._problem.preview)
+        """A preview has raised this error, so the refusal was not recorded."""
+        self.top_ups: list[PreviewedTopUp] = self._problem.top_ups or []
+        """In a preview, the top-ups that the refusal would open."""
 
 
 class NotDoneError(BallastError):

@@ -15,6 +15,7 @@ __all__ = [
     "charge_stats",
     "chargeback",
     "close_account",
+    "count_accounts",
     "create_account",
     "create_grant",
     "create_hold",
@@ -57,6 +58,7 @@ __all__ = [
     "meter",
     "name_code",
     "payout",
+    "preview",
     "queue_refund",
     "refund",
     "rename_code",
@@ -65,6 +67,7 @@ __all__ = [
     "set_allowance",
     "set_caps",
     "set_frozen",
+    "set_labels",
     "set_limits",
     "set_low_balance",
     "set_top_up_policy",
@@ -91,8 +94,10 @@ get_report = default.get_report
 get_revenue = default.get_revenue
 create_account = default.create_account
 list_accounts = default.list_accounts
+count_accounts = default.count_accounts
 get_account = default.get_account
 get_accounts = default.get_accounts
+set_labels = default.set_labels
 set_limits = default.set_limits
 set_frozen = default.set_frozen
 set_caps = default.set_caps
@@ -125,6 +130,7 @@ reverse = default.reverse
 payout = default.payout
 chargeback = default.chargeback
 submit_group = default.submit_group
+preview = default.preview
 create_hold = default.create_hold
 get_hold = default.get_hold
 capture_hold = default.capture_hold

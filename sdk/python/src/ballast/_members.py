@@ -2,6 +2,8 @@
 
 import asyncio
 import json
+import logging
+import re
 import ssl
 import time
 from collections import deque
@@ -19,6 +21,21 @@ MAX_REQUESTS = 32
 # A member is left once cancelled requests have waited so many seconds in all, with no answer between them.
 MAX_SILENCE = 1.0
 OUR_STATUSES = (400, 401, 403, 404, 405, 409, 410, 413, 422, 429, 500, 501, 503, 504)
+_SELECTING_PATH = re.compile(r"/v1/(accounts|ledgers/[^/]+/(report|revenue))$")
+_LABEL_IN_QUERY = re.compile(r"([?&](?:label|search)=)[^&]*")
+
+
+def _hide_labels(record: logging.LogRecord) -> bool:
+    """Keeps the values of labels out of the URLs that httpx logs, because a value must be erasable."""
+    if isinstance(record.args, tuple):
+        record.args = tuple(
+            _LABEL_IN_QUERY.sub(r"\1...", str(a)) if isinstance(a, httpx.URL) and _SELECTING_PATH.search(a.path) else a
+            for a in record.args
+        )
+    return True
+
+
+logging.getLogger("httpx").addFilter(_hide_labels)
 
 
 @dataclass(slots=True)
@@ -33,6 +50,8 @@ class Request:
     try_timeout: float
     id: str | None = None
     attempt: int = 1
+    changes: bool = True
+    """False for a read or a preview, which never has an unknown outcome."""
 
 
 @dataclass(slots=True)

@@ -24,8 +24,10 @@ GET_REPORT = Route("get_report", "GET", "/v1/ledgers/{ledger}/report", types.Exp
 GET_REVENUE = Route("get_revenue", "GET", "/v1/ledgers/{ledger}/revenue", types.ExportRevenueAnswer)
 CREATE_ACCOUNT = Route("create_account", "POST", "/v1/accounts", types.AppliedSetting, has_id=True, batched=True)
 LIST_ACCOUNTS = Route("list_accounts", "GET", "/v1/accounts", types.ListAccountsAnswer, field="accounts")
+COUNT_ACCOUNTS = Route("count_accounts", "GET", "/v1/accounts", types.ListAccountsAnswer, field="total")
 GET_ACCOUNT = Route("get_account", "GET", "/v1/accounts/{id}", types.Account)
 GET_ACCOUNTS = Route("get_accounts", "GET", "/v1/balances", types.GetAccountsAnswer)
+SET_LABELS = Route("set_labels", "POST", "/v1/accounts/{account}/labels", types.AppliedSetting, has_id=True, batched=True)
 SET_LIMITS = Route("set_limits", "POST", "/v1/accounts/{account}/limits", types.AppliedSetting, has_id=True, batched=True)
 SET_FROZEN = Route("set_frozen", "POST", "/v1/accounts/{account}/frozen", types.AppliedSetting, has_id=True, batched=True)
 SET_CAPS = Route("set_caps", "POST", "/v1/accounts/{account}/caps", types.AppliedSetting, has_id=True, batched=True)
@@ -58,6 +60,7 @@ REVERSE = Route("reverse", "POST", "/v1/reversals", types.AppliedChange, has_id=
 PAYOUT = Route("payout", "POST", "/v1/payouts", types.AppliedAmount, has_id=True, batched=True)
 CHARGEBACK = Route("chargeback", "POST", "/v1/chargebacks", types.AppliedSetting, has_id=True, batched=True)
 SUBMIT_GROUP = Route("submit_group", "POST", "/v1/groups", types.AppliedGroup, has_id=True, batched=True)
+PREVIEW = Route("preview", "POST", "/v1/preview", types.Preview, previews=True)
 CREATE_HOLD = Route("create_hold", "POST", "/v1/holds", types.AppliedAmount, has_id=True, batched=True)
 GET_HOLD = Route("get_hold", "GET", "/v1/holds/{id}", types.GetHoldAnswer, field="hold")
 CAPTURE_HOLD = Route("capture_hold", "POST", "/v1/holds/{hold}/capture", types.AppliedAmount, has_id=True, batched=True)
@@ -101,7 +104,7 @@ class Methods(Caller):
         return self._call(RENAME_CODE, {"ledger": ledger, "name": name, "new_name": new_name, **options})
 
     def get_report(self, ledger: str, **options: Unpack[params.GetReportOptions]) -> types.ExportReportAnswer:
-        """Adds up a ledger's entries over a period. It has rows only for the accounts that you name."""
+        """Adds up a ledger's entries over a period. It has rows only for named accounts, or with top."""
         return self._call(GET_REPORT, {"ledger": ledger, **options})
 
     def get_revenue(self, ledger: str, **options: Unpack[params.GetRevenueOptions]) -> types.ExportRevenueAnswer:
@@ -113,8 +116,13 @@ class Methods(Caller):
         return self._call(CREATE_ACCOUNT, {"account": account, **options})
 
     def list_accounts(self, **options: Unpack[params.ListAccountsOptions]) -> Pages[types.Account, types.ListAccountsAnswer]:
-        """Lists accounts in order of id, a page at a time. With below, an empty page may have a next one."""
+        """Lists all accounts or a selection, in order of id, a page at a time. With below, an empty page may have a
+        next one."""
         return self._pages(LIST_ACCOUNTS, {**options})
+
+    def count_accounts(self, **options: Unpack[params.CountAccountsOptions]) -> int:
+        """Returns how many accounts list_accounts would yield."""
+        return self._call(COUNT_ACCOUNTS, {"count": True, "page_size": 1, **options})
 
     def get_account(self, id: str, **options: Unpack[params.GetAccountOptions]) -> types.Account:
         """Reads an account with its balance."""
@@ -123,6 +131,10 @@ class Methods(Caller):
     def get_accounts(self, ids: Sequence[str], **options: Unpack[params.GetAccountsOptions]) -> types.GetAccountsAnswer:
         """Reads several accounts at the same instant."""
         return self._call(GET_ACCOUNTS, {"ids": ids, **options})
+
+    def set_labels(self, account: str, **options: Unpack[params.SetLabelsOptions]) -> types.AppliedSetting:
+        """Sets and removes labels of an account. Its other labels stay."""
+        return self._call(SET_LABELS, {"account": account, **options})
 
     def set_limits(self, account: str, **options: Unpack[params.SetLimitsOptions]) -> types.AppliedSetting:
         """Changes an account's floor, ceiling or debt limit."""
@@ -253,6 +265,10 @@ class Methods(Caller):
         """Does several operations together: all take effect or none does."""
         return self._call(SUBMIT_GROUP, {"operations": operations, **options})
 
+    def preview(self, operations: Sequence[params.Operation], **options: Unpack[params.PreviewOptions]) -> types.Preview:
+        """Says what one operation or a group would do now, or how it would be refused. It changes nothing."""
+        return self._call(PREVIEW, {"operations": operations, **options})
+
     def create_hold(self, account: str, amount: Amount, **options: Unpack[params.CreateHoldOptions]) -> types.AppliedAmount:
         """Sets an amount aside. The hold's id is that of the operation."""
         return self._call(CREATE_HOLD, {"account": account, "amount": amount, **options})
@@ -352,7 +368,7 @@ class AsyncMethods(AsyncCaller):
         return await self._call(RENAME_CODE, {"ledger": ledger, "name": name, "new_name": new_name, **options})
 
     async def get_report(self, ledger: str, **options: Unpack[params.GetReportOptions]) -> types.ExportReportAnswer:
-        """Adds up a ledger's entries over a period. It has rows only for the accounts that you name."""
+        """Adds up a ledger's entries over a period. It has rows only for named accounts, or with top."""
         return await self._call(GET_REPORT, {"ledger": ledger, **options})
 
     async def get_revenue(self, ledger: str, **options: Unpack[params.GetRevenueOptions]) -> types.ExportRevenueAnswer:
@@ -364,8 +380,13 @@ class AsyncMethods(AsyncCaller):
         return await self._call(CREATE_ACCOUNT, {"account": account, **options})
 
     def list_accounts(self, **options: Unpack[params.ListAccountsOptions]) -> AsyncPages[types.Account, types.ListAccountsAnswer]:
-        """Lists accounts in order of id, a page at a time. With below, an empty page may have a next one."""
+        """Lists all accounts or a selection, in order of id, a page at a time. With below, an empty page may have a
+        next one."""
         return self._pages(LIST_ACCOUNTS, {**options})
+
+    async def count_accounts(self, **options: Unpack[params.CountAccountsOptions]) -> int:
+        """Returns how many accounts list_accounts would yield."""
+        return await self._call(COUNT_ACCOUNTS, {"count": True, "page_size": 1, **options})
 
     async def get_account(self, id: str, **options: Unpack[params.GetAccountOptions]) -> types.Account:
         """Reads an account with its balance."""
@@ -374,6 +395,10 @@ class AsyncMethods(AsyncCaller):
     async def get_accounts(self, ids: Sequence[str], **options: Unpack[params.GetAccountsOptions]) -> types.GetAccountsAnswer:
         """Reads several accounts at the same instant."""
         return await self._call(GET_ACCOUNTS, {"ids": ids, **options})
+
+    async def set_labels(self, account: str, **options: Unpack[params.SetLabelsOptions]) -> types.AppliedSetting:
+        """Sets and removes labels of an account. Its other labels stay."""
+        return await self._call(SET_LABELS, {"account": account, **options})
 
     async def set_limits(self, account: str, **options: Unpack[params.SetLimitsOptions]) -> types.AppliedSetting:
         """Changes an account's floor, ceiling or debt limit."""
@@ -503,6 +528,10 @@ class AsyncMethods(AsyncCaller):
     async def submit_group(self, operations: Sequence[params.Operation], **options: Unpack[params.SubmitGroupOptions]) -> types.AppliedGroup:
         """Does several operations together: all take effect or none does."""
         return await self._call(SUBMIT_GROUP, {"operations": operations, **options})
+
+    async def preview(self, operations: Sequence[params.Operation], **options: Unpack[params.PreviewOptions]) -> types.Preview:
+        """Says what one operation or a group would do now, or how it would be refused. It changes nothing."""
+        return await self._call(PREVIEW, {"operations": operations, **options})
 
     async def create_hold(self, account: str, amount: Amount, **options: Unpack[params.CreateHoldOptions]) -> types.AppliedAmount:
         """Sets an amount aside. The hold's id is that of the operation."""

@@ -36,6 +36,7 @@ __all__ = [
     "HoldVoidedError",
     "IncompleteTermsError",
     "InsufficientFundsError",
+    "LabelMismatchError",
     "LedgerExistsError",
     "LedgerMismatchError",
     "LimitReachedError",
@@ -51,6 +52,7 @@ __all__ = [
     "TooManyAllowancesError",
     "TooManyCapsError",
     "TooManyGrantsError",
+    "TooManyLabelsError",
     "TooManyLevelsError",
     "TooOldError",
     "TopUpEndedError",
@@ -298,3 +300,11 @@ class IncompleteTermsError(RefusedError):
 
 class ConflictingTermsError(RefusedError):
     code = "conflicting_terms"
+
+
+class LabelMismatchError(RefusedError):
+    code = "label_mismatch"
+
+
+class TooManyLabelsError(RefusedError):
+    code = "too_many_labels"

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ._batch import Batcher
-from ._errors import UnavailableError, error_of, unknown_outcome
+from ._errors import NotDoneError, UnavailableError, error_of, unknown_outcome
 from ._feed import Feed
 from ._members import Members, Reply, Request
 from ._token import Token
@@ -24,6 +24,7 @@ MAX_ID_BYTES = 255
 REPORTS = ("{ledger}/report", "{ledger}/revenue")
 # Another attempt cannot change these refusals.
 PERMANENT = ("invalid", "conflict", "superseded", "too_old")
+NO_PREVIEWS = {"code": "not_implemented", "detail": "The member is too old for previews. Upgrade all members."}
 
 
 @dataclass(frozen=True)
@@ -84,11 +85,12 @@ class Session:
         deadline, try_timeout = time.monotonic() + self._timeout, min(FIRST_TRY_TIMEOUT, self._timeout / 4)
         if route.path.endswith(REPORTS):
             try_timeout = self._timeout
-        return Request(route.method, *route.encode(fields), deadline, try_timeout, id)
+        return Request(route.method, *route.encode(fields), deadline, try_timeout, id, changes=route.changes)
 
     async def call(self, route: Route, fields: Fields) -> Any:
         """Returns the route's answer, or raises a BallastError."""
-        id = checked_id(fields.pop("id", None)) if route.has_id else None
+        given = fields.pop("id", None) if route.has_id or route.previews else None
+        id = checked_id(given) if route.has_id or given is not None else None
         if not self._around_call:
             return await self._call(route, fields, id)
         account = fields["id"] if route.name == "get_account" else fields.get("account", fields.get("debit_account"))
@@ -101,7 +103,7 @@ class Session:
         raise failure  # a hook that swallows an error must not make the call look done
 
     async def _call(self, route: Route, fields: Fields, id: str | None) -> Any:
-        retry_refused = route.batched and fields.pop("retry_refused", False)
+        retry_refused = (route.batched or route.previews) and fields.pop("retry_refused", False)
         request = self._request(route, fields, id)
         send = self._batcher.send if route.batched else self._send_singly
         reply = await self._retry(request, send)
@@ -109,6 +111,8 @@ class Session:
             # With "next" in place of the number, a late copy of the request would make yet another attempt.
             request.attempt = reply.body["attempt"] + 1
             reply = await self._retry(request, send)
+        if route.previews and reply.body.get("code") == "no_such_path":
+            raise NotDoneError(reply.body | NO_PREVIEWS, id)
         if reply.status != 200:
             raise error_of(reply.status, reply.body, id)
         return route.answer(reply.body)
@@ -124,7 +128,7 @@ class Session:
         """Tries one member after the other, and returns the reply that settles the request."""
         in_doubt, pause, failure = False, FIRST_PAUSE, None
         while (reply := await send(request)).retryable:
-            in_doubt |= reply.in_doubt and request.method == "POST"
+            in_doubt |= reply.in_doubt and request.changes
             failure = max(reply, failure or reply, key=_detail)
             self._members.leave(reply.member)
             if reply.timed_out:

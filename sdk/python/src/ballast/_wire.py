@@ -53,7 +53,8 @@ class Record:
             read = _readers(type(self)).get(name)
             if read is None:
                 raise AttributeError(f"{type(self).__name__} has no field {name!r}")
-            sent = self._fields.get(name.removesuffix("_"))
+            # A member before 0.7.0 sends no labels, and its cluster has none.
+            sent = self._fields.get(name.removesuffix("_"), {} if name == "labels" else None)
             value = self.__dict__[name] = None if sent is None else read(sent)
             return value
 
@@ -121,6 +122,24 @@ def read_amount(amount: object) -> Decimal:
     return Decimal(text)
 
 
+def _labels(name: str, labels: object) -> dict[str, str]:
+    """Checks labels. The errors never have a value, because errors are logged, and a value must be erasable."""
+    if not isinstance(labels, Mapping):
+        raise TypeError(f'{name} is a mapping such as {{"plan": "pro"}}, but got {type(labels).__name__}.')
+    for key, value in labels.items():
+        if not isinstance(key, str) or "=" in key:
+            raise TypeError(f'Each key of {name} is text without "=".')
+        if not isinstance(value, str):
+            advice = "To remove a label, pass its key to set_labels in `remove`."
+            raise TypeError(f"The value of the label {key} is text, but got {type(value).__name__}. {advice}")
+    return dict(labels)
+
+
+def _plain_field(name: str, value: object) -> object:
+    # A label's key is the caller's, and keeps a final underscore.
+    return _labels(name, value) if name in ("labels", "if_labels") and value is not None else _plain(value)
+
+
 def _plain(value: object) -> object:
     # None is sent as null. If it were left out, a capture of None would take the whole hold.
     if value is None or isinstance(value, str | int):
@@ -128,7 +147,7 @@ def _plain(value: object) -> object:
     if isinstance(value, Record):
         return value.to_dict()
     if isinstance(value, dict):
-        return {name.removesuffix("_"): _plain(item) for name, item in value.items()}
+        return {name.removesuffix("_"): _plain_field(name, item) for name, item in value.items()}
     if isinstance(value, list | tuple):
         return [_plain(item) for item in value]
     return to_text(value)
@@ -168,6 +187,10 @@ def with_id_in_query(path: str) -> str:
 def _query(fields: Fields) -> str:
     query = []
     for name, value in fields.items():
+        if name == "labels" and value is not None:
+            if not (labels := _labels(name, value)):
+                raise ValueError("labels is empty, which would select every account. To do that, leave it out.")
+            name, value = "label", [f"{key}={text}" for key, text in labels.items()]
         values = value if isinstance(value, list | tuple) else [value]
         if not values:  # if it were left out, it would select everything
             raise ValueError(f"The list {name} is empty, and a URL cannot say that.")
@@ -188,6 +211,12 @@ class Route:
     has_id: bool = False
     batched: bool = False
     joins_pages: bool = False
+    previews: bool = False
+
+    @property
+    def changes(self) -> bool:
+        """Reports whether a request without an answer may have taken effect."""
+        return self.method == "POST" and not self.previews
 
     def encode(self, fields: Fields) -> tuple[str, bytes]:
         """Returns the request's path with its query, and its body."""

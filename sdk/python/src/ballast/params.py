@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Literal, TypedDict
 from ._wire import Amount, Duration, Time
 
@@ -29,6 +29,10 @@ class CreateLedgerOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -76,6 +80,24 @@ class GetReportOptions(TypedDict, total=False):
     """Only these accounts of the ledger, at most 1,000, each with its row. Empty: all, as totals."""
     by_day: bool
     """Also totals by day and code."""
+    top: int
+    """Rows for so many accounts that spent the most, at most 1,000, the largest first. Spent is `used` less `refunded`.
+    The totals are still those of all selected accounts. Needs cluster version 7."""
+    prefix: str
+    """The id begins with this."""
+    search: str
+    """The value of one of its labels contains this text, in any letter case. At most 200 bytes. A charger may not set
+    it."""
+    status: Literal["frozen", "in-debt", "closed"]
+    """The account has this status. A system account has none."""
+    expires_before: Time
+    """The account has credit left in a grant that ends before this instant. The grants of allowances count too. If
+    absent: no condition."""
+    below: Amount
+    """The account is open, has no parent, and has less than this `available`. The request must name a ledger. A decimal
+    of the ledger, such as "5.00"."""
+    labels: Mapping[str, str]
+    """The account has all of these labels."""
 
 
 class GetRevenueOptions(TypedDict, total=False):
@@ -95,6 +117,21 @@ class GetRevenueOptions(TypedDict, total=False):
     """A day of the time zone, such as 2026-11-30, in place of `from` and `until`."""
     accounts: Sequence[str]
     """Only these accounts of the ledger, at most 1,000. Empty: all."""
+    prefix: str
+    """The id begins with this."""
+    search: str
+    """The value of one of its labels contains this text, in any letter case. At most 200 bytes. A charger may not set
+    it."""
+    status: Literal["frozen", "in-debt", "closed"]
+    """The account has this status. A system account has none."""
+    expires_before: Time
+    """The account has credit left in a grant that ends before this instant. The grants of allowances count too. If
+    absent: no condition."""
+    below: Amount
+    """The account is open, has no parent, and has less than this `available`. The request must name a ledger. A decimal
+    of the ledger, such as "5.00"."""
+    labels: Mapping[str, str]
+    """The account has all of these labels."""
 
 
 class CreateAccountOptions(TypedDict, total=False):
@@ -115,6 +152,8 @@ class CreateAccountOptions(TypedDict, total=False):
     """The account whose money this one spends, under the caps and freezes of every level. The new account has its
     parent's ledger, so `ledger` may be empty, and no floor, ceiling or debt limit. The parent never changes, and there
     are at most four levels. Needs cluster version 3."""
+    labels: Mapping[str, str]
+    """Its first labels: see SetLabels. It inherits none from a parent. Needs cluster version 7."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -133,6 +172,10 @@ class CreateAccountOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -156,8 +199,47 @@ class ListAccountsOptions(TypedDict, total=False):
     """How fresh the answer must be."""
     below: Amount
     """Only open accounts without a parent that have less than this `available`. It needs `ledger`, and cluster version
-    4. A page looks at up to 4,096 accounts, so one that is short or empty may have a next one. A decimal of the ledger,
-    such as "5.00"."""
+    4. From a member before 0.7.0, a page that is short or empty may have a next one. A decimal of the ledger, such as
+    "5.00"."""
+    count: bool
+    """Also count the selected accounts of all pages. Needs cluster version 7."""
+    search: str
+    """The value of one of its labels contains this text, in any letter case. At most 200 bytes. A charger may not set
+    it."""
+    status: Literal["frozen", "in-debt", "closed"]
+    """The account has this status. A system account has none."""
+    expires_before: Time
+    """The account has credit left in a grant that ends before this instant. The grants of allowances count too. If
+    absent: no condition."""
+    labels: Mapping[str, str]
+    """The account has all of these labels."""
+
+
+class CountAccountsOptions(TypedDict, total=False):
+    """The options of count_accounts."""
+
+    prefix: str
+    """Only ids that begin with this. Empty: all."""
+    ledger: str
+    """Only accounts of this ledger. Empty: all."""
+    include_system: bool
+    """Also list system accounts."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+    below: Amount
+    """Only open accounts without a parent that have less than this `available`. It needs `ledger`, and cluster version
+    4. From a member before 0.7.0, a page that is short or empty may have a next one. A decimal of the ledger, such as
+    "5.00"."""
+    search: str
+    """The value of one of its labels contains this text, in any letter case. At most 200 bytes. A charger may not set
+    it."""
+    status: Literal["frozen", "in-debt", "closed"]
+    """The account has this status. A system account has none."""
+    expires_before: Time
+    """The account has credit left in a grant that ends before this instant. The grants of allowances count too. If
+    absent: no condition."""
+    labels: Mapping[str, str]
+    """The account has all of these labels."""
 
 
 class GetAccountOptions(TypedDict, total=False):
@@ -172,6 +254,43 @@ class GetAccountsOptions(TypedDict, total=False):
 
     consistency: Literal["linearizable", "stale"]
     """How fresh the answer must be."""
+
+
+class SetLabelsOptions(TypedDict, total=False):
+    """The options of set_labels."""
+
+    labels: Mapping[str, str]
+    """The labels to set. A key has 1 to 32 of a-z, 0-9, '-', '_', '.', and begins with a letter. A value has 1 to 200
+    bytes of UTF-8 without control characters."""
+    remove: Sequence[str]
+    """The keys to remove, at most 16. The account need not have them. Both fields may be empty only if the operation
+    has `if_labels`."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
 
 
 class SetLimitsOptions(TypedDict, total=False):
@@ -206,6 +325,10 @@ class SetLimitsOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -235,6 +358,10 @@ class SetFrozenOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -305,6 +432,10 @@ class SetCapsOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -334,6 +465,10 @@ class AddExtraOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -384,6 +519,10 @@ class SetLowBalanceOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -411,6 +550,10 @@ class CloseAccountOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -441,7 +584,7 @@ class GetStatementOptions(TypedDict, total=False):
     capture or a refund without a code counts under that of its hold or charge."""
     reference: str
     """Only entries with exactly this reference."""
-    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused"]]
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set"]]
     """Only entries of these kinds. It needs cluster version 7, because older members ignore it."""
 
 
@@ -633,6 +776,10 @@ class SetAllowanceOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -745,6 +892,10 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -782,6 +933,10 @@ class CreditOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -816,6 +971,10 @@ class DebitOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -846,6 +1005,10 @@ class TransferOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -878,6 +1041,10 @@ class TransferUpToOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -908,6 +1075,10 @@ class BoundedChangeOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -937,6 +1108,10 @@ class RefundOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -973,6 +1148,10 @@ class ReverseOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -1004,6 +1183,10 @@ class PayoutOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -1046,6 +1229,10 @@ class ChargebackOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -1080,6 +1267,10 @@ class OperationCredit(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationDebit(TypedDict, total=False):
@@ -1114,6 +1305,10 @@ class OperationDebit(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationTransfer(TypedDict, total=False):
@@ -1146,6 +1341,10 @@ class OperationTransfer(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationCreateLedger(TypedDict, total=False):
@@ -1175,6 +1374,10 @@ class OperationCreateLedger(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationCreateAccount(TypedDict, total=False):
@@ -1197,6 +1400,8 @@ class OperationCreateAccount(TypedDict, total=False):
     """The account whose money this one spends, under the caps and freezes of every level. The new account has its
     parent's ledger, so `ledger` may be empty, and no floor, ceiling or debt limit. The parent never changes, and there
     are at most four levels. Needs cluster version 3."""
+    labels: Mapping[str, str]
+    """Its first labels: see SetLabels. It inherits none from a parent. Needs cluster version 7."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1215,6 +1420,10 @@ class OperationCreateAccount(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationSetLimits(TypedDict, total=False):
@@ -1251,6 +1460,10 @@ class OperationSetLimits(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationSetFrozen(TypedDict, total=False):
@@ -1280,6 +1493,10 @@ class OperationSetFrozen(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationCloseAccount(TypedDict, total=False):
@@ -1305,6 +1522,10 @@ class OperationCloseAccount(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationSetVelocityCap(TypedDict, total=False):
@@ -1373,6 +1594,10 @@ class OperationSetVelocity(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationTransferUpTo(TypedDict, total=False):
@@ -1405,6 +1630,10 @@ class OperationTransferUpTo(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationReverse(TypedDict, total=False):
@@ -1439,6 +1668,10 @@ class OperationReverse(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationSetLowBalance(TypedDict, total=False):
@@ -1470,6 +1703,10 @@ class OperationSetLowBalance(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationBoundedChange(TypedDict, total=False):
@@ -1503,6 +1740,10 @@ class OperationBoundedChange(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationHold(TypedDict, total=False):
@@ -1538,6 +1779,10 @@ class OperationHold(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationCaptureHold(TypedDict, total=False):
@@ -1577,6 +1822,10 @@ class OperationCaptureHold(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationVoidHold(TypedDict, total=False):
@@ -1602,6 +1851,10 @@ class OperationVoidHold(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationExtendHold(TypedDict, total=False):
@@ -1629,6 +1882,10 @@ class OperationExtendHold(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationSetTopUpPolicyCountCap(TypedDict, total=False):
@@ -1723,6 +1980,10 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationSettleTopUp(TypedDict, total=False):
@@ -1754,6 +2015,10 @@ class OperationSettleTopUp(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationCreateGrant(TypedDict, total=False):
@@ -1806,6 +2071,10 @@ class OperationCreateGrant(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationExtendGrant(TypedDict, total=False):
@@ -1836,6 +2105,10 @@ class OperationExtendGrant(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationRevokeGrant(TypedDict, total=False):
@@ -1871,6 +2144,10 @@ class OperationRevokeGrant(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationSetAllowance(TypedDict, total=False):
@@ -1953,6 +2230,10 @@ class OperationSetAllowance(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationPayout(TypedDict, total=False):
@@ -1982,6 +2263,10 @@ class OperationPayout(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationChargeback(TypedDict, total=False):
@@ -2020,6 +2305,10 @@ class OperationChargeback(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationAddExtra(TypedDict, total=False):
@@ -2052,6 +2341,10 @@ class OperationAddExtra(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class OperationRefund(TypedDict, total=False):
@@ -2079,6 +2372,45 @@ class OperationRefund(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
+
+
+class OperationSetLabels(TypedDict, total=False):
+    """Sets or removes labels of an account. Needs cluster version 7."""
+
+    account: str
+    """The account to change."""
+    labels: Mapping[str, str]
+    """The labels to set. A key has 1 to 32 of a-z, 0-9, '-', '_', '.', and begins with a letter. A value has 1 to 200
+    bytes of UTF-8 without control characters."""
+    remove: Sequence[str]
+    """The keys to remove, at most 16. The account need not have them. Both fields may be empty only if the operation
+    has `if_labels`."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
 class Operation(TypedDict, total=False):
@@ -2139,6 +2471,8 @@ class Operation(TypedDict, total=False):
     """Adds room to the present window of a calendar cap. Needs cluster version 4."""
     refund: OperationRefund
     """Gives back a charge that is named by its id. Needs cluster version 5."""
+    set_labels: OperationSetLabels
+    """Sets or removes labels of an account. Needs cluster version 7."""
 
 
 class SubmitGroupOptions(TypedDict, total=False):
@@ -2146,6 +2480,15 @@ class SubmitGroupOptions(TypedDict, total=False):
 
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class PreviewOptions(TypedDict, total=False):
+    """The options of preview."""
+
+    id: str
+    """It is looked up, but not used up."""
     retry_refused: bool
     """If this id was refused before, make another attempt."""
 
@@ -2179,6 +2522,10 @@ class CreateHoldOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -2227,6 +2574,10 @@ class CaptureHoldOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -2254,6 +2605,10 @@ class VoidHoldOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -2283,6 +2638,10 @@ class ExtendHoldOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -2334,6 +2693,10 @@ class CreateGrantOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -2373,6 +2736,10 @@ class ExtendGrantOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -2410,6 +2777,10 @@ class RevokeGrantOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -2497,6 +2868,10 @@ class SettleTopUpOptions(TypedDict, total=False):
     tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
     VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
     version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
     id: str
     """Names the change, which takes effect once. Default: a new UUIDv7."""
     retry_refused: bool
@@ -2539,7 +2914,7 @@ class WatchOptions(TypedDict, total=False):
     """Only entries of this ledger."""
     accounts: Sequence[str]
     """Only entries that name one of these accounts, at most 100. They need not exist yet; system accounts count."""
-    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused"]]
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set"]]
     """Only entries of these kinds."""
     codes: Sequence[int | str]
     """Only entries with one of these caller-defined codes, at most 100. A capture or a refund without a code counts

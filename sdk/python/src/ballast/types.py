@@ -49,7 +49,8 @@ class Effect(Record):
     changes: list[CreditChange]
     """The credit and the money that moved, one for each currency. The first has the credit."""
     unchanged: bool
-    """The allowance had these terms already, or there was none to end."""
+    """The allowance had these terms already, or there was none to end. After a change of labels: the account had these
+    labels already."""
     room: Decimal | None
     """After extra room: what the cap still allows in its present window. A decimal of the ledger, such as "5.00"."""
     room_units: int | None
@@ -625,6 +626,8 @@ class Account(Record):
     """`restricted` in minor units: a whole number."""
     code_caps: list[CodeCaps]
     """Its caps for certain codes. `available` leaves them out."""
+    labels: dict[str, str]
+    """Its labels. A charger gets none. A member before 0.7.0 leaves the field out."""
 
 
 class ListAccountsAnswer(Record):
@@ -635,6 +638,8 @@ class ListAccountsAnswer(Record):
     next_page_token: str
     """For the next page. Empty: this was the last."""
     state: ReadState
+    total: int | None
+    """If the request has `count`: the number of selected accounts, those of earlier pages included."""
 
 
 class GetAccountsAnswer(Record):
@@ -1057,6 +1062,15 @@ class RefusingCap(Record):
     """If the cap is only for certain codes: the number of the one that was refused."""
 
 
+class LabelKeys(Record):
+    """LabelKeys says which labels an operation has changed."""
+
+    set: list[str]
+    """The keys that were given a value, sorted."""
+    removed: list[str]
+    """The keys that were removed, sorted."""
+
+
 class Entry(Record):
     """Entry is the immutable record of an operation that took effect."""
 
@@ -1064,7 +1078,7 @@ class Entry(Record):
     """Position in the journal, from 1, without gaps."""
     log_time: datetime
     """Log time."""
-    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused"]
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set"]
     """What it records."""
     operation_id: str
     """The operation's id."""
@@ -1186,6 +1200,7 @@ class Entry(Record):
     "5.00"."""
     other_debt_units: int | None
     """`other_debt` in minor units: a whole number."""
+    label_keys: LabelKeys | None
 
 
 class GetStatementAnswer(Record):
@@ -1373,7 +1388,7 @@ class Activity(Record):
 class Result(Record):
     """Result is the final answer to one attempt of one operation."""
 
-    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps", "daily_limit_exceeded", "hold_reserved", "allowance_off", "incomplete_terms", "conflicting_terms"]
+    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps", "daily_limit_exceeded", "hold_reserved", "allowance_off", "incomplete_terms", "conflicting_terms", "label_mismatch", "too_many_labels"]
     """The outcome."""
     replayed: bool
     """True if the operation was answered before this request, and this repeats that answer."""
@@ -1443,7 +1458,7 @@ class Refusal(Record):
     """Id of the operation. Empty: it had more than 16 bytes, and was refused before cluster version 2."""
     time: datetime
     """Log time of the refusal."""
-    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused"]
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set"]
     """The entry that it would have made."""
     result: Result
     reference: str
@@ -1744,6 +1759,38 @@ class AppliedGroup(Record):
     """The answer to each operation, in order."""
 
 
+class PreviewedTopUp(Record):
+    """PreviewedTopUp is a top-up that an operation or a group would open."""
+
+    account: str
+    """The account that would be topped up."""
+    ledger: str
+    """Its ledger's name."""
+    scale: int
+    """Decimal places of a minor unit."""
+    amount: Decimal
+    """What would be charged. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+
+
+class Preview(Record):
+    """What an operation or a group would do. Nothing was done."""
+
+    preview: bool
+    """Always true."""
+    top_ups: list[PreviewedTopUp]
+    """The top-ups that the real call would open, so that a card is charged."""
+    log_time: datetime
+    """The time for which the answer holds."""
+    operation: str
+    """The Idempotency-Key. The preview has not used it up."""
+    replayed: bool
+    """The key took effect before, so the real call would only get that answer again."""
+    operations: list[Applied]
+    """The answer that each operation would get. `sequence` is 0 unless replayed."""
+
+
 class GetHoldAnswer(Record):
     """GetHoldResponse answers a GetHoldRequest."""
 
@@ -1941,6 +1988,10 @@ class Problem(Record):
     """The most that would have passed. A decimal of the ledger, such as "5.00"."""
     available_units: int | None
     """`available` in minor units: a whole number."""
+    preview: bool | None
+    """True if a preview has this refusal. The preview has not recorded it."""
+    top_ups: list[PreviewedTopUp] | None
+    """In a preview, the top-ups that the refusal would open."""
     ask: str | None
     """GET this path for the outcome of the operation."""
     oldest_sequence: int | None
@@ -1950,7 +2001,7 @@ class Problem(Record):
 class WebhookEvent(Record):
     """What ballast sink webhook sends. Its id is in the header webhook-id."""
 
-    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused"]
+    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set"]
     """The kind of the entry."""
     timestamp: datetime
     """The log time of the entry."""
