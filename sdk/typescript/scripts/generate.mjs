@@ -8,7 +8,12 @@ const groupOperation = api.paths["/v1/groups"].post.requestBody.content["applica
 
 // Two routes had no pages when they were released, so their methods keep what they return. find joins all pages.
 // getRefusals returns the first, and listRefusals has all.
+// The list of accounts has a second method, which only counts.
 function methodsOf(route) {
+  if (route.operationId === "listAccounts") {
+    const parameters = route.parameters.filter(({ name }) => !["count", "page_size", "page_token"].includes(name));
+    return [route, { ...route, operationId: "countAccounts", summary: "Returns how many accounts listAccounts would list.", parameters }];
+  }
   if (route.operationId === "find") return [{ ...route, summary: "Finds all entries and refusals with an operation id or reference." }];
   if (route.operationId !== "getRefusals") return [route];
   const summary = "Returns an account's newest refused operations. listRefusals has all of them.";
@@ -38,6 +43,7 @@ function typeOf(schema, inRequest = false) {
     case "array":
       return `${inRequest ? "Readonly" : ""}Array<${schema.items === groupOperation ? "GroupOperation" : typeOf(schema.items, inRequest)}>`;
     case "object":
+      if (schema.additionalProperties?.type === "string") return inRequest ? "Readonly<Record<string, string>>" : "Record<string, string>";
       return schema.properties ? objectOf(fieldsOf(schema), inRequest) : "Record<string, unknown>";
   }
   throw new Error(`No type for the schema ${JSON.stringify(schema)}`);
@@ -62,6 +68,11 @@ function callOf(route, method, about, path, input) {
   if (route.operationId === "find") {
     return [`Promise<types.${answer}>`, `joinPages((query) => this.#transport.read<types.${answer}>(${about}, ${path}, query), ${input})`];
   }
+  if (route.operationId === "countAccounts") {
+    const query = "{ ...optionsObject(options), count: true, page_size: 1 }";
+    return ["Promise<number>", `(await this.#transport.read<types.${answer}>(${about}, ${path}, ${query})).total!`];
+  }
+  if (route.operationId === "preview") return [`Promise<types.${answer}>`, `this.#transport.preview(${about}, ${path}, ${input})`];
   if (route.responses["200"].content["application/x-ndjson"]) {
     return [`AsyncGenerator<types.${answer}, void>`, `this.#transport.watch(${path}, ${input})`];
   }
@@ -82,10 +93,17 @@ function callOf(route, method, about, path, input) {
 
 const takes = (route, header) => route.parameters?.some(({ name }) => name === header);
 
+/** The option that encodeQuery sends as the parameters label=KEY=VALUE. */
+const labelsOption = {
+  name: "labels",
+  schema: { type: "object", additionalProperties: { type: "string" }, description: "The account has all of these labels." },
+};
+
 /** Returns the method for a route, and the type of its options. Required fields are arguments. */
 function methodOf(template, method, route) {
   const parameters = (place) => route.parameters?.filter((parameter) => parameter.in === place) ?? [];
-  const fields = [...parameters("query"), ...fieldsOf(route.requestBody?.content["application/json"].schema)];
+  const query = parameters("query").map((parameter) => (parameter.name === "label" ? labelsOption : parameter));
+  const fields = [...query, ...fieldsOf(route.requestBody?.content["application/json"].schema)];
   const required = fields.filter((field) => field.required);
   const optional = fields.filter((field) => !field.required);
 

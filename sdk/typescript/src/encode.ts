@@ -79,6 +79,12 @@ export function encodeQuery(fields: Fields): string {
   checkValues(fields);
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(fields)) {
+    if (name === "labels" && value !== undefined && value !== null) {
+      const labels = Object.entries(value as Record<string, string>);
+      if (labels.length === 0) throw new TypeError("labels: it is empty, which would select every account. To do that, leave it out.");
+      for (const [key, text] of labels) query.append("label", `${key}=${text}`);
+      continue;
+    }
     const values = [value ?? []].flat() as (string | number | boolean | Date)[];
     if (Array.isArray(value) && values.length === 0) throw new TypeError(`${name}: the list is empty, and a URL cannot say that.`);
     for (const one of values) query.append(name, one instanceof Date ? one.toISOString() : String(one));
@@ -94,7 +100,9 @@ export function encodeQuery(fields: Fields): string {
 function checkValues(fields: object): void {
   for (const name in fields) {
     const value = (fields as Fields)[name];
-    if (name === "amount" && typeof value !== "string") {
+    if ((name === "labels" || name === "if_labels") && value !== undefined && value !== null) {
+      checkLabels(name, value);
+    } else if (name === "amount" && typeof value !== "string") {
       throw new TypeError(`amount: expected a decimal as text, such as "5.00", found ${show(value)}.`);
     } else if (typeof value === "number" && !Number.isSafeInteger(value)) {
       throw new TypeError(`${name}: expected a whole number, or an amount as text such as "5.00", found ${show(value)}.`);
@@ -102,6 +110,23 @@ function checkValues(fields: object): void {
       throw new TypeError(`${name}: the Date is invalid.`);
     } else if (typeof value === "object" && value !== null) {
       checkValues(value);
+    }
+  }
+}
+
+/**
+ * JSON drops an undefined value and all of a Map, so a condition would always hold. The errors never
+ * have a value, because errors are logged, and a value must be erasable.
+ */
+function checkLabels(name: string, labels: unknown): void {
+  if (typeof labels !== "object" || Symbol.iterator in labels!) {
+    throw new TypeError(`${name}: expected an object such as { plan: "pro" }.`);
+  }
+  for (const [key, value] of Object.entries(labels!)) {
+    if (key.includes("=")) throw new TypeError(`${name}: expected keys without "=".`);
+    if (typeof value !== "string") {
+      const found = value === null ? "null" : typeof value;
+      throw new TypeError(`${name}.${key}: expected text, found ${found}. To remove a label, pass its key to setLabels in remove.`);
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { Problem, RefusingCap } from "./generated/types.js";
+import type { PreviewedTopUp, Problem, RefusingCap } from "./generated/types.js";
 
 /** What an error is made from: a member's answer, or the library's own words in the same form. */
 export type Details = Pick<Problem, "code" | "detail"> & Partial<Problem>;
@@ -23,7 +23,7 @@ export class BallastError extends Error {
     this.code = details.code;
     const { status, operation: id, field, account, asked, available, attempt, cap, next_allowance_at, oldest_sequence } = details;
     const told = { status, id, field, account, asked, available, attempt, cap, next_allowance_at, oldest_sequence };
-    for (const [name, value] of Object.entries(told)) {
+    for (const [name, value] of Object.entries({ ...told, preview: details.preview, top_ups: details.top_ups })) {
       if (value !== undefined) Object.assign(this, { [name]: value });
     }
   }
@@ -43,6 +43,10 @@ export class RefusedError extends BallastError {
   declare readonly cap?: RefusingCap;
   /** If funds were lacking, when an allowance next brings credit that could pay. */
   declare readonly next_allowance_at?: string;
+  /** True if a preview has thrown this error, so the refusal was not recorded. */
+  declare readonly preview?: boolean;
+  /** In a preview, the top-ups that the refusal would open. */
+  declare readonly top_ups?: PreviewedTopUp[];
 }
 
 /** Nothing of this call took effect. An earlier call with the same id may have. */

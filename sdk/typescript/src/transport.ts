@@ -1,8 +1,9 @@
-// The four ways in which the generated methods reach the cluster.
+// The five ways in which the generated methods reach the cluster.
 import { Batcher } from "./batcher.js";
 import { checkId, checkPath, encodeBody, encodeQuery, type Fields, hasDotsAsId, isFragile, newId, withIdInQuery } from "./encode.js";
+import { NotDoneError } from "./errors.js";
 import { watch } from "./feed.js";
-import type { WatchAnswer } from "./generated/types.js";
+import type { Preview, WatchAnswer } from "./generated/types.js";
 import { type Answer, type Members, problemOf, type Reply, type Request } from "./members.js";
 import { Call } from "./retry.js";
 
@@ -73,6 +74,23 @@ export class Transport {
     return this.#around(about, () => (kind === undefined ? this.#send(call, request) : this.#sendBatched(call, request, kind, retry_refused)));
   }
 
+  /** Asks what a change would do. Like a read, it never has an unknown outcome. */
+  async preview(about: CallInfo, path: string, options: ChangeOptions & Fields): Promise<Preview> {
+    const { id, retry_refused, ...fields } = options;
+    if (id !== undefined) about.id = checkId(id);
+    const request: Request = { path, key: id, body: encodeBody(fields) };
+    const call = new Call(this.#members, this.#timeoutMs);
+    return this.#around(about, async () => {
+      try {
+        return await attempt<Preview>(call, request, (next, waitMs) => this.#members.send(next, waitMs), retry_refused);
+      } catch (error) {
+        if (!(error instanceof NotDoneError && error.code === "no_such_path")) throw error;
+        const detail = "The member is too old for previews. Upgrade all members.";
+        throw new NotDoneError({ code: "not_implemented", detail }, { cause: error });
+      }
+    });
+  }
+
   #around<T>(about: CallInfo, run: () => Promise<T>): Promise<T> {
     if (!this.#aroundCall) return run();
     let running: Promise<T> | undefined;
@@ -80,15 +98,9 @@ export class Transport {
     return Promise.resolve(this.#aroundCall(about, next)).then(next); // a hook that swallows an error must not make the call look done
   }
 
-  async #sendBatched<T>(call: Call, request: Request, kind: string, retryRefused = false): Promise<T> {
+  #sendBatched<T>(call: Call, request: Request, kind: string, retryRefused = false): Promise<T> {
     const batcher = this.#batcherFor(kind);
-    let answer = await call.run((waitMs, leftMs) => batcher.send(request, waitMs, leftMs));
-    if (retryRefused && answer.status !== 200 && answer.replayed && !final.has(problemOf(answer).code)) {
-      // With "next" in place of the number, a late copy of the request would make yet another attempt.
-      const next = { ...request, attempt: problemOf(answer).attempt! + 1 };
-      answer = await call.run((waitMs, leftMs) => batcher.send(next, waitMs, leftMs));
-    }
-    return bodyOf(call, answer);
+    return attempt(call, request, (next, waitMs, leftMs) => batcher.send(next, waitMs, leftMs), retryRefused);
   }
 
   watch(path: string, { signal, ...fields }: Abortable & Fields): AsyncGenerator<WatchAnswer, void> {
@@ -113,6 +125,19 @@ export class Transport {
     if (!batcher) this.#batchers.set(kind, (batcher = new Batcher(this.#members)));
     return batcher;
   }
+}
+
+type Send = (request: Request, waitMs: number, leftMs: number) => Promise<Reply>;
+
+/** Sends a request. With `retryRefused`, it makes a new attempt if the answer is an earlier refusal. */
+async function attempt<T>(call: Call, request: Request, send: Send, retryRefused = false): Promise<T> {
+  let answer = await call.run((waitMs, leftMs) => send(request, waitMs, leftMs));
+  if (retryRefused && answer.status !== 200 && answer.replayed && !final.has(problemOf(answer).code)) {
+    // With "next" in place of the number, a late copy of the request would make yet another attempt.
+    const next = { ...request, attempt: problemOf(answer).attempt! + 1 };
+    answer = await call.run((waitMs, leftMs) => send(next, waitMs, leftMs));
+  }
+  return bodyOf(call, answer);
 }
 
 function bodyOf<T>(call: Call, answer: Answer): T {

@@ -18,6 +18,10 @@ export async function calls(ballast: Ballast): Promise<unknown[]> {
 
   const operations: GroupOperation[] = [{ debit: { account: "alice", amount: "1.00" } }];
   await ballast.submitGroup(operations);
+  // @ts-expect-error A label's value cannot be missing.
+  await ballast.setLabels("alice", { labels: { plan: process.env.PLAN } });
+  const inDebt: number = await ballast.countAccounts({ labels: { plan: "pro" }, status: "in-debt" });
+  const cardCharges: string[] = (await ballast.preview(operations)).top_ups.map(({ amount }) => amount);
   await ballast.getStatement("alice", { code: process.env.CODE }).toArray();
 
   const accounts: Account[] = await ballast.listAccounts({ prefix: "a" }).toArray();
@@ -33,5 +37,5 @@ export async function calls(ballast: Ballast): Promise<unknown[]> {
   await meter.add(0.01);
   const sequence: number = verifyWebhook("", new Headers(), "").data.sequence;
   await using cluster = await startCluster();
-  return [accounts, length, available, alwaysThere, sequence, cluster.url];
+  return [accounts, length, available, alwaysThere, sequence, cluster.url, inDebt, cardCharges];
 }
