@@ -32,7 +32,7 @@ var routes = map[protoreflect.Name]string{
 	"create_ledger": "/ledgers", "create_account": "/accounts", "close_account": "/accounts/{account}/close",
 	"set_limits": "/accounts/{account}/limits", "set_frozen": "/accounts/{account}/frozen", "set_velocity": "/accounts/{account}/caps",
 	"set_low_balance": "/accounts/{account}/low-balance", "payout": "/payouts", "chargeback": "/chargebacks",
-	"add_extra": "/accounts/{account}/caps/extra",
+	"add_extra": "/accounts/{account}/caps/extra", "set_labels": "/accounts/{account}/labels",
 }
 
 // httpDoor is one member's HTTP with JSON.
@@ -135,6 +135,9 @@ func requestOf(ops []*ballastv1.Operation) (path string, body map[string]any) {
 		if op.GetIfVersion() != 0 {
 			body["if_version"] = op.GetIfVersion()
 		}
+		if len(op.GetIfLabels()) > 0 {
+			body["if_labels"] = op.GetIfLabels()
+		}
 		if op.GetCode() != 0 {
 			body["code"] = op.GetCode()
 		}
@@ -167,6 +170,12 @@ func jsonOf(m protoreflect.Message) map[string]any {
 
 func jsonValue(field protoreflect.FieldDescriptor, v protoreflect.Value) any {
 	switch class := opinfo.OfField(field).Class(); {
+	case field.IsMap():
+		labels := map[string]string{}
+		for key, value := range v.Map().Range {
+			labels[key.String()] = value.String()
+		}
+		return labels
 	case field.IsList():
 		list := []any{}
 		for i := range v.List().Len() {
@@ -203,6 +212,7 @@ func (d *httpDoor) read(ctx context.Context, accounts []string) (*history.Read, 
 			Available    int64 `json:"available_units,string"`
 			Version      uint64
 			LastSequence uint64 `json:"last_sequence"`
+			Labels       map[string]string
 		}
 		Unknown []string
 		State   struct{ Index uint64 }
@@ -214,6 +224,7 @@ func (d *httpDoor) read(ctx context.Context, accounts []string) (*history.Read, 
 	for _, a := range answer.Accounts {
 		read.Accounts = append(read.Accounts, &ballastv1.Account{
 			Id: a.ID, Posted: a.Posted, Held: a.Held, Available: a.Available, Version: a.Version, LastSequence: a.LastSequence,
+			Labels: a.Labels,
 		})
 	}
 	return read, nil

@@ -134,7 +134,7 @@ var kinds = []struct {
 	}},
 	{2, func(d *drawer) proto.Message {
 		if d.chance(50) {
-			return &ballastv1.CreateAccount{Account: d.guest(), Parent: d.team}
+			return &ballastv1.CreateAccount{Account: d.guest(), Parent: d.team, Labels: sometimes(d, 50, d.labels())}
 		}
 		return &ballastv1.CreateAccount{Account: d.guest(), Ledger: d.ledger, Ceiling: new(d.amount())}
 	}},
@@ -177,6 +177,19 @@ var kinds = []struct {
 		threshold := sometimes(d, 80, d.amount())
 		return &ballastv1.SetLowBalance{Account: d.payee(), Threshold: threshold, IgnoreHolds: threshold != 0 && d.chance(30)}
 	}},
+	{4, func(d *drawer) proto.Message {
+		if d.chance(30) {
+			return &ballastv1.SetLabels{Account: d.spender(), Remove: []string{pick(d.Rand, labelKeys)}}
+		}
+		return &ballastv1.SetLabels{Account: d.spender(), Labels: d.labels()}
+	}},
+}
+
+var labelKeys = []string{"plan", "tier"}
+
+// labels returns one of so few labels that a condition on it often holds.
+func (d *drawer) labels() map[string]string {
+	return map[string]string{pick(d.Rand, labelKeys): pick(d.Rand, []string{"free", "pro"})}
 }
 
 // drawer draws the operations of a cell. Its caller has the cell's lock.
@@ -217,6 +230,9 @@ func (d *drawer) operation() *ballastv1.Operation {
 	}
 	op := operationOf(kinds[i].draw(d))
 	op.Code = sometimes(d, 40, pick(d.Rand, []uint32{model.CappedCode, model.CappedCode, 2}))
+	if op.GetSetLabels() != nil {
+		op.IfLabels = sometimes(d, 40, d.labels())
+	}
 	return op
 }
 

@@ -219,6 +219,7 @@ func seenAt(door Door, a *ballastv1.Account) *ballastv1.Account {
 		return seen
 	}
 	seen.Posted, seen.Held, seen.Version, seen.LastSequence = a.GetPosted(), a.GetHeld(), a.GetVersion(), a.GetLastSequence()
+	seen.Labels = a.GetLabels()
 	if door == HTTP {
 		return seen
 	}

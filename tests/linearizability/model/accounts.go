@@ -1,6 +1,7 @@
 package model
 
 import (
+	"maps"
 	"math"
 	"time"
 
@@ -16,6 +17,7 @@ type account struct {
 	lowBalance            int64
 	frozen, frozenCredits bool
 	closed                bool
+	labels                map[string]string // clones share the map, so a change replaces it
 	caps
 	allowances [2]allowance              // the one without a name, and the other
 	policy     *ballastv1.SetTopUpPolicy // nil: none
@@ -86,7 +88,7 @@ func (b *Books) Read(id string) *ballastv1.Account {
 	read := &ballastv1.Account{
 		Id: id, Parent: a.parent, Posted: a.posted, Held: a.held, Available: b.Available(id), Granted: left - b.restricted(id),
 		Floor: a.floor, DebtLimit: a.debtLimit, LowBalance: a.lowBalance, Frozen: a.frozen, FrozenCredits: a.frozenCredits, Closed: a.closed,
-		Version: b.versionOf(id), LastSequence: a.last,
+		Version: b.versionOf(id), LastSequence: a.last, Labels: a.labels,
 	}
 	if left := b.restricted(id); left != 0 {
 		read.Restricted = &left
@@ -116,6 +118,7 @@ func (b *Books) createAccount(op *ballastv1.CreateAccount) Answer {
 	if op.Ceiling != nil {
 		a.ceiling = op.GetCeiling()
 	}
+	a.labels = op.GetLabels()
 	b.accounts[a.id] = a
 	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED)
 }
@@ -184,6 +187,27 @@ func (b *Books) setLowBalance(op *ballastv1.SetLowBalance) Answer {
 	}
 	a.lowBalance = op.GetThreshold()
 	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE_SET)
+}
+
+// setLabels knows no limit on the number of labels: the load has two keys.
+func (b *Books) setLabels(op *ballastv1.SetLabels, required map[string]string) Answer {
+	a := b.accounts[op.GetAccount()] // it may be closed
+	if a == nil {
+		return refuse(ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT)
+	}
+	for key, value := range required {
+		if a.labels[key] != value {
+			return refuse(ballastv1.ResultCode_RESULT_CODE_LABEL_MISMATCH)
+		}
+	}
+	labels := map[string]string{}
+	maps.Copy(labels, a.labels)
+	maps.Copy(labels, op.GetLabels())
+	for _, key := range op.GetRemove() {
+		delete(labels, key)
+	}
+	a.labels = labels
+	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_LABELS_SET)
 }
 
 // closeAccount knows no top-ups: the load closes no account that has a policy.

@@ -189,6 +189,8 @@ func (b *Books) decide(op *ballastv1.Operation, sequence uint64) Answer {
 		return b.addExtra(k.AddExtra)
 	case *ballastv1.Operation_SetLowBalance:
 		return b.setLowBalance(k.SetLowBalance)
+	case *ballastv1.Operation_SetLabels:
+		return b.setLabels(k.SetLabels, op.GetIfLabels())
 	case *ballastv1.Operation_CloseAccount:
 		return b.closeAccount(k.CloseAccount)
 	}
