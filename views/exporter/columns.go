@@ -1,6 +1,8 @@
 package exporter
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,6 +36,7 @@ var accountColumns = []column[*ballastv1.Account]{
 	{"debt_limit", func(a *ballastv1.Account) cell { return limited(a, a.GetDebtLimit()) }},
 	{"parent", func(a *ballastv1.Account) cell { return text(a.GetParent()) }},
 	{"restricted", func(a *ballastv1.Account) cell { return limited(a, a.GetRestricted()) }},
+	{"labels", labels},
 }
 
 // balanceColumns are the columns of past balances; docs/guides/books.md lists them.
@@ -142,6 +145,20 @@ func caps(a *ballastv1.Account) string {
 		}
 	}
 	return strings.Join(all, " ")
+}
+
+// labels returns one JSON object, because the header is written before any key is known. The brace
+// also keeps a spreadsheet from taking a value for a formula, a number or a date.
+func labels(a *ballastv1.Account) cell {
+	if len(a.GetLabels()) == 0 {
+		return cell{object: true}
+	}
+	object := []byte{'{'}
+	for _, key := range slices.Sorted(maps.Keys(a.GetLabels())) {
+		object = append(appendJSON(append(appendJSON(object, key), ':'), a.GetLabels()[key]), ',')
+	}
+	object[len(object)-1] = '}'
+	return cell{text: string(object), object: true}
 }
 
 // after returns the balance of one side after the entry; empty if the entry lacks that side.

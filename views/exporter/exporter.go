@@ -46,7 +46,7 @@ type cell struct {
 	// number means that JSON has it without quotes. Amounts are strings, because JSON numbers lose
 	// digits.
 	number bool
-	// object means that the text is JSON itself.
+	// object means that the text is JSON itself. If it is empty, JSON has an empty object.
 	object bool
 	// amount and time are numbers and dates in workbooks.
 	amount, time bool
@@ -148,7 +148,7 @@ func (e *Writer[T]) Write(row T) error {
 		}
 		e.line = append(appendJSON(e.line, c.name), ':')
 		if v := c.of(row); v.number || v.object {
-			e.line = append(e.line, v.text...)
+			e.line = append(e.line, cmp.Or(v.text, "{}")...)
 		} else {
 			e.line = appendJSON(e.line, v.text)
 		}

@@ -42,6 +42,7 @@ func TestAccounts(t *testing.T) {
 		{
 			Id: `al"ice, 1`, Ledger: "usd", Scale: 2, Posted: -5, Held: 100, Floor: -1000, Ceiling: proto.Int64(math.MaxInt64),
 			Available: 895, Version: 7, LastSequence: 12, Frozen: true, FrozenCredits: true,
+			Labels:     map[string]string{"plan": `"pro"`, "name": "=1+1"},
 			LowBalance: 900, Low: true, Caps: []*ballastv1.CapUse{
 				{Cap: &ballastv1.VelocityCap{Window: 3600e9, Limit: 10000}}, {Cap: &ballastv1.VelocityCap{Window: 24 * 3600e9, Limit: 50000}},
 			},
@@ -49,10 +50,10 @@ func TestAccounts(t *testing.T) {
 		{Id: "@yen/credits", Ledger: "yen", Posted: math.MinInt64, Floor: math.MinInt64, Available: math.MaxInt64, Version: 1, System: true},
 	}
 	want := `account,ledger,posted,held,floor,ceiling,available,version,last_sequence,flags,` +
-		`low_balance,caps,granted,debt_limit,parent,restricted
+		`low_balance,caps,granted,debt_limit,parent,restricted,labels
 "al""ice, 1",usd,-0.05,1.00,-10.00,92233720368547758.07,8.95,7,12,frozen frozen_credits low,` +
-		`9.00,100.00/1h0m0s 500.00/24h0m0s,0.00,0.00,,0.00
-@yen/credits,yen,-9223372036854775808,0,,,,1,0,system,,,,,,
+		`9.00,100.00/1h0m0s 500.00/24h0m0s,0.00,0.00,,0.00,"{""name"":""=1+1"",""plan"":""\""pro\""""}"
+@yen/credits,yen,-9223372036854775808,0,,,,1,0,system,,,,,,,
 # whole: accounts, 2 rows, index 40, sequence 12, log time 2023-11-14T22:13:20Z, cluster c1
 `
 	if got := write(t, Accounts, CSV, "accounts", false, rows...); got != want {
@@ -61,8 +62,8 @@ func TestAccounts(t *testing.T) {
 	if got := write(t, Accounts, CSV, "accounts", true, rows...); got != want[:strings.Index(want, csvtext.LastLine)] {
 		t.Errorf("bare CSV:\n%s", got)
 	}
-	want = `{"account":"al\"ice, 1","ledger":"usd","posted":"-0.05","held":"1.00","floor":"-10.00","ceiling":"92233720368547758.07","available":"8.95","version":7,"last_sequence":12,"flags":"frozen frozen_credits low","low_balance":"9.00","caps":"100.00/1h0m0s 500.00/24h0m0s","granted":"0.00","debt_limit":"0.00","parent":"","restricted":"0.00"}
-{"account":"@yen/credits","ledger":"yen","posted":"-9223372036854775808","held":"0","floor":"","ceiling":"","available":"","version":1,"last_sequence":0,"flags":"system","low_balance":"","caps":"","granted":"","debt_limit":"","parent":"","restricted":""}
+	want = `{"account":"al\"ice, 1","ledger":"usd","posted":"-0.05","held":"1.00","floor":"-10.00","ceiling":"92233720368547758.07","available":"8.95","version":7,"last_sequence":12,"flags":"frozen frozen_credits low","low_balance":"9.00","caps":"100.00/1h0m0s 500.00/24h0m0s","granted":"0.00","debt_limit":"0.00","parent":"","restricted":"0.00","labels":{"name":"=1+1","plan":"\"pro\""}}
+{"account":"@yen/credits","ledger":"yen","posted":"-9223372036854775808","held":"0","floor":"","ceiling":"","available":"","version":1,"last_sequence":0,"flags":"system","low_balance":"","caps":"","granted":"","debt_limit":"","parent":"","restricted":"","labels":{}}
 {"whole":true,"export":"accounts","rows":2,"index":40,"sequence":12,"log_time":"2023-11-14T22:13:20Z","cluster":"c1"}
 `
 	if got := write(t, Accounts, NDJSON, "accounts", false, rows...); got != want {
