@@ -41,6 +41,10 @@ type Rest struct {
 	// Cards and Tokens are those of the state at its end. They are empty if Damage.EndUnknown.
 	Cards  []Card
 	Tokens []Token
+	// Labels has the labels at its end of the accounts whose labels the steps change. It is empty if
+	// Damage.EndUnknown. The values in the steps' operations may be erased ones, or those of a
+	// refused try.
+	Labels map[string]map[string]string
 	Damage Damage
 }
 
@@ -122,7 +126,8 @@ func (r *Rest) Write(w io.Writer) error {
 			return err
 		}
 		if len(part) == 0 {
-			return errors.Join(encoder.Encode(r.Time), encoder.Encode(r.Cards), encoder.Encode(r.Tokens), encoder.Encode(r.Damage))
+			return errors.Join(encoder.Encode(r.Time), encoder.Encode(r.Cards), encoder.Encode(r.Tokens), encoder.Encode(r.Damage),
+				encoder.Encode(r.Labels))
 		}
 		steps = steps[len(part):]
 	}
@@ -137,7 +142,8 @@ func (r *Rest) Read(from io.Reader) error {
 			return err
 		}
 		if len(part) == 0 {
-			return errors.Join(decoder.Decode(&r.Time), decoder.Decode(&r.Cards), decoder.Decode(&r.Tokens), decoder.Decode(&r.Damage))
+			return errors.Join(decoder.Decode(&r.Time), decoder.Decode(&r.Cards), decoder.Decode(&r.Tokens), decoder.Decode(&r.Damage),
+				decoder.Decode(&r.Labels))
 		}
 		for _, encoded := range part {
 			step := Step{Entry: &ballastv1.Entry{}}

@@ -86,8 +86,21 @@ func RestOf(ctx context.Context, h History, after uint64) (*oldhistory.Rest, err
 	}
 	if !rest.Damage.EndUnknown { // an earlier state would have top-ups that have ended, and lack tokens
 		rest.Cards, rest.Tokens = cardsOf(state.Books()), tokensOf(state)
+		rest.Labels = labelsOf(state.Books(), rest.Steps)
 	}
 	return rest, h.Commands(ctx, after, operationFinder(state, entries, rest.Steps))
+}
+
+// labelsOf returns the labels of the accounts whose labels the steps change.
+func labelsOf(books *ledger.State, steps []oldhistory.Step) map[string]map[string]string {
+	labels := map[string]map[string]string{}
+	for _, step := range steps {
+		if id := step.Entry.GetCreditAccount(); step.Entry.GetLabelKeys() != nil {
+			account, _ := books.Account([]byte(id)) // the entry names it
+			labels[id] = account.Labels.Map()
+		}
+	}
+	return labels
 }
 
 func tokensOf(state *fsm.Copy) (tokens []oldhistory.Token) {
