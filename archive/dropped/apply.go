@@ -18,6 +18,9 @@ import (
 // batchSize is how many operations go into one request. The largest group fits.
 const batchSize = limits.Group
 
+// batchBytes keeps a request of operations with many labels below the client's limit.
+const batchBytes = 512 << 10
+
 // applier is the state of one call of Apply.
 type applier struct {
 	*Loss
@@ -26,6 +29,8 @@ type applier struct {
 	// harmless.
 	queue  []*ballastv1.Operation
 	owners []*Item
+	// queued is the size of the queue in bytes.
+	queued int
 	// version is the cluster version, or 0 before it is needed.
 	version uint32
 	// replaced has the top-ups whose payments this call has made credits of their own.
@@ -68,6 +73,7 @@ func (l *Loss) Apply(ctx context.Context, processor topup.Processor) error {
 	for _, item := range l.Items {
 		l.compare(item, Applied)
 		l.checkCreditedOnce(item)
+		l.checkLostValues(item)
 		if item.Status == Refused && mayBeNeedless(item.Entry) {
 			item.set(Automatic, "")
 		}
@@ -120,8 +126,18 @@ func (a *applier) applyUnit(ctx context.Context, unit []*Item) error {
 		}
 		return nil
 	}
-	if err := a.sendWithStandIns(ctx, missing, ops); err != nil {
+	before, after, err := a.relabel(ctx, missing, ops)
+	if err != nil {
 		return err
+	}
+	fits := min(len(after), correctionsAtOnce)
+	if err := a.sendWithStandIns(ctx, missing, before, ops, after[:fits]); err != nil {
+		return err
+	}
+	for _, op := range after[fits:] {
+		if err := a.send(ctx, []*Item{nil}, op); err != nil {
+			return err
+		}
 	}
 	for _, item := range missing {
 		if err := a.stopCharging(ctx, item); err != nil {
@@ -146,7 +162,7 @@ func (a *applier) refuseIfOutdated(item *Item) {
 // so that the caller's own retry gets the answer again. But what the caller was told counts more.
 func sameEffect(item *Item) *ballastv1.Operation {
 	op, moved := proto.CloneOf(item.Operation), item.Entry.GetAmount()
-	op.IfVersion = 0 // versions differ in the new history
+	op.IfVersion, op.IfLabels = 0, nil // versions and labels differ in the new history
 	if upTo := op.GetTransferUpTo(); upTo != nil {
 		upTo.Amount = moved
 	}
@@ -248,11 +264,16 @@ func (a *applier) expire(ctx context.Context, e *ballastv1.Entry) error {
 
 // send queues one operation or group. owners has an item, or nil, for each operation.
 func (a *applier) send(ctx context.Context, owners []*Item, ops ...*ballastv1.Operation) error {
-	if len(a.queue)+len(ops) > batchSize {
+	size := 0
+	for _, op := range ops {
+		size += proto.Size(op)
+	}
+	if len(a.queue)+len(ops) > batchSize || a.queued+size > batchBytes {
 		if err := a.flush(ctx); err != nil {
 			return err
 		}
 	}
+	a.queued += size
 	a.queue = append(a.queue, ops...)
 	a.owners = append(a.owners, owners...)
 	return nil
@@ -286,6 +307,7 @@ func (a *applier) flush(ctx context.Context) error {
 	}
 	a.queue = nil
 	a.owners = nil
+	a.queued = 0
 	return nil
 }
 

@@ -14,7 +14,7 @@ import (
 // isBookkeeping reports whether an entry was needed only in its own history.
 func isBookkeeping(e *ballastv1.Entry) bool {
 	ofRestore := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_EXTENDED && hasPrefix(e, "restore-")
-	return ofRestore || hasPrefix(e, opid.StandIn, repayPrefix) || strings.HasPrefix(e.GetCreditAccount(), numbersPrefix)
+	return ofRestore || hasPrefix(e, opid.StandIn, repayPrefix, labelsPrefix) || strings.HasPrefix(e.GetCreditAccount(), numbersPrefix)
 }
 
 // mayBeNeedless reports whether an entry's operation is sent again, but its refusal is harmless:

@@ -86,6 +86,8 @@ type Loss struct {
 
 	client *client.Client
 	live   *live
+	// lastChange has the last dropped change of each label, and lastKept the last that is not left out.
+	lastChange, lastKept map[label]*Item
 }
 
 // Find compares a cluster with an old history. It changes nothing.
@@ -109,12 +111,14 @@ func Find(ctx context.Context, c *client.Client, source Source, leaveOut []Patte
 	if err := leave(loss.Items, leaveOut); err != nil {
 		return nil, err
 	}
+	loss.findLabelChanges()
 	loss.live = newLive(c, loss.Shared, loss.Items)
 	if err := loss.live.catchUp(ctx); err != nil {
 		return nil, err
 	}
 	for _, item := range loss.Items {
 		loss.compare(item, Present)
+		loss.checkLostValues(item)
 	}
 	return loss, nil
 }

@@ -103,6 +103,8 @@ func rebuildChange(op *ballastv1.Operation, e *ballastv1.Entry) bool {
 			Account: account, Ledger: e.GetLedger(), Floor: limits.GetFloor(), Ceiling: limits.Ceiling, DebtLimit: limits.GetDebtLimit(),
 			Parent: e.GetParent(),
 		}}
+	case ballastv1.EntryKind_ENTRY_KIND_LABELS_SET: // relabel adds the labels to set, also to a new account
+		op.Kind = &ballastv1.Operation_SetLabels{SetLabels: &ballastv1.SetLabels{Account: account, Remove: e.GetLabelKeys().GetRemoved()}}
 	case ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET:
 		op.Kind = &ballastv1.Operation_SetFrozen{SetFrozen: &ballastv1.SetFrozen{
 			Account: account, Frozen: e.GetFreeze().GetFrozen(), CreditsToo: e.GetFreeze().GetFrozenCredits(),

@@ -27,13 +27,14 @@ import (
 // group, because the group is part of the content that a caller's retry must match. What stand-ins
 // have really paid is read from the cluster, and repay.go makes up the rest.
 
-// sendWithStandIns queues the operations of one group with the stand-ins that they need.
-func (a *applier) sendWithStandIns(ctx context.Context, items []*Item, ops []*ballastv1.Operation) error {
+// sendWithStandIns queues the operations of one group with the stand-ins that they need. before and
+// after are more operations of Apply's own for the same request.
+func (a *applier) sendWithStandIns(ctx context.Context, items []*Item, before, ops, after []*ballastv1.Operation) error {
 	var standIns []*ballastv1.Operation
 	for _, item := range items {
 		standIns = append(standIns, a.standIns(item.Entry, a.now(), math.MaxInt64, a.client.NewID())...)
 	}
-	if len(standIns) == 0 {
+	if len(before)+len(standIns)+len(after) == 0 {
 		return a.send(ctx, items, ops...)
 	}
 	if len(ops)+2*len(standIns) > limits.Group {
@@ -52,8 +53,9 @@ func (a *applier) sendWithStandIns(ctx context.Context, items []*Item, ops []*ba
 			op.Attempt = last.GetAttempt() + 1
 		}
 	}
-	none := make([]*Item, len(standIns))
-	return a.send(ctx, slices.Concat(none, items, none), slices.Concat(standIns, ops, endsOf(standIns))...)
+	before, after = append(before, standIns...), append(endsOf(standIns), after...)
+	owners := slices.Concat(make([]*Item, len(before)), items, make([]*Item, len(after)))
+	return a.send(ctx, owners, slices.Concat(before, ops, after)...)
 }
 
 // endsOf returns the revocations of stand-ins. Without them, a refund in the same request could be

@@ -43,6 +43,7 @@ const (
 	markFreeze     = "FREEZE"
 	markRevocation = "REVOCATION"
 	markTopUp      = "TOP-UP"
+	markErasure    = "ERASURE"
 )
 
 func markOf(item *dropped.Item) string {
@@ -54,6 +55,8 @@ func markOf(item *dropped.Item) string {
 		return markRevocation
 	case item.Entry.GetTopUp() != nil && item.Status != dropped.Automatic:
 		return markTopUp
+	case len(item.Entry.GetLabelKeys().GetRemoved()) > 0 && item.Status != dropped.Automatic:
+		return markErasure
 	}
 	return ""
 }
@@ -201,6 +204,13 @@ func noteLoss(a *cli.App, loss *dropped.Loss, revokedTokens int) {
 		a.Note("%s. Dropped: %s, %s, %s.", strings.Join(counts, ", "), render.Count(marks[markFreeze], "freeze or thaw", "freezes or thaws"),
 			render.Count(marks[markRevocation], "revocation", "revocations"), render.Count(marks[markTopUp], "card payment", "card payments"))
 	}
+	if slices.ContainsFunc(loss.Items, isSkippedErasure) {
+		a.Note("Some removals of labels are left out or cannot be applied, so erased values may be back. They have the mark ERASURE.")
+	}
+}
+
+func isSkippedErasure(item *dropped.Item) bool {
+	return markOf(item) == markErasure && slices.Contains([]dropped.Status{dropped.LeftOut, dropped.Refused, dropped.NotRebuilt}, item.Status)
 }
 
 // noteDamage names every gap of a damaged source, and says what is missing because of the gaps.
