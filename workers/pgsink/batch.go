@@ -35,6 +35,8 @@ type batch struct {
 	named []*ballastv1.Entry
 	// uncoded has the entries whose inherited codes the feed has not told: see codes.go.
 	uncoded stretch
+	// relabeled has the accounts whose labels must be read, with the last entry that changed them.
+	relabeled map[string]uint64
 }
 
 type openedAccount struct {
@@ -85,7 +87,7 @@ const (
 func newBatch(from client.Position) *batch {
 	return &batch{
 		to: from, byID: map[string]*accountChange{}, byHold: map[string]*holdChange{}, byTopUp: map[string]*topUpChange{},
-		grants: grantChanges{bySequence: map[uint64]*grantChange{}},
+		grants: grantChanges{bySequence: map[uint64]*grantChange{}}, relabeled: map[string]uint64{},
 	}
 }
 
@@ -106,6 +108,7 @@ func (b *batch) add(e *ballastv1.Entry) error {
 		return err
 	}
 	b.noteUncoded(e)
+	b.noteLabels(e)
 	b.entries, b.logTime = append(b.entries, row), e.GetLogTime()
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_LEDGER_CREATED:

@@ -9,6 +9,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/exporter"
 )
 
 // The feed tells the code that an entry inherits, unless its member is old or lacks the earlier
@@ -67,7 +68,13 @@ func (b *batch) completeColumns(e *ballastv1.Entry) error {
 		b.queue("UPDATE %s.entries SET other_debt = $2, group_place = $3 WHERE sequence = $1",
 			bigint(e.GetSequence()), otherDebt(e), orNull(opinfo.GroupPlaceName(e)))
 	}
-	return nil
+	if e.GetLabelKeys() == nil {
+		return nil
+	}
+	details, err := exporter.Details(e)
+	b.queue("UPDATE %s.entries SET kind = $2, details = $3 WHERE sequence = $1",
+		bigint(e.GetSequence()), opinfo.KindName(e.GetKind()), details)
+	return err
 }
 
 // rereadCodes does the pass for version 6 of the tables, or what is left of it.

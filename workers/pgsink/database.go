@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/postgres"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // These errors need a person.
@@ -48,6 +49,9 @@ type database struct {
 	// prevents two sinks from writing the same entries.
 	pooled bool
 	at     client.Position
+	// accounts is Config.Accounts. labelsAhead means that some rows may have a labels_sequence.
+	accounts    func(context.Context, []string) ([]*ballastv1.Account, error)
+	labelsAhead bool
 }
 
 // open starts a session. It checks that the tables belong to this cluster, and reads the position.
@@ -62,7 +66,7 @@ func open(ctx context.Context, c *Config, sinkID int64) (*database, error) {
 	// Long enough for the session of a disconnected sink to end.
 	ctx, cancel := context.WithTimeout(ctx, 2*c.Timeout)
 	defer cancel()
-	d := &database{conn: conn, schema: c.Schema}
+	d := &database{conn: conn, schema: c.Schema, accounts: c.Accounts, labelsAhead: true}
 	if err := d.begin(ctx, c, sinkID); err != nil {
 		return nil, errors.Join(err, d.close(c.Timeout))
 	}

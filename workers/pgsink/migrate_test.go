@@ -32,7 +32,7 @@ func (b *expiredBook) Watch(ctx context.Context, from client.Position) iter.Seq2
 	}
 }
 
-const dropVersion6 = `DROP TABLE codes; ALTER TABLE position DROP codes_after;
+const dropVersion6 = `DROP TABLE codes; ALTER TABLE position DROP codes_after; ALTER TABLE accounts DROP labels, DROP labels_sequence;
 	ALTER TABLE entries DROP inherited_code, DROP other_debt, DROP group_place`
 
 // TestMigrationReadsAgain checks which entries a migration reads. tests/compat has what it makes of

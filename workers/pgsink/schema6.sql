@@ -1,5 +1,5 @@
 
--- Schema version 6 adds what reports need, and groups. These statements also migrate the tables of version 5.
+-- Schema version 6 adds what reports need, groups and labels. These statements also migrate the tables of version 5.
 
 ALTER TABLE ballast.position
     ADD COLUMN codes_after bigint; -- null, except while a migration completes the entries after this one
@@ -16,3 +16,11 @@ CREATE TABLE ballast.codes (
     name   text   NOT NULL,
     PRIMARY KEY (ledger, code)
 );
+
+-- Labels are read from the cluster, so they may be newer than the position. The default of labels_sequence is only for the rows of
+-- an older sink, which has not read their labels.
+ALTER TABLE ballast.accounts
+    ADD COLUMN labels          jsonb  NOT NULL DEFAULT '{}', -- an object of texts
+    ADD COLUMN labels_sequence bigint DEFAULT 0;             -- null, except while the sink has to read the labels again
+ALTER TABLE ballast.accounts ALTER COLUMN labels_sequence DROP DEFAULT;
+CREATE INDEX accounts_labels_ahead ON ballast.accounts (id) WHERE labels_sequence IS NOT NULL;

@@ -42,6 +42,8 @@ type Config struct {
 	ClusterVersion func(context.Context) (uint32, error)
 	// Codes, if set, returns the codes of a ledger that have a name.
 	Codes func(ctx context.Context, ledger string) (client.Codes, error)
+	// Accounts reads up to 1,000 accounts linearizably. It is needed if the feed changes labels.
+	Accounts func(ctx context.Context, ids []string) ([]*ballastv1.Account, error)
 	// Batch is about how many entries a transaction has; default 5,000.
 	Batch int
 	// Timeout limits connecting, each transaction, and a lock without a feed; default 30 s.
@@ -142,6 +144,8 @@ func (s *sink) reportError(err error) {
 	switch {
 	case errors.Is(err, errStale):
 		reason = errStale.Error()
+	case errors.Is(err, errLabelsUnread):
+		reason = errLabelsUnread.Error()
 	case errors.Is(err, ErrOtherSink):
 		reason = "another sink holds the lock; one sink is enough"
 	case errors.Is(err, errMoved):
@@ -254,6 +258,9 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 		}
 		if err == nil && len(b.entries) == 0 { // the tables have the ledgers of all entries so far
 			err = s.nameCodes(ctx, d)
+		}
+		if err == nil && caughtUp {
+			err = s.recheckLabels(ctx, d)
 		}
 		if err != nil {
 			return err

@@ -18,6 +18,10 @@ import (
 func RunWorker(ctx context.Context, cluster *client.Client, heartbeat time.Duration, c Config, w workers.Worker) error {
 	from := clientFeed{cluster, heartbeat}
 	c.Codes = func(ctx context.Context, ledger string) (client.Codes, error) { return cluster.Codes(ctx, ledger) }
+	c.Accounts = func(ctx context.Context, ids []string) ([]*ballastv1.Account, error) {
+		answer, err := cluster.Accounts(ctx, ids)
+		return answer.GetAccounts(), err
+	}
 	if c.Once {
 		return Run(ctx, from, c)
 	}

@@ -18,7 +18,7 @@ func (d *database) write(ctx context.Context, b *batch) error {
 		}
 		err := runSteps(ctx, tx, b, d.insertLedgers, d.insertAccounts, d.updateAccounts, d.insertHolds, d.updateHolds,
 			d.insertTopUps, d.updateTopUps, d.insertGrants, d.updateGrants, d.insertParts, d.sendStatements, d.insertEntries,
-			d.inheritCodes)
+			d.inheritCodes, d.updateLabels)
 		if err != nil {
 			return err
 		}
@@ -195,6 +195,5 @@ func (d *database) updateHolds(ctx context.Context, tx pgx.Tx, b *batch) error {
 }
 
 func (d *database) insertEntries(ctx context.Context, tx pgx.Tx, b *batch) error {
-	_, err := tx.CopyFrom(ctx, pgx.Identifier{d.schema, "entries"}, entryColumns, pgx.CopyFromRows(b.entries))
-	return err
+	return d.copyRows(ctx, tx, "entries", b.entries, entryColumns...)
 }
