@@ -50,6 +50,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&options.Ledger, "ledger", "", "the `ledger` that the accounts belong to")
 	flags.BoolVar(&options.DryRun, "dry-run", false, "show how the file is understood and send nothing")
 	flags.BoolVar(&options.CreateAccounts, "create-accounts", false, "open accounts that do not exist")
+	flags.BoolVar(&options.OverwriteLabels, "overwrite-labels", false, "also set labels that have another value, or were removed")
 	addOpeningBalancesFlag(flags, &options)
 	flags.StringVar(&options.IDPrefix, "id-prefix", "", "`text` before each id; ids are unique over the whole store")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused rows again on purpose")
@@ -65,7 +66,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
 		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts",
-		"opening-balances")
+		"opening-balances", "labels", "labels-only", "overwrite-labels")
 	return cmd
 }
 
@@ -158,6 +159,7 @@ func finishImport(a *cli.App, report *importer.Report, reportFile string, err er
 		}
 		a.Note("%sskipped: %s", importer.Place(row.Line), row.Reason)
 	}
+	noteLabels(a, report.Labels)
 	switch {
 	case err != nil && report.Unknown > 0:
 		return cli.CodeError{Code: cli.ExitUnknown, Err: fmt.Errorf("the outcome of %d rows is not known: %w", report.Unknown, err)}
@@ -171,6 +173,19 @@ func finishImport(a *cli.App, report *importer.Report, reportFile string, err er
 	return nil
 }
 
+func noteLabels(a *cli.App, labels importer.LabelReport) {
+	if labels.Set > 0 {
+		a.Note("%s set", render.Count(labels.Set, "label", "labels"))
+	}
+	if labels.Erased > 0 {
+		a.Note("%s not set again: removed since an earlier import (--overwrite-labels sets such labels too)",
+			render.Count(labels.Erased, "label", "labels"))
+	}
+	for _, row := range labels.RefusedRows[:min(len(labels.RefusedRows), 10)] {
+		a.Note("%s%s", importer.Place(row.Line), row.Reason)
+	}
+}
+
 // faults counts the rows that did not take effect as the file says.
 func faults(report *importer.Report) string {
 	var parts []string
@@ -181,6 +196,9 @@ func faults(report *importer.Report) string {
 		if c.count > 0 {
 			parts = append(parts, render.Count(int(c.count), "row", "rows")+" "+c.what)
 		}
+	}
+	if n := report.Labels.Refused; n > 0 {
+		parts = append(parts, render.Count(n, "label", "labels")+" refused")
 	}
 	return strings.Join(parts, ", ")
 }

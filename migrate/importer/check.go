@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -36,6 +37,7 @@ type plan struct {
 	sum      [sha256.Size]byte
 	accounts *accounts
 	empty    *accounts // of the rows of 0, one for each row
+	labels   *spool    // nil: the file has none
 	summary  *Summary
 	// newestFirst means that rows are sent from the last to the first.
 	newestFirst bool
@@ -117,6 +119,9 @@ func (p *plan) close() {
 	p.spool.close()
 	p.accounts.close()
 	p.empty.close()
+	if p.labels != nil {
+		p.labels.close()
+	}
 	p.ids.close()
 	p.movements.close()
 	p.samples.close()
@@ -124,8 +129,8 @@ func (p *plan) close() {
 
 // check reads the whole file and stores its good rows. The columns at the positions in ignored do
 // not count for ids.
-func (r *run) check(ctx context.Context, t *table.Table, ignored []int) (*plan, error) {
-	reader, err := newReading(ctx, r, t, ignored)
+func (r *run) check(ctx context.Context, t *table.Table, m Mapping, ignored []int) (*plan, error) {
+	reader, err := newReading(ctx, r, t, m, ignored)
 	if err != nil {
 		return nil, err
 	}
@@ -150,9 +155,20 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 		}
 		p.summary.Rows++
 		var next row
+		var labels map[string]string
 		decimal, err := reader.parse(line, &next)
+		if err == nil || errors.Is(err, errZero) {
+			var problem error
+			labels, problem = reader.labelsFor(next.account, line)
+			err = cmp.Or(problem, err)
+		}
 		if err == nil && reader.Total {
 			err = sums.add(reader, line, &next, decimal)
+		}
+		if err == nil || errors.Is(err, errZero) {
+			if err := p.addLabels(&next, labels); err != nil {
+				return err
+			}
 		}
 		if err == nil {
 			for _, d := range detectors {

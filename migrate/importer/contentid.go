@@ -28,6 +28,8 @@ import (
 // LAYOUT is a hash of the names of the columns that count. It shows that an entry came from a file
 // with other columns, whose rows have other hashes. duplicates.go recognises those rows.
 //
+// A column that is read only as a label does not count, because a hash of a value can be guessed.
+//
 // DATE is only there if the mapping reads no time. untimed.go explains it.
 //
 // Ballast 0.2.0 and older hashed the cells as they were written, and had no LAYOUT. Such an id is
@@ -52,6 +54,8 @@ func splitContentID(id string) (prefix, layout string, ok bool) {
 type layout struct {
 	columns []idColumn // sorted by name, so that their order in the file does not matter
 	timed   bool       // the mapping has a column for the time
+	// tagWithLabels is the tag of the same file if it is imported without the flags for labels.
+	tagWithLabels string
 }
 
 type idColumn struct {
@@ -74,6 +78,13 @@ func (l layout) tag() string {
 
 func (l layout) without(positions []int) layout {
 	l.columns = slices.DeleteFunc(slices.Clone(l.columns), func(c idColumn) bool { return slices.Contains(positions, c.position) })
+	return l
+}
+
+// withoutLabels leaves out the columns of labels, unless the mapping has another use for them.
+func (l layout) withoutLabels(labels []int) layout {
+	l.tagWithLabels = l.tag()
+	l.columns = slices.DeleteFunc(slices.Clone(l.columns), func(c idColumn) bool { return !c.inUse && slices.Contains(labels, c.position) })
 	return l
 }
 

@@ -29,8 +29,8 @@ const (
 //
 //  1. The entry has the row's id. The row is sent, and the store answers as it did before.
 //  2. The entry has the row's legacy id. The row is sent under that id, with the same result.
-//  3. The entry has the id that the row would have without the columns that were added since. The
-//     row is not sent.
+//  3. The entry has the id that the row would have without the columns that were added since, or
+//     if its labels were ordinary columns. The row is not sent.
 //  4. The entry came from a file with other columns, and has the row's account, amount, time and
 //     reference. The row is not sent.
 //  5. The entry has the row's account, amount and time. Or it came from a file with other columns,
@@ -233,11 +233,13 @@ func (s *duplicateSearch) pairWithoutAddedColumns(ctx context.Context) error {
 		return nil // step 4 finds the same rows
 	}
 	for _, tag := range slices.Sorted(maps.Keys(s.amounts)) {
-		added := s.plan.layout.addedSince(tag)
-		if added == nil {
+		mapping, added := s.Mapping, s.plan.layout.addedSince(tag)
+		if tag == s.plan.layout.tagWithLabels {
+			mapping.Label, mapping.Labels = nil, ""
+		} else if added == nil {
 			continue
 		}
-		before, err := s.check(ctx, s.table, added)
+		before, err := s.check(ctx, s.table, mapping, added)
 		if err != nil {
 			return err
 		}

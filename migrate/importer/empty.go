@@ -9,8 +9,8 @@ import (
 	"github.com/ballastdb/ballast/migrate/cells"
 )
 
-// This file opens the accounts of customers whose rows are all 0. Such a row is never bad: it sends
-// nothing, and exports have many that name no customer.
+// This file opens the accounts of customers whose rows are all 0. Such a row is bad only if it has
+// labels that cannot be set: it moves nothing, and exports have many that name no customer.
 
 // accountOfZero returns the customer that a row of 0 names, or "".
 func (r *reading) accountOfZero(row []string) string {
@@ -68,7 +68,7 @@ func (r *run) readEmptyAccounts(ctx context.Context) error {
 		}
 		return nil
 	})
-	if leftOut.rows > 0 {
+	if leftOut.rows > 0 && !r.LabelsOnly { // checkLabels names those with labels
 		p.summary.warn("%s (%s)", leftOut.text, leftOut.where())
 	}
 	return err

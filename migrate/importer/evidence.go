@@ -43,6 +43,9 @@ type detector interface {
 }
 
 func newDetectors(r *reading, summary *Summary) []detector {
+	if r.LabelsOnly {
+		return nil
+	}
 	amounts := newCurrencyDetector(r)
 	return []detector{
 		amounts, newPriceDetector(amounts), newKindDetector(r), &markDetector{reading: r}, newStatusDetector(r, summary),

@@ -9,7 +9,7 @@
 //     are searched for rows that took effect under other ids (duplicates.go).
 //  2. State. All operations of a file carry the same stamp, their issued_at. It is read from the
 //     state file, or made and fsynced there (earlier.go).
-//  3. Accounts. Unknown ones are created, if the user asked for that.
+//  3. Accounts. Unknown ones are created, if the user asked for that. Accounts get their labels.
 //  4. Rows are sent. Each account belongs to one sender, and each sender has one batch in flight.
 //     This keeps the order within an account while many accounts move. A batch with an unknown
 //     outcome is sent again unchanged.
@@ -19,6 +19,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -97,6 +98,9 @@ type Options struct {
 	Attempt uint32
 	// CreateAccounts opens accounts that do not exist, with the mapping's Floor.
 	CreateAccounts bool
+	// OverwriteLabels also sets the labels that have another value, or that were removed since an
+	// earlier import.
+	OverwriteLabels bool
 	// OpeningBalances books credits and debits as opening balances, which are neither sales nor
 	// usage.
 	OpeningBalances bool
@@ -215,6 +219,9 @@ func Run(ctx context.Context, store Store, options Options) (*Report, error) {
 	}
 	err = r.createAccounts(ctx)
 	if err == nil {
+		err = r.setLabels(ctx)
+	}
+	if err == nil {
 		err = r.setDebtLimits(ctx)
 	}
 	if err == nil {
@@ -267,7 +274,7 @@ func (o Options) withDefaults() (Options, error) {
 		o.CallTimeout = 5 * time.Second
 	}
 	o.CallTimeout = min(o.CallTimeout, o.StallTimeout)
-	return o, o.check()
+	return o, cmp.Or(o.checkLabelFlags(), o.check())
 }
 
 // run is one running import.
@@ -348,13 +355,16 @@ func (r *run) prepare(ctx context.Context, in *table.Table) error {
 }
 
 func (r *run) checkFile(ctx context.Context, in *table.Table) (err error) {
-	if r.plan, err = r.check(ctx, in, nil); err != nil {
+	if r.plan, err = r.check(ctx, in, r.Mapping, nil); err != nil {
 		return err
 	}
 	if err := r.readAccounts(ctx); err != nil {
 		return err
 	}
 	if err := r.readEmptyAccounts(ctx); err != nil {
+		return err
+	}
+	if err := r.checkLabels(ctx); err != nil {
 		return err
 	}
 	return r.compareNames(ctx)

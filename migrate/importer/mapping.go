@@ -82,6 +82,11 @@ type Mapping struct {
 	PriceCurrencyIs string `toml:"price_currency_is,omitempty"`
 	// Currency is a column that must contain the ledger's asset in each row.
 	Currency string `toml:"currency,omitempty"`
+	// Label has the labels of the row's account, each as KEY=COLUMN, or as KEY if the column has that
+	// name. Labels is a column with a JSON object of labels. LabelsOnly means that no money is moved.
+	Label      []string `toml:"label,omitempty"`
+	Labels     string   `toml:"labels,omitempty"`
+	LabelsOnly bool     `toml:"labels_only,omitempty"`
 	// LeaveOut lists, by column, the values of rows that are not imported.
 	LeaveOut map[string][]string `toml:"leave_out,omitempty"`
 	// LeaveOutWithoutAccount is like LeaveOut, but only for rows that name no account, such as a
@@ -184,10 +189,10 @@ func (m Mapping) columns() (names []string) {
 			names = append(names, name)
 		}
 	}
-	add(!m.IDFromRow && !m.Total, m.ID)
+	add(!m.IDFromRow && !m.Total && !m.LabelsOnly, m.ID)
 	add(m.ToAccount == "", m.Account)
 	add(m.kindColumn(), m.Kind)
-	add(!m.twoColumns(), m.Amount)
+	add(!m.twoColumns() && !m.LabelsOnly, m.Amount)
 	for _, name := range []string{m.Credit, m.Debit, m.Time, m.TimeOfDay, m.Expect, m.Reference, m.Currency, m.Expires, m.Free, m.Priority} {
 		add(name != m.Time && name != m.Reference || !slices.Contains(m.Optional, name), name)
 	}
@@ -196,6 +201,9 @@ func (m Mapping) columns() (names []string) {
 	add(true, m.Starts)
 	add(true, m.Price)
 	add(true, m.PriceCurrency)
+	for _, name := range m.labelColumns() {
+		add(true, name)
+	}
 	for _, name := range m.IDWithout {
 		add(m.IDFromRow, name)
 	}
@@ -209,7 +217,9 @@ func (m Mapping) columns() (names []string) {
 func (m Mapping) idsFromContent() bool { return m.IDFromRow || m.Total }
 
 // kindColumn reports whether the words in a column decide the kind of a row.
-func (m Mapping) kindColumn() bool { return !m.twoColumns() && !m.Signed && m.KindIs == "" }
+func (m Mapping) kindColumn() bool {
+	return !m.twoColumns() && !m.Signed && m.KindIs == "" && !m.LabelsOnly
+}
 
 // check refuses settings that contradict each other.
 func (m Mapping) check() error {
@@ -217,10 +227,10 @@ func (m Mapping) check() error {
 		missing    bool
 		flag, what string
 	}{
-		{m.ID == "" && !m.IDFromRow && !m.Total, "id", "row's id (or --id-from-row)"},
+		{m.ID == "" && !m.IDFromRow && !m.Total && !m.LabelsOnly, "id", "row's id (or --id-from-row)"},
 		{m.Account == "" && m.ToAccount == "", "account", "account (or --to-account)"},
 		{m.Kind == "" && m.kindColumn(), "kind", "kind (or --signed, --kind-is)"},
-		{m.Amount == "" && !m.twoColumns(), "amount", "amount"},
+		{m.Amount == "" && !m.twoColumns() && !m.LabelsOnly, "amount", "amount"},
 	} {
 		if c.missing {
 			return &UsageError{Problem: "the column for --" + c.flag + " is not given: name the column that holds the " + c.what}

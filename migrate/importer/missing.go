@@ -19,6 +19,9 @@ func (m Mapping) adviceFor(missing *table.MissingColumnError) string {
 	for _, name := range missing.Names {
 		text += fmt.Sprintf("\n  %s: %s", name, m.flagFor(name))
 	}
+	if m.readsLabels() && slices.Contains(missing.Names, m.Amount) {
+		text += "\nIf the file has only labels, give --labels-only."
+	}
 	if m.Hint != "" {
 		text += "\n" + m.Hint
 	}
@@ -52,6 +55,9 @@ func (m Mapping) flagFor(column string) string {
 		if c.column == column {
 			return c.flag
 		}
+	}
+	if slices.Contains(m.labelColumns(), column) {
+		return "name the column of a label with --label KEY=COLUMN, or a column of JSON objects with --labels"
 	}
 	if slices.Contains(m.IDWithout, column) {
 		return "--id-without or id_without of the mapping names it; correct the name there"

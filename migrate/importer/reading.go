@@ -31,7 +31,8 @@ type reading struct {
 	expires, free, priority, code, price, priceCurrency    int
 	only, starts                                           int
 
-	inUse                            []int // all of the above, and those of leaveOut
+	labels                           []int // of Mapping.labelColumns
+	inUse                            []int // all of the above except labels, and those of leaveOut
 	leaveOut, leaveOutWithoutAccount []leaveOut
 
 	// These fields are for ids that are made from content.
@@ -60,8 +61,7 @@ var (
 
 // newReading finds the columns, and decides how numbers and dates are written. The columns at the
 // positions in ignored do not count for ids.
-func newReading(ctx context.Context, o *run, t *table.Table, ignored []int) (*reading, error) {
-	m := o.Mapping
+func newReading(ctx context.Context, o *run, t *table.Table, m Mapping, ignored []int) (*reading, error) {
 	m.IDFromRow = m.IDFromRow && !m.Total // sums have ids of their own
 	if len(m.Columns) > 0 && m.kindColumn() && m.Kind == DefaultMapping().Kind && len(m.Missing(m.Columns, []string{m.Kind})) > 0 {
 		m.KindIs = "credit" // scripts rely on this since 0.2.0: without a kind among --columns, all rows are credits
@@ -74,7 +74,7 @@ func newReading(ctx context.Context, o *run, t *table.Table, ignored []int) (*re
 	if err := r.findColumns(ctx); err != nil {
 		return nil, err
 	}
-	r.layout = r.findLayout().without(ignored)
+	r.layout = r.findLayout().without(ignored).withoutLabels(r.labels)
 	r.layoutTag = r.layout.tag()
 	var err error
 	if r.zone, err = m.zone(); err != nil {
@@ -113,11 +113,11 @@ func (r *reading) findColumns(ctx context.Context) error {
 		}
 		return r.table.Column(name)
 	}
-	r.id = find(!r.IDFromRow && !r.Total, r.ID)
+	r.id = find(!r.IDFromRow && !r.Total && !r.LabelsOnly, r.ID)
 	r.account = find(r.ToAccount == "", r.Account)
 	r.debitAccount = find(r.ToAccount == "", r.DebitAccount)
 	r.kind = find(r.kindColumn(), r.Kind)
-	r.amount = find(!r.twoColumns(), r.Amount)
+	r.amount = find(!r.twoColumns() && !r.LabelsOnly, r.Amount)
 	r.credit, r.debit = find(true, r.Credit), find(true, r.Debit)
 	r.time, r.timeOfDay = find(true, r.Time), find(true, r.TimeOfDay)
 	r.expect, r.reference, r.currency = find(true, r.Expect), find(true, r.Reference), find(true, r.Currency)
@@ -126,6 +126,7 @@ func (r *reading) findColumns(ctx context.Context) error {
 	r.code = find(true, r.Code)
 	r.only, r.starts = find(true, r.Only), find(true, r.Starts)
 	r.price, r.priceCurrency = find(true, r.Price), find(true, r.PriceCurrency)
+	r.labels = r.positions(r.labelColumns())
 	r.idWithout = r.positions(append([]string{r.Expect}, r.IDWithout...))
 	if len(r.IDWith) > 0 && find(true, r.IDWith[0]) >= 0 {
 		r.idWith = r.positions(r.IDWith)

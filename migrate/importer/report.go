@@ -39,6 +39,8 @@ type Report struct {
 	NotSent         int64   `json:"not_sent"`
 	AccountsCreated int64   `json:"accounts_created"`
 	Seconds         float64 `json:"seconds"`
+	// Labels is left out of JSON if no label was sent.
+	Labels LabelReport `json:"labels,omitzero"`
 	// Summary says how the file was understood.
 	Summary *Summary `json:"summary"`
 
@@ -77,7 +79,7 @@ type DifferingRow struct {
 
 // Clean reports whether every row took effect and left the balance that the file expected.
 func (r *Report) Clean() bool {
-	return r.Refused == 0 && r.Differing == 0 && r.Skipped == 0 && r.Unknown == 0 && r.NotSent == 0
+	return r.Refused == 0 && r.Differing == 0 && r.Skipped == 0 && r.Unknown == 0 && r.NotSent == 0 && r.Labels.Refused == 0
 }
 
 // RetryAdvice says what to do about refused rows; empty if another attempt would not help.

@@ -254,6 +254,9 @@ func (r *reading) minusAdvice(number cells.Number) string {
 
 // written returns a row's amount with its sign, and the direction that its kind or column says.
 func (r *reading) written(row []string) (number cells.Number, credit bool, err error) {
+	if r.LabelsOnly {
+		return number, false, errZero
+	}
 	if r.twoColumns() {
 		return r.either(cell(row, r.credit), cell(row, r.debit))
 	}

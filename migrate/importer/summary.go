@@ -71,9 +71,12 @@ type Summary struct {
 	Debts int64 `json:"debts,omitempty"`
 	// OpeningBalances means that credits and debits are booked as opening balances.
 	OpeningBalances bool `json:"opening_balances,omitempty"`
+	// Labels is nil if the mapping reads none.
+	Labels *LabelSummary `json:"labels,omitempty"`
 	// Warnings are what the user should check before the file is sent.
 	Warnings []string `json:"warnings"`
 
+	labelsOnly            bool
 	scale                 uint32
 	asset                 string
 	zone                  *time.Location
@@ -85,7 +88,7 @@ type Summary struct {
 func newSummary(r *run, form string, zone *time.Location) *Summary {
 	return &Summary{
 		File: r.File, Ledger: r.Ledger, Form: form, First: []string{}, AppliedBeforeLines: []string{}, Opens: []string{}, Warnings: []string{},
-		OpeningBalances: r.OpeningBalances, scale: r.scale, asset: r.asset, zone: zone,
+		OpeningBalances: r.OpeningBalances, scale: r.scale, asset: r.asset, zone: zone, labelsOnly: r.LabelsOnly,
 	}
 }
 
@@ -213,6 +216,10 @@ func (s *Summary) Text() string {
 	if s.newestFirst() {
 		say("  the newest rows come first, so the rows are sent from the last to the first")
 	}
+	zero := "of 0"
+	if s.labelsOnly {
+		zero = "read only for labels"
+	}
 	for _, c := range []struct {
 		count int64
 		what  string
@@ -222,7 +229,7 @@ func (s *Summary) Text() string {
 		{s.Debts, "with a debt"},
 		{s.Overwritten, "overwriting what has moved here"},
 		{s.Bad, "that cannot be imported, skipped in these sums"},
-		{s.Zero, "of 0"},
+		{s.Zero, zero},
 		{s.LeftOut, "left out, as --leave-out or the mapping says"},
 		{s.Sums, "with the total of those above, not imported"},
 		{int64(s.Blank), "without text"},
@@ -238,6 +245,9 @@ func (s *Summary) Text() string {
 			more = " ..."
 		}
 		say("  opens %s: %s%s", render.Count(s.OpensCount, "account", "accounts"), strings.Join(s.Opens, ", "), more)
+	}
+	if l := s.Labels; l != nil {
+		say("  labels: %d missing, %d there already, %d with another value", l.Missing, l.Same, l.Different)
 	}
 	if s.AppliedBefore > 0 {
 		where := "lines"
