@@ -25,6 +25,8 @@ const (
 	// sparse: if less than one page in so many of a pack is still needed, those are uploaded again.
 	// Otherwise a few old pages would keep whole packs alive, and restores would have to read them.
 	sparse = 4
+	// labelsTable is the number of the state's table of labels.
+	labelsTable = 46
 	// uploads is how many blobs are uploaded at once.
 	uploads = 4
 )
@@ -196,6 +198,8 @@ func (u *upload) pages(ctx context.Context, list []*ballastv1.ArchivePage) error
 }
 
 // reusePacks assigns unchanged pages to their earlier packs. It returns the places of the others.
+// A pack with an outdated page of labels is not used again, because retention could otherwise never
+// delete an erased value.
 func (u *upload) reusePacks() (wanted []int) {
 	packOf := make(map[archive.Page]int, len(u.previous.Pages))
 	for _, p := range u.previous.Pages {
@@ -207,12 +211,17 @@ func (u *upload) reusePacks() (wanted []int) {
 	for place, p := range u.base.Pages {
 		if pack, ok := packOf[p]; ok {
 			unchanged[pack] = append(unchanged[pack], place)
+			delete(packOf, p)
 		} else {
 			wanted = append(wanted, place)
 		}
 	}
+	hasOldLabels := make([]bool, len(u.previous.Packs))
+	for outdated, pack := range packOf {
+		hasOldLabels[pack] = hasOldLabels[pack] || outdated.Table == labelsTable
+	}
 	for i, pack := range u.previous.Packs {
-		if len(unchanged[i])*sparse < pack.Pages || !u.stored(pack.Name) {
+		if len(unchanged[i])*sparse < pack.Pages || hasOldLabels[i] || !u.stored(pack.Name) {
 			wanted = append(wanted, unchanged[i]...)
 			continue
 		}
