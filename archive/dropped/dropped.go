@@ -86,7 +86,8 @@ type Loss struct {
 
 	client *client.Client
 	live   *live
-	// lastChange has the last dropped change of each label, and lastKept the last that is not left out.
+	// lastChange has the last dropped change of each label, and lastKept the last that is not left
+	// out.
 	lastChange, lastKept map[label]*Item
 }
 

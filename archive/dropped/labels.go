@@ -52,7 +52,8 @@ type labelChange struct {
 func (l *live) seeLabels(e *ballastv1.Entry) {
 	for _, changed := range labelsChangedBy(e) {
 		change := l.labels[changed]
-		if change.corrected = hasPrefix(e, labelsPrefix); !change.corrected {
+		change.corrected = hasPrefix(e, labelsPrefix)
+		if !change.corrected {
 			change.newest = max(change.newest, cmp.Or(l.dropped[e.GetOperationId()], math.MaxUint64))
 		}
 		l.labels[changed] = change
@@ -144,7 +145,8 @@ func (a *applier) relabel(ctx context.Context, items []*Item, ops []*ballastv1.O
 					now[changed.key] = value
 				}
 			}
-			if maps.DeleteFunc(now, func(_, value string) bool { return value == "" }); len(now) == 0 {
+			maps.DeleteFunc(now, func(_, value string) bool { return value == "" })
+			if len(now) == 0 {
 				helper := label{account, helperKey}
 				now[helperKey], left[helper] = placeholder, placeholder
 				before = append(before, a.setLabel(helper, placeholder))

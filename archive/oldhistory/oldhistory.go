@@ -41,9 +41,8 @@ type Rest struct {
 	// Cards and Tokens are those of the state at its end. They are empty if Damage.EndUnknown.
 	Cards  []Card
 	Tokens []Token
-	// Labels has the labels at its end of the accounts whose labels the steps change. It is empty if
-	// Damage.EndUnknown. The values in the steps' operations may be erased ones, or those of a
-	// refused try.
+	// Labels has the final labels of the accounts whose labels the steps change. It is empty if
+	// Damage.EndUnknown. The steps' operations may have erased values, or those of a refused try.
 	Labels map[string]map[string]string
 	Damage Damage
 }

@@ -66,7 +66,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
 		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts",
-		"opening-balances", "labels", "labels-only", "overwrite-labels")
+		"opening-balances", "label", "labels", "labels-only", "overwrite-labels")
 	return cmd
 }
 

@@ -77,15 +77,16 @@ func (o Options) checkLabelFlags() error {
 		if err == nil && (column == "" || seen[key]) {
 			err = errors.New("each key needs exactly one column")
 		}
-		if seen[key] = true; err != nil {
+		seen[key] = true
+		if err != nil {
 			return &UsageError{Problem: fmt.Sprintf("--label %s: %v. Write it as KEY=COLUMN, such as name=Customer", rule, err)}
 		}
 	}
 	return nil
 }
 
-// labelsFor returns the labels that a row gives its account. Exports have many rows of 0 that name no
-// customer, so their labels are ignored.
+// labelsFor returns the labels that a row gives its account. Exports have many rows of 0 that name
+// no customer, so their labels are ignored.
 func (r *reading) labelsFor(account string, line table.Row) (map[string]string, error) {
 	if len(r.labels) == 0 || account == "" && !r.LabelsOnly {
 		return nil, nil
@@ -185,7 +186,8 @@ func (r *run) eachLabel(ctx context.Context, do func(*row, *ballastv1.Account) e
 func (p *plan) eachStoredLabel(do func(place int, label *row) error) error {
 	place := 0
 	return p.labels.each(p.newestFirst, func(label *row) error {
-		if place++; p.badLines.has(label.line) {
+		place++
+		if p.badLines.has(label.line) {
 			return nil
 		}
 		return do(place, label)
@@ -225,8 +227,8 @@ func (r *run) accountsOf(ctx context.Context, rows []row) (map[string]*ballastv1
 	return byID, err
 }
 
-// checkLabels compares the file's labels with those of the accounts. A row that moves nothing is bad
-// if it has labels for an account that cannot be used.
+// checkLabels compares the file's labels with those of the accounts. A row that moves nothing is
+// bad if it has labels for an account that cannot be used.
 func (r *run) checkLabels(ctx context.Context) error {
 	p, counts := r.plan, &LabelSummary{}
 	if r.readsLabels() {
@@ -260,7 +262,8 @@ func (r *run) checkLabels(ctx context.Context) error {
 		}
 		return nil
 	})
-	if counts.Different = different.rows; different.rows > 0 && !r.OverwriteLabels {
+	counts.Different = different.rows
+	if different.rows > 0 && !r.OverwriteLabels {
 		p.summary.warn("the accounts keep their own values for %s, such as %s on line %d. --overwrite-labels takes the file's values",
 			render.Count(different.rows, "label", "labels"), different.text, different.line)
 	}
@@ -287,7 +290,8 @@ func (r *run) setLabels(ctx context.Context) error {
 		}
 		next := *label
 		next.units = int64(a.GetVersion())
-		if batch = append(batch, next); len(batch) < accountsPerCall {
+		batch = append(batch, next)
+		if len(batch) < accountsPerCall {
 			return nil
 		}
 		full := batch
@@ -321,7 +325,8 @@ func (r *run) sendLabels(ctx context.Context, batch []row) error {
 		switch label := &batch[i]; {
 		case !opinfo.Applied(result):
 			r.report.transient = true
-			if report.Refused++; len(report.RefusedRows) < maxListed {
+			report.Refused++
+			if len(report.RefusedRows) < maxListed {
 				report.RefusedRows = append(report.RefusedRows, BadRow{
 					Line: label.line, Reason: fmt.Sprintf("the label %s of account %q was refused: %s", label.id, label.account, reason(result)),
 				})

@@ -82,8 +82,9 @@ type Mapping struct {
 	PriceCurrencyIs string `toml:"price_currency_is,omitempty"`
 	// Currency is a column that must contain the ledger's asset in each row.
 	Currency string `toml:"currency,omitempty"`
-	// Label has the labels of the row's account, each as KEY=COLUMN, or as KEY if the column has that
-	// name. Labels is a column with a JSON object of labels. LabelsOnly means that no money is moved.
+	// Label has the labels of the row's account, each as KEY=COLUMN, or as KEY if the column has
+	// that name. Labels is a column with a JSON object of labels. LabelsOnly means that no money is
+	// moved.
 	Label      []string `toml:"label,omitempty"`
 	Labels     string   `toml:"labels,omitempty"`
 	LabelsOnly bool     `toml:"labels_only,omitempty"`

@@ -133,7 +133,8 @@ func TestDroppedLabelsUndoNoNewerChange(t *testing.T) {
 }
 
 func TestLostValuesAreListed(t *testing.T) {
-	b, backup, target := alone(t), filepath.Join(t.TempDir(), "backup"), t.TempDir()
+	b, target := alone(t), t.TempDir()
+	backup := filepath.Join(t.TempDir(), "backup")
 	b.credit(accounts)
 	b.submit(setLabel("a", account(0), "plan", "replaced"), setLabel("b", account(1), "plan", "kept"))
 	b.run(0, []string{"ballast", "--timeout", "2m", "backup", backup})

@@ -238,7 +238,8 @@ func TestReportsFiguresFromEachSource(t *testing.T) {
 	// A migration makes the same rows, and the tables follow a new name without a new entry.
 	rows := credittest.Rows(t, connect, "SELECT * FROM ballast.entries")
 	pgtest.Do(t, connect, "SET search_path = ballast", "DROP TABLE codes", "ALTER TABLE position DROP codes_after",
-		"ALTER TABLE entries DROP inherited_code, DROP other_debt, DROP group_place", "UPDATE position SET schema_version = 5")
+		"ALTER TABLE entries DROP inherited_code, DROP other_debt, DROP group_place", "ALTER TABLE accounts DROP labels, DROP labels_sequence",
+		"UPDATE position SET schema_version = 5")
 	sink()
 	credittest.Same(t, "migrated entries", credittest.Rows(t, connect, "SELECT * FROM ballast.entries"), rows)
 	dev.must("code", "rename", "chat", "talk", "--ledger", "usd")

@@ -147,7 +147,7 @@ func TestLabelsAreNoPartOfRowIDs(t *testing.T) {
 		s.load(0, s.file(content), flags+" --label name")
 		s.load(0, s.file(strings.ReplaceAll(content, "Ann", "Anna")), flags+" --label name --overwrite-labels", "earlier import")
 
-		// Without the flag, the column counts for ids. Adding the flag must not book those rows again.
+		// Without the flag, the column counts for ids. Adding the flag must book nothing again.
 		other := s.file(strings.ReplaceAll(content, "ann", "bob"))
 		s.load(0, other, flags)
 		s.load(0, other, flags+" --label name", "earlier import")

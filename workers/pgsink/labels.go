@@ -49,7 +49,9 @@ func (d *database) updateLabels(ctx context.Context, tx pgx.Tx, b *batch) error 
 		}
 		labels, newest := make([]string, len(ids)), make([]int64, len(ids))
 		for i, a := range accounts {
-			ids[i], labels[i], newest[i] = a.GetId(), "{}", bigint(a.GetLastSequence())
+			ids[i] = a.GetId()
+			labels[i] = "{}"
+			newest[i] = bigint(a.GetLastSequence())
 			if len(a.GetLabels()) > 0 {
 				object, _ := json.Marshal(a.GetLabels()) // texts always encode
 				labels[i] = string(object)

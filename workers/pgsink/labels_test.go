@@ -81,7 +81,8 @@ func TestLabelsFromBeforeTheEntryAreNotWritten(t *testing.T) {
 	l.first = []*ballastv1.Account{{Id: l.account.Id, LastSequence: l.account.LastSequence - 1, Labels: map[string]string{"name": "erased"}}}
 	var failed error
 	l.config.Failed = func(err error) { failed = err }
-	if l.want(l.book, "right false"); !errors.Is(failed, errLabelsUnread) {
+	l.want(l.book, "right false")
+	if !errors.Is(failed, errLabelsUnread) {
 		t.Errorf("the sink reported %v", failed)
 	}
 }
