@@ -22,16 +22,21 @@ func newAccountCreateCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
 	var limits limitFlags
 	var ledger, parent string
+	var pairs []string
 	cmd := &cobra.Command{
 		Use:   "create ACCOUNT --ledger LEDGER | --parent ACCOUNT",
 		Short: "Open an account",
 		Example: "  ballast account create alice --ledger usd\n  ballast account create bob --ledger usd --floor -100.00\n" +
-			"  ballast account create key-7 --parent alice",
+			"  ballast account create key-7 --parent alice --label kind=key",
 		Args: cli.Args("ACCOUNT"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, ids []string) error {
+		labels, err := parseLabels("--label", pairs)
+		if err != nil {
+			return err
+		}
 		if cmd.Flags().Changed("parent") {
-			return createChild(ctx, a, c, cmd.Flags(), &flags, client.NewCreateChildAccount(ids[0], parent), ledger)
+			return createChild(ctx, a, c, cmd.Flags(), &flags, client.NewCreateChildAccount(ids[0], parent, client.WithLabels(labels)), ledger)
 		}
 		if ledger == "" {
 			return cli.Usagef("--ledger is missing: which ledger does %s belong to? (see: ballast ledger list)", ids[0])
@@ -48,7 +53,7 @@ func newAccountCreateCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		op := client.NewCreateAccount(ids[0], ledger, bounds, debt)
+		op := client.NewCreateAccount(ids[0], ledger, bounds, debt, client.WithLabels(labels))
 		if err := flags.apply(c, op); err != nil {
 			return err
 		}
@@ -56,6 +61,7 @@ func newAccountCreateCommand(a *cli.App) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&ledger, "ledger", "", "`ledger` that the account belongs to")
 	cmd.Flags().StringVar(&parent, "parent", "", "`account` whose money the new one spends, under the caps of both")
+	cmd.Flags().StringArrayVar(&pairs, "label", nil, "a label, as `KEY=VALUE`; can be repeated")
 	limits.addFlags(cmd)
 	flags.addFlags(cmd.Flags())
 	return cmd
@@ -104,6 +110,9 @@ func compareAccounts(ctx context.Context, c *client.Client, wanted *ballastv1.Cr
 		(there.Ceiling == nil) != (wanted.Ceiling == nil) {
 		return text + ", with other limits", "see the limits with ballast account get, or change them with ballast account set"
 	}
+	if !hasLabels(there, wanted.GetLabels()) {
+		return text + ", with other labels", "see the labels with ballast account get, or change them with ballast account label"
+	}
 	return text, way
 }
 
@@ -118,12 +127,14 @@ func newAccountGetCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "get ACCOUNT...",
 		Short:   "Show accounts with their limits",
-		Long:    "Show accounts with their limits and caps.",
+		Long:    "Show accounts with their limits, caps and labels.",
 		Example: "  ballast account get alice\n  ballast account get alice bob --stale -o json",
 		Args:    cli.Args("ACCOUNT..."),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, ids []string) error {
-		return showAccounts(ctx, a, c, ids, "", &read, accountGrid)
+		return showAccounts(ctx, a, c, ids, "", &read, func(accounts []*accountView) *render.Grid {
+			return addLabelsColumn(accountGrid(accounts), accounts, false)
+		})
 	})
 	read.addFlags(cmd.Flags())
 	return cmd
@@ -174,17 +185,23 @@ func quoteAll(names []string) string {
 
 func newAccountListCommand(a *cli.App) *cobra.Command {
 	var read readFlags
-	var filter client.Filter
-	var below string
+	var which selectionFlags
+	var system, count bool
 	cmd := &cobra.Command{
-		Use:     "list",
-		Short:   "List accounts",
-		Example: "  ballast account list --ledger usd --below 5.00\n  ballast account list --prefix team- -o csv",
-		Args:    cli.Args(),
+		Use:   "list",
+		Short: "List or count accounts",
+		Example: "  ballast account list --ledger usd --below 5.00\n  ballast account list --prefix team- -o csv\n" +
+			"  ballast account list --label plan=pro --status in-debt --count",
+		Args: cli.Args(),
 	}
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, _ []string) error {
-		if err := setBelow(ctx, c, &filter, below); err != nil {
+		selected, err := which.read(ctx, c, read.choice()...)
+		if err != nil {
 			return err
+		}
+		filter := selected.forListing()
+		if filter.System = system; count {
+			return countAccounts(ctx, a, c, filter, &read)
 		}
 		list := &accountList{Accounts: []*accountView{}}
 		for account, err := range c.ListAccounts(ctx, filter, read.options()...) {
@@ -193,45 +210,54 @@ func newAccountListCommand(a *cli.App) *cobra.Command {
 			}
 			list.Accounts = append(list.Accounts, viewAccount(account))
 		}
-		if filter.Ledger != "" && len(list.Accounts) == 0 {
-			// An empty list and a ledger that does not exist look the same.
-			if _, err := ofLedger(ctx, c, filter.Ledger, read.choice()...); err != nil {
+		if len(list.Accounts) == 0 {
+			if err := checkLedgerExists(ctx, c, filter.Ledger, read.choice()...); err != nil {
 				return err
 			}
 		}
 		if read.stale {
 			list.Read = read.view()
 		}
-		if err := a.Write(accountGrid(list.Accounts), list); err != nil {
+		if err := a.Write(list.grid(), list); err != nil {
 			return err
 		}
 		read.printAge(a)
 		return nil
 	})
 	flags := cmd.Flags()
-	flags.Var(cli.NotEmpty(&filter.Prefix), "prefix", "only accounts whose id begins with this `text`")
-	flags.Var(cli.NotEmpty(&filter.Ledger), "ledger", "only accounts of this `ledger`")
-	flags.Var(cli.NotEmpty(&below), "below", "only customers with less than this `amount` available")
-	flags.BoolVar(&filter.System, "system", false, "include the ledgers' own accounts, where credits come from and debits go")
+	which.addFlags(cmd)
+	flags.BoolVar(&count, "count", false, "show only how many accounts are selected")
+	flags.BoolVar(&system, "system", false, "include the ledgers' own accounts, where credits come from and debits go")
 	read.addFlags(flags)
 	return cmd
 }
 
-// setBelow adds the amount of --below to a filter, if there is one. An amount belongs to a ledger.
-func setBelow(ctx context.Context, c *client.Client, filter *client.Filter, text string) (err error) {
-	if text == "" {
-		return nil
+// checkLedgerExists tells a selection without accounts from a ledger that does not exist. The name
+// may be empty.
+func checkLedgerExists(ctx context.Context, c *client.Client, name string, options ...client.ReadOption) (err error) {
+	if name != "" {
+		_, err = ofLedger(ctx, c, name, options...)
 	}
-	if filter.Ledger, err = ledgerOrOnly(ctx, c, filter.Ledger, "--below compares amounts within one ledger"); err != nil {
-		return err
+	return err
+}
+
+// accountCount is the number of selected accounts in JSON.
+type accountCount struct {
+	Count uint64    `json:"count"`
+	Read  *readView `json:"read,omitempty"`
+}
+
+func countAccounts(ctx context.Context, a *cli.App, c *client.Client, filter client.Filter, read *readFlags) error {
+	count, err := c.CountAccounts(ctx, filter, read.options()...)
+	if err == nil && count == 0 {
+		err = checkLedgerExists(ctx, c, filter.Ledger, read.choice()...)
 	}
-	d, err := ofLedger(ctx, c, filter.Ledger)
 	if err != nil {
 		return err
 	}
-	below, err := d.parse("--below", text)
-	filter.Below = &below
-	return err
+	g := &render.Grid{Columns: []render.Column{{Name: "count", Right: true}}}
+	g.Add(strconv.FormatUint(count, 10))
+	return read.write(a, g, accountCount{Count: count, Read: read.viewIfStale()})
 }
 
 func newAccountCloseCommand(a *cli.App) *cobra.Command {
@@ -295,6 +321,7 @@ type accountView struct {
 	Parent       string            `json:"parent,omitempty"`
 	CalendarCaps []calendarCapView `json:"calendar_caps,omitempty"`
 	CodeCaps     []capListView     `json:"code_caps,omitempty"`
+	Labels       map[string]string `json:"labels,omitempty"`
 }
 
 // flagSystem marks a ledger's own accounts.
@@ -307,11 +334,15 @@ type accountList struct {
 	Read *readView `json:"read,omitempty"`
 }
 
+func (l *accountList) grid() *render.Grid {
+	return addLabelsColumn(accountGrid(l.Accounts), l.Accounts, true)
+}
+
 func viewAccount(account *ballastv1.Account) *accountView {
 	d := of(account)
 	units := func(n int64) string { return strconv.FormatInt(n, 10) }
 	v := &accountView{
-		ID: account.GetId(), Ledger: account.GetLedger(), Version: account.GetVersion(), Flags: []string{},
+		ID: account.GetId(), Ledger: account.GetLedger(), Version: account.GetVersion(), Flags: []string{}, Labels: account.GetLabels(),
 		Posted: d.format(account.GetPosted()), PostedUnits: units(account.GetPosted()),
 		Held: d.format(account.GetHeld()), HeldUnits: units(account.GetHeld()),
 		Floor: d.format(account.GetFloor()), FloorUnits: units(account.GetFloor()),

@@ -231,7 +231,7 @@ func newAccountChildrenCommand(a *cli.App) *cobra.Command {
 			list.Accounts = append(list.Accounts, viewAccount(child))
 		}
 		list.Read = read.viewIfStale()
-		return read.write(a, accountGrid(list.Accounts), list)
+		return read.write(a, list.grid(), list)
 	})
 	read.addFlags(cmd.Flags())
 	return cmd

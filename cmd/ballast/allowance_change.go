@@ -147,6 +147,8 @@ func (p *periodChange) moneyInWords() string {
 // tellEffect says what an operation did, as far as its row does not show that.
 func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 	switch {
+	case op.GetSetLabels() != nil:
+		tellLabels(a, op.GetSetLabels(), view)
 	case view.Unchanged && op.GetSetAllowance().GetOff():
 		a.Note("Nothing ended: the account has no such active allowance.")
 	case changesPeriod(op):

@@ -29,7 +29,7 @@ not slowed down.`
 type exportFlags struct {
 	source booksSource
 	format string
-	ledger string
+	ledger string // only for entries
 	caller string // only for entries
 	force  bool
 	bare   bool
@@ -41,7 +41,6 @@ type exportFlags struct {
 func (e *exportFlags) addFlags(flags *pflag.FlagSet) {
 	e.source.addFlags(flags)
 	flags.StringVar(&e.format, "format", "", "csv, ndjson or xlsx (default: the extension of FILE, otherwise csv)")
-	flags.Var(cli.NotEmpty(&e.ledger), "ledger", "only this `ledger`")
 	flags.BoolVar(&e.force, "force", false, "replace FILE if it exists")
 	flags.BoolVar(&e.bare, "bare", false, "leave out the last line; not for standard output")
 }
@@ -70,6 +69,7 @@ func (e *exportFlags) chosen(file string) (exporter.Format, error) {
 
 func newExportAccountsCommand(a *cli.App) *cobra.Command {
 	var e exportFlags
+	var which selectionFlags
 	var system bool
 	cmd := &cobra.Command{
 		Use:   "accounts FILE",
@@ -84,21 +84,27 @@ func newExportAccountsCommand(a *cli.App) *cobra.Command {
 		if e.period, err = e.when.period(); err != nil {
 			return err
 		}
+		selected, err := which.read(ctx, c, e.source.choice()...)
+		if err != nil {
+			return err
+		}
 		if e.period != nil {
 			return export(a, &e, "balances", args[0], exporter.Balances, func() (*exportRows[*ballastv1.AccountBalance], error) {
-				return e.balances(ctx, a, c, system)
+				return e.balances(ctx, a, c, selected, system)
 			})
 		}
 		return export(a, &e, "accounts", args[0], exporter.Accounts, func() (*exportRows[*ballastv1.Account], error) {
 			return rowsOf(openBooks(ctx, a, c, e.source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Account], error) {
 				return c.ExportAccounts(ctx, r.endpoint, &ballastv1.ExportAccountsRequest{
-					LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: e.ledger, IncludeSystem: system,
+					LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: selected.ledger, Filter: selected.filter, IncludeSystem: system,
 				})
 			}))
 		})
 	})
 	flags := cmd.Flags()
 	e.addFlags(flags)
+	which.addFlags(cmd)
+	markSelectionRare(cmd)
 	flags.BoolVar(&system, "system", false, "include the ledgers' own accounts, where credits come from and debits go")
 	flags.Var(cli.NotEmpty(&e.when.at), "at", "the balances at this `time`")
 	e.when.addFlags(flags, "the balances at the end of")
@@ -135,6 +141,7 @@ func newExportEntriesCommand(a *cli.App) *cobra.Command {
 	})
 	flags := cmd.Flags()
 	e.addFlags(flags)
+	flags.Var(cli.NotEmpty(&e.ledger), "ledger", "only this `ledger`")
 	flags.Uint64Var(&after, "after", 0, "only entries above this `sequence` number")
 	flags.Uint64Var(&until, "until", 0, "only entries up to this `sequence` number (default: the newest)")
 	flags.StringVar(&e.caller, "caller", "", "only entries of the token, certificate or person with this `name`")

@@ -38,16 +38,17 @@ func rowsOf[T any](books *client.Books[T], err error) (*exportRows[T], error) {
 
 // balances returns the balances at the end of the period.
 func (e *exportFlags) balances(
-	ctx context.Context, a *cli.App, c *client.Client, system bool,
+	ctx context.Context, a *cli.App, c *client.Client, selected selection, system bool,
 ) (*exportRows[*ballastv1.AccountBalance], error) {
-	balances, err := openBalances(ctx, a, c, e.source, e.period, &ballastv1.ExportBalancesRequest{Ledger: e.ledger, IncludeSystem: system})
+	balances, err := openBalances(ctx, a, c, e.source, e.period,
+		&ballastv1.ExportBalancesRequest{Ledger: selected.ledger, Filter: selected.filter, IncludeSystem: system})
 	if err != nil {
 		return nil, err
 	}
 	about := closingCaption("Balances", e.period, balances.Head.GetSequence())
 	return &exportRows[*ballastv1.AccountBalance]{
 		head: asBooksHead(balances.Head), all: balances.Rows(), close: balances.Close,
-		notes: append([]string{about}, report.Warnings(balances.Head, 0)...),
+		notes: slices.Concat([]string{about}, selected.notesForThePast(), report.Warnings(balances.Head, 0)),
 	}, nil
 }
 

@@ -175,17 +175,20 @@ func (d denomination) parsePositive(what, text string) (int64, error) {
 	return 0, cli.Usagef("%s %s must be positive: debit lowers a balance, credit raises it", what, text)
 }
 
-// ofAccount returns an account's ledger and scale. They never change, so any member's answer will
-// do. Only a majority can say that an account does not exist.
+// ofAccount returns an account's ledger and scale.
 func ofAccount(ctx context.Context, c *client.Client, id string) (denomination, error) {
+	account, err := anyCopyOf(ctx, c, id)
+	return of(account), err
+}
+
+// anyCopyOf reads an account for its ledger and scale. They never change, so any member's answer
+// will do. Only a majority can say that an account does not exist.
+func anyCopyOf(ctx context.Context, c *client.Client, id string) (*ballastv1.Account, error) {
 	account, err := c.Account(ctx, id, client.Stale())
 	if err != nil {
 		account, err = c.Account(ctx, id)
 	}
-	if err != nil {
-		return denomination{}, accountError(err, id)
-	}
-	return of(account), nil
+	return account, accountError(err, id)
 }
 
 func of(account *ballastv1.Account) denomination {

@@ -33,6 +33,8 @@ var (
 	aList     = matching("a list", `,`)
 	aPair     = matching("a name with a value", `=`)
 	anArchive = matching("an archive", `^(\.{0,2}/|s3://)`)
+	aLabel    = matching("a label", `^[a-z][a-z0-9._-]*=[^=]`)
+	twoLabels = matching("a list", `^[a-z][a-z0-9._-]*=[^,= ]*,[a-z][a-z0-9._-]*=`)
 	aDuration = valueKind{"a duration", func(value string) bool {
 		_, err := quantity.ParseDuration(value)
 		return err == nil && !isDigits(value)
@@ -56,6 +58,7 @@ const (
 	forAPeriod = "For a period, use --day or --month"
 	byNumbers  = "To select entries by number, use ballast statement with --after and --before"
 	toFindOne  = "To find the entries of a day, use ballast export entries --day"
+	selecting  = "account list,ls,export accounts,report"
 )
 
 var mixUps = []mixUp{
@@ -75,6 +78,9 @@ var mixUps = []mixUp{
 	{"report", "per", "account, code or day", matching("child", `child`), "Use ballast usage --per child"},
 	{"report", "per", "one word", aList, "To combine them, use ballast usage --per"},
 	{"usage", "per", "day, code or child", matching("account", `account`), "Use --per child"},
+	{selecting, "label", "one label", twoLabels, "Repeat --label for each"},
+	{selecting, "search", "a part of a value", aLabel, "Use --label"},
+	{selecting, "status", "one status", aList, "Run the command once for each"},
 	{"watch", "after", "a position", aTime, toFindOne},
 	{"watch", "kind", "one kind", aList, "Repeat --kind for each"},
 	{"sink webhook,sink kafka,sink nats,sink set,dropped numbers", "after", aNumber.name, aTime, toFindOne},

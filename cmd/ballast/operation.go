@@ -28,21 +28,22 @@ type operationFlags struct {
 	attempt                            uint32
 	code                               codeFlag
 	retryRefused, optimistic           bool
+	ifLabels                           []string
 	ifVersion                          uint64
 }
 
 func (f *operationFlags) addFlags(flags *pflag.FlagSet) {
-	flags.StringVar(&f.id, "id", "", "operation `id`, such as an invoice number: repeating the command with the same id changes nothing "+
-		"(default: a new one)")
+	flags.StringVar(&f.id, "id", "", "operation `id`: a repeat with the same id changes nothing (default: a new one)")
 	flags.StringVar(&f.issuedAt, "issued-at", "", "`time` at which --id was created; needed only with cluster version 1")
 	flags.Uint32Var(&f.attempt, "attempt", 1, "number of the attempt; --retry-refused chooses it for you")
 	flags.BoolVar(&f.retryRefused, "retry-refused", false, "if this operation was refused before, try it again")
 	flags.StringVar(&f.eventTime, "event-time", "", "`time` of the business event, kept with the entry")
 	flags.Var(&f.code, "code", "your own classification: a number or its name")
 	flags.Uint64Var(&f.ifVersion, "if-version", 0, "do it only if the account still has this `version`")
+	flags.StringArrayVar(&f.ifLabels, "if-label", nil, "do it only if the account has this label, as `KEY=VALUE`")
 	flags.BoolVar(&f.optimistic, "optimistic", false, "keep --id for all tries with --if-version")
 	flags.StringVar(&f.reference, "reference", "", "your own reference `text`, kept with the entry")
-	cli.MarkRare(flags, "docs/reference/cli.md", "attempt", "issued-at", "if-version", "optimistic")
+	cli.MarkRare(flags, "docs/reference/cli.md", "attempt", "issued-at", "if-version", "if-label", "optimistic")
 }
 
 // apply copies the flags into an operation.
@@ -50,6 +51,11 @@ func (f *operationFlags) apply(c *client.Client, op *ballastv1.Operation) error 
 	op.Id, op.Attempt, op.Code, op.CodeName, op.Reference = f.id, f.attempt, f.code.number, f.code.name, f.reference
 	op.IfVersion, op.RetryRefused = f.ifVersion, f.retryRefused
 	op.Optimistic = f.optimistic
+	labels, err := parseLabels("--if-label", f.ifLabels)
+	if err != nil {
+		return err
+	}
+	requireLabels(op, labels)
 	if f.attempt == 0 {
 		return cli.Usagef("--attempt 0: attempts count from 1")
 	}

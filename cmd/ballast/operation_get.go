@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -205,6 +206,9 @@ func (v *knownView) explain(a *cli.App) {
 	}
 	if v.Excess != "" {
 		a.Note("It also took %s above the hold, in entry %d.", v.Excess, v.Sequence+1)
+	}
+	if v.Entry != nil && v.Entry.LabelKeys != nil {
+		a.Note("Labels: %s.", cmp.Or(activity.LabelKeysInWords(v.Entry.LabelKeys), "none changed"))
 	}
 	if v.Spender != "" {
 		a.Note("It was sent for %s, which is below %s.", cli.ShellWord(v.Spender), cli.ShellWord(v.Account))

@@ -42,7 +42,7 @@ func explainRefusal(
 
 // spellings has the calls that advice names, and the fields whose flags have other names.
 var spellings = map[string]string{
-	"amount": "AMOUNT", "credit_account": "--to", "sum_cap": "--sum", "threshold": "--below",
+	"amount": "AMOUNT", "credit_account": "--to", "if_labels": "--if-label", "sum_cap": "--sum", "threshold": "--below",
 
 	"chargeback":    "ballast chargeback",
 	"credit":        "ballast credit",

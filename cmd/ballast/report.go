@@ -14,19 +14,20 @@ import (
 )
 
 const reportHelp = `Add up a ledger's entries over a period. Each account has its opening balance, the money that came in and
-went out, and its closing balance. The totals are also given by code and by day, with paid and free credit apart.
+went out, and its closing balance. The totals are also given by code and by day, with paid and free credit apart. A table or CSV has the rows
+that --per names. JSON and workbooks have all of them.
 
-A table or CSV has the rows that --per names. JSON and workbooks have all of them.
-
-With --revenue it adds up money instead of credit: what was sold, earned, lost by expiry and returned, in each currency.
---journal writes that as debits and credits for an accounting system.`
+With --revenue it adds up money instead of credit, in each currency.`
 
 // reportFlags has the flags of the command.
 type reportFlags struct {
 	when   periodFlags
 	source booksSource
-	ledger string
+	which  selectionFlags
 	per    string
+	top    uint32
+	// selected is set by request.
+	selected selection
 
 	revenue, journal, rounded bool
 	currency                  string
@@ -42,12 +43,15 @@ func newReportCommand(a *cli.App) *cobra.Command {
 		Short: "Add up a month: opening, paid in, used, closing",
 		Long:  reportHelp,
 		Example: "  ballast report --month 2026-11 --timezone Europe/Berlin\n" +
-			"  ballast report --month 2026-11 --revenue\n" +
+			"  ballast report --month 2026-11 --revenue --label plan=pro\n" +
 			"  ballast report --month 2026-11 --ledger usd -o xlsx > november.xlsx\n" +
 			"  ballast report alice --from 2026-01-01 --until 2027-01-01 --per code -o csv",
 		Args: cli.Args("[ACCOUNT...]"),
 	}
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, accounts []string) error {
+		if cmd.Flags().Changed("top") && (f.top < 1 || f.top > maxReportRows) {
+			return cli.Usagef("--top %d: it must be 1 to %d", f.top, maxReportRows)
+		}
 		request, err := f.request(ctx, a, c, accounts)
 		if err != nil {
 			return err
@@ -69,13 +73,18 @@ func newReportCommand(a *cli.App) *cobra.Command {
 		}
 		defer stream.Close()
 		r := report.New(stream)
-		r.Revenue = revenue
+		r.Revenue, r.Notes = revenue, f.selected.notesForThePast()
+		if f.top > 0 {
+			r.Notes = append(r.Notes, "The rows are those of the accounts that spent the most. The totals include the other accounts too.")
+		}
 		return writePeriodReport(a, r, f.per)
 	})
 	flags := cmd.Flags()
 	f.when.addFlags(flags, "add up")
 	f.when.addBounds(flags)
-	flags.StringVar(&f.ledger, "ledger", "", "the `ledger`, if there are several")
+	f.which.addFlags(cmd)
+	markSelectionRare(cmd)
+	flags.Uint32Var(&f.top, "top", 0, "only the rows of this many largest spenders")
 	flags.StringVar(&f.per, "per", "", "a row for each `account`, code or day")
 	flags.BoolVar(&f.revenue, "revenue", false, "add up what was paid: sold, earned, breakage, returned")
 	flags.BoolVar(&f.journal, "journal", false, "write the revenue as debits and credits, in CSV")
@@ -102,6 +111,8 @@ func (f *reportFlags) request(
 		return nil, cli.Usagef("--per %q: it must be account, code or day", f.per)
 	case f.per != "" && (f.revenue || f.journal):
 		return nil, cli.Usagef("The revenue report always has one row for each currency. Leave out --per.")
+	case f.top > 0 && (f.revenue || f.journal || table.Name != report.Accounts.Name):
+		return nil, cli.Usagef("--top chooses among the rows of accounts, so it does not go with --per code, --per day, --revenue or --journal.")
 	case f.journal && everything:
 		return nil, cli.Usagef("--journal writes CSV. Leave out -o %s.", a.Format)
 	case f.rounded && !f.journal:
@@ -114,16 +125,19 @@ func (f *reportFlags) request(
 	if err := a.CheckWorkbookTarget(); err != nil {
 		return nil, err
 	}
-	ledger, err := f.chooseLedger(ctx, c, accounts)
+	if f.which.ledger, err = f.chooseLedger(ctx, c, accounts); err != nil {
+		return nil, err
+	}
+	f.selected, err = f.which.read(ctx, c, f.source.choice()...)
 	return &ballastv1.ExportReportRequest{
-		Ledger: ledger, Period: p, Accounts: accounts,
+		Ledger: f.selected.ledger, Period: p, Accounts: accounts, Filter: f.selected.filter, Top: f.top,
 		TotalsOnly: table.Name != report.Accounts.Name, ByDay: everything || table.Name == report.Days.Name,
 	}, err
 }
 
 // chooseLedger returns the ledger that was named, or that of the accounts, or the only one.
 func (f *reportFlags) chooseLedger(ctx context.Context, c *client.Client, accounts []string) (string, error) {
-	ledger := f.ledger
+	ledger := f.which.ledger
 	for _, id := range accounts {
 		account, err := c.Account(ctx, id, f.source.choice()...)
 		switch {

@@ -18,7 +18,8 @@ func (f *reportFlags) askRevenue(
 ) (*client.Revenue, error) {
 	return openBooks(ctx, a, c, f.source, func(ctx context.Context, r booksRequest) (*client.Revenue, error) {
 		return c.ExportRevenue(ctx, r.endpoint, &ballastv1.ExportRevenueRequest{
-			Ledger: of.GetLedger(), Period: of.GetPeriod(), Accounts: of.GetAccounts(), LeastIndex: r.least, FromLeader: r.fromLeader,
+			Ledger: of.GetLedger(), Period: of.GetPeriod(), Accounts: of.GetAccounts(), Filter: of.GetFilter(),
+			LeastIndex: r.least, FromLeader: r.fromLeader,
 		})
 	})
 }
@@ -35,7 +36,7 @@ func (f *reportFlags) writeRevenue(ctx context.Context, a *cli.App, c *client.Cl
 	case a.Format == render.CSV:
 		err = r.WriteCSV(a.Out, a.Raw)
 	case a.Format == render.JSON:
-		err = r.WriteJSON(a.Out)
+		err = r.WriteJSON(a.Out, f.selected.notesForThePast()...)
 	default:
 		err = a.Write(revenueGrid(r, a.Wide), nil)
 	}
@@ -43,7 +44,7 @@ func (f *reportFlags) writeRevenue(ctx context.Context, a *cli.App, c *client.Cl
 		return err
 	}
 	a.Note("%s", caption("Revenue of ledger "+r.Head.GetLedger(), r.Head.GetPeriod(), r.Head.GetSequence()))
-	printWarnings(a, r.Warnings())
+	printWarnings(a, append(f.selected.notesForThePast(), r.Warnings()...))
 	return nil
 }
 
@@ -59,6 +60,9 @@ func (f *reportFlags) writeJournal(a *cli.App, r *report.Revenue, accounts []str
 	}
 	if f.currency != "" && !slices.ContainsFunc(r.Currencies, named) {
 		a.Note("The journal is empty, because the revenue report has nothing in %s.", strings.ToUpper(f.currency))
+	}
+	if f.selected.filter != nil { // or this journal would have the id of the whole ledger's
+		accounts = append(accounts, f.selected.words)
 	}
 	if f.rounded {
 		return r.WriteRoundedJournal(a.Out, f.currency, a.Raw, accounts...)

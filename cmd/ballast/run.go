@@ -86,7 +86,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		cli.Noun("account", "Open, show and change accounts", newAccountCreateCommand(a), newAccountListCommand(a), newAccountGetCommand(a),
 			newAccountActivityCommand(a), newAccountBudgetCommand(a), newAccountChildrenCommand(a), newAccountSpendersCommand(a),
 			newAccountSetCommand(a), newAccountCapCommand(a), newAccountLowCommand(a), newAccountFreezeCommand(a), newAccountUnfreezeCommand(a),
-			newAccountCloseCommand(a)),
+			newAccountLabelCommand(a).Command, newAccountCloseCommand(a)),
 		cli.Noun("ledger", "Create and list ledgers", newLedgerCreateCommand(a), newLedgerListCommand(a), clustercmd.NewDailyLimitCommand(a)),
 		cli.Noun("topup", "Charge customers before their balance runs out", newTopUpPolicyCommand(a), newTopUpListCommand(a),
 			newTopUpGetCommand(a),

@@ -70,6 +70,8 @@ type entryView struct {
 	// that an alert of an allowance or a cap has reached.
 	Allowance    string `json:"allowance,omitempty"`
 	AlertPercent uint32 `json:"alert_percent,omitempty"`
+	// LabelKeys says which labels the entry has changed. No entry has their values.
+	LabelKeys *ballastv1.LabelKeys `json:"label_keys,omitempty"`
 }
 
 func (v entryView) alertInWords() string {
@@ -317,7 +319,7 @@ func viewEntry(entry *ballastv1.Entry, account string, d denomination) entryView
 		Allowance:    cmp.Or(entry.GetGrant().GetAllowance(), entry.GetAllowance().GetName(), entry.GetAllowanceAlert().GetName()),
 		AlertPercent: cmp.Or(entry.GetAllowanceAlert().GetPercent(), entry.GetAlert().GetCap().GetAlertPercent()),
 
-		OpeningBalance: entry.GetOpeningBalance(), Inherited: activity.InheritedBy(entry),
+		OpeningBalance: entry.GetOpeningBalance(), Inherited: activity.InheritedBy(entry), LabelKeys: entry.GetLabelKeys(),
 	}
 	v.Restricted, v.RestrictedUnits = d.unlessZero(side.Restricted)
 	if h := entry.GetHold(); h != nil {
@@ -417,6 +419,9 @@ func (v *statementView) grid(brief bool) *render.Grid {
 	addColumnIfUsed(g, render.Column{Name: "inherited_code", Right: true, Wide: true}, v.Entries, entryView.inheritedCode)
 	addColumnIfUsed(g, render.Column{Name: "inherited_code_name", Wide: true}, v.Entries, func(e entryView) string {
 		return e.InheritedCodeName
+	})
+	addColumnIfUsed(g, render.Column{Name: "label_keys", Drop: 5}, v.Entries, func(e entryView) string {
+		return activity.LabelKeysInWords(e.LabelKeys)
 	})
 	return g
 }

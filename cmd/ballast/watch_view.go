@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
@@ -46,13 +47,14 @@ type feedView struct {
 	AskedUnits       string `json:"asked_units,omitempty"`
 	ReversedSequence uint64 `json:"reversed_sequence,omitempty"`
 
-	Hold       *feedHold       `json:"hold,omitempty"`
-	Limits     *feedLimits     `json:"limits,omitempty"`
-	Freeze     *feedFreeze     `json:"freeze,omitempty"`
-	Caps       *[]feedCap      `json:"caps,omitempty"`
-	LowBalance *feedLowBalance `json:"low_balance,omitempty"`
-	TopUp      *feedTopUp      `json:"top_up,omitempty"`
-	Policy     *feedPolicy     `json:"top_up_policy,omitempty"`
+	Hold       *feedHold            `json:"hold,omitempty"`
+	Limits     *feedLimits          `json:"limits,omitempty"`
+	Freeze     *feedFreeze          `json:"freeze,omitempty"`
+	Caps       *[]feedCap           `json:"caps,omitempty"`
+	LowBalance *feedLowBalance      `json:"low_balance,omitempty"`
+	TopUp      *feedTopUp           `json:"top_up,omitempty"`
+	Policy     *feedPolicy          `json:"top_up_policy,omitempty"`
+	LabelKeys  *ballastv1.LabelKeys `json:"label_keys,omitempty"`
 
 	feedCredit
 }
@@ -145,7 +147,7 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 		CreditAccount: e.GetCreditAccount(),
 		EventTime:     timetext.Format(e.GetEventTime()), Code: e.GetCode(), CodeName: e.GetCodeName(), Reference: e.GetReference(),
 		ReversedSequence: e.GetReversedSequence(), feedCredit: viewFeedCredit(e, d), Caller: e.GetCaller(),
-		Inherited: activity.InheritedBy(e), GroupPlace: opinfo.GroupPlaceName(e),
+		Inherited: activity.InheritedBy(e), GroupPlace: opinfo.GroupPlaceName(e), LabelKeys: e.GetLabelKeys(),
 	}
 	if v.DebitAccount != "" {
 		v.Amount, v.AmountUnits = amount(e.GetAmount())
@@ -256,11 +258,13 @@ func changeInWords(e *ballastv1.Entry, d denomination) string {
 	case ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED:
 		switch {
 		case e.GetParent() != "":
-			return "account " + account + " opened below " + cli.ShellWord(e.GetParent())
+			return "account " + account + " opened below " + cli.ShellWord(e.GetParent()) + labelKeysInWords(e)
 		case activity.IsSystem(e.GetCreditAccount()):
 			return "account " + account + " opened"
 		}
-		return "account " + account + " opened" + limitsInWords(e.GetLimits(), d)
+		return "account " + account + " opened" + limitsInWords(e.GetLimits(), d) + labelKeysInWords(e)
+	case ballastv1.EntryKind_ENTRY_KIND_LABELS_SET:
+		return "account " + account + cmp.Or(labelKeysInWords(e), " keeps its labels")
 	case ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET:
 		return "account " + account + " has new limits" + limitsInWords(e.GetLimits(), d)
 	case ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET:
@@ -299,6 +303,13 @@ func changeInWords(e *ballastv1.Entry, d denomination) string {
 		return topUpInWords(e, d)
 	}
 	return movementInWords(e, d)
+}
+
+func labelKeysInWords(e *ballastv1.Entry) string {
+	if keys := activity.LabelKeysInWords(e.GetLabelKeys()); keys != "" {
+		return ", labels: " + keys
+	}
+	return ""
 }
 
 func limitsInWords(l *ballastv1.LimitsAfter, d denomination) string {

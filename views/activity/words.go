@@ -84,12 +84,27 @@ func detailOf(e *ballastv1.Entry, scale uint32) string {
 		return ": " + CapOfEntry(e, scale)
 	case kind == ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET:
 		return ": " + cmp.Or(CapsInWords(e, scale), "none") + ForCodes(e.GetOnly())
+	case kind == ballastv1.EntryKind_ENTRY_KIND_LABELS_SET:
+		return ": " + cmp.Or(LabelKeysInWords(e.GetLabelKeys()), "none")
 	case e.GetParent() != "":
 		return " below " + e.GetParent()
 	case e.GetLimits().GetDebtLimit() != 0:
 		return ", debt limit " + money(e.GetLimits().GetDebtLimit())
 	}
 	return ""
+}
+
+// LabelKeysInWords names the labels that an entry has changed, such as "set name, plan; removed
+// trial". It is empty if there are none.
+func LabelKeysInWords(keys *ballastv1.LabelKeys) string {
+	var parts []string
+	if set := keys.GetSet(); len(set) > 0 {
+		parts = append(parts, "set "+strings.Join(set, ", "))
+	}
+	if removed := keys.GetRemoved(); len(removed) > 0 {
+		parts = append(parts, "removed "+strings.Join(removed, ", "))
+	}
+	return strings.Join(parts, "; ")
 }
 
 // InParts returns the sum of an entry's parts, in minor units.

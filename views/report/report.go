@@ -6,6 +6,7 @@ package report
 import (
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 
 	"github.com/ballastdb/ballast/client"
@@ -22,6 +23,8 @@ type Report struct {
 	Totals *ballastv1.ReportTotals
 	// Revenue gives the workbook its sheet of that name. It may be nil.
 	Revenue *Revenue
+	// Notes say how the accounts were selected. They come first among the warnings.
+	Notes []string
 
 	read bool // Stream has been read
 }
@@ -88,7 +91,9 @@ func (r *Report) days() (rows []Row) {
 func (r *Report) Total() Row { return Row{All: r.Totals.GetSums(), Free: r.Totals.GetFree()} }
 
 // Warnings returns the sentences that a reader must see beside the report.
-func (r *Report) Warnings() []string { return Warnings(r.Head, r.Totals.GetUnknownCodes()) }
+func (r *Report) Warnings() []string {
+	return slices.Insert(Warnings(r.Head, r.Totals.GetUnknownCodes()), 0, r.Notes...)
+}
 
 // Warnings returns why sums may change later, or may lack something.
 func Warnings(head *ballastv1.ReportHead, unknownCodes uint64) []string {

@@ -116,13 +116,14 @@ func writeCSV(w io.Writer, raw bool, header []string, rows [][]string) error {
 }
 
 // WriteJSON writes the report as one object. Its rows have the names of the columns in CSV.
-func (r *Revenue) WriteJSON(w io.Writer) error {
+// The notes come first among its warnings.
+func (r *Revenue) WriteJSON(w io.Writer, notes ...string) error {
 	header, rows := r.records()
 	view := struct {
 		HeadView
 		Currencies []map[string]any `json:"currencies"`
 		Warnings   []string         `json:"warnings"`
-	}{HeadView: ViewHead(r.Head), Warnings: r.Warnings()}
+	}{HeadView: ViewHead(r.Head), Warnings: slices.Insert(r.Warnings(), 0, notes...)}
 	for i, row := range rows {
 		object := map[string]any{}
 		for column, cell := range row {

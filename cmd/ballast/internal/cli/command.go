@@ -41,13 +41,16 @@ var otherWords = map[string][]string{
 	"grants": {"grant list"}, "budget": {"account budget", "account cap"}, "plan": {"allowance set", "cluster plan"},
 	"deposit": {"credit"}, "add": {"credit"}, "withdraw": {"debit"}, "charge": {"debit"}, "pay": {"debit", "transfer"}, "send": {"transfer"},
 	"move": {"transfer"}, "reserve": {"hold create"}, "authorize": {"hold create"}, "undo": {"reverse"},
-	"history": {"account activity", "statement"}, "entries": {"statement"}, "search": {"find"}, "health": {"status"}, "info": {"status"},
+	"history": {"account activity", "statement"}, "entries": {"statement"}, "health": {"status"}, "info": {"status"},
+	"search": {"find", "account list --search"}, "labels": {"account label"}, "tag": {"account label"}, "bulk": {"each", "import"},
 }
 
 // otherVerbs is like otherWords, for a word after a noun.
 var otherVerbs = map[string]string{
 	"account delete": "account close", "account remove": "account close",
 	"account refusals": "account activity", "account history": "account activity",
+	"account labels": "account label", "account tag": "account label", "account search": "account list --search",
+	"account count": "account list --count",
 }
 
 // usualVerbs are suggested to people who leave out the verb, as in "ballast hold alice 5".
