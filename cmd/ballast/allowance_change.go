@@ -129,6 +129,15 @@ func (p *periodChange) inWords() string {
 	return strings.TrimSpace(text + p.moneyInWords())
 }
 
+// inSums names the amounts for any kind of operation, such as "granted 5.00, charge 4.00 EUR".
+func (p *periodChange) inSums() string {
+	var parts []string
+	for pair := range slices.Chunk(appendUsed(nil, "granted", p.Granted, "revoked", p.Revoked, "charge", p.Charge, "refund", p.Refund), 2) {
+		parts = append(parts, strings.Join(pair, " "))
+	}
+	return p.withCurrency(strings.Join(parts, ", "))
+}
+
 func (p *periodChange) withCurrency(money string) string {
 	return strings.TrimSpace(money + " " + p.Currency)
 }
@@ -156,7 +165,7 @@ func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 	case view.Unchanged:
 		a.Note("Nothing changed: the allowance has these terms already.")
 	case op.GetSetAllowance() != nil && len(view.Changes) > 0:
-		if change := view.Changes[0]; change.granted != op.GetSetAllowance().GetAmount() {
+		if change := view.Changes[0]; view.Preview || change.granted != op.GetSetAllowance().GetAmount() {
 			a.Note("%s", change.inWords())
 		} else if change.Charge != "" {
 			a.Note("%s", change.moneyInWords())
@@ -169,6 +178,8 @@ func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 	case op.GetChargeback() == nil:
 		tellReturnedCredit(a, view.Changes)
 		view.tellLostCredit(a)
+	case view.Preview && len(view.Changes) > 0: // the real command reads this from the entry
+		a.Note("Charged back: %s.", view.Changes[0].withCurrency(view.Changes[0].Refund))
 	}
 }
 

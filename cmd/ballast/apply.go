@@ -49,11 +49,15 @@ var pointedAmount = regexp.MustCompile(
 	`"(?:amount|floor|ceiling|threshold|target|limit|sum|count|rollover|debt_?[lL]imit)"\s*:\s*"?-?[0-9]+[.eE][0-9+-]*`,
 )
 
+// labelsObject matches an object of labels, whose keys and values may look like amounts.
+var labelsObject = regexp.MustCompile(`"(?:labels|if_labels|ifLabels)"\s*:\s*\{(?:[^"}]|"(?:[^"\\]|\\.)*")*\}`)
+
 // applyFlags identify the group.
 type applyFlags struct {
 	id, issuedAt string
 	attempt      uint32
 	retryRefused bool
+	ifLabels     []string
 }
 
 func newApplyCommand(a *cli.App) *cobra.Command {
@@ -79,6 +83,8 @@ func newApplyCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&flags.issuedAt, "issued-at", "", "`time` at which --id was created; needed only with cluster version 1")
 	cmd.Flags().Uint32Var(&flags.attempt, "attempt", 1, "number of the attempt; --retry-refused chooses it for you")
 	cmd.Flags().BoolVar(&flags.retryRefused, "retry-refused", false, "if this group was refused before, try it again")
+	cmd.Flags().StringArrayVar(&flags.ifLabels, "if-label", nil, "do it only if the first line's account has this label, as `KEY=VALUE`")
+	cmd.Flags().Bool("dry-run", false, dryRunHelp) // see send
 	return cmd
 }
 
@@ -105,7 +111,7 @@ func readGroup(ctx context.Context, a *cli.App, path string) (group []groupLine,
 			return nil, cli.Usagef("%s: a group has at most %d operations", path, maxGroup)
 		}
 		op := &ballastv1.Operation{}
-		if pointed := pointedAmount.Find(text); pointed != nil {
+		if pointed := pointedAmount.Find(labelsObject.ReplaceAll(text, nil)); pointed != nil {
 			return nil,
 				cli.Usagef("%s, line %d: %s: amounts are whole minor units: in a ledger with 2 decimals, write 12.50 as 1250",
 					path, number, pointed)
@@ -143,7 +149,7 @@ func misplacedInside(text []byte) string {
 	for kind, value := range outside {
 		var inside map[string]json.RawMessage
 		fd := known(fields, kind)
-		if fd == nil || fd.Message() == nil || json.Unmarshal(value, &inside) != nil {
+		if fd == nil || fd.Message() == nil || fd.IsMap() || json.Unmarshal(value, &inside) != nil {
 			continue
 		}
 		for _, name := range slices.Sorted(maps.Keys(inside)) {
@@ -166,6 +172,11 @@ func (f *applyFlags) apply(c *client.Client, group []groupLine) error {
 		}
 		f.id = c.NewID()
 	}
+	labels, err := parseLabels("--if-label", f.ifLabels)
+	if err != nil {
+		return err
+	}
+	requireLabels(group[0].op, labels)
 	stamp := stampOf(c, f.id)
 	if f.issuedAt != "" {
 		at, err := timetext.Parse(f.issuedAt)
@@ -202,6 +213,8 @@ type appliedView struct {
 	Sequence  uint64 `json:"sequence,omitempty"`
 	Refusal   string `json:"refusal,omitempty"`
 	effectView
+	// Only the first line has the top-ups of a preview.
+	previewView
 }
 
 // applyGroup submits the group and shows the outcome.
@@ -210,7 +223,7 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 	for i := range group {
 		ops[i] = group[i].op
 	}
-	results, err := c.Submit(ctx, ops...)
+	answer, err := send(ctx, a, c, ops...)
 	var unknown *client.UnknownOutcomeError
 	switch {
 	case errors.As(err, &unknown):
@@ -221,20 +234,16 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 		return fmt.Errorf("%w\nnothing was done by this call (group %s)", err, flags.id)
 	}
 	views := make([]appliedView, len(group))
-	failed := -1
+	failed, results, preview := -1, answer.results, answer.view()
+	preview.announce(a)
 	for i, r := range results {
 		views[i] = appliedView{
 			Line: group[i].number, Operation: ops[i].GetId(), IssuedAt: timetext.Format(ops[i].GetIssuedAt()), Result: opinfo.CodeName(r.GetCode()),
-			Replayed: r.GetReplayed(), Sequence: r.GetSequence(),
+			Replayed: r.GetReplayed(), Sequence: r.GetSequence(), previewView: preview,
 		}
-		if r.GetEffect() != nil && (a.Format == render.JSON || returnsCredit(ops[i])) {
-			e, err := c.Entry(ctx, r.GetSequence()) // for its scale
-			if err != nil {
-				a.Note("Line %d took effect, but what it did could not be read. See: ballast operation get %s", group[i].number,
-					cli.ShellWord(ops[i].GetId()))
-				continue
-			}
-			views[i].effectView = viewEffect(r.GetEffect(), denomination{ledger: e.GetLedger(), scale: e.GetScale()})
+		preview.TopUps = nil
+		if r.GetEffect() != nil && (a.Format == render.JSON || answer.preview || returnsCredit(ops[i])) {
+			views[i].readEffect(ctx, a, c, ops[:i+1], r)
 		}
 		if !opinfo.Applied(r) && !opinfo.RefusedWithGroup(r) {
 			views[i].Refusal = client.AsRefusal(ops[i], r).Error()
@@ -251,7 +260,26 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 			return err
 		}
 	}
+	if v := views[failed]; answer.preview && !v.Replayed { // the ids are not used up
+		return fmt.Errorf("refused: line %d: %s\nnothing in the group would take effect", v.Line, strings.TrimPrefix(v.Refusal, "refused: "))
+	}
 	return refusedGroup(views[failed], opinfo.OfRefusal(ops[failed], results[failed]), flags)
+}
+
+// readEffect shows the effect of the last of some operations. That needs its ledger's scale.
+func (v *appliedView) readEffect(ctx context.Context, a *cli.App, c *client.Client, ops []*ballastv1.Operation, r *ballastv1.Result) {
+	subject, last := opinfo.Name{Field: opinfo.Entry, Sequence: v.Sequence}, len(ops)-1
+	if v.Sequence == 0 {
+		subject = opinfo.Subject(ops[last])
+	}
+	switch d, err := ofSubject(ctx, c, subject, ops[:last]); {
+	case err == nil:
+		v.effectView = viewEffect(r.GetEffect(), d)
+	case v.Sequence == 0:
+		a.Note("Line %d would take effect, but its amounts cannot be shown: %s", v.Line, cli.InWords(err))
+	default:
+		a.Note("Line %d took effect, but what it did could not be read. See: ballast operation get %s", v.Line, cli.ShellWord(v.Operation))
+	}
 }
 
 func showAppliedGroup(a *cli.App, flags *applyFlags, views []appliedView) error {
@@ -262,6 +290,11 @@ func showAppliedGroup(a *cli.App, flags *applyFlags, views []appliedView) error 
 	for _, v := range views {
 		if v.lost != "" && a.Format != render.JSON {
 			a.Note("Line %d: %s %s", v.Line, v.lost, lostCredit)
+		}
+		for _, change := range v.Changes {
+			if v.Preview && a.Format != render.JSON && change.inWords() != "" {
+				a.Note("Line %d: %s", v.Line, change.inSums())
+			}
 		}
 	}
 	return nil
@@ -295,11 +328,7 @@ func groupGrid(views []appliedView) *render.Grid {
 		g.Columns = append(g.Columns, expiredColumn)
 	}
 	for _, v := range views {
-		result := v.Result
-		if v.Replayed {
-			result += " before"
-		}
-		cells := []string{strconv.Itoa(v.Line), v.Operation, result, strconv.FormatUint(v.Sequence, 10), v.IssuedAt, v.Expired}
+		cells := []string{strconv.Itoa(v.Line), v.Operation, v.resultInWords(v.Replayed), sequenceCell(v.Sequence), v.IssuedAt, v.Expired}
 		g.Add(cells[:len(g.Columns)]...)
 	}
 	return g

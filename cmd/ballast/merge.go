@@ -82,9 +82,9 @@ func submitTerms(
 	if err := flags.apply(c, merge); err != nil {
 		return err
 	}
-	results, err := c.Submit(ctx, merge)
-	if err == nil && isRepeat && results[0].GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT {
+	answer, err := send(ctx, a, c, merge)
+	if err == nil && isRepeat && answer.results[0].GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT {
 		return applyAndSubmit(ctx, a, c, flags, whole, d) // the first call may be from before the upgrade
 	}
-	return showOutcome(ctx, a, c, flags, merge, d, results, err)
+	return showOutcome(ctx, a, c, flags, merge, d, answer, err)
 }

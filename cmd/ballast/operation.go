@@ -34,6 +34,7 @@ type operationFlags struct {
 
 func (f *operationFlags) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&f.id, "id", "", "operation `id`: a repeat with the same id changes nothing (default: a new one)")
+	flags.Bool("dry-run", false, dryRunHelp) // see send
 	flags.StringVar(&f.issuedAt, "issued-at", "", "`time` at which --id was created; needed only with cluster version 1")
 	flags.Uint32Var(&f.attempt, "attempt", 1, "number of the attempt; --retry-refused chooses it for you")
 	flags.BoolVar(&f.retryRefused, "retry-refused", false, "if this operation was refused before, try it again")
@@ -115,14 +116,14 @@ func applyAndSubmit(
 
 // submit sends one operation and shows its outcome.
 func submit(ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, op *ballastv1.Operation, d denomination) error {
-	results, err := c.Submit(ctx, op)
-	return showOutcome(ctx, a, c, flags, op, d, results, err)
+	answer, err := send(ctx, a, c, op)
+	return showOutcome(ctx, a, c, flags, op, d, answer, err)
 }
 
-// showOutcome shows what Submit has returned for one operation.
+// showOutcome shows what send has returned for one operation.
 func showOutcome(
 	ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, op *ballastv1.Operation, d denomination,
-	results []*ballastv1.Result, err error,
+	answer reply, err error,
 ) error {
 	if said, is := errors.AsType[*client.StatusError](err); is && errors.Is(err, client.ErrUnknownCode) {
 		return cli.Usagef("Nothing was changed. --%s", strings.TrimPrefix(said.Message, "operations[0]."))
@@ -130,12 +131,15 @@ func showOutcome(
 	if err != nil {
 		return notAnswered(op, flags.id != "", err)
 	}
-	result := results[0]
+	result := answer.results[0]
 	view := viewOf(op, result, d)
+	view.previewView = answer.view()
+	view.announce(a)
 	if opinfo.Applied(result) {
 		return showApplied(ctx, a, c, op, view, d)
 	}
-	text, way := explainRefusal(ctx, c, op, result, d, flags.id != "")
+	usesID := flags.id != "" && (!answer.preview || result.GetReplayed())
+	text, way := explainRefusal(ctx, c, op, result, d, usesID)
 	view.Refusal = text
 	if a.Format == render.JSON {
 		if err := a.Write(nil, view); err != nil {
@@ -148,6 +152,7 @@ func showOutcome(
 // showApplied shows an operation that took effect, with what only its entries tell.
 func showApplied(ctx context.Context, a *cli.App, c *client.Client, op *ballastv1.Operation, view *operationView, d denomination) error {
 	switch {
+	case view.Sequence == 0: // a preview has no entry
 	case op.GetChargeback() != nil && a.Format == render.JSON:
 		entry, _ := c.Entry(ctx, view.Sequence) // the chargeback is fine without it
 		view.paidView = viewPaid(entry, d)
@@ -160,12 +165,18 @@ func showApplied(ctx context.Context, a *cli.App, c *client.Client, op *ballastv
 	if a.Format != render.JSON {
 		tellEffect(a, op, view)
 	}
+	if view.Preview {
+		return errPreviewed
+	}
 	return nil
 }
 
 // writeApplied writes the answer to a change that took effect. If it cannot, the error says so,
 // because a caller who takes the command for failed would make the change twice.
 func writeApplied(a *cli.App, what, retry string, grid *render.Grid, view any) error {
+	if a.DryRun {
+		return a.Write(grid, view)
+	}
 	brokenPipe := make(chan os.Signal, 1)
 	signal.Notify(brokenPipe, syscall.SIGPIPE) // or a closed pipe would end the program silently
 	defer signal.Stop(brokenPipe)
@@ -264,6 +275,7 @@ type operationView struct {
 	Revoked      string `json:"revoked,omitempty"`
 	RevokedUnits string `json:"revoked_units,omitempty"`
 	effectView
+	previewView
 
 	// RefusedBy is the account that a refusal is about, if that is not Account. If an account with
 	// a parent spends, it is the level that refused. Cap is the cap that refused.
@@ -351,17 +363,23 @@ var subjectColumns = map[opinfo.Field]string{
 	opinfo.Payment: "payment", opinfo.Entry: "payment", opinfo.Charge: "charge",
 }
 
+// sequenceCell is empty for an operation that has no entry.
+func sequenceCell(sequence uint64) string {
+	if sequence == 0 {
+		return ""
+	}
+	return strconv.FormatUint(sequence, 10)
+}
+
 // grid shows an operation that took effect.
 func (v *operationView) grid(op *ballastv1.Operation) *render.Grid {
-	result := v.Result
-	if v.Replayed {
-		result = "applied before"
-	}
-	g := &render.Grid{Columns: []render.Column{{Name: "operation", Wide: true}, {Name: "result"}, {Name: "sequence", Right: true, Drop: 4}}}
-	if op.GetHold() != nil || op.GetCreateGrant() != nil {
+	g := &render.Grid{Columns: []render.Column{
+		{Name: "operation", Wide: true}, {Name: "result"}, {Name: "sequence", Right: true, Drop: 4, Wide: v.Sequence == 0},
+	}}
+	if !v.Preview && (op.GetHold() != nil || op.GetCreateGrant() != nil) {
 		g.Columns[0].Wide = false // the id of the hold or the grant, which later commands need
 	}
-	cells := []string{v.Operation, result, strconv.FormatUint(v.Sequence, 10)}
+	cells := []string{v.Operation, v.resultInWords(v.Replayed), sequenceCell(v.Sequence)}
 	add := func(name, cell string, right bool) {
 		g.Columns = append(g.Columns, render.Column{Name: name, Right: right})
 		cells = append(cells, cell)

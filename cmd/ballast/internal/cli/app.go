@@ -4,6 +4,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -50,6 +51,8 @@ type App struct {
 	CA, Cert, key string
 
 	Format render.Format
+	// DryRun means that the command has --dry-run. Its client then sends no operation.
+	DryRun bool
 	client *client.Client
 }
 
@@ -99,6 +102,9 @@ func (a *App) Connect() (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if a.DryRun {
+		options = append(options, client.WithHook(refuseChanges))
+	}
 	c, err := client.New([]string{a.endpoints}, append(options, client.WithTimeout(a.Timeout))...)
 	if err != nil {
 		if a.Cert != "" {
@@ -111,6 +117,14 @@ func (a *App) Connect() (*client.Client, error) {
 	}
 	a.client = c
 	return c, nil
+}
+
+// refuseChanges keeps a command that has --dry-run from writing, whatever its own code does.
+func refuseChanges(ctx context.Context, call client.Call, next func(context.Context) error) error {
+	if len(call.Operations) > 0 {
+		return errors.New("--dry-run allows no change")
+	}
+	return next(ctx)
 }
 
 // Close closes the client, if a command has used it.
@@ -146,6 +160,7 @@ func (a *App) TimeoutAdvice(waited time.Duration) string {
 func (a *App) Connected(do Verb) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		a.warnOfEmptyID(cmd.Flags())
+		a.DryRun, _ = cmd.Flags().GetBool("dry-run") // false if the command has no such flag
 		c, err := a.Connect()
 		if err != nil {
 			return err

@@ -1,0 +1,125 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/render"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+const dryRunHelp = "show what would happen, and change nothing"
+
+// errPreviewed ends a command whose preview would take effect. Its exit code is 0 and it has no
+// text. It keeps the command from reading back and describing a change that was not made.
+var errPreviewed error = cli.CodeError{Code: cli.ExitDone}
+
+// isAccepted reports whether an operation took effect, or would.
+func isAccepted(err error) bool { return err == nil || errors.Is(err, errPreviewed) }
+
+// reply is the cluster's answer to an operation or a group.
+type reply struct {
+	results []*ballastv1.Result
+	preview bool
+	topUps  []*ballastv1.PreviewedTopUp // only in a preview
+}
+
+// send submits an operation or a group, or previews it if the command has --dry-run.
+func send(ctx context.Context, a *cli.App, c *client.Client, ops ...*ballastv1.Operation) (reply, error) {
+	if !a.DryRun {
+		results, err := c.Submit(ctx, ops...)
+		return reply{results: results}, err
+	}
+	answer, err := c.Preview(ctx, ops...)
+	return reply{results: answer.GetResults(), preview: true, topUps: answer.GetTopUps()}, err
+}
+
+// previewView marks an answer as a preview, in JSON.
+type previewView struct {
+	Preview bool           `json:"preview,omitempty"`
+	TopUps  []previewTopUp `json:"top_ups,omitempty"`
+}
+
+// previewTopUp is a top-up that the real command would open.
+type previewTopUp struct {
+	Account     string `json:"account"`
+	Ledger      string `json:"ledger"`
+	Amount      string `json:"amount"`
+	AmountUnits string `json:"amount_units"`
+}
+
+func (r reply) view() previewView {
+	v := previewView{Preview: r.preview}
+	for _, t := range r.topUps {
+		decimal, digits := denomination{scale: t.GetScale()}.withUnits(t.GetAmount())
+		v.TopUps = append(v.TopUps, previewTopUp{t.GetAccount(), t.GetLedger(), decimal, digits})
+	}
+	return v
+}
+
+// announce says that a preview follows, and names the cards that would be charged.
+func (v previewView) announce(a *cli.App) {
+	if !v.Preview || a.Format == render.JSON {
+		return
+	}
+	for _, t := range v.TopUps {
+		a.Note("The card of %q would be charged: this opens a top-up of %s (ledger %s).", t.Account, t.Amount, t.Ledger)
+	}
+	a.Note("This is a preview, and nothing was changed. The real command would answer:")
+}
+
+// resultInWords returns a table's cell for an operation that took effect, or would.
+func (v previewView) resultInWords(replayed bool) string {
+	switch {
+	case replayed:
+		return "applied before"
+	case v.Preview:
+		return "would apply"
+	}
+	return "applied"
+}
+
+// ofSubject returns the denomination of an operation that has no entry yet. earlier are the
+// operations before it in its group, which may create what it is about.
+func ofSubject(ctx context.Context, c *client.Client, subject opinfo.Name, earlier []*ballastv1.Operation) (denomination, error) {
+	for i, op := range slices.Backward(earlier) {
+		if created, ok := opinfo.Creates(op); !ok || created.Key() != subject.Key() {
+			continue
+		}
+		switch account := op.GetCreateAccount(); {
+		case op.GetCreateLedger() != nil:
+			return denomination{ledger: subject.ID, scale: op.GetCreateLedger().GetScale()}, nil
+		case account.GetParent() != "":
+			return ofSubject(ctx, c, opinfo.Name{Field: opinfo.Account, ID: account.GetParent()}, earlier[:i])
+		case account != nil:
+			return ofSubject(ctx, c, opinfo.Name{Field: opinfo.Ledger, ID: account.GetLedger()}, earlier[:i])
+		}
+		return ofSubject(ctx, c, opinfo.Name{Field: opinfo.Account, ID: opinfo.IDOf(op, opinfo.Account)}, earlier[:i])
+	}
+	switch subject.Class() {
+	case opinfo.Ledger:
+		return ofLedger(ctx, c, subject.ID)
+	case opinfo.Hold:
+		_, d, err := ofHold(ctx, c, subject.ID)
+		return d, err
+	case opinfo.Grant:
+		return ofGrant(ctx, c, subject.ID)
+	case opinfo.Charge:
+		return ofCharge(ctx, c, subject.ID)
+	case opinfo.Payment:
+		p, err := findPayment(ctx, c, subject.ID, "")
+		return p.denomination, err
+	case opinfo.Entry:
+		return ofEntry(ctx, c, subject.Sequence)
+	}
+	return ofAccount(ctx, c, subject.ID)
+}
+
+func ofEntry(ctx context.Context, c *client.Client, sequence uint64) (denomination, error) {
+	e, err := c.Entry(ctx, sequence)
+	return denomination{ledger: e.GetLedger(), scale: e.GetScale()}, err
+}
