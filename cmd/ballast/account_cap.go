@@ -32,61 +32,48 @@ The list keeps the caps and terms that you do not give, unless you add --replace
 type capFlags struct {
 	timezone, from, alert, only, extra string
 	replace, off                       bool
+	// codes are those of only. check sets them.
+	codes []string
 }
 
 var calendarFlags = []string{"timezone", "from", "alert"}
 
 var calendarPeriods = []client.Period{client.Day, client.Week, client.Month, client.Year}
 
-func newAccountCapCommand(a *cli.App) *cobra.Command {
-	var flags operationFlags
+func newAccountCapCommand(a *cli.App) *accountChange {
 	var terms capFlags
-	cmd := &cobra.Command{
+	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "cap ACCOUNT AMOUNT/TIME... | --extra AMOUNT/TIME | --off",
 		Short: "Limit how much can be spent per hour, day or month",
 		Long:  accountCapHelp,
 		Example: "  ballast account cap key-7 10.00/day 200.00/month --timezone Asia/Tokyo\n" +
 			"  ballast account cap key-7 5.00/1h --only gpt-4",
 		Args: cli.Args("ACCOUNT", "[AMOUNT/TIME...]"),
+	})
+	cmd.PreRunE = func(_ *cobra.Command, args []string) error { return terms.check(cmd.Flags(), args[1:]) }
+	cmd.build = func(ctx context.Context, c *client.Client, t target) (*ballastv1.Operation, error) {
+		return terms.operation(ctx, c, cmd.Flags(), t)
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		only, err := terms.check(cmd.Flags(), args[1:])
-		if err != nil {
-			return err
-		}
 		account, err := c.Account(ctx, args[0])
 		if err != nil {
 			return accountError(err, args[0])
 		}
-		list, err := c.CapsFor(ctx, account, only)
-		if errors.Is(err, client.ErrInvalid) {
-			return cli.Usagef("--only: %s. To see the names: ballast code list", codeProblem(err))
-		} else if err != nil {
+		list, err := terms.listOf(ctx, c, account)
+		if err != nil {
 			return err
 		}
-		if terms.off && list == nil && !flags.isRepeat(ctx, c) {
+		only, t := terms.codes, target{account: account, args: args, first: cmd.firstEntry(ctx, c)}
+		if terms.off && list == nil && !cmd.isRepeat(ctx, c) {
 			return noCapList(account, only)
 		}
-		if terms.extra != "" {
-			extra, err := terms.readExtra(only, of(account))
-			if err != nil {
-				return err
-			}
-			return applyAndSubmit(ctx, a, c, &flags, client.NewAddExtra(args[0], extra), of(account))
-		}
-		present := capsOf(list, flags.firstEntry(ctx, c))
-		named, err := terms.read(cmd.Flags(), args[1:], account, present)
-		if err != nil {
-			return err
-		}
-		named.Only = only
 		var kept []string
-		if terms.off || terms.replace {
-			err = applyAndSubmit(ctx, a, c, &flags, client.NewSetCaps(args[0], named), of(account))
+		if terms.off || terms.replace || terms.extra != "" {
+			_, err = cmd.submit(ctx, a, c, t)
 		} else {
-			kept, err = addCaps(ctx, a, c, &flags, cmd.Flags(), account, present, named)
+			kept, err = terms.add(ctx, a, c, cmd, t, capsOf(list, t.first))
 		}
-		if err != nil {
+		if !isAccepted(err) {
 			return err
 		}
 		tellMinutes(a, args[1:])
@@ -98,7 +85,7 @@ func newAccountCapCommand(a *cli.App) *cobra.Command {
 		case terms.off && only == nil && len(account.GetCodeCaps()) > 0:
 			a.Note("Account %q keeps its caps for codes. To remove those caps, add --only with their codes.", args[0])
 		}
-		return nil
+		return err
 	})
 	cmd.Flags().StringVar(&terms.timezone, "timezone", "", timezoneHelp)
 	cmd.Flags().StringVar(&terms.from, "from", "", "`date` on which a window begins: with 2027-01-17, months begin on the 17th")
@@ -107,7 +94,6 @@ func newAccountCapCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().Var(cli.NotEmpty(&terms.extra), "extra", "add `room` until a calendar cap resets, such as 50.00/month")
 	cmd.Flags().BoolVar(&terms.replace, "replace", false, "remove the caps and terms that you do not name")
 	cmd.Flags().BoolVar(&terms.off, "off", false, "remove all caps of the list")
-	flags.addFlags(cmd.Flags())
 	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "reference", "retry-refused")
 	return cmd
 }
@@ -135,20 +121,49 @@ func noCapList(account *ballastv1.Account, only []string) error {
 		account.GetId(), strings.Join(only, ","), strings.Join(lists, "; "))
 }
 
-// check checks that the flags go together, and returns the codes of --only.
-func (f *capFlags) check(flags *pflag.FlagSet, texts []string) (only []string, err error) {
+// check checks that the flags go together, and reads the codes of --only.
+func (f *capFlags) check(flags *pflag.FlagSet, texts []string) (err error) {
 	if flags.Changed("only") {
-		if only, err = limits.ParseOnly(f.only); err != nil {
-			return nil, cli.Usagef("--only %q: %v", f.only, err)
+		if f.codes, err = limits.ParseOnly(f.only); err != nil {
+			return cli.Usagef("--only %q: %v", f.only, err)
 		}
 	}
 	switch {
 	case f.extra == "":
-		return only, cmp.Or(onOrOff(texts, f.off, "AMOUNT/TIME", "100.00/1h"), cli.Excludes(flags, "off", calendarFlags...))
+		return cmp.Or(onOrOff(texts, f.off, "AMOUNT/TIME", "100.00/1h"), cli.Excludes(flags, "off", calendarFlags...))
 	case len(texts) > 0:
-		return nil, cli.Usagef("--extra only raises an existing cap. Set %s in a separate command.", texts[0])
+		return cli.Usagef("--extra only raises an existing cap. Set %s in a separate command.", texts[0])
 	}
-	return only, cli.Excludes(flags, "extra", append([]string{"off", "replace"}, calendarFlags...)...)
+	return cli.Excludes(flags, "extra", append([]string{"off", "replace"}, calendarFlags...)...)
+}
+
+// listOf returns the account's list of caps for the codes of --only, or nil.
+func (f *capFlags) listOf(ctx context.Context, c *client.Client, account *ballastv1.Account) (*ballastv1.CodeCaps, error) {
+	list, err := c.CapsFor(ctx, account, f.codes)
+	if errors.Is(err, client.ErrInvalid) {
+		return nil, cli.Usagef("--only: %s. To see the names: ballast code list", codeProblem(err))
+	}
+	return list, err
+}
+
+// operation returns the operation that the flags ask for. Only with --replace does it depend on the
+// account's present caps.
+func (f *capFlags) operation(ctx context.Context, c *client.Client, flags *pflag.FlagSet, t target) (_ *ballastv1.Operation, err error) {
+	if f.extra != "" {
+		extra, err := f.readExtra(f.codes, of(t.account))
+		return client.NewAddExtra(t.args[0], extra), err
+	}
+	var list *ballastv1.CodeCaps
+	if f.replace {
+		if list, err = f.listOf(ctx, c, t.account); err != nil {
+			return nil, err
+		}
+	}
+	named, err := f.read(flags, t, capsOf(list, t.first))
+	if f.off || f.replace {
+		return client.NewSetCaps(t.args[0], named), err
+	}
+	return mergeCapsOf(t.args[0], named, flags), err
 }
 
 func (f *capFlags) readExtra(only []string, d denomination) (extra client.Extra, err error) {
@@ -163,26 +178,28 @@ func (f *capFlags) readExtra(only []string, d denomination) (extra client.Extra,
 	return extra, err
 }
 
-// addCaps sets the named caps of a list, and returns in words the present ones that it keeps.
-func addCaps(
-	ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, given *pflag.FlagSet, account *ballastv1.Account,
-	present, named client.Caps,
+// add sets the named caps of a list, and returns in words the present ones that it keeps.
+func (f *capFlags) add(
+	ctx context.Context, a *cli.App, c *client.Client, cmd *accountChange, t target, present client.Caps,
 ) (kept []string, _ error) {
-	id := account.GetId()
+	id, account := t.args[0], t.account
+	named, err := f.read(cmd.Flags(), t, present)
+	if err != nil {
+		return nil, err
+	}
 	caps, kept := mergeCaps(present, named, of(account))
 	if len(kept) > 0 && (len(caps.Rolling) > limits.Caps || len(caps.Rolling)+len(caps.Calendar) > limits.AllCaps) {
 		return nil, cli.Usagef("Nothing was changed. Account %q also has %s, and the limit is four caps, of which at most two can be "+
 			"rolling. List all the caps that you want, and add --replace.", id, strings.Join(kept, " "))
 	}
 	caps.Only = named.Only
-	return kept, submitTerms(ctx, a, c, flags, mergeCapsOf(id, named, given), client.NewSetCaps(id, caps), of(account))
+	return kept, submitTerms(ctx, a, c, &cmd.operationFlags, mergeCapsOf(id, named, cmd.Flags()), client.NewSetCaps(id, caps), of(account))
 }
 
 // read parses caps such as 10.00/day and 100.00/1h.
-func (f *capFlags) read(
-	flags *pflag.FlagSet, texts []string, account *ballastv1.Account, present client.Caps,
-) (caps client.Caps, err error) {
-	for _, text := range texts {
+func (f *capFlags) read(flags *pflag.FlagSet, t target, present client.Caps) (caps client.Caps, err error) {
+	caps.Only = f.codes
+	for _, text := range t.args[1:] {
 		amount, per, _ := strings.Cut(text, "/")
 		period := client.Period(per)
 		window, notRolling := quantity.ParseDuration(per)
@@ -190,7 +207,7 @@ func (f *capFlags) read(
 			return caps, cli.Usagef("cap %q: write an amount and a period, such as 100.00/1h, 500.00/7d or 10.00/day "+
 				"(or /week, /month, /year)", text)
 		}
-		limit, err := of(account).parse("cap", amount)
+		limit, err := of(t.account).parse("cap", amount)
 		if err != nil {
 			return caps, err
 		}
@@ -198,7 +215,7 @@ func (f *capFlags) read(
 			caps.Rolling = append(caps.Rolling, client.Cap{Window: window, Limit: limit})
 			continue
 		}
-		one, err := f.calendarCap(flags, period, account, present.Calendar)
+		one, err := f.calendarCap(flags, period, t, present.Calendar)
 		if err != nil {
 			return caps, err
 		}
@@ -225,11 +242,9 @@ func hasCounted(account *ballastv1.Account, period client.Period) bool {
 
 // calendarCap returns the terms of the cap for a period: those of the flags, or else those that the
 // list's cap for that period has. A cap for a new period gets the zone of the others.
-func (f *capFlags) calendarCap(
-	flags *pflag.FlagSet, period client.Period, account *ballastv1.Account, all []client.CalendarCap,
-) (client.CalendarCap, error) {
+func (f *capFlags) calendarCap(flags *pflag.FlagSet, period client.Period, t target, all []client.CalendarCap) (client.CalendarCap, error) {
 	var one client.CalendarCap
-	for _, use := range account.GetCalendarCaps() {
+	for _, use := range t.account.GetCalendarCaps() {
 		one.Timezone = use.GetCap().GetTimezone()
 	}
 	for _, present := range all {
@@ -240,8 +255,10 @@ func (f *capFlags) calendarCap(
 	}
 	// The defaults are spelled out, because the cluster would keep what --replace removes.
 	hasSeveral := one.Alerts != nil
+	// Another window would give a cap fresh room, and a retry other content.
+	keepsWindow := one.Period == period && (t.first != nil || hasCounted(t.account, period))
 	switch namesWindow := flags.Changed("timezone") || flags.Changed("from"); {
-	case f.replace && !namesWindow && one.Period == period && hasCounted(account, period): // another window would give it fresh room
+	case f.replace && !namesWindow && keepsWindow:
 		one = client.CalendarCap{Timezone: one.Timezone, From: one.From}
 	case f.replace:
 		one = client.CalendarCap{}

@@ -11,44 +11,34 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-func newAccountSetCommand(a *cli.App) *cobra.Command {
-	var flags operationFlags
+func newAccountSetCommand(a *cli.App) *accountChange {
 	var limits limitFlags
-	cmd := &cobra.Command{
+	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "set ACCOUNT",
 		Short: "Change the lowest or highest balance allowed, or the debt limit",
 		Example: "  ballast account set alice --floor -250.00\n  ballast account set alice --debt-limit 50.00\n  ballast account set alice " +
 			"--no-ceiling",
 		Args: cli.Args("ACCOUNT"),
-	}
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, ids []string) error {
+	})
+	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if limits == (limitFlags{}) {
 			return cli.Usagef("nothing to set: give --floor, --ceiling, --no-ceiling or --debt-limit")
 		}
 		if limits.ceiling != "" && limits.noCeiling {
 			return cli.Usagef("--ceiling and --no-ceiling cannot be used together")
 		}
-		d, err := ofAccount(ctx, c, ids[0])
+		return nil
+	}
+	cmd.build = func(_ context.Context, _ *client.Client, t target) (*ballastv1.Operation, error) {
+		bounds, err := limits.limits(of(t.account))
 		if err != nil {
-			return err
+			return nil, err
 		}
-		bounds, err := limits.limits(d)
-		if err != nil {
-			return err
-		}
-		debt, err := limits.debtOption(d)
-		if err != nil {
-			return err
-		}
-		op := client.NewSetLimits(ids[0], bounds, debt)
-		if err := flags.apply(c, op); err != nil {
-			return err
-		}
-		return submit(ctx, a, c, &flags, op, d)
-	})
-	limits.addFlags(cmd)
+		debt, err := limits.debtOption(of(t.account))
+		return client.NewSetLimits(t.args[0], bounds, debt), err
+	}
+	limits.addFlags(cmd.Command)
 	cmd.Flags().BoolVar(&limits.noCeiling, "no-ceiling", false, "remove the ceiling")
-	flags.addFlags(cmd.Flags())
 	return cmd
 }
 
@@ -99,18 +89,17 @@ func (f *limitFlags) limits(d denomination) (client.Limits, error) {
 	return limits, nil
 }
 
-func newAccountFreezeCommand(a *cli.App) *cobra.Command {
-	var flags operationFlags
+func newAccountFreezeCommand(a *cli.App) *accountChange {
 	var creditsToo, thaw bool
-	cmd := &cobra.Command{
+	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "freeze ACCOUNT",
 		Short: "Refuse debits until you unfreeze the account",
 		Example: "  ballast account freeze alice\n" +
 			"  ballast account freeze alice --credits-too",
 		Args: cli.Args("ACCOUNT"),
-	}
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, ids []string) error {
-		freeze := client.DebitsFrozen
+	})
+	freeze := client.DebitsFrozen
+	cmd.PreRunE = func(*cobra.Command, []string) error {
 		switch {
 		case thaw && creditsToo:
 			return cli.Usagef("--thaw and --credits-too cannot be used together: a thawed account accepts both credits and debits")
@@ -119,39 +108,27 @@ func newAccountFreezeCommand(a *cli.App) *cobra.Command {
 		case creditsToo:
 			freeze = client.FullyFrozen
 		}
-		return setFrozen(ctx, a, c, ids[0], freeze, &flags)
-	})
+		return nil
+	}
+	cmd.build = func(_ context.Context, _ *client.Client, t target) (*ballastv1.Operation, error) {
+		return client.NewSetFrozen(t.args[0], freeze), nil
+	}
 	cmd.Flags().BoolVar(&creditsToo, "credits-too", false, "also refuse credits")
 	cmd.Flags().BoolVar(&thaw, "thaw", false, "accept everything again, as account thaw does")
 	_ = cmd.Flags().MarkHidden("thaw") // released; account unfreeze does it
-	flags.addFlags(cmd.Flags())
 	return cmd
 }
 
-func setFrozen(ctx context.Context, a *cli.App, c *client.Client, id string, freeze client.Freeze, flags *operationFlags) error {
-	d, err := ofAccount(ctx, c, id)
-	if err != nil {
-		return err
-	}
-	op := client.NewSetFrozen(id, freeze)
-	if err := flags.apply(c, op); err != nil {
-		return err
-	}
-	return submit(ctx, a, c, flags, op, d)
-}
-
-func newAccountUnfreezeCommand(a *cli.App) *cobra.Command {
-	var flags operationFlags
-	cmd := &cobra.Command{
+func newAccountUnfreezeCommand(a *cli.App) *accountChange {
+	cmd := newAccountChange(a, &cobra.Command{
 		Use:     "unfreeze ACCOUNT",
 		Short:   "Accept debits and credits again",
 		Example: "  ballast account unfreeze alice",
 		Args:    cli.Args("ACCOUNT"),
-	}
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, ids []string) error {
-		return setFrozen(ctx, a, c, ids[0], client.Thawed, &flags)
 	})
-	flags.addFlags(cmd.Flags())
+	cmd.build = func(_ context.Context, _ *client.Client, t target) (*ballastv1.Operation, error) {
+		return client.NewSetFrozen(t.args[0], client.Thawed), nil
+	}
 	return cmd
 }
 
@@ -167,10 +144,9 @@ func onOrOff(values []string, off bool, name, example string) error {
 	return nil
 }
 
-func newAccountLowCommand(a *cli.App) *cobra.Command {
-	var flags operationFlags
+func newAccountLowCommand(a *cli.App) *accountChange {
 	var off, ignoreHolds bool
-	cmd := &cobra.Command{
+	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "low ACCOUNT AMOUNT | --off",
 		Short: "Report when little money is left",
 		Long: "Report in ballast watch when less than AMOUNT is available on an account. The next report comes only after the balance " +
@@ -179,34 +155,31 @@ func newAccountLowCommand(a *cli.App) *cobra.Command {
 			"  ballast account low alice --off\n" +
 			"  ballast watch --kind low_balance",
 		Args: cli.Args("ACCOUNT", "[AMOUNT]"),
+	})
+	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
+		return cmp.Or(onOrOff(args[1:], off, "AMOUNT", "20.00"), cli.Excludes(cmd.Flags(), "off", "ignore-holds"))
+	}
+	cmd.build = func(_ context.Context, _ *client.Client, t target) (*ballastv1.Operation, error) {
+		if off {
+			return client.NewSetLowBalance(t.args[0], 0), nil
+		}
+		present := t.account.GetLowIgnoresHolds()
+		if t.first != nil {
+			present = t.first.GetLowBalance().GetIgnoreHolds()
+		}
+		ignore := optionIf(cli.GivenOr(cmd.Flags(), "ignore-holds", ignoreHolds, present), client.WithIgnoreHolds())
+		threshold, err := of(t.account).parsePositive("amount", t.args[1])
+		return client.NewSetLowBalance(t.args[0], threshold, ignore), err
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		if err := cmp.Or(onOrOff(args[1:], off, "AMOUNT", "20.00"), cli.Excludes(cmd.Flags(), "off", "ignore-holds")); err != nil {
-			return err
-		}
 		account, err := c.Account(ctx, args[0])
 		if err != nil {
 			return accountError(err, args[0])
 		}
-		d, threshold := of(account), int64(0)
-		present := account.GetLowIgnoresHolds()
-		if first := flags.firstEntry(ctx, c); first != nil {
-			present = first.GetLowBalance().GetIgnoreHolds()
-		}
-		ignoreHolds = !off && cli.GivenOr(cmd.Flags(), "ignore-holds", ignoreHolds, present)
-		if len(args) > 1 {
-			if threshold, err = d.parsePositive("amount", args[1]); err != nil {
-				return err
-			}
-		}
-		op := client.NewSetLowBalance(args[0], threshold, optionIf(ignoreHolds, client.WithIgnoreHolds()))
-		if err := flags.apply(c, op); err != nil {
-			return err
-		}
-		return submit(ctx, a, c, &flags, op, d)
+		_, err = cmd.submit(ctx, a, c, target{account: account, args: args, first: cmd.firstEntry(ctx, c)})
+		return err
 	})
 	cmd.Flags().BoolVar(&off, "off", false, "stop reporting")
 	cmd.Flags().BoolVar(&ignoreHolds, "ignore-holds", false, ignoreHoldsHelp)
-	flags.addFlags(cmd.Flags())
 	return cmd
 }

@@ -19,8 +19,8 @@ import (
 const timezoneHelp = "time `zone` whose calendar counts, such as Europe/Berlin (default: UTC)"
 
 func newAllowanceCommand(a *cli.App) *cobra.Command {
-	return cli.Noun("allowance", "Give credit for each month or other period", newAllowanceSetCommand(a), newAllowanceGetCommand(a),
-		newAllowanceListCommand(a))
+	return cli.Noun("allowance", "Give credit for each month or other period", newAllowanceSetCommand(a).Command,
+		newAllowanceGetCommand(a), newAllowanceListCommand(a))
 }
 
 // allowanceFlags are the terms of an allowance.
@@ -103,10 +103,47 @@ func changesOnlyZone(present *ballastv1.SetAllowance, t client.Allowance) bool {
 	return otherZone && t.From == "" && string(t.Every) == present.GetEvery()
 }
 
-func newAllowanceSetCommand(a *cli.App) *cobra.Command {
-	var flags operationFlags
+// operation returns the operation that sets some terms, with the amount and the price that the user
+// gave. currency is that of a price that names none.
+func (f *allowanceFlags) operation(
+	flags *pflag.FlagSet, args []string, terms client.Allowance, currency string, d denomination, options []client.OpOption,
+) (op *ballastv1.Operation, err error) {
+	if len(args) > 1 {
+		if terms.Amount, err = d.parsePositive("amount", args[1]); err != nil {
+			return nil, err
+		}
+	}
+	price, err := f.paid.option(flags, d, currency)
+	if err != nil {
+		return nil, err
+	}
+	op = client.NewSetAllowance(args[0], terms, append(options, price, optionIf(f.keepOff, client.WithKeepOff()))...)
+	if terms.Free && op.GetSetAllowance().GetPrice() > 0 {
+		return nil, cli.Usagef("a free allowance cannot have a price: give --free=false with --price")
+	}
+	return op, nil
+}
+
+// merge returns the operation that has only what the user gave, without reading the allowance.
+func (f *allowanceFlags) merge(flags *pflag.FlagSet, t target) (*ballastv1.Operation, error) {
+	options, err := f.options(flags)
+	if err != nil || f.off {
+		return client.NewEndAllowance(t.args[0], options...), err
+	}
+	terms, err := f.terms(flags, nil, of(t.account))
+	if err != nil {
+		return nil, err
+	}
+	op, err := f.operation(flags, t.args, terms, "", of(t.account), options)
+	if err != nil {
+		return nil, err
+	}
+	return allowanceTerms.merge(op, flags), nil
+}
+
+func newAllowanceSetCommand(a *cli.App) *accountChange {
 	var allowance allowanceFlags
-	cmd := &cobra.Command{
+	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "set ACCOUNT [AMOUNT] --every PERIOD | --off",
 		Short: "Set, change or end an account's allowance",
 		Long: "Grant AMOUNT for each period, beginning with the present one. If the account has an allowance, it keeps the terms that " +
@@ -114,15 +151,21 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		Example: "  ballast allowance set alice 20.00 --every month --rollover 40.00\n  ballast allowance set alice 50.00 --prorate\n" +
 			"  ballast allowance set acme 20.00 --every month --name images --only image",
 		Args: cli.Args("ACCOUNT", "[AMOUNT]"),
-	}
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+	})
+	flags := &cmd.operationFlags
+	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		if err := cmp.Or(cli.Excludes(cmd.Flags(), "off", allowanceTermFlags...), cli.Excludes(cmd.Flags(), "off", "keep-off")); err != nil {
 			return err
 		}
-		noAmount := onOrOff(args[1:], allowance.off, "AMOUNT", "20.00")
-		if noAmount != nil && (allowance.off || !allowance.prorate && !slices.ContainsFunc(allowanceTermFlags, cmd.Flags().Changed)) {
-			return noAmount
+		if allowance.off || !allowance.prorate && !slices.ContainsFunc(allowanceTermFlags, cmd.Flags().Changed) {
+			return onOrOff(args[1:], allowance.off, "AMOUNT", "20.00")
 		}
+		return nil
+	}
+	cmd.build = func(_ context.Context, _ *client.Client, t target) (*ballastv1.Operation, error) {
+		return allowance.merge(cmd.Flags(), t)
+	}
+	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		d, err := ofAccount(ctx, c, args[0])
 		if err != nil {
 			return err
@@ -138,7 +181,7 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		case err != nil && allowance.off && allowance.name != "" && !flags.isRepeat(ctx, c):
 			return noAllowance(ctx, c, args[0], allowance.name)
 		case allowance.off:
-			return endAllowance(ctx, a, c, &flags, client.NewEndAllowance(args[0], options...), present, d)
+			return endAllowance(ctx, a, c, flags, client.NewEndAllowance(args[0], options...), present, d)
 		}
 		repeated := flags.firstEntry(ctx, c).GetAllowance()
 		old := cmp.Or(repeated, keptTerms(present))
@@ -157,27 +200,18 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 				"counts from %s.",
 				old.GetFrom())
 		}
-		if len(args) > 1 {
-			terms.Amount, err = d.parsePositive("amount", args[1])
-		} else if terms.Amount = old.GetAmount(); terms.Amount == 0 {
-			err = noAmount
+		if terms.Amount = old.GetAmount(); terms.Amount == 0 && len(args) == 1 {
+			return onOrOff(nil, false, "AMOUNT", "20.00")
 		}
+		op, err := allowance.operation(cmd.Flags(), args, terms, cmp.Or(repeated, present.GetAllowance()).GetCurrency(), d, options)
 		if err != nil {
 			return err
-		}
-		price, err := allowance.paid.option(cmd.Flags(), d, cmp.Or(repeated, present.GetAllowance()).GetCurrency())
-		if err != nil {
-			return err
-		}
-		op := client.NewSetAllowance(args[0], terms, append(options, price, optionIf(allowance.keepOff, client.WithKeepOff()))...)
-		if terms.Free && op.GetSetAllowance().GetPrice() > 0 {
-			return cli.Usagef("a free allowance cannot have a price: give --free=false with --price")
 		}
 		merge := allowanceTerms.merge(op, cmd.Flags())
 		if len(args) == 1 {
 			merge.GetSetAllowance().Amount = 0
 		}
-		if err := submitTerms(ctx, a, c, &flags, merge, op, d); err != nil {
+		if err = submitTerms(ctx, a, c, flags, merge, op, d); !isAccepted(err) {
 			return err
 		}
 		warnOfPriceInUnits(ctx, a, c, op.GetSetAllowance(), d)
@@ -185,7 +219,7 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 			a.Note("Without a price, the credit counts as sold at face value. If the customer does not pay for it, add --free.")
 		}
 		if a.Format != render.Table {
-			return nil
+			return err
 		}
 		was := present.GetAllowance()
 		lost := was.GetRollover() > 0 && terms.Rollover == 0 || was.GetFree() && !terms.Free ||
@@ -199,11 +233,12 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 					"give --name.", others)
 			}
 		}
-		tellPeriod(ctx, a, c, op.GetSetAllowance(), present)
-		return nil
+		if err == nil {
+			tellPeriod(ctx, a, c, op.GetSetAllowance(), present)
+		}
+		return err
 	})
 	allowance.addFlags(cmd.Flags())
-	flags.addFlags(cmd.Flags())
 	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "reference", "retry-refused")
 	cli.MarkRare(cmd.Flags(), "docs/concepts/allowances.md", "keep-off")
 	return cmd

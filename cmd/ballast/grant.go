@@ -26,8 +26,8 @@ const (
 )
 
 func newGrantCommand(a *cli.App) *cobra.Command {
-	return cli.Noun("grant", "Give credit that expires", newGrantCreateCommand(a), newGrantListCommand(a), newGrantGetCommand(a),
-		newGrantExtendCommand(a), newGrantRevokeCommand(a))
+	return cli.Noun("grant", "Give credit that expires", newGrantCreateCommand(a).Command, newGrantListCommand(a),
+		newGrantGetCommand(a), newGrantExtendCommand(a), newGrantRevokeCommand(a))
 }
 
 // parseExpiry reads --expires. A duration stays a duration, so that a retry has the same content.
@@ -56,13 +56,12 @@ func grantError(err error, id string) error {
 	return err
 }
 
-func newGrantCreateCommand(a *cli.App) *cobra.Command {
-	var flags operationFlags
+func newGrantCreateCommand(a *cli.App) *accountChange {
 	var expires string
 	var paid priceFlags
 	var extras grantExtraFlags
 	terms := client.GrantTerms{Priority: new(uint32)}
-	cmd := &cobra.Command{
+	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "create ACCOUNT AMOUNT",
 		Short: "Add credit with an expiry and a priority",
 		Long: "Add credit that is spent before the account's plain balance. What is left at its end expires. The grant's id is the " +
@@ -71,46 +70,52 @@ func newGrantCreateCommand(a *cli.App) *cobra.Command {
 			"  ballast grant create acme 100.00 --price 80.00 --expires 365d --id pack-1\n" +
 			"  ballast grant create acme 10.00 --only video --free --expires 30d --warn 7d",
 		Args: cli.Args("ACCOUNT", "AMOUNT"),
-	}
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) (err error) {
+	})
+	cmd.PreRunE = func(*cobra.Command, []string) (err error) {
 		if cmd.Flags().Changed("expires") {
-			if terms.Expires, err = parseExpiry(expires); err != nil {
-				return err
-			}
+			terms.Expires, err = parseExpiry(expires)
 		}
-		d, err := ofAccount(ctx, c, args[0])
+		return err
+	}
+	cmd.build = func(_ context.Context, _ *client.Client, t target) (*ballastv1.Operation, error) {
+		d := of(t.account)
+		units, err := d.parsePositive("amount", t.args[1])
 		if err != nil {
-			return err
-		}
-		units, err := d.parsePositive("amount", args[1])
-		if err != nil {
-			return err
+			return nil, err
 		}
 		price, err := paid.option(cmd.Flags(), d, "")
 		if err != nil {
-			return err
+			return nil, err
 		}
 		options, err := extras.options()
 		if err != nil {
-			return err
+			return nil, err
 		}
-		op := client.NewCreateGrant(args[0], units, terms, append(options, price)...)
+		op := client.NewCreateGrant(t.args[0], units, terms, append(options, price)...)
 		if cmd.Flags().Changed("price") && (terms.Free || op.GetCreateGrant().GetPrice() == 0) {
-			return cli.Usagef("give either --price above 0, or --free if the customer paid nothing")
+			return nil, cli.Usagef("give either --price above 0, or --free if the customer paid nothing")
 		}
-		if err := applyAndSubmit(ctx, a, c, &flags, op, d); err != nil {
+		return op, nil
+	}
+	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+		account, err := anyCopyOf(ctx, c, args[0])
+		if err != nil {
 			return err
 		}
-		warnOfPriceInUnits(ctx, a, c, op.GetCreateGrant(), d)
-		tellGrantEnd(ctx, a, c, op.GetId())
-		return nil
+		op, err := cmd.submit(ctx, a, c, target{account: account, args: args})
+		if isAccepted(err) {
+			warnOfPriceInUnits(ctx, a, c, op.GetCreateGrant(), of(account))
+		}
+		if err == nil {
+			tellGrantEnd(ctx, a, c, op.GetId())
+		}
+		return err
 	})
 	cmd.Flags().StringVar(&expires, "expires", "", expiresHelp+" (default: never)")
 	cmd.Flags().Uint32Var(terms.Priority, "priority", limits.DefaultPriority, priorityHelp)
 	cmd.Flags().BoolVar(&terms.Free, "free", false, "the customer did not pay for it")
 	paid.addFlags(cmd.Flags(), "`amount` that the customer paid for all of it (default: its face value)")
 	extras.addFlags(cmd.Flags())
-	flags.addFlags(cmd.Flags())
 	return cmd
 }
 

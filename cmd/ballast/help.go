@@ -144,7 +144,7 @@ func shortcuts(a *cli.App) []*cobra.Command {
 	}
 	return []*cobra.Command{
 		named("ls", newAccountListCommand(a)), named("show", newAccountGetCommand(a)), named("activity", newAccountActivityCommand(a)),
-		named("freeze", newAccountFreezeCommand(a)), named("unfreeze", newAccountUnfreezeCommand(a)),
+		named("freeze", newAccountFreezeCommand(a).Command), named("unfreeze", newAccountUnfreezeCommand(a).Command),
 	}
 }
 

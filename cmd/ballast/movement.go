@@ -14,45 +14,34 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-func newCreditCommand(a *cli.App) *cobra.Command {
-	var flags operationFlags
+func newCreditCommand(a *cli.App) *accountChange {
 	var bound string
 	var partial, opening bool
-	cmd := &cobra.Command{
+	cmd := newAccountChange(a, &cobra.Command{
 		Use:     "credit ACCOUNT AMOUNT",
 		Short:   "Add money to an account",
 		Example: "  ballast credit alice 100.00\n  ballast credit alice 100.00 --reference invoice-17 --event-time 2026-01-31",
 		Args:    cli.Args("ACCOUNT", "AMOUNT"),
-	}
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		if err := cli.Excludes(cmd.Flags(), "opening-balance", "partial", "bound"); err != nil {
-			return err
-		}
-		d, err := ofAccount(ctx, c, args[0])
-		if err != nil {
-			return err
-		}
-		units, err := d.parsePositive("amount", args[1])
-		if err != nil {
-			return err
-		}
-		op := client.NewCredit(args[0], units, optionIf(opening, client.AsOpeningBalance()))
-		if cmd.Flags().Changed("bound") {
-			if op, err = boundedChange(args[0], units, bound, partial, d); err != nil {
-				return err
-			}
-		} else if partial {
-			return cli.Usagef("--partial needs --bound, such as --bound 100.00")
-		}
-		if err := flags.apply(c, op); err != nil {
-			return err
-		}
-		return submit(ctx, a, c, &flags, op, d)
 	})
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		return cli.Excludes(cmd.Flags(), "opening-balance", "partial", "bound")
+	}
+	cmd.build = func(_ context.Context, _ *client.Client, t target) (*ballastv1.Operation, error) {
+		d := of(t.account)
+		switch units, err := d.parsePositive("amount", t.args[1]); {
+		case err != nil:
+			return nil, err
+		case cmd.Flags().Changed("bound"):
+			return boundedChange(t.args[0], units, bound, partial, d)
+		case partial:
+			return nil, cli.Usagef("--partial needs --bound, such as --bound 100.00")
+		default:
+			return client.NewCredit(t.args[0], units, optionIf(opening, client.AsOpeningBalance())), nil
+		}
+	}
 	cmd.Flags().StringVar(&bound, "bound", "", "refuse if more than this `amount` would be available afterwards")
 	cmd.Flags().BoolVar(&partial, "partial", false, "with --bound: add as much as fits")
 	cmd.Flags().BoolVar(&opening, "opening-balance", false, "book a balance from another system, which is not a sale")
-	flags.addFlags(cmd.Flags())
 	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "bound", "partial", "opening-balance")
 	return cmd
 }

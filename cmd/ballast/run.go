@@ -78,15 +78,15 @@ func newRoot(a *cli.App) *cobra.Command {
 
 	addGroup(
 		root, "Money",
-		newBalanceCommand(a), newCreditCommand(a), newDebitCommand(a), newTransferCommand(a),
+		newBalanceCommand(a), newCreditCommand(a).Command, newDebitCommand(a), newTransferCommand(a),
 		cli.Noun("hold", "Set money aside, then capture or release it", newHoldCreateCommand(a), newHoldCaptureCommand(a), newHoldVoidCommand(a),
 			newHoldExtendCommand(a), newHoldGetCommand(a), newHoldListCommand(a)),
 		newRefundCommand(a), newReverseCommand(a), newPayoutCommand(a), newChargebackCommand(a),
 		newGrantCommand(a), newAllowanceCommand(a),
 		cli.Noun("account", "Open, show and change accounts", newAccountCreateCommand(a), newAccountListCommand(a), newAccountGetCommand(a),
 			newAccountActivityCommand(a), newAccountBudgetCommand(a), newAccountChildrenCommand(a), newAccountSpendersCommand(a),
-			newAccountSetCommand(a), newAccountCapCommand(a), newAccountLowCommand(a), newAccountFreezeCommand(a), newAccountUnfreezeCommand(a),
-			newAccountLabelCommand(a).Command, newAccountCloseCommand(a)),
+			newAccountSetCommand(a).Command, newAccountCapCommand(a).Command, newAccountLowCommand(a).Command,
+			newAccountFreezeCommand(a).Command, newAccountUnfreezeCommand(a).Command, newAccountLabelCommand(a).Command, newAccountCloseCommand(a)),
 		cli.Noun("ledger", "Create and list ledgers", newLedgerCreateCommand(a), newLedgerListCommand(a), clustercmd.NewDailyLimitCommand(a)),
 		cli.Noun("topup", "Charge customers before their balance runs out", newTopUpPolicyCommand(a), newTopUpListCommand(a),
 			newTopUpGetCommand(a),

@@ -580,7 +580,7 @@ func TestHelpGolden(t *testing.T) {
 // TestSeveralOptionalArguments: a last name in brackets that ends in "..." stands for none, one or
 // more.
 func TestSeveralOptionalArguments(t *testing.T) {
-	cmd := newAccountCapCommand(&cli.App{})
+	cmd := newAccountCapCommand(&cli.App{}).Command
 	for _, given := range [][]string{{"alice"}, {"alice", "1.00/1h"}, {"alice", "1.00/1h", "5.00/24h"}} {
 		if err := cmd.Args(cmd, given); err != nil {
 			t.Errorf("%q: %v", given, err)
