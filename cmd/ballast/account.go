@@ -200,7 +200,8 @@ func newAccountListCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		filter := selected.forListing()
-		if filter.System = system; count {
+		filter.System = system
+		if count {
 			return countAccounts(ctx, a, c, filter, &read)
 		}
 		list := &accountList{Accounts: []*accountView{}}

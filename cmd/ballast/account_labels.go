@@ -96,6 +96,6 @@ func tellLabels(a *cli.App, change *ballastv1.SetLabels, view *operationView) {
 	case view.Replayed && len(change.GetLabels()) > 0:
 		a.Note("A repeated id stores no values, even if they differ from the first call's. To change a value, use a new id.")
 	case view.Unchanged:
-		a.Note("Nothing changed: the account's labels are like this already.")
+		a.Note("Nothing changed: the account's labels were already as requested.")
 	}
 }

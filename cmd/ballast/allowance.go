@@ -200,7 +200,8 @@ func newAllowanceSetCommand(a *cli.App) *accountChange {
 				"counts from %s.",
 				old.GetFrom())
 		}
-		if terms.Amount = old.GetAmount(); terms.Amount == 0 && len(args) == 1 {
+		terms.Amount = old.GetAmount()
+		if terms.Amount == 0 && len(args) == 1 {
 			return onOrOff(nil, false, "AMOUNT", "20.00")
 		}
 		op, err := allowance.operation(cmd.Flags(), args, terms, cmp.Or(repeated, present.GetAllowance()).GetCurrency(), d, options)

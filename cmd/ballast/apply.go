@@ -234,9 +234,10 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 		return fmt.Errorf("%w\nnothing was done by this call (group %s)", err, flags.id)
 	}
 	views := make([]appliedView, len(group))
-	failed, results, preview := -1, answer.results, answer.view()
+	failed := -1
+	preview := answer.view()
 	preview.announce(a)
-	for i, r := range results {
+	for i, r := range answer.results {
 		views[i] = appliedView{
 			Line: group[i].number, Operation: ops[i].GetId(), IssuedAt: timetext.Format(ops[i].GetIssuedAt()), Result: opinfo.CodeName(r.GetCode()),
 			Replayed: r.GetReplayed(), Sequence: r.GetSequence(), previewView: preview,
@@ -263,7 +264,7 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 	if v := views[failed]; answer.preview && !v.Replayed { // the ids are not used up
 		return fmt.Errorf("refused: line %d: %s\nnothing in the group would take effect", v.Line, strings.TrimPrefix(v.Refusal, "refused: "))
 	}
-	return refusedGroup(views[failed], opinfo.OfRefusal(ops[failed], results[failed]), flags)
+	return refusedGroup(views[failed], opinfo.OfRefusal(ops[failed], answer.results[failed]), flags)
 }
 
 // readEffect shows the effect of the last of some operations. That needs its ledger's scale.

@@ -14,8 +14,8 @@ import (
 )
 
 const reportHelp = `Add up a ledger's entries over a period. Each account has its opening balance, the money that came in and
-went out, and its closing balance. The totals are also given by code and by day, with paid and free credit apart. A table or CSV has the rows
-that --per names. JSON and workbooks have all of them.
+went out, and its closing balance. The totals are also given by code and by day, with paid and free credit apart.
+A table or CSV has the rows that --per names. JSON and workbooks have all of them.
 
 With --revenue it adds up money instead of credit, in each currency.`
 

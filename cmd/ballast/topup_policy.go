@@ -261,14 +261,16 @@ func newTopUpPolicyCommand(a *cli.App) *cobra.Command {
 		} else {
 			err = applyAndSubmit(ctx, a, c, &flags, op, d)
 		}
-		if err != nil {
+		if !isAccepted(err) {
 			return err
 		}
 		if len(policy.kept) > 0 && a.Format == render.Table {
 			a.Note("The policy keeps its %s. To remove the terms that you do not give, add --replace.", strings.Join(policy.kept, ", "))
 		}
-		tellObstacle(ctx, a, c, args[0])
-		return nil
+		if err == nil {
+			tellObstacle(ctx, a, c, args[0])
+		}
+		return err
 	})
 	policy.addFlags(cmd.Flags())
 	flags.addFlags(cmd.Flags())
