@@ -58,7 +58,7 @@ const (
 	forAPeriod = "For a period, use --day or --month"
 	byNumbers  = "To select entries by number, use ballast statement with --after and --before"
 	toFindOne  = "To find the entries of a day, use ballast export entries --day"
-	selecting  = "account list,ls,export accounts,report"
+	selecting  = "account list,ls,export accounts,report,each"
 )
 
 var mixUps = []mixUp{

@@ -96,7 +96,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		root, "Books",
 		newStatementCommand(a), newReportCommand(a), newUsageCommand(a), newFindCommand(a),
 		cli.Noun("operation", "Look up the outcome of an operation", newOperationGetCommand(a)),
-		newWatchCommand(a), newApplyCommand(a), newImportCommand(a),
+		newWatchCommand(a), newApplyCommand(a), newEachCommand(a), newImportCommand(a),
 		cli.Noun("export", "Save all accounts or entries to a file", newExportAccountsCommand(a), newExportEntriesCommand(a)),
 		newReconcileCommand(a), newCodeCommand(a),
 		workercmd.NewSinkCommand(a),
