@@ -25,7 +25,7 @@ An allowance that is off stays off, unless you give it --keep-off=false. The exi
 const (
 	// maxRunID leaves room for the account in an operation's id.
 	maxRunID = 128
-	// defaultEachRate is a small part of what a cluster can do, and changes 100,000 accounts in 20 s.
+	// defaultEachRate is a small part of what a cluster can do. 100,000 accounts take 20 s.
 	defaultEachRate = 5000
 )
 

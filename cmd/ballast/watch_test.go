@@ -107,6 +107,12 @@ func TestWatchTellsEveryKindInWords(t *testing.T) {
 	f, s := start(t)
 	var words []string
 	f.entries, words = withCreditKinds(feedOfAll())
+	last := f.entries[len(f.entries)-1]
+	f.entries = append(f.entries, &ballastv1.Entry{
+		Kind: ballastv1.EntryKind_ENTRY_KIND_LABELS_SET, Sequence: last.GetSequence() + 1, LogTime: last.GetLogTime(), Ledger: "usd",
+		OperationId: "op", CreditAccount: "alice", LabelKeys: &ballastv1.LabelKeys{Set: []string{"name", "plan"}, Removed: []string{"trial"}},
+	})
+	words = append(words, "account alice, labels: set name, plan; removed trial")
 	lines := strings.Split(strings.TrimSpace(s.must("watch", "--after", "0", "--to-newest")), "\n")
 	if len(lines) != len(words) {
 		t.Fatalf("%d lines, want %d", len(lines), len(words))
