@@ -100,7 +100,7 @@ func TestExportFile(t *testing.T) {
 		t.Errorf("the summary is %s", out)
 	}
 	want := "account,ledger,posted,held,floor,ceiling,available,version,last_sequence,flags,low_balance,caps,granted,debt_limit,parent," +
-		"restricted\nalice,usd,12.80,0.00,0.00,,12.80,3,0,,,,0.00,0.00,,0.00\nbob,usd,3.00,0.00,0.00,,3.00,2,0,,,,0.00,0.00,,0.00\n" +
+		"restricted,labels\nalice,usd,12.80,0.00,0.00,,12.80,3,0,,,,0.00,0.00,,0.00,\nbob,usd,3.00,0.00,0.00,,3.00,2,0,,,,0.00,0.00,,0.00,\n" +
 		"# whole: accounts, 2 rows, index 17, sequence 100, log time 2023-11-14T22:13:20Z, cluster c1\n"
 	check := func(want string) {
 		t.Helper()

@@ -49,6 +49,7 @@ var jobs = map[string]job{
 	"GET /v1/balances":                          {text: "?ids=mine&ids=org"},
 	"POST /v1/accounts/{account}/limits":        {id: "org", text: `{"floor": "-1"}`},
 	"POST /v1/accounts/{account}/frozen":        {text: `{"frozen": false}`},
+	"POST /v1/accounts/{account}/labels":        {text: `{"labels": {"plan": "NAME"}}`},
 	"POST /v1/accounts/{account}/caps":          {text: `{"caps": []}`},
 	"POST /v1/accounts/{account}/caps/extra":    {id: "eva", text: `{"period": "day", "amount": "1"}`},
 	"GET /v1/accounts/{account}/spenders":       {id: "quiet", text: "?month=MONTH"},
@@ -79,6 +80,7 @@ var jobs = map[string]job{
 	"POST /v1/refunds":         {text: `{"charge": "CHARGE"}`},
 	"POST /v1/chargebacks":     {text: `{"payment": "GRANT"}`},
 	"POST /v1/groups":          {text: `{"operations": [{"create_account": {"account": "NAME", "ledger": "usd"}}, {"debit": ` + debit + `}]}`},
+	"POST /v1/preview":         {text: `{"operations": [{"create_account": {"account": "NAME", "ledger": "usd"}}, {"debit": ` + debit + `}]}`},
 	"POST /v1/batch": {
 		text: `{"requests": [{"path": "/v1/accounts", "key": "ID", "body": {"account": "NAME", "ledger": "usd"}}]}`, by: operator,
 	},
