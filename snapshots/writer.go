@@ -44,7 +44,9 @@ func (w *Writer) writeWhole() error {
 	if base == nil {
 		return nil
 	}
-	w.base, w.manifest.packs, w.place = nil, nil, 0
+	w.base = nil
+	w.manifest.packs = nil
+	w.place = 0
 	return base.Close()
 }
 

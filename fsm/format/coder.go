@@ -77,7 +77,8 @@ func (c *coder) bytesUpTo(v *[]byte, limit uint64) {
 		c.b = append(c.b, *v...)
 		return
 	}
-	if c.require(n <= limit && n <= uint64(len(c.b))); !c.failed && n > 0 {
+	c.require(n <= limit && n <= uint64(len(c.b)))
+	if !c.failed && n > 0 {
 		*v, c.b = c.b[:n:n], c.b[n:]
 	}
 }

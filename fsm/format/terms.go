@@ -80,8 +80,8 @@ type Terms struct {
 	Keep TermSet
 	// KeepOff refuses to start an allowance again that is off (KindSetAllowance).
 	KeepOff bool
-	// Labels are the labels to set (KindCreateAccount, KindSetLabels), and RemovedLabels the keys to
-	// remove (KindSetLabels). In an entry and in the content, Labels has only the keys.
+	// Labels are the labels to set (KindCreateAccount, KindSetLabels), and RemovedLabels the keys
+	// to remove (KindSetLabels). In an entry and in the content, Labels has only the keys.
 	Labels, RemovedLabels Labels
 }
 
@@ -101,7 +101,9 @@ func (t *Terms) code(c *coder) {
 	hasCurrency, hasPayment := t.Currency != "", len(t.Payment) > 0
 	hasStart, hasWarning := t.Starts != 0, t.Warn != 0
 	hasAlerts, hasPeriod := haveAlerts(t.Caps), t.Period != 0
-	hasKeep, hasLabels, hasRemovedLabels := t.Keep != 0, len(t.Labels) > 0, len(t.RemovedLabels) > 0
+	hasKeep := t.Keep != 0
+	hasLabels := len(t.Labels) > 0
+	hasRemovedLabels := len(t.RemovedLabels) > 0
 	c.flags(&t.Overrun, &t.SpendGrants, &t.InParts, &t.IgnoreHolds, &t.Free, &t.HasDebtLimit, &hasGrant, &hasAllowance, &hasParent, &hasCaps,
 		&t.Resume, &t.NoGrants, &t.HasPrice, &hasCurrency, &hasPayment, &t.HasOnly, &hasStart, &hasWarning, &hasAlerts, &hasPeriod,
 		&t.HasRefund, &t.OpeningBalance, &hasKeep, &t.KeepOff, &hasLabels, &hasRemovedLabels)
@@ -214,7 +216,9 @@ func DecodeTerms(b []byte, op *Operation) (rest []byte, ok bool) {
 }
 
 func (op *Operation) codeTerms(c *coder) {
-	hasTerms, hasFacts, hasIfLabels := op.Terms != nil, op.Facts != nil, len(op.IfLabels) > 0
+	hasTerms := op.Terms != nil
+	hasFacts := op.Facts != nil
+	hasIfLabels := len(op.IfLabels) > 0
 	c.flags(&hasTerms, &hasFacts, &hasIfLabels)
 	c.require(hasTerms || hasFacts || hasIfLabels)
 	op.IfLabels.code(c, hasIfLabels)

@@ -313,8 +313,8 @@ func (g *generator) allowance(a *action) bool {
 	return true
 }
 
-// mergeAllowance makes an operation keep some terms. It puts the present ones in their places, where
-// the judge reads them.
+// mergeAllowance makes an operation keep some terms. It puts the present ones in their places,
+// where the judge reads them.
 func (g *generator) mergeAllowance(a *action, was *ledger.Allowance) {
 	t := a.Terms.Allowance
 	a.Terms.KeepOff = g.oneIn(3)

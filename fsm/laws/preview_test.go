@@ -12,7 +12,9 @@ import (
 // Two ledgers get the calls of a history, each call twice, as after a retry. The first previews
 // every call before it applies it. The previews must equal the answers, and the ledgers each other.
 func TestPreviewsEqualTheAnswersInBulk(t *testing.T) {
-	applied, codes, topUps := map[format.Kind]bool{}, map[format.Code]bool{}, 0
+	applied := map[format.Kind]bool{}
+	codes := map[format.Code]bool{}
+	topUps := 0
 	for n := range 40 * *times {
 		for _, law := range []int{1, 2, 6, 8, 9} {
 			_, played := generate(history{law: law, version: newest}, *seed, n)
@@ -35,7 +37,8 @@ func TestPreviewsEqualTheAnswersInBulk(t *testing.T) {
 			t.Errorf("no operation of kind %q was previewed and then took effect", choiceOf(kind).name)
 		}
 	}
-	if t.Logf("%d kinds, %d result codes, %d top-ups", len(applied), len(codes), topUps); len(codes) < 20 || topUps < 20 {
+	t.Logf("%d kinds, %d result codes, %d top-ups", len(applied), len(codes), topUps)
+	if len(codes) < 20 || topUps < 20 {
 		t.Error("the histories have too few refusals or top-ups")
 	}
 }

@@ -56,7 +56,8 @@ func TestLabelsAreMerged(t *testing.T) {
 		!slices.Equal(e.Terms.RemovedLabels.KeyList(), []string{"trial", "unknown"}) || e.Effect != nil {
 		t.Errorf("the entry has %+v and %+v", e.Terms, e.Effect)
 	}
-	if c.want(format.CodeApplied, relabel("", "a", "plan=pro", "trial")); !c.history[len(c.history)-1].More().Effect.Unchanged {
+	c.want(format.CodeApplied, relabel("", "a", "plan=pro", "trial"))
+	if !c.history[len(c.history)-1].More().Effect.Unchanged {
 		t.Error("the same labels count as a change")
 	}
 
@@ -166,7 +167,9 @@ func TestLabelsAgainstAModel(t *testing.T) {
 		reloaded.open(fmt.Sprint("c", i), 0)
 	}
 	for i := range 1500 {
-		account, key, other := fmt.Sprint("c", random.IntN(150)), fmt.Sprint("k", random.IntN(3)), fmt.Sprint("k", random.IntN(3))
+		account := fmt.Sprint("c", random.IntN(150))
+		key := fmt.Sprint("k", random.IntN(3))
+		other := fmt.Sprint("k", random.IntN(3))
 		op := relabel(fmt.Sprint(i), account, "", key, other)
 		delete(model[account], key)
 		delete(model[account], other)
@@ -175,7 +178,8 @@ func TestLabelsAgainstAModel(t *testing.T) {
 			op = relabel(fmt.Sprint(i), account, key+"="+model[account][key], other)
 		}
 		c.want(format.CodeApplied, op)
-		if reloaded.want(format.CodeApplied, op); i%100 == 0 {
+		reloaded.want(format.CodeApplied, op)
+		if i%100 == 0 {
 			reloaded.s = reload(t, reloaded.s)
 		}
 	}
@@ -228,14 +232,18 @@ func BenchmarkLabelMemory(b *testing.B) {
 		s.RaiseVersion(1, storyStart, format.Version7)
 		ops := []format.Operation{{Kind: format.KindCreateLedger, Ledger: []byte("usd"), Asset: []byte("USD")}}
 		for i := range accounts + 1 {
-			ops[0].ID, ops[0].Attempt, ops[0].IssuedAt, ops[0].Searched = fmt.Append(nil, i), 1, storyStart, storyStart
+			ops[0].ID = fmt.Append(nil, i)
+			ops[0].Attempt = 1
+			ops[0].IssuedAt = storyStart
+			ops[0].Searched = storyStart
 			s.Apply(uint64(i+2), storyStart, ops, &out)
 			ops[0] = format.Operation{Kind: format.KindCreateAccount, Ledger: []byte("usd"), Credit: fmt.Append(nil, "cus_", i)}
 			ops[0].Terms = &format.Terms{Labels: labels(i)}
 		}
 		var memory runtime.MemStats
 		runtime.GC()
-		if runtime.ReadMemStats(&memory); s.AccountCount() != accounts+2 {
+		runtime.ReadMemStats(&memory)
+		if s.AccountCount() != accounts+2 {
 			b.Fatalf("there are %d accounts", s.AccountCount())
 		}
 		return float64(memory.HeapAlloc)

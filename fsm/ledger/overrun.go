@@ -22,7 +22,8 @@ func (u *unit) setDebtLimit(r *request, t *accountDraft) bool {
 	return true
 }
 
-// describeLimits records an account's limits in an entry, and a new one's parent and keys of labels.
+// describeLimits records an account's limits in an entry, and a new one's parent and the keys of
+// its labels.
 func (u *unit) describeLimits(e *entryDraft, t *accountDraft) {
 	e.describeAccount(t)
 	after := Terms{Parent: e.Op.GetTerms().Parent, HasDebtLimit: e.Op.GetTerms().HasDebtLimit, Labels: e.Op.GetTerms().Labels.Keys()}

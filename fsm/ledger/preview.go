@@ -56,7 +56,8 @@ func (s *State) Preview(ops []format.Operation) (*Preview, bool) {
 		p.first, p.end = first, first+len(group)
 		private.unit = unit{} // the entries of earlier units stay in use
 		states, named := private.lookAhead(p.first, p.end)
-		if private.applyUnit(group, states, named, p.Results[p.first:p.end], nil); p.due {
+		private.applyUnit(group, states, named, p.Results[p.first:p.end], nil)
+		if p.due {
 			return nil, false
 		}
 	}

@@ -129,7 +129,8 @@ func (s *State) passes(c *Search, slot uint32) bool {
 		if chain, ok := s.labels.chainOf(slot); !ok || chain.signature&c.signature != c.signature {
 			return false
 		}
-		if c.labels = s.labels.appendOf(c.labels[:0], slot); !f.selectsLabels(c.labels) {
+		c.labels = s.labels.appendOf(c.labels[:0], slot)
+		if !f.selectsLabels(c.labels) {
 			return false
 		}
 	}

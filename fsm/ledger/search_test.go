@@ -17,7 +17,10 @@ func customers(t *testing.T) *cluster {
 	c.want(format.CodeApplied, format.Operation{Kind: format.KindCreateLedger, Ledger: []byte("eur"), Asset: []byte("EUR")})
 	var ops []format.Operation
 	add := func(op format.Operation) {
-		op.ID, op.Attempt, op.IssuedAt, op.Searched = fmt.Append(nil, "op", len(ops)), 1, c.now, c.now
+		op.ID = fmt.Append(nil, "op", len(ops))
+		op.Attempt = 1
+		op.IssuedAt = c.now
+		op.Searched = c.now
 		ops = append(ops, op)
 	}
 	for i := range 2*runMax + 500 {
@@ -99,7 +102,8 @@ func TestSelections(t *testing.T) {
 		}
 		return nil
 	})
-	if pinned.Close(); err != nil {
+	pinned.Close()
+	if err != nil {
 		t.Error(err)
 	}
 
@@ -137,7 +141,8 @@ func listAll(t *testing.T, s *State, q AccountQuery, total int) (ids []string) {
 		if q.Count && search.Total != uint64(total) || next != "" && len(accounts) != q.Limit {
 			t.Errorf("%+v: a page of %d accounts has the total %d, want %d", q, len(accounts), search.Total, total)
 		}
-		if q.After = next; next == "" {
+		q.After = next
+		if next == "" {
 			return ids
 		}
 	}

@@ -16,8 +16,8 @@ const erasureVersion = 1
 type Erasure struct {
 	// Done is the log index of the newest erasure whose values are gone.
 	Done uint64 `json:"done"`
-	// Next is that of the erasure to handle next, which was noticed at the time Since. If Next is not
-	// above Done, there is none.
+	// Next is that of the erasure to handle next, which was noticed at the time Since. If Next is
+	// not above Done, there is none.
 	Next  uint64    `json:"next"`
 	Since time.Time `json:"since"`
 }

@@ -24,8 +24,8 @@ type Eraser struct {
 	Newest func() (erasure, applied uint64)
 	// Retention returns the setting log_retention_time.
 	Retention func() time.Duration
-	// TakeSnapshot takes a snapshot that reuses no older file. PurgeLog removes the entries up to an
-	// index from the log's files.
+	// TakeSnapshot takes a snapshot that reuses no older file. PurgeLog removes the entries up to
+	// an index from the log's files.
 	TakeSnapshot func(context.Context) error
 	PurgeLog     func(ctx context.Context, through uint64) error
 	// Notes keeps the progress over restarts.

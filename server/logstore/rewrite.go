@@ -74,7 +74,8 @@ func (s *Store) rewrite(ctx context.Context, firstKept func() uint64) (err error
 		return storeEntries(target, func(yield func(*raft.Log, error) bool) {
 			for log, err := range s.entries(next, s.last.Load()) {
 				next++
-				if rest(); !yield(log, errors.Join(err, ctx.Err())) {
+				rest()
+				if !yield(log, errors.Join(err, ctx.Err())) {
 					return
 				}
 			}

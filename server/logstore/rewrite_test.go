@@ -43,7 +43,8 @@ func TestPurgeLeavesNoByteOfAnEntry(t *testing.T) {
 			t.Error("entries were purged that a pin keeps")
 		}
 		pin.Release()
-		if must(t, s.Purge(t.Context(), 15)); hasSecret() {
+		must(t, s.Purge(t.Context(), 15))
+		if hasSecret() {
 			t.Error("the files still have the entry")
 		}
 		must(t, s.StoreLogs(entries(31, 32)))

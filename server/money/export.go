@@ -128,7 +128,8 @@ func (b *Books) ExportAccounts(
 		if a.System && !r.GetIncludeSystem() || r.GetLedger() != "" && a.Ledger != r.GetLedger() || !filter.Selects(a) {
 			return nil
 		}
-		if piece = append(piece, shownAccounts(ctx, *a)...); len(piece) < pieceRows {
+		piece = append(piece, shownAccounts(ctx, *a)...)
+		if len(piece) < pieceRows {
 			return nil
 		}
 		return flush()

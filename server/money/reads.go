@@ -118,7 +118,8 @@ func accountQuery(ctx context.Context, r *ballastv1.ListAccountsRequest) (ledger
 	}
 	proto.Merge(filter, r.GetFilter())
 	var failure *outcome.Failure
-	if query.Filter, failure = readFilter(ctx, filter, query.Ledger); failure != nil {
+	query.Filter, failure = readFilter(ctx, filter, query.Ledger)
+	if failure != nil {
 		return query, failure
 	}
 	if query.Limit, failure = pageSize(r.GetPageSize()); failure != nil {

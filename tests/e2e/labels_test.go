@@ -42,7 +42,13 @@ func TestErasedValuesLeaveAllFiles(t *testing.T) {
 }
 
 func erasedValuesLeaveAllFiles(t *testing.T, store string) {
-	const removed, replaced, refused, tested, kept = "ann@example.com", "Old Street 1", "bob@example.com", "eve@example.com", "Kept Ltd"
+	const (
+		removed  = "ann@example.com"
+		replaced = "Old Street 1"
+		refused  = "bob@example.com"
+		tested   = "eve@example.com"
+		kept     = "Kept Ltd"
+	)
 	b := openBank(t, testcluster.Options{Config: map[string]string{"log_level": "debug", "log_store": store}})
 	b.label("account-0", map[string]string{"email": removed})
 	b.label("account-1", map[string]string{"street": replaced})
@@ -121,9 +127,11 @@ func filesWith(t *testing.T, dir string, values ...string) (files string) {
 // docs/internals/snapshots.md, and finds the end of each block by its checksum.
 func unpacked(pack []byte) (pages []byte) {
 	table := crc32.MakeTable(crc32.Castagnoli)
-	for start, end, sum := 24, 28, uint32(0); end < len(pack); {
+	var sum uint32
+	for start, end := 24, 28; end < len(pack); {
 		sum = crc32.Update(sum, table, pack[end:end+1])
-		if end++; end < start+7 || sum != binary.LittleEndian.Uint32(pack[start:]) {
+		end++
+		if end < start+7 || sum != binary.LittleEndian.Uint32(pack[start:]) {
 			continue
 		}
 		page, err := s2.Decode(nil, pack[start+6:end])
@@ -134,7 +142,9 @@ func unpacked(pack []byte) (pages []byte) {
 		for rows, i := len(page)/width, 0; i < rows*width; i++ {
 			pages = append(pages, page[i%width*rows+i/width])
 		}
-		start, end, sum = end, end+4, 0
+		start = end
+		end = end + 4
+		sum = 0
 	}
 	return pages
 }
@@ -185,7 +195,9 @@ func onPlan(plan string) *ballastv1.AccountFilter {
 func TestAChargerKnowsNoLabels(t *testing.T) {
 	t.Parallel()
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, TLS: true})
-	writer, charger, ctx := dial(t, cluster, tlsauth.Writer), dial(t, cluster, tlsauth.Charger), t.Context()
+	writer := dial(t, cluster, tlsauth.Writer)
+	charger := dial(t, cluster, tlsauth.Charger)
+	ctx := t.Context()
 	labels := client.WithLabels(map[string]string{"plan": "pro"})
 	_, err := writer.Atomic(ctx, client.NewCreateLedger("usd", "USD", 2), client.NewCreateAccount("ann", "usd", client.Limits{}, labels),
 		client.NewCreateChildAccount("key", "ann", labels), client.NewCredit("ann", 500))
@@ -250,12 +262,14 @@ func TestReportsSelectByTodaysLabels(t *testing.T) {
 			must(t, err)
 			got += row.GetAccount() + " "
 		}
-		if got += fmt.Sprint(report.Totals.GetSums().GetUsed()); got != want {
+		got += fmt.Sprint(report.Totals.GetSums().GetUsed())
+		if got != want {
 			t.Errorf("%v: %s, want %s", request, got, want)
 		}
 	}
 	revenue, err := b.client.ExportRevenue(b.ctx(), "", &ballastv1.ExportRevenueRequest{Ledger: "usd", Filter: onPlan("free")})
-	if must(t, err); revenue.Currencies[0].GetEarned() != 50 {
+	must(t, err)
+	if revenue.Currencies[0].GetEarned() != 50 {
 		t.Errorf("the free plan has earned %v", revenue.Currencies)
 	}
 }

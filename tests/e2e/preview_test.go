@@ -47,7 +47,8 @@ func TestAPreviewEqualsItsAnswerOnTheWire(t *testing.T) {
 			preview, err := b.client.Preview(b.ctx(), unit...)
 			must(t, err)
 			after, err := b.client.Operator().LeaderStatus(b.ctx())
-			if must(t, err); after.GetJournalLength() != before.GetJournalLength() {
+			must(t, err)
+			if after.GetJournalLength() != before.GetJournalLength() {
 				t.Errorf("the preview of %v has written an entry", unit)
 			}
 			results, err := b.client.Submit(b.ctx(), unit...)

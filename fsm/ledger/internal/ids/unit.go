@@ -67,7 +67,8 @@ func (u *Unit) Content(i int) uint64 { return u.states[i].payload }
 
 // Accept records that all operations took effect.
 func (u *Unit) Accept() {
-	if u.end(); u.readOnly {
+	u.end()
+	if u.readOnly {
 		return
 	}
 	keep, tail := u.keep(), u.done.Tail()
