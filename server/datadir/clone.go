@@ -31,7 +31,7 @@ func (d *Dir) CloneWithoutLog(to string, o CloneOptions) (Layout, error) {
 			return clone, err
 		}
 	}
-	omitted := []string{raftName, identityName}
+	omitted := []string{raftName, identityName, erasureName} // the new log may have erased values
 	if o.Epoch != d.identity.RecoveryEpoch {
 		omitted = append(omitted, heardName, findingsName)
 	}
