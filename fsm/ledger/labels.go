@@ -80,10 +80,13 @@ func (s *State) commitLabels(u *unit) {
 	}
 }
 
-// noteStrayValues notes an erasure if a unit carried values and has not taken effect now.
+// noteStrayValues notes an erasure if a unit carried values and has not taken effect now. So does
+// every request for a removal, because a former leader's files may have a value that was never
+// committed.
 func (s *State) noteStrayValues(ops []format.Operation, results []format.Result) {
 	for i := range ops {
-		if ops[i].HasLabelValues() && (results[i].Code != format.CodeApplied || results[i].Replayed) {
+		stray := ops[i].HasLabelValues() && (results[i].Code != format.CodeApplied || results[i].Replayed)
+		if stray || len(ops[i].GetTerms().RemovedLabels) > 0 {
 			s.noteErasure()
 			return
 		}

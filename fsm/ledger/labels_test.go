@@ -139,11 +139,13 @@ func TestErasuresAreNoted(t *testing.T) {
 		unit   []format.Operation
 	}{
 		{"new labels", false, []format.Operation{relabel("first", "a", "plan=pro name=Ann")}},
-		{"the same and one more", false, []format.Operation{relabel("", "a", "plan=pro x=1", "unknown")}},
+		{"the same and one more", false, []format.Operation{relabel("", "a", "plan=pro x=1")}},
 		{"a condition that holds", false, []format.Operation{ifLabels(debit("", "a", 1), "name=Ann")}},
 		{"a refusal without values", false, []format.Operation{debit("", "a", 5000)}},
 		{"a replaced value", true, []format.Operation{relabel("", "a", "plan=team")}},
 		{"a removal", true, []format.Operation{relabel("", "a", "", "name")}},
+		{"a removal of what was never committed", true, []format.Operation{relabel("", "a", "", "email")}},
+		{"the same for an account", true, []format.Operation{relabel("", "nobody", "", "email")}},
 		{"a retry", true, []format.Operation{relabel("first", "a", "plan=pro name=Ann")}},
 		{"a condition that fails", true, []format.Operation{ifLabels(debit("", "a", 1), "name=Ann")}},
 		{"a refused group", true, []format.Operation{relabel("", "b", "name=Bob"), debit("", "a", 5000)}},
