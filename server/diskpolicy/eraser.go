@@ -95,7 +95,11 @@ func (e *Eraser) step(ctx context.Context) error {
 	if err := e.PurgeLog(ctx, p.Next); err != nil {
 		return fmt.Errorf("rewrite the raft log: %w", err)
 	}
-	e.Logger.Info("erased values of labels are gone from this member's files", "up_to_index", p.Next)
+	done := "erased values of labels are gone from this member's files"
+	if newest, _ = e.Newest(); newest > p.Next {
+		done = "some erased values of labels have been removed from this member's files: the later ones follow in the next round"
+	}
+	e.Logger.Info(done, "erased_before", p.Since.UTC().Format(time.RFC3339), "up_to_index", p.Next)
 	e.since.Store(0)
 	return e.note(datadir.Erasure{Done: p.Next})
 }

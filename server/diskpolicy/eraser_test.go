@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -31,6 +32,7 @@ func TestEraserKeepsItsTimeOverRestartsAndFailures(t *testing.T) {
 		notes.Store(&datadir.Erasure{})
 		var newest, snapshots atomic.Uint64
 		var pinned atomic.Bool
+		var log strings.Builder
 		purged := make(chan uint64, 10)
 		// run starts a member, and stops it after a time.
 		run := func(d time.Duration) *Eraser {
@@ -48,7 +50,7 @@ func TestEraserKeepsItsTimeOverRestartsAndFailures(t *testing.T) {
 					purged <- through
 					return nil
 				},
-				Notes: &notes, Logger: hclog.NewNullLogger(),
+				Notes: &notes, Logger: hclog.New(&hclog.LoggerOptions{Output: &log}),
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), d)
 			defer cancel()
@@ -65,6 +67,7 @@ func TestEraserKeepsItsTimeOverRestartsAndFailures(t *testing.T) {
 				t.Errorf("%s: %d snapshots, and the log was purged through %v, want %d and %v", when, snapshots.Load(), got, taken, through)
 			}
 		}
+		saysAllGone := func() bool { return strings.Contains(log.String(), "erased values of labels are gone") }
 		run(2 * time.Hour)
 		want("without an erasure", 0)
 		newest.Store(10)
@@ -73,8 +76,12 @@ func TestEraserKeepsItsTimeOverRestartsAndFailures(t *testing.T) {
 		newest.Store(20)
 		run(21 * time.Minute)
 		want("an hour after the first erasure", 1, 10)
+		early := saysAllGone()
 		run(3 * time.Hour)
 		want("after the second round", 2, 20)
+		if early || !saysAllGone() {
+			t.Errorf("only the second round may say that the values are gone:\n%s", &log)
+		}
 
 		newest.Store(30)
 		pinned.Store(true)
