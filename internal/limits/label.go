@@ -78,10 +78,10 @@ func CheckLabelChange(set map[string]string, remove []string) error {
 
 // ParseLabels reads labels as a person writes them: KEY=VALUE. It returns nil if there are none.
 func ParseLabels(pairs []string) (labels map[string]string, err error) {
-	for _, pair := range pairs {
+	for i, pair := range pairs {
 		key, value, ok := strings.Cut(pair, "=")
-		if !ok {
-			return nil, fmt.Errorf("write a label as KEY=VALUE, such as plan=pro, found %.40q", pair)
+		if !ok { // the text is probably a value, so the error does not repeat it
+			return nil, fmt.Errorf(`write a label as KEY=VALUE, such as plan=pro: label number %d has no "="`, i+1)
 		}
 		if earlier, twice := labels[key]; twice && earlier != value {
 			return nil, fmt.Errorf("the label %.40s is given twice, but an account has only one value for each key", key)
