@@ -96,7 +96,8 @@ func (e *Eraser) step(ctx context.Context) error {
 		return fmt.Errorf("rewrite the raft log: %w", err)
 	}
 	done := "erased values of labels are gone from this member's files"
-	if newest, _ = e.Newest(); newest > p.Next {
+	newest, _ = e.Newest()
+	if newest > p.Next {
 		done = "some erased values of labels have been removed from this member's files: the later ones follow in the next round"
 	}
 	e.Logger.Info(done, "erased_before", p.Since.UTC().Format(time.RFC3339), "up_to_index", p.Next)
