@@ -87,7 +87,8 @@ func (row *eachRow) judgePreview(result *ballastv1.Result) {
 	case applied && result.GetReplayed() && !hasLabels(row.account, row.op.GetSetLabels().GetLabels()):
 		row.end(eachSkipped, otherValues) // values are no content, so the cluster cannot call this a conflict
 	case applied && result.GetReplayed():
-		row.end(eachSkipped, doneBefore)
+		row.Outcome = eachSkipped // the amounts stay, because the earlier call may have left no report
+		row.Reason = doneBefore
 	case applied && hasSettings(row.account, row.op):
 		row.end(eachSkipped, unchanged)
 	}

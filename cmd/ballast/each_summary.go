@@ -86,6 +86,7 @@ func (s *eachSummary) add(row *eachRow) {
 			i, s.Reasons = len(s.Reasons), append(s.Reasons, &eachReason{Outcome: row.Outcome, Reason: row.Reason, Example: row.Detail})
 		}
 		s.Reasons[i].Accounts++
+		return
 	}
 	for _, one := range row.Amounts {
 		i := slices.IndexFunc(s.Sums, func(sum *eachSum) bool { return sum.eachSumKey == one.Sum })
