@@ -154,6 +154,12 @@ func (r *eachRun) preview(ctx context.Context, batch []*eachRow) error {
 		}
 	}
 	answer, err := r.c.Preview(ctx, operationsOf(rows)...)
+	if r.undone != "" && cli.RoleRefused(err) { // a limited token may not name an unknown grant
+		rows, err = r.keepKnownGrants(ctx, rows)
+		if err == nil && len(rows) > 0 {
+			answer, err = r.c.Preview(ctx, operationsOf(rows)...)
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -170,6 +176,19 @@ func (r *eachRun) preview(ctx context.Context, batch []*eachRow) error {
 		row.judgePreview(result)
 	}
 	return nil
+}
+
+// keepKnownGrants returns the rows whose grant to revoke is known, and skips the others.
+func (r *eachRun) keepKnownGrants(ctx context.Context, rows []*eachRow) ([]*eachRow, error) {
+	for _, row := range rows {
+		_, err := r.c.GetGrant(ctx, idInRun(r.undone, row.Account))
+		if errors.Is(err, client.ErrUnknownGrant) {
+			row.end(eachSkipped, withoutGrant)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return rowsWith(rows, ""), nil
 }
 
 // previewAsRetry answers a conflict. Some operations have terms that were read from the account,
