@@ -167,7 +167,11 @@ func hasSettings(a *ballastv1.Account, op *ballastv1.Operation) bool {
 		return keeps(set.Floor, &a.Floor) && keeps(set.DebtLimit, &a.DebtLimit) && keeps(set.Ceiling, a.Ceiling) &&
 			!(set.GetNoCeiling() && a.Ceiling != nil)
 	case *ballastv1.Operation_SetVelocity:
-		return slices.ContainsFunc(activity.CapLists(a), func(list *ballastv1.CodeCaps) bool { return hasCaps(list, kind.SetVelocity) })
+		set := kind.SetVelocity
+		if len(set.GetOnly()) > 0 && len(a.GetCodeCaps()) == 0 {
+			return len(set.GetCaps())+len(set.GetCalendarCaps()) == 0
+		}
+		return slices.ContainsFunc(activity.CapLists(a), func(list *ballastv1.CodeCaps) bool { return hasCaps(list, set) })
 	}
 	return false
 }

@@ -117,6 +117,7 @@ func TestEachChangesSettings(t *testing.T) {
 	e := startEditor(t)
 	e.customers("plan=pro", "bob", "cat")
 	e.commands("account cap bob 9.00/1h 50.00/month --timezone Asia/Tokyo --alert 80%", "account low bob 1.00 --ignore-holds")
+	e.exits(0, "each --dry-run --label plan=pro -- account cap --off --only 7", "nothing to change 2")
 	for _, command := range []string{
 		"account cap 60.00/month 5.00/2h", "account cap 3.00/day --only 7 --alert 50%", "account set --floor -5.00 --ceiling 90.00",
 		"account low 2.00", "account freeze", "account unfreeze", "account label tier=1",
@@ -128,6 +129,7 @@ func TestEachChangesSettings(t *testing.T) {
 	}
 	e.has(e.json("account get bob"), "calendar_caps.0.limit", "60.00", "calendar_caps.0.timezone", "Asia/Tokyo",
 		"calendar_caps.0.alert_percent", "80", "caps.0.limit", "9.00", "low_ignores_holds", "true")
+	e.exits(0, "each --dry-run --label plan=pro -- account cap --off --only 7", "would change 2")
 
 	// These commands read the account, which changes before they are repeated.
 	e.commands("account low bob 3.00 --ignore-holds=false", "debit bob 1.00")
