@@ -22,6 +22,8 @@ import (
 type Eraser struct {
 	// Newest returns the log index of the state's newest erasure, and the newest applied index.
 	Newest func() (erasure, applied uint64)
+	// SnapshotIndex returns the index of the member's newest snapshot.
+	SnapshotIndex func() uint64
 	// Retention returns the setting log_retention_time.
 	Retention func() time.Duration
 	// TakeSnapshot takes a snapshot that reuses no older file. PurgeLog removes the entries up to
@@ -77,6 +79,8 @@ func (e *Eraser) step(ctx context.Context) error {
 	newest, applied := e.Newest()
 	p := e.progress
 	switch {
+	case p.Done > 0 && e.SnapshotIndex() < p.Done: // a repair has brought an older snapshot and log
+		return e.note(datadir.Erasure{})
 	case p.Next <= p.Done && newest <= p.Done:
 		return nil
 	case p.Next <= p.Done, p.Since.After(time.Now()): // the clock may have been set back

@@ -30,7 +30,7 @@ func TestEraserKeepsItsTimeOverRestartsAndFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes erasureNotes
 		notes.Store(&datadir.Erasure{})
-		var newest, snapshots atomic.Uint64
+		var newest, snapshots, snapshotIndex atomic.Uint64
 		var pinned atomic.Bool
 		var log strings.Builder
 		purged := make(chan uint64, 10)
@@ -41,6 +41,7 @@ func TestEraserKeepsItsTimeOverRestartsAndFailures(t *testing.T) {
 				Retention: func() time.Duration { return time.Hour },
 				TakeSnapshot: func(context.Context) error {
 					snapshots.Add(1)
+					snapshotIndex.Store(newest.Load() + 1)
 					return nil
 				},
 				PurgeLog: func(_ context.Context, through uint64) error {
@@ -50,7 +51,7 @@ func TestEraserKeepsItsTimeOverRestartsAndFailures(t *testing.T) {
 					purged <- through
 					return nil
 				},
-				Notes: &notes, Logger: hclog.New(&hclog.LoggerOptions{Output: &log}),
+				SnapshotIndex: snapshotIndex.Load, Notes: &notes, Logger: hclog.New(&hclog.LoggerOptions{Output: &log}),
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), d)
 			defer cancel()
@@ -94,5 +95,8 @@ func TestEraserKeepsItsTimeOverRestartsAndFailures(t *testing.T) {
 			t.Errorf("a finished erasure is reported as %v", found)
 		}
 		want("after the pin", 4, 30)
+		snapshotIndex.Store(25)
+		run(61 * time.Minute)
+		want("after a repair from an older snapshot", 5, 30)
 	})
 }

@@ -102,6 +102,10 @@ func (sn *snapshotting) startErasing() error {
 			sn.machine.ReadIndexed(func(s *ledger.State, index uint64) { erasure, applied = s.NewestErasure(), index })
 			return erasure, applied
 		},
+		SnapshotIndex: func() uint64 {
+			newest, _ := sn.snapshots.Describe() // 0 if there is none
+			return newest.Index
+		},
 		Retention:    func() time.Duration { return sn.machine.Upkeep().LogRetentionTime },
 		TakeSnapshot: sn.snapshotter.TakeWhole,
 		PurgeLog: func(ctx context.Context, through uint64) error {
