@@ -243,7 +243,8 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 			Replayed: r.GetReplayed(), Sequence: r.GetSequence(), previewView: preview,
 		}
 		preview.TopUps = nil
-		if r.GetEffect() != nil && (a.Format == render.JSON || answer.preview || returnsCredit(ops[i])) {
+		isShown := a.Format == render.JSON || answer.preview || returnsCredit(ops[i]) || len(r.GetEffect().GetChanges()) > 0
+		if r.GetEffect() != nil && isShown {
 			views[i].readEffect(ctx, a, c, ops[:i+1], r)
 		}
 		if !opinfo.Applied(r) && !opinfo.RefusedWithGroup(r) {
@@ -293,7 +294,7 @@ func showAppliedGroup(a *cli.App, flags *applyFlags, views []appliedView) error 
 			a.Note("Line %d: %s %s", v.Line, v.lost, lostCredit)
 		}
 		for _, change := range v.Changes {
-			if v.Preview && a.Format != render.JSON && change.inWords() != "" {
+			if a.Format != render.JSON && change.inWords() != "" {
 				a.Note("Line %d: %s", v.Line, change.inSums())
 			}
 		}

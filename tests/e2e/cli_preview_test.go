@@ -60,4 +60,5 @@ func TestADryRunAnswersLikeTheRealCommand(t *testing.T) {
 	if after := history(); after != before {
 		t.Errorf("previews have written entries:\n%s", strings.TrimPrefix(after, before))
 	}
+	e.exits(0, "apply "+signUp, "Line 2: granted 20.00, charge 15.00")
 }
