@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"math"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/client"
@@ -36,12 +38,24 @@ func (f *selectionFlags) addFlags(cmd *cobra.Command) {
 	flags.StringArrayVar(&f.labels, "label", nil, "only accounts with this label, as `KEY=VALUE`; can be repeated")
 	flags.Var(cli.NotEmpty(&f.ledger), "ledger", "only accounts of this `ledger`")
 	flags.Var(cli.NotEmpty(&f.prefix), "prefix", "only accounts whose id begins with this `text`")
-	flags.Var(cli.NotEmpty(&f.search), "search", "only accounts with this `text` in a label's value")
-	flags.Var(cli.NotEmpty(&f.status), "status", "only accounts with this `status`: frozen, in-debt or closed")
-	flags.Var(cli.NotEmpty(&f.expiresBefore), "expires-before", "only accounts with credit that expires before this `time`, or within 7d")
+	flags.Var(once{cli.NotEmpty(&f.search)}, "search", "only accounts with this `text` in a label's value")
+	flags.Var(once{cli.NotEmpty(&f.status)}, "status", "only accounts with this `status`: frozen, in-debt or closed")
+	flags.Var(once{cli.NotEmpty(&f.expiresBefore)}, "expires-before",
+		"only accounts with credit that expires before this `time`, or within 7d")
 	flags.Var(cli.NotEmpty(&f.below), "below", "only customers with less than this `amount` available")
 	statuses := cobra.FixedCompletions(slices.Sorted(maps.Keys(accountStatuses)), cobra.ShellCompDirectiveNoFileComp)
 	_ = cmd.RegisterFlagCompletionFunc("status", statuses) // the flag exists, and has no completion yet
+}
+
+// once is a flag that refuses a second value. If the last value won, a selection would have
+// accounts that the first one excludes.
+type once struct{ pflag.Value }
+
+func (o once) Set(text string) error {
+	if given := o.String(); given != "" && given != text {
+		return errors.New("this flag takes only one value")
+	}
+	return o.Value.Set(text)
 }
 
 // markSelectionRare leaves only --label and --ledger in a command's help.

@@ -118,7 +118,10 @@ func TestOneSelectionServesListsExportsAndReports(t *testing.T) {
 	if bob := strings.Index(top, "c-bob,"); bob < 0 || bob > strings.Index(top, "ann,") || strings.Contains(top, "c-cat") {
 		t.Errorf("want c-bob and then ann:\n%s", top)
 	}
-	for _, wrong := range []string{"--top 0", "--top 2 --revenue", "--status idle", "--label plan=pro,name=Bobcat", "--search plan=pro"} {
+	for _, wrong := range []string{
+		"--top 0", "--top 2 --revenue", "--status idle", "--label plan=pro,name=Bobcat", "--search plan=pro",
+		"--status frozen --status in-debt",
+	} {
 		e.exits(2, "report --month 2027-01 "+wrong)
 	}
 }
