@@ -73,10 +73,15 @@ func hasLabels(account *ballastv1.Account, labels map[string]string) bool {
 	return true
 }
 
-// labelsInWords returns labels as the command line takes them, in the order of their keys.
+// labelsInWords returns labels as the command line takes them, in the order of their keys. The
+// name comes first, so that a shortened list still shows it.
 func labelsInWords(labels map[string]string) (pairs []string) {
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
-		pairs = append(pairs, key+"="+cli.ShellWord(labels[key]))
+		at := len(pairs)
+		if key == "name" {
+			at = 0
+		}
+		pairs = slices.Insert(pairs, at, key+"="+cli.ShellWord(labels[key]))
 	}
 	return pairs
 }
