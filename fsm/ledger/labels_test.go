@@ -103,7 +103,9 @@ func TestValuesAreNoPartOfHistory(t *testing.T) {
 		opening := format.Operation{ID: []byte("1"), Kind: format.KindCreateAccount, Credit: []byte("c"), Ledger: []byte("usd")}
 		opening.Terms = &format.Terms{Labels: labelsIn("email=" + value)}
 		units := [][]format.Operation{
-			{opening}, {relabel("2", "a", "email="+value)}, {ifLabels(debit("3", "a", 1), "email="+value)},
+			{opening},
+			{relabel("2", "a", "email="+value)},
+			{ifLabels(debit("3", "a", 1), "email="+value)},
 			{relabel("4", "b", "name="+value), ifLabels(credit("5", "b", 1), "name="+value)},
 		}
 		for _, unit := range units {

@@ -38,9 +38,16 @@ var (
 	badOnly     = []any{[]string{""}, []string{"0"}, []string{"7", "No Name"}, strings.Fields("1 2 3 4 5 6 7 8 9")}
 	badAlerts   = []any{[]uint32{101}, []uint32{256 + 50}, []uint32{0, 50}, []uint32{1, 2, 3, 4, 5}}
 	badLabels   = []any{
-		map[string]string{"": "x"}, map[string]string{"Plan": "x"}, map[string]string{"1st": "x"}, map[string]string{"a=b": "x"},
-		map[string]string{strings.Repeat("k", 33): "x"}, map[string]string{"k": ""}, map[string]string{"k": strings.Repeat("é", 101)},
-		map[string]string{"k": "a\nb"}, map[string]string{"k": "a\xffb"}, manyLabels(format.MaxLabels + 1),
+		map[string]string{"": "x"},
+		map[string]string{"Plan": "x"},
+		map[string]string{"1st": "x"},
+		map[string]string{"a=b": "x"},
+		map[string]string{strings.Repeat("k", 33): "x"},
+		map[string]string{"k": ""},
+		map[string]string{"k": strings.Repeat("é", 101)},
+		map[string]string{"k": "a\nb"},
+		map[string]string{"k": "a\xffb"},
+		manyLabels(format.MaxLabels + 1),
 	}
 	// Anything: every value of the field's type is valid.
 	Anything []any

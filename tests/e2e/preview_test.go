@@ -32,8 +32,13 @@ func TestAPreviewEqualsItsAnswerOnTheWire(t *testing.T) {
 	}}}
 	var got []string
 	for i, unit := range [][]*operation{
-		{plan(10e6, 10e6)}, {plan(30e6, 20e6)}, {client.NewDebit(ann, 1e6)}, {client.NewDebit(ann, 1e9)},
-		client.Group(newZone, client.NewDebit(ann, 2)), {client.NewRefundPart("2-0", 5)}, {policy},
+		{plan(10e6, 10e6)},
+		{plan(30e6, 20e6)},
+		{client.NewDebit(ann, 1e6)},
+		{client.NewDebit(ann, 1e9)},
+		client.Group(newZone, client.NewDebit(ann, 2)),
+		{client.NewRefundPart("2-0", 5)},
+		{policy},
 		{client.NewSetLabels(ann, nil, []string{"plan"})},
 	} {
 		_, err := b.client.AdvanceClock(b.ctx(), 10*24*time.Hour)
