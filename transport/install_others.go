@@ -34,6 +34,9 @@ func (s *sending) awaitOthers() error {
 // at a later mark that this member has not finished. ours is this member's last finished mark.
 // Followers that have not reported a mark do not count.
 func (f *followers) writing(to raft.ServerID, r *raft.InstallSnapshotRequest, ours uint64, now time.Time) (some bool) {
+	if ours < r.LastLogIndex { // this member took the snapshot without a mark, so nobody else writes it
+		return false
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for id, one := range f.all {

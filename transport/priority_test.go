@@ -292,6 +292,7 @@ func TestOfferWaitsForAnotherThatWritesIt(t *testing.T) {
 		limit  time.Duration
 		then   *Follower // the transfer continues once this is known; nil: it continues by itself
 		ours   uint64    // this member's finished mark at that time
+		noMark bool      // this member took the snapshot after its newest mark
 	}{
 		"nobody is there":        {},
 		"another has it":         {other: at(9, 9)},
@@ -300,10 +301,14 @@ func TestOfferWaitsForAnotherThatWritesIt(t *testing.T) {
 		"it has the next, as we": {other: at(12, 12), then: at(12, 12), ours: 12},
 		"it takes too long":      {other: at(9, 8), limit: time.Millisecond},
 		"the receiver is needed": {other: at(9, 8), needed: true},
+		"it is not at a mark":    {other: at(9, 5), noMark: true},
 	} {
 		t.Run(name, inOwnTime(func(t *testing.T, in *network) {
 			var ours atomic.Uint64
 			ours.Store(9)
+			if c.noMark {
+				ours.Store(5)
+			}
 			a := in.startMember(t, "a", func(config *Config) {
 				config.Timeouts.InstallOthers, config.Tell = max(c.limit, 0), func() FollowerStatus { return FollowerStatus{Settled: ours.Load()} }
 			})
