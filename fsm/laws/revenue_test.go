@@ -448,6 +448,8 @@ func (r *run) roundings() (n int64) {
 			if e.More().Grant.Price != 0 {
 				n++
 			}
+		case e.Kind == format.EntryDebit && e.More().OpeningBalance:
+			n += int64(len(e.More().Parts))
 		}
 	}
 	return n
