@@ -110,7 +110,7 @@ func checkDocumentedQueries(t *testing.T, connect string) {
 		got = append(got, strings.Join(credittest.Rows(t, connect, query), ", "))
 	}
 	credittest.Same(t, "the answers", got,
-		[]string{"alice 73.50, bob 0.00", "7.60", "0  13.00, 7  3.00, 8  0.30, 9  2.50", "key-1 8.50, key-2 2.00"})
+		[]string{"alice 73.50, bob 0.00", " 6 1079.00", "7.60", "0  13.00, 7  3.00, 8  0.30, 9  2.50", "key-1 8.50, key-2 2.00"})
 }
 
 // TestBooksOfGrantsAndBudgets reads the same history with each command.
