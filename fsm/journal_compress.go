@@ -14,7 +14,7 @@ func compressesJournal(version uint32) bool { return version >= format.Version5 
 // false if none is due. Segments after the newest snapshot wait, because a start writes them again.
 // Only one goroutine may call it.
 func (f *FSM) CompressJournal(ctx context.Context) (more bool, err error) {
-	var work pace.Slices
+	work := pace.Slices{Job: pace.Compression}
 	return f.journal.Compress(f.snapshotSequence.Load(), func() error {
 		work.Rest()
 		return ctx.Err()

@@ -103,7 +103,7 @@ func serve[A any](
 	done := make(chan error, 1)
 	t.running.Go(func() {
 		defer release()
-		var slices pace.Slices
+		slices := pace.Slices{Job: pace.Transfer}
 		done <- work(ctx, func(answer *A, bytes int) error {
 			if !urgent {
 				slices.Rest()

@@ -161,7 +161,7 @@ func (v *view) summarize(first, last uint64) ([]byte, error) {
 func (v *view) eachOfCustomers(first, last uint64, do func(e *format.Entry, slot uint32) error) (link uint64, err error) {
 	var e format.Entry
 	var slots []uint32
-	var work pace.Slices
+	work := pace.Slices{Job: pace.Summaries}
 	for sequence := first; sequence <= last; sequence++ {
 		if sequence%restEvery == 0 {
 			work.Rest()

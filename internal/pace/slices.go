@@ -35,8 +35,11 @@ func HasCallers() bool { return time.Since(time.Unix(0, lastCall.Load())).Abs() 
 // times would wait that long each time. runtime.Gosched does not help, because Go looks for
 // messages from the network only when no goroutine is ready to run.
 //
-// The zero value is ready, for one goroutine.
-type Slices struct{ ends time.Time }
+// One goroutine uses it at a time.
+type Slices struct {
+	Job  Job
+	ends time.Time
+}
 
 // Rest sleeps if the present slice is used up. Call it every tenth of a millisecond or so, without
 // a lock.
@@ -50,6 +53,7 @@ func (s *Slices) Rest() {
 		time.Sleep(sliceRest)
 		rested = time.Since(now)
 	}
+	jobs[s.Job].slices.Add(1)
 	s.ends = time.Now().Add(sliceAfter(rested, processors))
 }
 

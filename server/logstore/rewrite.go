@@ -81,7 +81,7 @@ func (s *Store) rewrite(ctx context.Context, firstKept func() uint64) (err error
 			}
 		}, s.logger)
 	}
-	var work pace.Slices
+	work := pace.Slices{Job: pace.LogRewrite}
 	for round := 0; round == 0 || round < copyRounds && s.last.Load() > next+fewEntries; round++ {
 		if err := errors.Join(copyRest(work.Rest), settle(s.path+tempSuffix)); err != nil {
 			return errors.Join(err, target.Close())

@@ -15,7 +15,7 @@ func table() []scrapedMetric {
 	for _, part := range [][]scrapedMetric{
 		raftTable(), queueTable(), certificateTable(), logTable(), snapshotTable(), catchUpTable(), integrityTable(), memoryTable(),
 		callerTable(),
-		formingTable(), outputTable(),
+		formingTable(), outputTable(), backgroundTable(),
 		copiesTable(),
 		disputeTable(), restoreTable(),
 		fitnessTable(), limitsTable(),

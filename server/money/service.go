@@ -151,7 +151,7 @@ func New(cfg Config) *Service {
 	cfg.Store = limitedStore{Store: cfg.Store, places: newReadPlaces()}
 	return &Service{
 		cfg: cfg, watches: newPlaces(cfg.Watches), watchReads: newTurns(), naming: newTurns(), pageReads: newReadPlaces(),
-		searches: newTurns(),
+		searches: newTurns(), searching: pace.Slices{Job: pace.Search},
 	}
 }
 

@@ -208,7 +208,7 @@ func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark, whole bool) (wri
 			return 0, err
 		}
 	}
-	var work pace.Slices
+	work := pace.Slices{Job: pace.Snapshot}
 	ended := func() error {
 		work.Rest()
 		return errors.Join(ctx.Err(), m.Err())

@@ -137,7 +137,7 @@ const readBytes = 64 << 10
 func (x *Index) read(ctx context.Context, gap Range) (err error) {
 	t, n, c := x.newTail(gap.After), 0, x.journal.Cursor()
 	defer func() { err = errors.Join(err, c.Close()) }()
-	var work pace.Slices
+	work := pace.Slices{Job: pace.Indexing}
 	for full := false; t.until < gap.Until && !full && ctx.Err() == nil; {
 		if !x.awaited() {
 			work.Rest()

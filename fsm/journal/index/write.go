@@ -94,7 +94,7 @@ func write(
 }
 
 func (w *writer) write(width uint, items source) (err error) {
-	var work pace.Slices
+	work := pace.Slices{Job: pace.Indexing}
 	for prefix := range uint64(1) << width {
 		work.Rest()
 		if w.items, err = items(prefix, width, w.items[:0]); err != nil {

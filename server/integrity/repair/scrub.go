@@ -104,7 +104,7 @@ func (s *Scrub) Status() []ScrubStatus {
 
 // Run scrubs until ctx ends. It takes one piece of each part in turn.
 func (s *Scrub) Run(ctx context.Context) {
-	var work pace.Slices
+	work := pace.Slices{Job: pace.Scrub}
 	for ctx.Err() == nil {
 		read := 0
 		for _, p := range s.parts {
