@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -53,19 +54,41 @@ func Fetched(since time.Time, members ...*Member) (fromLeader, fromOthers float6
 
 // SaveProfile saves a member's "profile" or "trace" of the next whole seconds as a file in Out.
 func (r *Run) SaveProfile(ctx context.Context, m *Member, kind string, length time.Duration, name string) error {
-	url := fmt.Sprintf("http://%s/debug/pprof/%s?seconds=%d", m.OperatorAddress, kind, max(1, length/time.Second))
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	data, err := page(ctx, m, fmt.Sprintf("/debug/pprof/%s?seconds=%d", kind, max(1, length/time.Second)))
 	if err != nil {
 		return err
 	}
-	answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	return r.Save(name, data)
+}
+
+// Metrics returns a member's metrics by their series, such as `ballast_raft_state{state="leader"}`.
+func Metrics(ctx context.Context, m *Member) (map[string]float64, error) {
+	text, err := page(ctx, m, "/metrics")
+	values := map[string]float64{}
+	for line := range strings.Lines(text) {
+		space := strings.LastIndexByte(line, ' ')
+		if value, err := strconv.ParseFloat(strings.TrimSpace(line[space+1:]), 64); err == nil && space > 0 {
+			values[line[:space]] = value
+		}
+	}
+	return values, err
+}
+
+// page reads a page at a member's operator address. Compression would cost the member more time.
+func page(ctx context.Context, m *Member, path string) (string, error) {
+	url := "http://" + m.OperatorAddress + path
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return err
+		return "", err
+	}
+	answer, err := (&http.Transport{DisableKeepAlives: true, DisableCompression: true}).RoundTrip(request)
+	if err != nil {
+		return "", err
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("GET %s: %s", url, answer.Status)
+		return "", fmt.Errorf("GET %s: %s", url, answer.Status)
 	}
 	data, err := io.ReadAll(answer.Body)
-	return errors.Join(err, r.Save(name, string(data)))
+	return string(data), err
 }

@@ -31,6 +31,7 @@ type stretch struct {
 	// snapshots has the seconds in which a member wrote one; nil if that is unknown.
 	snapshots        map[int]bool
 	servers, callers runQueues
+	timeline         timeline // of the steady phase only
 }
 
 func (s *stretch) seconds() int { return int(math.Ceil(s.length.Seconds())) }
@@ -55,11 +56,14 @@ func (s *stretch) measure(ctx context.Context, b *tails, of system) error {
 	config.Seed++ // other accounts than in the warmup
 	s.load = s.turn.StartLoad(ctx, config, target)
 	pids := of.PIDs()
-	end := driver.Repeat(ctx, 0, func(ctx context.Context) error {
+	end := driver.Repeat(ctx, 0, func(ctx context.Context) (err error) {
 		s.servers.lap(pids...)
 		s.callers.lap(os.Getpid())
+		if s.phase == steady && b.slow > 0 {
+			err = s.timeline.lap(ctx, of)
+		}
 		_ = wait.For(ctx, time.Second-time.Since(s.load.Began)%time.Second) // end interrupts it
-		return nil
+		return err
 	})
 	if err := s.disturb(ctx, of, b.trace); err != nil {
 		return errors.Join(err, end())
@@ -97,11 +101,13 @@ func (s *stretch) disturb(ctx context.Context, of system, trace time.Duration) e
 	return nil
 }
 
+func (s *stretch) add(figure string, value float64) {
+	s.turn.Add(fmt.Sprintf("%s a second, %s: %s", driver.Number(s.rate), s.phase, figure), value)
+}
+
 // addFigures takes and returns the p99 without snapshots and resyncs, which the steady phase finds.
 func (s *stretch) addFigures(calm float64) float64 {
-	add := func(figure string, value float64) {
-		s.turn.Add(fmt.Sprintf("%s a second, %s: %s", driver.Number(s.rate), s.phase, figure), value)
-	}
+	add := s.add
 	always := func(int) bool { return true }
 	all := s.load.During(always)
 	add("p99, ms", all.P99)
@@ -147,13 +153,14 @@ func (s *stretch) markSnapshot(ended time.Time, took time.Duration) {
 
 func bySecond(stretches []*stretch) string {
 	var text strings.Builder
-	text.WriteString("subject\tphase\tsecond\tmedian ms\tp99 ms\tlongest ms\tservers wait %\tcallers wait %\tsnapshot\n")
+	text.WriteString("subject\tphase\tsecond\tmedian ms\tp99 ms\tlongest ms\tservers wait %\tcallers wait %\tsnapshot\tcauses\n")
 	for _, s := range stretches {
 		for i := range s.seconds() {
 			this := func(second int) bool { return second == i }
 			calls := s.load.During(this)
-			fmt.Fprintf(&text, "%s\t%s\t%d\t%.1f\t%.1f\t%.1f\t%.0f\t%.0f\t%t\n", s.turn.Subject, s.phase, i,
-				calls.Median, calls.P99, calls.Longest, s.servers.waiting(this), s.callers.waiting(this), s.snapshots[i])
+			fmt.Fprintf(&text, "%s\t%s\t%d\t%.1f\t%.1f\t%.1f\t%.0f\t%.0f\t%t\t%s\n", s.turn.Subject, s.phase, i,
+				calls.Median, calls.P99, calls.Longest, s.servers.waiting(this), s.callers.waiting(this), s.snapshots[i],
+				strings.Join(s.timeline.causes(i), ", "))
 		}
 	}
 	return text.String()

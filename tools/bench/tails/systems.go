@@ -28,6 +28,8 @@ type system interface {
 	join(ctx context.Context, comer int) error
 	// caughtUp reports whether a comer has what the system had when it joined.
 	caughtUp(ctx context.Context, comer int) (bool, error)
+	// count adds what only the system knows of the causes of slow seconds.
+	count(ctx context.Context, t totals) error
 	// finish ends the comers after a stretch, checks the others and adds what only they know.
 	finish(ctx context.Context, s *stretch) error
 }
@@ -193,6 +195,8 @@ func (g redisGroup) Target() workload.Target { return g.Redis }
 func (g redisGroup) rest(ctx context.Context) error { return g.turn.Settle(ctx, g.PIDs()) }
 
 func (g redisGroup) snapshot(context.Context, time.Duration) error { return nil }
+
+func (g redisGroup) count(context.Context, totals) error { return nil }
 
 func (g redisGroup) shrink(ctx context.Context) error {
 	for comer := range comers {

@@ -36,6 +36,7 @@ type tails struct {
 	prepaid               bool
 	rates, beside         []string
 	steady, resync, trace time.Duration
+	slow                  time.Duration
 
 	perSecond map[string]float64    // by the names in rates
 	pictures  map[string][]*stretch // by the name of the file
@@ -59,6 +60,8 @@ func Command() *cobra.Command {
 	f.StringSliceVar(&b.beside, "beside", nil, "more `systems` to measure: redis")
 	f.DurationVar(&b.steady, "steady", 3*time.Minute, "length of that phase; 0 leaves it out")
 	f.DurationVar(&b.resync, "resync", 3*time.Minute, "length of that phase; 0 leaves it out")
+	f.DurationVar(&b.slow, "slow", 12*time.Millisecond,
+		"explain the steady phase's seconds whose p99 is above this; 0 spares the members a scrape in each second")
 	f.DurationVar(&b.trace, "trace", 0, "save an execution trace of the leader, of this length, from the middle of the steady phase")
 	return driver.Command(cmd, 1, b.run)
 }
@@ -111,6 +114,9 @@ func (b *tails) phases(ctx context.Context, t *driver.Turn, s system) error {
 				return fmt.Errorf("%s: %w", now.phase, err)
 			}
 			calm[rate] = now.addFigures(calm[rate])
+			if len(now.timeline) > 0 {
+				now.explain(b.slow)
+			}
 			if err := b.draw(&now, fmt.Sprintf("rate-%s-round-%d", rate, t.Round)); err != nil {
 				return err
 			}
