@@ -81,7 +81,7 @@ func (l *AsyncLogStore) early(logs []*raft.Log) bool {
 // StoreLog implements raft.LogStore.
 func (l *AsyncLogStore) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 
-// StoreLogs implements raft.LogStore. See Early for what is on disk when it returns.
+// StoreLogs implements raft.LogStore. See AsyncLogStore for what is on disk when it returns.
 func (l *AsyncLogStore) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return nil
