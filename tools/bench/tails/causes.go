@@ -21,7 +21,7 @@ const (
 	leaderCollects   = "a collection on the leader"
 	followerCollects = "a collection on a follower"
 	callersCollect   = "a collection in the callers"
-	slowSync         = "a write to the log of over 10 ms"
+	slowSync         = "a write to the log of over 16 ms"
 	pageFaults       = "page faults"
 	stolenTime       = "time that the host took"
 	busyDisk         = "waiting for the disk"
@@ -33,6 +33,9 @@ const (
 	leaderBytes   = "bytes that the leader allocates"
 	leaderSeconds = "processor seconds of the leader's collector"
 )
+
+// fastWrites is the series of the writes to the log that are not slow.
+const fastWrites = `ballast_log_write_seconds_bucket{le="0.016384"}`
 
 // totals has a count for each cause, which only grows.
 type totals map[string]float64
@@ -75,28 +78,32 @@ func (t *timeline) lap(ctx context.Context, of system) error {
 	return err
 }
 
-// explain names the causes of each slow second without a snapshot, and counts the seconds by cause.
+// explain names the causes of each slow second without a snapshot. It counts all seconds by cause
+// too, because a frequent job also falls into slow seconds by chance.
 func (s *stretch) explain(slow time.Duration) {
-	seconds := map[string]float64{}
-	count := 0.0
+	seconds, slowSeconds := totals{}, totals{}
 	for i := range s.seconds() {
-		p99 := s.load.Between(i, i).P99
-		if s.snapshots[i] || p99 <= driver.Milliseconds(slow) {
+		if s.snapshots[i] {
 			continue
 		}
-		causes := s.timeline.causes(i)
+		p99, causes := s.load.Between(i, i).P99, s.timeline.causes(i)
 		if len(causes) == 0 {
 			causes = []string{"no known cause"}
 		}
-		s.turn.Tell("  second %d has a p99 of %.0f ms: %s", i, p99, strings.Join(causes, ", "))
-		count++
-		for _, cause := range causes {
+		isSlow := p99 > driver.Milliseconds(slow)
+		if isSlow {
+			s.turn.Tell("  second %d has a p99 of %.0f ms: %s", i, p99, strings.Join(causes, ", "))
+		}
+		for _, cause := range append(causes, "any cause or none") {
 			seconds[cause]++
+			if isSlow {
+				slowSeconds[cause]++
+			}
 		}
 	}
-	s.add(fmt.Sprintf("seconds without a snapshot whose p99 is above %v", slow), count)
 	for _, cause := range slices.Sorted(maps.Keys(seconds)) {
-		s.add("of those, with "+cause, seconds[cause])
+		s.add("seconds without a snapshot, with "+cause, seconds[cause])
+		s.add(fmt.Sprintf("those above %v, with %s", slow, cause), slowSeconds[cause])
 	}
 	if len(s.timeline) > 1 && s.timeline.sum(leaderBytes) > 0 {
 		millions := s.rate * float64(len(s.timeline)-1) / 1e6
@@ -138,7 +145,7 @@ func (t totals) addMember(values map[string]float64) {
 		t[leaderBytes], t[leaderSeconds] = values["go_memstats_alloc_bytes_total"], values["go_cpu_classes_gc_total_cpu_seconds_total"]
 	}
 	t[collects] += values["go_gc_duration_seconds_count"]
-	t[slowSync] += values["ballast_log_write_seconds_count"] - values[`ballast_log_write_seconds_bucket{le="0.01"}`]
+	t[slowSync] += values["ballast_log_write_seconds_count"] - values[fastWrites]
 	for series, value := range values {
 		if job, found := strings.CutPrefix(series, `ballast_background_slices_total{work="`); found {
 			t[jobPrefix+strings.TrimSuffix(job, `"}`)] += value
@@ -149,6 +156,9 @@ func (t totals) addMember(values map[string]float64) {
 func (b *ballast) count(ctx context.Context, t totals) (err error) {
 	for _, m := range b.Running() {
 		values, unread := driver.Metrics(ctx, m)
+		if _, found := values[fastWrites]; unread == nil && !found {
+			unread = fmt.Errorf("%s has no metric %s", m.Name, fastWrites)
+		}
 		t.addMember(values)
 		err = errors.Join(err, unread)
 	}

@@ -61,7 +61,7 @@ func TestOnlyWhatIsUnusualExplainsASecond(t *testing.T) {
 		now := totals{pageFaults: c.faults, stolenTime: c.slow / 200}
 		now.addMember(map[string]float64{
 			`ballast_raft_state{state="leader"}`: 1, "go_gc_duration_seconds_count": c.collections, "go_memstats_alloc_bytes_total": c.collections,
-			"ballast_log_write_seconds_count": c.faults + c.slow, `ballast_log_write_seconds_bucket{le="0.01"}`: c.faults,
+			"ballast_log_write_seconds_count": c.faults + c.slow, fastWrites: c.faults,
 			`ballast_background_slices_total{work="scrub"}`: c.faults, `ballast_background_slices_total{work="indexing"}`: c.slow,
 		})
 		seconds = append(seconds, now)
