@@ -17,6 +17,9 @@
 // as it is open. It costs memory only for records that were changed before it read them. A queue's
 // page is kept whole when its first record is dropped.
 //
+// Pages lie in blocks of 16, and nothing that is kept for each page has a pointer. So the garbage
+// collector has little to visit.
+//
 // Nothing here is safe for concurrent use on its own: changes need exclusive access, and reads need
 // shared access. A View takes a shared lock for one page at a time, so a snapshot can be written
 // while the state changes.

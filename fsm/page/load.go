@@ -27,9 +27,8 @@ func (s *Space) Load(p Page) error {
 	case len(st.pages) == 0 || p.Number != next:
 		return fmt.Errorf("%w: page %d of table %d is out of order: expected page %d", ErrLoad, p.Number, p.Table, next)
 	}
-	data := newPage()
-	copy(data, p.Data)
-	st.pages = append(st.pages, slabOf(data, p.Index))
+	copy(st.addPage(), p.Data)
+	st.pages[p.Number-st.base].index = p.Index
 	s.newest = max(s.newest, p.Index)
 	return nil
 }
@@ -39,7 +38,7 @@ func (s *Space) Load(p Page) error {
 // see Queue.Reset.
 func (s *Space) Loaded(crew Crew) error {
 	s.mustBeWhole("Loaded")
-	s.digest = Digest{}
+	s.digest, s.ownBlocks = Digest{}, map[*block]bool{}
 	for _, st := range s.stores {
 		if len(st.pages) == 0 {
 			continue
@@ -61,7 +60,7 @@ func (s *Space) Loaded(crew Crew) error {
 // zero.
 func (st *store) bound() error {
 	for i := range st.pages {
-		if st.pages[i].start == nil {
+		if st.pages[i].index == 0 {
 			return fmt.Errorf("%w: page %d of table %d is missing", ErrLoad, st.base+uint64(i), st.id)
 		}
 	}

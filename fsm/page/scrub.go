@@ -69,7 +69,7 @@ func (st *store) recompute(number uint64) (d Digest) {
 
 // restIsZero reports whether a page is zero before and after its live records.
 func (st *store) restIsZero(number uint64) bool {
-	data, first := st.pages[number-st.base].data(), number*st.perPage
+	data, first := st.data(number), number*st.perPage
 	from := max(first, st.head) - first
 	until := max(min(first+st.perPage, st.tail), first+from) - first
 	return allZero(data[:from*st.size]) && allZero(data[until*st.size:])

@@ -34,8 +34,8 @@ func TestScrubSeesEverything(t *testing.T) {
 	}
 	r.queue.DropHead(2)
 	for _, st := range r.space.stores {
-		for i, p := range st.pages {
-			want, data := []ID{{Table: st.id, Number: st.base + uint64(i)}}, p.data()
+		for i := range st.pages {
+			want, data := []ID{{Table: st.id, Number: st.base + uint64(i)}}, st.data(st.base+uint64(i))
 			for at := range data {
 				data[at] ^= 1 << (at % 8)
 				if at%61 == 0 || at > Size-200 { // the whole walk is slow

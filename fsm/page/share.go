@@ -19,7 +19,9 @@ func (s *Space) Reserve(table uint8, recordSize int, first, count uint64) error 
 	case !st.queue && first != 0 || first+count < first || first+count > (1<<64-1)/st.perPage:
 		return fmt.Errorf("%w: table %d has an invalid page range (first page %d, %d pages)", ErrLoad, table, first, count)
 	}
-	st.base, st.pages = first, make([]slab, count)
+	if st.base = first; count > 0 {
+		st.extend(count)
+	}
 	return nil
 }
 
@@ -30,7 +32,7 @@ func (s *Space) reserved(id ID) (*slab, error) {
 		return nil, fmt.Errorf("%w: page %d is outside the reserved range of table %d", ErrLoad, id.Number, id.Table)
 	}
 	p := &st.pages[id.Number-st.base]
-	if p.start != nil {
+	if p.index != 0 {
 		return nil, fmt.Errorf("%w: page %d of table %d appears twice", ErrLoad, id.Number, id.Table)
 	}
 	return p, nil
@@ -46,12 +48,12 @@ func (s *Space) Put(p Page) error {
 	if len(p.Data) != Size {
 		return fmt.Errorf("%w: page %d of table %d has %d bytes, want %d", ErrLoad, p.Number, p.Table, len(p.Data), Size)
 	}
-	data := newPage()
-	copy(data, p.Data)
-	*to = slabOf(data, p.Index)
 	s.putting.Lock()
-	defer s.putting.Unlock()
+	data := s.byID[p.Table].ownData(p.Number)
 	s.newest = max(s.newest, p.Index)
+	s.putting.Unlock()
+	copy(data, p.Data)
+	to.index = p.Index
 	return nil
 }
 
@@ -63,15 +65,15 @@ func (s *Space) Peek(id ID) (Page, bool) {
 		return Page{}, false
 	}
 	p := st.pages[id.Number-st.base]
-	if p.start == nil {
+	if p.index == 0 {
 		return Page{}, false
 	}
-	return Page{ID: id, Index: p.index, RecordSize: int(st.size), Data: p.data()}, true
+	return Page{ID: id, Index: p.index, RecordSize: int(st.size), Data: st.data(id.Number)}, true
 }
 
 // Share fills a reserved page with from's page itself, so both spaces use the same memory. After
 // that, the page must not be changed in either space until one of them is given up. SharedWith
-// checks this.
+// checks this. If Put fills any page of the same block, this space gets a copy instead.
 func (s *Space) Share(from *Space, id ID) error {
 	to, err := s.reserved(id)
 	if err != nil {
@@ -81,6 +83,7 @@ func (s *Space) Share(from *Space, id ID) error {
 	if other == nil || other.size != s.byID[id.Table].size || id.Number < other.base || id.Number-other.base >= uint64(len(other.pages)) {
 		return fmt.Errorf("%w: there is no page %d of table %d to share", ErrLoad, id.Number, id.Table)
 	}
+	s.byID[id.Table].shareData(other, id.Number)
 	*to = other.pages[id.Number-other.base]
 	s.newest = max(s.newest, to.index)
 	s.shared = append(s.shared, id)
@@ -93,7 +96,7 @@ func (s *Space) SharedWith(from *Space) error {
 	for _, id := range s.shared {
 		mine, _ := s.Peek(id)
 		theirs, ok := from.Peek(id)
-		if !ok || &theirs.Data[0] != &mine.Data[0] || theirs.Index != mine.Index {
+		if !ok || theirs.Index != mine.Index {
 			return fmt.Errorf("page %d of table %d has changed since it was shared at index %d (its index is now %d)",
 				id.Number, id.Table, mine.Index, theirs.Index)
 		}

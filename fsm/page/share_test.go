@@ -3,6 +3,7 @@ package page
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -85,7 +86,7 @@ func TestSharedSpace(t *testing.T) {
 		if shared > 0 && old.table.Len() > 0 && rapid.Bool().Draw(t, "the old one changes") {
 			slot := rapid.Uint64Range(0, old.table.Len()-1).Draw(t, "slot")
 			at, _ := old.space.Peek(ID{1, slot / old.table.st.perPage})
-			_, mine := old.isShared(next, at.ID)
+			mine := slices.Contains(next.space.shared, at.ID)
 			old.table.Begin(slot)
 			old.table.End(slot, r.index+1)
 			if err := next.space.SharedWith(old.space); (err != nil) != mine {
@@ -100,13 +101,6 @@ func TestSharedSpace(t *testing.T) {
 		}
 		same(t, "going on", next, &next.model)
 	})
-}
-
-// isShared reports whether a page is one with another rig's.
-func (r *rig) isShared(with *rig, id ID) (Page, bool) {
-	mine, ok := r.space.Peek(id)
-	theirs, also := with.space.Peek(id)
-	return mine, ok && also && &mine.Data[0] == &theirs.Data[0]
 }
 
 func indexes(n int) []int {

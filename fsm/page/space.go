@@ -30,13 +30,14 @@ type Space struct {
 	begun  int    // number of records between Begin and End
 	views  []*View
 	shared []ID     // pages shared with another space: see Share
-	spare  [][]byte // memory of pages that queues have dropped: see emptyPage
+	spare  []*block // blocks that queues have dropped
 
-	putting sync.Mutex // guards newest between calls of Put
+	putting   sync.Mutex      // guards newest and the memory of pages between calls of Put
+	ownBlocks map[*block]bool // those that Put has made, until Loaded
 }
 
 // NewSpace returns an empty space.
-func NewSpace() *Space { return &Space{} }
+func NewSpace() *Space { return &Space{ownBlocks: map[*block]bool{}} }
 
 func (s *Space) declare(id uint8, recordSize int) *store {
 	if s.byID[id] != nil {

@@ -4,9 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/bits"
-	"unsafe"
-
-	"github.com/ballastdb/ballast/internal/prefault"
 )
 
 // store is the common part of tables and queues: records at positions head to tail-1, page by page.
@@ -23,30 +20,19 @@ type store struct {
 	tail    uint64 // position after the last live one
 	base    uint64 // number of pages[0]
 	pages   []slab
-	making  uint64 // position + 1 of a new record between Append and End; 0: none
+	first   [blockPages][]byte // the bytes of the pages that lie in no block
+	blocks  []*block           // from that of pages[0] on
+	making  uint64             // position + 1 of a new record between Append and End; 0: none
 }
 
-// slab is a page with the index of its newest change and the digest of its live records. That
+// slab has the index of a page's newest change and the digest of its live records. That
 // digest is updated with every change, so that CheckNext can check a single page. Every change of a
 // record reads its page's slab. With millions of accounts the slabs do not fit into the processor's
 // cache, so they are small enough for two to share a cache line.
 type slab struct {
-	start *byte // Size bytes; nil: no page yet
-	index uint64
+	index uint64 // 0: the page is only reserved
 	sum   Digest
-}
-
-func slabOf(data []byte, index uint64) slab {
-	return slab{start: unsafe.SliceData(data[:Size]), index: index}
-}
-
-// data returns the page's bytes. Slicing a pointer to an array would work too, but reads the first
-// byte, which loads an unneeded cache line.
-func (p *slab) data() []byte {
-	if p.start == nil {
-		return nil
-	}
-	return unsafe.Slice(p.start, Size)
+	_     uint64
 }
 
 // inverseOf returns ceil(2^64 / perPage), which replaces a division by perPage. perPage is at least
@@ -66,7 +52,7 @@ func (st *store) number(pos uint64) uint64 {
 func (st *store) locate(pos uint64) (*slab, []byte) {
 	number := st.number(pos)
 	p, off := &st.pages[number-st.base], (pos-number*st.perPage)*st.size
-	return p, unsafe.Slice(p.start, Size)[off : off+st.size : off+st.size]
+	return p, st.data(number)[off : off+st.size : off+st.size]
 }
 
 func (st *store) at(pos uint64) []byte {
@@ -107,33 +93,6 @@ func (st *store) append(index uint64) (uint64, []byte) {
 	rec := st.at(pos)
 	binary.LittleEndian.PutUint64(rec, index)
 	return pos, rec
-}
-
-func (st *store) addPage() {
-	st.pages = append(st.pages, slabOf(st.space.emptyPage(), 0))
-}
-
-// sparePages is how many dropped pages are kept for reuse. Records are dropped in bursts, as many
-// as one log entry has added.
-const sparePages = 64
-
-// emptyPage returns a page of zeros: a cleared one that a queue dropped, or new memory. It clears
-// the whole page, because nothing has checked the bytes between a queue's records.
-func (s *Space) emptyPage() []byte {
-	n := len(s.spare)
-	if n == 0 {
-		return newPage()
-	}
-	data := s.spare[n-1]
-	s.spare = s.spare[:n-1]
-	clear(data)
-	return data
-}
-
-func newPage() []byte {
-	data := make([]byte, Size)
-	prefault.Ahead(data)
-	return data
 }
 
 func (st *store) begin(pos uint64) []byte {
@@ -200,7 +159,7 @@ func (st *store) dropHead(index uint64) {
 	pos := st.head
 	p, rec := st.locate(pos)
 	for _, v := range st.space.views {
-		v.preservePage(st, st.number(pos), p.data())
+		v.preservePage(st, st.number(pos), st.data(st.number(pos)))
 	}
 	st.exclude(p, pos, rec)
 	clear(rec)
@@ -210,11 +169,6 @@ func (st *store) dropHead(index uint64) {
 		if p.index > st.space.rebase {
 			st.space.fresh-- // no snapshot will write it
 		}
-		if len(st.space.spare) < sparePages {
-			st.space.spare = append(st.space.spare, p.data())
-		}
-		st.pages[0] = slab{}
-		st.pages = st.pages[1:]
-		st.base++
+		st.dropPage()
 	}
 }

@@ -186,7 +186,7 @@ func (vs *viewStore) copyPage(n, pinned uint64, buf []byte) (data []byte, change
 	}
 	st := vs.st
 	p := st.pages[n-st.base]
-	copy(buf, p.data())
+	copy(buf, st.data(n))
 	if p.index <= pinned {
 		return buf, false, pageVersions{}
 	}
