@@ -7,8 +7,8 @@ import (
 )
 
 // Cache keeps the latest log entries in memory, so that a leader does not have to read back from
-// disk, for each follower, what it has just written. It is bounded by bytes. Raft's own cache is
-// bounded by the number of entries, which may have any size.
+// disk, for each follower, what it has just written. It is bounded by bytes too. Raft's own cache
+// is bounded only by the number of entries, which may have any size.
 //
 // Raft uses the same entries, so do not change their Data.
 type Cache struct {
@@ -17,7 +17,8 @@ type Cache struct {
 
 	mu sync.RWMutex
 	// entries has the latest log entries in order and without a gap, as many as fit in limit bytes.
-	entries []*raft.Log
+	// They are copies, because an entry of a leader is part of its future, with a channel and results.
+	entries []raft.Log
 	bytes   int
 }
 
@@ -31,6 +32,10 @@ type CachedLog interface {
 // behind.
 const CacheBytes = 64 << 20
 
+// cacheEntries bounds the number of entries, because the garbage collector visits the data of each.
+// A busy leader makes that many in a few seconds.
+const cacheEntries = 4096
+
 // cachedOverhead is the memory of an entry besides its data, in bytes.
 const cachedOverhead = 128
 
@@ -42,28 +47,28 @@ func NewCache(store CachedLog, limit int) *Cache {
 // GetLog reads from memory if possible. It returns an error for entries that the store has deleted
 // by itself, even if they are still in memory.
 func (c *Cache) GetLog(index uint64, log *raft.Log) error {
-	entry := c.find(index)
-	if entry == nil {
+	entry, found := c.find(index)
+	if !found {
 		return c.CachedLog.GetLog(index, log)
 	}
 	if first, err := c.CachedLog.FirstIndex(); err != nil || index < first {
 		return c.CachedLog.GetLog(index, log)
 	}
-	*log = *entry
+	*log = entry
 	return nil
 }
 
-func (c *Cache) find(index uint64) *raft.Log {
+func (c *Cache) find(index uint64) (raft.Log, bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	if len(c.entries) == 0 {
-		return nil
+		return raft.Log{}, false
 	}
 	first := c.entries[0].Index
 	if index < first || index-first >= uint64(len(c.entries)) {
-		return nil
+		return raft.Log{}, false
 	}
-	return c.entries[index-first]
+	return c.entries[index-first], true
 }
 
 // StoreLog stores one entry and keeps it.
@@ -86,18 +91,18 @@ func (c *Cache) keep(logs []*raft.Log) {
 		if n := len(c.entries); n > 0 && entry.Index != c.entries[n-1].Index+1 {
 			c.forget()
 		}
-		c.entries = append(c.entries, entry)
+		c.entries = append(c.entries, *entry)
 		c.bytes += weight(entry)
 	}
 	c.trim()
 }
 
-// trim drops the oldest entries until the rest fits in the limit.
+// trim drops the oldest entries until the rest fits in the limits.
 func (c *Cache) trim() {
 	drop := 0
-	for c.bytes > c.limit {
-		c.bytes -= weight(c.entries[drop])
-		c.entries[drop] = nil
+	for c.bytes > c.limit || len(c.entries)-drop > cacheEntries {
+		c.bytes -= weight(&c.entries[drop])
+		c.entries[drop] = raft.Log{}
 		drop++
 	}
 	c.entries = c.entries[drop:]

@@ -72,3 +72,16 @@ type monotonic struct{ raft.LogStore }
 
 // IsMonotonic implements raft.MonotonicLogStore.
 func (monotonic) IsMonotonic() bool { return true }
+
+func TestLogCacheBoundsItsEntries(t *testing.T) {
+	cache := NewCache(monotonic{raft.NewInmemStore()}, CacheBytes)
+	for index := range uint64(cacheEntries + 1) {
+		if err := cache.StoreLog(&raft.Log{Index: index + 1}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, hasOldest := cache.find(1)
+	if _, hasNext := cache.find(2); hasOldest || !hasNext {
+		t.Errorf("it has the oldest entry: %t, and the next one: %t", hasOldest, hasNext)
+	}
+}
