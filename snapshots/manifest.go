@@ -208,7 +208,21 @@ func (m *Manifest) encodedBytes() int {
 // encode returns the manifest in the format of docs/internals/snapshots.md.
 func (m *Manifest) encode() []byte {
 	le := binary.LittleEndian
-	b := make([]byte, 0, m.encodedBytes())
+	b := m.appendHead(make([]byte, 0, m.encodedBytes()))
+	for _, p := range m.pages {
+		b = le.AppendUint64(b, p.index)
+		b = le.AppendUint64(b, p.checksum)
+		b = appendExtent(b, p.extent)
+		if m.format == compressed {
+			b = appendExtent(b, p.patch)
+		}
+	}
+	return seal(append(b, m.Meta...))
+}
+
+// appendHead encodes all that precedes the list of pages.
+func (m *Manifest) appendHead(b []byte) []byte {
+	le := binary.LittleEndian
 	b = append(b, manifestMagic...)
 	b = le.AppendUint32(b, uint32(m.format))
 	b = le.AppendUint32(b, uint32(len(m.Meta)))
@@ -228,15 +242,7 @@ func (m *Manifest) encode() []byte {
 		b = le.AppendUint64(b, t.first)
 		b = le.AppendUint64(b, t.count)
 	}
-	for _, p := range m.pages {
-		b = le.AppendUint64(b, p.index)
-		b = le.AppendUint64(b, p.checksum)
-		b = appendExtent(b, p.extent)
-		if m.format == compressed {
-			b = appendExtent(b, p.patch)
-		}
-	}
-	return seal(append(b, m.Meta...))
+	return b
 }
 
 // seal appends the hash of b.

@@ -1,8 +1,11 @@
 package snapshots
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 
 	"github.com/ballastdb/ballast/fsm/page"
 )
@@ -10,14 +13,18 @@ import (
 // probePages is how many pages Probe reads, spread evenly.
 const probePages = 16
 
-// Probe reads the newest manifest's file and some pages, as sending the snapshot to another member
-// would. It returns nil if these can be read, or if there is no snapshot.
+// Probe reads the start of the newest manifest's file, and some pages. It returns nil if these can
+// be read, or if there is no snapshot. A leader calls it often, so its work does not grow with the
+// state. The scrub reads the rest.
 func (s *Store) Probe(ctx context.Context) error {
 	sn, err := s.Newest()
 	if err != nil || sn == nil {
 		return err
 	}
-	_, err = s.checkManifest(sn.Manifest, false)
+	path := filepath.Join(s.dir, manifestName(sn.Manifest))
+	if err = s.probeManifest(sn.Manifest, path); err != nil {
+		err = s.manifestError(sn.Manifest, path, err)
+	}
 	buf := make([]byte, page.Size)
 	for k := 0; k < probePages && err == nil && sn.Pages() > 0; k++ {
 		place := sn.Pages() * k / probePages
@@ -27,4 +34,21 @@ func (s *Store) Probe(ctx context.Context) error {
 		}
 	}
 	return errors.Join(err, sn.Close())
+}
+
+func (s *Store) probeManifest(m *Manifest, path string) error {
+	f, err := s.fs.OpenFile(path, os.O_RDONLY, 0)
+	if err != nil {
+		return err
+	}
+	want := m.appendHead(nil)
+	head := make([]byte, len(want))
+	size, err := f.Size()
+	if err == nil && size == int64(m.encodedBytes()) {
+		_, err = f.ReadAt(head, 0)
+	}
+	if err == nil && !bytes.Equal(head, want) {
+		err = errChanged
+	}
+	return errors.Join(err, f.Close())
 }

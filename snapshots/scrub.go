@@ -133,12 +133,18 @@ func (s *Store) checkManifest(m *Manifest, spare bool) (bytes int, err error) {
 	if err == nil || spare && errors.Is(err, fs.ErrNotExist) {
 		return len(b), nil
 	}
+	return len(b), s.manifestError(m, path, err)
+}
+
+// manifestError describes why a file of m could not be read. It returns nil if the file was removed
+// because there is a newer snapshot.
+func (s *Store) manifestError(m *Manifest, path string, err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.newest != m { // it was removed because there is a newer one
-		return len(b), nil
+	if s.newest != m {
+		return nil
 	}
-	return len(b), readError(path, err)
+	return readError(path, err)
 }
 
 var errChanged = errors.New("the data on disk differs from what was written")
