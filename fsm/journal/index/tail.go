@@ -56,6 +56,9 @@ func (t *tail) add(n int, sequence, id, reference uint64) int {
 // find yields the entries among the first n keys that may have one of the searched keys, newest
 // first.
 func (t *tail) find(keys []uint64, n int, yield func(i int, sequence uint64)) {
+	if len(keys) == 0 { // each status asks what is unknown, and must not build the chains
+		return
+	}
 	t.searching.Lock()
 	defer t.searching.Unlock()
 	if t.heads == nil {
