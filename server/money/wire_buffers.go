@@ -2,8 +2,8 @@ package money
 
 import "google.golang.org/grpc/mem"
 
-// requestBuffers has the memory for the frames of streams and for their encoded operations. Its
-// sizes double, so a request that waits takes at most twice its length.
+// requestBuffers has the memory for the frames of streams, their encoded operations and their
+// answers. Its sizes double, so a request that waits takes at most twice its length.
 var requestBuffers = func() mem.BufferPool {
 	var sizes []int
 	for size := 64; size <= 2<<20; size *= 2 {
@@ -24,4 +24,12 @@ func (b *borrowed) giveBack() {
 		}
 	}
 	*b = borrowed{}
+}
+
+// answerBuffer returns memory for an answer. gRPC gives it back after sending, unless it is small.
+func answerBuffer(size int) []byte {
+	if mem.IsBelowBufferPoolingThreshold(size) {
+		return make([]byte, size)
+	}
+	return *requestBuffers.Get(size)
 }

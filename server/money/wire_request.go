@@ -34,7 +34,7 @@ type streamFrame struct {
 	refused *outcome.Failure
 }
 
-// streamAnswer is an encoded SubmitStreamResponse.
+// streamAnswer is an encoded SubmitStreamResponse. Once it is sent, its memory is reused.
 type streamAnswer []byte
 
 // wireCodec is gRPC's protobuf codec, except that it passes frames on unchanged.
@@ -52,7 +52,7 @@ func newWireCodec() wireCodec { return wireCodec{encoding.GetCodecV2(encodingpro
 func (c wireCodec) Marshal(v any) (mem.BufferSlice, error) {
 	switch a := v.(type) {
 	case streamAnswer:
-		return mem.BufferSlice{mem.SliceBuffer(a)}, nil
+		return mem.BufferSlice{mem.NewBuffer(new([]byte(a)), requestBuffers)}, nil
 	case unsentAnswer:
 		return mem.BufferSlice{a.Buffer}, nil
 	}

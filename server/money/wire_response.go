@@ -2,6 +2,7 @@ package money
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -21,7 +22,7 @@ const (
 
 // appliedAnswer returns the answer to an applied request.
 func appliedAnswer(tag uint64, applied commit.Applied, accounts accountNamer) streamAnswer {
-	b := make([]byte, answerHeader, answerHeader+len(applied.Results)*usualResult+16)
+	b := answerBuffer(answerHeader + len(applied.Results)*usualResult + 16)[:answerHeader]
 	for i := range applied.Results {
 		b = appendResult(b, &applied.Results[i], i, applied.LogTime, accounts)
 	}
@@ -29,9 +30,7 @@ func appliedAnswer(tag uint64, applied commit.Applied, accounts accountNamer) st
 	var header [answerHeader]byte
 	h := moneywire.AppendNumber(header[:0], moneywire.AnswerTag, tag)
 	h = binary.AppendUvarint(append(h, moneywire.AnswerResponse), uint64(len(b)-answerHeader))
-	start := answerHeader - len(h)
-	copy(b[start:], h)
-	return b[start:]
+	return slices.Replace(b, 0, answerHeader, h...)
 }
 
 // appendResult encodes result i as a result in a SubmitResponse.
