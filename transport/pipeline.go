@@ -177,11 +177,13 @@ func (l *pipeline) repeats(r *raft.AppendEntriesRequest) bool {
 // takePlace waits until raft will take the append's answer and the number in flight allows it. The
 // reader's time limits bound the second wait.
 func (l *pipeline) takePlace() error {
-	timer := time.NewTimer(l.peer.transport.config.Timeouts.Append)
-	defer timer.Stop()
+	var tooLong <-chan time.Time
+	if len(l.untaken) == cap(l.untaken) { // only this goroutine fills it
+		tooLong = time.After(l.peer.transport.config.Timeouts.Append)
+	}
 	select {
 	case l.untaken <- struct{}{}:
-	case <-timer.C:
+	case <-tooLong:
 		l.end(errConsumerBehind)
 		return l.ended()
 	case <-l.ctx.Done():
