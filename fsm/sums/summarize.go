@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/pace"
+	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
@@ -109,11 +110,28 @@ func (s *Store) write(first uint64) error {
 		return err
 	}
 	temporary := s.pathOf(first) + ".tmp"
-	if err := os.WriteFile(temporary, file, 0o600); err != nil {
+	if err := writeInPieces(temporary, file); err != nil {
 		_ = os.Remove(temporary) // the disk may be full
 		return err
 	}
 	return os.Rename(temporary, s.pathOf(first))
+}
+
+// writeInPieces sends each piece of a file to the device at once. Otherwise the kernel would write
+// half a minute of summaries in one go, and the raft log's fsyncs would have to wait for that.
+func writeInPieces(path string, data []byte) error {
+	const pieceBytes = 128 << 10
+	f, err := vfs.OS{}.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	for at := 0; at < len(data) && err == nil; at += pieceBytes {
+		piece := data[at:min(at+pieceBytes, len(data))]
+		if _, err = f.Write(piece); err == nil {
+			err = f.WriteBack(int64(at), int64(len(piece)))
+		}
+	}
+	return errors.Join(err, f.Close())
 }
 
 // slotCounts counts entries by the low bits of their accounts' slots, which costs much less than a

@@ -41,14 +41,12 @@ type writer struct {
 	starts        []uint32
 }
 
-// stream is a part of the file that is written from start to end.
+// stream is a part of the file that is written from start to end. Each piece goes to the device at
+// once, because the raft log's fsyncs would wait for one large write.
 type stream struct {
 	file vfs.File
 	at   int64
 	b    []byte
-	// durable means that the file will be synced. Each piece then goes to the device at once,
-	// because the raft log's fsyncs would wait for one large write.
-	durable bool
 }
 
 const streamBytes = 128 << 10
@@ -58,7 +56,7 @@ func (s *stream) flush(least int) error {
 		return nil
 	}
 	_, err := s.file.WriteAt(s.b, s.at)
-	if err == nil && s.durable {
+	if err == nil {
 		err = s.file.WriteBack(s.at, int64(len(s.b)))
 	}
 	s.at += int64(len(s.b))
@@ -78,8 +76,8 @@ func write(
 	r := &run{path: path, seed: seed, from: from, ends: thin(ends), shift: 64 - blocksFor(count)}
 	r.tie()
 	w := &writer{run: r, file: f}
-	w.blocks = stream{file: f, at: headerLen, durable: sync}
-	w.records = stream{file: f, at: int64(headerLen + r.blocks()*blockLen), durable: sync}
+	w.blocks = stream{file: f, at: headerLen}
+	w.records = stream{file: f, at: int64(headerLen + r.blocks()*blockLen)}
 	err = w.write(min(width, 64-r.shift), items)
 	if err == nil {
 		_, err = f.WriteAt(r.encodeHeader(), 0)
