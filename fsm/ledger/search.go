@@ -37,6 +37,7 @@ type Search struct {
 	// found has the page so far and the account after it, in order. added is the present run's.
 	found, added []uint32
 	labels       format.Labels // the memory of passes
+	loaded       uint64        // keeps the compiler from dropping the loads of loadAhead
 
 	// Total is the answer to AccountQuery.Count.
 	Total uint64
@@ -68,6 +69,9 @@ func (s *State) Step(c *Search) (done bool) {
 	}
 	step := c.rest[:min(len(c.rest), slotsPerStep)]
 	c.rest = c.rest[len(step):]
+	if c.query.MayTakeLong() {
+		c.loaded = s.loadAhead(c, step)
+	}
 	for i, slot := range step {
 		mayBeOnPage := i >= c.skip && i < c.skip+c.room && len(c.added) <= c.query.Limit
 		if !mayBeOnPage && !c.query.Count {
@@ -87,6 +91,25 @@ func (s *State) Step(c *Search) (done bool) {
 		c.found, c.added = c.found[:min(len(c.found), c.query.Limit+1)], c.added[:0]
 	}
 	return false
+}
+
+// loadAhead loads what passes will read. Slots in the order of their ids are scattered, and in this
+// loop the waits for memory overlap instead of adding up.
+func (s *State) loadAhead(c *Search, slots []uint32) (loaded uint64) {
+	readsLabels, readsRecord := c.query.ReadsLabels(), c.query.Count || c.query.readsRecord()
+	for _, slot := range slots {
+		if readsLabels {
+			chain, ok := s.labels.chainOf(slot)
+			if !ok || chain.signature&c.signature != c.signature {
+				continue
+			}
+			loaded ^= uint64(s.labels.table.Get(uint64(chain.first))[0])
+		}
+		if readsRecord {
+			loaded ^= uint64(s.accounts.Get(uint64(slot))[offAccountFlags])
+		}
+	}
+	return loaded
 }
 
 // beginRun cuts the next run to the query's ledger and prefix, and finds the page's part of it.
