@@ -68,6 +68,7 @@ func (m *Service) ListAccounts(
 	}
 	search := ledger.NewSearch(query)
 	if query.MayTakeLong() {
+		ctx = context.WithValue(ctx, isSearch{}, true)
 		if err := m.searchInSteps(ctx, r.GetConsistency(), search); err != nil {
 			return nil, err
 		}
@@ -85,10 +86,14 @@ func (m *Service) ListAccounts(
 	return answerRead(response, err)
 }
 
+// isSearch marks the context of a read that is itself long work. Such work gives way to callers, but
+// not to the search for the page before.
+type isSearch struct{}
+
 // searchInSteps completes a search without holding up writes. Searches take turns step by step, so
 // that all of them together get the time of one background job.
 func (m *Service) searchInSteps(ctx context.Context, consistency ballastv1.Consistency, search *ledger.Search) error {
-	if _, err := m.awaitFresh(ctx, consistency); err != nil {
+	if _, err := m.fresh(ctx, consistency); err != nil {
 		return err
 	}
 	caller := access.Caller(ctx)
@@ -237,13 +242,9 @@ func (m *Service) awaitWritten(ctx context.Context, at int64) error {
 // fresh returns once the local state is as fresh as requested. Index and log time are still missing
 // in its result.
 func (m *Service) fresh(ctx context.Context, consistency ballastv1.Consistency) (*ballastv1.ReadState, error) {
-	pace.NoteCall()
-	return m.awaitFresh(ctx, consistency)
-}
-
-// awaitFresh does the same as fresh for a read that is itself long work, and so is no reason for
-// such work to give way.
-func (m *Service) awaitFresh(ctx context.Context, consistency ballastv1.Consistency) (*ballastv1.ReadState, error) {
+	if ctx.Value(isSearch{}) == nil {
+		pace.NoteCall()
+	}
 	if failure := m.cfg.Gate.Pass(); failure != nil {
 		return nil, m.hinted(failure)
 	}
