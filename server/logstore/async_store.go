@@ -50,8 +50,12 @@ type AsyncLogStore struct {
 	done      chan struct{}
 }
 
-// earlyBytes is how much may wait to be written. Above that, an append waits.
-const earlyBytes = CacheBytes / 4
+// How much may wait to be written. Above that, an append waits, because raft can read an unwritten
+// entry only from the cache.
+const (
+	earlyBytes   = CacheBytes / 4
+	earlyEntries = cacheEntries / 4
+)
 
 var errLogClosed = errors.New("the raft log is closed")
 
@@ -93,7 +97,7 @@ func (l *AsyncLogStore) StoreLogs(logs []*raft.Log) error {
 		return l.Cache.StoreLogs(logs)
 	}
 	l.mu.Lock()
-	if l.bytes > earlyBytes {
+	if l.bytes > earlyBytes || len(l.waiting) > earlyEntries {
 		l.mu.Unlock()
 		if err := l.settle(); err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
@@ -159,4 +160,32 @@ func TestEarlyLogEndsWithItsDisk(t *testing.T) {
 			t.Errorf("%s: %v, expected %v", name, err, broken)
 		}
 	}
+}
+
+// Only the cache has an entry that is not written yet, so appends must wait before it drops one.
+func TestUnwrittenEntriesStayReadable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk, stalled := monotonic{raft.NewInmemStore()}, make(chan struct{})
+		early := NewAsyncLogStore(NewCache(disk, CacheBytes), func(logs []*raft.Log) error {
+			<-stalled
+			return disk.StoreLogs(logs)
+		})
+		early.Share(func() bool { return true })
+		appended := make(chan error)
+		go func() {
+			var err error
+			for index := uint64(1); index <= 2*cacheEntries && err == nil; index++ {
+				err = early.StoreLogs(command(index))
+			}
+			appended <- err
+		}()
+		synctest.Wait()
+		if err := early.GetLog(1, new(raft.Log)); err != nil {
+			t.Errorf("an entry that waits for the disk cannot be sent: %v", err)
+		}
+		close(stalled)
+		if err := errors.Join(<-appended, early.Close()); err != nil {
+			t.Error(err)
+		}
+	})
 }
