@@ -11,7 +11,7 @@ import (
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
 
-// Requests share proposals, and reuse the memory of each other's frames and results.
+// Requests share proposals, and reuse the memory of each other's frames, results and answers.
 func TestConcurrentStreamsGetTheirOwnResults(t *testing.T) {
 	m := servertest.New(t, nil)
 	var callers sync.WaitGroup
@@ -37,7 +37,7 @@ func creditInTurns(ctx context.Context, money ballastv1.MoneyServiceClient, acco
 	var balance int64
 	for turn := range 60 {
 		var ops []*ballastv1.Operation
-		for i := range turn % 9 {
+		for i := range turn % 9 * 8 { // only large answers are reused
 			ops = append(ops, fakes.Credit(fmt.Sprintf("%s-%d-%d", account, turn, i), account, amount))
 		}
 		unknown := fmt.Sprintf("no-%s-%d", account, turn)
