@@ -46,6 +46,7 @@ func TestCompressedInBulk(t *testing.T) {
 		"model": TestStoreAgainstModel, "damage": TestDamage, "load": TestLoad, "scrub": TestScrubReadsAllAndNamesWhatIsDamaged,
 		"staging model": TestStagingAgainstModel, "staging faults": TestStagingFaults, "lies": TestLyingSource,
 		"damaged source": TestDamagedSource, "repair faults": TestRepairFaults, "repair": TestRepairUsesWhatIsGood,
+		"probe": TestProbe,
 	} {
 		t.Run(name, test)
 	}
