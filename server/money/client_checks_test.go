@@ -168,7 +168,7 @@ func editsOf(message protoreflect.MessageDescriptor, kind protoreflect.FieldDesc
 			edits = append(edits, func(m protoreflect.Message) { double(m.Mutable(fd).List()) })
 		}
 		if fd.IsMap() {
-			for _, labels := range append([]any{map[string]string{"x": "y"}, manyLabels(limits.Labels)}, badLabels...) {
+			for _, labels := range edgesOfLabels() {
 				edits = append(edits, func(m protoreflect.Message) { SetField(m, fd, labels) })
 			}
 		}
@@ -250,6 +250,15 @@ func edgesOf(fd protoreflect.FieldDescriptor) []protoreflect.Value {
 	panic("edgesOf has no values for the type of " + fd.FullName())
 }
 
+// edgesOfLabels returns labels on both sides of the limits for their number, keys and values.
+func edgesOfLabels() []any {
+	all := append([]any{manyLabels(limits.Labels)}, badLabels...)
+	for _, text := range textsFor("labels") {
+		all = append(all, map[string]string{text: "y"}, map[string]string{"x": text})
+	}
+	return all
+}
+
 func textsFor(field protoreflect.Name) []string {
 	switch field {
 	// The client leaves time zones and dates to the leader, whose zone files count.
@@ -270,7 +279,7 @@ func textsFor(field protoreflect.Name) []string {
 		limits.StandbyAccount("usd"), limits.StandbyAccount("USD"), limits.StandbyReference, limits.AppliedReference,
 		"01890a5d-ac96-874b-bcce-b302099a8057", "01890A5DAC96874BBCCEB302099A8057", // UUIDs of version 8
 	}
-	for _, limit := range []int{limits.Asset, limits.Ledger, limits.Account, limits.ID} {
+	for _, limit := range []int{limits.Asset, limits.Ledger, limits.Account, limits.ID, limits.LabelKey, limits.LabelValue} {
 		texts = append(texts, strings.Repeat("x", limit), strings.Repeat("x", limit+1))
 	}
 	return texts
