@@ -15,7 +15,7 @@ const (
 	// PhaseStarting: raft is not running yet, and the member reads its data from disk.
 	PhaseStarting Phase = "starting"
 	// PhaseRepairing: raft is not running yet, and the member fetches a snapshot from the others,
-	// because its own cannot be used.
+	// because its own snapshot or its raft log cannot be used.
 	PhaseRepairing Phase = "repairing"
 	// PhaseDiverged: its state differs from the majority's. It serves nothing and stops.
 	PhaseDiverged Phase = "diverged"

@@ -266,7 +266,7 @@ func beginning(f *Facts) string {
 	case slices.ContainsFunc(f.Conditions, conditions.LogIncomplete.Is):
 		return "cannot repair its raft log"
 	case f.Progress.Phase == PhaseRepairing && i == nil:
-		return "cannot use its latest snapshot and is looking for an undamaged one on the other members, which must run; do not restart it"
+		return "cannot use its latest snapshot or its raft log, and needs the other members, which must run; do not restart it"
 	case f.Progress.Phase == PhaseRepairing:
 		return "is repairing its newest snapshot" + arrived(i) + left + leave
 	case i != nil:
