@@ -91,8 +91,8 @@ func (st *store) dropPage() {
 	st.blocks = st.blocks[1:]
 }
 
-// ownData returns the bytes of a reserved page, in memory that no other space uses. If its block was
-// shared, the block is copied. The caller holds putting.
+// ownData returns the bytes of a reserved page, in memory that no other space uses. If its block
+// was shared, the block is copied. The caller holds putting.
 func (st *store) ownData(number uint64) []byte {
 	if !isInBlock(number) {
 		st.first[number] = newPage()

@@ -17,7 +17,7 @@ type Cache struct {
 
 	mu sync.RWMutex
 	// entries has the latest log entries in order and without a gap, as many as fit in limit bytes.
-	// They are copies, because an entry of a leader is part of its future, with a channel and results.
+	// They are copies, because an entry of a leader is part of its future, with its results.
 	entries []raft.Log
 	bytes   int
 }
