@@ -40,7 +40,8 @@ func (q bigQueue) verify(t *rapid.T) {
 // TestBlocksKeepTheirPages while a queue moves, and when a space shares some pages of a block.
 func TestBlocksKeepTheirPages(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		old, now, next := newBigQueue(), newBigQueue(), newBigQueue()
+		old, now := newBigQueue(), newBigQueue()
+		next := newBigQueue()
 		move := func(queues ...bigQueue) {
 			for range rapid.IntRange(1, 3).Draw(t, "moves") {
 				appends, drops := rapid.IntRange(1, 100).Draw(t, "appends"), rapid.IntRange(0, 100).Draw(t, "drops")

@@ -19,7 +19,8 @@ func (s *Space) Reserve(table uint8, recordSize int, first, count uint64) error 
 	case !st.queue && first != 0 || first+count < first || first+count > (1<<64-1)/st.perPage:
 		return fmt.Errorf("%w: table %d has an invalid page range (first page %d, %d pages)", ErrLoad, table, first, count)
 	}
-	if st.base = first; count > 0 {
+	st.base = first
+	if count > 0 {
 		st.extend(count)
 	}
 	return nil

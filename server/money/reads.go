@@ -86,8 +86,8 @@ func (m *Service) ListAccounts(
 	return answerRead(response, err)
 }
 
-// isSearch marks the context of a read that is itself long work. Such work gives way to callers, but
-// not to the search for the page before.
+// isSearch marks the context of a read that is itself long work. Such work gives way to callers,
+// but not to the search for the page before.
 type isSearch struct{}
 
 // searchInSteps completes a search without holding up writes. Searches take turns step by step, so
