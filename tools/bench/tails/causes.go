@@ -18,9 +18,9 @@ import (
 
 // The causes of slow seconds. Each background job is a further cause, under its own name.
 const (
-	leaderCollects   = "a collection on the leader"
-	followerCollects = "a collection on a follower"
-	callersCollect   = "a collection in the callers"
+	leaderCollects   = "a garbage collection on the leader"
+	followerCollects = "a garbage collection on a follower"
+	callersCollect   = "a garbage collection in this benchmark"
 	slowSync         = "a write to the log of over 16 ms"
 	pageFaults       = "page faults"
 	stolenTime       = "time that the host took"
@@ -94,7 +94,7 @@ func (s *stretch) explain(slow time.Duration) {
 		if isSlow {
 			s.turn.Tell("  second %d has a p99 of %.0f ms: %s", i, p99, strings.Join(causes, ", "))
 		}
-		for _, cause := range append(causes, "any cause or none") {
+		for _, cause := range append(causes, "no snapshot") {
 			seconds[cause]++
 			if isSlow {
 				slowSeconds[cause]++
@@ -102,8 +102,8 @@ func (s *stretch) explain(slow time.Duration) {
 		}
 	}
 	for _, cause := range slices.Sorted(maps.Keys(seconds)) {
-		s.add("seconds without a snapshot, with "+cause, seconds[cause])
-		s.add(fmt.Sprintf("those above %v, with %s", slow, cause), slowSeconds[cause])
+		s.add("seconds with "+cause, seconds[cause])
+		s.add(fmt.Sprintf("seconds with %s and a p99 above %v", cause, slow), slowSeconds[cause])
 	}
 	if len(s.timeline) > 1 && s.timeline.sum(leaderBytes) > 0 {
 		millions := s.rate * float64(len(s.timeline)-1) / 1e6
