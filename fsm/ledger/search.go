@@ -124,6 +124,10 @@ func (s *State) beginRun(c *Search) {
 	if q.Prefix != "" {
 		run = run[s.firstFrom(run, q.Prefix):s.firstFrom(run, q.Prefix+"\xff")] // no id has that byte
 	}
+	if from, until := s.firstFrom(run, "@"), s.firstFrom(run, "@\xff"); from < until && !q.IncludeSystem {
+		c.runs = append(c.runs, run[until:]) // skips the system accounts of all ledgers at once
+		run = run[:from]
+	}
 	c.skip, c.room = 0, len(run)
 	if q.After != "" {
 		c.skip = s.firstFrom(run, q.After+"\x00")
