@@ -177,7 +177,7 @@ func (s *State) passes(c *Search, slot uint32) bool {
 }
 
 // Page completes a search, and returns its accounts sorted by the bytes of their ids. It leaves out
-// those that no longer pass the filter. next is the After of the next page, or empty at the end.
+// those that fail the filter by now. next is the After of the next page, or empty at the end.
 func (s *State) Page(c *Search) (accounts []Account, next string) {
 	for !s.Step(c) {
 	}

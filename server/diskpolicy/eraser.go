@@ -45,7 +45,7 @@ type Eraser struct {
 }
 
 // How often an Eraser looks for work, its longest pause after failures, and how long it may fail
-// before operators are told.
+// before it reports a condition.
 const (
 	eraserTick     = time.Second
 	eraserRetry    = time.Minute
