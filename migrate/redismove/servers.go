@@ -132,8 +132,10 @@ func (s *servers) survey(ctx context.Context, nodes []*node) {
 }
 
 // adoptNeighbours adopts the replicas and the primary of a server that is ours. Behind address
-// translation, a listed address may lead anywhere, so only the same replication id is proof. A
-// primary needs the marker too, except at the start: it may have been given a leftover replica.
+// translation, a listed address may lead anywhere, so only the same replication id is proof.
+//
+// A primary may have been given a leftover replica, so after the start it also needs the marker or
+// a proven address. A failover can promote a proven replica that has not received the marker.
 func (s *servers) adoptNeighbours(ctx context.Context, of redisbook.Info) {
 	var neighbours, unknown []*node
 	for _, address := range append(of.Replicas(), of.Primary()) {
@@ -152,7 +154,7 @@ func (s *servers) adoptNeighbours(ctx context.Context, of redisbook.Info) {
 		n.listed, n.asReplica = true, n.asReplica || asReplica
 		fits := n.info.Primary() != ""
 		if !asReplica {
-			fits = n.marker > 0 || s.trusted && s.primary == nil
+			fits = n.marker > 0 || n.proven || s.trusted && s.primary == nil
 		}
 		if id := of["master_replid"]; n.err == nil && fits && id != "" && n.info["master_replid"] == id {
 			n.proven = true

@@ -47,6 +47,7 @@ func moveWithSentinel(m *move) {
 	sentinel.Do(m.t, "SENTINEL MONITOR m "+strings.Replace(m.primary.Address, ":", " ", 1)+" 1")
 	m.follow()
 	m.says("redis move switch", 0, "go:")
+	m.awaitMarker(m.replicas[0])
 	m.until("a failover", func() bool { return m.ask(sentinel, "SENTINEL FAILOVER m") == "OK" })
 	old := m.primary
 	m.primary = m.replicas[0]

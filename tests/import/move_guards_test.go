@@ -178,6 +178,36 @@ func moveWithReusedReplica(m *move) {
 	}
 }
 
+// promoteEmptyReplica fails over to a replica that has received none of the primary's keys.
+func (m *move) promoteEmptyReplica() {
+	old := m.primary
+	m.primary = m.replicas[0]
+	m.awaitMarker(m.primary)
+	m.primary.Do(m.t, "CONFIG SET replica-read-only no", "MULTI", "FLUSHALL", "REPLICAOF NO ONE", "EXEC")
+	m.replicate(old)
+}
+
+func moveWithEmptyReplicaPromoted(m *move) {
+	m.primary.Do(m.t, "SET b:lea 2000")
+	m.follow()
+	m.promoteEmptyReplica()
+	m.ends("has come back empty")
+	m.has("lea", 2000)
+}
+
+func moveWithEmptyReplicaPromotedAfterSwitch(m *move) {
+	m.primary.Do(m.t, "SET b:fen 2000")
+	m.follow()
+	m.says("redis move switch", 0, "go:")
+	m.promoteEmptyReplica()
+	m.until("the new primary", func() bool { return strings.Contains(m.log(), "balances of redis://"+m.primary.Address) })
+	m.says("redis move status --wait", 5, "fen written")
+	m.says("redis move accept "+m.code(), 0)
+	m.says("redis move finish", 0, "finished: Ballast serves.")
+	m.answers("SET session 1", "OK")
+	m.has("fen", 2000)
+}
+
 func moveBackWithOpenTopUp(m *move) {
 	m.primary.Do(m.t, "SET b:tom 2000")
 	m.follow()

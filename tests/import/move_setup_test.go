@@ -72,6 +72,13 @@ func (m *move) replicate(replica *redistest.Server) {
 	m.until("a replica", func() bool { return strings.Contains(m.ask(replica, "INFO"), "master_link_status:up") })
 }
 
+// awaitMarker waits until a replica has the mover's key, and so all keys that were written before.
+// A primary may send nothing for a second after the replica has reported that the link is up.
+func (m *move) awaitMarker(replica *redistest.Server) {
+	m.t.Helper()
+	m.until("the marker", func() bool { return strings.Contains(m.ask(replica, "KEYS *"), "ballast-move:") })
+}
+
 // ask returns a server's answer, or its error, as text.
 func (m *move) ask(server *redistest.Server, command string) string {
 	m.t.Helper()

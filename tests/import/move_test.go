@@ -36,6 +36,8 @@ func TestMove(t *testing.T) {
 		"unsure":    {0, moveKilledWithWriterOnTheWayBack},
 		"restarted": {0, moveWithRestartedRedis},
 		"reused":    {1, moveWithReusedReplica},
+		"lagging":   {1, moveWithEmptyReplicaPromoted},
+		"fenced":    {1, moveWithEmptyReplicaPromotedAfterSwitch},
 		"card":      {0, moveBackWithOpenTopUp},
 		"books":     {0, moveWithCleanBooks},
 		"finished":  {1, moveFinished},
