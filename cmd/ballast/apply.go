@@ -43,11 +43,8 @@ const (
 	maxGroup     = 1000
 )
 
-// pointedAmount matches an amount, a limit or the like with a point or an exponent, quoted or not.
-// JSON reads 12.00 as the whole number 12, which is a hundredth of what the author meant.
-var pointedAmount = regexp.MustCompile(
-	`"(?:amount|floor|ceiling|threshold|target|limit|sum|count|rollover|debt_?[lL]imit)"\s*:\s*"?-?[0-9]+[.eE][0-9+-]*`,
-)
+// pointedNumber matches a field whose number has a point or an exponent, quoted or not.
+var pointedNumber = regexp.MustCompile(`"(\w+)"\s*:\s*"?-?[0-9]+[.eE][0-9+-]*`)
 
 // labelsObject matches an object of labels, whose keys and values may look like amounts.
 var labelsObject = regexp.MustCompile(`"(?:labels|if_labels|ifLabels)"\s*:\s*\{(?:[^"}]|"(?:[^"\\]|\\.)*")*\}`)
@@ -111,7 +108,7 @@ func readGroup(ctx context.Context, a *cli.App, path string) (group []groupLine,
 			return nil, cli.Usagef("%s: a group has at most %d operations", path, maxGroup)
 		}
 		op := &ballastv1.Operation{}
-		if pointed := pointedAmount.Find(labelsObject.ReplaceAll(text, nil)); pointed != nil {
+		if pointed := pointedAmount(text); pointed != nil {
 			return nil,
 				cli.Usagef("%s, line %d: %s: amounts are whole minor units: in a ledger with 2 decimals, write 12.50 as 1250",
 					path, number, pointed)
@@ -135,6 +132,35 @@ func readGroup(ctx context.Context, a *cli.App, path string) (group []groupLine,
 	return group, nil
 }
 
+// pointedAmount returns the first field of money that has a point or an exponent, or nil. JSON
+// reads 12.00 as the whole number 12, which is a hundredth of what the author meant.
+func pointedAmount(text []byte) []byte {
+	for _, match := range pointedNumber.FindAllSubmatch(labelsObject.ReplaceAll(text, nil), -1) {
+		if namesMoney(opinfo.Kinds(), string(match[1])) {
+			return match[0]
+		}
+	}
+	return nil
+}
+
+// namesMoney reports whether the fields, or the messages in them, have money under this name.
+func namesMoney(fields protoreflect.FieldDescriptors, name string) bool {
+	if fd := fieldNamed(fields, name); fd != nil && opinfo.OfField(fd).Class() == opinfo.Money {
+		return true
+	}
+	for i := range fields.Len() {
+		if inner := fields.Get(i).Message(); inner != nil && namesMoney(inner.Fields(), name) {
+			return true
+		}
+	}
+	return false
+}
+
+// fieldNamed finds a field by either name that protojson accepts. It returns nil if there is none.
+func fieldNamed(fields protoreflect.FieldDescriptors, name string) protoreflect.FieldDescriptor {
+	return cmp.Or(fields.ByJSONName(name), fields.ByTextName(name))
+}
+
 // misplacedInside explains a field that belongs to the operation but was written into its kind, as
 // POST /v1/groups takes it. It is empty if there is none.
 func misplacedInside(text []byte) string {
@@ -142,18 +168,15 @@ func misplacedInside(text []byte) string {
 	if json.Unmarshal(text, &outside) != nil {
 		return ""
 	}
-	known := func(fields protoreflect.FieldDescriptors, name string) protoreflect.FieldDescriptor {
-		return cmp.Or(fields.ByJSONName(name), fields.ByTextName(name))
-	}
 	fields := (&ballastv1.Operation{}).ProtoReflect().Descriptor().Fields()
 	for kind, value := range outside {
 		var inside map[string]json.RawMessage
-		fd := known(fields, kind)
+		fd := fieldNamed(fields, kind)
 		if fd == nil || fd.Message() == nil || fd.IsMap() || json.Unmarshal(value, &inside) != nil {
 			continue
 		}
 		for _, name := range slices.Sorted(maps.Keys(inside)) {
-			if known(fd.Message().Fields(), name) == nil && known(fields, name) != nil {
+			if fieldNamed(fd.Message().Fields(), name) == nil && fieldNamed(fields, name) != nil {
 				return fmt.Sprintf("write %q beside %q, not inside it: {%q: {...}, %q: %.40s}", name, kind, kind, name, inside[name])
 			}
 		}

@@ -73,6 +73,29 @@ func TestApply(t *testing.T) {
 	}
 }
 
+func TestApplyRefusesAPointInAnyMoney(t *testing.T) {
+	_, s := start(t)
+	file := filepath.Join(t.TempDir(), "group.ndjson")
+	for _, line := range []string{
+		`{"create_grant": {"account": "alice", "amount": 5000, "price": 40.00}}`,
+		`{"revoke_grant": {"grant": "pack", "refund": "40.00"}}`,
+		`{"bounded_change": {"account": "alice", "amount": -100, "bound": -5.00}}`,
+		`{"set_top_up_policy": {"account": "alice", "round_to": 5.00}}`,
+		`{"setTopUpPolicy": {"account": "alice", "roundTo": 5.00}}`,
+		`{"set_top_up_policy": {"account": "alice", "sum_cap": {"limit": 5.00}}}`,
+	} {
+		if err := os.WriteFile(file, []byte(line), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := s.run("apply", file); got.code != cli.ExitUsage || !strings.Contains(got.err, "whole minor units") {
+			t.Errorf("%s: exit %d\n%s", line, got.code, got.err)
+		}
+	}
+	if got := pointedAmount([]byte(`{"hold": {"account": "1.5", "amount": 5, "timeout": 9e11}, "reference": "2.5"}`)); got != nil {
+		t.Errorf("%s is refused, but it is not money", got)
+	}
+}
+
 // TestConflictOfAGroup does not say that nothing took effect: what was sent before may have.
 func TestConflictOfAGroup(t *testing.T) {
 	view := appliedView{Line: 2, Operation: "rent-1", Refusal: "conflict"}
