@@ -112,9 +112,8 @@ func (f *selectionFlags) readExpiry(ctx context.Context, c *client.Client, optio
 		return 0, nil
 	}
 	if within, err := quantity.ParseDuration(f.expiresBefore); err == nil && within > 0 {
-		var now int64
-		_, err := c.Ledgers(ctx, append(options, client.OnState(func(s *ballastv1.ReadState) { now = s.GetLogTime() }))...)
-		return now + min(int64(within), math.MaxInt64-now), err
+		now, _, err := c.Clock(ctx, options...)
+		return now.UnixNano() + min(int64(within), math.MaxInt64-now.UnixNano()), err
 	}
 	at, err := cli.ParseLogTime("--expires-before", f.expiresBefore)
 	return at.UnixNano(), err

@@ -107,6 +107,26 @@ func TestReadsOfAQuietClusterAreTrueNow(t *testing.T) {
 	}))
 }
 
+func TestExpiresBeforeCountsFromNowOnAQuietCluster(t *testing.T) {
+	program := filepath.Join(testbuild.Programs(t, "ballast"), "ballast")
+	b := openBank(t, testcluster.Options{Members: 1, Config: map[string]string{"clock_step_limit": "unlimited"}})
+	_, _, err := b.client.CreateGrant(b.ctx(), "account-0", 1, client.GrantTerms{Expires: client.Expiry{In: 72 * time.Hour}})
+	must(t, err)
+	must(t, b.cluster.Members[0].SetFaults(faults.Faults{ClockOffset: 48 * time.Hour}))
+	must(t, testcluster.Until(b.ctx(), "two days have passed", func(ctx context.Context) error {
+		now, _, err := b.client.Clock(ctx)
+		if err == nil && time.Until(now) < 47*time.Hour {
+			return fmt.Errorf("it is %v", now)
+		}
+		return err
+	}))
+	for within, want := range map[string]bool{"23h": false, "25h": true} {
+		if out := b.ballastOut(program, "account", "list", "--expires-before", within); strings.Contains(out, "account-0") != want {
+			t.Errorf("the grant has 24 hours left, but --expires-before %s lists:\n%s", within, out)
+		}
+	}
+}
+
 func TestAWorkerWithAWrongClockSettlesItsTopUps(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 1})
 	policy := client.TopUpPolicy{Threshold: 30, Amount: 50, BackOff: time.Second, KeyLifetime: time.Hour}
