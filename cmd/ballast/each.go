@@ -74,11 +74,16 @@ func newEachCommand(a *cli.App) *cobra.Command {
 	markSelectionRare(cmd)
 	flags.BoolVar(&f.all, "all", false, "select all accounts")
 	flags.Var(cli.NotEmpty(&f.id), "id", "the `name` of this run, which you need to repeat it")
-	flags.Var(cli.NotEmpty(&f.undone), "run", "select the grants that the run with this `name` made")
+	flags.Var(once{cli.NotEmpty(&f.undone)}, "run", "select the grants that the run with this `name` made")
 	flags.Bool("dry-run", false, "stop after the preview")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask")
 	flags.Uint32Var(&f.rate, "rate", defaultEachRate, "change at most this many accounts a second")
 	flags.Var(cli.NotEmpty(&f.report), "report", "write a row for each account to this CSV `file`")
+	// Lists let the last value of these flags win, and released scripts may rely on that.
+	for _, name := range []string{"ledger", "prefix", "below"} {
+		flag := flags.Lookup(name)
+		flag.Value = once{flag.Value}
+	}
 	return cmd
 }
 
