@@ -202,7 +202,8 @@ func newCertsIssueCommand(a *cli.App) *cobra.Command {
 		Use:   "issue --ca-dir DIR --out DIR (--member NAME | --client NAME)",
 		Short: "Issue a certificate for a member or a client",
 		Long: "Issue a certificate and its key. A member's certificate names the hosts at which others reach it. A client's has a " +
-			"role: reader (balances, statements, status), writer (also moves money) or operator (also changes the cluster).",
+			"role: reader (balances, statements, status), writer (also moves money), operator (also changes the cluster), " +
+			"charger (only charges and refunds) or archiver (only for the archiver).",
 		Example: "  ballast certs issue --ca-dir ca --out node-1 --member node-1 --host 10.0.0.1\n" +
 			"  ballast certs issue --ca-dir ca --out billing --client billing --role writer",
 		Args: cli.Args(),
