@@ -316,8 +316,8 @@ groups:
           runbook: docs/runbooks/limits.md#what-it-looks-like
       - alert: BallastCondition
         expr: >-
-          count_over_time(max by (job, instance, name)
-          (ballast_condition{job="ballast", name=~"cannot-forward|index-failing|snapshot-unreadable|membership-unclear|moved"})[5m:15s]) > 2
+          count_over_time(max by (job, instance, name) (ballast_condition{job="ballast",
+          name=~"cannot-forward|index-failing|snapshot-unreadable|membership-unclear|moved|erasure-overdue"})[5m:15s]) > 2
         for: 15m
         labels: {severity: ticket}
         annotations:

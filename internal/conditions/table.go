@@ -174,7 +174,7 @@ var (
 		"new entries cannot be reversed by their number alone, because a lost history may have had the same numbers",
 		"run ballast dropped numbers with the highest number that a caller may have",
 		"do not give too low a number: a refund could then go to another customer")
-	ErasureOverdue = define("erasure-overdue", Warning, "", "",
+	ErasureOverdue = define("erasure-overdue", Warning, "", "BallastCondition",
 		"a member still has erased values of labels in its files, an hour after it should have removed them",
 		"read the member's log, which says why. It needs disk space for a whole snapshot and for a copy of its raft log",
 		"do not delete any of its files by hand")
