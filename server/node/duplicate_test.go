@@ -101,10 +101,7 @@ func TestCopyOfADiskNeverEvictsARunningMember(t *testing.T) {
 				recorded(t, members...)
 			}
 			sameAddresses := func(o *Options) {
-				o.Host.Listen = func(address string) (net.Listener, error) {
-					_, port, _ := net.SplitHostPort(address)
-					return net.Listen("tcp", net.JoinHostPort(loopback(238), port))
-				}
+				o.Host.Listen = func(string) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
 			}
 			old := cloned(t, original)
 
