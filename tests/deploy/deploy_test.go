@@ -3,6 +3,8 @@
 package deploy
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -113,5 +115,14 @@ func TestExampleConfiguration(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+// Every member has edited this file. If a package changes it too, dpkg stops the upgrade with a
+// question, and one of the answers replaces the member's configuration.
+func TestExampleConfigurationStaysAsReleased(t *testing.T) {
+	const released = "61311120782b44d94a78895f4b981c8ee9aaaa7429adf40a76b953a44df01ecd"
+	if fmt.Sprintf("%x", sha256.Sum256([]byte(read(t, "ballastd.toml")))) != released {
+		t.Error("deploy/ballastd.toml has changed. Restore it, and describe new keys in docs/reference/configuration.md")
 	}
 }

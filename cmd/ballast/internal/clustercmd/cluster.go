@@ -222,7 +222,7 @@ func newClusterUpgradeCommand(a *cli.App) *cobra.Command {
 			return cli.Usagef("--to is missing: give the version of the new package, such as 0.2.0")
 		}
 		if o.Command == "" {
-			o.Command = fmt.Sprintf("dpkg -i ballast_%s_*.deb && systemctl restart ballastd", o.To)
+			o.Command = fmt.Sprintf("dpkg -i --force-confold ballast_%s_*.deb && systemctl restart ballastd", o.To)
 		}
 		o.Say = say(a)
 		result, err := upgrade.Run(ctx, c.Operator(), o)
