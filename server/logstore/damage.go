@@ -201,14 +201,17 @@ func (s *Store) noteEnd() {
 	s.disk.writing.Lock()
 	defer s.disk.writing.Unlock()
 	last := s.last.Load()
-	if last == 0 || s.hooks.Load() == nil || s.disk.failed != nil {
+	hooks := s.hooks.Load()
+	if last == 0 || hooks == nil || s.disk.failed != nil {
 		return
 	}
 	var err error
 	if last > s.noted {
 		err = s.backend.Set([]byte(endKey), encodeWord(last))
 	}
-	if err == nil && last != s.closed {
+	// An older release would append without emptying closedKey, which would then hide lost entries.
+	mayDowngrade := hooks.MayDowngrade != nil && hooks.MayDowngrade()
+	if err == nil && last != s.closed && !mayDowngrade {
 		err = s.backend.Set([]byte(closedKey), encodeWord(last))
 	}
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
@@ -60,6 +61,7 @@ func (st *stores) attachLog() {
 			return index
 		},
 		Snapshot: st.snapshots.NewestSnapshot, Damaged: st.snapshots.Store.NoteDamage,
+		MayDowngrade: func() bool { return st.machine.ClusterVersion() < format.Version7 },
 	})
 }
 
