@@ -22,7 +22,8 @@ jobs:
       fail-fast: false
       matrix:
         make:
-          - simulate SEED=${{ github.run_number }}0000 SEEDS=2000 # new seeds in each run
+          - simulate SEED=${{ github.run_number }}0000 SEEDS=1000 # new seeds in each run
+          - simulate SEED=${{ github.run_number }}1000 SEEDS=1000
           - simulate-planted
           - nemesis-planted
           - fuzz FUZZTIME=60s
