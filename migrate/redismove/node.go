@@ -23,6 +23,8 @@ type node struct {
 	// proven means that the operator has named the address, or that the server there has shown the
 	// primary's replication id. The mover changes no other server.
 	proven bool
+	// adopted is the run id of the last process at this address that was ours.
+	adopted string
 	// listed means that one of our servers names the address, and asReplica that it names a
 	// replica.
 	listed, asReplica bool

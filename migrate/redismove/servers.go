@@ -134,8 +134,9 @@ func (s *servers) survey(ctx context.Context, nodes []*node) {
 // adoptNeighbours adopts the replicas and the primary of a server that is ours. Behind address
 // translation, a listed address may lead anywhere, so only the same replication id is proof.
 //
-// A primary may have been given a leftover replica, so after the start it also needs the marker or
-// a proven address. A failover can promote a proven replica that has not received the marker.
+// A primary may have been given a leftover replica, so after the start it also needs the marker. A
+// failover can promote a replica that has not received the marker, so it is also enough that the
+// same process was ours before, or has this move's fence.
 func (s *servers) adoptNeighbours(ctx context.Context, of redisbook.Info) {
 	var neighbours, unknown []*node
 	for _, address := range append(of.Replicas(), of.Primary()) {
@@ -154,7 +155,7 @@ func (s *servers) adoptNeighbours(ctx context.Context, of redisbook.Info) {
 		n.listed, n.asReplica = true, n.asReplica || asReplica
 		fits := n.info.Primary() != ""
 		if !asReplica {
-			fits = n.marker > 0 || n.proven || s.trusted && s.primary == nil
+			fits = n.marker > 0 || n.adopted == n.info["run_id"] || s.isFenced(n) || s.trusted && s.primary == nil
 		}
 		if id := of["master_replid"]; n.err == nil && fits && id != "" && n.info["master_replid"] == id {
 			n.proven = true
@@ -166,6 +167,7 @@ func (s *servers) adoptNeighbours(ctx context.Context, of redisbook.Info) {
 func (s *servers) adopt(n *node) {
 	if n.err == nil && !s.isOurs(n) {
 		s.ours = append(s.ours, n)
+		n.adopted = n.info["run_id"]
 	}
 }
 
@@ -196,11 +198,11 @@ func (s *servers) choosePrimary(run string) error {
 		return fmt.Errorf("there are several primaries: %s. Keep one primary, "+
 			"and stop the others or make them its replicas", strings.Join(addressesOf(found), ", "))
 	case len(found) == 0 && len(s.silent()) > 0:
-		return fmt.Errorf("no primary answers: %w", s.silent()[0].err)
+		return fmt.Errorf("no primary answers: %w%s", s.silent()[0].err, s.adviceOnUnmarked())
 	case len(s.ours) == 0:
 		return s.checkMarker(0)
 	case len(found) == 0:
-		return errors.New("all servers are replicas")
+		return errors.New("all servers are replicas" + s.adviceOnUnmarked())
 	case run != "" && found[0].identity() != run:
 		return fmt.Errorf("the primary at %s is a different process than before, or has swapped databases", found[0].server.Address())
 	}
@@ -210,6 +212,17 @@ func (s *servers) choosePrimary(run string) error {
 		s.notes.Marker = max(s.notes.Marker, s.primary.marker)
 	}
 	return nil
+}
+
+// adviceOnUnmarked says what to do about a primary without the marker at a proven address, if there
+// is one. The mover cannot tell whether that server has replaced the primary.
+func (s *servers) adviceOnUnmarked() string {
+	unmarked := where(s.all, func(n *node) bool { return n.proven && n.err == nil && n.info.Primary() == "" })
+	if len(unmarked) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(". %s is a primary, but lacks the key %s. If that server has replaced your primary, restore its data, and start "+
+		"the mover with its address in --connect and with --accept %s", unmarked[0].server.Address(), s.markerKey, riskSource)
 }
 
 // checkMarker returns a fatal error if a server with this marker has lost data.

@@ -1,6 +1,8 @@
 package importtest
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -188,11 +190,11 @@ func (m *move) promoteEmptyReplica() {
 }
 
 func moveWithEmptyReplicaPromoted(m *move) {
-	m.primary.Do(m.t, "SET b:lea 2000")
+	m.primary.Do(m.t, "SET b:lotte 2000")
 	m.follow()
 	m.promoteEmptyReplica()
 	m.ends("has come back empty")
-	m.has("lea", 2000)
+	m.has("lotte", 2000)
 }
 
 func moveWithEmptyReplicaPromotedAfterSwitch(m *move) {
@@ -206,6 +208,38 @@ func moveWithEmptyReplicaPromotedAfterSwitch(m *move) {
 	m.says("redis move finish", 0, "finished: Ballast serves.")
 	m.answers("SET session 1", "OK")
 	m.has("fen", 2000)
+}
+
+func moveWithStrangerAtAReplicasAddress(m *move) {
+	m.primary.Do(m.t, "SET b:stella 2000")
+	m.follow()
+	m.says("redis move switch", 0, "go:")
+	old := m.primary
+	m.primary = m.replicas[0]
+	m.check(os.RemoveAll(filepath.Join(m.primary.Dir, "dump.rdb")))
+	m.primary.Restart(m.t)
+	m.replicate(old)
+	for range 3 { // the second survey begins after the change, and has ended when the third begins
+		m.primary.Do(m.t, "CONFIG RESETSTAT")
+		m.until("a survey", func() bool { return strings.Contains(m.ask(m.primary, "INFO commandstats"), "cmdstat_get:") })
+	}
+	m.answers("SET session 1", "OK")
+}
+
+func moveWithOnlyAnEmptyReplicaLeft(m *move) {
+	m.primary.Do(m.t, "SET b:olivia 2000")
+	m.follow()
+	m.says("redis move switch", 0, "go:")
+	m.awaitMarker(m.replicas[0])
+	m.primary.Kill()
+	m.primary = m.replicas[0]
+	m.primary.Do(m.t, "CONFIG SET replica-read-only no", "MULTI", "FLUSHALL", "REPLICAOF NO ONE", "EXEC")
+	m.until("the advice", func() bool { return strings.Contains(m.log(), "--accept source") })
+	m.startMover("--connect redis://"+m.primary.Address, "--accept source")
+	m.says("redis move accept "+m.code(), 0)
+	m.says("redis move finish", 0, "finished: Ballast serves.")
+	m.answers("SET session 1", "OK")
+	m.has("olivia", 2000)
 }
 
 func moveBackWithOpenTopUp(m *move) {

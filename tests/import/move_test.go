@@ -38,6 +38,8 @@ func TestMove(t *testing.T) {
 		"reused":    {1, moveWithReusedReplica},
 		"lagging":   {1, moveWithEmptyReplicaPromoted},
 		"fenced":    {1, moveWithEmptyReplicaPromotedAfterSwitch},
+		"replaced":  {1, moveWithStrangerAtAReplicasAddress},
+		"orphaned":  {1, moveWithOnlyAnEmptyReplicaLeft},
 		"card":      {0, moveBackWithOpenTopUp},
 		"books":     {0, moveWithCleanBooks},
 		"finished":  {1, moveFinished},
