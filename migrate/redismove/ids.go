@@ -218,7 +218,7 @@ func (m *mover) unknownIDs() []string {
 		redisids.Version, m.Version))
 }
 
-// checkIDsKept refuses to go back if Redis cannot get all ids that Ballast has applied.
+// checkIDsKept refuses to go back if Redis would lack ids that either side has applied.
 func (m *mover) checkIDsKept(ctx context.Context, r *request) error {
 	if slices.Contains(r.Accept, riskIDs) {
 		return nil
@@ -231,6 +231,10 @@ func (m *mover) checkIDsKept(ctx context.Context, r *request) error {
 		}
 		if sequence == 0 {
 			unknown = append(unknown, "entries since the switch have expired, and their ids with them")
+		}
+		if m.servers.notes.LostData {
+			unknown = append(unknown, "Redis has lost data since the switch, and the mover does not write back the ids from before the "+
+				"switch. Restore those ids from a backup of Redis first")
 		}
 	}
 	if len(unknown) > 0 {

@@ -301,6 +301,8 @@ func (m *mover) guard(ctx context.Context) error {
 		if err := m.servers.advanceMarker(ctx); err != nil {
 			return err
 		}
+	} else {
+		m.servers.noteLostData(m.servers.primary.marker)
 	}
 	m.board.setServers(m.servers)
 	return errors.Join(m.servers.save(), m.feed.saveIfDue())

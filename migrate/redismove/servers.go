@@ -38,6 +38,10 @@ type serverNotes struct {
 	Addresses []string // the proven ones
 	Marker    int64
 	Keys      string // the rules and the unit
+	// Served is the last marker that was written while Redis served. LostData means that the
+	// primary has had an older one since. Going back renews the marker, but not the lost ids.
+	Served   int64
+	LostData bool
 	// Fences has a note for each process with the fence, by its run id.
 	Fences map[string]fenceNote
 	// Rewritten has the addresses of servers whose files may have been rewritten with the fence.
@@ -60,7 +64,10 @@ func openServers(o Options, begun bool) (*servers, error) {
 			"every balance. Give the same flags as before, or --accept %s", riskKeys)
 	}
 	if trusted {
-		s.notes = serverNotes{Connect: s.first.String(), Primary: s.first.Address(), Fences: s.notes.Fences, Rewritten: s.notes.Rewritten}
+		s.notes = serverNotes{
+			Connect: s.first.String(), Primary: s.first.Address(),
+			Served: s.notes.Served, LostData: s.notes.LostData, Fences: s.notes.Fences, Rewritten: s.notes.Rewritten,
+		}
 	} else if s.notes.Connect != s.first.String() {
 		s.notes.Connect, s.notes.Primary = s.first.String(), ""
 	}
@@ -239,6 +246,13 @@ func (s *servers) checkMarker(marker int64) error {
 	return nil
 }
 
+// noteLostData remembers if the primary's marker shows that it has lost data since the switch.
+func (s *servers) noteLostData(marker int64) {
+	if marker == 0 || marker < s.notes.Served {
+		s.notes.LostData = true
+	}
+}
+
 func readMarker(ctx context.Context, conn redis.Conn, key string) (int64, error) {
 	marker, err := redis.Int64(redis.DoContext(conn, ctx, "GET", key))
 	if errors.Is(err, redis.ErrNil) {
@@ -264,6 +278,8 @@ func (s *servers) advanceMarker(ctx context.Context) error {
 		return fmt.Errorf("write the key %s: %w", s.markerKey, err)
 	}
 	s.notes.Marker++
+	s.notes.Served = s.notes.Marker
+	s.notes.LostData = false
 	s.trusted = false
 	return nil
 }

@@ -242,6 +242,30 @@ func moveWithOnlyAnEmptyReplicaLeft(m *move) {
 	m.has("olivia", 2000)
 }
 
+// Redis comes back with data from just before a payment, so it would take that payment again.
+func moveBackToRedisWithoutItsIDs(m *move) {
+	const ids, refusal = "--ids 'flora:*'", "Redis has lost data since the switch"
+	m.primary.Do(m.t, "SET b:flora 0")
+	m.follow(ids)
+	m.primary.Do(m.t, "SAVE", "SET flora:1 1", "INCRBY b:flora 2000")
+	m.says("redis move switch --claim-time 1ms", 0, "go:")
+	m.says("redis move back --dry-run", 0)
+	m.killMover()
+	m.primary.Restart(m.t)
+	m.startMover(ids)
+	m.says("redis move accept "+m.code(), 0)
+	m.says("redis move back", 1, refusal, "--accept ids")
+
+	m.says("redis move back --accept ids --max-stop 1ns", 1, "Ballast serves") // it has renewed the marker
+	m.follow(ids, "--accept source")
+	m.says("redis move back", 1, refusal)
+	m.says("redis move back --accept ids", 0, "back:")
+	m.answers("GET b:flora", "2000")
+
+	m.says("redis move switch --claim-time 1ms --accept ids", 0, "go:")
+	m.says("redis move back", 0, "back:")
+}
+
 func moveBackWithOpenTopUp(m *move) {
 	m.primary.Do(m.t, "SET b:tom 2000")
 	m.follow()

@@ -40,6 +40,7 @@ func TestMove(t *testing.T) {
 		"fenced":    {1, moveWithEmptyReplicaPromotedAfterSwitch},
 		"replaced":  {1, moveWithStrangerAtAReplicasAddress},
 		"orphaned":  {1, moveWithOnlyAnEmptyReplicaLeft},
+		"forgetful": {0, moveBackToRedisWithoutItsIDs},
 		"card":      {0, moveBackWithOpenTopUp},
 		"books":     {0, moveWithCleanBooks},
 		"finished":  {1, moveFinished},
