@@ -301,8 +301,8 @@ func (m *mover) guard(ctx context.Context) error {
 		if err := m.servers.advanceMarker(ctx); err != nil {
 			return err
 		}
-	} else {
-		m.servers.noteLostData(m.servers.primary.marker)
+	} else if err := m.servers.noteLostData(m.servers.primary.marker); err != nil {
+		return err
 	}
 	m.board.setServers(m.servers)
 	return errors.Join(m.servers.save(), m.feed.saveIfDue())

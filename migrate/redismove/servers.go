@@ -63,6 +63,7 @@ func openServers(o Options, begun bool) (*servers, error) {
 		return nil, fmt.Errorf("this move began with other flags for keys or units, and continuing with the new flags could change "+
 			"every balance. Give the same flags as before, or --accept %s", riskKeys)
 	}
+	s.notes.Served = cmp.Or(s.notes.Served, s.notes.Marker) // the notes of release 0.6.0 lack it
 	if trusted {
 		s.notes = serverNotes{
 			Connect: s.first.String(), Primary: s.first.Address(),
@@ -229,7 +230,8 @@ func (s *servers) adviceOnUnmarked() string {
 		return ""
 	}
 	return fmt.Sprintf(". %s is a primary, but lacks the key %s. If that server has replaced your primary, restore its data, and start "+
-		"the mover with its address in --connect and with --accept %s", unmarked[0].server.Address(), s.markerKey, riskSource)
+		"the mover with its address in --connect and with --accept %s. The mover then forgets the old primary, so keep that one stopped",
+		unmarked[0].server.Address(), s.markerKey, riskSource)
 }
 
 // checkMarker returns a fatal error if a server with this marker has lost data.
@@ -247,10 +249,13 @@ func (s *servers) checkMarker(marker int64) error {
 }
 
 // noteLostData remembers if the primary's marker shows that it has lost data since the switch.
-func (s *servers) noteLostData(marker int64) {
-	if marker == 0 || marker < s.notes.Served {
-		s.notes.LostData = true
+func (s *servers) noteLostData(marker int64) error {
+	s.notes.Served = cmp.Or(s.notes.Served, marker, 1) // a mover without notes trusts the first marker
+	if s.notes.LostData || marker >= s.notes.Served {
+		return nil
 	}
+	s.notes.LostData = true
+	return s.save()
 }
 
 func readMarker(ctx context.Context, conn redis.Conn, key string) (int64, error) {

@@ -251,7 +251,7 @@ func (m *mover) goBack(ctx context.Context, r *request) error {
 	if err := m.record(ctx, Stopped); err != nil {
 		return err
 	}
-	err = r.duringStop(ctx, m.settle, m.replicate, m.checkPrimary, m.checkAgreed, checkTerms)
+	err = r.duringStop(ctx, m.settle, m.replicate, m.checkPrimary, m.checkAgreed, checkTerms, checkIDs)
 	if err != nil {
 		return cmp.Or(m.record(ctx, Returning), err)
 	}

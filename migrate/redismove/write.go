@@ -60,7 +60,9 @@ func (m *mover) writeBehindFence(ctx context.Context, writes []write) error {
 	if marker > s.notes.Marker {
 		return errTakenOver
 	}
-	s.noteLostData(marker)
+	if err := s.noteLostData(marker); err != nil {
+		return err
+	}
 	s.notes.Marker += markerSlack + 1
 	writes = append(writes, write{key: s.markerKey, text: strconv.FormatInt(s.notes.Marker, 10)})
 	err = m.writeAtOnce(ctx, writes)
