@@ -55,7 +55,7 @@ func (s *survey) spreadOverLogs(r *rand.Rand, disks []Disk, hits map[string]int)
 			return err
 		}
 		ids := slices.SortedFunc(maps.Keys(log.entries), entryID.compare)
-		covered, _ := slices.BinarySearchFunc(ids, entryID{snapshotIndex(d) + 1, 0}, entryID.compare)
+		covered, _ := slices.BinarySearchFunc(ids, entryID{s.snapshots[i] + 1, 0}, entryID.compare)
 		for _, n := range r.Perm(covered)[:min(covered, 2)] {
 			doomed = append(doomed, log.entries[ids[n]]...)
 			hits[CoveredEntry]++

@@ -56,6 +56,9 @@ type survey struct {
 	files  []vfs.File
 	shared map[string][]extent // by a name that is the same on all members
 	local  []extent            // places that a member can repair alone
+	// snapshots has the index of each disk's snapshot before any damage. Running members answer
+	// damage with a newer snapshot, which would leave no later entry to choose.
+	snapshots []uint64
 }
 
 // Spread damages the disks, and returns how many places of each kind it has hit.
@@ -67,6 +70,7 @@ func Spread(r *rand.Rand, disks []Disk) (hits map[string]int, err error) {
 		}
 	}()
 	for _, d := range disks {
+		s.snapshots = append(s.snapshots, snapshotIndex(d))
 		synced, err := s.readSnapshot(r, d)
 		if err == nil {
 			err = s.readJournal(d, synced)
