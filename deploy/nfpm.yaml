@@ -8,7 +8,7 @@ section: database
 priority: optional
 maintainer: Ballast <ballast@ballastdb.example>
 description: |
-  balances that survive any fault
+  a replicated database for prepaid balances
   Ballast keeps prepaid balances and in-flight usage correct on three or more
   machines: every change is agreed by a majority and on their disks before it is
   acknowledged, a leader is elected instead of restarted by hand.
