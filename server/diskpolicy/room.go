@@ -228,16 +228,26 @@ func (t *lowDiskRetention) set() {
 	}
 }
 
-// RoomForSnapshot returns nil if this member may write its own snapshot. On a low disk, it may if
-// the snapshot fits, because the log can then be cut.
+// RoomFor returns nil if work that can wait may write this many bytes, because the disk would not
+// become low. All members do such work at the same time, and low disks stop the cluster's writes.
+func (rm *Room) RoomFor(bytes uint64) error {
+	s := rm.Space.State()
+	return fits(s, bytes, s.Clear())
+}
+
+// RoomForSnapshot returns nil if this member may write its own snapshot. The snapshot may make the
+// disk low, because the log can be trimmed afterwards.
 func (rm *Room) RoomForSnapshot(bytes uint64) error {
 	s := rm.Space.State()
-	if s.Level <= resources.Ample {
+	return fits(s, bytes, s.Low/2)
+}
+
+// fits returns nil if a margin stays free after bytes are written, or if the disk cannot be
+// measured.
+func fits(s resources.DiskState, bytes, margin uint64) error {
+	if s.Size == 0 || s.Free >= bytes+margin {
 		return nil
 	}
-	if s.Level == resources.Low && s.Free >= bytes+s.Low/2 {
-		return nil
-	}
-	return fmt.Errorf("%w: %s free, and a snapshot would write about %s: free some space",
-		errNoRoom, render.Bytes(s.Free), render.Bytes(bytes))
+	return fmt.Errorf("%w: %s free, but %s needed to write about %s: free some space",
+		errNoRoom, render.Bytes(s.Free), render.Bytes(bytes+margin), render.Bytes(bytes))
 }

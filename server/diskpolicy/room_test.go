@@ -63,3 +63,18 @@ func TestWriteFindsRoom(t *testing.T) {
 		room.Fatal(errStopping) // must not call RoomConfig.Fatal, which is nil
 	})
 }
+
+func TestBackgroundWorkMustFitOnADiskThatIsNotLowYet(t *testing.T) {
+	room := NewRoom(RoomConfig{Logger: hclog.NewNullLogger()})
+	room.Space = resources.NewDiskMonitor(resources.DiskConfig{
+		FS: vfs.NewMem(), Dir: "/", Low: 20 << 20, Logger: room.cfg.Logger,
+		Measure: func() (uint64, uint64, error) { return 100 << 20, 300 << 20, nil },
+	})
+	room.Space.Check()
+	for mebibytes, want := range map[uint64][2]bool{70: {true, true}, 71: {false, true}, 90: {false, true}, 91: {false, false}} {
+		work, snapshot := room.RoomFor(mebibytes<<20), room.RoomForSnapshot(mebibytes<<20)
+		if [2]bool{work == nil, snapshot == nil} != want {
+			t.Errorf("%d MiB: work that can wait gets %v, and a snapshot gets %v", mebibytes, work, snapshot)
+		}
+	}
+}

@@ -109,7 +109,7 @@ func (sn *snapshotting) startErasing() error {
 		Retention:    func() time.Duration { return sn.machine.Upkeep().LogRetentionTime },
 		TakeSnapshot: sn.snapshotter.TakeWhole,
 		PurgeLog: func(ctx context.Context, through uint64) error {
-			if err := sn.room.RoomForSnapshot(sn.log.Status().Bytes); err != nil {
+			if err := sn.room.RoomFor(sn.log.Status().Bytes); err != nil {
 				return err
 			}
 			return sn.log.Purge(ctx, through)
