@@ -43,7 +43,7 @@ const (
 
 // damagedLog is the plan for a damaged log. It implements Log, as the log will be.
 type damagedLog struct {
-	*logstore.Remains
+	*logstore.SalvagedLog
 	// needed is the lowest index of a snapshot that makes up for the lost entries, or unknown.
 	needed uint64
 	// from is the first entry that is kept, or unknown if none is.
@@ -59,15 +59,15 @@ func (l *damagedLog) FirstIndex() (uint64, error) { return l.needed + 1, nil }
 func (l *damagedLog) Verify(uint64) error { return nil }
 
 // planDamagedLog returns what the member needs if its own snapshot has this index.
-func planDamagedLog(r *logstore.Remains, snapshot uint64) *damagedLog {
-	l := &damagedLog{Remains: r, from: r.IntactFrom(), needed: max(r.IntactFrom(), 1) - 1}
+func planDamagedLog(r *logstore.SalvagedLog, snapshot uint64) *damagedLog {
+	l := &damagedLog{SalvagedLog: r, from: r.IntactFrom(), needed: max(r.IntactFrom(), 1) - 1}
 	if l.needed > snapshot && l.from <= r.Last {
 		l.needed++ // the log must have the entry at another member's snapshot, to compare their terms
 	}
 	if r.EndLost {
 		l.needed, l.from = unknown, unknown
 	}
-	if r.PromisesLost() {
+	if r.HardStateLost() {
 		l.term = unknown
 	}
 	return l
@@ -77,14 +77,14 @@ func planDamagedLog(r *logstore.Remains, snapshot uint64) *damagedLog {
 // members if it needs them, and ends with a new log in the data directory. cfg.Log is ignored.
 func (ld *Loader) LoadWithDamagedLog(ctx context.Context, cfg LoaderConfig, damage error) (err error) {
 	ld.cfg = cfg
-	remains, err := logstore.ReadRemains(cfg.Dir.Raft())
+	salvaged, err := logstore.Salvage(cfg.Dir.Raft())
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, remains.Close()) }()
-	remains.Kind = cmp.Or(remains.Kind, cfg.LogKind)
-	cfg.Logger.Error("the raft log is damaged, so this member first repairs it", "damage", damage, "gaps", fmt.Sprint(remains.Gaps))
-	plan, err := ld.awaitOthers(ctx, remains)
+	defer func() { err = errors.Join(err, salvaged.Close()) }()
+	salvaged.Kind = cmp.Or(salvaged.Kind, cfg.LogKind)
+	cfg.Logger.Error("the raft log is damaged, so this member first repairs it", "damage", damage, "gaps", fmt.Sprint(salvaged.Gaps))
+	plan, err := ld.awaitOthers(ctx, salvaged)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (ld *Loader) LoadWithDamagedLog(ctx context.Context, cfg LoaderConfig, dama
 		return err
 	}
 	ld.Steps.Add(1)
-	rebuild := func() error { return remains.Rebuild(cfg.Dir.Raft(), plan.from, plan.term, cfg.Logger.Named("log")) }
+	rebuild := func() error { return salvaged.Rebuild(cfg.Dir.Raft(), plan.from, plan.term, cfg.Logger.Named("log")) }
 	if err := cfg.WhenRoom(ctx, rebuild); err != nil {
 		return fmt.Errorf("write the repaired raft log: %w", err)
 	}
@@ -103,7 +103,7 @@ func (ld *Loader) LoadWithDamagedLog(ctx context.Context, cfg LoaderConfig, dama
 
 // awaitOthers returns a plan once it can be carried out. Meanwhile it serves this member's
 // snapshot, which may cover what another member has lost.
-func (ld *Loader) awaitOthers(ctx context.Context, remains *logstore.Remains) (_ *damagedLog, err error) {
+func (ld *Loader) awaitOthers(ctx context.Context, salvaged *logstore.SalvagedLog) (_ *damagedLog, err error) {
 	store, err := snapshots.OpenDamaged(ld.cfg.FS, ld.cfg.Dir.Snapshots())
 	if err != nil {
 		return nil, err
@@ -111,12 +111,12 @@ func (ld *Loader) awaitOthers(ctx context.Context, remains *logstore.Remains) (_
 	own := ld.raftStore(store)
 	defer func() { err = errors.Join(err, own.Close(), store.Close()) }()
 	snapshot, snapshotTerm := store.Named()
-	remains.NoteApplied(ld.cfg.Dir.Applied(), snapshot)
-	plan, loss := planDamagedLog(remains, snapshot), remains.Loss(snapshot)
+	salvaged.NoteApplied(ld.cfg.Dir.Applied(), snapshot)
+	plan, loss := planDamagedLog(salvaged, snapshot), salvaged.Loss(snapshot)
 	if loss == nil {
 		return plan, nil
 	}
-	configuration, err := logstore.NewestConfiguration(remains.Entries(snapshot+1), store.Configuration())
+	configuration, err := logstore.NewestConfiguration(salvaged.Entries(snapshot+1), store.Configuration())
 	if err != nil {
 		return nil, err
 	}

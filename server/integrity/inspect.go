@@ -105,7 +105,7 @@ func (i *Checker) read(ctx context.Context, report *ballastv1.SnapshotReport, pr
 // readLog reads the part of the raft log that a start needs.
 func (i *Checker) readLog(report *ballastv1.SnapshotReport) error {
 	log := i.cfg.Log
-	err := cmp.Or(log.Verify(i.cfg.Snapshots.NewestIndex()), log.VerifyWords(), log.VerifyEnd())
+	err := cmp.Or(log.Verify(i.cfg.Snapshots.NewestIndex()), log.VerifyMetadata(), log.VerifyEnd())
 	if !log.NoteDamage(err) {
 		return err
 	}

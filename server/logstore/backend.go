@@ -50,7 +50,7 @@ type backend interface {
 // openBackend opens the log of this kind at path, or makes it.
 func openBackend(kind Kind, path string, logger hclog.Logger) (backend, error) {
 	if exists(path) {
-		if err := settle(path); err != nil {
+		if err := syncAndEvict(path); err != nil {
 			return nil, fmt.Errorf("cannot sync the existing raft log: %w", err)
 		}
 		if _, err := checkFiles(kind, path, true); err != nil {
@@ -82,7 +82,7 @@ func makeLog(kind Kind, path string, logger hclog.Logger) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(log.Close(), settle(temp)); err != nil {
+	if err := errors.Join(log.Close(), syncAndEvict(temp)); err != nil {
 		return err
 	}
 	return durable.Rename(temp, path)
@@ -145,11 +145,11 @@ func (b yieldingBackend) StoreLogsBeside(logs []*raft.Log) error {
 // Close implements backend.
 func (b yieldingBackend) Close() error { return errors.Join(b.backend.Close(), b.data.close()) }
 
-// settle syncs an existing log and drops it from the page cache, so that it is read from the disk.
-// The last process may have been killed between a write and its sync, and raft acknowledges entries
-// that it finds without writing them again. After a failed sync, the kernel may still cache data
-// that is not on the disk: a start must not find there what a power cut would remove.
-func settle(path string) error {
+// syncAndEvict syncs an existing log and drops it from the page cache, so that it is read from the
+// disk. The last process may have been killed between a write and its sync, and raft acknowledges
+// entries that it finds without writing them again. After a failed sync, the kernel may still cache
+// data that is not on the disk: a start must not find there what a power cut would remove.
+func syncAndEvict(path string) error {
 	return filepath.WalkDir(path, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -182,8 +182,8 @@ func openSegments(path string, meta types.MetaStore, disk types.VFS, logger hclo
 	return walLog{log, codec}, nil
 }
 
-// walLog is a raft-wal log that stores words like raft-boltdb: a key that was never set gives the
-// same error text, and numbers are big endian.
+// walLog is a raft-wal log that stores metadata like raft-boltdb: a key that was never set gives
+// the same error text, and numbers are big endian.
 type walLog struct {
 	*wal.WAL
 	codec *entryCodec

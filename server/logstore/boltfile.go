@@ -36,8 +36,8 @@ type boltFile struct {
 	visited map[uint64]bool
 	// stale says why the newest transaction may be missing.
 	stale error
-	// flaw is the first damage that was found.
-	flaw error
+	// damage is the first damage that was found.
+	damage error
 	// err is the first error that is no damage.
 	err error
 }
@@ -87,8 +87,8 @@ func (b *boltFile) read(offset, size int64) []byte {
 	return data
 }
 
-func (b *boltFile) note(flaw error) {
-	b.flaw = cmp.Or(b.flaw, flaw)
+func (b *boltFile) note(damage error) {
+	b.damage = cmp.Or(b.damage, damage)
 }
 
 func (b *boltFile) pages() uint64 { return uint64(b.size / b.pageSize) }
@@ -197,18 +197,18 @@ func (b *boltFile) walkBucket(name string, leaf func(items []boltItem, sound boo
 	leaf(items, sound)
 }
 
-// words returns the contents of a small bucket.
-func (b *boltFile) words(bucket string) words {
-	w := words{values: map[string][]byte{}, lost: b.stale}
+// metadata returns the contents of a small bucket.
+func (b *boltFile) metadata(bucket string) metadata {
+	meta := metadata{values: map[string][]byte{}, lost: b.stale}
 	b.walkBucket(bucket, func(items []boltItem, sound bool) {
 		for _, item := range items {
-			w.values[string(item.key)] = item.value
+			meta.values[string(item.key)] = item.value
 		}
 		if !sound {
-			w.lost = cmp.Or(w.lost, b.flaw)
+			meta.lost = cmp.Or(meta.lost, b.damage)
 		}
 	})
-	return w
+	return meta
 }
 
 // checkFreePages checks the list of free pages, if the file has one, after all buckets were walked.

@@ -14,37 +14,38 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// checkFiles returns the words of the log at path. It fails with a *DamagedError if a library must
-// not open the log: bbolt would panic or forget a transaction, and raft-wal would delete segments
-// that a damaged list does not name. Only with whole does it read bbolt's pages of entries.
-func checkFiles(kind Kind, path string, whole bool) (w words, err error) {
-	var flaw error
+// checkFiles returns the metadata of the log at path. It fails with a *DamagedError if a library
+// must not open the log: bbolt would panic or forget a transaction, and raft-wal would delete
+// segments that a damaged list does not name. Only with whole does it read bbolt's pages of
+// entries.
+func checkFiles(kind Kind, path string, whole bool) (meta metadata, err error) {
+	var damage error
 	if kind == WAL {
-		w, flaw, err = checkWAL(path)
+		meta, damage, err = checkWAL(path)
 	} else {
-		w, flaw, err = checkBolt(path, whole)
+		meta, damage, err = checkBolt(path, whole)
 	}
 	if vfs.IsDamage(err) {
-		flaw, err = err, nil
+		damage, err = err, nil
 	}
-	if err == nil && flaw != nil {
-		err = &DamagedError{Reason: flaw}
+	if err == nil && damage != nil {
+		err = &DamagedError{Reason: damage}
 	}
-	return w, err
+	return meta, err
 }
 
-func checkBolt(path string, whole bool) (w words, flaw, err error) {
+func checkBolt(path string, whole bool) (meta metadata, damage, err error) {
 	file, err := vfs.OS{}.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
-		return w, nil, err
+		return meta, nil, err
 	}
 	defer file.Close()
 	bolt := openBoltFile(file)
-	w = bolt.words(wordsBucket)
+	meta = bolt.metadata(metadataBucket)
 	if !whole {
-		return w, bolt.flaw, bolt.err
+		return meta, bolt.damage, bolt.err
 	}
-	wiped, before := w.numbers(wipedKey, 1)[0], uint64(0)
+	wiped, before := meta.numbers(wipedKey, 1)[0], uint64(0)
 	bolt.walkBucket(entriesBucket, func(items []boltItem, _ bool) {
 		for _, item := range items {
 			if before > wiped && keyIndex(item) != before+1 {
@@ -54,16 +55,16 @@ func checkBolt(path string, whole bool) (w words, flaw, err error) {
 		}
 	})
 	bolt.checkFreePages()
-	return w, bolt.flaw, bolt.err
+	return meta, bolt.damage, bolt.err
 }
 
-func checkWAL(path string) (w words, flaw, err error) {
-	records, err := readWALRecords(path)
+func checkWAL(path string) (meta metadata, damage, err error) {
+	records, err := readWALMetaFile(path)
 	if err != nil {
-		return w, nil, err
+		return meta, nil, err
 	}
 	found, err := findSegments(vfs.OS{}, path, records.list)
-	return records.words, cmp.Or(records.flaw, checkList(records.list, found)), err
+	return records.metadata, cmp.Or(records.damage, checkList(records.list, found)), err
 }
 
 // checkList compares the list of segments with those that were found.
@@ -92,16 +93,16 @@ func (s *Store) VerifyStart(snapshot, applied uint64) error {
 	if err := cmp.Or(s.Verify(snapshot), reaches(max(s.last.Load(), snapshot), applied)); err != nil {
 		return err
 	}
-	w, err := checkFiles(s.kind, s.path, false)
+	meta, err := checkFiles(s.kind, s.path, false)
 	if err != nil {
 		return err
 	}
-	var r Remains
+	var r SalvagedLog
 	first, last := s.bounds()
 	if term, err := s.termOf(last); last > 0 && err == nil {
-		r.places = []place{{index: last, term: term}}
+		r.locations = []location{{index: last, term: term}}
 	}
-	r.readPromises(w)
+	r.readHardState(meta)
 	if r.TermLost != nil || r.VoteLost != nil {
 		return &DamagedError{Reason: cmp.Or(r.TermLost, r.VoteLost)}
 	}
@@ -109,7 +110,7 @@ func (s *Store) VerifyStart(snapshot, applied uint64) error {
 		return nil
 	}
 	// The first index in the list of segments has no checksum, and could hide entries.
-	hidden, err := ReadRemains(filepath.Dir(s.path))
+	hidden, err := Salvage(filepath.Dir(s.path))
 	if err != nil {
 		return err
 	}

@@ -23,14 +23,14 @@ func (s *Store) RequestCut(index, term uint64) error {
 	}
 	s.appends.Lock()
 	defer s.appends.Unlock()
-	return s.setWord(cutKey, index, term)
+	return s.setMarker(cutKey, index, term)
 }
 
 // doRequestedCut does what RequestCut asked for. It deletes first and clears the request
 // afterwards. After a crash in between it runs again and finds nothing to delete, because nothing
 // is appended before raft runs.
 func (s *Store) doRequestedCut() error {
-	numbers, err := s.readWord(cutKey, 2)
+	numbers, err := s.readMarker(cutKey, 2)
 	if err != nil || numbers == nil || !guard.On("conflicting-log") {
 		return err
 	}
@@ -48,7 +48,7 @@ func (s *Store) doRequestedCut() error {
 			return err
 		}
 	}
-	return s.setWord(cutKey)
+	return s.setMarker(cutKey)
 }
 
 // conflicts reports whether the log has an entry of another term at index.

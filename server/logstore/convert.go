@@ -74,15 +74,15 @@ func copyLog(dir string, from, to Kind, path string, logger hclog.Logger) (err e
 		return err
 	}
 	defer func() { err = errors.Join(err, target.Close()) }()
-	if err := copyWords(source, target); err != nil {
+	if err := copyHardState(source, target); err != nil {
 		return err
 	}
 	return storeEntries(target, source.entries(source.bounds()), logger)
 }
 
-// copyWords copies the term and the vote. It omits the words about entries in the file that are not
-// part of the log, because copyLog does not copy those entries.
-func copyWords(source *Store, target backend) error {
+// copyHardState copies the term and the vote. It omits the markers about entries in the file that
+// are not part of the log, because copyLog does not copy those entries.
+func copyHardState(source *Store, target backend) error {
 	term, err := source.backend.GetUint64([]byte(raftTerm))
 	if err == nil {
 		err = target.SetUint64([]byte(raftTerm), term)

@@ -75,30 +75,30 @@ func TestConvertAfterTheRename(t *testing.T) {
 	requireBounds(t, s, 1, 9)
 }
 
-func TestWordGolden(t *testing.T) {
+func TestMarkerGolden(t *testing.T) {
 	const golden = "0100000000000000080000000000000002"
-	found := hex.EncodeToString(encodeWord(8, 2))
+	found := hex.EncodeToString(encodeMarker(8, 2))
 	if found[:len(golden)] != golden || len(found) != len(golden)+8 {
 		t.Errorf("expected %s and a checksum, found %s", golden, found)
 	}
-	numbers, err := decodeWord("word", encodeWord(8, 2), 2)
+	numbers, err := decodeMarker("marker", encodeMarker(8, 2), 2)
 	if err != nil || numbers[0] != 8 || numbers[1] != 2 {
 		t.Errorf("expected 8 and 2, found %v, %v", numbers, err)
 	}
 }
 
-func FuzzDecodeWord(f *testing.F) {
-	f.Add(encodeWord(7), 1)
-	f.Add(encodeWord(8, 2), 2)
+func FuzzDecodeMarker(f *testing.F) {
+	f.Add(encodeMarker(7), 1)
+	f.Add(encodeMarker(8, 2), 2)
 	f.Fuzz(func(t *testing.T, record []byte, count int) {
 		if count < 0 || count > 4 {
 			return
 		}
-		numbers, err := decodeWord("word", record, count)
+		numbers, err := decodeMarker("marker", record, count)
 		if err != nil {
 			return
 		}
-		if again := encodeWord(numbers...); string(again) != string(record) {
+		if again := encodeMarker(numbers...); string(again) != string(record) {
 			t.Errorf("%x decodes but encodes as %x", record, again)
 		}
 	})

@@ -106,9 +106,10 @@ func (s *Store) read(index uint64, log *raft.Log) (err error) {
 
 var errChecksum = errors.New("its checksum does not match its contents")
 
-// excuse handles the error of a read by raft. A damaged entry that a snapshot covers counts as
-// deleted, so a member that needs it gets the snapshot. For any other, a newer snapshot is needed.
-func (s *Store) excuse(err error) error {
+// handleDamage handles the error of a read by raft. A damaged entry that a snapshot covers counts
+// as deleted, so a member that needs it gets the snapshot. For any other, a newer snapshot is
+// needed.
+func (s *Store) handleDamage(err error) error {
 	damaged, ok := errors.AsType[*DamagedError](err)
 	h := s.hooks.Load()
 	if !ok || h == nil {
@@ -207,12 +208,12 @@ func (s *Store) noteEnd() {
 	}
 	var err error
 	if last > s.noted {
-		err = s.backend.Set([]byte(endKey), encodeWord(last))
+		err = s.backend.Set([]byte(endKey), encodeMarker(last))
 	}
 	// An older release would append without emptying closedKey, which would then hide lost entries.
 	mayDowngrade := hooks.MayDowngrade != nil && hooks.MayDowngrade()
 	if err == nil && last != s.closed && !mayDowngrade {
-		err = s.backend.Set([]byte(closedKey), encodeWord(last))
+		err = s.backend.Set([]byte(closedKey), encodeMarker(last))
 	}
 	if err != nil {
 		s.logger.Warn("the end of the raft log could not be recorded", "error", err)
@@ -226,5 +227,5 @@ func (s *Store) forgetEnd(low uint64) error {
 		return nil
 	}
 	s.noted = 0
-	return s.setWord(endKey)
+	return s.setMarker(endKey)
 }

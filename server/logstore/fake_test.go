@@ -15,10 +15,10 @@ var errFake = errors.New("input/output error")
 
 // fakeBolt is a log and a map in memory, whose writes can fail and can be watched.
 type fakeBolt struct {
-	t     *testing.T
-	mu    sync.Mutex // the store also reads in the background
-	logs  []uint64   // indexes, sorted
-	words map[string][]byte
+	t        *testing.T
+	mu       sync.Mutex // the store also reads in the background
+	logs     []uint64   // indexes, sorted
+	metadata map[string][]byte
 
 	failNext, failed error
 	writes           int
@@ -27,7 +27,7 @@ type fakeBolt struct {
 }
 
 func newFakeBolt(t *testing.T, count uint64) *fakeBolt {
-	f := &fakeBolt{t: t, words: map[string][]byte{}}
+	f := &fakeBolt{t: t, metadata: map[string][]byte{}}
 	for i := uint64(1); i <= count; i++ {
 		f.logs = append(f.logs, i)
 	}
@@ -98,13 +98,13 @@ func (f *fakeBolt) DeleteRange(low, high uint64) error {
 }
 
 func (f *fakeBolt) Set(key, value []byte) error {
-	return f.write(func() { f.words[string(key)] = slices.Clone(value) })
+	return f.write(func() { f.metadata[string(key)] = slices.Clone(value) })
 }
 
 func (f *fakeBolt) Get(key []byte) ([]byte, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	value, ok := f.words[string(key)]
+	value, ok := f.metadata[string(key)]
 	if !ok {
 		return nil, raftboltdb.ErrKeyNotFound
 	}

@@ -16,7 +16,7 @@ import (
 
 // story is everything that a store does durably, from the first start on. It ends at the first
 // error.
-func story(open func() (*Store, error), p *promised) error {
+func story(open func() (*Store, error), p *acknowledged) error {
 	s, err := open()
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func story(open func() (*Store, error), p *promised) error {
 }
 
 // firstStart ends with the request for a cut.
-func firstStart(s *Store, p *promised) error {
+func firstStart(s *Store, p *acknowledged) error {
 	for _, do := range []func() error{
 		func() error { return p.vote(s, 1, "a") },
 		func() error { return p.append(s.StoreLogs, 1, 1, 10) },
@@ -125,7 +125,7 @@ func (f *faulty) mount(mem *vfs.Mem, inject func(vfs.Op) vfs.Fault) (dir string,
 // cross tells the story with a fault in call number at, and says how many calls it took.
 func (f *faulty) cross(at int, fault vfs.Fault) int {
 	var steps atomic.Int64 // some are made in the background
-	mem, p := vfs.NewMem(), &promised{}
+	mem, p := vfs.NewMem(), &acknowledged{}
 	dir, end := f.mount(mem, func(vfs.Op) vfs.Fault {
 		if int(steps.Add(1)) == at {
 			return fault
@@ -159,7 +159,7 @@ func (f *faulty) open(dir string, fatal func(error)) (*Store, error) {
 
 // powerCut opens what the seed leaves of a disk and has it go on, and so again after each further
 // power cut.
-func (f *faulty) powerCut(mem *vfs.Mem, p *promised, seed uint64, cuts int) error {
+func (f *faulty) powerCut(mem *vfs.Mem, p *acknowledged, seed uint64, cuts int) error {
 	after := *p
 	for range cuts {
 		mem = mem.Crash(seed)
@@ -174,7 +174,7 @@ func (f *faulty) powerCut(mem *vfs.Mem, p *promised, seed uint64, cuts int) erro
 }
 
 // goesOn opens a log after a power cut.
-func (f *faulty) goesOn(dir string, p *promised, fatal func(error)) error {
+func (f *faulty) goesOn(dir string, p *acknowledged, fatal func(error)) error {
 	s, err := f.open(dir, fatal)
 	if err != nil {
 		files, _ := filepath.Glob(filepath.Join(dir, "*"))

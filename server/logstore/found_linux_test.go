@@ -79,7 +79,7 @@ func TestStartReadsFromTheDisk(t *testing.T) {
 	if cachetest.Pages(t, path) == 0 {
 		t.Fatal("nothing of a new file is in memory")
 	}
-	if err := settle(path); err != nil {
+	if err := syncAndEvict(path); err != nil {
 		t.Fatal(err)
 	}
 	if n := cachetest.Pages(t, path); n > 0 {

@@ -38,7 +38,7 @@ func (s *Store) GetLog(index uint64, log *raft.Log) error {
 	if last == 0 || index < first && guard.On("log-hide") || index > last {
 		return s.snapshotEntry(index, first, log)
 	}
-	return s.excuse(s.read(index, log))
+	return s.handleDamage(s.read(index, log))
 }
 
 // snapshotEntry returns a substitute for the entry at the newest snapshot's index. Only its term

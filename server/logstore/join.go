@@ -11,7 +11,7 @@ import (
 
 // Source is a stopped member's part in a Join.
 type Source struct {
-	Log *Remains
+	Log *SalvagedLog
 	// SnapshotIndex and SnapshotTerm are those of its newest snapshot, or 0.
 	SnapshotIndex, SnapshotTerm uint64
 	// Applied is an index up to which its own log is known to be committed, or 0.
@@ -38,17 +38,17 @@ type Joined struct {
 // the newest snapshot on. It takes an entry from another log only if it is certain to be the same
 // one, and ends before the first entry for which there is none.
 func Join(sources []Source) (*Joined, error) {
-	var snapshot place
+	var snapshot location
 	for _, s := range sources {
 		if s.SnapshotIndex > snapshot.index {
-			snapshot = place{index: s.SnapshotIndex, term: s.SnapshotTerm}
+			snapshot = location{index: s.SnapshotIndex, term: s.SnapshotTerm}
 		}
 	}
-	var logs [][]place
-	committed, candidates := []place{snapshot}, [][]place{{snapshot}}
+	var logs [][]location
+	committed, candidates := []location{snapshot}, [][]location{{snapshot}}
 	for _, s := range sources {
-		log := s.Log.places
-		logs, committed = append(logs, log), append(committed, place{index: s.SnapshotIndex, term: s.SnapshotTerm})
+		log := s.Log.locations
+		logs, committed = append(logs, log), append(committed, location{index: s.SnapshotIndex, term: s.SnapshotTerm})
 		if slices.ContainsFunc(log, snapshot.contradicts) {
 			continue
 		}
@@ -59,8 +59,8 @@ func Join(sources []Source) (*Joined, error) {
 	}
 	// A log may end with a higher term than the committed entries, and still lack them.
 	newest := slices.MaxFunc(committed, byIndex)
-	candidates = slices.DeleteFunc(candidates, func(log []place) bool { return slices.ContainsFunc(log, newest.contradicts) })
-	end := mostUpToDate(append(candidates, []place{newest}))
+	candidates = slices.DeleteFunc(candidates, func(log []location) bool { return slices.ContainsFunc(log, newest.contradicts) })
+	end := mostUpToDate(append(candidates, []location{newest}))
 	j := &Joined{
 		SnapshotIndex: snapshot.index, First: snapshot.index + 1, Last: snapshot.index, LastTerm: snapshot.term, Beyond: end.index,
 		sources: sources, line: lineageOf(logs, append(committed, end)...),
@@ -79,20 +79,20 @@ func Join(sources []Source) (*Joined, error) {
 			}
 		}
 		j.Last++
-		j.LastTerm = j.find(j.Last).place(j.Last).term
+		j.LastTerm = j.find(j.Last).location(j.Last).term
 	}
 	return j, nil
 }
 
 // contradicts reports whether two entries cannot be in one log.
-func (p place) contradicts(q place) bool {
+func (p location) contradicts(q location) bool {
 	return q.index <= p.index && q.term > p.term || q.index >= p.index && q.term < p.term
 }
 
 // find returns a log that has the joined log's entry at an index, or nil.
-func (j *Joined) find(index uint64) *Remains {
+func (j *Joined) find(index uint64) *SalvagedLog {
 	for _, s := range j.sources {
-		if p := s.Log.place(index); p.index == index && j.line.has(p) {
+		if p := s.Log.location(index); p.index == index && j.line.has(p) {
 			return s.Log
 		}
 	}
@@ -101,7 +101,7 @@ func (j *Joined) find(index uint64) *Remains {
 
 // bridge finds out the term of the entries after Last, if it can. A leader begins its term with a
 // no-op. If the next known entry is that of the very next term, all before it have LastTerm.
-func (j *Joined) bridge(logs [][]place) error {
+func (j *Joined) bridge(logs [][]location) error {
 	next := j.Last + 2
 	for next <= j.Beyond && j.find(next) == nil {
 		next++
@@ -110,7 +110,7 @@ func (j *Joined) bridge(logs [][]place) error {
 	if log == nil {
 		return nil
 	}
-	entry, err := log.read(log.place(next))
+	entry, err := log.read(log.location(next))
 	if err == nil && entry.Type == raft.LogNoop && entry.Term == j.LastTerm+1 {
 		j.line[j.LastTerm] = next - 1
 		j.line.grow(logs)
@@ -123,7 +123,7 @@ func (j *Joined) Entries(from uint64) iter.Seq2[*raft.Log, error] {
 	return func(yield func(*raft.Log, error) bool) {
 		for index := max(from, j.First); index <= j.Last; index++ {
 			log := j.find(index)
-			if entry, err := log.read(log.place(index)); !yield(entry, err) || err != nil {
+			if entry, err := log.read(log.location(index)); !yield(entry, err) || err != nil {
 				return
 			}
 		}
@@ -140,7 +140,7 @@ func (j *Joined) Covers(s Source) bool {
 	if r.Last <= j.SnapshotIndex {
 		return true
 	}
-	last := r.place(r.Last)
+	last := r.location(r.Last)
 	if last.index != r.Last { // damaged: its term is at most the member's
 		last.term = r.Term
 		if r.TermLost != nil {
@@ -153,7 +153,7 @@ func (j *Joined) Covers(s Source) bool {
 // Write writes the joined log, and then more entries, into the empty directory dir. The member is
 // in this term and grants no vote in it.
 func (j *Joined) Write(dir string, kind Kind, term uint64, more []*raft.Log, logger hclog.Logger) error {
-	return replaceLog(dir, kind, promisesFor(term), func(yield func(*raft.Log, error) bool) {
+	return replaceLog(dir, kind, abstainingIn(term), func(yield func(*raft.Log, error) bool) {
 		for entry, err := range j.Entries(0) {
 			if !yield(entry, err) {
 				return

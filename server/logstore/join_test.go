@@ -33,7 +33,7 @@ func sourceOf(t *testing.T, kind Kind, terms ...int) Source {
 			flipInFiles(t, dir, fmt.Sprintf("<entry %d>", i+1), 2)
 		}
 	}
-	r, err := ReadRemains(dir)
+	r, err := Salvage(dir)
 	must(t, err)
 	t.Cleanup(func() { must(t, r.Close()) })
 	return Source{Log: r}
@@ -57,8 +57,8 @@ func TestJoinRespectsLogMatching(t *testing.T) {
 	smallSegments(t)
 	for name, c := range map[string]struct {
 		logs     [][]int
-		snapshot place  // of the first member
-		applied  uint64 // of the last member
+		snapshot location // of the first member
+		applied  uint64   // of the last member
 		want     []int
 		covered  int
 	}{
@@ -71,10 +71,10 @@ func TestJoinRespectsLogMatching(t *testing.T) {
 		"a gap in an uncommitted tail":  {logs: [][]int{{1, 1, -1, 1}, {1, 1}, {-1, 1}}, want: []int{1, 1}, covered: 2},
 		"a last entry that no log has":  {logs: [][]int{{1, 1, -1}, {1, 1, -1}, {1, 1}}, want: []int{1, 1}, covered: 1},
 		"a gap that a snapshot covers": {
-			logs: [][]int{{1, -1, 1, -1}, {1, -1, 1, 1}}, snapshot: place{index: 2, term: 1}, want: []int{1, 1}, covered: 2,
+			logs: [][]int{{1, -1, 1, -1}, {1, -1, 1, 1}}, snapshot: location{index: 2, term: 1}, want: []int{1, 1}, covered: 2,
 		},
 		"a log that a snapshot overrules": {
-			logs: [][]int{{1, 2, 2}, {1, 3, 3, 3}}, snapshot: place{index: 2, term: 2}, want: []int{1, 2, 2}, covered: 1,
+			logs: [][]int{{1, 2, 2}, {1, 3, 3, 3}}, snapshot: location{index: 2, term: 2}, want: []int{1, 2, 2}, covered: 1,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

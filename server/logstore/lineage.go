@@ -10,11 +10,11 @@ import "slices"
 // so do all entries before that one.
 type lineage map[uint64]uint64
 
-func (l lineage) has(p place) bool { return p.index <= l[p.term] }
+func (l lineage) has(p location) bool { return p.index <= l[p.term] }
 
 // fork returns an index after a snapshot's at which the lineage has entries of two terms, or 0 if
 // the logs show none. Only committed entries of two histories lead to that.
-func (l lineage) fork(logs [][]place, snapshot uint64) uint64 {
+func (l lineage) fork(logs [][]location, snapshot uint64) uint64 {
 	for _, log := range logs {
 		for i, p := range log {
 			if i > 0 && log[i-1].term == p.term || !l.has(p) {
@@ -31,7 +31,7 @@ func (l lineage) fork(logs [][]place, snapshot uint64) uint64 {
 }
 
 // lineageOf returns the lineage of the log that has all the known entries.
-func lineageOf(logs [][]place, known ...place) lineage {
+func lineageOf(logs [][]location, known ...location) lineage {
 	line := lineage{}
 	for _, p := range known {
 		line[p.term] = max(line[p.term], p.index)
@@ -41,7 +41,7 @@ func lineageOf(logs [][]place, known ...place) lineage {
 }
 
 // grow adds what follows from other logs. Each has some entries of one valid log, by index.
-func (l lineage) grow(logs [][]place) {
+func (l lineage) grow(logs [][]location) {
 	for grown := true; grown; {
 		grown = false
 		for _, log := range logs {
@@ -57,7 +57,7 @@ func (l lineage) grow(logs [][]place) {
 }
 
 // mostUpToDate returns the last entry of the log that would win an election.
-func mostUpToDate(logs [][]place) (end place) {
+func mostUpToDate(logs [][]location) (end location) {
 	for _, log := range logs {
 		if n := len(log); n > 0 && (log[n-1].term > end.term || log[n-1].term == end.term && log[n-1].index > end.index) {
 			end = log[n-1]

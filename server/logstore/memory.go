@@ -84,8 +84,8 @@ type walMeta struct {
 	mu    sync.Mutex // raft-wal starts a new segment in the background
 	saved int
 	held  struct {
-		State types.PersistentState
-		Words map[string][]byte
+		State    types.PersistentState
+		Metadata map[string][]byte
 	}
 }
 
@@ -95,7 +95,7 @@ func (m *walMeta) Load(string) (types.PersistentState, error) {
 	data, err := vfs.ReadFile(m.disk, m.path(), 1<<20)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		m.held.Words = map[string][]byte{}
+		m.held.Metadata = map[string][]byte{}
 	case err == nil:
 		err = json.Unmarshal(data, &m.held)
 	}
@@ -146,13 +146,13 @@ func (m *walMeta) CommitState(s types.PersistentState) error {
 func (m *walMeta) GetStable(key []byte) ([]byte, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.held.Words[string(key)], nil
+	return m.held.Metadata[string(key)], nil
 }
 
 func (m *walMeta) SetStable(key, value []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.held.Words[string(key)] = append([]byte{}, value...)
+	m.held.Metadata[string(key)] = append([]byte{}, value...)
 	return m.save()
 }
 

@@ -15,7 +15,7 @@ type filling struct {
 	*faulty
 	batch  uint64 // entries of an append
 	before *vfs.Mem
-	p      promised
+	p      acknowledged
 	calls  []vfs.Op // of live
 }
 
@@ -45,7 +45,7 @@ func TestPowerCutFaults(t *testing.T) {
 			faultdisk.Run(t, func(disk *faultdisk.Disk) {
 				initialMapBytes, segmentBytes = 0, c.segment
 				f := &filling{
-					faulty: &faulty{T: t, disk: disk, kind: WAL, under: t.TempDir()}, batch: c.batch, p: promised{repeat: c.repeat, sample: 19},
+					faulty: &faulty{T: t, disk: disk, kind: WAL, under: t.TempDir()}, batch: c.batch, p: acknowledged{repeat: c.repeat, sample: 19},
 				}
 				f.begin()
 				f.cut(0, 0)

@@ -19,35 +19,35 @@ import (
 // so raft grants no other vote in that term.
 const placeholderCandidate = "nobody"
 
-// promisesFor returns the words of a member that is in a term and grants no vote in it.
-func promisesFor(term uint64) map[string][]byte {
+// abstainingIn returns the hard state of a member that is in a term and grants no vote in it.
+func abstainingIn(term uint64) map[string][]byte {
 	vote, _ := encodeVote(term, []byte(placeholderCandidate)) // it refuses only long candidates
 	return map[string][]byte{TermKey: encodeTerm(term), voteKey: vote}
 }
 
 // Rebuild replaces the damaged log in dir, from which r was read, by one with its entries from an
-// index on. These must be intact. If the promises are lost, term must be at least the
+// index on. These must be intact. If the hard state is lost, term must be at least the
 // highest one in which the member may have voted. Otherwise it is ignored.
-func (r *Remains) Rebuild(dir string, from, term uint64, logger hclog.Logger) error {
-	promises := map[string][]byte{TermKey: encodeTerm(r.Term), voteKey: r.vote}
-	if r.PromisesLost() {
-		promises = promisesFor(max(term, r.Term))
+func (r *SalvagedLog) Rebuild(dir string, from, term uint64, logger hclog.Logger) error {
+	hardState := map[string][]byte{TermKey: encodeTerm(r.Term), voteKey: r.vote}
+	if r.HardStateLost() {
+		hardState = abstainingIn(max(term, r.Term))
 	}
 	if from < r.IntactFrom() {
 		return fmt.Errorf("cannot rebuild the raft log from entry %d on: it is intact only from entry %d on", from, r.IntactFrom())
 	}
-	return replaceLog(dir, r.Kind, promises, r.Entries(from), logger)
+	return replaceLog(dir, r.Kind, hardState, r.Entries(from), logger)
 }
 
 // replaceLog writes a log into dir, in place of the one that may be there.
-func replaceLog(dir string, kind Kind, promises map[string][]byte, entries iter.Seq2[*raft.Log, error], logger hclog.Logger) error {
+func replaceLog(dir string, kind Kind, hardState map[string][]byte, entries iter.Seq2[*raft.Log, error], logger hclog.Logger) error {
 	path := kind.path(dir)
 	if err := finishReplacing(path); err != nil {
 		return err
 	}
 	target, err := openBackend(kind, path+tempSuffix, logger)
 	if err == nil {
-		err = errors.Join(storeWords(target, promises), storeEntries(target, entries, logger), target.Close())
+		err = errors.Join(storeMetadata(target, hardState), storeEntries(target, entries, logger), target.Close())
 	}
 	if err == nil {
 		err = commitReplacement(path)
@@ -57,7 +57,7 @@ func replaceLog(dir string, kind Kind, promises map[string][]byte, entries iter.
 
 // commitReplacement makes the complete log under the temporary name the valid one.
 func commitReplacement(path string) error {
-	if err := settle(path + tempSuffix); err != nil {
+	if err := syncAndEvict(path + tempSuffix); err != nil {
 		return err
 	}
 	return durable.Rename(path+tempSuffix, path+newSuffix)
@@ -88,7 +88,7 @@ func removeTemp(path string) error {
 	return durable.RemoveAll(path + tempSuffix)
 }
 
-func storeWords(target backend, values map[string][]byte) error {
+func storeMetadata(target backend, values map[string][]byte) error {
 	for key, value := range values {
 		if len(value) == 0 {
 			continue

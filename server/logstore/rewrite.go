@@ -83,7 +83,7 @@ func (s *Store) rewrite(ctx context.Context, firstKept func() uint64) (err error
 	}
 	work := pace.Slices{Job: pace.LogRewrite}
 	for round := 0; round == 0 || round < copyRounds && s.last.Load() > next+fewEntries; round++ {
-		if err := errors.Join(copyRest(work.Rest), settle(s.path+tempSuffix)); err != nil {
+		if err := errors.Join(copyRest(work.Rest), syncAndEvict(s.path+tempSuffix)); err != nil {
 			return errors.Join(err, target.Close())
 		}
 	}
@@ -104,9 +104,9 @@ func (s *Store) exchange(target backend, from uint64) error {
 	var abandoned error // before the commit, the old files stay in use
 	closeTarget := target.Close
 	err := s.write("exchange the files", func() error {
-		promises := s.rememberedWords()
-		maps.DeleteFunc(promises, func(key string, _ []byte) bool { return key != TermKey && key != voteKey && key != cutKey })
-		abandoned, closeTarget = errors.Join(storeWords(target, promises), target.Close()), func() error { return nil }
+		hardState := s.cachedMetadata()
+		maps.DeleteFunc(hardState, func(key string, _ []byte) bool { return key != TermKey && key != voteKey && key != cutKey })
+		abandoned, closeTarget = errors.Join(storeMetadata(target, hardState), target.Close()), func() error { return nil }
 		if abandoned != nil {
 			return nil
 		}
@@ -116,7 +116,7 @@ func (s *Store) exchange(target backend, from uint64) error {
 		}
 		s.files.Lock()
 		defer s.files.Unlock()
-		s.promised = promises
+		s.metadata = hardState
 		if err := errors.Join(abandoned, s.reopen(from)); err != nil {
 			return errors.New(err.Error()) // it must not be tried again, even if the disk was full
 		}

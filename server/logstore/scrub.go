@@ -73,7 +73,7 @@ func (sc *Scrub) read() (bytes int, more bool, err error) {
 		sc.needed = Gap{first, last}
 		sc.covered.Last = min(sc.covered.First+coveredPerPass, max(snapshot, 1)) - 1
 		sc.passing = true
-		return readWeight, true, s.VerifyWords()
+		return readWeight, true, s.VerifyMetadata()
 	}
 	sc.needed.First = max(sc.needed.First, snapshot, 1)
 	for _, left := range []*Gap{&sc.needed, &sc.covered} {
@@ -101,10 +101,10 @@ func (s *Store) NoteDamage(err error) bool {
 	return ok
 }
 
-// VerifyWords checks that the files have the term and the vote that were last written, and that
+// VerifyMetadata checks that the files have the term and the vote that were last written, and that
 // the next Open would find its way to the entries. The log may be in use.
-func (s *Store) VerifyWords() error {
-	if s.compareWords() == nil {
+func (s *Store) VerifyMetadata() error {
+	if s.compareMetadata() == nil {
 		return nil
 	}
 	// A write may have been under way. The libraries also write by themselves: raft-wal lists its
@@ -121,17 +121,17 @@ func (s *Store) VerifyWords() error {
 			return err
 		}
 	}
-	return s.compareWords()
+	return s.compareMetadata()
 }
 
-func (s *Store) compareWords() error {
-	w, err := checkFiles(s.kind, s.path, false)
+func (s *Store) compareMetadata() error {
+	meta, err := checkFiles(s.kind, s.path, false)
 	if err != nil {
 		return err
 	}
-	for key, value := range s.rememberedWords() {
-		if !bytes.Equal(w.values[key], value) {
-			return &DamagedError{Reason: fmt.Errorf("expected [%x] under the key %s, found [%x]", value, key, w.values[key])}
+	for key, value := range s.cachedMetadata() {
+		if !bytes.Equal(meta.values[key], value) {
+			return &DamagedError{Reason: fmt.Errorf("expected [%x] under the key %s, found [%x]", value, key, meta.values[key])}
 		}
 	}
 	return nil

@@ -87,11 +87,11 @@ func startsAfterRepair(t *testing.T, dir string, kind Kind, want []*raft.Log, wh
 		must(t, err)
 		return false
 	}
-	r, _ := requireRemains(t, dir, want, what)
+	r, _ := requireSalvage(t, dir, want, what)
 	if r.EndLost || r.IntactFrom() > 201 {
 		return false
 	}
-	r, err = ReadRemains(dir)
+	r, err = Salvage(dir)
 	must(t, err)
 	must(t, errors.Join(r.Rebuild(dir, r.IntactFrom(), 3, hclog.NewNullLogger()), r.Close()))
 	s = openTest(t, dir, kind)
@@ -116,7 +116,7 @@ func TestInterruptedReplacementLeavesOneWholeLog(t *testing.T) {
 					must(t, os.WriteFile(path+rest, []byte("half"), 0o600))
 				}
 			}
-			if _, intact := requireRemains(t, dir, want, fmt.Sprint(left)); intact != len(want) {
+			if _, intact := requireSalvage(t, dir, want, fmt.Sprint(left)); intact != len(want) {
 				t.Errorf("%q: %d entries can be read", left, intact)
 			}
 			s := openTest(t, dir, kind)
@@ -219,7 +219,7 @@ func TestScrubBesideWrites(t *testing.T) {
 		}
 		writing.Wait()
 		must(t, s.Close())
-		if _, intact := requireRemains(t, dir, want, "rewritten"); intact != len(want) {
+		if _, intact := requireSalvage(t, dir, want, "rewritten"); intact != len(want) {
 			t.Errorf("%d of %d entries are left", intact, len(want))
 		}
 	})

@@ -56,12 +56,12 @@ type Options struct {
 // Store is a raft.LogStore and a raft.StableStore. Its methods may be called from several
 // goroutines.
 type Store struct {
-	// files guards backend, which the scrub may replace, and promised. Lock it after appends and
+	// files guards backend, which the scrub may replace, and metadata. Lock it after appends and
 	// disk.writing. Either of those is enough to use backend.
 	files   sync.RWMutex
 	backend backend
-	// promised has the words as they were last written.
-	promised map[string][]byte
+	// metadata has the value that was last written under each key.
+	metadata map[string][]byte
 	// damage is what was found since the files were opened, or nil.
 	damage atomic.Pointer[DamagedError]
 
@@ -165,7 +165,7 @@ func (s *Store) load() error {
 	if s.closed, err = s.readIndex(closedKey); err != nil {
 		return err
 	}
-	if err := s.rememberWords(); err != nil {
+	if err := s.cacheMetadata(); err != nil {
 		return err
 	}
 	if err := reaches(max(last, s.wiped), s.noted); err != nil && s.kind != WAL { // see checkTail
@@ -237,7 +237,7 @@ func (s *Store) append(logs []*raft.Log, write func(backend, []*raft.Log) error)
 		return err
 	}
 	if s.closed > 0 {
-		if err := s.setWord(closedKey); err != nil {
+		if err := s.setMarker(closedKey); err != nil {
 			return err
 		}
 		s.closed = 0

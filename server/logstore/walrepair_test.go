@@ -15,7 +15,7 @@ func TestTornIndexIsWrittenAgain(t *testing.T) {
 	const segment = 16 << 10
 	disk := vfs.NewMem()
 	must(t, disk.Mkdir("/log", 0o700))
-	p := promised{repeat: 3}
+	p := acknowledged{repeat: 3}
 	run := func(what string, count int) {
 		t.Helper()
 		s, err := OpenInMemory(disk, "/log", segment, Options{Kind: WAL, Logger: hclog.NewNullLogger(), Fatal: func(err error) { t.Error(err) }})

@@ -37,7 +37,7 @@ func checkTail(dir string, meta types.MetaStore, disk types.VFS) error {
 	if err != nil || len(record) == 0 {
 		return err
 	}
-	noted, err := decodeWord(endKey, record, 1)
+	noted, err := decodeMarker(endKey, record, 1)
 	if err != nil {
 		return &DamagedError{Reason: err}
 	}

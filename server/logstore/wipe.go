@@ -11,10 +11,10 @@ import (
 // goroutine: until that is done the member answers no vote and no heartbeat. raft-wal just removes
 // its files, but deleting 1 GiB from a bbolt file takes seconds.
 //
-// So for bbolt the store writes one word, in a small transaction: entries up to this index are not
-// part of the log. They are then deleted in chunks, in the background. Until then nothing reads
+// So for bbolt the store writes one marker, in a small transaction: entries up to this index are
+// not part of the log. They are then deleted in chunks, in the background. Until then nothing reads
 // them, even after a restart. The next entry that raft appends follows the snapshot, so its index
-// is always beyond the word, whatever the gap between.
+// is always beyond the marker, whatever the gap between.
 
 // Wipe deletes the whole log. Use it before raft runs; raft itself calls DeleteRange.
 func (s *Store) Wipe() error {
@@ -34,7 +34,7 @@ func (s *Store) wipe(last uint64) error {
 			return err
 		}
 	} else {
-		if err := s.setWord(wipedKey, last); err != nil {
+		if err := s.setMarker(wipedKey, last); err != nil {
 			return err
 		}
 		s.wiped = last

@@ -12,12 +12,12 @@ import (
 // notComparable refuses a damaged directory for a comparison. The cluster cannot continue from it,
 // but it may have acknowledged entries that s lacks, so the error says how to get those back.
 func (s *Survivor) notComparable(damaged *Survivor) (err error) {
-	dir, lock, err := datadir.LockRemains(damaged.Dir)
+	dir, lock, err := datadir.LockForSalvage(damaged.Dir)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	log, err := logstore.ReadRemains(dir.Raft())
+	log, err := logstore.Salvage(dir.Raft())
 	if err != nil {
 		return err
 	}

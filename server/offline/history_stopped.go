@@ -31,7 +31,7 @@ import (
 type StoppedHistory struct {
 	dir  datadir.Layout
 	lock io.Closer
-	log  *logstore.Remains
+	log  *logstore.SalvagedLog
 
 	// begin and end are the journal's bounds according to the snapshot, even if its pages are
 	// damaged. snapshotIndex is the log index of the state that loadState returned.
@@ -49,11 +49,11 @@ type yieldFunc = func(from journal.Position, entries []byte) error
 
 // OpenStoppedHistory locks a data directory until Close. It refuses that of a running member.
 func OpenStoppedHistory(path string) (*StoppedHistory, error) {
-	dir, lock, err := datadir.LockRemains(path)
+	dir, lock, err := datadir.LockForSalvage(path)
 	if err != nil {
 		return nil, err
 	}
-	log, err := logstore.ReadRemains(dir.Raft())
+	log, err := logstore.Salvage(dir.Raft())
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
@@ -225,7 +225,7 @@ func (h *StoppedHistory) Damage() oldhistory.Damage {
 }
 
 // logGaps returns a sentence for each part of a raft log that cannot be read.
-func logGaps(log *logstore.Remains) (findings []string) {
+func logGaps(log *logstore.SalvagedLog) (findings []string) {
 	for _, gap := range log.Gaps {
 		findings = append(findings, fmt.Sprintf("%s of the raft log cannot be read", gap))
 	}

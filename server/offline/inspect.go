@@ -74,7 +74,7 @@ func LookAt(dir string, verify bool) (l *Report, err error) {
 		return nil, fmt.Errorf("read the journal: %w", err)
 	}
 	l.Journal, l.Needed, l.Held = &report, needed, held
-	log, err := logstore.ReadRemains(d.Raft())
+	log, err := logstore.Salvage(d.Raft())
 	if _, converting := errors.AsType[*logstore.KindError](err); converting {
 		return l, nil
 	}

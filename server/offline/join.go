@@ -118,7 +118,7 @@ func (j *Join) read(path string) (*JoinMember, error) {
 			return nil, fmt.Errorf("%s and %s both belong to the member %s: give only the newer one", other.Dir.Root(), d.Root(), b.Name)
 		}
 	}
-	if m.Log, err = logstore.ReadRemains(d.Raft()); err != nil {
+	if m.Log, err = logstore.Salvage(d.Raft()); err != nil {
 		return nil, err
 	}
 	if m.heard, err = d.Heard(); err != nil {

@@ -97,7 +97,7 @@ func (s *survey) spreadOverLogs(r *rand.Rand, disks []Disk, hits map[string]int)
 
 // CheckLog returns an error if a disk's log lacks something that its member needs to start.
 func CheckLog(d Disk) error {
-	log, err := logstore.ReadRemains(filepath.Join(d.Dir, "raft"))
+	log, err := logstore.Salvage(filepath.Join(d.Dir, "raft"))
 	if err != nil {
 		return err
 	}

@@ -62,10 +62,10 @@ func logFiles(t *testing.T, dir string) map[string][]byte {
 	return files
 }
 
-// requireRemains reads a log, and fails if an entry is wrong, or is missing without being named.
-func requireRemains(t *testing.T, dir string, want []*raft.Log, what string) (r *Remains, intact int) {
+// requireSalvage reads a log, and fails if an entry is wrong, or is missing without being named.
+func requireSalvage(t *testing.T, dir string, want []*raft.Log, what string) (r *SalvagedLog, intact int) {
 	t.Helper()
-	r, err := ReadRemains(dir)
+	r, err := Salvage(dir)
 	must(t, err)
 	defer r.Close()
 	found := map[uint64]bool{}
@@ -85,12 +85,12 @@ func requireRemains(t *testing.T, dir string, want []*raft.Log, what string) (r 
 	return r, len(found)
 }
 
-func TestRemainsOfAnIntactLogAreWhole(t *testing.T) {
+func TestSalvageReadsAllOfAnIntactLog(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir := t.TempDir()
 		want := usedLog(t, dir, kind)
 		before := logFiles(t, dir)
-		r, intact := requireRemains(t, dir, want, "intact")
+		r, intact := requireSalvage(t, dir, want, "intact")
 		if intact != 300 || r.First != 1 || r.Last != 300 || r.EndLost || r.Term != 3 || r.TermLost != nil || r.VoteLost != nil {
 			t.Errorf("%d entries, %d to %d, end lost %v, term %d, %v, %v", intact, r.First, r.Last, r.EndLost, r.Term, r.TermLost, r.VoteLost)
 		}
@@ -102,19 +102,19 @@ func TestRemainsOfAnIntactLogAreWhole(t *testing.T) {
 	})
 }
 
-func TestRemainsNameTheDamagedEntry(t *testing.T) {
+func TestSalvageNamesTheDamagedEntry(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir := t.TempDir()
 		want := usedLog(t, dir, kind)
 		flipInFiles(t, dir, "<entry 40>", 2)
-		if r, _ := requireRemains(t, dir, want, "one bit"); fmt.Sprint(r.Gaps) != "[entry 40]" || r.EndLost {
+		if r, _ := requireSalvage(t, dir, want, "one bit"); fmt.Sprint(r.Gaps) != "[entry 40]" || r.EndLost {
 			t.Errorf("gaps %v, end lost %v", r.Gaps, r.EndLost)
 		}
 	})
 }
 
 // Every page is zeroed and overwritten in turn, and seeded bits are flipped.
-func TestRemainsSurviveDamageAnywhere(t *testing.T) {
+func TestSalvageSurvivesDamageAnywhere(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir, rng := t.TempDir(), rand.New(rand.NewPCG(1, 2))
 		want := usedLog(t, dir, kind)
@@ -133,7 +133,7 @@ func TestRemainsSurviveDamageAnywhere(t *testing.T) {
 					}
 					must(t, os.WriteFile(path, data, 0o600))
 					what := fmt.Sprintf("%s, byte %d, round %d", filepath.Base(path), page, round)
-					if r, intact := requireRemains(t, dir, want, what); intact < 100 || r.TermLost == nil && r.Term < 3 {
+					if r, intact := requireSalvage(t, dir, want, what); intact < 100 || r.TermLost == nil && r.Term < 3 {
 						t.Errorf("%s: %d entries are left, and term %d", what, intact, r.Term)
 					}
 				}
@@ -148,9 +148,9 @@ func FuzzScanSegment(f *testing.F) {
 	f.Add(disk.Bytes(name)[:used])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		scan := scanSegment(data, 0, 0)
-		scan.findEnd(data, words{})
-		if !slices.IsSortedFunc(scan.places, byIndex) {
-			t.Errorf("out of order: %v", scan.places)
+		scan.findEnd(data, metadata{})
+		if !slices.IsSortedFunc(scan.locations, byIndex) {
+			t.Errorf("out of order: %v", scan.locations)
 		}
 	})
 }
@@ -196,7 +196,7 @@ func TestLostEntriesOfAnOlderReleaseAreNoticed(t *testing.T) {
 		}
 		must(t, os.WriteFile(path, data, 0o600))
 	}
-	if _, intact := requireRemains(t, dir, logs, "the older release's entries"); intact != 20 {
+	if _, intact := requireSalvage(t, dir, logs, "the older release's entries"); intact != 20 {
 		t.Errorf("%d entries are intact, want 20", intact)
 	}
 }

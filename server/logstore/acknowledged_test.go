@@ -18,16 +18,16 @@ type contents struct {
 	candidate string
 }
 
-// promised is what a store has acknowledged, and what the write under way makes of that: after a
-// failure either may be found.
-type promised struct {
+// acknowledged is what a store has acknowledged, and what the write under way makes of that: after
+// a failure either may be found.
+type acknowledged struct {
 	is, next contents
 	repeat   int    // of 3 bytes, the data of an entry; 0: 150 times
 	sample   uint64 // one entry of so many is read; 0: all are
 }
 
 // write does a write that changes the contents so.
-func (p *promised) write(change func(*contents), do func() error) error {
+func (p *acknowledged) write(change func(*contents), do func() error) error {
 	p.next = p.is
 	p.next.logs = maps.Clone(p.is.logs)
 	change(&p.next)
@@ -38,7 +38,7 @@ func (p *promised) write(change func(*contents), do func() error) error {
 	return nil
 }
 
-func (p *promised) entries(term, low, high uint64) []*raft.Log {
+func (p *acknowledged) entries(term, low, high uint64) []*raft.Log {
 	logs := entriesOf(term, low, high)
 	for _, log := range logs {
 		log.Data = bytes.Repeat([]byte{byte(log.Index), byte(term), 1}, cmp.Or(p.repeat, 150))
@@ -46,7 +46,7 @@ func (p *promised) entries(term, low, high uint64) []*raft.Log {
 	return logs
 }
 
-func (p *promised) append(store func([]*raft.Log) error, term, low, high uint64) error {
+func (p *acknowledged) append(store func([]*raft.Log) error, term, low, high uint64) error {
 	logs := p.entries(term, low, high)
 	return p.write(func(c *contents) {
 		if c.logs == nil {
@@ -59,13 +59,13 @@ func (p *promised) append(store func([]*raft.Log) error, term, low, high uint64)
 }
 
 // remove is for a write after which the entries low to high are gone.
-func (p *promised) remove(low, high uint64, do func() error) error {
+func (p *acknowledged) remove(low, high uint64, do func() error) error {
 	return p.write(func(c *contents) {
 		maps.DeleteFunc(c.logs, func(index uint64, _ *raft.Log) bool { return low <= index && index <= high })
 	}, do)
 }
 
-func (p *promised) vote(s *Store, term uint64, candidate string) error {
+func (p *acknowledged) vote(s *Store, term uint64, candidate string) error {
 	if err := p.write(func(c *contents) { c.term = term }, func() error { return s.SetUint64([]byte(raftTerm), term) }); err != nil {
 		return err
 	}
@@ -74,9 +74,9 @@ func (p *promised) vote(s *Store, term uint64, candidate string) error {
 	})
 }
 
-// check compares what a store that was opened again has with what was promised. What was found is
-// promised from then on.
-func (p *promised) check(s *Store) error {
+// check compares what a store that was opened again has with what was acknowledged. What was found
+// is acknowledged from then on.
+func (p *acknowledged) check(s *Store) error {
 	first, last := s.bounds()
 	if first > last || first == 0 && last != 0 {
 		return fmt.Errorf("the log begins at %d and ends at %d", first, last)
@@ -105,7 +105,7 @@ func (p *promised) check(s *Store) error {
 	if len(p.next.logs) == 0 && last > 0 && len(logs) != len(p.is.logs) {
 		return fmt.Errorf("of a log that was to go at once, %d to %d are left", first, last)
 	}
-	found, err := p.checkWords(s)
+	found, err := p.checkMetadata(s)
 	found.logs = logs
 	p.is = found
 	return err
@@ -116,7 +116,7 @@ func same(found, want *raft.Log) bool {
 		bytes.Equal(found.Data, want.Data) && found.AppendedAt.Equal(want.AppendedAt)
 }
 
-func (p *promised) checkWords(s *Store) (found contents, err error) {
+func (p *acknowledged) checkMetadata(s *Store) (found contents, err error) {
 	var errs [3]error
 	var candidate []byte
 	found.term, errs[0] = s.GetUint64([]byte(raftTerm))
@@ -129,13 +129,13 @@ func (p *promised) checkWords(s *Store) (found contents, err error) {
 		}
 	}
 	if found.term != p.is.term && found.term != p.next.term {
-		return found, fmt.Errorf("the term is %d, promised was %d", found.term, p.is.term)
+		return found, fmt.Errorf("the term is %d, acknowledged was %d", found.term, p.is.term)
 	}
 	for _, c := range []contents{p.is, p.next} {
 		if found.voteTerm == c.voteTerm && found.candidate == c.candidate {
 			return found, nil
 		}
 	}
-	return found, fmt.Errorf("the vote is for %q in term %d, promised was %q in %d",
+	return found, fmt.Errorf("the vote is for %q in term %d, acknowledged was %q in %d",
 		found.candidate, found.voteTerm, p.is.candidate, p.is.voteTerm)
 }

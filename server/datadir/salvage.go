@@ -8,9 +8,10 @@ import (
 	"slices"
 )
 
-// LockRemains locks the data directory of a stopped member, so that what is left in it can be read.
-// Unlike Inspect, it accepts a directory with lost or damaged files. Close the result to unlock.
-func LockRemains(dir string) (Layout, io.Closer, error) {
+// LockForSalvage locks the data directory of a stopped member, so that what is left in it can be
+// read. Unlike Inspect, it accepts a directory with lost or damaged files. Close the result to
+// unlock.
+func LockForSalvage(dir string) (Layout, io.Closer, error) {
 	layout := Layout{filepath.Clean(dir)}
 	d, err := Inspect(dir)
 	if err == nil {

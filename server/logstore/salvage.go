@@ -15,10 +15,11 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// Remains is what can be read of a stopped member's log, which may be damaged. The files are parsed
-// without the libraries, which refuse a damaged log, panic or write to it. Remains may include old
-// entries that were deleted but are still in the files. It is for one goroutine at a time.
-type Remains struct {
+// SalvagedLog is what can be read of a stopped member's log, which may be damaged. The files are
+// parsed without the libraries, which refuse a damaged log, panic or write to it. SalvagedLog may
+// include old entries that were deleted but are still in the files. It is for one goroutine at a
+// time.
+type SalvagedLog struct {
 	// Kind is the kind of the log.
 	Kind Kind
 	// First and Last are the log's bounds as far as they are known, both 0 if it is empty. The
@@ -33,9 +34,9 @@ type Remains struct {
 	// TermLost and VoteLost say why the term or the vote cannot be read. They are nil otherwise.
 	TermLost, VoteLost error
 
-	vote   []byte  // as stored; nil if the member has never voted
-	places []place // of the intact entries, by index
-	files  []vfs.File
+	vote      []byte     // as stored; nil if the member has never voted
+	locations []location // of the intact entries, by index
+	files     []vfs.File
 }
 
 // Gap is a range of entries, both ends included.
@@ -49,16 +50,16 @@ func (g Gap) String() string {
 	return fmt.Sprintf("entries %d to %d", g.First, g.Last)
 }
 
-// place says where an intact entry is stored.
-type place struct {
+// location says where an intact entry is stored.
+type location struct {
 	index, term uint64
 	offset      int64
 	size, file  int32
 }
 
-// ReadRemains reads the log in dir, of either kind, and changes nothing. Damage is no error: the
+// Salvage reads the log in dir, of either kind, and changes nothing. Damage is no error: the
 // result describes it. The caller holds the data directory's lock, and closes the result.
-func ReadRemains(dir string) (*Remains, error) {
+func Salvage(dir string) (*SalvagedLog, error) {
 	found, err := Find(dir)
 	switch {
 	case err != nil:
@@ -67,12 +68,12 @@ func ReadRemains(dir string) (*Remains, error) {
 		return nil, &KindError{Dir: dir, Wanted: WAL, Found: found}
 	case len(found) == 0:
 		lost := fmt.Errorf("there is no raft log in %s", dir)
-		return &Remains{EndLost: true, TermLost: lost, VoteLost: lost}, nil
+		return &SalvagedLog{EndLost: true, TermLost: lost, VoteLost: lost}, nil
 	}
-	r, path := &Remains{Kind: found[0]}, found[0].current(dir)
+	r, path := &SalvagedLog{Kind: found[0]}, found[0].current(dir)
 	if r.Kind == WAL {
-		var meta walRecords
-		if meta, err = readWALRecords(path); err == nil {
+		var meta walMetaFile
+		if meta, err = readWALMetaFile(path); err == nil {
 			err = r.readWAL(vfs.OS{}, path, meta)
 		}
 	} else {
@@ -85,7 +86,7 @@ func ReadRemains(dir string) (*Remains, error) {
 }
 
 // Close closes the files.
-func (r *Remains) Close() (err error) {
+func (r *SalvagedLog) Close() (err error) {
 	for _, file := range r.files {
 		err = errors.Join(err, file.Close())
 	}
@@ -95,9 +96,9 @@ func (r *Remains) Close() (err error) {
 
 // Entries yields the intact entries from an index on, the lowest first, and skips the gaps. It ends
 // after an error.
-func (r *Remains) Entries(from uint64) iter.Seq2[*raft.Log, error] {
+func (r *SalvagedLog) Entries(from uint64) iter.Seq2[*raft.Log, error] {
 	return func(yield func(*raft.Log, error) bool) {
-		for _, p := range r.places[position(r.places, from):] {
+		for _, p := range r.locations[position(r.locations, from):] {
 			if log, err := r.read(p); !yield(log, err) || err != nil {
 				return
 			}
@@ -106,7 +107,7 @@ func (r *Remains) Entries(from uint64) iter.Seq2[*raft.Log, error] {
 }
 
 // IntactFrom returns the index after the last gap, or First if there is none.
-func (r *Remains) IntactFrom() uint64 {
+func (r *SalvagedLog) IntactFrom() uint64 {
 	if n := len(r.Gaps); n > 0 {
 		return r.Gaps[n-1].Last + 1
 	}
@@ -115,16 +116,18 @@ func (r *Remains) IntactFrom() uint64 {
 
 // NoteApplied takes an index that the member is known to have applied. If neither the log nor the
 // snapshot reaches it, the end of the log is lost, even if that looks like a torn write.
-func (r *Remains) NoteApplied(applied, snapshot uint64) {
+func (r *SalvagedLog) NoteApplied(applied, snapshot uint64) {
 	r.EndLost = r.EndLost || applied > max(r.Last, snapshot)
 }
 
-// PromisesLost reports whether the term or the vote may be wrong. Files that lack the end of the
+// HardStateLost reports whether the term or the vote may be wrong. Files that lack the end of the
 // log may be older ones, with an older vote.
-func (r *Remains) PromisesLost() bool { return r.TermLost != nil || r.VoteLost != nil || r.EndLost }
+func (r *SalvagedLog) HardStateLost() bool {
+	return r.TermLost != nil || r.VoteLost != nil || r.EndLost
+}
 
 // Loss returns what a member with a snapshot of this index has lost, or nil if it lacks nothing.
-func (r *Remains) Loss(snapshot uint64) *DamagedError {
+func (r *SalvagedLog) Loss(snapshot uint64) *DamagedError {
 	for _, gap := range r.Gaps {
 		if gap.Last > snapshot {
 			return &DamagedError{max(gap.First, snapshot+1), fmt.Errorf("%v cannot be read", gap)}
@@ -140,26 +143,26 @@ func (r *Remains) Loss(snapshot uint64) *DamagedError {
 }
 
 // Contains is like Store.Contains, for the intact entries.
-func (r *Remains) Contains(index, term uint64) (held, conflict bool, err error) {
-	p := r.place(index)
+func (r *SalvagedLog) Contains(index, term uint64) (held, conflict bool, err error) {
+	p := r.location(index)
 	return p.index == index && p.term == term, p.index == index && p.term != term, nil
 }
 
-// place returns the place of an entry, or the zero value if the entry is not intact.
-func (r *Remains) place(index uint64) place {
-	if at := position(r.places, index); at < len(r.places) && r.places[at].index == index {
-		return r.places[at]
+// location returns the location of an entry, or the zero value if the entry is not intact.
+func (r *SalvagedLog) location(index uint64) location {
+	if at := position(r.locations, index); at < len(r.locations) && r.locations[at].index == index {
+		return r.locations[at]
 	}
-	return place{}
+	return location{}
 }
 
-// position returns the position of the first place at or after an index.
-func position(places []place, index uint64) int {
-	at, _ := slices.BinarySearchFunc(places, index, func(p place, index uint64) int { return cmp.Compare(p.index, index) })
+// position returns the position of the first location at or after an index.
+func position(locations []location, index uint64) int {
+	at, _ := slices.BinarySearchFunc(locations, index, func(p location, index uint64) int { return cmp.Compare(p.index, index) })
 	return at
 }
 
-func (r *Remains) read(p place) (*raft.Log, error) {
+func (r *SalvagedLog) read(p location) (*raft.Log, error) {
 	stored := make([]byte, p.size)
 	if err := readOrZero(r.files[p.file], stored, p.offset); err != nil {
 		return nil, fmt.Errorf("read entry %d of the raft log: %w", p.index, err)
@@ -177,7 +180,7 @@ func (r *Remains) read(p place) (*raft.Log, error) {
 }
 
 // open opens a file for reading until Close.
-func (r *Remains) open(fsys vfs.FS, path string) (vfs.File, error) {
+func (r *SalvagedLog) open(fsys vfs.FS, path string) (vfs.File, error) {
 	file, err := fsys.OpenFile(path, os.O_RDONLY, 0)
 	if err == nil {
 		r.files = append(r.files, file)
@@ -204,24 +207,24 @@ func readOrZero(file io.ReaderAt, b []byte, offset int64) error {
 	return nil
 }
 
-// words are the values that a log keeps beside its entries.
-type words struct {
+// metadata has the values that a log keeps beside its entries.
+type metadata struct {
 	values map[string][]byte
 	// lost says why values may be incomplete or out of date.
 	lost error
 }
 
-// numbers returns the numbers of a word, or zeros if it is empty or damaged.
-func (w words) numbers(name string, count int) []uint64 {
-	if numbers, err := decodeWord(name, w.values[name], count); err == nil {
+// numbers returns the numbers of a marker, or zeros if it is empty or damaged.
+func (meta metadata) numbers(name string, count int) []uint64 {
+	if numbers, err := decodeMarker(name, meta.values[name], count); err == nil {
 		return numbers
 	}
 	return make([]uint64, count)
 }
 
 // missing says why the absence of a key proves nothing: its name may be what is damaged.
-func (w words) missing(name string) error {
-	for key := range w.values {
+func (meta metadata) missing(name string) error {
+	for key := range meta.values {
 		if !slices.Contains([]string{TermKey, voteKey, endKey, closedKey, cutKey, wipedKey, raftVoteTerm, raftVoteCandidate}, key) {
 			return fmt.Errorf("%s is missing, and there is an unknown key %q", name, key)
 		}
@@ -229,22 +232,22 @@ func (w words) missing(name string) error {
 	return nil
 }
 
-// finish applies the words to the entries that were found, and lists the gaps.
-func (r *Remains) finish(w words) {
-	r.Last = max(r.Last, w.numbers(endKey, 1)[0])
-	if len(r.places) > 0 {
-		r.Last = max(r.Last, r.places[len(r.places)-1].index)
+// finish applies the metadata to the entries that were found, and lists the gaps.
+func (r *SalvagedLog) finish(meta metadata) {
+	r.Last = max(r.Last, meta.numbers(endKey, 1)[0])
+	if len(r.locations) > 0 {
+		r.Last = max(r.Last, r.locations[len(r.locations)-1].index)
 	}
-	// A wal goes on without its words, so only current ones say that nothing was appended since.
-	if closed := w.numbers(closedKey, 1)[0]; r.EndLost && closed >= max(r.Last, 1) && (r.Kind != WAL || w.lost == nil) {
+	// A wal appends without writing metadata, so an outdated marker proves nothing about its end.
+	if closed := meta.numbers(closedKey, 1)[0]; r.EndLost && closed >= max(r.Last, 1) && (r.Kind != WAL || meta.lost == nil) {
 		r.Last, r.EndLost = closed, false
 	}
-	r.readPromises(w)
-	r.First = max(r.First, w.numbers(wipedKey, 1)[0]+1)
-	r.places = r.places[position(r.places, r.First):]
-	cut := w.numbers(cutKey, 2)
+	r.readHardState(meta)
+	r.First = max(r.First, meta.numbers(wipedKey, 1)[0]+1)
+	r.locations = r.locations[position(r.locations, r.First):]
+	cut := meta.numbers(cutKey, 2)
 	if _, conflict, _ := r.Contains(cut[0], cut[1]); conflict {
-		r.places = r.places[:position(r.places, cut[0])]
+		r.locations = r.locations[:position(r.locations, cut[0])]
 		r.Last = cut[0] - 1
 		r.EndLost = false
 	}
@@ -253,7 +256,7 @@ func (r *Remains) finish(w words) {
 		return
 	}
 	next := r.First
-	for _, p := range r.places {
+	for _, p := range r.locations {
 		if p.index > next {
 			r.Gaps = append(r.Gaps, Gap{next, p.index - 1})
 		}
@@ -267,23 +270,23 @@ func (r *Remains) finish(w words) {
 // maxTerm is far beyond any term that elections can reach.
 const maxTerm = 1 << 40
 
-// readPromises reads the term and the vote. The term has no checksum, but raft stores it before any
-// vote or entry of that term, so it cannot be below theirs.
-func (r *Remains) readPromises(w words) {
-	r.TermLost, r.VoteLost = w.lost, w.lost
-	if vote, voted := w.values[voteKey]; !voted {
-		r.VoteLost = cmp.Or(r.VoteLost, w.missing(voteKey))
+// readHardState reads the term and the vote. The term has no checksum, but raft stores it before
+// any vote or entry of that term, so it cannot be below theirs.
+func (r *SalvagedLog) readHardState(meta metadata) {
+	r.TermLost, r.VoteLost = meta.lost, meta.lost
+	if vote, voted := meta.values[voteKey]; !voted {
+		r.VoteLost = cmp.Or(r.VoteLost, meta.missing(voteKey))
 	} else if term, _, err := decodeVote(vote); err != nil {
 		r.VoteLost = cmp.Or(r.VoteLost, err)
 	} else {
 		r.vote, r.Term = vote, term
 	}
-	if len(r.places) > 0 {
-		r.Term = max(r.Term, r.places[len(r.places)-1].term)
+	if len(r.locations) > 0 {
+		r.Term = max(r.Term, r.locations[len(r.locations)-1].term)
 	}
-	switch stored, found := w.values[TermKey]; {
+	switch stored, found := meta.values[TermKey]; {
 	case !found && r.Term == 0:
-		r.TermLost = cmp.Or(r.TermLost, w.missing(TermKey))
+		r.TermLost = cmp.Or(r.TermLost, meta.missing(TermKey))
 	case len(stored) != 8 || binary.BigEndian.Uint64(stored) < r.Term || binary.BigEndian.Uint64(stored) > maxTerm:
 		r.TermLost = cmp.Or(r.TermLost, fmt.Errorf("expected a term of %d or a little more, found the bytes [%x]", r.Term, stored))
 	default:

@@ -20,32 +20,32 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// walRecords is what a wal keeps beside its segments.
-type walRecords struct {
-	list  types.PersistentState
-	words words
-	// flaw says why raft-wal must not open the file, even if the words are intact.
-	flaw error
+// walMetaFile is what a wal keeps beside its segments.
+type walMetaFile struct {
+	list     types.PersistentState
+	metadata metadata
+	// damage says why raft-wal must not open the file, even if the metadata is intact.
+	damage error
 }
 
-func readWALRecords(dir string) (walRecords, error) {
+func readWALMetaFile(dir string) (walMetaFile, error) {
 	file, err := vfs.OS{}.OpenFile(filepath.Join(dir, metadb.FileName), os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		lost := fmt.Errorf("its file %s is missing", metadb.FileName)
-		return walRecords{words: words{lost: lost}, flaw: lost}, nil
+		return walMetaFile{metadata: metadata{lost: lost}, damage: lost}, nil
 	}
 	if err != nil {
-		return walRecords{}, err
+		return walMetaFile{}, err
 	}
 	defer file.Close()
 	bolt := openBoltFile(file)
-	records := walRecords{words: bolt.words(metadb.StableBucket)}
-	if list, found := bolt.words(metadb.MetaBucket).values[metadb.MetaKey]; !found || decodeList(list, &records.list) != nil {
+	records := walMetaFile{metadata: bolt.metadata(metadb.StableBucket)}
+	if list, found := bolt.metadata(metadb.MetaBucket).values[metadb.MetaKey]; !found || decodeList(list, &records.list) != nil {
 		records.list = types.PersistentState{}
 		bolt.note(errors.New("the list of segments cannot be read"))
 	}
 	bolt.checkFreePages()
-	records.flaw = bolt.flaw
+	records.damage = bolt.damage
 	return records, bolt.err
 }
 
@@ -86,14 +86,14 @@ func findSegments(fsys vfs.FS, dir string, list types.PersistentState) ([]types.
 }
 
 // readWAL reads the segments. Each one replaces the entries of older ones from its first index on.
-func (r *Remains) readWAL(fsys vfs.FS, dir string, records walRecords) error {
+func (r *SalvagedLog) readWAL(fsys vfs.FS, dir string, records walMetaFile) error {
 	segments, err := findSegments(fsys, dir, records.list)
 	if err != nil {
 		return err
 	}
 	r.EndLost = len(segments) == 0
 	for i, info := range segments {
-		r.places, r.Last = r.places[:position(r.places, info.BaseIndex)], max(info.BaseIndex, 1)-1
+		r.locations, r.Last = r.locations[:position(r.locations, info.BaseIndex)], max(info.BaseIndex, 1)-1
 		if i == 0 || info.BaseIndex < r.First {
 			r.First = info.BaseIndex
 		}
@@ -103,19 +103,19 @@ func (r *Remains) readWAL(fsys vfs.FS, dir string, records walRecords) error {
 		}
 		scan := scanSegment(data, r.Last, int32(len(r.files)-1))
 		if i == len(segments)-1 {
-			r.Last, r.EndLost = scan.findEnd(data, records.words)
+			r.Last, r.EndLost = scan.findEnd(data, records.metadata)
 		}
-		r.places = append(r.places, scan.places...)
+		r.locations = append(r.locations, scan.locations...)
 	}
 	if listed := records.list.Segments; len(listed) > 0 && listed[0].MinIndex > 0 {
 		r.First = min(r.First, listed[0].MinIndex)
 	}
-	r.finish(records.words)
+	r.finish(records.metadata)
 	return nil
 }
 
 // readSegment returns a segment without most of its unused space, or nothing if it has no file.
-func (r *Remains) readSegment(fsys vfs.FS, path string) ([]byte, error) {
+func (r *SalvagedLog) readSegment(fsys vfs.FS, path string) ([]byte, error) {
 	file, err := r.open(fsys, path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -142,7 +142,7 @@ const (
 
 // segmentScan is what scanSegment has found.
 type segmentScan struct {
-	places []place
+	locations []location
 	// before is the index before the segment's first, and last that of its last known frame.
 	before, last uint64
 	// appends has the offsets at which an append may begin.
@@ -155,7 +155,7 @@ type segmentScan struct {
 // checksum, so it is found even if the frames before it are lost.
 func scanSegment(data []byte, before uint64, file int32) *segmentScan {
 	s := &segmentScan{before: before, last: before, appends: []int{0}, explained: segmentHeader}
-	previous := place{index: before}
+	previous := location{index: before}
 	previousEnd := segmentHeader
 	vouched := 0
 	for at, used := segmentHeader, len(bytes.TrimRight(data, "\x00")); at+frameHeader < used; {
@@ -168,9 +168,9 @@ func scanSegment(data []byte, before uint64, file int32) *segmentScan {
 			}
 		}
 		if fits && (hasChecksum(log) || at < vouched) && stripChecksum(log) == nil {
-			previous = place{log.Index, log.Term, int64(at + frameHeader), int32(size), file}
+			previous = location{log.Index, log.Term, int64(at + frameHeader), int32(size), file}
 			at += frameHeader + padded(size)
-			s.places = append(s.places, previous)
+			s.locations = append(s.locations, previous)
 			s.last = log.Index
 			s.explained = at
 			previousEnd = at
@@ -206,7 +206,7 @@ func padded(size int) int { return (size + frameHeader - 1) / frameHeader * fram
 
 // findEnd returns the last index of the newest segment, and whether damage may hide later entries.
 // It drops the pieces of an append that a crash has torn.
-func (s *segmentScan) findEnd(data []byte, w words) (last uint64, lost bool) {
+func (s *segmentScan) findEnd(data []byte, meta metadata) (last uint64, lost bool) {
 	start, end := 0, s.before
 	for _, at := range slices.Backward(s.appends) {
 		if a := readAppend(data, at); a.intact && a.entries > 0 {
@@ -215,14 +215,14 @@ func (s *segmentScan) findEnd(data []byte, w words) (last uint64, lost bool) {
 		}
 	}
 	end, damage := scanAppends(data, start, end)
-	if damage != nil || w.lost != nil || end < w.numbers(endKey, 1)[0] {
+	if damage != nil || meta.lost != nil || end < meta.numbers(endKey, 1)[0] {
 		return s.last, damage != nil && len(bytes.TrimRight(data, "\x00"))-s.explained >= smallestFrame
 	}
-	at := position(s.places, end+1)
-	for ; at < len(s.places) && s.places[at].index == end+1; at++ {
+	at := position(s.locations, end+1)
+	for ; at < len(s.locations) && s.locations[at].index == end+1; at++ {
 		end++
 	}
-	s.places = s.places[:at]
+	s.locations = s.locations[:at]
 	return end, false
 }
 

@@ -13,22 +13,22 @@ import (
 
 // The buckets of raft-boltdb (unexported in its bolt_store.go).
 const (
-	entriesBucket = "logs"
-	wordsBucket   = "conf"
+	entriesBucket  = "logs"
+	metadataBucket = "conf"
 )
 
 // readBolt reads the entries of a bbolt file.
-func (r *Remains) readBolt(path string) error {
+func (r *SalvagedLog) readBolt(path string) error {
 	file, err := r.open(vfs.OS{}, path)
 	if err != nil {
 		return err
 	}
 	bolt := openBoltFile(file)
-	w := bolt.words(wordsBucket)
-	wiped := w.numbers(wipedKey, 1)[0]
+	meta := bolt.metadata(metadataBucket)
+	wiped := meta.numbers(wipedKey, 1)[0]
 	bolt.walkBucket(entriesBucket, func(items []boltItem, sound bool) {
 		found := intactEntries(items)
-		r.places, r.EndLost = append(r.places, found...), !sound
+		r.locations, r.EndLost = append(r.locations, found...), !sound
 		if r.First == 0 && !sound {
 			r.First = 1
 		}
@@ -44,21 +44,21 @@ func (r *Remains) readBolt(path string) error {
 			}
 		}
 	})
-	slices.SortStableFunc(r.places, byIndex)
-	r.places = slices.CompactFunc(r.places, sameIndex)
+	slices.SortStableFunc(r.locations, byIndex)
+	r.locations = slices.CompactFunc(r.locations, sameIndex)
 	r.EndLost = r.EndLost || bolt.stale != nil
-	if bolt.flaw != nil {
-		r.addStrays(bolt)
+	if bolt.damage != nil {
+		r.addOrphans(bolt)
 	}
-	if at := position(r.places, wiped+1); at < len(r.places) {
-		r.First = min(cmp.Or(r.First, r.places[at].index), r.places[at].index)
+	if at := position(r.locations, wiped+1); at < len(r.locations) {
+		r.First = min(cmp.Or(r.First, r.locations[at].index), r.locations[at].index)
 	}
-	r.finish(w)
+	r.finish(meta)
 	return bolt.err
 }
 
-func byIndex(a, b place) int    { return cmp.Compare(a.index, b.index) }
-func sameIndex(a, b place) bool { return a.index == b.index }
+func byIndex(a, b location) int    { return cmp.Compare(a.index, b.index) }
+func sameIndex(a, b location) bool { return a.index == b.index }
 
 func keyIndex(item boltItem) uint64 {
 	if len(item.key) != 8 {
@@ -67,11 +67,11 @@ func keyIndex(item boltItem) uint64 {
 	return binary.BigEndian.Uint64(item.key)
 }
 
-// addStrays adds the entries of leaves that a damaged page has cut off from the tree. Free pages
+// addOrphans adds the entries of leaves that a damaged page has cut off from the tree. Free pages
 // look the same, and may hold entries that a later leader has replaced. But each leaf was part of a
 // valid log once, so log matching tells which entries belong to this one.
-func (r *Remains) addStrays(bolt *boltFile) {
-	logs := [][]place{r.places}
+func (r *SalvagedLog) addOrphans(bolt *boltFile) {
+	logs := [][]location{r.locations}
 	for id := range bolt.pages() {
 		if bolt.visited[id] {
 			continue
@@ -88,23 +88,23 @@ func (r *Remains) addStrays(bolt *boltFile) {
 	}
 	for _, p := range slices.Concat(logs[1:]...) {
 		if line.has(p) {
-			r.places = append(r.places, p)
+			r.locations = append(r.locations, p)
 		}
 	}
-	slices.SortStableFunc(r.places, byIndex)
-	r.places = slices.CompactFunc(r.places, sameIndex)
+	slices.SortStableFunc(r.locations, byIndex)
+	r.locations = slices.CompactFunc(r.locations, sameIndex)
 }
 
-// intactEntries returns the places of the intact entries in a leaf.
-func intactEntries(items []boltItem) (places []place) {
+// intactEntries returns the locations of the intact entries in a leaf.
+func intactEntries(items []boltItem) (locations []location) {
 	for _, item := range items {
 		log := decodeBoltEntry(item.value)
 		if log == nil || !hasChecksum(log) && (log.Index != keyIndex(item) || len(log.Extensions) > 0) || stripChecksum(log) != nil {
 			continue
 		}
-		places = append(places, place{index: log.Index, term: log.Term, offset: item.offset, size: int32(len(item.value))})
+		locations = append(locations, location{index: log.Index, term: log.Term, offset: item.offset, size: int32(len(item.value))})
 	}
-	return places
+	return locations
 }
 
 var msgpack codec.MsgpackHandle
