@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -56,12 +57,6 @@ func decodeList(data []byte, list *types.PersistentState) error {
 	return decoder.Decode(list)
 }
 
-// segmentNamed returns what a file's name says about a segment, or false if it names none.
-func segmentNamed(name string) (info types.SegmentInfo, ok bool) {
-	_, err := fmt.Sscanf(name, "%020d-%016x.wal", &info.BaseIndex, &info.ID)
-	return info, err == nil && name == segment.FileName(info)
-}
-
 // findSegments returns the segments in a directory, in the order in which they were made. It goes
 // by the files' names, because the list of segments has no checksum.
 func findSegments(fsys vfs.FS, dir string, list types.PersistentState) ([]types.SegmentInfo, error) {
@@ -97,7 +92,7 @@ func (r *SalvagedLog) readWAL(fsys vfs.FS, dir string, records walMetaFile) erro
 		if i == 0 || info.BaseIndex < r.First {
 			r.First = info.BaseIndex
 		}
-		data, err := r.readSegment(fsys, filepath.Join(dir, segment.FileName(info)))
+		data, err := r.openSegment(fsys, filepath.Join(dir, segment.FileName(info)))
 		if err != nil {
 			return err
 		}
@@ -114,8 +109,8 @@ func (r *SalvagedLog) readWAL(fsys vfs.FS, dir string, records walMetaFile) erro
 	return nil
 }
 
-// readSegment returns a segment without most of its unused space, or nothing if it has no file.
-func (r *SalvagedLog) readSegment(fsys vfs.FS, path string) ([]byte, error) {
+// openSegment opens a segment until Close and returns its contents, or nothing if it has no file.
+func (r *SalvagedLog) openSegment(fsys vfs.FS, path string) ([]byte, error) {
 	file, err := r.open(fsys, path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -124,21 +119,19 @@ func (r *SalvagedLog) readSegment(fsys vfs.FS, path string) ([]byte, error) {
 		return nil, err
 	}
 	size, err := file.Size()
-	var data []byte
-	piece := make([]byte, min(size, tailPiece))
-	for offset := int64(0); offset < size && err == nil; offset += tailPiece {
-		if err = readOrZero(file, piece, offset); !isZero(piece) {
-			data = append(append(data, make([]byte, int(offset)-len(data))...), piece...)
-		}
+	if err != nil {
+		return nil, err
 	}
-	return data, err
+	return readSegment(io.NewSectionReader(tolerantReader{file}, 0, size), int(size))
 }
 
-// Sizes within an entry, as raft-wal's BinaryCodec writes it.
-const (
-	timeBytes     = 15
-	smallestFrame = frameHeader + 5 + timeBytes
-)
+// tolerantReader reads zeros where its file is unreadable.
+type tolerantReader struct{ file io.ReaderAt }
+
+// ReadAt implements io.ReaderAt.
+func (r tolerantReader) ReadAt(b []byte, offset int64) (int, error) {
+	return len(b), readOrZero(r.file, b, offset)
+}
 
 // segmentScan is what scanSegment has found.
 type segmentScan struct {
@@ -147,62 +140,73 @@ type segmentScan struct {
 	before, last uint64
 	// appends has the offsets at which an append may begin.
 	appends []int
-	// explained is the offset after the last frame of an entry or an index.
-	explained int
+	// parsed is the offset after the last frame of an entry or an index, and verified the offset
+	// after the last append whose checksum was found right.
+	parsed, verified int
 }
 
 // scanSegment finds the intact entries of a segment. An entry says where it ends and has its own
 // checksum, so it is found even if the frames before it are lost.
 func scanSegment(data []byte, before uint64, file int32) *segmentScan {
-	s := &segmentScan{before: before, last: before, appends: []int{0}, explained: segmentHeader}
-	previous := location{index: before}
-	previousEnd := segmentHeader
-	vouched := 0
+	s := &segmentScan{before: before, last: before, appends: []int{0}, parsed: segmentHeader}
 	for at, used := segmentHeader, len(bytes.TrimRight(data, "\x00")); at+frameHeader < used; {
 		log, size := decodeWALEntry(data[at+frameHeader:])
-		fits := log != nil && log.Term >= max(previous.term, 1) &&
-			log.Index > previous.index && log.Index-previous.index-1 <= uint64((at-previousEnd)/smallestFrame)
-		if fits && !hasChecksum(log) && at >= vouched { // an older release wrote it: its append's checksum decides
-			if a := readAppend(data, s.appends[len(s.appends)-1]); a.intact {
-				vouched = a.end
-			}
-		}
-		if fits && (hasChecksum(log) || at < vouched) && stripChecksum(log) == nil {
-			previous = location{log.Index, log.Term, int64(at + frameHeader), int32(size), file}
-			at += frameHeader + padded(size)
-			s.locations = append(s.locations, previous)
-			s.last = log.Index
-			s.explained = at
-			previousEnd = at
+		if log == nil || !s.mayFollow(log, at) || !s.verify(data, log, at) {
+			at = s.skip(data, at)
 			continue
 		}
-		at = s.skip(data, at)
+		s.locations = append(s.locations, location{log.Index, log.Term, int64(at + frameHeader), int32(size), file})
+		at += frameHeader + padded(size)
+		s.last, s.parsed = log.Index, at
 	}
 	return s
 }
 
-// skip returns where to look next, if there is no intact entry at an offset.
+// mayFollow reports whether an entry at an offset can belong after the last intact entry. Terms
+// never fall, indexes rise, and the entries between the two must fit into the bytes between them.
+func (s *segmentScan) mayFollow(log *raft.Log, at int) bool {
+	previous := location{index: s.before, term: 1, offset: segmentHeader}
+	if n := len(s.locations); n > 0 {
+		previous = s.locations[n-1]
+	}
+	between := at - int(previous.offset) - padded(int(previous.size))
+	return log.Term >= previous.term && log.Index > previous.index && log.Index-previous.index-1 <= uint64(between/smallestFrame)
+}
+
+// verify reports whether the entry at an offset is intact. An entry of release 0.5.0 or older has
+// no checksum, so the checksum of its append decides.
+func (s *segmentScan) verify(data []byte, log *raft.Log, at int) bool {
+	if hasChecksum(log) {
+		return stripChecksum(log) == nil
+	}
+	if at >= s.verified {
+		if a := readAppend(data, s.appends[len(s.appends)-1]); a.intact {
+			s.verified = a.end
+		}
+	}
+	return at < s.verified
+}
+
+// skip returns where to look next, if there is no intact entry at an offset. Any bytes may look
+// like a frame's header, and a wrong length would hide intact entries. So skip trusts a length only
+// if the frame continues the parsed frames and leads to another frame.
 func (s *segmentScan) skip(data []byte, at int) int {
 	kind := binary.LittleEndian.Uint32(data[at:])
 	if kind == uint32(segment.FrameCommit) {
 		s.appends = append(s.appends, at+frameHeader)
 	}
 	next := at + frameHeader + padded(int(binary.LittleEndian.Uint32(data[at+4:])))
-	if kind != uint32(segment.FrameEntry) && kind != uint32(segment.FrameIndex) || !isFrame(data, next) || at > s.explained+frameHeader {
+	hasLength := kind == uint32(segment.FrameEntry) || kind == uint32(segment.FrameIndex)
+	continues := at <= s.parsed+frameHeader // a commit frame may lie between
+	if !hasLength || !continues || !isFrame(data, next) {
 		return at + frameHeader
 	}
 	if kind == uint32(segment.FrameEntry) {
 		s.last++
 	}
-	s.explained = next
+	s.parsed = next
 	return next
 }
-
-func isFrame(data []byte, at int) bool {
-	return at+frameHeader <= len(data) && data[at] >= segment.FrameEntry && data[at] <= segment.FrameCommit && isZero(data[at+1:at+4])
-}
-
-func padded(size int) int { return (size + frameHeader - 1) / frameHeader * frameHeader }
 
 // findEnd returns the last index of the newest segment, and whether damage may hide later entries.
 // It drops the pieces of an append that a crash has torn.
@@ -215,36 +219,17 @@ func (s *segmentScan) findEnd(data []byte, meta metadata) (last uint64, lost boo
 		}
 	}
 	end, damage := scanAppends(data, start, end)
-	if damage != nil || meta.lost != nil || end < meta.numbers(endKey, 1)[0] {
-		return s.last, damage != nil && len(bytes.TrimRight(data, "\x00"))-s.explained >= smallestFrame
+	if damage != nil { // bytes that belong to no known frame may have been another entry
+		return s.last, len(bytes.TrimRight(data, "\x00"))-s.parsed >= smallestFrame
 	}
+	if meta.lost != nil || end < meta.numbers(endKey, 1)[0] { // what looks torn may have been synced
+		return s.last, false
+	}
+	// A torn append was never acknowledged. Its entries count up to its first hole.
 	at := position(s.locations, end+1)
 	for ; at < len(s.locations) && s.locations[at].index == end+1; at++ {
 		end++
 	}
 	s.locations = s.locations[:at]
 	return end, false
-}
-
-// decodeWALEntry decodes the entry at the start of b and returns its size, or nil if there is none.
-// The entry refers to b. Its time has no checksum and decides nothing, so it may be damaged.
-func decodeWALEntry(b []byte) (*raft.Log, int) {
-	var numbers [5]uint64 // index, term, type, and the lengths of the two fields
-	var fields [2][]byte
-	at := 0
-	for i := range numbers {
-		number, size := binary.Uvarint(b[at:])
-		if size <= 0 || i == 0 && number == 0 || i >= 3 && number > uint64(len(b)-at-size) {
-			return nil, 0
-		}
-		numbers[i], at = number, at+size
-		if i >= 3 && number > 0 {
-			fields[i-3] = slices.Clip(b[at : at+int(number)])
-			at += int(number)
-		}
-	}
-	log := &raft.Log{Index: numbers[0], Term: numbers[1], Type: raft.LogType(numbers[2]), Data: fields[0], Extensions: fields[1]}
-	end := min(at+timeBytes, len(b))
-	_ = log.AppendedAt.UnmarshalBinary(b[at:end])
-	return log, end
 }

@@ -87,13 +87,6 @@ func closeFull(last *types.SegmentInfo, files types.SegmentFiler) (next *types.S
 	}, nil
 }
 
-// Sizes within a segment (unexported in raft-wal's segment/format.go).
-const (
-	segmentHeader = 32
-	frameHeader   = 8 // the kind in the first byte, the length of an entry in the last four
-	indexSlot     = 4 // where an entry's frame begins
-)
-
 // rebuildIndex rebuilds the index of a full segment if a power cut has torn it. Missing pages read
 // as zeros or lie beyond the end of the file.
 func rebuildIndex(dir string, disk types.VFS, info types.SegmentInfo) error {
@@ -151,8 +144,7 @@ func findEntries(file io.ReaderAt, index []byte) error {
 		case segment.FrameEntry:
 			binary.LittleEndian.PutUint32(index, uint32(at))
 			index = index[indexSlot:]
-			length := int64(binary.LittleEndian.Uint32(header[4:]))
-			at += (length + frameHeader - 1) / frameHeader * frameHeader
+			at += int64(padded(int(binary.LittleEndian.Uint32(header[4:]))))
 		default:
 			return fmt.Errorf("expected an entry at byte %d, found none; the log store is damaged", at)
 		}

@@ -1,12 +1,9 @@
 package logstore
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"io"
 	"io/fs"
 	"slices"
 
@@ -18,11 +15,7 @@ import (
 // checksum, for a torn write, and drops everything from there on. But a torn write is the last one
 // in the file, and it only lacks whole sectors, which read as zeros. Anything else is damage.
 
-const (
-	sectorBytes = 512
-	// tailPiece is how much of a segment is read at a time. A piece of zeros ends the reading.
-	tailPiece = 1 << 20
-)
+const sectorBytes = 512
 
 // checkTail fails with a *DamagedError if raft-wal would drop entries that were synced.
 func checkTail(dir string, meta types.MetaStore, disk types.VFS) error {
@@ -55,37 +48,21 @@ func findEnd(dir string, meta types.MetaStore, disk types.VFS) (end uint64, dama
 	if !tail.SealTime.IsZero() {
 		return tail.MaxIndex, nil, nil
 	}
-	data, err := readWritten(dir, segment.FileName(tail), disk)
+	file, err := disk.OpenReader(dir, segment.FileName(tail))
+	if errors.Is(err, fs.ErrNotExist) { // a new segment is listed before its file is made
+		return tail.BaseIndex - 1, nil, nil
+	}
+	if err != nil {
+		return 0, nil, err
+	}
+	defer file.Close()
+	data, err := readSegment(file, readPiece) // reading all of the unused space would slow appends down
 	if err != nil {
 		return 0, nil, err
 	}
 	end, damage = scanTail(data, tail.BaseIndex)
 	return end, damage, nil
 }
-
-// readWritten reads a segment without most of its unused space. It may not have been made yet.
-func readWritten(dir, name string, disk types.VFS) (data []byte, _ error) {
-	file, err := disk.OpenReader(dir, name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	for piece := make([]byte, tailPiece); ; {
-		n, err := file.ReadAt(piece, int64(len(data)))
-		if err != nil && !errors.Is(err, io.EOF) {
-			return nil, err
-		}
-		if isZero(piece[:n]) {
-			return data, nil
-		}
-		data = append(data, piece[:n]...)
-	}
-}
-
-func isZero(b []byte) bool { return bytes.Count(b, []byte{0}) == len(b) }
 
 // scanTail does the work of findEnd for the bytes of a segment whose first entry is base.
 func scanTail(data []byte, base uint64) (end uint64, damage error) {
@@ -119,45 +96,6 @@ func scanAppends(data []byte, start int, before uint64) (end uint64, damage erro
 		}
 	}
 	return end, nil
-}
-
-// walAppend is what one write has added to a segment.
-type walAppend struct {
-	start, end     int
-	first, entries uint64
-	// complete: its frames lead to a checksum. intact: that checksum is right. invalid: its frames
-	// lead to bytes that are neither a frame nor zeros.
-	complete, intact, invalid bool
-}
-
-// readAppend follows the frames of an append. The first append includes the segment's header.
-func readAppend(data []byte, start int) walAppend {
-	a := walAppend{start: start, end: max(start, segmentHeader)}
-	for a.end+frameHeader <= len(data) {
-		header, rest := data[a.end:a.end+frameHeader], data[a.end+frameHeader:]
-		number := binary.LittleEndian.Uint32(header[4:])
-		switch header[0] {
-		case segment.FrameCommit:
-			a.complete, a.intact = true, a.end > start && number == crc32.Checksum(data[start:a.end], castagnoli())
-			a.end += frameHeader
-			return a
-		case segment.FrameEntry:
-			a.entries++
-			if a.entries == 1 {
-				a.first, _ = binary.Uvarint(rest)
-			}
-		case segment.FrameIndex:
-		default:
-			a.invalid = !isZero(header)
-			return a
-		}
-		a.invalid = number > segment.MaxEntrySize
-		if a.invalid {
-			return a
-		}
-		a.end += frameHeader + padded(int(number))
-	}
-	return a
 }
 
 // hasWrongLength reports whether an intact entry of the append at start has a frame of another
