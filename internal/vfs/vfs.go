@@ -185,3 +185,14 @@ func Allocate(f File, size int64) error {
 	}
 	return nil
 }
+
+// Preallocate extends an empty file to size bytes. It reserves the space only if the file system
+// can do that and has enough, and otherwise leaves a hole.
+func Preallocate(f *os.File, size int64) error {
+	if a, ok := File(osFile{f}).(allocator); ok {
+		if err := a.Allocate(size); !NoSpace(err) && !errors.Is(err, errors.ErrUnsupported) {
+			return err
+		}
+	}
+	return errors.Join(f.Truncate(0), f.Truncate(size)) // a part may have been reserved
+}

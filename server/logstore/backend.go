@@ -116,34 +116,37 @@ func boltOptions() *bbolt.Options {
 // openWAL opens an existing log. raft-wal has no lock that ends with the process, so the data
 // directory's lock keeps other processes out.
 func openWAL(path string, logger hclog.Logger) (backend, error) {
-	meta, data := &metadb.BoltMetaDB{}, newDataSync()
-	files := newSegmentFiles(data)
+	root, err := os.OpenRoot(path)
+	if err != nil {
+		return nil, fmt.Errorf("open the raft log %s: %w", path, err)
+	}
+	meta, files := &metadb.BoltMetaDB{}, segmentDir{root, newDataSync()}
 	log, err := openSegments(path, meta, files, logger, segmentBytes)
 	if _, named := errors.AsType[*DamagedError](err); !named && vfs.IsDamage(err) && !errors.Is(err, syscall.EIO) { // EIO: maybe a write
 		err = &DamagedError{Reason: err}
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open the raft log %s: %w", path, err), meta.Close(), data.close())
+		return nil, errors.Join(fmt.Errorf("open the raft log %s: %w", path, err), meta.Close(), files.close())
 	}
-	return yieldingBackend{log, data, func() (uint64, error, error) { return findEnd(path, meta, files) }}, nil
+	return yieldingBackend{log, files, func() (uint64, error, error) { return findEnd(path, meta, files) }}, nil
 }
 
 // yieldingBackend can leave the processor to other goroutines while it syncs.
 type yieldingBackend struct {
-	backend
-	data    *dataSync
+	walLog
+	dir     segmentDir
 	findEnd func() (end uint64, damage, err error)
 }
 
 // StoreLogsBeside is StoreLogs, but other goroutines can use the processor during the sync.
 func (b yieldingBackend) StoreLogsBeside(logs []*raft.Log) error {
-	b.data.beside.Store(true)
-	defer b.data.beside.Store(false)
+	b.dir.data.beside.Store(true)
+	defer b.dir.data.beside.Store(false)
 	return b.StoreLogs(logs)
 }
 
 // Close implements backend.
-func (b yieldingBackend) Close() error { return errors.Join(b.backend.Close(), b.data.close()) }
+func (b yieldingBackend) Close() error { return errors.Join(b.walLog.Close(), b.dir.close()) }
 
 // syncAndEvict syncs an existing log and drops it from the page cache, so that it is read from the
 // disk. The last process may have been killed between a write and its sync, and raft acknowledges
@@ -166,18 +169,18 @@ func syncAndEvict(path string) error {
 }
 
 // openSegments opens a raft-wal log on any file system, real or in memory.
-func openSegments(path string, meta types.MetaStore, disk types.VFS, logger hclog.Logger, segmentBytes int) (backend, error) {
+func openSegments(path string, meta types.MetaStore, disk types.VFS, logger hclog.Logger, segmentBytes int) (walLog, error) {
 	if err := checkTail(path, meta, disk); err != nil {
-		return nil, err
+		return walLog{}, err
 	}
 	if err := finishRotation(path, meta, disk); err != nil {
-		return nil, err
+		return walLog{}, err
 	}
 	codec := &entryCodec{}
 	log, err := wal.Open(path, wal.WithLogger(logger), wal.WithSegmentSize(segmentBytes), wal.WithMetaStore(meta),
 		wal.WithSegmentFiler(segment.NewFiler(path, disk)), wal.WithCodec(codec))
 	if err != nil {
-		return nil, err
+		return walLog{}, err
 	}
 	return walLog{log, codec}, nil
 }

@@ -4,10 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"os"
-	"path/filepath"
-
-	walfs "github.com/hashicorp/raft-wal/fs"
-	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/ballastdb/ballast/internal/vfs"
 )
@@ -35,47 +31,10 @@ const (
 	forgetEvery = 4 << 20
 )
 
-// segmentFiles are raft-wal's files, but their appends overwrite zeros.
-type segmentFiles struct {
-	*walfs.FS
-	data *dataSync
-}
-
-func newSegmentFiles(data *dataSync) segmentFiles { return segmentFiles{walfs.New(), data} }
-
-// Create implements types.VFS.
-func (s segmentFiles) Create(dir, name string, size uint64) (types.WritableFile, error) {
-	f, err := s.create(dir, name, size)
-	if err != nil {
-		return nil, err
-	}
-	own, ok := f.(*walfs.File)
-	if !ok {
-		return f, nil
-	}
-	segment := &segmentFile{WritableFile: f, file: &own.File, data: s.data, size: int64(size)}
-	segment.readExactly()
-	return segment, nil
-}
-
-// OpenWriter implements types.VFS.
-func (s segmentFiles) OpenWriter(dir, name string) (types.WritableFile, error) {
-	f, err := os.OpenFile(filepath.Join(dir, name), os.O_RDWR, 0)
-	if err != nil {
-		return nil, err
-	}
-	info, err := f.Stat()
-	if err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return &segmentFile{WritableFile: f, file: f, data: s.data, size: info.Size(), left: true}, nil
-}
-
 // segmentFile is a segment with one writer, which writes it from beginning to end.
 type segmentFile struct {
-	types.WritableFile
-	file *os.File
-	data *dataSync
+	*os.File
+	dir  segmentDir
 	size int64 // reserved size
 	// zeroed is the offset up to which the file was written, with appends or zeros.
 	zeroed int64
@@ -95,10 +54,10 @@ func (f *segmentFile) WriteAt(p []byte, offset int64) (int, error) {
 			return 0, err
 		}
 		// A read-ahead that was still running could not be dropped, and clear has set off more.
-		vfs.DropCache(f.file, f.size)
+		vfs.DropCache(f.File, f.size)
 		f.left = false
 	}
-	n, err := f.WritableFile.WriteAt(p, offset)
+	n, err := f.File.WriteAt(p, offset)
 	end := offset + int64(n)
 	f.end = end
 	if err != nil || end <= f.zeroed {
@@ -110,7 +69,7 @@ func (f *segmentFile) WriteAt(p []byte, offset int64) (int, error) {
 	}
 	for until := min(end+zeroAhead, f.size); f.zeroed < until; {
 		piece := min(zeroPiece-f.zeroed%zeroPiece, f.size-f.zeroed)
-		if _, err := f.file.WriteAt(zeros[:piece], f.zeroed); err != nil {
+		if _, err := f.File.WriteAt(zeros[:piece], f.zeroed); err != nil {
 			return n, err
 		}
 		f.zeroed += piece
@@ -123,14 +82,14 @@ func (f *segmentFile) WriteAt(p []byte, offset int64) (int, error) {
 // of an old entry and mistake some bytes for frames.
 func (f *segmentFile) clear(end int64) error {
 	piece, none, found := make([]byte, zeroAhead), make([]byte, zeroAhead), false
-	for end = vfs.NextData(f.file, end, f.size); end < f.size; end = vfs.NextData(f.file, end, f.size) {
-		n, err := f.file.ReadAt(piece[:min(zeroAhead-end%zeroAhead, f.size-end)], end)
+	for end = vfs.NextData(f.File, end, f.size); end < f.size; end = vfs.NextData(f.File, end, f.size) {
+		n, err := f.File.ReadAt(piece[:min(zeroAhead-end%zeroAhead, f.size-end)], end)
 		if err != nil {
 			return err
 		}
 		if !bytes.Equal(piece[:n], none[:n]) {
 			found = true
-			if _, err := f.file.WriteAt(none[:n], end); err != nil {
+			if _, err := f.File.WriteAt(none[:n], end); err != nil {
 				return err
 			}
 		}
@@ -147,23 +106,22 @@ func (f *segmentFile) clear(end int64) error {
 // whole piece. Opening a log does read ahead, and that data is dropped afterwards. Both calls are
 // only hints to the kernel.
 func (f *segmentFile) readExactly() {
-	vfs.DisableReadAhead(f.file)
-	vfs.DropCache(f.file, f.size)
+	vfs.DisableReadAhead(f.File)
+	vfs.DropCache(f.File, f.size)
 }
 
-// Sync returns once everything written is on the disk. It leaves the first sync to raft-wal, which
-// also syncs the directory of a new file.
+// Sync returns once everything written is on the disk. The first sync includes the file's name.
 func (f *segmentFile) Sync() error {
 	if !f.synced {
-		err := f.WritableFile.Sync()
+		err := errors.Join(f.File.Sync(), f.dir.sync())
 		f.synced = err == nil
 		return err
 	}
-	if err := f.data.sync(f.file); err != nil {
+	if err := f.dir.data.sync(f.File); err != nil {
 		return err
 	}
 	if f.end-f.forgotten >= forgetEvery {
-		vfs.DropCache(f.file, f.end)
+		vfs.DropCache(f.File, f.end)
 		f.forgotten = f.end
 	}
 	return nil
