@@ -383,6 +383,11 @@ func (m *Mem) SyncDir(name string) error {
 				continue
 			}
 			op.apply(m.synced)
+			if op.node == nil { // a later directory of this name inherits nothing
+				within := func(path string) bool { return strings.HasPrefix(path, op.name+"/") }
+				rest = slices.DeleteFunc(rest, func(r nameOp) bool { return within(r.name) })
+				maps.DeleteFunc(m.synced, func(path string, _ *inode) bool { return within(path) })
+			}
 			for i, r := range rest { // the directory has its new name permanently
 				rest[i].dir, rest[i].name, rest[i].from = op.moves(r.dir), op.moves(r.name), op.moves(r.from)
 			}
