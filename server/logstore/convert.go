@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// A conversion writes at most this much in one step.
-	convertBytes   = 4 << 20
-	convertEntries = 4096
+	// A copy of the log writes this much in one batch.
+	batchBytes   = 4 << 20
+	batchEntries = 4096
 	// convertProgressInterval is how often it reports progress.
 	convertProgressInterval = 5 * time.Second
 )
@@ -120,7 +120,7 @@ func storeEntries(target backend, entries iter.Seq2[*raft.Log, error], logger hc
 			return err
 		}
 		batch, bytes = append(batch, log), bytes+weigh(log)
-		if bytes < convertBytes && len(batch) < convertEntries {
+		if bytes < batchBytes && len(batch) < batchEntries {
 			continue
 		}
 		if err := flush(); err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// story is everything that a store does durably, from the first start on. It ends at the first
-// error.
+// story is everything that raft makes a store do durably, from the first start on. It ends at the
+// first error.
 func story(open func() (*Store, error), p *acknowledged) error {
 	s, err := open()
 	if err != nil {
@@ -79,12 +79,14 @@ func sweepAll(s *Store) error {
 //
 // Guard "wal-sealed". Without it, raft-wal refuses every append after a crash behind the one that
 // filled a segment.
-func TestLogFaults(t *testing.T) {
+func TestLogFaults(t *testing.T) { crossWithFaults(t, story, 80) }
+
+func crossWithFaults(t *testing.T, story func(func() (*Store, error), *acknowledged) error, leastSteps int) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		t.Parallel()
 		faultdisk.Run(t, func(disk *faultdisk.Disk) {
 			initialMapBytes, segmentBytes = 0, 16<<10
-			f := &faulty{T: t, disk: disk, kind: kind, under: t.TempDir()}
+			f := &faulty{T: t, disk: disk, kind: kind, under: t.TempDir(), story: story}
 			steps := f.cross(0, vfs.None)
 			for at := 1; at <= steps; at++ {
 				for _, fault := range []vfs.Fault{vfs.Fail, vfs.FailPersisted, vfs.PowerCut} {
@@ -92,7 +94,7 @@ func TestLogFaults(t *testing.T) {
 				}
 			}
 			t.Logf("%d steps, %d power cuts", steps, f.cuts)
-			if steps < 80 {
+			if steps < leastSteps {
 				t.Errorf("the story took %d calls, expected more", steps)
 			}
 		})
@@ -104,6 +106,7 @@ type faulty struct {
 	*testing.T
 	disk  *faultdisk.Disk
 	kind  Kind
+	story func(open func() (*Store, error), p *acknowledged) error
 	under string // the directories that they are in
 	cuts  int    // of the power, so far
 }
@@ -132,7 +135,7 @@ func (f *faulty) cross(at int, fault vfs.Fault) int {
 		}
 		return vfs.None
 	})
-	failed := story(func() (*Store, error) { return f.open(dir, func(error) {}) }, p)
+	failed := f.story(func() (*Store, error) { return f.open(dir, func(error) {}) }, p)
 	if at == 0 {
 		must(f.T, errors.Join(failed, f.disk.Compare()))
 	}

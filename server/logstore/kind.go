@@ -49,6 +49,18 @@ func (k Kind) current(dir string) string {
 	return k.path(dir)
 }
 
+// sizeOnDisk estimates the disk space for a number of entries of this total weight, rather too high
+// than too low.
+func (k Kind) sizeOnDisk(weight, count uint64) uint64 {
+	if k == WAL {
+		return weight
+	}
+	// raft-boltdb stores the name of each field. bbolt fills pages at most half with small entries,
+	// and large entries leave part of their last page empty.
+	stored := weight + count*entryOverhead
+	return stored + min(2*stored, count*uint64(os.Getpagesize())/2)
+}
+
 // other returns the other kind.
 func (k Kind) other() Kind {
 	if k == WAL {

@@ -3,13 +3,16 @@ package logstore
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"iter"
 	"os"
+	"path/filepath"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // A damaged log is never patched. A new one is written beside it, and is renamed to a name with
@@ -50,30 +53,26 @@ func replaceLog(dir string, kind Kind, hardState map[string][]byte, entries iter
 		err = errors.Join(storeMetadata(target, hardState), storeEntries(target, entries, logger), target.Close())
 	}
 	if err == nil {
-		err = commitReplacement(path)
+		err = durable.Rename(path+tempSuffix, path+newSuffix)
 	}
 	return errors.Join(err, finishReplacing(path))
 }
 
-// commitReplacement makes the complete log under the temporary name the valid one.
-func commitReplacement(path string) error {
-	if err := syncAndEvict(path + tempSuffix); err != nil {
-		return err
-	}
-	return durable.Rename(path+tempSuffix, path+newSuffix)
-}
-
-// finishReplacing removes an incomplete replacement, and moves a complete one into place.
+// finishReplacing removes an incomplete replacement, and moves a complete one into place. The
+// complete one may be in use.
 func finishReplacing(path string) error {
-	if err := removeTemp(path); err != nil {
+	if err := removeLog(path + tempSuffix); err != nil {
 		return err
 	}
-	info, err := os.Lstat(path + newSuffix)
-	if errors.Is(err, os.ErrNotExist) {
+	_, err := os.Lstat(path + newSuffix)
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err == nil && info.IsDir() {
-		err = durable.RemoveAll(path)
+	if err == nil { // the last process may have been killed before it had synced that name
+		err = durable.SyncDir(filepath.Dir(path))
+	}
+	if err == nil {
+		err = removeLog(path)
 	}
 	if err != nil {
 		return err
@@ -81,11 +80,19 @@ func finishReplacing(path string) error {
 	return durable.Rename(path+newSuffix, path)
 }
 
-func removeTemp(path string) error {
-	if !exists(path + tempSuffix) {
+// removeLog removes a closed log, if it exists. It frees the space in steps, which appends to
+// another log hardly notice.
+func removeLog(path string) error {
+	if !exists(path) {
 		return nil
 	}
-	return durable.RemoveAll(path + tempSuffix)
+	err := filepath.WalkDir(path, func(path string, file fs.DirEntry, err error) error {
+		if err != nil || !file.Type().IsRegular() {
+			return err
+		}
+		return vfs.Free(vfs.OS{}, path, vfs.FreeStep)
+	})
+	return errors.Join(err, durable.RemoveAll(path))
 }
 
 func storeMetadata(target backend, values map[string][]byte) error {

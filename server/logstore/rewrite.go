@@ -1,154 +1,199 @@
 package logstore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/durable"
 	"github.com/ballastdb/ballast/internal/pace"
 )
 
-// Purge makes sure that no file has a byte of the entries up to an index, which the newest snapshot
-// must cover. Deleting is not enough: bbolt only marks pages as free, and raft-wal keeps a segment
-// until all of its entries are deleted. Purge fails while a pin keeps such entries.
-func (s *Store) Purge(ctx context.Context, through uint64) error {
-	if snapshot, _ := s.hooks.Load().Snapshot(); snapshot < through {
-		return fmt.Errorf("cannot purge the log up to entry %d, because the newest snapshot is at %d", through, snapshot)
-	}
-	s.keeping.Lock()
-	pinned := slices.ContainsFunc(s.retainer.pins, func(p *Pin) bool { return p.index <= through })
-	s.keeping.Unlock()
-	switch {
-	case pinned:
-		return errors.New("another member or the archiver still needs the old entries of the log")
-	case s.kind == WAL && s.segmentsBeginAfter(through):
-		return nil
-	}
-	return s.rewrite(ctx, func() uint64 { return max(s.first.Load(), through+1) })
-}
-
-// segmentsBeginAfter reports whether trimming has removed all files of a wal that began at an index
-// or before it. That is usual in a busy cluster.
-func (s *Store) segmentsBeginAfter(index uint64) bool {
-	files, err := os.ReadDir(s.path)
-	return err == nil && !slices.ContainsFunc(files, func(file os.DirEntry) bool {
-		info, isSegment := segmentNamed(file.Name())
-		return isSegment && info.BaseIndex <= index
-	})
-}
-
-// A rewrite copies in rounds while appends go on, until at most fewEntries are left, or for at most
-// copyRounds.
 const (
-	fewEntries = 64
-	copyRounds = 8
+	// A rewrite copies in rounds, each with the entries that were appended during the round before.
+	// Only the first pacedRounds give way to callers, so that the copy catches up.
+	pacedRounds = 4
+	maxRounds   = 16
+	// rewritePin is how long a rewrite may keep the log from being trimmed.
+	rewritePin = 24 * time.Hour
 )
 
-// rewrite replaces the files by new ones, with the term and the vote from memory and the entries
-// from the index on that firstKept returns. Writes wait only while the newest entries are copied
-// and the files are exchanged.
-func (s *Store) rewrite(ctx context.Context, firstKept func() uint64) (err error) {
+var errCopyBehind = errors.New("the log grows faster than it can be copied")
+
+// rewrite replaces the files by new ones, with the hard state from memory and the entries from an
+// index on. The new files stay open, because opening a log reads it. So writes wait only for the
+// last batch of entries and for one rename, however large the log is.
+func (s *Store) rewrite(ctx context.Context, from uint64) error {
 	s.rewriting.Lock()
 	defer s.rewriting.Unlock()
+	s.trimming.weighing.Wait()
 	s.appends.Lock()
-	cuts := s.cuts
+	from = max(from, s.first.Load())
+	c := &logCopy{store: s, from: from, next: from, cuts: s.cuts, hardState: map[string][]byte{}}
+	defer s.Pin(from, time.Now().Add(rewritePin)).Release()
 	s.appends.Unlock()
-	from := firstKept()
-	defer s.Pin(from, time.Now().Add(time.Hour)).Release()
-	if err := finishReplacing(s.path); err != nil {
-		return err
+	err := finishReplacing(s.path)
+	if err == nil {
+		err = c.checkRoom()
 	}
-	defer func() { err = errors.Join(err, removeTemp(s.path)) }()
-	target, err := openBackend(s.kind, s.path+tempSuffix, s.logger)
 	if err != nil {
 		return err
 	}
-	next := from
-	copyRest := func(rest func()) error {
-		return storeEntries(target, func(yield func(*raft.Log, error) bool) {
-			for log, err := range s.entries(next, s.last.Load()) {
-				next++
-				rest()
-				if !yield(log, errors.Join(err, ctx.Err())) {
-					return
-				}
-			}
-		}, s.logger)
+	if c.files, err = openBackend(s.kind, s.path+tempSuffix, s.logger); err == nil {
+		err = c.run(ctx)
+		err = errors.Join(err, c.files.Close())
 	}
-	work := pace.Slices{Job: pace.LogRewrite}
-	for round := 0; round == 0 || round < copyRounds && s.last.Load() > next+fewEntries; round++ {
-		if err := errors.Join(copyRest(work.Rest), syncAndEvict(s.path+tempSuffix)); err != nil {
-			return errors.Join(err, target.Close())
-		}
+	if err != nil {
+		return errors.Join(err, removeLog(s.path+tempSuffix))
 	}
-	s.appends.Lock()
-	defer s.appends.Unlock()
-	if s.cuts != cuts || s.first.Load() > from {
-		return errors.Join(errors.New("entries were deleted while they were copied"), target.Close())
-	}
-	if err := copyRest(func() {}); err != nil {
-		return errors.Join(err, target.Close())
-	}
-	return s.exchange(target, from)
+	return finishReplacing(s.path)
 }
 
-// exchange completes target, which has all entries from an index on, and continues with its files.
-// The caller holds appends.
-func (s *Store) exchange(target backend, from uint64) error {
-	var abandoned error // before the commit, the old files stay in use
-	closeTarget := target.Close
-	err := s.write("exchange the files", func() error {
-		hardState := s.cachedMetadata()
-		maps.DeleteFunc(hardState, func(key string, _ []byte) bool { return key != TermKey && key != voteKey && key != cutKey })
-		abandoned, closeTarget = errors.Join(storeMetadata(target, hardState), target.Close()), func() error { return nil }
-		if abandoned != nil {
-			return nil
+// logCopy is a rewrite in progress.
+type logCopy struct {
+	store *Store
+	// files are the new files. After the exchange they are the old ones.
+	files backend
+	// The new files have this hard state, and the entries from the index from up to next.
+	hardState  map[string][]byte
+	from, next uint64
+	// cuts is Store.cuts when the rewrite began.
+	cuts uint64
+}
+
+// run copies until the store continues with the new files.
+func (c *logCopy) run(ctx context.Context) error {
+	work := pace.Slices{Job: pace.LogRewrite}
+	for round := range maxRounds {
+		if err := c.copyHardState(); err != nil {
+			return err
 		}
-		abandoned = commitReplacement(s.path)
-		if abandoned != nil && !exists(s.path+newSuffix) {
-			return nil
+		checked := time.Now()
+		err := c.copyEntries(func() error {
+			if round < pacedRounds {
+				work.Rest()
+			}
+			if time.Since(checked) < checkInterval {
+				return ctx.Err()
+			}
+			checked = time.Now()
+			return c.checkRoom()
+		})
+		if err == nil {
+			err = c.finish()
 		}
-		s.files.Lock()
-		defer s.files.Unlock()
-		s.metadata = hardState
-		if err := errors.Join(abandoned, s.reopen(from)); err != nil {
-			return errors.New(err.Error()) // it must not be tried again, even if the disk was full
+		if !errors.Is(err, errCopyBehind) {
+			return err
 		}
-		return nil
-	})
-	if err = errors.Join(err, abandoned, closeTarget()); err != nil {
-		return err
 	}
+	return errCopyBehind
+}
+
+// backlog returns the weight and the number of the entries that are not copied yet.
+func (c *logCopy) backlog() (weight, count uint64) {
+	s := c.store
 	s.keeping.Lock()
-	s.retainer.weights.dropBelow(from)
-	s.keeping.Unlock()
-	s.damage.Store(nil)
+	defer s.keeping.Unlock()
+	return s.retainer.weights.from(c.next), max(s.last.Load()+1, c.next) - c.next
+}
+
+// checkRoom fails unless the rest of the copy fits on the disk.
+func (c *logCopy) checkRoom() error {
+	s := c.store
+	size := s.kind.sizeOnDisk(c.backlog())
+	if s.kind == WAL {
+		size += uint64(segmentBytes) // the newest segment's space is reserved
+	} else if file, err := os.Stat(s.path); err == nil {
+		size = min(size, uint64(file.Size()))
+	}
+	if err := s.fits(size); err != nil {
+		return fmt.Errorf("a copy of the raft log does not fit: %w", err)
+	}
 	return nil
 }
 
-// reopen closes the old files and opens their replacement. The caller holds all locks but keeping.
-func (s *Store) reopen(from uint64) error {
-	if err := errors.Join(s.backend.Close(), finishReplacing(s.path)); err != nil {
-		return err
+// copyEntries copies up to the log's present end. It calls check before each entry.
+func (c *logCopy) copyEntries(check func() error) error {
+	return storeEntries(c.files, func(yield func(*raft.Log, error) bool) {
+		for log, err := range c.store.entries(c.next, c.store.last.Load()) {
+			c.next++
+			if !yield(log, errors.Join(err, check())) {
+				return
+			}
+		}
+	}, c.store.logger)
+}
+
+// copyHardState copies the term, the vote and a requested cut, if they have changed.
+func (c *logCopy) copyHardState() error {
+	current, changed := c.store.cachedMetadata(), map[string][]byte{}
+	for _, key := range []string{TermKey, voteKey, cutKey} {
+		if !bytes.Equal(c.hardState[key], current[key]) {
+			c.hardState[key], changed[key] = current[key], current[key]
+		}
 	}
-	files, err := openBackend(s.kind, s.path, s.logger)
-	if err != nil {
-		return err
+	return storeMetadata(c.files, changed)
+}
+
+// finish stops appends, copies the rest and exchanges the files. It fails with errCopyBehind if the
+// rest is more than one batch.
+func (c *logCopy) finish() error {
+	s := c.store
+	s.appends.Lock()
+	defer s.appends.Unlock()
+	if s.cuts != c.cuts || s.first.Load() > c.from {
+		return errors.New("entries were deleted while they were copied")
 	}
-	s.backend = files
+	if weight, count := c.backlog(); weight > batchBytes || count > batchEntries {
+		return errCopyBehind
+	}
+	// Both steps count as writes, so that a hung disk is noticed. But until the rename, a failure
+	// concerns only the copy, and the store goes on.
+	var abandoned error
+	err := s.write("copy the newest entries", func() error {
+		abandoned = c.copyEntries(func() error { return nil })
+		return nil
+	})
+	if err != nil || abandoned != nil {
+		return errors.Join(err, abandoned)
+	}
+	err = s.write("exchange the files", func() error {
+		if abandoned = c.copyHardState(); abandoned == nil {
+			abandoned = durable.Rename(s.path+tempSuffix, s.path+newSuffix)
+		}
+		if abandoned == nil {
+			c.exchange()
+		} else if exists(s.path + newSuffix) {
+			return errors.New("it is unknown whether a power cut would leave the old files or the new ones: " + abandoned.Error())
+		}
+		return nil
+	})
+	return errors.Join(err, abandoned)
+}
+
+// exchange makes the store continue with the new files. The caller holds appends and is within a
+// write.
+func (c *logCopy) exchange() {
+	s := c.store
+	s.files.Lock()
+	defer s.files.Unlock()
+	s.backend, c.files = c.files, s.backend
+	s.metadata = c.hardState
 	s.wiped = 0
 	s.noted = 0
 	s.closed = 0
-	if from > s.last.Load() {
+	if c.from > s.last.Load() {
 		s.setBounds(0, 0)
 	} else {
-		s.first.Store(from)
+		s.first.Store(c.from)
 	}
-	return nil
+	s.damage.Store(nil)
+	s.keeping.Lock()
+	defer s.keeping.Unlock()
+	s.retainer.weights.dropBelow(c.from)
 }

@@ -2,59 +2,69 @@ package logstore
 
 import (
 	"bytes"
-	"io/fs"
+	"errors"
+	"fmt"
 	"os"
-	"path/filepath"
 	"testing"
-	"time"
 
-	"github.com/hashicorp/raft"
+	"github.com/hashicorp/go-hclog"
 )
 
-func TestPurgeLeavesNoByteOfAnEntry(t *testing.T) {
-	secret := []byte("ann@example.com")
+func TestRewriteFirstChecksThatTheCopyFits(t *testing.T) {
+	eachKind(t, func(t *testing.T, kind Kind) {
+		smallSegments(t)
+		for _, size := range []int{30, 700, 3_000, 100_000} {
+			dir := t.TempDir()
+			s, logs := openTest(t, dir, kind), entries(1, uint64(1<<20/(size+entryOverhead)))
+			for _, log := range logs {
+				log.Data = fmt.Appendf(nil, "%*d", size, log.Index)
+			}
+			must(t, s.StoreLogs(logs))
+			s = reopen(t, s, dir)
+			asked, full := uint64(0), errors.New("the disk is full")
+			s.fits = func(bytes uint64) error {
+				if files, _ := os.ReadDir(dir); len(files) == 1 {
+					asked = bytes
+				}
+				return full
+			}
+			if err := s.rewrite(t.Context(), 2); !errors.Is(err, full) {
+				t.Errorf("expected %v, found %v", full, err)
+			}
+			requireBounds(t, s, 1, uint64(len(logs)))
+			full = nil
+			must(t, errors.Join(s.rewrite(t.Context(), 2), s.Close()))
+			used := uint64(0)
+			for _, data := range logFiles(t, dir) {
+				used += uint64(len(bytes.TrimRight(data, "\x00")))
+			}
+			if asked < used*9/10 || asked > 2*used {
+				t.Errorf("entries of %d bytes: room for %d bytes was checked beforehand, and the copy took %d", size, asked, used)
+			}
+		}
+	})
+}
+
+func TestAppendsWaitForOneBatchOfARewriteAtMost(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir := t.TempDir()
-		hasSecret := func() (found bool) {
-			must(t, filepath.WalkDir(dir, func(path string, file fs.DirEntry, err error) error {
-				if err == nil && !file.IsDir() {
-					var data []byte
-					data, err = os.ReadFile(path)
-					found = found || bytes.Contains(data, secret)
-				}
-				return err
-			}))
-			return found
+		s := openTest(t, dir, kind)
+		files, err := openBackend(kind, s.path+tempSuffix, hclog.NewNullLogger())
+		must(t, err)
+		c := &logCopy{store: s, files: files, from: 1, next: 1, hardState: map[string][]byte{}}
+		must(t, s.StoreLogs(entries(1, batchEntries+1)))
+		if err := c.finish(); !errors.Is(err, errCopyBehind) || c.next != 1 {
+			t.Fatalf("%d entries were copied while appends waited: %v", c.next-1, err)
 		}
-		s, logs := openTest(t, dir, kind), entries(1, 30)
-		logs[9].Data = secret
-		s.Attach(hooks(30, 20, 1))
-		must(t, s.SetUint64([]byte(TermKey), 7))
-		must(t, s.StoreLogs(logs))
-		must(t, s.DeleteRange(1, 10))
-		if !hasSecret() {
-			t.Fatal("deleting is enough, so this test shows nothing")
-		}
-		if s.Purge(t.Context(), 21) == nil {
-			t.Error("entries were purged that no snapshot covers")
-		}
-		pin := s.Pin(12, time.Now().Add(time.Hour))
-		if s.Purge(t.Context(), 15) == nil {
-			t.Error("entries were purged that a pin keeps")
-		}
-		pin.Release()
-		must(t, s.Purge(t.Context(), 15))
-		if hasSecret() {
-			t.Error("the files still have the entry")
-		}
-		must(t, s.StoreLogs(entries(31, 32)))
+		must(t, c.copyEntries(t.Context().Err))
+		must(t, errors.Join(s.StoreLogs(entries(batchEntries+2, batchEntries+9)), s.SetUint64([]byte(TermKey), 7)))
+		must(t, c.finish())
+		must(t, c.files.Close())
 		s = reopen(t, s, dir)
-		requireBounds(t, s, 16, 32)
-		var log raft.Log
-		must(t, s.GetLog(16, &log))
-		if term, err := s.GetUint64([]byte(TermKey)); term != 7 || err != nil || log.Data[0] != 16 {
-			t.Errorf("the term is %d (%v), and entry 16 is %+v", term, err, log)
+		defer s.Close()
+		requireBounds(t, s, 1, batchEntries+9)
+		if term, err := CurrentTerm(s); term != 7 {
+			t.Errorf("the term is %d: %v", term, err)
 		}
-		must(t, s.Close())
 	})
 }

@@ -107,8 +107,11 @@ func (s *Store) VerifyMetadata() error {
 	if s.compareMetadata() == nil {
 		return nil
 	}
-	// A write may have been under way. The libraries also write by themselves: raft-wal lists its
-	// next segment in the background, and an append or an empty delete waits for that.
+	// A write or a rewrite may have been under way. The libraries also write by themselves:
+	// raft-wal lists its next segment in the background, and an append or an empty delete waits for
+	// that.
+	s.rewriting.Lock()
+	defer s.rewriting.Unlock()
 	s.appends.Lock()
 	defer s.appends.Unlock()
 	s.disk.writing.Lock()
@@ -148,7 +151,7 @@ func (s *Store) repair(ctx context.Context) error {
 		}
 		return fmt.Errorf("it needs a newer snapshot first, because %w", err)
 	}
-	return s.rewrite(ctx, func() uint64 { return s.intactBefore(snapshot) })
+	return s.rewrite(ctx, s.intactBefore(snapshot))
 }
 
 // intactBefore returns the lowest index from which all entries up to a snapshot's can be read,

@@ -46,6 +46,9 @@ type Options struct {
 	// Room is called when a write finds no space on the disk. If it returns nil, the write is tried
 	// again, within WriteLimit. It may block. Without Room, such a write fails like any other.
 	Room func(error) error
+	// Fits returns an error if work that can wait, such as a copy of the log, must not take this
+	// much disk space. Without Fits, everything fits.
+	Fits func(bytes uint64) error
 	// WriteLimit is the longest time that one write may take; 0 means no limit.
 	WriteLimit time.Duration
 	// BeforeWrite, if set, is called before every write and counts as part of it. Tests use it to
@@ -56,7 +59,7 @@ type Options struct {
 // Store is a raft.LogStore and a raft.StableStore. Its methods may be called from several
 // goroutines.
 type Store struct {
-	// files guards backend, which the scrub may replace, and metadata. Lock it after appends and
+	// files guards backend, which a rewrite replaces, and metadata. Lock it after appends and
 	// disk.writing. Either of those is enough to use backend.
 	files   sync.RWMutex
 	backend backend
@@ -68,6 +71,7 @@ type Store struct {
 	kind   Kind
 	path   string
 	logger hclog.Logger
+	fits   func(bytes uint64) error
 
 	disk  disk
 	hooks atomic.Pointer[Hooks]
@@ -136,7 +140,10 @@ func newStore(files backend, options Options) (*Store, error) {
 	if options.Logger == nil || options.Fatal == nil {
 		return nil, errNoLogger
 	}
-	s := &Store{backend: files, kind: options.Kind, path: options.Kind.path(options.Dir), logger: options.Logger}
+	s := &Store{backend: files, kind: options.Kind, path: options.Kind.path(options.Dir), logger: options.Logger, fits: options.Fits}
+	if s.fits == nil {
+		s.fits = func(uint64) error { return nil }
+	}
 	s.disk.init(options)
 	s.trimming.init(options.Kind)
 	if err := s.load(); err != nil {

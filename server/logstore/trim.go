@@ -35,7 +35,8 @@ type trimmer struct {
 	wakes   chan struct{}
 	closing chan struct{}
 	once    sync.Once
-	done    sync.WaitGroup
+	// weighing ends once the entries that were there at open are weighed.
+	weighing, done sync.WaitGroup
 }
 
 func (t *trimmer) init(kind Kind) {
@@ -46,7 +47,10 @@ func (t *trimmer) init(kind Kind) {
 	t.wakes, t.closing = make(chan struct{}, 1), make(chan struct{})
 }
 
-func (t *trimmer) start(s *Store) { t.done.Go(func() { s.keepTrimmed() }) }
+func (t *trimmer) start(s *Store) {
+	t.weighing.Go(s.weighOpened)
+	t.done.Go(s.keepTrimmed)
+}
 
 func (t *trimmer) stop() {
 	t.once.Do(func() { close(t.closing) })
@@ -81,7 +85,7 @@ func (s *Store) wake() {
 
 // keepTrimmed runs until Close.
 func (s *Store) keepTrimmed() {
-	s.weighOpened()
+	s.trimming.weighing.Wait()
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	for {

@@ -108,13 +108,8 @@ func (sn *snapshotting) startErasing() error {
 		},
 		Retention:    func() time.Duration { return sn.machine.Upkeep().LogRetentionTime },
 		TakeSnapshot: sn.snapshotter.TakeWhole,
-		PurgeLog: func(ctx context.Context, through uint64) error {
-			if err := sn.room.RoomFor(sn.log.Status().Bytes); err != nil {
-				return err
-			}
-			return sn.log.Purge(ctx, through)
-		},
-		Notes: sn.dir, Logger: sn.Logger.Named("eraser"),
+		PurgeLog:     sn.log.Purge,
+		Notes:        sn.dir, Logger: sn.Logger.Named("eraser"),
 	}
 	sn.spawn("end removing erased values", sn.eraser.Run)
 	return nil
