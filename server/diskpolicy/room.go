@@ -242,6 +242,9 @@ func (rm *Room) RoomForSnapshot(bytes uint64) error {
 	return fits(s, bytes, s.Low/2)
 }
 
+// RoomToStart measures the disk, and returns nil if a write that the start depends on fits at all.
+func (rm *Room) RoomToStart(bytes uint64) error { return fits(rm.Space.Check(), bytes, 0) }
+
 // fits returns nil if a margin stays free after bytes are written, or if the disk cannot be
 // measured.
 func fits(s resources.DiskState, bytes, margin uint64) error {

@@ -14,6 +14,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -93,12 +95,40 @@ func (ld *Loader) LoadWithDamagedLog(ctx context.Context, cfg LoaderConfig, dama
 		return err
 	}
 	ld.Steps.Add(1)
-	rebuild := func() error { return salvaged.Rebuild(cfg.Dir.Raft(), plan.from, plan.term, cfg.Logger.Named("log")) }
-	if err := cfg.WhenRoom(ctx, rebuild); err != nil {
+	if err := ld.rebuildLog(ctx, plan); err != nil {
 		return fmt.Errorf("write the repaired raft log: %w", err)
 	}
 	cfg.Logger.Warn("the raft log is repaired; check this member's disk")
 	return nil
+}
+
+// rebuildLog writes the new log. The entries that the snapshot covers serve only other members, so
+// they are left out unless the disk has ample room. For the later entries, it waits for room.
+func (ld *Loader) rebuildLog(ctx context.Context, plan *damagedLog) error {
+	room, from := ld.cfg.Room, plan.from
+	rebuild := func() error { return plan.Rebuild(ld.cfg.Dir.Raft(), from, plan.term, ld.cfg.Logger.Named("log")) }
+	room.Space.Check() // a snapshot may have been fetched
+	if room.RoomFor(plan.RebuiltSize(from)) == nil {
+		if err := rebuild(); !vfs.NoSpace(err) { // a quota does not show in the free space
+			return err
+		}
+	}
+	snapshot, err := snapshots.NewestNamed(ld.cfg.FS, ld.cfg.Dir.Snapshots())
+	if err != nil {
+		return err
+	}
+	from = max(from, snapshot)
+	ld.repairs.Store(true)
+	defer ld.repairs.Store(false)
+	defer ld.stuck.Store(nil)
+	for size := plan.RebuiltSize(from); room.RoomToStart(size) != nil; ld.Steps.Add(1) {
+		ld.noteCondition("the raft log cannot be repaired yet",
+			conditions.DiskLow.New("the repair of its raft log needs %s of free disk space", render.Bytes(size)))
+		if err := wait.For(ctx, askEvery); err != nil {
+			return err
+		}
+	}
+	return room.WhenRoom(ctx, rebuild)
 }
 
 // awaitOthers returns a plan once it can be carried out. Meanwhile it serves this member's

@@ -45,8 +45,7 @@ type LoaderConfig struct {
 	// Connect finds the other members, given the configuration of the damaged snapshot, and serves
 	// them pages unless that is nil. end closes the connections.
 	Connect func(_ raft.Configuration, pages transport.Pages) (members *transport.Transport, peers []raft.Server, end func() error, err error)
-	// WhenRoom repeats a write until the disk has space for it.
-	WhenRoom func(context.Context, func() error) error
+	Room    *diskpolicy.Room
 	// Fatal must end the process.
 	Fatal  func(error)
 	Logger hclog.Logger

@@ -42,6 +42,15 @@ func (r *SalvagedLog) Rebuild(dir string, from, term uint64, logger hclog.Logger
 	return replaceLog(dir, r.Kind, hardState, r.Entries(from), logger)
 }
 
+// RebuiltSize returns about how much disk space Rebuild needs for the entries from an index on.
+func (r *SalvagedLog) RebuiltSize(from uint64) uint64 {
+	var weight, count uint64
+	for _, entry := range r.locations[position(r.locations, from):] {
+		weight, count = weight+uint64(entry.size)+frameHeader+indexSlot, count+1
+	}
+	return r.Kind.sizeOnDisk(weight, count)
+}
+
 // replaceLog writes a log into dir, in place of the one that may be there.
 func replaceLog(dir string, kind Kind, hardState map[string][]byte, entries iter.Seq2[*raft.Log, error], logger hclog.Logger) error {
 	path := kind.path(dir)

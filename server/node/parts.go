@@ -45,7 +45,7 @@ func (n *node) openTokens() error {
 func (n *node) loadSnapshot(ctx context.Context) error {
 	cfg := integrity.LoaderConfig{
 		ID: n.id, Identity: n.identity, FS: n.Host.FS, Dir: n.dir, Log: n.log, Owner: n.owner(), Fits: n.memory.fits,
-		LogKind: logstore.Kind(n.Config.LogStore), WhenRoom: n.room.WhenRoom, Fatal: n.Fatal, Logger: n.Logger,
+		LogKind: logstore.Kind(n.Config.LogStore), Room: n.room, Fatal: n.Fatal, Logger: n.Logger,
 		Connect: func(c raft.Configuration, pages transport.Pages) (*transport.Transport, []raft.Server, func() error, error) {
 			return n.connectForRepair(ctx, c, pages)
 		},
