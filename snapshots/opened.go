@@ -9,7 +9,7 @@ import (
 
 // Opened is a snapshot opened for raft. Walk returns its pages and Meta the owner's meta. Reading
 // it returns the manifest, which another member needs first. While it is open, and for some time
-// after, other members can pull its pages.
+// after it was read, other members can pull its pages.
 type Opened struct {
 	*served
 	meta []byte

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -39,12 +40,17 @@ type served struct {
 	since time.Time   // when it became unused
 	timer *time.Timer // closes it; nil while it is in use
 
+	// pulled is set once another member may be pulling pages. Raft also opens a snapshot to load
+	// it.
+	pulled atomic.Bool
+
 	encodeOnce sync.Once
 	manifest   []byte
 }
 
 // encoded returns the encoded manifest. It encodes it only once for all callers.
 func (o *served) encoded() []byte {
+	o.pulled.Store(true)
 	o.encodeOnce.Do(func() { o.manifest = o.encode() })
 	return o.manifest
 }
@@ -95,7 +101,8 @@ func (o *served) use() {
 	o.users++
 }
 
-// release ends a reader's use. The snapshot stays open for a while. Calling it on nil does nothing.
+// release ends a reader's use. A snapshot that is being pulled stays open for a while. Calling it
+// on nil does nothing.
 func (o *served) release() {
 	if o == nil {
 		return
@@ -107,12 +114,13 @@ func (o *served) release() {
 	if o.users > 0 {
 		return
 	}
+	if v.closed || !o.pulled.Load() || v.open[snapshotKey{o.Index, o.Term}] != o {
+		v.drop(o)
+		return
+	}
 	o.since = time.Now()
 	o.timer = time.AfterFunc(v.idle, o.expire)
 	v.bound()
-	if v.closed || v.open[snapshotKey{o.Index, o.Term}] != o {
-		v.drop(o)
-	}
 }
 
 // expire closes the snapshot unless it is in use again.
@@ -212,6 +220,9 @@ func (s *RaftStore) ServePages(ctx context.Context, index, term uint64, wants []
 		return err
 	}
 	defer from.release()
+	if from != nil {
+		from.pulled.Store(true)
+	}
 	var out chunk
 	c, buf := new(codec), make([]byte, page.Size)
 	for place, w := range asked {
