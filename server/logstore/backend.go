@@ -128,25 +128,25 @@ func openWAL(path string, logger hclog.Logger) (backend, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open the raft log %s: %w", path, err), meta.Close(), files.close())
 	}
-	return yieldingBackend{log, files, func() (uint64, error, error) { return findEnd(path, meta, files) }}, nil
+	return diskWAL{log, files, func() (uint64, error, error) { return findEnd(path, meta, files) }}, nil
 }
 
-// yieldingBackend can leave the processor to other goroutines while it syncs.
-type yieldingBackend struct {
+// diskWAL is a wal on a real disk.
+type diskWAL struct {
 	walLog
 	dir     segmentDir
 	findEnd func() (end uint64, damage, err error)
 }
 
 // StoreLogsBeside is StoreLogs, but other goroutines can use the processor during the sync.
-func (b yieldingBackend) StoreLogsBeside(logs []*raft.Log) error {
+func (b diskWAL) StoreLogsBeside(logs []*raft.Log) error {
 	b.dir.data.beside.Store(true)
 	defer b.dir.data.beside.Store(false)
 	return b.StoreLogs(logs)
 }
 
 // Close implements backend.
-func (b yieldingBackend) Close() error { return errors.Join(b.walLog.Close(), b.dir.close()) }
+func (b diskWAL) Close() error { return errors.Join(b.walLog.Close(), b.dir.close()) }
 
 // syncAndEvict syncs an existing log and drops it from the page cache, so that it is read from the
 // disk. The last process may have been killed between a write and its sync, and raft acknowledges
@@ -176,13 +176,13 @@ func openSegments(path string, meta types.MetaStore, disk types.VFS, logger hclo
 	if err := finishRotation(path, meta, disk); err != nil {
 		return walLog{}, err
 	}
-	codec := &entryCodec{}
+	codec, filer := &entryCodec{}, &sealingFiler{SegmentFiler: segment.NewFiler(path, disk)}
 	log, err := wal.Open(path, wal.WithLogger(logger), wal.WithSegmentSize(segmentBytes), wal.WithMetaStore(meta),
-		wal.WithSegmentFiler(segment.NewFiler(path, disk)), wal.WithCodec(codec))
+		wal.WithSegmentFiler(filer), wal.WithCodec(codec))
 	if err != nil {
 		return walLog{}, err
 	}
-	return walLog{log, codec}, nil
+	return walLog{log, codec, filer}, nil
 }
 
 // walLog is a raft-wal log that stores metadata like raft-boltdb: a key that was never set gives
@@ -190,6 +190,7 @@ func openSegments(path string, meta types.MetaStore, disk types.VFS, logger hclo
 type walLog struct {
 	*wal.WAL
 	codec *entryCodec
+	filer *sealingFiler
 }
 
 // StoreLogs implements raft.LogStore, for one caller at a time.

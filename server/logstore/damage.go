@@ -176,7 +176,7 @@ func (s *Store) entries(first, last uint64) iter.Seq2[*raft.Log, error] {
 func (s *Store) VerifyEnd() error {
 	s.files.RLock()
 	defer s.files.RUnlock()
-	files, ok := s.backend.(yieldingBackend)
+	files, ok := s.backend.(diskWAL)
 	if !ok {
 		return nil
 	}

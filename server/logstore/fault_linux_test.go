@@ -14,8 +14,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// story is everything that raft makes a store do durably, from the first start on. It ends at the
-// first error.
+// story is everything but a rewrite that a store does durably, from the first start on. It ends at
+// the first error.
 func story(open func() (*Store, error), p *acknowledged) error {
 	s, err := open()
 	if err != nil {
@@ -49,6 +49,10 @@ func firstStart(s *Store, p *acknowledged) error {
 		func() error { return p.remove(27, 30, func() error { return s.DeleteRange(27, 30) }) },
 		func() error { return p.vote(s, 2, "b") },
 		func() error { return p.append(s.StoreLogsBeside, 2, 27, 40) },
+		func() error {
+			_, err := s.Rotate()
+			return err
+		},
 		func() error { // a snapshot is installed, and replaces the log
 			s.Attach(hooks(50, 50, 2))
 			return p.remove(20, 40, func() error { return s.DeleteRange(20, 40) })

@@ -27,10 +27,8 @@ var errCopyBehind = errors.New("the log grows faster than it can be copied")
 
 // rewrite replaces the files by new ones, with the hard state from memory and the entries from an
 // index on. The new files stay open, because opening a log reads it. So writes wait only for the
-// last batch of entries and for one rename, however large the log is.
+// last batch of entries and for one rename, however large the log is. The caller holds rewriting.
 func (s *Store) rewrite(ctx context.Context, from uint64) error {
-	s.rewriting.Lock()
-	defer s.rewriting.Unlock()
 	s.trimming.weighing.Wait()
 	s.appends.Lock()
 	from = max(from, s.first.Load())
@@ -73,16 +71,11 @@ func (c *logCopy) run(ctx context.Context) error {
 		if err := c.copyHardState(); err != nil {
 			return err
 		}
-		checked := time.Now()
 		err := c.copyEntries(func() error {
 			if round < pacedRounds {
 				work.Rest()
 			}
-			if time.Since(checked) < checkInterval {
-				return ctx.Err()
-			}
-			checked = time.Now()
-			return c.checkRoom()
+			return errors.Join(ctx.Err(), c.store.fits(0)) // other files grow meanwhile
 		})
 		if err == nil {
 			err = c.finish()
@@ -102,7 +95,7 @@ func (c *logCopy) backlog() (weight, count uint64) {
 	return s.retainer.weights.from(c.next), max(s.last.Load()+1, c.next) - c.next
 }
 
-// checkRoom fails unless the rest of the copy fits on the disk.
+// checkRoom fails unless the copy fits on the disk.
 func (c *logCopy) checkRoom() error {
 	s := c.store
 	size := s.kind.sizeOnDisk(c.backlog())

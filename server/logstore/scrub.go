@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 
@@ -107,9 +106,7 @@ func (s *Store) VerifyMetadata() error {
 	if s.compareMetadata() == nil {
 		return nil
 	}
-	// A write or a rewrite may have been under way. The libraries also write by themselves:
-	// raft-wal lists its next segment in the background, and an append or an empty delete waits for
-	// that.
+	// A write, a rotation or a rewrite may have been under way.
 	s.rewriting.Lock()
 	defer s.rewriting.Unlock()
 	s.appends.Lock()
@@ -119,8 +116,8 @@ func (s *Store) VerifyMetadata() error {
 	if s.disk.failed != nil {
 		return nil
 	}
-	if s.kind == WAL {
-		if err := s.backend.DeleteRange(math.MaxUint64, math.MaxUint64); err != nil {
+	if files, ok := s.backend.(diskWAL); ok {
+		if err := files.awaitRotation(); err != nil {
 			return err
 		}
 	}
@@ -151,6 +148,8 @@ func (s *Store) repair(ctx context.Context) error {
 		}
 		return fmt.Errorf("it needs a newer snapshot first, because %w", err)
 	}
+	s.rewriting.Lock()
+	defer s.rewriting.Unlock()
 	return s.rewrite(ctx, s.intactBefore(snapshot))
 }
 

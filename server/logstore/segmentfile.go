@@ -5,6 +5,8 @@ import (
 	"errors"
 	"os"
 
+	"github.com/hashicorp/raft-wal/segment"
+
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -60,6 +62,10 @@ func (f *segmentFile) WriteAt(p []byte, offset int64) (int, error) {
 	n, err := f.File.WriteAt(p, offset)
 	end := offset + int64(n)
 	f.end = end
+	if err == nil && offset > 0 && p[0] == segment.FrameIndex { // it seals a segment that is not full
+		_ = f.Truncate(end) // after a failure, the rest of the space stays reserved
+		return n, nil
+	}
 	if err != nil || end <= f.zeroed {
 		return n, err
 	}

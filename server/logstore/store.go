@@ -89,7 +89,8 @@ type Store struct {
 	// cuts counts the deletes that included the last entry.
 	cuts uint64
 
-	// rewriting is held by a rewrite. Lock it before all others.
+	// rewriting is held by a rewrite and by a purge, and is enough to use backend. Lock it before
+	// all others.
 	rewriting wait.Mutex
 
 	// keeping guards retainer and weighed. Lock it after all others.
@@ -226,7 +227,7 @@ func (s *Store) StoreLogs(logs []*raft.Log) error { return s.append(logs, backen
 // It takes up to a tenth of a millisecond longer.
 func (s *Store) StoreLogsBeside(logs []*raft.Log) error {
 	return s.append(logs, func(b backend, logs []*raft.Log) error {
-		if files, ok := b.(yieldingBackend); ok {
+		if files, ok := b.(diskWAL); ok {
 			return files.StoreLogsBeside(logs)
 		}
 		return b.StoreLogs(logs)

@@ -20,10 +20,10 @@ import (
 //   - An append has a checksum in its last frame. raft-wal drops an incomplete append and continues
 //     after the one before. Whatever is left of it is cleared before the next append
 //     (segmentFile.clear).
-//   - The append that fills a segment ends with an index of the segment. When the log's new end is
-//     cut, raft-wal writes such an index alone. It takes the index for the end of the segment even
-//     if the index is incomplete. So the segment is closed after the last complete append
-//     (finishRotation), and the index is rebuilt from the entries (rebuildIndex).
+//   - The append that fills a segment ends with an index of the segment. When the log is rotated or
+//     its new end is cut, raft-wal writes such an index alone. It takes the index for the end of
+//     the segment even if the index is incomplete. So the segment is closed after the last complete
+//     append (finishRotation), and the index is rebuilt from the entries (rebuildIndex).
 //   - The list of segments is one bbolt transaction, so it is either the old or the new list. A new
 //     segment is listed first, and made again if its file is missing.
 //   - If these repairs are themselves interrupted, the next start repeats them.
