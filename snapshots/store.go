@@ -275,6 +275,17 @@ func (s *Store) At() (index, term uint64) {
 	return s.newest.Index, s.newest.Term
 }
 
+// PackBefore returns the name of a pack on the disk with a lower number, or "" if there is none.
+func (s *Store) PackBefore(number uint64) (string, error) {
+	names, err := s.fs.ReadDir(s.dir)
+	for _, name := range names {
+		if strings.HasSuffix(name, packSuffix) && name < packName(number) { // fixed-width hex
+			return name, nil
+		}
+	}
+	return "", err
+}
+
 // NoteDamage records that the newest snapshot must be replaced. If there is none, one is needed
 // all the same, and its index counts as 1.
 func (s *Store) NoteDamage() {

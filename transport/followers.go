@@ -14,8 +14,8 @@ type FollowerStatus struct {
 	// Settled is the latest snapshot mark that the member has applied and handled: it is ready for
 	// the next one.
 	Settled uint64
-	// Damaged is the index of its latest snapshot if that is damaged on disk, otherwise 0.
-	Damaged uint64
+	// Outdated is the index after which the member needs a snapshot mark, or 0 if it needs none.
+	Outdated uint64
 }
 
 // Follower is what this member, as leader, knows about another one from the answers to appends.
@@ -63,7 +63,7 @@ func (f *followers) note(id raft.ServerID, r *raft.AppendEntriesRequest, m *raft
 		one.UpTo = max(one.UpTo, r.PrevLogEntry+uint64(len(r.Entries)))
 	}
 	one.Heard = now
-	one.FollowerStatus = FollowerStatus{Settled: m.GetSettledMark(), Damaged: m.GetDamagedSnapshot()}
+	one.FollowerStatus = FollowerStatus{Settled: m.GetSettledMark(), Outdated: m.GetDamagedSnapshot()}
 	f.all[id] = one
 	if m.GetSendsJournal() {
 		f.sentJournal = now

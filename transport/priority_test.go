@@ -102,7 +102,7 @@ func TestNeeded(t *testing.T) {
 // TestFollowersAreKnown: answers to appends, single or in a pipeline, show how far a log reaches.
 // Heartbeats and rejections do not. The reports in the answers arrive as well.
 func TestFollowersAreKnown(t *testing.T) {
-	told := FollowerStatus{Settled: 7, Damaged: 3}
+	told := FollowerStatus{Settled: 7, Outdated: 3}
 	a := startMember(t, "a", nil)
 	b := startMember(t, "b", func(c *Config) { c.Tell = func() FollowerStatus { return told } })
 	b.answerAll(t, func(rpc raft.RPC) (any, error) {

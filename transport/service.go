@@ -169,7 +169,7 @@ func (s *service) AppendEntries(ctx context.Context, m *raftv1.AppendEntriesRequ
 	answer, err := s.transport.answerAppend(ctx, r)
 	if err == nil {
 		told := s.transport.config.Tell()
-		answer.SettledMark, answer.DamagedSnapshot = told.Settled, told.Damaged
+		answer.SettledMark, answer.DamagedSnapshot = told.Settled, told.Outdated
 		answer.SendsJournal = s.transport.journalPace.Felt(0)
 	}
 	return answer, err

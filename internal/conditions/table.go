@@ -176,7 +176,8 @@ var (
 		"do not give too low a number: a refund could then go to another customer")
 	ErasureOverdue = define("erasure-overdue", Warning, "", "BallastCondition",
 		"a member still has erased values of labels in its files, an hour after it should have removed them",
-		"read the member's log, which says why. It needs disk space for a whole snapshot and for a copy of its raft log",
+		"read the member's log, which says why. It needs a leader, and disk space for a whole snapshot. "+
+			"With boltdb, it also needs space for a copy of its raft log",
 		"do not delete any of its files by hand")
 )
 

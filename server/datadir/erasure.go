@@ -14,10 +14,10 @@ const erasureVersion = 1
 
 // Erasure says how far a member has removed the erased values of labels from its files.
 type Erasure struct {
-	// Done is the log index of the newest erasure whose values are gone.
+	// Done is the log index up to which the values of all erasures are gone.
 	Done uint64 `json:"done"`
-	// Next is that of the erasure to handle next, which was noticed at the time Since. If Next is
-	// not above Done, there is none.
+	// Next is the index up to which the member cleans its files next. The log ended there at the
+	// time Since. If Next is not above Done, no erasure waits.
 	Next  uint64    `json:"next"`
 	Since time.Time `json:"since"`
 }

@@ -2,7 +2,9 @@ package diskpolicy
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -11,55 +13,87 @@ import (
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/datadir"
+	"github.com/ballastdb/ballast/snapshots/marks"
 )
 
 // Eraser removes the erased values of labels from a member's files. They are in old versions of
-// pages and in the raft log, so it writes a whole snapshot, and then a log without the old entries.
+// pages and in the raft log. It works in rounds:
 //
-// It first waits for log_retention_time, because other members and the archiver may need the log
-// for that long. That also limits how often it works. An erasure that comes during the wait is
-// handled in the next round, so a value is gone after two rounds at the latest.
+//  1. It rotates the log. The round covers all entries so far.
+//  2. It writes a whole snapshot at the next mark.
+//  3. It waits for log_retention_time, because other members and the archiver may need the log for
+//     that long. Then it purges the round's entries.
+//
+// Later erasures share the next round, which begins shortly before this one ends. So a value is
+// gone within twice log_retention_time, and the work does not grow with the number of erasures.
 type Eraser struct {
-	// Newest returns the log index of the state's newest erasure, and the newest applied index.
-	Newest func() (erasure, applied uint64)
+	// Newest returns the log index of the state's newest erasure.
+	Newest func() uint64
 	// SnapshotIndex returns the index of the member's newest snapshot.
 	SnapshotIndex func() uint64
 	// Retention returns the setting log_retention_time.
 	Retention func() time.Duration
-	// TakeSnapshot takes a snapshot that reuses no older file. PurgeLog removes the entries up to
-	// an index from the log's files.
-	TakeSnapshot func(context.Context) error
-	PurgeLog     func(ctx context.Context, through uint64) error
-	// Notes keeps the progress over restarts.
+	// Log is a *logstore.Store.
+	Log interface {
+		Rotate() (through uint64, err error)
+		CanPurge(through uint64) bool
+		Purge(ctx context.Context, through uint64) error
+	}
+	// Snapshots is a *marks.Snapshotter.
+	Snapshots interface {
+		TakeWhole(ctx context.Context, after uint64) error
+		OldPack() (string, error)
+	}
+	// Notes keeps done and the oldest round over restarts.
 	Notes interface {
 		Erasure() datadir.Erasure
 		WriteErasure(datadir.Erasure) error
 	}
 	Logger hclog.Logger
 
-	progress datadir.Erasure
-	// snapshotFor is the erasure whose snapshot is taken already.
-	snapshotFor uint64
-	// since is Erasure.Since in Unix nanoseconds while an erasure waits, and otherwise 0.
-	since atomic.Int64
+	// rounds are the unfinished rounds, the oldest first.
+	rounds []round
+	// The files are clean up to the index done, and this process has written a whole snapshot
+	// after the index snapshotted.
+	done, snapshotted uint64
+	noted             datadir.Erasure
+	// waiting is since when an erasure has been waiting, or nil.
+	waiting atomic.Pointer[time.Time]
 }
 
-// How often an Eraser looks for work, its longest pause after failures, and how long it may fail
-// before it reports a condition.
+// round covers the log up to an index, where the log ended at a time.
+type round struct {
+	through uint64
+	began   time.Time
+}
+
 const (
+	// How often an Eraser looks for work, its longest pause after failures, and how long it may
+	// fail before it reports a condition.
 	eraserTick     = time.Second
 	eraserRetry    = time.Minute
 	eraserPatience = time.Hour
+	// markDelay is how long a round takes to get its mark. A follower without a later entry needs
+	// the round's last entry to catch up, so the retention counts from the mark.
+	markDelay = marks.AskAfter + eraserTick/2
+	// roundOverlap makes up for markDelay and for the ticks.
+	roundOverlap = 10 * time.Second
 )
 
 // Run works until ctx ends.
 func (e *Eraser) Run(ctx context.Context) {
-	e.progress = e.Notes.Erasure()
+	e.noted = e.Notes.Erasure()
+	e.done = e.noted.Done
+	if e.noted.Next > e.done {
+		e.rounds = []round{{e.noted.Next, e.noted.Since}}
+	}
 	for pause := eraserTick; wait.For(ctx, wait.UntilTick(pause)) == nil; {
-		if err := e.step(ctx); err == nil || ctx.Err() != nil {
+		e.dropInvalid()
+		// A failure of one round's step must not hold up another round.
+		if err := errors.Join(e.begin(), e.note(), e.snapshot(ctx), e.finish(ctx)); err == nil || ctx.Err() != nil {
 			pause = eraserTick
 		} else {
-			pause = min(2*pause, eraserRetry)
+			pause = max(min(2*pause, eraserRetry, e.Retention()/4), eraserTick)
 			e.Logger.Warn("erased values of labels are still in this member's files: it will try again", "in", pause, "error", err)
 		}
 	}
@@ -67,52 +101,100 @@ func (e *Eraser) Run(ctx context.Context) {
 
 // Conditions reports a removal that has been due for eraserPatience.
 func (e *Eraser) Conditions() []conditions.Condition {
-	since := e.since.Load()
-	if waited := time.Since(time.Unix(0, since)); since != 0 && waited > e.Retention()+eraserPatience {
+	if since := e.waiting.Load(); since != nil && time.Since(*since) > e.Retention()+eraserPatience {
 		return []conditions.Condition{conditions.ErasureOverdue.New("its files still have values of labels that were erased %s ago",
-			waited.Round(time.Minute))}
+			time.Since(*since).Round(time.Minute))}
 	}
 	return nil
 }
 
-func (e *Eraser) step(ctx context.Context) error {
-	newest, applied := e.Newest()
-	p := e.progress
-	switch {
-	case p.Done > 0 && e.SnapshotIndex() < p.Done: // a repair has brought an older snapshot and log
-		return e.note(datadir.Erasure{})
-	case p.Next <= p.Done && newest <= p.Done:
-		return nil
-	case p.Next <= p.Done, p.Since.After(time.Now()): // the clock may have been set back
-		return e.note(datadir.Erasure{Done: p.Done, Next: newest, Since: time.Now()})
+// dropInvalid forgets the work that must be done again.
+func (e *Eraser) dropInvalid() {
+	if e.SnapshotIndex() < e.done { // a repair has brought an older snapshot and log
+		e.done, e.snapshotted = 0, 0
 	}
-	e.since.Store(p.Since.UnixNano())
-	if time.Since(p.Since) < e.Retention() || applied <= p.Next {
-		return nil
-	}
-	if e.snapshotFor != p.Next {
-		if err := e.TakeSnapshot(ctx); err != nil {
-			return fmt.Errorf("take a whole snapshot: %w", err)
-		}
-		e.snapshotFor = p.Next
-	}
-	if err := e.PurgeLog(ctx, p.Next); err != nil {
-		return fmt.Errorf("rewrite the raft log: %w", err)
-	}
-	done := "erased values of labels are gone from this member's files"
-	newest, _ = e.Newest()
-	if newest > p.Next {
-		done = "some erased values of labels have been removed from this member's files: the later ones follow in the next round"
-	}
-	e.Logger.Info(done, "erased_before", p.Since.UTC().Format(time.RFC3339), "up_to_index", p.Next)
-	e.since.Store(0)
-	return e.note(datadir.Erasure{Done: p.Next})
+	e.rounds = slices.DeleteFunc(e.rounds, func(r round) bool {
+		return r.began.After(time.Now()) || !e.Log.CanPurge(r.through) // the clock may have been set back
+	})
 }
 
-func (e *Eraser) note(progress datadir.Erasure) error {
+// newestRound returns the newest round, which may be finished.
+func (e *Eraser) newestRound() round {
+	if len(e.rounds) == 0 {
+		return round{through: e.done}
+	}
+	return e.rounds[len(e.rounds)-1]
+}
+
+// begin begins a round if one is needed and due.
+func (e *Eraser) begin() error {
+	previous, retention := e.newestRound(), e.Retention()
+	if e.Newest() <= previous.through || time.Since(previous.began) < max(retention-roundOverlap, retention/2) {
+		return nil
+	}
+	through, err := e.Log.Rotate()
+	if err != nil {
+		e.waiting.CompareAndSwap(nil, new(time.Now()))
+		return fmt.Errorf("rotate the raft log: %w", err)
+	}
+	e.rounds = append(e.rounds, round{through, time.Now()})
+	return nil
+}
+
+// snapshot takes the newest round's whole snapshot, which serves older rounds too.
+func (e *Eraser) snapshot(ctx context.Context) error {
+	through := e.newestRound().through
+	if through <= max(e.done, e.snapshotted) {
+		return nil
+	}
+	if err := e.Snapshots.TakeWhole(ctx, through); err != nil {
+		return fmt.Errorf("take a whole snapshot: %w", err)
+	}
+	e.snapshotted = through
+	return nil
+}
+
+// finish ends the rounds that have their snapshot and have waited long enough.
+func (e *Eraser) finish(ctx context.Context) error {
+	due := 0
+	for due < len(e.rounds) && e.rounds[due].through <= e.snapshotted && time.Since(e.rounds[due].began) >= markDelay+e.Retention() {
+		due++
+	}
+	if due == 0 {
+		return nil
+	}
+	r := e.rounds[due-1]
+	if pack, err := e.Snapshots.OldPack(); err != nil {
+		return fmt.Errorf("list the snapshot's files: %w", err)
+	} else if pack != "" {
+		return fmt.Errorf("the file %s of an older snapshot is not deleted yet: a backup or another member may be reading it", pack)
+	}
+	if err := e.Log.Purge(ctx, r.through); err != nil {
+		return fmt.Errorf("purge the raft log: %w", err)
+	}
+	message := "erased values of labels are gone from this member's files"
+	if e.Newest() > r.through {
+		message = "some erased values of labels have been removed from this member's files: the later ones follow in the next round"
+	}
+	e.Logger.Info(message, "erased_before", r.began.UTC().Format(time.RFC3339), "up_to_index", r.through)
+	e.done, e.rounds = r.through, e.rounds[due:]
+	e.waiting.Store(nil)
+	return e.note()
+}
+
+// note records the progress, if it has changed.
+func (e *Eraser) note() error {
+	progress := datadir.Erasure{Done: e.done}
+	if len(e.rounds) > 0 {
+		progress.Next, progress.Since = e.rounds[0].through, e.rounds[0].began
+		e.waiting.CompareAndSwap(nil, &progress.Since)
+	}
+	if progress == e.noted {
+		return nil
+	}
 	err := e.Notes.WriteErasure(progress)
 	if err == nil {
-		e.progress = progress
+		e.noted = progress
 	}
 	return err
 }

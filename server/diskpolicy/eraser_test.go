@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,90 +12,149 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/server/datadir"
+	"github.com/ballastdb/ballast/snapshots/marks"
 )
 
-type erasureNotes struct {
-	atomic.Pointer[datadir.Erasure]
+// erasingMember is everything around an Eraser. Its log gets an entry every second.
+type erasingMember struct {
+	t     *testing.T
+	began time.Time
+	// erasures are the indexes of all erasures, also of future ones.
+	erasures  []uint64
+	note      datadir.Erasure
+	snapshot  uint64
+	snapshots int
+	purged    uint64
+	// longest is the longest time that an erased value has stayed.
+	longest time.Duration
+	// Rotations up to the index joined are void.
+	joined       uint64
+	full, pinned error
+	oldPack      string
+	log          strings.Builder
 }
 
-func (n *erasureNotes) Erasure() datadir.Erasure { return *n.Load() }
+func withErasingMember(t *testing.T, test func(t *testing.T, m *erasingMember)) {
+	synctest.Test(t, func(t *testing.T) { test(t, &erasingMember{t: t, began: time.Now(), erasures: []uint64{10}}) })
+}
 
-func (n *erasureNotes) WriteErasure(e datadir.Erasure) error {
-	n.Store(&e)
+func (m *erasingMember) index() uint64                { return uint64(time.Since(m.began) / time.Second) }
+func (m *erasingMember) Erasure() datadir.Erasure     { return m.note }
+func (m *erasingMember) Rotate() (uint64, error)      { return m.index(), m.full }
+func (m *erasingMember) CanPurge(through uint64) bool { return through > m.joined }
+func (m *erasingMember) OldPack() (string, error)     { return m.oldPack, nil }
+
+func (m *erasingMember) WriteErasure(e datadir.Erasure) error {
+	m.note = e
 	return nil
 }
 
-func TestEraserKeepsItsTimeOverRestartsAndFailures(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var notes erasureNotes
-		notes.Store(&datadir.Erasure{})
-		var newest, snapshots, snapshotIndex atomic.Uint64
-		var pinned atomic.Bool
-		var log strings.Builder
-		purged := make(chan uint64, 10)
-		// run starts a member, and stops it after a time.
-		run := func(d time.Duration) *Eraser {
-			e := &Eraser{
-				Newest:    func() (uint64, uint64) { return newest.Load(), newest.Load() + 1 },
-				Retention: func() time.Duration { return time.Hour },
-				TakeSnapshot: func(context.Context) error {
-					snapshots.Add(1)
-					snapshotIndex.Store(newest.Load() + 1)
-					return nil
-				},
-				PurgeLog: func(_ context.Context, through uint64) error {
-					if pinned.Load() {
-						return errors.New("pinned")
-					}
-					purged <- through
-					return nil
-				},
-				SnapshotIndex: snapshotIndex.Load, Notes: &notes, Logger: hclog.New(&hclog.LoggerOptions{Output: &log}),
-			}
-			ctx, cancel := context.WithTimeout(t.Context(), d)
-			defer cancel()
-			e.Run(ctx)
-			return e
-		}
-		want := func(when string, taken uint64, through ...uint64) {
-			t.Helper()
-			var got []uint64
-			for len(purged) > 0 {
-				got = append(got, <-purged)
-			}
-			if snapshots.Load() != taken || !slices.Equal(got, through) {
-				t.Errorf("%s: %d snapshots, and the log was purged through %v, want %d and %v", when, snapshots.Load(), got, taken, through)
-			}
-		}
-		saysAllGone := func() bool { return strings.Contains(log.String(), "erased values of labels are gone") }
-		run(2 * time.Hour)
-		want("without an erasure", 0)
-		newest.Store(10)
-		run(40 * time.Minute)
-		want("while others may need the log", 0)
-		newest.Store(20)
-		run(21 * time.Minute)
-		want("an hour after the first erasure", 1, 10)
-		early := saysAllGone()
-		run(3 * time.Hour)
-		want("after the second round", 2, 20)
-		if early || !saysAllGone() {
-			t.Errorf("only the second round may say that the values are gone:\n%s", &log)
-		}
+func (m *erasingMember) TakeWhole(context.Context, uint64) error {
+	time.Sleep(marks.AskAfter)
+	m.snapshot = m.index()
+	m.snapshots++
+	return nil
+}
 
-		newest.Store(30)
-		pinned.Store(true)
-		if found := run(2*time.Hour + time.Minute).Conditions(); len(found) != 1 {
-			t.Errorf("an overdue erasure is reported as %v", found)
+func (m *erasingMember) Purge(_ context.Context, through uint64) error {
+	if m.pinned != nil {
+		return m.pinned
+	}
+	if m.snapshot <= through || m.index()-through < 3600 || !m.CanPurge(through) {
+		m.t.Errorf("at index %d, with a snapshot at %d, the log was purged through %d", m.index(), m.snapshot, through)
+	}
+	if at, _ := slices.BinarySearch(m.erasures, m.purged+1); at < len(m.erasures) {
+		m.longest = max(m.longest, time.Duration(m.index()-m.erasures[at])*time.Second)
+	}
+	m.purged = through
+	return nil
+}
+
+// run starts the member, and stops it after a time.
+func (m *erasingMember) run(d time.Duration) *Eraser {
+	e := &Eraser{
+		Newest: func() uint64 {
+			if at, _ := slices.BinarySearch(m.erasures, m.index()+1); at > 0 {
+				return m.erasures[at-1]
+			}
+			return 0
+		},
+		Retention: func() time.Duration { return time.Hour }, SnapshotIndex: func() uint64 { return m.snapshot },
+		Log: m, Snapshots: m, Notes: m, Logger: hclog.New(&hclog.LoggerOptions{Output: &m.log}),
+	}
+	ctx, cancel := context.WithTimeout(m.t.Context(), d)
+	defer cancel()
+	e.Run(ctx)
+	return e
+}
+
+func (m *erasingMember) saysAllGone() bool {
+	return strings.Contains(m.log.String(), "erased values of labels are gone")
+}
+
+func TestEraserKeepsItsTimeWithOneRoundAnHour(t *testing.T) {
+	withErasingMember(t, func(t *testing.T, m *erasingMember) {
+		for index := uint64(11); index < 5*3500; index++ {
+			m.erasures = append(m.erasures, index)
 		}
-		want("while the log is pinned", 3)
-		pinned.Store(false)
-		if found := run(time.Minute).Conditions(); len(found) > 0 {
-			t.Errorf("a finished erasure is reported as %v", found)
+		m.run(9 * time.Hour)
+		if m.longest > 2*time.Hour || m.snapshots != 6 || !m.saysAllGone() {
+			t.Errorf("a value stayed for %v, and %d snapshots were taken:\n%s", m.longest, m.snapshots, &m.log)
 		}
-		want("after the pin", 4, 30)
-		snapshotIndex.Store(25)
-		run(61 * time.Minute)
-		want("after a repair from an older snapshot", 5, 30)
+	})
+}
+
+func TestEraserKeepsItsTimeOverRestarts(t *testing.T) {
+	withErasingMember(t, func(t *testing.T, m *erasingMember) {
+		m.erasures = append(m.erasures, 11)
+		m.run(40 * time.Minute)
+		m.run(21 * time.Minute)
+		if m.purged != 10 || m.saysAllGone() {
+			t.Errorf("after the first round, the log is purged through %d:\n%s", m.purged, &m.log)
+		}
+		m.run(30 * time.Minute)
+		m.run(30 * time.Minute)
+		if m.longest > 2*time.Hour || !m.saysAllGone() {
+			t.Errorf("a value stayed for %v:\n%s", m.longest, &m.log)
+		}
+		taken := m.snapshots
+		if m.run(2 * time.Hour); m.snapshots != taken {
+			t.Error("a finished erasure was repeated")
+		}
+	})
+}
+
+func TestEraserReportsWhatHoldsItUp(t *testing.T) {
+	for reason, holdUp := range map[string]func(*erasingMember){
+		"no room": func(m *erasingMember) { m.full = errors.New("no room") },
+		"pinned":  func(m *erasingMember) { m.pinned = errors.New("pinned") },
+		"1.pack":  func(m *erasingMember) { m.oldPack = "1.pack" },
+	} {
+		withErasingMember(t, func(t *testing.T, m *erasingMember) {
+			holdUp(m)
+			if found := m.run(121 * time.Minute).Conditions(); len(found) != 1 || m.saysAllGone() || !strings.Contains(m.log.String(), reason) {
+				t.Errorf("%s: an overdue erasure is reported as %v", reason, found)
+			}
+			m.full, m.pinned = nil, nil
+			m.oldPack = ""
+			if found := m.run(3 * time.Hour).Conditions(); len(found) > 0 || !m.saysAllGone() {
+				t.Errorf("%s: a finished erasure is reported as %v", reason, found)
+			}
+		})
+	}
+}
+
+func TestEraserBeginsAgainAfterARepair(t *testing.T) {
+	withErasingMember(t, func(t *testing.T, m *erasingMember) {
+		m.run(30 * time.Minute)
+		m.joined = m.index()
+		if m.run(61 * time.Minute); m.purged <= m.joined {
+			t.Errorf("after a repair of the log, it was purged through %d", m.purged)
+		}
+		before := m.purged
+		m.snapshot = 5
+		if m.run(61 * time.Minute); m.purged <= before {
+			t.Error("nothing was purged after a repair from an older snapshot")
+		}
 	})
 }

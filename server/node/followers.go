@@ -11,7 +11,7 @@ import (
 
 // followerStatus returns what this member reports to its leader with every answer to an append.
 func (sn *snapshotting) followerStatus() transport.FollowerStatus {
-	return transport.FollowerStatus{Settled: sn.machine.Settled(), Damaged: sn.snapshots.Store.DamagedIndex()}
+	return transport.FollowerStatus{Settled: sn.machine.Settled(), Outdated: sn.snapshotter.Outdated()}
 }
 
 // snapshotProgress returns what the leader knows about all members' snapshots of the same mark. It
@@ -22,7 +22,7 @@ func (sn *snapshotting) snapshotProgress(mark uint64) marks.Members {
 	term := sn.raft.CurrentTerm()
 	now := time.Now()
 	own := sn.followerStatus()
-	found := marks.Members{Damaged: own.Damaged}
+	found := marks.Members{Outdated: own.Outdated}
 	voters, settled, writing := 0, 0, 0
 	for _, s := range servers {
 		told, follows := own, true
@@ -31,7 +31,7 @@ func (sn *snapshotting) snapshotProgress(mark uint64) marks.Members {
 			told, follows = f.FollowerStatus, f.Follows(term, mark, now)
 		}
 		if follows {
-			found.Damaged = max(found.Damaged, told.Damaged)
+			found.Outdated = max(found.Outdated, told.Outdated)
 		}
 		switch {
 		case s.Suffrage != raft.Voter:

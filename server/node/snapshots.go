@@ -78,7 +78,8 @@ func (sn *snapshotting) watchLatencies() error {
 // during its shutdown at the latest. A snapshot in progress ends with the state machine.
 func (sn *snapshotting) startSnapshots() {
 	sn.snapshotter = marks.NewSnapshotter(marks.SnapshotterConfig{
-		Machine: sn.machine, Store: sn.snapshots, Raft: sn.raft, Room: sn.beforeSnapshot, Logger: sn.Logger.Named("snapshots"),
+		Machine: sn.machine, Store: sn.snapshots, Raft: sn.raft, Room: sn.beforeSnapshot, RoomForWhole: sn.room.RoomFor,
+		Logger: sn.Logger.Named("snapshots"),
 	})
 	sn.spawn("end taking snapshots", sn.snapshotter.Run)
 }
@@ -98,18 +99,13 @@ func (sn *snapshotting) startMarking() error {
 // startErasing removes the erased values of labels from this member's files.
 func (sn *snapshotting) startErasing() error {
 	sn.eraser = &diskpolicy.Eraser{
-		Newest: func() (erasure, applied uint64) {
-			sn.machine.ReadIndexed(func(s *ledger.State, index uint64) { erasure, applied = s.NewestErasure(), index })
-			return erasure, applied
+		Newest: func() (erasure uint64) {
+			sn.machine.Read(func(s *ledger.State) { erasure = s.NewestErasure() })
+			return erasure
 		},
-		SnapshotIndex: func() uint64 {
-			newest, _ := sn.snapshots.Describe() // 0 if there is none
-			return newest.Index
-		},
-		Retention:    func() time.Duration { return sn.machine.Upkeep().LogRetentionTime },
-		TakeSnapshot: sn.snapshotter.TakeWhole,
-		PurgeLog:     sn.log.Purge,
-		Notes:        sn.dir, Logger: sn.Logger.Named("eraser"),
+		SnapshotIndex: sn.snapshots.NewestIndex,
+		Retention:     func() time.Duration { return sn.machine.Upkeep().LogRetentionTime },
+		Log:           sn.log, Snapshots: sn.snapshotter, Notes: sn.dir, Logger: sn.Logger.Named("eraser"),
 	}
 	sn.spawn("end removing erased values", sn.eraser.Run)
 	return nil

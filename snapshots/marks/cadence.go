@@ -39,11 +39,11 @@ type Reason string
 
 // Reasons.
 const (
-	NotDue Reason = ""
-	Weight Reason = "the log weighs what a snapshot writes"
-	MaxLog Reason = "the log reached its bound"
-	Damage Reason = "a member's newest snapshot is damaged"
-	Expiry Reason = "a snapshot frees more history than it writes"
+	NotDue  Reason = ""
+	Weight  Reason = "the log weighs what a snapshot writes"
+	MaxLog  Reason = "the log reached its bound"
+	Request Reason = "a member needs a newer snapshot"
+	Expiry  Reason = "a snapshot frees more history than it writes"
 )
 
 // Members is what the leader knows about all members' snapshots.
@@ -51,18 +51,17 @@ type Members struct {
 	// Writing means that less than a majority of the voters has finished the newest mark, and that
 	// some voters that respond are still writing it.
 	Writing bool
-	// Damaged is the highest index of a damaged snapshot that is some member's newest. 0: none.
-	Damaged uint64
+	// Outdated is the highest index after which a member needs a mark. 0: none.
+	Outdated uint64
 }
 
 // Due returns why a mark is due, or NotDue. No mark is due while one is being written here, because
-// this member would skip it. One mark after the damaged snapshot repairs it. If that did not help,
-// the member takes a snapshot by itself, so none is due.
-func Due(w fsm.SnapshotStats, s upkeep.Settings, damaged uint64) Reason {
+// this member would skip it. A member's request is met by any mark after the outdated index.
+func Due(w fsm.SnapshotStats, s upkeep.Settings, outdated uint64) Reason {
 	switch {
 	case w.Busy:
-	case damaged > 0 && damaged >= w.Mark:
-		return Damage
+	case outdated > 0 && outdated >= w.Mark:
+		return Request
 	case w.LogBytes >= s.SnapshotMaxLogBytes:
 		return MaxLog
 	case w.LogBytes >= s.SnapshotMinLogBytes && w.LogBytes*writeFactor >= cost(w):
@@ -149,7 +148,7 @@ func (c *Cadence) step(ctx context.Context) {
 	}
 	w := c.cfg.Weight()
 	members := c.cfg.Members(w.Mark)
-	reason := Due(w, c.cfg.Settings(), members.Damaged)
+	reason := Due(w, c.cfg.Settings(), members.Outdated)
 	if reason == NotDue || members.Writing && c.wait(&w) {
 		return
 	}

@@ -31,7 +31,7 @@ func TestDue(t *testing.T) {
 		"history has expired":           {fsm.SnapshotStats{ExpiredBytes: 2000, SnapshotBytes: 1000}, Expiry, 0},
 		"less than it would write":      {fsm.SnapshotStats{ExpiredBytes: 2000, SnapshotBytes: 3000}, NotDue, 0},
 		"while one is written":          {fsm.SnapshotStats{Mark: 9, LogBytes: 10_000, Busy: true}, NotDue, 0},
-		"a snapshot is damaged":         {fsm.SnapshotStats{Mark: 9}, Damage, 9},
+		"a snapshot is damaged":         {fsm.SnapshotStats{Mark: 9}, Request, 9},
 		"one before the newest mark is": {fsm.SnapshotStats{Mark: 9}, NotDue, 8},
 		"one is, while one is written":  {fsm.SnapshotStats{Mark: 9, Busy: true}, NotDue, 9},
 	} {

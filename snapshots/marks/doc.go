@@ -48,6 +48,10 @@
 // one such mark for each damaged snapshot. If it does not come or does not help, the member takes a
 // snapshot without a mark. That needs no majority, and its memory may have the only good copy.
 //
+// A member asks for a mark in the same way if it must write all pages anew, to get rid of erased
+// values (TakeWhole). Whether pages are reused is a matter of the member's own packs, so its
+// snapshot still equals those of the others.
+//
 // # What ends a mark
 //
 // A member skips a mark if it is still writing the previous one, or if another member's snapshot is

@@ -89,7 +89,9 @@ func (m *member) start(configuration raft.Configuration) {
 	m.raft, err = raft.NewRaft(m.config(), m.machine, m.log, m.log, telling{m.kept, m}, m.transport)
 	must(t, err)
 	logger := hclog.NewNullLogger()
-	m.snapshotter = NewSnapshotter(SnapshotterConfig{Machine: m.machine, Store: m.kept, Raft: m.raft, Logger: logger})
+	m.snapshotter = NewSnapshotter(SnapshotterConfig{
+		Machine: m.machine, Store: m.kept, Raft: m.raft, Logger: logger, RoomForWhole: func(uint64) error { return nil },
+	})
 	m.cadence = NewCadence(CadenceConfig{
 		Leading: func() bool { return m.raft.State() == raft.Leader }, Weight: m.machine.SnapshotStats,
 		Settings: func() upkeep.Settings { return m.settings }, Propose: m.mark, Taken: m.snapshotter.Taken,

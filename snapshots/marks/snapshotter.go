@@ -30,6 +30,8 @@ type SnapshotterConfig struct {
 	// Room returns an error if the disk has no room for a snapshot of about this size. nil: room
 	// is not checked.
 	Room func(bytes uint64) error
+	// RoomForWhole is like Room, for the snapshot of TakeWhole, which can wait.
+	RoomForWhole func(bytes uint64) error
 	// Clock measures how long a snapshot takes. Default time.Now.
 	Clock func() time.Time
 }
@@ -59,8 +61,11 @@ type Snapshotter struct {
 	// saved is Mark.Changed of the newest mark that was published, and damaged is the damaged
 	// snapshot's index at the last check. Only Run uses them.
 	saved, damaged uint64
-	// wholes has the requests of TakeWhole.
-	wholes chan chan error
+	// request waits for the next mark, or is nil. See Outdated for outdated.
+	request  atomic.Pointer[request]
+	outdated atomic.Uint64
+	// wholePack is the number of the newest whole snapshot's pack.
+	wholePack atomic.Uint64
 
 	mu     sync.Mutex
 	status Status
@@ -75,7 +80,7 @@ func NewSnapshotter(cfg SnapshotterConfig) *Snapshotter {
 	if cfg.Clock == nil {
 		cfg.Clock = time.Now
 	}
-	return &Snapshotter{cfg: cfg, changed: make(chan struct{}), wholes: make(chan chan error)}
+	return &Snapshotter{cfg: cfg, changed: make(chan struct{})}
 }
 
 // Run takes snapshots until ctx ends. It then gives up the one that is being written.
@@ -85,13 +90,11 @@ func (s *Snapshotter) Run(ctx context.Context) {
 	for {
 		select {
 		case m := <-s.cfg.Machine.Marks():
-			_ = s.take(ctx, m, false) // the next mark makes up for a failure
-		case result := <-s.wholes:
-			m, err := s.cfg.Machine.PinExact()
-			if err == nil {
-				err = s.take(ctx, m, true)
+			if r := s.request.Load(); r != nil && m.Index() > r.after && s.request.CompareAndSwap(r, nil) {
+				r.result <- s.take(ctx, m, r.whole)
+			} else {
+				_ = s.take(ctx, m, false) // the next mark makes up for a failure
 			}
-			result <- err
 		case <-check.C:
 			check.Reset(s.replaceDamaged(ctx))
 		case <-ctx.Done():
@@ -121,26 +124,6 @@ func (s *Snapshotter) replaceDamaged(ctx context.Context) time.Duration {
 	}
 	_ = s.take(ctx, m, false) // the next call tries again
 	return damageRetry
-}
-
-// TakeWhole takes a snapshot of the present state without a mark, and writes all of its pages anew:
-// see snapshots.RaftStore.PrepareWhole. It fails if a mark or an install gets in its way.
-func (s *Snapshotter) TakeWhole(ctx context.Context) error {
-	result := make(chan error, 1)
-	select {
-	case s.wholes <- result:
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	select {
-	case err := <-result:
-		if err == nil && s.cfg.Store.Receiving() {
-			return errors.New("this member is receiving another member's snapshot")
-		}
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // Status returns the current status.
@@ -189,6 +172,9 @@ func (s *Snapshotter) take(ctx context.Context, m *fsm.Mark, whole bool) error {
 	began := s.cfg.Clock()
 	written, err := s.publish(ctx, m, whole)
 	s.note(m, written, s.cfg.Clock().Sub(began), err)
+	if whole && err == nil {
+		err = s.noteWhole()
+	}
 	m.Release()
 	s.mu.Lock() // waiting callers now see the result and that the mark is released
 	defer s.mu.Unlock()
@@ -201,7 +187,7 @@ func (s *Snapshotter) take(ctx context.Context, m *fsm.Mark, whole bool) error {
 func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark, whole bool) (written uint64, err error) {
 	prepare, pages := s.cfg.Store.Prepare, min(m.Changed()-s.saved, m.Pages()) // with those of marks that were skipped or failed
 	if whole {
-		prepare, pages = s.cfg.Store.PrepareWhole, m.Pages()
+		prepare = s.cfg.Store.PrepareWhole // TakeWhole has checked the room for the other pages
 	}
 	if s.cfg.Room != nil {
 		if err := s.cfg.Room(estimate(m, pages)); err != nil {

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"bytes"
-	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -18,7 +17,6 @@ import (
 
 	"github.com/klauspost/compress/s2"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
@@ -69,25 +67,15 @@ func erasedValuesLeaveAllFiles(t *testing.T, store string) {
 	if !errors.Is(unknown, client.ErrUnknownAccount) || !errors.Is(mismatch, client.ErrLabelMismatch) {
 		t.Fatalf("%v, and %v", unknown, mismatch)
 	}
-	b.set(&ballastv1.Settings{LogRetentionTime: durationpb.New(time.Second)})
-	awaitErased := func(m *testcluster.Member) {
-		began := time.Now()
-		must(t, testcluster.Until(b.ctx(), "the values are gone from "+m.Name, func(context.Context) error {
-			if files := filesWith(t, m.Dir, removed, replaced, refused, tested); files != "" {
-				return errors.New(files)
-			}
-			return nil
-		}))
-		t.Logf("%s: no file has a value after %.1f s", m.Name, time.Since(began).Seconds())
-	}
+	b.retainLog(time.Second)
 	for _, m := range b.cluster.Members {
 		if m != down {
-			awaitErased(m)
+			b.awaitErased(m, removed, replaced, refused, tested)
 		}
 	}
 	must(t, down.Start())
 	b.credit(8)
-	awaitErased(down)
+	b.awaitErased(down, removed, replaced, refused, tested)
 
 	must(t, b.cluster.StopAll(b.ctx()))
 	for _, m := range b.cluster.Members {

@@ -461,7 +461,7 @@ type AppendEntriesResponse struct {
 	// Newest snapshot mark that the answering member has applied and finished, so that it would not
 	// skip the next one.
 	SettledMark uint64 `protobuf:"varint,6,opt,name=settled_mark,json=settledMark,proto3" json:"settled_mark,omitempty"`
-	// Index of its newest snapshot if that is damaged on disk; otherwise 0.
+	// It needs a mark after this index, because its snapshot is damaged or has erased values. 0: none.
 	DamagedSnapshot uint64 `protobuf:"varint,7,opt,name=damaged_snapshot,json=damagedSnapshot,proto3" json:"damaged_snapshot,omitempty"`
 	// It is sending its journal to another member, so fast that callers may notice.
 	SendsJournal  bool `protobuf:"varint,12,opt,name=sends_journal,json=sendsJournal,proto3" json:"sends_journal,omitempty"`

@@ -1,0 +1,57 @@
+package marks
+
+import (
+	"testing"
+
+	"github.com/ballastdb/ballast/internal/wait"
+)
+
+// takeWhole plays the leader for TakeWhole, and returns the last mark that it was asked for.
+func (m *member) takeWhole() (mark uint64) {
+	result := make(chan error, 1)
+	go func() { result <- m.snapshotter.TakeWhole(m.t.Context(), 0) }()
+	for len(result) == 0 {
+		err := wait.For(m.t.Context(), settlingTick)
+		if err == nil && Due(m.machine.SnapshotStats(), m.settings, m.snapshotter.Outdated()) == Request {
+			mark, err = m.cadence.Mark(m.t.Context())
+		}
+		must(m.t, err)
+	}
+	must(m.t, <-result)
+	return mark
+}
+
+func TestOldPackStaysOnlyWhileItIsRead(t *testing.T) {
+	t.Parallel()
+	m := alone(t)
+	_, err := m.cadence.Take(t.Context(), 0)
+	must(t, err)
+	list, err := m.kept.List()
+	must(t, err)
+	_, opened, err := m.kept.Open(list[0].ID) // as raft does at a start
+	must(t, err)
+	if mark := m.takeWhole(); m.kept.NewestIndex() != mark {
+		t.Errorf("the snapshot is at %d, and the mark at %d", m.kept.NewestIndex(), mark)
+	}
+	before, err := m.snapshotter.OldPack()
+	must(t, err)
+	must(t, opened.Close())
+	if after, err := m.snapshotter.OldPack(); before == "" || after != "" || err != nil {
+		t.Errorf("the old pack is %q with a reader, and %q without one: %v", before, after, err)
+	}
+}
+
+func TestMarkThatAWholeSnapshotSkipsIsMadeUpFor(t *testing.T) {
+	t.Parallel()
+	m := alone(t)
+	var skipped uint64
+	m.snapshotter.cfg.Room = func(uint64) (err error) {
+		if skipped == 0 {
+			skipped, err = m.cadence.Mark(t.Context())
+		}
+		return err
+	}
+	if mark := m.takeWhole(); mark <= skipped || m.kept.NewestIndex() != mark {
+		t.Errorf("the mark at %d was skipped, and the snapshot is at %d", skipped, m.kept.NewestIndex())
+	}
+}
