@@ -130,6 +130,8 @@ func (s *RaftStore) Repair(ctx context.Context, manifest []byte, least uint64, f
 // Members write the same snapshot at the same mark, so a pack of the same length usually has the
 // same contents. Nothing is trusted: each page is checked when it is read.
 func (s *Store) readBy(manifest []byte) error {
+	s.committing.Lock()
+	defer s.committing.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.newest != nil || s.name == "" {

@@ -24,42 +24,65 @@ func (s *Store) commit(m *Manifest, fresh *pack) error {
 	return err
 }
 
-// replace does the work of commit under the lock, and returns the files of packs that are not
-// needed any more.
+// replace does the work of commit, and returns the files of packs that are not needed any more.
+// Readers get the previous snapshot until the new one is durable.
 func (s *Store) replace(m *Manifest, encoded []byte, fresh *pack) (unneeded []string, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.committing.Lock()
+	defer s.committing.Unlock()
 	if s.poisoned {
 		return nil, ErrReopen
 	}
-	if s.newest != nil && m.before(s.newest) && !s.lenient {
+	old, oldName := s.newest, s.name
+	if old != nil && m.before(old) && !s.lenient {
 		return nil, fmt.Errorf("snapshots: index %d, term %d is older than the newest snapshot's index %d, term %d",
-			m.Index, m.Term, s.newest.Index, s.newest.Term)
+			m.Index, m.Term, old.Index, old.Term)
 	}
 	path := filepath.Join(s.dir, manifestName(m))
 	if err := s.writeManifest(path, encoded); err != nil {
 		return nil, err
 	}
-	if s.name > manifestName(m) { // Repair goes back, and a start would prefer the damaged snapshot
-		if err := errors.Join(s.removeManifest(s.name), s.fs.SyncDir(s.dir)); err != nil {
-			s.poisoned = true
+	if oldName > manifestName(m) { // Repair goes back, and a start would prefer the damaged snapshot
+		if err := errors.Join(s.removeManifest(oldName), s.fs.SyncDir(s.dir)); err != nil {
+			s.poison()
 			return nil, err
 		}
 	}
 	// From here on, a start after a power failure finds the new snapshot.
+	unneeded, err = s.setNewest(m, fresh)
+	if old != nil && oldName != s.name {
+		err = errors.Join(err, s.removeManifest(oldName))
+	}
+	if err != nil {
+		return unneeded, &LeftoverError{err}
+	}
+	return unneeded, nil
+}
+
+// setNewest shows a durable manifest to readers, and returns the files of packs that are not needed
+// any more. The caller holds committing.
+func (s *Store) setNewest(m *Manifest, fresh *pack) (unneeded []string, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if fresh != nil {
 		s.packs[fresh.number] = fresh
 	}
 	for _, ref := range m.packs {
 		delete(s.pendingRemoval, ref.number) // the previous snapshot did not need it, but this one does
 	}
-	old, oldName := s.newest, s.name
+	old := s.newest
 	s.newest, s.name = m, manifestName(m)
 	s.damaged.Store(0)
 	if old == nil {
 		return nil, nil
 	}
-	return s.discard(old, oldName)
+	return s.discard(old)
+}
+
+// poison makes the store fail with ErrReopen. The caller holds committing.
+func (s *Store) poison() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.poisoned = true
 }
 
 // writeManifest makes the manifest durable. After an error during or after the rename, the store is
@@ -81,7 +104,9 @@ func (s *Store) writeManifest(path string, b []byte) error {
 	if err == nil {
 		err = s.fs.SyncDir(s.dir)
 	}
-	s.poisoned = err != nil
+	if err != nil {
+		s.poison()
+	}
 	return err
 }
 
@@ -93,12 +118,9 @@ func (s *Store) unused() bool {
 	return !s.poisoned
 }
 
-// discard removes the previous manifest, and returns the files of packs that only it needed.
-func (s *Store) discard(old *Manifest, oldName string) (unneeded []string, err error) {
+// discard returns the files of packs that only the previous manifest needed. The caller holds mu.
+func (s *Store) discard(old *Manifest) (unneeded []string, err error) {
 	var errs []error
-	if oldName != s.name {
-		errs = append(errs, s.removeManifest(oldName))
-	}
 	needed := map[uint64]bool{}
 	for _, ref := range s.newest.packs {
 		needed[ref.number] = true
@@ -113,10 +135,7 @@ func (s *Store) discard(old *Manifest, oldName string) (unneeded []string, err e
 			errs, unneeded = append(errs, s.drop(ref.number)), append(unneeded, path)
 		}
 	}
-	if err := errors.Join(errs...); err != nil {
-		return unneeded, &LeftoverError{err}
-	}
-	return unneeded, nil
+	return unneeded, errors.Join(errs...)
 }
 
 // LeftoverError: the snapshot was taken, but the files that it replaces could not be removed, or

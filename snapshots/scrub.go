@@ -137,10 +137,11 @@ func (s *Store) checkManifest(m *Manifest, spare bool) (bytes int, err error) {
 }
 
 // manifestError describes why a file of m could not be read. It returns nil if the file was removed
-// because there is a newer snapshot.
+// because there is a newer snapshot. It waits for a running commit, which may have replaced the
+// file with one of the same name.
 func (s *Store) manifestError(m *Manifest, path string, err error) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.committing.Lock()
+	defer s.committing.Unlock()
 	if s.newest != m {
 		return nil
 	}

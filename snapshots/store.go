@@ -64,6 +64,11 @@ type Store struct {
 	// damaged is the newest snapshot's index if that snapshot was found damaged, otherwise 0.
 	damaged atomic.Uint64
 
+	// committing is held while a manifest is written. To change newest, name or poisoned of a store
+	// that is in use, take committing and then mu.
+	committing sync.Mutex
+
+	// mu is never held while the disk is written, because a follower needs it for each heartbeat.
 	mu             sync.Mutex
 	newest         *Manifest         // nil: no snapshot yet
 	name           string            // file name of the newest manifest
@@ -354,6 +359,8 @@ func (s *Store) leftArea() (*area, error) {
 
 // Close closes all files. Open snapshots cannot be read after that.
 func (s *Store) Close() error {
+	s.committing.Lock()
+	defer s.committing.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var errs []error
