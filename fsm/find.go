@@ -34,7 +34,7 @@ type FoundEntry struct {
 
 func openIndex(c *Config, dir string, j *journal.Journal) *index.Index {
 	return index.Open(index.Config{
-		Dir: filepath.Join(dir, "index"), FS: c.FS, Journal: j, Keys: format.EntryKeys, Logger: c.Logger.Named("index"),
+		Dir: filepath.Join(dir, "index"), FS: c.FS, Journal: j, Keys: format.EntryKeys, RoomFor: c.RoomFor, Logger: c.Logger.Named("index"),
 	})
 }
 

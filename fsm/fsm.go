@@ -32,6 +32,8 @@ type Config struct {
 	SegmentBytes uint64
 	// Room is called when the journal finds no space on the disk: see journal.Config.
 	Room func(error) error
+	// RoomFor is asked before files of the index are merged: see index.Config.
+	RoomFor func(bytes uint64) error
 	// Logger, nil: none.
 	Logger hclog.Logger
 	// Fatal must end the process: the state machine met something that it must not continue past.

@@ -75,7 +75,7 @@ func (st *stores) openStateMachine(
 ) (err error) {
 	st.machine, err = fsm.Open(fsm.Config{
 		Dir: st.dir.Root(), FS: vfs.WatchReads(st.Host.FS, &st.diskReads), Logger: st.Logger.Named("fsm"),
-		Fatal: st.room.Fatal, Room: st.room.FindRoom, Awaited: awaited, Others: others,
+		Fatal: st.room.Fatal, Room: st.room.FindRoom, RoomFor: st.room.RoomFor, Awaited: awaited, Others: others,
 	})
 	if err != nil {
 		return err

@@ -38,6 +38,9 @@ type Config struct {
 	// TailKeys is the number of keys held in memory before they are written to a file, at least 2.
 	// 0: a default that keeps searches and writes quick.
 	TailKeys int
+	// RoomFor returns an error if the disk cannot spare so many bytes. A merge is then put off,
+	// which only makes searches slower. nil: there is always room.
+	RoomFor func(bytes uint64) error
 	// Logger is optional.
 	Logger hclog.Logger
 }
@@ -49,6 +52,7 @@ type Index struct {
 	dir     string
 	journal *journal.Journal
 	keys    Keys
+	roomFor func(bytes uint64) error
 	logger  hclog.Logger
 	seed    uint64
 
@@ -83,13 +87,16 @@ const suffix = ".run"
 func Open(c Config) *Index {
 	x := &Index{
 		fs: c.FS, dir: c.Dir, journal: c.Journal, keys: c.Keys, logger: c.Logger, seed: rand.Uint64(), tailKeys: c.TailKeys,
-		wake: make(chan struct{}, 1), merge: make(chan struct{}, 1), grown: make(chan struct{}),
+		wake: make(chan struct{}, 1), merge: make(chan struct{}, 1), grown: make(chan struct{}), roomFor: c.RoomFor,
 	}
 	if x.fs == nil {
 		x.fs = vfs.OS{}
 	}
 	if x.tailKeys == 0 {
 		x.tailKeys = defaultTail
+	}
+	if x.roomFor == nil {
+		x.roomFor = func(uint64) error { return nil }
 	}
 	if x.logger == nil {
 		x.logger = hclog.NewNullLogger()

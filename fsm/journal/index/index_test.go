@@ -97,6 +97,7 @@ type model struct {
 	h         history
 	beginning int
 	damaged   int // files, so far
+	roomFor   func(bytes uint64) error
 }
 
 type tester interface {
@@ -120,7 +121,7 @@ func (m *model) open(t tester) {
 	var err error
 	m.j, err = journal.Open(journal.Config{Dir: "/journal", Marks: "/marks", FS: m.fsys, Format: format{}, SegmentBytes: 100 * entryLen})
 	must(t, err)
-	m.x = Open(Config{Dir: "/index", FS: m.fsys, Journal: m.j, Keys: keys, TailKeys: 40})
+	m.x = Open(Config{Dir: "/index", FS: m.fsys, Journal: m.j, Keys: keys, TailKeys: 40, RoomFor: m.roomFor})
 	m.j.Expire(journal.Beginning{Position: m.h.at(m.beginning)})
 	must(t, m.j.Place(m.h.at(len(m.h.entries))))
 }

@@ -78,7 +78,8 @@ func (x *Index) choose() []*run {
 	return nil
 }
 
-// mergeRuns replaces runs by one merged run, unless the journal was cut meanwhile.
+// mergeRuns replaces runs by one merged run, unless the journal was cut meanwhile. It fails as soon
+// as the disk has no room for the rest of that run.
 func (x *Index) mergeRuns(ctx context.Context, runs []*run) error {
 	x.mu.Lock()
 	limits, count, width := make([]uint64, len(runs)), uint64(0), uint(64)
@@ -92,9 +93,17 @@ func (x *Index) mergeRuns(ctx context.Context, runs []*run) error {
 		}
 	}
 	x.mu.Unlock()
+	size := runBytes(1<<blocksFor(count), count)
+	if err := x.roomFor(size); err != nil {
+		return err
+	}
 	var broken *run
 	merged, err := write(x.fs, x.nextFile(), x.seed, count, runs[0].from, ends, width,
 		func(prefix uint64, width uint, into []item) (_ []item, err error) {
+			// A large merge takes minutes, and other files grow meanwhile.
+			if err := x.roomFor(size - size>>width*prefix); err != nil {
+				return nil, err
+			}
 			for i, r := range runs {
 				if err := ctx.Err(); err != nil {
 					return nil, err

@@ -82,6 +82,9 @@ func blocksFor(count uint64) uint {
 	return uint(min(mostBlocks, max(leastBlocks, bits.Len64(count/perBlock))))
 }
 
+// runBytes returns the length of a run's file.
+func runBytes(blocks, records uint64) uint64 { return headerLen + blocks*blockLen + records*recordLen }
+
 func putPosition(b []byte, p journal.Position) {
 	le.PutUint64(b, p.Sequence)
 	le.PutUint64(b[8:], p.Bytes)
@@ -135,7 +138,7 @@ func (r *run) decodeHeader(b []byte) error {
 		r.ends = append(r.ends, position(b[fixedLen+(i+1)*positionLen:]))
 	}
 	r.tie()
-	if want := headerLen + r.blocks()*blockLen + r.count*recordLen; uint64(len(b)) != want {
+	if want := runBytes(r.blocks(), r.count); uint64(len(b)) != want {
 		return fmt.Errorf("%w: %d bytes, want %d", errDamaged, len(b), want)
 	}
 	return nil

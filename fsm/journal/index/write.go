@@ -2,6 +2,7 @@ package index
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"os"
 	"slices"
@@ -85,8 +86,11 @@ func write(
 	if err == nil && sync {
 		err = f.Sync()
 	}
-	if err = errors.Join(err, f.Close()); err != nil {
+	switch err = errors.Join(err, f.Close()); {
+	case errors.Is(err, context.Canceled): // a shutdown must not wait for the pauses of Free
 		return nil, errors.Join(err, fsys.Remove(path))
+	case err != nil:
+		return nil, errors.Join(err, vfs.Free(fsys, path, vfs.FreeStep))
 	}
 	return openRun(fsys, path)
 }
