@@ -47,8 +47,12 @@ func (j *Journal) Expire(beginning Beginning) {
 	if j.beginning == beginning {
 		return
 	}
+	if beginning.Sequence > j.beginning.Sequence {
+		j.listener.Expired()
+	} else { // a restored snapshot may bring entries back
+		j.listener.Changed()
+	}
 	j.beginning = beginning
-	j.listener.Changed()
 	if len(j.holes()) > 0 {
 		j.announce() // the oldest hole may have become shorter
 	}

@@ -8,8 +8,10 @@ type Listener interface {
 	// Appended: these entries follow the one numbered after, which was the newest. The slice
 	// belongs to the journal again when Appended returns.
 	Appended(after uint64, entries []byte)
-	// Changed: entries were filled in or set aside, or have expired.
+	// Changed: entries were filled in or set aside.
 	Changed()
+	// Expired: the journal's beginning has moved forward.
+	Expired()
 }
 
 // Listen sets the journal's listener. Call it before anything else.
@@ -20,6 +22,7 @@ type nopListener struct{}
 func (nopListener) Placed(uint64)           {}
 func (nopListener) Appended(uint64, []byte) {}
 func (nopListener) Changed()                {}
+func (nopListener) Expired()                {}
 
 // Next reads the entries from after+1 on, at most up to the next index point, and returns where
 // they end. The entries are valid until the next call. It fails like Entry.

@@ -59,7 +59,7 @@ type Index struct {
 	tailKeys int
 
 	wake  chan struct{} // there may be something to index
-	merge chan struct{} // there may be something to merge
+	merge chan struct{} // there may be something to merge or delete
 	stop  context.CancelFunc
 	done  sync.WaitGroup
 
@@ -253,6 +253,10 @@ func (x *Index) Changed() {
 	defer x.mu.Unlock()
 	x.changed()
 }
+
+// Expired implements journal.Listener. It leaves nothing to index, so searches need not wait until
+// the expired runs are dropped.
+func (x *Index) Expired() { x.awake() }
 
 // changed makes the background work compare the journal with the index again. The caller holds mu.
 func (x *Index) changed() {

@@ -20,7 +20,8 @@ const (
 	mostSpan = maxEntries / 2
 )
 
-// keepMerged merges runs, until ctx ends.
+// keepMerged merges runs and deletes dropped ones, until ctx ends. Both take a time that grows with
+// history, so keepUp must not wait for them.
 func (x *Index) keepMerged(ctx context.Context) {
 	for {
 		select {
@@ -29,6 +30,7 @@ func (x *Index) keepMerged(ctx context.Context) {
 		case <-x.merge:
 		}
 		for ctx.Err() == nil {
+			x.deleteDropped()
 			runs := x.choose()
 			if runs == nil {
 				break
@@ -40,6 +42,13 @@ func (x *Index) keepMerged(ctx context.Context) {
 				break // tried again after the next run is written
 			}
 		}
+	}
+}
+
+func (x *Index) wakeMerger() {
+	select {
+	case x.merge <- struct{}{}:
+	default: // a value is waiting already
 	}
 }
 

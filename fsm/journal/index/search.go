@@ -171,7 +171,7 @@ func (x *Index) release(runs []*run) {
 func (x *Index) drop(r *run) {
 	if r.removed && r.users == 0 {
 		x.dead = append(x.dead, r)
-		x.awake()
+		x.wakeMerger()
 	}
 }
 

@@ -38,7 +38,6 @@ func (x *Index) keepUp(ctx context.Context) {
 
 // step does the next piece of work. more is false if there was none.
 func (x *Index) step(ctx context.Context) (more bool, err error) {
-	x.deleteDropped()
 	x.mu.Lock()
 	changes, begun := x.changes, x.begun
 	var unsure *run
@@ -210,10 +209,7 @@ func (x *Index) put(r *run, t *tail) {
 	}
 	x.runs = append(slices.Clone(x.runs), r)
 	x.sort()
-	select {
-	case x.merge <- struct{}{}:
-	default: // a value is waiting already
-	}
+	x.wakeMerger()
 }
 
 func (x *Index) nextFile() string {
