@@ -98,13 +98,9 @@ func (co *consensus) silentLeader() raft.ServerAddress {
 // adaptElections gives raft an election timeout that is long enough for the disks.
 func (co *consensus) adaptElections(diskTime time.Duration) {
 	_, leader := co.raft.LeaderWithID()
-	rc := co.raft.ReloadableConfig()
 	timeout := co.transport.ElectionTimeout(co.Config.ElectionTimeout, diskTime, leader != "")
-	if timeout == rc.ElectionTimeout {
-		return
-	}
-	rc.ElectionTimeout = timeout
-	if err := co.raft.ReloadConfig(rc); err != nil { // cannot happen: it is at least the configured timeout
+	err := setElectionTimeout(co.raft, timeout, co.Config.ElectionTimeout)
+	if err != nil { // cannot happen: it is at least the configured timeout
 		co.Logger.Error("the election timeout could not be changed", "timeout", timeout, "error", err)
 	}
 }

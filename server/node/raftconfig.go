@@ -55,3 +55,24 @@ func raftConfig(c config.Config, id raft.ServerID, logger hclog.Logger) *raft.Co
 	rc.NoLegacyTelemetry = true
 	return rc
 }
+
+// setElectionTimeout changes raft's election timeout. When the timeout returns to the configured
+// one, a candidate also stops waiting for the longer one. No other change restarts a candidate's
+// timer, because a timeout that changes often would then never pass.
+func setElectionTimeout(r *raft.Raft, timeout, configured time.Duration) error {
+	rc := r.ReloadableConfig()
+	if timeout == rc.ElectionTimeout {
+		return nil
+	}
+	if timeout == configured && guard.On("election-timer") {
+		// Raft looks at a running timer only when the heartbeat timeout falls. So that timeout is a
+		// nanosecond longer for a moment.
+		longer := rc
+		longer.HeartbeatTimeout++
+		if err := r.ReloadConfig(longer); err != nil {
+			return err
+		}
+	}
+	rc.ElectionTimeout = timeout
+	return r.ReloadConfig(rc)
+}
