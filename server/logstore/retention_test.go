@@ -256,3 +256,25 @@ func TestNewEntriesDoNotMakeTheLogYounger(t *testing.T) {
 		t.Errorf("expected %v to %v, found %v", secondOf(5), secondOf(10), got)
 	}
 }
+
+// A follower that went down on a quiet cluster needs all young entries, and raft compares the term
+// of the entry before them.
+func TestQuietLogServesAFollowerForTheWholeRetention(t *testing.T) {
+	for _, old := range []uint64{blockEntries - 9, blockEntries} {
+		dir, logs := t.TempDir(), entries(1, 2*blockEntries)
+		for _, log := range logs[old:] {
+			log.AppendedAt = time.Now()
+		}
+		s := openTest(t, dir, WAL)
+		must(t, s.StoreLogs(logs))
+		s = reopen(t, s, dir)
+		s.trimming.weighing.Wait()
+		s.Attach(hooks(2*blockEntries, 2*blockEntries, 1))
+		s.SetRetention(Retention{Age: time.Hour})
+		settled(t, s, time.Now())
+		if first, _ := s.bounds(); first > old {
+			t.Errorf("%d entries are old, but the log begins with entry %d", old, first)
+		}
+		must(t, s.Close())
+	}
+}

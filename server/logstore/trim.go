@@ -19,7 +19,7 @@ const (
 	// A step is at most this fraction of the retention, so that small retentions are kept
 	// accurately, too.
 	trimFraction = 16
-	// sampleReads limits how many entries are read to estimate the size of the log at open.
+	// sampleReads limits how many samples are taken to estimate the size of the log at open.
 	sampleReads = 16_384
 )
 
@@ -198,7 +198,7 @@ func (s *Store) weighAppended(logs []*raft.Log) {
 }
 
 // weighOpened estimates the weight of the entries that were there at open from samples: one entry
-// stands for its neighbours. It reads at most sampleReads entries, the newest first. Entries
+// stands for its neighbours. It takes at most sampleReads samples, the newest first. Entries
 // without a time get the time of the next newer one that has it.
 func (s *Store) weighOpened() {
 	s.appends.Lock()
@@ -234,14 +234,15 @@ func (s *Store) sample(first, last uint64) weights {
 		if high-first >= stride {
 			low = high - stride + 1
 		}
-		var log raft.Log
-		// Take the middle one: the first of a range is more often a new leader's small entry.
-		if err := s.read(low+(high-low)/2, &log); err != nil {
+		// The size comes from the middle entry, because a new leader's small entry is more often at
+		// an end. The time comes from the last one, so that no entry counts as older than it is.
+		var log, end raft.Log
+		if s.read(low+(high-low)/2, &log) != nil || s.read(high, &end) != nil {
 			// It was deleted in the meantime, and needs no weight.
 			break
 		}
-		if !log.AppendedAt.IsZero() {
-			newest = log.AppendedAt
+		if !end.AppendedAt.IsZero() {
+			newest = end.AppendedAt
 		}
 		count := high - low + 1
 		blocks = append(blocks, block{first: low, count: count, bytes: count * weigh(&log), oldest: newest, newest: newest})

@@ -1,6 +1,7 @@
 package logstore
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -138,22 +139,22 @@ func (w *weights) oldest() time.Time {
 }
 
 // keep returns the lowest index that stays if the log may have at most limit bytes, and only
-// entries appended at since or later. It drops whole blocks. A zero limit or since does not limit
-// anything.
-func (w *weights) keep(limit uint64, since time.Time) uint64 {
+// entries appended at since or later. It drops whole blocks, but keeps the entry before the young
+// ones: raft needs its term to send them. A zero limit or since does not limit anything.
+func (w *weights) keep(limit uint64, since time.Time) (lowest uint64) {
 	bytes := w.total
 	for _, b := range w.blocks {
-		heavy := limit > 0 && bytes > limit
-		old := !since.IsZero() && !b.newest.IsZero() && b.newest.Before(since)
-		if !heavy && !old {
-			return b.first
+		switch {
+		case limit > 0 && bytes > limit:
+			lowest = b.first + b.count
+		case !since.IsZero() && !b.newest.IsZero() && b.newest.Before(since):
+			lowest = b.first + b.count - 1
+		default:
+			return cmp.Or(lowest, b.first)
 		}
 		bytes -= b.bytes
 	}
-	if n := len(w.blocks); n > 0 {
-		return w.blocks[n-1].first + w.blocks[n-1].count
-	}
-	return 0
+	return lowest
 }
 
 // upTo returns the highest index, below limit, up to which the oldest entries weigh about bytes and
