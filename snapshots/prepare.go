@@ -70,6 +70,7 @@ func (s *RaftStore) prepare(p *Prepared, clusterVersion uint32, ended func() err
 		return nil, err
 	}
 	w.ended, w.pace = ended, s.Pace
+	w.room = s.Room
 	p.writer = w
 	return p, nil
 }

@@ -42,6 +42,9 @@ type RaftConfig struct {
 	// Pace may briefly delay the writing of this many more bytes of the member's own snapshot. nil:
 	// no delay.
 	Pace func(bytes int)
+	// Room returns an error if the disk has no room for a pack of this size. It is asked before
+	// sparse packs are compacted. nil: there is always room.
+	Room func(bytes uint64) error
 	// Logger is optional.
 	Logger hclog.Logger
 	// Fatal must end the process, because it is unknown which manifest a power failure would leave.

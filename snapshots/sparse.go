@@ -6,7 +6,8 @@ import "github.com/ballastdb/ballast/fsm/page"
 const maxPacks = 256
 
 // rewriteSparse copies what is live in some packs into the new one, until there are at most
-// maxPacks, and they take at most twice the size of the live pages.
+// maxPacks, and they take at most twice the size of the live pages. The second bound gives way if
+// the disk has no room for the copy.
 func (w *Writer) rewriteSparse() error {
 	live := make([]uint64, w.place+1)
 	w.manifest.eachExtent(func(e *extent) { live[e.pack] += uint64(e.length) })
@@ -14,6 +15,9 @@ func (w *Writer) rewriteSparse() error {
 		worst := worstPack(w.manifest.packs, live)
 		if worst < 0 {
 			return nil
+		}
+		if w.room != nil && len(w.manifest.packs) < maxPacks && w.room(live[w.place]+live[worst]) != nil {
+			return nil // the snapshot is complete as it is, and a later one tries again
 		}
 		if err := w.rewrite(uint32(worst)); err != nil {
 			return err

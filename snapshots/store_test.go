@@ -106,11 +106,14 @@ func content(id page.ID, index uint64) []byte {
 }
 
 // take writes the state as the next snapshot.
-func take(s *Store, st state) error {
+func take(s *Store, st state) error { return takeWithin(s, st, nil) }
+
+func takeWithin(s *Store, st state, room func(uint64) error) error {
 	w, err := s.Begin(st.index, 1, under.versionAt(st.index))
 	if err != nil {
 		return err
 	}
+	w.room = room
 	err = st.each(func(p page.Page) error {
 		if w.Changed(p.ID, p.Index) {
 			p.Data = content(p.ID, p.Index)
@@ -507,4 +510,24 @@ func TestIncremental(t *testing.T) {
 		t.Fatalf("%d bytes written for one page, at most %d", wrote, limit)
 	}
 	newestHolds(t, s, st)
+}
+
+func TestCompactionWaitsForRoom(t *testing.T) {
+	s, err := Open(newDisk(t), dir)
+	check(t, err)
+	st := state{tables: [2][]uint64{nil, make([]uint64, 8)}}
+	for first := range st.tables[1] { // each pack keeps one live page
+		st.index = uint64(3*first + 1)
+		for i := first; i < len(st.tables[1]); i++ {
+			st.tables[1][i] = st.index
+		}
+		check(t, takeWithin(s, st, func(uint64) error { return errors.New("the disk is low") }))
+	}
+	newestHolds(t, s, st)
+	before := len(s.newest.packs)
+	st.index++
+	check(t, take(s, st))
+	if after := len(s.newest.packs); before != 8 || after >= before {
+		t.Errorf("there are %d packs without room, and %d with room", before, after)
+	}
 }

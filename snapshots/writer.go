@@ -19,9 +19,10 @@ type Writer struct {
 	place    uint32      // place of the new pack in manifest.packs
 	fresh    *pack       // the new pack, once durable; nil before Prepare, or if no page is new
 	prepared bool
-	pace     func(int)    // see packWriter
-	ended    func() error // returns why writing must stop; nil: never
-	written  uint64       // size of the pages in the new pack
+	pace     func(int)          // see packWriter
+	ended    func() error       // returns why writing must stop; nil: never
+	room     func(uint64) error // see RaftConfig.Room
+	written  uint64             // size of the pages in the new pack
 	codec    codec
 	// The new pack belongs to the staging area, so it stays on disk if this writer is aborted.
 	staged bool

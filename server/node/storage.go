@@ -106,7 +106,7 @@ func (st *stores) openSnapshots(pace func(bytes int)) error {
 	st.undo.pushClose("close the snapshots", store.Close)
 	st.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
 		Store: store, Owner: st.owner(), Admit: st.admitInstall, Damaged: st.foundDamaged,
-		Pace: pace, Logger: st.Logger.Named("snapshots"), Fatal: st.Fatal,
+		Pace: pace, Room: st.room.RoomForSnapshot, Logger: st.Logger.Named("snapshots"), Fatal: st.Fatal,
 	})
 	st.undo.pushClose("drop the staged snapshot", st.snapshots.Close)
 	st.attachLog()
