@@ -3,6 +3,7 @@ package importtest
 import (
 	"encoding/csv"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -29,15 +30,46 @@ func TestRealTransactionsWithTheLeaderKilledTwice(t *testing.T) {
 	c.waitForEqualDigests()
 }
 
-func importWithTheLeaderKilledTwice(t *testing.T, c *devCluster, data string) {
-	t.Helper()
-	c.must("ledger", "create", "czk", "--asset", "CZK", "--scale", "2")
-
-	command := []string{
+func bankImport(t *testing.T, data string) []string {
+	return []string{
 		"import", filepath.Join(data, "transactions.csv"), "--state", filepath.Join(t.TempDir(), "state"), "--ledger", "czk",
 		"--id", "transaction_id", "--account", "account_id", "--kind", "kind", "--amount", "amount", "--time", "date",
 		"--expect", "balance_exact", "--create-accounts", "--floor=-100000", "-o", "json",
 	}
+}
+
+// Erasures begin and end throughout the import, because the log is kept only for 2 s.
+func TestRealTransactionsWhileLabelsChange(t *testing.T) {
+	slow.Test(t)
+	data := bankdata.Dir(t)
+	c := startDev(t)
+	c.must("ledger", "create", "czk", "--asset", "CZK", "--scale", "2")
+	c.must("settings", "set", "log_retention_time=2s")
+	running, changes := c.begin(append(bankImport(t, data), "--rate", "800")...), 0
+	c.waitForEntries(1 + 592 + 100)
+	for part := range uint64(3) {
+		if part > 0 {
+			c.killLeader()
+		}
+		c.until("a third of the rows", func(s status) bool {
+			changes++
+			c.must("account", "label", "576", fmt.Sprint("plan=plan-", changes))
+			return s.JournalLength >= 8000*(part+1)
+		})
+	}
+	if report := readReport(t, running.wait()); report.Applied != 23723 || report.Refused != 0 || report.Differing != 0 {
+		t.Errorf("the import: %+v", report)
+	}
+	checkBalances(t, c, filepath.Join(data, "final_balances.csv"))
+	c.waitForEqualDigests()
+	t.Logf("the label changed %d times", changes)
+}
+
+func importWithTheLeaderKilledTwice(t *testing.T, c *devCluster, data string) {
+	t.Helper()
+	c.must("ledger", "create", "czk", "--asset", "CZK", "--scale", "2")
+
+	command := bankImport(t, data)
 	first := c.begin(append(command, "--rate", "4000")...)
 	for rows := range 2 {
 		c.waitForEntries(uint64(592 + 5000*(rows+1)))
