@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/issuetime"
 	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -151,7 +152,7 @@ func (f *form) answer(v *pageRequest) (err error) {
 }
 
 func (f *form) submit(v *pageRequest, ops []*ballastv1.Operation) error {
-	results, err := v.client.Submit(v.ctx, client.Group(client.NameGroup(ops...)...)...)
+	results, err := issuetime.Submit(v.ctx, v.client, client.Group(client.NameGroup(ops...)...)...)
 	if wrong := (*client.InvalidError)(nil); errors.As(err, &wrong) {
 		return &noticeError{http.StatusUnprocessableEntity, notice{
 			Title: "Nothing was done", Text: capitalized(wrong.Problem) + ".", Open: "Back to the customer", To: f.Back(),

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/issuetime"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -15,7 +16,7 @@ const versionOfEffects = 7
 
 // preview asks the cluster what the form's operations would do, and writes that into the form.
 func (f *form) preview(v *pageRequest, ops []*ballastv1.Operation, clusterVersion uint32) error {
-	answer, err := v.client.Preview(v.ctx, client.Group(ops...)...)
+	answer, err := issuetime.Preview(v.ctx, v.client, client.Group(ops...)...)
 	if err != nil && !unimplemented(err) {
 		return err
 	}

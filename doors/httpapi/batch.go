@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/issuetime"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -204,7 +205,8 @@ func (c *call) submitTogether(ready []*item) {
 			ops = append(ops, it.ops...)
 		}
 		var results []*ballastv1.Result
-		if results, failure = c.client.Submit(c.r.Context(), ops...); failure == nil {
+		results, failure = issuetime.Submit(c.r.Context(), c.client, ops...)
+		if failure == nil {
 			for _, it := range ready {
 				it.results, results = results[:len(it.ops)], results[len(it.ops):]
 			}

@@ -8,9 +8,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/google/uuid"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/issuetime"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -33,8 +35,11 @@ func (c *call) change() (any, error) {
 	if err := c.readChange(); err != nil {
 		return nil, err
 	}
-	c.w.Header().Set(keyHeader, c.key)
 	results, err := c.submit()
+	if c.replaceOwnKey(results, err) {
+		results, err = c.submit()
+	}
+	c.w.Header().Set(keyHeader, c.key)
 	if err != nil {
 		return nil, err
 	}
@@ -80,6 +85,19 @@ func (c *call) chooseKey() (err error) {
 	}
 	c.key, err = c.storedID(c.key)
 	return err
+}
+
+// replaceOwnKey reports whether it has given the change a new key, which carries no time. It does
+// so if the door made the key, and the cluster refused the time in it: see package issuetime.
+func (c *call) replaceOwnKey(results []*ballastv1.Result, err error) bool {
+	if c.givenKey != "" || !issuetime.Refused(results, err) || !c.config.AnyKey() {
+		return false
+	}
+	c.key = uuid.NewString()
+	for i, op := range c.ops {
+		op.Id, op.IssuedAt = idOf(c.key, i), 0
+	}
+	return true
 }
 
 // prepare makes the operations of a change from its body, ready to be submitted.
@@ -179,7 +197,7 @@ func idOf(key string, place int) string {
 
 // submit submits the operations of the change.
 func (c *call) submit() ([]*ballastv1.Result, error) {
-	results, err := c.client.Submit(c.r.Context(), c.ops...)
+	results, err := issuetime.Submit(c.r.Context(), c.client, c.ops...)
 	if said, is := errors.AsType[*client.StatusError](err); is && !c.route.isGroup() {
 		said.Message = strings.TrimPrefix(said.Message, "operations[0].") // only a group has this list
 	}

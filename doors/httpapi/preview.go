@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ballastdb/ballast/doors/issuetime"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -30,7 +31,10 @@ func (c *call) preview() (any, error) {
 	if err := c.readChange(); err != nil {
 		return nil, err
 	}
-	preview, err := c.client.Preview(c.r.Context(), c.ops...)
+	preview, err := issuetime.Preview(c.r.Context(), c.client, c.ops...)
+	if c.replaceOwnKey(preview.GetResults(), err) {
+		preview, err = issuetime.Preview(c.r.Context(), c.client, c.ops...)
+	}
 	if err != nil {
 		return nil, err
 	}

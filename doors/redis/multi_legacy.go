@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/issuetime"
 	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -52,7 +53,7 @@ func withLegacyIDs(steps []step) []*ballastv1.Operation {
 func (c *session) submitLegacy(ctx context.Context, steps []step, watched map[string]uint64) ([]*ballastv1.Result, error) {
 	ops := withLegacyIDs(steps)
 	if len(watched) == 0 {
-		return c.caller.Client.Submit(ctx, client.Group(ops...)...)
+		return issuetime.Submit(ctx, c.caller.Client, client.Group(ops...)...)
 	}
 	for _, op := range ops { // the ids of later tries carry no time
 		if issued, carried := client.IssuedAt(op.GetId()); carried {
@@ -81,7 +82,7 @@ func (c *session) submitLegacy(ctx context.Context, steps []step, watched map[st
 		for i, id := range idsOf(ids, next) {
 			ops[i].Id = id
 		}
-		results, err = c.caller.Client.Submit(ctx, client.Group(ops...)...)
+		results, err = issuetime.Submit(ctx, c.caller.Client, client.Group(ops...)...)
 		if err != nil || results[max(refusedAt(results), 0)].GetCode() != ballastv1.ResultCode_RESULT_CODE_CONFLICT {
 			return results, err
 		} // otherwise a copy of the transaction was faster

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/issuetime"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -23,7 +24,7 @@ func (c *session) submitTransaction(
 ) ([]*ballastv1.Result, error) {
 	key := firstNamed(steps).name
 	if key == "" {
-		return c.caller.Client.Submit(ctx, client.Group(ops...)...)
+		return issuetime.Submit(ctx, c.caller.Client, client.Group(ops...)...)
 	}
 	switch legacy, err := c.beforeVersion3(ctx); {
 	case err != nil:
@@ -40,7 +41,7 @@ func (c *session) submitTransaction(
 	for _, op := range ops {
 		op.Optimistic = true
 	}
-	results, err := c.caller.Client.Submit(ctx, client.Group(ops...)...)
+	results, err := issuetime.Submit(ctx, c.caller.Client, client.Group(ops...)...)
 	if err != nil || ops[0].GetId() == key || !conflictsOn(key, ops, results) {
 		return results, err
 	}
@@ -50,7 +51,7 @@ func (c *session) submitTransaction(
 	if err == nil && known.GetEntry() != nil && !records(known.GetEntry(), ops[0]) {
 		return results, nil
 	}
-	return c.caller.Client.Submit(ctx, client.Group(withLegacyIDs(steps)...)...)
+	return issuetime.Submit(ctx, c.caller.Client, client.Group(withLegacyIDs(steps)...)...)
 }
 
 // checkUnchanged returns errChanged if a watched account has another version by now.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/issuetime"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/moneywire"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -176,7 +177,7 @@ func (c *session) change(ctx context.Context, steps []step) ([]reply, error) {
 	for _, s := range steps {
 		ops = append(ops, client.Group(s.ops...)...)
 	}
-	results, err := c.caller.Client.Submit(ctx, ops...)
+	results, err := issuetime.Submit(ctx, c.caller.Client, ops...)
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +209,7 @@ func (c *session) retryAfterStandby(ctx context.Context, steps []step, ops []*ba
 	for _, op := range ops {
 		op.Attempt = results[at].GetAttempt() + 1
 	}
-	return c.caller.Client.Submit(ctx, client.Group(ops...)...)
+	return issuetime.Submit(ctx, c.caller.Client, client.Group(ops...)...)
 }
 
 // refusedAt returns the index of the operation that was refused for a reason of its own; -1 if all

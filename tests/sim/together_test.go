@@ -33,10 +33,17 @@ func (w *world) clientAhead(by time.Duration) *client.Client {
 
 // postCredit makes a credit at a member's HTTP door, and returns the answer.
 func (w *world) postCredit(h *host, key string) (status int, text string) {
-	body := strings.NewReader(`{"account": "` + filler + `", "amount": "1"}`)
-	request := must(http.NewRequestWithContext(context.Background(), http.MethodPost, "http://"+h.address(httpPort)+"/v1/credits", body))
+	return w.post(h, "/v1/credits", key, creditOfOne)
+}
+
+// post sends a request to a member's HTTP door, and returns the answer. The key may be empty.
+func (w *world) post(h *host, path, key, content string) (status int, text string) {
+	body := strings.NewReader(content)
+	request := must(http.NewRequestWithContext(context.Background(), http.MethodPost, "http://"+h.address(httpPort)+path, body))
 	request.Header.Set("Content-Type", "application/json")
-	request.Header.Set("Idempotency-Key", key)
+	if key != "" {
+		request.Header.Set("Idempotency-Key", key)
+	}
 	transport := &http.Transport{DialContext: w.network.socketsAt(operatorIP).dialTCP, DisableKeepAlives: true}
 	answer := must(transport.RoundTrip(request))
 	defer answer.Body.Close()
