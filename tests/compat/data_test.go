@@ -216,6 +216,9 @@ func (b book) checkBoth(accounts string) {
 		}
 	}
 	b.compareJSON(accounts, want, "account", "list", "--system")
+	if b.release.hasLabels() {
+		b.checkLabels()
+	}
 }
 
 // setDoorClocks lets the doors learn the cluster's time, which is in the past. They learn it from

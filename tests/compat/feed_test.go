@@ -55,6 +55,9 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 	credittest.PlayPlans(t, c, check)
 	credittest.PlayCaps(t, c, check)
 	credittest.PlayChanges(t, c, check)
+	if r.hasLabels() { // older sinks stop at a change of labels
+		playLabels(t, c, check)
+	}
 	feed, err := run(old, "watch", "--after", "0", "--to-newest", "-o", "json")
 	must(t, err)
 	checkOldWatch(t, c, feed)
@@ -74,6 +77,10 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 		}
 		const progress = "SELECT schema_version, reread_after, callers_after, additions_after, codes_after FROM ballast.position"
 		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"6    "})
+	}
+	if r == v070 {
+		must(t, sink(old, migrated)) // its tables are the newest
+		return
 	}
 	refusal := regexp.MustCompile(fmt.Sprintf("expected %d, (but )?schema ballast has 6", min(r.clusterVersion, 5)))
 	if err := sink(old, migrated); err == nil || !refusal.MatchString(err.Error()) {

@@ -11,9 +11,11 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
@@ -33,9 +35,12 @@ func (b book) repeatHTTP() {
 	for _, e := range exchanges {
 		want := repeated(e.Answer)
 		if e.Path == "/v1/accounts/bob" { // a Redis client has moved 0.50 to bob since
+			before, err := strconv.ParseInt(want["posted_units"].(string), 10, 64)
+			must(b.t, err)
+			decimal, units := amount.Format(before+50, 2), strconv.FormatInt(before+50, 10)
 			maps.Copy(want, object{
-				"posted": "36.25", "posted_units": "3625", "available": "36.25", "available_units": "3625", "version": 7.0,
-				"last_sequence": float64(b.release.backedUp - 1),
+				"posted": decimal, "posted_units": units, "available": decimal, "available_units": units,
+				"version": want["version"].(float64) + 1, "last_sequence": float64(b.release.backedUp - 1),
 			})
 		}
 		status, got := askHTTP(b.t, b.http, e.Path, e.Key, e.Body)

@@ -39,8 +39,9 @@ var (
 	v040 = release{commit: "86921c26", clusterVersion: 4, lastEntry: time.Date(2026, 12, 28, 14, 22, 26, 0, time.UTC), backedUp: 41}
 	v050 = release{commit: "86b9007e", clusterVersion: 5, lastEntry: time.Date(2026, 12, 29, 11, 37, 45, 0, time.UTC), backedUp: 41}
 	v060 = release{commit: "575b0b32", clusterVersion: 6, lastEntry: time.Date(2026, 12, 30, 7, 0, 31, 0, time.UTC), backedUp: 44}
+	v070 = release{commit: "7d2226f6", clusterVersion: 7, lastEntry: time.Date(2026, 12, 31, 5, 54, 48, 0, time.UTC), backedUp: 50}
 
-	releases = []release{v010, v020, v030, v040, v050, v060}
+	releases = []release{v010, v020, v030, v040, v050, v060, v070}
 )
 
 // releasesFrom returns first and the later releases. Those between the oldest and the newest belong

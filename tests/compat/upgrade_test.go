@@ -39,12 +39,20 @@ func testRollingUpgrade(t *testing.T, r release) {
 	u.keepLittleLog()
 	check := u.load(old.ballast())
 	labels := map[string]string{"plan": "pro", "name": "Acme Ltd"}
+	if r.hasLabels() { // they must survive the snapshots that the two programs exchange
+		_, err = c.SetLabels(u.ctx(), "bulk", map[string]string{"plan": "free", "region": "eu"}, nil)
+		must(t, err)
+	}
 
 	one, two, three := u.cluster.Member(1), u.cluster.Member(2), u.cluster.Member(3)
 	u.restart(one, current.ballastd())
 	u.lead(one)
 	u.restart(two, current.ballastd())
 	u.lead(three)
+	if r.hasLabels() { // both programs apply an erasure
+		_, err = c.SetLabels(u.ctx(), "bulk", nil, []string{"plan"})
+		must(t, err)
+	}
 	u.restart(one, old.ballastd())
 	u.lead(two)
 	u.restart(one, current.ballastd())
@@ -52,7 +60,9 @@ func testRollingUpgrade(t *testing.T, r release) {
 	if before := u.clusterVersion(); before != r.clusterVersion {
 		t.Errorf("the cluster has version %d before it is raised, want %d", before, r.clusterVersion)
 	}
-	if _, err := c.SetLabels(u.ctx(), "bulk", labels, nil); !errors.Is(err, client.ErrInvalid) {
+	if _, err := c.SetLabels(u.ctx(), "bulk", labels, nil); r.hasLabels() {
+		must(t, err)
+	} else if !errors.Is(err, client.ErrInvalid) {
 		t.Errorf("labels before the raise: %v", err)
 	}
 	u.raise()
@@ -63,6 +73,9 @@ func testRollingUpgrade(t *testing.T, r release) {
 	must(t, err)
 	u.restart(one, current.ballastd()) // it fetches a snapshot in the newest format
 	u.lead(one)
+	if r.hasLabels() {
+		labels["region"] = "eu"
+	}
 	if bulk, err := c.Account(u.ctx(), "bulk"); err != nil || !maps.Equal(bulk.GetLabels(), labels) {
 		t.Errorf("the labels after the upgrade are %v: %v", bulk.GetLabels(), err)
 	}

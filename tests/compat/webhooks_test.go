@@ -34,6 +34,9 @@ func testWebhooks(t *testing.T, r release) {
 	t.Cleanup(func() { must(t, c.Close()) })
 	u.client = c
 	credittest.Play(t, c, func() {})
+	if r.hasLabels() {
+		playLabels(t, c, func() {})
+	}
 	status, err := c.Operator().LeaderStatus(u.ctx())
 	must(t, err)
 	entries := int(status.GetJournalLength())
