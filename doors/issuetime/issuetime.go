@@ -1,8 +1,8 @@
 // Package issuetime gives a time of issue to the calls that reach a door without one.
 //
 // A door takes that time from the median of the voters' clocks, but the leader judges it by log
-// time. The two differ when most clocks step. A refusal would then blame the caller for a time that
-// it never sent. So the door sends such a call once more, with log time.
+// time. The door's time is ahead when most clocks step ahead. A refusal would then blame the caller
+// for a time that it never sent. So the door sends such a call once more, with log time.
 package issuetime
 
 import (
@@ -81,8 +81,11 @@ func send(ctx context.Context, c clocks, ops []*ballastv1.Operation, call func()
 	return call()
 }
 
-// Refused reports whether a call was refused for a time of issue, and decided nothing else. If a
-// part of it was decided, a repeat could apply its operations out of order.
+// Refused reports whether a call was refused because its time of issue lies ahead, and decided
+// nothing else. If a part of it was decided, a repeat could apply its operations out of order.
+//
+// TOO_OLD does not count. If the clocks jump ahead during a call, an earlier try may have taken
+// effect and its entry may have expired, so a repeat could apply the call twice.
 func Refused(results []*ballastv1.Result, err error) bool {
 	if err != nil {
 		// Members of all releases name the field, but give no reason code.
@@ -90,8 +93,8 @@ func Refused(results []*ballastv1.Result, err error) bool {
 	}
 	refused := false
 	for _, r := range results {
-		switch code := r.GetCode(); {
-		case code == ballastv1.ResultCode_RESULT_CODE_TOO_OLD, code == ballastv1.ResultCode_RESULT_CODE_TOO_EARLY:
+		switch {
+		case r.GetCode() == ballastv1.ResultCode_RESULT_CODE_TOO_EARLY:
 			refused = true
 		case !r.GetReplayed() && !opinfo.RefusedWithGroup(r):
 			return false

@@ -41,12 +41,13 @@ func TestOnlyAWrongTimeOfTheDoorIsReplaced(t *testing.T) {
 	}{
 		"far ahead":             {wrong, nil, errAhead, 2},
 		"too early":             {wrong, results{early, early}, nil, 2},
-		"too old, and a repeat": {wrong, results{old, replayed}, nil, 2},
-		"partly applied":        {wrong, results{old, applied}, nil, 1},
+		"early, and a repeat":   {wrong, results{early, replayed}, nil, 2},
+		"too old":               {wrong, results{old, old}, nil, 1},
+		"partly applied":        {wrong, results{early, applied}, nil, 1},
 		"another invalid field": {wrong, nil, client.ErrInvalid, 1},
 		"unknown outcome":       {wrong, nil, &client.UnknownOutcomeError{Cause: errors.New(errAhead.Error())}, 1},
-		"the door is right":     {fakeClocks{}, results{old, old}, nil, 1},
-		"test clock":            {fakeClocks{off: time.Hour, test: true}, results{old, old}, nil, 1},
+		"the door is right":     {fakeClocks{}, results{early, early}, nil, 1},
+		"test clock":            {fakeClocks{off: time.Hour, test: true}, results{early, early}, nil, 1},
 	} {
 		ops, calls := []*ballastv1.Operation{{Id: "order-18"}, {Id: "order-19", IssuedAt: 7}}, 0
 		_, err := send(t.Context(), c.clocks, ops, func() (results, error) {

@@ -10,7 +10,7 @@ import (
 )
 
 // These tests are about calls that carry no time, so that a door gives them their time of issue.
-// Their callers must not be refused because the members' clocks have stepped.
+// Their callers must not be refused because the members' clocks have stepped ahead.
 
 const creditOfOne = `{"account": "` + filler + `", "amount": "1"}`
 
@@ -47,13 +47,9 @@ func (w *world) startTimelessCalls(h *host) (wait func()) {
 
 func TestDoorsDoNotBlameCallersForAStepOfTheClocks(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		step time.Duration
-		end  func(*world)
-	}{
-		"ahead and corrected": {aYear, func(w *world) { w.setClocks(0) }},
-		"ahead and mended":    {aYear, func(w *world) { must(w.client.Operator().MendClock(context.Background(), aYear)) }},
-		"behind":              {-aYear, func(*world) {}},
+	for name, end := range map[string]func(*world){
+		"corrected": func(w *world) { w.setClocks(0) },
+		"mended":    func(w *world) { must(w.client.Operator().MendClock(context.Background(), aYear)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			scene(t, three, func(w *world) {
@@ -62,11 +58,11 @@ func TestDoorsDoNotBlameCallersForAStepOfTheClocks(t *testing.T) {
 				w.postCredit(door, "earlier")
 				before := posted()
 
-				w.setClocks(c.step)
+				w.setClocks(aYear)
 				time.Sleep(2 * time.Second) // until the door has heard of the step
 				wait := w.startTimelessCalls(door)
 				time.Sleep(500 * time.Millisecond)
-				c.end(w)
+				end(w)
 				wait()
 				w.want(posted() == before+timelessCredits, "the calls have credited %d", posted()-before)
 				w.setClocks(0)
