@@ -135,7 +135,7 @@ func (e *Eraser) begin() error {
 	through, err := e.Log.Rotate()
 	if err != nil {
 		e.waiting.CompareAndSwap(nil, new(time.Now()))
-		return fmt.Errorf("rotate the raft log: %w", err)
+		return fmt.Errorf("cannot rotate the raft log: %w", err)
 	}
 	e.rounds = append(e.rounds, round{through, time.Now()})
 	return nil
@@ -148,7 +148,7 @@ func (e *Eraser) snapshot(ctx context.Context) error {
 		return nil
 	}
 	if err := e.Snapshots.TakeWhole(ctx, through); err != nil {
-		return fmt.Errorf("take a whole snapshot: %w", err)
+		return fmt.Errorf("cannot take a whole snapshot: %w", err)
 	}
 	e.snapshotted = through
 	return nil
@@ -165,12 +165,12 @@ func (e *Eraser) finish(ctx context.Context) error {
 	}
 	r := e.rounds[due-1]
 	if pack, err := e.Snapshots.OldPack(); err != nil {
-		return fmt.Errorf("list the snapshot's files: %w", err)
+		return fmt.Errorf("cannot list the snapshot's files: %w", err)
 	} else if pack != "" {
 		return fmt.Errorf("the file %s of an older snapshot is not deleted yet: a backup or another member may be reading it", pack)
 	}
 	if err := e.Log.Purge(ctx, r.through); err != nil {
-		return fmt.Errorf("purge the raft log: %w", err)
+		return fmt.Errorf("cannot purge the raft log: %w", err)
 	}
 	message := "erased values of labels are gone from this member's files"
 	if e.Newest() > r.through {

@@ -118,7 +118,8 @@ func TestEraserKeepsItsTimeOverRestarts(t *testing.T) {
 			t.Errorf("a value stayed for %v:\n%s", m.longest, &m.log)
 		}
 		taken := m.snapshots
-		if m.run(2 * time.Hour); m.snapshots != taken {
+		m.run(2 * time.Hour)
+		if m.snapshots != taken {
 			t.Error("a finished erasure was repeated")
 		}
 	})
@@ -148,12 +149,14 @@ func TestEraserBeginsAgainAfterARepair(t *testing.T) {
 	withErasingMember(t, func(t *testing.T, m *erasingMember) {
 		m.run(30 * time.Minute)
 		m.joined = m.index()
-		if m.run(61 * time.Minute); m.purged <= m.joined {
+		m.run(61 * time.Minute)
+		if m.purged <= m.joined {
 			t.Errorf("after a repair of the log, it was purged through %d", m.purged)
 		}
 		before := m.purged
 		m.snapshot = 5
-		if m.run(61 * time.Minute); m.purged <= before {
+		m.run(61 * time.Minute)
+		if m.purged <= before {
 			t.Error("nothing was purged after a repair from an older snapshot")
 		}
 	})

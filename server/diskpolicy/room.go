@@ -251,6 +251,6 @@ func fits(s resources.DiskState, bytes, margin uint64) error {
 	if s.Size == 0 || s.Free >= bytes+margin {
 		return nil
 	}
-	return fmt.Errorf("%w: %s free, but %s needed to write about %s: free some space",
-		errNoRoom, render.Bytes(s.Free), render.Bytes(bytes+margin), render.Bytes(bytes))
+	return fmt.Errorf("the disk has too little room: free another %s. The member would write about %s, and %s must stay free (see disk_low)",
+		render.Bytes(bytes+margin-s.Free), render.Bytes(bytes), render.Bytes(margin))
 }

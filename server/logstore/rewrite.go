@@ -156,7 +156,8 @@ func (c *logCopy) finish() error {
 		return errors.Join(err, abandoned)
 	}
 	err = s.write("exchange the files", func() error {
-		if abandoned = c.copyHardState(); abandoned == nil {
+		abandoned = c.copyHardState()
+		if abandoned == nil {
 			abandoned = durable.Rename(s.path+tempSuffix, s.path+newSuffix)
 		}
 		if abandoned == nil {

@@ -59,7 +59,7 @@ func (s *Snapshotter) awaitMark(ctx context.Context, after uint64, whole bool) e
 			asks++
 		}
 	}
-	return errors.New("no leader has committed a snapshot mark: check that this member follows a leader")
+	return errors.New("no leader has started the snapshot: check with ballast status that this member follows a leader")
 }
 
 // Outdated returns the index after which this member needs a mark, or 0 if it needs none. It never
