@@ -19,14 +19,20 @@ const (
 // of the log would have to wait for it. A crash may leave the file half removed. A missing file is
 // no error.
 func Free(fsys FS, path string, step int64) error {
-	f, err := fsys.OpenFile(path, os.O_WRONLY, 0)
+	err := Shrink(fsys, path, step)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err == nil {
-		err = errors.Join(shrink(f, step), f.Close())
-	}
 	return errors.Join(err, fsys.Remove(path))
+}
+
+// Shrink is like Free, but leaves the file with up to one step of its bytes.
+func Shrink(fsys FS, path string, step int64) error {
+	f, err := fsys.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(shrink(f, step), f.Close())
 }
 
 // shrink truncates a file until one step is left, unless it has another name: a recovery keeps the

@@ -182,6 +182,9 @@ func (f *faulty) powerCut(mem *vfs.Mem, p *acknowledged, seed uint64, cuts int) 
 
 // goesOn opens a log after a power cut.
 func (f *faulty) goesOn(dir string, p *acknowledged, fatal func(error)) error {
+	if path := Bolt.path(dir); exists(path+newSuffix) && !exists(path) {
+		return errors.New("the log has only its new name, so a member would refuse the data directory")
+	}
 	s, err := f.open(dir, fatal)
 	if err != nil {
 		files, _ := filepath.Glob(filepath.Join(dir, "*"))

@@ -73,15 +73,17 @@ func finishReplacing(path string) error {
 	if err := removeLog(path + tempSuffix); err != nil {
 		return err
 	}
-	_, err := os.Lstat(path + newSuffix)
+	info, err := os.Lstat(path + newSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err == nil { // the last process may have been killed before it had synced that name
 		err = durable.SyncDir(filepath.Dir(path))
 	}
-	if err == nil {
+	if err == nil && info.IsDir() {
 		err = removeLog(path)
+	} else if err == nil && exists(path) { // a data directory without this file counts as incomplete
+		err = vfs.Shrink(vfs.OS{}, path, vfs.FreeStep)
 	}
 	if err != nil {
 		return err
