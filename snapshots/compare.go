@@ -115,9 +115,11 @@ func (g *staging) want(i int, t *tableRef, id page.ID, damaged bool) error {
 	return nil
 }
 
-// keep writes a page to the staging area. If it arrived as blocks, it is not compressed again.
+// keep writes a page to the staging area. If it arrived as one block, it is not compressed again.
+// The block under a patch is never kept: it is an older version of the page, and may have a value
+// that this member has already erased.
 func (g *staging) keep(p page.Page, checksum uint64, s stored) (pageRef, error) {
-	if s.base == nil || g.area.format == plain {
+	if s.base == nil || len(s.patch) > 0 || g.area.format == plain {
 		s = stored{base: g.codec.encode(g.area.format, p)}
 	}
 	here, err := g.area.add(p, checksum, s)

@@ -107,6 +107,7 @@ func (m *member) part(e extent) (string, []byte) {
 	return file, m.disk.Bytes(file)[e.offset:][:e.length]
 }
 
+// The block under a patch may have an erased value, so the receiver must not store that block.
 func TestBlocksTravelAsTheyAreStored(t *testing.T) {
 	a, b := patchedMember(t), newMember(t)
 	from := of(a)
@@ -115,15 +116,12 @@ func TestBlocksTravelAsTheyAreStored(t *testing.T) {
 	b = memberOn(t, b.disk.Crash(1)) // nothing is pulled twice
 	check(t, b.install(7, a.stream(t), from))
 	b.holds(t, small(7, 6))
-	parts := func(m *member) (all [][]byte) {
-		m.Store.newest.eachExtent(func(e *extent) {
-			_, part := m.part(*e)
-			all = append(all, part)
-		})
-		return all
-	}
-	if !slices.EqualFunc(parts(a), parts(b), bytes.Equal) {
-		t.Error("the receiver stores other blocks")
+	for i, theirs := range a.Store.newest.pages {
+		ours := b.Store.newest.pages[i]
+		_, sent := a.part(theirs.extent)
+		if _, kept := b.part(ours.extent); ours.patched() || bytes.Equal(sent, kept) == theirs.patched() {
+			t.Errorf("page %d is %+v at the source, and %+v at the receiver", i, theirs, ours)
+		}
 	}
 	if m := a.Store.newest; from.sent["a"] > int(m.LiveBytes())+6*m.Pages() {
 		t.Errorf("%d bytes were sent for %d on disk", from.sent["a"], m.LiveBytes())
