@@ -232,7 +232,7 @@ func (t *lowDiskRetention) set() {
 // become low. All members do such work at the same time, and low disks stop the cluster's writes.
 func (rm *Room) RoomFor(bytes uint64) error {
 	s := rm.Space.State()
-	return fits(s, bytes, s.Clear())
+	return fits(s, bytes, min(s.Low+bytes, s.Clear())) // other files grow while a large one is written
 }
 
 // RoomForSnapshot returns nil if this member may write its own snapshot. The snapshot may make the

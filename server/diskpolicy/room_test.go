@@ -65,11 +65,17 @@ func TestWriteFindsRoom(t *testing.T) {
 }
 
 func TestBackgroundWorkMustFitOnADiskThatIsNotLowYet(t *testing.T) {
+	free := uint64(22 << 20)
 	room := NewRoom(RoomConfig{Logger: hclog.NewNullLogger()})
 	room.Space = resources.NewDiskMonitor(resources.DiskConfig{
 		FS: vfs.NewMem(), Dir: "/", Low: 20 << 20, Logger: room.cfg.Logger,
-		Measure: func() (uint64, uint64, error) { return 100 << 20, 300 << 20, nil },
+		Measure: func() (uint64, uint64, error) { return free, 300 << 20, nil },
 	})
+	room.Space.Check()
+	if err := room.RoomFor(1 << 20); err != nil {
+		t.Errorf("a small write that leaves the disk ample: %v", err)
+	}
+	free = 100 << 20
 	room.Space.Check()
 	for mebibytes, want := range map[uint64][2]bool{70: {true, true}, 71: {false, true}, 90: {false, true}, 91: {false, false}} {
 		work, snapshot := room.RoomFor(mebibytes<<20), room.RoomForSnapshot(mebibytes<<20)

@@ -15,14 +15,21 @@ import (
 // Rotate returns the index at which the log ends, and makes sure that it can later be purged up to
 // exactly there: a wal begins a new segment. Attach must come first.
 func (s *Store) Rotate() (through uint64, err error) {
+	s.trimming.weighing.Wait()
 	s.appends.Lock()
 	defer s.appends.Unlock()
-	if files, ok := s.backend.(diskWAL); ok {
-		if err = s.fits(uint64(segmentBytes)); err == nil {
-			err = s.write("begin a segment", files.rotate)
-		}
+	files, ok := s.backend.(diskWAL)
+	if !ok {
+		return s.end(), nil
 	}
-	return s.end(), err
+	bases, err := files.segmentBases()
+	if err == nil && len(bases) > 0 { // the new segment takes over the unused space of the old one
+		err = s.fits(s.weightFrom(bases[len(bases)-1]))
+	}
+	if err != nil {
+		return 0, err
+	}
+	return s.end(), s.write("begin a segment", files.rotate)
 }
 
 // end returns the last index of the log or of the snapshot, whichever is higher.

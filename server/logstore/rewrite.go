@@ -89,10 +89,7 @@ func (c *logCopy) run(ctx context.Context) error {
 
 // backlog returns the weight and the number of the entries that are not copied yet.
 func (c *logCopy) backlog() (weight, count uint64) {
-	s := c.store
-	s.keeping.Lock()
-	defer s.keeping.Unlock()
-	return s.retainer.weights.from(c.next), max(s.last.Load()+1, c.next) - c.next
+	return c.store.weightFrom(c.next), max(c.store.last.Load()+1, c.next) - c.next
 }
 
 // checkRoom fails unless the copy fits on the disk.

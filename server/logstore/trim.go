@@ -177,6 +177,13 @@ func (s *Store) step() uint64 {
 	return step
 }
 
+// weightFrom returns the weight of the entries from an index on.
+func (s *Store) weightFrom(index uint64) uint64 {
+	s.keeping.Lock()
+	defer s.keeping.Unlock()
+	return s.retainer.weights.from(index)
+}
+
 // weighAppended adds the weight of appended entries. The caller holds appends.
 func (s *Store) weighAppended(logs []*raft.Log) {
 	s.keeping.Lock()

@@ -144,9 +144,6 @@ func TestErasureNeverFillsTheDisk(t *testing.T) {
 		t.Run(store, func(t *testing.T) {
 			b := openBank(t, erasureOptions(1, store))
 			m := b.leader()
-			b.changePlan()
-			b.awaitSharedSnapshot(0)
-			b.fillLog(10)
 			must(t, m.SetFaults(faults.Faults{DiskFree: 8 << 20}))
 			must(t, testcluster.Until(b.ctx(), "the disk is measured", func(ctx context.Context) error {
 				if s, err := m.Status(ctx); err != nil || s.GetDisk().GetFreeBytes() > 8<<20 {
@@ -154,6 +151,9 @@ func TestErasureNeverFillsTheDisk(t *testing.T) {
 				}
 				return nil
 			}))
+			b.changePlan()
+			b.awaitSharedSnapshot(0)
+			b.fillLog(10)
 			b.retainLog(time.Second)
 			if store == "boltdb" {
 				b.saysSoon(m, "a copy of the raft log does not fit")
