@@ -1,6 +1,7 @@
 package diskpolicy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,11 +40,9 @@ type Eraser struct {
 		CanPurge(through uint64) bool
 		Purge(ctx context.Context, through uint64) error
 	}
-	// Snapshots is a *marks.Snapshotter.
-	Snapshots interface {
-		TakeWhole(ctx context.Context, after uint64) error
-		OldPack() (string, error)
-	}
+	// TakeWhole is that of a marks.Snapshotter, and PackBefore that of a snapshots.Store.
+	TakeWhole  func(ctx context.Context, after uint64) (pack uint64, err error)
+	PackBefore func(pack uint64) (name string, err error)
 	// Notes keeps done and the oldest round over restarts.
 	Notes interface {
 		Erasure() datadir.Erasure
@@ -53,10 +52,9 @@ type Eraser struct {
 
 	// rounds are the unfinished rounds, the oldest first.
 	rounds []round
-	// The files are clean up to the index done, and this process has written a whole snapshot
-	// after the index snapshotted.
-	done, snapshotted uint64
-	noted             datadir.Erasure
+	// done is the index up to which the files are clean.
+	done  uint64
+	noted datadir.Erasure
 	// waiting is since when an erasure has been waiting, or nil.
 	waiting atomic.Pointer[time.Time]
 }
@@ -65,6 +63,9 @@ type Eraser struct {
 type round struct {
 	through uint64
 	began   time.Time
+	// pack is the number of its whole snapshot's pack, or 0 if this process has not written one
+	// yet.
+	pack uint64
 }
 
 const (
@@ -85,7 +86,7 @@ func (e *Eraser) Run(ctx context.Context) {
 	e.noted = e.Notes.Erasure()
 	e.done = e.noted.Done
 	if e.noted.Next > e.done {
-		e.rounds = []round{{e.noted.Next, e.noted.Since}}
+		e.rounds = []round{{through: e.noted.Next, began: e.noted.Since}}
 	}
 	for pause := eraserTick; wait.For(ctx, wait.UntilTick(pause)) == nil; {
 		e.dropInvalid()
@@ -111,7 +112,7 @@ func (e *Eraser) Conditions() []conditions.Condition {
 // dropInvalid forgets the work that must be done again.
 func (e *Eraser) dropInvalid() {
 	if e.SnapshotIndex() < e.done { // a repair has brought an older snapshot and log
-		e.done, e.snapshotted = 0, 0
+		e.done = 0
 	}
 	e.rounds = slices.DeleteFunc(e.rounds, func(r round) bool {
 		return r.began.After(time.Now()) || !e.Log.CanPurge(r.through) // the clock may have been set back
@@ -137,34 +138,36 @@ func (e *Eraser) begin() error {
 		e.waiting.CompareAndSwap(nil, new(time.Now()))
 		return fmt.Errorf("cannot rotate the raft log: %w", err)
 	}
-	e.rounds = append(e.rounds, round{through, time.Now()})
+	e.rounds = append(e.rounds, round{through: through, began: time.Now()})
 	return nil
 }
 
 // snapshot takes the newest round's whole snapshot, which serves older rounds too.
 func (e *Eraser) snapshot(ctx context.Context) error {
-	through := e.newestRound().through
-	if through <= max(e.done, e.snapshotted) {
+	if len(e.rounds) == 0 || e.newestRound().pack > 0 {
 		return nil
 	}
-	if err := e.Snapshots.TakeWhole(ctx, through); err != nil {
+	pack, err := e.TakeWhole(ctx, e.newestRound().through)
+	if err != nil {
 		return fmt.Errorf("cannot take a whole snapshot: %w", err)
 	}
-	e.snapshotted = through
+	for i, r := range e.rounds {
+		e.rounds[i].pack = cmp.Or(r.pack, pack)
+	}
 	return nil
 }
 
 // finish ends the rounds that have their snapshot and have waited long enough.
 func (e *Eraser) finish(ctx context.Context) error {
 	due := 0
-	for due < len(e.rounds) && e.rounds[due].through <= e.snapshotted && time.Since(e.rounds[due].began) >= markDelay+e.Retention() {
+	for due < len(e.rounds) && e.rounds[due].pack > 0 && time.Since(e.rounds[due].began) >= markDelay+e.Retention() {
 		due++
 	}
 	if due == 0 {
 		return nil
 	}
 	r := e.rounds[due-1]
-	if pack, err := e.Snapshots.OldPack(); err != nil {
+	if pack, err := e.PackBefore(r.pack); err != nil {
 		return fmt.Errorf("cannot list the snapshot's files: %w", err)
 	} else if pack != "" {
 		return fmt.Errorf("the file %s of an older snapshot is not deleted yet: a backup or another member may be reading it", pack)

@@ -3,6 +3,7 @@ package diskpolicy
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -30,7 +31,7 @@ type erasingMember struct {
 	// Rotations up to the index joined are void.
 	joined       uint64
 	full, pinned error
-	oldPack      string
+	beingRead    uint64 // a pack
 	log          strings.Builder
 }
 
@@ -42,18 +43,24 @@ func (m *erasingMember) index() uint64                { return uint64(time.Since
 func (m *erasingMember) Erasure() datadir.Erasure     { return m.note }
 func (m *erasingMember) Rotate() (uint64, error)      { return m.index(), m.full }
 func (m *erasingMember) CanPurge(through uint64) bool { return through > m.joined }
-func (m *erasingMember) OldPack() (string, error)     { return m.oldPack, nil }
+
+func (m *erasingMember) PackBefore(pack uint64) (string, error) {
+	if m.beingRead > 0 && m.beingRead < pack {
+		return fmt.Sprint(m.beingRead, ".pack"), nil
+	}
+	return "", nil
+}
 
 func (m *erasingMember) WriteErasure(e datadir.Erasure) error {
 	m.note = e
 	return nil
 }
 
-func (m *erasingMember) TakeWhole(context.Context, uint64) error {
+func (m *erasingMember) TakeWhole(context.Context, uint64) (uint64, error) {
 	time.Sleep(marks.AskAfter)
 	m.snapshot = m.index()
 	m.snapshots++
-	return nil
+	return uint64(m.snapshots + 1), nil
 }
 
 func (m *erasingMember) Purge(_ context.Context, through uint64) error {
@@ -80,7 +87,7 @@ func (m *erasingMember) run(d time.Duration) *Eraser {
 			return 0
 		},
 		Retention: func() time.Duration { return time.Hour }, SnapshotIndex: func() uint64 { return m.snapshot },
-		Log: m, Snapshots: m, Notes: m, Logger: hclog.New(&hclog.LoggerOptions{Output: &m.log}),
+		Log: m, TakeWhole: m.TakeWhole, PackBefore: m.PackBefore, Notes: m, Logger: hclog.New(&hclog.LoggerOptions{Output: &m.log}),
 	}
 	ctx, cancel := context.WithTimeout(m.t.Context(), d)
 	defer cancel()
@@ -129,7 +136,7 @@ func TestEraserReportsWhatHoldsItUp(t *testing.T) {
 	for reason, holdUp := range map[string]func(*erasingMember){
 		"no room": func(m *erasingMember) { m.full = errors.New("no room") },
 		"pinned":  func(m *erasingMember) { m.pinned = errors.New("pinned") },
-		"1.pack":  func(m *erasingMember) { m.oldPack = "1.pack" },
+		"1.pack":  func(m *erasingMember) { m.beingRead = 1 },
 	} {
 		withErasingMember(t, func(t *testing.T, m *erasingMember) {
 			holdUp(m)
@@ -137,7 +144,7 @@ func TestEraserReportsWhatHoldsItUp(t *testing.T) {
 				t.Errorf("%s: an overdue erasure is reported as %v", reason, found)
 			}
 			m.full, m.pinned = nil, nil
-			m.oldPack = ""
+			m.beingRead = 0
 			if found := m.run(3 * time.Hour).Conditions(); len(found) > 0 || !m.saysAllGone() {
 				t.Errorf("%s: a finished erasure is reported as %v", reason, found)
 			}
@@ -158,6 +165,16 @@ func TestEraserBeginsAgainAfterARepair(t *testing.T) {
 		m.run(61 * time.Minute)
 		if m.purged <= before {
 			t.Error("nothing was purged after a repair from an older snapshot")
+		}
+	})
+}
+
+func TestABackupOfACleanSnapshotDelaysNoRound(t *testing.T) {
+	withErasingMember(t, func(t *testing.T, m *erasingMember) {
+		m.erasures, m.beingRead = append(m.erasures, 11), 2
+		m.run(61 * time.Minute)
+		if m.purged != 10 {
+			t.Errorf("the log is purged through %d:\n%s", m.purged, &m.log)
 		}
 	})
 }

@@ -105,7 +105,8 @@ func (sn *snapshotting) startErasing() error {
 		},
 		SnapshotIndex: sn.snapshots.NewestIndex,
 		Retention:     func() time.Duration { return sn.machine.Upkeep().LogRetentionTime },
-		Log:           sn.log, Snapshots: sn.snapshotter, Notes: sn.dir, Logger: sn.Logger.Named("eraser"),
+		Log:           sn.log, TakeWhole: sn.snapshotter.TakeWhole, PackBefore: sn.snapshots.Store.PackBefore,
+		Notes: sn.dir, Logger: sn.Logger.Named("eraser"),
 	}
 	sn.spawn("end removing erased values", sn.eraser.Run)
 	return nil

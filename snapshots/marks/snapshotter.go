@@ -64,8 +64,6 @@ type Snapshotter struct {
 	// request waits for the next mark, or is nil. See Outdated for outdated.
 	request  atomic.Pointer[request]
 	outdated atomic.Uint64
-	// wholePack is the number of the newest whole snapshot's pack.
-	wholePack atomic.Uint64
 
 	mu     sync.Mutex
 	status Status
@@ -91,9 +89,9 @@ func (s *Snapshotter) Run(ctx context.Context) {
 		select {
 		case m := <-s.cfg.Machine.Marks():
 			if r := s.request.Load(); r != nil && m.Index() > r.after && s.request.CompareAndSwap(r, nil) {
-				r.result <- s.take(ctx, m, r.whole)
+				r.result <- s.take(ctx, m, r)
 			} else {
-				_ = s.take(ctx, m, false) // the next mark makes up for a failure
+				_ = s.take(ctx, m, &request{}) // the next mark makes up for a failure
 			}
 		case <-check.C:
 			check.Reset(s.replaceDamaged(ctx))
@@ -122,7 +120,7 @@ func (s *Snapshotter) replaceDamaged(ctx context.Context) time.Duration {
 	if err != nil { // a mark or an install is under way, and replaces the snapshot
 		return damageCheck
 	}
-	_ = s.take(ctx, m, false) // the next call tries again
+	_ = s.take(ctx, m, &request{}) // the next call tries again
 	return damageRetry
 }
 
@@ -164,16 +162,16 @@ func (s *Snapshotter) Taken(ctx context.Context, index uint64) (uint64, error) {
 }
 
 // take handles one mark, and logs how that went.
-func (s *Snapshotter) take(ctx context.Context, m *fsm.Mark, whole bool) error {
+func (s *Snapshotter) take(ctx context.Context, m *fsm.Mark, r *request) error {
 	s.mu.Lock()
 	s.status.Writing, s.status.OfPages = m.Index(), m.Pages()
 	s.pages.Store(0)
 	s.mu.Unlock()
 	began := s.cfg.Clock()
-	written, err := s.publish(ctx, m, whole)
+	written, err := s.publish(ctx, m, r.whole)
 	s.note(m, written, s.cfg.Clock().Sub(began), err)
-	if whole && err == nil {
-		err = s.noteWhole()
+	if r.whole && err == nil {
+		r.pack, err = s.wholePack()
 	}
 	m.Release()
 	s.mu.Lock() // waiting callers now see the result and that the mark is released

@@ -19,28 +19,32 @@ type request struct {
 	after  uint64
 	whole  bool
 	result chan error
+	// pack is the number of a whole snapshot's pack. It is set before the result is sent.
+	pack uint64
 }
 
 // TakeWhole writes all pages anew at the first mark after an index: see
-// snapshots.RaftStore.PrepareWhole. Only one call may run at a time.
-func (s *Snapshotter) TakeWhole(ctx context.Context, after uint64) error {
+// snapshots.RaftStore.PrepareWhole. It returns the number of the new pack. Only one call may run at
+// a time.
+func (s *Snapshotter) TakeWhole(ctx context.Context, after uint64) (pack uint64, _ error) {
 	newest, _ := s.cfg.Store.Describe()
 	if err := s.cfg.RoomForWhole(newest.Bytes + s.cfg.Machine.SnapshotStats().SnapshotBytes/compression); err != nil {
-		return err
+		return 0, err
 	}
-	if err := s.awaitMark(ctx, after, true); err != nil {
-		return err
+	r := &request{after: after, whole: true}
+	if err := s.await(ctx, r); err != nil {
+		return 0, err
 	}
 	// The other members have the snapshot of any mark that this member has skipped meanwhile.
 	if stats := s.cfg.Machine.SnapshotStats(); !stats.Busy && stats.Mark > s.cfg.Store.NewestIndex() {
-		_ = s.awaitMark(ctx, stats.Mark, false) // the next mark makes up for a failure
+		_ = s.await(ctx, &request{after: stats.Mark}) // the next mark makes up for a failure
 	}
-	return nil
+	return r.pack, nil
 }
 
-// awaitMark waits for the snapshot of the first mark after an index.
-func (s *Snapshotter) awaitMark(ctx context.Context, after uint64, whole bool) error {
-	r := &request{after, whole, make(chan error, 1)}
+// await hands a request to Run, and waits for its result.
+func (s *Snapshotter) await(ctx context.Context, r *request) error {
+	r.result = make(chan error, 1)
 	s.request.Store(r)
 	defer s.request.Store(nil)
 	defer s.outdated.Store(0)
@@ -68,19 +72,12 @@ func (s *Snapshotter) Outdated() uint64 {
 	return max(s.outdated.Load(), s.cfg.Store.Store.DamagedIndex())
 }
 
-// noteWhole records that the newest snapshot is a whole one. Its mark must still be pinned, so that
-// no other snapshot is installed meanwhile.
-func (s *Snapshotter) noteWhole() error {
+// wholePack returns the number of the pack of a whole snapshot that was just published. Its mark
+// must still be pinned, so that no other snapshot is installed meanwhile.
+func (s *Snapshotter) wholePack() (uint64, error) {
 	newest, _ := s.cfg.Store.Describe()
 	if s.cfg.Store.Receiving() || len(newest.Packs) != 1 {
-		return errors.New("this member is receiving another member's snapshot, which may build on older packs")
+		return 0, errors.New("this member is receiving another member's snapshot, which may build on older packs")
 	}
-	s.wholePack.Store(newest.Packs[0].Number)
-	return nil
-}
-
-// OldPack returns the name of a pack from before the snapshot of TakeWhole, or "" if all are
-// deleted. Such a pack stays while a backup or another member reads it.
-func (s *Snapshotter) OldPack() (string, error) {
-	return s.cfg.Store.Store.PackBefore(s.wholePack.Load())
+	return newest.Packs[0].Number, nil
 }

@@ -7,9 +7,13 @@ import (
 )
 
 // takeWhole plays the leader for TakeWhole, and returns the last mark that it was asked for.
-func (m *member) takeWhole() (mark uint64) {
+func (m *member) takeWhole() (mark, pack uint64) {
 	result := make(chan error, 1)
-	go func() { result <- m.snapshotter.TakeWhole(m.t.Context(), 0) }()
+	go func() {
+		var err error
+		pack, err = m.snapshotter.TakeWhole(m.t.Context(), 0)
+		result <- err
+	}()
 	for len(result) == 0 {
 		err := wait.For(m.t.Context(), settlingTick)
 		if err == nil && Due(m.machine.SnapshotStats(), m.settings, m.snapshotter.Outdated()) == Request {
@@ -18,7 +22,7 @@ func (m *member) takeWhole() (mark uint64) {
 		must(m.t, err)
 	}
 	must(m.t, <-result)
-	return mark
+	return mark, pack
 }
 
 func TestOldPackStaysOnlyWhileItIsRead(t *testing.T) {
@@ -30,13 +34,14 @@ func TestOldPackStaysOnlyWhileItIsRead(t *testing.T) {
 	must(t, err)
 	_, opened, err := m.kept.Open(list[0].ID) // as raft does at a start
 	must(t, err)
-	if mark := m.takeWhole(); m.kept.NewestIndex() != mark {
+	mark, pack := m.takeWhole()
+	if m.kept.NewestIndex() != mark {
 		t.Errorf("the snapshot is at %d, and the mark at %d", m.kept.NewestIndex(), mark)
 	}
-	before, err := m.snapshotter.OldPack()
+	before, err := m.store.PackBefore(pack)
 	must(t, err)
 	must(t, opened.Close())
-	if after, err := m.snapshotter.OldPack(); before == "" || after != "" || err != nil {
+	if after, err := m.store.PackBefore(pack); before == "" || after != "" || err != nil {
 		t.Errorf("the old pack is %q with a reader, and %q without one: %v", before, after, err)
 	}
 }
@@ -51,7 +56,7 @@ func TestMarkThatAWholeSnapshotSkipsIsMadeUpFor(t *testing.T) {
 		}
 		return err
 	}
-	if mark := m.takeWhole(); mark <= skipped || m.kept.NewestIndex() != mark {
+	if mark, _ := m.takeWhole(); mark <= skipped || m.kept.NewestIndex() != mark {
 		t.Errorf("the mark at %d was skipped, and the snapshot is at %d", skipped, m.kept.NewestIndex())
 	}
 }
