@@ -34,6 +34,9 @@ type Eraser struct {
 	SnapshotIndex func() uint64
 	// Retention returns the setting log_retention_time.
 	Retention func() time.Duration
+	// Turn returns how many members rotate their logs before this one, and how long a write of this
+	// member's log takes.
+	Turn func() (ahead int, write time.Duration)
 	// Log is a *logstore.Store.
 	Log interface {
 		Rotate() (through uint64, err error)
@@ -77,6 +80,10 @@ const (
 	// markDelay is how long a round takes to get its mark. A follower without a later entry needs
 	// the round's last entry to catch up, so the retention counts from the mark.
 	markDelay = marks.AskAfter + eraserTick/2
+	// A rotation holds up appends for four syncs. So members take turns, each as long as
+	// turnWrites writes but at most longestTurn. Only slow disks make that wait noticeable.
+	turnWrites  = 8
+	longestTurn = 8 * time.Second
 	// roundOverlap makes up for markDelay and for the ticks.
 	roundOverlap = 10 * time.Second
 )
@@ -91,7 +98,7 @@ func (e *Eraser) Run(ctx context.Context) {
 	for pause := eraserTick; wait.For(ctx, wait.UntilTick(pause)) == nil; {
 		e.dropInvalid()
 		// A failure of one round's step must not hold up another round.
-		if err := errors.Join(e.begin(), e.note(), e.snapshot(ctx), e.finish(ctx)); err == nil || ctx.Err() != nil {
+		if err := errors.Join(e.begin(ctx), e.note(), e.snapshot(ctx), e.finish(ctx)); err == nil || ctx.Err() != nil {
 			pause = eraserTick
 		} else {
 			pause = max(min(2*pause, eraserRetry, e.Retention()/4), eraserTick)
@@ -128,10 +135,14 @@ func (e *Eraser) newestRound() round {
 }
 
 // begin begins a round if one is needed and due.
-func (e *Eraser) begin() error {
+func (e *Eraser) begin(ctx context.Context) error {
 	previous, retention := e.newestRound(), e.Retention()
 	if e.Newest() <= previous.through || time.Since(previous.began) < max(retention-roundOverlap, retention/2) {
 		return nil
+	}
+	ahead, write := e.Turn()
+	if err := wait.For(ctx, time.Duration(ahead)*min(turnWrites*write, longestTurn)); err != nil {
+		return err
 	}
 	through, err := e.Log.Rotate()
 	if err != nil {

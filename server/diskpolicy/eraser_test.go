@@ -20,6 +20,7 @@ import (
 type erasingMember struct {
 	t     *testing.T
 	began time.Time
+	ahead int
 	// erasures are the indexes of all erasures, also of future ones.
 	erasures  []uint64
 	note      datadir.Erasure
@@ -87,7 +88,8 @@ func (m *erasingMember) run(d time.Duration) *Eraser {
 			return 0
 		},
 		Retention: func() time.Duration { return time.Hour }, SnapshotIndex: func() uint64 { return m.snapshot },
-		Log: m, TakeWhole: m.TakeWhole, PackBefore: m.PackBefore, Notes: m, Logger: hclog.New(&hclog.LoggerOptions{Output: &m.log}),
+		Turn: func() (int, time.Duration) { return m.ahead, time.Second },
+		Log:  m, TakeWhole: m.TakeWhole, PackBefore: m.PackBefore, Notes: m, Logger: hclog.New(&hclog.LoggerOptions{Output: &m.log}),
 	}
 	ctx, cancel := context.WithTimeout(m.t.Context(), d)
 	defer cancel()
@@ -177,4 +179,16 @@ func TestABackupOfACleanSnapshotDelaysNoRound(t *testing.T) {
 			t.Errorf("the log is purged through %d:\n%s", m.purged, &m.log)
 		}
 	})
+}
+
+func TestMembersWithSlowDisksRotateInTurn(t *testing.T) {
+	for ahead, second := range []uint64{10, 18, 26} {
+		withErasingMember(t, func(t *testing.T, m *erasingMember) {
+			m.ahead = ahead
+			m.run(time.Minute)
+			if m.note.Next != second {
+				t.Errorf("member %d rotated its log in second %d, want %d", ahead, m.note.Next, second)
+			}
+		})
+	}
 }

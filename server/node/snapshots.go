@@ -106,10 +106,22 @@ func (sn *snapshotting) startErasing() error {
 		SnapshotIndex: sn.snapshots.NewestIndex,
 		Retention:     func() time.Duration { return sn.machine.Upkeep().LogRetentionTime },
 		Log:           sn.log, TakeWhole: sn.snapshotter.TakeWhole, PackBefore: sn.snapshots.Store.PackBefore,
-		Notes: sn.dir, Logger: sn.Logger.Named("eraser"),
+		Turn: sn.turn, Notes: sn.dir, Logger: sn.Logger.Named("eraser"),
 	}
 	sn.spawn("end removing erased values", sn.eraser.Run)
 	return nil
+}
+
+// turn implements diskpolicy.Eraser.Turn. The leader goes first, because it learns of an erasure
+// first.
+func (sn *snapshotting) turn() (ahead int, write time.Duration) {
+	_, leader := sn.raft.LeaderWithID()
+	for _, s := range sn.servers() {
+		if sn.id != leader && (s.ID == leader || s.ID < sn.id) {
+			ahead++
+		}
+	}
+	return ahead, sn.log.Writes().Last
 }
 
 func (sn *snapshotting) snapshotFacts() *status.SnapshotFacts {
