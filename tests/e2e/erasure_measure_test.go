@@ -55,7 +55,7 @@ func TestMeasureErasure(t *testing.T) {
 	}
 }
 
-// underSteadyLoad lets 20 callers make 1,000 payments a second, and calls meanwhile.
+// underSteadyLoad lets 20 callers make up to 1,000 payments a second, and calls meanwhile.
 func (b *bank) underSteadyLoad(d time.Duration, meanwhile func()) (slowest time.Duration, written int) {
 	ctx, cancel := context.WithTimeout(b.t.Context(), d)
 	defer cancel()
