@@ -76,6 +76,15 @@ func (b *bank) awaitSharedSnapshot(after uint64) (index uint64) {
 	return index
 }
 
+// awaitRound waits until a member has begun its first round of erasure.
+func (b *bank) awaitRound(m *testcluster.Member) {
+	b.t.Helper()
+	must(b.t, testcluster.Until(b.ctx(), "the first round begins", func(context.Context) error {
+		_, err := os.Stat(m.DataDir() + "/erasure")
+		return err
+	}))
+}
+
 func (b *bank) awaitErased(m *testcluster.Member, values ...string) {
 	b.t.Helper()
 	must(b.t, testcluster.Until(b.ctx(), "the values are gone from "+m.Name, func(context.Context) error {
@@ -120,15 +129,35 @@ func TestErasureKeepsTheLogAndSharedSnapshots(t *testing.T) {
 	}
 }
 
+// A follower learns of the erasure later than the others. Payments continue, so members that chose
+// the moment of a snapshot by themselves would take it at different indexes.
+func TestErasureUnderLoadKeepsSnapshotsShared(t *testing.T) {
+	b := openBank(t, erasureOptions(3, "wal"))
+	b.retainLog(8 * time.Second)
+	leader, late := b.leader(), b.followers()[0]
+	must(t, late.Kill())
+	b.changePlan()
+	b.awaitRound(leader)
+	must(t, late.Start())
+	for _, m := range b.cluster.Members {
+		must(t, testcluster.Until(b.ctx(), "the erasure ends on "+m.Name, func(context.Context) error {
+			b.credit(1)
+			if log, err := os.ReadFile(m.LogPath()); !strings.Contains(string(log), allErased) {
+				return errors.Join(err, errors.New("its log does not say so"))
+			}
+			return nil
+		}))
+	}
+	b.awaitSharedSnapshot(0)
+	b.check()
+}
+
 func TestErasureEndsOnAQuietClusterAfterARestart(t *testing.T) {
 	b := openBank(t, erasureOptions(3, "wal"))
 	b.retainLog(5 * time.Second)
 	b.changePlan()
 	m := b.followers()[0]
-	must(t, testcluster.Until(b.ctx(), "the first round begins", func(context.Context) error {
-		_, err := os.Stat(m.DataDir() + "/erasure")
-		return err
-	}))
+	b.awaitRound(m)
 	b.label("account-0", map[string]string{"name": "Ann Quillfeather"})
 	b.label("account-0", nil, "name")
 	b.saysSoon(m, "the later ones follow in the next round")
