@@ -19,6 +19,9 @@ var erasureLog = flag.Int("erasure.log", 0, "measure erasures with a raft log of
 
 // TestMeasureErasure compares rounds with and without an erasure. Callers pay while the erasure
 // begins, and again while it ends. In between the log is filled, which stands for a busy hour.
+//
+// It yields the figures in docs/performance.md. It runs only on request, because it needs a quiet
+// machine for over 20 minutes.
 func TestMeasureErasure(t *testing.T) {
 	if *erasureLog == 0 {
 		t.Skip("it takes minutes: add -erasure.log 1000")
