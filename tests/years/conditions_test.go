@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 	"slices"
 )
 
@@ -15,19 +14,20 @@ var (
 	ofFailover = []string{"not-replicating", "no-spare", "follows-nobody", "catching-up", "history-copies", "index-behind"}
 	// The doctor has real time, by which the certificates end within two minutes.
 	ofRealTime = []string{"caller-clock", "certificate-ending", "worker-certificate-ending", "certificates-not-loaded"}
-	// These have a cause only if other programs overload the machine.
+	// These have a cause only if the machine is short of processor time.
 	ofOverload = []string{"calls-wait", "writes-blocked", "unwell", "disk-slow", "slow-way", "not-replicating", "no-spare"}
 )
 
 // blame fails the test for a condition that the test has not caused.
 func (s *site) blame(who, condition, what string) {
-	text, err := os.ReadFile("/proc/loadavg")
-	must(s.t, err)
-	var load float64
-	_, err = fmt.Sscan(string(text), &load)
-	must(s.t, err)
-	s.t.Logf("%s: %s reports %s at a load of %.0f: %s", s.today(), who, condition, load, what)
-	if load < float64(4*runtime.NumCPU()) || !slices.Contains(ofOverload, condition) {
+	// The load average would show a shortage only a minute after the members have noticed it.
+	var waiting float64
+	if pressure, err := os.ReadFile("/proc/pressure/cpu"); err == nil {
+		_, err = fmt.Sscanf(string(pressure), "some avg10=%f", &waiting)
+		must(s.t, err)
+	}
+	s.t.Logf("%s: %s reports %s, while programs wait for a CPU %.0f %% of the time: %s", s.today(), who, condition, waiting, what)
+	if waiting < 75 || !slices.Contains(ofOverload, condition) {
 		s.t.Fail()
 	}
 }
