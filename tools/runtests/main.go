@@ -97,23 +97,25 @@ var crowded = []string{"-p", strconv.Itoa(runtime.NumCPU() + 2)}
 
 func (r runner) runQuick(ctx context.Context, p plan) { r.goTest(ctx, crowded, p.quick) }
 
-// runOthers runs the suites, and then all other tests.
+// runOthers runs the suites, then all other tests, and last the suite that needs the whole machine.
 func (r runner) runOthers(ctx context.Context, p plan) {
 	ofSuites := []string{"-parallel", clusters}
 	if dir := scratch(); dir != "" {
 		defer os.RemoveAll(dir)
 		ofSuites = append(ofSuites, "-exec", fmt.Sprintf("env TMPDIR=%[1]s GOTMPDIR=%[1]s", dir))
 	}
+	together, alone := p.suites.apart(wholeMachine)
 	// The suites leave the processors idle at times, and the compiler uses that time. No test runs
 	// at the low priority: if the members of a cluster do not run for seconds, they elect new
 	// leaders, which is not what the test is about.
 	var both sync.WaitGroup
-	both.Go(func() { r.goTest(ctx, ofSuites, p.suites) })
+	both.Go(func() { r.goTest(ctx, ofSuites, together) })
 	both.Go(func() { compileIdly(ctx, p.racing) })
 	both.Wait()
 	both.Go(func() { r.goTest(ctx, nil, p.racing) })
 	both.Go(func() { r.goTest(ctx, nil, p.rest) })
 	both.Wait()
+	r.goTest(ctx, ofSuites, alone)
 }
 
 // compileIdly fills Go's build cache for a batch, at a low priority. It ignores errors, because

@@ -22,6 +22,22 @@ func (b batch) importPaths() (paths []string) {
 	return paths
 }
 
+// apart divides a batch into the packages that do not match the pattern, and those that do.
+func (b batch) apart(pattern *regexp.Regexp) (others, matching batch) {
+	others.flags, matching.flags = b.flags, b.flags
+	for _, p := range b.packages {
+		if pattern.MatchString(p.ImportPath) {
+			matching.packages = append(matching.packages, p)
+		} else {
+			others.packages = append(others.packages, p)
+		}
+	}
+	return others, matching
+}
+
+// wholeMachine matches the suite that keeps every processor busy, and would starve other clusters.
+var wholeMachine = regexp.MustCompile(`/tests/years$`)
+
 // plan divides the tests among the runs of go test. Every test is in at least one.
 type plan struct {
 	// quick needs only Go. It is all of `make test`.
