@@ -20,8 +20,7 @@ type booksSource struct {
 }
 
 func (s *booksSource) addFlags(flags *pflag.FlagSet) {
-	flags.StringVar(&s.from, "member", "", "`member` to read from; may be the leader (default: a follower)")
-	flags.StringVar(&s.from, "from", "", "a `member`: the same as --member")
+	cli.AddMemberFlag(flags, &s.from, "`member` to read from; may be the leader (default: a follower)")
 	flags.BoolVar(&s.stale, "stale", false, "accept data that may be out of date; works without a majority")
 }
 

@@ -154,7 +154,7 @@ func newExportEntriesCommand(a *cli.App) *cobra.Command {
 	e.when.addFlags(flags, "only entries of")
 	from, end := flags.Lookup("from"), flags.Lookup("until")
 	from.Value, end.Value = timeOr{from.Value, &e.when.from}, timeOr{end.Value, &e.when.until}
-	from.Usage = "only entries at this `time` or later; a name means --member"
+	from.Usage = "only entries from this `time` on, such as 2026-11-30; a name means --member"
 	cli.MarkRare(flags, "docs/guides/books.md", "bare", "member", "stale")
 	return cmd
 }
