@@ -22,11 +22,13 @@ type correction struct {
 // labelList is stricter than twoLabels, because a label's value may contain a comma.
 var labelList = matching("a list", `^[a-z][a-z0-9._-]*=[^,= ]+(,[a-z][a-z0-9._-]*=[^,=]+)+$`)
 
+// numberedMember is stricter than aMember, which also fits periods such as q4 and dec-2026.
+var numberedMember = matching(aMember.name, `^[a-z]+-\d$`)
+
 var corrections = []correction{
 	{"statement", "before", aTime, asFlag("--until")},
-	{"report", "from", aMember, asFlag("--member")},
+	{"report", "from", numberedMember, asFlag("--member")},
 	{"archive verify", "until", aNumber, asFlag("--until-sequence")},
-	{listing, "search", aLabel, asFlag("--label")},
 	{listing, "label", labelList, asLabels},
 	{"certs issue", "client", aPair, asTwoFlags("--client", "--role")},
 	{"certs issue", "member", aPair, asTwoFlags("--member", "--host")},

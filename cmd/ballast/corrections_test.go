@@ -13,7 +13,7 @@ import (
 func TestAMixUpWithOneReadingIsCorrected(t *testing.T) {
 	for line, want := range map[string]string{ // an empty line means no change
 		"-o csv statement --before=2027-01-01 ann":     "-o csv statement --until 2027-01-01 ann",
-		"report --from node-2 --search a=1 --stale":    "report --member node-2 --label a=1 --stale",
+		"report --from node-2 --label a=1,b=2":         "report --member node-2 --label a=1 --label b=2",
 		"archive verify archive --until 17":            "archive verify archive --until-sequence 17",
 		"account ls --label a=1,b=2 --label c=3":       "account ls --label a=1 --label b=2 --label c=3",
 		"certs issue --client shop=writer":             "certs issue --client shop --role writer",

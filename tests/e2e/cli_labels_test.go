@@ -91,7 +91,7 @@ func TestOneSelectionServesListsExportsAndReports(t *testing.T) {
 		"--label plan=pro": "c-bob c-cat", "--label plan=pro --label name=Bobcat": "c-bob", "--search BCA": "c-bob",
 		"--status frozen": "ann", "--status in-debt": "c-bob", "--status closed": "dan", "--expires-before 7d": "c-cat",
 		"--expires-before 2027-02-09": "", "--prefix c-": "c-bob c-cat", "--below 40 --ledger usd": "c-bob",
-		"--label plan=pro,name=Bobcat": "c-bob", "--search plan=pro": "c-bob c-cat",
+		"--label plan=pro,name=Bobcat": "c-bob",
 	} {
 		for _, command := range []string{
 			"account list -o csv", "export accounts -", "export accounts - --month 2027-01", "report --month 2027-01 -o csv",
