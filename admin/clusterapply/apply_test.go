@@ -11,17 +11,13 @@ import (
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/admin/hostinstall"
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // tests/lab has whole runs, on hosts with sshd.
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = testcheck.Must
 
 func configured(text string) *host {
 	return &host{source: hostinstall.Source{Files: map[string][]byte{clusterplan.ConfigFile: []byte(text)}}}

@@ -9,16 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/config"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = testcheck.Must
 
 func three(out string) Options {
 	return Options{Name: "acme", Hosts: []string{"10.0.0.1", "node-2.example", "fd00::3"}, Out: out, Now: time.Now()}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
 )
 
 // host is a System with files in a directory. tests/lab has real ones.
@@ -24,12 +25,7 @@ type host struct {
 	failing string
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = testcheck.Must
 
 // newHost returns a host on which a member and a webhook sink were installed.
 func newHost(t *testing.T) *host {

@@ -63,7 +63,6 @@ func BenchmarkAllocate(b *testing.B) {
 // is not blamed, nor is what got better.
 func TestPlantedSlowdownIsCaught(t *testing.T) {
 	slow.Test(t)
-	// `make test` needs only Go, so this runs in `make test-all`. CI fails if it is skipped there.
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("benchcheck checks out the base commit with git: install git to run this test")
 	}

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
@@ -34,12 +35,7 @@ const (
 	patience = 5 * time.Minute
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = testcheck.Must
 
 // try runs lines of shell and returns their standard output. The error has both outputs.
 func try(ctx context.Context, script string) (string, error) {
