@@ -47,11 +47,11 @@ var bugs = []bug{
 		code:  "o.maybe = f.maybe",
 	},
 	{
-		// About one proposal in 50 leaves a goroutine behind. This bug is for tests/years.
+		// About one proposal in 10 leaves a goroutine behind. This bug is for tests/years.
 		name:  "leak",
 		file:  "server/commit/coalescer.go",
 		after: "future := c.cfg.Raft.Apply(data, c.cfg.EnqueueTimeout)\n",
-		code:  "if time.Now().UnixMicro()%50 == 0 { go time.Sleep(time.Hour) }",
+		code:  "if time.Now().UnixMicro()%10 == 0 { go time.Sleep(time.Hour) }",
 	},
 	{
 		// A top-up can be disputed for only 300 days. This bug is for tests/years.
