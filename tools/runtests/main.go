@@ -45,6 +45,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	patterns := flags.Args()
 	if len(patterns) == 0 {
 		patterns = []string{"work"} // all modules of go.work
+		compilePrograms(ctx)
 	}
 	packages, err := list(ctx, patterns)
 	helpers, errOfHelpers := list(ctx, []string{testHelpers})
@@ -118,6 +119,12 @@ func (r runner) runOthers(ctx context.Context, p plan) {
 	r.goTest(ctx, ofSuites, alone)
 }
 
+// compilePrograms fills Go's build cache before any test builds a program. Otherwise that test and
+// go test would compile the same packages side by side. It ignores errors, which the tests report.
+func compilePrograms(ctx context.Context) {
+	_ = interruptible(ctx, "go", "list", "-export", "github.com/ballastdb/ballast/cmd/...").Run()
+}
+
 // compileIdly fills Go's build cache for a batch, at a low priority. It ignores errors, because
 // running the batch reports them.
 func compileIdly(ctx context.Context, b batch) {
@@ -125,9 +132,14 @@ func compileIdly(ctx context.Context, b batch) {
 		return
 	}
 	args := slices.Concat([]string{"-n", "10", "go", "test", "-vet=off", "-exec", "true"}, b.flags, b.importPaths())
-	command := exec.CommandContext(ctx, "nice", args...)
+	_ = interruptible(ctx, "nice", args...).Run()
+}
+
+// interruptible returns a command that gets time to end its children when the context ends.
+func interruptible(ctx context.Context, name string, args ...string) *exec.Cmd {
+	command := exec.CommandContext(ctx, name, args...)
 	command.Cancel = func() error { return command.Process.Signal(os.Interrupt) }
-	_ = command.Run()
+	return command
 }
 
 // clusters is how many tests of a suite run at a time. Each has its own processes.
@@ -140,8 +152,7 @@ func (r runner) goTest(ctx context.Context, flags []string, b batch) {
 	}
 	// make lint vets.
 	args := slices.Concat([]string{"test", "-json", "-vet=off", "-timeout", r.timeout.String()}, flags, b.flags, b.importPaths())
-	command := exec.CommandContext(ctx, "go", args...)
-	command.Cancel = func() error { return command.Process.Signal(os.Interrupt) }
+	command := interruptible(ctx, "go", args...)
 	// Property tests try the same cases in every run, unless the caller's environment has a seed.
 	command.Env = append([]string{"RAPID_SEED=1"}, os.Environ()...)
 	command.Stderr = r.stderr
