@@ -203,7 +203,7 @@ func (s *State) rebuildPins(pause *yielder) error {
 		}
 		switch rec := s.pins.table.Get(slot); {
 		case i64(rec[offPinAmount:]) == 0:
-			s.pins.free.push(heapItem{int64(slot), uint32(slot)})
+			s.pins.free.push(heapItem{key: int64(slot), slot: uint32(slot)})
 		case uint64(le.Uint32(rec[offPinGrant:])) >= s.grants.table.Len() || uint64(le.Uint32(rec[offPinNext:])) > n:
 			return stateError("pin %d names a grant or a next pin that does not exist", slot)
 		}

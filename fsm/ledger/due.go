@@ -227,7 +227,9 @@ func (s *State) expiredHolds(t *accountDraft, before int64) (holds []heapItem) {
 			holds = append(holds, k)
 		}
 	}
-	slices.SortFunc(holds, func(a, b heapItem) int { return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.slot, b.slot)) })
+	slices.SortFunc(holds, func(a, b heapItem) int {
+		return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.rank, b.rank), cmp.Compare(a.slot, b.slot))
+	})
 	return holds
 }
 

@@ -31,7 +31,7 @@ func (s *State) expire(out *Output) {
 
 // expiringWith returns the other holds that must end in one unit with the first of the heap. If
 // their payer owes for charges, all that one instant frees pays together. Otherwise the order of
-// the holds' slots would decide which money pays.
+// the holds would decide which money pays.
 func (u *unit) expiringWith(first heapItem, payer uint32) []heapItem {
 	if !u.state.holds.due.firstIsTied() || u.state.storedAccount(payer).flags&flagDebt == 0 {
 		return nil

@@ -52,7 +52,7 @@ func (s *State) linker(t *grantSideTable) func(*yielder) error {
 			grant := le.Uint32(t.table.Get(uint64(slot))[offSideGrant:])
 			switch _, twice := t.slotOfGrant(grant - 1); {
 			case grant == 0:
-				t.free.push(heapItem{int64(slot), slot})
+				t.free.push(heapItem{key: int64(slot), slot: slot})
 			case twice || uint64(grant) > s.grants.table.Len():
 				return stateError("record %d extends grant %d, which is not among the %d grants or already has such a record",
 					slot, grant-1, s.grants.table.Len())

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"slices"
 
 	. "github.com/ballastdb/ballast/fsm/format"
 )
@@ -15,6 +16,7 @@ type holdTable struct {
 	places []holdPlace
 	newest map[uint32]uint32 // slot + 1 of each account's newest open hold, by the account's slot
 	levels levelHolds
+	byAge  bool // the state follows holdsExpireByAge
 }
 
 // holdPlace is an open hold's place in the heap and in its account's list. Places are slot + 1; 0:
@@ -27,6 +29,7 @@ type holdPlace struct {
 func (b *holdTable) forgetDerived(families *familyTable) {
 	b.levels.forgetDerived(families)
 	b.namedTable.forgetDerived()
+	b.byAge = false
 	b.lasts = isLongHold
 	b.newest = map[uint32]uint32{}
 	b.due, b.places = slotHeap{}, nil
@@ -44,15 +47,33 @@ func (b *holdTable) opened(slot uint32, h *hold) {
 		b.places[before-1].newer = slot + 1
 	}
 	b.newest[h.account] = slot + 1
-	b.due.push(heapItem{h.expires, slot})
+	b.due.push(b.dueItem(slot, h))
 	if h.spender != 0 {
 		b.levels.opened(slot+1, h.maker())
 	}
 }
 
+// dueItem returns an open hold's item in the heap. The low half of its first sequence number fits
+// into the item's padding. Where that half wraps around, a younger hold comes first.
+func (b *holdTable) dueItem(slot uint32, h *hold) heapItem {
+	item := heapItem{key: h.expires, slot: slot}
+	if b.byAge {
+		item.rank = uint32(h.first)
+	}
+	return item
+}
+
+// rankByAge reorders the open holds when holdsExpireByAge comes into force.
+func (b *holdTable) rankByAge() {
+	b.byAge = true
+	for _, k := range slices.Clone(b.due.items) {
+		b.moved(k.slot, new(decodeHold(b.table.Get(uint64(k.slot)))))
+	}
+}
+
 // moved updates the heap after an open hold's expiry has changed.
-func (b *holdTable) moved(slot uint32, expires int64) {
-	b.due.fix(int(b.places[slot].due-1), heapItem{expires, slot})
+func (b *holdTable) moved(slot uint32, h *hold) {
+	b.due.fix(int(b.places[slot].due-1), b.dueItem(slot, h))
 }
 
 // closed removes an ended hold from the indexes of open holds.
@@ -124,7 +145,7 @@ func (s *State) commitHolds(u *unit) {
 		case d.state != HoldOpen:
 			b.closed(d.slot, &d.hold)
 		case d.expires != d.before.expires:
-			b.moved(d.slot, d.expires)
+			b.moved(d.slot, &d.hold)
 		}
 	}
 	b.sortEnded(firstEnded)

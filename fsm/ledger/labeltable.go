@@ -142,7 +142,7 @@ func (s *State) rebuildLabels(pause *yielder) error {
 		}
 		rec := t.table.Get(uint64(slot))
 		if rec[offLabelLen] == 0 {
-			t.free.push(heapItem{int64(slot), slot})
+			t.free.push(heapItem{key: int64(slot), slot: slot})
 			unreached--
 		}
 		if rec[offLabelFirst] == 0 {

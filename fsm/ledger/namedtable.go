@@ -79,7 +79,7 @@ func (b *namedTable) checkID(slot uint32, rec []byte, used map[uint32]bool) erro
 func (b *namedTable) rebuildRests(used map[uint32]bool) error {
 	for slot := range b.rests.table.Len() {
 		if b.rests.table.Get(slot)[offRestLen] == 0 {
-			b.rests.free.push(heapItem{int64(slot), uint32(slot)})
+			b.rests.free.push(heapItem{key: int64(slot), slot: uint32(slot)})
 		} else if !used[uint32(slot)] {
 			return stateError("id overflow record %d belongs to no hold or grant", slot)
 		}

@@ -153,7 +153,7 @@ func (s *State) rebuildPrices(pause *yielder) error {
 		}
 		p := t.at(slot)
 		if p.of == 0 {
-			t.free.push(heapItem{int64(slot), slot})
+			t.free.push(heapItem{key: int64(slot), slot: slot})
 			continue
 		}
 		if problem := s.priceProblem(&p); problem != "" {

@@ -67,7 +67,7 @@ func (t *slotTable) next(index uint64) (slot uint32, rec []byte) {
 func (t *slotTable) release(slot uint32, index uint64) {
 	clear(t.table.Begin(uint64(slot))[8:])
 	t.table.End(uint64(slot), index)
-	t.free.push(heapItem{int64(slot), slot})
+	t.free.push(heapItem{key: int64(slot), slot: slot})
 }
 
 func (b *recordTable) forgetDerived() {
@@ -167,7 +167,7 @@ func (b *recordTable) scan(pause *yielder, check func(slot uint32, rec []byte) e
 		}
 		rec := b.table.Get(slot)
 		if rec[offLifeState] == 0 {
-			b.free.push(heapItem{int64(slot), uint32(slot)})
+			b.free.push(heapItem{key: int64(slot), slot: uint32(slot)})
 			continue
 		}
 		if err := check(uint32(slot), rec); err != nil {

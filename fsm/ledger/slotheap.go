@@ -2,14 +2,18 @@ package ledger
 
 // heapItem is a slot with its sort key.
 type heapItem struct {
-	key  int64
+	key int64
+	// rank orders items with equal keys. Only holds have one.
+	rank uint32
 	slot uint32
 }
 
-func (a heapItem) before(b heapItem) bool { return a.key < b.key || a.key == b.key && a.slot < b.slot }
+func (a heapItem) before(b heapItem) bool {
+	return a.key < b.key || a.key == b.key && (a.rank < b.rank || a.rank == b.rank && a.slot < b.slot)
+}
 
-// slotHeap is a binary heap of slots. The lowest key comes first, and the lowest slot among equal
-// keys, so the order depends only on the contents.
+// slotHeap is a binary heap of slots. The lowest key comes first, then the lowest rank, then the
+// lowest slot, so the order depends only on the contents.
 type slotHeap struct {
 	items []heapItem
 	// moved is called with a slot's new place, or -1 if it was removed. nil: no call.
@@ -116,11 +120,11 @@ func (t *timers) set(slot uint32, at int64) {
 	}
 	switch place := int(t.places[slot]) - 1; {
 	case place < 0 && at != never:
-		t.push(heapItem{at, slot})
+		t.push(heapItem{key: at, slot: slot})
 	case place >= 0 && at == never:
 		t.remove(place)
 	case place >= 0:
-		t.fix(place, heapItem{at, slot})
+		t.fix(place, heapItem{key: at, slot: slot})
 	}
 }
 

@@ -215,6 +215,7 @@ func (s *State) rebuildLedgers(*yielder) error {
 }
 
 func (s *State) rebuildHolds(pause *yielder) error {
+	s.holds.byAge = s.follows(holdsExpireByAge)
 	return s.holds.rebuild(s.accounts.Len(), s.pins.table.Len(), pause)
 }
 

@@ -64,7 +64,7 @@ func (s *State) DueTopUps(now int64, limit int) (ids []string) {
 	var next slotHeap
 	push := func(place int) {
 		if place < len(items) && items[place].key <= now {
-			next.push(heapItem{items[place].key, uint32(place)})
+			next.push(heapItem{key: items[place].key, slot: uint32(place)})
 		}
 	}
 	push(0)

@@ -20,7 +20,7 @@ func (b *topUpTable) opened(slot uint32, due int64) {
 	for uint64(len(b.places)) < b.table.Len() {
 		b.places = append(b.places, 0)
 	}
-	b.due.push(heapItem{due, slot})
+	b.due.push(heapItem{key: due, slot: slot})
 }
 
 func (b *topUpTable) full() bool { return b.table.Len() >= maxTopUps && len(b.free.items) == 0 }
@@ -43,7 +43,7 @@ func (s *State) commitTopUps(u *unit) {
 			b.due.remove(place)
 			b.noteEnded(d.slot)
 		case d.leased != d.before.leased:
-			b.due.fix(place, heapItem{d.leased, d.slot})
+			b.due.fix(place, heapItem{key: d.leased, slot: d.slot})
 		}
 	}
 	b.sortEnded(firstEnded)

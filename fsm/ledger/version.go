@@ -127,6 +127,9 @@ const (
 	forgettingKeepsUp rule = Version8
 	// topUpsOutliveTheirEntries: a top-up's record has all that its chargeback needs.
 	topUpsOutliveTheirEntries rule = Version8
+	// holdsExpireByAge: of the holds that expire at one instant, the oldest goes first. Before, the
+	// lowest slot did, and other traffic decides which slots are free.
+	holdsExpireByAge rule = Version8
 )
 
 // follows reports whether a rule is in force.
@@ -161,6 +164,9 @@ func (s *State) RaiseVersion(index uint64, now int64, version uint32) {
 		}
 		if !byTime && s.follows(forgettingGoesByTime) {
 			s.beginForgettingByTime()
+		}
+		if !s.holds.byAge && s.follows(holdsExpireByAge) {
+			s.holds.rankByAge()
 		}
 	}
 	s.flush()
