@@ -142,6 +142,23 @@ func (w *twins) call(method string, request, response proto.Message) {
 	w.seen["calls"]++
 	if told[0] != told[1] && w.difference == "" {
 		w.difference = fmt.Sprintf("%s %v\nleast memory: %s\nmost memory:  %s", method, request, told[0], told[1])
+		w.logFirstUnequalEntry()
+	}
+}
+
+func (w *twins) logFirstUnequalEntry() {
+	for sequence := uint64(1); ; sequence++ {
+		var entries [2]ballastv1.GetEntryResponse
+		for i, m := range w.members {
+			request := &ballastv1.GetEntryRequest{Sequence: sequence}
+			if m.Conn.Invoke(w.t.Context(), ballastv1.EntryService_GetEntry_FullMethodName, request, &entries[i]) != nil {
+				return
+			}
+		}
+		if least, most := entries[0].GetEntry(), entries[1].GetEntry(); !proto.Equal(least, most) {
+			w.t.Logf("the first entry that differs:\nleast memory: %v\nmost memory:  %v", least, most)
+			return
+		}
 	}
 }
 
