@@ -53,13 +53,12 @@ func TestSmallMembersCarryABusyWeek(t *testing.T) {
 
 	callers, lost := b.holdAndCapture(*weekMillions*500_000), b.cluster.Member(3)
 	must(t, lost.Kill())
+	wantBallast(b, program, 0, []string{"members", "remove", lost.Name})
 	must(t, lost.Wipe(b.ctx()))
 	must(t, lost.Start())
 	groups[2].take(lost)
 	must(t, lost.WaitAnswers(b.ctx()))
-	if out, code := ballast(b, program, "members", "replace", lost.Name, lost.OperatorAddress); code != 0 {
-		t.Errorf("the member was not replaced: %s", out)
-	}
+	wantBallast(b, program, 0, []string{"members", "add", lost.OperatorAddress}, "votes")
 	must(t, callers.Wait())
 	b.checkEqual()
 	b.show("at the end")
