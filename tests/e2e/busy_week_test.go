@@ -5,6 +5,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"strconv"
@@ -23,8 +24,8 @@ var weekMillions = flag.Int64("week.millions", 2, "millions of holds and capture
 
 const weekCustomers, weekBatch = 10_000, 250
 
-// Three members with 1 GiB each serve 10,000 customers at default settings. Halfway through, a
-// member dies and is replaced.
+// Three members with 1 GiB each serve 10,000 customers. Halfway through, a member dies and is
+// replaced.
 func TestSmallMembersCarryABusyWeek(t *testing.T) {
 	slow.Test(t)
 	var groups []*memoryGroup
@@ -36,6 +37,8 @@ func TestSmallMembersCarryABusyWeek(t *testing.T) {
 	t.Cleanup(func() { must(t, os.RemoveAll(disk)) })
 	b := newBank(t, testcluster.Options{Dir: disk, Config: map[string]string{"log_level": "info"}})
 	program := ballastProgram(t)
+	// The week passes in minutes. An hour of log would reach back to the cluster's first entry.
+	wantBallast(b, program, 0, []string{"settings", "set", "log_retention_time=10s"})
 	for i, m := range b.cluster.Members {
 		groups[i].take(m)
 	}
@@ -49,9 +52,14 @@ func TestSmallMembersCarryABusyWeek(t *testing.T) {
 		}
 		must(t, b.applyAll(ops))
 	}
-	must(t, b.holdAndCapture(*weekMillions*500_000).Wait())
+	half := *weekMillions * 500_000
+	must(t, b.holdAndCapture(t.Context(), 8, half).Wait())
 
-	callers, lost := b.holdAndCapture(*weekMillions*500_000), b.cluster.Member(3)
+	// A member hardly catches up while the others apply at full speed, so only one caller goes on.
+	replacing, replaced := context.WithCancel(t.Context())
+	defer replaced()
+	caller := b.holdAndCapture(replacing, 1, math.MaxInt64)
+	lost := b.cluster.Member(3)
 	must(t, lost.Kill())
 	wantBallast(b, program, 0, []string{"members", "remove", lost.Name})
 	must(t, lost.Wipe(b.ctx()))
@@ -59,7 +67,10 @@ func TestSmallMembersCarryABusyWeek(t *testing.T) {
 	groups[2].take(lost)
 	must(t, lost.WaitAnswers(b.ctx()))
 	wantBallast(b, program, 0, []string{"members", "add", lost.OperatorAddress}, "votes")
-	must(t, callers.Wait())
+	replaced()
+	must(t, caller.Wait())
+
+	must(t, b.holdAndCapture(t.Context(), 8, half).Wait())
 	b.checkEqual()
 	b.show("at the end")
 	settings, err := b.client.Operator().Settings(b.ctx())
@@ -68,13 +79,14 @@ func TestSmallMembersCarryABusyWeek(t *testing.T) {
 	}
 }
 
-// holdAndCapture starts callers that send so many operations under random ids.
-func (b *bank) holdAndCapture(operations int64) *errgroup.Group {
+// holdAndCapture starts callers that send so many operations under random ids, or fewer if the
+// context ends.
+func (b *bank) holdAndCapture(ctx context.Context, count int, operations int64) *errgroup.Group {
 	var callers errgroup.Group
 	var sent atomic.Int64
-	for range 8 {
+	for range count {
 		callers.Go(func() (err error) {
-			for err == nil && sent.Add(2*weekBatch) <= operations {
+			for err == nil && ctx.Err() == nil && sent.Add(2*weekBatch) <= operations {
 				var holds, captures []*operation
 				for range weekBatch {
 					id := fmt.Sprintf("req_%016x%08x", rand.Uint64(), rand.Uint32())
