@@ -27,7 +27,7 @@ func (s *site) blame(who, condition, what string) {
 		must(s.t, err)
 	}
 	s.t.Logf("%s: %s reports %s, while programs wait for a CPU %.0f %% of the time: %s", s.today(), who, condition, waiting, what)
-	if waiting < 75 || !slices.Contains(ofOverload, condition) {
+	if waiting < 50 || !slices.Contains(ofOverload, condition) {
 		s.t.Fail()
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -28,25 +29,26 @@ type figures map[string]float64
 var levels = []struct {
 	name        string
 	share, more float64
-	// swing is the number of months within which the figure comes down to its floor.
+	// swing is the number of months whose values make one level, and of computes that level.
 	swing int
+	of    func(values []float64) float64
 }{
 	// Closed accounts, refunds, disputes and the grants that have paid for those stay forever.
-	{"state MiB", 0.05, 0, 1},
-	{"heap MiB", 0.05, 2, 3},
-	{"resident MiB", 0.15, 0, 3},
-	{"goroutines", 0, 6, 3},
-	{"open files", 0, 4, 3},
-	{"series", 0, 10, 3},
+	{"state MiB", 0.05, 0, 1, floor},
+	{"heap MiB", 0.05, 2, 3, floor},
+	{"resident MiB", 0.15, 0, 3, mean},
+	{"goroutines", 0, 6, 3, floor},
+	{"open files", 0, 4, 3, floor},
+	{"series", 0, 10, 3, floor},
 	// A month adds 13 MiB to the newest segment, so a measurement can miss the floor by that much.
 	// If nothing expired, the floor would rise by 22 MiB.
-	{"history MiB", 0.05, 13, 5},
-	{"snapshots MiB", 0.1, 2, 3},
-	{"log MiB", 0, 72, 3}, // a file of 64 MiB is allocated at once
-	{"archive MiB", 0.1, 0, 5},
-	{"restart s", 0.5, 1, 3},
-	{"workers' MiB", 0.15, 0, 3},
-	{"workers' files", 0, 4, 3},
+	{"history MiB", 0.05, 13, 5, floor},
+	{"snapshots MiB", 0.1, 2, 3, floor},
+	{"log MiB", 0, 72, 3, floor}, // a file of 64 MiB is allocated at once
+	{"archive MiB", 0.1, 0, 5, floor},
+	{"restart s", 0.5, 1, 3, floor},
+	{"workers' MiB", 0.15, 0, 3, mean},
+	{"workers' files", 0, 4, 3, mean},
 }
 
 func (f figures) String() string {
@@ -57,17 +59,28 @@ func (f figures) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// checkLevels compares each figure's lowest value from month 15 on with its lowest value up to
-// month 24. Snapshots and expiries make a figure swing, but only a leak raises its floor.
+// floor is the level of a figure that snapshots and expiries make swing. Only a leak raises it.
+func floor(values []float64) float64 { return slices.Min(values) }
+
+// mean is the level of a figure that dips by chance, as when a process returns memory to Linux.
+func mean(values []float64) (m float64) {
+	for _, value := range values {
+		m += value / float64(len(values))
+	}
+	return m
+}
+
+// checkLevels compares each figure's level from month 15 on with its level up to month 24.
 func checkLevels(t *testing.T, measured []figures) {
 	t.Helper()
 	for _, level := range levels {
-		before, after := math.Inf(1), math.Inf(1)
-		for i := range level.swing {
-			before, after = min(before, measured[14+i][level.name]), min(after, measured[months-1-i][level.name])
+		var values []float64
+		for _, f := range measured[14:] {
+			values = append(values, f[level.name])
 		}
+		before, after := level.of(values[:level.swing]), level.of(values[len(values)-level.swing:])
 		if before <= 0 || after > before*(1+level.share)+level.more {
-			t.Errorf("%s does not stay level: its floor has gone from %.1f to %.1f", level.name, before, after)
+			t.Errorf("%s does not stay level: it has gone from %.1f to %.1f", level.name, before, after)
 		}
 	}
 }
