@@ -109,11 +109,11 @@ test-slow: ## All that test-all runs, and the tests of the slow tier
 test-portable: ## Test storage and real clusters with the fallbacks that macOS uses
 	$(GO) test -vet=off -short -skip 'AgainstModel$$|InBulk$$' -tags portable ./admin/devcluster ./fsm/journal ./internal/childproc \
 		./internal/resources ./internal/vfs ./server/logstore ./snapshots $(ARGS)
-	BALLAST_SLOW=1 $(GO) test -vet=off -tags portable -run '^TestRealTransactionsWithTheLeaderKilledTwice$$' ./tests/import $(ARGS)
+	BALLAST_SLOW=1 $(GO) test -count=1 -vet=off -tags portable -run '^TestRealTransactionsWithTheLeaderKilledTwice$$' ./tests/import $(ARGS)
 
 .PHONY: test-bench
 test-bench: ## Tests of the benchmarks and of what Ballast is measured beside; skips what is not installed
-	cd tools/bench && $(GO) test -timeout 10m ./... $(ARGS)
+	cd tools/bench && $(GO) test -count=1 -timeout 10m ./... $(ARGS)
 
 .PHONY: guards
 guards: ## Turn off each workaround for a fault of a library, and expect its test to fail

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -127,6 +128,11 @@ func newPlan(packages []goPackage, s skipping, raced func(goPackage) bool) plan 
 	// With -short, property tests try fewer cases. quick or rest tries all.
 	p.racing.flags = []string{"-race", "-pgo=off", "-short", "-skip", notRaced}
 	p.rest.flags = []string{"-run", anyOf(rest)}
+	// The cache of go test sees only the files of a test's own module, so a suite's result would
+	// outlive changes to the programs and the manual. Any count turns the cache off.
+	if !strings.Contains(os.Getenv("GOFLAGS"), "-count=") {
+		p.suites.flags = []string{"-count=1"}
+	}
 	return p
 }
 
@@ -134,7 +140,7 @@ func newPlan(packages []goPackage, s skipping, raced func(goPackage) bool) plan 
 func (p plan) matching(pattern string) plan {
 	run := []string{"-run", pattern}
 	return plan{
-		suites: batch{run, p.suites.packages},
+		suites: batch{slices.Concat(p.suites.flags, run), p.suites.packages},
 		racing: batch{[]string{"-race", "-pgo=off", "-run", pattern}, p.racing.packages},
 		rest:   batch{run, p.unraced},
 	}

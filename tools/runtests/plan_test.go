@@ -113,3 +113,14 @@ func TestEveryTestOfTheModuleRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestSuitesAreNeverAnsweredFromTheCache(t *testing.T) {
+	t.Setenv("GOFLAGS", "")
+	packages := []goPackage{sample(t, "m/tests/suite", `func TestCluster(t *testing.T) {}`)}
+	p := newPlan(packages, findSkipping(packages), needsRace)
+	for _, suites := range []batch{p.suites, p.matching("TestCluster").suites} {
+		if !slices.Contains(suites.flags, "-count=1") {
+			t.Errorf("with the flags %q, a suite would pass without running after a change to the server", suites.flags)
+		}
+	}
+}
