@@ -43,6 +43,10 @@ func (b book) repeatHTTP() {
 				"version": want["version"].(float64) + 1, "last_sequence": float64(b.release.backedUp - 1),
 			})
 		}
+		if b.release == v020 && e.Path == "/v1/operations/http-1" {
+			// A corrected result: the recorded time is later than that of the entry.
+			want["result"].(object)["answered_at"] = want["entry"].(object)["log_time"]
+		}
 		status, got := askHTTP(b.t, b.http, e.Path, e.Key, e.Body)
 		for _, difference := range differences("", object{"status": e.Status, "answer": want}, object{"status": status, "answer": got}) {
 			b.t.Errorf("%s %s: %s", e.Path, e.Key, difference)
