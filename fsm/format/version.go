@@ -12,4 +12,5 @@ const (
 	Version6 = 6
 	Version7 = 7
 	Version8 = 8
+	Version9 = 9
 )

@@ -120,6 +120,8 @@ const (
 	Version7 = format.Version7
 	// Version8 lets the history answer for holds that have ended.
 	Version8 = format.Version8
+	// Version9 lengthens the wait after each declined top-up, and reports balances that recover.
+	Version9 = format.Version9
 )
 
 // formatOf returns the format version for a cluster version.
