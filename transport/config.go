@@ -62,9 +62,9 @@ type Config struct {
 	// Leading reports whether this member still leads in a term that it has led. Default: yes,
 	// while CurrentTerm returns that term.
 	Leading func(term uint64) bool
-	// Silent returns the leader that raft still follows on this member although nothing was heard
-	// from it for an election timeout, or "". It must not wait. Default: "".
-	Silent func() raft.ServerAddress
+	// LeaderTimeout is how long a leader may send nothing before an early election replaces it. It
+	// should be raft's heartbeat timeout. 0: only raft's timers notice a silent leader.
+	LeaderTimeout time.Duration
 	// Position returns where raft stands on this member: see PositionOf. It must not wait. Default:
 	// no leader is known, so there are no early elections.
 	Position func() Position
@@ -323,9 +323,6 @@ func (c *Config) hooks() {
 	}
 	if c.Stored == nil {
 		c.Stored = func(context.Context, uint64) error { return nil }
-	}
-	if c.Silent == nil {
-		c.Silent = func() raft.ServerAddress { return "" }
 	}
 	if c.Position == nil {
 		c.Position = func() Position { return Position{} }

@@ -18,7 +18,8 @@ import (
 
 // Raft notices a lost leader only by its silence, after one to three election timeouts. If the
 // leader's process has ended, its host proves that at once: it closes the process's connections
-// and refuses new ones. A follower that sees both starts an election early.
+// and refuses new ones. A follower that sees both starts an election early. So does a follower
+// whose leader has been silent for one timeout: see silence.go.
 //
 // Raft's own rules decide that election, so a wrong suspicion cannot lose data. Nor can it unseat a
 // healthy leader: the follower first asks for pre-votes, and a member grants one only if it has
@@ -38,6 +39,9 @@ const (
 	// electionPoll is how often a member looks whether an early election is over, and its first
 	// pause between two rounds of pre-votes.
 	electionPoll = 2 * time.Millisecond
+	// longestPause bounds the pause between two rounds. The other voters may have heard the leader
+	// up to one heartbeat later, and refuse until their own timeout has passed.
+	longestPause = 32 * time.Millisecond
 )
 
 // Position is where raft stands on this member.
@@ -45,6 +49,8 @@ type Position struct {
 	Term uint64
 	// Leader is the member that leads in Term, which may be this one. It is zero if none is known.
 	Leader raft.Server
+	// Contact is when raft last handled a message of a leader.
+	Contact time.Time
 	// LastIndex and LastTerm are those of the newest entry, in the log or in a snapshot.
 	LastIndex, LastTerm uint64
 	// Voters are those of the latest configuration.
@@ -56,13 +62,17 @@ type failover struct {
 	running   wait.Mutex                 // locked during a check and its election
 	current   atomic.Pointer[deadLeader] // nil between early elections
 	pipelines atomic.Int32               // of appends to this member, open at present
+	watching  sync.Once                  // starts the watch for silence
 }
 
-// deadLeader is a leader whose address has refused a connection, or that is deposed.
+// deadLeader is a leader that is silent or deposed, or whose address has refused a connection.
 type deadLeader struct {
 	raft.Server
-	term    uint64
-	refused time.Time
+	term uint64
+	// since is the time after which a message shows that the leader is alive.
+	since time.Time
+	// won is set when this member has enough pre-votes.
+	won atomic.Bool
 	// over is closed when the early election is over.
 	over chan struct{}
 }
@@ -78,9 +88,9 @@ func (t *Transport) AwaitElection(ctx context.Context) {
 	}
 }
 
-// pipelineBroke checks the leader. If a check is under way, it may concern an earlier leader, so
+// checkLeaderInTurn checks the leader. If a check is under way, it may concern an earlier leader, so
 // another one follows.
-func (t *Transport) pipelineBroke() {
+func (t *Transport) checkLeaderInTurn() {
 	t.failover.running.Lock()
 	defer t.failover.running.Unlock()
 	t.checkLeader()
@@ -110,20 +120,25 @@ func (t *Transport) checkLeaderSoon() {
 	}()
 }
 
-// checkLeader holds an early election if the leader is dead or deposed. The caller has locked
-// running.
+// checkLeader holds an early election if the leader is silent, dead or deposed. The caller has
+// locked running.
 func (t *Transport) checkLeader() {
 	at := t.config.Position()
-	if at.Leader.ID == "" || at.Leader.ID == t.config.LocalID {
+	if !t.follows(at) {
 		return
 	}
-	if !t.config.Fitness.Deposes(at.Leader.ID, at.Term) {
-		if !t.refusesConnections(at.Leader.Address) {
-			return
-		}
+	dead := &deadLeader{Server: at.Leader, term: at.Term, since: time.Now(), over: make(chan struct{})}
+	switch {
+	case t.config.Fitness.Deposes(at.Leader.ID, at.Term):
+		dead.since = time.Now().Add(lateMessages)
+	case t.newlySilent(at):
+		t.config.Logger.Info("the leader has sent nothing for heartbeat_timeout", "leader", at.Leader.ID)
+	case t.refusesConnections(at.Leader.Address):
 		t.config.Logger.Info("the leader's address refuses connections: its process seems to have ended", "leader", at.Leader.ID)
+		dead.since = time.Now().Add(lateMessages)
+	default:
+		return
 	}
-	dead := &deadLeader{Server: at.Leader, term: at.Term, refused: time.Now(), over: make(chan struct{})}
 	t.failover.current.Store(dead)
 	defer close(dead.over)
 	defer t.failover.current.Store(nil)
@@ -169,19 +184,20 @@ func staysOpen(ctx context.Context, conn net.Conn) bool {
 
 // stillFollows reports whether raft still follows a dead leader that has shown no sign of life.
 func (t *Transport) stillFollows(dead *deadLeader, at Position) bool {
-	return at.Term == dead.term && at.Leader.ID == dead.ID && t.heard.last().Sub(dead.refused) < lateMessages
+	return at.Term == dead.term && at.Leader.ID == dead.ID && t.heard.last().Before(dead.since)
 }
 
 // campaign asks for pre-votes until it has enough, and then makes raft start an election. Raft has
 // only one way to start one at once, the order that a leader sends to its successor. That election
 // has no pre-vote of its own.
 func (t *Transport) campaign(ctx context.Context, dead *deadLeader) {
-	for pause := electionPoll; ; pause *= 2 {
+	for pause := electionPoll; ; pause = min(2*pause, longestPause) {
 		at := t.config.Position()
-		if !t.stillFollows(dead, at) || !t.votes(at) {
+		if !t.stillFollows(dead, at) || !t.mayStand(at) {
 			return
 		}
 		if t.winsPreVote(ctx, at) && t.stillFollows(dead, t.config.Position()) {
+			dead.won.Store(true)
 			_, _ = t.ask(ctx, &raft.TimeoutNowRequest{RPCHeader: t.raftHeader()}) // if it fails, raft's timeouts remain
 			return
 		}
@@ -222,29 +238,38 @@ func (t *Transport) winsPreVote(ctx context.Context, at Position) bool {
 	return against.Load() == 0 && 1+int(others.Load()) > len(at.Voters)/2
 }
 
-// deadLeader returns the dead leader that raft still follows, or "".
-func (t *Transport) deadLeader() raft.ServerAddress {
-	if dead := t.failover.current.Load(); dead != nil && t.stillFollows(dead, t.config.Position()) {
-		return dead.Address
+// followsDead reports whether raft still follows the leader that an early election replaces.
+func (t *Transport) followsDead(at Position) bool {
+	dead := t.failover.current.Load()
+	return dead != nil && t.stillFollows(dead, at)
+}
+
+// stands reports whether this member is a candidate in an early election, or is about to be. If
+// raft's own timer has ended its campaign, the member must not be in the way of other candidates.
+func (t *Transport) stands(at Position) bool {
+	if dead := t.failover.current.Load(); dead != nil && dead.won.Load() {
+		return true
 	}
-	return ""
+	return (t.followsDead(at) || t.newlySilent(at)) && t.mayStand(at)
 }
 
 // outranks reports whether this member goes before a candidate in an early election: of two voters
 // with the same log, the one with the lower id does. Raft itself refuses a candidate with a shorter
 // log.
-func (t *Transport) outranks(candidate *raft.RequestPreVoteRequest) bool {
-	if t.failover.current.Load() == nil {
-		return false
-	}
-	at := t.config.Position()
+func (t *Transport) outranks(at Position, candidate *raft.RequestPreVoteRequest) bool {
 	sameLog := at.LastIndex == candidate.LastLogIndex && at.LastTerm == candidate.LastLogTerm
-	return sameLog && t.votes(at) && t.config.LocalID < raft.ServerID(candidate.ID)
+	return sameLog && t.stands(at) && t.config.LocalID < raft.ServerID(candidate.ID)
 }
 
-// votes reports whether this member is a voter.
-func (t *Transport) votes(at Position) bool {
-	return slices.ContainsFunc(at.Voters, func(s raft.Server) bool { return s.ID == t.config.LocalID })
+// mayStand reports whether this member is a voter that could be elected.
+func (t *Transport) mayStand(at Position) bool {
+	votes := slices.ContainsFunc(at.Voters, func(s raft.Server) bool { return s.ID == t.config.LocalID })
+	return votes && !t.config.Fitness.Bars(t.config.LocalID) && t.config.BeforePreVote() == nil
+}
+
+// follows reports whether raft follows another member.
+func (t *Transport) follows(at Position) bool {
+	return at.Leader.ID != "" && at.Leader.ID != t.config.LocalID
 }
 
 // raftHeader returns the header that raft puts on this member's messages.
@@ -264,6 +289,7 @@ func PositionOf(r *raft.Raft) Position {
 		at.LastIndex, at.LastTerm = index, number("last_snapshot_term")
 	}
 	at.Leader.Address, at.Leader.ID = r.LeaderWithID()
+	at.Contact = r.LastContact()
 	for _, s := range r.GetConfiguration().Configuration().Servers {
 		if s.Suffrage == raft.Voter {
 			at.Voters = append(at.Voters, s)

@@ -164,7 +164,7 @@ func TestAGrantedPreVoteStartsNoEarlyElection(t *testing.T) {
 	networks[0].reset(b.address)
 	replicate(t, a, []*node{c})
 	eventually(t, "b has no pipeline", func() bool { return b.failover.pipelines.Load() == 0 })
-	b.pipelineBroke() // waits for the check that b has begun
+	b.checkLeaderInTurn() // waits for the check that b has begun
 	networks[1].refuse(a.address)
 
 	at := PositionOf(c.raft)

@@ -395,11 +395,14 @@ func TestSlowConsumer(t *testing.T) {
 //
 // Guard "silent-leader".
 func TestWhoNoticedFirstIsHeard(t *testing.T) {
-	var silent atomic.Value
-	silent.Store(raft.ServerAddress(""))
+	var contact atomic.Value
+	contact.Store(time.Now())
 	a := startMember(t, "a", nil)
 	b := startMember(t, "b", func(c *Config) {
-		c.Silent = func() raft.ServerAddress { return silent.Load().(raft.ServerAddress) }
+		c.LeaderTimeout = time.Hour
+		c.Position = func() Position {
+			return Position{Leader: raft.Server{ID: "c", Address: "10.0.0.9:1"}, Contact: contact.Load().(time.Time)}
+		}
 	})
 	var asked raft.RPC
 	b.answerAll(t, func(rpc raft.RPC) (any, error) {
@@ -432,7 +435,7 @@ func TestWhoNoticedFirstIsHeard(t *testing.T) {
 	if ask() {
 		t.Error("the leader speaks, and would be deposed")
 	}
-	silent.Store(raft.ServerAddress("10.0.0.9:1"))
+	contact.Store(time.Now().Add(-time.Hour))
 	if !ask() {
 		t.Error("the leader is silent, and votes are refused in its name")
 	}

@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -147,6 +146,7 @@ func (s *service) AppendEntries(ctx context.Context, m *raftv1.AppendEntriesRequ
 		return nil, err
 	}
 	s.transport.heard.note(m, time.Now())
+	s.transport.watchSilence()
 	if m.GetTerm() >= s.transport.config.CurrentTerm() { // a former leader may have slept
 		s.transport.config.LeaderTimes(m.GetClusterTime(), m.GetMedianTime())
 	}
@@ -185,7 +185,7 @@ func (s *service) RequestVote(ctx context.Context, m *raftv1.RequestVoteRequest)
 		return nil, refuse(err)
 	}
 	s.transport.back(voteCandidacy(r)) // a pre-vote that waits behind this vote is answered first
-	r.LeadershipTransfer = r.LeadershipTransfer || s.silent() != ""
+	s.transport.unblockVote(r)
 	answer, err := exchange(ctx, s.transport, r, voteAnswerToWire)
 	if answer.GetGranted() {
 		s.transport.elections.backVoted(voteCandidacy(r))
@@ -205,13 +205,11 @@ func (s *service) RequestPreVote(ctx context.Context, m *raftv1.RequestPreVoteRe
 	if s.transport.config.Fitness.Bars(raft.ServerID(r.ID)) {
 		return nil, raftError(errUnwell)
 	}
-	silent := s.silent()
-	if silent == "" && s.transport.outranks(r) {
+	at := s.transport.config.Position()
+	if s.transport.outranks(at, r) {
 		return preVoteAnswerToWire(&raft.RequestPreVoteResponse{RPCHeader: s.transport.raftHeader(), Term: r.Term}), nil
 	}
-	if leader := cmp.Or(silent, s.transport.deadLeader()); leader != "" {
-		r.Addr = []byte(leader)
-	}
+	s.transport.unblockPreVote(at, r)
 	answer, err := exchange(ctx, s.transport, r, preVoteAnswerToWire)
 	if err == nil && !answer.GetGranted() {
 		s.transport.refusedPreVote()
@@ -260,7 +258,7 @@ func (s *service) AppendEntriesPipeline(stream raftv1.RaftService_AppendEntriesP
 	select {
 	case err := <-served:
 		if err != nil && stream.Context().Err() != nil { // the other end has gone
-			t.running.Go(t.pipelineBroke)
+			t.running.Go(t.checkLeaderInTurn)
 		}
 		return err
 	case <-t.calls.Done():

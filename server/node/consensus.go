@@ -85,16 +85,6 @@ func (co *consensus) voters() (ids []raft.ServerID) {
 	return ids
 }
 
-// silentLeader returns the leader that raft still follows although it has been silent for so long
-// that another may be elected.
-func (co *consensus) silentLeader() raft.ServerAddress {
-	leader, _ := co.raft.LeaderWithID()
-	if co.raft.State() != raft.Follower || time.Since(co.raft.LastContact()) < co.Config.HeartbeatTimeout {
-		return ""
-	}
-	return leader
-}
-
 // adaptElections gives raft an election timeout that is long enough for the disks.
 func (co *consensus) adaptElections(diskTime time.Duration) {
 	_, leader := co.raft.LeaderWithID()

@@ -156,9 +156,9 @@ func (n *node) openTransport() (err error) {
 		Judge: n.snapshotting.offers.Judge, Conflict: n.snapshotting.offers.CutLog,
 		PinLog: n.pinLog, Outgrown: n.snapshotting.offers.NoteOutgrown,
 		BeforeInstall: n.snapshotting.offers.BeforeInstall, Strain: n.snapshotting.latencyRatio.Busy,
+		LeaderTimeout: n.Config.HeartbeatTimeout,
 		// Called only once members are served, which is after raft was started.
 		CurrentTerm: func() uint64 { return n.raft.CurrentTerm() },
-		Silent:      n.silentLeader,
 		Position:    func() transport.Position { return transport.PositionOf(n.raft) },
 		Leading:     func(term uint64) bool { return n.leading() && n.raft.CurrentTerm() == term },
 	})
