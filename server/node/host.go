@@ -8,9 +8,9 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/internal/resolver"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/health"
-	"github.com/ballastdb/ballast/transport/resolver"
 )
 
 // Host is the machine that a member runs on. The zero value is the real one. The simulator passes

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ballastdb/ballast/internal/resolver"
 	"github.com/ballastdb/ballast/server/datadir"
-	"github.com/ballastdb/ballast/transport/resolver"
 )
 
 // newResolver returns a resolver that knows the addresses from this member's last run.
