@@ -18,6 +18,9 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if !ok {
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
+	if err := ctx.Err(); err != nil { // a lookup would outlast the caller
+		return nil, err
+	}
 	ips, err := r.resolve(ctx, host, slowLookup)
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}

@@ -2,11 +2,12 @@
 // connection. If the lookup fails or is slow, it uses the addresses that the name had before.
 //
 // An old address may belong to another machine by now. Callers must check the peer's certificate,
-// as they must with an answer of DNS.
+// as they must with an answer of DNS. A caller without TLS uses NewWithoutMemory.
 package resolver
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/netip"
 	"slices"
@@ -25,12 +26,16 @@ const (
 	slowFirstLookup = 6 * time.Second
 	// lookupTimeout ends a lookup. It lets the system wait for several dead name servers in turn.
 	lookupTimeout = 30 * time.Second
+	// freshFor is how long a Resolver without memory may use an answer. An answer that arrives
+	// between two attempts to connect must still serve the second attempt.
+	freshFor = time.Second
 )
 
 // Resolver remembers the addresses of host names. Its methods may be called concurrently.
 type Resolver struct {
-	lookUp func(ctx context.Context, host string) ([]net.IPAddr, error)
-	logger hclog.Logger
+	lookUp  lookUpFunc
+	logger  hclog.Logger
+	forgets bool // see NewWithoutMemory
 
 	mu    sync.Mutex
 	names map[string]*name
@@ -39,7 +44,8 @@ type Resolver struct {
 // name is what is known about a host name.
 type name struct {
 	// answer has the addresses from the last lookup that succeeded.
-	answer []string
+	answer   []string
+	answered time.Time
 	// worked is the address that last accepted a connection, or "".
 	worked string
 	// asked means that a lookup has ended in this run.
@@ -53,6 +59,7 @@ type name struct {
 // lookup is one question to DNS, shared by all who need the name meanwhile.
 type lookup struct {
 	started time.Time
+	cancel  context.CancelFunc
 	done    chan struct{}
 	// ended, answer and err are set before done is closed.
 	ended  bool
@@ -62,11 +69,35 @@ type lookup struct {
 
 // New returns a Resolver that starts with the addresses that Refresh saved in an earlier run.
 func New(saved map[string][]string, logger hclog.Logger) *Resolver {
-	r := &Resolver{lookUp: net.DefaultResolver.LookupIPAddr, logger: logger, names: map[string]*name{}}
+	r := &Resolver{lookUp: hedged(net.DefaultResolver.LookupIPAddr, lookUpAtOtherServers), logger: logger, names: map[string]*name{}}
 	for host, addresses := range saved {
 		r.use(host).answer = addresses
 	}
 	return r
+}
+
+// NewWithoutMemory returns a Resolver that uses only current answers. It is for callers that cannot
+// check whom they have reached: an old address may belong to another cluster by now.
+func NewWithoutMemory() *Resolver {
+	r := New(nil, hclog.NewNullLogger())
+	r.forgets = true
+	return r
+}
+
+// CancelLookups ends the running lookups, and waits for them. The Resolver stays usable.
+func (r *Resolver) CancelLookups() {
+	r.mu.Lock()
+	var lookups []*lookup
+	for _, n := range r.names {
+		if n.latest != nil {
+			n.latest.cancel()
+			lookups = append(lookups, n.latest)
+		}
+	}
+	r.mu.Unlock()
+	for _, l := range lookups {
+		<-l.done
+	}
 }
 
 // known returns the addresses to use without DNS. The last answer comes first: after a host has
@@ -99,6 +130,12 @@ func (r *Resolver) use(host string) *name {
 func (r *Resolver) resolve(ctx context.Context, host string, patience time.Duration) ([]string, error) {
 	r.mu.Lock()
 	n := r.use(host)
+	if r.forgets {
+		n.worked = ""
+		if time.Since(n.answered) > freshFor {
+			n.answer = nil
+		}
+	}
 	l, known := r.startLookup(host, n), n.known()
 	if n.asked {
 		patience = slowLookup
@@ -128,11 +165,11 @@ func (r *Resolver) startLookup(host string, n *name) *lookup {
 	if previous != nil && !previous.ended {
 		return previous
 	}
-	l := &lookup{started: time.Now(), done: make(chan struct{})}
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	l := &lookup{started: time.Now(), cancel: cancel, done: make(chan struct{})}
 	n.latest = l
 	go func() {
 		defer close(l.done)
-		ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 		defer cancel()
 		found, err := r.lookUp(ctx, host)
 
@@ -144,8 +181,8 @@ func (r *Resolver) startLookup(host string, n *name) *lookup {
 			l.answer = append(l.answer, address.String())
 		}
 		if err == nil {
-			n.answer = l.answer
-		} else if len(n.answer) > 0 && (previous == nil || previous.err == nil) {
+			n.answer, n.answered = l.answer, time.Now()
+		} else if len(n.answer) > 0 && !errors.Is(err, context.Canceled) && (previous == nil || previous.err == nil) {
 			r.logger.Warn("a host name does not resolve: using its last known addresses", "addresses", n.known(), "error", err)
 		}
 	}()

@@ -14,6 +14,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
+
+	"github.com/ballastdb/ballast/internal/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -32,12 +34,14 @@ func (s *nameServer) set(delay time.Duration, ips ...string) {
 	s.delay, s.ips = delay, ips
 }
 
-func (s *nameServer) lookUp(_ context.Context, host string) (found []net.IPAddr, _ error) {
+func (s *nameServer) lookUp(ctx context.Context, host string) (found []net.IPAddr, _ error) {
 	s.mu.Lock()
 	delay, ips := s.delay, s.ips
 	s.lookups++
 	s.mu.Unlock()
-	time.Sleep(delay)
+	if err := wait.For(ctx, delay); err != nil {
+		return nil, err
+	}
 	for _, ip := range ips {
 		found = append(found, net.IPAddr{IP: net.ParseIP(ip)})
 	}
@@ -188,4 +192,46 @@ func TestTheAddressThatWorkedOutlastsAWrongAnswer(t *testing.T) {
 	if err := dial(); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Fatalf("a closed port: %v", err)
 	}
+}
+
+func TestWithoutMemoryOnlyACurrentAnswerIsUsed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, dns := NewWithoutMemory(), &nameServer{}
+		r.lookUp = dns.lookUp
+		dns.set(5*time.Second, "10.0.0.1")
+		ctx, cancel := context.WithTimeout(t.Context(), 4900*time.Millisecond)
+		defer cancel()
+		if got, err := r.resolve(ctx, "a", slowLookup); err == nil {
+			t.Fatalf("got %v before the answer", got)
+		}
+		time.Sleep(500 * time.Millisecond) // the answer arrives between two attempts
+		expect(t, r, slowLookup, "10.0.0.1")
+		r.CancelLookups()
+
+		r.names["a"].worked = "10.0.0.1"
+		time.Sleep(freshFor)
+		dns.set(0)
+		if got, err := r.resolve(t.Context(), "a", slowLookup); err == nil {
+			t.Fatalf("the old addresses %v are used", got)
+		}
+	})
+}
+
+func TestTheNextNameServerIsAskedIfTheFirstIsSlow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, first := newResolver(nil)
+		second := &nameServer{}
+		r.lookUp, r.forgets = hedged(first.lookUp, second.lookUp), true
+		first.set(nextServerAfter/2, "10.0.0.1")
+		second.set(0, "10.0.0.2")
+		expect(t, r, nextServerAfter/2, "10.0.0.1")
+
+		time.Sleep(time.Minute)
+		first.set(5*time.Second, "10.0.0.1")
+		expect(t, r, nextServerAfter, "10.0.0.2")
+
+		time.Sleep(time.Minute)
+		second.set(0)
+		expect(t, r, 5*time.Second, "10.0.0.1")
+	})
 }
