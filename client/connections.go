@@ -2,8 +2,11 @@ package client
 
 import (
 	"context"
+	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -11,6 +14,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/ballastdb/ballast/internal/moneywire"
+	"github.com/ballastdb/ballast/internal/resolver"
 )
 
 // maxConnections is how many connections to one member a client and those made from it by As have
@@ -21,6 +25,7 @@ const maxConnections = 64
 // a connection of its own until there are maxConnections. Later links share the least used one.
 type connections struct {
 	options []grpc.DialOption
+	names   *resolver.Resolver
 
 	mu     sync.Mutex
 	byAddr map[string][]*connection
@@ -31,6 +36,32 @@ type connection struct {
 	*grpc.ClientConn
 	endpoint string
 	links    int // guarded by the mutex of connections
+	// received is when the last bytes arrived. It stays nil if the program has its own dialer.
+	received atomic.Pointer[time.Time]
+}
+
+// silentFor returns how long no bytes have arrived, at most limit. On a narrow link, bytes show
+// that a member is alive long before its answer is complete.
+func (c *connection) silentFor(limit time.Duration) time.Duration {
+	if at := c.received.Load(); at != nil {
+		return min(limit, time.Since(*at))
+	}
+	return limit
+}
+
+// socket tells its connection when bytes arrive.
+type socket struct {
+	net.Conn
+	of *connection
+}
+
+// Read implements net.Conn.
+func (s socket) Read(p []byte) (int, error) {
+	n, err := s.Conn.Read(p)
+	if n > 0 {
+		s.of.received.Store(new(time.Now()))
+	}
+	return n, err
 }
 
 // acquire returns a connection to an address. It does not wait until that is established.
@@ -42,13 +73,21 @@ func (p *connections) acquire(endpoint string) (*connection, error) {
 		c.links++
 		return c, nil
 	}
+	c := &connection{endpoint: endpoint, links: 1}
+	dialer := grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := p.names.Dial(ctx, address)
+		if err != nil {
+			return nil, err
+		}
+		return socket{conn, c}, nil
+	})
 	// passthrough, because an address names one member. If a name resolved to several, gRPC would
 	// mix them up.
-	conn, err := grpc.NewClient("passthrough:///"+endpoint, p.options...)
+	conn, err := grpc.NewClient("passthrough:///"+endpoint, append([]grpc.DialOption{dialer}, p.options...)...)
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{ClientConn: conn, endpoint: endpoint, links: 1}
+	c.ClientConn = conn
 	p.byAddr[endpoint] = append(p.byAddr[endpoint], c)
 	return c, nil
 }
@@ -71,6 +110,16 @@ func (p *connections) release(c *connection) {
 	p.mu.Unlock()
 	if last {
 		_ = c.Close() // it fails only if it is closed already
+	}
+}
+
+// cancelLookups ends the lookups of names, unless another client still has a connection.
+func (p *connections) cancelLookups() {
+	p.mu.Lock()
+	unused := len(p.byAddr) == 0
+	p.mu.Unlock()
+	if unused {
+		p.names.CancelLookups()
 	}
 }
 

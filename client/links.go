@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ballastdb/ballast/internal/moneywire"
+	"github.com/ballastdb/ballast/internal/resolver"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -84,7 +85,11 @@ func newConnections(cfg *config) *connections {
 		grpc.WithStaticStreamWindowSize(streamWindow),
 		grpc.WithStaticConnWindowSize(connectionWindow),
 	}
-	return &connections{options: append(options, cfg.dialOptions...), byAddr: make(map[string][]*connection)}
+	names := resolver.NewWithoutMemory()
+	if cfg.hasTLS {
+		names = resolver.New(nil, cfg.logger)
+	}
+	return &connections{options: append(options, cfg.dialOptions...), names: names, byAddr: make(map[string][]*connection)}
 }
 
 // get returns the link to an address, and makes one if there is none. It does not wait for a
@@ -175,4 +180,5 @@ func (p *links) close() {
 	clear(p.byRoute)
 	p.mu.Unlock()
 	p.wg.Wait()
+	p.pool.cancelLookups()
 }

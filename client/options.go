@@ -36,6 +36,7 @@ type config struct {
 	hook        Hook
 	charges     chargeConfig
 	dialOptions []grpc.DialOption
+	hasTLS      bool
 	caller      credentials.PerRPCCredentials // sent with each call, or nil
 	now         func() time.Time
 	// err is the first error of an option.
@@ -55,7 +56,10 @@ func WithLogger(l hclog.Logger) Option { return func(c *config) { c.logger = l }
 // WithTransportCredentials secures the connections. By default they are not secured, which members
 // accept on loopback only.
 func WithTransportCredentials(creds credentials.TransportCredentials) Option {
-	return WithDialOptions(grpc.WithTransportCredentials(creds))
+	return func(c *config) {
+		c.hasTLS = creds != nil && creds.Info().SecurityProtocol == "tls"
+		WithDialOptions(grpc.WithTransportCredentials(creds))(c)
+	}
 }
 
 // WithDialOptions adds gRPC dial options. Behind a proxy, a grpc.WithContextDialer can translate
