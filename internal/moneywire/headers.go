@@ -6,3 +6,7 @@ const (
 	ForwardHeader = "ballast-forward"
 	ForwardNever  = "never"
 )
+
+// BriefHeader, with any value, asks Status only who leads. Members up to 0.8.0 ignore it, and send
+// their whole status.
+const BriefHeader = "ballast-brief"

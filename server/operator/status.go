@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/moneywire"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -18,9 +20,10 @@ import (
 // Status implements ballastv1.OperatorServiceServer. It asks no other member and waits only for the
 // state's lock.
 func (o *Service) Status(ctx context.Context, _ *ballastv1.StatusRequest) (*ballastv1.StatusResponse, error) {
-	s, r := o.cfg.Status(), o.cfg.Raft
-	_, leader := r.LeaderWithID()
-	s.RaftState, s.Term, s.Leader = raftState(r.State()), r.CurrentTerm(), cluster.Name(leader)
+	s, r := o.withLeadership(o.cfg.Status()), o.cfg.Raft
+	if len(metadata.ValueFromIncomingContext(ctx, moneywire.BriefHeader)) > 0 {
+		return s, nil
+	}
 	s.CommitIndex, s.LastLogIndex, s.ClusterVersion = r.CommitIndex(), r.LastIndex(), o.cfg.Store.ClusterVersion()
 	s.UnsearchableEntries = o.cfg.Store.Unsearchable()
 	o.cfg.Store.ReadIndexed(func(state *ledger.State, index uint64) {
@@ -33,16 +36,6 @@ func (o *Service) Status(ctx context.Context, _ *ballastv1.StatusRequest) (*ball
 		s.Checkpoints = append(s.Checkpoints, &ballastv1.Checkpoint{Index: c.Index, Digest: c.Digest.Bytes()})
 	}
 	s.EffectiveWindow = durationpb.New(time.Duration(max(s.LogTime-s.Horizon, 0)))
-	if contact := r.LastContact(); s.RaftState == ballastv1.RaftState_RAFT_STATE_LEADER {
-		s.LastContact = durationpb.New(0)
-	} else if !contact.IsZero() {
-		s.LastContact = durationpb.New(max(time.Since(contact), 0))
-	}
-	if configuration, _, err := cluster.Latest(r); err == nil {
-		for _, server := range configuration.Servers {
-			s.Members = append(s.Members, o.memberProto(server))
-		}
-	}
 	facts := o.facts()
 	if len(access.Ledgers(ctx)) > 0 { // a tenant must not learn the names of other callers
 		facts.Callers = status.CallerFacts{}
@@ -54,6 +47,25 @@ func (o *Service) Status(ctx context.Context, _ *ballastv1.StatusRequest) (*ball
 		s.Clock = o.cfg.Clock.Status(term, ok)
 	}
 	return s, nil
+}
+
+// withLeadership adds who leads, and who the members are. This part is cheap, because every caller
+// whose answer is overdue asks for it.
+func (o *Service) withLeadership(s *ballastv1.StatusResponse) *ballastv1.StatusResponse {
+	r := o.cfg.Raft
+	_, leader := r.LeaderWithID()
+	s.RaftState, s.Term, s.Leader = raftState(r.State()), r.CurrentTerm(), cluster.Name(leader)
+	if contact := r.LastContact(); s.RaftState == ballastv1.RaftState_RAFT_STATE_LEADER {
+		s.LastContact = durationpb.New(0)
+	} else if !contact.IsZero() {
+		s.LastContact = durationpb.New(max(time.Since(contact), 0))
+	}
+	if configuration, _, err := cluster.Latest(r); err == nil {
+		for _, server := range configuration.Servers {
+			s.Members = append(s.Members, o.memberProto(server))
+		}
+	}
+	return s
 }
 
 // facts collects what the parts of this member report.
