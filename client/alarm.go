@@ -40,20 +40,13 @@ func (l *lane) expire() {
 	defer l.mu.Unlock()
 	now := time.Now()
 	var next time.Time
-	look := func(calls []*call) {
-		for _, c := range calls {
-			switch {
-			case c.state >= callLeft:
-			case !c.expires.After(now):
-				c.done <- answer{failure: l.giveUp(c, now, nil)}
-			case next.IsZero() || c.expires.Before(next):
-				next = c.expires
-			}
+	for c := range l.openCalls {
+		switch {
+		case !c.expires.After(now):
+			c.done <- answer{failure: l.giveUp(c, now, nil)}
+		case next.IsZero() || c.expires.Before(next):
+			next = c.expires
 		}
-	}
-	look(l.queue)
-	for _, r := range l.inflight {
-		look(r.calls)
 	}
 	if l.due() {
 		l.wake.Broadcast()

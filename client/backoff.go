@@ -61,10 +61,6 @@ const (
 	longestChange = 7 * time.Second
 )
 
-// longestUnanswered is how long calls may wait for a member in vain, all together, before the next
-// one starts with another member. If that was wrong, it costs one hint.
-const longestUnanswered = 250 * time.Millisecond
-
 // tryTimeout returns how long one try may take: half of the remaining time, within bounds. If a
 // member went silent, there is still time to ask another one. The lower bound gives a busy member a
 // chance; the upper one keeps a patient caller from spending minutes on a member that is gone.

@@ -79,6 +79,7 @@ type request struct {
 	tag     uint64
 	calls   []*call
 	count   int
+	size    int  // of the operations, in bytes
 	left    int  // calls that were given up
 	partial bool // the request was not full
 	// unloaded: the request no longer counts in the lane's load.

@@ -60,8 +60,9 @@ func (c *Client) As(caller credentials.PerRPCCredentials) *Client {
 func newClient(cfg *config, endpoints []string, pool *connections) *Client {
 	clock := &logClock{local: cfg.now}
 	closing, cancel := context.WithCancel(context.Background())
+	members := newDirectory(endpoints)
 	c := &Client{
-		config: cfg, directory: newDirectory(endpoints), links: newLinks(cfg, pool, clock), clock: clock,
+		config: cfg, directory: members, links: newLinks(cfg, pool, members, clock), clock: clock,
 		pending: semaphore.NewWeighted(pendingBytes), closing: closing, close: cancel,
 	}
 	c.charges = newChargeQueue(c)
@@ -101,6 +102,8 @@ func (c *Client) over(ctx context.Context, deadline time.Time) bool {
 // react updates the presumed leader after a failed try and returns the pause before the next one.
 func (c *Client) react(f *failure, way *retryState) time.Duration {
 	switch {
+	case f.moved():
+		return 0 // the inquiry has chosen the next member
 	case f.ofOthers():
 		return 0 // the same member, in a request of its own
 	case f.code == codes.ResourceExhausted:

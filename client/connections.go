@@ -26,6 +26,7 @@ const maxConnections = 64
 type connections struct {
 	options []grpc.DialOption
 	names   *resolver.Resolver
+	dial    func(ctx context.Context, address string) (net.Conn, error) // names.Dial, except in tests
 
 	mu     sync.Mutex
 	byAddr map[string][]*connection
@@ -75,7 +76,7 @@ func (p *connections) acquire(endpoint string) (*connection, error) {
 	}
 	c := &connection{endpoint: endpoint, links: 1}
 	dialer := grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := p.names.Dial(ctx, address)
+		conn, err := p.dial(ctx, address)
 		if err != nil {
 			return nil, err
 		}

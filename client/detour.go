@@ -26,6 +26,15 @@ func (p *links) beginDetour(endpoint, leader string) bool {
 	return true
 }
 
+// endDetour forgets a detour whose leader was replaced.
+func (p *links) endDetour(way route) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.detours[way.endpoint] == way.leader {
+		delete(p.detours, way.endpoint)
+	}
+}
+
 // routeTo returns the way for calls to an endpoint. The caller holds the mutex.
 func (p *links) routeTo(endpoint string) route {
 	leader, found := p.detours[endpoint]
@@ -36,8 +45,9 @@ func (p *links) routeTo(endpoint string) route {
 	return route{endpoint, leader}
 }
 
-// isUnreachable reports whether the last try to connect to an address has failed.
+// isUnreachable reports whether the last try to connect to an address has failed, or whether its
+// member is silent only for this client.
 func (p *links) isUnreachable(address string) bool {
 	direct := p.byRoute[route{endpoint: address}]
-	return direct != nil && direct.conn.GetState() == connectivity.TransientFailure
+	return direct != nil && (direct.unreachable.Load() || direct.conn.GetState() == connectivity.TransientFailure)
 }

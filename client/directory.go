@@ -16,6 +16,7 @@ type directory struct {
 	learned  []string // from hints, oldest first, at most maxLearned
 	current  string
 	readFrom int
+	shunned  []string // silent members, which get no turn
 }
 
 func newDirectory(endpoints []string) *directory {
@@ -67,8 +68,25 @@ func (d *directory) leave(from string) {
 func (d *directory) any() string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.readFrom++
+	d.readFrom = d.turnAfter(d.readFrom)
 	return d.at(d.readFrom)
+}
+
+// shun takes a member's turns away until readmit. It returns false if they are taken already.
+func (d *directory) shun(address string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if slices.Contains(d.shunned, address) {
+		return false
+	}
+	d.shunned = append(d.shunned, address)
+	return true
+}
+
+func (d *directory) readmit(address string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.shunned = slices.DeleteFunc(d.shunned, func(other string) bool { return other == address })
 }
 
 // all returns the known addresses.
@@ -80,9 +98,19 @@ func (d *directory) all() []string {
 
 func (d *directory) after(address string) string {
 	if i := slices.Index(d.seeds, address); i >= 0 {
-		return d.at(i + 1)
+		return d.at(d.turnAfter(i))
 	}
-	return d.at(len(d.seeds) + slices.Index(d.learned, address) + 1)
+	return d.at(d.turnAfter(len(d.seeds) + slices.Index(d.learned, address)))
+}
+
+// turnAfter returns the next position that is not shunned. If all are, it returns the next one.
+func (d *directory) turnAfter(i int) int {
+	for step := range len(d.seeds) + len(d.learned) {
+		if next := i + 1 + step; !slices.Contains(d.shunned, d.at(next)) {
+			return next
+		}
+	}
+	return i + 1
 }
 
 func (d *directory) at(i int) string {

@@ -47,10 +47,14 @@ func notSent(endpoint string, code codes.Code, message string, cause error) *fai
 }
 
 // failureOf reads the status of a failed call. Unless the member says that it proposed nothing, the
-// operations may take effect.
-func failureOf(endpoint string, err error) *failure {
+// operations may take effect. ctx is the caller's: if a try is cancelled although ctx lasts, the
+// client or the member has closed the connection, and the caller must not take that for its own doing.
+func failureOf(ctx context.Context, endpoint string, err error) *failure {
 	st, _ := status.FromError(err)
 	f := &failure{endpoint: endpoint, code: st.Code(), message: st.Message(), maybe: true, cause: err}
+	if f.code == codes.Canceled && ctx.Err() == nil {
+		f.code, f.message, f.cause = codes.Unavailable, "the connection was closed before the member answered", nil
+	}
 	for _, detail := range st.Details() {
 		if d, ok := detail.(*ballastv1.Failure); ok {
 			f.read(d)
@@ -62,7 +66,7 @@ func failureOf(endpoint string, err error) *failure {
 // failureOfEnd reads the status with which a stream ended. It describes the stream, not any request
 // on it. Each of those may have been proposed, and may be sent again on another stream.
 func failureOfEnd(endpoint string, err error) *failure {
-	f := failureOf(endpoint, err)
+	f := failureOf(context.Background(), endpoint, err)
 	f.ofStream = true
 	return f
 }
@@ -89,6 +93,9 @@ func (f *failure) read(d *ballastv1.Failure) {
 		f.retryAfter = after
 	}
 }
+
+// moved reports whether the client ended the try because another member can answer.
+func (f *failure) moved() bool { return errors.Is(f.cause, errMoved) }
 
 // notLeader reports whether to ask another member. A leader hint alone does not say so: a leader
 // may name itself.
@@ -119,9 +126,9 @@ func (f *failure) final() bool {
 }
 
 // preferredError chooses the failure to report. A member's own report says more than a later
-// connection error, and that says more than a try that ran out of time.
+// connection error, and that says more than a try that ran out of time or was moved.
 func preferredError(sofar, next *failure) *failure {
-	if sofar == nil || next.fromMember || next.final() || !sofar.fromMember && next.code != codes.DeadlineExceeded {
+	if sofar == nil || next.fromMember || next.final() || !sofar.fromMember && next.code != codes.DeadlineExceeded && !next.moved() {
 		return next
 	}
 	return sofar

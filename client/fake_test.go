@@ -113,6 +113,7 @@ func (s *fakeStore) balance(account string) int64 {
 
 // exchange is one request on a stream of a fake member, with the ways to answer it.
 type exchange struct {
+	ctx     context.Context
 	member  *fakeMember
 	request *ballastv1.SubmitStreamRequest
 	number  int // of the member's requests, from 1
@@ -183,7 +184,7 @@ func (m *fakeMember) SubmitStream(stream ballastv1.MoneyService_SubmitStreamServ
 		if err != nil {
 			return nil
 		}
-		e := &exchange{member: m, request: request, number: int(m.requests.Add(1)), send: send}
+		e := &exchange{ctx: stream.Context(), member: m, request: request, number: int(m.requests.Add(1)), send: send}
 		if err := (*m.script.Load())(e); err != nil {
 			return err
 		}

@@ -58,9 +58,9 @@ func (in *incoming[T]) close() {
 // failed ends the call and returns the reason.
 func (in *incoming[T]) failed(err error) error {
 	cause := context.Cause(in.ctx)
-	in.close()
+	defer in.close()
 	if errors.Is(cause, errIncomingIdle) {
 		return failureHere(in.endpoint, cause).asError()
 	}
-	return failureOf(in.endpoint, err).asError()
+	return failureOf(in.ctx, in.endpoint, err).asError()
 }

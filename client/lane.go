@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -62,6 +63,7 @@ type lane struct {
 	open     func(context.Context) (submitStream, error)
 	clock    *logClock
 	log      hclog.Logger
+	heard    func(took time.Duration) // is told of each answer
 
 	mu       sync.Mutex
 	wake     *sync.Cond // something below changed
@@ -85,6 +87,7 @@ func newLane(endpoint string, open func(context.Context) (submitStream, error), 
 	l := &lane{endpoint: endpoint, open: open, clock: clock, log: log, inflight: make(map[uint64]*request), yield: runtime.Gosched}
 	l.wake = sync.NewCond(&l.mu)
 	l.alarm.ring = l.expire
+	l.heard = func(time.Duration) {}
 	return l
 }
 
@@ -150,6 +153,44 @@ func (l *lane) giveUp(c *call, now time.Time, cause error) *failure {
 	return f
 }
 
+// moveAll gives up all calls, because another member can answer them.
+func (l *lane) moveAll() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := time.Now()
+	for c := range l.openCalls {
+		f := l.giveUp(c, now, errMoved)
+		f.code, f.message = codes.Unavailable, status.Convert(errMoved).Message()
+		c.done <- answer{failure: f}
+	}
+	l.drop(len(l.queue))
+}
+
+// openCalls yields the calls whose callers wait. The caller holds the lane's mutex.
+func (l *lane) openCalls(yield func(*call) bool) {
+	each := func(calls []*call) bool {
+		return !slices.ContainsFunc(calls, func(c *call) bool { return c.state < callLeft && !yield(c) })
+	}
+	if !each(l.queue) {
+		return
+	}
+	for _, r := range l.inflight {
+		if !each(r.calls) {
+			return
+		}
+	}
+}
+
+// bytesInFlight returns the size of the requests that have no answer.
+func (l *lane) bytesInFlight() (bytes int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, r := range l.inflight {
+		bytes += r.size
+	}
+	return bytes
+}
+
 // silent reports whether the member seems to hang. It answers every request within that request's
 // timeout, so an answer that is long overdue is a sign. Answers to other requests show that the
 // stream is alive.
@@ -201,7 +242,7 @@ func (l *lane) serve(ctx context.Context) error {
 	defer cancel()
 	stream, err := l.openWithin(ctx, cancel)
 	if err != nil {
-		f := failureOf(l.endpoint, err)
+		f := failureOf(context.Background(), l.endpoint, err)
 		f.maybe = false // nothing was sent without a stream
 		l.failQueue(f)
 		return err
@@ -282,7 +323,7 @@ func (l *lane) next() frame {
 // launch numbers a request, counts it as in flight and encodes it.
 func (l *lane) launch(r *request, size int) frame {
 	l.tag++
-	r.tag = l.tag
+	r.tag, r.size = l.tag, size
 	l.inflight[r.tag] = r
 	l.calls += len(r.calls)
 	if r.partial = size < packBytes; r.partial {
@@ -334,6 +375,7 @@ func (l *lane) settle(got *response) {
 		l.log.Debug("response without a request in flight", "endpoint", l.endpoint, "tag", got.tag)
 		return
 	}
+	l.heard(now.Sub(r.sent))
 	l.deliver(r, got)
 }
 

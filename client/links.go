@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 	grpcbackoff "google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
@@ -46,15 +47,21 @@ type link struct {
 	reads    *readLane // linearizable reads
 	stale    *readLane
 	cancel   context.CancelFunc
-	// unanswered is how long reads have waited in vain since the last answer, in nanoseconds.
-	unanswered atomic.Int64
+
+	forLeader, forAny *watchdog
+	// member is the client address that the member has reported as its own, or nil.
+	member atomic.Pointer[string]
+	// unreachable: the member leads, and is silent only on this link.
+	unreachable atomic.Bool
 }
 
-// links has one link for each route in use, and owns the goroutines of their lanes.
+// links has one link for each route in use, and owns the goroutines of their lanes and watchdogs.
 type links struct {
-	pool   *connections
-	clock  *logClock
-	config *config
+	pool      *connections
+	directory *directory
+	clock     *logClock
+	config    *config
+	latency   latency
 
 	wg      sync.WaitGroup
 	mu      sync.Mutex
@@ -64,8 +71,8 @@ type links struct {
 	detours map[string]string
 }
 
-func newLinks(cfg *config, pool *connections, clock *logClock) *links {
-	return &links{pool: pool, clock: clock, config: cfg, byRoute: map[route]*link{}, detours: map[string]string{}}
+func newLinks(cfg *config, pool *connections, d *directory, clock *logClock) *links {
+	return &links{pool: pool, directory: d, clock: clock, config: cfg, byRoute: map[route]*link{}, detours: map[string]string{}}
 }
 
 func newConnections(cfg *config) *connections {
@@ -89,7 +96,7 @@ func newConnections(cfg *config) *connections {
 	if cfg.hasTLS {
 		names = resolver.New(nil, cfg.logger)
 	}
-	return &connections{options: append(options, cfg.dialOptions...), names: names, byAddr: make(map[string][]*connection)}
+	return &connections{options: append(options, cfg.dialOptions...), names: names, dial: names.Dial, byAddr: map[string][]*connection{}}
 }
 
 // get returns the link to an address, and makes one if there is none. It does not wait for a
@@ -97,14 +104,23 @@ func newConnections(cfg *config) *connections {
 func (p *links) get(endpoint string) (*link, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	way := p.routeTo(endpoint)
+	if l := p.byRoute[way]; l != nil && !p.closed {
+		return l, nil
+	}
+	l, err := p.open(way)
+	if err == nil {
+		p.byRoute[way] = l
+	}
+	return l, err
+}
+
+// open makes a link. The caller holds the mutex.
+func (p *links) open(way route) (*link, error) {
 	if p.closed {
 		return nil, ErrClosed
 	}
-	way := p.routeTo(endpoint)
-	if l := p.byRoute[way]; l != nil {
-		return l, nil
-	}
-	shared, err := p.pool.acquire(endpoint)
+	shared, err := p.pool.acquire(way.endpoint)
 	if err != nil {
 		return nil, err
 	}
@@ -115,10 +131,11 @@ func (p *links) get(endpoint string) (*link, error) {
 		money: ballastv1.NewMoneyServiceClient(conn), operator: ballastv1.NewOperatorServiceClient(conn),
 		books: ballastv1.NewBooksServiceClient(conn),
 	}
-	l.lane = newLane(endpoint, l.openStream(), p.clock, p.config.logger)
+	l.lane = newLane(way.endpoint, l.openStream(), p.clock, p.config.logger)
+	l.forLeader, l.forAny = newWatchdog(p, l, true), newWatchdog(p, l, false)
+	l.lane.heard = l.forLeader.heard
 	l.reads = newReadLane(ctx, conn, ballastv1.Consistency_CONSISTENCY_LINEARIZABLE)
 	l.stale = newReadLane(ctx, conn, ballastv1.Consistency_CONSISTENCY_STALE)
-	p.byRoute[way] = l
 	p.wg.Add(1)
 	go func() {
 		defer p.wg.Done()
@@ -128,6 +145,44 @@ func (p *links) get(endpoint string) (*link, error) {
 		p.pool.release(shared)
 	}()
 	return l, nil
+}
+
+// spawn runs fn in a goroutine that close waits for, unless the links are closed.
+func (p *links) spawn(fn func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.closed {
+		p.wg.Go(fn)
+	}
+}
+
+// watchdog returns the watchdog of stale reads, or that of the calls to the leader.
+func (l *link) watchdog(stale bool) *watchdog {
+	if stale {
+		return l.forAny
+	}
+	return l.forLeader
+}
+
+func (l *link) readLane(stale bool) *readLane {
+	if stale {
+		return l.stale
+	}
+	return l.reads
+}
+
+// awaitConnection returns when a call would be sent or fail at once, or when ctx ends.
+func (l *link) awaitConnection(ctx context.Context) error {
+	for {
+		state := l.conn.GetState()
+		if state != connectivity.Idle && state != connectivity.Connecting {
+			return nil
+		}
+		l.conn.Connect()
+		if !l.conn.WaitForStateChange(ctx, state) {
+			return status.FromContextError(ctx.Err()).Err()
+		}
+	}
 }
 
 // openStream returns a function that opens submit streams for encoded frames.

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -51,19 +52,41 @@ type MemberStatus struct {
 // Results are in the order of asking. A member that is starting answers with PHASE_STARTING or
 // PHASE_REPAIRING and without a configuration.
 func (o *Operator) StatusOfAll(ctx context.Context) []MemberStatus {
+	return o.statusOfAll(ctx, func(*ballastv1.StatusResponse) {})
+}
+
+// stragglerPatience is how long StatusOfResponsive waits for the other members, in addition to the
+// time that the majority took.
+const stragglerPatience = 250 * time.Millisecond
+
+// StatusOfResponsive is StatusOfAll for a caller that only needs a member to work with. Shortly
+// after a majority of the members has answered, it stops waiting for the others.
+func (o *Operator) StatusOfResponsive(ctx context.Context) []MemberStatus {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	began := time.Now()
+	var answers atomic.Int32
+	return o.statusOfAll(ctx, func(s *ballastv1.StatusResponse) {
+		if members := len(s.GetMembers()); members > 0 && int(answers.Add(1)) > members/2 {
+			time.AfterFunc(time.Since(began)+stragglerPatience, cancel)
+		}
+	})
+}
+
+func (o *Operator) statusOfAll(ctx context.Context, answered func(*ballastv1.StatusResponse)) []MemberStatus {
 	ctx, cancel := context.WithDeadline(ctx, o.c.deadline(ctx))
 	defer cancel()
 	// Members that are known only from others' answers are asked in a second round. It gets half of
 	// the time.
 	firstCtx, cancelFirst := context.WithTimeout(ctx, remaining(ctx)/2)
 	defer cancelFirst()
-	asked := o.statusOf(firstCtx, o.c.directory.all())
+	asked := o.statusOf(firstCtx, o.c.directory.all(), answered)
 	for _, m := range asked {
 		if m.Status == nil { // the next call need not wait for it again
 			o.c.directory.leave(m.Endpoint)
 		}
 	}
-	return append(asked, o.statusOf(ctx, unasked(asked))...)
+	return append(asked, o.statusOf(ctx, unasked(asked), answered)...)
 }
 
 func remaining(ctx context.Context) time.Duration {
@@ -94,7 +117,7 @@ func unasked(asked []MemberStatus) []string {
 	return more
 }
 
-func (o *Operator) statusOf(ctx context.Context, endpoints []string) []MemberStatus {
+func (o *Operator) statusOf(ctx context.Context, endpoints []string, answered func(*ballastv1.StatusResponse)) []MemberStatus {
 	answers := make([]MemberStatus, len(endpoints))
 	var wg sync.WaitGroup
 	for i, endpoint := range endpoints {
@@ -102,6 +125,7 @@ func (o *Operator) statusOf(ctx context.Context, endpoints []string) []MemberSta
 			asked := time.Now()
 			status, err := o.status(ctx, endpoint, &ballastv1.StatusRequest{WhileStarting: true})
 			answers[i] = MemberStatus{Endpoint: endpoint, Status: status, Err: err, Asked: asked, Took: time.Since(asked)}
+			answered(status)
 		})
 	}
 	wg.Wait()
@@ -273,7 +297,13 @@ func (o *Operator) Audit(ctx context.Context, endpoint string, limit int) (list 
 
 // LeaderStatus asks the presumed leader for its view of itself and the cluster.
 func (o *Operator) LeaderStatus(ctx context.Context) (*ballastv1.StatusResponse, error) {
-	return o.Status(ctx, o.c.directory.leader())
+	var answer *ballastv1.StatusResponse
+	ask := callFunc(func(ctx context.Context, l *link) (err error) {
+		answer, err = l.operator.Status(ctx, &ballastv1.StatusRequest{})
+		return err
+	})
+	err := o.c.ask(ctx, false, ask.watched(false), wholeTime, (*failure).moved)
+	return answer, err
 }
 
 // at asks the member at endpoint, without a retry.
@@ -285,7 +315,7 @@ func (o *Operator) at(ctx context.Context, endpoint string, ask callFunc) error 
 	ctx, cancel := context.WithDeadline(ctx, o.c.deadline(ctx))
 	defer cancel()
 	if err := ask(ctx, l); err != nil {
-		return failureOf(endpoint, err).asError()
+		return failureOf(ctx, endpoint, err).asError()
 	}
 	return nil
 }

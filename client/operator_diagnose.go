@@ -116,5 +116,5 @@ func (o *Operator) InspectSnapshot(
 			progress(r.GetReadBytes(), r.GetOfBytes())
 		}
 	}
-	return nil, failureOf(endpoint, err).asError()
+	return nil, failureOf(ctx, endpoint, err).asError()
 }

@@ -81,8 +81,11 @@ func newReadLane(ctx context.Context, conn grpc.ClientConnInterface, consistency
 	return &readLane{ctx: ctx, ask: ask}
 }
 
-// accounts reads accounts at one index, within the given time. It returns gRPC's errors.
-func (l *readLane) accounts(ctx context.Context, ids []string, within time.Duration) (*ballastv1.GetAccountsResponse, error) {
+// accounts reads accounts at one index, within the given time. It returns gRPC's errors, or
+// errMoved when moved is closed.
+func (l *readLane) accounts(
+	ctx context.Context, ids []string, within time.Duration, moved <-chan struct{},
+) (*ballastv1.GetAccountsResponse, error) {
 	read := &accountRead{ids: ids, expires: time.Now().Add(within), done: make(chan readOutcome, 1)}
 	if !l.enqueue(read) {
 		return nil, errLaneClosed()
@@ -100,6 +103,9 @@ func (l *readLane) accounts(ctx context.Context, ids []string, within time.Durat
 			return nil, got.err
 		}
 		return got.answer.decode()
+	case <-moved:
+		l.leave(read)
+		return nil, errMoved
 	case <-timer.C:
 		l.leave(read)
 		return nil, status.FromContextError(context.DeadlineExceeded).Err()

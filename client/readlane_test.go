@@ -73,7 +73,7 @@ func (l *askedLane) read(t *testing.T, within time.Duration, ids ...string) <-ch
 	t.Helper()
 	told := make(chan string, 1)
 	go func() {
-		answer, err := l.accounts(t.Context(), ids, within)
+		answer, err := l.accounts(t.Context(), ids, within, nil)
 		if err != nil {
 			told <- status.Code(err).String()
 			return
@@ -210,7 +210,7 @@ func TestARequestThatNobodyWaitsForIsGivenUp(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() {
-			_, err := l.accounts(ctx, []string{"alice"}, time.Minute)
+			_, err := l.accounts(ctx, []string{"alice"}, time.Minute, nil)
 			done <- err
 		}()
 		synctest.Wait()

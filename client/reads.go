@@ -83,16 +83,22 @@ func (c *Client) Accounts(ctx context.Context, ids []string, options ...ReadOpti
 
 func (c *Client) accounts(ctx context.Context, ids []string, r *readConfig) (*ballastv1.GetAccountsResponse, error) {
 	var answer *ballastv1.GetAccountsResponse
-	err := c.readBy(ctx, r.stale(), func(ctx context.Context, l *link, within time.Duration) (err error) {
-		answer, err = l.readLane(r.stale()).accounts(ctx, ids, within)
+	err := c.ask(ctx, r.stale(), func(ctx context.Context, l *link, within time.Duration) (err error) {
+		w := l.watchdog(r.stale())
+		w.begin()
+		defer w.end()
+		answer, err = l.readLane(r.stale()).accounts(ctx, ids, within, w.stay.Load().Done())
 		return err
-	})
+	}, tryTimeout, isNotFinal)
 	if err != nil {
 		return nil, err
 	}
 	r.state(answer.GetState())
 	return answer, nil
 }
+
+// noName is the name of no ledger, for reads that only need an answer.
+const noName = "@"
 
 // Filter selects accounts. The zero Filter selects all except system accounts.
 type Filter struct {

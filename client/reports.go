@@ -56,10 +56,10 @@ func (c *Client) ExportReport(
 	ctx context.Context, endpoint string, request *ballastv1.ExportReportRequest,
 ) (*Report[*ballastv1.AccountSums], error) {
 	return openReport(ctx, c, endpoint, request,
-		func(ctx context.Context, l *link, from source) (grpc.ServerStreamingClient[ballastv1.ExportReportResponse], error) {
+		func(ctx context.Context, conn reportConn, from source) (grpc.ServerStreamingClient[ballastv1.ExportReportResponse], error) {
 			r := proto.CloneOf(request)
 			r.LeastIndex, r.FromLeader = max(r.GetLeastIndex(), from.leastIndex), r.GetFromLeader() || from.mayLead
-			return ballastv1.NewReportServiceClient(l.conn).ExportReport(ctx, r)
+			return ballastv1.NewReportServiceClient(conn).ExportReport(ctx, r)
 		},
 		func(report *Report[*ballastv1.AccountSums], r *ballastv1.ExportReportResponse) exportChunk[*ballastv1.AccountSums] {
 			proto.Merge(report.Totals, r.GetTotals())
@@ -72,10 +72,10 @@ func (c *Client) ExportBalances(
 	ctx context.Context, endpoint string, request *ballastv1.ExportBalancesRequest,
 ) (*Report[*ballastv1.AccountBalance], error) {
 	return openReport(ctx, c, endpoint, request,
-		func(ctx context.Context, l *link, from source) (grpc.ServerStreamingClient[ballastv1.ExportBalancesResponse], error) {
+		func(ctx context.Context, conn reportConn, from source) (grpc.ServerStreamingClient[ballastv1.ExportBalancesResponse], error) {
 			r := proto.CloneOf(request)
 			r.LeastIndex, r.FromLeader = max(r.GetLeastIndex(), from.leastIndex), r.GetFromLeader() || from.mayLead
-			return ballastv1.NewReportServiceClient(l.conn).ExportBalances(ctx, r)
+			return ballastv1.NewReportServiceClient(conn).ExportBalances(ctx, r)
 		},
 		func(_ *Report[*ballastv1.AccountBalance], r *ballastv1.ExportBalancesResponse) exportChunk[*ballastv1.AccountBalance] {
 			return exportChunk[*ballastv1.AccountBalance]{rows: r.GetBalances(), all: r.Rows}
@@ -99,10 +99,10 @@ type Revenue struct {
 func (c *Client) ExportRevenue(ctx context.Context, endpoint string, request *ballastv1.ExportRevenueRequest) (*Revenue, error) {
 	revenue := &Revenue{}
 	report, err := openReport(ctx, c, endpoint, request,
-		func(ctx context.Context, l *link, from source) (grpc.ServerStreamingClient[ballastv1.ExportRevenueResponse], error) {
+		func(ctx context.Context, conn reportConn, from source) (grpc.ServerStreamingClient[ballastv1.ExportRevenueResponse], error) {
 			r := proto.CloneOf(request)
 			r.LeastIndex, r.FromLeader = max(r.GetLeastIndex(), from.leastIndex), r.GetFromLeader() || from.mayLead
-			return ballastv1.NewRevenueServiceClient(l.conn).ExportRevenue(ctx, r)
+			return ballastv1.NewRevenueServiceClient(conn).ExportRevenue(ctx, r)
 		},
 		func(_ *Report[*ballastv1.Revenue], r *ballastv1.ExportRevenueResponse) exportChunk[*ballastv1.Revenue] {
 			revenue.ChildrenLeftOut += r.GetChildrenLeftOut()
@@ -152,6 +152,9 @@ func (c *Client) sources(ctx context.Context, endpoint string) ([]source, error)
 	return append(sources, source{endpoint: leader, leastIndex: index, mayLead: true}), nil
 }
 
+// reportConn is the connection to a source.
+type reportConn = grpc.ClientConnInterface
+
 // reportPiece is a message of a report's stream.
 type reportPiece[R any] interface {
 	*R
@@ -161,17 +164,22 @@ type reportPiece[R any] interface {
 // openReport returns the report of the first member that sends a head.
 func openReport[R, T any, P reportPiece[R]](
 	ctx context.Context, c *Client, endpoint string, request proto.Message,
-	call func(context.Context, *link, source) (grpc.ServerStreamingClient[R], error), read func(*Report[T], *R) exportChunk[T],
+	call func(context.Context, reportConn, source) (grpc.ServerStreamingClient[R], error),
+	read func(*Report[T], *R) exportChunk[T],
 ) (*Report[T], error) {
 	if err := c.checkVersionOfRead(ctx, request); err != nil {
 		return nil, err
 	}
 	sources, err := c.sources(ctx, endpoint)
-	for _, from := range sources {
+	for i, from := range sources {
 		var in *incoming[R]
 		var first P
 		in, err = receiveFrom(ctx, c, from.endpoint, func(ctx context.Context, l *link) (func() (*R, error), error) {
-			stream, err := call(ctx, l, from)
+			var conn reportConn = l.conn
+			if i < len(sources)-1 {
+				conn = l.movable()
+			}
+			stream, err := call(ctx, conn, from)
 			if err != nil {
 				return nil, err
 			}

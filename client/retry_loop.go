@@ -18,40 +18,42 @@ type callFunc func(ctx context.Context, l *link) error
 // attempt is an asker that keeps to its time limit by itself.
 type attempt func(ctx context.Context, l *link, within time.Duration) error
 
-// withTimeout gives each call a context with a deadline.
-func (ask callFunc) withTimeout() attempt {
+// watched gives each try a deadline, and ends the try early if another member can answer.
+func (ask callFunc) watched(stale bool) attempt {
 	return func(ctx context.Context, l *link, within time.Duration) error {
 		ctx, cancel := context.WithTimeout(ctx, within)
 		defer cancel()
-		return ask(ctx, l)
+		return l.watchdog(stale).guard(ctx, func(ctx context.Context) error { return ask(ctx, l) })
 	}
 }
+
+// wholeTime lets one try use all the remaining time. The watchdog ends a try at a silent member.
+func wholeTime(left time.Duration) time.Duration { return left }
 
 // read repeats a read until a member answers or the time is over. Reads change nothing, so any
 // failure may be followed by another try. A stale read goes to any member, a linearizable one to
-// the presumed leader.
+// the presumed leader. A member that works on a long answer can finish it.
 func (c *Client) read(ctx context.Context, stale bool, ask callFunc) error {
-	return c.readBy(ctx, stale, ask.whileAnswering(c.deadline(ctx), stale))
+	return c.ask(ctx, stale, ask.watched(stale), wholeTime, isNotFinal)
 }
 
-func (c *Client) readBy(ctx context.Context, stale bool, ask attempt) error {
-	target := c.directory.leader
-	if stale {
-		target = c.directory.any
-	}
-	return c.ask(ctx, target, ask, tryTimeout, func(f *failure) bool { return !f.final() })
-}
+func isNotFinal(f *failure) bool { return !f.final() }
 
 // change asks the leader to change the cluster itself. Such a change has no id, so it is tried
 // again only if the last try certainly did nothing: the member said so, or it was never sent.
 func (c *Client) change(ctx context.Context, ask callFunc) error {
 	try := func(left time.Duration) time.Duration { return min(left, longestChange) }
 	var receiver peer.Peer
-	traced := callFunc(func(ctx context.Context, l *link) error {
+	traced := func(ctx context.Context, l *link, within time.Duration) error {
 		receiver = peer.Peer{}
+		ctx, cancel := context.WithTimeout(ctx, within)
+		defer cancel()
+		if err := l.forLeader.guard(ctx, l.awaitConnection); err != nil { // once it is sent, a change cannot move
+			return err
+		}
 		return ask(context.WithValue(ctx, receiverKey{}, &receiver), l)
-	})
-	return c.ask(ctx, c.directory.leader, traced.withTimeout(), try, func(f *failure) bool {
+	}
+	return c.ask(ctx, false, traced, try, func(f *failure) bool {
 		if f.code == codes.FailedPrecondition {
 			return f.notLeader() // otherwise the change itself is impossible
 		}
@@ -62,7 +64,7 @@ func (c *Client) change(ctx context.Context, ask callFunc) error {
 // repeat is change for requests that are harmless when done twice. It also tries again if the last
 // try may have taken effect.
 func (c *Client) repeat(ctx context.Context, ask callFunc) error {
-	return c.ask(ctx, c.directory.leader, ask.withTimeout(), tryTimeout, func(f *failure) bool {
+	return c.ask(ctx, false, ask.watched(false), tryTimeout, func(f *failure) bool {
 		if f.code == codes.FailedPrecondition {
 			return f.notLeader()
 		}
@@ -71,11 +73,10 @@ func (c *Client) repeat(ctx context.Context, ask callFunc) error {
 }
 
 // await asks the leader for something that takes long and may be asked for again. One try may use
-// all the remaining time, because the connection notices when the member is gone. If the member
-// itself reports a failure, await stops, unless nothing was attempted.
+// all the remaining time. If the member itself reports a failure, await stops, unless nothing was
+// attempted.
 func (c *Client) await(ctx context.Context, ask callFunc) error {
-	whole := func(left time.Duration) time.Duration { return left }
-	return c.ask(ctx, c.directory.leader, ask.withTimeout(), whole, func(f *failure) bool {
+	return c.ask(ctx, false, ask.watched(false), wholeTime, func(f *failure) bool {
 		if f.code == codes.FailedPrecondition {
 			return f.notLeader()
 		}
@@ -83,17 +84,20 @@ func (c *Client) await(ctx context.Context, ask callFunc) error {
 	})
 }
 
-// ask tries one member after the other while again allows it. try says how much of the remaining
-// time one try may use. Every error contains a *StatusError.
-func (c *Client) ask(
-	ctx context.Context, target func() string, ask attempt, try func(time.Duration) time.Duration, again func(*failure) bool,
-) error {
+// ask tries one member after the other while again allows it. It asks the presumed leader, or any
+// member if the answer may be stale. try says how much of the remaining time one try may use. Every
+// error contains a *StatusError.
+func (c *Client) ask(ctx context.Context, stale bool, ask attempt, try func(time.Duration) time.Duration, again func(*failure) bool) error {
+	target := c.directory.leader
+	if stale {
+		target = c.directory.any
+	}
 	deadline := c.deadline(ctx)
 	var way retryState
 	var report *failure
 	for {
 		endpoint := target()
-		f := c.askOne(ctx, endpoint, ask, try(time.Until(deadline)))
+		f := c.askOne(ctx, endpoint, stale, ask, try(time.Until(deadline)))
 		if f == nil {
 			return nil
 		}
@@ -110,22 +114,18 @@ func (c *Client) ask(
 }
 
 // askOne makes one try at one member.
-func (c *Client) askOne(ctx context.Context, endpoint string, ask attempt, within time.Duration) *failure {
+func (c *Client) askOne(ctx context.Context, endpoint string, stale bool, ask attempt, within time.Duration) *failure {
 	l, err := c.links.get(endpoint)
 	if err != nil {
 		return failureHere(endpoint, err)
 	}
 	began := time.Now()
-	err = ask(ctx, l, within)
-	if err == nil {
-		l.unanswered.Store(0)
-		return nil
+	var f *failure
+	if err = ask(ctx, l, within); err != nil {
+		f = failureOf(ctx, endpoint, err)
 	}
-	f := failureOf(endpoint, err)
-	// A call with a short deadline ends with its first try, so it must move on for the next call.
-	gaveUp := f.code == codes.DeadlineExceeded || f.code == codes.Canceled
-	if gaveUp && time.Duration(l.unanswered.Add(int64(time.Since(began)))) >= longestUnanswered {
-		c.directory.leave(endpoint)
+	if f == nil || f.fromMember {
+		l.watchdog(stale).heard(time.Since(began))
 	}
 	return f
 }

@@ -131,7 +131,9 @@ func (c *Client) try(
 		return nil, notSent(endpoint, codes.DeadlineExceeded, "the deadline passed before the request could be sent", context.Cause(ctx))
 	}
 	cl := newCall(operations, count, alone, now.Add(tryTimeout(left)))
+	link.forLeader.begin()
 	a := link.lane.ask(ctx, cl)
+	link.forLeader.end()
 	if a.failure == nil {
 		cl.reuse()
 		return a.open(endpoint)

@@ -68,7 +68,7 @@ func (c *Client) SubmitAdvance(ctx context.Context, request *ballastv1.AdvanceCl
 	maybe := false
 	err := c.repeatInHook(ctx, "AdvanceClock", func(ctx context.Context, l *link) (err error) {
 		if answer, err = ballastv1.NewClockServiceClient(l.conn).AdvanceClock(ctx, request); err != nil {
-			maybe = maybe || failureOf("", err).maybe
+			maybe = maybe || failureOf(ctx, "", err).maybe
 		}
 		return err
 	})

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -40,8 +41,8 @@ func WithFilter(filter *ballastv1.WatchFilter) WatchOption {
 	return func(w *watchSession) { w.request.Filter = filter }
 }
 
-// WithHeartbeat sets the longest time without a message: 100 ms to 60 s, default 5 s. If a member
-// is silent for three times as long, the watch moves to another one.
+// WithHeartbeat sets the longest time without a part: 100 ms to 60 s, default 5 s. It does not
+// decide how soon the watch leaves a silent member.
 func WithHeartbeat(d time.Duration) WatchOption {
 	return func(w *watchSession) { w.heartbeat = d }
 }
@@ -55,7 +56,9 @@ const (
 	defaultHeartbeat = 5 * time.Second
 	minHeartbeat     = 100 * time.Millisecond
 	maxHeartbeat     = time.Minute
-	// silences is how many heartbeats a member may miss.
+	// maxPulse is the longest heartbeat that a member is asked for, so that its silence shows soon.
+	maxPulse = 250 * time.Millisecond
+	// silences is how many of the caller's heartbeats a member may miss although it answers probes.
 	silences = 3
 )
 
@@ -64,6 +67,7 @@ type watchSession struct {
 	client      *Client
 	request     *ballastv1.WatchRequest
 	heartbeat   time.Duration
+	pulse       time.Duration // the member's heartbeat, an even part of the caller's
 	interrupted func(error)
 	idle        int // members in a row that sent nothing
 }
@@ -82,9 +86,10 @@ func (c *Client) Watch(ctx context.Context, options ...WatchOption) iter.Seq2[*b
 		for _, option := range options {
 			option(w)
 		}
-		w.request.Heartbeat = int64(w.heartbeat)
 		err := checkHeartbeat(w.heartbeat)
 		if err == nil {
+			w.pulse = w.heartbeat / ((w.heartbeat + maxPulse - 1) / maxPulse)
+			w.request.Heartbeat = int64(w.pulse)
 			err = w.run(ctx, yield)
 		}
 		if err != nil {
@@ -120,7 +125,7 @@ func (w *watchSession) run(ctx context.Context, yield func(*ballastv1.WatchRespo
 		if w.idle++; w.idle == 1 {
 			pauses = backoff{}
 		}
-		if !sleep(ctx, c.closing, pauses.next(f.retryAfter), time.Now().Add(time.Hour)) {
+		if !f.moved() && !sleep(ctx, c.closing, pauses.next(f.retryAfter), time.Now().Add(time.Hour)) {
 			return c.explain(ctx, f.asError())
 		}
 	}
@@ -137,32 +142,55 @@ func (w *watchSession) from(
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(w.client.closing, func() { cancel(ErrClosed) })()
-	// The keepalive detects a dead connection; this timer detects a member that hangs.
 	silence := silences * w.heartbeat
-	watchdog := time.AfterFunc(silence, func() { cancel(fmt.Errorf("the member was silent for %s", silence)) })
-	defer watchdog.Stop()
+	stuck := time.AfterFunc(silence, func() { cancel(fmt.Errorf("the member was silent for %s", silence)) })
+	defer stuck.Stop()
+	began, started := time.Now(), l.forAny.watch(cancel)
 	stream, err := l.money.Watch(ctx, w.request)
-	for err == nil {
-		var r *ballastv1.WatchResponse
-		if r, err = stream.Recv(); err != nil {
-			break
-		}
-		watchdog.Stop()
+	var r *ballastv1.WatchResponse
+	if err == nil {
+		r, err = stream.Recv()
+	}
+	started()
+	if err == nil {
+		l.forAny.heard(time.Since(began))
+	}
+	for yielded := (time.Time{}); err == nil; r, err = w.next(l.forAny, stream, cancel) {
+		stuck.Stop()
 		if err = w.follows(r); err != nil {
 			return &failure{endpoint: endpoint, code: codes.DataLoss, message: err.Error(), cause: err}, false
 		}
 		w.idle = 0
 		w.request.FromNow, w.request.AfterSequence, w.request.AfterLink = false, r.GetSequence(), r.GetLink()
-		if !yield(r, nil) {
-			return nil, true
+		if len(r.GetEntries()) > 0 || w.pulse == w.heartbeat || time.Since(yielded) > w.heartbeat-w.pulse/2 {
+			yielded = time.Now()
+			if !yield(r, nil) {
+				return nil, true
+			}
 		}
-		watchdog.Reset(silence)
+		stuck.Reset(silence)
 	}
-	f = failureOf(endpoint, err)
-	if cause := context.Cause(ctx); cause != nil && !f.fromMember {
+	f = failureOf(ctx, endpoint, causeIfMoved(ctx, err))
+	if cause := context.Cause(ctx); cause != nil && !f.fromMember && !f.moved() {
 		f.message, f.cause = cause.Error(), cause
 	}
 	return f, false
+}
+
+// next receives a part. The watch counts as waiting only after the member's heartbeat was due.
+func (w *watchSession) next(
+	dog *watchdog, stream grpc.ServerStreamingClient[ballastv1.WatchResponse], cancel context.CancelCauseFunc,
+) (*ballastv1.WatchResponse, error) {
+	defer dog.onMove(cancel)()
+	due := time.AfterFunc(w.pulse, dog.begin)
+	r, err := stream.Recv()
+	if !due.Stop() {
+		dog.end()
+	}
+	if err == nil {
+		dog.answered.Store(true)
+	}
+	return r, err
 }
 
 // follows checks that a part continues where the last one ended: no entry twice and, without a
