@@ -44,6 +44,7 @@ func (c *Client) createHold(ctx context.Context, op *ballastv1.Operation) error 
 
 // openHold makes the hold of one piece of work, and keeps it.
 func (c *Client) openHold(ctx context.Context, op *ballastv1.Operation) (*keptHold, error) {
+	hasCallersID := op.GetId() != "" // then the caller may come back for the hold
 	if err := c.prepareOne(op); err != nil {
 		return nil, err
 	}
@@ -53,6 +54,9 @@ func (c *Client) openHold(ctx context.Context, op *ballastv1.Operation) (*keptHo
 	}
 	reserved, err := c.charges.admit(ctx, account, amount, amount, func(ctx context.Context) error { return c.createHold(ctx, op) })
 	if err != nil {
+		if !hasCallersID {
+			c.voidAbandoned(ctx, op, err)
+		}
 		return nil, err
 	}
 	return c.keep(ctx, op, reserved), nil

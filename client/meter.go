@@ -255,6 +255,7 @@ func (m *Meter) hold(ctx context.Context, least int64) (*keptHold, error) {
 		}
 	})
 	if err != nil {
+		m.client.voidAbandoned(ctx, op, err)
 		return nil, err
 	}
 	return m.client.keep(ctx, op, reserved), nil
