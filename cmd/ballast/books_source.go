@@ -50,7 +50,7 @@ func openBooks[B any](
 	}
 	refused := map[string]error{} // in this round, by member name
 	for {
-		answers := cli.LookAround(wait, c)
+		answers := cli.LookForSource(wait, c, from.from)
 		if err := cli.CheckMember(answers, from.from); err != nil {
 			return nil, err
 		}

@@ -39,7 +39,7 @@ func (m *members) discover(ctx context.Context) (newest archive.History, err err
 	var found []archive.History
 	applied := map[archive.History]uint64{}
 	var others, voters []string
-	for _, answer := range m.client.Operator().StatusOfAll(ctx) {
+	for _, answer := range m.client.Operator().StatusOfResponsive(ctx) {
 		s := answer.Status
 		h, ok := archive.ParseHistory(fmt.Sprintf("%s.%d", s.GetClusterId(), s.GetRecoveryEpoch()))
 		switch {

@@ -129,7 +129,7 @@ func openBackup(ctx context.Context, a *cli.App, c *client.Client, from string, 
 		}
 	}
 	for said := time.Now(); ; {
-		answers := cli.LookAround(wait, c)
+		answers := cli.LookForSource(wait, c, from)
 		if err := cli.CheckMember(answers, from); err != nil {
 			return nil, "", err
 		}

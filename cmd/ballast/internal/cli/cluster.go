@@ -20,6 +20,17 @@ func LookAround(ctx context.Context, c *client.Client) []client.MemberStatus {
 	return c.Operator().StatusOfAll(ctx)
 }
 
+// LookForSource asks the members that ChooseSource may choose from. Unless a member is named, it
+// does not wait for a silent one.
+func LookForSource(ctx context.Context, c *client.Client, from string) []client.MemberStatus {
+	if from != "" {
+		return LookAround(ctx, c)
+	}
+	ctx, cancel := context.WithTimeout(ctx, defaultTimeout)
+	defer cancel()
+	return c.Operator().StatusOfResponsive(ctx)
+}
+
 // ChooseSource returns the member to copy from. That is the named one, or else a follower,
 // preferably a non-voter that has all entries. It takes the leader only if no follower answers,
 // as behind a balancer.

@@ -140,7 +140,7 @@ const sinkTimeout = 30 * time.Second
 // clusterOf returns the UUID of the cluster from the first member that answers.
 func clusterOf(ctx context.Context, c *client.Client) (string, error) {
 	var failed error
-	for _, m := range cli.LookAround(ctx, c) {
+	for _, m := range cli.LookForSource(ctx, c, "") {
 		if id := m.Status.GetClusterId(); id != "" {
 			return id, nil
 		}
