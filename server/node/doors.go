@@ -26,8 +26,6 @@ type doors struct {
 	redis *redis.Server
 	// ownDoors takes the connections of the doors to this member's own services.
 	ownDoors *bufconn.Listener
-	// doorConns has their connections to other members.
-	doorConns doorConnections
 	// links are the console's sign-in links, which other members ask for too.
 	links console.Links
 }
@@ -40,13 +38,6 @@ func (ds *doors) openDoors() {
 	if ds.front.listeners.redis != nil {
 		ds.serveRedis(ds.front.listeners.redis)
 	}
-}
-
-func (ds *doors) avoidHungLeaders() error {
-	if ds.front.listeners.http != nil || ds.front.listeners.redis != nil {
-		ds.spawn("end the watch over leaders", ds.watchLeaders)
-	}
-	return nil
 }
 
 // doorClients returns a function that makes a door's client for a token. These clients share their
@@ -72,5 +63,5 @@ func (ds *doors) dialForDoor(ctx context.Context, address string) (net.Conn, err
 	if address == ds.Config.ClientAddress {
 		return ds.ownDoors.DialContext(ctx)
 	}
-	return ds.doorConns.dial(ctx, ds.Host, address)
+	return ds.Host.dial(ctx, address)
 }

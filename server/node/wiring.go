@@ -104,7 +104,6 @@ func (n *node) build(ctx context.Context) error {
 		n.startHistory,
 		n.monitoring.startMonitoring,
 		n.monitoring.startFitness,
-		n.doors.avoidHungLeaders,
 		func() error { return n.front.serveCallers(n.raft) },
 		n.services.watchPulse,
 	} {

@@ -2,18 +2,15 @@ package e2e
 
 import (
 	"context"
-	"errors"
 	"net/http"
-	"os"
-	"strings"
 	"sync"
 	"testing"
 
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
-// The doors of the other members leave a leader that hangs as soon as it is replaced, and use that
-// member again when it continues.
+// The doors of the other members leave a leader that hangs, and use that member
+// again when it continues.
 func TestDoorsLeaveALeaderThatHangs(t *testing.T) {
 	t.Parallel()
 	w := openWeb(t)
@@ -36,15 +33,6 @@ func TestDoorsLeaveALeaderThatHangs(t *testing.T) {
 		crediting.Go(func() { credit(m) })
 	}
 	crediting.Wait()
-	for _, m := range others {
-		must(t, testcluster.Until(ctx, m.Name+" avoids the former leader", func(context.Context) error {
-			log, err := os.ReadFile(m.LogPath())
-			if err == nil && !strings.Contains(string(log), "the former leader does not answer") {
-				return errors.New("its log does not say so")
-			}
-			return err
-		}))
-	}
 	must(t, leader.Resume())
 
 	must(t, testcluster.Until(ctx, "the former leader leads again", func(ctx context.Context) error {
