@@ -48,7 +48,7 @@ func notSent(endpoint string, code codes.Code, message string, cause error) *fai
 
 // failureOf reads the status of a failed call. Unless the member says that it proposed nothing, the
 // operations may take effect. ctx is the caller's: if a try is cancelled although ctx lasts, the
-// client or the member has closed the connection, and the caller must not take that for its own doing.
+// client or the member has closed the connection. For the caller, that is an outage.
 func failureOf(ctx context.Context, endpoint string, err error) *failure {
 	st, _ := status.FromError(err)
 	f := &failure{endpoint: endpoint, code: st.Code(), message: st.Message(), maybe: true, cause: err}

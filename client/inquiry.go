@@ -23,7 +23,7 @@ const (
 	// detourAfter is how long a leader may be silent while its followers still hear it. After that,
 	// calls go through a follower.
 	detourAfter = time.Second
-	// uploadPerByte is the speed of the narrowest link that is not taken for a silent one: 0.5 Mbit/s.
+	// uploadPerByte allows for links as narrow as 0.5 Mbit/s.
 	uploadPerByte = 16 * time.Microsecond
 )
 
@@ -64,7 +64,7 @@ func (q *inquiry) reset() {
 	}
 }
 
-// step reads the answers and sends the probes that are due. It reports whether the tries have ended.
+// step reads the answers, and sends the probes that are due. It returns true if the tries moved.
 func (q *inquiry) step() bool {
 	if !q.isOpen() {
 		q.ctx, q.cancel = context.WithCancel(q.link.conn.link)
@@ -186,7 +186,8 @@ func (q *inquiry) askOthers(every time.Duration) (others int) {
 }
 
 // ask probes a member, unless its last probe is recent or unanswered. If there is no connection, it
-// only connects: across a distant link, the overdue connection is ready first, and no probe is sent.
+// only connects: across a distant link, the overdue connection is then ready first, and the client
+// sends no probe at all.
 func (q *inquiry) ask(l *link, every time.Duration) {
 	if last := q.probes[l]; last != nil && (last.status.Load() == nil || time.Since(last.sent) < every) {
 		return
@@ -220,8 +221,8 @@ func clientAddress(s *ballastv1.StatusResponse, name string) string {
 	return ""
 }
 
-// destination returns the client address of the member that answers this link's calls to the leader.
-// An endpoint may be another name for that address.
+// destination returns the client address of the member that answers this link's calls to the
+// leader. An endpoint may be another name for that address.
 func (l *link) destination() string {
 	if member := l.member.Load(); member != nil {
 		return cmp.Or(l.leader, *member, l.endpoint)
