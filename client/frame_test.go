@@ -1,6 +1,7 @@
 package client
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/testing/protofields"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -41,6 +43,22 @@ func TestFramesAreRequests(t *testing.T) {
 			t.Fatalf("read %v, %v; want %v", got, err, want)
 		}
 	})
+}
+
+func TestEveryFieldOfAnOperationIsSent(t *testing.T) {
+	for _, usual := range []*ballastv1.Operation{NewCredit("a", 1), NewDebit("a", 1), NewTransfer("a", "b", 1)} {
+		for field, op := range protofields.Each(usual) {
+			encoded, err := encodeOperations([]*ballastv1.Operation{op})
+			sent := &ballastv1.SubmitStreamRequest{}
+			if err := errors.Join(err, proto.Unmarshal(encoded, sent)); err != nil {
+				t.Fatalf("%s: %v", field, err)
+			}
+			op.RetryRefused = false // Submit turns it into an attempt number
+			if !proto.Equal(sent.GetOperations()[0], op) {
+				t.Errorf("%s is lost: encode it in appendSimple, or leave such operations to the generated code", field)
+			}
+		}
+	}
 }
 
 // drawValid returns one of the kinds that appendSimple encodes, or a hold for all the others.

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ballastdb/ballast/internal/testing/protofields"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -41,6 +42,25 @@ func TestSplitAnswersAreThoseOfReadsAlone(t *testing.T) {
 			if got, err := parts[i].decode(); err != nil || !proto.Equal(got, want) {
 				t.Errorf("seed %d, %v of %v: got %v, %v, want %v", seed, read.ids, all, got, err, want)
 			}
+		}
+	}
+}
+
+func TestEveryFieldOfASharedAnswerReachesItsCaller(t *testing.T) {
+	usual := &ballastv1.GetAccountsResponse{Accounts: []*ballastv1.Account{{Id: "a"}}, Unknown: []string{"no"}}
+	for field, want := range protofields.Each(usual) {
+		data, err := proto.Marshal(want)
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer, _ := readAccountsAnswer(data)
+		ids := []string{"a", "no"}
+		parts, err := answer.split([]*accountRead{{ids: ids}}, ids)
+		if err != nil {
+			t.Fatalf("%s: %v", field, err)
+		}
+		if got, err := parts[0].decode(); err != nil || !proto.Equal(got, want) {
+			t.Errorf("%s is lost: %v, %v", field, got, err)
 		}
 	}
 }

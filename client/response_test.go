@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
+	"github.com/ballastdb/ballast/internal/testing/protofields"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -92,6 +93,25 @@ func TestAnswersReadLikeMessages(t *testing.T) {
 			at += n
 		}
 	})
+}
+
+func TestEveryFieldOfAnAnswerIsRead(t *testing.T) {
+	for field, m := range protofields.Each(&ballastv1.SubmitStreamResponse{}) {
+		data, err := proto.Marshal(m)
+		if err != nil {
+			t.Fatal(err)
+		}
+		sameAsGenerated(t, data)
+		r, _ := readResponse(data)
+		results, _ := r.results.read()
+		read := &ballastv1.SubmitStreamResponse{Tag: r.tag, Outcome: m.GetOutcome()}
+		if m.GetResponse() != nil {
+			read.Outcome = &ballastv1.SubmitStreamResponse_Response{Response: &ballastv1.SubmitResponse{Results: results, LogTime: r.logTime}}
+		}
+		if !proto.Equal(read, m) {
+			t.Errorf("%s is lost: read it in readResponse", field)
+		}
+	}
 }
 
 // TestUsualAnswersTakeTheShortCut: the fast path is really used.

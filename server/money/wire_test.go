@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,6 +18,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/moneywire"
+	"github.com/ballastdb/ballast/internal/testing/protofields"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/commit"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -27,6 +30,8 @@ const wireLatest = int64(1) << 61
 func wireAdmission() *admission {
 	return &admission{
 		latest: wireLatest, later: func() int64 { return wireLatest },
+		next:         func(_ []byte, attempt uint32) uint32 { return attempt + 1 },
+		resolveCodes: func([]*ballastv1.Operation) *outcome.Failure { return outcome.Invalid("no code has a name") },
 		original: func(sequence uint64, _ string) (format.Original, *format.Extension, error) {
 			if sequence > 1 {
 				return format.Original{}, nil, outcome.Invalid("no entry %d", sequence)
@@ -267,10 +272,38 @@ func slotName(r *format.Result, _ int64) ledger.Refuser {
 	return ledger.Refuser{Account: fmt.Sprint("slot ", r.Account-1), Cap: &format.RefusingCap{Window: 5, Limit: r.Asked, RoomAt: 7}, Code: 3}
 }
 
-// TestEveryFieldOfResultsIsWritten: a new field of results cannot be forgotten.
+func TestEveryFieldOfARequestIsRead(t *testing.T) {
+	for _, usual := range []*ballastv1.Operation{
+		fakes.Credit("c", "a", 1), fakes.Debit("d", "a", 1), fakes.Op("t", &ballastv1.Transfer{DebitAccount: "a", CreditAccount: "b", Amount: 1}),
+	} {
+		for field, m := range protofields.Each(&ballastv1.SubmitStreamRequest{Operations: []*ballastv1.Operation{usual}}) {
+			if name, _, _ := strings.Cut(field, "."); !slices.Contains([]string{"tag", "timeout", "operations"}, name) {
+				t.Fatalf("%s is new: read it in readStreamRequest, and compare it in sameAsGenerated", field)
+			}
+			data, err := proto.Marshal(m)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if op := m.GetOperations()[0]; op.GetCredit() != nil || op.GetDebit() != nil || op.GetTransfer() != nil {
+				t.Run(field, func(t *testing.T) { sameAsGenerated(t, data) })
+			}
+		}
+	}
+}
+
+// TestAnswersAreFilledCompletely shows that such a result sets every field of the message.
 func TestEveryFieldOfResultsIsWritten(t *testing.T) {
-	if n := (&ballastv1.Result{}).ProtoReflect().Descriptor().Fields().Len(); n != 17 { // responseAnswer writes the effect
-		t.Errorf("a result has %d fields: write the new ones in appendResult, read them in the client, and count them here", n)
+	var result format.Result
+	fill(reflect.ValueOf(&result).Elem())
+	result.Side = format.SideCredit
+	refused := result
+	refused.Code = format.CodeInsufficientFunds
+	applied := commit.Applied{Results: []format.Result{result, refused}, LogTime: 1}
+	operations := []*ballastv1.Operation{fakes.Credit("c", "x", 1), fakes.Credit("d", "x", 1)}
+	got := &ballastv1.SubmitStreamResponse{}
+	err := proto.Unmarshal(appliedAnswer(1, applied, accountNamer{func(int, format.Side) string { return "x" }, slotName}), got)
+	if want := submitResponse(applied, operations, slotName); err != nil || !proto.Equal(got.GetResponse(), want) {
+		t.Errorf("appendResult has written %v, %v; want %v", got, err, want)
 	}
 }
 
