@@ -49,6 +49,8 @@ class Seen:
     all_headers: dict[str, str]
     body: bytes
     forward: Callable[[], tuple[int, Any]]
+    write: Callable[[bytes], object]
+    """Sends raw bytes to the caller."""
 
 
 def problem(status: int, code: str, **more: object) -> Answer:
@@ -69,9 +71,22 @@ class Proxy:
     then: Callable[[Seen], Answer] = field(default_factory=lambda: lambda request: request.forward())
     seen: list[Seen] = field(default_factory=list)
 
+    def count(self, path: str) -> int:
+        return sum(request.path.startswith(path) for request in self.seen)
+
 
 @pytest.fixture
 def proxy(cluster: Cluster) -> Iterator[Proxy]:
+    yield from _run_proxy(cluster)
+
+
+@pytest.fixture
+def other(cluster: Cluster) -> Iterator[Proxy]:
+    """A second proxy, which stands for another member."""
+    yield from _run_proxy(cluster)
+
+
+def _run_proxy(cluster: Cluster) -> Iterator[Proxy]:
     proxy = Proxy()
 
     class Handler(BaseHTTPRequestHandler):
@@ -83,8 +98,11 @@ def proxy(cluster: Cluster) -> Iterator[Proxy]:
                 response = member.request(self.command, self.path, content=content, headers=headers)
                 return response.status_code, response.json()
 
-            proxy.seen.append(request := Seen(self.path, headers, dict(self.headers), content, forward))
-            if answer := (proxy.script.pop(0) if proxy.script else proxy.then)(request):
+            proxy.seen.append(
+                request := Seen(self.path, headers, dict(self.headers), content, forward, self.wfile.write)
+            )
+            is_scripted = proxy.script and self.path != "/v1/clock"  # on a busy machine, the library sends probes
+            if answer := (proxy.script.pop(0) if is_scripted else proxy.then)(request):
                 status, body = answer
                 self.send_response(status)
                 if isinstance(body, dict):

@@ -29,7 +29,8 @@ def test_a_retry_has_the_same_id_and_goes_to_the_next_member(proxy: Proxy, nobod
     proxy.script = [lose_answer, lambda _: problem(429, "busy"), lambda _: (200, {"status": "ok"})]
     applied = Ballast([nobody, proxy.url]).debit(alice, "1.00")
     assert (applied.replayed, applied.available) == (True, 9)
-    assert [request.headers for request in proxy.seen] == [{"Idempotency-Key": applied.operation}] * 4
+    debits = [request.headers for request in proxy.seen if request.path == "/v1/debits"]
+    assert debits == [{"Idempotency-Key": applied.operation}] * 4
 
 
 @pytest.mark.parametrize(

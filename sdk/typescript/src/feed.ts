@@ -4,8 +4,12 @@ import type { WatchAnswer } from "./generated/types.js";
 import type { Members } from "./members.js";
 import { Call } from "./retry.js";
 import { runtime, sleep } from "./runtime.js";
+import { Watchdog } from "./watchdog.js";
 
 const reconnectPauseMs = 50;
+/** By default, a feed asks for frequent heartbeats, so that silence shows soon. Its caller gets only some of them. */
+const defaultHeartbeat = "250ms";
+const callersHeartbeatMs = 5000;
 
 /** Yields each part of the feed once. It fails if no member can continue within `timeoutMs`. */
 export async function* watch(
@@ -15,7 +19,11 @@ export async function* watch(
   query: Fields,
   signal?: AbortSignal,
 ): AsyncGenerator<WatchAnswer, void> {
-  const silenceMs = 2 * parseDuration("heartbeat", (query.heartbeat as string | undefined) ?? "5s") + 1000;
+  const paceMs = query.heartbeat === undefined ? callersHeartbeatMs : 0;
+  query = { ...query, heartbeat: query.heartbeat ?? defaultHeartbeat };
+  const heartbeatMs = parseDuration("heartbeat", query.heartbeat as string);
+  const silenceMs = 2 * (paceMs || heartbeatMs) + 1000;
+  let quietUntil = 0;
   let connection = new AbortController();
   const disconnect = () => connection.abort();
   signal?.addEventListener("abort", disconnect);
@@ -26,12 +34,17 @@ export async function* watch(
       const connect = (waitMs: number) => members.send(request, waitMs, begin, (connection = new AbortController()));
       const answer = await new Call(members, timeoutMs).run(connect, signal);
       const { first, rest } = answer.body as Awaited<ReturnType<typeof begin>>;
+      // A member without a leader still sends heartbeats, so they must not calm the watchdog of the calls.
+      const watchdog = new Watchdog(answer.member, members.peers);
       for (let part: WatchAnswer | void = first; part && !signal?.aborted; ) {
         query = { ...query, after_sequence: part.sequence, after_link: part.link, from_now: undefined };
-        yield part;
+        if (part.entries.length > 0 || runtime.now() + heartbeatMs / 2 >= quietUntil) {
+          quietUntil = part.sequence === part.newest_sequence ? runtime.now() + paceMs : 0;
+          yield part;
+        }
         if (token !== members.token()) break; // the old secret must go out of use
         const silence = runtime.setTimeout(disconnect, silenceMs); // the caller's own time does not count
-        part = await rest.next().then(({ value }) => value, ignore);
+        part = await watchdog.wait(rest.next(), connection, heartbeatMs).then(({ value }) => value, ignore);
         runtime.clearTimer(silence);
       }
       signal?.throwIfAborted();

@@ -2,6 +2,7 @@
 import { latin1, utf8 } from "./bytes.js";
 import type { Problem } from "./generated/types.js";
 import { runtime, type Token } from "./runtime.js";
+import { leastPatienceMs, type Peers, SilenceError, Watchdog } from "./watchdog.js";
 import { isWorker } from "./workers.js";
 
 /** How one try ended: with Ballast's own answer, or without one. */
@@ -23,6 +24,8 @@ export interface NoAnswer {
   /** The request may have reached a member. */
   sent: boolean;
   timedOut?: boolean;
+  /** The library has ended the try, because another member can serve. */
+  abandoned?: boolean;
 }
 
 export interface Request {
@@ -40,20 +43,53 @@ export function problemOf(answer: Answer): Problem {
   return lacksAccount ? { ...problem, code: "unknown_account" } : problem;
 }
 
-/** The members of a cluster. All calls use the same one, until it fails. */
+/** A member answers every request within 10 seconds. */
+export const longestWaitMs = 12_000;
+/** If the first name server is silent, the system asks the next one after 5 seconds. */
+const lookupMs = 6000;
+/** Node closes a connection that was idle for so long. */
+const keepAliveMs = 4000;
+
+type Read = (response: Response) => Promise<unknown>;
+const readJson: Read = (response) => response.json();
+
+/** The members of a cluster. All calls use the same one, until it fails or falls silent. */
 export class Members {
   readonly #urls: readonly string[];
   readonly token: Token;
+  readonly peers: Peers;
+  readonly #watchdogs = new Map<string, Watchdog>();
+  readonly #answeredAt = new Map<string, number>();
   #index = 0;
 
-  constructor(urls: string | readonly string[], token: Token) {
+  constructor(urls: string | readonly string[], token: Token, timeoutMs: number) {
     this.#urls = (typeof urls === "string" ? urls.split(",") : urls).map(checkUrl);
     if (this.#urls.length === 0) throw new TypeError("url: the list is empty.");
     this.token = token;
+    this.peers = {
+      urls: this.#urls,
+      leastPatienceMs: Math.min(leastPatienceMs, timeoutMs / 8),
+      latenciesMs: [],
+      probe: (member, controller) => this.#probe(member, controller),
+      replace: (silent, substitute) => {
+        if (silent === this.current) this.#index = this.#urls.indexOf(substitute);
+      },
+    };
+    // Outside Node, a request must not use the timers and signals of another.
+    if (runtime.setImmediate) for (const url of this.#urls) this.#watchdogs.set(url, new Watchdog(url, this.peers));
   }
 
   get current(): string {
     return this.#urls[this.#index]!;
+  }
+
+  /**
+   * The time that a try may need to look up a name, which the next try would begin again. Only the
+   * watchdog tells that from silence, and it needs a second member.
+   */
+  get lookupMs(): number {
+    const isConnected = runtime.now() - (this.#answeredAt.get(this.current) ?? -Infinity) < keepAliveMs;
+    return isConnected || this.#urls.length === 1 || /^https?:\/\/([\d.]+|\[.*\])(:|\/|$)/.test(this.current) ? 0 : lookupMs;
   }
 
   /** Moves on to the next member, unless another call has done so already. */
@@ -65,13 +101,24 @@ export class Members {
    * Sends a request to the current member, and waits for its answer. `read` makes the body of a
    * success. If it throws, the answer does not count as Ballast's.
    */
-  async send(
-    request: Request,
-    waitMs: number,
-    read: (response: Response) => Promise<unknown> = (response) => response.json(),
-    controller = new AbortController(),
-  ): Promise<Reply> {
+  async send(request: Request, waitMs: number, read = readJson, controller = new AbortController()): Promise<Reply> {
     const member = this.current;
+    const watchdog = this.#watchdogs.get(member) ?? new Watchdog(member, this.peers);
+    try {
+      return await watchdog.wait(this.#ask(member, request, waitMs, read, controller), controller);
+    } catch (thrown) {
+      this.leave(member);
+      return noAnswer(member, thrown as Error);
+    }
+  }
+
+  /** Reads the clock, which every role may do. A member that is too old to have that route answers 404. */
+  #probe(member: string, controller: AbortController): Promise<boolean> {
+    const answer = this.#ask(member, { path: "/v1/clock" }, longestWaitMs, readJson, controller);
+    return answer.then(({ status }) => [200, 404, 501].includes(status), () => false);
+  }
+
+  async #ask(member: string, request: Request, waitMs: number, read: Read, controller: AbortController): Promise<Answer> {
     const timeout = runtime.setTimeout(() => controller.abort(new TimeoutError(`no answer within ${Math.round(waitMs)} ms`)), waitMs);
     try {
       const response = await fetch(member + request.path, {
@@ -82,11 +129,12 @@ export class Members {
         signal: controller.signal,
       });
       const body = await (response.status === 200 ? read(response) : readProblem(response));
+      this.#answeredAt.set(member, runtime.now());
       return { member, status: response.status, replayed: response.headers.has("Idempotent-Replayed"), body };
     } catch (thrown) {
-      this.leave(member);
+      const reason: unknown = controller.signal.reason ?? thrown; // not every runtime throws the reason
       controller.abort();
-      return noAnswer(member, thrown as Error);
+      throw reason;
     } finally {
       runtime.clearTimer(timeout);
     }
@@ -132,7 +180,7 @@ function noAnswer(member: string, thrown: Error): NoAnswer {
   const cause = (thrown.cause ?? thrown) as SystemError; // fetch wraps the reason in "fetch failed"
   const advice = isUntrusted(cause) ? ". Set NODE_EXTRA_CA_CERTS to the cluster's CA certificate" : "";
   const error = new Error(`${member}: ${cause.message?.trim() || cause.code}${advice}`, { cause });
-  return { member, error, sent: !neverConnected(cause), timedOut: thrown instanceof TimeoutError };
+  return { member, error, sent: !neverConnected(cause), timedOut: thrown instanceof TimeoutError, abandoned: thrown instanceof SilenceError };
 }
 
 function isUntrusted({ code = "" }: SystemError): boolean {

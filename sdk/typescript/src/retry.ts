@@ -1,15 +1,13 @@
 // Repeats a request until it is answered, and decides between refused, not done and unknown.
 import * as errors from "./errors.js";
 import { refusals } from "./generated/refusals.js";
-import { type Answer, type Members, problemOf, type Reply } from "./members.js";
+import { type Answer, longestWaitMs, type Members, problemOf, type Reply } from "./members.js";
 import { runtime, sleep } from "./runtime.js";
 
 const firstPauseMs = 20;
 const longestPauseMs = 1000;
 /** A member waits up to 3 seconds for a leader that hangs, and then finds the next one by itself. */
 const firstWaitMs = 4000;
-/** A member answers every request within 10 seconds. */
-const longestWaitMs = 12_000;
 
 /** One call, with all its tries. */
 export class Call {
@@ -46,7 +44,7 @@ export class Call {
     let failure: Error | undefined;
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
       const leftMs = Math.max(Math.ceil(this.#deadline - runtime.now()), 1);
-      const reply = await send(Math.min(this.#waitMs, leftMs), leftMs);
+      const reply = await send(Math.min(this.#waitMs + this.#members.lookupMs, leftMs), leftMs);
       if (reply.status === 200 || (reply.status !== undefined && problemOf(reply).attempt !== undefined)) return reply;
 
       signal?.throwIfAborted();
@@ -58,6 +56,7 @@ export class Call {
       } else {
         if (!(failure instanceof errors.BallastError)) failure = reply.error; // a member's own words say more
         if (reply.timedOut) this.#waitMs = Math.min(2 * this.#waitMs, longestWaitMs);
+        if (reply.abandoned && runtime.now() < this.#deadline) continue;
       }
 
       const jittered = pauseMs * (0.5 + Math.random() / 2);

@@ -10,6 +10,7 @@ import "./labels.mjs";
 import "./meters.mjs";
 import "./previews.mjs";
 import "./serverless.mjs";
+import "./silence.mjs";
 import "./webhooks.mjs";
 import "./topups.mjs";
 import "./tracing.mjs";

@@ -43,7 +43,7 @@ for (const count of [1, 5]) {
 
   test(`a change ${how} passes a dead member, a lost answer and a wrong one, and moves once`, async (t) => {
     const account = await funded();
-    const dropping = await proxy(t, (x) => x.dropAnswer());
+    const dropping = await proxy(t, (x) => (x.path === "/v1/clock" ? x.outgoing.end("{}") : x.dropAnswer()));
     const stranger = await proxy(t, (x) => x.outgoing.end("{}"));
     const redirecting = await proxy(t, (x) => x.outgoing.writeHead(307, { Location: stranger.url }).end());
     const url = [dropping.url, await deadUrl(), stranger.url, redirecting.url, cluster.url];

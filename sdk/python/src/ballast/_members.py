@@ -6,20 +6,23 @@ import logging
 import re
 import ssl
 import time
-from collections import deque
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass
 
 import anyio
 import httpx
 
 from ._token import Token
+from ._watchdog import LEAST_PATIENCE, Peers, SilenceError, Watchdog
 from ._wire import Fields
 
 # httpx gets slow if many requests wait in its pool, so they wait here.
 MAX_REQUESTS = 32
-# A member is left once cancelled requests have waited so many seconds in all, with no answer between them.
-MAX_SILENCE = 1.0
+# If the first name server is silent, the system asks the next one after 5 s.
+LOOKUP_SECONDS = 6.0
+# A member answers every request within 10 s.
+PROBE_TIMEOUT = 12.0
+_NUMERIC_HOST = re.compile(r"https?://([\d.]+|\[.*\])(:|/|$)")
 OUR_STATUSES = (400, 401, 403, 404, 405, 409, 410, 413, 422, 429, 500, 501, 503, 504)
 _SELECTING_PATH = re.compile(r"/v1/(accounts|ledgers/[^/]+/(report|revenue))$")
 _LABEL_IN_QUERY = re.compile(r"([?&](?:label|search)=)[^&]*")
@@ -63,6 +66,8 @@ class Reply:
     replayed: bool = False
     member: str | None = None
     timed_out: bool = False
+    abandoned: bool = False
+    """The library has ended the try, because another member can serve."""
 
     @property
     def retryable(self) -> bool:
@@ -82,13 +87,14 @@ def no_answer(detail: str, member: str | None) -> Reply:
     return Reply(504, {"code": "no_answer", "detail": detail}, member=member)
 
 
-def reply_of_error(error: Exception, member: str) -> Reply:
+def reply_of_error(error: Exception, member: str, sent: bool = True) -> Reply:
     reason = str(error) or type(error).__name__
-    if isinstance(error, httpx.ConnectError | httpx.ConnectTimeout):
+    if isinstance(error, httpx.ConnectError | httpx.ConnectTimeout) or (isinstance(error, SilenceError) and not sent):
         reply = not_sent(f"Could not connect to {member}: {reason}.", member)
     else:
         reply = no_answer(f"{member} did not answer: {reason}.", member)
     reply.timed_out = isinstance(error, httpx.TimeoutException)
+    reply.abandoned = isinstance(error, SilenceError)
     return reply
 
 
@@ -110,12 +116,19 @@ def _is_our_problem(response: httpx.Response, body: Fields) -> bool:
     return has_our_form and (response.status_code != 503 or body["code"] == "unavailable")
 
 
-class Members:
-    """The connections to a cluster. All requests go to one member, until a try fails there."""
+def connect_timeout(request: Request, member: str) -> float:
+    """Leaves time to look up a name, because the next try would begin the lookup again."""
+    lookup = 0 if _NUMERIC_HOST.match(member) else LOOKUP_SECONDS
+    return min(request.try_timeout + lookup, request.deadline - time.monotonic())
 
-    def __init__(self, urls: Sequence[str], token: Token, ca: str | None) -> None:
-        self._urls = deque(urls)
-        self._silence = 0.0
+
+class Members:
+    """The connections to a cluster. All requests go to one member, until it fails or falls silent."""
+
+    def __init__(self, urls: Sequence[str], token: Token, ca: str | None, timeout: float) -> None:
+        self._urls, self._index = urls, 0
+        self.peers = Peers(urls, self._probe, self._replace, min(LEAST_PATIENCE, timeout / 8))
+        self._watchdogs = {url: Watchdog(url, self.peers) for url in urls}
         self._slots = asyncio.Semaphore(MAX_REQUESTS)
         headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"}
         self.token = token
@@ -128,20 +141,32 @@ class Members:
 
     @property
     def current(self) -> str:
-        return self._urls[0]
+        return self._urls[self._index]
 
     def leave(self, member: str | None) -> None:
         """Moves on to the next member, unless another call has done so."""
         if member == self.current:
-            self._urls.rotate(-1)
-            self._silence = 0.0
+            self._index = (self._index + 1) % len(self._urls)
 
-    def _note_silence(self, member: str, seconds: float) -> None:
-        """Counts a wait that its caller gave up. With a short deadline, no try ever reaches its own timeout."""
-        if member == self.current:
-            self._silence += seconds
-            if self._silence >= MAX_SILENCE:
-                self.leave(member)
+    def _replace(self, silent: str, substitute: str) -> None:
+        if silent == self.current:
+            self._index = self._urls.index(substitute)
+
+    async def _probe(self, member: str) -> bool:
+        """Reads the clock, which every role may do. A member that is too old to have that route answers 404."""
+        try:
+            with anyio.fail_after(PROBE_TIMEOUT):
+                response = await self.http.get(member + "/v1/clock", headers=self.token.headers(), timeout=None)
+        except Exception:
+            return False
+        return reply_of_response(response, member).status in (200, 404, 501)
+
+    async def close(self) -> None:
+        for watchdog in self._watchdogs.values():
+            watchdog.disarm()
+        for task in self.peers.tasks:
+            task.cancel()
+        await self.http.aclose()
 
     async def send(self, request: Request) -> Reply:
         headers = self.token.headers()
@@ -149,23 +174,33 @@ class Members:
             headers[b"Idempotency-Key"] = request.id.encode()
         if request.attempt > 1:
             headers[b"Idempotency-Attempt"] = b"%d" % request.attempt
+        if request.body:
+            headers[b"Content-Length"] = b"%d" % len(request.body)
+        sent = False
+
+        async def body() -> AsyncIterator[bytes]:
+            """A change has no effect without its body, which httpx takes only once it has connected."""
+            nonlocal sent
+            sent = True
+            yield request.body
+
         async with self._slots:
             member, timeout = self.current, min(request.try_timeout, request.deadline - time.monotonic())
             if timeout <= 0 or self.http.is_closed:
                 return not_sent("The request was not sent.")
-            begun = time.monotonic()
             try:
                 # httpx limits each read, so an answer that trickles would never time out.
                 with anyio.fail_after(request.deadline - time.monotonic() + 1):
-                    response = await self.http.request(
-                        request.method, member + request.path, content=request.body, headers=headers, timeout=timeout
+                    answer = self.http.request(
+                        request.method,
+                        member + request.path,
+                        content=body() if request.body else None,
+                        headers=headers,
+                        timeout=httpx.Timeout(timeout, connect=connect_timeout(request, member)),
                     )
-            except asyncio.CancelledError:
-                self._note_silence(member, time.monotonic() - begun)
-                raise
+                    response = await self._watchdogs[member].wait(answer)
             except Exception as error:  # httpx lets some errors of TLS and of anyio through
-                return reply_of_error(error, member)
-        self._silence = 0.0
+                return reply_of_error(error, member, sent)
         reply = reply_of_response(response, member)
         if request.id and reply.status == 200 and not reply.body.keys() & {"operation", "replayed"}:
             return no_answer(f"{member} sent an answer that does not name the change.", member)

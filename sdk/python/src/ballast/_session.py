@@ -19,6 +19,8 @@ from ._wire import Fields, Route, is_fragile, read_duration, with_id_in_query
 # If the leader hangs, another member waits up to 3 s for it before it asks the new one.
 FIRST_TRY_TIMEOUT = 4.0
 FIRST_PAUSE, LONGEST_PAUSE = 0.02, 1.0
+# By default, a feed asks for frequent heartbeats, so that silence shows soon. Its caller gets one a second.
+HEARTBEAT, CALLERS_HEARTBEAT = "250ms", 1.0
 MAX_ID_BYTES = 255
 # A report may take minutes, and another try would begin it again.
 REPORTS = ("{ledger}/report", "{ledger}/revenue")
@@ -75,11 +77,11 @@ class Session:
 
     def __init__(self, settings: Settings) -> None:
         self._timeout, self._around_call = settings.timeout, settings.around_call
-        self._members = Members(settings.urls, settings.token, settings.ca)
+        self._members = Members(settings.urls, settings.token, settings.ca, settings.timeout)
         self._batcher = Batcher(self._members)
 
     async def close(self) -> None:
-        await self._members.http.aclose()
+        await self._members.close()
 
     def _request(self, route: Route, fields: Fields, id: str | None = None) -> Request:
         deadline, try_timeout = time.monotonic() + self._timeout, min(FIRST_TRY_TIMEOUT, self._timeout / 4)
@@ -130,6 +132,8 @@ class Session:
         while (reply := await send(request)).retryable:
             in_doubt |= reply.in_doubt and request.changes
             failure = max(reply, failure or reply, key=_detail)
+            if reply.abandoned:
+                continue
             self._members.leave(reply.member)
             if reply.timed_out:
                 request.try_timeout *= 2
@@ -146,12 +150,16 @@ class Session:
 
     async def stream(self, route: Route, fields: Fields) -> AsyncIterator[Any]:
         """Yields the parts of the feed. If the connection fails, it resumes after the last one at the next member."""
-        heartbeat = read_duration(fields.setdefault("heartbeat", "1s"))
-        async with aclosing(Feed(self._members, heartbeat.total_seconds())) as feed:
+        pace, quiet_until = 0 if "heartbeat" in fields else CALLERS_HEARTBEAT, 0.0
+        heartbeat = read_duration(fields.setdefault("heartbeat", HEARTBEAT)).total_seconds()
+        async with aclosing(Feed(self._members, heartbeat)) as feed:
             while (reply := await self._retry(self._request(route, fields), feed.connect)).status == 200:
                 while reply.status == 200:
                     fields.update(from_now=None, after_sequence=reply.body["sequence"], after_link=reply.body["link"])
-                    yield route.answer(reply.body)
+                    if reply.body["entries"] or time.monotonic() + heartbeat / 2 >= quiet_until:
+                        has_caught_up = reply.body["sequence"] == reply.body["newest_sequence"]
+                        quiet_until = time.monotonic() + pace if has_caught_up else 0
+                        yield route.answer(reply.body)
                     reply = await feed.receive()
                 self._members.leave(reply.member)
                 await asyncio.sleep(FIRST_PAUSE)

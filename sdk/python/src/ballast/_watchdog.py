@@ -1,0 +1,138 @@
+"""Tells a silent member, which calls must leave, from a slow cluster, which must not get them twice.
+
+If a member's answers are overdue, it gets a probe. If that is overdue too, the other members get one. A probe needs the
+leader, so the member counts as silent only when another one can serve and it cannot.
+"""
+
+import asyncio
+import statistics
+import time
+from collections import deque
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Any, TypeVar
+
+import anyio
+
+T = TypeVar("T")
+
+LEAST_PATIENCE, MOST_PATIENCE = 0.15, 2.0
+OVERDUE_FACTOR = 4
+"""An answer is overdue after so many times the usual latency. A new connection with TLS takes three."""
+GRACE = 0.05
+"""After an election, healthy members answer their probes at nearly the same time."""
+LINGER = 1.0
+"""A probe that is no longer needed may run for so long, because a member counts a cancelled request as a failure."""
+
+
+class SilenceError(Exception):
+    """The wait was given up, because another member can serve."""
+
+
+@dataclass
+class Peers:
+    """What the watchdogs of a client share."""
+
+    urls: Sequence[str]
+    probe: Callable[[str], Coroutine[Any, Any, bool]]
+    """Reports whether a member can serve. It does not raise."""
+    replace: Callable[[str, str], None]
+    """Is called with a silent member, and with one that can serve."""
+    least_patience: float
+    latencies: deque[float] = field(default_factory=lambda: deque(maxlen=9))
+    tasks: set[asyncio.Task[Any]] = field(default_factory=set)
+
+    def patience(self) -> float:
+        usual = statistics.median_low(self.latencies or [0.0])
+        return min(max(self.least_patience, OVERDUE_FACTOR * usual), MOST_PATIENCE)
+
+    def start(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+        self.tasks.add(task := asyncio.create_task(work))
+        task.add_done_callback(self.tasks.discard)
+        return task
+
+
+class Watchdog:
+    """Watches the waits for one member. They share its probes."""
+
+    def __init__(self, member: str, peers: Peers) -> None:
+        self._member, self._peers = member, peers
+        self._others = [url for url in peers.urls if url != member]
+        self._waits: set[anyio.CancelScope] = set()
+        self._alarm: asyncio.TimerHandle | asyncio.Task[None] | None = None
+
+    async def wait(self, answer: Awaitable[T], heartbeat: float = 0) -> T:
+        """Returns the answer, or raises SilenceError. The next part of a feed is due only after its `heartbeat`.
+
+        If the caller is cancelled, the check goes on, so that calls with short deadlines leave a silent member too.
+        """
+        if not self._others:
+            return await answer
+        begun = time.monotonic()
+        with anyio.CancelScope() as scope:
+            self._waits.add(scope)
+            self._arm(heartbeat)
+            try:
+                result = await answer
+            except Exception:
+                if self._waits == {scope}:
+                    self.disarm()
+                raise
+            finally:
+                self._waits.discard(scope)
+            if not heartbeat:
+                self._peers.latencies.append(time.monotonic() - begun)
+            self.disarm()
+            self._arm()
+            return result
+        raise SilenceError("it is silent, and another member can serve")
+
+    def disarm(self) -> None:
+        if self._alarm:
+            self._alarm.cancel()
+            self._alarm = None
+
+    def _arm(self, heartbeat: float = 0) -> None:
+        if self._waits and not self._alarm:
+            # Heartbeats keep their pace, however distant the member is.
+            delay = heartbeat + LEAST_PATIENCE if heartbeat else self._peers.patience()
+            self._alarm = asyncio.get_running_loop().call_later(delay, self._ring)
+
+    def _ring(self) -> None:
+        self._alarm = self._peers.start(self._check())
+
+    async def _check(self) -> None:
+        pause = self._peers.patience()
+        while not (substitute := await self._find_substitute()):
+            await asyncio.sleep(pause := min(2 * pause, MOST_PATIENCE))
+            if not self._waits:
+                break
+        self._alarm = None
+        if substitute:
+            self._peers.replace(self._member, substitute)
+            for scope in self._waits:
+                scope.cancel()
+            self._waits.clear()
+
+    async def _find_substitute(self) -> str | None:
+        """Returns a member that can serve, unless the watched member can."""
+        own = self._peers.start(self._peers.probe(self._member))
+        probes = {own: self._member}
+        try:
+            await asyncio.wait([own], timeout=self._peers.least_patience)
+            if _serves(own):
+                return None
+            probes |= {self._peers.start(self._peers.probe(url)): url for url in self._others}
+            while not any(map(_serves, probes)) and not all(probe.done() for probe in probes if probe is not own):
+                await asyncio.wait([probe for probe in probes if not probe.done()], return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait([own], timeout=GRACE)
+            return None if _serves(own) else next((url for probe, url in probes.items() if _serves(probe)), None)
+        finally:
+            with suppress(RuntimeError):  # the loop is closed
+                for probe in probes:
+                    probe.get_loop().call_later(LINGER, probe.cancel)
+
+
+def _serves(probe: asyncio.Task[bool]) -> bool:
+    return probe.done() and not probe.cancelled() and probe.result()

@@ -1,0 +1,183 @@
+"""Calls leave a silent member as soon as another one can serve, and are not sent twice to a slow cluster."""
+
+import asyncio
+import itertools
+import json
+import socket
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import pytest
+from conftest import Answer, Proxy, Seen, problem, until
+
+import ballast
+from ballast import AsyncBallast, Ballast, _session
+from ballast.testing import Cluster
+
+PROBE = "/v1/clock"
+Script = Callable[[Seen], Answer]
+
+
+@pytest.fixture
+def silence(monkeypatch: pytest.MonkeyPatch) -> Iterator[Script]:
+    """A script that never answers. No try times out meanwhile, so only a probe can end the wait."""
+    monkeypatch.setattr(_session, "FIRST_TRY_TIMEOUT", 60)
+    ended = threading.Event()
+
+    def wait(_: Seen) -> None:
+        ended.wait()
+
+    yield wait
+    ended.set()
+
+
+def test_all_waiting_calls_share_their_probes(proxy: Proxy, other: Proxy, silence: Script, alice: str) -> None:
+    async def call() -> list[Any]:
+        async with AsyncBallast([proxy.url, other.url], timeout=240) as client:
+            proxy.then = silence
+            debits = [client.debit(alice, "0.01") for _ in range(300)]
+            return await asyncio.gather(client.get_account(alice), *debits)
+
+    assert min(answer.available for answer in asyncio.run(call())) == 7
+    assert other.seen[0].path == PROBE and proxy.count(PROBE) < 20
+
+
+def test_a_call_passes_several_silent_members_at_once(proxy: Proxy, other: Proxy, silence: Script, alice: str) -> None:
+    proxy.then = silence
+    with Ballast([proxy.url, proxy.url + "/second", other.url], timeout=240) as client:
+        assert client.debit(alice, "1.00").available == 9
+    assert (other.seen[0].path, other.count("/v1/debits"), proxy.count("/second/v1/debits")) == (PROBE, 1, 0)
+
+
+def test_reads_that_are_cancelled_early_leave_a_silent_member(
+    proxy: Proxy, other: Proxy, silence: Script, alice: str
+) -> None:
+    async def read() -> None:
+        async with AsyncBallast([proxy.url, other.url], timeout=240) as client:
+            reading = asyncio.create_task(client.get_account(alice))
+            await asyncio.sleep(0)
+            reading.cancel()
+            await asyncio.to_thread(until, lambda: other.count(PROBE))
+
+    proxy.then = silence
+    asyncio.run(read())
+
+
+def test_a_slow_write_is_sent_once(proxy: Proxy, other: Proxy, alice: str) -> None:
+    answered: list[Seen] = []
+
+    def slow(request: Seen) -> Answer:
+        if request.path == PROBE:
+            answered.append(request)
+            return 200, {}
+        until(lambda: len(answered) >= 2)
+        return request.forward()
+
+    def after_the_first_member(request: Seen) -> Answer:
+        until(lambda: len(answered) >= other.count(PROBE))
+        return request.forward()
+
+    proxy.then, other.then = slow, after_the_first_member
+    with Ballast([proxy.url, other.url]) as client:
+        assert not client.debit(alice, "1.00").replayed
+    assert (proxy.count("/v1/debits"), other.count("/v1/debits")) == (1, 0)
+
+
+@pytest.mark.parametrize("answer", [problem(503, "unavailable"), problem(401, "unauthenticated"), (200, "<html>")])
+def test_a_call_stays_unless_another_member_can_serve(proxy: Proxy, other: Proxy, alice: str, answer: Answer) -> None:
+    def pause(request: Seen) -> Answer:
+        until(lambda: len(other.seen) >= 2)
+        return request.forward()
+
+    proxy.then, other.then = pause, lambda _: answer
+    with Ballast([proxy.url, other.url]) as client:
+        client.debit(alice, "1.00")
+    assert (proxy.count("/v1/debits"), other.count("/v1/debits")) == (1, 0)
+
+
+def test_a_distant_member_gets_no_probes(proxy: Proxy, alice: str) -> None:
+    def delay(request: Seen) -> Answer:
+        time.sleep(0.25)
+        return request.forward()
+
+    proxy.then = delay
+    with Ballast([proxy.url, "http://127.0.0.1:1"]) as client:
+        for _ in range(6):
+            client.debit(alice, "1.00")
+    assert proxy.count(PROBE) <= 3  # the first call cannot know the distance, and the machine may stall
+
+
+def test_an_abandoned_try_is_in_doubt_if_it_was_sent(proxy: Proxy, other: Proxy, silence: Script) -> None:
+    def deny(request: Seen) -> Answer:
+        until(lambda: proxy.count("/v1/debits"))
+        return (200, {}) if request.path == PROBE else problem(403, "permission_denied")
+
+    proxy.then, other.then = silence, deny
+    with Ballast([proxy.url, other.url], timeout=240) as client, pytest.raises(ballast.UnknownOutcomeError):
+        client.debit("alice", "1.00")
+    with socket.create_server(("127.0.0.1", 0)) as no_handshake:
+        url = f"https://127.0.0.1:{no_handshake.getsockname()[1]}"
+        with Ballast([url, other.url], timeout=240) as client, pytest.raises(ballast.PermissionDeniedError):
+            client.debit("alice", "1.00")
+
+
+def test_the_feed_leaves_a_silent_member(proxy: Proxy, other: Proxy, silence: Script) -> None:
+    def part(sequence: int, *entries: object) -> bytes:
+        fields = {"entries": entries, "sequence": sequence, "newest_sequence": sequence, "link": "7"}
+        return json.dumps(fields).encode() + b"\n"
+
+    def send_and_fall_silent(request: Seen) -> Answer:
+        if request.path != PROBE:
+            request.write(b"HTTP/1.0 200 OK\r\n\r\n" + part(1) + part(1) * 20 + part(2, {}))
+            has_sent.set()
+        return silence(request)
+
+    def resume(request: Seen) -> Answer:
+        has_sent.wait(30)
+        return (200, {}) if request.path == PROBE else (200, part(3, {}).decode())
+
+    has_sent = threading.Event()
+    proxy.then, other.then = send_and_fall_silent, resume
+    with Ballast([proxy.url, other.url], timeout=240) as client:
+        sequences = list(itertools.takewhile(lambda n: n < 3, (part.sequence for part in client.watch())))
+    assert (sequences[0], sequences[-1]) == (1, 2) and len(sequences) < 10  # most heartbeats are the library's own
+    assert other.seen[0].path == PROBE
+    assert other.count("/v1/feed?heartbeat=250ms&after_sequence=2&after_link=7") == 1
+
+
+def fake_names(monkeypatch: pytest.MonkeyPatch, addresses: Callable[[], list[str]]) -> None:
+    def look_up(_: object, port: int, *__: object, **___: object) -> list[Any]:
+        return [(socket.AF_INET, socket.SOCK_STREAM, 0, "", (address, port)) for address in addresses()]
+
+    monkeypatch.setattr(socket, "getaddrinfo", look_up)
+
+
+def test_a_slow_lookup_is_not_begun_again(cluster: Cluster, alice: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    lookups = itertools.count()
+
+    def slowly() -> list[str]:
+        next(lookups)
+        time.sleep(1.2)
+        return ["127.0.0.1"]
+
+    fake_names(monkeypatch, slowly)
+    monkeypatch.setattr(_session, "FIRST_TRY_TIMEOUT", 1)
+    with Ballast(cluster.url.replace("127.0.0.1", "localhost")) as client:
+        assert client.get_account(alice).available == 10
+    assert next(lookups) == 1
+
+
+def test_a_name_whose_first_address_is_silent(proxy: Proxy, monkeypatch: pytest.MonkeyPatch) -> None:
+    port = int(proxy.url.rpartition(":")[2])
+    proxy.then = lambda _: (200, {})
+    try:
+        silent = socket.create_server(("127.0.0.2", port), backlog=0)
+    except OSError:
+        pytest.skip("This system has only one loopback address.")
+    with silent, socket.create_connection(("127.0.0.2", port)):  # with a full backlog, further packets are dropped
+        fake_names(monkeypatch, lambda: ["127.0.0.2", "127.0.0.1"])
+        with Ballast(f"http://localhost:{port}") as client:
+            client.get_clock()
+    assert len(proxy.seen) == 1

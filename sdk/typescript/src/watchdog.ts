@@ -1,0 +1,118 @@
+// Tells a silent member, which calls must leave, from a slow cluster, which must not get them twice.
+//
+// If a member's answers are overdue, it gets a probe. If that is overdue too, the other members get
+// one. A probe needs the leader, so the member counts as silent only when another one can serve and
+// it cannot.
+import { runtime, sleep, type Timer, unref } from "./runtime.js";
+
+export const leastPatienceMs = 150;
+const mostPatienceMs = 2000;
+/** An answer is overdue after so many times the usual latency. A new connection with TLS takes three. */
+const overdueFactor = 4;
+const keptLatencies = 9;
+/** After an election, healthy members answer their probes at nearly the same time. */
+const graceMs = 50;
+/** A probe that is no longer needed may run for so long, because a member counts an aborted request as a failure. */
+const lingerMs = 1000;
+
+/** The wait was given up, because another member can serve. */
+export class SilenceError extends Error {}
+
+/** What the watchdogs of a client share. */
+export interface Peers {
+  readonly urls: readonly string[];
+  readonly leastPatienceMs: number;
+  readonly latenciesMs: number[];
+  /** Reports whether a member can serve. It does not throw. */
+  probe(member: string, controller: AbortController): Promise<boolean>;
+  replace(silent: string, substitute: string): void;
+}
+
+/** Watches the waits for one member. They share its probes. */
+export class Watchdog {
+  readonly #member: string;
+  readonly #peers: Peers;
+  readonly #others: string[];
+  readonly #waits = new Set<AbortController>();
+  #timer: Timer | undefined;
+  #check: AbortController | undefined;
+
+  constructor(member: string, peers: Peers) {
+    this.#member = member;
+    this.#peers = peers;
+    this.#others = peers.urls.filter((url) => url !== member);
+  }
+
+  /** Returns the answer, or aborts its request with a SilenceError. The next part of a feed is due only after its heartbeat. */
+  async wait<T>(answer: Promise<T>, request: AbortController, heartbeatMs = 0): Promise<T> {
+    if (this.#others.length === 0) return answer;
+    const [begun, { latenciesMs }] = [runtime.now(), this.#peers];
+    this.#waits.add(request);
+    this.#arm(heartbeatMs);
+    try {
+      const result = await answer;
+      if (!heartbeatMs && latenciesMs.push(runtime.now() - begun) > keptLatencies) latenciesMs.shift();
+      this.#disarm();
+      return result;
+    } finally {
+      this.#waits.delete(request);
+      if (this.#waits.size > 0) this.#arm(0);
+      else this.#disarm();
+    }
+  }
+
+  #arm(heartbeatMs: number): void {
+    if (this.#timer !== undefined) return;
+    const sorted = [...this.#peers.latenciesMs].sort((a, b) => a - b);
+    const usualMs = sorted[(sorted.length - 1) >> 1] ?? 0;
+    const patienceMs = Math.min(Math.max(this.#peers.leastPatienceMs, overdueFactor * usualMs), mostPatienceMs);
+    const delayMs = heartbeatMs ? heartbeatMs + leastPatienceMs : patienceMs; // heartbeats keep their pace at any distance
+    this.#timer = runtime.setTimeout(() => void this.#keepChecking(patienceMs), delayMs);
+  }
+
+  #disarm(): void {
+    runtime.clearTimer(this.#timer);
+    this.#check?.abort();
+    this.#timer = this.#check = undefined;
+  }
+
+  async #keepChecking(pauseMs: number): Promise<void> {
+    const { signal } = (this.#check = new AbortController());
+    while (!signal.aborted) {
+      const substitute = await this.#findSubstitute(signal);
+      if (substitute !== undefined && !signal.aborted) {
+        this.#disarm();
+        this.#peers.replace(this.#member, substitute);
+        for (const request of this.#waits) request.abort(new SilenceError("it is silent, and another member can serve"));
+        this.#waits.clear();
+      }
+      await sleep((pauseMs = Math.min(2 * pauseMs, mostPatienceMs)), { signal });
+    }
+  }
+
+  /** Returns a member that can serve, unless the watched member can. */
+  async #findSubstitute(signal: AbortSignal): Promise<string | undefined> {
+    const probes: AbortController[] = [];
+    const probe = async (member: string) => {
+      const controller = new AbortController();
+      probes.push(controller);
+      return (await this.#peers.probe(member, controller)) ? member : undefined;
+    };
+    const own = probe(this.#member);
+    const servesWithin = (ms: number) => Promise.race([own, sleep(ms, { signal })]);
+    try {
+      if ((await servesWithin(this.#peers.leastPatienceMs)) || signal.aborted) return undefined;
+      const substitute = await new Promise<string | undefined>((resolve) => {
+        const others = this.#others.map(probe);
+        for (const probing of [own, ...others]) void probing.then((member) => member && resolve(member));
+        void Promise.all(others).then(() => resolve(undefined));
+        signal.onabort = () => resolve(undefined);
+      });
+      if (substitute === undefined || (await servesWithin(graceMs))) return undefined;
+      probes[0]!.abort(); // it would keep the process alive
+      return substitute;
+    } finally {
+      unref(runtime.setTimeout(() => probes.forEach((controller) => controller.abort()), lingerMs));
+    }
+  }
+}
