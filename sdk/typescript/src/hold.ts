@@ -4,10 +4,12 @@ import { checkId, newId, optionsObject, parseDuration } from "./encode.js";
 import { NotDoneError, RefusedError, UnknownOutcomeError } from "./errors.js";
 import type { CaptureHoldOptions, CreateHoldOptions, Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
+import { isOutage } from "./outage.js";
 import type { Kept, Queue } from "./queue.js";
 import { unknownOutcome } from "./retry.js";
-import { runtime, type Timer, unref } from "./runtime.js";
+import { runtime, sleep, type Timer, unref } from "./runtime.js";
 import { warn } from "./warn.js";
+import { outlastRequest } from "./workers.js";
 
 export type HoldOptions = Omit<CreateHoldOptions, "in_parts" | "timeout"> & {
   /** How long the amount stays held if your process dies, such as "30s". Default: "1m". */
@@ -38,6 +40,12 @@ export interface Hold {
 }
 
 const longestIntervalMs = 3_600_000;
+const pauseMs = 1000;
+
+interface Creation {
+  first: Promise<string>;
+  again: () => Promise<string>;
+}
 
 /** Runs `work` with a hold. See Ballast.hold. */
 export async function withHold<T>(
@@ -78,17 +86,27 @@ export class OpenHold implements Hold {
   #ending: Promise<unknown> = Promise.resolve();
   /** The error of a capture that may yet take effect. */
   #inDoubt: UnknownOutcomeError | undefined;
+  /** The call that makes the hold, if the library made the id, and the work began without its answer. */
+  #creation: Creation | undefined;
 
   /** Returns a new hold. `least` is given for a meter's step: during an outage, it can do with that much. */
   static async open(queue: Queue, account: string, amount: string, options?: HoldOptions, least?: bigint): Promise<OpenHold> {
     const hold = new OpenHold(queue, account, optionsObject(options) ?? {});
     const intervalMs = Math.min(parseDuration("timeout", hold.#timeout) / 3, longestIntervalMs);
     queue.admit(hold.id);
-    const held = await queue.outage.ask(
-      () => hold.#create(amount, options),
+    const create = () => hold.#create(amount, options);
+    let creation: Creation | undefined;
+    const asking = queue.outage.ask(
+      () => (creation = { first: create(), again: create }).first,
       () => hold.#borrow(readAmount(amount), least),
     );
-    if (held !== undefined) {
+    const held = await asking.catch((error: unknown) => {
+      if (least !== undefined) hold.#voidUnanswered(creation); // only a block's caller can come back with the error's id
+      throw error;
+    });
+    if (held === undefined) {
+      if (least !== undefined || options?.id === undefined) hold.#creation = creation;
+    } else {
       hold.#state = "made";
       hold.amount = readAmount(held);
       hold.scale = placesOf(held);
@@ -107,6 +125,34 @@ export class OpenHold implements Hold {
       throw error instanceof RefusedError ? error : unknownOutcome(id, error); // it speaks only of the extension
     }
     return held;
+  }
+
+  /** Voids in the background a hold that may have been made. Closing the client makes a last try. */
+  #voidUnanswered(creation: Creation | undefined): void {
+    if (!creation) return;
+    const closing = new AbortController();
+    const voiding = this.#finishAndVoid(creation, closing.signal).finally(() => this.#queue.openSteps.delete(close));
+    const close = () => (closing.abort(), voiding);
+    this.#queue.openSteps.add(close);
+    void outlastRequest(voiding);
+  }
+
+  /** Repeats the hold until it is answered, because a void that overtakes its hold does nothing. */
+  async #finishAndVoid({ first, again }: Creation, closing: AbortSignal): Promise<void> {
+    const expiry = runtime.now() + parseDuration("timeout", this.#timeout);
+    let failure = await first.then(() => undefined, (error: unknown) => error);
+    if (failure && !(failure instanceof UnknownOutcomeError)) return; // it was not made
+    for (let isLast = false; !isLast; ) {
+      if (failure) await sleep(pauseMs, { signal: closing, ref: false });
+      isLast = closing.aborted || runtime.now() >= expiry;
+      try {
+        if (failure) await again();
+        await this.#routes.voidHold(this.id);
+        return;
+      } catch (error) {
+        if (!isOutage((failure = error))) return; // it has ended, or will expire
+      }
+    }
   }
 
   #borrow(most: bigint, least = most): boolean {
@@ -171,6 +217,7 @@ export class OpenHold implements Hold {
     await this.#ending;
     const isOpen = !this.#ended && !this.#inDoubt;
     this.#end();
+    if (isOpen) this.#voidUnanswered(this.#creation);
     if (isOpen && this.#state === "made") await this.#queue.outage.ask(() => this.void()).catch(() => {});
   }
 

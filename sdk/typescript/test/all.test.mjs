@@ -11,6 +11,7 @@ import "./meters.mjs";
 import "./previews.mjs";
 import "./serverless.mjs";
 import "./silence.mjs";
+import "./unanswered.mjs";
 import "./webhooks.mjs";
 import "./topups.mjs";
 import "./tracing.mjs";

@@ -12,7 +12,8 @@ from ._background import log
 from ._charge import Bill, Charge, HoldState, derived_id
 from ._errors import BallastError, RefusedError, UnknownOutcomeError, unknown_outcome
 from ._methods import CAPTURE_HOLD, CREATE_HOLD, EXTEND_HOLD, VOID_HOLD
-from ._queue import Kept, Queue
+from ._outage import is_outage
+from ._queue import PAUSE, Kept, Queue
 from ._session import checked_id
 from ._wire import Duration, Fields, Route, as_sent, read_amount, read_duration, to_text
 from .types import AppliedAmount
@@ -67,6 +68,8 @@ class OpenHold:
         self._call, self._fields = queue.call, fields | {"id": self.id, "timeout": self._timeout}
         self._extender: asyncio.Task[None] | None = None
         self._ended = False
+        self._is_unanswered = False
+        """The hold was sent, and may have been made without an answer that says so."""
         self._ending = asyncio.Lock()
         self.unknown_capture: str | None = None
         """The id of a capture that may yet take effect."""
@@ -82,13 +85,20 @@ class OpenHold:
                 await _background.result_of(creating, f"The hold {self.id}")
             except asyncio.CancelledError:
                 self.is_abandoned = True
-                if creating.done() and not creating.exception():
+                if creating.done() and creating.exception():
+                    self._void_unanswered()
+                elif creating.done():
                     await self.leave()
                 raise
         self._extender = asyncio.create_task(self._keep_extending())
 
     async def _create(self) -> None:
-        await self._queue.outage.ask(self._hold, self._borrow)
+        try:
+            await self._queue.outage.ask(self._hold, self._borrow)
+        except BallastError:
+            if self.is_abandoned or not self._of_block:  # a block's caller may come back with the error's id
+                self._void_unanswered()
+            raise
         if self.is_abandoned and not self._has_callers_id:
             await self._void_or_let_expire()
 
@@ -99,7 +109,12 @@ class OpenHold:
         return bool(lent)
 
     async def _hold(self) -> None:
-        applied: AppliedAmount = await self._call(CREATE_HOLD, dict(self._fields))
+        self._is_unanswered = True
+        try:
+            applied: AppliedAmount = await self._call(CREATE_HOLD, dict(self._fields))
+        except BallastError as error:
+            self._is_unanswered = isinstance(error, UnknownOutcomeError)
+            raise
         if applied.replayed:
             try:
                 await self._extend()  # if the hold has ended since its first answer, fail before the work is done
@@ -107,7 +122,29 @@ class OpenHold:
                 raise
             except BallastError as error:  # it speaks only of the extension, and the hold was made
                 raise unknown_outcome(error, self.id) from error
-        self.state, self.amount = "made", applied.amount
+        self.state, self.amount, self._is_unanswered = "made", applied.amount, False
+
+    def _void_unanswered(self) -> None:
+        if self._is_unanswered and not self._has_callers_id:
+            self._is_unanswered = False
+            closing = asyncio.get_running_loop().create_future()
+            _background.start(self._call, self._finish_and_void(closing), on_cancel=closing.cancel)
+
+    async def _finish_and_void(self, closing: asyncio.Future[None]) -> None:
+        """Repeats the hold until it is answered, because a void that overtakes its hold does nothing."""
+        expiry = time.monotonic() + self._timeout.total_seconds()
+        while True:
+            try:
+                await self._call(CREATE_HOLD, dict(self._fields))
+                await self._call(VOID_HOLD, {"hold": self.id})
+                return
+            except RefusedError:
+                return  # it was never made, or has ended
+            except BallastError as error:
+                if not is_outage(error) or closing.done() or time.monotonic() >= expiry:
+                    log.warning("The hold %s could not be voided, and will expire: %s", self.id, error)
+                    return
+            await asyncio.wait([closing], timeout=PAUSE)
 
     async def leave(self) -> None:
         """Waits for the captures that were called, and voids the hold if it is still open."""
@@ -193,6 +230,7 @@ class OpenHold:
                     return
                 if self.state == "maybe":
                     self._mark_ended()
+                    self._void_unanswered()
                 else:
                     await self._queue.outage.ask(lambda: self._end(VOID_HOLD, {}), lambda: True)
         except RefusedError:

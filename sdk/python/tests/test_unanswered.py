@@ -1,0 +1,91 @@
+"""A hold that got no answer, and whose id only the library knows, does not keep the customer's money."""
+
+import asyncio
+import random
+from collections.abc import Callable
+from contextlib import suppress
+
+import pytest
+from conftest import Answer, Proxy, Seen, lose_answer, problem, until
+
+import ballast
+from ballast import AsyncBallast, Ballast
+from ballast.testing import Cluster
+
+
+def delay_holds(proxy: Proxy, on_hold: Callable[[], object] = lambda: None) -> list[Seen]:
+    """Keeps the holds from the cluster, and leaves their outcome unknown."""
+    delayed: list[Seen] = []
+
+    def delay(request: Seen) -> Answer:
+        if request.path != "/v1/holds":
+            return request.forward()
+        delayed.append(request)
+        on_hold()
+        return problem(504, "outcome_unknown")
+
+    proxy.then = delay
+    return delayed
+
+
+def assert_late_copy_holds_nothing(delayed: list[Seen], client: Ballast, account: str) -> None:
+    assert delayed[0].forward()[0] == 200
+    assert client.get_account(account).held == 0
+
+
+def test_a_cancelled_hold_is_voided_after_an_outage(
+    proxy: Proxy, client: Ballast, alice: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    async def cancel() -> list[Seen]:
+        async with AsyncBallast(proxy.url, timeout=2) as through:
+            task, loop = asyncio.create_task(through.hold(alice, "1.00").__aenter__()), asyncio.get_running_loop()
+            delayed = delay_holds(proxy, lambda: loop.call_soon_threadsafe(task.cancel))
+            await asyncio.to_thread(until, lambda: "failed after its caller had gone on" in caplog.text)
+            proxy.then = lambda request: request.forward()
+        return delayed
+
+    assert_late_copy_holds_nothing(asyncio.run(cancel()), client, alice)
+
+
+def test_a_meter_that_fails_to_open_holds_nothing(proxy: Proxy, client: Ballast, alice: str) -> None:
+    with Ballast(proxy.url) as through:
+        proxy.script = [lambda request: request.forward(), lose_answer, lambda _: problem(401, "unauthenticated")]
+        with pytest.raises(ballast.UnknownOutcomeError):
+            through.meter(alice, "1.00")
+    assert [entry.kind for entry in client.get_statement(alice)][:2] == ["hold_voided", "hold_created"]
+
+
+def test_a_void_that_overtakes_its_hold_is_repeated(proxy: Proxy, client: Ballast, alice: str) -> None:
+    delayed = delay_holds(proxy)
+    with Ballast(proxy.url, timeout=2, bill_later="1.00") as through, through.hold(alice, "1.00") as hold:
+        with pytest.raises(ballast.UnknownHoldError):
+            hold.void()
+        proxy.then = lambda request: request.forward()
+    assert_late_copy_holds_nothing(delayed, client, alice)
+
+
+def test_an_unanswered_hold_with_the_callers_id_stays(proxy: Proxy, client: Ballast, alice: str) -> None:
+    delayed = delay_holds(proxy)
+    with Ballast(proxy.url, timeout=2, bill_later="1.00") as through, through.hold(alice, "1.00", id=alice):
+        proxy.then = lambda request: request.forward()
+    delayed[0].forward()
+    assert client.get_account(alice).held == 1
+
+
+def test_random_cancellations_leave_nothing_held(cluster: Cluster, client: Ballast, alice: str) -> None:
+    async def work(through: AsyncBallast, n: int) -> None:
+        async with through.hold(alice, "0.01") if n % 2 else await through.meter(alice, "0.01"):
+            await asyncio.Future()
+
+    async def cancel(through: AsyncBallast, n: int) -> None:
+        with suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(work(through, n), random.Random(n).uniform(0, 0.05))
+
+    async def cancel_all() -> None:
+        async with AsyncBallast(cluster.url) as through:
+            for first in range(0, 600, 20):
+                await asyncio.gather(*(cancel(through, n) for n in range(first, first + 20)))
+
+    asyncio.run(cancel_all())
+    assert "hold_created" in {entry.kind for entry in client.get_statement(alice)}
+    assert client.get_account(alice).available == 10
