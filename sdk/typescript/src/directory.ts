@@ -1,7 +1,8 @@
 // Keeps bills in files, so that they outlive their process. Workers share a directory without locks.
+// It makes no hard links, because some volumes have none, such as Azure Files and the buckets of Cloud Run.
 import { randomUUID } from "node:crypto";
 import { accessSync, constants, mkdirSync } from "node:fs";
-import { link, open, readdir, readFile, rm, stat } from "node:fs/promises";
+import { open, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { readAmount } from "./amount.js";
 import { adoptAfterMs, type Bill, type Charge, hashOf, holdStates } from "./charge.js";
@@ -25,12 +26,12 @@ export class Directory {
 
   /** Returns false if a bill with this id is there already. */
   save(bill: Bill): Promise<boolean> {
-    return this.#createInTurn(this.#file(bill.id), bill);
+    return this.#inTurn(() => this.#write(this.#file(bill.id), bill));
   }
 
   /** Removes a bill. It notes first what is uncharged, and returns false if another worker has done that. */
   async settle(bill: Bill, { error, uncharged }: Charge): Promise<boolean> {
-    const isFirst = !error || (await this.#createInTurn(this.#file(bill.id, "uncharged"), { ...bill, uncharged, reason: error.code }));
+    const isFirst = !error || (await this.#inTurn(() => this.#note(this.#file(bill.id, "uncharged"), { ...bill, uncharged, reason: error.code })));
     await rm(this.#file(bill.id), { force: true });
     return isFirst;
   }
@@ -71,20 +72,26 @@ export class Directory {
     return bill;
   }
 
-  #createInTurn(file: string, fields: object): Promise<boolean> {
-    const created = this.#lines.shift()!.then(() => this.#create(file, fields));
-    this.#lines.push(created.catch(() => {}));
-    return created;
+  #inTurn(write: () => Promise<boolean>): Promise<boolean> {
+    const written = this.#lines.shift()!.then(write);
+    this.#lines.push(written.catch(() => {}));
+    return written;
   }
 
-  async #create(file: string, fields: object): Promise<boolean> {
+  /** Returns true for only one worker. That one may die before it has written the note, so each tries. */
+  async #note(file: string, fields: object): Promise<boolean> {
+    const isFirst = await writeFile(file, "", { flag: "wx", mode: 0o600 }).then(() => true, falseFor("EEXIST"));
+    await this.#write(file, fields);
+    return isFirst;
+  }
+
+  /** Writes a whole file at once. Returns false if the file has content already. */
+  async #write(file: string, fields: object): Promise<boolean> {
+    if (await stat(file).then(({ size }) => size > 0, falseFor("ENOENT"))) return false;
     const draft = join(this.#path, `${randomUUID()}.tmp`);
     try {
       await sync(draft, `${JSON.stringify({ version, ...fields })}\n`);
-      await link(draft, file);
-    } catch (error) {
-      if (codeOf(error) === "EEXIST") return false;
-      throw error;
+      await rename(draft, file);
     } finally {
       await rm(draft, { force: true });
     }
@@ -102,6 +109,13 @@ async function sync(path: string, text?: string): Promise<void> {
   } finally {
     await handle.close();
   }
+}
+
+function falseFor(code: string): (error: unknown) => false {
+  return (error) => {
+    if (codeOf(error) !== code) throw error;
+    return false;
+  };
 }
 
 function codeOf(error: unknown): string | undefined {

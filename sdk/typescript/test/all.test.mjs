@@ -3,6 +3,7 @@ import { after } from "node:test";
 import { cluster } from "./support.mjs";
 import "./calls.mjs";
 import "./charges.mjs";
+import "./directory.mjs";
 import "./everyday.mjs";
 import "./faults.mjs";
 import "./holds.mjs";

@@ -1,4 +1,7 @@
-"""Keeps bills in files, so that they outlive their process. Workers share a directory without locks."""
+"""Keeps bills in files, so that they outlive their process. Workers share a directory without locks.
+
+It makes no hard links, because some volumes have none, such as Azure Files and the buckets of Cloud Run.
+"""
 
 import errno
 import hashlib
@@ -9,6 +12,7 @@ import tempfile
 import time
 import typing
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 
@@ -31,14 +35,18 @@ class Directory:
 
     def save(self, bill: Bill) -> bool:
         """Returns False if a bill with this id is there already."""
-        return self._create(self._file(bill.id), asdict(bill))
+        return self._write(self._file(bill.id), asdict(bill))
 
     def settle(self, bill: Bill, charge: Charge) -> bool:
         """Removes a bill. It notes first what is uncharged, and returns False if another worker has done that."""
         file, is_first = self._file(bill.id), True
         if charge.error:
             loss = {"uncharged": to_text(charge.uncharged), "reason": charge.error.code}
-            is_first = self._create(file.with_suffix(".uncharged"), asdict(bill) | loss)
+            try:
+                (note := file.with_suffix(".uncharged")).touch(0o600, exist_ok=False)
+            except FileExistsError:
+                is_first = False
+            self._write(note, asdict(bill) | loss)  # the first worker may have died before it wrote the note
         file.unlink(missing_ok=True)
         return is_first
 
@@ -76,15 +84,20 @@ class Directory:
             raise ValueError("its name does not belong to its id")
         return bill
 
-    def _create(self, file: Path, fields: Fields) -> bool:
-        with tempfile.NamedTemporaryFile(dir=self._path, suffix=".tmp") as draft:
-            draft.write(to_json({"version": VERSION} | fields).encode() + b"\n")
-            draft.flush()
-            _sync(draft.fileno())
-            try:
-                os.link(draft.name, file)
-            except FileExistsError:
+    def _write(self, file: Path, fields: Fields) -> bool:
+        """Writes a whole file at once. Returns False if the file has content already."""
+        with suppress(FileNotFoundError):
+            if file.stat().st_size:
                 return False
+        descriptor, name = tempfile.mkstemp(dir=self._path, suffix=".tmp")
+        try:
+            with open(descriptor, "wb") as draft:
+                draft.write(to_json({"version": VERSION} | fields).encode() + b"\n")
+                draft.flush()
+                _sync(descriptor)
+            os.replace(name, file)
+        finally:
+            Path(name).unlink(missing_ok=True)
         if os.name == "posix":  # Windows cannot open a directory
             directory = os.open(self._path, os.O_RDONLY)
             try:
