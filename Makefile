@@ -77,8 +77,9 @@ bench-tails: build-bench ## Measure the slowest calls under a steady load, besid
 	@exec $(BIN)/ballastbench tails --beside redis $(ARGS)
 
 .PHONY: bench-failover
-bench-failover: build-bench ## Measure killed and handed-over leaders: make bench-failover KILLS=50
-	@exec $(BIN)/ballastbench failover $(if $(KILLS),--kills $(KILLS)) $(ARGS)
+bench-failover: build-bench sdk/typescript/node_modules/.package-lock.json ## Time every kind of caller when a member is lost: make bench-failover ARGS="--etcd PATH"
+	@npm run --silent --prefix sdk/typescript build
+	@exec unshare -rn $(BIN)/ballastbench failover --ballast $(BIN)/ballast --python $(PYTHON) $(ARGS)
 
 .PHONY: bench-check
 bench-check: ## Compare the working tree's speed with a commit, fail where it is worse: make bench-check BASE=main

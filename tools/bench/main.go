@@ -41,6 +41,7 @@ func command() *cobra.Command {
 		compare.Command(),
 		compare.Cost(),
 		failover.Command(),
+		failover.Elections(),
 		failover.SickLeader(),
 		kinds.Command(),
 		prepaid.Rates(),

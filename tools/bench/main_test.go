@@ -52,7 +52,8 @@ func TestSmoke(t *testing.T) {
 			"| ballast | redis-incrby | redis-script | raft |", "| p99, ms | # | # | # | # |", "| ballast-http | empty-handler |",
 		},
 		{"cost --accounts 100 --operations 5000", "idle leader, % of a processor | # |", "bulk: processor s for a million operations | # |"},
-		{"failover --kills 1 --transfers 1", "next write: median, ms | # |", "could not begin | 0 |", "applied twice | 0 |"},
+		{"elections --transfers 1 --faults 0 --load 200ms", "by a transfer, ms | ", "full load: operations a second | # |"},
+		{"failover killed-leader frozen-leader --callers go,http,redis", "| Go | # | # |", "| the election | # | # |"},
 		{"history --debits 30000 --accounts 1000 --stripe-ids", "bytes a debit | # |", "on that page | # |", "old id: median, ms | # |"},
 		{"kinds", "| reversal | # |", "| one transfer, ns | # |"},
 		{"memory --accounts 100 --grants", "bytes an account | # |"},
@@ -92,7 +93,7 @@ func TestTailsLeaveAPictureAndATrace(t *testing.T) {
 func TestWrongFlagsAreNamed(t *testing.T) {
 	for _, line := range []string{
 		"kinds --rounds 0", "tails --rate 0", "tails --rate most", "tails --beside etcd", "tails --steady -1s",
-		"tails --prepaid --beside redis", "snapshots --accounts 0", "history --debits 5", "failover --kills -1",
+		"tails --prepaid --beside redis", "snapshots --accounts 0", "history --debits 5", "failover --callers java",
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
 		"storm --ballastd go --ballastd go", "cost --operations 0",
 	} {

@@ -22,6 +22,8 @@ type table struct {
 	Subjects []string `json:"subjects"`
 	Failed   []string `json:"failed,omitempty"`
 	Rows     []row    `json:"rows"`
+
+	noRatios bool
 }
 
 type row struct {
@@ -79,7 +81,7 @@ func (r *report) markdown() string {
 		fmt.Fprintf(&text, "| %s | %s |\n|---|%s\n", t.Title, strings.Join(t.Subjects, " | "), strings.Repeat("---:|", len(t.Subjects)))
 		for i, figure := range t.Rows {
 			text.WriteString(t.line(figure))
-			if i == 0 {
+			if i == 0 && !t.noRatios {
 				text.WriteString(t.line(t.ratios(figure)))
 			}
 		}

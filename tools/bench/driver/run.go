@@ -33,6 +33,8 @@ type Run struct {
 	Programs []Program
 	// Smoke shortens pauses and phases. Such a run only shows that the benchmark works.
 	Smoke bool
+	// NoRatios is for tables whose subjects are not compared with each other.
+	NoRatios bool
 
 	keep     bool
 	began    time.Time
@@ -77,6 +79,7 @@ func (r *Run) EachProgram(measure func(context.Context, *Turn, Program) error) (
 // table and takes no more turns. The others go on, and the error is returned at the end.
 func (r *Run) Alternate(ctx context.Context, title string, subjects ...Subject) error {
 	results := r.report.begin(title, subjects)
+	results.noRatios = r.NoRatios
 	order := slices.Clone(subjects)
 	var errs []error
 	for round := 1; round <= r.Rounds; round++ {

@@ -1,21 +1,12 @@
-// Package failover measures what callers notice when the leader changes: `make bench-failover`. It
-// runs three real ballastd processes on loopback with default settings. Each change starts when the
-// last one is over and the cluster is healthy again.
+// Package failover measures what callers notice when members fail. It runs three real ballastd
+// processes on loopback with default settings. Each fault starts when the last one is over and the
+// cluster is healthy again.
 //
 // A new write starts every few milliseconds through the client library, whatever happened to the
-// earlier ones. So the time until writes are acknowledged again is known to that interval, and does
-// not depend on a single waiting write.
+// earlier ones. No call may fail, and at the end the accounts must have what was acknowledged.
 //
-//   - Killed: the leader's process gets SIGKILL, and is restarted after the same delay as in the
-//     service unit. What counts is the time from the signal to the first answer to a write that
-//     started after the process was gone. Answers that the dead leader had already sent do not
-//     count.
-//   - Handed over: leadership is transferred. The slowest write in the seconds around each transfer
-//     is compared with the slowest in the same time before it.
-//   - Other faults: the leader is slow, its disk stalls, links are reset or cut in one direction, or
-//     its machine vanishes. What counts is the number of elections.
-//
-// No call may fail, and at the end every account must have what was acknowledged.
-//
-// SickLeader measures faults that never end, each on a new cluster, and beside etcd.
+//   - Command times each kind of caller after a member was killed, frozen or unplugged.
+//   - Elections counts the elections after lesser faults and under full load. It also hands leadership
+//     over, and compares the slowest write around each transfer with the slowest before it.
+//   - SickLeader measures faults that never end, each on a new cluster.
 package failover

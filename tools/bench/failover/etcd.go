@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/ballastdb/ballast/internal/childproc"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/tools/bench/driver"
@@ -19,47 +21,72 @@ import (
 // etcd is three members of etcd with its defaults. Writes go only to the two healthy ones, so its
 // figures include no time for a client to leave the sick one.
 type etcd struct {
-	program string
+	members []*etcdMember
 	client  http.Client
 }
 
-func (e *etcd) admit(ctx context.Context, t *driver.Turn) (int, *probe, error) {
-	e.client = http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: maxUnderWay}}
-	base, err := childproc.FreePorts(6)
-	if err != nil {
-		return 0, nil, err
+type etcdMember struct {
+	*childproc.Process
+	spec childproc.Spec
+	url  string
+}
+
+func (m *etcdMember) Start() (err error) {
+	m.Process, err = childproc.Start(m.spec)
+	return err
+}
+
+func (m *etcdMember) Kill() error {
+	if m.Process != nil {
+		m.Process.Kill()
+		<-m.Exited()
 	}
-	url := func(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", base+i) }
-	var members []*childproc.Process
-	t.Cleanup(func() error {
-		for _, m := range members {
-			m.Kill()
-			<-m.Exited()
-		}
+	return nil
+}
+
+func etcdFlag(cmd *cobra.Command) *string {
+	return cmd.Flags().String("etcd", "", "the `path` of etcd, to measure it too")
+}
+
+// startEtcd starts members that end with the run or turn.
+func startEtcd(r *driver.Run, program string) (*etcd, error) {
+	e := &etcd{client: http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: maxUnderWay}}}
+	r.Cleanup(func() error {
 		e.client.CloseIdleConnections()
 		return nil
 	})
+	base, err := childproc.FreePorts(6)
+	if err != nil {
+		return nil, err
+	}
+	url := func(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", base+i) }
 	for i, name := range []string{"a", "b", "c"} {
-		member, err := childproc.Start(childproc.Spec{
-			Path: e.program, Env: append(os.Environ(), childproc.Share(3)...), LogFile: filepath.Join(t.Dir, name+".log"),
+		m := &etcdMember{url: url(i), spec: childproc.Spec{
+			Path: program, Env: append(os.Environ(), childproc.Share(3)...), LogFile: filepath.Join(r.Dir, name+".log"),
 			Args: []string{
-				"--name", name, "--data-dir", filepath.Join(t.Dir, name), "--listen-client-urls", url(i), "--advertise-client-urls", url(i),
+				"--name", name, "--data-dir", filepath.Join(r.Dir, name), "--listen-client-urls", url(i), "--advertise-client-urls", url(i),
 				"--listen-peer-urls", url(3 + i), "--initial-advertise-peer-urls", url(3 + i),
 				"--initial-cluster", fmt.Sprintf("a=%s,b=%s,c=%s", url(3), url(4), url(5)),
 			},
-		})
-		if err != nil {
-			return 0, nil, err
+		}}
+		if err := m.Start(); err != nil {
+			return nil, err
 		}
-		members = append(members, member)
+		r.Cleanup(m.Kill)
+		e.members = append(e.members, m)
 	}
+	return e, nil
+}
+
+// leader waits until every member can write, and returns the index of the one that leads.
+func (e *etcd) leader(ctx context.Context) (leader int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	leader := -1
 	err = testcluster.Until(ctx, "etcd has a leader", func(ctx context.Context) error {
-		for i := range members {
-			status, err := e.call(ctx, url(i)+"/v3/maintenance/status", "{}")
-			if err != nil {
+		leader = -1
+		for i, m := range e.members {
+			status, err := e.call(ctx, m.url+"/v3/maintenance/status", "{}")
+			if err := errors.Join(err, e.put(ctx, i)); err != nil {
 				return err
 			}
 			if status.Leader == status.Header.Member {
@@ -71,14 +98,15 @@ func (e *etcd) admit(ctx context.Context, t *driver.Turn) (int, *probe, error) {
 		}
 		return nil
 	})
-	if err != nil {
-		return 0, nil, err
-	}
-	writes := startWrites(ctx, t, func(ctx context.Context, i int) error {
-		_, err := e.call(ctx, url((leader+1+i%2)%3)+"/v3/kv/put", `{"key":"YQ==","value":"MQ=="}`)
-		return err
-	})
-	return members[leader].PID(), writes, nil
+	return leader, err
+}
+
+// putBeside sends write number i to one of the members other than the sick one.
+func (e *etcd) putBeside(ctx context.Context, sick, i int) error { return e.put(ctx, (sick+1+i%2)%3) }
+
+func (e *etcd) put(ctx context.Context, member int) error {
+	_, err := e.call(ctx, e.members[member].url+"/v3/kv/put", `{"key":"YQ==","value":"MQ=="}`)
+	return err
 }
 
 type etcdAnswer struct {

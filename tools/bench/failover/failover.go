@@ -1,202 +1,226 @@
 package failover
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"math"
+	"math/rand/v2"
+	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
-	"github.com/ballastdb/ballast/admin/workload"
-	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/wait"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
-const (
-	// restartAfter is how long a killed member stays down: RestartSec in deploy/ballastd.service.
-	restartAfter = 2 * time.Second
-	// rest is how long the cluster must be healthy before each change.
-	rest = time.Second
-	// window is the time around a transfer whose writes count for it. It starts just before and
-	// ends long after the transfer.
-	window = 2 * time.Second
-	// patience limits every wait.
-	patience = time.Minute
-)
+const failoverHelp = `Takes one of three members away. Each kind of caller then begins one write, and the table has the
+time from the fault to its answer. The callers are at their worst: their first address is the lost
+member's, and they have just used it. HTTP and Redis go to a follower that stays.
 
-// counts says how often each change happens.
-type counts struct{ kills, transfers, faults int }
+A write that etcd has passed to a lost leader is never answered. So etcd gets a write every 5 ms at
+its healthy members, and the first answer counts.
 
-// Command returns the benchmark of changes of the leader.
+To unplug members, it needs nft, ip and ss, and must be started with unshare -rn.
+
+Faults: `
+
+// failover has the flags of the benchmark, and its clusters.
+type failover struct {
+	kinds []string
+	tools callerTools
+	rig   *rig
+	etcd  *etcd // may be nil
+}
+
+// Command returns the benchmark of lost members.
 func Command() *cobra.Command {
-	var n counts
-	cmd := &cobra.Command{Use: "failover", Short: "Measure what callers notice when the leader is killed or hands over"}
-	cmd.Flags().IntVar(&n.kills, "kills", 50, "how often the leader is killed")
-	cmd.Flags().IntVar(&n.transfers, "transfers", 5, "how often leadership is handed over")
-	cmd.Flags().IntVar(&n.faults, "faults", 0, "how often each of seven other faults happens, to count the elections that it causes")
-	return driver.Command(cmd, 1, func(ctx context.Context, r *driver.Run, _ []string) error {
-		if min(n.kills, n.transfers, n.faults) < 0 {
-			return errors.New("--kills, --transfers and --faults: want at least 0")
+	var f failover
+	cmd := &cobra.Command{Use: "failover [FAULT...]", Short: "Measure how long each kind of caller waits when a member is lost"}
+	for _, o := range outages() {
+		cmd.ValidArgs = append(cmd.ValidArgs, o.name)
+	}
+	cmd.Args, cmd.Long = cobra.OnlyValidArgs, failoverHelp+strings.Join(cmd.ValidArgs, ", ")
+	var known []string
+	for _, kind := range callerKinds() {
+		known = append(known, kind.name)
+	}
+	cmd.Flags().StringSliceVar(&f.kinds, "callers", known, "the `kinds` of callers")
+	f.tools.addFlags(cmd)
+	etcdProgram := etcdFlag(cmd)
+	return driver.Command(cmd, 9, func(ctx context.Context, r *driver.Run, names []string) (err error) {
+		if err := driver.Among("callers", f.kinds, known...); err != nil {
+			return err
 		}
-		return r.Alternate(ctx, "the leader changes", r.EachProgram(n.measure)...)
+		chosen := slices.DeleteFunc(outages(), func(o outage) bool { return len(names) > 0 && !slices.Contains(names, o.name) })
+		if slices.ContainsFunc(chosen, func(o outage) bool { return o.unplugs }) {
+			if err := ownNetwork(ctx); err != nil {
+				return err
+			}
+		}
+		if *etcdProgram != "" {
+			if f.etcd, err = startEtcd(r, *etcdProgram); err != nil {
+				return err
+			}
+		}
+		for _, p := range r.Programs {
+			err = errors.Join(err, f.tabulate(ctx, r, p, chosen))
+		}
+		return err
 	})
 }
 
-func (n counts) measure(ctx context.Context, t *driver.Turn, p driver.Program) error {
-	r, err := start(ctx, t, p, n.faults > 0)
+// tabulate makes the table of one program, with a column for each outage.
+func (f *failover) tabulate(ctx context.Context, r *driver.Run, p driver.Program, chosen []outage) (err error) {
+	if f.rig, err = start(ctx, r, p, driver.Shape{Doors: true}); err != nil {
+		return err
+	}
+	var columns []driver.Subject
+	for _, o := range chosen {
+		measure := func(ctx context.Context, t *driver.Turn) error { return f.measure(ctx, t, o) }
+		columns = append(columns, driver.Subject{Name: strings.ReplaceAll(o.name, "-", " "), Measure: measure})
+	}
+	r.NoRatios = true
+	if err := r.Alternate(ctx, p.Name+": ms until a write is answered", columns...); err != nil {
+		return err
+	}
+	return errors.Join(f.rig.settle(ctx, r), f.rig.cluster.StopAll(ctx))
+}
+
+// timing is the time from a fault until a caller had its answer.
+type timing struct {
+	caller string
+	took   time.Duration
+}
+
+func (f *failover) measure(ctx context.Context, t *driver.Turn, o outage) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*patience)
+	defer cancel()
+	timings, election, err := f.timeBallast(ctx, t, o)
 	if err != nil {
 		return err
 	}
-	if err := timeEach(ctx, t, "from a kill to the next write", n.kills, r.kill); err != nil {
-		return err
+	for _, each := range timings {
+		t.Add(each.caller, driver.Milliseconds(each.took))
 	}
-	if err := timeEach(ctx, t, "added to the slowest write by a transfer", n.transfers, r.transfer); err != nil {
-		return err
-	}
-	for _, f := range otherFaults() {
-		for range n.faults {
-			count, err := r.elections(ctx, f)
-			if err != nil {
-				return fmt.Errorf("%s: %w", f.name, err)
-			}
-			t.Add("elections for each "+f.name, float64(count))
+	if f.etcd != nil {
+		took, err := f.timeEtcd(ctx, t, o)
+		if err != nil {
+			return fmt.Errorf("etcd: %w", err)
 		}
+		t.Add("etcd, at its healthy members", driver.Milliseconds(took))
 	}
-	return r.settle(ctx, t)
-}
-
-// timeEach makes a change n times, and adds the median and the longest of its times.
-func timeEach(ctx context.Context, t *driver.Turn, what string, n int, change func(context.Context) (time.Duration, error)) (err error) {
-	times := make([]time.Duration, n)
-	for i := range times {
-		if times[i], err = change(ctx); err != nil {
-			return fmt.Errorf("%s: %w", what, err)
+	if !o.follower {
+		t.Add("the election", driver.Milliseconds(election))
+		for _, each := range timings {
+			t.Add("after the election: "+each.caller, driver.Milliseconds(each.took-election))
 		}
-		t.Tell("%s, %d of %d: %d ms", what, i+1, n, times[i].Milliseconds())
-	}
-	if n > 0 {
-		t.Add(what+": median, ms", driver.Milliseconds(driver.Median(times)))
-		t.Add(fmt.Sprintf("%s: the most of %d, ms", what, n), driver.Milliseconds(slices.Max(times)))
 	}
 	return nil
 }
 
-// rig is a cluster with running writes.
-type rig struct {
-	cluster *driver.Cluster
-	probe   *probe
-}
-
-func start(ctx context.Context, t *driver.Turn, p driver.Program, withFaults bool) (*rig, error) {
-	c, err := t.StartCluster(ctx, p, driver.Shape{Voters: 3, Faults: withFaults, Timeout: client.DefaultTimeout})
+// timeBallast returns the callers' times, and the time until a member had won the election.
+func (f *failover) timeBallast(ctx context.Context, t *driver.Turn, o outage) (timings []timing, election time.Duration, err error) {
+	leader, err := f.rig.whole(ctx)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	if err := c.Open(ctx, driver.Accounts{Count: accounts}); err != nil {
-		return nil, err
+	followers := f.rig.cluster.Others(leader)
+	rand.Shuffle(2, func(i, j int) { followers[i], followers[j] = followers[j], followers[i] })
+	members := []*driver.Member{leader, followers[0], followers[1]}
+	if o.follower {
+		members[0], members[1] = members[1], members[0]
 	}
-	return &rig{c, startWrites(ctx, t, func(ctx context.Context, i int) error {
-		return c.Apply(ctx, client.NewCredit(workload.AccountID(i%accounts), 1))
-	})}, nil
+	writes, timings, err := f.connect(ctx, t, members)
+	if err != nil {
+		return nil, 0, err
+	}
+	won := watchLogs("election won", members[1].LogPath(), members[2].LogPath())
+	if now, err := f.rig.cluster.WaitLeader(ctx); err == nil && now != leader {
+		t.Tell("the leader has changed before the fault, so this turn begins again")
+		return f.timeBallast(ctx, t, o)
+	}
+	err = o.during(ctx, members[0], func(began time.Time) error {
+		group, ctx := errgroup.WithContext(ctx)
+		for i, write := range writes {
+			group.Go(func() error {
+				if err := write(ctx); err != nil {
+					return fmt.Errorf("%s: %w", timings[i].caller, err)
+				}
+				timings[i].took = time.Since(began)
+				return nil
+			})
+		}
+		var err error
+		if !o.follower {
+			err = won(ctx)
+			election = time.Since(began)
+		}
+		return errors.Join(group.Wait(), err)
+	})
+	f.rig.others += len(writes)
+	return timings, election, err
 }
 
-// whole waits until all members have followed one leader, without lag, for a while.
-func (r *rig) whole(ctx context.Context) (leader *testcluster.Member, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	var since time.Time
-	err = testcluster.Until(ctx, "the cluster is whole", func(ctx context.Context) error {
-		now, err := r.cluster.WaitLeader(ctx)
+// connect makes a caller of each chosen kind, which writes once. It returns an empty timing for each.
+func (f *failover) connect(ctx context.Context, t *driver.Turn, members []*driver.Member) (writes []credit, timings []timing, _ error) {
+	for _, kind := range callerKinds() {
+		if !slices.Contains(f.kinds, kind.name) {
+			continue
+		}
+		write, err := kind.connect(ctx, &t.Run, f.tools, members)
+		if err == nil {
+			err = write(ctx)
+		}
 		if err != nil {
-			return err
+			return nil, nil, fmt.Errorf("%s, before the fault: %w", kind.title, err)
 		}
-		if now != leader {
-			leader, since = now, time.Now()
+		f.rig.others++
+		writes, timings = append(writes, write), append(timings, timing{caller: kind.title})
+	}
+	return writes, timings, nil
+}
+
+func (f *failover) timeEtcd(ctx context.Context, t *driver.Turn, o outage) (took time.Duration, err error) {
+	lost, err := f.etcd.leader(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if o.follower {
+		lost = (lost + 1) % 3
+	}
+	err = o.during(ctx, f.etcd.members[lost], func(began time.Time) error {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel() // ends the writes that are never answered
+		writes := startWrites(ctx, &t.Run, func(_ context.Context, i int) error { return f.etcd.putBeside(ctx, lost, i) })
+		defer writes.stop()
+		answered, err := writes.firstAfter(ctx, began)
+		took = answered.Sub(began)
+		return err
+	})
+	return took, err
+}
+
+// watchLogs returns a function that waits until a text is added to one of the logs.
+func watchLogs(text string, paths ...string) func(context.Context) error {
+	count := func() (n int) {
+		for _, path := range paths {
+			log, _ := os.ReadFile(path) // if it cannot be read, the wait fails
+			n += bytes.Count(log, []byte(text))
 		}
-		for i, s := range r.cluster.Statuses(ctx) {
-			if s == nil || s.GetLeader() != leader.Name || s.GetPhase() != ballastv1.Phase_PHASE_SERVING {
-				since = time.Now()
-				return fmt.Errorf("%s is %s", r.cluster.Members[i].Name, s.GetState())
+		return n
+	}
+	before := count()
+	return func(ctx context.Context) error {
+		for count() == before {
+			if err := wait.For(ctx, probeEvery); err != nil {
+				return fmt.Errorf("no member has logged %q: %w", text, err)
 			}
 		}
-		if kept := time.Since(since); kept < rest {
-			return fmt.Errorf("it has been for %v", kept)
-		}
 		return nil
-	})
-	return leader, err
-}
-
-// kill kills the leader, and returns how long no write was acknowledged.
-func (r *rig) kill(ctx context.Context) (time.Duration, error) {
-	leader, err := r.whole(ctx)
-	if err != nil {
-		return 0, err
 	}
-	signalled := time.Now()
-	if err := leader.Kill(); err != nil {
-		return 0, err
-	}
-	gone := time.Now()
-	again := make(chan error, 1)
-	restart := time.AfterFunc(restartAfter, func() { again <- leader.Start() })
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	acknowledged, err := r.probe.firstAfter(ctx, gone)
-	if restart.Stop() { // a member may be used by only one goroutine at a time
-		time.Sleep(time.Until(signalled.Add(restartAfter)))
-		return acknowledged.Sub(signalled), errors.Join(err, leader.Start())
-	}
-	return acknowledged.Sub(signalled), errors.Join(err, <-again)
-}
-
-// transfer transfers leadership and returns how much slower the slowest write was than in the
-// same time before.
-func (r *rig) transfer(ctx context.Context) (time.Duration, error) {
-	if _, err := r.whole(ctx); err != nil {
-		return 0, err
-	}
-	quiet := time.Now()
-	if err := wait.For(ctx, window); err != nil {
-		return 0, err
-	}
-	begin := time.Now()
-	if _, err := r.cluster.Client.Operator().TransferLeadership(ctx, ""); err != nil {
-		return 0, err
-	}
-	if err := wait.For(ctx, time.Until(begin.Add(window))); err != nil {
-		return 0, err
-	}
-	end := time.Now()
-	// After that, earlier writes have ended, or are slower than all others.
-	if _, err := r.probe.firstAfter(ctx, end); err != nil {
-		return 0, err
-	}
-	return r.probe.slowest(begin, end) - r.probe.slowest(quiet, begin), nil
-}
-
-// settle ends the writes and compares the balances with what was acknowledged.
-func (r *rig) settle(ctx context.Context, t *driver.Turn) error {
-	if _, err := r.whole(ctx); err != nil {
-		return err
-	}
-	r.probe.close()
-	done, failed, last := r.probe.outcome()
-	if last != nil {
-		t.Tell("%d writes failed, one with: %v", failed, last)
-	}
-	booked, err := balance(ctx, r.cluster.Client)
-	if err != nil {
-		return err
-	}
-	t.Add("writes", float64(done))
-	t.Add("writes that failed or could not begin", float64(failed+r.probe.skipped))
-	t.Add("writes that were lost or applied twice", math.Abs(float64(booked)-float64(done)))
-	return r.cluster.Equal(ctx)
 }

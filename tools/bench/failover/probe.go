@@ -40,8 +40,8 @@ type probe struct {
 	changed chan struct{}
 }
 
-// startWrites starts calling send, with the number of each write, until the turn ends.
-func startWrites(ctx context.Context, t *driver.Turn, send func(ctx context.Context, i int) error) *probe {
+// startWrites starts calling send, with the number of each write, until the run or turn ends.
+func startWrites(ctx context.Context, t *driver.Run, send func(ctx context.Context, i int) error) *probe {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	p := &probe{send: send, stop: stop, changed: make(chan struct{})}
 	p.ended.Go(func() { p.run(ctx) })

@@ -32,8 +32,7 @@ func SickLeader() *cobra.Command {
 	}
 	cmd.Long = "Gives a leader a fault that never ends, and measures the time until writes take their usual time again.\n" +
 		"Start it with unshare -rn. It needs strace, nft, ip and ss.\n\nFaults: " + strings.Join(cmd.ValidArgs, ", ")
-	other := &etcd{}
-	cmd.Flags().StringVar(&other.program, "etcd", "", "the `path` of etcd, to measure it too")
+	other := etcdFlag(cmd)
 	limit := cmd.Flags().Duration("limit", 12*time.Second, "how long a cluster may take to recover")
 	return driver.Command(cmd, 1, func(ctx context.Context, r *driver.Run, names []string) (err error) {
 		if err := ownNetwork(ctx); err != nil {
@@ -46,8 +45,8 @@ func SickLeader() *cobra.Command {
 			subjects := r.EachProgram(func(ctx context.Context, t *driver.Turn, p driver.Program) error {
 				return s.measure(ctx, t, ballast(p), *limit)
 			})
-			if other.program != "" {
-				measure := func(ctx context.Context, t *driver.Turn) error { return s.measure(ctx, t, other.admit, *limit) }
+			if *other != "" {
+				measure := func(ctx context.Context, t *driver.Turn) error { return s.measure(ctx, t, sickEtcd(*other), *limit) }
 				subjects = append(subjects, driver.Subject{Name: "etcd", Measure: measure})
 			}
 			err = errors.Join(err, r.Alternate(ctx, s.name, subjects...))
@@ -58,7 +57,7 @@ func SickLeader() *cobra.Command {
 
 func ballast(p driver.Program) patient {
 	return func(ctx context.Context, t *driver.Turn) (int, *probe, error) {
-		r, err := start(ctx, t, p, false)
+		r, err := start(ctx, &t.Run, p, driver.Shape{})
 		if err != nil {
 			return 0, nil, err
 		}
@@ -67,6 +66,21 @@ func ballast(p driver.Program) patient {
 			return 0, nil, err
 		}
 		return leader.PID(), r.probe, nil
+	}
+}
+
+func sickEtcd(program string) patient {
+	return func(ctx context.Context, t *driver.Turn) (int, *probe, error) {
+		e, err := startEtcd(&t.Run, program)
+		if err != nil {
+			return 0, nil, err
+		}
+		leader, err := e.leader(ctx)
+		if err != nil {
+			return 0, nil, err
+		}
+		writes := startWrites(ctx, &t.Run, func(ctx context.Context, i int) error { return e.putBeside(ctx, leader, i) })
+		return e.members[leader].PID(), writes, nil
 	}
 }
 
