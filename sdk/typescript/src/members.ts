@@ -84,12 +84,13 @@ export class Members {
   }
 
   /**
-   * The time that a try may need to look up a name, which the next try would begin again. Only the
-   * watchdog tells that from silence, and it needs a second member.
+   * Returns the time that a try may need to look up a name, which the next try would begin again. A
+   * single URL has no watchdog, and may be a load balancer's, so its first try gets no such time.
    */
-  get lookupMs(): number {
+  lookupMs(hasTimedOut: boolean): number {
+    if (this.#urls.length === 1 && !hasTimedOut) return 0;
     const isConnected = runtime.now() - (this.#answeredAt.get(this.current) ?? -Infinity) < keepAliveMs;
-    return isConnected || this.#urls.length === 1 || /^https?:\/\/([\d.]+|\[.*\])(:|\/|$)/.test(this.current) ? 0 : lookupMs;
+    return isConnected || /^https?:\/\/([\d.]+|\[.*\])(:|\/|$)/.test(this.current) ? 0 : lookupMs;
   }
 
   /** Moves on to the next member, unless another call has done so already. */

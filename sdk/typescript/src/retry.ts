@@ -41,10 +41,11 @@ export class Call {
    */
   async run(send: (waitMs: number, leftMs: number) => Promise<Reply>, signal?: AbortSignal): Promise<Answer> {
     let inDoubt = false;
+    let hasTimedOut = false;
     let failure: Error | undefined;
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
       const leftMs = Math.max(Math.ceil(this.#deadline - runtime.now()), 1);
-      const reply = await send(Math.min(this.#waitMs + this.#members.lookupMs, leftMs), leftMs);
+      const reply = await send(Math.min(this.#waitMs + this.#members.lookupMs(hasTimedOut), leftMs), leftMs);
       if (reply.status === 200 || (reply.status !== undefined && problemOf(reply).attempt !== undefined)) return reply;
 
       signal?.throwIfAborted();
@@ -56,6 +57,7 @@ export class Call {
       } else {
         if (!(failure instanceof errors.BallastError)) failure = reply.error; // a member's own words say more
         if (reply.timedOut) this.#waitMs = Math.min(2 * this.#waitMs, longestWaitMs);
+        hasTimedOut ||= reply.timedOut === true;
         if (reply.abandoned && runtime.now() < this.#deadline) continue;
       }
 

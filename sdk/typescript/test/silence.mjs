@@ -78,3 +78,14 @@ test("a try outlasts the slow lookup of a name", async (t) => {
   await new Ballast({ url, timeoutMs: 4000 }).getAccount(account);
   assert.deepEqual([count(first, "/v1/accounts"), count(second, "/v1/accounts")], [1, 0]);
 });
+
+test("with a single URL, the second try outlasts the slow lookup of its name", async (t) => {
+  const { url } = await proxy(t, (x) => x.outgoing.end("{}"));
+  const now = performance.now.bind(performance);
+  const start = now();
+  t.mock.method(performance, "now", () => start + (now() - start) / 100); // the deadline stays far away
+  const slowly = (_name, _options, done) => setTimeout(done, 2200, null, [{ address: "127.0.0.1", family: 4 }]);
+  const { mock } = t.mock.method(dns, "lookup", slowly);
+  await new Ballast({ url: url.replace("127.0.0.1", "localhost"), timeoutMs: 4000 }).getClock();
+  assert.ok(mock.callCount() <= 2, `${mock.callCount()} lookups`);
+});
