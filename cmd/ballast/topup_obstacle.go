@@ -5,17 +5,29 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// obstacleWords completes the sentence "The account gets no top-up ...".
 var obstacleWords = map[ballastv1.TopUpObstacle]string{
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED:    "until its next charge",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN:    "while it is frozen",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_CEILING:   "until the amount fits below its ceiling",
-	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF:  "until the back-off after a decline has ended",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP: "until --count has room",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP:   "until --sum has room",
+}
+
+// obstacleInWords completes the sentence "The account gets no top-up ...". It returns "" if the
+// policy is paused, or if nothing holds a top-up back.
+func obstacleInWords(r *ballastv1.GetTopUpPolicyResponse) string {
+	words, rest := obstacleWords[r.GetHeldBack()], timetext.Words(r.GetRestsUntil())
+	switch {
+	case r.GetHeldBack() == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF:
+		return "until the back-off after a decline has ended, at " + rest
+	case words != "" && r.GetRestsUntil() != 0:
+		return words + ", and not before " + rest
+	}
+	return words
 }
 
 // obstacleName returns an obstacle as HTTP names it, or "" if there is none.
@@ -33,7 +45,7 @@ func (n *notes) tellObstacle(ctx context.Context, account string) {
 	if r.GetPaused() {
 		n.say("The top-up policy of %q is paused, because a payment was taken back. To charge the card again: ballast topup policy %s --resume",
 			account, cli.ShellWord(account))
-	} else if words, ok := obstacleWords[r.GetHeldBack()]; ok {
+	} else if words := obstacleInWords(r); words != "" {
 		n.say("Account %q is below its threshold, but gets no top-up %s.", account, words)
 	}
 }

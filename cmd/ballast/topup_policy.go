@@ -46,7 +46,7 @@ func (f *policyFlags) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&f.policy.Source, "source", "", "`account` to debit after a successful charge (default: the ledger's own)")
 	flags.StringVar(&f.count, "count", "", "at most this many top-ups in a period, as `N/TIME`, such as 3/24h; or off")
 	flags.StringVar(&f.sum, "sum", "", "charge at most this much in a period, as `AMOUNT/TIME`, such as 200.00/30d; or off")
-	durationflag.Var(flags, &f.policy.BackOff, "back-off", opinfo.DefaultBackOff, "how long to wait after a declined charge")
+	durationflag.Var(flags, &f.policy.BackOff, "back-off", opinfo.DefaultBackOff, "first wait after a decline; it doubles, up to 7 days")
 	durationflag.Var(flags, &f.policy.KeyLifetime, "key-lifetime", opinfo.DefaultKeyLifetime,
 		"how long the payment processor remembers an idempotency key")
 	flags.StringVar(&f.policy.Payment, "payment", "", "`text` by which the processor knows the card; never a card number")

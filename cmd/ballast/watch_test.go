@@ -113,6 +113,11 @@ func TestWatchTellsEveryKindInWords(t *testing.T) {
 		OperationId: "op", CreditAccount: "alice", LabelKeys: &ballastv1.LabelKeys{Set: []string{"name", "plan"}, Removed: []string{"trial"}},
 	})
 	words = append(words, "account alice, labels: set name, plan; removed trial")
+	f.entries = append(f.entries, &ballastv1.Entry{
+		Kind: ballastv1.EntryKind_ENTRY_KIND_BALANCE_RECOVERED, Sequence: last.GetSequence() + 2, LogTime: last.GetLogTime(), Ledger: "usd",
+		Scale: 2, OperationId: "op", CreditAccount: "alice", LowBalance: &ballastv1.LowBalanceAfter{Threshold: 2000, Available: 2500},
+	})
+	words = append(words, "account alice has 25.00 available, and is no longer low")
 	lines := strings.Split(strings.TrimSpace(s.must("watch", "--after", "0", "--to-newest")), "\n")
 	if len(lines) != len(words) {
 		t.Fatalf("%d lines, want %d", len(lines), len(words))

@@ -68,6 +68,7 @@ type feedTopUp struct {
 	Until       string `json:"until,omitempty"`
 	LookupOnly  bool   `json:"lookup_only"`
 	Ended       bool   `json:"ended"`
+	NeedsCharge bool   `json:"needs_charge,omitempty"`
 }
 
 type feedPolicy struct {
@@ -194,7 +195,7 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 	if u := e.GetTopUp(); u != nil {
 		v.TopUp = &feedTopUp{
 			ID: u.GetId(), Previous: u.GetPreviousSequence(), Lease: u.GetLease(), Until: timetext.Format(u.GetUntil()),
-			LookupOnly: u.GetLookupOnly(), Ended: u.GetEnded(),
+			LookupOnly: u.GetLookupOnly(), Ended: u.GetEnded(), NeedsCharge: u.GetNeedsCharge(),
 		}
 		v.TopUp.Amount, v.TopUp.AmountUnits = amount(u.GetAmount())
 	}
@@ -292,6 +293,8 @@ func changeInWords(e *ballastv1.Entry, d denomination) string {
 	case ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE:
 		return fmt.Sprintf("LOW BALANCE: account %s has %s available, below %s", account,
 			d.format(e.GetLowBalance().GetAvailable()), d.format(e.GetLowBalance().GetThreshold()))
+	case ballastv1.EntryKind_ENTRY_KIND_BALANCE_RECOVERED:
+		return fmt.Sprintf("account %s has %s available, and is no longer low", account, d.format(e.GetLowBalance().GetAvailable()))
 	}
 	if text := creditEntryInWords(e, d); text != "" {
 		return text
@@ -399,7 +402,7 @@ func topUpInWords(e *ballastv1.Entry, d denomination) string {
 		return fmt.Sprintf("%s succeeded: from %s (now %s), now %s%s", topUp, cli.ShellWord(e.GetDebitAccount()), d.format(e.GetDebitPosted()),
 			d.format(e.GetCreditPosted()), bought)
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED:
-		return topUp + " declined, rests until " + timetext.Words(u.GetUntil())
+		return topUp + " declined" + activity.NextTryInWords(u)
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN:
 		return topUp + ": it is not known whether the charge succeeded; it stays open"
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED:

@@ -58,8 +58,10 @@ const (
 	EntryCapRefused    EntryKind = 43
 	// An EntryLabelsSet needs cluster version 7. The Terms of its Extension have the keys.
 	EntryLabelsSet EntryKind = 44
+	// An EntryBalanceRecovered needs cluster version 9. It ends what an EntryLowBalance began.
+	EntryBalanceRecovered EntryKind = 45
 	// EntryNewest is the highest kind that this version writes.
-	EntryNewest = EntryLabelsSet
+	EntryNewest = EntryBalanceRecovered
 )
 
 // Entry is the immutable record of an operation that took effect. Its byte slices alias the buffer
@@ -115,8 +117,8 @@ type Entry struct {
 	Asked    int64
 	Original uint64
 	Caps     [MaxCaps]Cap
-	// EntryLowBalanceSet and EntryLowBalance have the threshold (0: none) and the available balance
-	// after the entry.
+	// EntryLowBalanceSet, EntryLowBalance and EntryBalanceRecovered have the threshold (0: none) and
+	// the available balance after the entry.
 	Threshold, Available int64
 
 	// TopUp has the details of a top-up, and Policy those of an EntryTopUpPolicySet. They are nil

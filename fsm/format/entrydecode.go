@@ -164,7 +164,7 @@ func (e *Entry) decodeDetails(b []byte) error {
 		want = 1
 	case EntryHoldCreated, EntryHoldCaptured, EntryHoldVoided, EntryHoldExtended, EntryHoldExpired:
 		return e.decodeHold(b)
-	case EntryUpTo, EntryReversal, EntryVelocitySet, EntryLowBalanceSet, EntryLowBalance:
+	case EntryUpTo, EntryReversal, EntryVelocitySet, EntryLowBalanceSet, EntryLowBalance, EntryBalanceRecovered:
 		return e.decodeNumbers(b)
 	case EntryCodeCapsSet:
 		return cmp.Or(e.decodeNumbers(b), e.requireExtension(nil, e.More().Terms != nil))
@@ -221,7 +221,7 @@ func (e *Entry) decodeNumbers(b []byte) error {
 	switch e.Kind {
 	case EntryVelocitySet, EntryCodeCapsSet:
 		want = 16 * MaxCaps
-	case EntryLowBalanceSet, EntryLowBalance:
+	case EntryLowBalanceSet, EntryLowBalance, EntryBalanceRecovered:
 		want = 16
 	}
 	if len(b) != want {
@@ -236,7 +236,7 @@ func (e *Entry) decodeNumbers(b []byte) error {
 		for i := range e.Caps {
 			e.Caps[i] = Cap{i64(b[16*i:]), i64(b[16*i+8:])}
 		}
-	case EntryLowBalanceSet, EntryLowBalance:
+	case EntryLowBalanceSet, EntryLowBalance, EntryBalanceRecovered:
 		e.Threshold, e.Available = i64(b), i64(b[8:])
 	}
 	return nil

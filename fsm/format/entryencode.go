@@ -35,7 +35,7 @@ type Details struct {
 	Ledger                            uint32
 	Floor, Ceiling                    int64
 	HasCeiling, Frozen, FrozenCredits bool
-	// For EntryLowBalanceSet and EntryLowBalance.
+	// For EntryLowBalanceSet, EntryLowBalance and EntryBalanceRecovered.
 	Threshold, Available int64
 
 	Hold   HoldDetails  // for entries about a hold
@@ -139,7 +139,7 @@ func (d *Draft) appendDetails(dst []byte) []byte {
 		for _, c := range op.Caps {
 			dst = le.AppendUint64(le.AppendUint64(dst, uint64(c.Window)), uint64(c.Limit))
 		}
-	case EntryLowBalanceSet, EntryLowBalance:
+	case EntryLowBalanceSet, EntryLowBalance, EntryBalanceRecovered:
 		return le.AppendUint64(le.AppendUint64(dst, uint64(d.Details.Threshold)), uint64(d.Details.Available))
 	}
 	return dst

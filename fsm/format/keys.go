@@ -68,7 +68,7 @@ func Asked(kind EntryKind) bool {
 	switch kind {
 	case EntryHoldExpired, EntryLowBalance, EntryTopUpOpened, EntryTopUpCancelled,
 		EntryGrantExpired, EntryAllowanceGranted, EntryGrantCarried, EntryCapAlert, EntryDebtPaid,
-		EntryGrantStarted, EntryGrantEnding, EntryAllowanceAlert, EntryCapRefused:
+		EntryGrantStarted, EntryGrantEnding, EntryAllowanceAlert, EntryCapRefused, EntryBalanceRecovered:
 		return false
 	}
 	return true

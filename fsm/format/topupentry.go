@@ -12,6 +12,8 @@ type TopUpChange struct {
 	// LookupOnly means that the lease's holder may look up the charge but must not charge. Ended is
 	// set on the top-up's last entry.
 	LookupOnly, Ended bool
+	// NeedsCharge is set on an EntryTopUpDeclined if the next top-up also waits for a new charge.
+	NeedsCharge bool
 }
 
 // TopUpDetails is a TopUpChange in a Draft. Its id is the 16 bytes of a UUID.
@@ -22,6 +24,7 @@ type TopUpDetails struct {
 	Lease             uint32
 	Until             int64
 	LookupOnly, Ended bool
+	NeedsCharge       bool
 }
 
 // TopUpTerms is a policy as recorded in an entry. The zero value means that the policy was removed.
@@ -38,7 +41,8 @@ type TopUpTerms struct {
 const (
 	detailLookupOnly  = 1 << 0
 	detailTopUpEnded  = 1 << 1
-	detailTopUpFlags  = 1<<2 - 1
+	detailNeedsCharge = 1 << 2 // from cluster version 9 on
+	detailTopUpFlags  = 1<<3 - 1
 	detailPolicyOn    = 1 << 0
 	detailUnit        = 1 << 1 // version 2 only: the rounding unit comes last
 	detailPolicyFlags = 1<<2 - 1
@@ -50,7 +54,7 @@ const (
 )
 
 func appendTopUpDetails(dst []byte, t *TopUpDetails) []byte {
-	dst = append(dst, detailLookupOnly*bit(t.LookupOnly)|detailTopUpEnded*bit(t.Ended))
+	dst = append(dst, detailLookupOnly*bit(t.LookupOnly)|detailTopUpEnded*bit(t.Ended)|detailNeedsCharge*bit(t.NeedsCharge))
 	dst = append(dst, t.ID[:]...)
 	dst = le.AppendUint64(dst, t.Previous)
 	dst = le.AppendUint64(dst, uint64(t.Amount))
@@ -79,7 +83,7 @@ func (e *Entry) decodeTopUp(b []byte) error {
 	}
 	e.TopUp = &TopUpChange{
 		ID: string(AppendUUID(nil, b[1:17])), Previous: le.Uint64(b[17:]), Amount: i64(b[25:]), Lease: le.Uint32(b[33:]), Until: i64(b[37:]),
-		LookupOnly: b[0]&detailLookupOnly != 0, Ended: b[0]&detailTopUpEnded != 0,
+		LookupOnly: b[0]&detailLookupOnly != 0, Ended: b[0]&detailTopUpEnded != 0, NeedsCharge: b[0]&detailNeedsCharge != 0,
 	}
 	return nil
 }

@@ -40,6 +40,7 @@ type account struct {
 	spendings  map[uint64]*spending // of itself and the accounts below it, by their entries
 	excessCode uint32               // of the capture whose excess is the next entry
 	card       card
+	toldLow    bool // its last entry about crossing its threshold is low_balance
 	months     map[string]*Flows
 	reading    *Reading // after the step before; nil: there is none
 }
@@ -130,6 +131,7 @@ func (j *Judge) follow(e *format.Entry) {
 		j.followAllowance(c)
 		j.followCaps(c)
 		j.followCard(c)
+		j.followLow(c)
 	}
 }
 

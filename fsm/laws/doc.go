@@ -11,7 +11,7 @@
 //  6. Paid stays paid, and free stays free. What was revoked is not reported as expired.
 //  7. An edit changes only what it names.
 //  8. What is accepted happens.
-//  9. Only use charges a card.
+//  9. Only use charges a card, and a declined card is left alone.
 //  10. No account can stop its ledger.
 //  11. A period costs what its plans cost, by whatever way the customer came there.
 //  12. Money is not credit.

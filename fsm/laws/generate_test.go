@@ -58,6 +58,9 @@ func generate(h history, seed, n uint64) (history, *pair) {
 	if (g.law == 2 || g.law == 3) && g.version == newest && g.oneIn(4) {
 		g.kinds = disputing
 	}
+	if h.only != nil {
+		g.kinds = h.only
+	}
 	g.open()
 	if g.law != 10 && g.oneIn(60) || g.law == 3 && g.oneIn(15) {
 		g.crowd()

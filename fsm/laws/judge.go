@@ -88,6 +88,7 @@ func (j *Judge) Raise() {
 		a.paidOut += a.unrefunded // older charges are not followed
 		a.unrefunded = 0
 		a.card.raise(a.isLow())
+		a.toldLow = a.reading != nil && a.reading.Low // older versions did not report a recovery
 		a.allowanceNamed("").old = true
 		for _, c := range a.calendar {
 			c.unknown = true
@@ -121,6 +122,7 @@ func (j *Judge) judgeReading(s *Step, r *Reading) {
 	}
 	j.judgeCaps(a, s, r)
 	j.judgeTopUps(a, r)
+	j.judgeLow(a, r)
 	a.reading = r
 }
 

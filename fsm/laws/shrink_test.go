@@ -16,7 +16,9 @@ type history struct {
 	version uint32 // at its start
 	// raises is set if violations count only after a step has raised the version.
 	raises bool
-	steps  []step
+	// only has the kinds of operations that the generator uses. nil: it chooses them.
+	only  []format.Kind
+	steps []step
 }
 
 // breaks plays the history, and returns its first violation of a rule.

@@ -2,6 +2,8 @@ package laws
 
 import (
 	"cmp"
+	"math"
+	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
@@ -30,6 +32,32 @@ type card struct {
 	source uint32
 	// bought has the entries of the top-ups that succeeded.
 	bought map[uint64]bool
+	declined
+}
+
+// declined is what is known of a card's declines since its last success or new terms.
+type declined struct {
+	declines   int
+	restsUntil int64
+	// needsCharge is set from the eighth decline to the next use.
+	needsCharge bool
+	// broken is the rule that a try has broken. It is reported at the next reading, because a history
+	// without readings shows neither refused charges nor a raise of the version.
+	broken string
+}
+
+func (c *card) followDecline(e *format.Entry) {
+	if !c.policy.On {
+		return
+	}
+	const week = float64(7 * 24 * time.Hour)
+	doubled := min(math.Ldexp(float64(c.policy.BackOff), c.declines), week)
+	c.declines++
+	c.restsUntil = e.Time + max(c.policy.BackOff, int64(doubled))
+	c.needsCharge = c.declines >= 8
+	if e.TopUp.NeedsCharge {
+		c.must, c.charged = false, false
+	}
 }
 
 type policy struct {
@@ -45,9 +73,11 @@ func (c *card) raise(isLow bool) {
 	c.charged = false
 	c.paused = false
 	c.must = false
+	c.declined = declined{} // a wait that has begun ends as the older rules said
 }
 
 func (c *card) use() {
+	c.needsCharge = false
 	c.may = true
 	c.used = true
 	c.usedSinceOpen = true
@@ -105,6 +135,9 @@ func (j *Judge) followCard(c *change) {
 		k.served = !k.edited
 		k.charged = false
 		k.must = false
+		k.declined = declined{}
+	case e.Kind == format.EntryTopUpDeclined:
+		k.followDecline(e)
 	case e.More().OpeningBalance: // it is no use
 	case e.Kind == format.EntryPayout:
 		k.charged = false
@@ -153,6 +186,9 @@ func (c *card) followPolicy(e *format.Entry) {
 	c.edited = c.edited || p != c.policy
 	c.may = true
 	c.must = c.must || p != c.policy || terms.Resume
+	if p != c.policy || terms.Resume {
+		c.declined = declined{}
+	}
 	c.served = false
 	c.paused = c.paused && p.On && !terms.Resume
 	c.policy = p
@@ -167,6 +203,10 @@ func (j *Judge) judgeOpening(c *change) {
 		j.report(9, c.account, "a top-up opens after one was taken back", "is charged %d", c.entry.TopUp.Amount)
 	case !k.may && !k.used:
 		j.report(9, c.account, "a top-up opens without use", "is charged %d", c.entry.TopUp.Amount)
+	case c.entry.Time < k.restsUntil:
+		k.broken = "a declined card is tried too soon"
+	case k.needsCharge:
+		k.broken = "a card that is always declined is tried without a charge"
 	}
 }
 
@@ -185,7 +225,10 @@ func (j *Judge) judgeTopUps(a *account, r *Reading) {
 	if low && p.Open == "" && !r.Closed && !isTrue(p.HeldBack, k, r) {
 		j.report(8, a, "a top-up that is held back does not say why", "has the obstacle %d", p.HeldBack)
 	}
-	k.edited = false
+	if k.broken != "" {
+		j.report(9, a, k.broken, "has %d declines in a row", k.declines)
+	}
+	k.edited, k.broken = false, ""
 }
 
 // isTrue reports whether an account can have the obstacle that its policy names.

@@ -301,7 +301,7 @@ var entryNames = map[EntryKind]string{
 	EntryGrantScheduled: "scheduled", EntryGrantStarted: "started", EntryGrantEnding: "ending", EntryAllowanceAlert: "alert",
 	EntryAllowanceSet: "allowance set", EntryAllowanceGranted: "allowance", EntryGrantCarried: "carried", EntryCapAlert: "alert",
 	EntryDebtPaid: "debt paid", EntryPayout: "payout", EntryChargeback: "chargeback",
-	EntryCodeCapsSet: "caps set", EntryCapExtraAdded: "extra", EntryCapRefused: "refusal",
+	EntryCodeCapsSet: "caps set", EntryCapExtraAdded: "extra", EntryCapRefused: "refusal", EntryBalanceRecovered: "recovered",
 }
 
 func (st *story) formatEntry(e *Entry) string {

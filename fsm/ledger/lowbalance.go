@@ -45,8 +45,8 @@ func (a *account) watched(ignoresHolds uint32) int64 {
 // 8, 0: none | slot of the account 4 | 0.
 //
 // Whether an account is low is not stored: it follows from its balance and its threshold. The unit
-// that takes an account below its threshold adds an entry about it, so that a reader of the entries
-// needs no other source.
+// that takes an account across its threshold adds an entry about it, so that a reader of the
+// entries needs no other source.
 type lowBalanceTable struct {
 	table  *page.Table
 	byUser *page.Index // by the account's slot
@@ -102,25 +102,33 @@ func (u *unit) thresholdOf(t *accountDraft) int64 {
 // noticeLows checks every account that the unit has changed.
 func (u *unit) noticeLows() {
 	for _, t := range u.accounts {
-		if t.flags&flagLowBalance != 0 && u.hasChanged(t) && !u.state.onStandby(t) {
+		if (t.flags&flagLowBalance != 0 || t.low != nil) && u.hasChanged(t) && !u.state.onStandby(t) {
 			u.noticeLow(t)
 		}
 	}
 }
 
 // noticeLow adds an entry if the unit leaves an account below its threshold, and the account was
-// not below it before or the unit set the threshold. What happens in between does not count.
+// not below it before or the unit set the threshold. It also adds an entry if the account was low
+// and is not any more. What happens in between does not count.
 func (u *unit) noticeLow(t *accountDraft) {
 	threshold := u.thresholdOf(t)
-	if t.watched(flagLowIgnoresHolds) >= threshold {
-		return
+	oldThreshold := threshold
+	if t.low != nil {
+		oldThreshold = u.state.low.threshold(t.slot)
 	}
-	if t.low == nil {
-		if before := u.state.storedGeneral(t.slot); before.watched(flagLowIgnoresHolds) < threshold {
-			return
-		}
+	wasLow := !t.created && new(u.state.storedGeneral(t.slot)).isLow(oldThreshold)
+	switch isLow := t.general().isLow(threshold); {
+	case isLow && (!wasLow || t.low != nil):
+		u.addNotice(t, EntryLowBalance).describeThreshold(t, threshold)
+	case wasLow && !isLow && u.follows(recoveriesAreReported):
+		u.addNotice(t, EntryBalanceRecovered).describeThreshold(t, threshold)
 	}
-	u.addNotice(t, EntryLowBalance).describeThreshold(t, threshold)
+}
+
+// isLow reports whether an account is below a low-balance threshold; 0 is no threshold.
+func (a *account) isLow(threshold int64) bool {
+	return threshold != 0 && a.watched(flagLowIgnoresHolds) < threshold
 }
 
 func (s *State) commitLows(u *unit) {

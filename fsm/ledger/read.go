@@ -133,7 +133,7 @@ func (v *Account) setWallet(a *account, left, debtLimit int64, credit restricted
 
 func (v *Account) setLow(a *account, threshold int64) {
 	v.LowBalance, v.LowIgnoresHolds = threshold, a.flags&flagLowIgnoresHolds != 0
-	v.Low = threshold != 0 && a.watched(flagLowIgnoresHolds) < threshold
+	v.Low = a.isLow(threshold)
 }
 
 // readAccount returns what an account's own record says.

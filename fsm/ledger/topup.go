@@ -197,21 +197,6 @@ func (u *unit) buyGrant(e *entryDraft, mv movement, d *topUpDraft) {
 
 func (d *topUp) end(state TopUpState, now int64) { d.state, d.ended = state, now }
 
-// declineTopUp ends a top-up for which nothing was charged. It still counts as an attempt, but not
-// towards the sum. The next one is created when the back-off is over.
-func (u *unit) declineTopUp(r *request, t *accountDraft, d *topUpDraft) {
-	p := u.openPolicy(t)
-	p.uncount(&d.topUp, CapSum, d.amount, u.now())
-	p.open = 0
-	p.declines++
-	if p.on {
-		p.rest = u.state.expiry(p.backOff)
-		p.look = p.rest
-	}
-	d.end(TopUpDeclined, u.now())
-	u.acceptTopUp(r, EntryTopUpDeclined, t, d, p.rest)
-}
-
 // cancelTopUp cancels a top-up that was never leased, so it cannot have been charged.
 func (u *unit) cancelTopUp(p *policyDraft) {
 	d := u.openTopUpAt(p.open - 1)
@@ -227,8 +212,10 @@ func (u *unit) cancelTopUp(p *policyDraft) {
 
 // acceptTopUp accepts a change of a top-up that moves no amount. Its entry concerns the top-up's
 // account.
-func (u *unit) acceptTopUp(r *request, kind EntryKind, t *accountDraft, d *topUpDraft, until int64) {
-	u.accept(r, kind, t).describeTopUp(d, until)
+func (u *unit) acceptTopUp(r *request, kind EntryKind, t *accountDraft, d *topUpDraft, until int64) *entryDraft {
+	e := u.accept(r, kind, t)
+	e.describeTopUp(d, until)
 	r.res.DebitPosted = t.posted
 	r.reported = t
+	return e
 }

@@ -165,7 +165,9 @@ func (u *unit) setPolicy(r *request, t *accountDraft) {
 	if changed && u.follows(topUpsFitTheirLimits) && !u.checkCanTopUp(r, p) {
 		return
 	}
-	if changed || !u.follows(sameTermsChangeNothing) {
+	if u.keepsDeclines(p, before) {
+		t.used = true
+	} else if changed || !u.follows(sameTermsChangeNothing) {
 		p.startAfresh(t)
 	}
 	u.acceptPolicy(r, p)

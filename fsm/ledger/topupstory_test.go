@@ -91,6 +91,10 @@ func (st *story) topUpCommand(words []string) bool {
 		st.index++
 		st.s.RaiseVersion(st.index, st.now, Version6)
 		st.twin.RaiseVersion(st.index, st.now, Version6)
+	case "version-9":
+		st.index++
+		st.s.RaiseVersion(st.index, st.now, Version9)
+		st.twin.RaiseVersion(st.index, st.now, Version9)
 	case "top-up":
 		if t, ok := st.s.TopUp(st.topUpID(words[1])); ok {
 			st.printf("%s %s", words[1], st.formatTopUp(&t))

@@ -132,6 +132,12 @@ const (
 	holdsExpireByAge rule = Version8
 )
 
+// What version 9 decides differently about cards and low balances.
+const (
+	declinedCardsRest     rule = Version9 // see topupdecline.go
+	recoveriesAreReported rule = Version9 // see noticeLow
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

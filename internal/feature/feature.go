@@ -39,4 +39,7 @@ const (
 
 	LabelColumns    = 8
 	CustomerFilters = 8 // the search by words, and the filters for open customers
+
+	GrowingWaits = 9 // the wait after a declined top-up doubles
+	Recoveries   = 9 // the entry balance_recovered
 )

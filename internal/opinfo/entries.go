@@ -51,6 +51,8 @@ var entryKinds = map[ballastv1.EntryKind]EntryKind{
 	ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE:     {Automatic: true},
 	ballastv1.EntryKind_ENTRY_KIND_LABELS_SET:      {Words: "labels changed", Asked: "change of labels"},
 
+	ballastv1.EntryKind_ENTRY_KIND_BALANCE_RECOVERED: {Automatic: true},
+
 	ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET:    {Setting: true, Words: "caps set"},
 	ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET:   {Setting: true, Words: "caps set"},
 	ballastv1.EntryKind_ENTRY_KIND_CAP_EXTRA_ADDED: {Words: "extra room", Asked: "extra room"},

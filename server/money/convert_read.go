@@ -51,7 +51,7 @@ func EntryProto(e *fsm.StatementEntry) *ballastv1.Entry {
 		}
 	case format.EntryFrozenSet:
 		p.Freeze = &ballastv1.FreezeAfter{Frozen: e.Frozen, FrozenCredits: e.FrozenCredits}
-	case format.EntryLowBalanceSet, format.EntryLowBalance:
+	case format.EntryLowBalanceSet, format.EntryLowBalance, format.EntryBalanceRecovered:
 		p.LowBalance = &ballastv1.LowBalanceAfter{Threshold: e.Threshold, Available: e.Available}
 	}
 	for _, c := range e.Caps {
@@ -63,6 +63,9 @@ func EntryProto(e *fsm.StatementEntry) *ballastv1.Entry {
 		p.TopUp = &ballastv1.TopUpChange{
 			Id: e.TopUp.ID, PreviousSequence: e.TopUp.Previous, Amount: e.TopUp.Amount, Lease: e.TopUp.Lease, Until: e.TopUp.Until,
 			LookupOnly: e.TopUp.LookupOnly, Ended: e.TopUp.Ended,
+		}
+		if e.TopUp.NeedsCharge {
+			p.TopUp.NeedsCharge = new(true)
 		}
 	}
 	if e.Policy != nil {

@@ -53,6 +53,8 @@ func detailOf(e *ballastv1.Entry, scale uint32) string {
 		return fmt.Sprintf(" of entry %d", e.GetReversedSequence())
 	case e.GetChargeback() != nil:
 		return ": " + ChargebackInWords(e)
+	case kind == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED:
+		return " for " + money(e.GetTopUp().GetAmount()) + NextTryInWords(e.GetTopUp())
 	case e.GetTopUp().GetAmount() != 0 && e.GetAmount() == 0:
 		return " for " + money(e.GetTopUp().GetAmount())
 	case e.GetExcess() != 0:
@@ -92,6 +94,19 @@ func detailOf(e *ballastv1.Entry, scale uint32) string {
 		return ", debt limit " + money(e.GetLimits().GetDebtLimit())
 	}
 	return ""
+}
+
+// NextTryInWords returns a comma and what the top-up after a declined one waits for. It returns
+// nothing if the policy was removed.
+func NextTryInWords(declined *ballastv1.TopUpChange) string {
+	if declined.GetUntil() == 0 {
+		return ""
+	}
+	text := ", rests until " + timetext.Words(declined.GetUntil())
+	if declined.GetNeedsCharge() {
+		text += " and needs a new charge"
+	}
+	return text
 }
 
 // LabelKeysInWords names the labels that an entry has changed, such as "set name, plan; removed

@@ -242,6 +242,9 @@ const (
 	EntryKind_ENTRY_KIND_CAP_REFUSED EntryKind = 43
 	// Labels were set or removed. The entry has their keys, and never a value.
 	EntryKind_ENTRY_KIND_LABELS_SET EntryKind = 44
+	// The account was below its low-balance threshold, and is not any more. This is automatic: the
+	// operation id, code, reference and event time are those of the entry that caused it.
+	EntryKind_ENTRY_KIND_BALANCE_RECOVERED EntryKind = 45
 )
 
 // Enum value maps for EntryKind.
@@ -292,6 +295,7 @@ var (
 		42: "ENTRY_KIND_CAP_EXTRA_ADDED",
 		43: "ENTRY_KIND_CAP_REFUSED",
 		44: "ENTRY_KIND_LABELS_SET",
+		45: "ENTRY_KIND_BALANCE_RECOVERED",
 	}
 	EntryKind_value = map[string]int32{
 		"ENTRY_KIND_UNSPECIFIED":       0,
@@ -339,6 +343,7 @@ var (
 		"ENTRY_KIND_CAP_EXTRA_ADDED":   42,
 		"ENTRY_KIND_CAP_REFUSED":       43,
 		"ENTRY_KIND_LABELS_SET":        44,
+		"ENTRY_KIND_BALANCE_RECOVERED": 45,
 	}
 )
 
@@ -556,7 +561,8 @@ const (
 	TopUpObstacle_TOP_UP_OBSTACLE_UNSPECIFIED TopUpObstacle = 0
 	// The policy is paused.
 	TopUpObstacle_TOP_UP_OBSTACLE_PAUSED TopUpObstacle = 1
-	// The balance fell without use, such as by an expiry. The next charge creates a top-up.
+	// The balance fell without use, such as by an expiry, or the card was declined 8 times in a row.
+	// The next charge creates a top-up, but not before `rests_until`.
 	TopUpObstacle_TOP_UP_OBSTACLE_UNUSED TopUpObstacle = 2
 	// The account is frozen.
 	TopUpObstacle_TOP_UP_OBSTACLE_FROZEN TopUpObstacle = 3
@@ -1821,8 +1827,9 @@ type AccountFilter struct {
 	// The account is open, has no parent, and has less than this `available`, minor units. The
 	// request must name a ledger.
 	Below *int64 `protobuf:"varint,6,opt,name=below,proto3,oneof" json:"below,omitempty"`
-	// Each word of this text is in the value of one of its labels. Order, letter case, accents and
-	// apostrophes do not matter. At most 200 bytes. A charger may not set it. Needs cluster version 8.
+	// Each word of this text is in the value of one of its labels, or the text is its id. Order,
+	// letter case, accents, apostrophes and the punctuation of a phone number do not matter. At most
+	// 200 bytes. A charger may not set it. Needs cluster version 8.
 	Words string `protobuf:"bytes,7,opt,name=words,proto3" json:"words,omitempty"`
 	// The account has no parent: it is a customer, and not a key. Needs cluster version 8.
 	NoParent bool `protobuf:"varint,8,opt,name=no_parent,json=noParent,proto3" json:"no_parent,omitempty"`
@@ -2128,7 +2135,7 @@ type Entry struct {
 	Limits *LimitsAfter `protobuf:"bytes,20,opt,name=limits,proto3" json:"limits,omitempty"`
 	// Frozen or thawed: the new flags.
 	Freeze *FreezeAfter `protobuf:"bytes,21,opt,name=freeze,proto3" json:"freeze,omitempty"`
-	// Low-balance threshold set, or crossed.
+	// Low-balance threshold set, or crossed in either direction.
 	LowBalance *LowBalanceAfter `protobuf:"bytes,22,opt,name=low_balance,json=lowBalance,proto3" json:"low_balance,omitempty"`
 	// Entries of a top-up: the change to the top-up.
 	TopUp *TopUpChange `protobuf:"bytes,30,opt,name=top_up,json=topUp,proto3" json:"top_up,omitempty"`
@@ -3038,7 +3045,10 @@ type TopUpChange struct {
 	// Under this lease it may be looked up but not charged.
 	LookupOnly bool `protobuf:"varint,6,opt,name=lookup_only,json=lookupOnly,proto3" json:"lookup_only,omitempty"`
 	// This entry ends the top-up.
-	Ended         bool `protobuf:"varint,7,opt,name=ended,proto3" json:"ended,omitempty"`
+	Ended bool `protobuf:"varint,7,opt,name=ended,proto3" json:"ended,omitempty"`
+	// It was declined so often in a row that the next top-up waits for a new charge, as well as for
+	// `until`.
+	NeedsCharge   *bool `protobuf:"varint,8,opt,name=needs_charge,json=needsCharge,proto3,oneof" json:"needs_charge,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3118,6 +3128,13 @@ func (x *TopUpChange) GetLookupOnly() bool {
 func (x *TopUpChange) GetEnded() bool {
 	if x != nil {
 		return x.Ended
+	}
+	return false
+}
+
+func (x *TopUpChange) GetNeedsCharge() bool {
+	if x != nil && x.NeedsCharge != nil {
+		return *x.NeedsCharge
 	}
 	return false
 }
@@ -6089,7 +6106,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x0fLowBalanceAfter\x12\x1c\n" +
 	"\tthreshold\x18\x01 \x01(\x03R\tthreshold\x12\x1c\n" +
 	"\tavailable\x18\x02 \x01(\x03R\tavailable\x12!\n" +
-	"\fignore_holds\x18\x03 \x01(\bR\vignoreHolds\"\xc5\x01\n" +
+	"\fignore_holds\x18\x03 \x01(\bR\vignoreHolds\"\xfe\x01\n" +
 	"\vTopUpChange\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12+\n" +
 	"\x11previous_sequence\x18\x02 \x01(\x04R\x10previousSequence\x12\x16\n" +
@@ -6098,7 +6115,9 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x05until\x18\x05 \x01(\x03R\x05until\x12\x1f\n" +
 	"\vlookup_only\x18\x06 \x01(\bR\n" +
 	"lookupOnly\x12\x14\n" +
-	"\x05ended\x18\a \x01(\bR\x05ended\"\xce\x01\n" +
+	"\x05ended\x18\a \x01(\bR\x05ended\x12&\n" +
+	"\fneeds_charge\x18\b \x01(\bH\x00R\vneedsCharge\x88\x01\x01B\x0f\n" +
+	"\r_needs_charge\"\xce\x01\n" +
 	"\n" +
 	"HoldChange\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12+\n" +
@@ -6351,7 +6370,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x15ACCOUNT_STATUS_FROZEN\x10\x01\x12\x1a\n" +
 	"\x16ACCOUNT_STATUS_IN_DEBT\x10\x02\x12\x19\n" +
 	"\x15ACCOUNT_STATUS_CLOSED\x10\x03\x12\x17\n" +
-	"\x13ACCOUNT_STATUS_OPEN\x10\x04*\xa7\n" +
+	"\x13ACCOUNT_STATUS_OPEN\x10\x04*\xc9\n" +
 	"\n" +
 	"\tEntryKind\x12\x1a\n" +
 	"\x16ENTRY_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -6399,7 +6418,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x18ENTRY_KIND_CODE_CAPS_SET\x10)\x12\x1e\n" +
 	"\x1aENTRY_KIND_CAP_EXTRA_ADDED\x10*\x12\x1a\n" +
 	"\x16ENTRY_KIND_CAP_REFUSED\x10+\x12\x19\n" +
-	"\x15ENTRY_KIND_LABELS_SET\x10,*n\n" +
+	"\x15ENTRY_KIND_LABELS_SET\x10,\x12 \n" +
+	"\x1cENTRY_KIND_BALANCE_RECOVERED\x10-*n\n" +
 	"\n" +
 	"GroupPlace\x12\x1b\n" +
 	"\x17GROUP_PLACE_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -6676,6 +6696,7 @@ func file_ballast_v1_money_proto_init() {
 	file_ballast_v1_money_proto_msgTypes[14].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[16].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[20].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[23].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[27].OneofWrappers = []any{
 		(*GetPastBalanceRequest_Sequence)(nil),
 		(*GetPastBalanceRequest_Time)(nil),

@@ -1946,9 +1946,9 @@ func (x *VelocityCap) GetLimit() int64 {
 
 // SetLowBalance sets the threshold of `available` below which an account is low. When a change (a
 // debit, a hold, a new floor, ...) takes the account below it, a low-balance entry is written in
-// the same step, after the entries of that operation or group. No further one is written until
-// `available` has been at or above the threshold again. If the account is already below the
-// threshold when it is set, the entry is written at once.
+// the same step, after the entries of that operation or group. If the account is already below
+// the threshold when it is set, the entry is written at once. From cluster version 9 on, a
+// balance-recovered entry is written in the same way when the account stops being low.
 type SetLowBalance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to change.
@@ -2629,6 +2629,8 @@ type SetTopUpPolicy struct {
 	// least the amount. Absent: no limit.
 	SumCap *VelocityCap `protobuf:"bytes,8,opt,name=sum_cap,json=sumCap,proto3" json:"sum_cap,omitempty"`
 	// Nanoseconds, 1 second to 400 days: how long to wait after a decline before the next top-up.
+	// From cluster version 9 on, the wait doubles with each decline in a row, up to 7 days. From the
+	// eighth decline on, the next top-up also needs a new charge.
 	BackOff int64 `protobuf:"varint,9,opt,name=back_off,json=backOff,proto3" json:"back_off,omitempty"`
 	// Nanoseconds, 1 minute to 400 days: how long the processor is sure to recognise an idempotency
 	// key after its first use. After that a top-up is never charged, only looked up. Set it a few

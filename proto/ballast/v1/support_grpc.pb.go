@@ -32,7 +32,8 @@ const (
 // account), UNAVAILABLE or DEADLINE_EXCEEDED.
 type SupportServiceClient interface {
 	// GetRefusals lists the refused operations of an account, a page at a time. Refusals are kept for
-	// the id window, or less if very many operations are refused.
+	// the id window, or less if very many operations are refused. TOP_UP_LEASED and TOP_UP_ENDED are
+	// left out, because they only concern workers.
 	GetRefusals(ctx context.Context, in *GetRefusalsRequest, opts ...grpc.CallOption) (*GetRefusalsResponse, error)
 	// FindEntries finds entries and refusals by the id of their operation, or by their reference, a
 	// page at a time.
@@ -76,7 +77,8 @@ func (c *supportServiceClient) FindEntries(ctx context.Context, in *FindEntriesR
 // account), UNAVAILABLE or DEADLINE_EXCEEDED.
 type SupportServiceServer interface {
 	// GetRefusals lists the refused operations of an account, a page at a time. Refusals are kept for
-	// the id window, or less if very many operations are refused.
+	// the id window, or less if very many operations are refused. TOP_UP_LEASED and TOP_UP_ENDED are
+	// left out, because they only concern workers.
 	GetRefusals(context.Context, *GetRefusalsRequest) (*GetRefusalsResponse, error)
 	// FindEntries finds entries and refusals by the id of their operation, or by their reference, a
 	// page at a time.

@@ -59,7 +59,7 @@ func automatic(e *ballastv1.Entry) bool {
 		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED,
 		ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED, ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED,
 		ballastv1.EntryKind_ENTRY_KIND_GRANT_STARTED, ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING,
-		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT,
+		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT, ballastv1.EntryKind_ENTRY_KIND_BALANCE_RECOVERED,
 		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED, ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID, ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:
 		return true
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED: // of money that came back to the grant, or by prorating

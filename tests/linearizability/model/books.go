@@ -244,7 +244,7 @@ func (b *Books) Follow(entries []*ballastv1.Entry) error {
 	for _, e := range entries {
 		debit, credit := unlessSystem(e.GetDebitAccount()), unlessSystem(e.GetCreditAccount())
 		notice := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT ||
-			e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED
+			e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_BALANCE_RECOVERED
 		notice = notice || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT
 		for _, id := range append([]string{debit, credit}, e.GetSpenders()...) {
 			if a := b.accounts[id]; a != nil {

@@ -99,8 +99,9 @@ class GetReportOptions(TypedDict, total=False):
     """The account is open, has no parent, and has less than this `available`. The request must name a ledger. A decimal
     of the ledger, such as "5.00"."""
     words: str
-    """Each word of this text is in the value of one of its labels. Order, letter case, accents and apostrophes do not
-    matter. At most 200 bytes. A charger may not set it. Needs cluster version 8."""
+    """Each word of this text is in the value of one of its labels, or the text is its id. Order, letter case, accents,
+    apostrophes and the punctuation of a phone number do not matter. At most 200 bytes. A charger may not set it. Needs
+    cluster version 8."""
     no_parent: bool
     """The account has no parent: it is a customer, and not a key. Needs cluster version 8."""
     without_label: Sequence[str]
@@ -143,8 +144,9 @@ class GetRevenueOptions(TypedDict, total=False):
     """The account is open, has no parent, and has less than this `available`. The request must name a ledger. A decimal
     of the ledger, such as "5.00"."""
     words: str
-    """Each word of this text is in the value of one of its labels. Order, letter case, accents and apostrophes do not
-    matter. At most 200 bytes. A charger may not set it. Needs cluster version 8."""
+    """Each word of this text is in the value of one of its labels, or the text is its id. Order, letter case, accents,
+    apostrophes and the punctuation of a phone number do not matter. At most 200 bytes. A charger may not set it. Needs
+    cluster version 8."""
     no_parent: bool
     """The account has no parent: it is a customer, and not a key. Needs cluster version 8."""
     without_label: Sequence[str]
@@ -234,8 +236,9 @@ class ListAccountsOptions(TypedDict, total=False):
     """The account has credit left in a grant that ends before this instant. The grants of allowances count too. If
     absent: no condition."""
     words: str
-    """Each word of this text is in the value of one of its labels. Order, letter case, accents and apostrophes do not
-    matter. At most 200 bytes. A charger may not set it. Needs cluster version 8."""
+    """Each word of this text is in the value of one of its labels, or the text is its id. Order, letter case, accents,
+    apostrophes and the punctuation of a phone number do not matter. At most 200 bytes. A charger may not set it. Needs
+    cluster version 8."""
     no_parent: bool
     """The account has no parent: it is a customer, and not a key. Needs cluster version 8."""
     without_label: Sequence[str]
@@ -271,8 +274,9 @@ class CountAccountsOptions(TypedDict, total=False):
     """The account has credit left in a grant that ends before this instant. The grants of allowances count too. If
     absent: no condition."""
     words: str
-    """Each word of this text is in the value of one of its labels. Order, letter case, accents and apostrophes do not
-    matter. At most 200 bytes. A charger may not set it. Needs cluster version 8."""
+    """Each word of this text is in the value of one of its labels, or the text is its id. Order, letter case, accents,
+    apostrophes and the punctuation of a phone number do not matter. At most 200 bytes. A charger may not set it. Needs
+    cluster version 8."""
     no_parent: bool
     """The account has no parent: it is a customer, and not a key. Needs cluster version 8."""
     without_label: Sequence[str]
@@ -626,7 +630,7 @@ class GetStatementOptions(TypedDict, total=False):
     capture or a refund without a code counts under that of its hold or charge."""
     reference: str
     """Only entries with exactly this reference."""
-    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set"]]
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]]
     """Only entries of these kinds. It needs cluster version 7, because older members ignore it."""
 
 
@@ -887,8 +891,9 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     """Limits the sum that was charged, or may have been, in a sliding window. The limit must be at least the amount.
     Absent: no limit."""
     back_off: Duration
-    """A duration, 1 second to 400 days: how long to wait after a decline before the next top-up. Default: 1h0m0s. Text
-    with a unit, such as "15m"."""
+    """A duration, 1 second to 400 days: how long to wait after a decline before the next top-up. From cluster version 9
+    on, the wait doubles with each decline in a row, up to 7 days. From the eighth decline on, the next top-up also
+    needs a new charge. Default: 1h0m0s. Text with a unit, such as "15m"."""
     key_lifetime: Duration
     """A duration, 1 minute to 400 days: how long the processor is sure to recognise an idempotency key after its first
     use. After that a top-up is never charged, only looked up. Set it a few minutes below what the processor promises.
@@ -1975,8 +1980,9 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     """Limits the sum that was charged, or may have been, in a sliding window. The limit must be at least the amount.
     Absent: no limit."""
     back_off: Duration
-    """A duration, 1 second to 400 days: how long to wait after a decline before the next top-up. Default: 1h0m0s. Text
-    with a unit, such as "15m"."""
+    """A duration, 1 second to 400 days: how long to wait after a decline before the next top-up. From cluster version 9
+    on, the wait doubles with each decline in a row, up to 7 days. From the eighth decline on, the next top-up also
+    needs a new charge. Default: 1h0m0s. Text with a unit, such as "15m"."""
     key_lifetime: Duration
     """A duration, 1 minute to 400 days: how long the processor is sure to recognise an idempotency key after its first
     use. After that a top-up is never charged, only looked up. Set it a few minutes below what the processor promises.
@@ -2956,7 +2962,7 @@ class WatchOptions(TypedDict, total=False):
     """Only entries of this ledger."""
     accounts: Sequence[str]
     """Only entries that name one of these accounts, at most 100. They need not exist yet; system accounts count."""
-    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set"]]
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]]
     """Only entries of these kinds."""
     codes: Sequence[int | str]
     """Only entries with one of these caller-defined codes, at most 100. A capture or a refund without a code counts

@@ -800,6 +800,8 @@ class TopUpChange(Record):
     """Under this lease it may be looked up but not charged."""
     ended: bool
     """This entry ends the top-up."""
+    needs_charge: bool | None
+    """It was declined so often in a row that the next top-up waits for a new charge, as well as for `until`."""
 
 
 class TopUpCount(Record):
@@ -840,8 +842,9 @@ class SetTopUpPolicy(Record):
     count_cap: TopUpCount | None
     sum_cap: VelocityCap | None
     back_off: timedelta
-    """A duration, 1 second to 400 days: how long to wait after a decline before the next top-up. Text with a unit, such
-    as "15m"."""
+    """A duration, 1 second to 400 days: how long to wait after a decline before the next top-up. From cluster version 9
+    on, the wait doubles with each decline in a row, up to 7 days. From the eighth decline on, the next top-up also
+    needs a new charge. Text with a unit, such as "15m"."""
     key_lifetime: timedelta
     """A duration, 1 minute to 400 days: how long the processor is sure to recognise an idempotency key after its first
     use. After that a top-up is never charged, only looked up. Set it a few minutes below what the processor promises.
@@ -1116,7 +1119,7 @@ class Entry(Record):
     """Position in the journal, from 1, without gaps."""
     log_time: datetime
     """Log time."""
-    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set"]
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]
     """What it records."""
     operation_id: str
     """The operation's id."""
@@ -1496,7 +1499,7 @@ class Refusal(Record):
     """Id of the operation. Empty: it had more than 16 bytes, and was refused before cluster version 2."""
     time: datetime
     """Log time of the refusal."""
-    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set"]
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]
     """The entry that it would have made."""
     result: Result
     reference: str
@@ -2041,7 +2044,7 @@ class Problem(Record):
 class WebhookEvent(Record):
     """What ballast sink webhook sends. Its id is in the header webhook-id."""
 
-    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set"]
+    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]
     """The kind of the entry."""
     timestamp: datetime
     """The log time of the entry."""
