@@ -128,6 +128,9 @@ func (s *State) Refusals(account []byte, below uint64, limit int) (list []Refusa
 		return nil
 	}
 	for refusal := range s.ids.RefusalsAt(slot, below) {
+		if refusal.Code == CodeTopUpLeased || refusal.Code == CodeTopUpEnded {
+			continue // another worker was faster, which does not concern the customer
+		}
 		if list = append(list, refusal); len(list) >= limit {
 			break
 		}
