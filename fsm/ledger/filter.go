@@ -29,7 +29,7 @@ type Filter struct {
 	// Search is a part of a label's value, as FoldCase returns it.
 	Search []byte
 	// HasWords is the wider search, or nil. Its Unicode tables are no part of the state machine.
-	HasWords func(format.Labels) bool
+	HasWords func(id []byte, labels format.Labels) bool
 	// Without has the labels that an account must not have, as KEY or KEY=VALUE.
 	Without       []string
 	Status        Status
@@ -42,12 +42,10 @@ type Filter struct {
 }
 
 // ReadsLabels reports whether Selects needs the account's labels.
-func (f *Filter) ReadsLabels() bool { return f.needsLabel() || len(f.Without) > 0 }
+func (f *Filter) ReadsLabels() bool { return f.needsLabel() || len(f.Without) > 0 || f.HasWords != nil }
 
 // needsLabel reports whether an account without labels fails.
-func (f *Filter) needsLabel() bool {
-	return len(f.Labels) > 0 || len(f.Search) > 0 || f.HasWords != nil
-}
+func (f *Filter) needsLabel() bool { return len(f.Labels) > 0 || len(f.Search) > 0 }
 
 // readsRecord reports whether Selects needs the account's balances or flags.
 func (f *Filter) readsRecord() bool {
@@ -62,11 +60,15 @@ func (s *State) Selects(f *Filter, a *Account) bool {
 
 // Selects reports whether an account passes the filter. The account's Expiring must be set.
 func (f *Filter) Selects(a *Account) bool {
-	return strings.HasPrefix(a.ID, f.Prefix) && f.selectsLabels(a.Labels) && f.selectsRecord(a)
+	return strings.HasPrefix(a.ID, f.Prefix) && f.selectsLabels(a.Labels) && f.selectsWords(a) && f.selectsRecord(a)
+}
+
+func (f *Filter) selectsWords(a *Account) bool {
+	return f.HasWords == nil || f.HasWords([]byte(a.ID), a.Labels)
 }
 
 func (f *Filter) selectsLabels(labels format.Labels) bool {
-	if !labels.Includes(f.Labels) || f.HasWords != nil && !f.HasWords(labels) {
+	if !labels.Includes(f.Labels) {
 		return false
 	}
 	for _, label := range f.Without {

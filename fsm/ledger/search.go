@@ -184,7 +184,7 @@ func (s *State) passes(c *Search, slot uint32) bool {
 			return false
 		}
 		c.labels = s.labels.appendOf(c.labels[:0], slot)
-		if !f.selectsLabels(c.labels) {
+		if !f.selectsLabels(c.labels) || f.HasWords != nil && !f.HasWords(s.idAt(slot), c.labels) {
 			return false
 		}
 	}

@@ -2,7 +2,6 @@ package money
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -18,21 +17,64 @@ import (
 )
 
 // hasWords returns the test for AccountFilter.words. It is for one goroutine.
-func hasWords(text string) func(format.Labels) bool {
+func hasWords(text string) func(id []byte, labels format.Labels) bool {
 	fold := plainForms().fold
 	words := bytes.FieldsFunc(fold(nil, []byte(text)), func(r rune) bool { return unicode.IsSpace(r) || r == ',' })
 	if len(words) == 0 { // a text of blanks or punctuation must not select every account
 		fold = ledger.FoldCase
 		words = [][]byte{fold(nil, []byte(text))}
 	}
-	var values []byte
-	return func(labels format.Labels) bool {
-		values = values[:0]
+	wholeID, numbers := []byte(text), phoneNumbers(words)
+	var values, bare []byte
+	return func(id []byte, labels format.Labels) bool {
+		values, bare = values[:0], bare[:0]
 		for _, value := range labels.All() {
 			values = append(fold(values, value), 0xff) // no word has that byte
 		}
-		return !slices.ContainsFunc(words, func(word []byte) bool { return !bytes.Contains(values, word) })
+		if numbers != nil {
+			bare = appendWithoutSeparators(bare, values)
+		}
+		for i, word := range words {
+			if !bytes.Contains(values, word) && (numbers[i] == nil || !bytes.Contains(bare, numbers[i])) {
+				return bytes.EqualFold(id, wholeID)
+			}
+		}
+		return true
 	}
+}
+
+// phoneDigits is how many digits a text needs to count as a phone number. With fewer, "1.50" would
+// find "150".
+const phoneDigits = 6
+
+// phoneNumbers returns the digits of the words that are parts of a phone number, by the words'
+// places. It returns nil if the words have no such number.
+func phoneNumbers(words [][]byte) map[int][]byte {
+	numbers, count := map[int][]byte{}, 0
+	for i, word := range words {
+		digits := appendWithoutSeparators([]byte{}, word)
+		if !bytes.ContainsFunc(digits, func(r rune) bool { return r < '0' || r > '9' }) {
+			numbers[i] = digits
+			count += len(digits)
+		}
+	}
+	if count < phoneDigits {
+		return nil
+	}
+	return numbers
+}
+
+// appendWithoutSeparators appends a text without the characters that people write between the
+// digits of a phone number.
+func appendWithoutSeparators(dst, text []byte) []byte {
+	for len(text) > 0 {
+		r, size := utf8.DecodeRune(text)
+		if !strings.ContainsRune(" -+()./", r) && (r < utf8.RuneSelf || !unicode.Is(unicode.Pd, r)) {
+			dst = append(dst, text[:size]...)
+		}
+		text = text[size:]
+	}
+	return dst
 }
 
 // foldTable has each character of Unicode's basic plane without its case and accents. A search

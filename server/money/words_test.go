@@ -17,14 +17,25 @@ func TestWordsFindNamesAsPeopleTypeThem(t *testing.T) {
 		{"Søren Łukasz", "Weiß", "soren lukasz weiss|WEIẞ", "weist"},
 		{"İpek", "Yıldız", "ipek yildiz", "yaldiz"},
 		{"Σωκράτης", "김민준", "ΣΩΚΡΑΤΗΣ|민준", "서준"},
+		{"Dana", "+1 (415) 555-0134", "4155550134|+14155550134|415.555.0134|dana 5550134|555\u20110134|415 - 5550134", "4155550135|41555|eli 5550134"},
+		{"Dana", "+14155550134", "415-555-0134|+1 415 555 0134|(415) 555-0134", "415-555-0135|1.41|-"},
+		{"415", "5550134", "415 555-0134", "4155550134"},
 	} {
 		labels := format.NewLabels(map[string]string{"first": c.first, "last": c.last})
 		for want, texts := range map[bool]string{true: c.found, false: c.missed} {
 			for text := range strings.SplitSeq(texts, "|") {
-				if hasWords(text)(labels) != want {
+				if hasWords(text)(nil, labels) != want {
 					t.Errorf("%q finds %s %s: %t", text, c.first, c.last, !want)
 				}
 			}
+		}
+	}
+}
+
+func TestWordsFindAWholeIDInAnyLetterCase(t *testing.T) {
+	for text, want := range map[string]bool{"ac7f-É": true, "AC7F-é": true, "ac7f": false, "ac7f-e": false} {
+		if hasWords(text)([]byte("AC7f-é"), nil) != want {
+			t.Errorf("%q finds the account: %t", text, !want)
 		}
 	}
 }
@@ -39,7 +50,7 @@ func FuzzWordsFindWhatSearchFinds(f *testing.F) {
 		if limits.CheckLabel("name", value) != nil || limits.CheckLabel("name", part) != nil {
 			return
 		}
-		if !hasWords(strings.ToUpper(part))(format.NewLabels(map[string]string{"name": value})) {
+		if !hasWords(strings.ToUpper(part))(nil, format.NewLabels(map[string]string{"name": value})) {
 			t.Errorf("%q does not find %q", part, value)
 		}
 	})
