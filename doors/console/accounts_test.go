@@ -131,7 +131,7 @@ func TestListsAskLittleAndHideNoFailure(t *testing.T) {
 		}
 		return nil
 	})
-	for query, want := range map[string]int{"": 2, "?status=frozen": 1, "?label=name%3DM%C3%BCller+007": 1, "?q=c-007": 0, "?q=ller": 2} {
+	for query, want := range map[string]int{"": 2, "?status=frozen": 1, "?label=name%3DM%C3%BCller+007": 1, "?q=c-007": 0, "?q=ller": 3} {
 		s.read(query)
 		if len(lists) != want {
 			t.Errorf("%q lists accounts %d times, want %d", query, len(lists), want)

@@ -26,8 +26,10 @@ type customer struct {
 	Found *matches
 	Done  *receipt
 	Usage *usage
-	Codes client.Codes
-	Holds []openHold
+	// TopUps is nil if the account that pays has no policy and no open top-up.
+	TopUps *topUps
+	Codes  client.Codes
+	Holds  []openHold
 	// MoreHolds is the address of the page with older holds, if there are any.
 	MoreHolds string
 }
@@ -60,7 +62,7 @@ func (v *pageRequest) customer(account *ballastv1.Account, found *matches) (err 
 	if page.credit, err = v.readCredit(account); err != nil {
 		return err
 	}
-	for _, read := range []func(*customer) error{v.readReceipt, v.readHolds, v.readHistory} {
+	for _, read := range []func(*customer) error{v.readReceipt, v.readHolds, v.readTopUps, v.readHistory} {
 		if err := read(page); err != nil {
 			return err
 		}

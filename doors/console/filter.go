@@ -21,7 +21,8 @@ var rowKinds = []rowKind{
 	{"in", "Money in", func(r *row) bool { return r.Shown().Class == "in" && r.Entry.GetReversedSequence() == 0 }},
 	{"refunds", "Refunds", func(r *row) bool { return r.Entry.GetReversedSequence() != 0 }},
 	{"holds", "Holds", func(r *row) bool { return r.Entry.GetHold() != nil }},
-	{"refused", "Refused", (*row).Refused},
+	{"top-ups", "Top-ups", func(r *row) bool { return r.Entry.GetTopUp() != nil || r.Entry.GetTopUpPolicy() != nil }},
+	{"refused", "Refused", func(r *row) bool { return r.Refused() || r.Entry.GetKind() == declinedTopUp }},
 	{"console", "By staff", func(r *row) bool { return r.Signature() != nil }},
 }
 

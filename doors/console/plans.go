@@ -90,6 +90,7 @@ func planFreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	f.Facts = []fact{{Name: "Available", Value: f.text(f.Account.GetAvailable())}}
 	f.Effects = []string{
 		"Charges, new holds and captures are refused, also for the accounts below this one.",
+		"Work that is running, such as a call, then cannot be charged. To stop only new work, ask for a cap of 0 instead.",
 		"Money can still come in, but no automatic top-up starts.", "You can unfreeze the account at any time.",
 	}
 	return one(client.NewSetFrozen(f.Account.GetId(), client.DebitsFrozen)), nil

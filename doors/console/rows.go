@@ -130,8 +130,8 @@ func (c *customer) Note(r *row) string {
 	if detail != r.Detail {
 		detail += " until " + c.text(e.GetGrant().GetExpiresAt(), minuteLayout)
 	}
-	if start := e.GetGrant().GetStartsAt(); start != 0 {
-		detail = strings.Replace(detail, timetext.Words(start), c.text(start, minuteLayout), 1)
+	if at := cmp.Or(e.GetGrant().GetStartsAt(), e.GetTopUp().GetUntil()); at != 0 {
+		detail = strings.Replace(detail, timetext.Words(at), c.text(at, minuteLayout), 1)
 	}
 	return trimAmounts(strings.TrimLeft(detail, ":, "))
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -19,6 +20,9 @@ import (
 // matchesShown is the most entries, and the most refusals, on a page of what a search has found.
 const matchesShown = 100
 
+// wordsSearched is how many words of a query are searched one by one. Each looks at every account.
+const wordsSearched = 4
+
 // matches is what a search has found.
 type matches struct {
 	calendar
@@ -26,6 +30,10 @@ type matches struct {
 	// Entries and Refusals have that id, reference or number.
 	Entries  []*ballastv1.Entry
 	Refusals []*ballastv1.Refusal
+	// Total adds up the charges among Entries, if there are several and this is the only page.
+	Total string
+	// Acts means that the page offers refunds.
+	Acts bool
 	// Accounts have ids that start like the query. Similar means that only a part of it matches.
 	Accounts []*ballastv1.Account
 	Similar  bool
@@ -36,10 +44,19 @@ type matches struct {
 	Labelled      []*ballastv1.Account
 	MoreLabelled  bool
 	LabelsProblem string
+	// ByWord is set if no account matches all words of the query, the rarest word first.
+	ByWord []wordMatches
 	// Partly means that this member could not search its whole history.
 	Partly bool
 	// HistoryBegins is set if older entries have expired, Unix nanoseconds.
 	HistoryBegins int64
+}
+
+// wordMatches has the first accounts that match one word of a query.
+type wordMatches struct {
+	Word     string
+	Accounts []*ballastv1.Account
+	More     bool
 }
 
 // search finds an account by its id, an operation id, a reference, or an entry number such as #17.
@@ -49,7 +66,7 @@ func (v *pageRequest) search() error {
 	typed := v.r.FormValue("q")
 	v.query = strings.TrimSpace(typed)
 	v.fresh = v.r.Form.Has("done") || v.r.Form.Has("done-before")
-	found := &matches{calendar: v.calendar, Query: v.query}
+	found := &matches{calendar: v.calendar, Query: v.query, Acts: v.Writer != ""}
 	if typed != v.query { // blanks are dropped only if they are no part of an account's id
 		account, err := v.client.Account(v.ctx, typed, v.read()...)
 		if err == nil {
@@ -86,6 +103,9 @@ func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
 	if err := v.findEntries(found); err != nil {
 		return nil, err
 	}
+	if found.More == "" && !found.Partly && !v.r.Form.Has("page") {
+		found.Total = v.totalOf(found.Entries)
+	}
 	var accounts []string
 	for _, e := range found.Entries {
 		accounts = append(accounts, activity.AccountOf(e))
@@ -105,6 +125,22 @@ func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
 		return nil, nil // the refusal says so
 	}
 	return account, err
+}
+
+// totalOf says what each account was charged, or returns "" if there are fewer than two charges.
+func (v *pageRequest) totalOf(entries []*ballastv1.Entry) string {
+	var totals totals
+	charges := 0
+	for _, e := range entries {
+		if isCharge(e, e.GetDebitAccount()) {
+			totals.add(e.GetDebitAccount(), e.GetAmount(), v.moneyOf(e))
+			charges++
+		}
+	}
+	if charges < 2 {
+		return ""
+	}
+	return totals.join("%s to %s", ", ")
 }
 
 func (v *pageRequest) findEntries(found *matches) error {
@@ -139,15 +175,49 @@ func (v *pageRequest) findLabelled(found *matches) {
 	}
 	ctx, cancel := context.WithTimeout(v.ctx, scanTime)
 	defer cancel()
-	match := accountfilter.Widen(ctx, v.client, &ballastv1.AccountFilter{Search: found.Query}, client.Stale())
-	part, err := readPart(v, "labelled", func(options ...client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
-		return v.inAllLedgers(ctx, client.Filter{Match: match}, options)
-	})
+	part, err := v.matching(ctx, found.Query)
 	found.Labelled, found.MoreLabelled = part.Items, part.Next != ""
+	if err == nil && len(part.Items) == 0 {
+		found.ByWord, err = v.findByWord(ctx, found.Query)
+	}
 	// The request is invalid if the text is too long for a label, or the cluster has no labels yet.
 	if err != nil && whyInvalid(err) == "" {
 		found.LabelsProblem = why(err)
 	}
+}
+
+// matching reads the first accounts that match all words of a text.
+func (v *pageRequest) matching(ctx context.Context, text string) (listPart[*ballastv1.Account], error) {
+	match := accountfilter.Widen(ctx, v.client, &ballastv1.AccountFilter{Search: text}, client.Stale())
+	return readPart(v, "labelled", func(options ...client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
+		return v.inAllLedgers(ctx, client.Filter{Match: match}, options)
+	})
+}
+
+// findByWord searches for each word of a query that has several.
+func (v *pageRequest) findByWord(ctx context.Context, query string) (found []wordMatches, _ error) {
+	words := strings.Fields(strings.ReplaceAll(query, ",", " "))
+	if len(words) < 2 {
+		return nil, nil
+	}
+	// An initial, or a short part of a phone number, would match almost everybody.
+	words = slices.DeleteFunc(words, func(word string) bool {
+		return len(word) < 2 || len(word) < 6 && !strings.ContainsFunc(word, unicode.IsLetter)
+	})
+	for i, word := range words[:min(len(words), wordsSearched)] {
+		if slices.Contains(words[:i], word) {
+			continue
+		}
+		part, err := v.matching(ctx, word)
+		if err != nil {
+			return found, err
+		}
+		if len(part.Items) > 0 {
+			found = append(found, wordMatches{word, part.Items, part.Next != ""})
+		}
+	}
+	slices.SortStableFunc(found, func(a, b wordMatches) int { return len(a.Accounts) - len(b.Accounts) })
+	return found, nil
 }
 
 // inAllLedgers lists accounts. A session that is limited to some ledgers must ask for each of them.
@@ -177,17 +247,23 @@ func (v *pageRequest) guess(found *matches) error {
 	letters := []rune(found.Query)
 	for _, kept := range []int{len(letters), len(letters) * 3 / 4, len(letters) / 2} {
 		prefix := string(letters[:max(kept, 1)])
-		for _, prefix := range slices.Compact([]string{prefix, strings.ToLower(prefix)}) {
+		for _, prefix := range slices.Compact([]string{prefix, strings.ToLower(prefix), strings.ToUpper(prefix)}) {
 			if err := v.listAccounts(found, prefix); err != nil || len(found.Accounts) > 0 {
 				found.Similar = kept < len(letters)
+				found.Labelled = slices.DeleteFunc(found.Labelled, found.listsByID)
 				return err
 			}
 		}
-		if len(found.Labelled) > 0 {
+		if len(found.Labelled)+len(found.ByWord) > 0 {
 			break
 		}
 	}
 	return nil
+}
+
+// listsByID reports whether an account is among those with a similar id.
+func (m *matches) listsByID(account *ballastv1.Account) bool {
+	return slices.ContainsFunc(m.Accounts, func(a *ballastv1.Account) bool { return a.GetId() == account.GetId() })
 }
 
 // listAccounts lists accounts whose ids start with prefix.
@@ -218,6 +294,14 @@ func (*matches) Amount(e *ballastv1.Entry) shownAmount { return amountOf(e, acti
 // Link returns the address of the customer's activity from an entry back.
 func (*matches) Link(e *ballastv1.Entry) string {
 	return entryAddress(activity.AccountOf(e), e.GetSequence())
+}
+
+// Refund returns the address of the form that refunds an entry, or "" if the entry is no charge.
+func (*matches) Refund(e *ballastv1.Entry) string {
+	if !isCharge(e, e.GetDebitAccount()) {
+		return ""
+	}
+	return address(Path+"refund", "entry", strconv.FormatUint(e.GetSequence(), 10), "account", activity.AccountOf(e))
 }
 
 // Reason returns in words why an operation was refused.

@@ -23,6 +23,13 @@ export const customerCases = {
     assert.equal(await shown(), 12);
   },
 
+  async "the key / does not end up in the search box"() {
+    await page.goto(home); // this page gives the box the focus
+    await page.locator("#q:focus").waitFor();
+    await page.keyboard.type("//acme/key");
+    assert.equal(await page.locator("#q").inputValue(), "acme/key");
+  },
+
   async "a hostile label leads to its own list"() {
     for (const i of [3, 7]) { // one that is shown with replacements, and one that looks like a query
       await page.goto(`${home}?q=cus_000${i + 1}`);

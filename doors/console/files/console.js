@@ -25,10 +25,12 @@ document.addEventListener("click", async (event) => {
   setTimeout(() => command.classList.remove("copied"), 1200);
 });
 
+// The search box may have the focus already. There, a slash is text only after another character, as in "acme/key-1".
 document.addEventListener("keydown", (event) => {
-  if (event.key !== "/" || event.ctrlKey || event.metaKey || event.altKey || event.target.closest("input, textarea, select")) return;
-  event.preventDefault();
   const search = document.getElementById("q");
+  const typing = event.target === search ? search.selectionStart > 0 : event.target.closest("input, textarea, select");
+  if (event.key !== "/" || event.ctrlKey || event.metaKey || event.altKey || typing) return;
+  event.preventDefault();
   search.focus(); // scrolls to it
   search.select();
 });

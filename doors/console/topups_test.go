@@ -1,0 +1,98 @@
+package console_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+var (
+	cardPolicy = client.TopUpPolicy{Threshold: 20000, Amount: 2000, Payment: "card-<1>"}
+	declined   = client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED}
+)
+
+func (s *site) openTopUp(account string) string {
+	s.t.Helper()
+	policy, err := s.client.GetTopUpPolicy(s.t.Context(), account)
+	must(s.t, err)
+	return policy.GetOpenTopUp()
+}
+
+func TestThePageSaysWhyNoTopUpComes(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.read("?q=ann", "!Next try")
+	s.do(client.NewSetTopUpPolicy("ann", cardPolicy))
+	s.read("?q=ann", "Charges 20.00 when less than 200.00 is available. Card: card-<1>", "It waits for a worker", "!Next try", "!eclined")
+
+	s.do(client.NewSettleTopUp(s.openTopUp("ann"), declined, client.WithReference("pi_7")))
+	for range 30 {
+		s.do(client.NewDebit("ann", 1))
+	}
+	page := s.read("?q=ann", "Card declined", "Declined once 20.00 Last on", "reference pi_7", "in 59 minutes.", "!Top-up declined")
+	s.read(s.link(page, "Refused"), "Top-up declined", "rests until", "!UTC pi_7")
+	s.read(s.link(page, "Top-ups"), "Top-up declined", "Top-up opened", "!-0.01")
+
+	// A group that renews the policy keeps the count, so the test need not wait.
+	for range 7 {
+		_, err := s.client.Submit(t.Context(), client.Group(client.NewRemoveTopUpPolicy("ann"), client.NewSetTopUpPolicy("ann", cardPolicy))...)
+		must(t, err)
+		s.do(client.NewSettleTopUp(s.openTopUp("ann"), declined))
+	}
+	s.read("?q=ann", "Declined 8 times in a row", "Next try: at the customer's next charge, but not before", "and needs a new charge")
+	s.do(client.NewDebit("ann", 1))
+	s.read("?q=ann", "in 5 days", "!next charge")
+
+	s.do(client.NewSetFrozen("ann", client.DebitsFrozen), client.NewResumeTopUpPolicy("ann"))
+	s.read("?q=ann", "Next try: when the account is unfrozen.", "!Card declined")
+	s.do(client.NewRemoveTopUpPolicy("ann"))
+	s.read("?q=ann", "!Next try")
+}
+
+func TestARaceOfWorkersIsNoRefusalOfTheCustomer(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.do(client.NewSetTopUpPolicy("ann", cardPolicy))
+	id := s.openTopUp("ann")
+	lease := func() *ballastv1.Operation {
+		return &ballastv1.Operation{Kind: &ballastv1.Operation_LeaseTopUp{LeaseTopUp: &ballastv1.LeaseTopUp{TopUp: id, Timeout: int64(time.Hour)}}}
+	}
+	refused := func(op *ballastv1.Operation, want error) {
+		results, err := s.client.Submit(t.Context(), op)
+		must(t, err)
+		if err := client.AsRefusal(op, results[0]); !errors.Is(err, want) {
+			t.Fatalf("got %v, want %v", err, want)
+		}
+	}
+	paid := client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED}
+	s.do(lease())
+	refused(lease(), client.ErrTopUpLeased)
+	s.read("?q=ann", "A worker is charging the card", "!refusal")
+
+	// The customer's own obstacle is still shown.
+	s.do(client.NewSetFrozen("ann", client.FullyFrozen))
+	refused(client.NewSettleTopUp(id, paid), client.ErrAccountFrozen)
+	s.do(client.NewSetFrozen("ann", client.Thawed), client.NewSettleTopUp(id, paid))
+	refused(lease(), client.ErrTopUpEnded)
+	refused(client.NewSettleTopUp(id, paid), client.ErrTopUpEnded)
+	s.read("?q=ann", "Activity 1 refusal ")
+}
+
+func TestACapOfZeroReadsAsSuspended(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.customer("bob")
+	zero := []client.CalendarCap{{Period: client.Day}}
+	s.do(client.NewCreateChildAccount("key", "ann"), client.NewSetCaps("bob", client.Caps{Only: []string{"7"}, Calendar: zero}))
+	s.read("?ledger=usd", "!Suspended")
+	s.read("?q=bob", "New charges with these codes are refused", "!usd Suspended", "!resets in")
+
+	s.do(client.NewSetCaps("ann", client.Caps{Calendar: zero}), client.NewSetVelocity("bob", []client.Cap{{Window: time.Hour}}))
+	s.read("?ledger=usd", "ann Suspended", "bob Suspended")
+	s.read("?q=ann", "Ledger usd Suspended", "refused until this cap is changed", "!resets in", "!Used up")
+	s.read("?q=bob", "Ledger usd Suspended", "!frees up")
+	s.read("?q=key", "ann is suspended", "!resets in")
+}
