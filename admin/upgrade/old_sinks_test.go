@@ -1,0 +1,31 @@
+package upgrade
+
+import (
+	"strings"
+	"testing"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func TestOnlyOldSinksAreNamed(t *testing.T) {
+	for version, old := range map[string]bool{"": true, "0.8.0+295f951c": true, "0.9.0+abc": false, "0.10.0": false, "1.0.0": false} {
+		if got := OldSinks(mailSink(version)); strings.Contains(got, "webhook mail runs") != old {
+			t.Errorf("version %q: %q", version, got)
+		}
+	}
+	list := mailSink("0.8.0")
+	list.Workers[0].Kind = "topup"
+	if got := OldSinks(list); got != "" {
+		t.Errorf("a top-up worker reads no entries: %q", got)
+	}
+}
+
+func TestAnUpgradeThatSkipsWorkersNamesOldSinks(t *testing.T) {
+	var said string
+	c := newFake()
+	c.workers = []*ballastv1.ListWorkersResponse{mailSink("0.8.0")}
+	w := &rollout{Options: Options{To: "0.9.0", SkipWorkers: true, Say: func(text string) { said += text }}, cluster: c}
+	if _, err := w.raise(t.Context()); err != nil || !strings.Contains(said, "webhook mail runs 0.8.0 on web-1") {
+		t.Errorf("%v: %q", err, said)
+	}
+}
