@@ -69,7 +69,7 @@ func TestDestinations(t *testing.T) {
 		"nats-settings": testStreamSettings, "nats-interest": testInterest, "nats-unreadable": testUnreadableStream,
 		"nats-token": testNATSToken, "nats-nkey": testNKey, "nats-domain": testDomain, "nats-copies": testCopies,
 		"nats-silent": testSilentStream, "nats-other-stream": testOtherStream, "nats-in-flight": testInFlight, "nats-purged": testPurged,
-		"nats-gaps": testGaps, "nats-leaderless": testLeaderless, "overtaken": testOvertaken,
+		"nats-gaps": testGaps, "nats-leaderless": testLeaderless, "overtaken": testOvertaken, "refill": testRefillWithNewEntries,
 	} {
 		t.Run(name, func(t *testing.T) { test(b.in(t)) })
 	}

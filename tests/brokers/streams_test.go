@@ -1,6 +1,8 @@
 package brokers
 
 import (
+	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -87,6 +89,35 @@ func testPurged(b *bank) {
 	must(b.t, stream.Purge(b.t.Context()))
 	newest := b.wantWork(to, "after-purge")
 	b.wantBooks(to, newest)
+}
+
+// testRefillWithNewEntries has old and new entries in one batch. A purged stream calls the old ones
+// repeats, so they are sent again, and are stored after the new ones.
+func testRefillWithNewEntries(b *bank) {
+	refill := func(to broker, empty func(), flags ...string) {
+		b.wantWork(to, "refill", flags...)
+		empty()
+		must(b.t, b.load(1, 3))
+		name := to.sinkArgs()[0] + "/refill"
+		b.start("sink", "set", name, "--after=0").WantExit(0)
+		sink, _ := b.startSink(to, "refill", flags...)
+		defer sink.Kill()
+		until(b.t, "the sink has sent all entries, or reports a loss", func(context.Context) error {
+			if at, newest := b.position(name); at < newest && !strings.Contains(sink.Output(), "has lost messages") {
+				return fmt.Errorf("it is at %d of %d", at, newest)
+			}
+			return nil
+		})
+		if at, newest := b.position(name); at != newest || uint64(len(to.read())) != newest {
+			b.t.Errorf("%s is at %d of %d, and has sent %d messages:\n%s", name, at, newest, len(to.read()), sink.Output())
+		}
+	}
+	server := startNATS(b.t, "").withStream(jetstream.StreamConfig{Duplicates: time.Hour})
+	stream, err := server.connect().Stream(b.t.Context(), "BALLAST")
+	must(b.t, err)
+	refill(server, func() { must(b.t, stream.Purge(b.t.Context())) }, "--in-flight=2000")
+	topic, _ := kafkaInProcess(b.t)
+	refill(topic, func() { topic.recreate(nil) })
 }
 
 // testGaps refills streams that remember the ids of messages which they lack, although their

@@ -246,7 +246,7 @@ func (c *connection) publishEach(ctx context.Context, batch []broker.Message, ol
 		}
 		receipt.Count++
 		if !ack.Duplicate {
-			receipt.End = ack.Sequence
+			receipt.End = max(receipt.End, ack.Sequence) // a message that is sent again comes after later ones
 			receipt.Added++
 		}
 	}
