@@ -76,7 +76,8 @@ func (f *chargeFiles) write(record chargeRecord) bool {
 
 // claimReport records what stays uncharged. It returns false if another process has done that.
 func (f *chargeFiles) claimReport(record chargeRecord, charge Charge) bool {
-	err := f.create(unchargedEnding, chargeFile{chargeRecord: record, Uncharged: charge.Uncharged, Reason: charge.Err.Error()}, os.Link)
+	content := chargeFile{chargeRecord: record, Uncharged: charge.Uncharged, Reason: charge.Err.Error()}
+	err := f.create(unchargedEnding, content, renameOnce)
 	if errors.Is(err, fs.ErrExist) {
 		return false
 	}
@@ -86,7 +87,25 @@ func (f *chargeFiles) claimReport(record chargeRecord, charge Charge) bool {
 	return true
 }
 
-// create makes a file that is whole or missing after a crash. publish gives it its name.
+// renameOnce is like os.Rename, but returns fs.ErrExist if another process has claimed the name.
+// The claim is an empty file, because some volumes have no hard links. A claim that has stayed
+// empty is that of a dead process.
+func renameOnce(from, to string) error {
+	claim, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err == nil {
+		return errors.Join(claim.Close(), os.Rename(from, to))
+	}
+	info, statErr := os.Stat(to)
+	if statErr != nil || info.Size() > 0 {
+		return err
+	}
+	if renameErr := os.Rename(from, to); renameErr != nil || time.Since(info.ModTime()) > adoptAfter {
+		return renameErr
+	}
+	return err // the other process may be alive, and about to report
+}
+
+// create writes and syncs a temporary file. publish gives that file its name.
 func (f *chargeFiles) create(ending string, content chargeFile, publish func(from, to string) error) error {
 	temp, err := os.CreateTemp(f.dir, "*"+tempEnding)
 	if err != nil {

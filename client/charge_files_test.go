@@ -2,7 +2,14 @@ package client
 
 import (
 	"encoding/json"
+	"errors"
+	"os"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 const goldenCharge = `{"version":1,"id":"sms-1","account":"alice","amount":8,"reference":"r","code_name":"sms",
@@ -12,6 +19,43 @@ func TestAChargeOfVersion1IsRead(t *testing.T) {
 	want := chargeRecord{ID: "sms-1", Account: "alice", Amount: 8, Reference: "r", CodeName: "sms", EventTime: 5, Hold: holdMade, Held: 10}
 	if got, err := parseCharge([]byte(goldenCharge)); got != want {
 		t.Errorf("got %+v: %v", got, err)
+	}
+}
+
+// The processes may also find the empty file of one that died while it claimed the report.
+func TestOneProcessReportsALoss(t *testing.T) {
+	record := chargeRecord{ID: "sms-1", Account: "alice", Amount: 8, Hold: holdNone}
+	for name, c := range map[string]struct {
+		claimAge           time.Duration // 0: no empty file
+		processes, reports int32
+	}{"new": {0, 8, 1}, "abandoned": {time.Hour, 1, 1}, "being written": {-time.Hour, 1, 0}} {
+		files, err := openChargeFiles(t.TempDir(), hclog.NewNullLogger())
+		if err != nil {
+			t.Fatal(err)
+		}
+		path := files.path(record.ID, unchargedEnding)
+		if at := time.Now().Add(-c.claimAge); c.claimAge != 0 {
+			if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chtimes(path, at, at)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var reports atomic.Int32
+		claim := func() {
+			if files.claimReport(record, Charge{Uncharged: 3, Err: errors.New("frozen")}) {
+				reports.Add(1)
+			}
+		}
+		var all sync.WaitGroup
+		for range c.processes {
+			all.Go(claim)
+		}
+		all.Wait()
+		claim()
+		text, _ := os.ReadFile(path)
+		left, _ := os.ReadDir(files.dir)
+		if got, err := parseCharge(text); got != record || reports.Load() != c.reports || len(left) != 1 {
+			t.Errorf("%s: %d reports, the files %v, and %+v: %v", name, reports.Load(), left, got, err)
+		}
 	}
 }
 
