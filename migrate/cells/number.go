@@ -10,7 +10,6 @@ import (
 	"strings"
 	"unicode"
 
-	"golang.org/x/text/currency"
 	"golang.org/x/text/width"
 )
 
@@ -157,18 +156,6 @@ func ReadMark(text string) Mark {
 	return Unmarked
 }
 
-// Fits reports whether the number can be an amount of the asset. A sign that several currencies
-// share, such as $, fits those and every asset that is not a currency.
-func (n Number) Fits(asset string) bool {
-	if !sharedSign(n.Currency) {
-		return len(n.Currency) != len(asset) || strings.EqualFold(n.Currency, asset)
-	}
-	unit, err := currency.ParseISO(asset)
-	return err != nil || strings.Contains(fmt.Sprint(currency.NarrowSymbol(unit)), n.Currency)
-}
-
-func sharedSign(sign string) bool { return sign == "$" || sign == "¥" || sign == "kr" }
-
 // ReadNumber parses a cell in a notation.
 func ReadNumber(text string, notation Notation) (Number, error) {
 	if plain(text) && notation != Comma { // nearly all cells are
@@ -264,7 +251,7 @@ func strip(text string) (b body, err error) {
 		code, known := signs[unsigned]
 		looksLikeCode := len(unsigned) == 3 && !strings.ContainsFunc(unsigned, func(r rune) bool { return r < 'A' || r > 'Z' })
 		secondCurrency := b.currency != "" && !sharedSign(b.currency)
-		if !known && !looksLikeCode || secondCurrency {
+		if !known && !looksLikeCode && !coins.Has(unsigned) || secondCurrency {
 			return fail()
 		}
 		if !known {

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-
-	"golang.org/x/text/currency"
 )
 
 // Words splits a column name or a label into words in lower case. Both "lineItem/CurrencyCode" and
@@ -41,25 +39,6 @@ func (s WordSet) Has(word string) bool { return s[word] }
 // HasAll reports whether there are words, and all of them are in the set.
 func (s WordSet) HasAll(words []string) bool {
 	return len(words) > 0 && !slices.ContainsFunc(words, func(word string) bool { return !s[word] })
-}
-
-// cryptoCurrencies are common codes that ISO 4217 does not list.
-var cryptoCurrencies = []string{"BTC", "ETH"}
-
-// Currency returns the currency that a whole cell names by its code or sign, such as "cad" or "€",
-// in the form of Number.Currency. It is empty if the cell is something else.
-func Currency(text string) string {
-	text = Name(text)
-	for sign, code := range signs {
-		if strings.EqualFold(sign, text) {
-			return code
-		}
-	}
-	code := strings.ToUpper(text)
-	if _, err := currency.ParseISO(code); err == nil && code != "XXX" || slices.Contains(cryptoCurrencies, code) {
-		return code
-	}
-	return ""
 }
 
 // errorValues are what spreadsheets in English, German, French and Spanish write in place of a

@@ -19,23 +19,27 @@ var (
 	// commonCurrencies count as currencies anywhere in a name. Other codes count only in brackets,
 	// because many are words too, as in "Top-up" and "All charges".
 	commonCurrencies = cells.SetOf(`usd, eur, gbp, jpy, chf, cad, aud, nzd, cny, hkd, sgd, inr, krw, sek, nok, dkk, isk, pln, czk, huf, ron,
-		bgn, uah, rub, ils, aed, sar, zar, ngn, brl, mxn, clp, idr, myr, thb, vnd, twd, btc, eth, €, $, £, ¥, ₹`)
-	// coins are currencies too, although ISO 4217 does not list them.
-	coins = cells.SetOf("usdt, usdc, sol, xrp, ltc, doge")
+		bgn, uah, rub, ils, aed, sar, zar, ngn, brl, mxn, clp, idr, myr, thb, vnd, twd, btc, eth, usdt, usdc, €, $, £, ¥, ₹`)
 	// minorUnits in the name of an amount's column say that 2500 is 25.00.
 	minorUnits = cells.SetOf("cents, cent, pence, minor, micros")
 )
 
 // currencyDetector finds a currency other than the ledger's: in the name of an amount's column, in
 // a column of currencies, or in a line above the header. The first of these that exists decides, so
-// "Amount (EUR)" beside the currency in which a card was used is no evidence.
+// "Amount (EUR)" beside the currency in which a card was used is no evidence. It also finds a
+// currency beside an amount, if the ledger's asset is too unusual to make that row a bad one.
 type currencyDetector struct {
 	*reading
 	found  []evidence // in the header or above it
 	column int        // -1: no column is examined
 	others tally      // the rows in another currency
+	names  []string   // the first few of those currencies, quoted
 	ours   int        // the number of rows in the ledger's currency
+	beside tally      // the rows with another currency beside their amount
 }
+
+// maxCurrencyNames limits how many currencies a message lists.
+const maxCurrencyNames = 8
 
 func newCurrencyDetector(r *reading) *currencyDetector {
 	d := &currencyDetector{reading: r, column: -1}
@@ -44,14 +48,23 @@ func newCurrencyDetector(r *reading) *currencyDetector {
 		return d
 	}
 	d.column = d.findColumn(max(d.amount, d.credit, d.debit))
-	if line, code := d.titleOtherThan(d.asset); code != "" && d.column < 0 {
+	if line, code := d.titleOtherThan(d.asset); code != "" && d.column < 0 && !d.isOfPrices(code) {
 		d.found = append(d.found, d.contradiction(fmt.Sprintf("line %d says that the currency is %s", line, code)))
 	}
 	return d
 }
 
-func (d *currencyDetector) fits(currency string) bool {
-	return cells.Number{Currency: currency}.Fits(d.asset)
+func (d *currencyDetector) fits(currency string) bool { return namesAsset(currency, d.asset) }
+
+// isOfPrices reports whether a currency in the file is that of the prices in a ledger of credits.
+func (d *currencyDetector) isOfPrices(currency string) bool {
+	return d.price >= 0 && cells.SameAsset(currency, d.PriceCurrencyIs) && cells.Currency(d.asset) == ""
+}
+
+// namesAsset reports whether a text names an asset, or the currency in an asset such as usd_credit.
+func namesAsset(text, asset string) bool {
+	isNamed := func(word string) bool { return commonCurrencies.Has(word) && cells.SameAsset(text, word) }
+	return cells.SameAsset(text, asset) || slices.ContainsFunc(cells.Words(asset), isNamed)
 }
 
 func (d *currencyDetector) contradiction(finding string) evidence {
@@ -85,12 +98,13 @@ func minorUnitIn(name string) string {
 	return cell(words, slices.IndexFunc(words, minorUnits.Has))
 }
 
-// examineAmountNames reports whether the name of an amount's column has a currency.
+// examineAmountNames reports whether the name of an amount's column has a currency or the
+// ledger's asset.
 func (d *currencyDetector) examineAmountNames() (named bool) {
 	for _, column := range []int{d.amount, d.credit, d.debit} {
 		name := cell(d.table.Header(), column)
 		currencies := currenciesIn(name)
-		named = named || len(currencies) > 0
+		named = named || len(currencies) > 0 || column == d.amount && slices.Contains(cells.Words(name), strings.ToLower(d.asset))
 		if len(currencies) > 0 && !slices.ContainsFunc(currencies, d.fits) && len(d.found) == 0 {
 			d.found = append(d.found, d.contradiction(fmt.Sprintf("the name of column %q says %s", name, currencies[0])))
 		}
@@ -148,39 +162,47 @@ func (d *currencyDetector) holdsDates(column int) bool {
 // titleOtherThan looks above the header for a line such as "Currency: USD" that names another one.
 func (d *currencyDetector) titleOtherThan(currency string) (line int, code string) {
 	for _, title := range d.table.Titles() {
-		words := slices.DeleteFunc(cells.Words(strings.Join(title.Cells, " ")), neutralWords.Has)
+		text := strings.Join(title.Cells, " ")
+		words := slices.DeleteFunc(cells.Words(text), neutralWords.Has)
 		if len(words) != 2 || !currencyWords.Has(words[0]) {
 			continue
 		}
-		if named := (cells.Number{Currency: cells.Currency(words[1])}); !named.Fits(currency) {
-			return title.Line, named.Currency
+		named := cells.Currency(words[1])
+		if named == "" && strings.Contains(text, ":") { // unlike "Asset report"
+			named = strings.ToUpper(words[1])
+		}
+		if named != "" && !namesAsset(named, currency) {
+			return title.Line, named
 		}
 	}
 	return 0, ""
 }
 
-// namesOtherCurrency reports whether a cell names a currency, and another one than this.
-func namesOtherCurrency(text, currency string) bool {
-	named := cells.Number{Currency: cells.Currency(text)}
-	return !named.Fits(currency) || coins.Has(strings.ToLower(text)) && cells.Currency(currency) != ""
-}
-
 func (d *currencyDetector) see(row []string, parsed *row) {
-	switch text := cell(row, d.column); {
-	case text == "":
-	case strings.EqualFold(text, d.asset):
+	if parsed.writtenIn != "" && !d.fits(parsed.writtenIn) {
+		d.beside.add(parsed, parsed.writtenIn)
+	}
+	switch text := optionalCell(row, d.column); {
+	case text == "", d.isOfPrices(text):
+	case d.fits(text):
 		d.ours++
-	case namesOtherCurrency(text, d.asset):
+	default:
 		d.others.add(parsed, text)
+		if name := fmt.Sprintf("%.40q", text); len(d.names) < maxCurrencyNames && !slices.Contains(d.names, name) {
+			d.names = append(d.names, name)
+		}
 	}
 }
 
 func (d *currencyDetector) evidence() []evidence {
+	if d.beside.rows > 0 {
+		d.found = append(d.found, d.contradiction(fmt.Sprintf("the amount says %s on %s", d.beside.text, d.beside.where())))
+	}
 	if d.others.rows == 0 {
 		return d.found
 	}
 	name := d.table.Header()[d.column]
-	found := d.contradiction(fmt.Sprintf("column %q says %q on %s", name, d.others.text, d.others.where()))
+	found := d.contradiction(fmt.Sprintf("column %q says %s on %s", name, strings.Join(d.names, ", "), d.others.where()))
 	if d.ours > 0 {
 		found.advice = "Leave such rows out with --leave-out " + shellQuoted(name+"="+d.others.text) +
 			", and import them into a ledger of their currency"

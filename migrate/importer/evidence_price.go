@@ -73,12 +73,12 @@ func (d *priceDetector) contradict(finding string) {
 }
 
 func (d *priceDetector) see(row []string, parsed *row) {
-	text := cell(row, d.column)
+	text := optionalCell(row, d.column)
 	if text == "" || parsed.price == 0 {
 		return
 	}
 	isRead := d.column == d.priceCurrency
-	if isRead && !d.nameFits(text) || !isRead && namesOtherCurrency(text, d.read) {
+	if isRead && !d.nameFits(text) || !isRead && !namesAsset(text, d.read) {
 		d.others.add(parsed, text)
 	}
 }

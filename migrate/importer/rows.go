@@ -35,6 +35,7 @@ type row struct {
 	expect    int64
 	hasExpect bool
 	mark      cells.Mark // only for the search for evidence; the spool does not store it
+	writtenIn string     // the currency beside the amount; also only for that search
 	statuses  string     // a byte for each of Summary.Statuses: the position of the row's value
 	grantTerms
 }
@@ -236,7 +237,7 @@ func (r *reading) parseAmount(row []string, out *row) (decimal string, err error
 			"write it as a credit",
 			out.line, r.unsignedDebit)
 	}
-	out.credit, out.mark = credit, number.Mark
+	out.credit, out.mark, out.writtenIn = credit, number.Mark, number.Currency
 	return decimal, err
 }
 
@@ -363,10 +364,15 @@ func (r *reading) number(text string) (cells.Number, error) {
 }
 
 func (r *reading) checkCurrency(row []string) error {
-	if currency := optionalCell(row, r.currency); currency != "" && !strings.EqualFold(currency, r.asset) {
-		return fmt.Errorf("the row's currency is %.20q, but the ledger counts %s", currency, r.asset)
+	currency := optionalCell(row, r.currency)
+	if currency == "" || cells.SameAsset(currency, r.asset) {
+		return nil
 	}
-	return nil
+	advice := ""
+	if cells.Currency(currency) == "" || cells.Currency(r.asset) == "" {
+		advice = " (if both are the same, give --currency '' --accept currency)"
+	}
+	return fmt.Errorf("the row's currency is %.20q, but the ledger counts %s%s", currency, r.asset, advice)
 }
 
 func (r *reading) parseTime(row []string, out *row) error {
