@@ -27,7 +27,9 @@ func TestNoLedgerTakesAnotherCurrency(t *testing.T) {
 }
 
 func TestOtherNamesOfTheAsset(t *testing.T) {
-	const header, loads, accept = "id,account,amount,currency\n", "balances: a 500.", "--accept currency imports the file"
+	const header = "id,account,amount,currency\n"
+	const loads = "balances: a 500."
+	const accept = "--accept currency imports the file"
 	named := func(o *Options) { o.Currency = "currency" }
 	priced := func(o *Options) { o.Price, o.PriceCurrencyIs = "price_usd", "USD" }
 	accepted := func(o *Options) { o.Accept = []string{aboutCurrency} }

@@ -237,7 +237,8 @@ func (r *reading) parseAmount(row []string, out *row) (decimal string, err error
 			"write it as a credit",
 			out.line, r.unsignedDebit)
 	}
-	out.credit, out.mark, out.writtenIn = credit, number.Mark, number.Currency
+	out.credit, out.mark = credit, number.Mark
+	out.writtenIn = number.Currency
 	return decimal, err
 }
 
