@@ -24,7 +24,8 @@ func (t *Transport) watchSilence() {
 				if t.newlySilent(t.config.Position()) {
 					t.checkLeaderInTurn()
 				}
-				if pause = t.untilSilent(t.config.Position()); pause <= 0 {
+				pause = t.untilSilent(t.config.Position())
+				if pause <= 0 {
 					pause = timeout / 2 // soon enough for a leader that is heard meanwhile
 				}
 			}

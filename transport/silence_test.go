@@ -105,7 +105,9 @@ func startVirtual(t *testing.T, voters int, raftTimeout time.Duration) virtualCl
 		name := string(rune('a' + i))
 		config := testConfig(t, name, &net.UnixAddr{Name: name + ":1"})
 		config.Timeouts, config.LeaderTimeout = Timeouts{}, leaderTimeout
-		config.Dial, config.Fitness, config.Writing = c.dialer(m), &c, m.writing.Load
+		config.Dial = c.dialer(m)
+		config.Fitness = &c
+		config.Writing = m.writing.Load
 		config.Position = func() Position { return PositionOf(m.raft) }
 		config.CurrentTerm = func() uint64 { return m.raft.CurrentTerm() }
 		m.member = start(t, m.listener, config)
