@@ -57,10 +57,9 @@ func Command() *cobra.Command {
 			return err
 		}
 		chosen := slices.DeleteFunc(outages(), func(o outage) bool { return len(names) > 0 && !slices.Contains(names, o.name) })
-		if slices.ContainsFunc(chosen, func(o outage) bool { return o.unplugs }) {
-			if err := ownNetwork(ctx); err != nil {
-				return err
-			}
+		unplugs := slices.ContainsFunc(chosen, func(o outage) bool { return o.unplugs })
+		if err := ownNetwork(ctx); err != nil && unplugs { // the other faults work in any network
+			return err
 		}
 		if *etcdProgram != "" {
 			if f.etcd, err = startEtcd(r, *etcdProgram); err != nil {
