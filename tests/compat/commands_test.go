@@ -50,6 +50,9 @@ func TestConfigurationKeys(t *testing.T) { eachRelease(t, testConfigurationKeys)
 
 func testConfigurationKeys(t *testing.T, r release) {
 	file := r.file(t, "ballastd.toml")
+	if r.clusterVersion >= v080.clusterVersion {
+		must(t, os.Chmod(r.file(t, "http.key"), 0o600)) // git does not keep this mode, and ballastd requires it
+	}
 	ballastd := newPrograms(t).ballastd()
 	out, err := try(t.Context(), "", nil, ballastd, "config", "show", "--config", file)
 	if err != nil {
@@ -145,6 +148,9 @@ func recordCommands(t *testing.T, p programs, list string) {
 	usual := map[string]string{} // by a flag's name, the form in which the last verb took it
 	var walk func(verbs []string, helpAbove string)
 	walk = func(verbs []string, helpAbove string) {
+		if len(verbs) > 2 && verbs[1] == "each" { // it offers the commands that may follow its --
+			return
+		}
 		own, err := help(t, p, verbs)
 		must(t, err)
 		if own == helpAbove { // it is an argument, not a verb

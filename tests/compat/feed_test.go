@@ -78,7 +78,7 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 		const progress = "SELECT schema_version, reread_after, callers_after, additions_after, codes_after FROM ballast.position"
 		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"6    "})
 	}
-	if r == v070 {
+	if r.clusterVersion >= v070.clusterVersion {
 		must(t, sink(old, migrated)) // its tables are the newest
 		return
 	}
