@@ -94,13 +94,48 @@ func (a *applier) replace(ctx context.Context, item *Item, credit bool) error {
 		}
 	}
 	// A policy that is off or paused gets other ids when it is set or resumed.
-	if terms == nil || terms.GetOff() || policy.GetPaused() || a.live.operations[ownPrefix+"on-"+id] != nil {
+	if terms == nil || terms.GetOff() || policy.GetPaused() {
 		return nil
 	}
-	off := client.NewRemoveTopUpPolicy(account, client.WithID(ownPrefix+"off-"+id))
-	off.Linked = true
-	on := &ballastv1.Operation{Id: ownPrefix + "on-" + id, Kind: &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: terms}}
-	return a.send(ctx, []*Item{item, item}, off, on)
+	keepsDeclines := a.version >= feature.GrowingWaits
+	if a.live.operations[ownPrefix+"on-"+id] == nil {
+		terms.Resume = keepsDeclines && isPayment(item.Entry) // a success ends the row of declines
+		off := client.NewRemoveTopUpPolicy(account, client.WithID(ownPrefix+"off-"+id))
+		off.Linked = true
+		on := &ballastv1.Operation{Id: ownPrefix + "on-" + id, Kind: &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: terms}}
+		if err := a.send(ctx, []*Item{item, item}, off, on); err != nil {
+			return err
+		}
+	}
+	if keepsDeclines && item.Entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED {
+		return a.declineSuccessor(ctx, item)
+	}
+	return nil
+}
+
+// declineSuccessor gives a dropped decline to the top-up that the renewed policy has opened in its
+// place. So the decline counts, and the card is left alone for as long as in the old history.
+func (a *applier) declineSuccessor(ctx context.Context, item *Item) error {
+	if err := a.sync(ctx); err != nil {
+		return err
+	}
+	on := a.live.operations[ownPrefix+"on-"+item.Entry.GetTopUp().GetId()]
+	if on == nil {
+		return nil
+	}
+	if terms := a.live.settings[settingOf(on)]; terms != nil && a.live.dropped[terms.GetOperationId()] == 0 {
+		return nil // the terms were set after the restore, so the card may be another one
+	}
+	policy, err := a.client.GetTopUpPolicy(ctx, item.Entry.GetCreditAccount())
+	if err != nil || policy.GetOpenTopUp() == "" {
+		return err
+	}
+	next, err := a.client.GetTopUp(ctx, policy.GetOpenTopUp())
+	// Only the cancellation of an older top-up can stand between the two entries.
+	if err != nil || next.GetLease() > 0 || next.GetCreated() != on.GetLogTime() || next.GetFirstSequence() > on.GetSequence()+2 {
+		return err
+	}
+	return a.settle(ctx, item, next)
 }
 
 func (a *applier) clusterVersion(ctx context.Context) (uint32, error) {
