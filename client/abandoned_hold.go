@@ -3,34 +3,73 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
+	"math"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// voidAbandoned releases a hold whose caller got err instead of the hold. The library has made the
-// hold's id, so the caller cannot come back for it. The void could overtake the hold, so the hold's
-// own call is finished first. Close waits for that, at most for the client's timeout.
-func (c *Client) voidAbandoned(ctx context.Context, op *ballastv1.Operation, err error) {
-	if !errors.Is(err, ErrUnknownOutcome) {
-		return
+// A hold whose id the library made is lost to its caller if no answer comes. The client then makes
+// sure in the background that no money stays held.
+
+// admitOwnHold is admitHold for such a hold. Close interrupts the call, and waits for the void.
+func (c *Client) admitOwnHold(ctx context.Context, op *ballastv1.Operation, least int64, create createFunc) (*keptHold, error) {
+	if !c.charges.enter() {
+		return nil, &NotDoneError{Cause: ErrClosed}
 	}
-	c.charges.background(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), keptTimeout)
-		defer cancel()
-		defer context.AfterFunc(c.charges.stopping, func() {
-			select {
-			case <-time.After(c.config.timeout):
-				cancel()
-			case <-ctx.Done():
-			}
-		})()
-		_, err := c.do(ctx, op)
-		if err == nil {
-			_, err = c.VoidHold(ctx, op.GetId(), newRecord(op, "", holdMade).details)
+	defer c.charges.running.Done()
+	call, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(c.charges.stopping, cancel)()
+	var unanswered *ballastv1.Operation
+	kept, err := c.admitHold(call, op, least, func(ctx context.Context) (*ballastv1.Operation, error) {
+		sent, err := create(ctx)
+		if errors.Is(err, ErrUnknownOutcome) {
+			unanswered = sent
 		}
-		if err != nil && !errors.Is(err, ErrRefused) {
-			c.config.logger.Warn("a hold that its caller gave up could not be voided, and will expire", "id", op.GetId(), "error", err)
-		}
+		return sent, err
 	})
+	if err == nil {
+		kept.unanswered = unanswered
+		return kept, nil
+	}
+	if unknown, is := errors.AsType[*UnknownOutcomeError](err); is {
+		c.charges.running.Go(func() { c.voidAbandoned(ctx, unanswered) })
+		// A caller may retry with the error's id, and its work must not run under the voided hold.
+		unknown.IDs = []string{c.NewID()}
+		unknown.Cause = fmt.Errorf("the client voids the hold %q, so the id to retry with is new: %w", unanswered.GetId(), unknown.Cause)
+	}
+	if ctx.Err() == nil && errors.Is(err, context.Canceled) {
+		err = fmt.Errorf("%w: %w", ErrClosed, err)
+	}
+	return nil, err
+}
+
+// voidAbandoned voids a hold if it has taken effect, and otherwise keeps it from taking effect. It
+// tries for as long as the hold lasts. After Close has begun, it has the client's timeout.
+func (c *Client) voidAbandoned(ctx context.Context, hold *ballastv1.Operation) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(time.Duration(hold.GetHold().GetTimeout()), keptTimeout))
+	defer cancel()
+	defer context.AfterFunc(c.charges.stopping, func() {
+		select {
+		case <-time.After(c.config.timeout):
+			cancel()
+		case <-ctx.Done():
+		}
+	})()
+	// A void could overtake the hold. Repeating the hold could create it, and open a top-up. So
+	// a copy that is sure to be refused uses up the id. It gets CONFLICT if the hold has arrived.
+	fence := proto.CloneOf(hold)
+	fence.IfVersion = math.MaxInt64
+	fence.RetryRefused = false
+	_, err := c.do(ctx, fence)
+	if err == nil || errors.Is(err, ErrConflict) {
+		_, err = c.VoidHold(ctx, hold.GetId(), newRecord(hold, "", holdMade).details)
+	}
+	if err != nil && !errors.Is(err, ErrRefused) {
+		c.config.logger.Warn("a hold that its caller gave up could not be voided, and will expire", "id", hold.GetId(), "error", err)
+	}
 }

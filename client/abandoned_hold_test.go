@@ -3,58 +3,159 @@ package client_test
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-func TestAHoldThatItsCallerGaveUpIsVoided(t *testing.T) {
-	openHold := func(options ...client.OpOption) clientCall {
-		return func(ctx context.Context, c *client.Client) error {
-			_, err := c.OpenHold(ctx, "alice", 1, options...)
-			return err
-		}
+func openHold(options ...client.OpOption) clientCall {
+	return func(ctx context.Context, c *client.Client) error {
+		_, err := c.OpenHold(ctx, "alice", 1, options...)
+		return err
 	}
+}
+
+// withoutAnswers makes the leader apply operations without answering, until the time has passed. It
+// counts the voids that are answered.
+func (v *virtualCluster) withoutAnswers(d time.Duration) (voids *atomic.Int64) {
+	voids = new(atomic.Int64)
+	v.store.balances["alice"] = 100
+	until := time.Now().Add(d)
+	v.members[0].play(func(e *exchange) error {
+		if answer := e.apply(); time.Now().After(until) {
+			if e.request.GetOperations()[0].GetVoidHold() != nil {
+				voids.Add(1)
+			}
+			e.send(answer)
+		}
+		return nil
+	})
+	return voids
+}
+
+func TestAHoldThatItsCallerGaveUpIsVoided(t *testing.T) {
 	for name, test := range map[string]struct {
-		call  clientCall
-		voids int
+		call   clientCall
+		outage time.Duration
+		voids  int64
 	}{
-		"OpenHold":                      {openHold(), 1},
-		"OpenHold with the caller's id": {openHold(client.ID("job-1")), 0},
+		"OpenHold":                      {openHold(), time.Second, 1},
+		"a long hold in a long outage":  {openHold(client.WithHoldTimeout(time.Hour)), 2 * time.Minute, 1},
+		"OpenHold with the caller's id": {openHold(client.ID("job-1")), time.Second, 0},
 		"a meter": {func(ctx context.Context, c *client.Client) error {
 			_, err := c.OpenMeter(ctx, "alice", 1)
 			return err
-		}, 1},
+		}, time.Second, 1},
 		"Hold": {func(ctx context.Context, c *client.Client) error {
 			_, _, err := c.Hold(ctx, "alice", 1, client.HoldTerms{})
 			return err
-		}, 0},
+		}, time.Second, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
-				c, leader := v.client(), v.members[0]
-				succeed(t, soon, c, creditAlice)
-				v.writeTakes = time.Second
-				var voids []*ballastv1.Operation
-				leader.play(func(e *exchange) error {
-					if op := e.request.GetOperations()[0]; op.GetVoidHold() != nil {
-						if voids = append(voids, op); v.store.timesApplied(op.GetVoidHold().GetHold()) != 1 {
-							t.Error("the void has overtaken its hold")
-						}
-					}
-					return leader.write(e)
-				})
+				c, voids := v.client(), v.withoutAnswers(test.outage)
 				ctx, cancel := context.WithCancel(t.Context())
 				time.AfterFunc(soon, cancel)
 				if err := test.call(ctx, c); !errors.Is(err, context.Canceled) || !errors.Is(err, client.ErrUnknownOutcome) {
 					t.Fatalf("the call ended with %v", err)
 				}
-				if _ = c.Close(); len(voids) != test.voids {
-					t.Errorf("%d voids were sent, want %d", len(voids), test.voids)
+				time.Sleep(test.outage + 10*time.Second)
+				if voids.Load() != test.voids {
+					t.Errorf("%d voids, want %d", voids.Load(), test.voids)
 				}
 			})
+		})
+	}
+}
+
+func TestCloseVoidsTheHoldsThatItInterrupts(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		c, voids := v.client(), v.withoutAnswers(time.Second)
+		ended := make(chan error, 1)
+		go func() { ended <- openHold()(t.Context(), c) }()
+		time.Sleep(soon)
+		_ = c.Close()
+		if err := <-ended; voids.Load() != 1 || !errors.Is(err, client.ErrClosed) || !errors.Is(err, client.ErrUnknownOutcome) {
+			t.Errorf("%d voids, and the call ended with %v", voids.Load(), err)
+		}
+	})
+}
+
+func TestAnUnansweredHoldIsVoidedIfItsWorkCostsNothing(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		v.options = []client.Option{client.WithBillLater(100)}
+		c, voids := v.client(), v.withoutAnswers(10*time.Second)
+		hold, err := c.OpenHold(t.Context(), "alice", 1)
+		wantErr(t, err, nil)
+		hold.Close()
+		_ = c.Close()
+		if voids.Load() != 1 {
+			t.Errorf("%d voids", voids.Load())
+		}
+	})
+}
+
+// lossyStream loses its first request, or only the answer to it. Its caller then gives up.
+type lossyStream struct {
+	grpc.ClientStream
+	requestArrives bool
+	caller         context.Context
+	giveUp         func()
+}
+
+func (s lossyStream) SendMsg(m any) error {
+	if s.caller.Err() == nil && !s.requestArrives {
+		s.giveUp()
+		return nil
+	}
+	return s.ClientStream.SendMsg(m)
+}
+
+func (s lossyStream) RecvMsg(m any) error {
+	if s.caller.Err() == nil && s.requestArrives {
+		_ = s.ClientStream.RecvMsg(m)
+		s.giveUp()
+	}
+	return s.ClientStream.RecvMsg(m)
+}
+
+func TestAnAbandonedHoldKeepsNoMoneyAndHarmsNoRetry(t *testing.T) {
+	cluster := startReal(t)
+	for name, arrives := range map[string]bool{"the hold arrives": true, "the hold is delayed": false} {
+		t.Run(name, func(t *testing.T) {
+			u := newCustomer(t, cluster)
+			var first atomic.Pointer[ballastv1.Operation]
+			ctx, giveUp := context.WithCancel(t.Context())
+			c := cluster.Connect(client.WithHook(func(ctx context.Context, call client.Call, next func(context.Context) error) error {
+				first.CompareAndSwap(nil, proto.CloneOf(call.Operations[0]))
+				return next(ctx)
+			}), client.WithDialOptions(grpc.WithStreamInterceptor(func(
+				streamCtx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, o ...grpc.CallOption,
+			) (grpc.ClientStream, error) {
+				stream, err := open(streamCtx, d, conn, method, o...)
+				return lossyStream{stream, arrives, ctx, giveUp}, err
+			})))
+			_, err := c.OpenHold(ctx, u.account, 40)
+			unknown, _ := errors.AsType[*client.UnknownOutcomeError](err)
+			if charge := u.charge(u.hold(c, 40, client.ID(unknown.IDs[0])), 30); charge.Err != nil {
+				t.Errorf("the retry's charge: %v", charge.Err)
+			}
+			wantErr(t, c.Close(), nil)
+
+			_, err = cluster.Client.Submit(t.Context(), first.Load()) // a late copy
+			wantErr(t, err, nil)
+			account, err := cluster.Client.Account(t.Context(), u.account)
+			wantErr(t, err, nil)
+			_, err = cluster.Client.GetHold(t.Context(), first.Load().GetId())
+			if account.GetPosted() != 70 || account.GetHeld() != 0 || (err == nil) != arrives {
+				t.Errorf("the account is %v, and reading the first hold ended with %v", account, err)
+			}
 		})
 	}
 }

@@ -83,12 +83,22 @@ func (q *chargeQueue) useDir() (err error) {
 
 // background runs fn in a goroutine that Close waits for. It returns false if Close has begun.
 func (q *chargeQueue) background(fn func()) bool {
+	if !q.enter() {
+		return false
+	}
+	q.running.Go(fn)
+	q.running.Done()
+	return true
+}
+
+// enter makes Close wait for running.Done. It returns false if Close has begun.
+func (q *chargeQueue) enter() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.stopping.Err() != nil {
 		return false
 	}
-	q.running.Go(fn)
+	q.running.Add(1)
 	return true
 }
 

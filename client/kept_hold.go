@@ -27,6 +27,8 @@ type keptHold struct {
 	amount int64
 	// release stops the extensions, and gives back the reservation.
 	release func()
+	// unanswered is the hold if the library made its id, and the work began without an answer.
+	unanswered *ballastv1.Operation
 }
 
 // createHold makes a hold. If its id was used before, it makes sure that the hold is still open.
@@ -52,11 +54,25 @@ func (c *Client) openHold(ctx context.Context, op *ballastv1.Operation) (*keptHo
 	if c.charges.find(op.GetId()) != nil { // the work is done, although the cluster does not know yet
 		return nil, &RefusedError{ID: op.GetId(), Code: ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED, Account: account}
 	}
-	reserved, err := c.charges.admit(ctx, account, amount, amount, func(ctx context.Context) error { return c.createHold(ctx, op) })
+	create := func(ctx context.Context) (*ballastv1.Operation, error) { return op, c.createHold(ctx, op) }
+	if hasCallersID {
+		return c.admitHold(ctx, op, amount, create)
+	}
+	return c.admitOwnHold(ctx, op, amount, create)
+}
+
+// createFunc makes a hold, and returns the operation that it sent last.
+type createFunc func(context.Context) (*ballastv1.Operation, error)
+
+// admitHold keeps the hold that create makes. In an outage it may instead reserve from least up to
+// the amount of op.
+func (c *Client) admitHold(ctx context.Context, op *ballastv1.Operation, least int64, create createFunc) (*keptHold, error) {
+	terms := op.GetHold()
+	reserved, err := c.charges.admit(ctx, terms.GetAccount(), least, terms.GetAmount(), func(ctx context.Context) (err error) {
+		op, err = create(ctx)
+		return err
+	})
 	if err != nil {
-		if !hasCallersID {
-			c.voidAbandoned(ctx, op, err)
-		}
 		return nil, err
 	}
 	return c.keep(ctx, op, reserved), nil
@@ -114,6 +130,10 @@ func (h *keptHold) void(ctx context.Context) {
 	h.release()
 	if h.client.charges.find(h.record.ID) != nil {
 		return // another try of the same job has delivered, and the void could overtake its capture
+	}
+	if h.unanswered != nil {
+		h.client.charges.background(func() { h.client.voidAbandoned(ctx, h.unanswered) })
+		return
 	}
 	timeout := h.client.charges.waitFor(h.client.config.timeout)
 	if timeout == 0 {

@@ -237,12 +237,12 @@ func (m *Meter) nextStep(ctx context.Context, cost int64) error {
 
 // hold holds a whole step, or what is left of the money if that is at least least.
 func (m *Meter) hold(ctx context.Context, least int64) (*keptHold, error) {
-	account, whole := m.template.GetHold().GetAccount(), max(m.template.GetHold().GetAmount(), least)
+	whole := max(m.template.GetHold().GetAmount(), least)
 	op := m.newHold(whole)
-	reserved, err := m.client.charges.admit(ctx, account, least, whole, func(ctx context.Context) error {
+	return m.client.admitOwnHold(ctx, op, least, func(ctx context.Context) (*ballastv1.Operation, error) {
 		amount, err := m.withinCaps(ctx, least, whole)
 		if err != nil {
-			return err
+			return op, err
 		}
 		for {
 			op = m.newHold(amount)
@@ -250,15 +250,10 @@ func (m *Meter) hold(ctx context.Context, least int64) (*keptHold, error) {
 			if less, possible := lowerAmount(err, least, amount); possible {
 				amount = less
 			} else if !errors.Is(err, ErrHoldExpired) { // a slow answer says nothing about the money
-				return err
+				return op, err
 			}
 		}
 	})
-	if err != nil {
-		m.client.voidAbandoned(ctx, op, err)
-		return nil, err
-	}
-	return m.client.keep(ctx, op, reserved), nil
 }
 
 // withinCaps lowers a step to what the account can spend. A hold that a cap refuses would use up

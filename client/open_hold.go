@@ -19,7 +19,8 @@ type OpenHold struct {
 // ErrInsufficientFunds, do not start the work. Otherwise defer Close, and call Charge when the work
 // is delivered. The charge gets the reference, the code and the event time of the options.
 //
-// If ctx ends before the answer, and you gave no ID, the client voids the hold in the background.
+// If no answer comes, and you gave no ID, the client voids the hold in the background. The
+// *UnknownOutcomeError then has a new id, so a retry makes a new hold.
 //
 // With the ID of a hold that has ended, the error is ErrHoldCaptured, ErrHoldVoided or
 // ErrHoldExpired, and with that of work that was billed later it is ErrConflict. So a repeated job

@@ -29,6 +29,7 @@ type virtualCluster struct {
 	t       *testing.T
 	store   *fakeStore
 	members []*virtualMember
+	options []client.Option // for each client
 	term    atomic.Uint64
 	leader  atomic.Pointer[virtualMember]
 	// oneWay delays all bytes, and perByte makes the links narrow. writeTakes delays the answer to
@@ -75,7 +76,7 @@ func inVirtualTime(t *testing.T, test func(*testing.T, *virtualCluster)) {
 			m := &virtualMember{cluster: v, name: fmt.Sprint("n", i), listener: bufconn.Listen(1 << 20)}
 			m.fakeMember = &fakeMember{store: v.store, address: m.name + ":1"}
 			m.play(m.write)
-			server := grpc.NewServer(grpc.StaticStreamWindowSize(4<<20), grpc.StaticConnWindowSize(4<<20))
+			server := grpc.NewServer(grpc.MaxConcurrentStreams(1024), grpc.StaticStreamWindowSize(4<<20), grpc.StaticConnWindowSize(4<<20))
 			ballastv1.RegisterMoneyServiceServer(server, m)
 			ballastv1.RegisterOperatorServiceServer(server, m)
 			ballastv1.RegisterReportServiceServer(server, reporter{place: i})
@@ -103,11 +104,10 @@ func (v *virtualCluster) client(endpoints ...string) *client.Client {
 	if endpoints == nil {
 		endpoints = []string{"n0:1", "n1:1", "n2:1"}
 	}
-	c, err := client.New(endpoints, client.WithTimeout(time.Minute))
+	c, err := client.New(endpoints, append(v.options, client.WithTimeout(time.Minute), client.WithDialOptions(grpc.WithContextDialer(v.dial)))...)
 	if err != nil {
 		v.t.Fatal(err)
 	}
-	c.SetNetwork(v.dial)
 	v.t.Cleanup(func() { _ = c.Close() })
 	return c
 }
