@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -24,9 +23,10 @@ const maxConnections = 64
 // connections owns the gRPC connections of a client and of those made from it by As. Each link gets
 // a connection of its own until there are maxConnections. Later links share the least used one.
 type connections struct {
-	options []grpc.DialOption
-	names   *resolver.Resolver
-	dial    func(ctx context.Context, address string) (net.Conn, error) // names.Dial, except in tests
+	// Each connection's own credentials go between these options, where the program gave them.
+	before, after []grpc.DialOption
+	credentials   credentials.TransportCredentials
+	names         *resolver.Resolver
 
 	mu     sync.Mutex
 	byAddr map[string][]*connection
@@ -37,32 +37,8 @@ type connection struct {
 	*grpc.ClientConn
 	endpoint string
 	links    int // guarded by the mutex of connections
-	// received is when the last bytes arrived. It stays nil if the program has its own dialer.
+	// received is when the last bytes arrived. It stays nil if WithDialOptions has the credentials.
 	received atomic.Pointer[time.Time]
-}
-
-// silentFor returns how long no bytes have arrived, at most limit. On a narrow link, bytes show
-// that a member is alive long before its answer is complete.
-func (c *connection) silentFor(limit time.Duration) time.Duration {
-	if at := c.received.Load(); at != nil {
-		return min(limit, time.Since(*at))
-	}
-	return limit
-}
-
-// socket tells its connection when bytes arrive.
-type socket struct {
-	net.Conn
-	of *connection
-}
-
-// Read implements net.Conn.
-func (s socket) Read(p []byte) (int, error) {
-	n, err := s.Conn.Read(p)
-	if n > 0 {
-		s.of.received.Store(new(time.Now()))
-	}
-	return n, err
 }
 
 // acquire returns a connection to an address. It does not wait until that is established.
@@ -75,16 +51,10 @@ func (p *connections) acquire(endpoint string) (*connection, error) {
 		return c, nil
 	}
 	c := &connection{endpoint: endpoint, links: 1}
-	dialer := grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := p.dial(ctx, address)
-		if err != nil {
-			return nil, err
-		}
-		return socket{conn, c}, nil
-	})
+	own := grpc.WithTransportCredentials(tappedCredentials{p.credentials, c})
 	// passthrough, because an address names one member. If a name resolved to several, gRPC would
 	// mix them up.
-	conn, err := grpc.NewClient("passthrough:///"+endpoint, append([]grpc.DialOption{dialer}, p.options...)...)
+	conn, err := grpc.NewClient("passthrough:///"+endpoint, slices.Concat(p.before, []grpc.DialOption{own}, p.after)...)
 	if err != nil {
 		return nil, err
 	}

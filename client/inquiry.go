@@ -53,6 +53,12 @@ type probe struct {
 	status atomic.Pointer[ballastv1.StatusResponse]
 }
 
+// hearsLeader reports whether the member has heard its leader in the second half of a silence.
+func (p *probe) hearsLeader(silent time.Duration) bool {
+	contact := p.status.Load().GetLastContact()
+	return contact != nil && contact.AsDuration()+time.Since(p.sent) < silent/2
+}
+
 func (q *inquiry) isOpen() bool { return q.cancel != nil }
 
 // reset ends the inquiry and its probes.
@@ -109,7 +115,9 @@ func (q *inquiry) silentFor() time.Duration {
 	case own == nil:
 		return 0
 	case own.status.Load() != nil:
-		q.lastHeard, q.alive, q.term = own.sent, true, own.status.Load().GetTerm()
+		q.lastHeard = own.sent
+		q.alive = true
+		q.term = own.status.Load().GetTerm()
 		return 0
 	case time.Since(own.sent) < patience:
 		return 0
@@ -140,6 +148,9 @@ func (q *inquiry) moveBy(from *link, p *probe, silent time.Duration) bool {
 		if silent == 0 && q.link.leader == "" && (!q.alive || s.GetTerm() <= q.term) {
 			return false // the member will answer by itself
 		}
+		if silent > 0 && q.link.isConnected() && !p.hearsLeader(silent) {
+			return false // the endpoint may be another address of that leader
+		}
 		q.links.endDetour(q.link.route)
 		if s.GetLeader() == s.GetName() {
 			to = from.endpoint // this address works, whatever the member calls itself
@@ -164,8 +175,7 @@ func (q *inquiry) moveBy(from *link, p *probe, silent time.Duration) bool {
 // isCutOff reports whether the leader is well, and silent only on this link. If the leader itself
 // may have received the tries, it gets more time.
 func (q *inquiry) isCutOff(p *probe, silent time.Duration) bool {
-	contact := p.status.Load().GetLastContact()
-	if contact == nil || contact.AsDuration()+time.Since(p.sent) >= silent/2 {
+	if !p.hearsLeader(silent) {
 		return false
 	}
 	return !q.link.isConnected() || q.link.leader != "" || silent >= detourAfter+q.uploadTime()

@@ -11,7 +11,6 @@ import (
 	grpcbackoff "google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
@@ -36,6 +35,10 @@ const (
 	connectionWindow = 4 << 20
 )
 
+// maxTries is how many unary tries a link has in flight. A member serves 1,024 streams on a
+// connection, and a probe must never wait for one.
+const maxTries = 900
+
 // link is the connection to one member, with its lanes.
 type link struct {
 	route
@@ -49,6 +52,8 @@ type link struct {
 	cancel   context.CancelFunc
 
 	forLeader, forAny *watchdog
+	// streams has a token for each unary try in flight.
+	streams chan struct{}
 	// member is the client address that the member has reported as its own, or nil.
 	member atomic.Pointer[string]
 	// unreachable: the member leads, and is silent only on this link.
@@ -76,10 +81,14 @@ func newLinks(cfg *config, pool *connections, d *directory, clock *logClock) *li
 }
 
 func newConnections(cfg *config) *connections {
+	names := resolver.NewWithoutMemory()
+	if cfg.credentials.Info().SecurityProtocol == "tls" {
+		names = resolver.New(nil, cfg.logger)
+	}
 	// A restarted member must be reached again well within a caller's deadline. gRPC's own pauses
 	// grow to two minutes.
 	options := []grpc.DialOption{
-		grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithContextDialer(names.Dial),
 		grpc.WithNoProxy(),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           grpcbackoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, Jitter: 0.3, MaxDelay: 500 * time.Millisecond},
@@ -92,11 +101,10 @@ func newConnections(cfg *config) *connections {
 		grpc.WithStaticStreamWindowSize(streamWindow),
 		grpc.WithStaticConnWindowSize(connectionWindow),
 	}
-	names := resolver.NewWithoutMemory()
-	if cfg.hasTLS {
-		names = resolver.New(nil, cfg.logger)
+	return &connections{
+		before: append(options, cfg.dialOptions[:cfg.credentialsAt]...), after: cfg.dialOptions[cfg.credentialsAt:],
+		credentials: cfg.credentials, names: names, byAddr: make(map[string][]*connection),
 	}
-	return &connections{options: append(options, cfg.dialOptions...), names: names, dial: names.Dial, byAddr: map[string][]*connection{}}
 }
 
 // get returns the link to an address, and makes one if there is none. It does not wait for a
@@ -127,7 +135,7 @@ func (p *links) open(way route) (*link, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	conn := callerConn{connection: shared, caller: p.config.caller, link: ctx, forward: cmp.Or(way.leader, moneywire.ForwardNever)}
 	l := &link{
-		route: way, conn: conn, cancel: cancel,
+		route: way, conn: conn, cancel: cancel, streams: make(chan struct{}, maxTries),
 		money: ballastv1.NewMoneyServiceClient(conn), operator: ballastv1.NewOperatorServiceClient(conn),
 		books: ballastv1.NewBooksServiceClient(conn),
 	}

@@ -5,6 +5,8 @@ import (
 	"sync"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // movableConn is a connection for streams that another member could serve as well, but that cannot
@@ -31,17 +33,22 @@ func (c movableConn) NewStream(
 		end(err)
 		return nil, causeIfMoved(ctx, err)
 	}
-	return movableStream{stream, ctx, started}, nil
+	return movableStream{stream, ctx, started, c.watchdog}, nil
 }
 
 type movableStream struct {
 	grpc.ClientStream
-	ctx     context.Context
-	started func()
+	ctx      context.Context
+	started  func()
+	watchdog *watchdog
 }
 
 // RecvMsg implements grpc.ClientStream.
 func (s movableStream) RecvMsg(m any) error {
 	defer s.started()
-	return causeIfMoved(s.ctx, s.ClientStream.RecvMsg(m))
+	err := s.ClientStream.RecvMsg(m)
+	if code := status.Code(err); code != codes.Canceled && code != codes.DeadlineExceeded {
+		s.watchdog.answered.Store(true)
+	}
+	return causeIfMoved(s.ctx, err)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/ballastdb/ballast/client/internal/logging"
 )
@@ -36,9 +37,11 @@ type config struct {
 	hook        Hook
 	charges     chargeConfig
 	dialOptions []grpc.DialOption
-	hasTLS      bool
-	caller      credentials.PerRPCCredentials // sent with each call, or nil
-	now         func() time.Time
+	// credentials were given after credentialsAt of the dialOptions. The last of either kind counts.
+	credentials   credentials.TransportCredentials
+	credentialsAt int
+	caller        credentials.PerRPCCredentials // sent with each call, or nil
+	now           func() time.Time
 	// err is the first error of an option.
 	err error
 }
@@ -57,8 +60,8 @@ func WithLogger(l hclog.Logger) Option { return func(c *config) { c.logger = l }
 // accept on loopback only.
 func WithTransportCredentials(creds credentials.TransportCredentials) Option {
 	return func(c *config) {
-		c.hasTLS = creds != nil && creds.Info().SecurityProtocol == "tls"
-		WithDialOptions(grpc.WithTransportCredentials(creds))(c)
+		c.credentials = creds
+		c.credentialsAt = len(c.dialOptions)
 	}
 }
 
@@ -78,6 +81,9 @@ func newConfig(options []Option) (*config, error) {
 	}
 	if c.err != nil {
 		return nil, c.err
+	}
+	if c.credentials == nil {
+		c.credentials = insecure.NewCredentials()
 	}
 	if c.logger == nil {
 		c.logger = logging.To(nil)

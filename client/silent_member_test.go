@@ -160,7 +160,8 @@ func TestStaleReadsAvoidASilentMemberUntilItAnswers(t *testing.T) {
 		v.members[1].silent.Store(false)
 		time.Sleep(soon)
 		before := v.members[1].reads.Load()
-		if round(soon); v.members[1].reads.Load() != before+1 {
+		round(soon)
+		if v.members[1].reads.Load() != before+1 {
 			t.Error("the member gets no turn although it answers again")
 		}
 	})
@@ -172,7 +173,8 @@ func TestAWatchLeavesASilentMemberAndKeepsItsOwnHeartbeat(t *testing.T) {
 		var frozen time.Time
 		began, parts := time.Now(), 0
 		for part, err := range v.client().Watch(t.Context()) {
-			switch parts++; {
+			parts++
+			switch {
 			case err != nil:
 				t.Fatal(err)
 			case parts == 3:
@@ -222,6 +224,36 @@ func TestALeaderThatPausesGetsEachWriteOnce(t *testing.T) {
 	}
 }
 
+func TestAPausedLeaderIsNotTakenForAnotherMemberAtItsOtherAddress(t *testing.T) {
+	for _, endpoints := range [][]string{{balancer}, {"alias-n0:1", "alias-n1:1"}} {
+		inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+			v.balanced = []int{0, 1}
+			c := v.client(endpoints...)
+			succeed(t, soon, c, creditAlice)
+			v.members[0].freeze()
+			time.AfterFunc(400*time.Millisecond, func() {
+				v.members[0].frozen.Store(false)
+				v.members[0].silent.Store(false)
+			})
+			succeed(t, time.Minute, c, creditAlice)
+			if writes := v.members[0].writes.Load() + v.members[1].writes.Load(); writes != 2 {
+				t.Errorf("2 writes caused %d requests", writes)
+			}
+		})
+	}
+}
+
+func TestManySlowReadsLeaveAStreamForProbes(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		c := v.client()
+		v.members[0].read = func(ctx context.Context) error { return wait.For(ctx, 1800*time.Millisecond) }
+		together(t, 1100, func() error { return lookUpOperation(t.Context(), c) })
+		if reads := v.members[0].reads.Load() + v.members[1].reads.Load() + v.members[2].reads.Load(); reads != 1100 {
+			t.Errorf("1100 reads were served %d times", reads)
+		}
+	})
+}
+
 func TestTheHigherTermDecidesWhoLeads(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
 		c := v.client()
@@ -232,7 +264,8 @@ func TestTheHigherTermDecidesWhoLeads(t *testing.T) {
 		succeed(t, 2*soon, c, creditAlice)
 
 		v.writeTakes = 2 * time.Second
-		if succeed(t, time.Minute, c, creditAlice); v.members[0].requests.Load() != 2 {
+		succeed(t, time.Minute, c, creditAlice)
+		if v.members[0].requests.Load() != 2 {
 			t.Error("the client has left a slow leader for a former one")
 		}
 	})
@@ -298,6 +331,13 @@ func TestAHealthyCallerSendsNoProbes(t *testing.T) {
 				}
 				succeed(t, time.Minute, c, readAlice(client.Stale()))
 				time.Sleep(time.Second)
+			}
+			for range 20 {
+				report, err := c.ExportReport(t.Context(), "", &ballastv1.ExportReportRequest{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				report.Close()
 			}
 			if writes, probes := v.members[1].writes.Load(), v.probes.Load(); writes != 10 || probes > 0 {
 				t.Errorf("with %s each way, 10 writes caused %d requests and %d probes", oneWay, writes, probes)

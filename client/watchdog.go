@@ -95,7 +95,13 @@ func (w *watchdog) guard(ctx context.Context, try func(context.Context) error) e
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer w.watch(cancel)()
-	return causeIfMoved(ctx, try(ctx))
+	select {
+	case w.link.streams <- struct{}{}:
+		defer func() { <-w.link.streams }()
+		return causeIfMoved(ctx, try(ctx))
+	case <-ctx.Done():
+		return causeIfMoved(ctx, status.FromContextError(ctx.Err()).Err())
+	}
 }
 
 // watch counts a try as waiting until end is called, and cancels the try if it must move.
@@ -139,7 +145,8 @@ func (w *watchdog) run() {
 		if w.quiet < w.links.latency.overdue() || q.step() {
 			q.reset()
 		}
-		if idle += watchdogTick; w.waiting.Load() > 0 {
+		idle += watchdogTick
+		if w.waiting.Load() > 0 {
 			idle = 0
 		} else if (!q.isOpen() || idle > lingerFor) && w.stop() {
 			return
