@@ -53,7 +53,9 @@ func failureOf(ctx context.Context, endpoint string, err error) *failure {
 	st, _ := status.FromError(err)
 	f := &failure{endpoint: endpoint, code: st.Code(), message: st.Message(), maybe: true, cause: err}
 	if f.code == codes.Canceled && ctx.Err() == nil {
-		f.code, f.message, f.cause = codes.Unavailable, "the connection was closed before the member answered", nil
+		f.code = codes.Unavailable
+		f.message = "the connection was closed before the member answered"
+		f.cause = nil
 	}
 	for _, detail := range st.Details() {
 		if d, ok := detail.(*ballastv1.Failure); ok {

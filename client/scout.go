@@ -57,7 +57,8 @@ func (p *links) replace(l *link) {
 		p.pool.retire(old.conn.connection)
 		old.cancel()
 	}
-	if p.byRoute[l.route] = l; p.closed {
+	p.byRoute[l.route] = l
+	if p.closed {
 		l.cancel()
 	}
 }

@@ -28,7 +28,8 @@ func hedged(first, second lookUpFunc) lookUpFunc {
 			if wait.For(ctx, nextServerAfter) != nil {
 				return
 			}
-			if others, _ = second(ctx, host); len(others) > 0 {
+			others, _ = second(ctx, host)
+			if len(others) > 0 {
 				cancel()
 			}
 		})

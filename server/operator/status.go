@@ -54,7 +54,9 @@ func (o *Service) Status(ctx context.Context, _ *ballastv1.StatusRequest) (*ball
 func (o *Service) withLeadership(s *ballastv1.StatusResponse) *ballastv1.StatusResponse {
 	r := o.cfg.Raft
 	_, leader := r.LeaderWithID()
-	s.RaftState, s.Term, s.Leader = raftState(r.State()), r.CurrentTerm(), cluster.Name(leader)
+	s.RaftState = raftState(r.State())
+	s.Term = r.CurrentTerm()
+	s.Leader = cluster.Name(leader)
 	if contact := r.LastContact(); s.RaftState == ballastv1.RaftState_RAFT_STATE_LEADER {
 		s.LastContact = durationpb.New(0)
 	} else if !contact.IsZero() {
