@@ -1,7 +1,6 @@
-"""Sells credit for Stripe's paid invoices, and takes it back with the money. See docs/recipes/stripe-dispute.md."""
+"""Sells credit for Stripe's paid invoices. See docs/recipes/stripe-dispute.md."""
 
 import json
-import math
 import sys
 from calendar import monthrange
 from contextlib import suppress
@@ -11,13 +10,15 @@ from fractions import Fraction
 from typing import Any, NamedTuple
 
 import ballast
-from ballast.types import Entry, GrantRecord
+import returns
+from ballast.types import GrantRecord
 
 
 class Plan(NamedTuple):
     credit: str  # for a whole period and a quantity of 1
-    months: int = 0
+    months: int = 0  # the length of a period, in months or in days
     days: int = 0
+    free: bool = False  # the price is 0
 
 
 PLANS = {  # by the price's id. Keep old prices for as long as they have subscribers.
@@ -26,14 +27,18 @@ PLANS = {  # by the price's id. Keep old prices for as long as they have subscri
     "price_pro_yearly": Plan("4800.00", months=12),
 }
 TRIAL_CREDIT = "10.00"
-GRACE = timedelta(days=3)  # how long credit outlasts its period, while Stripe collects the next payment
+GRACE = timedelta(days=3)  # how long credit outlasts its period, while Stripe collects
 DECIMALS = {"usd": 2, "eur": 2, "gbp": 2, "jpy": 0}  # see https://docs.stripe.com/currencies
 Json = dict[str, Any]
 
 
-def require(is_understood: object, problem: str) -> None:
+class ByHand(Exception):
+    """The handler will never book this event. Tell a person, and answer 200."""
+
+
+def require(is_understood: object, remedy: str) -> None:
     if not is_understood:
-        raise ValueError(f"Cannot book all of this event: {problem}. See docs/recipes/stripe-dispute.md.")
+        raise returns.NotYet(f"Cannot book this event yet: {remedy}.")
 
 
 def money(cents: int | Fraction, currency: str) -> Decimal:
@@ -41,9 +46,8 @@ def money(cents: int | Fraction, currency: str) -> Decimal:
     return Decimal(round(cents)).scaleb(-DECIMALS[currency])
 
 
-def period_of(line: Json) -> tuple[datetime, datetime]:
-    start, end = (datetime.fromtimestamp(line["period"][side], timezone.utc) for side in ("start", "end"))
-    return start, end
+def period_of(line: Json) -> list[datetime]:
+    return [datetime.fromtimestamp(line["period"][x], timezone.utc) for x in ("start", "end")]
 
 
 def details_of(line: Json) -> Any:
@@ -63,24 +67,31 @@ def net_cents(line: Json) -> int:
     return int(line["amount"] - discounts - tax)
 
 
-def plan_lines(invoice: Json) -> list[Json]:
-    """Returns the lines about credit, largest first. One-off items, such as a setup fee, are left out."""
+def split_lines(invoice: Json) -> tuple[list[Json], list[Json]]:
+    """Returns the lines about credit, largest first, and the others, such as a setup fee."""
     require(not invoice["lines"]["has_more"], "fetch all lines of the invoice")
-    lines = [line for line in invoice["lines"]["data"] if line["parent"]]
-    lines = [line for line in lines if line["parent"]["subscription_item_details"] or details_of(line)["proration"]]
-    return sorted((line for line in lines if Decimal(plan_of(line).credit)), key=net_cents, reverse=True)
+    lines = sorted(invoice["lines"]["data"], key=net_cents, reverse=True)
+    plans = [x for x in lines if x["parent"]]
+    plans = [x for x in plans if x["parent"]["subscription_item_details"] or is_proration(x)]
+    plans = [x for x in plans if Decimal(plan_of(x).credit)]
+    return plans, [x for x in lines if x["amount"] and x not in plans]
+
+
+def is_proration(line: Json) -> bool:
+    return bool(details_of(line)["proration"])
 
 
 def share_of_period(account: str, line: Json) -> Decimal:
-    if not details_of(line)["proration"]:
+    if not is_proration(line):
         return Decimal(1)
     plan, (start, end) = plan_of(line), period_of(line)
     year, month = divmod(12 * end.year + end.month - 1 - plan.months, 12)
-    began = end.replace(year, month + 1, min(end.day, monthrange(year, month + 1)[1])) - timedelta(plan.days)
-    # A month that ends on 28 February may have begun as late as 31 January. The month's own grant has that day.
+    day = min(end.day, monthrange(year, month + 1)[1])
+    began = end.replace(year, month + 1, day) - timedelta(plan.days)
+    # A month that ends on 28 February may have begun as late as 31 January. Its grant has the day.
     days = [began + timedelta(n) for n in range(4 if plan.months else 1)]
     grants = ballast.get_statement(account, kinds=["grant_created"], from_time=began)
-    began = min((e.event_time for e in grants if e.event_time and e.event_time in days), default=began)
+    began = min((x.event_time for x in grants if x.event_time in days), default=None) or began
     require(began <= start, "a proration is longer than its plan's period, so correct PLANS")
     return Decimal((end - start).total_seconds() / (end - began).total_seconds())
 
@@ -91,155 +102,144 @@ def sell(invoice: Json, line: Json) -> None:
         return
     account, currency, cents = invoice["customer"], invoice["currency"], net_cents(line)
     unit = Decimal(1).scaleb(-ballast.get_account(account).scale)
-    credit = Decimal(plan_of(line).credit) * (line["quantity"] or 0) * share_of_period(account, line)
+    credit = Decimal(plan_of(line).credit) * line["quantity"] * share_of_period(account, line)
     start, end = period_of(line)
-    terms: Json = {"id": line["id"], "reference": invoice["id"], "event_time": start, "retry_refused": True}
+    terms: Json = {"id": line["id"], "reference": invoice["id"], "event_time": start}
     terms |= {"price": money(cents, currency), "currency": currency} if cents else {"free": True}
-    terms |= {"expires_at": end + GRACE} if ballast.get_clock().time < end else {"expires_in": end - start + GRACE}
-    ballast.create_grant(account, max(credit.quantize(unit), unit), **terms)
+    is_late = ballast.get_clock().time > start + GRACE
+    terms |= {"expires_in": end - start + GRACE} if is_late else {"expires_at": end + GRACE}
+    ballast.create_grant(account, max(credit.quantize(unit), unit), retry_refused=True, **terms)
 
 
-def entries_of(reference: str, *kinds: str) -> list[Entry]:
-    found = ballast.find(reference)
-    require(not found.incomplete, "a member lacks a part of the history, so send the event again")
-    return [entry for entry in found.entries if entry.kind in kinds]
-
-
-def money_in(answer: Any) -> Decimal:
-    return Decimal(sum(change.refund or 0 for change in answer.effect.changes))
-
-
-def returned(reference: str) -> Decimal:
-    """Returns the money that is booked as returned for a negative line, a charge or a dispute."""
-    ids = {entry.operation_id for entry in entries_of(reference, "grant_revoked", "chargeback")}
-    return sum((money_in(ballast.get_operation(id).result) for id in ids), Decimal(0))
-
-
-def returnable(grant: GrantRecord) -> Decimal:
-    """Returns the part of a grant's price that has not gone back yet."""
-    try:
-        return money_in(ballast.preview([{"chargeback": {"payment": grant.id}}]).operations[0])
-    except (ballast.ExceedsPaymentError, ballast.NotAPaymentError):
-        return Decimal(0)
-
-
-def take_back(grant: GrantRecord, refund: Decimal, currency: str, **marks: Any) -> None:
-    """Takes back the credit that some money has bought. The customer owes nothing for credit that is spent."""
-    price, deferred = grant.price or grant.amount, grant.deferred or 0
-    kept = math.ceil(Fraction(deferred - refund) * grant.amount_units / Fraction(price))
-    if kept <= grant.held_units:  # what is left is worth no more than the refund
-        ballast.revoke_grant(grant.id, refund=refund, currency=currency, **marks)
-    elif (units := grant.left_units + grant.held_units - kept) > 0:
-        ballast.revoke_grant(grant.id, amount=Decimal(units).scaleb(-grant.scale), **marks)
-
-
-def charge_back(grant: GrantRecord, amount: Decimal, currency: str, **marks: Any) -> None:
-    ballast.chargeback(payment=grant.id, amount=amount, currency=currency, **marks)
-
-
-def book_return(grants: list[GrantRecord], total: Decimal, currency: str, reference: str, take: Any) -> None:
-    """Takes from grants until a total is booked under a reference. So a repeated or older event takes nothing."""
-    rest = total - returned(reference)
-    for grant in grants:
-        if rest > 0 and (part := min(rest, returnable(grant))):
-            take(grant, part, currency, reference=reference, id=f"{reference}-{grant.id}-{grant.last_sequence}")
-            rest -= part
-    require(rest <= 0, f"no grant covers {rest} {currency} of the money that went back for {reference}")
+def give_trial(account: str, line: Json) -> None:
+    terms: Json = {"id": f"trial-{account}-{line['period']['end']}", "retry_refused": True}
+    end = period_of(line)[1] + GRACE
+    with suppress(ballast.GrantEndedError, ballast.ConflictError):  # it is over, or was given
+        ballast.create_grant(account, TRIAL_CREDIT, free=True, expires_at=end, **terms)
 
 
 def grants_of(account: str, line_ids: list[str]) -> list[GrantRecord]:
-    """Returns the grants of some lines, and then those of later lines, which a credit for unused time may have paid."""
+    """Returns the grants of some lines, and then later ones, which unused time may have paid."""
     sold = {g.id: g for g in ballast.list_grants(account, all=True) if g.id.startswith("il_")}
     own = [sold.pop(id) for id in line_ids if id in sold]
-    return own + [g for g in reversed(sold.values()) if own and g.first_sequence > own[0].first_sequence]
+    later = [g for g in sold.values() if own and g.first_sequence > own[0].first_sequence]
+    return own + later[::-1]
 
 
 def credited_ids(line: Json, lines: list[Json]) -> list[str]:
-    """Returns the lines that a negative line concerns. Stripe cannot name a line that was not invoiced yet."""
+    """Returns the lines that a negative line concerns. Stripe names only invoiced ones."""
     if credited := (details_of(line)["proration_details"] or {}).get("credited_items"):
         return list(credited["invoice_line_items"])
-    earlier = [x for x in lines if x["amount"] > 0 and period_of(x)[0] < period_of(line)[0] < period_of(x)[1]]
-    return [x["id"] for x in sorted(earlier, key=period_of, reverse=True) if plan_of(x) is plan_of(line)]
+    sold = [x for x in lines if x["amount"] > 0 and plan_of(x) is plan_of(line)]
+    earlier = [x for x in sold if period_of(x)[0] < period_of(line)[0] < period_of(x)[1]]
+    return [x["id"] for x in sorted(earlier, key=period_of, reverse=True)]
 
 
-def bought_by(invoice: Json, cents: int) -> tuple[list[GrantRecord], Decimal]:
-    """Returns an invoice's grants, and the share of some of its money that paid for them. That leaves tax out."""
-    lines = plan_lines(invoice)
-    share = Fraction(sum(map(net_cents, lines)) * cents, max(invoice["total"], cents, 1))
-    return grants_of(invoice["customer"], [line["id"] for line in lines]), money(share, invoice["currency"])
-
-
-def was_given_by_allowance(account: str, line: Json) -> bool:
-    """Reports whether the earlier handler has given a line's period. Without that handler, you need no such check."""
-    start, end = (time.replace(second=0) for time in period_of(line))
-    grants = (g for g in ballast.list_grants(account, all=True) if g.price and g.state != "revoked" and not g.allowance)
-    return any(start <= g.created < end for g in grants if g.origin == "allowance" or g.id.startswith("days-"))
+def bought_by(invoice: Json, cents: int, about: Json) -> tuple[list[GrantRecord], Decimal]:
+    """Returns an invoice's grants, and how much of some money that goes back has paid for them."""
+    lines, others = split_lines(invoice)
+    total, net = invoice["total"], sum(map(net_cents, lines))
+    share = Fraction(net * cents, max(total, cents, 1))
+    is_tax_only, is_reduced = cents == total - net, any(x["amount"] < 0 for x in others)
+    is_unclear = not lines or is_reduced or (cents < total and (others or is_tax_only))
+    told = [int(about.get("metadata", {}).get(x, 0)) for x in ("plan_cents", "other_cents")]
+    if is_unclear or any(told):
+        remedy = f"set the metadata plan_cents and other_cents of {about['id']} to a sum of {cents}"
+        require(sum(told) == cents, remedy)
+        share = Fraction(told[0])
+    grants = grants_of(invoice["customer"], [line["id"] for line in lines])
+    return grants, money(share, invoice["currency"])
 
 
 def follow_invoice(invoice: Json) -> None:
-    account, currency, lines = invoice["customer"], invoice["currency"], plan_lines(invoice)
-    is_given = any(was_given_by_allowance(account, line) for line in lines)
-    require(not is_given, "an allowance has given this period already, so check that the allowance is off")
-    is_trial = not any(line["amount"] > 0 for line in lines)
+    account, (lines, others) = invoice["customer"], split_lines(invoice)
+    paid = [x["pricing"] for x in lines if x["amount"] > 0 and not is_proration(x)]
+    zeros = [x for x in lines if not x["amount"] and x["quantity"] and not is_proration(x)]
+    trials = [x for x in zeros if not plan_of(x).free and x["pricing"] not in paid]
     for line in lines:
-        is_whole, end = not details_of(line)["proration"], period_of(line)[1] + GRACE
-        if line["amount"] > 0 or (is_whole and line["quantity"] and not is_trial):
+        if line["amount"] > 0 and not line["quantity"]:
+            raise ByHand(f"The line {line['id']} is a tier's flat fee.")
+        if line["amount"] and is_proration(line) and not net_cents(line):
+            raise ByHand(f"A coupon has paid all of the proration {line['id']}.")
+    is_renewal = invoice.get("billing_reason") == "subscription_cycle"
+    require(not (trials and is_renewal), "a renewal costs nothing, so mark its plan as free")
+    credited = invoice["pre_payment_credit_notes_amount"]
+    credited -= sum(x["amount"] for x in others if x["amount"] < 0)
+    if credited:
+        bought_by(invoice, credited, invoice)  # refuses before anything is booked
+    for line in lines:
+        if line["amount"] > 0 or (line in zeros and line not in trials):
             sell(invoice, line)
-        elif is_whole and is_trial:
-            id = f"trial-{account}-{line['period']['end']}"  # a change of plan in the trial makes another invoice
-            with suppress(ballast.GrantEndedError, ballast.ConflictError):  # the trial is over, or was given before
-                ballast.create_grant(account, TRIAL_CREDIT, id=id, free=True, expires_at=end, retry_refused=True)
-    for line in sorted((line for line in lines if line["amount"] < 0), key=period_of):
+    if trials and invoice["billing_reason"] == "subscription_create":
+        give_trial(account, trials[0])
+    for line in sorted((x for x in lines if x["amount"] < 0), key=period_of):
         grants = grants_of(account, credited_ids(line, lines))
-        book_return(grants, money(-net_cents(line), currency), currency, line["id"], take_back)
-    if cents := invoice["pre_payment_credit_notes_amount"]:
-        book_return(*bought_by(invoice, cents), currency, invoice["id"] + "-credited", take_back)
+        total = money(-net_cents(line), invoice["currency"])
+        returns.take_back(grants, total, line["id"], returns.as_unused_time)
+    if credited:
+        grants, total = bought_by(invoice, credited, invoice)
+        returns.take_back(grants, total, invoice["id"] + "-credited", returns.as_refund)
+
+
+def pack_of(about: Json, invoice: Json) -> GrantRecord | None:
+    """Returns the pack that a charge or a dispute is about, or None for a subscription."""
+    with suppress(ballast.NotFoundError):
+        pack = ballast.get_grant(about["payment_intent"] or about["id"])
+        if invoice and split_lines(invoice)[0]:
+            raise ByHand(f"{about['id']} is about both a pack and a subscription.")
+        if (pack.currency or ballast.get_account(pack.account).asset).lower() != about["currency"]:
+            raise ByHand(f"{about['id']} is in another currency than its pack.")
+        return pack
+    if not invoice:
+        raise ByHand(f"{about['id']} is about neither an invoice nor a pack.")
+    return None
 
 
 def follow_refund(charge: Json, invoice: Json) -> None:
-    """Books what is new of a charge's refunds. The event has the sum of all of them."""
-    cents = charge["amount_refunded"] - int(charge["metadata"].get("balance_paid_out", 0))
-    if invoice:
-        grants, total = bought_by(invoice, cents)
-    else:
-        pack = ballast.get_grant(charge["payment_intent"])
+    cents = charge["amount_refunded"]  # the sum of all refunds
+    if pack := pack_of(charge, invoice):
         share = (pack.price or pack.amount) * cents / charge["amount"]
         grants, total = [pack], share.quantize(money(1, charge["currency"]))
-    book_return(grants, total, charge["currency"], charge["id"], take_back)
+    else:
+        grants, total = bought_by(invoice, cents, charge)
+    returns.take_back(grants, total, charge["id"], returns.as_refund)
 
 
 def follow_dispute(dispute: Json, invoice: Json) -> None:
-    id, currency = dispute["id"], dispute["currency"]
-    if invoice:  # a dispute may include money that you have refunded, and Stripe returns that part even if you lose
-        grants, total = bought_by(invoice, dispute["amount"])
-        total = min(total, bought_by(invoice, invoice["amount_paid"])[1] - returned(dispute["charge"]))
-    else:
-        pack = ballast.get_grant(dispute["payment_intent"])
-        grants, total = [pack], min(money(dispute["amount"], currency), returnable(pack) + returned(id))
+    id, cents, won = dispute["id"], dispute["amount"], dispute["id"] + "-won"
+    if pack := pack_of(dispute, invoice):
+        most = returns.returnable(pack) + returns.returned(id)
+        grants, total = [pack], min(money(cents, dispute["currency"]), most)
+    else:  # a dispute may include refunded money, and Stripe returns that part even if you lose
+        charge = dispute["charge"]
+        cents = min(cents, charge["amount"] - charge["amount_refunded"])
+        is_clear = "other_cents" not in charge["metadata"] or dispute["metadata"]
+        require(is_clear, f"set the metadata plan_cents and other_cents of {id}")
+        grants, total = bought_by(invoice, cents, dispute)
     try:  # both events make the chargebacks, because they may come in either order
-        if not entries_of(id + "-won", "reversal"):
-            book_return(grants, total, currency, id, charge_back)
+        if not returns.entries_of(won, "reversal"):
+            returns.take_back(grants, total, id, returns.as_dispute)
     finally:
-        for entry in entries_of(id, "chargeback") if dispute["status"] == "won" else []:
-            ballast.reverse(entry.sequence, id=f"{id}-won-{entry.sequence}", reference=id + "-won", retry_refused=True)
+        for entry in returns.entries_of(id, "chargeback") if dispute["status"] == "won" else []:
+            key = f"{won}-{entry.sequence}"
+            ballast.reverse(entry.sequence, id=key, reference=won, retry_refused=True)
 
 
-def handle(event: Any, invoice: Any = None) -> None:
-    # Stripe's objects print as JSON, and are no dicts since version 15.
-    event, invoice = (x if type(x) is dict else json.loads(str(x)) for x in (event, invoice or {}))
-    kind, about = event["type"], event["data"]["object"]
+def handle(kind: str, about: Json, invoice: Json) -> None:
+    """Books an event. For a charge or a dispute, the invoice is the one that was paid, or {}."""
     if kind == "invoice.paid":
-        follow_invoice(invoice or about)
+        follow_invoice(about)
     elif kind == "charge.refunded":
         follow_refund(about, invoice)
     elif kind.startswith("charge.dispute.funds_"):
         follow_dispute(about, invoice)
     elif kind == "credit_note.created" and about["type"] != "pre_payment":
-        refunded = sum(refund["amount_refunded"] for refund in about["refunds"])
-        require(refunded == about["total"], f"revoke the credit of the credit note {about['id']} by hand")
+        if sum(refund["amount_refunded"] for refund in about["refunds"]) != about["total"]:
+            raise ByHand(f"The credit note {about['id']} is not a refund.")
     elif kind == "refund.failed":
-        require(False, f"the refund {about['id']} has failed, so pay the customer in another way")
+        raise ByHand(f"The refund {about['id']} has failed.")
 
 
 if __name__ == "__main__":
-    handle(json.load(sys.stdin), *sys.argv[1:])
+    event = json.load(sys.stdin)
+    handle(event["type"], event["data"]["object"], json.loads(sys.argv[1]) if sys.argv[1:] else {})

@@ -1,17 +1,22 @@
 """Plays customers' stories against billing.py. All events are invented, after Stripe's documents and library.
 
-Each story ends with a comparison of the books and what the simulated Stripe has kept. `pytest -s` prints the figures.
+Each story ends with a comparison of the books and what the simulated Stripe has kept, and of the credit that was used
+and paid for. `pytest -s` prints the figures.
 """
 
 import itertools
 import json
+from contextlib import closing
 from datetime import datetime, timezone
 from decimal import Decimal
+from types import SimpleNamespace
 
 import ballast
 import billing
 import pytest
+import returns
 import stripe
+import stripe_webhook
 from ballast.testing import Cluster
 
 pytestmark = pytest.mark.filterwarnings("ignore:production would have forgotten")  # ended free grants are listed
@@ -33,7 +38,12 @@ class Customer:
         self.cash = 0  # collected, less refunds and disputes
         self.not_credit = 0  # tax and fees that are billed, less those that went back
         self.balance = 0  # what Stripe owes the customer
+        self.paid_for = 0  # the credit that the paid lines stand for
+        self.used = 0
+        self.is_forgiven = False  # a refund forgives spent credit
+        self.charges = {}
         self.events = []
+        stripe_webhook.MOVED = None
         self.advance("01-01")
         ballast.create_account(self.id, ledger=ledger)
 
@@ -50,6 +60,11 @@ class Customer:
 
     def spend(self, amount):
         ballast.debit(self.id, amount)
+        self.used += Decimal(amount)
+
+    def spend_all(self):
+        if Decimal(self.credit) > 0:
+            self.spend(self.credit)
 
     def line(self, amount, period=JANUARY, plan="basic", *, quantity=1, off=0, tax=0, inclusive=False, details=None):
         details = details or {"proration": False, "proration_details": None}
@@ -87,6 +102,7 @@ class Customer:
         fields = {"id": f"in_{next(numbers)}", "customer": self.id, "currency": self.currency, "status": "open"}
         fields |= {"total": total, "total_excluding_tax": total - sum(tax["amount"] for tax in taxes)}
         fields |= {"lines": {"data": lines, "has_more": False}, "pre_payment_credit_notes_amount": 0}
+        fields |= {"billing_reason": "subscription_create", "metadata": {}}
         return checked(stripe.Invoice, fields | more)
 
     def collect(self, invoice):
@@ -96,6 +112,7 @@ class Customer:
         self.cash, self.balance = self.cash + max(due, 0), max(-due, 0)
         fees = sum(x["amount"] for x in lines_of(invoice) if x["parent"]["invoice_item_details"])
         self.not_credit += invoice["total"] - invoice["total_excluding_tax"] + fees
+        self.paid_for += sum(map(credit_of, lines_of(invoice)))
         return invoice
 
     def pay(self, *lines, **more):
@@ -111,11 +128,9 @@ class Customer:
         return self.pay(self.proration(-1000, of=first), self.proration(2500, plan="pro"))
 
     def send(self, kind, about, invoice=None):
-        event = json.dumps({"object": "event", "type": kind, "data": {"object": about}})
-        event, invoice = stripe.Event.construct_from(json.loads(event), None), json.loads(json.dumps(invoice))
-        billing.handle(event, invoice and stripe.Invoice.construct_from(invoice, None))
-        billing.handle(event, invoice)  # Stripe may deliver any event again
-        self.events.append((event, invoice))
+        deliver(kind, about, invoice)
+        deliver(kind, about, invoice)  # Stripe may deliver any event again
+        self.events.append((kind, about, invoice))
 
     def move_back(self, cents, tax):
         self.cash -= cents
@@ -123,29 +138,69 @@ class Customer:
 
     def refund(self, invoice, cents, *, tax=0, before=0, **metadata):
         self.move_back(cents, tax)
+        self.is_forgiven = True
         charge = {"id": "ch_" + invoice["id"], "payment_intent": "pi_" + invoice["id"], "currency": self.currency}
         charge |= {"amount": invoice["amount_paid"], "amount_refunded": before + cents, "metadata": metadata}
+        self.charges[invoice["id"]] = charge
         self.send("charge.refunded", checked(stripe.Charge, charge), invoice if "lines" in invoice else None)
 
-    def dispute(self, invoice, cents, status="needs_response"):
-        dispute = {
-            "id": "dp_" + invoice["id"],
-            "charge": "ch_" + invoice["id"],
-            "payment_intent": "pi_" + invoice["id"],
-        }
+    def dispute(self, invoice, cents, status="needs_response", **metadata):
+        charge = {"amount": invoice["amount_paid"], "amount_refunded": 0, "metadata": {}}
+        dispute = {"id": "dp_" + invoice["id"], "payment_intent": "pi_" + invoice["id"], "metadata": metadata}
+        dispute["charge"] = self.charges.get(invoice["id"], charge)
         dispute |= {"amount": cents, "currency": self.currency, "status": status}
         kind = "charge.dispute.funds_" + ("withdrawn" if status == "needs_response" else "reinstated")
         self.send(kind, checked(stripe.Dispute, dispute), invoice if "lines" in invoice else None)
 
     def buy_pack(self, cents):
         self.cash += cents
+        self.paid_for += 100
         ballast.create_grant(self.id, "100.00", price=Decimal(cents) / 100, id="pi_" + self.id)
         return {"id": self.id, "amount_paid": cents}
 
-    def set_old_plan(self):
+    def buy_pack_with_invoice(self):
+        invoice = self.pay(self.fee(8000))
+        self.not_credit -= 8000
+        ballast.create_grant(self.id, "100.00", price="80.00", id="pi_" + invoice["id"])
+        return invoice
+
+    def set_old_plan(self, amount="100.00", cents=2000, **more):
         """Does what the earlier handler did for an active subscription."""
-        ballast.set_allowance(self.id, amount="100.00", every="month", price="20.00", currency="usd")
-        self.cash += 2000
+        price = {"price": Decimal(cents) / 100, "currency": "usd"} if cents else {"free": True}
+        ballast.set_allowance(self.id, amount=amount, every="month", **price, **more)
+
+    def move(self):
+        stripe_webhook.MOVED = ballast.get_clock().time
+        ballast.set_allowance(self.id, off=True)
+
+
+def deliver(kind, about, invoice):
+    """Gives an event to the webhook's code, and answers that code's requests with Stripe's objects."""
+
+    def answer(fields):
+        return stripe.StripeObject.construct_from(json.loads(json.dumps(fields)), None)
+
+    def retrieve(id, params=None):
+        found = about if id == about["id"] else invoice
+        if "lines" in found:  # an invoice comes with only its first lines
+            return answer(found | {"lines": {"data": lines_of(found)[:1], "has_more": True}})
+        is_expanded = "charge" not in found or params == {"expand": ["charge"]}
+        return answer(found if is_expanded else found | {"charge": "ch_1"})
+
+    def pages(items):
+        return SimpleNamespace(auto_paging_iter=lambda: map(answer, items))
+
+    objects = SimpleNamespace(retrieve=retrieve)
+    objects.line_items = SimpleNamespace(list=lambda id: pages(lines_of(invoice or about)))
+    payments = SimpleNamespace(list=lambda params: pages([{"invoice": invoice["id"]}] if invoice else []))
+    api = SimpleNamespace(invoices=objects, charges=objects, disputes=objects, invoice_payments=payments)
+    stripe_webhook.follow(SimpleNamespace(v1=api), kind, about)
+
+
+def credit_of(line):
+    """Returns the credit that a line stands for, by its share of the plan's list price."""
+    rates = {"price_basic": 5, "price_pro": 8, "price_pro_yearly": Decimal("9.6")}
+    return Decimal(line["amount"]) * rates.get(line["pricing"]["price_details"]["price"], 0) / 100
 
 
 def lines_of(invoice):
@@ -153,18 +208,30 @@ def lines_of(invoice):
 
 
 def refused(problem):
-    return pytest.raises(ValueError, match=problem)
+    return pytest.raises(returns.NotYet, match=problem)
+
+
+def left_to_a_person(problem):
+    return pytest.raises(billing.ByHand, match=problem)
+
+
+def unused_years(patch):
+    """Yields years of 365 days. A test clock ends before 2100, so a new cluster takes over then."""
+    while True:
+        with Cluster() as cluster:
+            patch.setenv("BALLAST_URL", cluster.url)
+            for ledger in [("usd", "USD", 2), ("micro", "USD", 6), ("tokens", "tokens", 3)]:
+                ballast.create_ledger(*ledger)
+            yield from (year for year in range(2029, 2099) if year % 4)
 
 
 @pytest.fixture(scope="module")
 def years():
-    with Cluster() as cluster, pytest.MonkeyPatch.context() as patch:
-        patch.setenv("BALLAST_URL", cluster.url)
+    with pytest.MonkeyPatch.context() as patch, closing(unused_years(patch)) as years:
         plans = {"price_weekly": billing.Plan("70.00", days=7), "price_metered": billing.Plan("0")}
+        plans["price_free"] = billing.Plan("25.00", months=1, free=True)
         patch.setattr(billing, "PLANS", billing.PLANS | plans | {"price_dearer": billing.Plan("100.00", months=1)})
-        for ledger in [("usd", "USD", 2), ("micro", "USD", 6), ("tokens", "tokens", 3)]:
-            ballast.create_ledger(*ledger)
-        yield (year for year in itertools.count(2029) if year % 4)
+        yield years
 
 
 @pytest.fixture
@@ -174,14 +241,16 @@ def c(years, request):
     customer = Customer(request.node.name.removeprefix("test_"), next(years), ledger)
     yield customer
     credit = customer.credit
-    for event, invoice in reversed(customer.events):
-        billing.handle(event, invoice)
+    for event in reversed(customer.events):
+        deliver(*event)
     rows = ballast.get_revenue(ledger, accounts=[customer.id], from_=customer.at("01-01")).currencies
     booked = sum(row.sold - row.returned for row in rows)
     kept = billing.money(customer.cash - customer.not_credit - customer.balance, customer.currency)
     collected = billing.money(customer.cash, customer.currency)
     print(f"\n{customer.id[4:]:52} collected {collected:>6}  kept {kept:>6}  booked {booked:6.2f}  credit {credit:>7}")
     assert (booked, customer.credit) == (kept, credit)
+    if not customer.is_forgiven:  # debt is not a gift, and Stripe rounds each proration
+        assert customer.used + min(Decimal(credit), 0) <= max(customer.paid_for, 0) + Decimal("0.50")
 
 
 def test_renewal(c):
@@ -200,7 +269,7 @@ def test_renewal(c):
 def test_trial(c):
     c.pay(c.line(0, ("01-01", "01-15")))
     c.advance("01-05")
-    c.pay(c.line(0, ("01-05", "01-15"), "pro"))
+    c.pay(c.line(0, ("01-05", "01-15"), "pro"), billing_reason="subscription_update")
     c.advance("01-15T01:00")
     assert c.credit == "10.00"
     c.pay(c.line(5000, ("01-15", "02-15"), "pro"))
@@ -228,7 +297,7 @@ def test_failed_renewal_and_new_card(c):
 
 def test_failed_bank_debit_and_void_invoice(c):
     first = c.invoice(c.line(2000))
-    c.send("customer.subscription.created", {"customer": c.id, "status": "active"}, first)
+    c.send("customer.subscription.created", {"customer": c.id, "status": "active"})
     c.advance("01-05")
     c.send("invoice.voided", first | {"status": "void"})
     assert c.credit == "0.00"
@@ -258,10 +327,51 @@ def test_upgrade(c):
 
 
 def test_upgrade_after_spending_everything(c):
+    ballast.set_top_up_policy(c.id, threshold="1.00", amount="10.00", payment_reference="cus_1/pm_1")
     first = c.subscribe()
     c.spend("100.00")
     c.upgrade(first)
-    assert c.credit == "200.00"
+    assert c.credit == "150.00"
+    assert not ballast.get_top_up_policy(c.id).paused
+    assert not list(ballast.get_statement(c.id, kinds=["chargeback"]))
+
+
+def change_every_minute(c, *plans):
+    """Spends all credit and changes the plan, again and again. A plan is a name, its cents and a quantity."""
+    last = c.pay(c.line(plans[0][1], plan=plans[0][0], quantity=plans[0][2]))
+    for minute, (old, new) in enumerate(itertools.pairwise(plans), 1):
+        c.spend_all()
+        rest, share = (f"01-01T00:{minute:02}", "02-01"), 1 - minute / 44640
+        c.advance(rest[0])
+        unused = c.proration(-round(old[1] * share), rest, old[0], quantity=old[2], of=last)
+        last = c.pay(unused, c.proration(round(new[1] * share), rest, new[0], quantity=new[2]))
+    c.spend_all()
+
+
+def test_plans_changed_in_a_loop(c):
+    change_every_minute(c, *[("pro", 5000, 1), ("basic", 2000, 1)] * 3, ("pro", 5000, 1))
+    assert (round(c.used), round(Decimal(c.credit))) == (400, 0)
+
+
+def test_seats_added_one_by_one(c):
+    change_every_minute(c, *[("basic", 2000 * seats, seats) for seats in range(1, 5)])
+    assert (round(c.used), c.credit) == (400, "0.00")
+
+
+def test_year_spent_and_changed_to_a_month(c):
+    year = c.pay(c.line(50000, ("01-01", "+01-01"), "pro_yearly"))
+    c.spend_all()
+    c.advance("01-02")
+    c.pay(c.proration(-49863, ("01-02", "+01-01"), "pro_yearly", of=year), c.line(5000, ("01-02", "02-02"), "pro"))
+    assert c.credit == "-4386.84"
+
+
+def test_spent_downgrade_billed_with_the_renewal(c):
+    first, rest = c.pay(c.line(5000, plan="pro")), (NOON, "02-01")
+    c.spend_all()
+    c.advance("02-01T01:00")
+    c.pay(c.proration(-2500, rest, "pro", of=first), c.proration(1000, rest), c.line(2000, FEBRUARY))
+    assert c.credit == "-50.00"
 
 
 def test_failed_upgrade(c):
@@ -275,7 +385,7 @@ def test_upgrade_arrives_before_first_invoice(c):
     first = c.collect(c.invoice(c.line(2000)))
     c.advance(NOON)
     upgrade = c.collect(c.invoice(c.proration(-1000, of=first), c.proration(2500, plan="pro")))
-    with refused("no grant covers 10.00 usd"):
+    with refused("No grant covers 10.00"):
         c.send("invoice.paid", upgrade)
     assert c.credit == "200.00"
     c.send("invoice.paid", first)
@@ -333,13 +443,18 @@ def test_downgrade_during_a_hold(c):
     assert c.credit == "250.00"
 
 
-def test_downgrade_during_a_hold_of_nearly_all(c):
+@pytest.mark.parametrize("spent, held, credit", [("8.00", "360.00", "242.00"), ("300.00", "100.00", "-50.00")])
+def test_downgrade_waits_for_a_hold(c, spent, held, credit):
     first = c.pay(c.line(5000, plan="pro"))
     c.advance(NOON)
-    ballast.create_hold(c.id, "360.00", timeout="1h")
-    c.pay(c.proration(-2500, plan="pro", of=first), c.proration(1000))
+    c.spend(spent)
+    ballast.create_hold(c.id, held, timeout="1h")
+    downgrade = c.collect(c.invoice(c.proration(-2500, plan="pro", of=first), c.proration(1000)))
+    with refused("Holds have"):
+        c.send("invoice.paid", downgrade)
     c.advance("01-17")
-    assert c.credit == "50.00"  # the old grant has ended
+    c.send("invoice.paid", downgrade)
+    assert c.credit == credit
 
 
 def test_more_seats(c):
@@ -350,10 +465,132 @@ def test_more_seats(c):
 
 
 def test_tiers(c):
-    first = c.pay(c.line(0), c.line(4000, quantity=2), c.line(300, quantity=0), c.line(0, quantity=0))
-    assert c.credit == "300.01"  # the flat fee needs a grant too
-    c.refund(first, 4300)
+    first = c.pay(c.line(0), c.line(4000, quantity=2), c.line(0, quantity=0))
+    assert c.credit == "300.00"
+    c.refund(first, 4000)
     assert c.credit == "100.00"  # the first seat is free
+
+
+def test_free_plan_and_no_seats(c):
+    c.pay(c.line(0, plan="free"), c.line(0, quantity=0))
+    assert c.credit == "25.00"
+    c.advance("02-04")
+    c.pay(c.line(0, FEBRUARY, "free"), c.line(0, FEBRUARY, quantity=0), billing_reason="subscription_cycle")
+    assert c.credit == "25.00"
+
+
+def test_trial_extended(c):
+    c.pay(c.line(0, ("01-01", "01-15")))
+    c.advance("01-05")
+    c.pay(c.line(0, ("01-05", "01-22")), billing_reason="subscription_update")
+    assert c.credit == "10.00"
+
+
+def test_trial_beside_a_pending_proration(c):
+    first = c.subscribe()
+    c.advance(NOON)
+    changes = c.proration(-1000, of=first), c.proration(2500, plan="pro")
+    c.pay(*changes, c.line(0, (NOON, "01-27"), "pro"), billing_reason="subscription_update")
+    assert c.credit == "250.00"
+
+
+def test_payment_on_day_30(c):
+    c.advance("01-31")
+    c.subscribe()
+    assert [grant.expires_at for grant in ballast.list_grants(c.id)] == [c.at("03-06")]
+
+
+@pytest.mark.parametrize("item", ["setup_fee", "overage", "vat", "plan"])
+def test_refund_of_one_item(c, item):
+    others = {"overage": [c.line(900, plan="metered", quantity=9)], "vat": []}.get(item, [c.fee(900)])
+    first = c.pay(c.line(2000, tax=0 if others else 900), *others)
+    c.not_credit += 900 * (item == "overage")
+    with refused("plan_cents and other_cents of ch_in_.* to a sum of 900"):
+        c.refund(first, 900, tax=0 if item == "plan" else 900)
+    assert c.credit == "100.00"
+    metadata = {"plan_cents" if item == "plan" else "other_cents": "900"}
+    c.refund(first, 0, before=900, **metadata)
+    assert c.credit == ("55.00" if item == "plan" else "100.00")
+    with refused("to a sum of 1000"):  # the metadata is about the first refund
+        c.refund(first, 0, before=1000, **metadata)
+
+
+def test_negative_one_off_item(c):
+    invoice = c.collect(c.invoice(c.fee(-1500), c.line(2000)))
+    c.not_credit = 0  # the item is a discount on the plan
+    with refused("to a sum of 1500"):
+        c.send("invoice.paid", invoice)
+    assert c.credit == "0.00"
+    c.send("invoice.paid", invoice | {"metadata": {"plan_cents": "1500"}})
+    assert c.credit == "25.00"
+
+
+def test_refund_of_a_pack_with_an_invoice(c):
+    c.refund(c.buy_pack_with_invoice(), 2000)
+    assert c.credit == "75.00"
+
+
+def test_dispute_of_a_pack_with_an_invoice(c):
+    c.dispute(c.buy_pack_with_invoice(), 8000)
+    c.move_back(8000, 0)
+    assert c.credit == "0.00"
+
+
+def test_pack_that_is_left_to_a_person(c):
+    pack = c.buy_pack(8000)
+    with left_to_a_person("both a pack and a subscription"):
+        c.dispute(c.subscribe() | pack, 8000)
+    with left_to_a_person("another currency"):
+        c.send(
+            "charge.refunded", {"id": "ch_1", "payment_intent": "pi_" + c.id, "currency": "jpy", "amount_refunded": 1}
+        )
+    assert c.credit == "200.00"
+
+
+def test_dispute_after_a_payout(c):
+    first = c.subscribe()
+    c.advance(NOON)
+    c.pay(c.proration(-1000, of=first))
+    c.balance = 0
+    c.refund(first, 1000, other_cents="1000")
+    c.advance("02-10")
+    c.pay(c.line(2000, ("02-10", "03-10")))
+    with refused("plan_cents and other_cents of dp_"):
+        c.dispute(first, 2000)
+    c.dispute(first, 2000, "lost", plan_cents="1000")
+    c.move_back(1000, 0)
+    assert c.credit == "100.00"
+
+
+def test_dispute_won_after_the_period(c):
+    first = c.subscribe()
+    c.dispute(first, 2000)
+    c.advance("03-14")
+    c.dispute(first, 2000, "won")
+    assert c.credit == "0.00"  # the credit has returned, and expired at once
+
+
+def test_refunds_ten_days_apart(c):
+    first = c.subscribe()
+    c.refund(first, 500)
+    c.advance("01-12")
+    c.refund(first, 500, before=500)
+    assert c.credit == "50.00"
+
+
+def test_repeat_at_the_same_time(c, monkeypatch):
+    first, returned = c.subscribe(), returns.returned
+
+    def overtaken(reference):
+        monkeypatch.undo()
+        booked = returned(reference)
+        c.spend("1.00")
+        c.refund(first, 0, before=500)
+        return booked
+
+    monkeypatch.setattr(returns, "returned", overtaken)
+    c.refund(first, 500)
+    assert c.credit == "74.00"
 
 
 def test_change_to_a_year(c):
@@ -397,7 +634,7 @@ def test_cancellation_paid_out(c, order):
     c.advance(NOON)
     final = c.collect(c.invoice(c.proration(-1000, of=first)))
     c.balance = 0  # the seller debits the balance, and refunds the money
-    steps = [lambda: c.send("invoice.paid", final), lambda: c.refund(first, 1000, balance_paid_out="1000")]
+    steps = [lambda: c.send("invoice.paid", final), lambda: c.refund(first, 1000, other_cents="1000")]
     for step in steps if order == "credit_first" else reversed(steps):
         step()
     assert c.credit == "50.00"
@@ -490,7 +727,7 @@ def test_refund_of_the_payment_before_an_upgrade(c):
 
 def test_refund_arrives_before_its_invoice(c):
     first = c.collect(c.invoice(c.line(2000)))
-    with refused("no grant covers 5.00 usd"):
+    with refused("No grant covers 5.00"):
         c.refund(first, 500)
     c.send("invoice.paid", first)
     c.refund(first, 0, before=500)
@@ -568,12 +805,17 @@ def test_won_dispute_of_a_pack_with_tax(c):
     assert c.credit == "100.00"
 
 
-def test_move_while_a_renewal_is_collected(c):
-    c.set_old_plan()
+@pytest.mark.parametrize("cents", [2000, 0])
+def test_move_while_a_renewal_is_collected(c, cents):
+    c.set_old_plan(cents=cents)
+    c.cash += cents
     c.advance("02-01T00:30")
-    ballast.set_allowance(c.id, off=True)
-    with refused("an allowance has given this period"):
-        c.pay(c.line(2000, FEBRUARY))
+    renewal = c.collect(c.invoice(c.line(2000, FEBRUARY, off=2000 - cents)))
+    stripe_webhook.MOVED = c.at("02-01T00:30")
+    with refused("switch the allowance"):
+        c.send("invoice.paid", renewal)
+    c.move()
+    c.send("invoice.paid", renewal)
     assert c.credit == "100.00"
     c.advance("03-01T01:00")
     c.pay(c.line(2000, ("03-01", "04-01")))
@@ -582,40 +824,88 @@ def test_move_while_a_renewal_is_collected(c):
 
 def test_move_while_a_renewal_is_past_due(c):
     c.set_old_plan()
+    c.cash += 2000
     c.advance("02-01T01:00")
-    ballast.set_allowance(c.id, off=True)
+    c.move()
     ballast.revoke_grant(next(iter(ballast.list_grants(c.id))).id, refund="20.00")  # as the earlier handler did
     c.pay(c.line(2000, FEBRUARY))
     assert c.credit == "100.00"
 
 
+def test_move_after_a_booked_downgrade(c):
+    c.set_old_plan("400.00", 5000)
+    first = c.collect(c.invoice(c.line(5000, plan="pro")))
+    c.advance(NOON)
+    c.set_old_plan(prorate=True)
+    c.advance("01-20")
+    c.move()
+    c.advance("02-01T01:00")
+    c.pay(c.proration(-2500, plan="pro", of=first), c.proration(1000), c.line(2000, FEBRUARY))
+    assert c.credit == "100.00"
+
+
+def test_move_and_signup(c):
+    stripe_webhook.MOVED = c.at(NOON)
+    c.advance("01-17")
+    c.pay(c.proration(1000, ("01-16T11:59", "02-01")))
+    assert c.credit == "50.00"
+
+
 def test_move_and_upgrade(c):
     c.set_old_plan()
-    ballast.set_allowance(c.id, off=True)
+    first = c.collect(c.invoice(c.line(2000)))
+    c.move()
     [old] = ballast.list_grants(c.id)
     c.advance(NOON)
-    unused = c.proration(-1000, of=c.invoice(c.line(2000)))
+    unused = c.proration(-1000, of=first)
     upgrade = c.collect(c.invoice(unused, c.proration(2500, plan="pro")))
-    with refused("no grant covers 10.00 usd of the money that went back for " + unused["id"]):
+    with refused("No grant covers 10.00 of the 10.00 for " + unused["id"]):
         c.send("invoice.paid", upgrade)
-    billing.take_back(old, Decimal("10.00"), "usd", reference=unused["id"])
+    for _ in range(2):  # the page's repair
+        returns.take_back([ballast.get_grant(old.id)], Decimal("10.00"), unused["id"], returns.as_unused_time)
     c.send("invoice.paid", upgrade)
     assert c.credit == "250.00"
 
 
 def test_what_is_refused(c):
-    paid = c.invoice(c.line(2000))
-    note = {"id": "cn_1", "type": "post_payment", "total": 500, "refunds": [{"amount_refunded": 200}]}
-    for problem, kind, about in [
-        ("price_gold to PLANS", "invoice.paid", c.invoice(c.line(2000), c.line(900, plan="gold"))),
-        ("chf to DECIMALS", "invoice.paid", paid | {"currency": "chf"}),
-        ("all lines", "invoice.paid", paid | {"lines": paid["lines"] | {"has_more": True}}),
-        ("longer than its plan", "invoice.paid", c.invoice(c.proration(9000, ("01-01", "07-01")))),
-        ("no grant covers", "invoice.paid", c.invoice(c.proration(-1000))),
-        ("credit note cn_1", "credit_note.created", checked(stripe.CreditNote, note)),
-        ("re_1 has failed", "refund.failed", {"id": "re_1"}),
+    for problem, invoice in [
+        ("price_gold to PLANS", c.invoice(c.line(2000), c.line(900, plan="gold"))),
+        ("chf to DECIMALS", c.invoice(c.line(2000), currency="chf")),
+        ("longer than its plan", c.invoice(c.proration(9000, ("01-01", "07-01")))),
+        ("No grant covers", c.invoice(c.proration(-1000))),
+        ("mark its plan as free", c.invoice(c.line(0), billing_reason="subscription_cycle")),
     ]:
         with refused(problem):
+            c.send("invoice.paid", invoice)
+    with refused("all lines"):
+        billing.handle("invoice.paid", {"customer": c.id, "lines": {"has_more": True}}, {})
+    note = {"id": "cn_1", "type": "post_payment", "total": 500, "refunds": [{"amount_refunded": 200}]}
+    coupon = c.proration(-1000, off=-1000), c.proration(2500, plan="pro", off=2500)
+    for problem, kind, about in [
+        ("flat fee", "invoice.paid", c.invoice(c.line(0, quantity=3), c.line(5000, quantity=0))),
+        ("coupon has paid all", "invoice.paid", c.invoice(*coupon)),
+        ("credit note cn_1", "credit_note.created", checked(stripe.CreditNote, note)),
+        ("re_1 has failed", "refund.failed", {"id": "re_1"}),
+        ("neither", "charge.refunded", {"id": "ch_1", "payment_intent": "pi_1", "amount_refunded": 500}),
+    ]:
+        with left_to_a_person(problem):
             c.send(kind, about)
     c.send("credit_note.created", note | {"total": 200})  # charge.refunded books that money
     assert c.credit == "0.00"
+
+
+def test_the_webhook_answers_200_unless_a_repeat_can_help(monkeypatch, caplog):
+    monkeypatch.setenv("STRIPE_SECRET_KEY", "sk_test_1")
+    monkeypatch.setenv("STRIPE_WEBHOOK_SECRET", "whsec_1")
+    body = json.dumps({"object": "event", "type": "refund.failed", "data": {"object": {"id": "re_1"}}})
+    now = int(datetime.now(timezone.utc).timestamp())
+    signature = stripe.WebhookSignature._compute_signature(f"{now}.{body}", "whsec_1")
+
+    def post(signature):
+        headers = {"Stripe-Signature": f"t={now},v1={signature}"}
+        return stripe_webhook.app.test_client().post("/stripe", data=body, headers=headers).status_code
+
+    assert (post("forged"), post(signature)) == (400, 200)
+    assert "re_1 has failed" in caplog.text
+    monkeypatch.setattr(billing, "handle", lambda *event: billing.require(False, "wait"))
+    assert post(signature) == 500

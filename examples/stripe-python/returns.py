@@ -1,0 +1,99 @@
+"""Takes credit back when its money goes back. Nothing in this file is about Stripe."""
+
+import math
+from collections.abc import Callable
+from decimal import Decimal
+from fractions import Fraction
+from typing import Any
+
+import ballast
+from ballast.params import Operation
+from ballast.types import Entry, GrantRecord
+
+# Returns the operations that take back what some money has bought of a grant.
+Way = Callable[[GrantRecord, Decimal, str], list[Operation]]
+
+
+class NotYet(Exception):
+    """The same call can succeed later."""
+
+
+def as_dispute(grant: GrantRecord, money: Decimal, reference: str) -> list[Operation]:
+    """Spent credit becomes debt, and the customer's top-ups are paused."""
+    return [{"chargeback": {"payment": grant.id, "amount": money, **terms(grant, reference)}}]
+
+
+def as_refund(grant: GrantRecord, money: Decimal, reference: str) -> list[Operation]:
+    """Spent credit is forgiven."""
+    value_kept = Fraction((grant.deferred or 0) - money)
+    kept = math.ceil(value_kept * grant.amount_units / Fraction(grant.price or grant.amount))
+    if kept <= 0:  # this ends the grant
+        return [{"revoke_grant": {"grant": grant.id, "refund": money, **terms(grant, reference)}}]
+    if kept <= grant.held_units:
+        raise NotYet(f"Holds have the credit of {grant.id}. Try again when they have ended.")
+    amount = Decimal(grant.left_units + grant.held_units - kept).scaleb(-grant.scale)
+    revoke: Any = {"grant": grant.id, "amount": amount, "reference": reference}
+    return [{"revoke_grant": revoke}] if amount > 0 else []
+
+
+def as_unused_time(grant: GrantRecord, money: Decimal, reference: str) -> list[Operation]:
+    """Spent credit is taken from the customer's other credit. If that fails, it becomes debt."""
+    refund, dispute = as_refund(grant, money, reference), as_dispute(grant, money, reference)
+    if money < (grant.deferred or 0):
+        return refund
+    if grant.held:
+        raise NotYet(f"Holds have the credit of {grant.id}. Try again when they have ended.")
+    spent = total_of(preview(dispute), "revoked") - total_of(preview(refund), "revoked")
+    if spent <= 0:
+        return refund
+    refund.append({"debit": {"account": grant.account, "amount": spent, "reference": reference}})
+    try:
+        preview(refund)
+    except ballast.RefusedError:
+        return dispute
+    return refund
+
+
+def take_back(grants: list[GrantRecord], total: Decimal, reference: str, way: Way) -> None:
+    """Takes from grants until a total is booked under a reference. A repeat takes nothing."""
+    booked = returned(reference)
+    for grant in grants:
+        if booked < total and (part := min(total - booked, returnable(grant))):
+            if operations := way(grant, part, reference):
+                ballast.submit_group(operations, id=f"{reference}-{booked:.3f}", retry_refused=True)
+            booked += part
+    if booked < total:
+        raise NotYet(f"No grant covers {total - booked} of the {total} for {reference}.")
+
+
+def returned(reference: str) -> Decimal:
+    """Returns the money that is booked as returned under a reference."""
+    ids = {entry.operation_id for entry in entries_of(reference, "grant_revoked", "chargeback")}
+    return sum((total_of(ballast.get_operation(id).result, "refund") for id in ids), Decimal(0))
+
+
+def returnable(grant: GrantRecord) -> Decimal:
+    """Returns the part of a grant's price that has not gone back yet."""
+    try:
+        return total_of(preview([{"chargeback": {"payment": grant.id}}]), "refund")
+    except (ballast.ExceedsPaymentError, ballast.NotAPaymentError):
+        return Decimal(0)
+
+
+def entries_of(reference: str, *kinds: str) -> list[Entry]:
+    found = ballast.find(reference)
+    if found.incomplete:
+        raise NotYet("A member lacks a part of the history. Try again.")
+    return [entry for entry in found.entries if entry.kind in kinds]
+
+
+def terms(grant: GrantRecord, reference: str) -> Any:
+    return {"currency": grant.currency, "reference": reference}
+
+
+def preview(operations: list[Operation]) -> Any:
+    return ballast.preview(operations).operations[0]
+
+
+def total_of(answer: Any, field: str) -> Decimal:
+    return Decimal(sum(getattr(change, field) or 0 for change in answer.effect.changes))

@@ -1,0 +1,54 @@
+"""Receives Stripe's events, and fetches what billing.py needs to book them."""
+
+import json
+import os
+from datetime import datetime
+from typing import Any
+
+import billing
+import move
+import stripe
+from flask import Flask, request
+
+MOVED: datetime | None = None  # when you stopped the handler of Ballast 0.8.0, with a time zone
+app = Flask(__name__)
+
+
+def plain(stripe_object: object) -> Any:
+    return json.loads(str(stripe_object))  # Stripe's objects print as JSON, but are not dicts
+
+
+def fetch_invoice(client: stripe.StripeClient, id: str) -> Any:
+    lines = [plain(x) for x in client.v1.invoices.line_items.list(id).auto_paging_iter()]
+    return plain(client.v1.invoices.retrieve(id)) | {"lines": {"data": lines, "has_more": False}}
+
+
+def follow(client: stripe.StripeClient, kind: str, about: billing.Json) -> None:
+    """Fetches the event's object again, because a repeated event lacks metadata that is new."""
+    invoice = {}
+    if kind == "invoice.paid":
+        about = fetch_invoice(client, about["id"])
+        about = move.without_booked_lines(about, MOVED) if MOVED else about
+    elif kind == "charge.refunded":
+        about = plain(client.v1.charges.retrieve(about["id"]))
+    elif kind.startswith("charge.dispute."):
+        about = plain(client.v1.disputes.retrieve(about["id"], {"expand": ["charge"]}))
+    if kind.startswith("charge.") and about["payment_intent"]:
+        payment: Any = {"type": "payment_intent", "payment_intent": about["payment_intent"]}
+        for paid in client.v1.invoice_payments.list({"payment": payment}).auto_paging_iter():
+            invoice = fetch_invoice(client, plain(paid)["invoice"])
+    billing.handle(kind, about, invoice)
+
+
+@app.post("/stripe")
+def receive() -> tuple[str, int]:
+    client = stripe.StripeClient(os.environ["STRIPE_SECRET_KEY"])
+    signature, secret = request.headers["Stripe-Signature"], os.environ["STRIPE_WEBHOOK_SECRET"]
+    try:
+        event = plain(client.construct_event(request.get_data(), signature, secret))
+        follow(client, event["type"], event["data"]["object"])
+    except stripe.SignatureVerificationError:
+        return "", 400
+    except billing.ByHand:
+        app.logger.exception("Book this event by hand")  # make this alert a person
+    return "", 200  # after any other error, Flask answers 500, and Stripe sends the event again
