@@ -49,9 +49,9 @@ func TestOtherNamesOfTheAsset(t *testing.T) {
 		{"id,account,amount,price_usd,currency\n1,a,5,4,USD\n", "credits", priced, "a gets 5.00 credits as a paid grant"},
 		{"id,account,amount,price_usd,currency\n1,a,5,4,ETH\n", "credits", priced, accept},
 		{"Asset report\n\nid,account,amount\n1,a,5\n", "EUR", with(), loads},
-		{header + "1,a,5,USD Coin\n", "USDC", with(), accept},
-		{header + "1,a,5,USD Coin\n", "USDC", accepted, loads},
-		{header + "1,a,5,USD Coin\n", "USDC", named, "give --currency '' --accept currency"},
+		{header + "1,a,5,Circle USD\n", "USDC", with(), accept},
+		{header + "1,a,5,Circle USD\n", "USDC", accepted, loads},
+		{header + "1,a,5,Circle USD\n", "USDC", named, "give --currency '' --accept currency"},
 		{header + "1,a,5,PEPE\n", "USD", with(), accept},
 		{"Currency: PEPE\n\nid,account,amount\n1,a,5\n", "USD", with(), accept},
 		{header + "1,a,$5,\n", "credits", with(), accept},
@@ -63,7 +63,89 @@ func TestOtherNamesOfTheAsset(t *testing.T) {
 		}
 	}
 	// The reader must see all that --accept would let through.
-	if text := said(t, header+"1,a,5,USD Coin\n2,a,1,ETH\n", "USDC", with()); !strings.Contains(text, `says "USD Coin", "ETH" on line 2`) {
+	if text := said(t, header+"1,a,5,Circle USD\n2,a,1,ETH\n", "USDC", with()); !strings.Contains(text, `says "Circle USD", "ETH" on line 2`) {
 		t.Error(text)
+	}
+}
+
+func TestWhatCountsAsACurrency(t *testing.T) {
+	const loads, stops = "balances: a 500.", "balances: ."
+	for _, c := range []struct{ asset, column, value, says string }{
+		{"USDC", "Coin", "ETH", stops},
+		{"USDC", "Coin", "PEPE", stops},
+		{"USDC", "Token", "ETH", stops},
+		{"USDC", "Symbol", "eth", stops},
+		{"USDC", "Unit", "yen", stops},
+		{"MXN", "currency", "dollars", stops},
+		{"USD", "currency", "978", stops},
+		{"USD", "currency", "USD - Euro", stops},
+		{"USD", "Asset,currency", "Laptop 14,EUR", stops},
+		{"USD", "Token", "sk_test_1", loads},
+		{"USD", "Unit", "KGS", loads},
+		{"USD", "Unit", "840", loads},
+		{"USD", "Symbol,currency", "BTC,USD", loads},
+		{"USD", "Asset", "Laptop 14", loads},
+		{"USD", "asset_code", "SRV-01", loads},
+		{"USD", "currency", "-", loads},
+		{"USD", "currency", "840", loads},
+		{"USD", "currency", "USD - US Dollar", loads},
+		{"CAD", "currency", "dollars", loads},
+		{"GBP", "currency", "British Pound", loads},
+		{"USDC", "currency", "USD Coin", loads},
+		{"credits", "currency", "credit", loads},
+	} {
+		content := "id,account,amount," + c.column + "\n1,a,5," + c.value + "\n"
+		if text := said(t, content, c.asset, with()); !strings.Contains(text, c.says) {
+			t.Errorf("a ledger in %s, and\n%s%s\nwant %q", c.asset, content, text, c.says)
+		}
+	}
+	for _, name := range []string{"Amount (yen)", "amount_sol"} {
+		if text := said(t, "id,account,"+name+"\n1,a,5\n", "USDC", func(o *Options) { o.Amount = name }); !strings.Contains(text, stops) {
+			t.Errorf("%s: %s", name, text)
+		}
+	}
+	for title, want := range map[string]string{
+		"Currency: Japanese Yen": stops, "Currency: Polish Zloty": stops, "Currency: USD Coin": loads, "Asset: Laptop 14": loads,
+		"Currency: USDC (on Base)": loads, "Currency conversion report": loads,
+	} {
+		if text := said(t, title+"\n\nid,account,amount\n1,a,5\n", "USDC", with()); !strings.Contains(text, want) {
+			t.Errorf("%s: %s", title, text)
+		}
+	}
+}
+
+func TestTwoCurrenciesAreLeftOutNotAccepted(t *testing.T) {
+	for _, c := range []struct{ asset, column, values, leaveOut string }{
+		{"dollars", "currency", "USD,COP", "COP"},
+		{"dollars", "currency", "USD,CAD", "CAD"},
+		{"$", "currency", "USD,MXN,CLP", "MXN,CLP"},
+		{"kr", "currency", "SEK,ISK", "ISK"},
+		{"USDC", "currency", "USD Coin,ETH,SOL", "ETH,SOL"},
+		{"USDC", "token", "PEPE,USDC,ETH", "PEPE,ETH"},
+	} {
+		content := "id,account,amount," + c.column + "\n"
+		for value := range strings.SplitSeq(c.values, ",") {
+			content += value + ",a,5," + value + "\n"
+		}
+		text := said(t, content, c.asset, with())
+		if !strings.Contains(text, "--leave-out '"+c.column+"="+c.leaveOut+"'") || strings.Contains(text, "--accept") {
+			t.Errorf("a ledger in %s, and\n%s%s", c.asset, content, text)
+		}
+		if text := said(t, content, c.asset, func(o *Options) { o.Currency = c.column }); !strings.Contains(text, "balances: .") {
+			t.Errorf("a ledger in %s with --currency, and\n%s%s", c.asset, content, text)
+		}
+	}
+	if text := said(t, "id,account,amount\n1,a,5 USD\n2,a,5 MXN\n", "$", with()); !strings.Contains(text, "says MXN on line 3") {
+		t.Error(text)
+	}
+}
+
+func TestAnAmountMayNameTheAsset(t *testing.T) {
+	for amount, want := range map[string]string{
+		"5 credits": "balances: a 500.", "1 Credit": "balances: a 100.", "5 tokens": "not a number", "1.500 credits": "--decimal-comma",
+	} {
+		if text := said(t, "id,account,amount\n1,a,"+amount+"\n", "credits", with()); !strings.Contains(text, want) {
+			t.Errorf("%s: %s", amount, text)
+		}
 	}
 }

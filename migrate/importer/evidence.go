@@ -28,7 +28,7 @@ type evidence struct {
 	topic string
 	// finding says what the file has, and advice how to read it correctly.
 	finding, advice string
-	// unless completes the sentence "If ..., --accept goes on".
+	// unless completes the sentence "If ..., --accept goes on". If it is empty, --accept is not advised.
 	unless string
 	// onlyWarns means that the import goes on.
 	onlyWarns bool
@@ -72,6 +72,8 @@ func (p *plan) report(e evidence, accepted []string) {
 		p.summary.warn("%s (accepted)", e.finding)
 	case e.onlyWarns:
 		p.summary.warn("%s. %s", e.finding, e.advice)
+	case e.unless == "":
+		p.stop(e.finding + ". " + e.advice)
 	default:
 		p.stop(fmt.Sprintf("%s. %s. If %s, --accept %s imports the file anyway", e.finding, e.advice, e.unless, e.topic))
 	}

@@ -2,15 +2,21 @@ package importer
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/ballastdb/ballast/migrate/cells"
 )
 
 var (
-	currencyWords = cells.SetOf(`currency, ccy, curr, cur, asset, währung, waehrung, buchungswährung, kontowährung, valuta, devise, monnaie,
+	currencyWords = cells.SetOf(`currency, ccy, curr, cur, währung, waehrung, buchungswährung, kontowährung, valuta, devise, monnaie,
 		moneda, divisa, moeda, munt, waluta, měna, mena`)
+	// assetWords and unitWords name columns that may have a currency or something else, such as a
+	// laptop or an API token.
+	assetWords = cells.SetOf("asset, coin")
+	unitWords  = cells.SetOf("token, symbol, unit")
 	// neutralWords may stand in the name of a currency column without tying it to one of the
 	// amounts.
 	neutralWords = cells.SetOf("code, iso, of, the, transaction, txn, account, booking, payment, billing")
@@ -30,16 +36,25 @@ var (
 // currency beside an amount, if the ledger's asset is too unusual to make that row a bad one.
 type currencyDetector struct {
 	*reading
-	found  []evidence // in the header or above it
-	column int        // -1: no column is examined
-	others tally      // the rows in another currency
-	names  []string   // the first few of those currencies, quoted
-	ours   int        // the number of rows in the ledger's currency
-	beside tally      // the rows with another currency beside their amount
+	found   []evidence // in the header or above it
+	column  int        // the likeliest column of currencies; -1: none
+	columns []*currencyColumn
+	first   string // the first currency that fitted. A ledger in $ takes USD or MXN, but not both.
+	beside  tally  // the rows with another currency beside their amount
+}
+
+// currencyColumn is what a column says about the currency of the rows.
+type currencyColumn struct {
+	position   int
+	isCurrency func(text string) bool
+	hasOurs    bool     // a row is in the ledger's currency, so all other values are currencies too
+	hasForeign bool     // a row is in another currency
+	others     tally    // the rows that do not name the ledger's currency
+	values     []string // the first few of their values
 }
 
 // maxCurrencyNames limits how many currencies a message lists.
-const maxCurrencyNames = 8
+const maxCurrencyNames = 30
 
 func newCurrencyDetector(r *reading) *currencyDetector {
 	d := &currencyDetector{reading: r, column: -1}
@@ -47,11 +62,43 @@ func newCurrencyDetector(r *reading) *currencyDetector {
 	if r.currency >= 0 || d.examineAmountNames() { // parseRest checks the column of --currency
 		return d
 	}
-	d.column = d.findColumn(max(d.amount, d.credit, d.debit))
-	if line, code := d.titleOtherThan(d.asset); code != "" && d.column < 0 && !d.isOfPrices(code) {
+	amount := max(d.amount, d.credit, d.debit)
+	d.column = d.findColumn(currencyOrAssetWord, amount)
+	certain := d.findColumn(currencyWords.Has, amount)
+	d.examine(certain, func(string) bool { return true })
+	if d.column != certain {
+		d.examine(d.column, isTicker)
+	}
+	if certain >= 0 {
+		return d
+	}
+	for _, word := range slices.Sorted(maps.Keys(unitWords)) {
+		d.examine(d.findColumn(func(w string) bool { return w == word }, amount), isCommonCurrency)
+	}
+	if line, code := d.titleOtherThan(d.asset); code != "" && !d.isOfPrices(code) {
 		d.found = append(d.found, d.contradiction(fmt.Sprintf("line %d says that the currency is %s", line, code)))
 	}
 	return d
+}
+
+func (d *currencyDetector) examine(column int, isCurrency func(string) bool) {
+	if column >= 0 {
+		d.columns = append(d.columns, &currencyColumn{position: column, isCurrency: isCurrency})
+	}
+}
+
+func currencyOrAssetWord(word string) bool { return currencyWords.Has(word) || assetWords.Has(word) }
+
+// isTicker reports whether a text is a currency, or looks like the code of one, as PEPE does.
+func isTicker(text string) bool {
+	return isCommonCurrency(text) || cells.Currency(text) != "" || !strings.ContainsFunc(text, func(r rune) bool { return r < 'A' || r > 'Z' })
+}
+
+// isCommonCurrency reports whether a text is a currency and hardly anything else, unlike KGS or 840.
+func isCommonCurrency(text string) bool {
+	code := cells.NamedCurrency(text)
+	isName := code != "" && cells.Currency(text) == "" && strings.ContainsFunc(text, unicode.IsLetter)
+	return isName || commonCurrencies.Has(strings.ToLower(text)) || cells.IsCoin(code)
 }
 
 func (d *currencyDetector) fits(currency string) bool { return namesAsset(currency, d.asset) }
@@ -115,9 +162,9 @@ func (d *currencyDetector) examineAmountNames() (named bool) {
 // currenciesIn returns the currencies in the name of a column.
 func currenciesIn(name string) (found []string) {
 	for _, word := range cells.Words(name) {
-		code := cells.Currency(word)
+		code := cells.NamedCurrency(word)
 		bracketed := strings.Contains(name, "("+code+")") || strings.Contains(name, "["+code+"]")
-		if code != "" && (commonCurrencies.Has(word) || bracketed || strings.HasSuffix(word, "$")) {
+		if code != "" && (isCommonCurrency(word) || bracketed || strings.HasSuffix(word, "$")) {
 			found = append(found, code)
 		}
 	}
@@ -127,17 +174,19 @@ func currenciesIn(name string) (found []string) {
 // findColumn returns the column with the currency of a column of numbers; -1 if there is none.
 // "Settlement currency" belongs to "Settlement amount" only. Among equally good names, the nearest
 // wins.
-func (d *currencyDetector) findColumn(amount int, otherNames ...string) int {
+func (d *currencyDetector) findColumn(isKeyword func(string) bool, amount int, otherNames ...string) int {
 	header := d.table.Header()
 	amountWords := append(cells.Words(header[amount]), otherNames...)
 	isForeign := func(column int) bool { return slices.ContainsFunc(cells.Words(cell(header, column)), foreignWords.Has) }
 	best, bestScore := -1, 0
 	for position, name := range header {
 		words := cells.Words(name)
-		if position == d.priceCurrency || !slices.ContainsFunc(words, currencyWords.Has) {
+		if position == d.priceCurrency || !slices.ContainsFunc(words, isKeyword) {
 			continue
 		}
-		qualifiers := slices.DeleteFunc(words, func(word string) bool { return currencyWords.Has(word) || neutralWords.Has(word) })
+		qualifiers := slices.DeleteFunc(words, func(word string) bool {
+			return isKeyword(word) || currencyOrAssetWord(word) || neutralWords.Has(word)
+		})
 		ofAnotherAmount := slices.ContainsFunc(qualifiers, func(word string) bool { return !slices.Contains(amountWords, word) })
 		followsForeign := len(qualifiers) == 0 && position-1 != amount && isForeign(position-1)
 		if ofAnotherAmount || followsForeign || d.holdsDates(position) {
@@ -164,51 +213,92 @@ func (d *currencyDetector) titleOtherThan(currency string) (line int, code strin
 	for _, title := range d.table.Titles() {
 		text := strings.Join(title.Cells, " ")
 		words := slices.DeleteFunc(cells.Words(text), neutralWords.Has)
-		if len(words) != 2 || !currencyWords.Has(words[0]) {
+		if len(words) < 2 || !currencyOrAssetWord(words[0]) {
 			continue
 		}
-		named := cells.Currency(words[1])
-		if named == "" && strings.Contains(text, ":") { // unlike "Asset report"
-			named = strings.ToUpper(words[1])
-		}
-		if named != "" && !namesAsset(named, currency) {
-			return title.Line, named
+		named := strings.Join(words[1:], " ")
+		label, value, _ := strings.Cut(text, ":")
+		isLabelled := value != "" && currencyWords.Has(words[0]) && len(slices.DeleteFunc(cells.Words(label), neutralWords.Has)) == 1
+		fits := func(text string) bool { return namesAsset(text, currency) }
+		switch code := cells.NamedCurrency(named); {
+		case fits(named):
+		case code != "":
+			return title.Line, code
+		case isLabelled && !slices.ContainsFunc(words[1:], fits), value != "" && isTicker(strings.TrimSpace(value)):
+			return title.Line, strings.ToUpper(named)
 		}
 	}
 	return 0, ""
 }
 
+// isOurs reports whether a row's currency is the ledger's, and the same as in earlier rows.
+func (d *currencyDetector) isOurs(currency string) bool {
+	if currency == d.first {
+		return true
+	}
+	if !d.fits(currency) {
+		return false
+	}
+	if cells.NamedCurrency(currency) == "" || cells.IsShared(currency) {
+		return true
+	}
+	if d.first == "" {
+		d.first = strings.Clone(currency)
+	}
+	return cells.SameAsset(currency, d.first)
+}
+
 func (d *currencyDetector) see(row []string, parsed *row) {
-	if parsed.writtenIn != "" && !d.fits(parsed.writtenIn) {
+	if parsed.writtenIn != "" && !d.isOurs(parsed.writtenIn) {
 		d.beside.add(parsed, parsed.writtenIn)
 	}
-	switch text := optionalCell(row, d.column); {
-	case text == "", d.isOfPrices(text):
-	case d.fits(text):
-		d.ours++
-	default:
-		d.others.add(parsed, text)
-		if name := fmt.Sprintf("%.40q", text); len(d.names) < maxCurrencyNames && !slices.Contains(d.names, name) {
-			d.names = append(d.names, name)
+	for _, c := range d.columns {
+		switch text := cell(row, c.position); {
+		case isEmptyAmount(text), d.isOfPrices(text):
+		case d.isOurs(text):
+			c.hasOurs = true
+		default:
+			c.others.add(parsed, text)
+			c.hasForeign = c.hasForeign || c.isCurrency(text)
+			if len(c.values) < maxCurrencyNames && !slices.Contains(c.values, text) {
+				c.values = append(c.values, strings.Clone(text))
+			}
 		}
 	}
 }
 
 func (d *currencyDetector) evidence() []evidence {
 	if d.beside.rows > 0 {
-		d.found = append(d.found, d.contradiction(fmt.Sprintf("the amount says %s on %s", d.beside.text, d.beside.where())))
+		found := d.contradiction(fmt.Sprintf("the amount says %s on %s", d.beside.text, d.beside.where()))
+		if d.first != "" {
+			found.unless = ""
+		}
+		d.found = append(d.found, found)
 	}
-	if d.others.rows == 0 {
-		return d.found
+	for _, c := range d.columns {
+		if c.hasForeign || c.hasOurs && c.others.rows > 0 {
+			d.found = append(d.found, d.evidenceOf(c))
+		}
 	}
-	name := d.table.Header()[d.column]
-	found := d.contradiction(fmt.Sprintf("column %q says %s on %s", name, strings.Join(d.names, ", "), d.others.where()))
-	if d.ours > 0 {
-		found.advice = "Leave such rows out with --leave-out " + shellQuoted(name+"="+d.others.text) +
+	return d.found
+}
+
+// evidenceOf does not advise --accept for a column with several currencies, because at most one of
+// them is the ledger's.
+func (d *currencyDetector) evidenceOf(c *currencyColumn) evidence {
+	name := d.table.Header()[c.position]
+	var quoted []string
+	for _, value := range c.values {
+		quoted = append(quoted, fmt.Sprintf("%.40q", value))
+	}
+	found := d.contradiction(fmt.Sprintf("column %q says %s on %s", name, strings.Join(quoted, ", "), c.others.where()))
+	if c.hasOurs || slices.ContainsFunc(c.values, func(value string) bool { return !cells.SameAsset(value, c.values[0]) }) {
+		found.unless = ""
+		found.advice = "Leave such rows out with --leave-out " + shellQuoted(name+"="+strings.Join(c.values, ",")) +
 			", and import them into a ledger of their currency"
 	}
 	if d.price >= 0 && d.priceCurrency < 0 {
 		found.advice += ". If it is the currency of the prices, give --price-currency " + shellQuoted(name)
 	}
-	return append(d.found, found)
+	return found
 }

@@ -53,7 +53,7 @@ func newPriceDetector(amounts *currencyDetector) *priceDetector {
 // one that does not say otherwise is about the amounts.
 func (d *priceDetector) findCurrency(amounts *currencyDetector) {
 	ofMoney := cells.Currency(d.asset) != ""
-	d.column = amounts.findColumn(d.price, "price")
+	d.column = amounts.findColumn(currencyOrAssetWord, d.price, "price")
 	if ofMoney && (d.column == amounts.column || d.column == d.currency) {
 		d.column = -1
 	}
@@ -74,7 +74,7 @@ func (d *priceDetector) contradict(finding string) {
 
 func (d *priceDetector) see(row []string, parsed *row) {
 	text := optionalCell(row, d.column)
-	if text == "" || parsed.price == 0 {
+	if isEmptyAmount(text) || parsed.price == 0 {
 		return
 	}
 	isRead := d.column == d.priceCurrency

@@ -206,7 +206,7 @@ func (r *reading) decideFormats(ctx context.Context) error {
 		}
 		for _, column := range []int{r.amount, r.credit, r.debit, r.expect, r.price} {
 			if column >= 0 {
-				numbers.See(line.Cells[column], line.Line)
+				numbers.See(cells.WithoutAsset(cell(line.Cells, column), r.asset), line.Line)
 			}
 		}
 		r.seeDebit(line)

@@ -357,7 +357,7 @@ func (r *reading) units(text string) (int64, error) {
 
 // number parses a number, and refuses one in another currency.
 func (r *reading) number(text string) (cells.Number, error) {
-	number, err := r.table.Number(text, r.notation)
+	number, err := r.table.Number(cells.WithoutAsset(text, r.asset), r.notation)
 	if err == nil && !number.Fits(r.asset) {
 		err = fmt.Errorf("%.40q is in %s, but the ledger counts %s", text, number.Currency, r.asset)
 	}
@@ -366,12 +366,13 @@ func (r *reading) number(text string) (cells.Number, error) {
 
 func (r *reading) checkCurrency(row []string) error {
 	currency := optionalCell(row, r.currency)
-	if currency == "" || cells.SameAsset(currency, r.asset) {
+	isOneOfMany := cells.IsShared(r.asset) && !cells.IsShared(currency) // the next row may name another one
+	if currency == "" || cells.SameAsset(currency, r.asset) && !isOneOfMany {
 		return nil
 	}
 	advice := ""
-	if cells.Currency(currency) == "" || cells.Currency(r.asset) == "" {
-		advice = " (if both are the same, give --currency '' --accept currency)"
+	if cells.Currency(currency) == "" || cells.Currency(r.asset) == "" || isOneOfMany {
+		advice = " (if all rows are in the ledger's asset, give --currency '' --accept currency)"
 	}
 	return fmt.Errorf("the row's currency is %.20q, but the ledger counts %s%s", currency, r.asset, advice)
 }
