@@ -152,7 +152,8 @@ def bought_by(invoice: Json, cents: int, about: Json) -> tuple[list[GrantRecord]
 
 
 def follow_invoice(invoice: Json) -> None:
-    account, (lines, others) = invoice["customer"], split_lines(invoice)
+    account = invoice["customer"]
+    lines, others = split_lines(invoice)
     paid = [x["pricing"] for x in lines if x["amount"] > 0 and not is_proration(x)]
     zeros = [x for x in lines if not x["amount"] and x["quantity"] and not is_proration(x)]
     trials = [x for x in zeros if not plan_of(x).free and x["pricing"] not in paid]
@@ -187,7 +188,8 @@ def pack_of(about: Json, invoice: Json) -> GrantRecord | None:
         pack = ballast.get_grant(about["payment_intent"] or about["id"])
         if invoice and split_lines(invoice)[0]:
             raise ByHand(f"{about['id']} is about both a pack and a subscription.")
-        if (pack.currency or ballast.get_account(pack.account).asset).lower() != about["currency"]:
+        assets = {ledger.name: ledger.asset for ledger in ballast.list_ledgers()}
+        if (pack.currency or assets[pack.ledger]).lower() != about["currency"]:
             raise ByHand(f"{about['id']} is in another currency than its pack.")
         return pack
     if not invoice:

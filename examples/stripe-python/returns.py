@@ -20,20 +20,21 @@ class NotYet(Exception):
 
 def as_dispute(grant: GrantRecord, money: Decimal, reference: str) -> list[Operation]:
     """Spent credit becomes debt, and the customer's top-ups are paused."""
-    return [{"chargeback": {"payment": grant.id, "amount": money, **terms(grant, reference)}}]
+    terms: Any = {"amount": money, "currency": grant.currency, "reference": reference}
+    return [{"chargeback": terms | {"payment": grant.id}}]
 
 
 def as_refund(grant: GrantRecord, money: Decimal, reference: str) -> list[Operation]:
     """Spent credit is forgiven."""
     value_kept = Fraction((grant.deferred or 0) - money)
     kept = math.ceil(value_kept * grant.amount_units / Fraction(grant.price or grant.amount))
+    terms: Any = {"grant": grant.id, "reference": reference}
     if kept <= 0:  # this ends the grant
-        return [{"revoke_grant": {"grant": grant.id, "refund": money, **terms(grant, reference)}}]
+        return [{"revoke_grant": terms | {"refund": money, "currency": grant.currency}}]
     if kept <= grant.held_units:
         raise NotYet(f"Holds have the credit of {grant.id}. Try again when they have ended.")
     amount = Decimal(grant.left_units + grant.held_units - kept).scaleb(-grant.scale)
-    revoke: Any = {"grant": grant.id, "amount": amount, "reference": reference}
-    return [{"revoke_grant": revoke}] if amount > 0 else []
+    return [{"revoke_grant": terms | {"amount": amount}}] if amount > 0 else []
 
 
 def as_unused_time(grant: GrantRecord, money: Decimal, reference: str) -> list[Operation]:
@@ -85,10 +86,6 @@ def entries_of(reference: str, *kinds: str) -> list[Entry]:
     if found.incomplete:
         raise NotYet("A member lacks a part of the history. Try again.")
     return [entry for entry in found.entries if entry.kind in kinds]
-
-
-def terms(grant: GrantRecord, reference: str) -> Any:
-    return {"currency": grant.currency, "reference": reference}
 
 
 def preview(operations: list[Operation]) -> Any:
