@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 
+	"google.golang.org/grpc/codes"
+
 	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -105,12 +107,20 @@ func (c *Client) settle(ctx context.Context, record chargeRecord) Charge {
 	s := settlement{client: c, record: record}
 	charge := record.charge()
 	charge.Err = s.run(ctx)
+	refused := errors.Is(charge.Err, ErrRefused) || errors.Is(charge.Err, ErrInvalid)
+	if errors.Is(charge.Err, ErrConflict) || errors.Is(charge.Err, ErrUnknownHold) || errors.Is(charge.Err, ErrHoldCaptured) {
+		if err := s.findBooked(ctx); err != nil {
+			charge.Err, refused = err, false
+		}
+	}
 	switch {
 	case charge.Err == nil:
 		charge.Uncharged, charge.Err = record.Amount-s.booked, s.shortfall
 		charge.Effect = s.effect
-	case errors.Is(charge.Err, ErrRefused), errors.Is(charge.Err, ErrInvalid):
-		charge.Uncharged = record.Amount
+	case refused:
+		if charge.Uncharged = max(0, record.Amount-s.booked); charge.Uncharged == 0 {
+			charge.Err = nil
+		}
 		if record.Hold != holdNone {
 			_, _ = c.VoidHold(ctx, record.ID, record.details) // otherwise it expires
 		}
@@ -161,6 +171,27 @@ func (s *settlement) book(ctx context.Context, id string, operation func(amount 
 		amount, id = less, s.partIDs[0]
 		s.partIDs = s.partIDs[1:]
 	}
+}
+
+// findBooked looks up what an earlier run has booked late or in part. Once the cluster has
+// forgotten that run's refusals, its answers do not lead to that id.
+func (s *settlement) findBooked(ctx context.Context) error {
+	for _, id := range opid.LateCharges(s.record.ID) {
+		known, err := s.client.Operation(ctx, id)
+		if err != nil && !hasCode(err, codes.PermissionDenied) { // a denied id is of another ledger
+			return err
+		}
+		e := known.GetEntry()
+		spender := e.GetDebitAccount()
+		if len(e.GetSpenders()) > 0 {
+			spender = e.GetSpenders()[0]
+		}
+		if spender == s.record.Account && (e.GetOverrun() || e.GetHold().GetId() == s.record.ID) {
+			s.booked = e.GetAmount() + e.GetExcess()
+			return nil
+		}
+	}
+	return nil
 }
 
 // lowerAmount returns the amount that a refusal would have allowed, and whether that is at least

@@ -23,32 +23,38 @@ func (f *FSM) RemembersSince() int64 { return f.remembers.Load() }
 // found and up to when it searched. If this member lacks a part of history, it asks the others. It
 // fails with ErrMissing if they lack it too.
 func (f *FSM) Recall(ctx context.Context, ops []format.Operation) error {
-	var searched int64
 	var newest, legacy, expired uint64
-	var late []*format.Operation
-	var flooded bool
+	var lacking []*format.Operation
+	var late []lateCharge
 	f.Read(func(s *ledger.State) {
-		searched, newest, legacy, expired = s.LogTime(), s.Sequence(), s.LegacyThrough(), s.Beginning().Sequence
-		late, flooded = s.LackingHolds(ops), s.HasEvictedRefusals()
+		newest, legacy, expired = s.Sequence(), s.LegacyThrough(), s.Beginning().Sequence
+		for i := range ops {
+			ops[i].Searched = s.LogTime()
+			ops[i].Found = nil
+			ops[i].HoldEnd = nil
+		}
+		lacking, late = s.LackingHolds(ops), lateChargesOf(s, ops, f.RemembersSince())
 	})
-	ids := make([][]byte, len(ops))
-	for i := range ops {
-		ops[i].Searched = searched
-		ops[i].Found = nil
-		ops[i].HoldEnd = nil
-		ids[i] = ops[i].Text()
-	}
-	if err := f.recallHolds(ctx, late, newest); err != nil {
+	if err := f.recallHolds(ctx, lacking, newest); err != nil {
 		return err
 	}
-	entries, err := f.firstEntries(ctx, ids, newest)
-	if err == nil && flooded { // an entry under the id itself overrules this below
-		err = f.findParts(ctx, ops, newest)
+	ids := make([][]byte, 0, len(ops)+len(late))
+	for i := range ops {
+		ids = append(ids, ops[i].Text())
 	}
-	if err == nil && legacy > expired {
+	for i := range late {
+		ids = append(ids, late[i].id)
+	}
+	entries, err := f.firstEntries(ctx, ids, newest)
+	if err != nil {
+		return err
+	}
+	f.refuseBooked(late, entries[len(ops):]) // an entry under the id itself overrules this below
+	entries = entries[:len(ops)]
+	if legacy > expired {
 		err = f.findLegacyRetries(ctx, ops, ids, entries, newest, legacy)
 	}
-	if err != nil || !slices.ContainsFunc(entries, func(e *format.Entry) bool { return e != nil }) {
+	if err != nil || !slices.ContainsFunc(entries, isFound) {
 		return err
 	}
 	f.Read(func(s *ledger.State) { s.SetFound(ops, entries) })

@@ -82,9 +82,6 @@ func (s *State) Horizon() int64 { return s.ids.Horizon() }
 // EnableHistoryLookup.
 func (s *State) SureHorizon() int64 { return s.ids.SureHorizon() }
 
-// HasEvictedRefusals reports whether the budget has evicted a refusal from within the id window.
-func (s *State) HasEvictedRefusals() bool { return s.SureHorizon() > s.ids.WindowHorizon() }
-
 // RememberedIDs returns the number of operation id records, including forgotten ones that have not
 // been removed yet.
 func (s *State) RememberedIDs() uint64 {

@@ -28,5 +28,12 @@ func LateCharges(id string) []string {
 	return []string{OfCharge(id, "/late"), OfCharge(id, "/part1"), OfCharge(id, "/part2"), OfCharge(id, "/part3")}
 }
 
-// PartsOf returns the ids under which a library books a part of a refused debit with this id.
-func PartsOf(debit string) []string { return LateCharges(strings.TrimSuffix(debit, "/late"))[1:] }
+// InPlaceOf returns the ids under which a library books a charge or a late debit with this id, if
+// that is refused.
+func InPlaceOf(id string) []string {
+	ids := LateCharges(id)
+	if charge, isLate := strings.CutSuffix(id, "/late"); isLate {
+		ids = append(ids, LateCharges(charge)[1:]...)
+	}
+	return ids
+}

@@ -188,7 +188,7 @@ func TestLateChargeIsBookedOnceAlsoOnTheEighthDay(t *testing.T) {
 	}
 	s.busyFor(day)
 	changeSettings(t, s.Member, &ballastv1.Settings{IdWindow: durationpb.New(30 * day)}) // brings no refusal back
-	if repeat := eighth(900); !errors.Is(repeat.Err, client.ErrUnknownHold) {
+	if repeat := eighth(900); !errors.Is(repeat.Err, client.ErrUnknownHold) || repeat.Uncharged != 300 {
 		t.Errorf("on the eighth day: %+v", repeat)
 	}
 	s.wantPosted(5000)
@@ -211,7 +211,7 @@ func TestPartlyBookedChargeIsNotBookedAgainAfterAFloodOfRefusals(t *testing.T) {
 	s.Submit(t, strings.TrimSpace(strings.Repeat("INSUFFICIENT_FUNDS ", len(flood))), flood...)
 	s.Pass(t, time.Minute)
 	s.do("APPLIED", "more", &ballastv1.Credit{Account: "ann", Amount: 5000})
-	if repeat := second(1500); !errors.Is(repeat.Err, client.ErrConflict) {
+	if repeat := second(1500); !errors.Is(repeat.Err, client.ErrConflict) || repeat.Uncharged != 500 {
 		t.Errorf("the repeat: %+v", repeat)
 	}
 	s.do("CONFLICT", unheld, whole)

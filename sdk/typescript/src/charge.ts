@@ -5,7 +5,7 @@
 import { placesOf, readRoom, writeAmount } from "./amount.js";
 import { hex, utf8 } from "./bytes.js";
 import { maxIdBytes } from "./encode.js";
-import { type BallastError, RefusedError } from "./errors.js";
+import { type BallastError, PermissionDeniedError, RefusedError } from "./errors.js";
 import type { CaptureHoldOptions, DebitOptions, Routes } from "./generated/routes.js";
 import type { Applied, AppliedAmount, Effect } from "./generated/types.js";
 import { runtime } from "./runtime.js";
@@ -32,6 +32,8 @@ export interface Charge {
 
 /** For so long, a bill in a directory is left to the worker that wrote it. */
 export const adoptAfterMs = 5000;
+
+const partSuffixes = ["/part1", "/part2", "/part3"];
 
 export const holdStates = ["made", "maybe", "voided", "none", "refund"] as const;
 
@@ -83,7 +85,7 @@ export async function book(routes: Routes, bill: Bill): Promise<[AppliedAmount, 
   let send = bill.hold === "made" ? capture : bill.hold === "voided" ? late : debit;
   let part: Part | undefined;
   let shortage: RefusedError | undefined;
-  for (const parts = ["/part1", "/part2", "/part3"]; ; ) {
+  for (const parts = [...partSuffixes]; ; ) {
     try {
       return [await send(part), shortage];
     } catch (error) {
@@ -101,6 +103,22 @@ export async function book(routes: Routes, bill: Bill): Promise<[AppliedAmount, 
       }
     }
   }
+}
+
+/** Returns what an earlier run has booked late or in part, after the cluster has forgotten that run's refusals. */
+export async function bookedBefore(routes: Routes, bill: Bill, refusal: unknown): Promise<bigint> {
+  if (!(refusal instanceof RefusedError && ["conflict", "unknown_hold", "hold_captured"].includes(refusal.code))) return 0n;
+  if (bill.capture.id && bill.capture.id !== derivedId(bill.id, "/charge")) return 0n; // a capture throws its refusal
+  for (const suffix of ["/late", ...partSuffixes]) {
+    const known = await routes.getOperation(derivedId(bill.id, suffix)).catch((error: unknown) => {
+      if (!(error instanceof PermissionDeniedError)) throw error; // a denied id is of another ledger
+    });
+    const entry = known?.entry;
+    if (entry && (entry.overrun || entry.hold?.id === bill.id) && (entry.spenders?.[0] ?? entry.debit_account) === bill.account) {
+      return readRoom(entry.amount) + readRoom(entry.excess);
+    }
+  }
+  return 0n;
 }
 
 async function wasRefused(routes: Routes, id: string): Promise<boolean> {

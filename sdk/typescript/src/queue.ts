@@ -1,6 +1,6 @@
 // Keeps each charge until the cluster has answered it.
 import { placesOf, readAmount, writeAmount } from "./amount.js";
-import { adoptAfterMs, type Bill, book, type Charge, costOf, effectOf, outcome } from "./charge.js";
+import { adoptAfterMs, type Bill, book, bookedBefore, type Charge, costOf, effectOf, outcome } from "./charge.js";
 import type { Directory } from "./directory.js";
 import { encodeBody } from "./encode.js";
 import { BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError } from "./errors.js";
@@ -214,12 +214,16 @@ export class Queue {
 
   async #book(kept: Kept): Promise<Charge> {
     const { bill } = kept;
+    let booked = 0n;
     try {
       if (bill.hold === "refund") {
         kept.wait ??= new RefundWait();
         return await kept.wait.send(this.routes, bill, Date.now() - kept.since, this.#kept.has(bill.details.charge ?? ""));
       }
-      const [applied, error] = await book(this.routes, bill);
+      const [applied, error] = await book(this.routes, bill).catch(async (refusal: unknown) => {
+        booked = await bookedBefore(this.routes, bill, refusal);
+        throw refusal;
+      });
       kept.applied = applied;
       const uncharged = writeAmount(readAmount(bill.amount) - readAmount(applied.amount), placesOf(applied.amount));
       return outcome(bill, { uncharged, error, ...effectOf(applied) });
@@ -228,7 +232,9 @@ export class Queue {
       const isFinal = [RefusedError, InvalidRequestError, NotFoundError].some((kind) => error instanceof kind);
       if (!isFinal) return outcome(bill, { pending: true, error });
       if (bill.hold === "made") await this.routes.voidHold(bill.id).catch(() => {}); // it has ended, or will expire
-      return outcome(bill, { uncharged: costOf(bill), error });
+      if (booked === 0n) return outcome(bill, { uncharged: costOf(bill), error });
+      const rest = readAmount(bill.amount) - booked;
+      return outcome(bill, rest > 0n ? { uncharged: writeAmount(rest, placesOf(bill.amount)), error } : {});
     }
   }
 

@@ -36,6 +36,19 @@ test("after its block, a capture is a warning, and a charge is booked once", asy
   assert.equal(await available(account), "99.60");
 });
 
+test("a repeat finds what was booked", async (t) => {
+  warnings(t);
+  for (const [suffix, booked, uncharged, left] of [
+    ["/part2", "1.00", "2.00", "99.00"],
+    ["/late", "3.00", "0.00", "97.00"],
+  ]) {
+    const account = await funded();
+    await ballast.debit(account, booked, { overrun: true, id: `${account}-job${suffix}` }); // all that is left of the first run
+    const charge = await ballast.charge(account, "3.00", { id: `${account}-job` });
+    assert.deepEqual([charge.uncharged, !charge.error, await available(account)], [uncharged, uncharged === "0.00", left]);
+  }
+});
+
 test("a capture that has failed is left to its caller", async (t) => {
   let isAway = false;
   const { url } = await proxy(t, (x) => (isAway ? x.problem(503, "unavailable") : x.pass()));

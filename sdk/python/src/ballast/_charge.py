@@ -6,15 +6,16 @@ can book the same bill at once, and the money moves once.
 
 import hashlib
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any, Literal, TypedDict
 
-from ._errors import BallastError, RefusedError
+from ._errors import BallastError, PermissionDeniedError, RefusedError
 from ._methods import CAPTURE_HOLD, DEBIT, GET_OPERATION
 from ._session import MAX_ID_BYTES
-from ._wire import Fields, Route
-from .types import AppliedAmount, Effect
+from ._wire import EXACT, Fields, Route
+from .types import AppliedAmount, Effect, Entry
 
 Call = Callable[[Route, Fields], Awaitable[Any]]
 """A client's way to make calls. It also stands for the client as the owner of background tasks."""
@@ -24,6 +25,8 @@ HoldState = Literal["made", "maybe", "voided", "none", "refund"]
 
 A "refund" has no hold and no account. Its details name its charge, and an amount of 0 is all that is left.
 """
+
+PARTS = ("/part1", "/part2", "/part3")
 
 
 class ChargeOptions(TypedDict, total=False):
@@ -91,7 +94,7 @@ async def book(call: Call, bill: Bill) -> tuple[AppliedAmount, RefusedError | No
     late = {"reference": bill.id} | debit | {"id": derived_id(bill.id, "/late")}
     capture = bill.capture | {"hold": bill.id}
     fields = {"made": capture, "voided": late}.get(bill.hold, debit)
-    parts, shortage = ["/part1", "/part2", "/part3"], None
+    parts, shortage = list(PARTS), None
     while True:
         try:
             return await call(CAPTURE_HOLD if "hold" in fields else DEBIT, dict(fields)), shortage
@@ -106,3 +109,17 @@ async def book(call: Call, bill: Bill) -> tuple[AppliedAmount, RefusedError | No
                 shortage = shortage or refusal
             else:
                 raise
+
+
+async def booked_before(call: Call, bill: Bill, refusal: RefusedError) -> Decimal:
+    """Returns what an earlier run has booked late or in part, after the cluster has forgotten that run's refusals."""
+    is_capture = bill.capture.get("id") not in (None, derived_id(bill.id, "/charge"))  # it raises its refusal
+    if is_capture or refusal.code not in ("conflict", "unknown_hold", "hold_captured"):
+        return Decimal(0)
+    for suffix in ("/late", *PARTS):
+        with suppress(PermissionDeniedError):  # the id is of another ledger
+            entry: Entry | None = (await call(GET_OPERATION, {"id": derived_id(bill.id, suffix)})).entry
+            is_charge = entry and (entry.overrun or (entry.hold and entry.hold.id == bill.id))
+            if entry and is_charge and [*entry.spenders, entry.debit_account][0] == bill.account:
+                return EXACT.add(entry.amount, entry.excess)
+    return Decimal(0)

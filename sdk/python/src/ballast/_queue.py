@@ -17,7 +17,7 @@ from typing import TypeVar
 
 from . import _background, _loop
 from ._background import log
-from ._charge import Bill, Call, Charge, book
+from ._charge import Bill, Call, Charge, book, booked_before
 from ._directory import ADOPT_AFTER, Directory
 from ._errors import BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError
 from ._methods import VOID_HOLD
@@ -170,11 +170,15 @@ class Queue:
                 is_charge_kept = kept.charge.refund_of in self._kept
                 charge = await kept.wait.send(self.call, bill, time.time() - kept.since, is_charge_kept)
             else:
-                kept.applied, shortage = await book(self.call, bill)
+                try:
+                    kept.applied, shortage = await book(self.call, bill)
+                except RefusedError as refusal:
+                    amount = EXACT.subtract(amount, min(amount, await booked_before(self.call, bill, refusal)))
+                    raise
                 uncharged = EXACT.subtract(amount, kept.applied.amount)
                 charge = bill.outcome(uncharged=uncharged, error=shortage, effect=kept.applied.effect)
         except (RefusedError, InvalidRequestError, NotFoundError) as error:
-            charge = bill.outcome(uncharged=amount, error=error)
+            charge = bill.outcome(uncharged=amount, error=error if amount or bill.hold == "refund" else None)
             if bill.hold == "made":
                 with suppress(Exception):  # it has ended, or will expire
                     await self.call(VOID_HOLD, {"hold": bill.id})
