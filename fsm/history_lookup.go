@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/fsm/journal/index"
 	"github.com/ballastdb/ballast/fsm/ledger"
 )
 
@@ -166,6 +167,9 @@ func (f *FSM) searchElsewhere(ctx context.Context, x idIndex, ids [][]byte, newe
 // Unsearchable returns how many entries of history cannot be searched here, because they are
 // missing or not indexed yet.
 func (f *FSM) Unsearchable() uint64 { return f.finder.unknown() }
+
+// IndexCacheUse describes how the index of ids fits into the page cache.
+func (f *FSM) IndexCacheUse() index.CacheUse { return f.finder.CacheUse() }
 
 // unknown returns how many entries the index does not cover.
 func (x idIndex) unknown() (n uint64) {

@@ -130,6 +130,8 @@ func (bf *Backfill) JournalFacts() *status.JournalFacts {
 	f.Filled = p.Fetched
 	f.Source, _, _ = strings.Cut(p.From, "/")
 	f.Unindexed = bf.cfg.Machine.Unindexed()
+	cache := bf.cfg.Machine.IndexCacheUse()
+	f.FilterBytes, f.Rereads = cache.FilterBytes, cache.Rereads
 	if err := bf.cfg.Machine.IndexErr(); err != nil {
 		f.IndexProblem = err.Error()
 	}

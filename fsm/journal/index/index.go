@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -57,6 +58,7 @@ type Index struct {
 	seed    uint64
 
 	tailKeys int
+	pressure pressure
 
 	wake  chan struct{} // there may be something to index
 	merge chan struct{} // there may be something to merge or delete
@@ -66,16 +68,17 @@ type Index struct {
 	// mu guards the fields below. Never call the journal while holding it: the journal calls the
 	// index under its own locks.
 	mu      sync.Mutex
-	runs    []*run  // sorted by first entry; those without a limit do not count yet
-	tails   []*tail // adjacent, newest last; all but the newest are turned into runs
-	begun   bool    // the journal has said where it continues
-	live    bool    // the last tail is being filled
-	end     uint64  // newest entry
-	changes uint64  // number of events that may have left something to index
-	settled uint64  // everything up to this value of changes is indexed
-	file    uint64  // number of the newest file
-	dead    []*run  // to be closed and deleted
-	failure error   // of the last step
+	runs    []*run    // sorted by first entry; those without a limit do not count yet
+	tails   []*tail   // adjacent, newest last; all but the newest are turned into runs
+	begun   bool      // the journal has said where it continues
+	live    bool      // the last tail is being filled
+	end     uint64    // newest entry
+	changes uint64    // number of events that may have left something to index
+	settled uint64    // everything up to this value of changes is indexed
+	fellAt  time.Time // when the index last fell behind
+	file    uint64    // number of the newest file
+	dead    []*run    // to be closed and deleted
+	failure error     // of the last step
 	waiting int
 	grown   chan struct{} // closed when waiting callers should look again
 }
@@ -260,6 +263,9 @@ func (x *Index) Expired() { x.awake() }
 
 // changed makes the background work compare the journal with the index again. The caller holds mu.
 func (x *Index) changed() {
+	if x.settled == x.changes {
+		x.fellAt = time.Now()
+	}
 	x.changes++
 	x.awake()
 }

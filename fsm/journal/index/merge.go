@@ -13,6 +13,8 @@ const (
 	// one or two runs of each size, and each key is written once per size.
 	fanInBits = 2
 	fanIn     = 1 << fanInBits
+	// sizes is the number of size classes.
+	sizes = 16
 	// syncedKeys is the number of keys or entries from which a run is made durable. Rebuilding a
 	// smaller one is faster than syncing it.
 	syncedKeys = 8 * defaultTail
@@ -29,18 +31,28 @@ func (x *Index) keepMerged(ctx context.Context) {
 			return
 		case <-x.merge:
 		}
-		for ctx.Err() == nil {
-			x.deleteDropped()
-			runs := x.choose()
-			if runs == nil {
-				break
-			}
-			err := x.mergeRuns(ctx, runs)
-			x.release(runs)
-			if err != nil && ctx.Err() == nil {
-				x.logger.Warn("parts of an index of the history were not merged", "error", err)
-				break // tried again after the next run is written
-			}
+		x.mergeBelow(ctx, sizes)
+	}
+}
+
+// mergeBelow does all merges of runs below a size that are due.
+func (x *Index) mergeBelow(ctx context.Context, size int) {
+	for ctx.Err() == nil {
+		x.deleteDropped()
+		runs := x.choose(size)
+		if runs == nil {
+			return
+		}
+		err := x.mergeRuns(ctx, runs)
+		x.mu.Lock()
+		for _, r := range runs {
+			r.merging = false
+		}
+		x.mu.Unlock()
+		x.release(runs)
+		if err != nil && ctx.Err() == nil {
+			x.logger.Warn("parts of an index of the history were not merged", "error", err)
+			return // tried again after the next run is written
 		}
 	}
 }
@@ -57,19 +69,19 @@ func (x *Index) size(r *run) int {
 	return max(0, bits.Len64(2*r.count/uint64(x.tailKeys))-1) / fanInBits
 }
 
-// choose returns adjacent runs to merge: fanIn of one size, with any smaller ones between them. The
-// caller must release them.
-func (x *Index) choose() []*run {
+// choose returns adjacent runs to merge: fanIn of one size below a limit, with any smaller ones
+// between them. The caller must release them.
+func (x *Index) choose(below int) []*run {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for size := 0; size < 16; size++ {
+	for size := range below {
 		first, last, n := 0, 0, 0
 		for i, r := range x.runs {
 			adjacent := i > 0 && r.limit > 0 && x.runs[i-1].limit == r.from.Sequence
-			if !adjacent || x.size(r) > size || r.limit-x.runs[first].from.Sequence > mostSpan {
+			if !adjacent || r.merging || x.size(r) > size || r.limit-x.runs[first].from.Sequence > mostSpan {
 				n = 0
 			}
-			if x.size(r) != size || r.limit == 0 {
+			if x.size(r) != size || r.limit == 0 || r.merging {
 				continue
 			}
 			if n++; n == 1 {
@@ -79,6 +91,8 @@ func (x *Index) choose() []*run {
 				chosen := slices.Clone(x.runs[first : last+1])
 				for _, r := range chosen {
 					r.users++
+					r.merging = true
+					r.blocksRegion.ahead, r.recordsRegion.ahead = 0, 0
 				}
 				return chosen
 			}
@@ -109,7 +123,12 @@ func (x *Index) mergeRuns(ctx context.Context, runs []*run) error {
 	var broken *run
 	merged, err := write(x.fs, x.nextFile(), x.seed, count, runs[0].from, ends, width,
 		func(prefix uint64, width uint, into []item) (_ []item, err error) {
-			// A large merge takes minutes, and other files grow meanwhile.
+			// A large merge takes minutes. Meanwhile small runs would pile up, and other files grow.
+			select {
+			case <-x.merge:
+				x.mergeBelow(ctx, x.size(runs[0]))
+			default:
+			}
 			if err := x.roomFor(size - size>>width*prefix); err != nil {
 				return nil, err
 			}

@@ -2,6 +2,7 @@ package index
 
 import (
 	"errors"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -60,4 +61,40 @@ func TestAMergeWaitsForRoom(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSmallRunsAreMergedDuringALargeMerge(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var begun atomic.Bool
+		step := make(chan struct{})
+		m := &model{fsys: vfs.NewMem()}
+		m.roomFor = func(uint64) error { // lets the large merge take one step at a time
+			m.x.mu.Lock()
+			merging := slices.DeleteFunc(slices.Clone(m.x.runs), func(r *run) bool { return !r.merging })
+			m.x.mu.Unlock()
+			if len(merging) == fanIn && m.x.size(merging[0]) == 1 {
+				begun.Store(true)
+				<-step
+			}
+			return nil
+		}
+		m.open(t)
+		defer m.close(t)
+		defer close(step)
+		for !begun.Load() {
+			m.addRuns(t, 1)
+		}
+		for range 2 * fanIn {
+			m.addRuns(t, 1)
+			step <- struct{}{}
+		}
+		synctest.Wait()
+		m.x.mu.Lock()
+		runs := len(m.x.runs)
+		m.x.mu.Unlock()
+		if runs > 2*fanIn {
+			t.Errorf("there are %d runs during the merge", runs)
+		}
+		m.check(t)
+	})
 }

@@ -7,7 +7,6 @@ import (
 	"hash/crc32"
 	"math"
 	"math/bits"
-	"os"
 	"runtime/debug"
 
 	"github.com/ballastdb/ballast/fsm/journal"
@@ -68,9 +67,12 @@ type run struct {
 	count   uint64 // records
 	shift   uint   // a block's number is key >> shift
 	data    []byte
-	unmap   func() error
+	file    *vfs.Mapping
+	merging bool // guarded by the index's mu
 	users   int  // searches and merges in progress; guarded by the index's mu
 	removed bool // closed and deleted when users is 0
+
+	blocksRegion, recordsRegion region
 }
 
 func (r *run) until() journal.Position { return r.ends[len(r.ends)-1] }
@@ -145,20 +147,20 @@ func (r *run) decodeHeader(b []byte) error {
 }
 
 func openRun(fsys vfs.FS, path string) (*run, error) {
-	f, err := fsys.OpenFile(path, os.O_RDONLY, 0)
+	file, err := vfs.OpenMapping(fsys, path)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	r := &run{path: path}
-	if r.data, r.unmap, err = vfs.Map(f); err != nil {
-		return nil, err
-	}
+	r := &run{path: path, file: file, data: file.Data}
+	file.Load(0, make([]byte, headerLen))
 	if err := r.guarded(func() error { return r.decodeHeader(r.data) }); err != nil {
 		return nil, errors.Join(err, r.unmap())
 	}
+	r.blocksRegion.bytes, r.recordsRegion.bytes = r.blocks()*blockLen, r.count*recordLen
 	return r, nil
 }
+
+func (r *run) unmap() error { return r.file.Close() }
 
 // guarded runs do on the run's mapped data. If the disk cannot read a page, the kernel raises a
 // fault, and guarded turns it into an error.
@@ -212,10 +214,15 @@ func checkRecords(salt uint64, b []byte) uint32 {
 	return uint32(lo)
 }
 
+// recordsAt returns the offsets at which a block's records begin and end.
+func (r *run) recordsAt(b block) (at, end uint64) {
+	at = headerLen + r.blocks()*blockLen + b.first*recordLen
+	return at, at + b.count*recordLen
+}
+
 // records returns a block's records after checking them.
 func (r *run) records(n uint64, b block) ([]byte, error) {
-	at := headerLen + r.blocks()*blockLen + b.first*recordLen
-	if end := at + b.count*recordLen; end <= uint64(len(r.data)) {
+	if at, end := r.recordsAt(b); end <= uint64(len(r.data)) {
 		if found := r.data[at:end]; le.Uint32(b.b[12:]) == checkRecords(r.salt+n, found) {
 			return found, nil
 		}
@@ -285,10 +292,13 @@ func (r *run) find(key uint64, yield func(sequence uint64)) error {
 func (r *run) items(limit, prefix uint64, width uint, into []item) ([]item, error) {
 	more := 64 - r.shift - width
 	for n := prefix << more; n < (prefix+1)<<more; n++ {
+		r.readAhead(&r.blocksRegion, headerLen+n*blockLen, headerLen+(n+1)*blockLen)
 		b, err := r.block(n)
 		if err != nil {
 			return nil, err
 		}
+		at, end := r.recordsAt(b)
+		r.readAhead(&r.recordsRegion, at, end)
 		records, err := r.records(n, b)
 		if err != nil {
 			return nil, err

@@ -106,11 +106,15 @@ func (x *Index) search(keys []uint64) (found Found) {
 	for i, t := range v.tails {
 		t.find(keys, v.n[i], func(i int, sequence uint64) { found.Hits = append(found.Hits, Hit{i, sequence}) })
 	}
-	for _, r := range v.runs {
-		before := len(found.Hits)
-		err := r.guarded(func() error { return r.findAll(keys, &found) })
-		if err != nil {
-			found.Hits = found.Hits[:before]
+	s := runSearch{runs: v.runs, errs: make([]error, len(v.runs)), keys: keys, found: &found}
+	for first := 0; first < len(keys); first += together {
+		s.findGroup(first, keys[first:min(first+together, len(keys))])
+	}
+	if s.rereads > 0 {
+		x.pressure.add(clock(), s.rereads)
+	}
+	for i, r := range v.runs {
+		if err := s.errs[i]; err != nil {
 			v.covered = slices.DeleteFunc(v.covered, func(c Range) bool { return c.After == r.from.Sequence })
 			x.discard(r, err)
 		}
@@ -122,24 +126,70 @@ func (x *Index) search(keys []uint64) (found Found) {
 	return found
 }
 
-// findAll finds many keys in a run. It first touches the blocks of a group of keys, so that the
-// processor loads them from memory in parallel.
-func (r *run) findAll(keys []uint64, found *Found) error {
-	const together = 128
-	for first := 0; first < len(keys); first += together {
-		some := keys[first:min(first+together, len(keys))]
-		touched := byte(0)
-		for _, key := range some {
-			touched |= r.data[headerLen+key>>r.shift*blockLen]
+// together is how many keys are searched for at once. Their pages must stay cached until they are
+// used.
+const together = 128
+
+// runSearch is a search of runs.
+type runSearch struct {
+	loader
+	runs  []*run
+	errs  []error // for each run
+	keys  []uint64
+	found *Found
+	// candidates are the keys that a run's filter has let through.
+	candidates []candidate
+}
+
+// candidate has the positions of a run and of a key.
+type candidate struct{ run, key int }
+
+// findGroup finds the keys from a position on. It loads their blocks in all runs, and then the
+// records that it needs, so it waits for the disk twice at most.
+func (s *runSearch) findGroup(first int, keys []uint64) {
+	s.now, s.candidates = clock(), s.candidates[:0]
+	for _, r := range s.runs {
+		for i := 0; i < len(keys) && !r.blocksRegion.trusted(s.now); i++ {
+			s.need(r, &r.blocksRegion, headerLen+keys[i]>>r.shift*blockLen)
 		}
-		runtime.KeepAlive(touched)
-		for i, key := range some {
-			if r.lacks(key) {
-				continue
-			}
-			if err := r.findOne(first+i, key, found); err != nil {
-				return err
-			}
+	}
+	s.wait()
+	for i := range s.runs {
+		s.try(i, func() error { return s.filter(i, first, keys) })
+	}
+	s.wait()
+	for _, c := range s.candidates {
+		s.try(c.run, func() error { return s.runs[c.run].findOne(c.key, s.keys[c.key], s.found) })
+	}
+}
+
+// try reads from a run, unless that has failed before.
+func (s *runSearch) try(run int, read func() error) {
+	if s.errs[run] == nil {
+		s.errs[run] = s.runs[run].guarded(read)
+	}
+}
+
+// filter notes the keys that a run may have, and starts loading their records. It first touches the
+// blocks of all keys, so that the processor loads them from memory in parallel.
+func (s *runSearch) filter(run, first int, keys []uint64) error {
+	r, touched := s.runs[run], byte(0)
+	for _, key := range keys {
+		touched |= r.data[headerLen+key>>r.shift*blockLen]
+	}
+	runtime.KeepAlive(touched)
+	for i, key := range keys {
+		if r.lacks(key) {
+			continue
+		}
+		b, err := r.block(key >> r.shift)
+		if err != nil {
+			return err
+		}
+		s.candidates = append(s.candidates, candidate{run, first + i})
+		at, end := r.recordsAt(b)
+		for ; at < min(end, uint64(len(r.data))); at += vfs.PageBytes - at%vfs.PageBytes {
+			s.need(r, &r.recordsRegion, at)
 		}
 	}
 	return nil

@@ -1,5 +1,7 @@
 package index
 
+import "time"
+
 // Has reports whether Wait would return at once.
 func (x *Index) Has(sequence uint64) bool {
 	x.mu.Lock()
@@ -18,6 +20,13 @@ func (x *Index) Behind() bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.begun && (!x.live || x.settled != x.changes)
+}
+
+// FellBehind returns when the index last began to be Behind.
+func (x *Index) FellBehind() time.Time {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.fellAt
 }
 
 // Err returns why the last piece of background work failed, or nil if it succeeded. The work is
