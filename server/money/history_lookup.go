@@ -26,19 +26,21 @@ type submission struct {
 // queue queues operations that were checked and encoded. With search, it first searches history for
 // their ids.
 func (m *Service) queue(ctx context.Context, request commit.Part, search bool) (*submission, *outcome.Failure) {
-	m.warnOfOutlived(request)
-	proposed := request
-	if search {
-		var failure *outcome.Failure
-		if proposed.Encoded, proposed.Count, failure = m.searchHistory(ctx, request.Encoded, request.Count); failure != nil {
-			return nil, failure
-		}
-	}
-	ticket, failure := m.admit(ctx, proposed)
+	proposed, failure := m.prepare(ctx, request, search)
 	if failure != nil {
 		return nil, failure
 	}
-	return &submission{request, ctx, ticket}, nil
+	return m.admit(ctx, request, proposed)
+}
+
+// prepare returns what is to be proposed for a request.
+func (m *Service) prepare(ctx context.Context, request commit.Part, search bool) (proposed commit.Part, failure *outcome.Failure) {
+	m.warnOfOutlived(request)
+	proposed = request
+	if search {
+		proposed.Encoded, proposed.Count, failure = m.searchHistory(ctx, request.Encoded, request.Count)
+	}
+	return proposed, failure
 }
 
 // needsSearch reports whether history must be searched for an encoded operation before it is

@@ -240,16 +240,16 @@ func (m *Service) nextAttempt(ctx context.Context, id []byte, attempt uint32) ui
 	return next
 }
 
-// admit queues operations that were checked and encoded.
-func (m *Service) admit(ctx context.Context, request commit.Part) (*commit.Ticket, *outcome.Failure) {
+// admit queues what prepare has returned for a request.
+func (m *Service) admit(ctx context.Context, request, proposed commit.Part) (*submission, *outcome.Failure) {
 	if failure := m.leadsAndIsReady(); failure != nil {
 		return nil, failure
 	}
-	ticket, err := m.cfg.Coalescer.Admit(ctx, request)
+	ticket, err := m.cfg.Coalescer.Admit(ctx, proposed)
 	if err != nil {
 		return nil, m.hinted(err)
 	}
-	return ticket, nil
+	return &submission{request, ctx, ticket}, nil
 }
 
 // latestIssueByLog returns the latest allowed issue time by log time. Log time may be ahead of this

@@ -18,8 +18,9 @@ import (
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
-// submitStream is one SubmitStream. The handler's goroutine receives and queues requests in order.
-// Each queued request has a goroutine that waits for its results and answers.
+// submitStream is one SubmitStream. The handler's goroutine receives and checks requests. Each
+// valid request has a goroutine that waits for its results and answers. Requests are queued in the
+// order in which they arrived.
 type submitStream struct {
 	money  *Service
 	stream grpc.BidiStreamingServer[ballastv1.SubmitStreamRequest, ballastv1.SubmitStreamResponse]
@@ -27,6 +28,7 @@ type submitStream struct {
 	// requests and operations bound what is unanswered. At the limit, the stream is not read.
 	requests, operations *semaphore.Weighted
 	answers              sync.WaitGroup
+	order                order
 
 	send sync.Mutex // only one goroutine may call Send
 
@@ -88,7 +90,7 @@ func (s *submitStream) begin(request *streamRequest) error {
 	}
 	ctx, cancel := s.money.withTimeout(s.stream.Context(), time.Duration(request.timeout))
 	call := s.money.cfg.Calls.Start()
-	queued, failure, err := s.admit(ctx, operations)
+	part, search, failure, err := s.check(ctx, operations)
 	if err != nil || failure != nil {
 		s.end(call, failure)
 		defer done()
@@ -98,10 +100,15 @@ func (s *submitStream) begin(request *streamRequest) error {
 		}
 		return s.refuse(tag, failure)
 	}
+	queue := s.queueInOrder(ctx, part, search)
 	s.answers.Go(func() {
 		defer done()
 		defer cancel()
-		applied, failure := s.money.settle(queued)
+		var applied commit.Applied
+		queued, failure := queue()
+		if failure == nil {
+			applied, failure = s.money.settle(queued)
+		}
 		s.end(call, failure) // before sending, which may wait for the caller
 		// If sending fails, the stream is over. RecvMsg then fails too and ends the handler.
 		if failure != nil {
@@ -150,18 +157,40 @@ func (s *submitStream) encodeAnswer(
 	return responseAnswer(tag, response)
 }
 
-// admit checks operations and queues them. err: they cannot be decoded.
-func (s *submitStream) admit(ctx context.Context, operations *wireOperations) (*submission, *outcome.Failure, error) {
+// check checks operations, encodes them, and reports whether they need a search of history. err:
+// they cannot be decoded.
+func (s *submitStream) check(ctx context.Context, operations *wireOperations) (_ commit.Part, search bool, _ *outcome.Failure, _ error) {
 	if failure := s.money.mayWrite(ctx); failure != nil {
-		return nil, failure, nil
+		return commit.Part{}, false, failure, nil
 	}
 	a := s.money.admission(ctx)
 	encoded, failure, err := operations.encode(a)
 	if err != nil || failure != nil {
-		return nil, failure, err
+		return commit.Part{}, false, failure, err
 	}
-	queued, failure := s.money.queue(ctx, commit.Part{Encoded: encoded, Count: operations.count(), Caller: s.caller}, a.mustSearch())
-	return queued, failure, nil
+	return commit.Part{Encoded: encoded, Count: operations.count(), Caller: s.caller}, a.mustSearch(), nil, nil
+}
+
+// queueInOrder queues a request after all earlier ones. The request's goroutine must call the
+// returned function once. A search of history runs there, so that the disk reads of several requests
+// overlap.
+func (s *submitStream) queueInOrder(ctx context.Context, part commit.Part, search bool) func() (*submission, *outcome.Failure) {
+	if !search && s.order.isFree() {
+		queued, failure := s.money.queue(ctx, part, false)
+		return func() (*submission, *outcome.Failure) { return queued, failure }
+	}
+	turn := s.order.join()
+	return func() (*submission, *outcome.Failure) {
+		defer turn.leave()
+		proposed, failure := s.money.prepare(ctx, part, search)
+		if failure != nil {
+			return nil, failure
+		}
+		if err := turn.wait(ctx); err != nil {
+			return nil, outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
+		}
+		return s.money.admit(ctx, part, proposed)
+	}
 }
 
 // waitForPlace waits until the request may begin. Flow control then slows the caller down.
