@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ballastdb/ballast/internal/unindexed"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -104,7 +105,7 @@ func (e *StatusError) Is(target error) bool {
 	case ErrDiskLow:
 		return e.Reason == ballastv1.Reason_REASON_DISK_LOW
 	case ErrMemoryLow:
-		return e.Reason == ballastv1.Reason_REASON_MEMORY_LOW
+		return e.Reason == ballastv1.Reason_REASON_MEMORY_LOW && !unindexed.Is(e.Code, e.Reason)
 	case ErrExpired:
 		return e.Reason == ballastv1.Reason_REASON_HISTORY_EXPIRED
 	case ErrUnknownCode:

@@ -107,7 +107,7 @@ func (c *Client) ask(ctx context.Context, stale bool, ask attempt, try func(time
 			}
 			return f.asError()
 		}
-		if c.over(ctx, deadline) || !sleep(ctx, c.closing, c.react(f, &way), deadline) {
+		if f.delaysOthers(ctx) || c.over(ctx, deadline) || !sleep(ctx, c.closing, c.react(f, &way), deadline) {
 			return c.explain(ctx, report.asError())
 		}
 	}

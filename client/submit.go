@@ -94,7 +94,7 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int) (resu
 		}
 		track.note(f)
 		alone = alone || faulty(f.code) || f.ofOthers()
-		if f.final() || c.over(ctx, deadline) {
+		if f.final() || f.delaysOthers(ctx) || c.over(ctx, deadline) {
 			return nil, track
 		}
 		if !sleep(ctx, c.closing, c.react(f, &way), deadline) {

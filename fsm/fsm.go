@@ -77,6 +77,8 @@ type FSM struct {
 	marks   chan *Mark // has room for the pinned mark
 	now     func() time.Time
 	others  SearchFunc
+	// askForHoldsAt is when the others may be asked for the ends of holds again.
+	askForHoldsAt atomic.Pointer[time.Time]
 	// remembers caches RemembersSince.
 	remembers atomic.Int64
 	testTime  atomic.Int64  // caches TestTime

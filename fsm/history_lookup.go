@@ -95,11 +95,15 @@ func (f *FSM) firstEntries(ctx context.Context, ids [][]byte, newest uint64) ([]
 
 // searchAnywhere returns the entries, up to newest, that an index has under these ids. It searches
 // here. If a part of history is missing or damaged here, or the index is behind, it asks the other
-// members. If none of them can answer, it waits for an index that is making progress.
+// members. If none of them can answer, it waits for an index of ids that is making progress. For the
+// index of holds, see searchWithoutHoldsIndex.
 func (f *FSM) searchAnywhere(ctx context.Context, x idIndex, ids [][]byte, newest uint64) ([]FoundEntry, error) {
 	for {
 		found, err := f.searchHere(ctx, x, ids, newest)
 		behind := errors.Is(err, errIndexBehind)
+		if behind && x.holdEnds {
+			return f.searchWithoutHoldsIndex(ctx, ids, newest)
+		}
 		if (behind || errors.Is(err, ErrMissing) || errors.Is(err, journal.ErrCorrupt)) && f.others != nil {
 			found, err = f.searchElsewhere(ctx, x, ids, newest)
 		}
@@ -193,7 +197,9 @@ func (f *FSM) EntriesOf(ctx context.Context, ids [][]byte, through uint64, holdE
 	if holdEnds {
 		x = f.ends
 	}
-	if x.Err() == nil {
+	if holdEnds {
+		x.catchesUp(ctx, through)
+	} else if x.Err() == nil {
 		x.hasSoon(ctx, through) // an index is often behind for a moment only
 	}
 	found, err := f.searchHere(ctx, x, ids, through)

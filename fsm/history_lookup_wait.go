@@ -13,6 +13,13 @@ import (
 // errIndexBehind means that the index is being rebuilt, or cannot be written.
 var errIndexBehind = errors.New("an index of the history is not ready")
 
+// ErrHoldsUnindexed means that a call needs the index of ended holds, and no member has it yet.
+var ErrHoldsUnindexed = errors.New("the index of ended holds is not ready")
+
+// askingPause is for how many times as long as a search elsewhere has taken in vain the other
+// members are not asked again. A member that is silent, or of 0.8.0, takes seconds to fail.
+const askingPause = 20
+
 // indexWaitTimeout is how long a search waits for an index that is behind, before the other members
 // are asked again.
 const indexWaitTimeout = time.Second
@@ -58,4 +65,31 @@ func (x idIndex) hasSoon(ctx context.Context, newest uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, indexWaitTimeout)
 	defer cancel()
 	return x.Wait(ctx, newest) == nil
+}
+
+// catchesUp reports whether the index gets the entries up to newest within indexWaitTimeout of
+// falling behind. So it does not wait for an index that is being built.
+func (x idIndex) catchesUp(ctx context.Context, newest uint64) bool {
+	ctx, cancel := context.WithDeadline(ctx, x.FellBehind().Add(indexWaitTimeout))
+	defer cancel()
+	return x.Wait(ctx, newest) == nil
+}
+
+// searchWithoutHoldsIndex searches for the ends of holds while that index is behind here. Unless
+// another member answers, it fails at once with ErrHoldsUnindexed, because the writes that follow on
+// the caller's stream wait for it.
+func (f *FSM) searchWithoutHoldsIndex(ctx context.Context, ids [][]byte, newest uint64) ([]FoundEntry, error) {
+	if f.ends.catchesUp(ctx, newest) {
+		return f.searchAnywhere(ctx, f.ends, ids, newest)
+	}
+	began := time.Now()
+	if next := f.askForHoldsAt.Load(); f.others == nil || next != nil && began.Before(*next) {
+		return nil, ErrHoldsUnindexed
+	}
+	found, err := f.searchElsewhere(ctx, f.ends, ids, newest)
+	if err != nil {
+		f.askForHoldsAt.Store(new(time.Now().Add(askingPause * time.Since(began))))
+		return nil, fmt.Errorf("%w: %w", ErrHoldsUnindexed, err)
+	}
+	return found, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/issuetime"
+	"github.com/ballastdb/ballast/internal/unindexed"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -38,6 +39,7 @@ func (c *call) batch() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.r = c.r.WithContext(unindexed.WithoutRetry(c.r.Context()))
 	items := make([]item, len(requests))
 	forEach(len(items), func(i int) {
 		items[i].call = *c

@@ -20,6 +20,7 @@ import (
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/doors/redis/scripts"
 	"github.com/ballastdb/ballast/internal/callfailures"
+	"github.com/ballastdb/ballast/internal/unindexed"
 )
 
 // PlainWrites says which changes are accepted without an id. A client may repeat such changes by
@@ -113,7 +114,7 @@ func New(cfg Config) *Server {
 		refused: refusedScripts{byHash: map[string]*SeenScript{}},
 	}
 	s.peers.connect, s.peers.polled = cfg.ConnectAsMember, s.wakeSubscribers
-	s.calls, s.endCalls = context.WithCancel(context.Background())
+	s.calls, s.endCalls = context.WithCancel(unindexed.WithoutRetry(context.Background()))
 	s.serving, s.stop = context.WithCancel(s.calls)
 	return s
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/doors/issuetime"
 	"github.com/ballastdb/ballast/internal/moneywire"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/unindexed"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -123,13 +124,18 @@ func (s *step) ownError(err error) error {
 	return err
 }
 
-// isCommandError reports whether nothing was done because one of the commands is invalid or not
-// allowed.
+// isCommandError reports whether nothing was done because one of the commands is invalid, is not
+// allowed, or needs an index that is being built.
 func isCommandError(err error) bool {
 	if errors.Is(err, client.ErrUnknownOutcome) {
 		return false
 	}
-	return errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrMemoryLow) || isDenied(err)
+	return errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrMemoryLow) || isDenied(err) || isUnindexed(err)
+}
+
+func isUnindexed(err error) bool {
+	said, is := errors.AsType[*client.StatusError](err)
+	return is && unindexed.Is(said.Code, said.Reason)
 }
 
 func isDenied(err error) bool {

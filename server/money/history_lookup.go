@@ -2,14 +2,17 @@ package money
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/internal/unindexed"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/commit"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -65,7 +68,9 @@ func (m *Service) searchHistory(ctx context.Context, encoded []byte, count int) 
 		return nil, 0, notEncoded(err)
 	}
 	if err := m.cfg.Store.Recall(ctx, ops); err != nil {
-		m.cfg.Logger.Warn("history could not be searched for operation ids", "operations", count, "error", err)
+		if !errors.Is(err, fsm.ErrHoldsUnindexed) { // the status reports that, and callers retry quickly
+			m.cfg.Logger.Warn("history could not be searched for operation ids", "operations", count, "error", err)
+		}
 		return nil, 0, notSearched(ctx, err)
 	}
 	searched = make([]byte, 0, len(encoded)+16*count)
@@ -93,6 +98,10 @@ func notSearched(ctx context.Context, err error) *outcome.Failure {
 		return outcome.OfContext(ctx.Err(), ballastv1.Outcome_OUTCOME_NOT_DONE)
 	}
 	failure := outcome.Retryable("this member cannot check at the moment whether these operation ids were used before: try again")
+	if errors.Is(err, fsm.ErrHoldsUnindexed) {
+		failure = outcome.Retryable("this call is about a hold that has ended, and the members are still indexing such holds: try again later")
+		failure.Reason = unindexed.Reason
+	}
 	failure.Cause = err
 	return failure
 }

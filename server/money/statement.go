@@ -181,6 +181,8 @@ func journalFailure(ctx context.Context, err error) *outcome.Failure {
 		return outcome.OfContext(ctx.Err(), ballastv1.Outcome_OUTCOME_NOT_DONE)
 	case errors.Is(err, fsm.ErrChanged):
 		return outcome.Retryable("a snapshot has just replaced the journal: try again")
+	case errors.Is(err, fsm.ErrHoldsUnindexed):
+		return notSearched(ctx, err)
 	}
 	var expired *journal.ExpiredError
 	if errors.As(err, &expired) {
