@@ -2,6 +2,7 @@ package health
 
 import (
 	"context"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -44,7 +45,33 @@ func (m *Monitor) giveWay(ctx context.Context, member Member, next raft.ServerID
 	defer m.givingWay.Store(false)
 	m.logger.Warn("this leader is unwell, and too few voters run to depose it, so it hands over leadership",
 		"to", cluster.Name(next), "cause", cause.Text())
-	rest := amnesty * m.period
+	m.handOver(ctx, member, next, amnesty*m.period)
+}
+
+// wholeSuccessor returns a voter that should lead because it has history which this leader lacks,
+// or "". That voter must pass this member's checks.
+func (j *judge) wholeSuccessor() raft.ServerID {
+	if j.reign.leader != j.self || len(j.standing.Holders) == 0 {
+		return ""
+	}
+	v := j.verdict()
+	for _, id := range j.standing.Holders {
+		if v.Passes(id) && v.Unwell[id] == "" {
+			return id
+		}
+	}
+	return ""
+}
+
+// giveWayToWhole is giveWay for a leader that lacks history. Its rest is short, because the
+// successor has no such reason to hand the lead back.
+func (m *Monitor) giveWayToWhole(ctx context.Context, member Member, next raft.ServerID) {
+	defer m.givingWay.Store(false)
+	m.logger.Info("this leader lacks a part of the history, so it hands over leadership", "to", cluster.Name(next))
+	m.handOver(ctx, member, next, patience*m.period)
+}
+
+func (m *Monitor) handOver(ctx context.Context, member Member, next raft.ServerID, rest time.Duration) {
 	if _, err := member.Transfer(ctx, cluster.Name(next)); err != nil {
 		m.logger.Warn("leadership could not be handed over; this member will try again", "error", err)
 		rest = patience * m.period

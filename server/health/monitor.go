@@ -66,6 +66,8 @@ type Standing struct {
 	Hinders bool
 	// CouldLead means that it has the log, the history and room on its disk.
 	CouldLead bool
+	// Holders are the ready members that have history which it lacks.
+	Holders []raft.ServerID
 }
 
 // Monitor measures this member and checks the other voters. Only Run waits for other parts of the
@@ -162,6 +164,9 @@ func (m *Monitor) round(ctx context.Context, member Member) {
 	m.judge.observe(o)
 	if next, cause := m.judge.successor(); next != "" && !m.givingWay.Swap(true) {
 		m.running.Go(func() { m.giveWay(ctx, member, next, cause) })
+	}
+	if next := m.judge.wholeSuccessor(); next != "" && !m.givingWay.Swap(true) {
+		m.running.Go(func() { m.giveWayToWhole(ctx, member, next) })
 	}
 	// If one disk is slow, all are measured again: it may have recovered, or all may be slow.
 	if idle && len(m.judge.disksAbove(m.judge.grace()/2)) > 0 {

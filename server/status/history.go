@@ -31,6 +31,8 @@ type HistoryFacts struct {
 	Copies  int
 	// Holder names a ready member with entries that this one lacks, or is empty.
 	Holder string
+	// Holders has all such members that are ready at present.
+	Holders []raft.ServerID
 }
 
 // holder is what another member last said about its history.
@@ -153,6 +155,9 @@ func (s *Progress) historyFacts(now time.Time, own copies.Holding) HistoryFacts 
 		mayFill := own.Lacks() > 0 && (!known || ahead && h.CanFill(own))
 		if mayFill && (h.ready || f.Holder == "" && (settling || now.Sub(h.readyAt) < holderGrace)) {
 			f.Holder = cluster.Name(server.ID)
+		}
+		if mayFill && h.ready {
+			f.Holders = append(f.Holders, server.ID)
 		}
 	}
 	f.Copies = copies.Count(all).Least

@@ -38,6 +38,7 @@ func Ready(f Facts) bool {
 func Standing(f Facts, roomForLog bool) health.Standing {
 	s := health.Standing{Ready: Ready(f), Hinders: f.Install != nil || f.Progress.CatchesUp() || !roomForLog}
 	s.CouldLead = !s.Hinders && f.History.Holder == "" && f.Disk.Writable && f.Disk.Room < resources.Low
+	s.Holders = f.History.Holders
 	return s
 }
 
