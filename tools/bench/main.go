@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/tools/bench/compare"
 	"github.com/ballastdb/ballast/tools/bench/failover"
 	"github.com/ballastdb/ballast/tools/bench/kinds"
+	"github.com/ballastdb/ballast/tools/bench/outgrown"
 	"github.com/ballastdb/ballast/tools/bench/prepaid"
 	"github.com/ballastdb/ballast/tools/bench/refill"
 	"github.com/ballastdb/ballast/tools/bench/storage"
@@ -44,6 +45,7 @@ func command() *cobra.Command {
 		failover.Elections(),
 		failover.SickLeader(),
 		kinds.Command(),
+		outgrown.Command(),
 		prepaid.Rates(),
 		prepaid.Reports(),
 		storage.History(),
