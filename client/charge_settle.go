@@ -118,7 +118,8 @@ func (c *Client) settle(ctx context.Context, record chargeRecord) Charge {
 		charge.Uncharged, charge.Err = record.Amount-s.booked, s.shortfall
 		charge.Effect = s.effect
 	case refused:
-		if charge.Uncharged = max(0, record.Amount-s.booked); charge.Uncharged == 0 {
+		charge.Uncharged = max(0, record.Amount-s.booked)
+		if charge.Uncharged == 0 {
 			charge.Err = nil
 		}
 		if record.Hold != holdNone {

@@ -28,7 +28,9 @@ func (f *FSM) Recall(ctx context.Context, ops []format.Operation) error {
 	var lacking []*format.Operation
 	var late []lateCharge
 	f.Read(func(s *ledger.State) {
-		newest, legacy, expired = s.Sequence(), s.LegacyThrough(), s.Beginning().Sequence
+		newest = s.Sequence()
+		legacy = s.LegacyThrough()
+		expired = s.Beginning().Sequence
 		for i := range ops {
 			ops[i].Searched = s.LogTime()
 			ops[i].Found = nil

@@ -60,7 +60,8 @@ func TestCallThatNeedsTheIndexOfHoldsStopsNoNeighbour(t *testing.T) {
 	must(t, err)
 	refused, err := conn.Answer()
 	credited, also := conn.Answer()
-	if must(t, errors.Join(err, also)); !strings.Contains(refused, "still indexing") || strings.Contains(credited, "LOADING") {
+	must(t, errors.Join(err, also))
+	if !strings.Contains(refused, "still indexing") || strings.Contains(credited, "LOADING") {
 		t.Errorf("a pipeline gets %q and %q", refused, credited)
 	}
 

@@ -131,7 +131,8 @@ func (p *pressure) add(now time.Duration, rereads int) {
 func (p *pressure) rate(now time.Duration) float64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	current, pressed, sum := int(now/pressurePeriod), 0, 0
+	current := int(now / pressurePeriod)
+	var pressed, sum int
 	for _, period := range p.periods {
 		if age := current - period.number; age >= 1 && age <= pressedPeriods && period.rereads >= leastRereads {
 			pressed++

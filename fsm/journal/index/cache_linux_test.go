@@ -41,7 +41,8 @@ func newColdRun(t *testing.T) coldRun {
 	c.run, err = openRun(vfs.OS{}, path)
 	must(t, err)
 	t.Cleanup(func() { must(t, c.unmap()) })
-	if c.limit = count; c.cachedPages() > 100 {
+	c.limit = count
+	if c.cachedPages() > 100 {
 		t.Skip("this file system keeps its files in memory")
 	}
 	return c
