@@ -14,6 +14,7 @@ from conftest import Answer, Proxy, Seen, problem, until
 
 import ballast
 from ballast import AsyncBallast, Ballast, _session
+from ballast._members import Members, Reply
 from ballast.testing import Cluster
 
 PROBE = "/v1/clock"
@@ -95,6 +96,41 @@ def test_a_call_stays_unless_another_member_can_serve(proxy: Proxy, other: Proxy
     with Ballast([proxy.url, other.url]) as client:
         client.debit(alice, "1.00")
     assert (proxy.count("/v1/debits"), other.count("/v1/debits")) == (1, 0)
+
+
+def test_a_busy_member_is_not_silent(proxy: Proxy, other: Proxy, alice: str) -> None:
+    def busy(request: Seen) -> Answer:
+        if request.path == PROBE:
+            return problem(429, "busy")
+        until(lambda: proxy.count(PROBE) >= 2 or other.count("/v1/debits"))
+        return request.forward()
+
+    def after_the_first_member(request: Seen) -> Answer:
+        until(lambda: proxy.count(PROBE) >= other.count(PROBE))
+        return request.forward()
+
+    proxy.then, other.then = busy, after_the_first_member
+    with Ballast([proxy.url, other.url]) as client:
+        client.debit(alice, "1.00")
+    assert (proxy.count("/v1/debits"), other.count("/v1/debits")) == (1, 0)
+
+
+def test_a_call_pauses_from_its_second_abandonment_on(monkeypatch: pytest.MonkeyPatch) -> None:
+    tries = itertools.count(1)
+
+    async def abandon(members: Members, _: object) -> Reply:
+        members.leave(member := members.current)
+        if next(tries) == 50:
+            return Reply(200, {})
+        asked.append(member)
+        return Reply(504, {"code": "no_answer", "detail": ""}, member=member, abandoned=True)
+
+    asked: list[str] = []
+    monkeypatch.setattr(Members, "send", abandon)
+    monkeypatch.setattr(_session, "FIRST_PAUSE", 60)  # the first pause would outlast the call
+    with Ballast("http://127.0.0.1:1,http://127.0.0.1:2") as client, pytest.raises(ballast.UnavailableError):
+        client.get_clock()
+    assert asked == ["http://127.0.0.1:1", "http://127.0.0.1:2"]
 
 
 def test_a_distant_member_gets_no_probes(proxy: Proxy, alice: str) -> None:

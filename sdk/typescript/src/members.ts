@@ -70,7 +70,7 @@ export class Members {
       urls: this.#urls,
       leastPatienceMs: Math.min(leastPatienceMs, timeoutMs / 8),
       latenciesMs: [],
-      probe: (member, controller) => this.#probe(member, controller),
+      probe: (member, isWatched, controller) => this.#probe(member, isWatched, controller),
       replace: (silent, substitute) => {
         if (silent === this.current) this.#index = this.#urls.indexOf(substitute);
       },
@@ -113,10 +113,13 @@ export class Members {
     }
   }
 
-  /** Reads the clock, which every role may do. A member that is too old to have that route answers 404. */
-  #probe(member: string, controller: AbortController): Promise<boolean> {
+  /**
+   * Reads the clock, which every role may do. A member that is too old to have that route answers 404.
+   * A busy member answers 429. It keeps its calls, because it is not silent, but it takes over no others.
+   */
+  #probe(member: string, isWatched: boolean, controller: AbortController): Promise<boolean> {
     const answer = this.#ask(member, { path: "/v1/clock" }, longestWaitMs, readJson, controller);
-    return answer.then(({ status }) => [200, 404, 501].includes(status), () => false);
+    return answer.then(({ status }) => [200, 404, 501].includes(status) || (isWatched && status === 429), () => false);
   }
 
   async #ask(member: string, request: Request, waitMs: number, read: Read, controller: AbortController): Promise<Answer> {

@@ -42,6 +42,7 @@ export class Call {
   async run(send: (waitMs: number, leftMs: number) => Promise<Reply>, signal?: AbortSignal): Promise<Answer> {
     let inDoubt = false;
     let hasTimedOut = false;
+    let abandonments = 0;
     let failure: Error | undefined;
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
       const leftMs = Math.max(Math.ceil(this.#deadline - runtime.now()), 1);
@@ -58,7 +59,7 @@ export class Call {
         if (!(failure instanceof errors.BallastError)) failure = reply.error; // a member's own words say more
         if (reply.timedOut) this.#waitMs = Math.min(2 * this.#waitMs, longestWaitMs);
         hasTimedOut ||= reply.timedOut === true;
-        if (reply.abandoned && runtime.now() < this.#deadline) continue;
+        if (reply.abandoned && ++abandonments === 1 && runtime.now() < this.#deadline) continue;
       }
 
       const jittered = pauseMs * (0.5 + Math.random() / 2);

@@ -24,7 +24,7 @@ export interface Peers {
   readonly leastPatienceMs: number;
   readonly latenciesMs: number[];
   /** Reports whether a member can serve. It does not throw. */
-  probe(member: string, controller: AbortController): Promise<boolean>;
+  probe(member: string, isWatched: boolean, controller: AbortController): Promise<boolean>;
   replace(silent: string, substitute: string): void;
 }
 
@@ -96,7 +96,7 @@ export class Watchdog {
     const probe = async (member: string) => {
       const controller = new AbortController();
       probes.push(controller);
-      return (await this.#peers.probe(member, controller)) ? member : undefined;
+      return (await this.#peers.probe(member, member === this.#member, controller)) ? member : undefined;
     };
     const own = probe(this.#member);
     const servesWithin = (ms: number) => Promise.race([own, sleep(ms, { signal })]);

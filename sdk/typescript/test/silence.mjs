@@ -4,6 +4,7 @@ import dns from "node:dns";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Ballast, UnknownOutcomeError } from "ballastdb";
+import { Call } from "../dist/retry.js";
 import { available, deadUrl, funded, proxy, until } from "./support.mjs";
 
 const probe = "/v1/clock";
@@ -32,6 +33,25 @@ test("a call stays unless another member can serve", async (t) => {
     await connect(paused, other).debit(await funded(), "1.00");
     assert.deepEqual([count(paused, "/v1/debits"), count(other, "/v1/debits")], [1, 0]);
   }
+});
+
+test("a busy member is not silent", async (t) => {
+  const mayAnswer = () => count(busy, probe) >= 2 || count(other, "/v1/debits") > 0;
+  const busy = await proxy(t, (x) => (x.path === probe ? x.problem(429, "busy") : until(mayAnswer).then(x.pass)));
+  const other = await proxy(t, (x) => until(() => count(busy, probe) >= count(other, probe)).then(x.pass));
+  await connect(busy, other).debit(await funded(), "1.00");
+  assert.deepEqual([count(busy, "/v1/debits"), count(other, "/v1/debits")], [1, 0]);
+});
+
+test("a call pauses from its second abandonment on", async () => {
+  const turns = [];
+  let turn = 0;
+  const send = async () => {
+    setImmediate(() => turn++);
+    return turns.push(turn) < 3 ? { error: new Error("silent"), sent: true, abandoned: true } : { status: 200 };
+  };
+  await new Call({ lookupMs: () => 0 }, 60_000).run(send);
+  assert.deepEqual(turns.map(Boolean), [false, false, true]); // only a pause lets the event loop turn
 });
 
 test("a distant member gets no probes", async (t) => {

@@ -152,14 +152,18 @@ class Members:
         if silent == self.current:
             self._index = self._urls.index(substitute)
 
-    async def _probe(self, member: str) -> bool:
-        """Reads the clock, which every role may do. A member that is too old to have that route answers 404."""
+    async def _probe(self, member: str, is_watched: bool) -> bool:
+        """Reads the clock, which every role may do. A member that is too old to have that route answers 404.
+
+        A busy member answers 429. It keeps its calls, because it is not silent, but it takes over no others.
+        """
         try:
             with anyio.fail_after(PROBE_TIMEOUT):
                 response = await self.http.get(member + "/v1/clock", headers=self.token.headers(), timeout=None)
         except Exception:
             return False
-        return reply_of_response(response, member).status in (200, 404, 501)
+        status = reply_of_response(response, member).status
+        return status in (200, 404, 501) or (is_watched and status == 429)
 
     async def close(self) -> None:
         for watchdog in self._watchdogs.values():

@@ -35,8 +35,8 @@ class Peers:
     """What the watchdogs of a client share."""
 
     urls: Sequence[str]
-    probe: Callable[[str], Coroutine[Any, Any, bool]]
-    """Reports whether a member can serve. It does not raise."""
+    probe: Callable[[str, bool], Coroutine[Any, Any, bool]]
+    """Reports whether a member can serve, given whether it is the watched one. It does not raise."""
     replace: Callable[[str, str], None]
     """Is called with a silent member, and with one that can serve."""
     least_patience: float
@@ -117,13 +117,13 @@ class Watchdog:
 
     async def _find_substitute(self) -> str | None:
         """Returns a member that can serve, unless the watched member can."""
-        own = self._peers.start(self._peers.probe(self._member))
+        own = self._peers.start(self._peers.probe(self._member, True))
         probes = {own: self._member}
         try:
             await asyncio.wait([own], timeout=self._peers.least_patience)
             if _serves(own):
                 return None
-            probes |= {self._peers.start(self._peers.probe(url)): url for url in self._others}
+            probes |= {self._peers.start(self._peers.probe(url, False)): url for url in self._others}
             while not any(map(_serves, probes)) and not all(probe.done() for probe in probes if probe is not own):
                 await asyncio.wait([probe for probe in probes if not probe.done()], return_when=asyncio.FIRST_COMPLETED)
             await asyncio.wait([own], timeout=GRACE)
