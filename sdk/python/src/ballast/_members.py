@@ -6,8 +6,9 @@ import logging
 import re
 import ssl
 import time
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Coroutine, Sequence
 from dataclasses import dataclass
+from typing import Any
 
 import anyio
 import httpx
@@ -122,6 +123,17 @@ def connect_timeout(request: Request, member: str) -> float:
     return min(request.try_timeout + lookup, request.deadline - time.monotonic())
 
 
+async def _cancellable(read: Coroutine[Any, Any, httpx.Response]) -> httpx.Response:
+    """Runs a read in its own task, because httpx can swallow a cancellation that comes while it connects."""
+    task = asyncio.create_task(read)
+    task.add_done_callback(lambda _: task.cancelled() or task.exception())  # the caller may have gone
+    try:
+        await asyncio.wait([task])
+    finally:
+        task.cancel()
+    return task.result()
+
+
 class Members:
     """The connections to a cluster. All requests go to one member, until it fails or falls silent."""
 
@@ -202,7 +214,7 @@ class Members:
                         headers=headers,
                         timeout=httpx.Timeout(timeout, connect=connect_timeout(request, member)),
                     )
-                    response = await self._watchdogs[member].wait(answer)
+                    response = await self._watchdogs[member].wait(answer if request.changes else _cancellable(answer))
             except Exception as error:  # httpx lets some errors of TLS and of anyio through
                 return reply_of_error(error, member, sent)
         reply = reply_of_response(response, member)
