@@ -2,8 +2,8 @@
 
 import asyncio
 import random
+import threading
 from collections.abc import Callable
-from contextlib import suppress
 
 import pytest
 from conftest import Answer, Proxy, Seen, lose_answer, problem, until
@@ -29,22 +29,50 @@ def delay_holds(proxy: Proxy, on_hold: Callable[[], object] = lambda: None) -> l
 
 
 def assert_late_copy_holds_nothing(delayed: list[Seen], client: Ballast, account: str) -> None:
-    assert delayed[0].forward()[0] == 200
-    assert client.get_account(account).held == 0
+    assert delayed[0].forward()[1].get("code") == "conflict"
+    assert "hold_created" not in {entry.kind for entry in client.get_statement(account)}
 
 
-def test_a_cancelled_hold_is_voided_after_an_outage(
-    proxy: Proxy, client: Ballast, alice: str, caplog: pytest.LogCaptureFixture
+@pytest.mark.parametrize("kind", ["hold", "meter"])
+def test_a_cancelled_hold_that_never_arrived_opens_no_top_up(
+    proxy: Proxy, client: Ballast, alice: str, kind: str
 ) -> None:
+    async def work(through: AsyncBallast) -> None:
+        if kind == "meter":
+            await through.meter(alice, "6.00")
+        else:
+            await through.hold(alice, "6.00").__aenter__()
+
     async def cancel() -> list[Seen]:
-        async with AsyncBallast(proxy.url, timeout=2) as through:
-            task, loop = asyncio.create_task(through.hold(alice, "1.00").__aenter__()), asyncio.get_running_loop()
+        async with AsyncBallast(proxy.url) as through:
+            task, loop = asyncio.create_task(work(through)), asyncio.get_running_loop()
             delayed = delay_holds(proxy, lambda: loop.call_soon_threadsafe(task.cancel))
-            await asyncio.to_thread(until, lambda: "failed after its caller had gone on" in caplog.text)
+            await asyncio.wait([task])
             proxy.then = lambda request: request.forward()
         return delayed
 
-    assert_late_copy_holds_nothing(asyncio.run(cancel()), client, alice)
+    client.set_top_up_policy(alice, threshold="5.00", amount="20.00")
+    delayed = asyncio.run(cancel())
+    assert "top_up_opened" not in {entry.kind for entry in client.get_statement(alice)}
+    assert_late_copy_holds_nothing(delayed, client, alice)
+
+
+def test_a_hold_is_voided_if_the_program_ends_before_its_answer(proxy: Proxy, client: Ballast, alice: str) -> None:
+    has_arrived = threading.Event()
+
+    def keep_answer(request: Seen) -> None:
+        request.forward()
+        has_arrived.set()
+        until(lambda: proxy.count("/v1/holds") > 1)
+
+    async def main() -> None:
+        opening = asyncio.create_task(AsyncBallast(proxy.url).hold(alice, "1.00").__aenter__())
+        await asyncio.to_thread(has_arrived.wait)
+        assert not opening.done()
+
+    proxy.script = [keep_answer]
+    asyncio.run(main())
+    assert [entry.kind for entry in client.get_statement(alice)][:2] == ["hold_voided", "hold_created"]
 
 
 def test_a_meter_that_fails_to_open_holds_nothing(proxy: Proxy, client: Ballast, alice: str) -> None:
@@ -55,7 +83,7 @@ def test_a_meter_that_fails_to_open_holds_nothing(proxy: Proxy, client: Ballast,
     assert [entry.kind for entry in client.get_statement(alice)][:2] == ["hold_voided", "hold_created"]
 
 
-def test_a_void_that_overtakes_its_hold_is_repeated(proxy: Proxy, client: Ballast, alice: str) -> None:
+def test_a_hold_that_its_void_has_overtaken_is_never_made(proxy: Proxy, client: Ballast, alice: str) -> None:
     delayed = delay_holds(proxy)
     with Ballast(proxy.url, timeout=2, bill_later="1.00") as through, through.hold(alice, "1.00") as hold:
         with pytest.raises(ballast.UnknownHoldError):
@@ -78,8 +106,10 @@ def test_random_cancellations_leave_nothing_held(cluster: Cluster, client: Balla
             await asyncio.Future()
 
     async def cancel(through: AsyncBallast, n: int) -> None:
-        with suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(work(through, n), random.Random(n).uniform(0, 0.05))
+        await asyncio.wait([task := asyncio.create_task(work(through, n))], timeout=random.Random(n).uniform(0, 0.05))
+        task.cancel()
+        await asyncio.wait([task], timeout=30)
+        assert task.cancelled()
 
     async def cancel_all() -> None:
         async with AsyncBallast(cluster.url) as through:

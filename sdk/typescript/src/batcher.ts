@@ -33,6 +33,7 @@ interface Waiting {
   waitMs: number;
   state: "queued" | "sent" | "expired";
   settle: (reply: Reply) => void;
+  signal: AbortSignal | undefined;
 }
 
 export class Batcher {
@@ -48,8 +49,8 @@ export class Batcher {
     this.#members = members;
   }
 
-  /** Makes one try. Its request gets `waitMs` for the answer, and the try ends within `leftMs`. */
-  send(request: Request, waitMs: number, leftMs: number): Promise<Reply> {
+  /** Makes one try. Its request gets `waitMs` for the answer, and the try ends within `leftMs`. After `signal`, it is not sent. */
+  send(request: Request, waitMs: number, leftMs: number, signal?: AbortSignal): Promise<Reply> {
     return new Promise((resolve) => {
       const { path, key, attempt = 1, body } = request;
       const json = `{"path":"${path}","key":${JSON.stringify(key)},${attempt > 1 ? `"attempt":"${attempt}",` : ""}"body":${body}}`;
@@ -61,7 +62,7 @@ export class Batcher {
         runtime.clearTimer(timeout);
         resolve(reply);
       };
-      const waiting: Waiting = { request, json, waitMs, state: "queued", settle };
+      const waiting: Waiting = { request, json, waitMs, state: "queued", settle, signal };
       this.#queue.push(waiting);
       this.#schedule();
     });
@@ -106,7 +107,9 @@ export class Batcher {
     const changes: Waiting[] = [];
     let [taken, characters] = [0, 0];
     for (const waiting of this.#queue) {
-      if (waiting.state === "queued") {
+      if (waiting.signal?.aborted) {
+        waiting.settle({ error: new Error("given up"), sent: false });
+      } else if (waiting.state === "queued") {
         characters += waiting.json.length + 1;
         if (changes.length === most || (changes.length > 0 && characters > maxCharacters)) break;
         waiting.state = "sent";

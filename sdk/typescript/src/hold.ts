@@ -2,12 +2,14 @@ import { placesOf, readAmount, writeAmount } from "./amount.js";
 import { type Bill, type Charge, derivedId, outcome } from "./charge.js";
 import { checkId, newId, optionsObject, parseDuration } from "./encode.js";
 import { NotDoneError, RefusedError, UnknownOutcomeError } from "./errors.js";
+import { ConflictError } from "./generated/refusals.js";
 import type { CaptureHoldOptions, CreateHoldOptions, Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
 import { isOutage } from "./outage.js";
 import type { Kept, Queue } from "./queue.js";
 import { unknownOutcome } from "./retry.js";
 import { runtime, sleep, type Timer, unref } from "./runtime.js";
+import { giveUp } from "./transport.js";
 import { warn } from "./warn.js";
 import { outlastRequest } from "./workers.js";
 
@@ -41,10 +43,14 @@ export interface Hold {
 
 const longestIntervalMs = 3_600_000;
 const pauseMs = 1000;
+/** A version that no account reaches. */
+const noVersion = Number.MAX_SAFE_INTEGER;
 
 interface Creation {
-  first: Promise<string>;
-  again: () => Promise<string>;
+  amount: string;
+  answer: Promise<string>;
+  /** Ends the tries of the call. */
+  tries: AbortController;
 }
 
 /** Runs `work` with a hold. See Ballast.hold. */
@@ -94,10 +100,10 @@ export class OpenHold implements Hold {
     const hold = new OpenHold(queue, account, optionsObject(options) ?? {});
     const intervalMs = Math.min(parseDuration("timeout", hold.#timeout) / 3, longestIntervalMs);
     queue.admit(hold.id);
-    const create = () => hold.#create(amount, options);
+    const tries = new AbortController();
     let creation: Creation | undefined;
     const asking = queue.outage.ask(
-      () => (creation = { first: create(), again: create }).first,
+      () => (creation = { amount, answer: hold.#create(amount, tries.signal, options), tries }).answer,
       () => hold.#borrow(readAmount(amount), least),
     );
     const held = await asking.catch((error: unknown) => {
@@ -116,9 +122,10 @@ export class OpenHold implements Hold {
   }
 
   /** Returns the amount that is held. */
-  async #create(amount: string, options?: HoldOptions): Promise<string> {
+  async #create(amount: string, signal: AbortSignal, options?: HoldOptions): Promise<string> {
     const [id, timeout] = [this.id, this.#timeout];
-    const { replayed, amount: held } = await this.#routes.createHold(this.#account, amount, { ...options, id, timeout });
+    const all = { ...options, id, timeout, [giveUp]: signal };
+    const { replayed, amount: held } = await this.#routes.createHold(this.#account, amount, all);
     try {
       if (replayed) await this.#routes.extendHold(id, { timeout }); // it may have ended since, and then the work must not begin
     } catch (error) {
@@ -131,26 +138,31 @@ export class OpenHold implements Hold {
   #voidUnanswered(creation: Creation | undefined): void {
     if (!creation) return;
     const closing = new AbortController();
-    const voiding = this.#finishAndVoid(creation, closing.signal).finally(() => this.#queue.openSteps.delete(close));
+    const voiding = this.#fenceOrVoid(creation, closing.signal).finally(() => this.#queue.beforeClose.delete(close));
     const close = () => (closing.abort(), voiding);
-    this.#queue.openSteps.add(close);
+    this.#queue.beforeClose.add(close);
     void outlastRequest(voiding);
   }
 
-  /** Repeats the hold until it is answered, because a void that overtakes its hold does nothing. */
-  async #finishAndVoid({ first, again }: Creation, closing: AbortSignal): Promise<void> {
+  /**
+   * Uses up the hold's id with a hold that is certain to be refused. After a conflict, it voids the real hold.
+   *
+   * A repeat of the hold could open a top-up. A void of a missing hold uses up no id, because the door refuses it.
+   */
+  async #fenceOrVoid({ amount, answer, tries }: Creation, closing: AbortSignal): Promise<void> {
     const expiry = runtime.now() + parseDuration("timeout", this.#timeout);
-    let failure = await first.then(() => undefined, (error: unknown) => error);
-    if (failure && !(failure instanceof UnknownOutcomeError)) return; // it was not made
+    tries.abort();
+    let failure = await answer.then(() => undefined, (error: unknown) => error);
+    if (failure && failure !== tries.signal.reason && !(failure instanceof UnknownOutcomeError)) return; // it was not made
     for (let isLast = false; !isLast; ) {
       if (failure) await sleep(pauseMs, { signal: closing, ref: false });
       isLast = closing.aborted || runtime.now() >= expiry;
       try {
-        if (failure) await again();
+        if (failure) await this.#routes.createHold(this.#account, amount, { id: this.id, if_version: noVersion }).catch(ignoreConflict);
         await this.#routes.voidHold(this.id);
         return;
       } catch (error) {
-        if (!isOutage((failure = error))) return; // it has ended, or will expire
+        if (!isOutage((failure = error))) return; // it will never be made, has ended, or will expire
       }
     }
   }
@@ -282,6 +294,10 @@ export class OpenHold implements Hold {
     runtime.clearTimer(this.#timer);
     if (this.#state === "maybe" && !this.#kept) this.#queue.outage.release(this.#account, this.id);
   }
+}
+
+function ignoreConflict(error: unknown): void {
+  if (!(error instanceof ConflictError)) throw error;
 }
 
 type Weak<T extends object> = Pick<WeakRef<T>, "deref">;

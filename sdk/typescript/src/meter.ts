@@ -168,7 +168,7 @@ export class OpenMeter implements Meter {
     const hold = await this.#hold(room && least <= room && room < amount ? room : amount, least);
     this.#scale ??= hold.scale;
     this.#restartIdle();
-    this.#queue.openSteps.add(this.#chargeUnasked);
+    this.#queue.beforeClose.add(this.#chargeUnasked);
     const step: Step = { hold, used: 0n, ended: false, releaseRequest() {} };
     void outlastRequest(new Promise<void>((resolve) => (step.releaseRequest = resolve)));
     return (this.#step = step);
@@ -220,7 +220,7 @@ export class OpenMeter implements Meter {
     runtime.clearTimer(this.#idle);
     step.ended = true;
     const charge = await step.hold.charge(writeAmount(step.used, this.#scale)).finally(() => {
-      this.#queue.openSteps.delete(this.#chargeUnasked);
+      this.#queue.beforeClose.delete(this.#chargeUnasked);
       step.releaseRequest();
     });
     if (!charge.pending || isOutage(charge.error)) this.#step = undefined;

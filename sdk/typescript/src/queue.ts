@@ -63,8 +63,8 @@ export class Queue {
   static #watchesExit = false;
 
   readonly outage: Outage;
-  /** Each charges the open step of a meter. */
-  readonly openSteps = new Set<() => Promise<void>>();
+  /** What `close` runs first. Each charges the open step of a meter, or makes the last try to void an unanswered hold. */
+  readonly beforeClose = new Set<() => Promise<void>>();
   readonly #kept = new Map<string, Kept>();
   readonly #firstTries = new Set<Promise<Charge>>();
   readonly #directory: Directory | undefined;
@@ -143,9 +143,9 @@ export class Queue {
     this.#wake();
   }
 
-  /** Charges open meters, makes a last try, and reports what is left only in memory. */
+  /** Charges open meters, voids unanswered holds, makes a last try, and reports what is left only in memory. */
   async close(): Promise<void> {
-    await Promise.all([...this.openSteps].map((charge) => charge()));
+    await Promise.all([...this.beforeClose].map((finish) => finish()));
     await Promise.allSettled(this.#firstTries);
     this.#sender?.closing.abort();
     await this.#sender?.done;

@@ -18,6 +18,9 @@ export interface ChangeOptions {
   retry_refused?: boolean;
 }
 
+/** The key of an option that only the library gives: a signal after which an operation is sent no more. */
+export const giveUp = Symbol();
+
 export interface Abortable {
   /** Ends the iteration, without an error. */
   signal?: AbortSignal;
@@ -63,12 +66,12 @@ export class Transport {
   }
 
   /** Makes a change with an id. If it is an operation, it shares requests with those of its `kind`. */
-  async change<T>(about: CallInfo, path: string, options: ChangeOptions & Fields, kind?: string): Promise<T> {
-    const { id: given, retry_refused, ...fields } = options;
+  async change<T>(about: CallInfo, path: string, options: ChangeOptions & Fields & { [giveUp]?: AbortSignal }, kind?: string): Promise<T> {
+    const { id: given, retry_refused, [giveUp]: signal, ...fields } = options;
     const id = (about.id = given === undefined ? newId() : checkId(given));
     const request: Request = { path: checkPath(path), key: id, body: encodeBody(fields) };
     const call = new Call(this.#members, this.#timeoutMs, { id });
-    return this.#around(about, () => (kind === undefined ? this.#send(call, request) : this.#sendBatched(call, request, kind, retry_refused)));
+    return this.#around(about, () => (kind === undefined ? this.#send(call, request) : this.#sendBatched(call, request, kind, retry_refused, signal)));
   }
 
   /** Asks what a change would do. Like a read, it never has an unknown outcome. */
@@ -95,9 +98,9 @@ export class Transport {
     return Promise.resolve(this.#aroundCall(about, next)).then(next); // a hook that swallows an error must not make the call look done
   }
 
-  #sendBatched<T>(call: Call, request: Request, kind: string, retryRefused = false): Promise<T> {
+  #sendBatched<T>(call: Call, request: Request, kind: string, retryRefused = false, signal?: AbortSignal): Promise<T> {
     const batcher = this.#batcherFor(kind);
-    return attempt(call, request, (next, waitMs, leftMs) => batcher.send(next, waitMs, leftMs), retryRefused);
+    return attempt(call, request, (next, waitMs, leftMs) => batcher.send(next, waitMs, leftMs, signal), retryRefused, signal);
   }
 
   watch(path: string, { signal, ...fields }: Abortable & Fields): AsyncGenerator<WatchAnswer, void> {
@@ -127,12 +130,12 @@ export class Transport {
 type Send = (request: Request, waitMs: number, leftMs: number) => Promise<Reply>;
 
 /** Sends a request. With `retryRefused`, it makes a new attempt if the answer is an earlier refusal. */
-async function attempt<T>(call: Call, request: Request, send: Send, retryRefused = false): Promise<T> {
-  let answer = await call.run((waitMs, leftMs) => send(request, waitMs, leftMs));
+async function attempt<T>(call: Call, request: Request, send: Send, retryRefused = false, signal?: AbortSignal): Promise<T> {
+  let answer = await call.run((waitMs, leftMs) => send(request, waitMs, leftMs), signal);
   if (retryRefused && isRememberedRefusal(answer)) {
     // With "next" in place of the number, a late copy of the request would make yet another attempt.
     const next = { ...request, attempt: problemOf(answer).attempt! + 1 };
-    answer = await call.run((waitMs, leftMs) => send(next, waitMs, leftMs));
+    answer = await call.run((waitMs, leftMs) => send(next, waitMs, leftMs), signal);
   }
   return bodyOf(call, answer);
 }

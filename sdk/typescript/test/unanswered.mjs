@@ -1,7 +1,7 @@
 // A hold that got no answer, and whose id only the library knows, does not keep the customer's money.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Ballast, UnknownHoldError, UnknownOutcomeError } from "ballastdb";
+import { Ballast, ConflictError, UnknownHoldError, UnknownOutcomeError } from "ballastdb";
 import { available, ballast, funded, proxy, until } from "./support.mjs";
 
 /** Returns a client that bills later, and whose holds do not reach the cluster until `recover`. */
@@ -23,7 +23,7 @@ test("a meter that fails to open holds nothing", async (t) => {
   assert.equal((await ballast.getHold(error.id)).state, "voided");
 });
 
-test("a void that overtakes its hold is repeated", async (t) => {
+test("a hold that its void has overtaken is never made", async (t) => {
   const [account, { client, recover }] = [await funded(), await withDelayedHolds(t)];
   const id = await client.hold(account, "1.00", async (hold) => {
     await assert.rejects(hold.void(), UnknownHoldError);
@@ -32,8 +32,24 @@ test("a void that overtakes its hold is repeated", async (t) => {
   });
   await until(async () => (await ballast.getOperation(id)).known);
   await client.close();
-  await sendLateCopy(account, id);
+  await assert.rejects(sendLateCopy(account, id), ConflictError);
   assert.equal(await available(account), "100.00");
+});
+
+test("holds that never arrived open no top-up, even if their calls still run when the work ends", async (t) => {
+  const account = await funded();
+  await ballast.setTopUpPolicy(account, { threshold: "99.50", amount: "20.00" });
+  t.after(() => ballast.setTopUpPolicy(account, { off: true }));
+  let isAway = true;
+  const { url } = await proxy(t, (x) => (isAway ? x.problem(504, "outcome_unknown") : x.pass()));
+  const client = new Ballast({ url, timeoutMs: 60_000, billLater: "3.00" });
+  const ids = await Promise.all([1, 2, 3].map(() => client.hold(account, "1.00", ({ id }) => id)));
+  isAway = false;
+  await client.close();
+  for (const id of ids) await assert.rejects(sendLateCopy(account, id), ConflictError);
+  const kinds = [];
+  for await (const { kind } of ballast.getStatement(account)) kinds.push(kind);
+  assert.deepEqual(kinds, ["top_up_policy_set", "credit", "account_created"]);
 });
 
 test("an unanswered hold with the caller's id stays", async (t) => {

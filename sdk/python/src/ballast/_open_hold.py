@@ -4,8 +4,12 @@ import asyncio
 import gc
 import re
 import time
+from collections.abc import Callable, Coroutine
+from contextlib import suppress
 from dataclasses import replace
 from decimal import Decimal
+from functools import partial
+from typing import Any
 
 from . import _background
 from ._background import log
@@ -14,12 +18,15 @@ from ._errors import BallastError, RefusedError, UnknownOutcomeError, unknown_ou
 from ._methods import CAPTURE_HOLD, CREATE_HOLD, EXTEND_HOLD, VOID_HOLD
 from ._outage import is_outage
 from ._queue import PAUSE, Kept, Queue
+from ._refusals import ConflictError
 from ._session import checked_id
 from ._wire import Duration, Fields, Route, as_sent, read_amount, read_duration, to_text
 from .types import AppliedAmount
 
 FINALIZER_SECONDS = 1.0
 """The time that the collector gets for the finalizers that it has found."""
+NO_VERSION = 2**53 - 1
+"""A version that no account reaches."""
 
 
 def checked_timeout(timeout: Duration | None) -> float:
@@ -80,14 +87,14 @@ class OpenHold:
         if self._has_callers_id:  # the caller may come back for the hold, or another worker may share it
             await self._create()
         else:
-            creating = _background.start(self._call, self._create())
+            creating = asyncio.create_task(self._create())
+            self._start_closable(partial(self._void_if_cancelled, creating))  # a later task would miss the loop's end
             try:
-                await _background.result_of(creating, f"The hold {self.id}")
+                await creating
             except asyncio.CancelledError:
-                self.is_abandoned = True
-                if creating.done() and creating.exception():
+                if not creating.cancelled() and creating.exception():
                     self._void_unanswered()
-                elif creating.done():
+                elif not creating.cancelled():
                     await self.leave()
                 raise
         self._extender = asyncio.create_task(self._keep_extending())
@@ -96,11 +103,9 @@ class OpenHold:
         try:
             await self._queue.outage.ask(self._hold, self._borrow)
         except BallastError:
-            if self.is_abandoned or not self._of_block:  # a block's caller may come back with the error's id
+            if not self._of_block:  # a block's caller may come back with the error's id
                 self._void_unanswered()
             raise
-        if self.is_abandoned and not self._has_callers_id:
-            await self._void_or_let_expire()
 
     def _borrow(self) -> bool:
         most = read_amount(self._fields["amount"])
@@ -127,19 +132,33 @@ class OpenHold:
     def _void_unanswered(self) -> None:
         if self._is_unanswered and not self._has_callers_id:
             self._is_unanswered = False
-            closing = asyncio.get_running_loop().create_future()
-            _background.start(self._call, self._finish_and_void(closing), on_cancel=closing.cancel)
+            self._start_closable(self._fence_or_void)
 
-    async def _finish_and_void(self, closing: asyncio.Future[None]) -> None:
-        """Repeats the hold until it is answered, because a void that overtakes its hold does nothing."""
+    def _start_closable(self, work: Callable[[asyncio.Future[None]], Coroutine[Any, Any, None]]) -> None:
+        """Starts work in the background, with a future that is done once the client or the loop closes."""
+        closing = asyncio.get_running_loop().create_future()
+        _background.start(self._call, work(closing), on_cancel=closing.cancel)
+
+    async def _void_if_cancelled(self, creating: asyncio.Task[None], closing: asyncio.Future[None]) -> None:
+        await asyncio.wait([creating])
+        if creating.cancelled() and (self._is_unanswered or self.state == "made"):
+            await self._fence_or_void(closing)
+
+    async def _fence_or_void(self, closing: asyncio.Future[None]) -> None:
+        """Uses up the hold's id with a hold that is certain to be refused. After a conflict, it voids the real hold.
+
+        A repeat of the hold could open a top-up. A void of a missing hold uses up no id, because the door refuses it.
+        """
+        fence = {"id": self.id, "account": self._account, "amount": self._fields["amount"], "if_version": NO_VERSION}
         expiry = time.monotonic() + self._timeout.total_seconds()
         while True:
             try:
-                await self._call(CREATE_HOLD, dict(self._fields))
+                with suppress(ConflictError):
+                    await self._call(CREATE_HOLD, dict(fence))
                 await self._call(VOID_HOLD, {"hold": self.id})
                 return
             except RefusedError:
-                return  # it was never made, or has ended
+                return  # it will never be made, or has ended
             except BallastError as error:
                 if not is_outage(error) or closing.done() or time.monotonic() >= expiry:
                     log.warning("The hold %s could not be voided, and will expire: %s", self.id, error)
