@@ -61,11 +61,12 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 		r.add(wholeCluster, "form a new, empty cluster", func(ctx context.Context) error { return r.form(ctx, false) })
 	}
 	// A member that an earlier run has harmed comes first, so that a mistake reaches no other.
+	voters := upgrade.Voters(answers)
 	turn := func(h *host) int {
-		switch _, _, othersUnwell := upgrade.CheckHealth(answers, h.name); {
+		switch _, othersUnwell := upgrade.CheckHealth(answers, h.name); {
 		case othersUnwell != nil:
 			return 3
-		case h.problem() != "":
+		case h.problem() != "", voters.Well(h.name) != nil:
 			return 0
 		case h.name == status.GetLeader():
 			return 2

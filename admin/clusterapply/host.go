@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/admin/upgrade"
+	"github.com/ballastdb/ballast/internal/spare"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -24,6 +25,8 @@ type host struct {
 	source hostinstall.Source
 	// examined is nil if the member is blank or does not answer.
 	examined *ballastv1.ExamineResponse
+	// started means that this run has started or restarted the member.
+	started bool
 }
 
 func (h *host) isMember() bool { return h.source.Folder.Peers != "" }
@@ -129,7 +132,7 @@ func (r *Run) addUpdate(h *host) {
 }
 
 // update makes one host match the plan. It changes a serving member only while all other members
-// are healthy, and waits until that member is healthy again.
+// are healthy, restarts it only if writes go on, and waits until that member is well again.
 func (r *Run) update(ctx context.Context, h *host) error {
 	if h.NewPackage != "" {
 		if err := h.call(ctx, "InstallPackage", none, nil); err != nil {
@@ -146,11 +149,16 @@ func (r *Run) update(ctx context.Context, h *host) error {
 	}
 	restart := h.restartReason() != "" || !h.Running
 	if h.serves() {
-		spare, err := r.awaitTurn(ctx, h, restart)
+		needed, err := r.awaitTurn(ctx, h, restart)
 		if err != nil {
-			return fmt.Errorf("%s keeps running as before, because another member is not healthy: %w", h.name, err)
+			return fmt.Errorf("%s keeps running as before, because the other members are not ready for this step: %w", h.name, err)
 		}
-		if restart && !spare {
+		for _, other := range r.hosts { // a run that has lost a lock must not go on
+			if err := other.call(ctx, "Clock", none, nil); err != nil {
+				return err
+			}
+		}
+		if restart && needed {
 			restart = false
 			r.Say(fmt.Sprintf("warning: %s is not restarted, because the other members are no majority. "+
 				"When callers can wait, run systemctl restart ballastd on %s", h.name, h.host))
@@ -161,7 +169,7 @@ func (r *Run) update(ctx context.Context, h *host) error {
 		u.Restart = []string{hostinstall.MemberUnit}
 	}
 	err := h.call(ctx, "Install", u, nil)
-	h.Steps = nil
+	h.Steps, h.started = nil, restart && h.isMember()
 	if err == nil && h.serves() {
 		err = r.await(ctx, func() error { return r.checkUpdated(ctx, h) })
 	}
@@ -189,22 +197,28 @@ func (r *Run) checkStandbys(ctx context.Context, h *host) error {
 	return nil
 }
 
-// awaitTurn waits until the other members are healthy, and reports whether they are a majority.
-// Before a restart, it moves leadership away.
-func (r *Run) awaitTurn(ctx context.Context, h *host, restart bool) (spare bool, err error) {
+// awaitTurn waits until the other members are healthy. Before a restart, it also waits until writes
+// can go on without the member, and moves leadership away. needed means that they never can,
+// because the member is one of only one or two voters.
+func (r *Run) awaitTurn(ctx context.Context, h *host, restart bool) (needed bool, err error) {
 	err = r.await(ctx, func() error {
-		leader, majority, err := upgrade.CheckHealth(r.client.Operator().StatusOfAll(ctx), h.name)
-		spare = majority
-		if err != nil || leader != h.name || !restart || !majority {
+		answers := r.client.Operator().StatusOfAll(ctx)
+		leader, err := upgrade.CheckHealth(answers, h.name)
+		if err != nil || !restart {
+			return err
+		}
+		voters := upgrade.Voters(answers)
+		needed = voters.TooFew() && voters.MayStop(h.name) != nil
+		if needed {
+			return nil
+		}
+		if err := cmp.Or(r.checkStarted(voters), voters.MayRestart(h.name)); err != nil || leader != h.name {
 			return err
 		}
 		_, err = r.client.Operator().TransferLeadership(ctx, "")
 		return cmp.Or(err, fmt.Errorf("%s is handing leadership over", h.name))
 	})
-	for _, other := range r.hosts { // a run that has lost a lock must not go on
-		err = cmp.Or(err, other.call(ctx, "Clock", none, nil))
-	}
-	return spare, err
+	return needed, err
 }
 
 func (r *Run) checkUpdated(ctx context.Context, h *host) (err error) {
@@ -214,6 +228,20 @@ func (r *Run) checkUpdated(ctx context.Context, h *host) (err error) {
 	if keys, _ := h.pending(); len(keys) > 0 || h.examined.GetCertificatesChanged() || h.problem() != "" {
 		return errors.New(h.name + " has not loaded its new files. " + h.problem())
 	}
-	_, _, err = upgrade.CheckHealth(r.client.Operator().StatusOfAll(ctx), "")
-	return err
+	answers := r.client.Operator().StatusOfAll(ctx)
+	if _, err = upgrade.CheckHealth(answers, ""); err != nil || !h.started {
+		return err
+	}
+	return r.checkStarted(upgrade.Voters(answers))
+}
+
+// checkStarted returns an error unless every member that this run has started is well. So a
+// harmful setting reaches no further member.
+func (r *Run) checkStarted(voters spare.Voters) error {
+	for _, h := range r.hosts {
+		if err := voters.Well(h.name); h.started && err != nil {
+			return fmt.Errorf("%s was started with the plan's settings, but %w", h.name, err)
+		}
+	}
+	return nil
 }

@@ -182,7 +182,7 @@ func (r *Run) awaitMembers(ctx context.Context) error {
 		if !slices.Equal(planned, listed) {
 			return fmt.Errorf("the plan has the members %q, but the cluster lists %q", planned, listed)
 		}
-		_, _, err := upgrade.CheckHealth(r.client.Operator().StatusOfAll(ctx), "")
+		_, err := upgrade.CheckHealth(r.client.Operator().StatusOfAll(ctx), "")
 		return err
 	})
 }

@@ -30,7 +30,8 @@ func TestAMemberRestartsOnlyBesideAHealthyMajority(t *testing.T) {
 			answers = append(answers, client.MemberStatus{Status: s})
 		}
 		answers[0].Status.Members = members
-		if _, majority, err := CheckHealth(answers, "a"); majority != (want == "yes") || (err != nil) != (want == "wait") {
+		_, err := CheckHealth(answers, "a")
+		if majority := err == nil && Voters(answers).MayRestart("a") == nil; majority != (want == "yes") || (err != nil) != (want == "wait") {
 			t.Errorf("%s: majority %v, %v; want %s", states, majority, err, want)
 		}
 	}

@@ -4,8 +4,8 @@
 // upgrade can be interrupted anywhere and started again.
 //
 //  1. Wait until all members answer, follow one leader, and have equal states and the same history.
-//  2. Choose the next follower with the old version. If only the leader is left, it first hands
-//     leadership over.
+//  2. Choose the next follower with the old version that the cluster can spare. If only the leader
+//     is left, it first hands leadership over.
 //  3. Say what to run on that member's host, wait until it answers with the new version, and start
 //     again.
 //  4. When no member is left, do the same for each process of a worker.
@@ -119,6 +119,9 @@ func (w *rollout) step(ctx context.Context) (wait *string, err error) {
 	}
 	if trouble := v.blocker(next); trouble != nil {
 		return trouble, nil
+	}
+	if err := v.mayStop(next); err != nil {
+		return new("waiting: " + err.Error()), nil
 	}
 	if next.leads(v) {
 		return w.handOver(ctx, next)

@@ -162,6 +162,23 @@ func TestNothingGoesDownWhileSomethingIsWrong(t *testing.T) {
 	}
 }
 
+func TestOnlyMembersThatCanBeSparedAreUpgraded(t *testing.T) {
+	c := newFake()
+	c.named("node-4").Disk = &ballastv1.DiskStatus{Room: ballastv1.DiskRoom_DISK_ROOM_LOW}
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	const why = "because node-4 is low on disk space"
+	_, err := Run(ctx, c, Options{To: "0.2.0", Command: "install it", Every: time.Millisecond, Say: func(text string) {
+		c.obey(text)
+		if strings.Contains(text, why) {
+			cancel()
+		}
+	}})
+	if got := strings.Join(c.log, ", "); got != "install on node-3, install on node-4" || !strings.Contains(fmt.Sprint(err), why) {
+		t.Errorf("%v after %s", err, got)
+	}
+}
+
 // Interrupted anywhere, the same command goes on where it was: also while a member is down.
 func TestUpgradeGoesOn(t *testing.T) {
 	c := newFake()

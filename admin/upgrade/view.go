@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/copies"
+	"github.com/ballastdb/ballast/internal/spare"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -16,6 +17,7 @@ type view struct {
 	members        []*member // by name, non-voters first
 	leader         string    // the name on which all answering members agree; empty if they do not
 	clusterVersion uint32
+	voters         spare.Voters
 }
 
 // member is a member of the newest configuration.
@@ -31,6 +33,7 @@ type member struct {
 func viewOf(answers []client.MemberStatus) (*view, error) {
 	var newest *ballastv1.StatusResponse
 	byID := map[string]client.MemberStatus{}
+	var statuses []*ballastv1.StatusResponse
 	var last error
 	for _, a := range answers {
 		s := a.Status
@@ -39,6 +42,7 @@ func viewOf(answers []client.MemberStatus) (*view, error) {
 			continue
 		}
 		byID[s.GetId()] = a
+		statuses = append(statuses, s)
 		isNewer := s.GetTerm() > newest.GetTerm() || s.GetTerm() == newest.GetTerm() && s.GetAppliedIndex() > newest.GetAppliedIndex()
 		if len(s.GetMembers()) > 0 && (newest == nil || isNewer) {
 			newest = s
@@ -47,7 +51,7 @@ func viewOf(answers []client.MemberStatus) (*view, error) {
 	if newest == nil {
 		return nil, fmt.Errorf("no member could list the members: %w", last)
 	}
-	v := &view{leader: newest.GetLeader(), clusterVersion: newest.GetClusterVersion()}
+	v := &view{leader: newest.GetLeader(), clusterVersion: newest.GetClusterVersion(), voters: spare.Of(newest.GetMembers(), statuses)}
 	for _, m := range newest.GetMembers() {
 		a := byID[m.GetId()]
 		v.members = append(v.members, &member{
@@ -69,8 +73,8 @@ func viewOf(answers []client.MemberStatus) (*view, error) {
 }
 
 // next returns the member to upgrade. That is a member that is already down, because its upgrade
-// must have started; otherwise a follower; and the leader last. nil means that all have the
-// version.
+// must have started; otherwise one that may stop; and of those the leader last. nil means that all
+// have the version.
 func (v *view) next(to string) *member {
 	var next *member
 	for _, m := range v.members {
@@ -78,11 +82,19 @@ func (v *view) next(to string) *member {
 		case m.status == nil:
 			return m
 		case is(m.status.GetVersion(), to):
-		case next == nil, next.leads(v):
+		case next == nil, v.mayStop(next) != nil, next.leads(v) && v.mayStop(m) == nil:
 			next = m
 		}
 	}
 	return next
+}
+
+// mayStop lets a cluster without a spare by design be upgraded, although its callers have to wait.
+func (v *view) mayStop(m *member) error {
+	if v.voters.TooFew() || m.status == nil {
+		return nil
+	}
+	return v.voters.MayRestart(m.name)
 }
 
 func (m *member) leads(v *view) bool { return m.name == v.leader }

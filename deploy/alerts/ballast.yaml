@@ -77,8 +77,8 @@ groups:
 
       # Pages: there is no spare voter, or no spare copy of the books.
       - alert: BallastNoSpareVoter
-        # The leader says so, or only just a majority is seen to follow a leader with a usable disk. A condition that comes and goes
-        # counts once it has held for a fifth of 30 minutes. That is more than three restarts of less than two minutes each.
+        # The leader decides. A condition that comes and goes counts once it has held for a fifth of 30 minutes. That is more than
+        # three restarts of less than two minutes each. Only if no leader of 0.9.0 or newer is scraped does the rule count the voters.
         expr: >-
           max by (job) (ballast_condition{job="ballast", name="no-spare"}) == 1
           or count_over_time(max by (job) (ballast_condition{job="ballast", name="no-spare"})[30m:15s]) > 24
@@ -87,6 +87,8 @@ groups:
           unless on (job, instance) ballast_disk_room{job="ballast", level="ample"} == 0
           unless on (job, instance) ballast_disk_writable{job="ballast"} == 0)
           <= (max by (job) (ballast_members{job="ballast", role="voter"}) > 2) / 2 + 1
+          unless on (job) (ballast_raft_state{job="ballast", state="leader"} == 1
+          and on (job, instance) ballast_build_info{job="ballast", version!~"0[.][0-8][.].*"})
         for: 2m
         labels: {severity: page}
         annotations:

@@ -86,8 +86,8 @@ var (
 		"check that it runs, that the leader can reach its member address, and that its disk takes writes",
 		"do not stop another voter before it has caught up")
 	NoSpare = define("no-spare", Warning, "member-lost.md", "BallastNoSpareVoter",
-		"only just a majority of three or more voters replicates and has a usable disk",
-		"bring back the other voters, and wait for those that start or catch up", "do not stop, upgrade or remove another voter before that")
+		"writes would stop without one of three or more voters",
+		"remove that cause, or wait for the voters that start or catch up", "do not stop, upgrade or remove a needed voter before that")
 	Alone = define("alone", Warning, "", "",
 		"one voter, and no other member",
 		"add two more members: ballast members add HOST:PORT", "do not expect it to survive a failure")
@@ -245,7 +245,7 @@ var (
 		"a port has closed connections in the last minute, because it was at its limit",
 		"find the host that keeps so many (ss -tn) and make its pools smaller; if the limit is below 4,096, raise LimitNOFILE",
 		"do not restart the member only to drop them: they would come back")
-	Unreachable = define("unreachable", Warning, "slow-member.md", "",
+	Unreachable = define("unreachable", Warning, "slow-member.md", "BallastNoSpareVoter",
 		"a member cannot reach another; critical if one of them leads",
 		"check the network, the firewall and the certificates for connections between the two",
 		"do not restart either of them: that would cut the connections that still work")

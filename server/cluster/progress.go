@@ -15,7 +15,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/copies"
-	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/internal/spare"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -44,6 +44,8 @@ type Progress struct {
 	Unwell bool
 	// MemoryLimit is how much memory it may use in bytes, or 0 if it did not say.
 	MemoryLimit uint64
+	// Voter is what decides whether another member may leave.
+	Voter spare.Voter
 }
 
 // Peers asks other members for their progress.
@@ -54,8 +56,6 @@ type Peers interface {
 const (
 	// AskTimeout bounds a request to one member.
 	AskTimeout = time.Second
-	// termPoll is how often a member is asked whether it has heard from its leader.
-	termPoll = 20 * time.Millisecond
 	// MaxLag is how many entries a caught-up member may be behind the commit index, because some
 	// are always in transit. It is 16 MiB of full proposals.
 	MaxLag = 64
@@ -73,33 +73,25 @@ func CaughtUp(ctx context.Context, r Raft, peers Peers, member roster.Member) er
 	case string(p.ID) != member.ID:
 		return fmt.Errorf("%s was asked for its progress, but %s answered: the member at that address has another data directory",
 			member.ID, p.ID)
-	case p.Term != term:
-		return otherTermError{fmt.Sprintf("%s is in term %d, the cluster in %d", Name(p.ID), p.Term, term)}
-	case p.LastIndex+MaxLag < commit:
-		return fmt.Errorf("%s has received the log only up to entry %d of %d", Name(p.ID), p.LastIndex, commit)
-	case p.Applied+MaxLag < commit:
-		return fmt.Errorf("%s has applied %d of %d entries", Name(p.ID), p.Applied, commit)
+	}
+	if lag := p.Lag(term, commit); lag != "" {
+		return errors.New(Name(p.ID) + " " + lag)
 	}
 	return nil
 }
 
-// otherTermError: a member is not in its leader's term. If it is healthy, the next heartbeat
-// corrects this.
-type otherTermError struct{ text string }
-
-func (e otherTermError) Error() string { return e.text }
-
-// SoonCaughtUp is CaughtUp for a leader that may be new. It waits up to AskTimeout for a member
-// that has not heard from this leader yet.
-func SoonCaughtUp(ctx context.Context, r Raft, peers Peers, member roster.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
-	defer cancel()
-	for {
-		err := CaughtUp(ctx, r, peers, member)
-		if !errors.As(err, new(otherTermError)) || wait.For(ctx, termPoll) != nil {
-			return err
-		}
+// Lag says how a member is behind a leader's term and commit index, in words that follow the
+// member's name. It is empty if the member has caught up.
+func (p Progress) Lag(term, commit uint64) string {
+	switch {
+	case p.Term != term:
+		return fmt.Sprintf("is in term %d, the cluster in %d", p.Term, term)
+	case p.LastIndex+MaxLag < commit:
+		return fmt.Sprintf("has received the log only up to entry %d of %d", p.LastIndex, commit)
+	case p.Applied+MaxLag < commit:
+		return fmt.Sprintf("has applied %d of %d entries", p.Applied, commit)
 	}
+	return ""
 }
 
 // Answer is one member's answer.
@@ -180,7 +172,7 @@ func (p *StatusPeers) Progress(ctx context.Context, member roster.Member) (Progr
 		ID: raft.ServerID(s.GetId()), Term: s.GetTerm(), LastIndex: s.GetLastLogIndex(), Applied: s.GetAppliedIndex(),
 		LowDisk: s.GetDisk().GetRoom() >= ballastv1.DiskRoom_DISK_ROOM_LOW, MemoryLimit: s.GetMemory().GetLimitBytes(),
 		Version: s.GetVersion(), NewestVersion: s.GetNewestClusterVersion(), Unsearchable: s.GetUnsearchableEntries(),
-		History: copies.Of(s),
+		History: copies.Of(s), Voter: spare.VoterOf(s.GetName(), s),
 	}
 	progress.Leads = s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER
 	progress.Campaigns = s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_CANDIDATE

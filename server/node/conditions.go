@@ -11,6 +11,7 @@ import (
 func (mo *monitoring) conditions() []conditions.Condition {
 	return slices.Concat(
 		mo.progress.Conditions(),
+		mo.reachability.Conditions(),
 		mo.httpCertificateConditions(),
 		mo.parts.member.Conditions(),
 		mo.parts.census.Conditions(),

@@ -85,6 +85,7 @@ func (fr *front) facts() status.Facts {
 	f.Connections, f.Callers = fr.listeners.stats(), fr.callerFacts()
 	f.Callers.AccessDigest = fr.accessDigest()
 	f.Drift, f.Conditions = keysOf(fr.monitoring.drift.drifted), fr.monitoring.conditions()
+	f.Conditions = append(f.Conditions, fr.monitoring.progress.NoSpare(&f)...)
 	return f
 }
 

@@ -32,6 +32,8 @@ type monitoring struct {
 	counts   resources.CountMonitor
 	workers  *operator.Workers
 	tokens   access.TokenWatch
+
+	reachability *status.Reachability
 }
 
 // startMonitoring starts the member's monitoring: its lag behind the leader, its liveness, and
@@ -53,6 +55,8 @@ func (mo *monitoring) startMonitoring() error {
 	mo.spawn("end following the leader's retention", func(ctx context.Context) {
 		mo.parts.history.ExpireWithLeader(ctx, mo.progress.ExpiredAtLeader)
 	})
+	mo.reachability = &status.Reachability{Raft: mo.raft, Self: mo.id, Probe: mo.transport.Probe}
+	mo.spawn("end the probes of the other voters", mo.reachability.Run)
 	mo.alive = health.NewLiveness(&health.Pulse{Raft: mo.raft, Batches: mo.countingFSM.batches}, mo.Logger.Named("pulse"))
 	mo.spawn("end the checks of the member's pulse", mo.alive.Run)
 	return nil

@@ -1,11 +1,11 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -14,10 +14,12 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/internal/spare"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/outcome"
+	"github.com/ballastdb/ballast/server/status"
 )
 
 // Bootstrap implements ballastv1.OperatorServiceServer.
@@ -310,45 +312,36 @@ func (o *Service) replaces(id, old raft.ServerID) bool {
 	return member.Replaces != uuid.Nil && uuid.UUID(member.Replaces).String() == incarnation
 }
 
-// safeWithout refuses to remove a voter if the healthy ones among the rest would not be a majority.
-// Healthy means that a voter answers and is caught up, because committed entries must be on such
-// voters' disks. If a majority of all voters is healthy, a refused removal always concerns a
-// healthy one, and the operator should remove the faulty one instead.
+// safeWithout refuses to remove a voter if writes would stop. It asks again for a moment, because
+// healthy voters may not have heard from a new leader yet.
 func (o *Service) safeWithout(c change, id raft.ServerID) *outcome.Failure {
-	var others []raft.Server
-	well := 0
-	if id != o.localID() {
-		well = 1 // this member, the leader
-	}
-	for _, s := range c.configuration.Servers {
-		if s.Suffrage == raft.Voter && s.ID != id && s.ID != o.localID() {
-			others = append(others, s)
-		}
-	}
-	behind := make([]error, len(others))
-	var all sync.WaitGroup
-	for i, s := range others {
-		all.Go(func() {
-			behind[i] = cluster.SoonCaughtUp(c.ctx, o.cfg.Raft, o.cfg.Peers, cluster.KnownMember(o.cfg.Store, s))
-		})
-	}
-	all.Wait()
-	voters := well + len(others)
-	var ails []string
-	for _, err := range behind {
+	for end := time.Now().Add(cluster.AskTimeout); ; {
+		err := o.voters(c).MayRemove(cluster.Name(id))
 		if err == nil {
-			well++
-		} else {
-			ails = append(ails, err.Error())
+			return nil
+		}
+		if time.Now().After(end) || wait.For(c.ctx, cluster.AskTimeout/10) != nil {
+			return outcome.Precondition("%v: repair that first (a restart is always safe), or remove a member whose disk is lost for good; "+
+				"--force removes %s anyway", err, cluster.Name(id))
 		}
 	}
-	if majority := voters/2 + 1; well < majority {
-		return outcome.Precondition("only %d of the %d remaining voters would be up and caught up, but a majority is %d, "+
-			"so the cluster would stop: %s; bring it back first (a restart is always safe), or remove it instead if its disk is lost for good; "+
-			"--force removes %s anyway",
-			well, voters, majority, strings.Join(ails, "; "), cluster.Name(id))
+}
+
+// voters asks all voters how they are.
+func (o *Service) voters(c change) spare.Voters {
+	term, commit := o.cfg.Raft.CurrentTerm(), o.cfg.Raft.CommitIndex() // read before they are asked
+	own, facts := &ballastv1.StatusResponse{}, o.facts()
+	status.Show(own, &facts)
+	voters := spare.Voters{spare.VoterOf(cluster.Name(o.localID()), own)}
+	for _, a := range cluster.AskVoters(c.ctx, o.cfg.Peers, o.cfg.Store, c.configuration, o.localID()) {
+		v := a.Progress.Voter
+		v.Name, v.Problem = cluster.Name(a.Server.ID), cmp.Or(v.Problem, a.Progress.Lag(term, commit))
+		if a.Err != nil {
+			v = spare.VoterOf(v.Name, nil)
+		}
+		voters = append(voters, v)
 	}
-	return nil
+	return voters
 }
 
 // tooSmall refuses a member with too little memory for the state. A voter needs more than a

@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/upkeep"
 	"github.com/ballastdb/ballast/internal/copies"
+	"github.com/ballastdb/ballast/internal/spare"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/operator"
@@ -159,13 +160,13 @@ func TestRemoveMemberKeepsASafeMajority(t *testing.T) {
 		return err
 	}
 	// Without b, only a and c remain, and c does not answer.
-	servertest.WantFailure(t, remove("b", false), codes.FailedPrecondition, "only 1 of the 2", "majority is 2",
-		"c does not report its progress", "remove it instead", "--force removes b")
+	servertest.WantFailure(t, remove("b", false), codes.FailedPrecondition, "writes would stop after the removal of b",
+		"c does not answer", "--force removes b")
 	servertest.WantFailure(t, remove("a", true), codes.FailedPrecondition, "transfer leadership first")
 	servertest.WantFailure(t, remove("x", false), codes.NotFound)
 	m.Peers.Says(fakes.IDC, 5, 10)
 	// Without the leader, b and c remain, and b does not answer. Leadership must not move for that.
-	servertest.WantFailure(t, remove("a", false), codes.FailedPrecondition, "only 1 of the 2", "--force removes a")
+	servertest.WantFailure(t, remove("a", false), codes.FailedPrecondition, "b does not answer", "--force removes a")
 	m.Peers.Says(fakes.IDB, 5, 10)
 	servertest.WantFailure(t, remove("a", false), codes.FailedPrecondition, "transfer leadership first")
 	if err := remove("b", false); err != nil {
@@ -178,8 +179,14 @@ func TestRemoveMemberKeepsASafeMajority(t *testing.T) {
 	}
 	// A member that answers but is far behind does not help to commit.
 	m.Raft.With(func(r *fakes.Raft) { r.Commit, r.Last = 1000, 1000 })
-	servertest.WantFailure(t, remove("b", false), codes.FailedPrecondition, "only 1 of the 2", "entry 10 of 1000")
+	servertest.WantFailure(t, remove("b", false), codes.FailedPrecondition, "c has received the log only up to entry 10 of 1000")
 	m.Raft.With(func(r *fakes.Raft) { r.Commit, r.Last = 10, 10 })
+	// With a low disk on one of two voters, the leader would refuse writes.
+	m.Peers.Known[fakes.IDC] = func() (cluster.Progress, error) {
+		low := &ballastv1.StatusResponse{Disk: &ballastv1.DiskStatus{Room: ballastv1.DiskRoom_DISK_ROOM_LOW}}
+		return cluster.Progress{ID: fakes.IDC, Term: 5, LastIndex: 10, Applied: 10, Voter: spare.VoterOf("c", low)}, nil
+	}
+	servertest.WantFailure(t, remove("b", false), codes.FailedPrecondition, "c is low on disk space")
 	if _, ok := m.Fsm.Member(fakes.IDB); ok {
 		t.Error("the addresses of a removed member are still announced")
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/spare"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -16,10 +17,13 @@ import (
 )
 
 // Conditions returns all conditions that a member with these facts reports.
-func Conditions(f *Facts) []conditions.Condition {
+func Conditions(f *Facts) []conditions.Condition { return conditions.Of(shown(f)) }
+
+// shown returns the part of a member's status that follows from its facts.
+func shown(f *Facts) *ballastv1.StatusResponse {
 	s := &ballastv1.StatusResponse{Activity: string(f.Progress.Phase)}
 	Show(s, f)
-	return conditions.Of(s)
+	return s
 }
 
 // detect returns the conditions that follow from facts which the status has no fields for.
@@ -82,18 +86,32 @@ func (s *Progress) Conditions() (found []conditions.Condition) {
 		due = s.applied.samples[0].value
 	}
 	s.mu.Unlock()
-	voters := 1
 	for _, server := range s.others() {
-		if server.Suffrage != raft.Voter {
-			continue
-		}
-		voters++
-		if !s.cfg.Follows(server.ID, term, due) {
+		if server.Suffrage == raft.Voter && !s.cfg.Follows(server.ID, term, due) {
 			found = append(found, conditions.NotReplicating.New("it does not keep up with the leader's log").About(cluster.Name(server.ID)))
 		}
 	}
-	if replicating := voters - len(found); voters >= 3 && replicating <= voters/2+1 {
-		found = append(found, conditions.NoSpare.New("only %d of %d voters replicate, so the next failure stops writes", replicating, voters))
-	}
 	return found
+}
+
+// NoSpare returns, on a leader, the condition that a voter must not stop. f has all other
+// conditions of this member.
+func (s *Progress) NoSpare(f *Facts) []conditions.Condition {
+	term, leads := cluster.Leads(s.cfg.Raft)
+	s.mu.Lock()
+	reports, asked := s.holders.by, s.holders.term == term
+	s.mu.Unlock()
+	if !leads || !asked {
+		return nil
+	}
+	voters := spare.Voters{spare.VoterOf(cluster.Name(s.cfg.LocalID), shown(f))}
+	for _, server := range s.others() {
+		if server.Suffrage == raft.Voter {
+			voters = append(voters, spare.VoterOf(cluster.Name(server.ID), reports[server.ID].status))
+		}
+	}
+	if err := voters.Spare(); err != nil && !voters.TooFew() {
+		return []conditions.Condition{conditions.NoSpare.New("%v", err)}
+	}
+	return nil
 }

@@ -15,7 +15,7 @@ import (
 
 const (
 	// countEvery is how often a member with the whole history asks the others what they have. One
-	// with holes asks at each tick.
+	// with holes asks at each tick, and so does a leader, which must know whether it has a spare.
 	countEvery = 5 * time.Second
 	// holderGrace is for how long a member with holes waits for one that can fill them to be ready
 	// again. After an election all members become ready at about the same time, and a rollout must
@@ -40,12 +40,16 @@ type holder struct {
 	copies.Holding
 	answers, ready bool
 	readyAt        time.Time
+	// status is its last answer, or nil if it has given none.
+	status *ballastv1.StatusResponse
 }
 
 // holders has the reports of the other members.
 type holders struct {
 	by      map[raft.ServerID]holder
 	askedAt time.Time
+	// term is the term in which they were asked.
+	term uint64
 	// unreadyAt is when this member was last unready for another reason than its history.
 	unreadyAt time.Time
 }
@@ -83,7 +87,7 @@ func (s *Progress) pollHolders(ctx context.Context) {
 	if len(NotReady(&f)) > 0 {
 		s.holders.unreadyAt = now
 	}
-	due := f.Holding().Lacks() > 0 || now.Sub(s.holders.askedAt) >= countEvery
+	due := f.Raft.State == raft.Leader || f.Holding().Lacks() > 0 || now.Sub(s.holders.askedAt) >= countEvery
 	s.mu.Unlock()
 	if !due {
 		return
@@ -98,6 +102,7 @@ func (s *Progress) pollHolders(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.holders.take(s.cfg.Now(), others, answers)
+	s.holders.term = f.Raft.Term
 }
 
 // others returns the other members of the latest configuration.
@@ -120,6 +125,7 @@ func (hs *holders) take(now time.Time, members []raft.Server, answers []*ballast
 		if h.ready {
 			h.readyAt = now
 		}
+		h.status = answer
 		h.answers = answer.GetJournal() != nil
 		h.ready = h.answers && saysReady(answer)
 		if h.answers {

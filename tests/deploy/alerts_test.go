@@ -247,10 +247,9 @@ func TestTheAlertsThatFireForEachFault(t *testing.T) {
 				m.dropTraffic(m.leader.ClientAddress)
 			},
 		},
-		{name: "the leader stutters", want: []string{unwell}, may: []string{callsWait}, fault: func(m *monitored) { m.stutter(m.leader) }},
+		{name: "the leader stutters", want: []string{unwell}, may: []string{callsWait, noSpare}, fault: func(m *monitored) { m.stutter(m.leader) }},
 		{name: "all members stutter", want: []string{callsWait}, fault: func(m *monitored) { m.stutter(m.cluster.Members...) }},
 		{
-			// If writing the log needs a read, the member exits and is no spare.
 			name: "the leader cannot read history", want: []string{unwell}, may: []string{callsFail, callsWait, noSpare},
 			prepare: (*monitored).ownDisk, fault: (*monitored).throttleReads,
 		},

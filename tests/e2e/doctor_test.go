@@ -126,7 +126,7 @@ func TestDoctorAndDebugBundle(t *testing.T) {
 
 	s.finds(ctx, map[string]string{
 		"warning member-silent " + stopped.Name:      "connection refused",
-		"warning no-spare":                           "2 of 3 voters",
+		"warning no-spare":                           "writes would stop without",
 		"critical certificate-ending " + leader.Name: "its certificate expires in 3 days",
 		"warning drift " + drifted.Name:              `log_level was "debug", is "info"`,
 		"warning certificate-files " + drifted.Name:  "[a private key was here]",

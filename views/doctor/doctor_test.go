@@ -151,7 +151,7 @@ func stories() []story {
 		{"writes-blocked", Critical, "node-1", "no room", func(_ *Evidence, m []*Member) { m[0].Status.WriteProblem = "no room" }, nil},
 		{"unwell", Warning, "node-2", "its disk is slow", func(_ *Evidence, m []*Member) {
 			m[0].Status.Unwell = []*ballastv1.UnwellMember{{Name: "node-2", Cause: "disk"}}
-		}, nil},
+		}, noSpare},
 		{"member-silent", Warning, "node-3", "connection refused", func(e *Evidence, _ []*Member) { silence(e, "node-3") }, []string{"no-spare"}},
 		{"member-silent", Warning, "node-3", "node-1, node-2 can reach it, so the problem is the connection from this machine", func(_ *Evidence,
 			m []*Member,
@@ -173,7 +173,7 @@ func stories() []story {
 			e.Leader = ""
 		}, []string{"member-silent", "member-silent"}},
 		{"no-leader", Critical, "", "there is no leader", func(e *Evidence, _ []*Member) { e.Leader = "" }, nil},
-		{"no-spare", Warning, "", "unless the others still replicate, the next failure stops writes", func(e *Evidence, _ []*Member) {
+		{"no-spare", Warning, "", "without node-1 or node-3, because node-2 does not answer", func(e *Evidence, _ []*Member) {
 			silence(e, "node-2")
 		}, []string{"member-silent"}},
 		{"alone", Warning, "", "the only copy", func(e *Evidence, m []*Member) { e.Members, m[0].Examination.Reaches = m[:1], nil }, nil},
@@ -218,29 +218,29 @@ func stories() []story {
 		}, nil},
 		{"disputed", Critical, "node-3", "keeps its log", func(_ *Evidence, m []*Member) {
 			m[2].Status.KeepsLog, m[2].Status.State = true, "keeps its log"
-		}, nil},
+		}, noSpare},
 		{"disputed", Critical, "node-2", "has stopped writing", func(_ *Evidence, m []*Member) {
 			m[1].Status.LaterRecoveryEpoch = 7
 			m[1].Status.State = "has stopped writing"
 			m[1].Status.Phase = ballastv1.Phase_PHASE_NO_LEADER
 			lose(m[1], "node-1", ballastv1.Way_WAY_MEMBER)
-		}, nil},
+		}, noSpare},
 		{"digests-differ", Critical, "", "at log index 40", func(e *Evidence, _ []*Member) { e.DigestsDiffer, e.DigestIndex = true, 40 }, nil},
 		{"diverged", Critical, "node-2", "differs from the majority's", func(_ *Evidence, m []*Member) {
 			m[1].Status.Phase = ballastv1.Phase_PHASE_DIVERGED
-		}, nil},
+		}, noSpare},
 		{"diverged", Critical, "node-2", "differs from the majority's", func(_ *Evidence, m []*Member) {
 			m[1].Status.DigestVerdict = ballastv1.DigestVerdict_DIGEST_VERDICT_OUTVOTED
-		}, nil},
+		}, noSpare},
 		{"no-truth", Critical, "node-2", "writes are stopped", func(_ *Evidence, m []*Member) {
 			m[1].Status.DigestVerdict = ballastv1.DigestVerdict_DIGEST_VERDICT_NO_MAJORITY
 		}, nil},
 		{"follows-nobody", Warning, "node-2", "it hears from no leader", func(_ *Evidence, m []*Member) {
 			m[1].Status.Phase = ballastv1.Phase_PHASE_NO_LEADER
-		}, nil},
+		}, noSpare},
 		{"catching-up", Note, "node-2", "it follows", func(_ *Evidence, m []*Member) {
 			m[1].Status.Phase = ballastv1.Phase_PHASE_CATCHING_UP_FROM_PAGES
-		}, nil},
+		}, noSpare},
 		{"starting", Note, "node-2", "it follows", func(_ *Evidence, m []*Member) {
 			m[1].Status.Phase, m[1].Examination = ballastv1.Phase_PHASE_REPAIRING, nil
 			lose(m[0], "node-2", ballastv1.Way_WAY_MEMBER)
@@ -254,7 +254,7 @@ func stories() []story {
 			lose(m[0], "node-2", ballastv1.Way_WAY_MEMBER)
 			lose(m[2], "node-2", ballastv1.Way_WAY_MEMBER)
 		}, []string{"no-spare"}},
-		{"stopping", Note, "node-2", "it follows", func(_ *Evidence, m []*Member) { m[1].Status.Phase = ballastv1.Phase_PHASE_STOPPING }, nil},
+		{"stopping", Note, "node-2", "it follows", func(_ *Evidence, m []*Member) { m[1].Status.Phase = ballastv1.Phase_PHASE_STOPPING }, noSpare},
 		{"damaged", Critical, "node-2", "2 damaged places in its journal", func(_ *Evidence, m []*Member) {
 			m[1].Status.Scrubs = []*ballastv1.ScrubStatus{{Part: "packs"}, {Part: "journal", Damaged: 2}}
 		}, nil},
@@ -320,7 +320,7 @@ func stories() []story {
 		{"disk-low", Critical, "node-2", "accepts no log entries", func(_ *Evidence, m []*Member) {
 			room(m[1], ballastv1.DiskRoom_DISK_ROOM_FULL)
 		}, noSpare},
-		{"no-spare", Warning, "", "only 2 of 3 voters answer and have a usable disk", func(_ *Evidence, m []*Member) {
+		{"no-spare", Warning, "", "node-2 is low on disk space", func(_ *Evidence, m []*Member) {
 			room(m[1], ballastv1.DiskRoom_DISK_ROOM_LOW)
 		}, []string{"disk-low"}},
 		{"disk-low", Warning, "node-2", "is low", func(e *Evidence, m []*Member) { // five voters have a spare
@@ -397,7 +397,7 @@ func stories() []story {
 		{"unwell", Warning, "node-3", "its disk is slow", func(_ *Evidence, m []*Member) {
 			m[0].Status.Unwell = []*ballastv1.UnwellMember{{Name: "node-3", Cause: "disk"}}
 			m[2].Status.Phase = ballastv1.Phase_PHASE_NO_LEADER
-		}, nil},
+		}, noSpare},
 		{"configuration-refused", Warning, "node-2", "unknown key", func(_ *Evidence, m []*Member) {
 			m[1].Examination.ConfigurationProblem = "unknown key"
 		}, nil},
@@ -526,16 +526,35 @@ func TestReportedConditionsGiveTheSameFindings(t *testing.T) {
 	}
 }
 
+func TestACutBetweenFollowersIsReportedOncePerDirection(t *testing.T) {
+	e := well()
+	for i, m := range e.Members[1:] {
+		other := e.Members[2-i].Name
+		lose(m, other, ballastv1.Way_WAY_MEMBER)
+		m.Status.Activity, m.Status.Leader = "follows", "node-1"
+		conditions.Report(m.Status, []Finding{conditions.Unreachable.New("cut").About(other)})
+	}
+	check := func(found []Finding) {
+		t.Helper()
+		if len(found) != 3 || !strings.Contains(fmt.Sprint(found), "without node-1, because node-2 and node-3 cannot reach each other") {
+			t.Errorf("found %+v", found)
+		}
+	}
+	check(Judge(e))
+	e.Members[1].Examination, e.Members[2].Examination = nil, nil
+	check(Glance(e))
+}
+
 func TestAMemberThatCatchesUpIsNotCalledUnwell(t *testing.T) {
 	e := well()
 	leader := e.Members[0].Status
 	leader.Activity, leader.Unwell = "leads", []*ballastv1.UnwellMember{{Name: "node-2", Cause: "work"}}
 	conditions.Report(leader, []Finding{conditions.OfUnwell("node-2", "work")})
-	if found := Judge(e); len(found) != 1 || !conditions.Unwell.Is(found[0]) {
+	if found := Judge(e); !slices.ContainsFunc(found, conditions.Unwell.Is) {
 		t.Errorf("while it serves, found %+v", found)
 	}
 	e.Members[1].Status.CatchUp = &ballastv1.CatchUp{}
-	if found := Judge(e); len(found) > 0 {
+	if found := Judge(e); slices.ContainsFunc(found, conditions.Unwell.Is) {
 		t.Errorf("while it catches up, found %+v", found)
 	}
 }

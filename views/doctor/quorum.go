@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/spare"
 	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -155,22 +156,22 @@ func checkQuorum(c *diagnosis) {
 		c.add(conditions.NoLeader.New("%d of %d voters answer, but there is no leader", answer, all))
 		return
 	}
-	var badDisks []string
-	for _, m := range c.answering() {
-		disk := m.Status.GetDisk()
-		if m.Voter && !Starts(m.Status) && (disk.GetRoom() > ballastv1.DiskRoom_DISK_ROOM_AMPLE || disk.GetProblem() != "") {
-			badDisks = append(badDisks, m.Name)
+	voters := c.spareVoters()
+	switch err := voters.Spare(); {
+	case err == nil, voters.TooFew(), answer < majority, c.leaderReports(conditions.WritesBlocked):
+	case answer < all && c.leaderReports(conditions.NoSpare): // the leader may reach more voters
+	default:
+		c.add(conditions.NoSpare.New("%v", err))
+	}
+}
+
+func (c *diagnosis) spareVoters() (voters spare.Voters) {
+	for _, m := range c.Members {
+		if m.Voter {
+			voters = append(voters, spare.VoterOf(m.Name, m.Status))
 		}
 	}
-	switch usable := answer - len(badDisks); {
-	case all < 3, c.leaderReports(conditions.WritesBlocked), c.leaderReports(conditions.NoSpare): // the leader knows best
-	case c.Leader != "" && usable < answer && usable <= majority:
-		c.add(conditions.NoSpare.New("only %d of %d voters answer and have a usable disk, so the next failure stops writes", usable, all).
-			Advise("free space on the disk of %s, or repair it", strings.Join(badDisks, ", ")))
-	case answer == majority:
-		c.add(conditions.NoSpare.New("%d of %d voters answer, just enough for a majority: unless the others still replicate, "+
-			"the next failure stops writes", answer, all))
-	}
+	return voters
 }
 
 // checkLayout checks the number of voters.

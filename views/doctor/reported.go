@@ -5,6 +5,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/unwell"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // checkReported adds the conditions that the members report. It runs last, and leaves out what
@@ -25,7 +26,7 @@ func checkReported(c *diagnosis) {
 			case conditions.Blank.Name:
 				f = f.CriticalIf(c.Leader == "")
 			}
-			if !c.explained(f) && !slices.ContainsFunc(known, func(k Finding) bool { return k.Check == f.Check && k.Member == f.Member }) {
+			if !c.explained(m, f) && !slices.ContainsFunc(known, func(k Finding) bool { return k.Check == f.Check && k.Member == f.Member }) {
 				c.add(f)
 			}
 		}
@@ -33,17 +34,27 @@ func checkReported(c *diagnosis) {
 }
 
 // explained reports whether a member's condition is only the effect of another finding.
-func (c *diagnosis) explained(f Finding) bool {
+func (c *diagnosis) explained(reporter *Member, f Finding) bool {
 	switch f.Check {
 	case conditions.FollowsNobody.Name:
 		return c.Leader == "" || causeOf(f.Member, c.statuses()) == unwell.Disk
 	case conditions.NotReplicating.Name:
 		m := c.named(f.Member)
 		return m != nil && (m.Status == nil || Starts(m.Status) || m.Status.GetCatchUp() != nil)
-	case conditions.NoSpare.Name: // writes have stopped already
-		return c.leaderReports(conditions.WritesBlocked)
+	case conditions.Unreachable.Name: // checkWays knows more
+		m := c.named(f.Member)
+		return reporter.Examination != nil || m == nil || m.Status == nil || !takesPart(m.Status) || !takesPart(reporter.Status) ||
+			c.Leader != "" && (m.Status.GetLeader() == "" || reporter.Status.GetLeader() == "")
+	case conditions.NoSpare.Name: // if all voters answer, checkQuorum has newer answers than the leader
+		all, answer := c.voters()
+		return answer == all || c.leaderReports(conditions.WritesBlocked)
 	}
 	return conditions.Disputed.Is(f) || conditions.Unwell.Is(f) // checkDisputes and checkFitness decide, because they see all members
+}
+
+// takesPart reports whether a member is expected to answer the others at its listed address.
+func takesPart(s *ballastv1.StatusResponse) bool {
+	return !Starts(s) && !conditions.Halted(s) && OldAddress(s) == ""
 }
 
 // leaderReports reports whether the leader has a condition of this kind.

@@ -311,7 +311,7 @@ func TestStatusCountsTheVotersThatReplicate(t *testing.T) {
 	answers[0].Status.Activity = "leads"
 	stuck := conditions.NotReplicating.New("stuck").About("c")
 	conditions.Report(answers[0].Status, []conditions.Condition{stuck, conditions.NoSpare.New("none")})
-	if v := viewStatus(answers); v.found() != "c not-replicating, no-spare" || !strings.Contains(v.shown(), "2 of 3 voters replicate") {
+	if v := viewStatus(answers); v.found() != "no-spare, c not-replicating" || !strings.Contains(v.shown(), "2 of 3 voters replicate") {
 		t.Errorf("found %s: %s", v.found(), v.shown())
 	}
 }
