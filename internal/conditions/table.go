@@ -124,6 +124,10 @@ var (
 	RolledBack = define("rolled-back", Warning, "two-histories.md", "BallastRolledBack",
 		"a member came back on an older copy of its disk",
 		"start it on its latest data, or replace it (docs/runbooks/disk-replaced.md)", "do not wipe the other members")
+	DirectoryReplaced = define("directory-replaced", Critical, "disk-replaced.md", "BallastQuorumLost",
+		"a member runs on a data directory that a newer one has replaced",
+		"stop it, and start it on the newer data directory: look for another data_dir or volume that it has used",
+		"do not delete either directory, and do not run ballast cluster recover while the newer one exists")
 	DigestsDiffer = define("digests-differ", Critical, "diverged.md", "",
 		"states differ at one log index",
 		"find out which member is wrong: it reports that itself once a majority agrees on a state",

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/store"
+	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/datadir"
 )
 
@@ -274,6 +275,9 @@ func (r *Recovery) checkLost() error {
 		case !s.Running:
 		case s != r.Survivor && r.Witness(s) != nil:
 			return fmt.Errorf("%s has lost acknowledged entries, and is running: stop it, keep its data, and run this command again", name)
+		case r.replaced(s):
+			return fmt.Errorf("%s runs on a data directory that a newer one has replaced: start it on the newer one, which may have "+
+				"acknowledged writes; if that directory is lost, stop %[1]s, and run this command again", name)
 		case s.Untold:
 			return fmt.Errorf("%s answers, so it is not lost, but its release cannot report what data it has; if a majority can run, "+
 				"start it (%s); if not, stop %[1]s, and compare its disk with this one (--compare)", name, r.LossOfStart())
@@ -285,6 +289,14 @@ func (r *Recovery) checkLost() error {
 		}
 	}
 	return nil
+}
+
+// replaced reports whether the newest configuration has another member of the same name.
+func (r *Recovery) replaced(s *Survivor) bool {
+	newest := r.Newest()
+	return newest != nil && slices.ContainsFunc(newest.Members, func(m raft.Server) bool {
+		return m.ID != s.id() && cluster.Name(m.ID) == s.Identity.Name
+	})
 }
 
 // fit returns an error if the cluster must not continue from this disk.

@@ -24,6 +24,9 @@ type Member struct {
 	// Status is its answer. If it is nil, there was none, and Err says why.
 	Status *ballastv1.StatusResponse
 	Err    string
+	// Namesake is the answer of a process with its name but another data directory, if the listed
+	// member itself gave none.
+	Namesake *ballastv1.StatusResponse
 	// Refused means that Err is its refusal of the caller's certificate or token.
 	Refused bool
 	// Asked is when it was asked for its status, by the caller's clock. Took is how long the answer

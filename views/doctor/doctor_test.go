@@ -167,6 +167,10 @@ func stories() []story {
 			stranger.Listed, stranger.Voter = false, false
 			e.Members = append(e.Members, stranger)
 		}, nil},
+		{"directory-replaced", Critical, "node-3", "a newer one has replaced", func(e *Evidence, m []*Member) {
+			silence(e, "node-3")
+			m[2].Namesake = &ballastv1.StatusResponse{Members: []*ballastv1.Member{{Name: "node-3"}}}
+		}, noSpare},
 		{"no-majority", Critical, "", "1 of 3 voters answer, and 2 are needed", func(e *Evidence, _ []*Member) {
 			silence(e, "node-2")
 			silence(e, "node-3")

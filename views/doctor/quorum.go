@@ -32,6 +32,9 @@ func checkAnswers(c *diagnosis) {
 	}
 	for _, m := range c.Members {
 		switch {
+		case Replaced(m.Namesake):
+			c.add(conditions.DirectoryReplaced.New("it runs on a data directory that a newer one has replaced, so it has no vote "+
+				"(incarnation %s)", m.Namesake.GetIncarnation()).About(m.Name))
 		case m.Listed && m.Status == nil:
 			c.silent(m)
 		case !m.Listed && m.Status != nil && !Starts(m.Status) && !conditions.Halted(m.Status):
@@ -46,6 +49,9 @@ func checkAnswers(c *diagnosis) {
 const CertificatesMissing = "The connection was closed without an answer. If the members require TLS, set BALLAST_CA, BALLAST_CERT and " +
 	"BALLAST_KEY: the cluster itself may be fine. Otherwise, check that the address names a member's client port, and " +
 	"not the HTTP or Redis port. A member may also have run out of connections or open files."
+
+// Replaced reports whether a member's Namesake has the data of an earlier member of that name.
+func Replaced(namesake *ballastv1.StatusResponse) bool { return len(namesake.GetMembers()) > 0 }
 
 // stranger reports a running member that does not belong to the cluster.
 func (c *diagnosis) stranger(m *Member) {
@@ -87,6 +93,9 @@ func (c *diagnosis) silent(m *Member) {
 	f := conditions.MemberSilent.New("it does not answer: %s", m.Err).About(m.Name)
 	reached, rejected := c.reachedBy(m.Name), rejection(m)
 	switch {
+	case m.Namesake != nil:
+		f.What = "it runs, but not on the data directory that the cluster lists"
+		f.Do = "if that directory still exists, start the member on it: check data_dir, and whether the volume is mounted"
 	case rejected != nil:
 		f.What = "it does not answer: " + rejected.What
 		f.Do, f.DoNot = rejected.Do, rejected.DoNot
@@ -150,8 +159,12 @@ func checkQuorum(c *diagnosis) {
 	case silent != "":
 		c.add(conditions.LeaderSilent.New("the others follow it, but it does not answer at its client address").About(silent))
 	case c.Leader == "" && answer < majority:
-		c.add(conditions.NoMajority.New("only %d of %d voters answer, and %d are needed: writes wait, and reads need --stale",
-			answer, all, majority))
+		f := conditions.NoMajority.New("only %d of %d voters answer, and %d are needed: writes wait, and reads need --stale",
+			answer, all, majority)
+		if slices.ContainsFunc(c.found, conditions.DirectoryReplaced.Is) {
+			f = f.Advise("start each voter on its newest data directory")
+		}
+		c.add(f)
 	case c.Leader == "":
 		c.add(conditions.NoLeader.New("%d of %d voters answer, but there is no leader", answer, all))
 		return

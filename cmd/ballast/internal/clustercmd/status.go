@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/views/doctor"
 )
 
 // NewStatusCommand returns "ballast status".
@@ -207,7 +208,9 @@ func (v *statusView) grid() *render.Grid {
 	}}
 	for _, m := range v.Members {
 		state, phase := m.State, m.Phase
-		if !m.Reachable {
+		if doctor.Replaced(m.namesake) {
+			state, phase = m.Error, "replaced"
+		} else if !m.Reachable {
 			state, phase = "does not answer", "unknown"
 		}
 		index := ""

@@ -20,7 +20,7 @@ func (v *statusView) evidence(callers doctor.Callers) *doctor.Evidence {
 	for _, m := range v.Members {
 		e.Members = append(e.Members, &doctor.Member{
 			Name: m.Name, Listed: m.Role != "unknown", Voter: m.voter, Status: m.status, Err: m.Error, Refused: m.refused,
-			Asked: m.asked.Asked, Took: m.asked.Took,
+			Asked: m.asked.Asked, Took: m.asked.Took, Namesake: m.namesake,
 		})
 	}
 	return e

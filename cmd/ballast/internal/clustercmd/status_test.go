@@ -330,6 +330,25 @@ func TestStatusBelievesAMemberThatHasALeader(t *testing.T) {
 	}
 }
 
+// a and b are back on the directories that they had before they joined again. c has just started.
+func TestStatusNamesMembersOnReplacedDirectories(t *testing.T) {
+	answers := answersOf(testMember{name: "a", applied: 5}, testMember{name: "b", applied: 9}, testMember{name: "c"})
+	answers[2].Status.LastLogIndex = 20
+	for _, old := range answers[:2] {
+		old.Status.Id += "-old"
+		old.Status.Members = []*ballastv1.Member{{Id: old.Status.Id, Name: old.Status.Name, Role: ballastv1.Role_ROLE_VOTER}}
+	}
+	v := viewStatus(answers)
+	if len(v.Members) != 3 || v.found() != "a directory-replaced, b directory-replaced, no-majority" ||
+		strings.Contains(v.problems(), "systemctl start") {
+		t.Errorf("%d members, found %s: %s", len(v.Members), v.found(), v.problems())
+	}
+	answers[0].Status.Members = nil
+	if v := viewStatus(answers); !strings.Contains(v.problems(), "a: it runs, but not on the data directory that the cluster lists") {
+		t.Errorf("on an empty directory: %s", v.problems())
+	}
+}
+
 func TestStatusOfTwoHistories(t *testing.T) {
 	answers := answersOf(
 		testMember{name: "a", state: leads, term: 2, applied: 20}, testMember{name: "b", state: leads, term: 9, applied: 50},

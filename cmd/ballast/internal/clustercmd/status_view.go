@@ -48,6 +48,8 @@ type memberView struct {
 
 	voter  bool
 	status *ballastv1.StatusResponse
+	// namesake is as in doctor.Member.
+	namesake *ballastv1.StatusResponse
 	// refused means that Error is its refusal of the caller's certificate or token.
 	refused bool
 	// asked says at which address and when it was asked, and how long the answer took.
@@ -147,13 +149,22 @@ func newestStatus(answers []client.MemberStatus) *ballastv1.StatusResponse {
 		older := newest == nil || len(newest.GetMembers()) == 0 && len(s.GetMembers()) > 0
 		if !older && len(s.GetMembers()) > 0 {
 			older = cmp.Or(cmp.Compare(s.GetRecoveryEpoch(), newest.GetRecoveryEpoch()), cmp.Compare(s.GetTerm(), newest.GetTerm()),
-				cmp.Compare(s.GetAppliedIndex(), newest.GetAppliedIndex())) > 0
+				cmp.Compare(seen(s), seen(newest))) > 0
 		}
 		if older {
 			newest = s
 		}
 	}
 	return newest
+}
+
+// seen returns the log index up to which a member knows the changes of the configuration. After a
+// start, it applies its log only once there is a leader.
+func seen(s *ballastv1.StatusResponse) uint64 {
+	if s.GetLeader() == "" {
+		return max(s.GetAppliedIndex(), s.GetLastLogIndex())
+	}
+	return s.GetAppliedIndex()
 }
 
 func (v *statusView) listMembers(newest *ballastv1.StatusResponse, answers []client.MemberStatus) {
@@ -186,10 +197,29 @@ func (v *statusView) listMembers(newest *ballastv1.StatusResponse, answers []cli
 		member.answered(a.Status)
 		member.asked = a
 	}
+	v.findNamesakes()
 	slices.SortFunc(v.Members, func(a, b *memberView) int { return strings.Compare(a.Name, b.Name) })
 	for _, m := range v.Members {
 		if m.voter && m.Reachable && !doctor.Starts(m.status) {
 			v.ReachableVoters++
+		}
+	}
+}
+
+// findNamesakes notes the silent members whose name a process with another data directory uses. If
+// that directory was replaced, the member is listed only once.
+func (v *statusView) findNamesakes() {
+	for _, other := range slices.Clone(v.Members) {
+		s := other.status
+		i := slices.IndexFunc(v.Members, func(m *memberView) bool { return m.Role != "unknown" && m.Name == other.Name && !m.Reachable })
+		sameHistory := s.GetClusterId() == v.ClusterID && s.GetRecoveryEpoch() == v.RecoveryEpoch && !conditions.Halted(s)
+		if i < 0 || s == nil || s.GetLeader() != "" || !sameHistory {
+			continue
+		}
+		v.Members[i].namesake = s
+		if doctor.Replaced(s) {
+			v.Members[i].Error = "runs on a data directory that a newer one has replaced"
+			v.Members = slices.DeleteFunc(v.Members, func(m *memberView) bool { return m == other })
 		}
 	}
 }
