@@ -14,6 +14,9 @@ permit: true
 # archive's credentials, volumes and secret key.
 recovery: false
 
+# An upgrade is refused while writes would stop without one of the members. Set this for the upgrade that repairs the cluster.
+allowNoSpare: false
+
 # How long a pod keeps serving after its deletion, until the Service has stopped sending callers to it.
 drainSeconds: 10
 

@@ -210,6 +210,23 @@ func TestTheTrialRestoreHasADeadlineAndTheMembersTolerations(t *testing.T) {
 	}
 }
 
+func TestAnUpgradeFirstChecksForASpare(t *testing.T) {
+	const argo = "--api-versions=argoproj.io/v1alpha1/Application"
+	for flags, want := range map[string]bool{
+		"--is-upgrade": true, argo: true, "--is-upgrade --set=image.tag=0.10.0": true, "--is-upgrade --set=allowNoSpare=null": true,
+		"": false, "--is-upgrade --set=allowNoSpare=true": false, "--is-upgrade --set=recovery=true": false,
+		"--is-upgrade --set=image.tag=0.8.0": false,
+	} {
+		_, objects := render(t, nil, strings.Fields(flags)...)
+		job := objects["Job/ballast-spare-check"]
+		if hooked := job.Metadata.Annotations["helm.sh/hook"] == "pre-upgrade"; hooked != want {
+			t.Errorf("%q: there is a hook: %v", flags, hooked)
+		} else if want && !slices.Contains(job.Spec.Template.Spec.Containers[0].Args, "--rollout=ballast-0,ballast-1,ballast-2") {
+			t.Errorf("%q: the hook runs %+v", flags, job.Spec.Template.Spec.Containers[0])
+		}
+	}
+}
+
 func TestOnlyAnInstallMakesThePermit(t *testing.T) {
 	const name = "ConfigMap/ballast-permit"
 	_, installed := render(t, nil)

@@ -57,6 +57,7 @@ func TestKubernetes(t *testing.T) {
 	}{
 		{"port-forward", portForward},
 		{"rolling restart", rollingRestart},
+		{"rollout without a spare", rolloutWithoutASpare},
 		{"one volume deleted", oneVolumeDeleted},
 		{"renewed certificate", renewedCertificate},
 		{"five members and back", fiveMembersAndBack},
@@ -113,6 +114,26 @@ func rollingRestart(t *testing.T, c *callers) {
 	t.Log(sh(t, "grep 'leadership is handed over' log/leader; stat -c '%a %n' volumes/*/data"))
 }
 
+// rolloutWithoutASpare breaks one pod with an image that does not exist, and repairs it.
+func rolloutWithoutASpare(t *testing.T, c *callers) {
+	const (
+		revision = "kubectl get statefulset ballast -o jsonpath='{.metadata.generation}'"
+		change   = upgrade + "--set config.log_level=debug "
+	)
+	image := sh(t, "kubectl get pod ballast-0 -o jsonpath='{.spec.containers[0].image}'")
+	before := sh(t, revision)
+	sh(t, "kubectl set image pod/ballast-2 ballastd=localhost/missing:1")
+	await(t, "! "+ballast+"cluster ok-to-stop")
+	t.Log(sh(t, "! "+change+"2>&1; kubectl logs job/ballast-spare-check | grep 'ballast-2 does not answer'"))
+	if sh(t, revision) != before {
+		t.Error("the refused upgrade has changed the StatefulSet")
+	}
+	c.checkBalance(t)
+	sh(t, change+"--set allowNoSpare=true; kubectl set image pod/ballast-2 ballastd="+image+" || true")
+	awaitVoters(t)
+	sh(t, upgrade+"--set allowNoSpare=false")
+}
+
 func oneVolumeDeleted(t *testing.T, c *callers) {
 	const id = ballast + `members list -o json | jq -er '.members[] | select(.name == "ballast-1") | .id'`
 	old := sh(t, id)
@@ -156,6 +177,7 @@ func fiveMembersAndBack(t *testing.T, c *callers) {
 		sh(t, rollout)
 		t.Log("\n" + await(t, ballast+"status | tee status; grep -q '5 of 5 voters' status"))
 	})
+	t.Log(sh(t, "! "+upgrade+"--set members=3 2>&1; kubectl logs job/ballast-spare-check | grep 'members remove ballast-4'"))
 	// Without load: a removed member ends before the Service stops sending callers to it.
 	sh(t, ballast+"members remove ballast-4; "+ballast+"members remove ballast-3")
 	sh(t, upgrade+"--set members=3; kubectl delete pvc data-ballast-{3,4}")

@@ -47,7 +47,7 @@ func findLeader(ctx context.Context, c *client.Client) error {
 func NewClusterCommand(a *cli.App) *cobra.Command {
 	return cli.Noun("cluster", "Plan, form, check, upgrade and recover a cluster",
 		newClusterPlanCommand(a), newClusterApplyCommand(a), newClusterRestoreCommand(a), cli.Hidden(newClusterAgentCommand(a)),
-		newClusterInstallCommand(a), newClusterFormCommand(a), newClusterBootstrapCommand(a), NewDoctorCommand(a),
+		newClusterInstallCommand(a), newClusterFormCommand(a), newClusterBootstrapCommand(a), NewDoctorCommand(a), newClusterOKToStopCommand(a),
 		newClusterUpgradeCommand(a), newClusterRaiseVersionCommand(a), newClusterRecoverCommand(a), newClusterForgetWorkerCommand(a),
 		cli.Hidden(newClusterJoinCommand(a)), cli.Hidden(NewStatusCommand(a)))
 }

@@ -1,0 +1,124 @@
+package clustercmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ballastdb/ballast/admin/upgrade"
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/spare"
+	"github.com/ballastdb/ballast/internal/wait"
+)
+
+func newClusterOKToStopCommand(a *cli.App) *cobra.Command {
+	var rollout []string
+	cmd := &cobra.Command{
+		Use:   "ok-to-stop [NAME]",
+		Short: "Check that writes go on if a member stops now",
+		Long: "Check that writes go on if the named member stops now. Without a name, check that for every voter. Exits with 1 and " +
+			"names the reason if writes would stop, and with 3 if no member answers.",
+		Example: "  ballast cluster ok-to-stop node-2 && ssh b.example reboot",
+		Args:    cli.Args("[NAME]"),
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(rollout) == 0 {
+			return a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+				return showOKToStop(a, c.Operator().StatusOfAll(ctx), args)
+			})(cmd, args)
+		}
+		if _, err := os.Stat(a.Cert); a.Cert != "" && errors.Is(err, fs.ErrNotExist) {
+			a.Note("the rollout may begin: this is a first install, because there are no certificates yet")
+			return nil
+		}
+		return a.Connected(func(ctx context.Context, c *client.Client, _ []string) error { return awaitRollout(ctx, a, c, rollout) })(cmd, args)
+	}
+	cmd.Flags().StringSliceVar(&rollout, "rollout", nil, "for the chart's hook: the `names` of the members that a rollout keeps")
+	cmd.Flags().Lookup("rollout").Hidden = true
+	return cmd
+}
+
+// stopView is the answer in JSON.
+type stopView struct {
+	// Member is empty if the question was about every voter.
+	Member   string `json:"member"`
+	OKToStop bool   `json:"ok_to_stop"`
+}
+
+func showOKToStop(a *cli.App, answers []client.MemberStatus, args []string) error {
+	voters := upgrade.Voters(answers)
+	if len(voters) == 0 {
+		return cli.CodeError{Code: cli.ExitUnavailable, Err: errors.New("no member of a cluster answers; see ballast status")}
+	}
+	view := stopView{OKToStop: true}
+	refusal := voters.Spare()
+	if len(args) == 1 {
+		if args[0] == "" {
+			return cli.Usagef("NAME is empty: give a member's name, or leave it out to check every voter")
+		}
+		if err := cli.CheckMember(answers, args[0]); err != nil {
+			return err
+		}
+		view.Member = args[0]
+		refusal = voters.MayStop(args[0])
+	}
+	if refusal != nil {
+		return cli.CodeError{Code: cli.ExitFailed, Err: refusal}
+	}
+	g := &render.Grid{Columns: []render.Column{{Name: "member"}, {Name: "ok_to_stop"}}}
+	g.Add(cmp.Or(view.Member, "any one"), "yes")
+	return a.Write(g, view)
+}
+
+// awaitRollout waits up to --timeout for a spare. A cluster that is still down by then passes,
+// because the rollout may be its repair.
+func awaitRollout(ctx context.Context, a *cli.App, c *client.Client, kept []string) error {
+	for end := time.Now().Add(a.Timeout); ; {
+		answers := cli.LookAround(ctx, c)
+		voters := upgrade.Voters(answers)
+		err := mayRollOut(voters, kept)
+		refused := slices.ContainsFunc(answers, func(m client.MemberStatus) bool { return cli.RoleRefused(m.Err) })
+		switch {
+		case err == nil:
+			a.Note("the rollout may begin")
+			return nil
+		case time.Now().Before(end):
+		case voters.Down() && !refused:
+			a.Note("the rollout may begin, because the cluster takes no writes anyway")
+			return nil
+		default:
+			return cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("the rollout is refused: %w. "+
+				"If this change is the repair, set allowNoSpare=true for it", err)}
+		}
+		if err := wait.For(ctx, time.Second); err != nil {
+			return err
+		}
+	}
+}
+
+// mayRollOut counts the voters that are not kept as lost.
+func mayRollOut(voters spare.Voters, kept []string) error {
+	if len(voters) == 0 {
+		return errors.New("no member reports its status to this certificate")
+	}
+	voters, loses := slices.Clone(voters), false
+	for i, v := range voters {
+		if !slices.Contains(kept, v.Name) {
+			voters[i].Problem = "would lose its pod (first run ballast members remove " + v.Name + ")"
+			loses = true
+		}
+	}
+	if voters.TooFew() && !loses {
+		return nil
+	}
+	return voters.Spare()
+}

@@ -1,0 +1,46 @@
+{{- /* Argo CD renders every sync as an install, but runs hooks. Plain `helm template` would make the Job an ordinary object. */ -}}
+{{- $runsHooks := or .Release.IsUpgrade (.Capabilities.APIVersions.Has "argoproj.io/v1alpha1/Application") -}}
+{{- $lacksCommand := regexMatch `^v?0\.[0-8]\.` (toString .Values.image.tag) -}}
+{{- if and $runsHooks (not (or .Values.allowNoSpare .Values.recovery $lacksCommand)) -}}
+{{- $name := include "ballast.name" . -}}
+# A rolling update ignores the disruption budget, so this hook refuses it while the cluster has no spare.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "ballast.metadata" (list . (printf "%s-spare-check" $name) "spare-check") | nindent 2 }}
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  activeDeadlineSeconds: 240 # also ends it if the new image cannot be pulled
+  ttlSecondsAfterFinished: 3600
+  template:
+    metadata:
+      labels: {{- include "ballast.selector" (list . "spare-check") | nindent 8 }}
+    spec:
+      {{- include "ballast.pod" . | nindent 6 }}
+      automountServiceAccountToken: false
+      restartPolicy: Never
+      {{- with .Values.tolerations }}
+      tolerations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      containers:
+        - name: spare-check
+          image: {{ include "ballast.image" . | quote }}
+          command: [ballast, cluster, ok-to-stop]
+          args:
+            - --timeout=20s
+            - --rollout={{ include "ballast.members" . | fromJsonArray | join "," }}
+          {{- include "ballast.container" . | nindent 10 }}
+          env: {{- include "ballast.clientEnv" . | nindent 12 }}
+          resources:
+            requests: {cpu: 10m, memory: 32Mi}
+            limits: {memory: 128Mi}
+          volumeMounts:
+            - {name: operator, mountPath: /etc/ballast/client, readOnly: true}
+      volumes:
+        # A first install has no such Secret yet.
+        - {name: operator, secret: {secretName: {{ $name }}-operator-tls, optional: true, defaultMode: 0440}}
+{{- end }}
