@@ -184,10 +184,10 @@ type Timeouts struct {
 	Vote time.Duration
 	// Confirm bounds ConfirmTerm, in addition to its context. Default 1 s.
 	Confirm time.Duration
-	// Append bounds an append without entries, including the wait for an unreachable peer.
-	// AppendRate adds time for entries. Default 5 s.
+	// Append bounds the time in which no bytes of an append move, including the wait for an
+	// unreachable peer. AppendRate adds time for entries. Default 5 s.
 	Append time.Duration
-	// AppendRate is the slowest accepted rate for sending and writing an append, in bytes per
+	// AppendRate is the slowest accepted rate at which a member writes an append, in bytes per
 	// second. Default 1 MiB/s.
 	AppendRate int
 	// InstallTurn bounds how long a snapshot waits for other transfers to end. Raft tries again

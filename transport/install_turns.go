@@ -152,7 +152,7 @@ func (s *sending) takeTurn() (done func(), err error) {
 }
 
 func (s *sending) urgency() urgency {
-	return s.peer.transport.urgencyOf(s.peer.id, s.args, time.Now())
+	return s.peer.transport.urgencyOf(s.peer.id, s.args.Term, s.args.LastLogIndex, time.Now())
 }
 
 // leads returns an error if this member no longer leads in the term.

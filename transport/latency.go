@@ -54,6 +54,7 @@ func (t *Transport) LatencyRatio() float64 { return max(t.config.Strain(), t.hea
 
 // appendMessage encodes an append and adds the latency ratio and the leader's times.
 func (p *peer) appendMessage(r *raft.AppendEntriesRequest) *raftv1.AppendEntriesRequest {
+	p.transport.growth.note(r)
 	m := appendToWire(p.leaderEnvelope(), r)
 	m.CommitStrain = uint32(min(p.transport.config.Strain()*100, math.MaxUint32))
 	m.ClusterTime, m.MedianTime = p.transport.config.Times()

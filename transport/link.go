@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -78,7 +79,14 @@ type socketHolder struct {
 
 type heldSocket struct {
 	net.Conn
-	holder *socketHolder
+	holder  *socketHolder
+	written atomic.Int64
+}
+
+func (s *heldSocket) Write(b []byte) (int, error) {
+	n, err := s.Conn.Write(b)
+	s.written.Add(int64(n))
+	return n, err
 }
 
 func (h *socketHolder) keep(conn net.Conn) net.Conn {

@@ -29,6 +29,7 @@ type peer struct {
 	control, appends, installs *link
 	// usedAt is when it was last looked up. The transport's mutex guards it.
 	usedAt time.Time
+	window window
 }
 
 func newPeer(t *Transport, id raft.ServerID, address raft.ServerAddress) (*peer, error) {
@@ -73,14 +74,42 @@ type method[Q, A any] func(raftv1.RaftServiceClient, context.Context, *Q, ...grp
 func call[Q, A any](p *peer, l *link, what string, limit time.Duration, m method[Q, A], request *Q) (*A, error) {
 	ctx, cancel := context.WithTimeout(p.transport.calls, limit)
 	defer cancel()
+	return callUntil(ctx, p, l, what, m, request)
+}
+
+// callUntil is call with a context that ends with the cause context.DeadlineExceeded.
+func callUntil[Q, A any](ctx context.Context, p *peer, l *link, what string, m method[Q, A], request *Q) (*A, error) {
 	answer, err := m(l.client, ctx, request, grpc.WaitForReady(guard.On("back-off")))
 	if err == nil {
 		return answer, nil
 	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+	if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
 		p.probe(l)
 	}
 	return nil, p.callError(ctx, what, err)
+}
+
+// sendAppend sends one append, and waits for as long as its bytes move. An append that no caller
+// waits for is first shortened to the peer's window.
+func (p *peer) sendAppend(r *raft.AppendEntriesRequest) (*raftv1.AppendEntriesResponse, error) {
+	t := p.transport
+	mayWait := t.mayWait(p.id, r)
+	if mayWait {
+		p.window.shorten(r)
+	}
+	began := time.Now()
+	before := t.growth.read()
+	bytes := appendBytes(r.Entries)
+	m := p.appendMessage(r)
+	m.LeaderCommitIndex = provenCommit(r)
+	ctx, cancel := context.WithCancelCause(t.calls)
+	defer cancel(nil)
+	defer p.appends.onStall(t.config.Timeouts.forAppend(bytes), func() { cancel(context.DeadlineExceeded) })()
+	answer, err := callUntil(ctx, p, p.appends, "append", raftv1.RaftServiceClient.AppendEntries, m)
+	if mayWait && answer.GetSuccess() {
+		p.window.adapt(bytes, time.Since(began), t.growth.read()-before)
+	}
+	return answer, err
 }
 
 // probe runs after a call was not answered in time. It finds out whether the connection is dead or
@@ -94,15 +123,16 @@ func (p *peer) probe(l *link) {
 	}
 	ctx, cancel := context.WithTimeout(p.transport.calls, p.transport.config.Timeouts.Probe)
 	defer cancel()
+	appended := p.appends.progress()
 	_, err := l.client.ConfirmTerm(ctx, &raftv1.ConfirmTermRequest{Envelope: p.envelope()})
 	if err == nil || !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return
 	}
 	p.transport.config.Logger.Info("replacing a connection on which the peer does not answer", "peer", p.id, "address", p.address)
 	_ = socket.Close()
-	// The append connection is then dead, too. Appends have long time limits and would notice it
-	// late.
-	if other := p.appends.socket.get(); l == p.control && other != nil {
-		_ = other.Close()
+	// The append connection is then dead too, unless its data has crowded out the probe. Appends
+	// have long time limits and would notice it late.
+	if now := p.appends.progress(); l == p.control && now.socket != nil && !now.movedSince(appended) {
+		_ = now.socket.Close()
 	}
 }

@@ -244,8 +244,8 @@ func (l *pipeline) readAnswers() {
 // readAnswer waits for the answers to all parts of an append. Raft gets the last part's answer, or
 // the first one that is a rejection.
 func (l *pipeline) readAnswer(f *appendFuture) error {
-	timer := time.AfterFunc(l.peer.transport.config.Timeouts.forAppend(f.bytes), func() { l.end(errPipelineStalled) })
-	defer timer.Stop()
+	stop := l.peer.appends.onStall(l.peer.transport.config.Timeouts.forAppend(f.bytes), func() { l.end(errPipelineStalled) })
+	defer stop()
 	var last *raftv1.AppendEntriesResponse
 	for range f.parts {
 		m, err := l.stream.Recv()
@@ -262,7 +262,7 @@ func (l *pipeline) readAnswer(f *appendFuture) error {
 			return nil
 		}
 	}
-	timer.Stop() // the peer has done its part
+	stop() // the peer has done its part
 	l.peer.transport.followers.note(l.peer.id, f.request, last, time.Now())
 	if err := l.peer.transport.storedHere(l.ctx, f.request, f.answer); err != nil {
 		l.end(err)

@@ -22,16 +22,16 @@ const (
 	needed
 )
 
-// urgencyOf returns how urgent a snapshot is for its receiver. Voters whose log reaches the
-// snapshot's index count as up to date, because the log brings them the rest.
-func (t *Transport) urgencyOf(id raft.ServerID, r *raft.InstallSnapshotRequest, now time.Time) urgency {
+// urgencyOf returns how urgent it is that a member gets the log up to an index. Voters whose log
+// reaches that index count as up to date, because the log brings them the rest.
+func (t *Transport) urgencyOf(id raft.ServerID, term, index uint64, now time.Time) urgency {
 	voters := t.config.Voters()
 	if !slices.Contains(voters, id) {
 		return ordinary
 	}
 	upToDate := 0
 	for _, v := range voters {
-		if v != id && (v == t.config.LocalID || t.followers.get(v).Follows(r.Term, r.LastLogIndex, now)) {
+		if v != id && (v == t.config.LocalID || t.followers.get(v).Follows(term, index, now)) {
 			upToDate++
 		}
 	}

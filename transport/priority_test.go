@@ -93,7 +93,7 @@ func TestNeeded(t *testing.T) {
 		"one of five does":              {[]raft.ServerID{leader, b, c, d, e}, map[raft.ServerID]Follower{c: follows}, needed},
 	} {
 		m := &Transport{config: Config{LocalID: leader, Voters: func() []raft.ServerID { return s.voters }}, followers: followers{all: s.known}}
-		if found := m.urgencyOf(b, &raft.InstallSnapshotRequest{Term: 3, LastLogIndex: 9}, now); found != s.want {
+		if found := m.urgencyOf(b, 3, 9, now); found != s.want {
 			t.Errorf("%s: urgency %d, want %d", name, found, s.want)
 		}
 	}

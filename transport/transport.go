@@ -33,6 +33,7 @@ type Transport struct {
 	pins        pins            // keep the log for outgoing snapshots
 	transfers   transfers       // outgoing
 	followers   followers       // what the others' answers say
+	growth      logGrowth       // of the log, as sent
 	sent        sent            // bytes of snapshots and journal sent so far
 	serving     servingSlots    // of pages and journal, for others
 	pace        *pace.Pace      // of all bulk data but the journal
@@ -248,18 +249,18 @@ func (t *Transport) AppendEntries(
 		return err
 	}
 	if isHeartbeat(args) {
-		m := p.appendMessage(args)
+		m, began := p.appendMessage(args), time.Now()
 		answer, err := call(p, p.control, "heartbeat", t.config.Timeouts.Heartbeat, raftv1.RaftServiceClient.AppendEntries, m)
 		t.followers.note(id, args, answer, time.Now())
+		if err == nil {
+			p.window.noteHeartbeat(time.Since(began))
+		}
 		return finish(resp, appendAnswerFromWire)(answer, err)
 	}
 	if err := t.config.shorten(args); err != nil {
 		return p.failed("append", err)
 	}
-	m := p.appendMessage(args)
-	m.LeaderCommitIndex = provenCommit(args)
-	limit := t.config.Timeouts.forAppend(appendBytes(args.Entries))
-	answer, err := call(p, p.appends, "append", limit, raftv1.RaftServiceClient.AppendEntries, m)
+	answer, err := p.sendAppend(args)
 	t.followers.note(id, args, answer, time.Now())
 	if err := finish(resp, appendAnswerFromWire)(answer, err); err != nil {
 		return err
@@ -348,11 +349,15 @@ func (t *Transport) TimeoutNow(
 		raftv1.RaftServiceClient.TimeoutNow, m))
 }
 
-// AppendEntriesPipeline opens a pipeline of appends.
+// AppendEntriesPipeline opens a pipeline of appends. While the member still catches up, it refuses,
+// and raft asks again after its next round of single appends.
 func (t *Transport) AppendEntriesPipeline(id raft.ServerID, address raft.ServerAddress) (raft.AppendPipeline, error) {
 	p, err := t.peer(id, address)
 	if err != nil {
 		return nil, err
+	}
+	if !p.window.caughtUp() {
+		return nil, raft.ErrPipelineReplicationNotSupported
 	}
 	return openPipeline(p)
 }

@@ -1,0 +1,105 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"net"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// trickle is a slow link: it takes each write in pieces, with a pause after each.
+type trickle struct{ net.Conn }
+
+func (c trickle) Write(b []byte) (written int, err error) {
+	for len(b) > written && err == nil {
+		var n int
+		n, err = c.Conn.Write(b[written:min(len(b), written+8<<10)])
+		written += n
+		time.Sleep(10 * time.Millisecond)
+	}
+	return written, err
+}
+
+// One entry takes more than twice as long as an append may stand still.
+func TestAnAppendGoesOnWhileItsBytesMove(t *testing.T) {
+	t.Parallel()
+	b := startMember(t, "b", nil)
+	b.answerAll(t, success)
+	a := startMember(t, "a", func(c *Config) {
+		c.Timeouts.Append, c.Timeouts.AppendRate = 2*time.Second, 1<<40
+		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			return trickle{conn}, err
+		}
+	})
+	const size = 3500 << 10
+	if err := a.AppendEntries(b.id, b.address, appendOf(a, 1, 1, size), &raft.AppendEntriesResponse{}); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestOnlyAMemberThatNoCallerWaitsForGetsShortAppends(t *testing.T) {
+	b, c := startMember(t, "b", nil), startMember(t, "c", nil)
+	b.answerAll(t, success)
+	c.answerAll(t, success)
+	a := startMember(t, "a", func(config *Config) {
+		config.Voters = func() []raft.ServerID { return []raft.ServerID{config.LocalID, b.id, c.id} }
+	})
+	const entries = 50
+	send := func(to *member, previous, committed uint64) int {
+		t.Helper()
+		r := appendOf(a, previous, entries, 10<<10)
+		r.LeaderCommitIndex = committed
+		if err := a.AppendEntries(to.id, to.address, r, &raft.AppendEntriesResponse{}); err != nil {
+			t.Fatal(err)
+		}
+		return len(r.Entries)
+	}
+	if n := send(b, 1, 1000); n != entries {
+		t.Errorf("a member that the majority needs got %d entries", n)
+	}
+	if n := send(c, 1000, 1000); n != entries {
+		t.Errorf("%d of the entries that are not committed were sent", n)
+	}
+	if n := send(b, 1+entries, 1000); n != 1 {
+		t.Errorf("beside a majority, a member that catches up got %d entries at first", n)
+	}
+	if _, err := a.AppendEntriesPipeline(b.id, b.address); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
+		t.Errorf("it got a pipeline, which has no window: %v", err)
+	}
+	pipeline, err := a.AppendEntriesPipeline(b.id, b.address)
+	if err != nil {
+		t.Fatalf("after a round that fitted: %v", err)
+	}
+	if err := pipeline.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestTheWindowFollowsTheLink(t *testing.T) {
+	const kib = 1 << 10
+	for name, c := range map[string]struct {
+		rate, writes int // bytes a second
+		fixed        time.Duration
+		least, most  int
+	}{
+		"a fast link":               {rate: 100_000 * kib, least: defaultMaxAppendBytes, most: defaultMaxAppendBytes},
+		"a fast link, far away":     {rate: 100_000 * kib, fixed: 300 * time.Millisecond, least: defaultMaxAppendBytes, most: defaultMaxAppendBytes},
+		"4 Mbit/s":                  {rate: 500 * kib, least: 50 * kib, most: 100 * kib},
+		"a link that is just ahead": {rate: 500 * kib, writes: 450 * kib, least: defaultMaxAppendBytes, most: defaultMaxAppendBytes},
+	} {
+		var w window
+		bytes := 0
+		for range 30 {
+			bytes = min(max(w.size, minWindow), defaultMaxAppendBytes)
+			took := c.fixed + time.Duration(bytes)*time.Second/time.Duration(c.rate)
+			w.adapt(bytes, took, int(took.Seconds()*float64(c.writes)))
+		}
+		if bytes < c.least || bytes > c.most {
+			t.Errorf("%s: appends of %d bytes, want %d to %d", name, bytes, c.least, c.most)
+		}
+	}
+}
