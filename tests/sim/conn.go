@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// conn is one end of a connection. A write never waits. Only one goroutine may read at a time.
+// conn is one end of a connection. A write waits only for a narrow link. Only one goroutine may
+// read at a time.
 type conn struct {
 	owner   *sockets
 	address netip.AddrPort
@@ -91,16 +92,25 @@ func (c *conn) tryRead(b []byte) (int, error) {
 	return n, nil
 }
 
-func (c *conn) Write(b []byte) (int, error) {
+func (c *conn) Write(b []byte) (written int, err error) {
+	for err == nil && written < len(b) {
+		n, takes := c.owner.queue(c.owner.ip, c.peer.owner.ip, len(b)-written)
+		time.Sleep(takes)
+		if err = c.write(b[written : written+n]); err == nil {
+			written += n
+		}
+	}
+	return written, err
+}
+
+func (c *conn) write(b []byte) error {
 	c.owner.mu.Lock()
 	defer c.owner.mu.Unlock()
 	if c.failure != nil {
-		return 0, &net.OpError{Op: "write", Net: "tcp", Err: c.failure}
+		return &net.OpError{Op: "write", Net: "tcp", Err: c.failure}
 	}
-	if len(b) > 0 {
-		c.send(slices.Clone(b))
-	}
-	return len(b), nil
+	c.send(slices.Clone(b))
+	return nil
 }
 
 func (c *conn) send(data []byte) {

@@ -6,6 +6,7 @@
 //	faults.go events.go disaster.go what can happen; endless.go has what does not heal
 //	intermittent.go                 what comes and goes
 //	together.go                     what hits all members at once
+//	spare.go                        what lasts, while members stop that the cluster can spare
 //	network.go host.go disk.go      what replaces the real world
 //	operator.go                     follows the runbooks
 //	observer.go services.go books.go suffering.go  check the promises

@@ -65,7 +65,10 @@ func drawEndless(r *rand.Rand, members int) chapter {
 
 // demandService checks that, within a limit, writes begin to take their usual time and keep to it.
 func (w *world) demandService(limit time.Duration) {
-	usual := 100*time.Millisecond + 8*w.shape.Distance
+	w.demandWrites("a healthy majority does not serve", 100*time.Millisecond+8*w.shape.Distance, limit)
+}
+
+func (w *world) demandWrites(promise string, usual, limit time.Duration) {
 	began := time.Now()
 	calm := began
 	for ; time.Since(calm) < calmTime; time.Sleep(200 * time.Millisecond) {
@@ -78,7 +81,7 @@ func (w *world) demandService(limit time.Duration) {
 			calm = time.Now()
 		}
 		if calm.Sub(began) > limit {
-			w.broken("a healthy majority does not serve", "after %v, a write took %v: %v", calm.Sub(began), time.Since(asked), err)
+			w.broken(promise, "after %v, a write took %v: %v", calm.Sub(began), time.Since(asked), err)
 			return
 		}
 	}

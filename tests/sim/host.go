@@ -39,7 +39,7 @@ type host struct {
 	// The faults of the machine. The numbers count the faults that are active.
 	clockError, syncTime        atomic.Int64
 	slow, stuck, full, erroring atomic.Int32
-	readsStuck                  atomic.Int32
+	readsStuck, low             atomic.Int32
 
 	mu sync.Mutex
 	// volume is the path of the data directory. It is another one after each run.
@@ -210,6 +210,9 @@ func (h *host) now() time.Time {
 func (h *host) diskFree(uint64) uint64 {
 	if h.full.Load() > 0 {
 		return 4 << 10
+	}
+	if h.low.Load() > 0 {
+		return 48 << 20
 	}
 	return 10 << 30
 }

@@ -18,6 +18,11 @@ const (
 	localDelay = 100 * time.Microsecond
 	// retransmit is how much later a lost packet arrives, and how often a dial tries again.
 	retransmit = 200 * time.Millisecond
+	// megabit is 1 Mbit/s in bytes a second.
+	megabit = 125_000
+	// burst is how many bytes a connection queues for a narrow link at a time, as TCP's congestion
+	// window does.
+	burst = 32 << 10
 )
 
 // network is TCP in memory. Like TCP, it shows faults as delays and resets, and never as a gap.
@@ -41,6 +46,10 @@ type rule struct {
 	delay time.Duration
 	// loss is the chance that a packet must be sent again, each time.
 	loss float64
+	// rate is how many bytes a second all these packets share; 0 means no limit. busy is when those
+	// that were sent so far have passed.
+	rate int
+	busy time.Time
 }
 
 func (r *rule) matches(from, to string) bool {
@@ -107,6 +116,24 @@ func (n *network) delay(from, to string) time.Duration {
 		}
 	}
 	return d
+}
+
+// queue lets the first bytes of a write pass the narrow links on their way. It returns how many
+// they are, and how long the writer must wait.
+func (n *network) queue(from, to string, bytes int) (int, time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	var longest time.Duration
+	for _, r := range n.rules {
+		if r.rate == 0 || !r.matches(from, to) {
+			continue
+		}
+		bytes = min(bytes, burst)
+		takes := max(time.Until(r.busy), 0) + time.Duration(bytes)*time.Second/time.Duration(r.rate)
+		r.busy = time.Now().Add(takes)
+		longest = max(longest, takes)
+	}
+	return bytes, longest
 }
 
 // sockets are those of one process.

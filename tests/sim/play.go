@@ -58,6 +58,7 @@ func (w *world) playSteps(steps []step) {
 		w.checkEntries()
 	}
 	w.repair()
+	w.awaitSpare()
 }
 
 // underLoad calls do while callers use every kind of operation and every door, and checks their

@@ -106,7 +106,7 @@ func newStory(seed uint64) story {
 	s.chapters = append(s.chapters, drawTogether(seed)...)
 	if members >= 3 {
 		s.chapters = append(s.chapters, drawRot(seed, members)...)
-		s.chapters = append(s.chapters, drawEndless(r, members))
+		s.chapters = append(s.chapters, drawSpares(seed), drawEndless(r, members))
 	}
 	return s
 }
