@@ -169,8 +169,12 @@ var (
 		"do not stop the other members: if this one leads, it needs them for writes with callers' own ids")
 	IndexBehind = define("index-behind", Note, "", "",
 		"a member rebuilds that index",
-		"wait: until then, writes with callers' own ids need another member's index",
+		"wait: a call that needs the missing part is answered by another member, or retried",
 		"do not remove anything in derived: the rebuild would begin again")
+	IndexUncached = define("index-uncached", Warning, "memory-low.md", "BallastCondition",
+		"the leader's look-ups of operation ids keep waiting for the disk",
+		"give the voters more memory, use UUIDv7 as ids, or set a retention",
+		"do not restart the member or move the lead: the next leader's cache is cold too")
 	LedgerFilling = define("ledger-filling", Warning, "", "",
 		"one of a ledger's own accounts has used a tenth of its 64 bits; critical at three quarters",
 		"lower very large allowances, or move the customers to a new ledger with a smaller scale",

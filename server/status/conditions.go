@@ -37,7 +37,7 @@ func detect(f *Facts) (found []conditions.Condition) {
 	if f.Disk != nil && f.Disk.Err != nil {
 		found = append(found, conditions.OfDiskError(f.Disk.Err))
 	}
-	found = slices.Concat(found, atLimits(f), ofCallers(f.Callers, f.Now()))
+	found = slices.Concat(found, atLimits(f), ofIndex(f.Journal), ofCallers(f.Callers, f.Now()))
 	if waiting := f.Calls.Waiting; suffers(waiting) {
 		found = append(found, conditions.CallsWait.New("its callers have waited for %.0f s of the last minute", waiting.Recent.Seconds()))
 	}
