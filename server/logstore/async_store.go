@@ -91,7 +91,7 @@ func (l *AsyncLogStore) StoreLogs(logs []*raft.Log) error {
 		return nil
 	}
 	if !l.early(logs) {
-		if err := l.syncAndEvict(); err != nil {
+		if err := l.flush(); err != nil {
 			return err
 		}
 		return l.Cache.StoreLogs(logs)
@@ -99,7 +99,7 @@ func (l *AsyncLogStore) StoreLogs(logs []*raft.Log) error {
 	l.mu.Lock()
 	if l.bytes > earlyBytes || len(l.waiting) > earlyEntries {
 		l.mu.Unlock()
-		if err := l.syncAndEvict(); err != nil {
+		if err := l.flush(); err != nil {
 			return err
 		}
 		l.mu.Lock()
@@ -122,7 +122,7 @@ func (l *AsyncLogStore) StoreLogs(logs []*raft.Log) error {
 
 // DeleteRange implements raft.LogStore.
 func (l *AsyncLogStore) DeleteRange(low, high uint64) error {
-	if err := l.syncAndEvict(); err != nil {
+	if err := l.flush(); err != nil {
 		return err
 	}
 	return l.Cache.DeleteRange(low, high)
@@ -148,8 +148,8 @@ func (l *AsyncLogStore) Stored(ctx context.Context, index uint64) error {
 	}
 }
 
-// syncAndEvict waits until everything is on disk.
-func (l *AsyncLogStore) syncAndEvict() error { return l.Stored(context.Background(), ^uint64(0)) }
+// flush waits until everything is on disk.
+func (l *AsyncLogStore) flush() error { return l.Stored(context.Background(), ^uint64(0)) }
 
 // write is the writer's loop. It writes everything that waits in one append.
 func (l *AsyncLogStore) write() {
@@ -224,7 +224,7 @@ func (w stable) Get(key []byte) ([]byte, error) {
 
 // Set implements raft.StableStore.
 func (w stable) Set(key, value []byte) error {
-	if err := w.log.syncAndEvict(); err != nil {
+	if err := w.log.flush(); err != nil {
 		return err
 	}
 	return w.StableStore.Set(key, value)
@@ -232,7 +232,7 @@ func (w stable) Set(key, value []byte) error {
 
 // SetUint64 implements raft.StableStore.
 func (w stable) SetUint64(key []byte, value uint64) error {
-	if err := w.log.syncAndEvict(); err != nil {
+	if err := w.log.flush(); err != nil {
 		return err
 	}
 	return w.StableStore.SetUint64(key, value)
