@@ -1,5 +1,6 @@
-// Package money serves the public API for balances: MoneyService (submit, read, watch) and
-// BooksService (export).
+// Package money serves the public API for balances: MoneyService (submit, read, watch),
+// BooksService (export), and the services that later releases added for previews, reads and
+// reports. Each release's new calls have a service of their own, so that callers' fakes compile.
 //
 // On streams, requests are decoded and answers encoded by hand (wire_*.go), without allocations for
 // each operation. This fast path handles only credits, debits and transfers that are valid. For
