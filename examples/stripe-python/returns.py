@@ -61,10 +61,18 @@ def take_back(grants: list[GrantRecord], total: Decimal, reference: str, way: Wa
     for grant in grants:
         if booked < total and (part := min(total - booked, returnable(grant))):
             if operations := way(grant, part, reference):
-                ballast.submit_group(operations, id=f"{reference}-{booked:.3f}", retry_refused=True)
+                ballast.submit_group(operations, id=unrefused_id(f"{reference}-{booked:.3f}"))
             booked += part
     if booked < total:
         raise NotYet(f"No grant covers {total - booked} of the {total} for {reference}.")
+
+
+def unrefused_id(prefix: str) -> str:
+    """Skips refused ids, because spending can change a retry's operations."""
+    tries = 0
+    while (result := ballast.get_operation(f"{prefix}-{tries}").result) and not result.sequence:
+        tries += 1
+    return f"{prefix}-{tries}"
 
 
 def returned(reference: str) -> Decimal:

@@ -593,6 +593,25 @@ def test_repeat_at_the_same_time(c, monkeypatch):
     assert c.credit == "74.00"
 
 
+@pytest.mark.parametrize("before, meanwhile, credit", [("10.00", "60.00", "180.00"), ("100.00", "190.00", "-40.00")])
+def test_spending_during_an_upgrade(c, monkeypatch, before, meanwhile, credit):
+    first, submit_group = c.subscribe(), ballast.submit_group
+    c.spend(before)
+    c.advance(NOON)
+    upgrade = c.collect(c.invoice(c.proration(-1000, of=first), c.proration(2500, plan="pro")))
+
+    def overtaken(*operations, **terms):
+        monkeypatch.undo()
+        c.spend(meanwhile)
+        return submit_group(*operations, **terms)
+
+    monkeypatch.setattr(ballast, "submit_group", overtaken)
+    with pytest.raises(ballast.RefusedError):
+        c.send("invoice.paid", upgrade)
+    c.send("invoice.paid", upgrade)
+    assert c.credit == credit
+
+
 def test_change_to_a_year(c):
     first = c.subscribe()
     c.advance(NOON)
