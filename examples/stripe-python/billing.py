@@ -146,6 +146,8 @@ def bought_by(invoice: Json, cents: int, about: Json) -> tuple[list[GrantRecord]
     if is_unclear or any(told):
         remedy = f"set the metadata plan_cents and other_cents of {about['id']} to a sum of {cents}"
         require(sum(told) == cents, remedy)
+        most = max(min(net, cents), 0)
+        require(0 <= told[0] <= most, f"give plan_cents of {about['id']} a value from 0 to {most}")
         share = Fraction(told[0])
     grants = grants_of(invoice["customer"], [line["id"] for line in lines])
     return grants, money(share, invoice["currency"])

@@ -515,6 +515,17 @@ def test_refund_of_one_item(c, item):
         c.refund(first, 0, before=1000, **metadata)
 
 
+@pytest.mark.parametrize("plan, other", [("2380", "0"), ("-1", "2381")])
+def test_metadata_that_the_invoice_contradicts(c, plan, other):
+    first = c.subscribe(tax=380)
+    c.advance("02-04")
+    c.pay(c.line(2000, FEBRUARY))
+    with refused("plan_cents .* from 0 to 2000"):
+        c.refund(first, 2380, tax=380, plan_cents=plan, other_cents=other)
+    c.refund(first, 0, before=2380, plan_cents="2000", other_cents="380")
+    assert c.credit == "100.00"
+
+
 def test_negative_one_off_item(c):
     invoice = c.collect(c.invoice(c.fee(-1500), c.line(2000)))
     c.not_credit = 0  # the item is a discount on the plan
