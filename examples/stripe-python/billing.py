@@ -118,12 +118,18 @@ def give_trial(account: str, line: Json) -> None:
         ballast.create_grant(account, TRIAL_CREDIT, free=True, expires_at=end, **terms)
 
 
+def order_of(grant: GrantRecord) -> tuple[datetime, int]:
+    """Sorts by the period's start, because invoices may be booked in any order."""
+    entry = ballast.get_operation(grant.id).entry
+    return (entry and entry.event_time) or grant.created, grant.first_sequence
+
+
 def grants_of(account: str, line_ids: list[str]) -> list[GrantRecord]:
     """Returns the grants of some lines, and then later ones, which unused time may have paid."""
     sold = {g.id: g for g in ballast.list_grants(account, all=True) if g.id.startswith("il_")}
     own = [sold.pop(id) for id in line_ids if id in sold]
-    later = [g for g in sold.values() if own and g.first_sequence > own[0].first_sequence]
-    return own + later[::-1]
+    later = [g for g in sold.values() if own and order_of(g) > order_of(own[0])]
+    return own + sorted(later, key=order_of)
 
 
 def credited_ids(line: Json, lines: list[Json]) -> list[str]:

@@ -755,6 +755,27 @@ def test_refund_of_the_payment_before_an_upgrade(c):
     assert [str(grant.left) for grant in ballast.list_grants(c.id)] == ["120.00", "400.00"]
 
 
+def test_refund_after_invoices_out_of_order(c):
+    first = c.collect(c.invoice(c.line(2000)))
+    c.advance(NOON)
+    upgrade = c.collect(c.invoice(c.proration(-1000, of=first), c.proration(2500, plan="pro")))
+    with refused("No grant covers"):
+        c.send("invoice.paid", upgrade)
+    c.send("invoice.paid", first)
+    c.send("invoice.paid", upgrade)
+    c.refund(first, 2000)
+    assert c.credit == "120.00"
+
+
+def test_refund_before_an_upgrade_billed_with_the_renewal(c):
+    first = c.subscribe()
+    c.advance("02-01T01:00")
+    renewal = c.line(5000, FEBRUARY, "pro")
+    c.pay(c.proration(-1000, of=first), c.proration(2500, plan="pro"), renewal)
+    c.refund(first, 2000)
+    assert ballast.get_grant(renewal["id"]).left == 400
+
+
 def test_refund_arrives_before_its_invoice(c):
     first = c.collect(c.invoice(c.line(2000)))
     with refused("No grant covers 5.00"):
