@@ -44,7 +44,10 @@ def as_unused_time(grant: GrantRecord, money: Decimal, reference: str) -> list[O
         return refund
     if grant.held:
         raise NotYet(f"Holds have the credit of {grant.id}. Try again when they have ended.")
-    spent = total_of(preview(dispute), "revoked") - total_of(preview(refund), "revoked")
+    units = math.ceil(Fraction(money) * grant.amount_units / Fraction(grant.price or grant.amount))
+    bought = Decimal(units).scaleb(-grant.scale)  # a chargeback also takes what a refund forgave
+    spent = min(total_of(preview(dispute), "revoked"), bought)
+    spent -= total_of(preview(refund), "revoked")
     if spent <= 0:
         return refund
     refund.append({"debit": {"account": grant.account, "amount": spent, "reference": reference}})

@@ -776,6 +776,14 @@ def test_refund_before_an_upgrade_billed_with_the_renewal(c):
     assert ballast.get_grant(renewal["id"]).left == 400
 
 
+def test_upgrade_after_a_refund_of_spent_credit(c):
+    first = c.subscribe()
+    c.spend("100.00")
+    c.refund(first, 500)
+    c.upgrade(first)
+    assert c.credit == "150.00"  # what the refund forgave stays forgiven
+
+
 def test_refund_arrives_before_its_invoice(c):
     first = c.collect(c.invoice(c.line(2000)))
     with refused("No grant covers 5.00"):
