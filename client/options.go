@@ -37,7 +37,7 @@ type config struct {
 	hook        Hook
 	charges     chargeConfig
 	dialOptions []grpc.DialOption
-	// credentials were given after credentialsAt of the dialOptions. The last of either kind counts.
+	// credentials were given after credentialsAt of the dialOptions. The last ones count.
 	credentials   credentials.TransportCredentials
 	credentialsAt int
 	caller        credentials.PerRPCCredentials // sent with each call, or nil

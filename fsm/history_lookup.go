@@ -97,8 +97,8 @@ func (f *FSM) firstEntries(ctx context.Context, ids [][]byte, newest uint64) ([]
 
 // searchAnywhere returns the entries, up to newest, that an index has under these ids. It searches
 // here. If a part of history is missing or damaged here, or the index is behind, it asks the other
-// members. If none of them can answer, it waits for an index of ids that is making progress. For the
-// index of holds, see searchWithoutHoldsIndex.
+// members. If none of them can answer, it waits for an index of ids that is making progress. For
+// the index of holds, see searchWithoutHoldsIndex.
 func (f *FSM) searchAnywhere(ctx context.Context, x idIndex, ids [][]byte, newest uint64) ([]FoundEntry, error) {
 	for {
 		found, err := f.searchHere(ctx, x, ids, newest)

@@ -76,8 +76,8 @@ func (x idIndex) catchesUp(ctx context.Context, newest uint64) bool {
 }
 
 // searchWithoutHoldsIndex searches for the ends of holds while that index is behind here. Unless
-// another member answers, it fails at once with ErrHoldsUnindexed, because the writes that follow on
-// the caller's stream wait for it.
+// another member answers, it fails at once with ErrHoldsUnindexed, because the writes that follow
+// on the caller's stream wait for it.
 func (f *FSM) searchWithoutHoldsIndex(ctx context.Context, ids [][]byte, newest uint64) ([]FoundEntry, error) {
 	if f.ends.catchesUp(ctx, newest) {
 		return f.searchAnywhere(ctx, f.ends, ids, newest)

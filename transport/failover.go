@@ -88,8 +88,8 @@ func (t *Transport) AwaitElection(ctx context.Context) {
 	}
 }
 
-// checkLeaderInTurn checks the leader. If a check is under way, it may concern an earlier leader, so
-// another one follows.
+// checkLeaderInTurn checks the leader. If a check is under way, it may concern an earlier leader,
+// so another one follows.
 func (t *Transport) checkLeaderInTurn() {
 	t.failover.running.Lock()
 	defer t.failover.running.Unlock()

@@ -117,8 +117,8 @@ type Entry struct {
 	Asked    int64
 	Original uint64
 	Caps     [MaxCaps]Cap
-	// EntryLowBalanceSet, EntryLowBalance and EntryBalanceRecovered have the threshold (0: none) and
-	// the available balance after the entry.
+	// EntryLowBalanceSet, EntryLowBalance and EntryBalanceRecovered have the threshold (0: none)
+	// and the available balance after the entry.
 	Threshold, Available int64
 
 	// TopUp has the details of a top-up, and Policy those of an EntryTopUpPolicySet. They are nil

@@ -41,8 +41,8 @@ type declined struct {
 	restsUntil int64
 	// needsCharge is set from the eighth decline to the next use.
 	needsCharge bool
-	// broken is the rule that a try has broken. It is reported at the next reading, because a history
-	// without readings shows neither refused charges nor a raise of the version.
+	// broken is the rule that a try has broken. It is reported at the next reading, because a
+	// history without readings shows neither refused charges nor a raise of the version.
 	broken string
 }
 

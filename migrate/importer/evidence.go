@@ -28,7 +28,7 @@ type evidence struct {
 	topic string
 	// finding says what the file has, and advice how to read it correctly.
 	finding, advice string
-	// unless completes the sentence "If ..., --accept goes on". If it is empty, --accept is not advised.
+	// unless completes the sentence "If ..., --accept goes on". Empty: --accept is not advised.
 	unless string
 	// onlyWarns means that the import goes on.
 	onlyWarns bool

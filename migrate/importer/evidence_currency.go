@@ -94,7 +94,7 @@ func isTicker(text string) bool {
 	return isCommonCurrency(text) || cells.Currency(text) != "" || !strings.ContainsFunc(text, func(r rune) bool { return r < 'A' || r > 'Z' })
 }
 
-// isCommonCurrency reports whether a text is a currency and hardly anything else, unlike KGS or 840.
+// isCommonCurrency reports whether a text is almost certainly a currency, unlike KGS or 840.
 func isCommonCurrency(text string) bool {
 	code := cells.NamedCurrency(text)
 	isName := code != "" && cells.Currency(text) == "" && strings.ContainsFunc(text, unicode.IsLetter)

@@ -172,8 +172,8 @@ func (s *submitStream) check(ctx context.Context, operations *wireOperations) (_
 }
 
 // queueInOrder queues a request after all earlier ones. The request's goroutine must call the
-// returned function once. A search of history runs there, so that the disk reads of several requests
-// overlap.
+// returned function once. A search of history runs there, so that the disk reads of several
+// requests overlap.
 func (s *submitStream) queueInOrder(ctx context.Context, part commit.Part, search bool) func() (*submission, *outcome.Failure) {
 	if !search && s.order.isFree() {
 		queued, failure := s.money.queue(ctx, part, false)

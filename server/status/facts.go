@@ -207,8 +207,8 @@ type JournalFacts struct {
 	// IndexProblem says why the index cannot be kept up to date, or is empty.
 	Unindexed    uint64
 	IndexProblem string
-	// FilterBytes is the part of that index that should stay cached. Rereads is how many of its pages
-	// are read from the disk each second because they do not, or 0.
+	// FilterBytes is the part of that index that should stay cached. Rereads is how many of its
+	// pages are read from the disk each second because they do not, or 0.
 	FilterBytes uint64
 	Rereads     float64
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// coldRun is a run on the real disk. Each entry's key is in keys, and its records are spread evenly.
+// coldRun is a run on a real disk. Each entry's key is in keys, and its records are spread evenly.
 type coldRun struct {
 	*run
 	keys []uint64

@@ -123,7 +123,7 @@ func (x *Index) mergeRuns(ctx context.Context, runs []*run) error {
 	var broken *run
 	merged, err := write(x.fs, x.nextFile(), x.seed, count, runs[0].from, ends, width,
 		func(prefix uint64, width uint, into []item) (_ []item, err error) {
-			// A large merge takes minutes. Meanwhile small runs would pile up, and other files grow.
+			// A large merge takes minutes. Meanwhile small runs would pile up, and files grow.
 			select {
 			case <-x.merge:
 				x.mergeBelow(ctx, x.size(runs[0]))
