@@ -98,24 +98,68 @@ func (a *applier) replace(ctx context.Context, item *Item, credit bool) error {
 		return nil
 	}
 	keepsDeclines := a.version >= feature.GrowingWaits
-	if a.live.operations[ownPrefix+"on-"+id] == nil {
+	repeats := keepsDeclines && item.Entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED && !a.hasNewTerms(account)
+	renews := a.live.operations[ownPrefix+"on-"+id] == nil
+	if renews {
 		terms.Resume = keepsDeclines && isPayment(item.Entry) // a success ends the row of declines
-		off := client.NewRemoveTopUpPolicy(account, client.WithID(ownPrefix+"off-"+id))
-		off.Linked = true
-		on := &ballastv1.Operation{Id: ownPrefix + "on-" + id, Kind: &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: terms}}
-		if err := a.send(ctx, []*Item{item, item}, off, on); err != nil {
+		group := renewal(id, terms)
+		if repeats && a.needsFreshCount(item, policy) {
+			uncapped := proto.CloneOf(terms)
+			uncapped.CountCap = nil
+			group = append(renewal("count-"+id, uncapped), group...)
+			group[1].Linked = true
+		}
+		if err := a.send(ctx, slices.Repeat([]*Item{item}, len(group)), group...); err != nil {
 			return err
 		}
 	}
-	if keepsDeclines && item.Entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED {
-		return a.declineSuccessor(ctx, item)
+	if repeats {
+		return a.declineSuccessor(ctx, item, renews)
 	}
 	return nil
 }
 
+// renewal returns the group that removes a policy and sets it again.
+func renewal(id string, terms *ballastv1.SetTopUpPolicy) []*ballastv1.Operation {
+	off := client.NewRemoveTopUpPolicy(terms.GetAccount(), client.WithID(ownPrefix+"off-"+id))
+	off.Linked = true
+	return []*ballastv1.Operation{off, {Id: ownPrefix + "on-" + id, Kind: &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: terms}}}
+}
+
+// hasNewTerms reports whether an account's policy was set after the restore. The card may then be
+// another one.
+func (a *applier) hasNewTerms(account string) bool {
+	terms := a.live.settings[settingOf(&ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET, CreditAccount: account})]
+	return terms != nil && a.live.dropped[terms.GetOperationId()] == 0
+}
+
+// needsFreshCount reports whether the policy's cap on the count must be emptied before a decline is
+// repeated. Declines that were days apart now come at once, so the cap would stop them. It is also
+// emptied while enough declines follow to fill it, so that the last ones all count against it.
+func (a *applier) needsFreshCount(item *Item, policy *ballastv1.GetTopUpPolicyResponse) bool {
+	limit := policy.GetPolicy().GetCountCap().GetLimit()
+	switch policy.GetHeldBack() {
+	case ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED, ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF,
+		ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP:
+		return limit > 0 && (policy.GetCounted() >= limit || a.declinesFrom(item) >= limit)
+	}
+	return false
+}
+
+// declinesFrom counts the dropped declines of an item's account, from that item on.
+func (a *applier) declinesFrom(item *Item) (n int64) {
+	for _, later := range a.Items[slices.Index(a.Items, item):] {
+		if e := later.Entry; e.GetKind() == item.Entry.GetKind() && e.GetCreditAccount() == item.Entry.GetCreditAccount() {
+			n++
+		}
+	}
+	return n
+}
+
 // declineSuccessor gives a dropped decline to the top-up that the renewed policy has opened in its
 // place. So the decline counts, and the card is left alone for as long as in the old history.
-func (a *applier) declineSuccessor(ctx context.Context, item *Item) error {
+// renewed is false if an earlier run has renewed the policy.
+func (a *applier) declineSuccessor(ctx context.Context, item *Item, renewed bool) error {
 	if err := a.sync(ctx); err != nil {
 		return err
 	}
@@ -123,10 +167,11 @@ func (a *applier) declineSuccessor(ctx context.Context, item *Item) error {
 	if on == nil {
 		return nil
 	}
-	if terms := a.live.settings[settingOf(on)]; terms != nil && a.live.dropped[terms.GetOperationId()] == 0 {
-		return nil // the terms were set after the restore, so the card may be another one
-	}
 	policy, err := a.client.GetTopUpPolicy(ctx, item.Entry.GetCreditAccount())
+	if renewed && policy.GetHeldBack() != ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNSPECIFIED {
+		item.set(Check, "this decline could not be counted, and the card's wait has ended: ballast topup policy %s says what still "+
+			"holds the next try back", activity.ShellWord(item.Entry.GetCreditAccount()))
+	}
 	if err != nil || policy.GetOpenTopUp() == "" {
 		return err
 	}

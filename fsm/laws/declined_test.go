@@ -110,6 +110,8 @@ func TestAnExpiryIsNoNewCharge(t *testing.T) {
 
 func TestWhatEndsTheWaitAfterADecline(t *testing.T) {
 	same, other := cardPolicy(time.Hour, "card-1"), cardPolicy(time.Hour, "card-2")
+	capped := same
+	capped.Caps[format.CapCount] = format.Cap{Window: int64(day), Limit: 3}
 	for name, want := range map[string]struct {
 		group    []format.Operation
 		opens    bool
@@ -120,6 +122,7 @@ func TestWhatEndsTheWaitAfterADecline(t *testing.T) {
 		"new terms":                 {[]format.Operation{other}, true, 0},
 		"resuming":                  {[]format.Operation{resumption}, true, 0},
 		"new ids for the same card": {[]format.Operation{noPolicy, same}, true, 8},
+		"new ids and a new count":   {[]format.Operation{noPolicy, same, noPolicy, capped}, true, 8},
 		"new ids for another card":  {[]format.Operation{noPolicy, other}, true, 0},
 	} {
 		c := newCardholder(newest, time.Hour).live(6 * day)

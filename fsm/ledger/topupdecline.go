@@ -47,12 +47,13 @@ func (u *unit) waitAfterDecline(p *policyDraft) int64 {
 
 // keepsDeclines reports whether a unit has removed a policy and set the same terms again. That
 // renews the ids after a restore, and must not give a declined card its first tries again. removed
-// is the policy between the two operations.
+// is the policy between the two operations. The cap on the count may differ, because a restore
+// repeats the tries of days within a moment.
 func (u *unit) keepsDeclines(p *policyDraft, removed topUpPolicy) bool {
 	if !u.follows(declinedCardsRest) || !p.before.on || removed.on {
 		return false
 	}
-	removed.on = true
+	removed.on, removed.caps[format.CapCount] = true, p.caps[format.CapCount]
 	changedFlags := u.state.storedAccount(p.account).flags ^ p.owner.flags
 	return p.topUpPolicy == removed && changedFlags&flagTopUpIgnoresHolds == 0
 }

@@ -49,3 +49,32 @@ func TestDroppedDeclinesStillCount(t *testing.T) {
 	}
 	b.wantBalances(map[string]int64{account(1): 50_00}, &processor{})
 }
+
+// Apply repeats the declines of days within a moment, which a cap on the count must not stop.
+func TestDroppedDeclinesKeepTheirWaitDespiteACap(t *testing.T) {
+	b, target := withTestClock(t), t.TempDir()
+	policy := client.TopUpPolicy{Threshold: 10_00, Amount: 50_00, BackOff: time.Hour, MaxCount: 3, CountWindow: 24 * time.Hour}
+	read := func() *ballastv1.GetTopUpPolicyResponse {
+		p, err := b.client.GetTopUpPolicy(b.ctx, account(0))
+		must(t, err)
+		return p
+	}
+	b.submit(client.NewCredit(account(0), 20_00))
+	shared := b.submit(client.NewSetTopUpPolicy(account(0), policy))[0].GetSequence()
+	b.submit(client.NewDebit(account(0), 15_00))
+	for _, hours := range []time.Duration{1, 2, 24, 24, 24, 32, 1} {
+		b.submit(client.NewSettleTopUp(read().GetOpenTopUp(), client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED}))
+		b.advance(hours * time.Hour)
+	}
+	b.run(0, archiveLine("run", target))
+	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
+
+	for run := range 2 {
+		b.dropped(0, "apply", target, "--all")
+		now, p := b.advance(time.Second), read()
+		wait := time.Unix(0, p.GetRestsUntil()).Sub(now)
+		if p.GetDeclines() != 7 || p.GetCounted() != 3 || p.GetPolicy().GetCountCap().GetLimit() != 3 || wait < 63*time.Hour {
+			t.Errorf("after run %d, the card waits %v, and the policy is %v", run+1, wait, p)
+		}
+	}
+}
