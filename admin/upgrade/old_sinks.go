@@ -15,22 +15,31 @@ import (
 // sinkKinds are the workers that stop at a kind of entry that they do not know.
 var sinkKinds = []string{workerkind.Postgres, workerkind.Kafka, workerkind.NATS, workerkind.Webhook}
 
-// OldSinks names the sinks that do not know the entry balance_recovered, and says what to do. It
-// returns "" if there are none.
-func OldSinks(list *ballastv1.ListWorkersResponse) string {
+// OldSinks names the sinks that may not know the entry balance_recovered, and says what to do. The
+// advice is "" if there are none. running is false if none of them has a process: such a sink may
+// have been abandoned long ago, so it must not hold up a raise.
+func OldSinks(list *ballastv1.ListWorkersResponse) (advice string, running bool) {
 	var old []string
 	for _, worker := range list.GetWorkers() {
+		if !slices.Contains(sinkKinds, worker.GetKind()) {
+			continue
+		}
+		if len(worker.GetProcesses()) == 0 {
+			old = append(old, fmt.Sprintf("%s %s is not running (version unknown)", worker.GetKind(), worker.GetName()))
+		}
 		for _, p := range worker.GetProcesses() {
-			if slices.Contains(sinkKinds, worker.GetKind()) && !knowsRecoveries(p.GetVersion()) {
+			if !knowsRecoveries(p.GetVersion()) {
+				running = true
 				old = append(old, fmt.Sprintf("%s %s runs %s on %s", worker.GetKind(), worker.GetName(), doctor.WorkerVersion(p), p.GetHost()))
 			}
 		}
 	}
 	if len(old) == 0 {
-		return ""
+		return "", false
 	}
 	return fmt.Sprintf("cluster version %d brings the entry balance_recovered, and an older sink that reads all kinds of entries "+
-		"stops there until it is upgraded. Upgrade these sinks: %s", feature.Recoveries, strings.Join(old, "; "))
+		"stops there until it is upgraded. A webhook sink with the default kinds is safe. Upgrade these sinks: %s",
+		feature.Recoveries, strings.Join(old, "; ")), running
 }
 
 // knowsRecoveries relies on the rule that release 0.N.0 brings cluster version N.
@@ -40,8 +49,8 @@ func knowsRecoveries(version string) bool {
 	return major > 0 || minor >= feature.Recoveries
 }
 
-// warnOfOldSinks is for an upgrade that does not wait for the workers. So it is silent if they
-// cannot be listed.
+// warnOfOldSinks names the sinks that the upgrade has not waited for. It is silent if they cannot
+// be listed.
 func (w *rollout) warnOfOldSinks(ctx context.Context, v *view) {
 	if v.clusterVersion >= feature.Recoveries || !knowsRecoveries(w.To) {
 		return
@@ -49,7 +58,7 @@ func (w *rollout) warnOfOldSinks(ctx context.Context, v *view) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	list, _ := w.cluster.Workers(ctx)
-	if old := OldSinks(list); old != "" {
+	if old, _ := OldSinks(list); old != "" {
 		w.Say(old)
 	}
 }

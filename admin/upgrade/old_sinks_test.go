@@ -9,13 +9,13 @@ import (
 
 func TestOnlyOldSinksAreNamed(t *testing.T) {
 	for version, old := range map[string]bool{"": true, "0.8.0+295f951c": true, "0.9.0+abc": false, "0.10.0": false, "1.0.0": false} {
-		if got := OldSinks(mailSink(version)); strings.Contains(got, "webhook mail runs") != old {
+		if got, running := OldSinks(mailSink(version)); strings.Contains(got, "webhook mail runs") != old || running != old {
 			t.Errorf("version %q: %q", version, got)
 		}
 	}
 	list := mailSink("0.8.0")
 	list.Workers[0].Kind = "topup"
-	if got := OldSinks(list); got != "" {
+	if got, _ := OldSinks(list); got != "" {
 		t.Errorf("a top-up worker reads no entries: %q", got)
 	}
 }
@@ -26,6 +26,21 @@ func TestAnUpgradeThatSkipsWorkersNamesOldSinks(t *testing.T) {
 	c.workers = []*ballastv1.ListWorkersResponse{mailSink("0.8.0")}
 	w := &rollout{Options: Options{To: "0.9.0", SkipWorkers: true, Say: func(text string) { said += text }}, cluster: c}
 	if _, err := w.raise(t.Context()); err != nil || !strings.Contains(said, "webhook mail runs 0.8.0 on web-1") {
+		t.Errorf("%v: %q", err, said)
+	}
+}
+
+func TestASinkWithoutAProcessIsNamedButHoldsNothingUp(t *testing.T) {
+	list := mailSink("")
+	list.Workers[0].Processes = nil
+	if _, running := OldSinks(list); running {
+		t.Error("the sink counts as running")
+	}
+	var said string
+	c := newFake()
+	c.workers = []*ballastv1.ListWorkersResponse{list}
+	w := &rollout{Options: Options{To: "0.9.0", Say: func(text string) { said += text }}, cluster: c}
+	if _, err := w.raise(t.Context()); err != nil || !strings.Contains(said, "webhook mail is not running (version unknown)") {
 		t.Errorf("%v: %q", err, said)
 	}
 }

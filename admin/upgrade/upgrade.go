@@ -168,9 +168,7 @@ func (w *rollout) raise(ctx context.Context) (Result, error) {
 	if w.KeepClusterVersion {
 		return Result{v.clusterVersion, v.clusterVersion}, nil
 	}
-	if w.SkipWorkers {
-		w.warnOfOldSinks(ctx, v)
-	}
+	w.warnOfOldSinks(ctx, v)
 	for {
 		once, cancel := context.WithTimeout(ctx, 2*askTimeout)
 		before, after, err := w.cluster.RaiseClusterVersion(once, 0)
