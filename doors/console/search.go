@@ -247,8 +247,17 @@ func (v *pageRequest) guess(found *matches) error {
 	letters := []rune(found.Query)
 	for _, kept := range []int{len(letters), len(letters) * 3 / 4, len(letters) / 2} {
 		prefix := string(letters[:max(kept, 1)])
-		for _, prefix := range slices.Compact([]string{prefix, strings.ToLower(prefix), strings.ToUpper(prefix)}) {
-			if err := v.listAccounts(found, prefix); err != nil || len(found.Accounts) > 0 {
+		filters := []client.Filter{{Prefix: prefix}}
+		// Ignoring the letter case takes a look at every account, like the search of labels.
+		if prefix == found.Query && found.LabelsProblem == "" && strings.ContainsFunc(prefix, unicode.IsLetter) {
+			anyCase := accountfilter.Widen(v.ctx, v.client, &ballastv1.AccountFilter{Search: prefix + "*"}, client.Stale())
+			filters = append(filters, client.Filter{Match: anyCase})
+		}
+		if lower := strings.ToLower(prefix); lower != prefix {
+			filters = append(filters, client.Filter{Prefix: lower})
+		}
+		for _, filter := range filters {
+			if err := v.listAccounts(found, filter); err != nil || len(found.Accounts) > 0 {
 				found.Similar = kept < len(letters)
 				found.Labelled = slices.DeleteFunc(found.Labelled, found.listsByID)
 				return err
@@ -266,10 +275,10 @@ func (m *matches) listsByID(account *ballastv1.Account) bool {
 	return slices.ContainsFunc(m.Accounts, func(a *ballastv1.Account) bool { return a.GetId() == account.GetId() })
 }
 
-// listAccounts lists accounts whose ids start with prefix.
-func (v *pageRequest) listAccounts(found *matches, prefix string) error {
+// listAccounts lists accounts by the beginning of their ids.
+func (v *pageRequest) listAccounts(found *matches, filter client.Filter) error {
 	part, err := readPart(v, "accounts", func(options ...client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
-		return v.inAllLedgers(v.ctx, client.Filter{Prefix: prefix}, options)
+		return v.inAllLedgers(v.ctx, filter, options)
 	})
 	var said *client.StatusError
 	if errors.Is(err, client.ErrInvalid) || errors.As(err, &said) && !errors.Is(err, client.ErrUnavailable) {

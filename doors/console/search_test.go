@@ -11,14 +11,16 @@ func TestSearchHelpsWhenNothingMatchesExactly(t *testing.T) {
 	s := open(t)
 	for id, labels := range map[string]map[string]string{
 		"c-1": {"name": "Dana Scott", "phone": "+1 415-555-0134"}, "c-2": {"name": "Dana Lee", "phone": "+14155550177"},
-		"c-3": {"name": "Eli Brandt"}, "AC7fB2": nil,
+		"c-3": {"name": "Eli Brandt"}, "AC7fB2": nil, "AcMe-7": nil, "+15551234567": nil,
 	} {
 		s.do(client.NewCreateAccount(id, "usd", client.Limits{}, client.WithLabels(labels)))
 	}
 	s.read("?q=4155550134", "Dana Scott", "!Dana Lee")
 	s.read("?q=415-555-0177", "Dana Lee", "!Dana Scott")
 	s.read("?q=415+555+0199", "Nothing matches")
-	s.read("?q=ac7Fb2", "as their id", "AC7fB2")
+	s.read("?q=ac7Fb2", "AC7fB2", "!similar")
+	s.read("?q=ACME-", "Accounts that begin with “ACME-”", "AcMe-7", "!AC7fB2")
+	s.read("?q=%2B1+555+123+4567", "+15551234567", "!Dana")
 	s.read("?q=ac7", "Accounts that begin with “ac7”", "AC7fB2")
 	s.read("?q=Dana+Scott", "Dana Scott", "!Dana Lee")
 	s.read("?q=Dana+X.+Brandt", "No account matches all of “Dana X. Brandt” Accounts that match “Brandt”", "Eli Brandt",

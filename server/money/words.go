@@ -2,6 +2,7 @@ package money
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -19,27 +20,41 @@ import (
 // hasWords returns the test for AccountFilter.words. It is for one goroutine.
 func hasWords(text string) func(id []byte, labels format.Labels) bool {
 	fold := plainForms().fold
-	words := bytes.FieldsFunc(fold(nil, []byte(text)), func(r rune) bool { return unicode.IsSpace(r) || r == ',' })
-	if len(words) == 0 { // a text of blanks or punctuation must not select every account
+	words, numbers := splitWords(fold(nil, []byte(text)))
+	if len(words)+len(numbers) == 0 { // a text of blanks or punctuation must not select every account
 		fold = ledger.FoldCase
 		words = [][]byte{fold(nil, []byte(text))}
 	}
-	wholeID, numbers := []byte(text), phoneNumbers(words)
+	isID := namesID(text)
 	var values, bare []byte
 	return func(id []byte, labels format.Labels) bool {
-		values, bare = values[:0], bare[:0]
+		values = values[:0]
 		for _, value := range labels.All() {
 			values = append(fold(values, value), 0xff) // no word has that byte
 		}
 		if numbers != nil {
-			bare = appendWithoutSeparators(bare, values)
+			bare = appendWithoutSeparators(appendWithoutSeparators(bare[:0], values), id)
 		}
-		for i, word := range words {
-			if !bytes.Contains(values, word) && (numbers[i] == nil || !bytes.Contains(bare, numbers[i])) {
-				return bytes.EqualFold(id, wholeID)
-			}
+		return containsAll(values, words) && containsAll(bare, numbers) || isID(id)
+	}
+}
+
+func containsAll(text []byte, parts [][]byte) bool {
+	return !slices.ContainsFunc(parts, func(part []byte) bool { return !bytes.Contains(text, part) })
+}
+
+// namesID returns the test whether a text is an id in any letter case. A text that ends in * needs
+// to be only its beginning.
+func namesID(text string) func(id []byte) bool {
+	whole := ledger.FoldCase(nil, []byte(text))
+	prefix, isPrefix := bytes.CutSuffix(whole, []byte("*"))
+	var folded []byte
+	return func(id []byte) bool {
+		if !isPrefix || len(prefix) == 0 {
+			return bytes.EqualFold(id, whole)
 		}
-		return true
+		folded = ledger.FoldCase(folded[:0], id)
+		return bytes.HasPrefix(folded, prefix)
 	}
 }
 
@@ -47,21 +62,28 @@ func hasWords(text string) func(id []byte, labels format.Labels) bool {
 // find "150".
 const phoneDigits = 6
 
-// phoneNumbers returns the digits of the words that are parts of a phone number, by the words'
-// places. It returns nil if the words have no such number.
-func phoneNumbers(words [][]byte) map[int][]byte {
-	numbers, count := map[int][]byte{}, 0
-	for i, word := range words {
-		digits := appendWithoutSeparators([]byte{}, word)
-		if !bytes.ContainsFunc(digits, func(r rune) bool { return r < '0' || r > '9' }) {
-			numbers[i] = digits
-			count += len(digits)
+// splitWords divides a text into words and the digits of phone numbers. Adjacent groups of digits
+// are one number, unless a comma stands between them.
+func splitWords(text []byte) (words, numbers [][]byte) {
+	isWord := func(field []byte) bool {
+		return bytes.ContainsFunc(appendWithoutSeparators(nil, field), func(r rune) bool { return r < '0' || r > '9' })
+	}
+	for part := range bytes.SplitSeq(text, []byte(",")) {
+		for fields := bytes.Fields(part); len(fields) > 0; {
+			end := slices.IndexFunc(fields, isWord)
+			if end < 0 {
+				end = len(fields)
+			}
+			if digits := appendWithoutSeparators(nil, bytes.Join(fields[:end], nil)); len(digits) >= phoneDigits {
+				numbers = append(numbers, digits)
+			} else {
+				end = max(end, 1)
+				words = append(words, fields[:end]...)
+			}
+			fields = fields[end:]
 		}
 	}
-	if count < phoneDigits {
-		return nil
-	}
-	return numbers
+	return words, numbers
 }
 
 // appendWithoutSeparators appends a text without the characters that people write between the
@@ -69,7 +91,7 @@ func phoneNumbers(words [][]byte) map[int][]byte {
 func appendWithoutSeparators(dst, text []byte) []byte {
 	for len(text) > 0 {
 		r, size := utf8.DecodeRune(text)
-		if !strings.ContainsRune(" -+()./", r) && (r < utf8.RuneSelf || !unicode.Is(unicode.Pd, r)) {
+		if !strings.ContainsRune("-+()./", r) && !unicode.IsSpace(r) && (r < utf8.RuneSelf || !unicode.Is(unicode.Pd, r)) {
 			dst = append(dst, text[:size]...)
 		}
 		text = text[size:]

@@ -19,7 +19,8 @@ func TestWordsFindNamesAsPeopleTypeThem(t *testing.T) {
 		{"Σωκράτης", "김민준", "ΣΩΚΡΑΤΗΣ|민준", "서준"},
 		{"Dana", "+1 (415) 555-0134", "4155550134|+14155550134|415.555.0134|dana 5550134|555\u20110134|415 - 5550134", "4155550135|41555|eli 5550134"},
 		{"Dana", "+14155550134", "415-555-0134|+1 415 555 0134|(415) 555-0134", "415-555-0135|1.41|-"},
-		{"415", "5550134", "415 555-0134", "4155550134"},
+		{"415", "5550134", "415, 555-0134", "4155550134|415 555-0134"},
+		{"+1 212 019 9415", "55501", "212 019 9415|019 9415, 55501", "415 555 0199"},
 	} {
 		labels := format.NewLabels(map[string]string{"first": c.first, "last": c.last})
 		for want, texts := range map[bool]string{true: c.found, false: c.missed} {
@@ -33,9 +34,17 @@ func TestWordsFindNamesAsPeopleTypeThem(t *testing.T) {
 }
 
 func TestWordsFindAWholeIDInAnyLetterCase(t *testing.T) {
-	for text, want := range map[string]bool{"ac7f-É": true, "AC7F-é": true, "ac7f": false, "ac7f-e": false} {
+	for text, want := range map[string]bool{"ac7f-É": true, "AC7F-é": true, "ac7f": false, "ac7f-e": false, "aC7F*": true, "c7f*": false, "*": false} {
 		if hasWords(text)([]byte("AC7f-é"), nil) != want {
 			t.Errorf("%q finds the account: %t", text, !want)
+		}
+	}
+}
+
+func TestWordsFindAPhoneNumberThatIsTheID(t *testing.T) {
+	for text, id := range map[string]string{"+1 555 123 4567": "+15551234567", "415-555-0188": "4155550188", "4155550177": "415-555-0177"} {
+		if has := hasWords(text); !has([]byte(id), nil) || has([]byte("4155550199"), nil) {
+			t.Errorf("%q does not find only %s", text, id)
 		}
 	}
 }
