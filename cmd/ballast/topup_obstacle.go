@@ -10,22 +10,24 @@ import (
 )
 
 var obstacleWords = map[ballastv1.TopUpObstacle]string{
-	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED:    "until its next charge",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED:    "until it spends again",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN:    "while it is frozen",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_CEILING:   "until the amount fits below its ceiling",
-	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP: "until --count has room",
-	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP:   "until --sum has room",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP: "until --count allows another one",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP:   "until --sum allows another one",
 }
 
 // obstacleInWords completes the sentence "The account gets no top-up ...". It returns "" if the
 // policy is paused, or if nothing holds a top-up back.
 func obstacleInWords(r *ballastv1.GetTopUpPolicyResponse) string {
-	words, rest := obstacleWords[r.GetHeldBack()], timetext.Words(r.GetRestsUntil())
-	switch {
-	case r.GetHeldBack() == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF:
-		return "until the back-off after a decline has ended, at " + rest
-	case words != "" && r.GetRestsUntil() != 0:
-		return words + ", and not before " + rest
+	words, next := obstacleWords[r.GetHeldBack()], max(r.GetRestsUntil(), r.GetLooksAt())
+	switch backsOff := r.GetHeldBack() == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF; {
+	case backsOff && next > r.GetRestsUntil():
+		return "until --count and --sum allow another one, and not before " + timetext.Words(next)
+	case backsOff:
+		return "until the back-off after a decline has ended, at " + timetext.Words(next)
+	case words != "" && next != 0:
+		return words + ", and not before " + timetext.Words(next)
 	}
 	return words
 }
@@ -41,11 +43,15 @@ func obstacleName(o ballastv1.TopUpObstacle) string {
 // tellObstacle says so if an account's policy is paused or held back.
 func (n *notes) tellObstacle(ctx context.Context, account string) {
 	r := after(ctx, n, n.outcome.GetAfter().GetPolicy(), n.c.GetTopUpPolicy, account)
-	account = r.GetPolicy().GetAccount()
+	sayObstacle(n.say, r)
+}
+
+func sayObstacle(say func(format string, args ...any), r *ballastv1.GetTopUpPolicyResponse) {
+	account := r.GetPolicy().GetAccount()
 	if r.GetPaused() {
-		n.say("The top-up policy of %q is paused, because a payment was taken back. To charge the card again: ballast topup policy %s --resume",
+		say("The top-up policy of %q is paused, because a payment was taken back. To charge the card again: ballast topup policy %s --resume",
 			account, cli.ShellWord(account))
 	} else if words := obstacleInWords(r); words != "" {
-		n.say("Account %q is below its threshold, but gets no top-up %s.", account, words)
+		say("Account %q is below its threshold, but gets no top-up %s.", account, words)
 	}
 }

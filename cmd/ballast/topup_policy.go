@@ -26,7 +26,8 @@ const topUpPolicyHelp = `Show the rule for topping up an account, set it with --
 A rule keeps the terms that you do not give.
 
 When spending leaves less than --below available, the cluster opens a top-up. A worker then charges the customer and reports the
-result: the package client/topup, or ballast topup lease and settle. Taking a top-up back pauses the rule until --resume.`
+result: the package client/topup, or ballast topup lease and settle. Taking a top-up back pauses the rule until --resume.
+After 8 declines in a row, the card is tried again only if the customer has also spent something since.`
 
 // policyFlags are the settings of a policy.
 type policyFlags struct {
@@ -296,6 +297,9 @@ func showPolicy(ctx context.Context, a *cli.App, c *client.Client, account strin
 	}
 	if err := a.Write(view.grid(), view); err != nil {
 		return err
+	}
+	if a.Format == render.Table {
+		sayObstacle(a.Note, p)
 	}
 	read.printAge(a)
 	return nil

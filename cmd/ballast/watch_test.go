@@ -93,7 +93,7 @@ func feedOfAll() (entries []*ballastv1.Entry, words []string) {
 	paid.DebitAccount, paid.Amount, paid.DebitPosted, paid.CreditPosted = "@usd/credits", 3000, -9000, 3750
 	add("top-up t1 of 30.00 for alice succeeded: from @usd/credits (now -90.00), now 37.50",
 		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED, paid)
-	add("top-up t1 of 30.00 for alice declined, rests until 2023-11-14 22:13:20 UTC", ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED,
+	add("top-up t1 of 30.00 for alice declined, waits at least until 2023-11-14 22:13:20 UTC", ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED,
 		topUp(&ballastv1.TopUpChange{Until: fakeTime, Ended: true}))
 	add("top-up t1 of 30.00 for alice: it is not known whether the charge succeeded; it stays open",
 		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN, topUp(&ballastv1.TopUpChange{}))

@@ -9,6 +9,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/quantity"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 const (
@@ -70,7 +71,7 @@ func (t *topUps) Terms() string {
 	if p.GetOff() {
 		return "Automatic top-ups are switched off."
 	}
-	text := "Charges " + t.amount(p.GetAmount())
+	text := "Charges the card " + t.amount(p.GetAmount())
 	if p.GetTarget() != 0 {
 		text = "Tops up to " + t.amount(p.GetTarget())
 	}
@@ -80,13 +81,34 @@ func (t *topUps) Terms() string {
 	}
 	text += "."
 	if c := p.GetCountCap(); c != nil {
-		text += fmt.Sprintf(" Tries: %d of at most %d in any %s.", t.GetCounted(), c.GetLimit(), quantity.Duration(time.Duration(c.GetWindow())))
+		text += fmt.Sprintf(" The card was tried %s in the last %s, and the limit is %d.", timesInWords(t.GetCounted()), periodInWords(c.GetWindow()),
+			c.GetLimit())
 	}
 	if c := p.GetSumCap(); c != nil {
-		text += fmt.Sprintf(" Charged: %s of at most %s in any %s.", t.amount(t.GetSummed()), t.amount(c.GetLimit()),
-			quantity.Duration(time.Duration(c.GetWindow())))
+		text += fmt.Sprintf(" Top-ups came to %s in the last %s, and the limit is %s.", t.amount(t.GetSummed()), periodInWords(c.GetWindow()),
+			t.amount(c.GetLimit()))
 	}
 	return text
+}
+
+func timesInWords(n int64) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprintf("%d times", n)
+}
+
+// periodInWords completes "in the last".
+func periodInWords(window int64) string {
+	const day = 24 * time.Hour
+	switch d := time.Duration(window); {
+	case d > day && d%day == 0:
+		return fmt.Sprintf("%d days", d/day)
+	case d > time.Hour && d%time.Hour == 0:
+		return fmt.Sprintf("%d hours", d/time.Hour)
+	default:
+		return quantity.Duration(d)
+	}
 }
 
 func (t *topUps) amount(units int64) string { return amountText(units, t.GetScale()) }
@@ -107,11 +129,11 @@ func (t *topUps) Progress() string {
 // nextTries completes "Next try:" for each obstacle that is not only a wait.
 var nextTries = map[ballastv1.TopUpObstacle]string{
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNSPECIFIED: "when spending takes the account below the threshold",
-	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED:      "at the customer's next charge",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED:      "when the customer spends again",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN:      "when the account is unfrozen",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_CEILING:     "when the amount fits below the account's ceiling",
-	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP:   "when the limit of tries has room",
-	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP:     "when the limit of charges has room",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP:   "when an earlier try no longer counts against the limit",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP:     "when an earlier top-up no longer counts against the limit",
 }
 
 // NextTry says when the next top-up opens, or what it waits for.
@@ -128,6 +150,19 @@ func (t *topUps) NextTry() string {
 	default:
 		return nextTries[obstacle] + ", but not before " + when
 	}
+}
+
+// Resume returns the command that ends the wait after a decline. It returns "" if the card would
+// still not be tried: no top-up is due, or something else holds it back.
+func (t *topUps) Resume() string {
+	p, obstacle := t.GetPolicy(), t.GetHeldBack()
+	waits := obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF || obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED
+	capped := p.GetCountCap() != nil && t.GetCounted() >= p.GetCountCap().GetLimit() ||
+		p.GetSumCap() != nil && p.GetAmount() > p.GetSumCap().GetLimit()-t.GetSummed()
+	if t.GetDeclines() == 0 || !waits || capped {
+		return ""
+	}
+	return "ballast topup policy " + activity.ShellWord(p.GetAccount()) + " --resume"
 }
 
 // DeclineLink returns the address of the last decline's row.

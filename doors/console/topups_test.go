@@ -26,14 +26,15 @@ func TestThePageSaysWhyNoTopUpComes(t *testing.T) {
 	s.customer("ann")
 	s.read("?q=ann", "!Next try")
 	s.do(client.NewSetTopUpPolicy("ann", cardPolicy))
-	s.read("?q=ann", "Charges 20.00 when less than 200.00 is available. Card: card-<1>", "It waits for a worker", "!Next try", "!eclined")
+	s.read("?q=ann", "Charges the card 20.00 when less than 200.00 is available. Card: card-<1>", "It waits for a worker", "!Next try", "!eclined")
 
 	s.do(client.NewSettleTopUp(s.openTopUp("ann"), declined, client.WithReference("pi_7")))
 	for range 30 {
 		s.do(client.NewDebit("ann", 1))
 	}
-	page := s.read("?q=ann", "Card declined", "Declined once 20.00 Last on", "reference pi_7", "in 59 minutes.", "!Top-up declined")
-	s.read(s.link(page, "Refused"), "Top-up declined", "rests until", "!UTC pi_7")
+	page := s.read("?q=ann", "Card declined", "Declined once 20.00 Last on", "reference pi_7", "in 59 minutes.", "!Top-up declined",
+		"run ballast topup policy ann --resume")
+	s.read(s.link(page, "Refused"), "Top-up declined", "waits at least until", "!UTC pi_7")
 	s.read(s.link(page, "Top-ups"), "Top-up declined", "Top-up opened", "!-0.01")
 
 	// A group that renews the policy keeps the count, so the test need not wait.
@@ -42,14 +43,32 @@ func TestThePageSaysWhyNoTopUpComes(t *testing.T) {
 		must(t, err)
 		s.do(client.NewSettleTopUp(s.openTopUp("ann"), declined))
 	}
-	s.read("?q=ann", "Declined 8 times in a row", "Next try: at the customer's next charge, but not before", "and needs a new charge")
+	s.read("?q=ann", "Declined 8 times in a row", "Next try: when the customer spends again, but not before", "and until the customer spends")
 	s.do(client.NewDebit("ann", 1))
-	s.read("?q=ann", "in 5 days", "!next charge")
+	s.read("?q=ann", "in 5 days", "!when the customer spends")
 
 	s.do(client.NewSetFrozen("ann", client.DebitsFrozen), client.NewResumeTopUpPolicy("ann"))
 	s.read("?q=ann", "Next try: when the account is unfrozen.", "!Card declined")
 	s.do(client.NewRemoveTopUpPolicy("ann"))
 	s.read("?q=ann", "!Next try")
+}
+
+func TestThePageOffersToEndOnlyAWaitThatHoldsTheCardBack(t *testing.T) {
+	s := open(t)
+	capped := cardPolicy
+	capped.MaxCount, capped.CountWindow = 1, 72*time.Hour
+	for account, policy := range map[string]client.TopUpPolicy{"ann": capped, "bob": cardPolicy} {
+		s.customer(account)
+		s.do(client.NewSetTopUpPolicy(account, policy))
+		s.do(client.NewSettleTopUp(s.openTopUp(account), declined))
+	}
+	s.read("?q=ann", "tried once in the last 3 days, and the limit is 1.", "!in 59 minutes", "!end the wait", "!ends the wait")
+	policy, err := s.client.GetTopUpPolicy(t.Context(), "ann")
+	if later := time.Duration(policy.GetLooksAt() - policy.GetRestsUntil()); err != nil || later < 70*time.Hour {
+		t.Errorf("the next try is %v after the back-off: %v", later, err)
+	}
+	s.do(client.NewCredit("bob", cardPolicy.Threshold))
+	s.read("?q=bob", "Declined once", "!end the wait", "!ends the wait")
 }
 
 func TestARaceOfWorkersIsNoRefusalOfTheCustomer(t *testing.T) {
@@ -77,8 +96,13 @@ func TestARaceOfWorkersIsNoRefusalOfTheCustomer(t *testing.T) {
 	refused(client.NewSettleTopUp(id, paid), client.ErrAccountFrozen)
 	s.do(client.NewSetFrozen("ann", client.Thawed), client.NewSettleTopUp(id, paid))
 	refused(lease(), client.ErrTopUpEnded)
-	refused(client.NewSettleTopUp(id, paid), client.ErrTopUpEnded)
 	s.read("?q=ann", "Activity 1 refusal ")
+
+	// A payment for a top-up that was declined is a charged card without a credit.
+	id = s.openTopUp("ann")
+	s.do(client.NewSettleTopUp(id, declined))
+	refused(client.NewSettleTopUp(id, paid, client.WithReference("pi_lost")), client.ErrTopUpEnded)
+	s.read("?q=ann", "Activity 2 refusals ", "pi_lost")
 }
 
 func TestACapOfZeroReadsAsSuspended(t *testing.T) {

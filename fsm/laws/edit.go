@@ -26,7 +26,7 @@ func (r *Reading) Aspects() map[string]any {
 	topUp.FirstSequence = 0
 	topUp.LastSequence = 0
 	policy := r.Policy
-	policy.LooksAt = 0
+	policy.LooksAt, policy.CappedUntil = 0, 0
 	return map[string]any{
 		"posted": r.Posted, "held": r.Held, "grants": grants,
 		"floor": r.Floor, "ceiling": [2]any{r.HasCeiling, r.Ceiling}, "debt limit": r.DebtLimit,

@@ -132,6 +132,8 @@ type TopUpPolicy struct {
 	Made                uint64
 	Declines            uint32
 	RestsUntil, LooksAt int64
+	// CappedUntil is the log time before which the caps allow no try after a decline, or 0.
+	CappedUntil int64
 }
 
 // TopUpPolicy returns an account's policy. known is false if the account does not exist, and ok is
@@ -167,6 +169,8 @@ func (u *unit) readPolicy(t *accountDraft, p *policyDraft) TopUpPolicy {
 	}
 	if p.open != 0 {
 		v.Open = u.state.topUpAt(p.open - 1).ID
+	} else if p.on && p.declines > 0 {
+		v.CappedUntil = p.planWithinCaps(p.amount, u.now()).retry
 	}
 	return v
 }

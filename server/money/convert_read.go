@@ -156,8 +156,8 @@ func policyResponse(p *ledger.TopUpPolicy) *ballastv1.GetTopUpPolicyResponse {
 	policy.IgnoreHolds, policy.ExpiresIn = p.IgnoreHolds, p.GrantLifetime
 	r := &ballastv1.GetTopUpPolicyResponse{
 		Policy: policy, Ledger: p.Ledger, Scale: uint32(p.Scale), OpenTopUp: p.Open, Made: p.Made,
-		Declines: p.Declines, RestsUntil: p.RestsUntil, LooksAt: p.LooksAt, Counted: p.CountCap.Counted, Summed: p.SumCap.Counted,
-		Paused: p.Paused,
+		Declines: p.Declines, RestsUntil: p.RestsUntil, LooksAt: max(p.LooksAt, p.CappedUntil),
+		Counted: p.CountCap.Counted, Summed: p.SumCap.Counted, Paused: p.Paused,
 	}
 	if p.HeldBack != ledger.ObstacleNone {
 		r.HeldBack = ballastv1.TopUpObstacle(p.HeldBack).Enum()

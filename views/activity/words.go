@@ -102,9 +102,9 @@ func NextTryInWords(declined *ballastv1.TopUpChange) string {
 	if declined.GetUntil() == 0 {
 		return ""
 	}
-	text := ", rests until " + timetext.Words(declined.GetUntil())
+	text := ", waits at least until " + timetext.Words(declined.GetUntil())
 	if declined.GetNeedsCharge() {
-		text += " and needs a new charge"
+		text += " and until the customer spends again"
 	}
 	return text
 }
