@@ -149,8 +149,8 @@ func newAccountLowCommand(a *cli.App) *accountChange {
 	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "low ACCOUNT AMOUNT | --off",
 		Short: "Report when little money is left",
-		Long: "Report in ballast watch when less than AMOUNT is available on an account. The next report comes only after the balance " +
-			"has been back at AMOUNT or above.",
+		Long: "Report in ballast watch when less than AMOUNT is available on an account. That entry is low_balance. When the balance " +
+			"is back at AMOUNT or above, balance_recovered follows.",
 		Example: "  ballast account low alice 20.00\n" +
 			"  ballast account low alice --off\n" +
 			"  ballast watch --kind low_balance",
