@@ -81,8 +81,8 @@ func (t *topUps) Terms() string {
 	}
 	text += "."
 	if c := p.GetCountCap(); c != nil {
-		text += fmt.Sprintf(" The card was tried %s in the last %s, and the limit is %d.", timesInWords(t.GetCounted()), periodInWords(c.GetWindow()),
-			c.GetLimit())
+		text += fmt.Sprintf(" The card was tried %s in the last %s, and the limit is %d.", timesInWords(t.GetCounted()),
+			periodInWords(c.GetWindow()), c.GetLimit())
 	}
 	if c := p.GetSumCap(); c != nil {
 		text += fmt.Sprintf(" Top-ups came to %s in the last %s, and the limit is %s.", t.amount(t.GetSummed()), periodInWords(c.GetWindow()),

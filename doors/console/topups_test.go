@@ -26,7 +26,8 @@ func TestThePageSaysWhyNoTopUpComes(t *testing.T) {
 	s.customer("ann")
 	s.read("?q=ann", "!Next try")
 	s.do(client.NewSetTopUpPolicy("ann", cardPolicy))
-	s.read("?q=ann", "Charges the card 20.00 when less than 200.00 is available. Card: card-<1>", "It waits for a worker", "!Next try", "!eclined")
+	s.read("?q=ann", "Charges the card 20.00 when less than 200.00 is available. Card: card-<1>",
+		"It waits for a worker", "!Next try", "!eclined")
 
 	s.do(client.NewSettleTopUp(s.openTopUp("ann"), declined, client.WithReference("pi_7")))
 	for range 30 {

@@ -34,7 +34,9 @@ func TestWordsFindNamesAsPeopleTypeThem(t *testing.T) {
 }
 
 func TestWordsFindAWholeIDInAnyLetterCase(t *testing.T) {
-	for text, want := range map[string]bool{"ac7f-É": true, "AC7F-é": true, "ac7f": false, "ac7f-e": false, "aC7F*": true, "c7f*": false, "*": false} {
+	for text, want := range map[string]bool{
+		"ac7f-É": true, "AC7F-é": true, "ac7f": false, "ac7f-e": false, "aC7F*": true, "c7f*": false, "*": false,
+	} {
 		if hasWords(text)([]byte("AC7f-é"), nil) != want {
 			t.Errorf("%q finds the account: %t", text, !want)
 		}

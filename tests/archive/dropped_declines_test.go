@@ -19,7 +19,8 @@ func TestDroppedDeclinesStillCount(t *testing.T) {
 		var open string
 		b.until("a top-up is open", func(ctx context.Context) error {
 			p, err := b.client.GetTopUpPolicy(ctx, account(i))
-			if open = p.GetOpenTopUp(); open == "" {
+			open = p.GetOpenTopUp()
+			if open == "" {
 				return errors.Join(err, errors.New("the card rests"))
 			}
 			return nil
