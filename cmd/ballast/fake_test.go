@@ -12,9 +12,11 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/ballastdb/ballast/internal/moneywire"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -472,10 +474,10 @@ func (f *fakeCluster) ListLedgers(_ context.Context, request *ballastv1.ListLedg
 	return &ballastv1.ListLedgersResponse{Ledgers: f.ledgers, State: state}, err
 }
 
-func (f *fakeCluster) Status(context.Context, *ballastv1.StatusRequest) (*ballastv1.StatusResponse, error) {
+func (f *fakeCluster) Status(ctx context.Context, _ *ballastv1.StatusRequest) (*ballastv1.StatusResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.looked != nil {
+	if isProbe := len(metadata.ValueFromIncomingContext(ctx, moneywire.BriefHeader)) > 0; f.looked != nil && !isProbe {
 		f.looked()
 		f.looked = nil
 	}
