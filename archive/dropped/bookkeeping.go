@@ -33,7 +33,7 @@ func replacedTopUp(e *ballastv1.Entry) string {
 	if !own {
 		return ""
 	}
-	for _, step := range []string{"source-", "off-", "on-", "stop-"} {
+	for _, step := range []string{"source-", "off-", "on-", "stop-", "count-"} {
 		id = strings.TrimPrefix(id, step)
 	}
 	return id
