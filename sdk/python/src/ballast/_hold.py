@@ -37,6 +37,11 @@ class _Block:
         # A block can end without its exit: a task is dropped, or Ctrl-C interrupts the exit itself.
         self._hold.is_abandoned = True
 
+    def _open(self) -> Coroutine[Any, Any, None]:
+        self._hold = self._hold.for_another_try()
+        self.id = self._hold.id
+        return self._hold.open()
+
     async def _end(self, start: Callable[[], asyncio.Task[T]]) -> T:
         return await result_of(start(), f"The end of the hold {self.id}")
 
@@ -45,7 +50,7 @@ class AsyncHold(_Block):
     """Money that is held while an `async with` block runs."""
 
     async def __aenter__(self) -> AsyncHold:
-        await self._hold.open()
+        await self._open()
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -89,7 +94,7 @@ class Hold(_Block):
     """Money that is held while a `with` block runs."""
 
     def __enter__(self) -> Hold:
-        _loop.run(self._hold.open(), self.id, changes=True)
+        _loop.run(self._open(), self.id, changes=True)
         self._process = os.getpid()
         return self
 

@@ -75,11 +75,16 @@ class OpenHold:
         self._call, self._fields = queue.call, fields | {"id": self.id, "timeout": self._timeout}
         self._extender: asyncio.Task[None] | None = None
         self._ended = False
+        self._was_given_up = False
         self._is_unanswered = False
         """The hold was sent, and may have been made without an answer that says so."""
         self._ending = asyncio.Lock()
         self.unknown_capture: str | None = None
         """The id of a capture that may yet take effect."""
+
+    def for_another_try(self) -> "OpenHold":
+        """Returns a hold with a new id if this one was given up, because this one may be voided at any time."""
+        return OpenHold(self._queue, self._fields | {"id": None}) if self._was_given_up else self
 
     async def open(self) -> None:
         self._queue.admit(self.id)
@@ -92,6 +97,7 @@ class OpenHold:
             try:
                 await creating
             except asyncio.CancelledError:
+                self._was_given_up = True
                 if not creating.cancelled() and creating.exception():
                     self._void_unanswered()
                 elif not creating.cancelled():
