@@ -87,6 +87,19 @@ func TestCloseVoidsTheHoldsThatItInterrupts(t *testing.T) {
 	})
 }
 
+func TestCloseVoidsTheUnansweredStepOfAMeter(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		v.options = []client.Option{client.WithBillLater(100)}
+		c, voids := v.client(), v.withoutAnswers(10*time.Second)
+		_, err := c.OpenMeter(t.Context(), "alice", 1)
+		wantErr(t, err, nil)
+		_ = c.Close()
+		if voids.Load() != 1 {
+			t.Errorf("%d voids", voids.Load())
+		}
+	})
+}
+
 func TestAnUnansweredHoldIsVoidedIfItsWorkCostsNothing(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
 		v.options = []client.Option{client.WithBillLater(100)}

@@ -132,7 +132,9 @@ func (h *keptHold) void(ctx context.Context) {
 		return // another try of the same job has delivered, and the void could overtake its capture
 	}
 	if h.unanswered != nil {
-		h.client.charges.background(func() { h.client.voidAbandoned(ctx, h.unanswered) })
+		if void := func() { h.client.voidAbandoned(ctx, h.unanswered) }; !h.client.charges.background(void) {
+			void() // Close is ending a meter's step
+		}
 		return
 	}
 	timeout := h.client.charges.waitFor(h.client.config.timeout)

@@ -4,6 +4,7 @@ import asyncio
 import random
 import threading
 from collections.abc import Callable
+from decimal import Decimal
 
 import pytest
 from conftest import Answer, Proxy, Seen, lose_answer, problem, until
@@ -119,3 +120,28 @@ def test_random_cancellations_leave_nothing_held(cluster: Cluster, client: Balla
     asyncio.run(cancel_all())
     assert "hold_created" in {entry.kind for entry in client.get_statement(alice)}
     assert client.get_account(alice).available == 10
+
+
+def test_a_cancelled_block_that_is_entered_again_has_a_new_hold(proxy: Proxy, client: Ballast, alice: str) -> None:
+    async def retry() -> None:
+        async with AsyncBallast(proxy.url) as through:
+            block, loop = through.hold(alice, "1.00"), asyncio.get_running_loop()
+            first, task = block.id, asyncio.create_task(block.__aenter__())
+            delay_holds(proxy, lambda: loop.call_soon_threadsafe(task.cancel))
+            await asyncio.wait([task])
+            proxy.then = lambda request: request.forward()
+            async with block:
+                assert block.id != first
+                assert (await block.charge("0.40")).uncharged == 0
+
+    asyncio.run(retry())
+    assert client.get_account(alice).available == Decimal("9.60")
+
+
+def test_closing_the_client_voids_the_unanswered_step_of_a_meter(proxy: Proxy, client: Ballast, alice: str) -> None:
+    delayed = delay_holds(proxy)
+    with Ballast(proxy.url, timeout=2, bill_later="1.00") as through:
+        meter = through.meter(alice, "1.00")
+        delayed[0].forward()
+        proxy.then = lambda request: request.forward()
+    assert (client.get_account(alice).held, meter.total) == (0, 0)

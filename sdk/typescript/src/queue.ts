@@ -145,7 +145,9 @@ export class Queue {
 
   /** Charges open meters, voids unanswered holds, makes a last try, and reports what is left only in memory. */
   async close(): Promise<void> {
-    await Promise.all([...this.beforeClose].map((finish) => finish()));
+    const finishAll = () => Promise.all([...this.beforeClose].map((finish) => finish()));
+    await finishAll();
+    await finishAll(); // a meter's step that had no answer is voided only now
     await Promise.allSettled(this.#firstTries);
     this.#sender?.closing.abort();
     await this.#sender?.done;

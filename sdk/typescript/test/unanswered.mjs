@@ -59,3 +59,18 @@ test("an unanswered hold with the caller's id stays", async (t) => {
   await sendLateCopy(account, account);
   assert.equal(await available(account), "99.00");
 });
+
+test("closing the client fences the unanswered step of an open meter", async (t) => {
+  let [isAway, fences] = [true, 0];
+  const { url } = await proxy(t, (x) => {
+    if (x.path !== "/v1/holds") return x.pass();
+    if (isAway) return x.problem(504, "outcome_unknown");
+    fences++;
+    return x.pass();
+  });
+  const client = new Ballast({ url, timeoutMs: 2000, billLater: "1.00" });
+  await client.meter(await funded(), "1.00");
+  isAway = false;
+  await client.close();
+  assert.ok(fences > 0);
+});

@@ -62,7 +62,8 @@ async def outlast(*tasks: asyncio.Task[Any]) -> None:
 async def finish(owner: object = None) -> None:
     """Cancels the tasks of one owner in this event loop, or those of all, and waits for them."""
     loop = asyncio.get_running_loop()
-    if tasks := [task for task in _tasks.copy() if task.get_loop() is loop and owner in (None, task.owner)]:
+    # A task may start another one, such as the void of an unanswered hold.
+    while tasks := [t for t in _tasks.copy() if t.get_loop() is loop and owner in (None, t.owner) and not t.done()]:
         for task in tasks:
             task.cancel()
         await outlast(*tasks)
