@@ -104,7 +104,8 @@ func (v *virtualCluster) client(endpoints ...string) *client.Client {
 	if endpoints == nil {
 		endpoints = []string{"n0:1", "n1:1", "n2:1"}
 	}
-	c, err := client.New(endpoints, append(v.options, client.WithTimeout(time.Minute), client.WithDialOptions(grpc.WithContextDialer(v.dial)))...)
+	options := []client.Option{client.WithTimeout(time.Minute), client.WithDialOptions(grpc.WithContextDialer(v.dial))}
+	c, err := client.New(endpoints, append(options, v.options...)...)
 	if err != nil {
 		v.t.Fatal(err)
 	}

@@ -86,8 +86,10 @@ func TestTheWindowFollowsTheLink(t *testing.T) {
 		fixed        time.Duration
 		least, most  int
 	}{
-		"a fast link":               {rate: 100_000 * kib, least: defaultMaxAppendBytes, most: defaultMaxAppendBytes},
-		"a fast link, far away":     {rate: 100_000 * kib, fixed: 300 * time.Millisecond, least: defaultMaxAppendBytes, most: defaultMaxAppendBytes},
+		"a fast link": {rate: 100_000 * kib, least: defaultMaxAppendBytes, most: defaultMaxAppendBytes},
+		"a fast link, far away": {
+			rate: 100_000 * kib, fixed: 300 * time.Millisecond, least: defaultMaxAppendBytes, most: defaultMaxAppendBytes,
+		},
 		"4 Mbit/s":                  {rate: 500 * kib, least: 50 * kib, most: 100 * kib},
 		"a link that is just ahead": {rate: 500 * kib, writes: 450 * kib, least: defaultMaxAppendBytes, most: defaultMaxAppendBytes},
 	} {

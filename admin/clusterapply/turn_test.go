@@ -40,7 +40,7 @@ func runAgainst(t *testing.T, disks string) *Run {
 		must(t, err)
 		server := grpc.NewServer()
 		ballastv1.RegisterOperatorServiceServer(server, statusServer{status: s})
-		go server.Serve(listener)
+		go server.Serve(listener) //nolint:errcheck // it ends with Stop
 		t.Cleanup(server.Stop)
 		endpoints = append(endpoints, listener.Addr().String())
 	}

@@ -78,7 +78,8 @@ func TestARaceOfWorkersIsNoRefusalOfTheCustomer(t *testing.T) {
 	s.do(client.NewSetTopUpPolicy("ann", cardPolicy))
 	id := s.openTopUp("ann")
 	lease := func() *ballastv1.Operation {
-		return &ballastv1.Operation{Kind: &ballastv1.Operation_LeaseTopUp{LeaseTopUp: &ballastv1.LeaseTopUp{TopUp: id, Timeout: int64(time.Hour)}}}
+		terms := &ballastv1.LeaseTopUp{TopUp: id, Timeout: int64(time.Hour)}
+		return &ballastv1.Operation{Kind: &ballastv1.Operation_LeaseTopUp{LeaseTopUp: terms}}
 	}
 	refused := func(op *ballastv1.Operation, want error) {
 		results, err := s.client.Submit(t.Context(), op)

@@ -247,7 +247,10 @@ func TestTheAlertsThatFireForEachFault(t *testing.T) {
 				m.dropTraffic(m.leader.ClientAddress)
 			},
 		},
-		{name: "the leader stutters", want: []string{unwell}, may: []string{callsWait, noSpare}, fault: func(m *monitored) { m.stutter(m.leader) }},
+		{
+			name: "the leader stutters", want: []string{unwell}, may: []string{callsWait, noSpare},
+			fault: func(m *monitored) { m.stutter(m.leader) },
+		},
 		{name: "all members stutter", want: []string{callsWait}, fault: func(m *monitored) { m.stutter(m.cluster.Members...) }},
 		{
 			name: "the leader cannot read history", want: []string{unwell}, may: []string{callsFail, callsWait, noSpare},

@@ -31,7 +31,8 @@ func newColdRun(t *testing.T) coldRun {
 		all.n = all.add(all.n, sequence+1, c.keys[sequence], 0)
 	}
 	path := filepath.Join(t.TempDir(), "1.run")
-	written, err := write(vfs.OS{}, path, 1, count, journal.Position{}, []journal.Position{{Sequence: count}}, leastBlocks, all.parted(0), true)
+	written, err := write(vfs.OS{}, path, 1, count, journal.Position{}, []journal.Position{{Sequence: count}},
+		leastBlocks, all.parted(0), true)
 	must(t, err)
 	must(t, written.unmap())
 	f, err := os.Open(path)

@@ -144,4 +144,5 @@ def test_closing_the_client_voids_the_unanswered_step_of_a_meter(proxy: Proxy, c
         meter = through.meter(alice, "1.00")
         delayed[0].forward()
         proxy.then = lambda request: request.forward()
-    assert (client.get_account(alice).held, meter.total) == (0, 0)
+    assert meter.total == 0
+    assert client.get_account(alice).held == 0
