@@ -41,12 +41,17 @@ func testReleasedTestsOfTheClient(t *testing.T, r release) {
 	text, err := json.Marshal(map[string]any{"Replace": replaced})
 	must(t, err)
 	must(t, os.WriteFile(overlay, text, 0o600))
-	command(t, "../..", "go", "test", "-count=1", "-vet=off", "-skip", correctedTest, "-overlay", overlay, "./client", "./client/topup")
+	command(t, "../..", "go", "test", "-count=1", "-vet=off", "-skip", correctedTest+"|"+probeTest, "-overlay", overlay,
+		"./client", "./client/topup")
 }
 
 // correctedTest expects a result that has been corrected: an operator's change failed once if the
 // first endpoint was dead. This tree's test of that name checks everything else that it does.
 const correctedTest = "^TestChangesLeaveADeadMember$"
+
+// probeTest has a fake member that answers only after three probes in the form of GetAccounts. The
+// client probes with Status. This tree's test of that name checks that a long read is sent once.
+const probeTest = "^TestALongReadIsNotCutOffWhileItsMemberAnswers$"
 
 // withoutLowerCaseCurrency returns the path of a copy of a released test. 0.4.0 has "usd" as its
 // example of a wrong currency. That is accepted now, so the copy has one that is still wrong.
