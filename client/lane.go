@@ -362,7 +362,11 @@ func (l *lane) settle(got *response) {
 	l.mu.Lock()
 	l.lastResponse = now
 	r := l.inflight[got.tag]
+	var took time.Duration // stays 0 for an answer that came too late to say what is usual
 	if r != nil {
+		if r.left < len(r.calls) {
+			took = now.Sub(r.sent)
+		}
 		l.land(r)
 		l.lastBatchSize = len(r.calls)
 		r.settle()
@@ -375,7 +379,7 @@ func (l *lane) settle(got *response) {
 		l.log.Debug("response without a request in flight", "endpoint", l.endpoint, "tag", got.tag)
 		return
 	}
-	l.heard(now.Sub(r.sent))
+	l.heard(took)
 	l.deliver(r, got)
 }
 

@@ -71,6 +71,23 @@ func TestCallsReachTheNewLeaderAsSoonAsThereIsOne(t *testing.T) {
 	}
 }
 
+func TestALateAnswerDoesNotDelayTheNextFailover(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		v.writeTakes = time.Millisecond
+		c := v.client()
+		succeed(t, soon, c, creditAlice)
+		for round := range 4 {
+			former := v.members[round%3]
+			former.freeze()
+			time.AfterFunc(500*time.Millisecond, func() { v.elect((round + 1) % 3) })
+			succeed(t, 500*time.Millisecond+soon, c, creditAlice)
+			former.frozen.Store(false)
+			former.silent.Store(false)
+			time.Sleep(time.Second)
+		}
+	})
+}
+
 func TestASilentFirstEndpointCostsNoCall(t *testing.T) {
 	calls := map[string]clientCall{
 		"a stale read": func(ctx context.Context, c *client.Client) error {

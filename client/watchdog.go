@@ -31,6 +31,9 @@ type latency struct{ peak atomic.Int64 }
 
 func (l *latency) observe(took time.Duration) {
 	usual := l.usual()
+	if usual > 0 { // one slow answer must not delay the next failover of a caller with few calls
+		took = min(took, 2*usual+minOverdue/2)
+	}
 	l.peak.Store(int64(max(min(took, (maxOverdue-minOverdue)/2), usual-usual/8)))
 }
 
