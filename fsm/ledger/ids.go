@@ -125,8 +125,8 @@ func (s *State) Refusals(account []byte, below uint64, limit int) (list []Refusa
 		return nil
 	}
 	for refusal := range s.ids.RefusalsAt(slot, below) {
-		// A lease that another worker has won does not concern the customer. A refused settlement does:
-		// the card may have been charged, and the account not credited.
+		// A lease that another worker has won does not concern the customer. A refused settlement
+		// does: the card may have been charged, and the account not credited.
 		if refusal.Kind == KindLeaseTopUp && (refusal.Code == CodeTopUpLeased || refusal.Code == CodeTopUpEnded) {
 			continue
 		}
