@@ -63,7 +63,7 @@ type lane struct {
 	open     func(context.Context) (submitStream, error)
 	clock    *logClock
 	log      hclog.Logger
-	heard    func(took time.Duration) // is told of each answer
+	heard    func(took time.Duration) // called for each answer
 
 	mu       sync.Mutex
 	wake     *sync.Cond // something below changed
