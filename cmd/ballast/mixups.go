@@ -66,7 +66,7 @@ var mixUps = []mixUp{
 	{"export entries", "after", aNumber.name, aTime, "Use --from"},
 	{"export accounts,reconcile", "from", aMember.name, aTime, "For the balances at a time, use --at"},
 	{"export accounts", "at", aTime.name, aNumber, "For balances after an entry, use ballast balance --at"},
-	{"backup", "from", aMember.name, aTime, "To go back to a time, restore an archive with ballastd restore --until"},
+	{"backup", "from", aMember.name, aTime, "To go back to a time, restore an archive with ballast cluster restore --until"},
 	{"statement", "from", aTime.name, aNumber, "Use --after"},
 	{"statement", "until", aTime.name, aNumber, "Use --before"},
 	{"statement", "after", aNumber.name, aTime, "Use --from"},

@@ -54,7 +54,7 @@ func configCheckCommand(io stdio) *cobra.Command {
 			return failed(err)
 		}
 		if store != nil {
-			_, err = fmt.Fprintf(io.out, "certificate: %s, ends %s\n", store.Identity().URI(),
+			_, err = fmt.Fprintf(io.out, "certificate: %s, expires %s\n", store.Identity().URI(),
 				store.Chain().FirstToEnd().NotAfter.UTC().Format("2006-01-02"))
 			return failed(err)
 		}

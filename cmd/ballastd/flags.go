@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -58,9 +57,6 @@ func startedWith(loaded *config.Loaded, err error) error {
 		}
 	}
 	refused.StartedWith(file, loaded.OperatorAddress)
-	if user := os.Getenv("USER"); user != "" && os.Getenv("NOTIFY_SOCKET") != "" { // a service of systemd
-		refused.RunBy(user)
-	}
 	return err
 }
 

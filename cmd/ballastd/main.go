@@ -46,6 +46,9 @@ func main() {
 
 const rootHelp = `One member of a Ballast cluster. For a whole test cluster: ballast dev.
 
+Run each command as the member's user. With the package, type this as root:
+runuser -u ballast -- ballastd ...
+
 Exit codes: 0 done, or stopped by SIGTERM or SIGINT; 1 failed: start it again;
 2 wrong usage; 78 the configuration, the data directory or the program's version
 is wrong: correct that first.`

@@ -2,25 +2,20 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"os/user"
 	"strings"
 
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/views/activity"
 )
 
-// serviceUser is the user of the packaged service.
-const serviceUser = "ballast"
-
 // commands writes command lines that an operator can paste, for the way in which this one was run.
 type commands struct {
-	// inPod means that members are reached with kubectl. asService means that commands must run as
-	// the service's user.
-	inPod, asService bool
+	// inPod means that members are reached with kubectl.
+	inPod bool
 	// program is the name of this command, and member has its flags that describe the member.
 	program string
 	member  []string
@@ -31,10 +26,6 @@ type commands struct {
 func commandsFor(cmd *cobra.Command, io stdio) commands {
 	c := commands{program: "ballast cluster recover"}
 	_, c.inPod = io.lookupEnv("KUBERNETES_SERVICE_HOST")
-	if current, err := user.Current(); err == nil {
-		_, noSystemd := os.Stat("/run/systemd/system")
-		c.asService = current.Username == serviceUser && noSystemd == nil
-	}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch f.Name {
 		case "phrase":
@@ -57,13 +48,10 @@ func commandsFor(cmd *cobra.Command, io stdio) commands {
 // on returns a command line for a member's host or pod.
 func (c commands) on(member string, words ...string) string {
 	line := strings.Join(words, " ")
-	switch {
-	case c.inPod:
+	if c.inPod {
 		return fmt.Sprintf("kubectl exec %s -- %s", member, line)
-	case c.asService:
-		return fmt.Sprintf("runuser -u %s -- %s", serviceUser, line)
 	}
-	return line
+	return runas.Member(line)
 }
 
 // confirm returns this command with a phrase.

@@ -145,7 +145,7 @@ groups:
         for: 0m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} ends and is started again and again"
+          summary: "{{ $labels.instance }} keeps restarting"
           runbook: docs/runbooks/bad-configuration.md#what-it-looks-like
       - alert: BallastMemberUnwell
         expr: max by (job, member, cause) (max_over_time(ballast_member_unwell{job="ballast"}[1m])) == 1
@@ -241,7 +241,7 @@ groups:
         for: 0m
         labels: {severity: ticket}
         annotations:
-          summary: "the certificate of {{ $labels.instance }} ends soon"
+          summary: "the certificate of {{ $labels.instance }} expires soon"
           runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
       - alert: BallastTokenEnding
         expr: min by (job, token) (ballast_token_left_seconds{job="ballast"}) < 14 * 24 * 3600
@@ -262,7 +262,7 @@ groups:
         for: 20m
         labels: {severity: ticket}
         annotations:
-          summary: "the certificate of the caller {{ $labels.identity }} ends soon, or has ended"
+          summary: "the certificate of the caller {{ $labels.identity }} expires soon, or has expired"
           runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
       - alert: BallastCallerFails
         # The members decide whether failures persist, and the counter names the caller.
@@ -279,7 +279,7 @@ groups:
         for: 0m
         labels: {severity: ticket}
         annotations:
-          summary: "the certificate of the worker {{ $labels.kind }} {{ $labels.worker }} ends soon"
+          summary: "the certificate of the worker {{ $labels.kind }} {{ $labels.worker }} expires soon"
           runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
       - alert: BallastWorkerFailing
         expr: >-

@@ -8,7 +8,7 @@ import (
 const day = 24 * time.Hour
 
 // OrItsAuthority ends the advice to renew a certificate whose chain is not known.
-const OrItsAuthority = "; if ballast certs show FILE says that it ends with its authority, renew that authority instead"
+const OrItsAuthority = "; if ballast certs show FILE says that it expires with its authority, renew that authority instead"
 
 // OfCertificate returns the condition of a member's certificate, unless it is valid for long
 // enough.

@@ -1,5 +1,7 @@
 package conditions
 
+import "github.com/ballastdb/ballast/internal/runas"
+
 // Each row has the name, the usual severity, the runbook and the alerts, then the cause, what to
 // do, and what not to do. UPDATE_GOLDEN=1 go test copies the rows to docs/operating/doctor.md.
 
@@ -80,7 +82,7 @@ var (
 		"do not restart the members: they cannot see these callers")
 	Unwell = define("unwell", Warning, "slow-member.md", "BallastMemberUnwell",
 		"a majority finds a member too slow to lead, or unable to read its history",
-		"look after its host; it may lead again as soon as it is well", "do not stop another voter before that")
+		"check its host; it may lead again as soon as it is well", "do not stop another voter before that")
 	NotReplicating = define("not-replicating", Warning, "member-lost.md", "BallastMemberLost BallastLagging",
 		"a voter has not answered the leader for 3 s, or lacks entries that are 10 s old",
 		"check that it runs, that the leader can reach its member address, and that its disk takes writes",
@@ -116,10 +118,12 @@ var (
 		"check the addresses that you gave, and those in the members' configuration", "do not add a member of one cluster to the other")
 	Disputed = define("disputed", Critical, "two-histories.md", "BallastTwoHistories",
 		"a member has stopped writing, or keeps its log",
-		"run ballast cluster recover on its host: it says what each choice loses", "do not wipe or replace it before that")
+		"to learn what each choice loses, run on its host: "+runas.Remote("ballast cluster recover --config /etc/ballast/ballastd.toml"),
+		"do not wipe or replace it before that")
 	TwoHistories = define("two-histories", Critical, "two-histories.md", "",
 		"members belong to different recovery epochs",
-		"run ballast cluster recover on the hosts of the members with the lower epoch: it says what each choice loses",
+		"to learn what each choice loses, run on the hosts of the members with the lower epoch: "+
+			runas.Remote("ballast cluster recover --config /etc/ballast/ballastd.toml"),
 		"do not let callers reach the members with the lower epoch, and do not wipe their disks before the books have been compared")
 	RolledBack = define("rolled-back", Warning, "two-histories.md", "BallastRolledBack",
 		"a member came back on an older copy of its disk",
@@ -141,7 +145,8 @@ var (
 		"start that member again if it has stopped: it repairs itself", "do not start it with an older copy of its data")
 	NoTruth = define("no-truth", Critical, "diverged.md", "BallastDiverged",
 		"no state has a majority",
-		"start the members that do not answer; if all answer, keep their logs and data, stop them, and check each disk: ballastd snapshot verify",
+		"start the members that do not answer; if all answer, keep their logs and data, stop them, and check each disk: "+
+			runas.Member("ballastd snapshot verify --data-dir DIR"),
 		"do not wipe data, and do not remove members until one state has the majority: that could make a wrong state win")
 	Blank = define("blank", Warning, "blank-member.md", "BallastBlank",
 		"a member has no data, and waits to join or form its cluster; critical without a leader",
@@ -210,7 +215,7 @@ var (
 		"do not copy files from another member")
 	LogIncomplete = define("log-incomplete", Critical, "damaged.md", "BallastQuorumLost",
 		"a member cannot start, because its raft log is damaged and the other members have not made up for the loss",
-		"start the members that are down; if there is still no leader, stop all members and run ballastd join-logs",
+		"start the members that are down; if there is still no leader, stop all members and run "+runas.Member("ballastd join-logs"),
 		"do not delete or replace a data directory, and do not restore a backup before you have tried to join the logs")
 	SnapshotIncomplete = define("snapshot-incomplete", Critical, "damaged.md", "BallastQuorumLost",
 		"a member cannot start, because no member that answers has a good copy of a part of its snapshot",
@@ -302,26 +307,27 @@ const renewCertificate = "on the machine with the certificate authority: ballast
 // Certificates and tokens.
 var (
 	CertificateEnding = define("certificate-ending", Warning, "certificate-ending.md", "BallastCertificateEnding",
-		"a certificate ends within 30 days or a quarter of its life; critical within 7 days or a sixteenth, or if it is not valid yet",
+		"a certificate expires within 30 days or a quarter of its life; critical within 7 days or a sixteenth, or if it is not valid yet",
 		renewCertificate, "do not overwrite the file in place, do not turn TLS off, and do not set clocks back")
 	HTTPCertificateEnding = define("http-certificate-ending", Warning, "certificate-ending.md", "BallastCondition",
-		"`http_tls_certificate` ends soon, or has ended",
+		"`http_tls_certificate` expires soon, or has expired",
 		"renew it with its issuer, and replace its files", "do not restart the member: it loads the files by itself")
 	CertificateEnded = define("certificate-ended", Critical, "certificate-ending.md", "BallastCertificateEnding",
 		"a certificate has expired",
 		renewCertificate, "do not restart it before it has a new one: it could not connect to the others; do not turn TLS off or set clocks back")
 	AuthorityEnding = define("authority-ending", Warning, "certificate-ending.md", "",
-		"the authority's certificate ends within 90 days; critical within 30 days",
+		"the authority's certificate expires within 90 days; critical within 30 days",
 		"create another authority for the same cluster UUID, let all members trust both, then renew every certificate with the new one: "+
 			"docs/operating/security.md; for an intermediate authority, have its issuer renew it instead",
 		"do not replace the authority in one step: members with the old one and members with the new one would refuse each other")
 	OwnCertificateEnding = define("own-certificate-ending", Warning, "certificate-ending.md", "",
-		"your own certificate ends within 14 days",
+		"your own certificate expires within 14 days",
 		"renew it on the machine with the certificate authority: ballast certs renew --ca-dir ca FILE"+OrItsAuthority,
 		"do not use somebody else's")
 	CertificateFiles = define("certificate-files", Warning, "certificate-ending.md", "",
 		"the next start would refuse the certificate files as they are",
-		"put the right files in place, then check them: ballastd config check", "do not restart it before that")
+		"put the right files in place, then check them: "+runas.Remote("ballastd config check --config /etc/ballast/ballastd.toml"),
+		"do not restart it before that")
 	CertificatesNotLoaded = define("certificates-not-loaded", Note, "certificate-ending.md", "",
 		"the files are newer than what the member uses",
 		"wait 5 seconds; a member of 0.2.0 or older needs systemctl reload ballastd",
@@ -335,7 +341,7 @@ var (
 		"renew it: ballast certs renew --ca-dir ca FILE; if the caller has the new file already, restart the caller"+OrItsAuthority,
 		"do not wait until calls fail: open connections go on, and the next failover shuts the caller out")
 	TokenEnding = define("token-ending", Warning, "certificate-ending.md", "BallastTokenEnding",
-		"a token ends soon; critical within a day",
+		"a token expires soon; critical within a day",
 		"give all its callers the new secret", "do not revoke it while a caller needs it")
 )
 
@@ -347,7 +353,7 @@ var (
 		"do not make the same change on other members before this one has proved to run well with it")
 	ConfigurationRefused = define("configuration-refused", Warning, "bad-configuration.md", "",
 		"the next start would refuse the configuration as it is",
-		"correct the file, then check it as the user that ballastd runs as: ballastd config check --config /etc/ballast/ballastd.toml",
+		"correct the file, then check it: "+runas.Remote("ballastd config check --config /etc/ballast/ballastd.toml"),
 		"do not restart it before that: it would stay down, with exit code 78")
 	ConfigurationPending = define("configuration-pending", Note, "bad-configuration.md", "",
 		"the configuration has changed since the start",
@@ -381,7 +387,7 @@ var (
 		"a worker's release is not the leader's",
 		"finish the upgrade with ballast cluster upgrade", "do not raise the cluster version before that")
 	WorkerCertificateEnding = define("worker-certificate-ending", Warning, "certificate-ending.md", "BallastWorkerCertificateEnding",
-		"a worker's certificate ends within 14 days",
+		"a worker's certificate expires within 14 days",
 		"renew it, and replace its file on that host"+OrItsAuthority, "do not change the name in it")
 	SinkSilent = define("sink-silent", Warning, "", "",
 		"a sink named with `--sink` does not answer",

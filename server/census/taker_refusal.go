@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/server/datadir"
 )
 
@@ -83,7 +84,7 @@ func (ct *Taker) refusal(v Verdict, self Report) *datadir.RefusedError {
 		e.Expected = fmt.Sprintf("a data directory of recovery epoch %d, as on %s", v.Epoch, by)
 		e.Found = fmt.Sprintf("one of epoch %d: the cluster was restored, or recovered from a lost majority, without it", self.Epoch)
 		e.Remedy = "leave it stopped, and keep its disk until you are sure that no change is missing; to add the host again as a new member: " +
-			anew(v.Epoch) + "; to give that recovery up instead: ballast cluster recover"
+			anew(v.Epoch) + "; to give that recovery up instead: " + runas.Member("ballast cluster recover --config FILE")
 	}
 	return e
 }

@@ -5,13 +5,16 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/user"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -41,8 +44,9 @@ func checkDirectory(dir string) error {
 	if owner := int(info.Sys().(*syscall.Stat_t).Uid); owner != os.Geteuid() {
 		return &RefusedError{
 			Problem: WrongOwner, Dir: dir, Expected: fmt.Sprintf("owner uid %d, the user of this process", os.Geteuid()),
-			Found:  fmt.Sprintf("owner uid %d", owner),
-			Remedy: fmt.Sprintf("chown -R %d %s, or, if the service runs as uid %d, run ballastd as that user", os.Geteuid(), dir, owner),
+			Found: fmt.Sprintf("owner uid %d", owner),
+			Remedy: fmt.Sprintf("run this command as the directory's owner: %s; or, if the member itself runs as uid %d: chown -R %d %s",
+				runas.User(userName(owner), "COMMAND"), os.Geteuid(), os.Geteuid(), dir),
 		}
 	}
 	if mode := info.Mode().Perm(); mode&forbidden != 0 && !sharedByKubelet(info) {
@@ -52,6 +56,14 @@ func checkDirectory(dir string) error {
 		}
 	}
 	return nil
+}
+
+// userName returns the name of a user, or a placeholder if the user has none.
+func userName(uid int) string {
+	if found, err := user.LookupId(strconv.Itoa(uid)); err == nil {
+		return found.Username
+	}
+	return "USER"
 }
 
 // lock takes the directory's lock. It ends when the returned file is closed or the process ends.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/internal/runas"
 )
 
 // corruptionName is a file that exists while the member's state is known to be wrong.
@@ -87,7 +88,7 @@ func (d *Dir) RefuseDamagedLog(damage error) error {
 	return &RefusedError{
 		Problem: Damaged, Dir: d.root, Expected: "a raft log with all entries that this member may have acknowledged",
 		Found: "that " + damage.Error(),
-		Remedy: "keep this directory, and see what can be recovered (docs/runbooks/damaged.md): ballastd join-logs " + d.root +
+		Remedy: "keep this directory, and see what can be recovered (docs/runbooks/damaged.md): " + runas.Member("ballastd join-logs "+d.root) +
 			", with the data directories of the other members if there are any",
 	}
 }

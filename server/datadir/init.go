@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/internal/runas"
 )
 
 // Init makes the data directory of a new member. Its parent must exist. The directory itself may
@@ -73,7 +74,7 @@ func makeRoom(layout Layout) error {
 	case stateInitialised:
 		return &RefusedError{
 			Problem: Initialised, Dir: layout.root, Expected: "an empty or missing directory", Found: names,
-			Remedy: "start it (ballastd run --data-dir " + layout.root + "), or name another directory",
+			Remedy: "start it (" + runas.Member("ballastd run --data-dir "+layout.root) + "), or name another directory",
 		}
 	case stateForeign:
 		return &RefusedError{

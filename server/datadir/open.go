@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/internal/runas"
 )
 
 // Dir is an open data directory, locked for this process.
@@ -139,8 +140,9 @@ func checkState(layout Layout) error {
 	case stateHalf:
 		return &RefusedError{
 			Problem: HalfInitialised, Dir: layout.root, Expected: "an initialised data directory",
-			Found:  "the marker file of an unfinished init or restore (" + markerName + ") and no identity",
-			Remedy: initCommand(layout.root) + ", or, if you were restoring a backup to this member, ballastd restore again; both start over",
+			Found: "the marker file of an unfinished init or restore (" + markerName + ") and no identity",
+			Remedy: initCommand(layout.root) + ", or, if you were restoring a backup to this member, run " +
+				runas.Member("ballastd restore") + " again; both start over",
 		}
 	default:
 		return &RefusedError{

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/ballastdb/ballast/internal/runas"
 )
 
 // operatorAddress is a placeholder in commands for an address that the data directory does not
@@ -24,13 +26,6 @@ func (e *RefusedError) StartedWith(file, operator string) {
 	}
 }
 
-// RunBy makes the remedy's commands create files as this user.
-func (e *RefusedError) RunBy(user string) {
-	for _, command := range []string{"ballastd init --", "ballastd restore --", "ballastd convert-log --"} {
-		e.Remedy = strings.ReplaceAll(e.Remedy, command, "runuser -u "+user+" -- "+command)
-	}
-}
-
 // InitCommand is the command that makes this member's data directory again, for a cluster of that
 // recovery epoch.
 func (d *Dir) InitCommand(epoch uint64) string { return initFor(d.root, d.identity, epoch) }
@@ -40,10 +35,10 @@ func (d *Dir) Replace() string { return replaceMember(d.root) }
 
 // RestoreBackup is the remedy if a member's state is lost and no other member is known.
 func (d *Dir) RestoreBackup() string {
+	restore := runas.Member(fmt.Sprintf("ballastd restore --data-dir %s --cluster-id %s --name %s BACKUP",
+		d.root, d.identity.ClusterID, d.identity.Name))
 	return fmt.Sprintf("if this was the cluster's only member, restore its archive or its last backup "+
-		"(docs/runbooks/restore-from-backup.md): "+
-		"%s && ballastd restore --data-dir %s --cluster-id %s --name %s BACKUP; if others run, %s",
-		moveAway(d.root), d.root, d.identity.ClusterID, d.identity.Name, giveUp(d.root))
+		"(docs/runbooks/restore-from-backup.md): %s && %s; if others run, %s", moveAway(d.root), restore, giveUp(d.root))
 }
 
 // initCommand is the command that makes the data directory dir, for the member in its identity if
@@ -51,13 +46,13 @@ func (d *Dir) RestoreBackup() string {
 func initCommand(dir string) string {
 	id, err := ReadIdentity(dir)
 	if err != nil {
-		return fmt.Sprintf("ballastd init --data-dir %s --cluster-id UUID --name NAME", dir)
+		return runas.Member("ballastd init --data-dir " + dir + " --cluster-id UUID --name NAME")
 	}
 	return initFor(dir, id, id.RecoveryEpoch)
 }
 
 func initFor(dir string, id Identity, epoch uint64) string {
-	command := fmt.Sprintf("ballastd init --data-dir %s --cluster-id %s --name %s", dir, id.ClusterID, id.Name)
+	command := runas.Member(fmt.Sprintf("ballastd init --data-dir %s --cluster-id %s --name %s", dir, id.ClusterID, id.Name))
 	if _, err := os.Stat(filepath.Join(dir, raftName, boltName)); err == nil {
 		// Not what init makes by default.
 		command += " --log-store boltdb"

@@ -29,12 +29,3 @@ func TestRemedyNamesWhatIsKnown(t *testing.T) {
 		t.Errorf("started with --config: %v", err)
 	}
 }
-
-// An operator pastes the commands as root, and the member could not open what they make.
-func TestRemedyNamesTheUser(t *testing.T) {
-	e := &RefusedError{Remedy: "mv d d.old && ballastd init --data-dir d; ballast members add a"}
-	e.RunBy("ballast")
-	if want := "mv d d.old && runuser -u ballast -- ballastd init --data-dir d; ballast members add a"; e.Remedy != want {
-		t.Errorf("%s, want %s", e.Remedy, want)
-	}
-}

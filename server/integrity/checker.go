@@ -140,7 +140,7 @@ func (in *Checker) outvoted(v leader.Verdict) {
 // the first call has an effect.
 func (in *Checker) markCorrupt(why datadir.Corruption) {
 	in.markCorruptOnce.Do(func() {
-		message := fmt.Sprintf("stops, because its state is wrong: %s; to repair it, start it again (ballastd run); "+
+		message := fmt.Sprintf("stops, because its state is wrong: %s; to repair it, start it again; "+
 			"calls go to the other members", why.Reason)
 		in.cfg.Gate.MarkCorrupt(message)
 		in.cfg.Machine.Halt(fmt.Errorf("the state is wrong: %s", why.Reason))

@@ -25,7 +25,7 @@ const (
 		"check that with ballast snapshot verify, and if it finds new damage, replace the disk (docs/runbooks/disk-replaced.md)"
 	runningRepairsJournal = "run ballast status: the member fetches these entries if another member has them; with 0 copies of the " +
 		"history, see " + copies.Runbook + "; statements that need them are refused meanwhile; balances are correct"
-	runningRepairsLog = "the member writes its log anew, after a snapshot if it needs one; " +
+	runningRepairsLog = "the member rewrites its log, after a snapshot if it needs one; " +
 		"run ballast snapshot verify again before you restart it, and if the damage stays, see docs/runbooks/damaged.md"
 )
 

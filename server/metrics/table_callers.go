@@ -37,11 +37,11 @@ func callerTable() []scrapedMetric {
 			func(n float64, p process) float64 { return n + flag(!p.GetStandby()) }),
 		worker("ballast_workers_failing", "Running processes that report a problem.",
 			func(n float64, p process) float64 { return n + flag(p.GetProblem() != "") }),
-		worker("ballast_workers_certificates_ending", "Running processes whose certificate ends soon.",
+		worker("ballast_workers_certificates_ending", "Running processes whose certificate expires soon.",
 			func(n float64, p process) float64 { return n + flag(p.GetCertificateEnds() != 0) }),
 		worker("ballast_workers_lag_seconds", "The highest lag of a worker's processes.",
 			func(most float64, p process) float64 { return max(most, float64(p.GetLagSeconds())) }),
-		gauge("ballast_token_left_seconds", "Seconds until a token's callers are refused. Only for tokens that end soon.",
+		gauge("ballast_token_left_seconds", "Seconds until a token's callers are refused. Only for tokens that expire soon.",
 			func(f *status.Facts, tell emitFunc) {
 				if f.EndingTokens == nil {
 					return
@@ -51,7 +51,7 @@ func callerTable() []scrapedMetric {
 				}
 			}, "token"),
 		gauge("ballast_caller_certificate_left_seconds", "Seconds until a caller's certificate expires; negative if it has expired. "+
-			"Only for certificates that end soon.", func(f *status.Facts, tell emitFunc) {
+			"Only for certificates that expire soon.", func(f *status.Facts, tell emitFunc) {
 			for id, ends := range f.Callers.Ending {
 				tell(ends.Sub(f.Now()).Seconds(), id.Path())
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
@@ -98,7 +99,7 @@ func refuseKind(dir string, err error) error {
 	for _, k := range kind.Found {
 		found = append(found, string(k))
 	}
-	convert := fmt.Sprintf("ballastd convert-log --data-dir %s --log-store %s", dir, kind.Wanted)
+	convert := runas.Member(fmt.Sprintf("ballastd convert-log --data-dir %s --log-store %s", dir, kind.Wanted))
 	remedy := fmt.Sprintf("start it with log_store = %q, as it was; or convert the log, while this member is stopped: %s", found[0], convert)
 	if len(found) > 1 {
 		remedy = "a conversion was cut short, run it again: " + convert

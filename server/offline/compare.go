@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/store"
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/datadir"
 )
@@ -303,13 +304,13 @@ func (r *Recovery) replaced(s *Survivor) bool {
 func (s *Survivor) fit() error {
 	switch {
 	case s.Log != nil:
-		return fmt.Errorf("%s: %w; keep this directory, and run ballastd join-logs on the data directories of all members "+
-			"(docs/runbooks/damaged.md)", s.Dir, s.Log)
+		return fmt.Errorf("%s: %w; keep this directory, and run %s on the data directories of all members "+
+			"(docs/runbooks/damaged.md)", s.Dir, s.Log, runas.Member("ballastd join-logs"))
 	case s.Condemned != nil:
 		return fmt.Errorf("%s: the state of this member was found wrong (%s): recover another member", s.Dir, s.Condemned.Reason)
 	case len(s.Damage) > 0:
-		return fmt.Errorf("%s: %s is damaged (%s): recover another member, whose disk is sound (ballastd snapshot verify lists all the damage)",
-			s.Dir, s.Damage[0].File, s.Damage[0].What)
+		return fmt.Errorf("%s: %s is damaged (%s): recover another member, whose disk is sound (to list all the damage: %s)",
+			s.Dir, s.Damage[0].File, s.Damage[0].What, runas.Member("ballastd snapshot verify --data-dir "+s.Dir))
 	case s.Index == 0:
 		return fmt.Errorf("%s: this member has no data, so nothing can be recovered from it", s.Dir)
 	}

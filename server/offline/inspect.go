@@ -11,6 +11,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/internal/copies"
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
@@ -102,9 +103,10 @@ const (
 		"so statements that need them are refused; balances are correct; they are lost unless an archive or a backup has them, " +
 		"and writes with callers' own ids can fail (" + copies.Runbook + ")"
 	repairTorn = "nothing: a crash left an incomplete end of the file, which the member writes again from its log when it starts"
-	repairLog  = "systemctl start ballastd, while the other members run: the member first fetches what it has lost from them; " +
-		"if they have no leader, or there are none, keep this directory and run ballastd join-logs (docs/runbooks/damaged.md)"
 )
+
+var repairLog = "systemctl start ballastd, while the other members run: the member first fetches what it has lost from them; " +
+	"if they have no leader, or there are none, keep this directory and run " + runas.Member("ballastd join-logs") + " (docs/runbooks/damaged.md)"
 
 // Findings returns all problems. None: everything that was examined is undamaged.
 func (l *Report) Findings() (list []Finding) {

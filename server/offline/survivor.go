@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/internal/copies"
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/datadir"
@@ -142,7 +143,7 @@ func openStopped(d *datadir.Dir, logger hclog.Logger) (*logstore.Store, error) {
 	}
 	if len(kinds) != 1 {
 		return nil, fmt.Errorf("raft log in %s: expected one kind of log, found %v: a conversion was cut short, "+
-			"run it again (ballastd convert-log)", d.Raft(), kinds)
+			"run it again (%s)", d.Raft(), kinds, runas.Member("ballastd convert-log"))
 	}
 	var failed error
 	log, err := logstore.Open(logstore.Options{Dir: d.Raft(), Kind: kinds[0], Logger: logger, Fatal: func(err error) { failed = err }})

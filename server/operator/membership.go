@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/internal/spare"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -79,13 +80,12 @@ func (o *Service) AddMember(
 		return nil, failure
 	}
 	if r.GetClusterId() != o.cfg.ClusterID {
-		return nil, outcome.Precondition("cluster_id: this cluster is %s, the new member's data directory was made for %q: run ballastd "+
-			"init with this cluster's id",
-			o.cfg.ClusterID, outcome.Clip(r.GetClusterId()))
+		return nil, outcome.Precondition("cluster_id: this cluster is %s, the new member's data directory was made for %q: "+
+			"run %s with this cluster's id", o.cfg.ClusterID, outcome.Clip(r.GetClusterId()), runas.Member("ballastd init"))
 	}
 	if r.GetRecoveryEpoch() != o.cfg.Epoch {
 		return nil, outcome.Precondition("recovery_epoch: this cluster has epoch %d, the new member's data directory was made for %d: "+
-			"make a new one with ballastd init --recovery-epoch %d", o.cfg.Epoch, r.GetRecoveryEpoch(), o.cfg.Epoch)
+			"make a new one with %s --recovery-epoch %d", o.cfg.Epoch, r.GetRecoveryEpoch(), runas.Member("ballastd init"), o.cfg.Epoch)
 	}
 	c, failure := o.change(ctx)
 	if failure != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/internal/spare"
 	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -64,7 +65,7 @@ func (c *diagnosis) stranger(m *Member) {
 		c.add(f.Advise("%s was probably removed. If so, it stops by itself as soon as the leader confirms that", m.Name))
 	default:
 		c.add(f.Advise("%s was bootstrapped as a cluster of its own. If it holds nothing you need: stop it, move its data away, "+
-			"run ballastd init, start it, then ballast members add %s", m.Name, address))
+			"run %s, start it, then ballast members add %s", m.Name, runas.Remote("ballastd init"), address))
 	}
 }
 

@@ -385,7 +385,7 @@ func newCertsShowCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			if authority := list[0].EndsWith; authority != "" {
-				a.Note("%s ends with its authority %q.", file, authority)
+				a.Note("%s expires with its authority %q.", file, authority)
 			}
 			views = append(views, list...)
 		}
