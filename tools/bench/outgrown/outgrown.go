@@ -47,7 +47,7 @@ func Command() *cobra.Command {
 	f.IntVar(&o.members, "members", 1, "voters")
 	f.IntVar(&o.pageCache, "page-cache", 45, "the `MiB` that a member may use beyond what it has allocated")
 	f.IntVar(&o.memory, "memory", 0, "instead of --page-cache, limit all memory to so many `MiB` from the start")
-	f.IntVar(&o.diskReads, "disk-reads", 0, "limit the reads from the disk to so many a second while callers are measured; 0: no limit")
+	f.IntVar(&o.diskReads, "disk-reads", 0, "also measure callers while the disk allows only so many reads a second")
 	f.DurationVar(&o.duration, "duration", 10*time.Second, "how long each kind of write is measured, after half as long to warm up")
 	f.BoolVar(&o.jobs, "jobs", false, "also measure an old statement, a month's report, a backup, a new member's copy and a restart")
 	return driver.Command(cmd, 1, func(ctx context.Context, r *driver.Run, _ []string) error {
@@ -184,18 +184,22 @@ func (t *trial) measureSize(ctx context.Context, title string) error {
 			return err
 		}
 	}
-	disk := ""
-	if t.diskReads > 0 {
-		disk = fmt.Sprintf(", %d reads a second", t.diskReads)
+	err := t.measureWrites(ctx, title+limits)
+	if err == nil && t.diskReads > 0 {
+		err = t.measureSlowDisk(ctx, title+limits)
 	}
-	if err := t.eachVoter(func(g *cgroup) error { return g.limitReads(t.diskReads) }); err != nil {
-		return err
-	}
-	err := errors.Join(t.measureWrites(ctx, title+limits+disk), t.eachVoter(func(g *cgroup) error { return g.limitReads(0) }))
 	if err == nil && t.jobs {
 		err = t.run.Alternate(ctx, title+limits, driver.Subject{Name: "jobs", Measure: t.measureJobs})
 	}
 	return errors.Join(err, t.eachVoter(func(g *cgroup) error { return g.limitMemory(t.memory * mib) }))
+}
+
+func (t *trial) measureSlowDisk(ctx context.Context, title string) error {
+	err := t.eachVoter(func(g *cgroup) error { return g.limitReads(t.diskReads) })
+	if err == nil {
+		err = t.measureWrites(ctx, fmt.Sprintf("%s, %d reads a second", title, t.diskReads))
+	}
+	return errors.Join(err, t.eachVoter(func(g *cgroup) error { return g.limitReads(0) }))
 }
 
 func (t *trial) eachVoter(do func(*cgroup) error) (err error) {
