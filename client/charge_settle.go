@@ -118,7 +118,7 @@ func (c *Client) settle(ctx context.Context, record chargeRecord) Charge {
 		charge.Uncharged, charge.Err = record.Amount-s.booked, s.shortfall
 		charge.Effect = s.effect
 	case refused:
-		charge.Uncharged = max(0, record.Amount-s.booked)
+		charge.Uncharged = record.Amount - s.booked
 		if charge.Uncharged == 0 {
 			charge.Err = nil
 		}
@@ -175,9 +175,10 @@ func (s *settlement) book(ctx context.Context, id string, operation func(amount 
 }
 
 // findBooked looks up what an earlier run has booked late or in part. Once the cluster has
-// forgotten that run's refusals, its answers do not lead to that id.
+// forgotten that run's refusals, its answers do not lead to that id. An entry for more than the
+// cost, or a part that is not less than the cost, is another charge.
 func (s *settlement) findBooked(ctx context.Context) error {
-	for _, id := range opid.LateCharges(s.record.ID) {
+	for part, id := range opid.LateCharges(s.record.ID) {
 		known, err := s.client.Operation(ctx, id)
 		if err != nil && !hasCode(err, codes.PermissionDenied) { // a denied id is of another ledger
 			return err
@@ -187,8 +188,10 @@ func (s *settlement) findBooked(ctx context.Context) error {
 		if len(e.GetSpenders()) > 0 {
 			spender = e.GetSpenders()[0]
 		}
-		if spender == s.record.Account && (e.GetOverrun() || e.GetHold().GetId() == s.record.ID) {
-			s.booked = e.GetAmount() + e.GetExcess()
+		booked := e.GetAmount() + e.GetExcess()
+		fits := booked < s.record.Amount || booked == s.record.Amount && part == 0
+		if fits && spender == s.record.Account && (e.GetOverrun() || e.GetHold().GetId() == s.record.ID) {
+			s.booked = booked
 			return nil
 		}
 	}

@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/binary"
 	"slices"
 	"strings"
 	"time"
@@ -12,8 +14,8 @@ import (
 )
 
 // If a library's charge is refused, the library books it late or in part, under another id. The
-// remembered refusal keeps a repeat of the charge from being booked too. Once the refusal is
-// forgotten, the entry under the other id counts as a use of the charge's own id.
+// remembered refusal keeps a repeat of the charge from being booked too. For a later attempt, and
+// once the refusal is forgotten, the entry under the other id counts as a use of the charge's id.
 
 // searchAgain is an Operation.Searched that covers nothing. If the state cannot answer such an
 // operation from its memory, it asks for another search.
@@ -26,23 +28,23 @@ type lateCharge struct {
 	account []byte
 }
 
-// lateChargesOf returns the ids that must be searched for besides those of the operations. An id
-// that carries a time after since needs none, because its refusal would be remembered.
+// lateChargesOf returns the ids that must be searched for besides those of the operations. The
+// state remembers everything that has taken effect since a time.
 func lateChargesOf(s *ledger.State, ops []format.Operation, since int64) (late []lateCharge) {
 	for _, unit := range format.Units(ops) {
 		op := &unit[0]
-		charge := chargeOf(op)
-		if charge == nil || len(unit) > 1 || isNewerThan(charge, since) {
+		charge := ChargeOf(op)
+		if charge == nil || len(unit) > 1 {
 			continue
 		}
-		if inGroup, _ := s.RefusalOf(op.Text()); s.BindsID(op.Text()) && !inGroup {
+		if inGroup, _ := s.RefusalOf(op.Text()); s.BindsID(op.Text()) && !inGroup && op.Attempt <= 1 {
 			op.Searched = searchAgain // the state may forget the id before it applies the operation
 			continue
 		}
 		account := op.Debit
 		if op.Kind == format.KindCapture {
 			hold, found := s.Hold(op.Hold)
-			if !found || hold.Ended != 0 {
+			if !found || hold.Ended != 0 || wasNeverLate(s, charge, since) {
 				continue
 			}
 			account = []byte(cmp.Or(hold.Spender, hold.Account))
@@ -54,11 +56,11 @@ func lateChargesOf(s *ledger.State, ops []format.Operation, since int64) (late [
 	return late
 }
 
-// chargeOf returns the id of the charge that an operation books, or nil if no library would send
+// ChargeOf returns the id of the charge that an operation books, or nil if no library would send
 // the operation. A meter never repeats a hold, so its captures are left out.
-func chargeOf(op *format.Operation) []byte {
+func ChargeOf(op *format.Operation) []byte {
 	switch {
-	case op.Simple() || op.Attempt > 1 || op.Optimistic:
+	case op.Simple() || op.Optimistic:
 	case op.Kind == format.KindDebit && op.GetTerms().Overrun:
 		return op.Text()
 	case op.Kind == format.KindCapture && !strings.HasPrefix(string(op.Hold), opid.Meter):
@@ -69,35 +71,50 @@ func chargeOf(op *format.Operation) []byte {
 	return nil
 }
 
-// isNewerThan reports whether an id is a UUIDv7 that was made after a time in Unix nanoseconds.
-func isNewerThan(id []byte, since int64) bool {
-	uuid, isUUID := format.ParseAnyUUID(id)
-	var milliseconds int64
-	for _, b := range uuid[:6] {
-		milliseconds = milliseconds<<8 | int64(b)
+// wasNeverLate reports whether the state knows that no late charge was tried for a hold. That saves
+// the search for most holds, whose id is a recent UUIDv7. A hash can look like one from the future.
+func wasNeverLate(s *ledger.State, hold []byte, since int64) bool {
+	uuid, isUUID := format.ParseAnyUUID(hold)
+	made := time.UnixMilli(int64(binary.BigEndian.Uint64(uuid[:]) >> 16))
+	if !isUUID || uuid[6]>>4 != 7 || !made.After(time.Unix(0, since)) || made.After(time.Unix(0, s.LogTime()).Add(format.MaxEarly)) {
+		return false
 	}
-	return isUUID && uuid[6]>>4 == 7 && milliseconds > since/int64(time.Millisecond)
+	_, tried := s.Operation([]byte(opid.OfCharge(string(hold), "/late")))
+	return !tried
 }
 
-// refuseBooked makes an operation a conflict if history has an overrun of its account under one of
-// its late ids. entries has the entry of each late id, or nil.
+// refuseBooked makes an operation a conflict if history has its charge under one of its late ids.
+// entries has the entry of each late id, or nil. A library books at most one of them, so if there
+// are more, these ids are the caller's own.
 func (f *FSM) refuseBooked(late []lateCharge, entries []*format.Entry) {
 	if !slices.ContainsFunc(entries, isFound) {
 		return
 	}
+	used := map[*format.Operation]int{}
+	for i, e := range entries {
+		if e != nil {
+			used[late[i].op]++
+		}
+	}
 	f.Read(func(s *ledger.State) {
 		for i, e := range entries {
-			if e == nil || !e.More().Overrun {
-				continue
-			}
-			debit := format.Operation{
-				Kind: format.KindDebit, Debit: late[i].account, Amount: e.Amount, Reference: e.Reference, Code: e.Code, EventTime: e.EventTime,
-			}
-			if s.MatchesEntry(&debit, e) {
-				late[i].op.Found = &format.Found{Sequence: e.Sequence, Time: e.Time}
+			if op := late[i].op; e != nil && used[op] == 1 && late[i].isBookedBy(s, e) {
+				op.Found = &format.Found{Sequence: e.Sequence, Time: e.Time}
 			}
 		}
 	})
+}
+
+// isBookedBy reports whether an entry is an overrun with the account, reference and code of the
+// charge. A late debit without a reference has the charge's id as one, and a capture need not
+// repeat the details of its hold.
+func (l *lateCharge) isBookedBy(s *ledger.State, e *format.Entry) bool {
+	debit := format.Operation{
+		Kind: format.KindDebit, Debit: l.account, Amount: e.Amount, Reference: e.Reference, Code: e.Code, EventTime: e.EventTime,
+	}
+	sameReference := bytes.Equal(e.Reference, l.op.Reference) || len(l.op.Reference) == 0 && bytes.Equal(e.Reference, l.op.Text())
+	sameWork := l.op.Kind == format.KindCapture || sameReference && e.Code == l.op.Code
+	return e.More().Overrun && sameWork && s.MatchesEntry(&debit, e)
 }
 
 func isFound(e *format.Entry) bool { return e != nil }

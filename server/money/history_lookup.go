@@ -47,10 +47,11 @@ func (m *Service) prepare(ctx context.Context, request commit.Part, search bool)
 }
 
 // needsSearch reports whether history must be searched for an encoded operation before it is
-// proposed. That is so unless its id contains a time from since on, because the state remembers
-// such ids. since is 0 if history is not searched.
-func needsSearch(encoded []byte, since int64) bool {
-	return since != 0 && proposal.IDTime(encoded) <= since/int64(time.Millisecond)
+// proposed. That is so unless its id contains a time from since to latest, because the state
+// remembers such ids and their refusals. since is 0 if history is not searched.
+func needsSearch(encoded []byte, since, latest int64) bool {
+	made := proposal.IDTime(encoded)
+	return since != 0 && (made <= since/int64(time.Millisecond) || made > latest/int64(time.Millisecond))
 }
 
 // decoders keeps decoders for searchHistory. Thousands of decoded operations take megabytes.

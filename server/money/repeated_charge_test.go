@@ -1,6 +1,7 @@
 package money_test
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -63,7 +64,10 @@ func TestCallersOwnPartsDoNotStopACharge(t *testing.T) {
 	s.do("APPLIED", "funds", &ballastv1.Credit{Account: "busy", Amount: 100})
 	s.do("APPLIED", "other/part1", overrun("busy", 100))
 	s.do("APPLIED", "plain/part1", &ballastv1.Debit{Account: "ann", Amount: 100})
-	for _, id := range []string{"other", "plain", "order/part2", "order/part1"} {
+	encoding := s.Stamped(fakes.Op("video/part1", overrun("ann", 100)))
+	encoding.Reference = "encoding"
+	s.Submit(t, "APPLIED", encoding)
+	for _, id := range []string{"other", "plain", "order/part2", "order/part1", "order", "video"} {
 		s.do("APPLIED", id, overrun("ann", 100))
 	}
 }
@@ -78,4 +82,78 @@ func TestRepeatAtTheEndOfTheIDWindowIsSearchedAgain(t *testing.T) {
 	s.Now = s.Now.Add(2 * time.Minute)
 	s.do("CONFLICT", "usage", overrun("ann", 1500))
 	s.wantPosted(5000)
+}
+
+// A part is less than its charge, so the library must not count this one as the charge.
+func TestLargerPartDoesNotHideALoss(t *testing.T) {
+	s := newShop(t, format.Version8)
+	s.do("APPLIED", "video/part1", overrun("ann", 300))
+	if charge := s.charge("video", 300); charge.Uncharged != 300 || !errors.Is(charge.Err, client.ErrConflict) {
+		t.Errorf("%+v, want a conflict and all of it uncharged", charge)
+	}
+}
+
+// partlyCharged returns a shop that has booked 1000 of a charge of 1500, and in which Ann has paid
+// in since. The charge's id is chosen by the function.
+func partlyCharged(t *testing.T, idOf func(*shop) string) (_ *shop, id string) {
+	s := newShop(t, format.Version8)
+	s.Pass(t, time.Hour)
+	id = idOf(s)
+	if charge := s.charge(id, 1500); charge.Uncharged != 500 {
+		t.Fatalf("the first run: %+v", charge)
+	}
+	s.do("APPLIED", "funds for Ann", &ballastv1.Credit{Account: "ann", Amount: 5000})
+	return s, id
+}
+
+// One in 16 hashes that are written as a UUID looks like a UUIDv7 from the future.
+var chargeIDs = map[string]func(*shop) string{
+	"own":          func(*shop) string { return "usage" },
+	"UUIDv7":       func(s *shop) string { return s.timedID(1) },
+	"hash of 6955": func(*shop) string { return "8f14e45f-ceea-767a-9a36-dedd4bea2543" },
+	"hash of 2109": func(*shop) string { return "0400e45f-ceea-767a-9a36-dedd4bea2543" },
+}
+
+func TestNoRetryBooksAPartialChargeAgain(t *testing.T) {
+	for name, idOf := range chargeIDs {
+		t.Run(name, func(t *testing.T) {
+			s, id := partlyCharged(t, idOf)
+			for _, pause := range []time.Duration{time.Second, time.Second, 8 * day, time.Second} {
+				s.Pass(t, pause)
+				again := s.Stamped(fakes.Op(id, overrun("ann", 1500)))
+				again.RetryRefused = true
+				s.Submit(t, "CONFLICT", again)
+				if repeat := s.charge(id, 1500); repeat.Uncharged != 500 {
+					t.Errorf("a repeat after the retry: %+v", repeat)
+				}
+			}
+			s.wantPosted(5000)
+		})
+	}
+}
+
+// A neighbour's id has the request searched, and the id window ends before it is applied.
+func TestRepeatBesideAnOwnIDAtTheEndOfTheWindow(t *testing.T) {
+	s, id := partlyCharged(t, chargeIDs["UUIDv7"])
+	s.Pass(t, 7*day-time.Minute)
+	s.Now = s.Now.Add(2 * time.Minute)
+	s.Submit(t, "APPLIED CONFLICT", s.Stamped(fakes.Credit("own", "busy", 1)), s.Stamped(fakes.Op(id, overrun("ann", 1500))))
+}
+
+// The hold was refused in an outage, the work was billed late, and the job is tried again.
+func TestRetriedHoldOfALateChargeIsNotCaptured(t *testing.T) {
+	for name, idOf := range chargeIDs {
+		t.Run(name, func(t *testing.T) {
+			s := newShop(t, format.Version8)
+			s.Pass(t, time.Hour)
+			id, hold := idOf(s), &ballastv1.Hold{Account: "ann", Amount: 2000, Timeout: int64(time.Hour)}
+			s.do("INSUFFICIENT_FUNDS", id, hold)
+			s.do("APPLIED", id+"/late", overrun("ann", 600))
+			s.do("APPLIED", "more", &ballastv1.Credit{Account: "ann", Amount: 5000})
+			again := s.Stamped(fakes.Op(id, hold))
+			again.RetryRefused = true
+			s.Submit(t, "APPLIED", again)
+			s.do("CONFLICT", id+"/charge", &ballastv1.CaptureHold{Hold: id, Amount: 600})
+		})
+	}
 }

@@ -49,7 +49,9 @@ def test_only_a_charge_replaces_an_expired_hold(client: Ballast, alice: str) -> 
     assert client.get_account(alice).posted == Decimal("9.60")
 
 
-@pytest.mark.parametrize(("suffix", "booked", "uncharged"), [("/part2", "1.00", "2.00"), ("/late", "3.00", "0")])
+@pytest.mark.parametrize(
+    ("suffix", "booked", "uncharged"), [("/part2", "1.00", "2.00"), ("/late", "3.00", "0"), ("/part1", "3.00", "3.00")]
+)
 def test_a_repeat_finds_what_was_booked(client: Ballast, alice: str, suffix: str, booked: str, uncharged: str) -> None:
     client.debit(alice, booked, overrun=True, id=f"{alice}-job{suffix}")  # all that is left of the first run
     charge = client.charge(alice, "3.00", id=f"{alice}-job")

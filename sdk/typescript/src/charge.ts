@@ -2,7 +2,7 @@
 //
 // Each operation and its id follow from the bill and from answers that the cluster has recorded. So
 // any number of workers can book the same bill at once, and the money moves once.
-import { placesOf, readRoom, writeAmount } from "./amount.js";
+import { placesOf, readAmount, readRoom, writeAmount } from "./amount.js";
 import { hex, utf8 } from "./bytes.js";
 import { maxIdBytes } from "./encode.js";
 import { type BallastError, PermissionDeniedError, RefusedError } from "./errors.js";
@@ -115,7 +115,8 @@ export async function bookedBefore(routes: Routes, bill: Bill, refusal: unknown)
     });
     const entry = known?.entry;
     if (entry && (entry.overrun || entry.hold?.id === bill.id) && (entry.spenders?.[0] ?? entry.debit_account) === bill.account) {
-      return readRoom(entry.amount) + readRoom(entry.excess);
+      const [booked, cost] = [readRoom(entry.amount) + readRoom(entry.excess), readAmount(bill.amount)];
+      if (booked < cost || (booked === cost && suffix === "/late")) return booked; // otherwise it is another charge
     }
   }
   return 0n;

@@ -41,6 +41,7 @@ test("a repeat finds what was booked", async (t) => {
   for (const [suffix, booked, uncharged, left] of [
     ["/part2", "1.00", "2.00", "99.00"],
     ["/late", "3.00", "0.00", "97.00"],
+    ["/part1", "3.00", "3.00", "97.00"], // a part is less than its charge, so this is another one
   ]) {
     const account = await funded();
     await ballast.debit(account, booked, { overrun: true, id: `${account}-job${suffix}` }); // all that is left of the first run

@@ -121,5 +121,7 @@ async def booked_before(call: Call, bill: Bill, refusal: RefusedError) -> Decima
             entry: Entry | None = (await call(GET_OPERATION, {"id": derived_id(bill.id, suffix)})).entry
             is_charge = entry and (entry.overrun or (entry.hold and entry.hold.id == bill.id))
             if entry and is_charge and [*entry.spenders, entry.debit_account][0] == bill.account:
-                return EXACT.add(entry.amount, entry.excess)
+                booked = EXACT.add(entry.amount, entry.excess)
+                if booked < bill.cost or (booked == bill.cost and suffix == "/late"):  # otherwise it is another charge
+                    return booked
     return Decimal(0)

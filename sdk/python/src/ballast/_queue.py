@@ -173,7 +173,7 @@ class Queue:
                 try:
                     kept.applied, shortage = await book(self.call, bill)
                 except RefusedError as refusal:
-                    amount = EXACT.subtract(amount, min(amount, await booked_before(self.call, bill, refusal)))
+                    amount = EXACT.subtract(amount, await booked_before(self.call, bill, refusal))
                     raise
                 uncharged = EXACT.subtract(amount, kept.applied.amount)
                 charge = bill.outcome(uncharged=uncharged, error=shortage, effect=kept.applied.effect)
