@@ -56,6 +56,7 @@ var spellings = map[string]string{
 
 	"chargeback":    "ballast chargeback",
 	"credit":        "ballast credit",
+	"find":          "ballast find ID",
 	"get_budget":    "ballast account budget ACCOUNT",
 	"get_grant":     "ballast grant get SUBJECT",
 	"get_operation": "ballast operation get ID",
@@ -166,6 +167,8 @@ func usedBefore(ctx context.Context, c *client.Client, id string, result *ballas
 		return text + ", or the retry has another --issued-at, which counts at cluster version 1: " + didInWords(known.GetEntry())
 	case known.GetEntry() != nil:
 		return text + ": " + didInWords(known.GetEntry())
+	case result.GetSequence() != 0: // a charge that was booked under another id
+		return fmt.Sprintf("%s: entry %d has booked this charge late or in part", text, result.GetSequence())
 	case known.GetInGroup():
 		return text + ", in a group that was refused\n" +
 			"To see why, and how to try the group again: ballast operation get " + cli.ShellWord(id)

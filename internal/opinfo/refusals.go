@@ -22,6 +22,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_CONFLICT: {
 		Fault: Clashes, OfID: true, Cause: "the id {id} was used before for another operation",
 		Remedy: "A retry needs the same [reference], [code] and [event_time] too. If this is a different change, give it a new [id]",
+		variants: []variant{{
+			when:   sets("overrun"),
+			remedy: "This charge may have been booked, even late or in part. Before you give it a new [id], look the id up: [find]",
+		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_SUPERSEDED: {
 		Fault: Clashes, OfID: true, Cause: "operation id {id} already has an attempt above {attempt}",
