@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+
+	"github.com/ballastdb/ballast/internal/unindexed"
 )
 
 const (
@@ -20,6 +22,9 @@ const (
 func isOutage(err error) bool {
 	if hasCode(err, codes.Unauthenticated) || hasCode(err, codes.PermissionDenied) || errors.Is(err, ErrClosed) {
 		return false
+	}
+	if status, is := errors.AsType[*StatusError](err); is && unindexed.Is(status.Code, status.Reason) {
+		return false // other calls are served
 	}
 	return errors.Is(err, ErrUnavailable) || errors.Is(err, ErrUnknownOutcome)
 }

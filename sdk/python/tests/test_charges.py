@@ -128,6 +128,14 @@ def test_only_an_outage_lets_trusted_customers_pay_later(proxy: Proxy) -> None:
             away.meter("new", "0.10")
 
 
+def test_a_refund_that_is_not_done_begins_no_outage(proxy: Proxy, alice: str) -> None:
+    proxy.then = lambda request: problem(503, "unavailable") if "refund" in request.path else request.forward()
+    with Ballast(proxy.url, timeout=1, bill_later="100.00") as through:
+        assert through.queue_refund(f"{alice}-job").pending
+        with pytest.raises(ballast.InsufficientFundsError), through.hold(alice, "50.00"):
+            pass
+
+
 def test_reads_with_short_deadlines_leave_a_silent_member(cluster: Cluster, alice: str) -> None:
     async def read(url: str) -> Decimal | None:
         async with AsyncBallast([url, cluster.url]) as client:

@@ -42,7 +42,7 @@ export class Outage {
   }
 
   /** Makes a call. Returns nothing if the cluster is away, the client bills later, and the caller can do without. */
-  async ask<T>(call: () => Promise<T>, canDoWithout = () => true): Promise<T | undefined> {
+  async ask<T>(call: () => Promise<T>, canDoWithout = () => true, showsOutage = true): Promise<T | undefined> {
     if (!this.billsLater) return call();
     if (this.isOn && canDoWithout()) return undefined;
     const calling = call();
@@ -50,7 +50,7 @@ export class Outage {
       const timer = runtime.setTimeout(() => resolve(true), patienceMs);
       void calling.then(() => false, isOutage).then(resolve).then(() => runtime.clearTimer(timer));
     });
-    this.note(isAway);
+    if (showsOutage) this.note(isAway);
     return isAway && canDoWithout() ? undefined : calling;
   }
 

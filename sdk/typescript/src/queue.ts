@@ -53,6 +53,9 @@ export interface Kept {
   wait?: RefundWait;
 }
 
+/** A refund can also fail while the members index old holds, and serve all other calls. */
+const showsOutage = (kept: Kept): boolean => kept.bill.hold !== "refund";
+
 const pauseMs = 1000;
 const atOnce = 256;
 
@@ -87,7 +90,7 @@ export class Queue {
       warn(`A serverless client keeps no charges, so it ignores chargesDir and billLater. ${advice}`);
       chargesDir = billLater = undefined;
     }
-    this.outage = new Outage(billLater, () => this.#kept.size > 0);
+    this.outage = new Outage(billLater, () => [...this.#kept.values()].some(showsOutage));
     this.#directory = chargesDir ? storage.openDirectory(chargesDir) : undefined;
     if (this.#directory) this.#wake();
   }
@@ -167,7 +170,7 @@ export class Queue {
   async #send(kept: Kept): Promise<Charge> {
     if (this.#isKept(kept)) {
       await this.#save(kept);
-      await this.outage.ask(() => this.#try(kept)).catch(() => {}); // the charge has the error
+      await this.outage.ask(() => this.#try(kept), undefined, showsOutage(kept)).catch(() => {}); // the charge has the error
       await this.#defer(kept);
     }
     return kept.charge;
@@ -204,7 +207,7 @@ export class Queue {
   /** Throws if the charge stays pending. */
   async #try(kept: Kept): Promise<void> {
     const charge = await this.#book(kept);
-    this.outage.note(isOutage(charge.error));
+    if (showsOutage(kept)) this.outage.note(isOutage(charge.error));
     if (kept.charge.pending) kept.charge = charge;
     if (charge.pending) throw charge.error!;
     if (!this.#remove(kept)) return;

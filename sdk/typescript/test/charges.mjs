@@ -118,6 +118,16 @@ test("only an outage lets trusted customers pay later", async (t) => {
   await assert.rejects(away.meter("new", "0.10"), { name: /Unavailable|UnknownOutcome/ });
 });
 
+test("a refund that is not done begins no outage", async (t) => {
+  warnings(t);
+  const account = await funded();
+  const { url } = await proxy(t, (x) => (x.path.includes("refund") ? x.problem(503, "unavailable") : x.pass()));
+  const through = new Ballast({ url, timeoutMs: 1000, billLater: "1000.00" });
+  assert.ok((await through.queueRefund(`${account}-job`)).pending);
+  await assert.rejects(through.hold(account, "500.00", () => {}), { code: "insufficient_funds" });
+  await through.close();
+});
+
 test("a refund outlasts an outage, and waits for its charge", async (t) => {
   warnings(t);
   const [account, chargesDir] = [await funded(), mkdtempSync(join(tmpdir(), "refunds-"))];

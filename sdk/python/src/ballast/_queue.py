@@ -67,6 +67,11 @@ class Kept:
     """Its caller has gone on, so the queue sends it."""
     wait: RefundWait = field(default_factory=RefundWait)
 
+    @property
+    def shows_outage(self) -> bool:
+        """A refund can also fail while the members index old holds, and serve all other calls."""
+        return self.bill.hold != "refund"
+
 
 class Queue:
     """The charges of one client in one process."""
@@ -75,7 +80,7 @@ class Queue:
         self.call, self._settings = call, settings
         self.is_serverless = settings.is_serverless
         self._kept: dict[str, Kept] = {}
-        self.outage = Outage(settings.bill_later, lambda: bool(self._kept))
+        self.outage = Outage(settings.bill_later, lambda: any(kept.shows_outage for kept in list(self._kept.values())))
         self._directory = Directory(settings.directory) if settings.directory else None
         self._uncharged = 0
         self._sender: asyncio.Task[None] | None = None
@@ -123,7 +128,7 @@ class Queue:
             await self._save(kept)
             trying = _background.start(self.call, self._try(kept))
             await asyncio.wait([trying], timeout=PATIENCE if self.outage.bills_later else None)
-            if not trying.done():
+            if not trying.done() and kept.shows_outage:
                 self.outage.note(is_away=True)
         await self._defer(kept)
         return kept.charge
@@ -186,7 +191,8 @@ class Queue:
             charge = bill.outcome(pending=True, error=error)
         except Exception as error:  # of the caller's hook
             charge = bill.outcome(pending=True, error=BallastError({"code": "internal", "detail": repr(error)}))
-        self.outage.note(is_outage(charge.error))
+        if kept.shows_outage:
+            self.outage.note(is_outage(charge.error))
         if kept.charge.pending:
             kept.charge = charge
         if not charge.pending and self._remove(kept):
