@@ -31,7 +31,7 @@ type HistoryFacts struct {
 	Copies  int
 	// Holder names a ready member with entries that this one lacks, or is empty.
 	Holder string
-	// Holders has all such members that are ready at present.
+	// Holders has all such members that are ready at present, and have room on their disks.
 	Holders []raft.ServerID
 }
 
@@ -162,7 +162,8 @@ func (s *Progress) historyFacts(now time.Time, own copies.Holding) HistoryFacts 
 		if mayFill && (h.ready || f.Holder == "" && (settling || now.Sub(h.readyAt) < holderGrace)) {
 			f.Holder = cluster.Name(server.ID)
 		}
-		if mayFill && h.ready {
+		// A leader with a low disk would hand the lead back.
+		if mayFill && h.ready && h.status.GetDisk().GetRoom() < ballastv1.DiskRoom_DISK_ROOM_LOW {
 			f.Holders = append(f.Holders, server.ID)
 		}
 	}
