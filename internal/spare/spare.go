@@ -4,7 +4,8 @@
 //
 // Writes go on if a majority of the voters remains that have caught up, have room on their disks,
 // and all reach each other. It is not enough that one of them reaches the others, because only the
-// voter with the longest log may be able to win the election.
+// voter with the longest log may be able to win the election. The remaining voters must also have
+// the history, in which the leader looks up callers' own ids.
 package spare
 
 import (
@@ -14,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ballastdb/ballast/internal/copies"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -42,17 +44,27 @@ func (vs Voters) MayStop(name string) error {
 	if !vs.has(name) {
 		return nil
 	}
-	if why := vs.obstacle(name, len(vs)); why != "" {
+	if why := cmp.Or(vs.obstacle(name, len(vs)), vs.soleHistory(name)); why != "" {
 		return fmt.Errorf("writes would stop without %s, because %s", name, why)
 	}
 	return nil
 }
 
 // MayRemove is MayStop for a member that leaves the cluster, so that it needs only a majority of
-// the remaining voters.
+// the remaining voters. Replacing a voter that is silent or has a low disk is the cure for other low
+// disks, so these do not prevent it. An unwell voter does not prevent replacing a silent one. The
+// history is left to the commands that remove members, which know about non-voters too.
 func (vs Voters) MayRemove(name string) error {
 	if !vs.has(name) {
 		return nil
+	}
+	leaving := vs.named(name)
+	vs = slices.Clone(vs)
+	for i := range vs {
+		vs[i].lowDisk = vs[i].lowDisk && leaving.answers && !leaving.lowDisk
+		if !leaving.answers {
+			vs[i].unwell = nil
+		}
 	}
 	if why := vs.obstacle(name, len(vs)-1); why != "" {
 		return fmt.Errorf("writes would stop after the removal of %s, because %s", name, why)
@@ -80,7 +92,11 @@ func (vs Voters) Spare() error {
 	if len(needed) == 0 {
 		return nil
 	}
-	return fmt.Errorf("writes would stop without %s, because %s", strings.Join(needed, " or "), vs.reasons(""))
+	why := vs.reasons("")
+	if vs.obstacle(needed[0], len(vs)) == "" {
+		why = vs.soleHistory(needed[0])
+	}
+	return fmt.Errorf("writes would stop without %s, because %s", strings.Join(needed, " or "), why)
 }
 
 // Well returns nil if writes can rely on the named member, or if it does not vote.
@@ -103,7 +119,7 @@ func (vs Voters) Down() bool {
 	for _, v := range vs {
 		led = led || v.hasLeader
 		blocked = blocked || v.blocksWrites
-		if v.hasRoom {
+		if v.answers && !v.lowDisk {
 			roomy++
 		}
 	}
@@ -116,6 +132,20 @@ func (vs Voters) obstacle(without string, voters int) string {
 		return ""
 	}
 	return vs.reasons(without)
+}
+
+// soleHistory says that the other voters lack history which the named voter has, or is empty.
+func (vs Voters) soleHistory(name string) string {
+	var others []copies.Holding
+	for _, v := range vs {
+		if v.Name != name {
+			others = append(others, v.history)
+		}
+	}
+	if copies.Count(others).Least > 0 || copies.Count(append(others, vs.named(name).history)).Least == 0 {
+		return ""
+	}
+	return name + " has history that the other voters are still copying"
 }
 
 // connected reports whether so many of the named voters all reach each other.
@@ -159,11 +189,17 @@ func (vs Voters) usable(without string) (names []string) {
 
 // problem returns what a voter reports about itself, or else what another voter reports about it.
 func (vs Voters) problem(name string) string {
-	problem := vs.named(name).Problem
-	for _, v := range vs {
-		problem = cmp.Or(problem, v.observed[name])
+	switch v := vs.named(name); {
+	case v.Problem != "":
+		return v.Problem
+	case v.lowDisk:
+		return "is low on disk space"
+	case slices.ContainsFunc(vs, func(other Voter) bool { return slices.Contains(other.lagging, name) }):
+		return "does not keep up with the leader's log"
+	case slices.ContainsFunc(vs, func(other Voter) bool { return slices.Contains(other.unwell, name) }):
+		return "is unwell"
 	}
-	return problem
+	return ""
 }
 
 // cut says which of two voters cannot connect to the other, or is empty. One closed direction is

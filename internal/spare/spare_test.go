@@ -36,6 +36,12 @@ func cluster(states string, cuts ...string) Voters {
 		case 'C', 'b': // catches up, or is briefly behind
 			lag := map[rune]time.Duration{'C': time.Minute, 'b': time.Millisecond}[state]
 			s.Phase, s.Lag = ballastv1.Phase_PHASE_CATCHING_UP_FROM_LOG, &ballastv1.Lag{Time: durationpb.New(lag)}
+		case 'S', 's': // serves, but lacks much of the log, or one entry after a pause
+			s.Lag = &ballastv1.Lag{Time: durationpb.New(3 * time.Second), Bytes: map[rune]uint64{'S': 1 << 20, 's': 100}[state]}
+		case 'H': // copies the history
+			s.Journal = &ballastv1.JournalStatus{Missing: []*ballastv1.EntryRange{{First: 1, Last: 50}}}
+		case 'K': // has a low disk, and catches up
+			s.Disk, s.Phase = &ballastv1.DiskStatus{Room: ballastv1.DiskRoom_DISK_ROOM_LOW}, ballastv1.Phase_PHASE_CATCHING_UP_FROM_LOG
 		case 'R':
 			statuses[0].Conditions = append(statuses[0].Conditions, &ballastv1.Condition{Name: conditions.NotReplicating.Name, Member: name})
 		case 'U':
@@ -71,11 +77,19 @@ func TestWhoMayGo(t *testing.T) {
 		{"..L", "", "c", "c", "c", "c is low on disk space"},
 		{"..C", "", "c", "c", "c", "c is catching up"},
 		{"..R", "", "c", "c", "c", "c does not keep up"},
+		{"..S", "", "c", "c", "c", "c is catching up"},
+		{"..s", "", "abc", "abc", "abc", ""},
+		{"..H", "", "abc", "abc", "abc", ""},
+		{".HH", "", "bc", "bc", "abc", "without a, because a has history that the other voters are still copying"},
 		{"..U", "", "c", "c", "c", "c is unwell"},
 		{"...", "bc cb", "bc", "bc", "bc", "without a, because b and c cannot reach each other"},
 		{"...", "cb", "bc", "bc", "bc", "c cannot reach b"},
 		{".CD", "", "", "", "", "b is catching up, and c does not answer"}, // writes depend on b
-		{"WLL", "", "", "bc", "", "b is low on disk space, and c is low"},
+		{"WLL", "", "", "bc", "bc", "b is low on disk space, and c is low"},
+		{"WLD", "", "", "bc", "c", "b is low"}, // replacing c is the cure
+		{"WKD", "", "", "bc", "", "b is catching up"},
+		{".UD", "", "", "", "c", "b is unwell"},
+		{".UL", "", "", "", "", "b is unwell"},
 		{"NND", "", "", "abc", "", "a has no leader"},
 		{".", "", "", "", "", "fewer than three voters"},
 		{"..", "", "", "", "ab", "fewer than three voters"},

@@ -4,52 +4,54 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// briefLag is how far in log time a voter may be behind and still count. During a bulk load,
-// healthy followers often lack more entries than a serving member may.
-const briefLag = time.Second
+// A voter that is less than briefLag behind in log time still counts. During a bulk load, healthy
+// followers often lack more entries than a serving member may. One that serves also counts if it
+// lacks less than smallLag bytes, because the first entry after a pause looks like a long lag.
+const (
+	briefLag = time.Second
+	smallLag = 128 << 10
+)
 
 // Voter is what the rule knows about one voter.
 type Voter struct {
 	Name string
 	// Problem says why writes cannot rely on the voter, in words that follow its name. It is empty
-	// if the voter has reported no such problem.
+	// if the voter has reported no such problem. A low disk is not among them.
 	Problem string
 
-	// unreached names the voters that it cannot connect to. Members older than 0.9.0 name none.
-	unreached []string
-	// observed has the problems that it finds in voters, by their names.
-	observed                         map[string]string
-	hasLeader, hasRoom, blocksWrites bool
+	history copies.Holding
+	// These name the voters that it cannot connect to, that do not keep up with its log, and that it
+	// finds unwell. Members older than 0.9.0 do not check their connections.
+	unreached, lagging, unwell                []string
+	answers, hasLeader, lowDisk, blocksWrites bool
 }
 
 // VoterOf reads a voter's status, which is nil if the voter has not answered.
 func VoterOf(name string, s *ballastv1.StatusResponse) Voter {
 	v := Voter{
-		Name: name, Problem: problemOf(s), observed: map[string]string{},
-		hasLeader: s.GetLeader() != "", hasRoom: s != nil && !lowDisk(s), blocksWrites: s.GetWriteProblem() != "",
+		Name: name, Problem: problemOf(s), history: copies.Of(s), answers: s != nil, hasLeader: s.GetLeader() != "",
+		lowDisk: s.GetDisk().GetRoom() >= ballastv1.DiskRoom_DISK_ROOM_LOW, blocksWrites: s.GetWriteProblem() != "",
 	}
+	v.history.Current = v.history.Current || v.Problem == ""
 	for _, m := range s.GetUnwell() {
 		if unwell.Cause(m.GetCause()) != unwell.Unreachable { // the complaint outlasts a restart
-			v.observed[m.GetName()] = "is unwell"
+			v.unwell = append(v.unwell, m.GetName())
 		}
 	}
 	for _, c := range s.GetConditions() {
 		switch c.GetName() {
 		case conditions.NotReplicating.Name:
-			v.observed[c.GetMember()] = "does not keep up with the leader's log"
+			v.lagging = append(v.lagging, c.GetMember())
 		case conditions.Unreachable.Name:
 			v.unreached = append(v.unreached, c.GetMember())
 		}
 	}
 	return v
-}
-
-func lowDisk(s *ballastv1.StatusResponse) bool {
-	return s.GetDisk().GetRoom() >= ballastv1.DiskRoom_DISK_ROOM_LOW
 }
 
 func problemOf(s *ballastv1.StatusResponse) string {
@@ -58,16 +60,17 @@ func problemOf(s *ballastv1.StatusResponse) string {
 		return "does not answer"
 	case s.GetDisk().GetProblem() != "":
 		return "cannot write to its disk"
-	case lowDisk(s):
-		return "is low on disk space"
 	case conditions.Halted(s):
 		return "has stopped writing"
 	case s.GetPhase() == ballastv1.Phase_PHASE_DIVERGED, s.GetDigestVerdict() == ballastv1.DigestVerdict_DIGEST_VERDICT_OUTVOTED:
 		return "has a different state than the others"
 	}
+	lag := s.GetLag().GetTime().AsDuration()
 	switch s.GetPhase() {
 	case ballastv1.Phase_PHASE_UNSPECIFIED, ballastv1.Phase_PHASE_SERVING, ballastv1.Phase_PHASE_BACKFILLING_JOURNAL:
-		return ""
+		if lag < briefLag || s.GetLag().GetBytes() < smallLag {
+			return ""
+		}
 	case ballastv1.Phase_PHASE_BLANK:
 		return "has no data"
 	case ballastv1.Phase_PHASE_STARTING, ballastv1.Phase_PHASE_REPAIRING:
@@ -77,7 +80,7 @@ func problemOf(s *ballastv1.StatusResponse) string {
 	case ballastv1.Phase_PHASE_NO_LEADER, ballastv1.Phase_PHASE_ALONE:
 		return "has no leader"
 	case ballastv1.Phase_PHASE_CATCHING_UP_FROM_LOG:
-		if lag := s.GetLag().GetTime().AsDuration(); lag > 0 && lag < briefLag {
+		if lag > 0 && lag < briefLag {
 			return ""
 		}
 	}

@@ -321,8 +321,7 @@ func (o *Service) safeWithout(c change, id raft.ServerID) *outcome.Failure {
 			return nil
 		}
 		if time.Now().After(end) || wait.For(c.ctx, cluster.AskTimeout/10) != nil {
-			return outcome.Precondition("%v: repair that first (a restart is always safe), or remove a member whose disk is lost for good; "+
-				"--force removes %s anyway", err, cluster.Name(id))
+			return outcome.Precondition("%v: repair that first, or add another voter; --force removes %s anyway", err, cluster.Name(id))
 		}
 	}
 }

@@ -146,7 +146,7 @@ func stories() []story {
 			m[1].Status.Leader, m[1].Status.Term = "node-1", 2
 		}, []string{"member-silent", "no-spare"}},
 		{"history-copies", Warning, "", "only 2 copies: node-1 lacks 50 entries", lackHistory(1), nil},
-		{"history-copies", Critical, "", "only 1 copy", lackHistory(2), nil},
+		{"history-copies", Critical, "", "only 1 copy", lackHistory(2), noSpare},
 		{"history-lost", Critical, "", "entries 1 to 50", lackHistory(3), nil},
 		{"writes-blocked", Critical, "node-1", "no room", func(_ *Evidence, m []*Member) { m[0].Status.WriteProblem = "no room" }, nil},
 		{"unwell", Warning, "node-2", "its disk is slow", func(_ *Evidence, m []*Member) {
