@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// reachEvery is the pause between two rounds of probes, and reachAgain that after a failure.
+	// reachEvery is the pause between two rounds of probes, and reachAgain that while a failure is
+	// being confirmed. Lasting quick probes would fill a narrow link with handshakes.
 	reachEvery = 2 * time.Second
 	reachAgain = 250 * time.Millisecond
 	// reachLimit bounds one probe.
@@ -39,13 +40,18 @@ type Reachability struct {
 
 // Run probes until ctx ends.
 func (r *Reachability) Run(ctx context.Context) {
-	for pause := time.Duration(0); wait.For(ctx, pause) == nil; {
+	for pause := time.Duration(0); wait.For(ctx, pause) == nil; pause = r.pause() {
 		r.round(ctx)
-		pause = reachEvery
-		if len(r.failures) > 0 {
-			pause = reachAgain
+	}
+}
+
+func (r *Reachability) pause() time.Duration {
+	for _, n := range r.failures {
+		if n < reachFailures {
+			return reachAgain
 		}
 	}
+	return reachEvery
 }
 
 // Conditions has one condition about each voter that cannot be reached.

@@ -18,8 +18,8 @@ func TestAVoterIsUnreachableAfterSeveralFailuresInARow(t *testing.T) {
 	r := &Reachability{Raft: cluster, Self: fakes.IDA, Probe: func(context.Context, raft.ServerID, raft.ServerAddress) (time.Time, error) {
 		return time.Time{}, failure
 	}}
-	const probes, want = "xx.xxxx.", ".....bb."
-	got := ""
+	const probes, want, wantPauses = "xx.xxxx.", ".....bb.", "ss.ss..."
+	got, pauses := "", ""
 	for _, probe := range probes {
 		failure = map[rune]error{'x': errors.New("refused")}[probe]
 		r.round(t.Context())
@@ -28,6 +28,10 @@ func TestAVoterIsUnreachableAfterSeveralFailuresInARow(t *testing.T) {
 			names += c.Member
 		}
 		got += map[bool]string{true: ".", false: names}[names == ""]
+		pauses += map[time.Duration]string{reachAgain: "s", reachEvery: "."}[r.pause()]
+	}
+	if pauses != wantPauses {
+		t.Errorf("the probes %s gave the short pauses %s, want %s", probes, pauses, wantPauses)
 	}
 	if got != want {
 		t.Errorf("the probes %s gave %s, want %s", probes, got, want)
