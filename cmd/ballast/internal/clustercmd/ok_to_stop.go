@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"regexp"
 	"slices"
 	"time"
 
@@ -27,7 +28,7 @@ func newClusterOKToStopCommand(a *cli.App) *cobra.Command {
 		Short: "Check that writes go on if a member stops now",
 		Long: "Check that writes go on if the named member stops now. Without a name, check that for every voter. Exits with 1 and " +
 			"names the reason if writes would stop, and with 3 if no member answers.",
-		Example: "  ballast cluster ok-to-stop node-2 && ssh b.example reboot",
+		Example: "  ballast cluster ok-to-stop node-2 && ssh b.example sudo systemctl stop ballastd",
 		Args:    cli.Args("[NAME]"),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -57,7 +58,7 @@ type stopView struct {
 func showOKToStop(a *cli.App, answers []client.MemberStatus, args []string) error {
 	voters := upgrade.Voters(answers)
 	if len(voters) == 0 {
-		return cli.CodeError{Code: cli.ExitUnavailable, Err: errors.New("no member of a cluster answers; see ballast status")}
+		return cli.CodeError{Code: cli.ExitUnavailable, Err: errors.New("no member of a cluster answers")}
 	}
 	view := stopView{OKToStop: true}
 	refusal := voters.Spare()
@@ -86,14 +87,13 @@ func awaitRollout(ctx context.Context, a *cli.App, c *client.Client, kept []stri
 		answers := cli.LookAround(ctx, c)
 		voters := upgrade.Voters(answers)
 		err := mayRollOut(voters, kept)
-		refused := slices.ContainsFunc(answers, func(m client.MemberStatus) bool { return cli.RoleRefused(m.Err) })
 		switch {
 		case err == nil:
 			a.Note("the rollout may begin")
 			return nil
 		case time.Now().Before(end):
-		case voters.Down() && !refused:
-			a.Note("the rollout may begin, because the cluster takes no writes anyway")
+		case voters.Down() && !slices.ContainsFunc(answers, rejects):
+			a.Note("the rollout may begin, because the cluster takes no writes anyway (%v)", err)
 			return nil
 		default:
 			return cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("the rollout is refused: %w. "+
@@ -104,6 +104,14 @@ func awaitRollout(ctx context.Context, a *cli.App, c *client.Client, kept []stri
 		}
 	}
 }
+
+// rejects reports whether a member runs, but it and the caller do not accept each other.
+func rejects(m client.MemberStatus) bool {
+	return cli.RoleRefused(m.Err) || cli.NeedsTLS(m.Err) || m.Err != nil && tlsFailure.MatchString(m.Err.Error())
+}
+
+// tlsFailure matches the errors of crypto/tls and crypto/x509, of which gRPC keeps only the text.
+var tlsFailure = regexp.MustCompile(`\b(tls|x509): `)
 
 // mayRollOut counts the voters that are not kept as lost.
 func mayRollOut(voters spare.Voters, kept []string) error {
