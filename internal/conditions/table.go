@@ -261,7 +261,7 @@ var (
 	Unreachable = define("unreachable", Warning, "slow-member.md", "BallastNoSpareVoter",
 		"a member cannot reach another; critical if one of them leads",
 		"check the network, the firewall and the certificates for connections between the two",
-		"do not restart either of them: that would cut the connections that still work")
+		"do not restart either of them while both run: that would cut the connections that still work")
 	CannotForward = define("cannot-forward", Warning, "slow-member.md", "BallastCondition",
 		"a member gets no answer at its leader's client address, so it cannot pass calls on",
 		"check the network and the firewall", "do not restart it")

@@ -97,7 +97,7 @@ func (o *Service) sentence(s *ballastv1.StatusResponse, f *status.Facts) string 
 	case len(s.Members) == 0 && behind != "":
 		return "was added to a cluster" + behind
 	case len(s.Members) == 0:
-		return "belongs to no cluster yet: add it to yours, or bootstrap one if you have none"
+		return "belongs to no cluster yet: add it to yours. Bootstrap a cluster only if you have never had one"
 	case s.RaftState == ballastv1.RaftState_RAFT_STATE_LEADER:
 		if len(s.Members) == 1 {
 			return fmt.Sprintf("leads alone in term %d%s", s.Term, behind)
