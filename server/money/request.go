@@ -145,8 +145,9 @@ func (a *admission) append(encoded []byte, op *format.Operation) []byte {
 	at := len(encoded)
 	encoded = proposal.AppendOperation(encoded, op)
 	// An optimistic operation may have taken effect under another id before cluster version 3.
+	a.search = a.search || op.Optimistic || needsSearch(encoded[at:], a.since, a.latest)
 	// A charge that is tried again may have been booked in part, under another id.
-	a.search = a.search || op.Optimistic || op.Attempt > 1 && fsm.ChargeOf(op) != nil || needsSearch(encoded[at:], a.since, a.latest)
+	a.search = a.search || a.since != 0 && op.Attempt > 1 && fsm.ChargeOf(op) != nil
 	if !a.search && len(op.Hold) > 0 {
 		a.holds = append(a.holds, slices.Clone(op.Hold))
 	}
