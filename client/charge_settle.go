@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"google.golang.org/grpc/codes"
 
@@ -102,13 +103,16 @@ type settlement struct {
 	effect    *ballastv1.Effect
 }
 
+// ofEarlierRuns are the refusals that an earlier run of the same charge can cause.
+var ofEarlierRuns = []error{ErrConflict, ErrSuperseded, ErrUnknownHold, ErrHoldCaptured}
+
 // settle books a charge as far as the cluster answers.
 func (c *Client) settle(ctx context.Context, record chargeRecord) Charge {
 	s := settlement{client: c, record: record}
 	charge := record.charge()
 	charge.Err = s.run(ctx)
 	refused := errors.Is(charge.Err, ErrRefused) || errors.Is(charge.Err, ErrInvalid)
-	if errors.Is(charge.Err, ErrConflict) || errors.Is(charge.Err, ErrUnknownHold) || errors.Is(charge.Err, ErrHoldCaptured) {
+	if slices.ContainsFunc(ofEarlierRuns, func(reason error) bool { return errors.Is(charge.Err, reason) }) {
 		if err := s.findBooked(ctx); err != nil {
 			charge.Err, refused = err, false
 		}
@@ -176,7 +180,7 @@ func (s *settlement) book(ctx context.Context, id string, operation func(amount 
 
 // findBooked looks up what an earlier run has booked late or in part. Once the cluster has
 // forgotten that run's refusals, its answers do not lead to that id. An entry for more than the
-// cost, or a part that is not less than the cost, is another charge.
+// cost, a part that is not less than the cost, or one with another reference may be other work.
 func (s *settlement) findBooked(ctx context.Context) error {
 	for part, id := range opid.LateCharges(s.record.ID) {
 		known, err := s.client.Operation(ctx, id)
@@ -190,7 +194,8 @@ func (s *settlement) findBooked(ctx context.Context) error {
 		}
 		booked := e.GetAmount() + e.GetExcess()
 		fits := booked < s.record.Amount || booked == s.record.Amount && part == 0
-		if fits && spender == s.record.Account && (e.GetOverrun() || e.GetHold().GetId() == s.record.ID) {
+		sameReference := cmp.Or(e.GetReference(), s.record.ID) == cmp.Or(s.record.Reference, s.record.ID)
+		if fits && spender == s.record.Account && (e.GetOverrun() && sameReference || e.GetHold().GetId() == s.record.ID) {
 			s.booked = booked
 			return nil
 		}

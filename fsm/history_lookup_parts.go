@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/binary"
 	"slices"
@@ -105,16 +104,13 @@ func (f *FSM) refuseBooked(late []lateCharge, entries []*format.Entry) {
 	})
 }
 
-// isBookedBy reports whether an entry is an overrun with the account, reference and code of the
-// charge. A late debit without a reference has the charge's id as one, and a capture need not
-// repeat the details of its hold.
+// isBookedBy reports whether an entry is an overrun of the charge's account. Its amount, reference
+// and code do not count, because they may differ between the runs of a job.
 func (l *lateCharge) isBookedBy(s *ledger.State, e *format.Entry) bool {
 	debit := format.Operation{
 		Kind: format.KindDebit, Debit: l.account, Amount: e.Amount, Reference: e.Reference, Code: e.Code, EventTime: e.EventTime,
 	}
-	sameReference := bytes.Equal(e.Reference, l.op.Reference) || len(l.op.Reference) == 0 && bytes.Equal(e.Reference, l.op.Text())
-	sameWork := l.op.Kind == format.KindCapture || sameReference && e.Code == l.op.Code
-	return e.More().Overrun && sameWork && s.MatchesEntry(&debit, e)
+	return e.More().Overrun && s.MatchesEntry(&debit, e)
 }
 
 func isFound(e *format.Entry) bool { return e != nil }

@@ -64,10 +64,7 @@ func TestCallersOwnPartsDoNotStopACharge(t *testing.T) {
 	s.do("APPLIED", "funds", &ballastv1.Credit{Account: "busy", Amount: 100})
 	s.do("APPLIED", "other/part1", overrun("busy", 100))
 	s.do("APPLIED", "plain/part1", &ballastv1.Debit{Account: "ann", Amount: 100})
-	encoding := s.Stamped(fakes.Op("video/part1", overrun("ann", 100)))
-	encoding.Reference = "encoding"
-	s.Submit(t, "APPLIED", encoding)
-	for _, id := range []string{"other", "plain", "order/part2", "order/part1", "order", "video"} {
+	for _, id := range []string{"other", "plain", "order/part2", "order/part1", "order"} {
 		s.do("APPLIED", id, overrun("ann", 100))
 	}
 }
@@ -156,4 +153,27 @@ func TestRetriedHoldOfALateChargeIsNotCaptured(t *testing.T) {
 			s.do("CONFLICT", id+"/charge", &ballastv1.CaptureHold{Hold: id, Amount: 600})
 		})
 	}
+}
+
+// A job's runs may differ in their references. The library cannot know that the part is its own, so
+// it reports the whole cost with the conflict.
+func TestRepeatWithAnotherReferenceIsNotBooked(t *testing.T) {
+	s := newShop(t, format.Version8)
+	part := s.Stamped(fakes.Op("job/part1", overrun("ann", 100)))
+	part.Reference = "request-1"
+	s.Submit(t, "APPLIED", part)
+	s.do("CONFLICT", "job/late", overrun("ann", 300))
+	if repeat := s.charge("job", 300); repeat.Uncharged != 300 || !errors.Is(repeat.Err, client.ErrConflict) {
+		t.Errorf("%+v, want a conflict and all of it uncharged", repeat)
+	}
+	s.wantPosted(900)
+}
+
+// A proposal of cluster version 1 cannot hold the result of a search.
+func TestRetriedCaptureIsNotSearchedAtVersion1(t *testing.T) {
+	s := newShop(t, format.Version1)
+	s.hold("job", time.Hour)
+	capture := s.Stamped(fakes.Op("job/charge", &ballastv1.CaptureHold{Hold: "job", Amount: 50}))
+	capture.Attempt = 2
+	s.Submit(t, "APPLIED", capture)
 }

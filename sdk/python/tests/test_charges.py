@@ -59,6 +59,11 @@ def test_a_repeat_finds_what_was_booked(client: Ballast, alice: str, suffix: str
     assert client.get_account(alice).posted == 10 - Decimal(booked)
 
 
+def test_a_part_with_another_reference_hides_no_loss(client: Ballast, alice: str) -> None:
+    client.debit(alice, "1.00", overrun=True, id=f"{alice}-job/part1", reference="other work")
+    assert client.charge(alice, "3.00", id=f"{alice}-job").uncharged == 3
+
+
 def test_a_charge_after_its_block_is_booked_once(client: Ballast, alice: str) -> None:
     with client.hold(alice, "1.00") as hold:
         pass

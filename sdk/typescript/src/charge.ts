@@ -107,14 +107,15 @@ export async function book(routes: Routes, bill: Bill): Promise<[AppliedAmount, 
 
 /** Returns what an earlier run has booked late or in part, after the cluster has forgotten that run's refusals. */
 export async function bookedBefore(routes: Routes, bill: Bill, refusal: unknown): Promise<bigint> {
-  if (!(refusal instanceof RefusedError && ["conflict", "unknown_hold", "hold_captured"].includes(refusal.code))) return 0n;
+  if (!(refusal instanceof RefusedError && ["conflict", "superseded", "unknown_hold", "hold_captured"].includes(refusal.code))) return 0n;
   if (bill.capture.id && bill.capture.id !== derivedId(bill.id, "/charge")) return 0n; // a capture throws its refusal
   for (const suffix of ["/late", ...partSuffixes]) {
     const known = await routes.getOperation(derivedId(bill.id, suffix)).catch((error: unknown) => {
       if (!(error instanceof PermissionDeniedError)) throw error; // a denied id is of another ledger
     });
     const entry = known?.entry;
-    if (entry && (entry.overrun || entry.hold?.id === bill.id) && (entry.spenders?.[0] ?? entry.debit_account) === bill.account) {
+    const isLate = entry?.overrun && (entry.reference || bill.id) === (bill.details.reference || bill.id);
+    if (entry && (isLate || entry.hold?.id === bill.id) && (entry.spenders?.[0] ?? entry.debit_account) === bill.account) {
       const [booked, cost] = [readRoom(entry.amount) + readRoom(entry.excess), readAmount(bill.amount)];
       if (booked < cost || (booked === cost && suffix === "/late")) return booked; // otherwise it is another charge
     }

@@ -311,7 +311,8 @@ export class Queue {
       const untried = new Set<string | undefined>(due.map(({ bill }) => bill.id));
       const ready = due.filter(({ charge }) => !untried.has(charge.refundOf)); // a refund goes after its charge
       const rest = ready.length > 0 ? ready : due;
-      const some = tried.size > 0 ? rest.slice(0, atOnce) : rest.splice(Math.floor(Math.random() * rest.length), 1);
+      const firsts = rest.some(showsOutage) ? rest.filter(showsOutage) : rest;
+      const some = tried.size > 0 ? rest.slice(0, atOnce) : firsts.splice(Math.floor(Math.random() * firsts.length), 1);
       for (const kept of some) tried.add(kept);
       await Promise.allSettled(some.map((kept) => this.#try(kept)));
       if (some.every(({ charge }) => isOutage(charge.error))) return;

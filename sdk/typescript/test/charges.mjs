@@ -50,6 +50,13 @@ test("a repeat finds what was booked", async (t) => {
   }
 });
 
+test("a part with another reference hides no loss", async (t) => {
+  warnings(t);
+  const account = await funded();
+  await ballast.debit(account, "1.00", { overrun: true, id: `${account}-job/part1`, reference: "other work" });
+  assert.equal((await ballast.charge(account, "3.00", { id: `${account}-job` })).uncharged, "3.00");
+});
+
 test("a capture that has failed is left to its caller", async (t) => {
   let isAway = false;
   const { url } = await proxy(t, (x) => (isAway ? x.problem(503, "unavailable") : x.pass()));

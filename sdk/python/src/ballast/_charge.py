@@ -114,12 +114,14 @@ async def book(call: Call, bill: Bill) -> tuple[AppliedAmount, RefusedError | No
 async def booked_before(call: Call, bill: Bill, refusal: RefusedError) -> Decimal:
     """Returns what an earlier run has booked late or in part, after the cluster has forgotten that run's refusals."""
     is_capture = bill.capture.get("id") not in (None, derived_id(bill.id, "/charge"))  # it raises its refusal
-    if is_capture or refusal.code not in ("conflict", "unknown_hold", "hold_captured"):
+    if is_capture or refusal.code not in ("conflict", "superseded", "unknown_hold", "hold_captured"):
         return Decimal(0)
+    reference = bill.details.get("reference") or bill.id
     for suffix in ("/late", *PARTS):
         with suppress(PermissionDeniedError):  # the id is of another ledger
             entry: Entry | None = (await call(GET_OPERATION, {"id": derived_id(bill.id, suffix)})).entry
-            is_charge = entry and (entry.overrun or (entry.hold and entry.hold.id == bill.id))
+            is_late = entry and entry.overrun and (entry.reference or bill.id) == reference
+            is_charge = is_late or (entry and entry.hold and entry.hold.id == bill.id)
             if entry and is_charge and [*entry.spenders, entry.debit_account][0] == bill.account:
                 booked = EXACT.add(entry.amount, entry.excess)
                 if booked < bill.cost or (booked == bill.cost and suffix == "/late"):  # otherwise it is another charge

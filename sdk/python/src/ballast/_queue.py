@@ -274,7 +274,7 @@ class Queue:
         while rest := [kept for kept in self._deferred() if kept.bill.id not in tried and kept.wait.next_try <= due_by]:
             untried = {kept.bill.id for kept in rest}  # a refund goes after its charge
             rest = [kept for kept in rest if kept.charge.refund_of not in untried] or rest
-            some = rest[:AT_ONCE] if tried else [random.choice(rest)]
+            some = rest[:AT_ONCE] if tried else [random.choice([kept for kept in rest if kept.shows_outage] or rest)]
             tried.update(kept.bill.id for kept in some)
             await asyncio.gather(*map(self._try, some))
             if all(is_outage(kept.charge.error) for kept in some):
