@@ -86,6 +86,7 @@ func forOperator(report, backup, archive string, identities []string) string {
 	for _, file := range identities {
 		source += " --identity " + activity.ShellWord(file)
 	}
+	report = strings.ReplaceAll(report, " - < BACKUP_FILE", " -") // releases before 0.9.0 print only the dash
 	report = strings.NewReplacer("Start this member. Then, before", "Before", " list -", " list "+source, " apply -", " apply "+source).
 		Replace(report)
 	if backup != "" && archive == "" {

@@ -110,6 +110,9 @@ func (f *restoreFlags) restore(cmd *cobra.Command, io stdio, source string) erro
 		return failed(startedWith(loaded, err))
 	}
 	from := activity.ShellWord(source)
+	if source == "-" {
+		from = "- < BACKUP_FILE"
+	}
 	for _, file := range f.archive.identities {
 		from += " --identity " + activity.ShellWord(file)
 	}

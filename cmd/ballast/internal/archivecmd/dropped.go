@@ -20,7 +20,8 @@ import (
 
 const (
 	droppedPage = "docs/operating/dropped.md"
-	sourceHelp  = " SOURCE has the old history: an archive, a stopped member's old data directory, or a backup (" + droppedPage + ")."
+	sourceHelp  = " SOURCE has the old history: an archive, a stopped member's old data directory, or a backup. " +
+		"With -, the backup comes from standard input (" + droppedPage + ")."
 )
 
 // ProcessorFlags adds the flags that name a top-up worker's handlers. open returns nil if they were
@@ -61,6 +62,13 @@ func (f *droppedFlags) find(ctx context.Context, a *cli.App, c *client.Client, s
 	}
 	if _, err := c.CommittedIndex(ctx); err != nil { // it waits for members that have just started
 		return nil, err
+	}
+	if source == "-" {
+		var err error
+		if source, err = saveInput(a.In); err != nil {
+			return nil, cli.CodeError{Code: cli.ExitFailed, Err: err}
+		}
+		defer os.Remove(source)
 	}
 	if err := f.source.open(ctx, a, c, source); err != nil {
 		return nil, err

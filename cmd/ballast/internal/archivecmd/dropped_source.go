@@ -86,6 +86,22 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 	return nil
 }
 
+// saveInput copies a backup from standard input to a temporary file, because it is read twice.
+func saveInput(in io.Reader) (path string, _ error) {
+	file, err := os.CreateTemp("", "ballast-*.backup")
+	if err != nil {
+		return "", fmt.Errorf("a backup on standard input needs a writable temporary directory (TMPDIR): %w", err)
+	}
+	size, err := io.Copy(file, in)
+	if err == nil && size == 0 {
+		err = errors.New("standard input is empty: write the source as - < BACKUP_FILE")
+	}
+	if err := errors.Join(err, file.Close()); err != nil {
+		return "", errors.Join(err, os.Remove(file.Name()))
+	}
+	return file.Name(), nil
+}
+
 // ownHistory returns the history that a cluster writes.
 func ownHistory(ctx context.Context, c *client.Client) (archive.History, error) {
 	status, err := c.Operator().LeaderStatus(ctx)
