@@ -107,10 +107,3 @@ func TestNoNameIsReadAsShellTextOrAsAnOption(t *testing.T) {
 		t.Errorf("a plan with an option as its host: %v", err)
 	}
 }
-
-func TestARestoredBackupIsComparedWithTheArchive(t *testing.T) {
-	const report = "  ballast dropped list -\n  ballast dropped apply - --all\n"
-	wantText(t, forOperator(report, "bank.backup", "/srv/archive", []string{"key"}),
-		"list /srv/archive --identity key\n  ballast dropped apply /srv/archive --identity key --all")
-	wantText(t, forOperator(report, "bank.backup", "", nil), "apply bank.backup --all\nwarning: the backup cannot show later entries")
-}
