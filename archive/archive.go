@@ -58,6 +58,14 @@ func Histories(ctx context.Context, s store.Store) ([]History, error) {
 	return all, nil
 }
 
+// Prefer returns the histories of one cluster, or all histories if that cluster has none.
+func Prefer(all []History, cluster uuid.UUID) []History {
+	if own := slices.DeleteFunc(slices.Clone(all), func(h History) bool { return h.Cluster != cluster }); len(own) > 0 {
+		return own
+	}
+	return all
+}
+
 // ErrEmpty: the store has no history.
 var ErrEmpty = errors.New("there is no archive at this target: check that it is the target that ballast archive run writes to")
 
@@ -76,7 +84,7 @@ func Choose(all []History, name string, preferred uuid.UUID) (History, error) {
 	if name != "" {
 		return History{}, fmt.Errorf("the target has no history %q; its histories are %v", name, all)
 	}
-	return History{}, fmt.Errorf("the target has the archives of several clusters: choose one of the histories %v with --history", all)
+	return History{}, errors.New("the target has the archives of several clusters: " + chooseHistory)
 }
 
 // CheckLatest returns an error if another history of the catalog's cluster ends later. That happens
@@ -87,7 +95,7 @@ func (c *Catalog) CheckLatest(ctx context.Context, all []History) error {
 		if h.Cluster != c.History.Cluster || h == c.History {
 			continue
 		}
-		other, err := (&Archive{Store: c.Store, History: h}).Catalog(ctx)
+		other, err := c.of(h).Catalog(ctx)
 		if err != nil {
 			return err
 		}
@@ -109,6 +117,9 @@ type Archive struct {
 	History History
 	Keys    Keys
 }
+
+// of returns another history in the same store.
+func (a *Archive) of(h History) *Archive { return &Archive{Store: a.Store, History: h, Keys: a.Keys} }
 
 // path returns an object's name in the store.
 func (a *Archive) path(name string) string { return a.History.String() + "/" + name }

@@ -22,7 +22,7 @@ func (c *Catalog) At(ctx context.Context, all []History, at time.Time) (*Catalog
 		next := c
 		if h != c.History {
 			var err error
-			if next, err = (&Archive{Store: c.Store, History: h, Keys: c.Keys}).Catalog(ctx); err != nil {
+			if next, err = c.of(h).Catalog(ctx); err != nil {
 				return nil, err
 			}
 		}

@@ -37,5 +37,5 @@ func (h History) began() (_ time.Time, known bool) {
 // of a test clock, and proves nothing.
 func outlasts(end Moment, next *Catalog) bool {
 	began, known := next.History.began()
-	return known && end.Time > began.UnixNano() && time.Until(time.Unix(0, end.Time)) < time.Minute && !next.beginsWith(end)
+	return known && end.Time > began.UnixNano() && !end.inFuture() && !next.beginsWith(end)
 }

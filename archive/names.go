@@ -9,10 +9,11 @@ import (
 
 // The folders of a history.
 const (
-	logFolder      = "log"
-	basesFolder    = "bases"
-	trialsFolder   = "trials"
-	settingsFolder = "settings"
+	logFolder        = "log"
+	basesFolder      = "bases"
+	trialsFolder     = "trials"
+	settingsFolder   = "settings"
+	neighboursFolder = "neighbours"
 )
 
 // nameTime is how names contain a time: exact, and without characters that a file system refuses.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,45 +65,10 @@ func (f *archiveFlags) sayZone(io stdio) {
 	}
 }
 
-// open lists the history at a target that has a moment. If there are several clusters, it takes the
-// preferred one.
-func (f *archiveFlags) open(
-	ctx context.Context, io stdio, target string, preferred uuid.UUID, until archive.Until,
-) (*archive.Catalog, error) {
-	f.sayZone(io)
-	a := &archive.Archive{}
-	var err error
-	if a.Keys, err = archive.DecryptWith(f.identities); err != nil {
-		return nil, fmt.Errorf("--identity: %w", err)
-	}
-	if a.Store, err = store.Open(target, io.lookupEnv); err != nil {
-		return nil, err
-	}
-	histories, err := archive.Histories(ctx, a.Store)
-	if err != nil {
-		return nil, err
-	}
-	if a.History, err = archive.Choose(histories, f.history, preferred); err != nil {
-		return nil, err
-	}
-	catalog, err := a.Catalog(ctx)
-	switch {
-	case err != nil || f.history != "":
-	case until.Time.IsZero():
-		err = catalog.CheckLatest(ctx, histories)
-	default:
-		catalog, err = catalog.At(ctx, histories, until.Time)
-	}
-	if err == nil && len(histories) > 1 {
-		fmt.Fprintf(io.err, "reading history %s, one of %d; --history chooses another\n", catalog.History, len(histories))
-	}
-	return catalog, err
-}
-
 // archiveCommand returns the command "archive", whose subcommands need no cluster.
 func archiveCommand(io stdio) *cobra.Command {
 	var source archiveFlags
-	var output string
+	var output, cluster string
 	var all bool
 	verify := &cobra.Command{
 		Use: "verify TARGET", Short: "Try a restore from an archive", Args: cobra.ExactArgs(1),
@@ -120,17 +86,36 @@ func archiveCommand(io stdio) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		catalog, err := source.open(cmd.Context(), io, args[0], uuid.Nil, until)
+		own, err := uuid.Parse(cmp.Or(cluster, uuid.Nil.String()))
+		if err != nil {
+			return fmt.Errorf("--cluster-id: expected a UUID, found %q", cluster)
+		}
+		ctx := cmd.Context()
+		from, err := source.openTarget(ctx, io, args[0])
 		if err != nil {
 			return failed(err)
 		}
-		state, err := verifyArchive(cmd.Context(), io, catalog, until, all)
-		if err != nil {
-			return failed(err)
+		try := func(cluster uuid.UUID) error {
+			catalog, err := from.choose(ctx, io, choice{name: source.history, cluster: cluster, until: until})
+			if err != nil {
+				return err
+			}
+			state, err := verifyArchive(ctx, io, catalog, until, all)
+			if err != nil {
+				return err
+			}
+			return writeTrial(io, format, catalog.History, state)
 		}
-		return failed(writeTrial(io, format, catalog.History, state))
+		if source.history != "" || until != (archive.Until{}) {
+			return failed(try(own))
+		}
+		for _, cluster := range from.clustersToTry(own) {
+			err = errors.Join(err, try(cluster))
+		}
+		return failed(err)
 	}
 	source.register(verify.Flags())
+	verify.Flags().StringVar(&cluster, "cluster-id", "", "`UUID` of the cluster to try if TARGET has several (default: all)")
 	verify.Flags().BoolVar(&all, "all", false, "also read every object that older moments need")
 	verify.Flags().StringVarP(&output, "output", "o", "table", "output `format`: table, json or csv")
 	cmd := &cobra.Command{Use: "archive", Short: "Check an archive"}

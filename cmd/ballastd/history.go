@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/server/offline"
@@ -61,7 +60,7 @@ func historyCommand(io stdio) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		catalog, err := source.open(ctx, io, args[0], uuid.Nil, until)
+		catalog, err := source.open(ctx, io, args[0], choice{until: until})
 		if err != nil {
 			return failed(err)
 		}

@@ -92,7 +92,8 @@ func (f *restoreFlags) restore(cmd *cobra.Command, io stdio, source string) erro
 	var restored *offline.Restored
 	if fromArchive {
 		var catalog *archive.Catalog
-		if catalog, err = f.archive.open(ctx, io, source, options.ClusterID, until); err != nil {
+		wanted := choice{cluster: options.ClusterID, until: until, needsEntries: true}
+		if catalog, err = f.archive.open(ctx, io, source, wanted); err != nil {
 			return failed(err)
 		}
 		options.Progress = sayProgress(io, "")

@@ -115,6 +115,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has stopped writing: its cluster was restored or recovered without it"
           runbook: docs/runbooks/two-histories.md#what-it-looks-like
+      - alert: BallastArchivePredecessor
+        # Members before 0.9.0 do not report the condition, so the archiver's own metric counts too.
+        expr: >-
+          max by (job) (ballast_condition{job="ballast", name="archive-predecessor"}) == 1
+          or on () max by (job) (ballast_archive_predecessor{job="ballast-archive"}) == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "the archive has the data of an earlier cluster, so this one may be an empty replacement of a lost cluster"
+          runbook: docs/runbooks/restore-from-backup.md#an-empty-cluster-has-taken-its-place
       - alert: BallastRolledBack
         expr: ballast_rolled_back_members{job="ballast"} > 0
         for: 0m

@@ -406,6 +406,11 @@ var (
 	ArchiveBehind = define("archive-behind", Warning, "archive-behind.md", "BallastWorkerBehind BallastWorkerFailing",
 		"the archive is more than a minute behind, or an upload fails",
 		"check the store and the archiver's log", "do not do risky work on the cluster before it has caught up")
+	ArchivePredecessor = define("archive-predecessor", Critical, "restore-from-backup.md", "BallastArchivePredecessor",
+		"the archive has a cluster that ended before this one began, so this one may have replaced it without its data",
+		"if that cluster was lost, stop the callers, make the members blank, and restore the archive with --history HISTORY; "+
+			"if this cluster is intended, give its archiver another target or, if the ids differ, --share-with HISTORY",
+		"do not delete anything from the target: it may have the only copy of your customers' balances")
 	ArchiveGap = define("archive-gap", Warning, "archive-behind.md", "BallastArchiveGap",
 		"the archive got a gap within the last day",
 		"see ballast archive list; if such outages may recur, raise log_retention_time and log_retention_bytes",

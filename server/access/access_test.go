@@ -2,6 +2,7 @@ package access_test
 
 import (
 	"context"
+	"maps"
 	"net"
 	"net/http/httptest"
 	"os"
@@ -81,8 +82,10 @@ func documented(t *testing.T) map[string]map[string]bool {
 			may[role] = true
 		}
 		for name := range strings.SplitSeq(row[2], ", ") {
+			may := maps.Clone(may)
 			rows["/"+row[1]+"/"+name] = may
-			may["archiver"] = may["archiver"] || name == "Status" || name == "ReportWorker" || row[3] == "anybody"
+			forArchivers := name == "Status" || name == "ReportWorker" || name == "GetPrecautions"
+			may["archiver"] = may["archiver"] || forArchivers || row[3] == "anybody"
 		}
 	}
 	return rows

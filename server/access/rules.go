@@ -70,7 +70,7 @@ func Rules() Table {
 
 		ballastv1.AllowanceService_ListAllowances_FullMethodName: lookup,
 
-		ballastv1.RestoreService_GetPrecautions_FullMethodName: look,
+		ballastv1.RestoreService_GetPrecautions_FullMethodName: {Least: tlsauth.Operator, Looks: true, Archivers: true},
 		ballastv1.RestoreService_AllowWorkers_FullMethodName:   operator,
 		ballastv1.RestoreService_SetLostNumbers_FullMethodName: operator,
 

@@ -68,6 +68,8 @@ type source struct {
 	// restored cluster's name.
 	cluster uuid.UUID
 	epoch   uint64
+	// hasNewID means that the archive has a history with the restored cluster's id.
+	hasNewID bool
 	// origin is the new cluster's roster.Precautions.Origin.
 	origin string
 	// fill makes the snapshot and the journal durable, and returns their verified state.
@@ -96,7 +98,7 @@ func RestoreBackup(ctx context.Context, from io.Reader, o RestoreOptions) (*Rest
 
 func (o RestoreOptions) restore(ctx context.Context, from source) (*Restored, error) {
 	member, keepsName := NewMember{ClusterID: o.ClusterID, Name: o.Name}, o.ClusterID == from.cluster
-	newEpoch := keepsName || o.HasPeers
+	newEpoch := keepsName || o.HasPeers || from.hasNewID
 	if newEpoch {
 		member.Epoch = nextEpoch(from.epoch, time.Now())
 	}

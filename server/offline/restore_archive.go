@@ -30,7 +30,7 @@ func RestoreArchive(ctx context.Context, catalog *archive.Catalog, until archive
 	from := source{kind: "archive", cluster: catalog.History.Cluster, origin: catalog.History.String()}
 	for _, h := range histories {
 		if h.Cluster == o.ClusterID {
-			from.epoch = max(from.epoch, h.Epoch)
+			from.epoch, from.hasNewID = max(from.epoch, h.Epoch), true
 		}
 	}
 	from.fill = func(place content.Place) (_ *fsm.Copy, err error) {

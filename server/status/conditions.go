@@ -55,6 +55,9 @@ func detect(f *Facts) (found []conditions.Condition) {
 			found = append(found, conditions.OfUnwell(cluster.Name(id), cause))
 		}
 	}
+	if f.Workers != nil {
+		found = append(found, conditions.OfPredecessor(f.Workers())...)
+	}
 	if f.Precautions.WorkersWait {
 		found = append(found, conditions.WorkersWait.New("%s", conditions.WorkersWait.Cause))
 	}

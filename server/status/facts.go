@@ -23,8 +23,8 @@ import (
 type Facts struct {
 	Raft RaftFacts
 	Load LoadFacts
-	// Workers and EndingTokens are functions, because only metrics need them. They are nil while
-	// the member starts. Tokens end at Unix nanoseconds.
+	// Workers and EndingTokens are functions, because they are not always needed. They are nil
+	// while the member starts. Tokens end at Unix nanoseconds.
 	Workers      func() []*ballastv1.Worker
 	EndingTokens func() map[string]int64
 	// ClockAhead is how far this member's clock is ahead of the median of the voters' clocks.

@@ -24,6 +24,8 @@ type Archiver struct {
 	// Lag is the time since the archive had all that the cluster had. Failing says what fails.
 	Lag     time.Duration
 	Failing string
+	// Predecessor describes a lost cluster whose place this one may have taken, or is empty.
+	Predecessor string
 	// Verified is the time of the newest good trial restore, and Gap the end of the newest gap.
 	// Zero: there is none.
 	Verified, Gap time.Time
@@ -31,10 +33,19 @@ type Archiver struct {
 	Unconditional bool
 }
 
-// checkArchivers checks the archivers that the caller named.
+// checkArchivers checks the archivers that the caller named, and looks for a predecessor.
 func checkArchivers(c *diagnosis) {
 	if c.NeverBackedUp && len(c.Archivers) == 0 {
 		c.add(conditions.NoBackup.New("the cluster has no archive, and no member has a record of a backup"))
+	}
+	predecessors := conditions.OfPredecessor(c.Callers.Workers.GetWorkers())
+	for _, a := range c.Archivers {
+		if a.Predecessor != "" {
+			predecessors = append(predecessors, conditions.ArchivePredecessor.New("%s", a.Predecessor))
+		}
+	}
+	if len(predecessors) > 0 { // all archivers find the same one
+		c.add(predecessors[0])
 	}
 	for _, a := range c.Archivers {
 		who := "the archiver at " + a.Address

@@ -60,6 +60,7 @@ func workerDown(w *ballastv1.Worker) Finding {
 func (c *diagnosis) process(w *ballastv1.Worker, p *ballastv1.WorkerProcess) {
 	who := fmt.Sprintf("the worker %s %s on %s", w.GetKind(), w.GetName(), p.GetHost())
 	switch lag := time.Duration(p.GetLagSeconds()) * time.Second; {
+	case w.GetKind() == workerkind.Archiver && conditions.IsPredecessorProblem(p.GetProblem()): // see checkArchivers
 	case p.GetProblem() != "":
 		c.add(conditions.WorkerBehind.New("%s has a problem (%s)", who, p.GetProblem()))
 	case lag > workerLag && w.GetKind() != workerkind.TrialRestore:

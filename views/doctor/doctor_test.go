@@ -200,6 +200,16 @@ func stories() []story {
 		{"archive-behind", Warning, "", "is 2m0s behind: access denied", func(e *Evidence, _ []*Member) {
 			e.Archivers = []Archiver{{Lag: 2 * time.Minute, Failing: "access denied", Verified: e.At}}
 		}, nil},
+		{"archive-predecessor", Critical, "", "an earlier cluster: x", func(e *Evidence, _ []*Member) {
+			e.Archivers = []Archiver{{Predecessor: conditions.PredecessorProblem("x"), Verified: e.At}}
+		}, nil},
+		{"archive-predecessor", Critical, "", "an earlier cluster: y", func(e *Evidence, _ []*Member) { // the leader is too old to report it
+			process := &ballastv1.WorkerProcess{Problem: conditions.PredecessorProblem("y"), Version: "0.9.0"}
+			e.Callers.LeaderVersion = process.GetVersion()
+			e.Callers.Workers = &ballastv1.ListWorkersResponse{
+				Workers: []*ballastv1.Worker{{Kind: "archiver", Processes: []*ballastv1.WorkerProcess{process}}},
+			}
+		}, nil},
 		{"archive-gap", Warning, "", "had to leave a gap", func(e *Evidence, _ []*Member) {
 			e.Archivers = []Archiver{{Gap: e.At.Add(-time.Hour), Verified: e.At}, {Gap: e.At.Add(-25 * time.Hour), Verified: e.At}}
 		}, nil},

@@ -15,7 +15,8 @@ func checkReported(c *diagnosis) {
 		known := c.found
 		for _, f := range conditions.Of(m.Status) {
 			switch f.Check {
-			case conditions.NoSpare.Name, conditions.TwoHistories.Name, conditions.WorkersWait.Name, conditions.LostNumbers.Name:
+			case conditions.NoSpare.Name, conditions.TwoHistories.Name, conditions.WorkersWait.Name, conditions.LostNumbers.Name,
+				conditions.ArchivePredecessor.Name:
 				f.Member = "" // these are about the whole cluster
 			case conditions.CallerCertificateEnding.Name: // several members see each caller
 				f.Member = ""

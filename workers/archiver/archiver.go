@@ -42,8 +42,12 @@ type Config struct {
 	BaseInterval time.Duration
 	// Keep is how much log time before the archive's end stays restorable. 0: all. nil: as the
 	// archive remembers, or else all.
-	Keep   *time.Duration
-	Logger hclog.Logger
+	Keep *time.Duration
+	// ShareWith names histories of other clusters that this cluster replaces or joins on purpose.
+	ShareWith []archive.History
+	// ContinueOnly makes the archiver wait while the store has only other clusters' histories.
+	ContinueOnly bool
+	Logger       hclog.Logger
 }
 
 // Archiver copies one cluster.
@@ -103,6 +107,9 @@ func (a *Archiver) Once(ctx context.Context) error {
 	if err := s.upkeep(ctx); err != nil {
 		return err
 	}
+	if err := s.checkNeighbours(ctx); err != nil {
+		return err
+	}
 	return s.shipLog(ctx) // a base may have taken long
 }
 
@@ -128,6 +135,9 @@ type progress struct {
 	sum   []byte
 	// point is the newest known state, at index or before.
 	point archive.Point
+	// matched means that a member has accepted the archive's end as its own past. Until then the
+	// folder may be that of an earlier cluster with the same id, so nothing in it may change.
+	matched bool
 	// from is the index after which the log has no gap. based means that a base at or after it is
 	// whole. If none is, the log is of no use yet.
 	from  uint64
@@ -262,6 +272,7 @@ func (s *session) run(ctx context.Context) error {
 	}
 	repeat(taskLog, s.shipLog)
 	repeat(taskBase, s.schedule())
+	repeat(taskNeighbours, s.watchNeighbours())
 	return group.Wait()
 }
 
@@ -283,13 +294,14 @@ func (s *session) schedule() func(context.Context) error {
 	var failed error
 	pause, waited := 0, 0
 	return func(ctx context.Context) error {
-		if time.Since(glanced) >= min(pollEvery, pollIntervals*s.cfg.Interval) {
+		if s.pollDue(glanced) {
 			glanced = time.Now()
 			if err := s.poll(ctx); errors.Is(err, errStale) {
 				return err
 			}
 		}
-		if waited++; waited <= pause {
+		waited++
+		if waited <= pause || !s.progress().matched {
 			return failed
 		}
 		if failed == nil && !s.baseDue(s.progress()) && time.Since(kept) < upkeepEvery {
@@ -301,6 +313,10 @@ func (s *session) schedule() func(context.Context) error {
 		}
 		return failed
 	}
+}
+
+func (s *session) pollDue(last time.Time) bool {
+	return time.Since(last) >= min(pollEvery, pollIntervals*s.cfg.Interval)
 }
 
 // poll notices lost objects, trial restores, new members, and a new history.

@@ -38,6 +38,7 @@ func (s *session) shipLog(ctx context.Context) error {
 		if stale := s.rediscover(ctx); errors.Is(stale, errStale) {
 			return stale
 		}
+		s.checkOwnFolder(failures)
 	}
 	return err
 }
@@ -140,7 +141,13 @@ func (s *session) skipTo(index uint64) {
 // reached notes that the archive has all that a member had when it was asked.
 func (s *session) reached(last *ballastv1.ReadLogResponse, asked time.Time) error {
 	point := archive.PointOf(last.GetPoint())
-	s.advance(func(at *progress) { at.point, at.snapshot = point, last.GetSnapshotIndex() })
+	if !s.progress().matched {
+		s.setPredecessor("")
+	}
+	s.advance(func(at *progress) {
+		at.point, at.snapshot = point, last.GetSnapshotIndex()
+		at.matched = true
+	})
 	if why := last.GetBehind(); why != "" {
 		return memberError{errors.New("everything that this member has is archived, but it " + why)}
 	}

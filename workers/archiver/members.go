@@ -30,6 +30,8 @@ type members struct {
 	endpoints []string
 	// applied is the highest log index that a member had applied when they were asked last.
 	applied uint64
+	// leaderLog is the index at which the leader's log ended then. 0: no leader answered.
+	leaderLog uint64
 }
 
 // discover asks all members who they are, and returns the cluster's newest history.
@@ -37,7 +39,7 @@ func (m *members) discover(ctx context.Context) (newest archive.History, err err
 	ctx, cancel := context.WithTimeout(ctx, discoverTimeout)
 	defer cancel()
 	var found []archive.History
-	applied := map[archive.History]uint64{}
+	applied, leaderLog := map[archive.History]uint64{}, map[archive.History]uint64{}
 	var others, voters []string
 	for _, answer := range m.client.Operator().StatusOfResponsive(ctx) {
 		s := answer.Status
@@ -47,6 +49,9 @@ func (m *members) discover(ctx context.Context) (newest archive.History, err err
 			err = answer.Err
 		case ok && len(s.GetMembers()) > 0:
 			found, applied[h] = append(found, h), max(applied[h], s.GetAppliedIndex())
+			if s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER {
+				leaderLog[h] = max(leaderLog[h], s.GetLastLogIndex(), s.GetAppliedIndex())
+			}
 		}
 		if votes(s) {
 			voters = append(voters, answer.Endpoint)
@@ -67,7 +72,23 @@ func (m *members) discover(ctx context.Context) (newest archive.History, err err
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.endpoints, m.applied = append(voters, others...), applied[newest] // a non-voter may be far away
+	m.leaderLog = leaderLog[newest]
 	return newest, nil
+}
+
+func (m *members) leaderEnd() uint64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.leaderLog
+}
+
+// origin returns what the cluster was last restored from: a history, or a cluster id. It is empty
+// if the leader does not say. Members before 0.9.0 tell only operators.
+func (m *members) origin(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, discoverTimeout)
+	defer cancel()
+	precautions, _ := m.client.Operator().Precautions(ctx)
+	return precautions.GetOrigin()
 }
 
 func votes(s *ballastv1.StatusResponse) bool {

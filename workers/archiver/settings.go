@@ -13,6 +13,9 @@ import (
 // ErrEncrypted: the archive is encrypted, and the Archiver has no keys.
 var ErrEncrypted = errors.New("the archive is encrypted, and this archiver would add unencrypted data to it")
 
+var errOnlyOthers = errors.New("the target has only other clusters, and --continue-only adds none: " +
+	"if this cluster is no drill, remove that flag (in the chart, set recovery=false)")
+
 // encrypted returns the error that names the remembered keys. The archiver does not take them by
 // itself, because a program that can write to the store could then make it encrypt for any key.
 func encrypted(recipients []string) error {
@@ -29,6 +32,11 @@ func (s *session) remember(ctx context.Context) error {
 	histories, err := archive.Histories(ctx, s.cfg.Store)
 	if err != nil {
 		return err
+	}
+	// Once this cluster is in the target, another cluster's keys must not stop its archiver.
+	histories = archive.Prefer(histories, s.archive.History.Cluster)
+	if s.cfg.ContinueOnly && len(histories) > 0 && histories[0].Cluster != s.archive.History.Cluster {
+		return errOnlyOthers
 	}
 	var own, newest archive.Settings
 	for i := len(histories) - 1; i >= 0; i-- { // newest first, because its keys are the ones to name

@@ -34,16 +34,19 @@ type Status struct {
 	Errors        uint64 `json:"errors"`
 	// Failing says what fails at present, or is empty.
 	Failing string `json:"failing"`
+	// Predecessor describes a lost cluster whose place this one may have taken, or is empty.
+	Predecessor string `json:"predecessor"`
 	// Standby means that another archiver does the work, so the rest is out of date.
 	Standby bool `json:"standby"`
 }
 
-// task is one of the two things that an archiver does at the same time.
+// task is one of the things that an archiver does at the same time.
 type task int
 
 const (
 	taskLog task = iota
 	taskBase
+	taskNeighbours
 	tasks
 )
 
@@ -135,6 +138,10 @@ var metrics = []workers.Metric[Status]{
 		Value: func(s Status) float64 { return workers.OneIf(s.Failing != "") },
 	},
 	{
+		Name: "predecessor", Help: "1 while the archive has a lost cluster whose place this one may have taken, otherwise 0.",
+		Value: func(s Status) float64 { return workers.OneIf(s.Predecessor != "") },
+	},
+	{
 		Name: "standby", Help: "1 while another archiver does the work, otherwise 0.",
 		Value: func(s Status) float64 { return workers.OneIf(s.Standby) },
 	},
@@ -169,7 +176,8 @@ func (a *Archiver) Worker(target string, standby bool) workers.Worker {
 		Kind: workerkind.Archiver, Name: workerName(target), TakesTurns: standby, Logger: a.logger,
 		State: func() workers.State {
 			s := a.Status()
-			return workers.State{Position: &s.Sequence, Lag: time.Duration(s.LagSeconds * float64(time.Second)), Problem: s.Failing}
+			lag := time.Duration(s.LagSeconds * float64(time.Second))
+			return workers.State{Position: &s.Sequence, Lag: lag, Problem: cmp.Or(s.Predecessor, s.Failing)}
 		},
 		Work: func(ctx context.Context) error {
 			a.setStandby(false)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/archive"
@@ -41,9 +42,11 @@ type trials struct {
 }
 
 // TrialWorker returns the worker that calls try whenever the newest good trial restore of the store
-// at target is older than every.
-func TrialWorker(s store.Store, target string, every time.Duration, try func(context.Context) error, logger hclog.Logger) workers.Worker {
-	recorded := func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, s) }
+// at target is older than every. If the store has the cluster, only its own trials count.
+func TrialWorker(
+	s store.Store, target string, cluster uuid.UUID, every time.Duration, try func(context.Context) error, logger hclog.Logger,
+) workers.Worker {
+	recorded := func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, s, cluster) }
 	t := &trials{every: every, recorded: recorded, try: try, logger: logger}
 	return workers.Worker{
 		Kind: workerkind.TrialRestore, Name: workerName(target), TakesTurns: true, State: t.state, Work: t.run, Logger: logger,
@@ -52,11 +55,12 @@ func TrialWorker(s store.Store, target string, every time.Duration, try func(con
 
 // newestTrial returns the time of the newest good trial in a store, or zero. It returns
 // archive.ErrEmpty if there was never anything to try.
-func newestTrial(ctx context.Context, s store.Store) (newest time.Time, err error) {
+func newestTrial(ctx context.Context, s store.Store, cluster uuid.UUID) (newest time.Time, err error) {
 	histories, err := archive.Histories(ctx, s)
 	if err != nil {
 		return newest, err
 	}
+	histories = archive.Prefer(histories, cluster)
 	for _, history := range histories {
 		at, err := (&archive.Archive{Store: s, History: history}).Verified(ctx)
 		if err != nil {

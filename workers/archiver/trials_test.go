@@ -9,8 +9,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/store"
 )
 
@@ -47,7 +49,7 @@ func TestAnEmptyArchiveIsNoProblemAtFirst(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		worker := &trials{every: 24 * time.Hour, logger: hclog.NewNullLogger()}
-		worker.recorded = func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, empty) }
+		worker.recorded = func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, empty, uuid.Nil) }
 		worker.try = func(context.Context) error { return errors.New("there is nothing to restore") }
 		for _, runs := range []time.Duration{time.Minute, 2 * firstBaseTime} {
 			ctx, cancel := context.WithTimeout(t.Context(), runs)
@@ -61,4 +63,22 @@ func TestAnEmptyArchiveIsNoProblemAtFirst(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestADrillsTrialDoesNotCountForProduction(t *testing.T) {
+	s, err := store.Open(t.TempDir(), os.LookupEnv)
+	if err != nil {
+		t.Fatal(err)
+	}
+	production, drill := uuid.UUID{1}, uuid.UUID{2}
+	yesterday := time.Now().Add(-24 * time.Hour)
+	for cluster, at := range map[uuid.UUID]time.Time{production: yesterday, drill: time.Now()} {
+		a := &archive.Archive{Store: s, History: archive.History{Cluster: cluster}}
+		if err := a.RecordTrial(t.Context(), at, archive.Point{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := newestTrial(t.Context(), s, production); err != nil || !got.Equal(yesterday) {
+		t.Errorf("production's newest trial is at %v: %v", got, err)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -18,9 +19,11 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/cmd/internal/durationflag"
+	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
+	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/archiver"
 )
@@ -39,7 +42,7 @@ func NewArchiveCommand(a *cli.App) *cobra.Command {
 
 func newArchiveRunCommand(a *cli.App) *cobra.Command {
 	var config archiver.Config
-	var recipients []string
+	var recipients, shareWith []string
 	var status string
 	var once, standby bool
 	var keep time.Duration
@@ -62,6 +65,13 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 		if config.Keys, err = archive.EncryptTo(recipients); err != nil {
 			return cli.Usagef("--encrypt-to: %v", err)
 		}
+		for _, name := range shareWith {
+			history, ok := archive.ParseHistory(name)
+			if !ok {
+				return cli.Usagef("--share-with %q: expected the name of a history, as ballast archive list shows it", name)
+			}
+			config.ShareWith = append(config.ShareWith, history)
+		}
 		if config.Store, err = openArchive(args[0]); err != nil {
 			return err
 		}
@@ -83,7 +93,9 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&once, "once", false, "stop when the archive is up to date")
 	durationflag.Var(flags, &config.Interval, "interval", archiver.DefaultInterval, "time between two uploads of the log")
 	durationflag.Var(flags, &config.BaseInterval, "base-interval", archiver.DefaultBaseInterval, "least time between two bases")
-	cli.MarkRare(flags, archivePage, "interval", "base-interval")
+	flags.StringSliceVar(&shareWith, "share-with", nil, "`history` of an earlier cluster that is in TARGET on purpose")
+	flags.BoolVar(&config.ContinueOnly, "continue-only", false, "wait while TARGET has only other clusters")
+	cli.MarkRare(flags, archivePage, "interval", "base-interval", "share-with", "continue-only")
 	return cmd
 }
 
@@ -253,6 +265,9 @@ func newArchiveVerifyCommand(a *cli.App) *cobra.Command {
 				}
 			}
 		})
+		if cluster := certifiedCluster(a); cluster != uuid.Nil {
+			forwarded = append(forwarded, "--cluster-id="+cluster.String())
+		}
 		if !flags.Changed("every") {
 			return a.RunDaemon(cmd.Context(), forwarded...)
 		}
@@ -262,6 +277,18 @@ func newArchiveVerifyCommand(a *cli.App) *cobra.Command {
 		return runTrials(cmd.Context(), a, args[0], every, forwarded)
 	}
 	return cmd
+}
+
+// certifiedCluster returns the cluster in the caller's certificate, or zero. A trial restore needs
+// no certificate, so one that cannot be read is no error.
+func certifiedCluster(a *cli.App) uuid.UUID {
+	text, _ := pki.ReadFile(a.Cert)
+	chain, err := pki.ParseCertificates(text)
+	if err != nil {
+		return uuid.Nil
+	}
+	identity, _ := tlsauth.FromCertificate(chain[0])
+	return identity.Cluster
 }
 
 // runTrials runs ballastd with the arguments verify at an interval, until ctx ends.
@@ -278,7 +305,8 @@ func runTrials(ctx context.Context, a *cli.App, target string, every time.Durati
 		return err
 	}
 	try := func(ctx context.Context) error { return a.RunDaemon(ctx, verify...) }
-	worker := archiver.TrialWorker(s, target, every, try, hclog.New(&hclog.LoggerOptions{Name: "verify", Output: a.Err}))
+	logger := hclog.New(&hclog.LoggerOptions{Name: "verify", Output: a.Err})
+	worker := archiver.TrialWorker(s, target, certifiedCluster(a), every, try, logger)
 	worker.Certificate = a.Cert
 	return workers.Run(ctx, c, worker)
 }

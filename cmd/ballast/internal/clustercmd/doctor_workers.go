@@ -22,7 +22,7 @@ func archiverStatuses(ctx context.Context, addresses []string) (archivers []doct
 		}
 		found := doctor.Archiver{
 			Address: address, Lag: time.Duration(status.LagSeconds * float64(time.Second)), Failing: status.Failing,
-			Verified: status.Verified, Gap: status.Gap, Unconditional: status.Unconditional,
+			Verified: status.Verified, Gap: status.Gap, Unconditional: status.Unconditional, Predecessor: status.Predecessor,
 		}
 		if err != nil {
 			found.Err = err.Error()

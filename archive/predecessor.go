@@ -1,0 +1,158 @@
+package archive
+
+import (
+	"context"
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+)
+
+// Neighbours says how a history relates to the other clusters in its store.
+type Neighbours struct {
+	// Predecessor is a history with entries that had ended before this cluster began, or nil. This
+	// cluster may have been formed empty after that one was lost. If there are several, it is the
+	// one that ended last.
+	Predecessor *Catalog
+	// Unrecorded has the histories that are no predecessors, and that RecordNeighbour has yet to
+	// record.
+	Unrecorded []History
+}
+
+// Neighbours compares the history with all histories in its store. intended names the histories
+// that the caller knows to be no predecessors. It may be nil.
+//
+// A later epoch of the same id counts as another cluster, because a cluster that is formed again
+// with a fixed id starts at epoch 0.
+func (a *Archive) Neighbours(ctx context.Context, all []History, intended func(History) bool) (n Neighbours, err error) {
+	lineage := []History{a.History}
+	others := map[uuid.UUID][]History{}
+	for _, h := range all {
+		switch {
+		case h.Cluster != a.History.Cluster || h.Epoch > a.History.Epoch:
+			others[h.Cluster] = append(others[h.Cluster], h)
+		case h != a.History:
+			lineage = append(lineage, h)
+		}
+	}
+	if len(others) == 0 {
+		return n, nil
+	}
+	recorded, err := a.recordedBy(ctx, a.History)
+	if err != nil {
+		return n, err
+	}
+	isNew := func(h History) bool { return !recorded[h] }
+	maps.DeleteFunc(others, func(_ uuid.UUID, histories []History) bool { return !slices.ContainsFunc(histories, isNew) })
+	if len(others) == 0 { // the usual case, which lists no catalog
+		return n, nil
+	}
+	began, err := a.firstTime(ctx, lineage)
+	if err != nil {
+		return n, err
+	}
+	for _, histories := range others {
+		last, err := a.lastWithEntries(ctx, histories)
+		if err != nil {
+			return n, err
+		}
+		harmless := last == nil || last.ranAt(began) || intended != nil && intended(last.History)
+		if !harmless {
+			if harmless, err = a.haveMet(ctx, lineage, last.History); err != nil {
+				return n, err
+			}
+		}
+		switch {
+		case harmless:
+			n.Unrecorded = append(n.Unrecorded, slices.DeleteFunc(histories, func(h History) bool { return recorded[h] })...)
+		case n.Predecessor == nil || last.Newest().Time > n.Predecessor.Newest().Time:
+			n.Predecessor = last
+		}
+	}
+	return n, nil
+}
+
+// RecordNeighbour records that another history is no predecessor. The times that prove this do not
+// last, because retention deletes the beginning of a history.
+func (a *Archive) RecordNeighbour(ctx context.Context, other History) error {
+	_, err := a.write(ctx, neighboursFolder+"/"+other.String(), Header{}, nil)
+	return err
+}
+
+// recordedBy returns the neighbours that these histories have recorded.
+func (a *Archive) recordedBy(ctx context.Context, histories ...History) (map[History]bool, error) {
+	recorded := map[History]bool{}
+	for _, h := range histories {
+		objects, err := a.Store.List(ctx, a.of(h).path(neighboursFolder), "")
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range objects {
+			if neighbour, ok := ParseHistory(path.Base(o.Name)); ok {
+				recorded[neighbour] = true
+			}
+		}
+	}
+	return recorded, nil
+}
+
+// haveMet reports whether either side has recorded the other one. A quiet cluster uploads no log,
+// so its archiver's record is the only proof that it still ran.
+func (a *Archive) haveMet(ctx context.Context, lineage []History, other History) (bool, error) {
+	ours, err := a.recordedBy(ctx, lineage...)
+	if err != nil {
+		return false, err
+	}
+	theirs, err := a.recordedBy(ctx, other)
+	return ours[other] || slices.ContainsFunc(lineage, func(h History) bool { return theirs[h] }), err
+}
+
+// firstTime returns the earliest log time in these histories. A restored history begins with a time
+// of its origin. If there is no time yet, the result is later than any.
+func (a *Archive) firstTime(ctx context.Context, histories []History) (int64, error) {
+	first := int64(math.MaxInt64)
+	note := func(m Moment) {
+		if m.Time > 0 {
+			first = min(first, m.Time)
+		}
+	}
+	for _, h := range histories {
+		c, err := a.of(h).Catalog(ctx)
+		if err != nil {
+			return 0, err
+		}
+		for _, base := range c.Bases {
+			note(base.Moment)
+		}
+		for _, l := range c.Logs {
+			note(l.End)
+		}
+	}
+	return first, nil
+}
+
+// lastWithEntries returns the history with entries that ends last, or nil.
+func (a *Archive) lastWithEntries(ctx context.Context, histories []History) (last *Catalog, _ error) {
+	for _, h := range histories {
+		c, err := a.of(h).Catalog(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if end := c.Newest(); end.Sequence > 0 && (last == nil || end.Time >= last.Newest().Time) {
+			last = c
+		}
+	}
+	return last, nil
+}
+
+// ranAt reports whether the history reaches a log time. An end in the future proves nothing.
+func (c *Catalog) ranAt(at int64) bool {
+	end := c.Newest()
+	return end.Time >= at && !end.inFuture()
+}
+
+// inFuture reports whether the moment's time is that of a test clock, or of a wrong one.
+func (m Moment) inFuture() bool { return time.Until(time.Unix(0, m.Time)) >= time.Minute }

@@ -1,0 +1,154 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/google/uuid"
+
+	"github.com/ballastdb/ballast/archive"
+	"github.com/ballastdb/ballast/archive/store"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/timetext"
+)
+
+// target is a store with at least one history.
+type target struct {
+	store     store.Store
+	keys      archive.Keys
+	histories []archive.History
+}
+
+// choice says which history to read. With a name, the other fields do not matter.
+type choice struct {
+	name string
+	// cluster is preferred if the target has several. until is the wanted moment.
+	cluster uuid.UUID
+	until   archive.Until
+	// needsEntries refuses a history without entries, if another one has some.
+	needsEntries bool
+}
+
+// open lists the history at a target that --history names, or else the wanted one.
+func (f *archiveFlags) open(ctx context.Context, io stdio, path string, wanted choice) (*archive.Catalog, error) {
+	t, err := f.openTarget(ctx, io, path)
+	if err != nil {
+		return nil, err
+	}
+	wanted.name = f.history
+	return t.choose(ctx, io, wanted)
+}
+
+func (f *archiveFlags) openTarget(ctx context.Context, io stdio, path string) (t target, err error) {
+	f.sayZone(io)
+	if t.keys, err = archive.DecryptWith(f.identities); err != nil {
+		return t, fmt.Errorf("--identity: %w", err)
+	}
+	if t.store, err = store.Open(path, io.lookupEnv); err != nil {
+		return t, err
+	}
+	if t.histories, err = archive.Histories(ctx, t.store); err == nil && len(t.histories) == 0 {
+		err = archive.ErrEmpty
+	}
+	return t, err
+}
+
+func (t target) catalog(ctx context.Context, h archive.History) (*archive.Catalog, error) {
+	return (&archive.Archive{Store: t.store, History: h, Keys: t.keys}).Catalog(ctx)
+}
+
+// clustersToTry returns this cluster if the target has it, and otherwise all clusters.
+func (t target) clustersToTry(own uuid.UUID) (clusters []uuid.UUID) {
+	for _, h := range archive.Prefer(t.histories, own) {
+		clusters = append(clusters, h.Cluster)
+	}
+	return slices.Compact(clusters)
+}
+
+// choose lists the wanted history. If it is unclear which one that is, the error describes all.
+func (t target) choose(ctx context.Context, io stdio, wanted choice) (*archive.Catalog, error) {
+	catalog, err := t.find(ctx, wanted)
+	switch {
+	case len(t.histories) == 1:
+	case err == nil:
+		fmt.Fprintf(io.err, "reading history %s, one of %d; --history chooses another\n", catalog.History, len(t.histories))
+	default:
+		if table, unreadable := t.describe(ctx); unreadable == nil {
+			err = fmt.Errorf("%w\n%s", err, table)
+		}
+	}
+	return catalog, err
+}
+
+func (t target) find(ctx context.Context, wanted choice) (*archive.Catalog, error) {
+	history, err := archive.Choose(t.histories, wanted.name, wanted.cluster)
+	if err != nil {
+		return nil, err
+	}
+	catalog, err := t.catalog(ctx, history)
+	switch {
+	case err != nil || wanted.name != "":
+		return catalog, err
+	case wanted.until.Time.IsZero():
+		err = catalog.CheckLatest(ctx, t.histories)
+	default:
+		catalog, err = catalog.At(ctx, t.histories, wanted.until.Time)
+	}
+	if err != nil {
+		return nil, err
+	}
+	neighbours, err := catalog.Neighbours(ctx, t.histories, nil)
+	if lost := neighbours.Predecessor; lost != nil {
+		return nil, fmt.Errorf("the history %s began after %s had ended, so it may be an empty cluster that took the place of "+
+			"a lost one: choose with --history", catalog.History, lost.History)
+	}
+	if err == nil && wanted.needsEntries {
+		err = t.checkEntries(ctx, catalog)
+	}
+	return catalog, err
+}
+
+// checkEntries returns an error if the chosen history has no entries, and another one has some.
+func (t target) checkEntries(ctx context.Context, chosen *archive.Catalog) error {
+	if chosen.Newest().Sequence > 0 {
+		return nil
+	}
+	for _, h := range t.histories {
+		other, err := t.catalog(ctx, h)
+		if err != nil {
+			return err
+		}
+		if other.Newest().Sequence > 0 {
+			return fmt.Errorf("the history %s has no entries, but %s has: choose with --history", chosen.History, h)
+		}
+	}
+	return nil
+}
+
+// describe returns a table of the histories. It is never narrowed, because all columns matter.
+func (t target) describe(ctx context.Context) (string, error) {
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	fmt.Fprint(table, "HISTORY\tFROM\tTO\tENTRIES\tSIZE")
+	for _, h := range t.histories {
+		catalog, err := t.catalog(ctx, h)
+		if err != nil {
+			return "", err
+		}
+		windows, err := catalog.Windows(ctx)
+		if err != nil {
+			return "", err
+		}
+		end := catalog.Newest()
+		from, to := "-", "-"
+		if len(windows) > 0 && end.Time > 0 {
+			from, to = timetext.Format(windows[0].From.Time), timetext.Format(end.Time)
+		}
+		fmt.Fprintf(table, "\n%s\t%s\t%s\t%d\t%s", h, from, to, end.Sequence, render.Bytes(catalog.Bytes))
+	}
+	err := table.Flush()
+	return text.String(), err
+}
