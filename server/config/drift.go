@@ -1,5 +1,11 @@
 package config
 
+// RevisionKey is the key with which a deployment tool says that it has changed the configuration.
+const RevisionKey = "config_revision"
+
+// setRevision accepts any text, because only Drift reads it.
+func setRevision(*Config, string) error { return nil }
+
 // Difference is a value that has changed.
 type Difference struct {
 	// Value is the present value.
@@ -11,8 +17,12 @@ type Difference struct {
 // Drift lists the values that differ from those of an earlier run, in the order of Keys. It omits
 // keys that only the earlier run knew, because this version does not use them. It also omits new
 // keys with their default, and a list of peers that has replaced another, which is a step of every
-// change of members. Further withdrawn certificates are omitted too: they need no restart.
+// change of members. Further withdrawn certificates are omitted too: they need no restart. After a
+// change of RevisionKey, nothing is listed.
 func Drift(values []Value, earlier map[string]string) []Difference {
+	if revision := ByKey(values)[RevisionKey]; revision != "" && revision != earlier[RevisionKey] {
+		return nil
+	}
 	var list []Difference
 	for _, v := range values {
 		was, known := earlier[v.Key]

@@ -21,3 +21,13 @@ func TestNewPeersAreNoDrift(t *testing.T) {
 		t.Errorf("without peers: got %+v", got)
 	}
 }
+
+func TestANewRevisionMakesChangesIntended(t *testing.T) {
+	earlier := map[string]string{"log_level": "info", RevisionKey: "1"}
+	for revision, want := range map[string]int{"2": 0, "1": 1, "": 2} {
+		got := Drift([]Value{{"log_level", "debug", "file f"}, {RevisionKey, revision, "file f"}}, earlier)
+		if len(got) != want {
+			t.Errorf("with the revision %q: %v", revision, got)
+		}
+	}
+}

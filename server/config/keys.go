@@ -108,6 +108,7 @@ func Keys() []Key {
 				return &c.LogLevel
 			}, "trace", "debug", "info", "warn", "error"),
 		},
+		{RevisionKey, "", "any text; if it has changed since the last run, all other changes count as intended", optional(setRevision)},
 		{"log_format", "json", "json or text", oneOf(func(c *Config) *string { return &c.LogFormat }, "json", "text")},
 		{
 			"log_store", "wal", "kind of raft log: boltdb or wal; a member keeps the kind of its first start, unless you convert the log",

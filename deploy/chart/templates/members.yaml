@@ -73,6 +73,11 @@ spec:
             {{- if .Values.redis.enabled }}
             - {name: BALLAST_REDIS_ADDRESS, value: ":7441"}
             {{- end }}
+            {{- if not (hasKey (.Values.config | default dict) "config_revision") }}
+            # It tells the member that a change of these values is intended, so that the doctor reports no drift.
+            {{- $configured := pick .Values "config" "env" "envFrom" "permit" "http" "redis" "clusterDomain" }}
+            - {name: BALLAST_CONFIG_REVISION, value: {{ toJson $configured | sha256sum | trunc 16 | quote }}}
+            {{- end }}
             {{- range $key, $value := .Values.config }}
             - {name: BALLAST_{{ upper $key }}, value: {{ quote $value }}}
             {{- end }}
