@@ -63,11 +63,11 @@ tls:
     enabled: false
     issuerRef: {} # such as {kind: Issuer, name: ballast-ca}; the issuer must fill in ca.crt
 
-# Certificates for your callers, as NAME: ROLE. Each goes to the Secret FULLNAME-NAME-tls.
+# Certificates for your callers, as NAME: ROLE. Each is named FULLNAME-NAME, and goes to the Secret FULLNAME-NAME-tls.
 clients: {}
 #  shop: charger
 
-# Identities whose certificates are refused, such as [operator/anna]. A change restarts no pod.
+# Identities whose certificates are refused, by their full names, such as [writer/ballast-shop].
 withdrawnCertificates: []
 
 # Mounts an operator's certificate into the members' pods, so that `kubectl exec POD -- ballast ...` works.

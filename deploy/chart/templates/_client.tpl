@@ -47,7 +47,7 @@ spec:
       volumes:
         - {name: tmp, emptyDir: {}}
         # Not the default mode, because a client library of 0.2.0 refuses a key that others may read.
-        - {name: client, secret: {secretName: {{ $name }}-tls, defaultMode: 0440}}
+        - {name: client, secret: {secretName: {{ include "ballast.identity" (list $root $component) }}-tls, defaultMode: 0440}}
         {{- with $spec.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
 {{- if $spec.status }}
 ---

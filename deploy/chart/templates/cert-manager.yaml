@@ -4,7 +4,7 @@
 {{- $roles := dict -}}
 {{- range include "ballast.members" . | fromJsonArray }}{{ $_ := set $roles . "member" }}{{ end -}}
 {{- range $client, $role := include "ballast.clients" . | fromJson -}}
-{{- $_ := set $roles (printf "%s-%s" (include "ballast.name" $) $client) $role -}}
+{{- $_ := set $roles (include "ballast.identity" (list $ $client)) $role -}}
 {{- end -}}
 {{- $names := list }}{{ $addresses := list -}}
 {{- range include "ballast.sharedHosts" . | fromJsonArray -}}

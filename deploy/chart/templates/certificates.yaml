@@ -35,7 +35,7 @@ spec:
             - {{ printf "--shared-host=%s" . | quote }}
             {{- end }}
             {{- range $client, $role := $clients }}
-            - --client={{ $release }}-{{ $client }}={{ $role }}
+            - --client={{ include "ballast.identity" (list $ $client) }}={{ $role }}
             {{- end }}
           {{- include "ballast.container" . | nindent 10 }}
           resources:
@@ -61,7 +61,7 @@ rules:
       - {{ . }}-tls
       {{- end }}
       {{- range $client, $role := $clients }}
-      - {{ $release }}-{{ $client }}-tls
+      - {{ include "ballast.identity" (list $ $client) }}-tls
       {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -8,6 +8,12 @@
 # What members apply while they run. A changed environment variable would restart them.
 apiVersion: v1
 kind: ConfigMap
-metadata: {{- include "ballast.metadata" (list . (printf "%s-config" (include "ballast.name" .)) "member") | nindent 2 }}
+metadata:
+  {{- include "ballast.metadata" (list . (printf "%s-config" (include "ballast.name" .)) "member") | nindent 2 }}
+  {{- /* Argo CD, Flux and helm template show no NOTES.txt. */}}
+  {{- with include "ballast.withdrawalNotes" . | trim }}
+  annotations:
+    notes: | {{- . | nindent 6 }}
+  {{- end }}
 data:
   ballastd.toml: {{ $withdrawn | empty | ternary "" (printf "withdrawn_certificates = %q\n" (join "," $withdrawn)) | quote }}

@@ -144,7 +144,7 @@ spec:
                     {{- end }}
               {{- end }}
         {{- if .Values.operatorInPods }}
-        - {name: operator, secret: {secretName: {{ $name }}-operator-tls}}
+        - {name: operator, secret: {secretName: {{ include "ballast.identity" (list . "operator") }}-tls}}
         {{- end }}
         {{- with $identity }}
         - {name: archive-identity, secret: {secretName: {{ quote . }}, defaultMode: 0440}}

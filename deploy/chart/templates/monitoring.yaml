@@ -22,9 +22,9 @@ spec:
       scheme: https
       tlsConfig:
         serverName: {{ $name }}.{{ $.Release.Namespace }}.svc
-        ca: {secret: {name: {{ $name }}-prometheus-tls, key: ca.crt}}
-        cert: {secret: {name: {{ $name }}-prometheus-tls, key: tls.crt}}
-        keySecret: {name: {{ $name }}-prometheus-tls, key: tls.key}
+        ca: {secret: {name: {{ include "ballast.identity" (list $ "prometheus") }}-tls, key: ca.crt}}
+        cert: {secret: {name: {{ include "ballast.identity" (list $ "prometheus") }}-tls, key: tls.crt}}
+        keySecret: {name: {{ include "ballast.identity" (list $ "prometheus") }}-tls, key: tls.key}
       relabelings:
         - {action: replace, targetLabel: job, replacement: {{ quote $job }}}
         - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}

@@ -3,6 +3,7 @@
 {{- $lacksCommand := regexMatch `^v?0\.[0-8]\.` (toString .Values.image.tag) -}}
 {{- if and $runsHooks (not (or .Values.allowNoSpare .Values.recovery $lacksCommand)) -}}
 {{- $name := include "ballast.name" . -}}
+{{- $operators := get (include "ballast.generations" . | fromJson) "operator" -}}
 # A rolling update ignores the disruption budget, so this hook refuses it while the cluster has no spare.
 apiVersion: batch/v1
 kind: Job
@@ -41,6 +42,12 @@ spec:
           volumeMounts:
             - {name: operator, mountPath: /etc/ballast/client, readOnly: true}
       volumes:
-        # A first install has no such Secret yet.
-        - {name: operator, secret: {secretName: {{ $name }}-operator-tls, optional: true, defaultMode: 0440}}
+        # A first install has no such Secret yet, and a successor gets its Secret only after this hook. The last one that exists is used.
+        - name: operator
+          projected:
+            defaultMode: 0440
+            sources:
+              {{- range $operators }}
+              - secret: {name: {{ . }}-tls, optional: true}
+              {{- end }}
 {{- end }}
