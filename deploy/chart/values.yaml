@@ -26,7 +26,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-storage:
+storage: # to enlarge it later, follow the guide
   # History takes 55 to 85 bytes an operation. 20Gi last about eight months at 10 operations a
   # second, and less than four days at 1,000.
   size: 20Gi
@@ -78,7 +78,7 @@ spread:
   nodes: preferred
   zones: preferred
 
-# Of the members' pods. The trial restore has their tolerations too.
+# Of the members' pods. The trial restore and the upgrade's hook have their tolerations too.
 nodeSelector: {}
 tolerations: []
 affinity: {}
@@ -89,6 +89,16 @@ env: []
 envFrom: []
 volumes: []
 volumeMounts: []
+
+# Of all other pods: nodeSelector, tolerations, affinity, priorityClassName, labels, annotations and resources. Give them under `all`,
+# or for one component: certificates, spare-check, archive, verify, sink-NAME or worker-NAME. A component's key replaces that of
+# `all`. The resources of `all` do not apply to the trial restore, or to sinks and workers that name their own.
+otherPods: {}
+#  all:
+#    tolerations: [{key: dedicated, value: billing}]
+#    resources: {requests: {cpu: 50m, memory: 128Mi}, limits: {cpu: "1", memory: 512Mi}}
+#  verify:
+#    nodeSelector: {pool: batch}
 
 # Of all pods. On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
@@ -110,6 +120,7 @@ archive:
   secret: "" # a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, if needed, AWS_ENDPOINT_URL
   serviceAccountName: "" # an existing account with a cloud role, for a target that ends with ?credentials=role
   args: [] # more flags of `ballast archive run`, such as [--keep=14d, --encrypt-to=age1...]. Without --keep it keeps everything
+  replicas: null # all but one stand by. Default: 2, or 1 with volumes, which a second node may be unable to mount
   volumes: [] # also of the trial restore
   volumeMounts: []
   verify:

@@ -1,26 +1,38 @@
 {{/*
 A Deployment of a client with its own certificate. Takes (list $ COMPONENT SPEC). SPEC has the fields of a worker in
-values.yaml. With `status: true` the client is the only one of its kind, and serves /status and /metrics on port 9187.
+values.yaml. With `status: true` the client serves /status and /metrics on port 9187, and its old pods end before new ones start.
+With `rolling: true` they are replaced one at a time instead, which a pod on a dead node cannot block.
 */}}
 {{- define "ballast.client" -}}
 {{- $root := first . }}{{ $component := index . 1 }}{{ $spec := last . -}}
-{{- $name := printf "%s-%s" (include "ballast.name" $root) $component }}
+{{- $name := printf "%s-%s" (include "ballast.name" $root) $component -}}
+{{- $pod := include "ballast.otherPod" (list $root $component $spec.resources $root.Values.clientResources) | fromJson }}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "ballast.metadata" (list $root $name $component) | nindent 2 }}
 spec:
   replicas: {{ if and $root.Values.recovery (ne $component "archive") }}0{{ else }}{{ dig "replicas" 1 $spec }}{{ end }}
-  {{- if $spec.status }}
+  {{- if $spec.rolling }}
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}
+  {{- else if $spec.status }}
   strategy: {type: Recreate}
   {{- end }}
   selector:
     matchLabels: {{- include "ballast.selector" (list $root $component) | nindent 6 }}
   template:
-    metadata:
-      labels: {{- include "ballast.selector" (list $root $component) | nindent 8 }}
+    metadata: {{- include "ballast.podMetadata" $pod | nindent 6 }}
     spec:
       {{- include "ballast.pod" $root | nindent 6 }}
+      {{- include "ballast.placement" (list $pod 6) }}
+      {{- if gt (dig "replicas" 1 $spec | int) 1 }}
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "ballast.selector" (list $root $component) | nindent 14 }}
+      {{- end }}
       automountServiceAccountToken: false
       {{- with $spec.serviceAccountName }}
       serviceAccountName: {{ quote . }}
@@ -39,7 +51,7 @@ spec:
           readinessProbe:
             tcpSocket: {port: status}
           {{- end }}
-          resources: {{- $spec.resources | default $root.Values.clientResources | toYaml | nindent 12 }}
+          resources: {{- toYaml $pod.resources | nindent 12 }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
             - {name: client, mountPath: /etc/ballast/client, readOnly: true}

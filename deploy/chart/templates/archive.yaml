@@ -2,12 +2,19 @@
 {{- $archive := .Values.archive -}}
 {{- $target := required "archive.target is missing: s3://BUCKET/PREFIX" $archive.target -}}
 {{- $envFrom := $archive.secret | empty | ternary list (list (dict "secretRef" (dict "name" $archive.secret))) -}}
-{{- $spec := dict "command" (list "ballast" "archive" "run" $target "--status-address=:9187") "envFrom" $envFrom "status" true -}}
+{{- $command := list "ballast" "archive" "run" $target "--status-address=:9187" -}}
+{{- /* A volume may be one that only a single node can mount. */ -}}
+{{- $replicas := $archive.replicas | default ($archive.volumes | empty | ternary 2 1) | int -}}
+{{- if gt $replicas 1 }}{{ $command = append $command "--standby" }}{{ end -}}
+{{- /* A drill has production's target, and must not write to it. */ -}}
+{{- if and .Values.recovery (not (include "ballast.olderImage" .)) }}{{ $command = append $command "--continue-only" }}{{ end -}}
+{{- $spec := dict "command" $command "envFrom" $envFrom "status" true "replicas" $replicas "rolling" (gt $replicas 1) -}}
 {{- include "ballast.client" (list . "archive" (merge $spec (pick $archive "args" "serviceAccountName" "volumes" "volumeMounts"))) -}}
 {{- if $archive.verify.enabled }}
 {{- if and (contains "--encrypt-to" (join " " $archive.args)) (not $archive.verify.identitySecret) }}
 {{- fail "the trial restore cannot read an encrypted archive: set archive.verify.identitySecret, or set archive.verify.enabled to false and run it elsewhere" }}
 {{- end }}
+{{- $pod := include "ballast.otherPod" (list . "verify" .Values.resources dict) | fromJson }}
 ---
 # The trial restore. It needs the archive and as much memory as a member, but no cluster.
 apiVersion: batch/v1
@@ -22,8 +29,7 @@ spec:
       # A trial that hangs, or that no node has room for, would otherwise keep all later ones from starting.
       activeDeadlineSeconds: {{ $archive.verify.deadlineSeconds | default 72000 | int }}
       template:
-        metadata:
-          labels: {{- include "ballast.selector" (list . "verify") | nindent 12 }}
+        metadata: {{- include "ballast.podMetadata" $pod | nindent 10 }}
         spec:
           {{- include "ballast.pod" . | nindent 10 }}
           automountServiceAccountToken: false
@@ -31,9 +37,7 @@ spec:
           serviceAccountName: {{ quote . }}
           {{- end }}
           restartPolicy: Never
-          {{- with .Values.tolerations }}
-          tolerations: {{- toYaml . | nindent 12 }}
-          {{- end }}
+          {{- include "ballast.placement" (list $pod 10) }}
           containers:
             - name: verify
               image: {{ include "ballast.image" . | quote }}
@@ -42,16 +46,20 @@ spec:
               args: [--identity=/etc/ballast/archive/identity]
               {{- end }}
               {{- include "ballast.container" . | nindent 14 }}
+              # The certificate says which cluster to try, if the target has several.
+              env: {{- include "ballast.clientEnv" . | nindent 16 }}
               envFrom: {{ toJson $envFrom }}
-              resources: {{- toYaml .Values.resources | nindent 16 }}
+              resources: {{- toYaml $pod.resources | nindent 16 }}
               volumeMounts:
                 - {name: tmp, mountPath: /tmp}
+                - {name: client, mountPath: /etc/ballast/client, readOnly: true}
                 {{- if $archive.verify.identitySecret }}
                 - {name: identity, mountPath: /etc/ballast/archive, readOnly: true}
                 {{- end }}
                 {{- with $archive.volumeMounts }}{{ toYaml . | nindent 16 }}{{ end }}
           volumes:
             - {name: tmp, emptyDir: {}}
+            - {name: client, secret: {secretName: {{ include "ballast.identity" (list . "archive") }}-tls, defaultMode: 0440}}
             {{- with $archive.verify.identitySecret }}
             - {name: identity, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
             {{- end }}

@@ -1,6 +1,8 @@
 {{- if not .Values.tls.certManager.enabled -}}
 {{- $release := include "ballast.name" . }}{{ $name := printf "%s-certificates" $release -}}
 {{- $members := include "ballast.members" . | fromJsonArray }}{{ $clients := include "ballast.clients" . | fromJson -}}
+{{- $small := dict "requests" (dict "cpu" "10m" "memory" "32Mi") "limits" (dict "memory" "128Mi") -}}
+{{- $pod := include "ballast.otherPod" (list . "certificates" nil $small) | fromJson -}}
 # This pod makes the authority and the certificates, and renews them. Helm's own functions cannot put an identity into a
 # certificate. The Secrets are not part of the release, so they outlive it, as the volumes do.
 apiVersion: apps/v1
@@ -12,10 +14,10 @@ spec:
   selector:
     matchLabels: {{- include "ballast.selector" (list . "certificates") | nindent 6 }}
   template:
-    metadata:
-      labels: {{- include "ballast.selector" (list . "certificates") | nindent 8 }}
+    metadata: {{- include "ballast.podMetadata" $pod | nindent 6 }}
     spec:
       {{- include "ballast.pod" . | nindent 6 }}
+      {{- include "ballast.placement" (list $pod 6) }}
       serviceAccountName: {{ $name }}
       containers:
         - name: certificates
@@ -38,9 +40,7 @@ spec:
             - --client={{ include "ballast.identity" (list $ $client) }}={{ $role }}
             {{- end }}
           {{- include "ballast.container" . | nindent 10 }}
-          resources:
-            requests: {cpu: 10m, memory: 32Mi}
-            limits: {memory: 128Mi}
+          resources: {{- toYaml $pod.resources | nindent 12 }}
 ---
 apiVersion: v1
 kind: ServiceAccount

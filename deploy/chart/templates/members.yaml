@@ -31,9 +31,7 @@ spec:
       serviceAccountName: {{ $name }}
       automountServiceAccountToken: {{ .Values.permit }}
       terminationGracePeriodSeconds: {{ add $drain 42 }}
-      {{- with pick .Values "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
-      {{- range $key, $value := . }}{{ if $value }}{{ dict $key $value | toYaml | nindent 6 }}{{ end }}{{ end }}
-      {{- end }}
+      {{- include "ballast.placement" (list .Values 6) }}
       topologySpreadConstraints:
         {{- range $key, $how := dict "kubernetes.io/hostname" .Values.spread.nodes "topology.kubernetes.io/zone" .Values.spread.zones }}
         - topologyKey: {{ $key }}

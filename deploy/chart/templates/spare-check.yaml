@@ -1,8 +1,9 @@
 {{- /* Argo CD renders every sync as an install, but runs hooks. Plain `helm template` would make the Job an ordinary object. */ -}}
 {{- $runsHooks := or .Release.IsUpgrade (.Capabilities.APIVersions.Has "argoproj.io/v1alpha1/Application") -}}
-{{- $lacksCommand := regexMatch `^v?0\.[0-8]\.` (toString .Values.image.tag) -}}
-{{- if and $runsHooks (not (or .Values.allowNoSpare .Values.recovery $lacksCommand)) -}}
+{{- if and $runsHooks (not (or .Values.allowNoSpare .Values.recovery (include "ballast.olderImage" .))) -}}
 {{- $name := include "ballast.name" . -}}
+{{- $small := dict "requests" (dict "cpu" "10m" "memory" "32Mi") "limits" (dict "memory" "128Mi") -}}
+{{- $pod := include "ballast.otherPod" (list . "spare-check" nil $small) | fromJson -}}
 {{- $operators := get (include "ballast.generations" . | fromJson) "operator" -}}
 # A rolling update ignores the disruption budget, so this hook refuses it while the cluster has no spare.
 apiVersion: batch/v1
@@ -18,15 +19,12 @@ spec:
   activeDeadlineSeconds: 240 # also ends it if the new image cannot be pulled
   ttlSecondsAfterFinished: 3600
   template:
-    metadata:
-      labels: {{- include "ballast.selector" (list . "spare-check") | nindent 8 }}
+    metadata: {{- include "ballast.podMetadata" $pod | nindent 6 }}
     spec:
       {{- include "ballast.pod" . | nindent 6 }}
+      {{- include "ballast.placement" (list $pod 6) }}
       automountServiceAccountToken: false
       restartPolicy: Never
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
       containers:
         - name: spare-check
           image: {{ include "ballast.image" . | quote }}
@@ -36,9 +34,7 @@ spec:
             - --rollout={{ include "ballast.members" . | fromJsonArray | join "," }}
           {{- include "ballast.container" . | nindent 10 }}
           env: {{- include "ballast.clientEnv" . | nindent 12 }}
-          resources:
-            requests: {cpu: 10m, memory: 32Mi}
-            limits: {memory: 128Mi}
+          resources: {{- toYaml $pod.resources | nindent 12 }}
           volumeMounts:
             - {name: operator, mountPath: /etc/ballast/client, readOnly: true}
       volumes:
