@@ -72,7 +72,7 @@ func TestCompose(t *testing.T) {
 	if !podman.enter(t) {
 		return
 	}
-	startPodman(t)
+	image := startPodman(t)
 	t.Chdir("lab")
 	const admin = "podman exec lab_admin_1 ballast "
 	up := func() {
@@ -101,9 +101,24 @@ func TestCompose(t *testing.T) {
 	hasBalance()
 	t.Log("n1 lost its volume and is back; alice still has 21.00")
 
+	sh(t, "podman tag "+image+" localhost/newer:1")
+	t.Setenv("BALLAST_IMAGE", "localhost/newer:1")
+	for _, service := range []string{"n1", "n2", "n3", "admin"} {
+		sh(t, "podman rm --force lab_"+service+"_1; podman-compose up -d --no-deps "+service)
+		await(t, admin+threeVotersServe)
+	}
+	sh(t, "test $(podman inspect --format '{{.ImageName}}' lab_{n1,n2,n3,admin}_1 | grep -c newer) = 4")
+	hasBalance()
+
+	sh(t, admin+"backup - >BACKUP_FILE")
 	sh(t, "podman-compose down; podman volume rm --all; podman-compose up -d")
 	t.Log("all volumes lost:\n" + await(t, "{ "+admin+"status 2>&1 || true; } | tr -s '\\n ' ' ' | grep 'this cluster existed: restore it'"))
 	if out, err := try(t.Context(), admin+"ledger create usd --asset USD --scale 2"); err == nil {
 		t.Errorf("a cluster without data took a write: %s", out)
 	}
+	sh(t, "podman exec -i lab_n1_1 ballastd restore - <BACKUP_FILE >advice")
+	await(t, admin+threeVotersServe)
+	t.Log(sh(t, `eval "podman exec -i lab_admin_1 $(grep 'dropped list' advice)" 2>&1`))
+	sh(t, admin+"token confirm shop; podman cp lab_admin_1:/etc/ballast/tls/n1/ca.crt .")
+	hasBalance()
 }

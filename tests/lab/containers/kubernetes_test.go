@@ -25,7 +25,7 @@ var kubernetes = sandbox{
 	install: "containerd containernetworking-plugins openssl postgresql; and from conda-forge: " +
 		"kubernetes-server kubernetes-node kubernetes-client kubernetes-helm etcd coredns",
 	users: true, // as the machine's root, the kubelet would change settings of the whole kernel
-	prepare: `helm package deploy/chart --destination "$DIR"; cp tests/lab/containers/{node.sh,options.yaml} "$DIR"
+	prepare: `helm package deploy/chart --destination "$DIR"; cp tests/lab/containers/{node.sh,*.yaml} "$DIR"
 		cd "$DIR"; mkdir pause; cp "$(command -v catatonit)" pause
 		printf 'FROM scratch\nCOPY catatonit /\nENTRYPOINT ["/catatonit", "-P"]\n' >pause/Containerfile
 		buildah --root "$DIR/images" --runroot "$DIR/images/run" --storage-driver vfs bud --isolation chroot \
@@ -38,23 +38,13 @@ func TestKubernetes(t *testing.T) {
 	if !kubernetes.enter(t) {
 		return
 	}
-	showOnFailure(t, `kubectl get pods,pvc -o wide; kubectl get events | tail -n 30; tail -n 5 log/* | cut -c 1-300
-		ip neighbour; grep 'dport=7431' /proc/net/nf_conntrack | grep -v 'CLOSE \|TIME_WAIT' # where a failed call went
-		for pod in $(kubectl get pods -o name); do echo $pod; kubectl logs $pod --tail 25 | cut -c 1-400; done`)
-	sh(t, "./node.sh >log/node 2>&1")
+	startNode(t)
 	startPostgres(t)
 
 	sh(t, install+"--wait")
 	awaitVoters(t)
 	t.Log("installed:\n" + sh(t, "kubectl get pods; "+ballast+"status"))
-	sh(t, ballast+"ledger create usd --asset USD --scale 0; "+ballast+"account create alice --ledger usd")
-	sh(t, `mkdir operator; umask 077; for f in ca.crt tls.crt tls.key; do
-		kubectl get secret ballast-operator-tls -o json | jq -r ".data[\"$f\"]" | base64 -d >operator/$f; done`)
-	c := newCallers(t, "operator", sh(t, ballast+"token create shop --role writer"))
-	for _, step := range []struct {
-		name string
-		run  func(*testing.T, *callers)
-	}{
+	runSteps(t, openBank(t), []step{
 		{"port-forward", portForward},
 		{"rolling restart", rollingRestart},
 		{"rollout without a spare", rolloutWithoutASpare},
@@ -67,11 +57,68 @@ func TestKubernetes(t *testing.T) {
 		{"all volumes deleted", allVolumesDeleted},
 		{"restore", restore},
 		{"new authority", newAuthority},
-	} {
+	})
+}
+
+func startNode(t *testing.T) {
+	t.Helper()
+	showOnFailure(t, `kubectl get pods,pvc -o wide; kubectl get events | tail -n 30; tail -n 5 log/* | cut -c 1-300
+		ip neighbour; grep 'dport=7431' /proc/net/nf_conntrack | grep -v 'CLOSE \|TIME_WAIT' # where a failed call went
+		for pod in $(kubectl get pods -o name); do echo $pod; kubectl logs $pod --tail 25 | cut -c 1-400; done`)
+	sh(t, "./node.sh >log/node 2>&1")
+}
+
+// openBank creates the account alice, and returns its callers.
+func openBank(t *testing.T) *callers {
+	t.Helper()
+	sh(t, ballast+"ledger create usd --asset USD --scale 0; "+ballast+"account create alice --ledger usd")
+	sh(t, `mkdir operator; umask 077; for f in ca.crt tls.crt tls.key; do
+		kubectl get secret ballast-operator-tls -o json | jq -r ".data[\"$f\"]" | base64 -d >operator/$f; done`)
+	return newCallers(t, "operator", sh(t, ballast+"token create shop --role writer"))
+}
+
+type step struct {
+	name string
+	run  func(*testing.T, *callers)
+}
+
+// runSteps stops at the first step that fails.
+func runSteps(t *testing.T, c *callers, steps []step) {
+	t.Helper()
+	for _, step := range steps {
 		if !t.Run(step.name, func(t *testing.T) { step.run(t, c) }) {
 			return
 		}
 	}
+}
+
+// lendArchive gives a namespace the claim that archive.yaml names. All such claims lead to the
+// folder archive.
+func lendArchive(t *testing.T, namespace string) {
+	t.Helper()
+	sh(t, `mkdir -p archive; kubectl create -f - <<END
+apiVersion: v1
+kind: PersistentVolume
+metadata: {generateName: archive-}
+spec:
+  capacity: {storage: 1Gi}
+  accessModes: [ReadWriteOnce]
+  claimRef: {namespace: `+namespace+`, name: archive}
+  local: {path: $PWD/archive}
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: archive}
+spec: {storageClassName: "", accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+END`)
+}
+
+// trialRestore runs the nightly job now, and returns its log.
+func trialRestore(t *testing.T) string {
+	t.Helper()
+	sh(t, "kubectl create job trial --from=cronjob/ballast-verify; kubectl wait --for=condition=Complete job/trial --timeout=3m")
+	return sh(t, "kubectl logs job/trial; kubectl delete job trial >/dev/null")
 }
 
 // awaitVoters waits until the cluster has three members that are ready and vote.
@@ -211,10 +258,9 @@ func startPostgres(t *testing.T) {
 
 // options switches on a sink, a worker and the archive, and runs the trial restore.
 func options(t *testing.T, c *callers) {
-	sh(t, `kubectl create -f - <<<'{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "archive"},
-		"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}'`)
+	lendArchive(t, "default")
 	image := sh(t, "kubectl get pod ballast-0 -o jsonpath='{.spec.containers[0].image}'")
-	sh(t, upgrade+"--wait --values options.yaml --set workers.feed.image="+image)
+	sh(t, upgrade+"--wait --values archive.yaml --values options.yaml --set workers.feed.image="+image)
 	awaitVoters(t)
 	must(t, c.creditByLibrary(t.Context()))
 	balance := c.acknowledged.Add(1)
@@ -224,15 +270,14 @@ func options(t *testing.T, c *callers) {
 	t.Log("worker: " + await(t, "kubectl logs deployment/ballast-worker-feed | grep alice | tail -n 1"))
 	await(t, fmt.Sprintf(`curl -fsS http://ballast-archive.default.svc.cluster.local:9187/metrics |
 		awk '$1 == "ballast_archive_sequence" && $2 >= %d {found = 1} END {exit !found}'`, balance+2)) // with the ledger and the account
-	sh(t, "kubectl create job trial --from=cronjob/ballast-verify; kubectl wait --for=condition=Complete job/trial --timeout=3m")
-	t.Log("trial restore: " + sh(t, "kubectl logs job/trial; kubectl delete job trial"))
+	t.Log("trial restore: " + trialRestore(t))
 }
 
 // duringRecovery puts the first and the last step of the guide around the others.
 func duringRecovery(t *testing.T, steps func()) {
 	t.Helper()
 	const lent = "kubectl get pod ballast-0 -o yaml | grep -c BALLAST_ARCHIVE || true"
-	sh(t, upgrade+"--set recovery=true; kubectl delete pods "+pods)
+	sh(t, upgrade+"--set recovery=true; kubectl delete pods "+pods) // a recovery needs no spare
 	await(t, `test -z "$(kubectl get pods -o name -l app.kubernetes.io/component=worker-feed)"`)
 	steps()
 	awaitVoters(t)
@@ -269,6 +314,7 @@ func allVolumesDeleted(t *testing.T, c *callers) {
 	}
 	sh(t, "kubectl delete pvc data-ballast-{0,1,2} --wait=false; kubectl delete pods "+pods)
 	staysUnready()
+	sh(t, upgrade) // the hook lets a cluster pass that is down anyway
 	sh(t, "helm get values ballast -o yaml >values.yaml")
 	uninstall(t)
 	sh(t, install+"--values values.yaml")

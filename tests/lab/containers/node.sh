@@ -90,7 +90,14 @@ END
 coredns -conf Corefile >log/dns 2>&1 &
 
 # Nothing provisions volumes here, so there are some in stock. A released one is never used again.
-for i in $(seq 12); do
+kubectl apply -f - <<END
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: stock, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
+provisioner: kubernetes.io/no-provisioner
+allowVolumeExpansion: true
+END
+for i in $(seq 24); do
 	mkdir -p "volumes/$i"
 	cat <<END
 ---
@@ -98,6 +105,7 @@ apiVersion: v1
 kind: PersistentVolume
 metadata: {name: volume-$i}
 spec:
+  storageClassName: stock
   capacity: {storage: 20Gi}
   accessModes: [ReadWriteOnce]
   local: {path: $D/volumes/$i}
