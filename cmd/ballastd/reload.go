@@ -14,12 +14,9 @@ import (
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/server/config/keyinfo"
 	"github.com/ballastdb/ballast/server/node"
 )
-
-// logLevelKey and config.WithdrawnKey take effect without a restart. The content of the certificate
-// files does, too.
-const logLevelKey = "log_level"
 
 // certificatePoll is how often the certificate files and the withdrawn certificates are read.
 // Polling also works on the symbolic links that Kubernetes swaps.
@@ -138,7 +135,7 @@ func (r *reloader) reloadConfig() (ok bool) {
 		was := r.running[i]
 		switch {
 		case v.Text == was.Text:
-		case v.Key == logLevelKey:
+		case v.Key == keyinfo.LogLevel:
 			r.running[i] = v
 			// Log the change at the lower of both levels. Otherwise it might not appear, and look
 			// as if nothing had happened.

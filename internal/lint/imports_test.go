@@ -43,9 +43,10 @@ var rules = []rule{
 		why: "the command line and the doors show the same things, so a view knows neither",
 	},
 	{
-		folder: "admin", folders: []string{"fsm", "server", "transport", "migrate"},
+		folder: "admin", folders: []string{"fsm", "server", "transport", "migrate"}, allow: []string{"server/config/keyinfo"},
 		why: "it works on a cluster from outside, like any caller",
 	},
+	{folder: "server/config/keyinfo", onlyStdlib: true, why: "tools that configure members link it"},
 	{
 		folder: "migrate", only: []string{"migrate", "views", "doors/redis", "client", "internal", "proto"},
 		why: "it brings balances in as a caller, and reads keys and scripts as the Redis door does",
@@ -262,7 +263,7 @@ func (r rule) forbids(path string) bool {
 	case r.onlyStdlib:
 		return !in(r.folder) && !slices.ContainsFunc(r.allow, in)
 	}
-	return slices.ContainsFunc(r.folders, in)
+	return slices.ContainsFunc(r.folders, in) && !slices.ContainsFunc(r.allow, in)
 }
 
 func below(path, folder string) bool { return path == folder || strings.HasPrefix(path, folder+"/") }

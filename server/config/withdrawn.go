@@ -4,10 +4,11 @@ import (
 	"slices"
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/server/config/keyinfo"
 )
 
 // WithdrawnKey is the key that lists the withdrawn certificates.
-const WithdrawnKey = "withdrawn_certificates"
+const WithdrawnKey = keyinfo.Withdrawn
 
 func setWithdrawn(c *Config, v string) (err error) {
 	c.Withdrawn, err = tlsauth.ParseWithdrawn(v)
