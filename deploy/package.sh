@@ -6,6 +6,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+tar --version 2>/dev/null | grep -q GNU && realpath -m . >/dev/null 2>&1 ||
+	{ echo "deploy/package.sh needs GNU tools: run it on Linux, or download the package of a release" >&2 && exit 2; }
+
 release=false
 arches=()
 version=${1:?usage: deploy/package.sh VERSION ARCH... [--release]}

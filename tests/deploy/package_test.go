@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -82,5 +83,17 @@ func TestRedHatPackage(t *testing.T) {
 				t.Errorf("it runs %s", line)
 			}
 		}
+	}
+}
+
+func TestPackagingSaysWhereToRunIt(t *testing.T) {
+	bin := t.TempDir()
+	if err := os.WriteFile(bin+"/tar", []byte("#!/bin/sh\necho bsdtar 3.5.3\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), folder+"package.sh")
+	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))
+	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "run it on Linux") {
+		t.Errorf("with the tar of macOS: %v: %s", err, out)
 	}
 }
