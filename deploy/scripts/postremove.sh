@@ -14,7 +14,8 @@ remove | purge | 0)
 	done
 	for file in /etc/ballast/*; do
 		case $file in
-		*/tls | */files | */ballastd.toml | */installed.json | */revision) ;;
+		*/tls | */files | */ballastd.toml) ;;
+		*/installed.json | */revision) echo "ballast: $file is kept for ballast cluster apply; if this host is out of its cluster for good: rm -r $file" ;;
 		*) [ ! -e "$file" ] || echo "ballast: $file is kept, and may have secrets; if this host is out of its cluster for good: rm -r $file" ;;
 		esac
 	done
