@@ -5,10 +5,8 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/admin/hostinstall"
@@ -20,6 +18,7 @@ import (
 const (
 	authorityFile   = "ca.crt"
 	certificateFile = "member.crt"
+	keyFile         = "member.key"
 )
 
 // withdrawnIn returns the identities of this cluster that a configuration withdraws, as ROLE/NAME.
@@ -40,9 +39,10 @@ func (r *Run) checkWithdrawn(context.Context) error {
 	withdrawn := r.withdrawnIn(r.hosts[0].source.Config())
 	needed := []string{r.operator.Identity().Path()}
 	for _, h := range r.members() {
-		if h.session != nil {
-			needed = append(needed, "member/"+h.name)
+		if !h.ready() { // such a host gets at most further withdrawals
+			continue
 		}
+		needed = append(needed, "member/"+h.name)
 		for _, id := range append(r.withdrawnIn(h.Installed.Config()), r.withdrawnIn(h.runningConfig())...) {
 			if !slices.Contains(withdrawn, id) && !slices.Contains(r.Readmit, id) {
 				return fmt.Errorf("%s is withdrawn on %s, but this plan would admit it again: add it to %s in members.toml. "+
@@ -85,14 +85,36 @@ func (r *Run) checkTrust(context.Context) error {
 	}
 	for owner, chain := range chains {
 		for peer, roots := range authorities {
-			_, err := chain[0].Verify(x509.VerifyOptions{Roots: poolOf(roots), Intermediates: poolOf(chain)})
-			if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
+			if !trusts(roots, chain) {
 				return fmt.Errorf("%s would not trust the certificate of %s: replace an authority in three steps, and apply each "+
 					"(docs/operating/security.md)", peer, owner)
 			}
 		}
 	}
 	return nil
+}
+
+// trusts checks only the issuer, because a run also renews expired certificates.
+func trusts(roots, chain []*x509.Certificate) bool {
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: poolOf(roots), Intermediates: poolOf(chain)})
+	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
+	return !unknown
+}
+
+// membersTrust reports whether all installed members trust the issuer of a chain.
+func (r *Run) membersTrust(chain []*x509.Certificate) bool {
+	return len(chain) > 0 && !slices.ContainsFunc(r.members(), func(h *host) bool {
+		return h.isOurs() && !trusts(certificatesIn(h.Installed, authorityFile), chain)
+	})
+}
+
+func identityIn(s hostinstall.Source, file string) (id tlsauth.Identity, found bool) {
+	chain := certificatesIn(s, file)
+	if len(chain) == 0 {
+		return id, false
+	}
+	id, err := tlsauth.FromCertificate(chain[0])
+	return id, err == nil
 }
 
 func certificatesIn(s hostinstall.Source, file string) []*x509.Certificate {
@@ -106,62 +128,4 @@ func poolOf(list []*x509.Certificate) *x509.CertPool {
 		pool.AddCert(c)
 	}
 	return pool
-}
-
-// planUrgent adds a step for the changes that cannot wait for a healthy cluster, and need no
-// restart: further withdrawals, and the renewal of expired certificates. answering has the names of
-// the members that answer.
-func (r *Run) planUrgent(answering []string) error {
-	actions, amended := map[string]bool{}, map[*host]hostinstall.Source{}
-	for _, h := range r.members() {
-		if !h.isInstalled() {
-			continue
-		}
-		files, config := map[string][]byte{}, h.Installed.Files[clusterplan.ConfigFile]
-		for _, id := range r.withdrawnIn(h.source.Config()) {
-			if slices.Contains(r.withdrawnIn(h.Installed.Config()), id) {
-				continue
-			}
-			if slices.Contains(answering, strings.TrimPrefix(id, "member/")) {
-				return fmt.Errorf("the plan withdraws %s, which still runs as a member: stop it, or remove it in a run of its own", id)
-			}
-			config = clusterplan.Withdraw(config, id)
-			files[clusterplan.ConfigFile], actions["withdraw "+id] = config, true
-		}
-		if own := certificatesIn(h.Installed, certificateFile); len(own) > 0 && r.former.Now.After(own[0].NotAfter) {
-			files[certificateFile], files["member.key"] = h.source.Files[certificateFile], h.source.Files["member.key"]
-			actions["renew expired certificates"] = true
-		}
-		if len(files) > 0 {
-			amended[h] = hostinstall.Source{Folder: h.source.Folder, Files: files}
-		}
-	}
-	if len(amended) > 0 {
-		r.add(wholeCluster, strings.Join(slices.Sorted(maps.Keys(actions)), ", "), func(ctx context.Context) error {
-			for _, h := range r.members() {
-				if source, found := amended[h]; found {
-					r.amend(ctx, h, source)
-				}
-			}
-			return ctx.Err()
-		})
-	}
-	return nil
-}
-
-// amend only warns of a failure, so that the other members get their files. The host's own step
-// tries again.
-func (r *Run) amend(ctx context.Context, h *host, source hostinstall.Source) {
-	err := h.call(ctx, "Amend", source, nil)
-	if err == nil && h.serves() && source.Files[certificateFile] != nil {
-		err = r.await(ctx, func() error {
-			_, err := r.client.Operator().Status(ctx, clusterplan.OperatorAddress(h.host))
-			return err
-		})
-	}
-	if err != nil {
-		r.Say(fmt.Sprintf("warning: %s lacks this change: %v", h.name, err))
-	} else {
-		r.Say(h.name + " has this change")
-	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/admin/upgrade"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 const wholeCluster = "cluster"
@@ -17,34 +18,48 @@ const wholeCluster = "cluster"
 type Consent struct {
 	// NewOn is as in clusterplan.Former.
 	NewOn string
-	// Remove has the names of the members that may be removed.
-	Remove []string
 	// RaiseVersion allows raising the cluster version.
 	RaiseVersion bool
 }
+
+// The order in which serving members are changed. A member that an earlier run has harmed comes
+// first, so that a mistake reaches no other.
+const (
+	turnOfHarmed = iota
+	turnOfFollower
+	turnOfLeader
+	turnOfNeeded // another member is unwell
+)
 
 // PlanChanges sets the steps that make the hosts match the plan. Urgent changes come first, then
 // members that are down, then the membership, and only then the members that serve. If only consent
 // is missing, the steps are set in spite of the error.
 func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 	r.Steps, r.former.NewOn = nil, c.NewOn
-	answers := r.client.Operator().StatusOfAll(ctx)
-	var answering []string
-	for _, a := range answers {
-		answering = append(answering, a.Status.GetName())
+	answers := r.cluster.StatusOfAll(ctx)
+	status := newest(answers)
+	isNew := !slices.ContainsFunc(r.members(), func(h *host) bool { return h.HasData }) && r.Obstacle == nil
+	// mayBeMember reports whether the cluster may still count on a host that has left the plan.
+	mayBeMember := func(name string) bool {
+		return status == nil && !isNew || slices.ContainsFunc(status.GetMembers(), func(m *ballastv1.Member) bool { return m.GetName() == name })
 	}
-	if err := r.planUrgent(answering); err != nil || r.Obstacle != nil && len(r.Steps) == 0 {
-		return cmp.Or(err, r.Obstacle)
+	if err := r.planUrgent(answers); err != nil {
+		return err
 	}
 	if r.Obstacle != nil {
-		r.Say(fmt.Sprintf("warning: only the urgent step can be done: %v", r.Obstacle))
+		r.planFence(func(name string) bool { return mayBeMember(name) && !slices.Contains(r.Remove, name) })
+		if r.planRetirements(mayBeMember); len(r.Steps) == 0 {
+			return r.Obstacle
+		}
+		r.Say(fmt.Sprintf("warning: only the urgent steps can be done: %v", r.Obstacle))
 		return nil
 	}
+	r.planFence(func(name string) bool { return status == nil && mayBeMember(name) && !slices.Contains(r.Remove, name) })
 	var serving []*host
 	for _, h := range r.members() {
 		if h.Restored != "" {
 			return fmt.Errorf("a restore was interrupted: repeat ballast cluster restore. If you have finished the restore by hand, "+
-				"delete %s on %s", hostinstall.RestoredFile, h.host)
+				"delete %s on %s", hostinstall.RestoredFile, h.address())
 		}
 		if h.serves() {
 			serving = append(serving, h)
@@ -52,26 +67,25 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 			r.addUpdate(h)
 		}
 	}
-	status := r.newest(ctx)
 	switch {
 	case status != nil:
-		err = r.planMembership(status.GetMembers(), c.Remove)
-	case !slices.ContainsFunc(r.members(), func(h *host) bool { return h.HasData }):
+		err = r.planMembership(status.GetMembers())
+	case isNew:
 		err = cmp.Or(r.checkFormerHosts(ctx), r.former.CheckNew(ctx))
 		r.add(wholeCluster, "form a new, empty cluster", func(ctx context.Context) error { return r.form(ctx, false) })
 	}
-	// A member that an earlier run has harmed comes first, so that a mistake reaches no other.
+	r.planRetirements(func(name string) bool { return status == nil && mayBeMember(name) })
 	voters := upgrade.Voters(answers)
 	turn := func(h *host) int {
 		switch _, othersUnwell := upgrade.CheckHealth(answers, h.name); {
 		case othersUnwell != nil:
-			return 3
+			return turnOfNeeded
 		case h.problem() != "", voters.Well(h.name) != nil:
-			return 0
+			return turnOfHarmed
 		case h.name == status.GetLeader():
-			return 2
+			return turnOfLeader
 		}
-		return 1
+		return turnOfFollower
 	}
 	slices.SortStableFunc(serving, func(a, b *host) int { return cmp.Compare(turn(a), turn(b)) })
 	for _, h := range slices.Concat(serving, r.hosts[len(r.members()):]) {
@@ -91,16 +105,15 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 // addWorkerRestarts gives a host's workers the new program, after all members have it.
 func (r *Run) addWorkerRestarts(h *host) {
 	units := slices.DeleteFunc(slices.Clone(h.OldPrograms), func(unit string) bool {
-		return unit == hostinstall.MemberUnit || slices.Contains(h.Steps, hostinstall.Step{Unit: unit, Action: hostinstall.Restarted})
+		return unit == hostinstall.MemberUnit || h.restarts(unit)
 	})
 	if len(units) > 0 {
 		r.add(h.name, "restart "+strings.Join(units, ", ")+" (new program)", func(ctx context.Context) error {
-			return h.call(ctx, "Install", hostinstall.Update{Source: h.source, Restart: units}, nil)
+			return h.Install(ctx, hostinstall.Update{Source: h.source, Restart: units})
 		})
 	}
 }
 
-// raise also waits for workers that the plan does not know, as ballast cluster upgrade does.
 func (r *Run) raise(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
@@ -108,9 +121,5 @@ func (r *Run) raise(ctx context.Context) error {
 		return err
 	}
 	release, _, _ := strings.Cut(r.newest(ctx).GetVersion(), "+")
-	result, err := upgrade.Run(ctx, r.client.Operator(), upgrade.Options{To: release, Command: "systemctl restart ballastd", Say: r.Waiting})
-	if err == nil {
-		r.Say(fmt.Sprintf("the cluster version is %d", result.After))
-	}
-	return err
+	return r.cluster.Raise(ctx, release)
 }

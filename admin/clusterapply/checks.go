@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
@@ -24,13 +25,13 @@ type reading struct {
 
 func (r *Run) checkClocks(ctx context.Context) error {
 	var readings []reading
-	for _, h := range r.hosts {
-		var now time.Time
+	for _, h := range r.present() {
 		asked := time.Now()
-		if err := h.call(ctx, "Clock", none, &now); err != nil {
+		now, err := h.Clock(ctx)
+		if err != nil {
 			return err
 		}
-		readings = append(readings, reading{h.host, time.Until(now), now.Sub(asked)})
+		readings = append(readings, reading{h.address(), time.Until(now), now.Sub(asked)})
 	}
 	return compareClocks(readings)
 }
@@ -50,35 +51,48 @@ func compareClocks(readings []reading) error {
 	return nil
 }
 
+// present returns the hosts that can get their folders.
+func (r *Run) present() []*host {
+	return slices.DeleteFunc(slices.Clone(r.hosts), func(h *host) bool { return !h.ready() })
+}
+
 // checkPorts tries each member's ports. On a new host, the agent listens in the member's place.
 func (r *Run) checkPorts(ctx context.Context) error {
-	for _, to := range r.members() {
+	var numbers []string
+	for _, port := range clusterplan.Ports {
+		numbers = append(numbers, port.Number)
+	}
+	for _, to := range slices.DeleteFunc(r.present(), func(h *host) bool { return !h.isMember() }) {
 		vacant := !to.Running && !to.HasData
-		ports := clusterplan.Ports()
 		if vacant {
-			if err := to.call(ctx, "Listen", ports, nil); err != nil {
+			if err := to.Listen(ctx, numbers); err != nil {
 				return err
 			}
 		}
-		for i, port := range ports {
-			probe := hostinstall.Probe{Address: net.JoinHostPort(to.host, port), Open: vacant}
-			for _, from := range r.hosts {
-				if from == to || !from.isMember() && i > 0 { // workers need only the client port
-					continue
-				}
-				if err := from.call(ctx, "Dial", probe, nil); err != nil {
-					return err
-				}
-			}
-			if i == len(ports)-1 {
-				break
-			}
-			if err := probe.Try(ctx); err != nil {
-				return fmt.Errorf("this machine %w", err)
+		for _, port := range clusterplan.Ports {
+			if err := r.checkPort(ctx, to, port, vacant); err != nil {
+				return err
 			}
 		}
-		if err := to.call(ctx, "Listen", []string{}, nil); err != nil {
+		if err := to.Listen(ctx, []string{}); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+func (r *Run) checkPort(ctx context.Context, to *host, port clusterplan.Port, open bool) error {
+	probe := hostinstall.Probe{Address: net.JoinHostPort(to.address(), port.Number), Open: open}
+	for _, from := range r.present() {
+		if from != to && (from.isMember() || port.ForWorkers) {
+			if err := from.Probe(ctx, probe); err != nil {
+				return err
+			}
+		}
+	}
+	if port.ForOperators && r.former.Options == nil {
+		if err := probe.Try(ctx); err != nil {
+			return fmt.Errorf("this machine %w. With a --package of 0.9.0 or later, SSH is enough", err)
 		}
 	}
 	return nil
@@ -93,17 +107,6 @@ func (r *Run) checkKeys(context.Context) error {
 				return fmt.Errorf("%s does not know the key %q: correct members.toml or %[1]s/%[3]s in the plan (docs/reference/configuration.md)",
 					h.name, key, clusterplan.ConfigFile)
 			}
-		}
-	}
-	return nil
-}
-
-// checkFormerHosts refuses to start over while the cluster runs on hosts that have left the plan.
-func (r *Run) checkFormerHosts(ctx context.Context) error {
-	for _, former := range r.Plan.Former {
-		if s, _ := r.client.Operator().Status(ctx, clusterplan.OperatorAddress(former.Host)); len(s.GetMembers()) > 0 {
-			return fmt.Errorf("the planned hosts are blank, but %s still runs at %s. To move the cluster, keep the old hosts in --hosts "+
-				"until the new hosts have joined. For a restore, first stop the old members", s.GetName(), former.Host)
 		}
 	}
 	return nil

@@ -14,19 +14,38 @@ import (
 	"github.com/ballastdb/ballast/admin/upgrade"
 	"github.com/ballastdb/ballast/internal/spare"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/config/keyinfo"
 )
 
 // host is a host of the plan, as it was last seen.
 type host struct {
-	// session is nil if the host does not answer, or refuses its folder.
-	*session
+	// agent is nil if the host does not answer, or belongs to another member.
+	agent
 	hostinstall.Facts
-	name   string
-	source hostinstall.Source
+	// absence says why the host cannot get its folder: it has no agent, or a refusal.
+	absence error
+	name    string
+	source  hostinstall.Source
 	// examined is nil if the member is blank or does not answer.
 	examined *ballastv1.ExamineResponse
 	// started means that this run has started or restarted the member.
 	started bool
+}
+
+func (h *host) address() string { return h.source.Folder.Host }
+
+func (h *host) operatorAddress() string { return clusterplan.OperatorAddress(h.address()) }
+
+func (h *host) ready() bool { return h.absence == nil }
+
+// isOurs reports whether the host has the certificate of its planned member.
+func (h *host) isOurs() bool {
+	id, found := identityIn(h.Installed, certificateFile)
+	return found && id.Cluster == h.source.Folder.ClusterID && id.Name == h.name
+}
+
+func (h *host) restarts(unit string) bool {
+	return slices.Contains(h.Steps, hostinstall.Step{Unit: unit, Action: hostinstall.Restarted})
 }
 
 func (h *host) isMember() bool { return h.source.Folder.Peers != "" }
@@ -46,12 +65,28 @@ func (h *host) runningConfig() map[string]string {
 	return values
 }
 
-func (r *Run) survey(ctx context.Context, h *host) error {
-	h.Facts, h.examined = hostinstall.Facts{}, nil
-	err := h.call(ctx, "Survey", h.source, &h.Facts)
-	if err == nil && h.serves() {
-		h.examined, _ = r.client.Operator().Examine(ctx, clusterplan.OperatorAddress(h.host))
+// inspect renews the facts, and returns the host's refusal as an error.
+func (h *host) inspect(ctx context.Context) error {
+	facts, err := h.Survey(ctx, h.source)
+	if err != nil {
+		return err
 	}
+	if h.Facts = facts; h.Refusal != "" {
+		return fmt.Errorf("%s: %s", h.address(), h.Refusal)
+	}
+	return nil
+}
+
+func (r *Run) examineMember(ctx context.Context, h *host) (err error) {
+	if h.examined = nil; h.isMember() && h.serves() {
+		h.examined, err = r.cluster.Examine(ctx, h.operatorAddress())
+	}
+	return err
+}
+
+func (r *Run) survey(ctx context.Context, h *host) error {
+	err := h.inspect(ctx)
+	_ = r.examineMember(ctx, h) // the steps repair a member that does not answer
 	return err
 }
 
@@ -61,11 +96,10 @@ func (h *host) pending() (byReload, byRestart []string) {
 	for _, v := range h.examined.GetConfiguration() {
 		value, set := planned[v.GetKey()]
 		fromFile := strings.HasPrefix(v.GetOrigin(), "file ")
-		live := v.GetKey() == "log_level" || v.GetKey() == clusterplan.WithdrawnKey
 		switch {
 		case !fromFile && v.GetOrigin() != "default": // the unit overrides the file
 		case set && value == v.GetValue(), !set && !fromFile:
-		case !live:
+		case !slices.Contains(keyinfo.Reloaded, v.GetKey()):
 			byRestart = append(byRestart, v.GetKey())
 		case set || v.GetChanged(): // a deleted key may have had the default value
 			byReload = append(byReload, v.GetKey())
@@ -84,7 +118,7 @@ func (h *host) restartReason() string {
 	_, keys := h.pending()
 	changes := slices.ContainsFunc(h.Steps, func(s hostinstall.Step) bool { return s.Unit == hostinstall.MemberUnit })
 	switch {
-	case !h.Running:
+	case !h.Running || !h.isMember():
 	case slices.Contains(h.OldPrograms, hostinstall.MemberUnit):
 		return "new program"
 	case len(keys) > 0:
@@ -94,6 +128,8 @@ func (h *host) restartReason() string {
 	}
 	return ""
 }
+
+var fileTitles = map[string]string{"secret": "NEW SIGNING SECRET", clusterplan.EnvironmentFile: "target, flags or env"}
 
 var verbs = map[string]string{"started": "start", "restarted": "restart", "reloaded": "reload", "repaired": "repair", "removed": "remove"}
 
@@ -118,16 +154,30 @@ func (h *host) actions() string {
 	}
 	for _, s := range h.Steps {
 		if s.Unit != hostinstall.MemberUnit || member == "" {
-			all = append(all, verbs[s.Action]+" "+s.Unit)
+			all = append(all, verbs[s.Action]+" "+s.Unit+h.newFilesOf(s.Unit))
 		}
 	}
 	return strings.Join(all, ", ")
 }
 
+// newFilesOf names a worker's files that change, so that no secret changes without a word.
+func (h *host) newFilesOf(unit string) string {
+	var names []string
+	for _, path := range h.NewWorkerFiles {
+		if name, found := strings.CutPrefix(path, "workers/"+strings.TrimPrefix(unit, "ballast-")+"/"); found {
+			names = append(names, cmp.Or(fileTitles[name], name))
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(names, ", ") + ")"
+}
+
 func (r *Run) addUpdate(h *host) {
 	if actions := h.actions(); actions != "" {
 		r.add(h.name, actions, func(ctx context.Context) error { return r.update(ctx, h) })
-		r.Steps[len(r.Steps)-1].rolling = h.serves()
+		r.Steps[len(r.Steps)-1].rolling = h.isMember() && h.serves()
 	}
 }
 
@@ -135,61 +185,75 @@ func (r *Run) addUpdate(h *host) {
 // are healthy, restarts it only if writes go on, and waits until that member is well again.
 func (r *Run) update(ctx context.Context, h *host) error {
 	if h.NewPackage != "" {
-		if err := h.call(ctx, "InstallPackage", none, nil); err != nil {
+		if err := r.installPackage(ctx, h); err != nil {
 			return err
 		}
 	}
 	if err := r.survey(ctx, h); err != nil { // the operator may have taken long to confirm
 		return err
 	}
-	if h.serves() || !h.isMember() { // a member that is down must not wait for workers
+	serves := h.isMember() && h.serves()
+	if serves || !h.isMember() { // a member that is down must not wait for workers
 		if err := r.checkStandbys(ctx, h); err != nil {
 			return err
 		}
 	}
 	restart := h.restartReason() != "" || !h.Running
-	if h.serves() {
+	if serves {
 		needed, err := r.awaitTurn(ctx, h, restart)
 		if err != nil {
 			return fmt.Errorf("%s keeps running as before, because the other members are not ready for this step: %w", h.name, err)
 		}
 		for _, other := range r.hosts { // a run that has lost a lock must not go on
-			if err := other.call(ctx, "Clock", none, nil); err != nil {
+			if err := failure(other.Clock(ctx)); err != nil {
 				return err
 			}
 		}
 		if restart && needed {
 			restart = false
 			r.Say(fmt.Sprintf("warning: %s is not restarted, because the other members are no majority. "+
-				"When callers can wait, run systemctl restart ballastd on %s", h.name, h.host))
+				"When callers can wait, run systemctl restart ballastd on %s", h.name, h.address()))
 		}
 	}
 	u := hostinstall.Update{Source: h.source}
 	if restart {
 		u.Restart = []string{hostinstall.MemberUnit}
 	}
-	err := h.call(ctx, "Install", u, nil)
+	err := h.Install(ctx, u)
 	h.Steps, h.started = nil, restart && h.isMember()
-	if err == nil && h.serves() {
+	if err == nil && serves {
 		err = r.await(ctx, func() error { return r.checkUpdated(ctx, h) })
 	}
-	var log string
-	if err != nil && h.isMember() && r.survey(ctx, h) == nil && h.examined == nil && h.call(ctx, "Log", hostinstall.MemberUnit, &log) == nil {
-		return fmt.Errorf("%w\nThe log of %s ends with:\n%s", err, h.name, log)
+	if err != nil && h.isMember() && r.survey(ctx, h) == nil && h.examined == nil {
+		if log, unread := h.Log(ctx, hostinstall.MemberUnit); unread == nil {
+			return fmt.Errorf("%w\nThe log of %s ends with:\n%s", err, h.name, log)
+		}
 	}
 	return err
+}
+
+// installPackage waits while another program, such as an automatic update, installs packages.
+func (r *Run) installPackage(ctx context.Context, h *host) (err error) {
+	waited := r.await(ctx, func() error {
+		var busy bool
+		if busy, err = h.InstallPackage(ctx); busy {
+			return errors.New("another program holds the package manager's lock on " + h.address())
+		}
+		return nil
+	})
+	return cmp.Or(waited, err)
 }
 
 // checkStandbys keeps new settings from a host's worker, if they have stopped it on another host.
 func (r *Run) checkStandbys(ctx context.Context, h *host) error {
 	for _, other := range r.hosts {
 		for _, w := range other.source.Folder.Workers {
-			unit := "ballast-" + w.Name
+			unit := unitOf(w)
 			pending := slices.ContainsFunc(other.Steps, func(s hostinstall.Step) bool { return s.Unit == unit })
-			if pending || !slices.Contains(h.Steps, hostinstall.Step{Unit: unit, Action: hostinstall.Restarted}) {
+			if pending || !h.restarts(unit) {
 				continue
 			}
-			if err := other.call(ctx, "CheckSteady", unit, nil); err != nil {
+			if err := other.CheckSteady(ctx, unit); err != nil {
 				return fmt.Errorf("%s keeps its old settings, because the new settings fail on %w", h.name, err)
 			}
 		}
@@ -202,7 +266,7 @@ func (r *Run) checkStandbys(ctx context.Context, h *host) error {
 // because the member is one of only one or two voters.
 func (r *Run) awaitTurn(ctx context.Context, h *host, restart bool) (needed bool, err error) {
 	err = r.await(ctx, func() error {
-		answers := r.client.Operator().StatusOfAll(ctx)
+		answers := r.cluster.StatusOfAll(ctx)
 		leader, err := upgrade.CheckHealth(answers, h.name)
 		if err != nil || !restart {
 			return err
@@ -215,20 +279,20 @@ func (r *Run) awaitTurn(ctx context.Context, h *host, restart bool) (needed bool
 		if err := cmp.Or(r.checkStarted(voters), voters.MayRestart(h.name)); err != nil || leader != h.name {
 			return err
 		}
-		_, err = r.client.Operator().TransferLeadership(ctx, "")
+		_, err = r.cluster.TransferLeadership(ctx, "")
 		return cmp.Or(err, fmt.Errorf("%s is handing leadership over", h.name))
 	})
 	return needed, err
 }
 
 func (r *Run) checkUpdated(ctx context.Context, h *host) (err error) {
-	if h.examined, err = r.client.Operator().Examine(ctx, clusterplan.OperatorAddress(h.host)); err != nil {
+	if h.examined, err = r.cluster.Examine(ctx, h.operatorAddress()); err != nil {
 		return fmt.Errorf("%s has not come back: %w", h.name, err)
 	}
 	if keys, _ := h.pending(); len(keys) > 0 || h.examined.GetCertificatesChanged() || h.problem() != "" {
 		return errors.New(h.name + " has not loaded its new files. " + h.problem())
 	}
-	answers := r.client.Operator().StatusOfAll(ctx)
+	answers := r.cluster.StatusOfAll(ctx)
 	if _, err = upgrade.CheckHealth(answers, ""); err != nil || !h.started {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,22 +15,20 @@ import (
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/restoreenv"
 	"github.com/ballastdb/ballast/views/activity"
 )
-
-// backupPiece is how many bytes of a backup one call sends.
-const backupPiece = 4 << 20
 
 // PlanRestore sets the steps that restore the cluster onto blank hosts. source is a backup on this
 // machine, an archive that the hosts can read, or empty for the plan's archive. flags are for
 // ballastd restore. Only the archive's workers are started, because the others would charge cards
 // and send events before an operator has seen what was dropped.
 func (r *Run) PlanRestore(ctx context.Context, source string, flags []string) error {
-	archive, identities, err := clusterplan.ArchiveReader(r.Dir)
+	recovery, err := r.Plan.Recovery(r.Dir)
 	if err := cmp.Or(r.Obstacle, err); err != nil {
 		return err
 	}
-	source = cmp.Or(source, archive.Target)
+	source = cmp.Or(source, recovery.Archive.Target)
 	request := hostinstall.Restore{Key: fmt.Sprintf("%q", append([]string{source}, flags...)), Args: flags}
 	backup := ""
 	switch info, err := os.Stat(source); {
@@ -38,10 +37,10 @@ func (r *Run) PlanRestore(ctx context.Context, source string, flags []string) er
 	case err == nil && !info.IsDir():
 		backup, request.Args = source, append(request.Args, "-")
 	case strings.HasPrefix(source, "s3://") || filepath.IsAbs(source):
-		for _, file := range identities {
+		for _, file := range recovery.Identities {
 			request.Args = append(request.Args, "--identity="+file)
 		}
-		request.Args, request.Archive = append(request.Args, source), archive
+		request.Args, request.Archive = append(request.Args, source), recovery.Archive
 	default:
 		return fmt.Errorf("%s is not a backup file, s3://BUCKET/PREFIX, or the absolute path of an archive on the hosts", source)
 	}
@@ -52,16 +51,21 @@ func (r *Run) PlanRestore(ctx context.Context, source string, flags []string) er
 	if err != nil {
 		return err
 	}
-	r.former.SkipWorkers = true
+	r.restoring = true
+	if err := r.load(clusterplan.Options{}); err != nil {
+		return err
+	}
 	for _, h := range r.hosts {
-		h.source.Folder.Workers = slices.DeleteFunc(h.source.Folder.Workers, func(w clusterplan.PlacedWorker) bool {
-			return w.Name != clusterplan.Archive && w.Name != clusterplan.TrialRestore
-		})
 		if err := r.survey(ctx, h); err != nil {
 			return err
 		}
+	}
+	r.planFence(func(string) bool { return false })
+	r.planRetirements(func(string) bool { return false })
+	for _, h := range r.hosts {
 		r.addUpdate(h)
 	}
+	preface := advise(&request, recovery, source, backup != "")
 	if !first.HasData {
 		r.add(first.name, "restore "+strings.Join(append([]string{source}, flags...), " "), func(ctx context.Context) error {
 			return r.restore(ctx, first, request, backup)
@@ -71,29 +75,35 @@ func (r *Run) PlanRestore(ctx context.Context, source string, flags []string) er
 		if err := r.awaitMembers(ctx); err != nil {
 			return err
 		}
-		for line := range strings.Lines(forOperator(first.Report, backup, archive.Target, identities)) {
-			r.Say(strings.TrimSuffix(line, "\n"))
-		}
-		return first.call(ctx, "CompleteRestore", none, nil)
+		r.Say(strings.TrimSpace(strings.Join(append(preface, first.Report), "\n")))
+		return first.CompleteRestore(ctx)
 	})
 	return nil
 }
 
-// forOperator adapts the report of ballastd restore, which has read a backup as "-". Only the
-// archive or the old data can show what came after that backup.
-func forOperator(report, backup, archive string, identities []string) string {
-	source := activity.ShellWord(cmp.Or(archive, backup))
-	for _, file := range identities {
-		source += " --identity " + activity.ShellWord(file)
+// advise tells ballastd restore how its report must name the source and the processor, and returns
+// the lines that come before that report. Only the archive or the old data can show what came after
+// a backup.
+func advise(request *hostinstall.Restore, plan clusterplan.Recovery, source string, isBackup bool) (lines []string) {
+	words := activity.ShellWord(source) + plan.IdentityFlags
+	switch {
+	case isBackup && plan.Archive.Target == "":
+		lines = append(lines, "warning: the backup cannot show later entries.")
+	case isBackup:
+		source = plan.Archive.Target
+		words = activity.ShellWord(source) + plan.IdentityFlags
 	}
-	report = strings.ReplaceAll(report, " - < BACKUP_FILE", " -") // releases before 0.9.0 print only the dash
-	report = strings.NewReplacer("Start this member. Then, before", "Before", " list -", " list "+source, " apply -", " apply "+source).
-		Replace(report)
-	if backup != "" && archive == "" {
-		return report + "warning: the backup cannot show later entries. If an old data directory is left, name that directory instead."
+	if filepath.IsAbs(source) && (!isBackup || plan.Archive.Target != "") {
+		lines = append(lines, "The commands below read "+source+", so mount or copy the archive to that path on this machine.")
 	}
-	return report + "Give ballast dropped the variables and files of the plan's archive worker. " +
-		"If an old data directory is newer than the archive, name that directory instead."
+	request.Archive.Env = maps.Clone(request.Archive.Env)
+	if request.Archive.Env == nil {
+		request.Archive.Env = map[string]string{}
+	}
+	request.Archive.Env[restoreenv.Source], request.Archive.Env[restoreenv.Processor] = words, plan.ProcessorFlags
+	return append(lines, "Run the commands below where the members' port 7401 is reachable. If an old data directory is newer than "+
+		"their source, name that directory instead. First run:",
+		"  "+strings.Join(plan.Setup, "\n  "))
 }
 
 // firstOfRestore returns the host that restores: the host of an interrupted run, or else one that
@@ -116,31 +126,30 @@ func (r *Run) firstOfRestore(key string) (*host, error) {
 }
 
 func (r *Run) restore(ctx context.Context, h *host, request hostinstall.Restore, backup string) (err error) {
-	if err := h.call(ctx, "BeginRestore", request, nil); err != nil {
-		return err
-	}
+	input := &progress{Reader: strings.NewReader(""), say: r.Waiting}
 	if backup != "" {
-		err = r.send(ctx, h, backup)
+		file, err := os.Open(backup)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		input.Reader = file
 	}
-	return errors.Join(h.call(ctx, "FinishRestore", none, &h.Report), err)
+	h.Report, err = h.Restore(ctx, request, input)
+	return err
 }
 
-// send streams a backup into the restore, so that the host keeps no copy of it.
-func (r *Run) send(ctx context.Context, h *host, backup string) error {
-	file, err := os.Open(backup)
-	if err != nil {
-		return err
+// progress reports how much of a backup was sent.
+type progress struct {
+	io.Reader
+	say  func(string)
+	sent uint64
+}
+
+func (p *progress) Read(data []byte) (int, error) {
+	n, err := p.Reader.Read(data)
+	if p.sent += uint64(n); n > 0 {
+		p.say("sent " + render.Bytes(p.sent))
 	}
-	defer file.Close()
-	for sent := uint64(0); ; {
-		piece, err := io.ReadAll(io.LimitReader(file, backupPiece))
-		if err != nil || len(piece) == 0 {
-			return err
-		}
-		if err := h.call(ctx, "FeedRestore", piece, nil); err != nil {
-			return err
-		}
-		sent += uint64(len(piece))
-		r.Waiting("sent " + render.Bytes(sent))
-	}
+	return n, err
 }

@@ -9,27 +9,39 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/ballastdb/ballast/admin/clusterplan"
+	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 )
 
-// The report is that of the real ballastd, so the test fails if a new wording escapes forOperator.
+// The report is that of the real ballastd, which must understand the variables that advise sets.
 func TestARestoredBackupIsComparedWithTheArchive(t *testing.T) {
-	backup, err := os.Open("../../tests/compat/testdata/295f951c/cluster.backup")
-	must(t, err)
-	defer backup.Close()
-	restore := exec.CommandContext(t.Context(), filepath.Join(testbuild.Programs(t, "ballastd"), "ballastd"),
-		"restore", "-", "--data-dir", filepath.Join(t.TempDir(), "data"), "--cluster-id", uuid.NewString(), "--name", "n1")
-	restore.Stdin, restore.Stderr = backup, t.Output()
-	report, err := restore.Output()
-	must(t, err)
-
-	got := forOperator(string(report), "bank.backup", "/srv/archive", []string{"key"})
-	wantText(t, got, "ballast dropped list /srv/archive --identity key\n")
-	wantText(t, got, "ballast dropped apply /srv/archive --identity key --all")
-	if strings.Contains(got, "Start this member") {
-		t.Errorf("the member runs already, but the report says:\n%s", got)
+	program := filepath.Join(testbuild.Programs(t, "ballastd"), "ballastd")
+	report := func(plan clusterplan.Recovery) string {
+		backup, err := os.Open("../../tests/compat/testdata/295f951c/cluster.backup")
+		must(t, err)
+		defer backup.Close()
+		var request hostinstall.Restore
+		preface := advise(&request, plan, "bank.backup", true)
+		restore := exec.CommandContext(t.Context(), program,
+			"restore", "-", "--data-dir", filepath.Join(t.TempDir(), "data"), "--cluster-id", uuid.NewString(), "--name", "n1")
+		restore.Stdin, restore.Stderr = backup, t.Output()
+		for name, value := range request.Archive.Env {
+			restore.Env = append(restore.Env, name+"="+value)
+		}
+		text, err := restore.Output()
+		must(t, err)
+		return strings.Join(append(preface, string(text)), "\n")
 	}
-	got = forOperator(string(report), "bank.backup", "", nil)
-	wantText(t, got, "ballast dropped apply bank.backup --all")
+	got := report(clusterplan.Recovery{
+		Archive: clusterplan.Worker{Target: "/srv/archive"}, IdentityFlags: " --identity key", ProcessorFlags: " --processor https://a",
+	})
+	wantText(t, got, "ballast dropped list /srv/archive --identity key\n")
+	wantText(t, got, "ballast dropped apply /srv/archive --identity key --all --processor https://a\n")
+	if strings.Contains(got, "Start this member") || strings.Contains(got, "URL") {
+		t.Errorf("the member runs already, and the processor is known, but the report says:\n%s", got)
+	}
+	got = report(clusterplan.Recovery{})
+	wantText(t, got, "ballast dropped apply bank.backup --all\n")
 	wantText(t, got, "warning: the backup cannot show later entries")
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/server/config/keyinfo"
 )
 
 const revisionsFile = "applied.json"
@@ -30,6 +31,16 @@ type revisions struct {
 	Rights []string `json:"rights"`
 }
 
+func (v revisions) last() string { return v.IDs[len(v.IDs)-1] }
+
+// stamps returns the host's last revision, and the last one whose run has succeeded, if any.
+func (h *host) stamps() (last, succeeded string) {
+	if last, succeeded, unfinished := strings.Cut(h.Revision, " "); unfinished {
+		return last, succeeded
+	}
+	return h.Revision, h.Revision
+}
+
 func digest(value any) string {
 	data, _ := json.Marshal(value) // it has only text and bytes
 	return fmt.Sprintf("%.8x", sha256.Sum256(data))
@@ -38,7 +49,7 @@ func digest(value any) string {
 // rightsOf returns the digest of the keys that grant rights.
 func rightsOf(s hostinstall.Source) string {
 	config := s.Config()
-	maps.DeleteFunc(config, func(key, _ string) bool { return !strings.HasPrefix(key, "oidc_") && key != "redis_plain_writes" })
+	maps.DeleteFunc(config, func(key, _ string) bool { return !keyinfo.GrantsRights(key) })
 	return digest(config)
 }
 
@@ -54,6 +65,7 @@ func (r *Run) plannedRights() (all []string) {
 // readRevisions adds a revision if the folders have changed since the last one.
 func (r *Run) readRevisions() error {
 	path := filepath.Join(r.Dir, revisionsFile)
+	r.revisions = revisions{}
 	data, err := os.ReadFile(path)
 	if err == nil {
 		err = json.Unmarshal(data, &r.revisions)
@@ -75,13 +87,23 @@ func (r *Run) readRevisions() error {
 	return nil
 }
 
+// checkRevisions refuses an outdated copy, unless it only undoes a run that has failed.
 func (r *Run) checkRevisions(context.Context) error {
+	own := r.revisions.last()
 	for _, h := range r.hosts {
-		if h.Revision != "" && !slices.Contains(r.revisions.IDs, h.Revision) {
+		switch last, succeeded := h.stamps(); {
+		case last == "" || slices.Contains(r.revisions.IDs, last):
+		case succeeded == own:
+			r.Say(fmt.Sprintf("warning: %s has a later change from a run that did not finish. This copy of the plan undoes that change", h.name))
+			r.Overwrite = append(slices.Clip(r.Overwrite), last)
+			if err := r.readRevisions(); err != nil {
+				return err
+			}
+		default:
 			return fmt.Errorf("this copy of the plan is outdated: %s was changed from another copy. Use that copy. "+
-				"If that copy is lost, repeat its changes here, and add --overwrite %s", h.name, h.Revision)
+				"If that copy is lost, repeat its changes here, and add --overwrite %s", h.name, last)
 		}
-		if rights := rightsOf(h.Installed); h.isMember() && h.isInstalled() && !slices.Contains(r.revisions.Rights, rights) {
+		if rights := rightsOf(h.Installed); h.ready() && h.isMember() && h.isInstalled() && !slices.Contains(r.revisions.Rights, rights) {
 			return fmt.Errorf("this copy of the plan may be outdated: %s has other oidc_ keys or redis_plain_writes, which this copy did not "+
 				"apply. Compare the plan with /etc/ballast/ballastd.toml there. If the plan is right, add --overwrite %s", h.name, rights)
 		}
@@ -99,12 +121,20 @@ func (r *Run) stamp(ctx context.Context) error {
 	if err := r.saveRevisions(); err != nil {
 		return err
 	}
+	return r.stampAll(ctx, func(h *host) string {
+		if _, succeeded := h.stamps(); succeeded != r.revisions.last() {
+			return r.revisions.last() + " " + succeeded
+		}
+		return r.revisions.last()
+	})
+}
+
+func (r *Run) stampAll(ctx context.Context, revisionOf func(*host) string) (failures error) {
 	for _, h := range r.hosts {
-		if last := r.revisions.IDs[len(r.revisions.IDs)-1]; h.session != nil && h.Revision != last {
-			if err := h.call(ctx, "Stamp", last, nil); err != nil {
-				return err
-			}
+		if revision := revisionOf(h); (h.ready() || h.isOurs()) && h.Revision != revision {
+			failures = errors.Join(failures, h.Stamp(ctx, revision))
+			h.Revision = revision
 		}
 	}
-	return nil
+	return failures
 }

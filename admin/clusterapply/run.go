@@ -4,21 +4,20 @@
 package clusterapply
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/admin/hostinstall"
-	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // Options configure a run.
@@ -33,10 +32,16 @@ type Options struct {
 	Overwrite []string
 	// Readmit has the identities, as ROLE/NAME, whose withdrawal may be lifted.
 	Readmit []string
+	// Remove has the names of the members that may be removed.
+	Remove []string
 	// Timeout limits each wait for the cluster.
 	Timeout time.Duration
 	// Say reports progress. Waiting reports a wait, often with the same text.
 	Say, Waiting func(text string)
+
+	// Tests replace ssh and the cluster.
+	dial    func(ctx context.Context, host string, mayPrompt bool) (agent, error)
+	cluster cluster
 }
 
 // Step is one change.
@@ -48,6 +53,8 @@ type Step struct {
 	do func(context.Context) error
 	// rolling marks the changes of running members, among which the leader's comes last.
 	rolling bool
+	// urgent marks the steps that are done even if a host cannot record the revision.
+	urgent bool
 }
 
 // Run has the hosts of a plan locked and checked.
@@ -56,56 +63,79 @@ type Run struct {
 	Plan clusterplan.Plan
 	// Steps are set by PlanChanges or PlanRestore.
 	Steps []Step
-	// Obstacle is a failed check, which leaves only the urgent step possible.
+	// Obstacle is a failed check, which leaves only the steps that restart no member.
 	Obstacle error
 
-	lock      *os.File
-	pack      []byte
-	hosts     []*host
-	client    *client.Client
-	operator  *tlsauth.Store
-	former    clusterplan.Former
-	revisions revisions
+	// onlyAbsence means that the obstacle is a host that is down or refuses its folder, and that the
+	// other hosts have passed all checks.
+	onlyAbsence bool
+	lock        *os.File
+	// hosts begins with the members' hosts. left has former hosts that may still run services.
+	hosts, left []*host
+	operator    *tlsauth.Store
+	former      clusterplan.Former
+	revisions   revisions
+	// exposed and successions are as in clusterplan.Result.
+	exposed     map[string][]string
+	successions []clusterplan.Succession
+	// restoring leaves out all workers but the archive's.
+	restoring bool
 }
 
 // Open updates the plan's folders, and connects to the hosts and checks them. It changes no host.
 func Open(ctx context.Context, o Options) (*Run, error) {
+	var mu sync.Mutex // former hosts are tried at the same time
 	r := &Run{Options: o, former: clusterplan.Former{Dir: o.Dir, Now: time.Now(), Say: o.Waiting}}
-	for _, phase := range []func(context.Context) error{r.read, r.connect, r.checkRevisions, r.checkWithdrawn} {
+	r.Say = func(text string) {
+		mu.Lock()
+		defer mu.Unlock()
+		o.Say(text)
+	}
+	for _, phase := range []func(context.Context) error{r.read, r.connect, r.examine, r.checkRevisions, r.checkWithdrawn, r.connectFormer} {
 		if err := phase(ctx); err != nil {
 			r.Close()
 			return nil, err
 		}
+	}
+	var absences []error
+	for _, h := range r.hosts {
+		absences = append(absences, h.absence)
 	}
 	for _, check := range []func(context.Context) error{r.checkKeys, r.checkTrust, r.checkClocks, r.checkPorts} {
 		if r.Obstacle == nil {
 			r.Obstacle = check(ctx)
 		}
 	}
+	absence := errors.Join(absences...)
+	r.Obstacle, r.onlyAbsence = errors.Join(absence, r.Obstacle), absence != nil && r.Obstacle == nil
 	return r, nil
 }
 
 // Close unlocks the hosts and the plan.
 func (r *Run) Close() {
-	for _, h := range r.hosts {
-		if h.session != nil {
-			h.close()
-		}
+	if r.cluster != nil {
+		_ = r.cluster.Close() // nothing depends on it
 	}
-	if r.client != nil {
-		_ = r.client.Close() // nothing depends on it
+	for _, h := range slices.Concat(r.hosts, r.left) {
+		if h.agent != nil {
+			h.Close()
+		}
 	}
 	_ = r.lock.Close() // it was only read
 }
 
 func (r *Run) read(context.Context) (err error) {
+	ssh := dialer{Options: r.Options, script: startAgent, silence: maxSilence}
 	if r.Package != "" {
 		if kind := filepath.Ext(r.Package); kind != ".deb" && kind != ".rpm" {
 			return fmt.Errorf("--package: expected a .deb or an .rpm, found %s", r.Package)
 		}
-		if r.pack, err = os.ReadFile(r.Package); err != nil {
+		if ssh.pack, err = os.ReadFile(r.Package); err != nil {
 			return fmt.Errorf("--package: %w", err)
 		}
+	}
+	if r.dial == nil {
+		r.dial = ssh.dial
 	}
 	if r.Plan, err = clusterplan.Read(r.Dir); err != nil {
 		return fmt.Errorf("expected the directory that ballast cluster plan wrote: %w", err)
@@ -120,50 +150,97 @@ func (r *Run) read(context.Context) (err error) {
 	if err := syscall.Flock(int(r.lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
 		return fmt.Errorf("another run is working with %s: wait until that run has ended", r.Dir)
 	}
-	plan, err := clusterplan.Write(clusterplan.Options{Out: r.Dir, Now: r.former.Now})
+	if err := r.load(clusterplan.Options{}); err != nil {
+		return err
+	}
+	_, ca, certificate, key := r.Plan.Access(r.Dir)
+	r.operator, err = tlsauth.Open(tlsauth.Files{CA: ca, Certificate: certificate, Key: key}, nil)
+	return err
+}
+
+// load brings the plan up to date, with a change that keeps its hosts, and reads their folders.
+func (r *Run) load(change clusterplan.Options) error {
+	change.Out, change.Now = r.Dir, r.former.Now
+	plan, err := clusterplan.Write(change)
 	if err != nil {
 		return err
 	}
-	for _, note := range plan.Notes {
-		r.Say(note)
+	r.Plan, r.exposed, r.successions = plan.Plan, plan.Exposed, plan.Successions
+	if r.hosts == nil {
+		for _, note := range plan.Notes {
+			r.Say(note)
+		}
+		for _, f := range plan.Folders {
+			r.hosts = append(r.hosts, &host{name: f.Name})
+		}
 	}
-	for _, f := range plan.Folders {
-		source, err := hostinstall.Read(filepath.Join(r.Dir, f.Name))
-		if err != nil {
+	for _, h := range r.hosts {
+		if h.source, err = hostinstall.Read(filepath.Join(r.Dir, h.name)); err != nil {
 			return err
 		}
-		r.hosts = append(r.hosts, &host{name: f.Name, source: source})
 	}
-	_, ca, certificate, key := r.Plan.Access(r.Dir)
-	if r.operator, err = tlsauth.Open(tlsauth.Files{CA: ca, Certificate: certificate, Key: key}, nil); err != nil {
-		return err
+	err = r.readRevisions()
+	for _, h := range r.hosts {
+		h.source.Folder.Workers = slices.DeleteFunc(h.source.Folder.Workers, func(w clusterplan.PlacedWorker) bool {
+			return r.restoring && w.Name != clusterplan.Archive && w.Name != clusterplan.TrialRestore
+		})
 	}
-	r.client, err = r.Plan.Connect(r.Dir)
-	return errors.Join(err, r.readRevisions())
+	return err
 }
 
 // connect takes the hosts in order, so that one of two runs gets all locks, and ssh can ask
-// questions.
-func (r *Run) connect(ctx context.Context) (err error) {
+// questions. One locked host counts as down, because an earlier run may hang there.
+func (r *Run) connect(ctx context.Context) error {
+	locked := false
 	for _, h := range r.hosts {
-		folder := h.source.Folder
-		r.Say(fmt.Sprintf("checking %s at %s", h.name, folder.Host))
-		if h.session, err = r.dial(ctx, folder.Host, r.pack); err == nil {
-			if err = r.survey(ctx, h); err != nil {
-				h.close()
-				h.session = nil
+		r.Say(fmt.Sprintf("checking %s at %s", h.name, h.address()))
+		err := r.reach(ctx, h, true)
+		if err == nil && h.BehindNAT && h.source.Config()["listen_host"] == "" && !slices.Contains(r.Plan.BehindNAT, h.address()) {
+			r.Say(fmt.Sprintf("%s is behind NAT, because no interface has that address. The host will listen on all interfaces", h.address()))
+			if err := r.load(clusterplan.Options{BehindNAT: []string{h.address()}}); err != nil {
+				return err
 			}
+			err = h.inspect(ctx)
 		}
 		switch {
 		case err == nil:
 		case ctx.Err() != nil:
 			return errors.New("the command was interrupted")
-		case strings.Contains(err.Error(), hostLocked):
+		case errors.Is(err, errLocked) && locked:
 			return err
-		case !h.isMember() && len(folder.Workers) == 0:
+		case !h.isMember() && len(h.source.Folder.Workers) == 0:
 			err = fmt.Errorf("%w\nThe plan has no work for this host. If the host is gone, delete %s", err, filepath.Join(r.Dir, h.name))
 		}
-		r.Obstacle = cmp.Or(r.Obstacle, err)
+		h.absence, locked = err, locked || errors.Is(err, errLocked)
+	}
+	return nil
+}
+
+// reach locks and surveys a host. A host that only refuses its folder keeps its agent.
+func (r *Run) reach(ctx context.Context, h *host, mayPrompt bool) (err error) {
+	if h.agent, err = r.dial(ctx, h.address(), mayPrompt); err != nil {
+		return err
+	}
+	if err = h.inspect(ctx); err != nil && h.Refusal == "" {
+		h.Close()
+		h.agent = nil
+	}
+	return err
+}
+
+// examine connects to the cluster, and asks the running members for their configuration.
+func (r *Run) examine(ctx context.Context) error {
+	if r.former.Options = r.throughHosts(); r.cluster == nil {
+		c, err := r.Connect()
+		if err != nil {
+			return err
+		}
+		r.cluster = remote{Operator: c.Operator(), client: c, say: r.Say, waiting: r.Waiting}
+	}
+	for _, h := range r.members() {
+		if err := r.examineMember(ctx, h); err != nil {
+			r.Say(fmt.Sprintf("warning: %s runs, but does not answer, so its present settings cannot be checked: %v", h.name, err))
+		}
 	}
 	return nil
 }
@@ -176,22 +253,23 @@ func (r *Run) add(target, action string, do func(context.Context) error) {
 
 // Execute does the steps, and stops at the first that fails. Then it waits for the cluster.
 func (r *Run) Execute(ctx context.Context) error {
-	if err := r.stamp(ctx); err != nil {
-		return err
-	}
+	unstamped := r.stamp(ctx)
 	for i := range r.Steps {
 		if rest := r.Steps[i:]; len(rest) > 1 && rest[0].rolling && rest[1].rolling && r.newest(ctx).GetLeader() == rest[0].Target {
 			slices.Reverse(rest[:2]) // leadership has moved since the steps were planned
 		}
 		step := r.Steps[i]
+		if unstamped != nil && !step.urgent {
+			break
+		}
 		r.Say(fmt.Sprintf("[%d/%d] %s: %s", i+1, len(r.Steps), step.Target, step.Action))
 		if err := step.do(ctx); err != nil {
 			return fmt.Errorf("stopped at step %d of %d. Remove the cause, then repeat the command.\n%w", i+1, len(r.Steps), err)
 		}
 	}
-	if r.Obstacle != nil {
-		return fmt.Errorf("only the urgent step was done. A member that lacks it admits the withdrawn certificates whenever it runs. "+
-			"Remove the cause, then repeat the command.\n%w", r.Obstacle)
+	if err := errors.Join(r.Obstacle, unstamped); err != nil {
+		return fmt.Errorf("only the urgent steps were done. A member that lacks a withdrawal admits that certificate whenever it runs. "+
+			"Remove the cause, then repeat the command.\n%w", err)
 	}
 	r.revisions.Rights = r.plannedRights()
 	if err := r.saveRevisions(); err != nil {
@@ -200,7 +278,13 @@ func (r *Run) Execute(ctx context.Context) error {
 	if err := r.awaitMembers(ctx); err != nil { // so that form finds a cluster, and only waits
 		return err
 	}
-	return r.form(ctx, len(r.Steps) > 0 && !r.former.SkipWorkers)
+	if err := r.handOver(ctx); err != nil {
+		return err
+	}
+	if err := r.form(ctx, len(r.Steps) > 0 && !r.restoring); err != nil {
+		return err
+	}
+	return r.stampAll(ctx, func(*host) string { return r.revisions.last() })
 }
 
 func (r *Run) form(ctx context.Context, awaitWorkers bool) error {
@@ -208,8 +292,11 @@ func (r *Run) form(ctx context.Context, awaitWorkers bool) error {
 	defer cancel()
 	former := r.former
 	former.SkipWorkers = !awaitWorkers
-	_, err := former.Form(ctx)
-	return err
+	return r.cluster.Form(ctx, former)
+}
+
+func (r *Run) newest(ctx context.Context) *ballastv1.StatusResponse {
+	return newest(r.cluster.StatusOfAll(ctx))
 }
 
 func (r *Run) await(ctx context.Context, check func() error) error {

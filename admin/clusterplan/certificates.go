@@ -3,6 +3,7 @@ package clusterplan
 import (
 	"crypto/x509"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -50,7 +51,12 @@ func (w *writer) certify(folder, file string, role tlsauth.Role, name string, ho
 	if err != nil {
 		return err
 	}
-	if err := w.putOnce(trusted, string(a.Pair().Certificate), 0o644); err != nil || exists(certificate) {
+	// While the authority is replaced, a new folder must trust both, as the operator does.
+	authorities, err := os.ReadFile(w.path(operatorFolder, "ca.crt"))
+	if err != nil {
+		authorities = a.Pair().Certificate
+	}
+	if err := w.putOnce(trusted, string(authorities), 0o644); err != nil || exists(certificate) {
 		return err
 	}
 	identity := tlsauth.Identity{Cluster: w.ClusterID, Role: role, Name: name}
@@ -76,9 +82,10 @@ func (w *writer) renew(trusted, certificate, key string) error {
 	if err != nil {
 		return err
 	}
-	if err := old[0].CheckSignatureFrom(a.Certificate()); err != nil {
-		return fmt.Errorf("%s expires soon, and the plan's certificate authority did not issue it: "+
-			"renew it with the authority that did: %w", certificate, err)
+	if foreign := old[0].CheckSignatureFrom(a.Certificate()) != nil; foreign {
+		w.note("warning: %s expires soon, and the plan's certificate authority did not issue it. Renew it with the authority that did, "+
+			"or finish replacing that authority (docs/operating/security.md)", certificate)
+		return nil
 	}
 	pair, err := pki.Read(certificate, key)
 	if err != nil {

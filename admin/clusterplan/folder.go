@@ -87,6 +87,9 @@ func (w *writer) folders(workers Workers) error {
 	}
 	for i, host := range hosts {
 		f := Folder{Name: w.folderOf(host), Host: host, ClusterID: w.ClusterID}
+		if in(w.BehindNAT...)(host) {
+			f.listenHost = "0.0.0.0"
+		}
 		if i < len(w.Hosts) {
 			f.Peers = w.addresses(memberPort)
 			if err := w.member(&f); err != nil {
@@ -179,6 +182,10 @@ func (w *writer) signingSecrets(k workerkind.Kind) ([]byte, error) {
 	key := make([]byte, 32)
 	if _, err := rand.Read(key); err != nil {
 		return nil, err
+	}
+	if !exists(w.path(name)) && exists(w.path(formedFile)) {
+		w.note("warning: %s has a new signing secret. Give the secret to your service before you apply the plan, "+
+			"or put the earlier secret back into that file", w.path(name))
 	}
 	if err := w.putOnce(name, "whsec_"+base64.StdEncoding.EncodeToString(key)+"\n", 0o600); err != nil {
 		return nil, err

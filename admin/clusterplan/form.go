@@ -17,8 +17,8 @@ import (
 const (
 	pollEvery  = 250 * time.Millisecond
 	askTimeout = 5 * time.Second
-	// quietFor is how long a wait is not reported. The members' reasons while they form a cluster
-	// would only alarm.
+	// quietFor is how long a wait is not reported, at its start and after each report. The members'
+	// reasons while they form a cluster would only alarm.
 	quietFor = 5 * time.Second
 )
 
@@ -34,6 +34,8 @@ type Former struct {
 	Say func(text string)
 	// SkipWorkers means that Form does not wait for the workers.
 	SkipWorkers bool
+	// Options are further options of the client.
+	Options []client.Option
 
 	plan    Plan
 	workers Workers
@@ -54,7 +56,7 @@ func (f *Former) Form(ctx context.Context) (cluster Cluster, err error) {
 	if err := f.open(); err != nil {
 		return cluster, err
 	}
-	if f.client, err = f.plan.Connect(f.Dir); err != nil {
+	if f.client, err = f.plan.Connect(f.Dir, f.Options...); err != nil {
 		return cluster, err
 	}
 	defer func() { err = errors.Join(err, f.client.Close()) }()
@@ -94,9 +96,10 @@ func (p Plan) Access(dir string) (endpoints, ca, certificate, key string) {
 }
 
 // Connect returns an operator's client for the plan in dir.
-func (p Plan) Connect(dir string) (*client.Client, error) {
+func (p Plan) Connect(dir string, more ...client.Option) (*client.Client, error) {
 	endpoints, ca, certificate, key := p.Access(dir)
-	return client.New([]string{endpoints}, client.WithTLS(ca, certificate, key), client.WithTimeout(askTimeout))
+	options := []client.Option{client.WithTLS(ca, certificate, key), client.WithTimeout(askTimeout)}
+	return client.New([]string{endpoints}, append(options, more...)...)
 }
 
 // permit lets the first member form the cluster, unless there is one. It records that before, so
@@ -133,7 +136,7 @@ func (f *Former) await(ctx context.Context, check func() error) error {
 // Await repeats a check until it passes, and says why it waits.
 func Await(ctx context.Context, say func(string), check func() error) error {
 	var reason error
-	began := time.Now()
+	said := time.Now()
 	for {
 		err := check()
 		if err == nil {
@@ -142,7 +145,8 @@ func Await(ctx context.Context, say func(string), check func() error) error {
 		if reason == nil || ctx.Err() == nil {
 			reason = err
 		}
-		if time.Since(began) > quietFor {
+		if time.Since(said) > quietFor {
+			said = time.Now()
 			say("waiting: " + reason.Error())
 		}
 		if wait.For(ctx, pollEvery) != nil {

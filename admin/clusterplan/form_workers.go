@@ -55,8 +55,8 @@ func (f *Former) checkWorkers(reported []*ballastv1.Worker) (warnings []string, 
 			text := fmt.Sprintf("%s fails on %s: %s", k.Service, p.GetHost(), p.GetProblem())
 			switch {
 			case p.GetProblem() == "":
-			case k.Service == Archive && folderPath.MatchString(f.workers[Archive].Target) && strings.Contains(text, "permission denied"):
-				faults = append(faults, text+". Run there: chown ballast-archive: "+f.workers[Archive].Target)
+			case k.Service == Archive && folderPath.MatchString(f.workers[Archive].Target):
+				faults = append(faults, text+". If the folder has another owner, run there: chown ballast-archive: "+f.workers[Archive].Target)
 			case k.Service == Archive:
 				faults = append(faults, text)
 			default:

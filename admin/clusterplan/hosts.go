@@ -15,6 +15,8 @@ type FormerHost struct {
 	Number int    `json:"number"`
 	// Successor is the host that has its workers. Empty: no host took its place.
 	Successor string `json:"successor,omitempty"`
+	// Stopped means that ballast cluster apply has stopped the host's services.
+	Stopped bool `json:"stopped,omitempty"`
 }
 
 // canonical returns the same text for all spellings of a host.
@@ -37,6 +39,9 @@ func (p Plan) MemberName(number int) string { return fmt.Sprintf("%s-%d", p.Name
 
 // OperatorAddress returns the address at which ballast members finds the member on a host.
 func OperatorAddress(host string) string { return net.JoinHostPort(host, operatorPort) }
+
+// ClientAddress returns the address at which callers find the member on a host.
+func ClientAddress(host string) string { return net.JoinHostPort(host, clientPort) }
 
 // setHosts gives the plan these hosts, and returns the hosts that have left. A new host takes the
 // position of one that leaves, so that no other host's workers move. If more hosts leave than come,

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/internal/workerkind"
@@ -53,7 +52,11 @@ func (w *writer) warnOfUnknownWithdrawals() {
 }
 
 func (w *writer) withdrawn() tlsauth.Withdrawn {
-	list, _ := tlsauth.ParseWithdrawn(w.shared.values[WithdrawnKey]) // it was checked when it was read
+	return parseIdentities(w.shared.values[WithdrawnKey] + "," + strings.Join(w.Retired, ","))
+}
+
+func parseIdentities(text string) tlsauth.Withdrawn {
+	list, _ := tlsauth.ParseWithdrawn(text) // it was checked when it was read
 	return list
 }
 
@@ -73,11 +76,7 @@ func (w *writer) workerName(k workerkind.Kind) (name string, earlier []string) {
 func (w *writer) certifyWorker(folder string, k workerkind.Kind) error {
 	name, _ := w.workerName(k)
 	certificate, key := pki.Paths(w.path(folder), "worker")
-	var old tlsauth.Identity
-	if chain, err := readCertificates(certificate); err == nil {
-		old, _ = tlsauth.FromCertificate(chain[0]) // without an identity, it is not withdrawn
-	}
-	if w.withdrawn().Has(old) {
+	if old, _ := identityIn(certificate); w.withdrawn().Has(old) {
 		if _, err := w.signer(certificate); err != nil {
 			return err
 		}
@@ -86,7 +85,7 @@ func (w *writer) certifyWorker(folder string, k workerkind.Kind) error {
 		}
 		w.note("%s is withdrawn, so %s gets a new key and the name %s", old.Path(), folder, name)
 		if k.HasPosition {
-			w.note("warning: the sink sends nothing until you run ballast sink set NAME --owner %s", callername.OfCertificate(name))
+			w.note("without ballast cluster apply, the sink sends nothing until you run ballast sink set NAME --owner %s", name)
 		}
 	}
 	return w.certify(folder, "worker", k.Role, name, nil)

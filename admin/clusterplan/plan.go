@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -39,9 +40,17 @@ const (
 	httpPort     = "7431"
 )
 
-// Ports returns the ports at which the members must reach each other. An operator needs all but the
-// last.
-func Ports() []string { return []string{clientPort, operatorPort, memberPort} }
+// Port is a port at which the members must reach each other.
+type Port struct {
+	Number string
+	// ForWorkers and ForOperators say who else needs the port.
+	ForWorkers, ForOperators bool
+}
+
+// Ports lists those ports.
+var Ports = []Port{
+	{Number: clientPort, ForWorkers: true, ForOperators: true}, {Number: operatorPort, ForOperators: true}, {Number: memberPort},
+}
 
 // Options configure a plan. For an existing plan, an empty field keeps what was planned.
 type Options struct {
@@ -60,6 +69,10 @@ type Options struct {
 	Workers Workers
 	// Now is the time for which certificates are made.
 	Now time.Time
+	// Retire and BehindNAT are added to the plan's lists of these names.
+	Retire, BehindNAT []string
+	// Stopped is a former host whose services were stopped.
+	Stopped string
 
 	// repeated means that no name was given, so the existing plan is meant, whatever its hosts.
 	repeated bool
@@ -77,6 +90,12 @@ type Plan struct {
 	// Numbers has the number in the name of each host's member.
 	Numbers []int        `json:"numbers"`
 	Former  []FormerHost `json:"former_hosts,omitempty"`
+	// BehindNAT has the hosts that are reached at an address which none of their interfaces has.
+	BehindNAT []string `json:"behind_nat,omitempty"`
+	// Holders has the workers' identities, as ROLE/NAME, that each folder has ever had.
+	Holders map[string][]string `json:"worker_certificates"`
+	// Retired has the workers' identities that are withdrawn because a former host had them.
+	Retired []string `json:"retired_certificates,omitempty"`
 }
 
 // Result is what a run has planned.
@@ -90,6 +109,10 @@ type Result struct {
 	Changed bool `json:"changed"`
 	// Notes are for the operator.
 	Notes []string `json:"notes,omitempty"`
+	// Exposed has the workers' identities that are still valid on hosts outside the plan, by the
+	// names of those hosts' folders.
+	Exposed     map[string][]string `json:"-"`
+	Successions []Succession        `json:"-"`
 }
 
 const planFile = "plan.json"
@@ -131,7 +154,14 @@ func Write(o Options) (Result, error) {
 				former.Host, strings.Join(w.Hosts, ","))
 		}
 	}
-	w.Left = w.setHosts(o.Hosts)
+	w.recordHolders()
+	w.Left, w.BehindNAT = w.setHosts(o.Hosts), append(w.BehindNAT, o.BehindNAT...)
+	if i := w.formerIndex(o.Stopped); i >= 0 {
+		w.Former[i].Stopped = true
+	}
+	if err := w.retire(o.Retire); err != nil {
+		return Result{}, err
+	}
 	w.warnOfUnknownWithdrawals()
 	workers := o.Workers
 	if workers == nil {
@@ -144,6 +174,9 @@ func Write(o Options) (Result, error) {
 	}
 	if err := w.put(sharedFile, w.shared.text, 0o644); err != nil {
 		return Result{}, err
+	}
+	for _, id := range w.Retired { // for the members' files only
+		w.shared.withdraw(id)
 	}
 	if err := w.putJSON(planFile, w.Plan); err != nil {
 		return Result{}, err
@@ -159,7 +192,12 @@ func Write(o Options) (Result, error) {
 			return Result{}, err
 		}
 	}
-	err = w.folders(workers)
+	if err := w.folders(workers); err != nil {
+		return Result{}, err
+	}
+	w.recordHolders()
+	w.Exposed, w.Successions = w.exposed(), w.successions()
+	err = w.putJSON(planFile, w.Plan)
 	return w.Result, err
 }
 
@@ -296,6 +334,12 @@ func (w *writer) operator() error {
 	if w.InPlace {
 		return w.putOnce(readme, w.operatorReadmeInPlace(), 0o600)
 	}
-	env := fmt.Sprintf(operatorEnvironment, quote(w.addresses(clientPort)), quote(w.path(operatorFolder)))
-	return errors.Join(w.putOnce(readme, fmt.Sprintf(operatorReadme, w.Name), 0o600), w.put(filepath.Join(operatorFolder, "env"), env, 0o600))
+	// Only new addresses change the file, so all checkouts of a plan have the same text.
+	name, env := filepath.Join(operatorFolder, "env"), fmt.Sprintf(operatorEndpoints, quote(w.addresses(clientPort)))
+	if old, _ := os.ReadFile(w.path(name)); strings.HasPrefix(string(old), env) {
+		env = string(old)
+	} else {
+		env += fmt.Sprintf(operatorFiles, quote(w.path(operatorFolder)), quote(filepath.Join(filepath.Base(w.out), operatorFolder)))
+	}
+	return errors.Join(w.putOnce(readme, fmt.Sprintf(operatorReadme, w.Name), 0o600), w.put(name, env, 0o600))
 }

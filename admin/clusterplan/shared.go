@@ -18,6 +18,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/server/config/keyinfo"
 )
 
 // The shared configuration is copied into each member's own file, so that a folder is complete.
@@ -26,15 +27,9 @@ const (
 	// ConfigFile is a member's configuration in its folder.
 	ConfigFile = "ballastd.toml"
 	// WithdrawnKey lists the withdrawn certificates. No member can have a list of its own.
-	WithdrawnKey = "withdrawn_certificates"
+	WithdrawnKey = keyinfo.Withdrawn
 	copiedMark   = " # copied from " + sharedFile + " "
 )
-
-// ownKeys are never shared.
-var ownKeys = []string{
-	"data_dir", "client_address", "member_address", "operator_address", "http_address", "advertise_host", "listen_host",
-	"tls_ca", "tls_certificate", "tls_key", "peers", "permit", "name",
-}
 
 // ParseConfig returns the values of a member's configuration as text.
 func ParseConfig(text string) (map[string]string, error) {
@@ -146,11 +141,25 @@ func (c *configuration) withdraw(id string) bool {
 	return true
 }
 
-// Withdraw returns the text of a valid configuration with one more withdrawal.
-func Withdraw(text []byte, id string) []byte {
+// Withdraw adds withdrawals, separated by commas, to the text of a configuration. It returns an
+// invalid text as it is.
+func Withdraw(text []byte, ids string) []byte {
 	c := configuration{text: string(text)}
 	c.values, _ = ParseConfig(c.text)
-	c.withdraw(id)
+	for _, id := range identities(ids) {
+		if c.values != nil {
+			c.withdraw(id)
+		}
+	}
+	return []byte(c.text)
+}
+
+// SetKey changes one key in the text of a configuration. An empty value deletes the key.
+func SetKey(text []byte, key, value string) []byte {
+	c := configuration{text: string(text), values: map[string]string{}}
+	if c.remove(key); value != "" {
+		c.set(key, value)
+	}
 	return []byte(c.text)
 }
 
@@ -162,7 +171,7 @@ func (w *writer) gatherShared(next []string) (err error) {
 	}
 	lost := !exists(w.path(sharedFile))
 	for key, value := range w.shared.values {
-		if slices.Contains(ownKeys, key) {
+		if slices.Contains(keyinfo.Own, key) {
 			return fmt.Errorf("%s: the key %s cannot be shared: set it in the %s of each member's folder", w.path(sharedFile), key, ConfigFile)
 		}
 		if host, port, _ := net.SplitHostPort(value); strings.HasSuffix(key, "_address") && len(next) > 1 && in(next...)(host) && !w.InPlace {
@@ -237,7 +246,7 @@ func (w *writer) followEdits(files []*configuration) error {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(common)) {
-		if w.shared.values[key] != common[key] && key != WithdrawnKey && !slices.Contains(ownKeys, key) {
+		if w.shared.values[key] != common[key] && key != WithdrawnKey && !slices.Contains(keyinfo.Own, key) {
 			w.shared.set(key, common[key])
 			w.note("all members have the same %s, so that value has moved to %s", key, sharedFile)
 		}
@@ -250,6 +259,9 @@ func (w *writer) configure(f *Folder, initial string) error {
 	own, err := w.readConfiguration(filepath.Join(f.Name, ConfigFile), initial)
 	if err != nil {
 		return err
+	}
+	if own.values["listen_host"] == "" && f.listenHost != "" {
+		own.set("listen_host", f.listenHost)
 	}
 	f.listenHost = own.values["listen_host"]
 	copies := ""

@@ -65,10 +65,18 @@ fi
 exec /usr/bin/ballast cluster install "$(dirname "$0")" "$@"
 `
 
-const operatorEnvironment = `export BALLAST_ENDPOINTS=%s
-export BALLAST_CA=%[2]s/ca.crt
-export BALLAST_CERT=%[2]s/operator.crt
-export BALLAST_KEY=%[2]s/operator.key
+const operatorEndpoints = `export BALLAST_ENDPOINTS=%s
+# bash and zsh know this file's folder. Other shells try the other paths.
+`
+
+const operatorFiles = `for ballast_dir in "$(dirname -- "${BASH_SOURCE:-$0}")" %s %s; do
+	[ ! -e "$ballast_dir/operator.crt" ] || break
+done
+ballast_dir=$(CDPATH= cd -- "$ballast_dir" >/dev/null && pwd)
+export BALLAST_CA="$ballast_dir/ca.crt"
+export BALLAST_CERT="$ballast_dir/operator.crt"
+export BALLAST_KEY="$ballast_dir/operator.key"
+unset ballast_dir
 `
 
 const operatorReadme = `# Forming the cluster %s

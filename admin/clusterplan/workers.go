@@ -84,17 +84,6 @@ func plannedWorkers(dir string) (workers Workers, err error) {
 	return workers, nil
 }
 
-// ArchiveReader returns the settings with which the archive of the plan in dir is read, and the
-// files with the keys that decrypt it. The target is empty if the plan has no archive.
-func ArchiveReader(dir string) (settings Worker, identities []string, err error) {
-	workers, err := plannedWorkers(dir)
-	settings = workers[TrialRestore]
-	for _, match := range regexp.MustCompile(`--identity[=\s]+(\S+)`).FindAllStringSubmatch(settings.Flags, -1) {
-		identities = append(identities, match[1])
-	}
-	return settings, identities, err
-}
-
 // ReadWorkers reads and checks a TOML file with a section for each worker. checkFlags returns an
 // error unless a command of ballast takes these flags.
 func ReadWorkers(path string, checkFlags func(command, flags []string) error) (Workers, error) {

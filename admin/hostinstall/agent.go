@@ -19,7 +19,9 @@ import (
 
 const (
 	// Greeting is the agent's first line. The number rises if older programs would misread a call.
-	Greeting = "ballast agent 1\n"
+	Greeting = "ballast agent 2\n"
+	// OldGreeting is that of 0.8.0, whose agent has no tunnels and fewer facts.
+	OldGreeting = "ballast agent 1\n"
 	// MaxSilence is how long an agent keeps its host locked without a call of Clock.
 	MaxSilence = 2 * time.Minute
 	// MemberUnit is the member's unit.
@@ -32,12 +34,15 @@ const (
 
 // Agent does a host's part of ballast cluster apply. Its exported methods are called by net/rpc.
 type Agent struct {
-	ctx context.Context
+	ctx    context.Context
+	system System
+	root   string
 	// packageFile is the .deb or .rpm that came with this run, or empty.
 	packageFile string
 	silence     *time.Timer
 	listeners   []net.Listener
 	restoring   *restoration
+	tunnels     tunnels
 }
 
 // None stands for no argument or no result.
@@ -47,12 +52,17 @@ type None bool
 // so the host stays locked until then.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, packageFile string) error {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE, syscall.SIGHUP)
+	a := &Agent{ctx: ctx, system: Local{}, root: "/", packageFile: packageFile}
 	calls, feed := io.Pipe()
+	end := func() {
+		_ = feed.Close() // it cannot fail
+		a.tunnels.close()
+	}
 	go func() { // a read cannot be interrupted, so after a silence it ends with the program
-		_, err := io.Copy(feed, in)
-		feed.CloseWithError(err)
+		_, _ = io.Copy(feed, in) // an error means that the caller is gone
+		end()
 	}()
-	a := &Agent{ctx: ctx, packageFile: packageFile, silence: time.AfterFunc(MaxSilence, func() { feed.CloseWithError(io.EOF) })}
+	a.silence = time.AfterFunc(MaxSilence, end)
 	defer a.silence.Stop()
 	server := rpc.NewServer()
 	if err := server.Register(a); err != nil {
@@ -69,7 +79,21 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, packageFile string)
 	return nil
 }
 
-func (a *Agent) run(command ...string) (string, error) { return Local{}.Run(a.ctx, command...) }
+// reached is a host that SSH has reached at its planned address. Behind NAT, none of its interfaces
+// has that address.
+type reached struct{ System }
+
+// CheckAddress implements System.
+func (r reached) CheckAddress(ctx context.Context, host string) error {
+	if err := r.System.CheckAddress(ctx, host); !errors.Is(err, syscall.EADDRNOTAVAIL) {
+		return err
+	}
+	return nil
+}
+
+func (a *Agent) run(command ...string) (string, error) { return a.system.Run(a.ctx, command...) }
+
+func (a *Agent) at(path string) string { return filepath.Join(a.root, path) }
 
 // Clock returns the host's time.
 func (a *Agent) Clock(_ None, now *time.Time) error {
@@ -97,7 +121,7 @@ func (a *Agent) Listen(ports []string, _ *None) error {
 // Probe is a test of the way to a port.
 type Probe struct {
 	Address string
-	// Open means that an agent listens there, so only a firewall would refuse the connection.
+	// Open means that a program listens there, so only a firewall would refuse the connection.
 	Open bool
 }
 
@@ -118,16 +142,10 @@ func (a *Agent) Dial(p Probe, _ *None) error { return p.Try(a.ctx) }
 
 // Stamp records the revision of the plan.
 func (a *Agent) Stamp(revision string, _ *None) error {
-	if err := os.MkdirAll(configDir, 0o750); err != nil {
+	if err := os.MkdirAll(a.at(configDir), 0o750); err != nil {
 		return err
 	}
-	return durable.WriteFile(revisionFile, []byte(revision), 0o600)
-}
-
-// InstallPackage installs the package. That restarts nothing.
-func (a *Agent) InstallPackage(_ None, _ *None) error {
-	_, err := a.run(append(packagers[filepath.Ext(a.packageFile)].install, a.packageFile)...)
-	return err
+	return durable.WriteFile(a.at(revisionFile), []byte(revision), 0o600)
 }
 
 // Update is a folder to install, and the units to restart.
@@ -138,13 +156,13 @@ type Update struct {
 
 // Install installs a folder.
 func (a *Agent) Install(u Update, _ *None) error {
-	_, err := Install(a.ctx, Local{}, "/", u.Source, u.Restart...)
+	_, err := Install(a.ctx, reached{a.system}, a.root, u.Source, u.Restart...)
 	return err
 }
 
-// Amend installs some of a member's files, and restarts nothing.
+// Amend installs some files of the source's first unit, and restarts nothing.
 func (a *Agent) Amend(s Source, _ *None) error {
-	if err := amend(a.ctx, Local{}, "/", s); err != nil {
+	if err := amend(a.ctx, reached{a.system}, a.root, s); err != nil {
 		return err
 	}
 	_, _ = a.run("systemctl", "reload", memberUnit) // a stopped member reads the files when it starts

@@ -2,24 +2,25 @@ package hostinstall
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
+	"github.com/ballastdb/ballast/server/config/keyinfo"
 )
 
 // Facts compare a host with its folder.
 type Facts struct {
+	// Refusal says why the folder or the package must not be installed, or is empty.
+	Refusal string
+	// BehindNAT means that none of the host's interfaces has its planned address.
+	BehindNAT bool
 	// Revision is that of the plan which was last applied, or empty.
 	Revision string
-	// NewPackage is the version of this run's package, unless the host has that version.
+	// NewPackage is the version of this run's package, unless the host has that package.
 	NewPackage string
 	// Steps are what an installation would change.
 	Steps []Step
@@ -27,6 +28,8 @@ type Facts struct {
 	Installed Source
 	// NewFiles are the member's files that differ from the plan.
 	NewFiles []string
+	// NewWorkerFiles are the installed files of workers that differ, by their paths in the folder.
+	NewWorkerFiles []string
 	// OldPrograms are the units that do not run the package's program.
 	OldPrograms []string
 	// Running and HasData describe the member.
@@ -38,45 +41,42 @@ type Facts struct {
 	Restored, Report string
 }
 
-// packagers has the commands for each kind of package. The queries print "installed VERSION".
-var packagers = map[string]struct{ installed, offered, install []string }{
-	".deb": {
-		installed: []string{"dpkg-query", "--show", "--showformat", "${db:Status-Status} ${Version}", "ballast"},
-		offered:   []string{"dpkg-deb", "--show", "--showformat", "installed ${Version}"},
-		install:   []string{"dpkg", "--install", "--force-confold"},
-	},
-	".rpm": {
-		installed: []string{"rpm", "--query", "--queryformat", "installed %{VERSION}", "ballast"},
-		offered:   []string{"rpm", "--query", "--queryformat", "installed %{VERSION}", "--package"},
-		install:   []string{"rpm", "--upgrade"},
-	},
-}
-
-// Survey returns the facts, or why the folder or the package must not be installed.
+// Survey returns the facts. It fails if the host belongs to another cluster or member.
 func (a *Agent) Survey(s Source, f *Facts) (err error) {
-	if f.Steps, err = Preview(a.ctx, Local{}, "/", s); err != nil {
+	in := &installation{system: reached{a.system}, root: a.root, source: s}
+	if err := in.identify(a.ctx); err != nil {
 		return err
 	}
-	if err := a.checkLoopback(s); err != nil {
+	f.BehindNAT = a.system.CheckAddress(a.ctx, s.Folder.Host) != nil
+	var badFolder, badPackage error
+	f.Steps, badFolder = Preview(a.ctx, in.system, a.root, s)
+	f.NewPackage, badPackage = a.newPackage()
+	if err := cmp.Or(badFolder, a.checkLoopback(s), badPackage); err != nil {
+		f.Refusal = err.Error()
+	}
+	pid, err := a.mainPID(memberUnit) // a host that has left the plan may still run its member
+	if err != nil {
 		return err
 	}
-	if f.NewPackage, err = a.newPackage(); err != nil {
-		return err
-	}
+	f.Running = pid != "0"
 	for _, u := range s.units() {
 		pid, err := a.mainPID(u.name)
 		if err != nil {
 			return err
 		}
 		program, _ := os.Readlink("/proc/" + pid + "/exe") // empty if the unit does not run
-		f.Running = f.Running || u.name == memberUnit && pid != "0"
 		if pid != "0" && (f.NewPackage != "" || strings.HasSuffix(program, " (deleted)")) {
 			f.OldPrograms = append(f.OldPrograms, u.name)
+		}
+		for _, file := range u.files {
+			if text := textOf(a.at(file.path)); u.name != memberUnit && text != "" && text != string(file.content) {
+				f.NewWorkerFiles = append(f.NewWorkerFiles, file.source)
+			}
 		}
 	}
 	f.Installed = Source{Folder: s.Folder, Files: map[string][]byte{}}
 	for _, file := range member(s.Folder.Files).files {
-		text := textOf(file.path)
+		text := textOf(a.at(file.path))
 		if file.mode&0o004 != 0 {
 			f.Installed.Files[file.source] = []byte(text)
 		}
@@ -84,15 +84,13 @@ func (a *Agent) Survey(s Source, f *Facts) (err error) {
 			f.NewFiles = append(f.NewFiles, file.source)
 		}
 	}
-	installed := f.Installed.Config()
-	f.HasData = slices.ContainsFunc([]string{s.Config()["data_dir"], installed["data_dir"]}, func(dir string) bool {
-		_, err := os.Stat(filepath.Join(cmp.Or(dir, memberData), "identity"))
-		return !errors.Is(err, fs.ErrNotExist)
-	})
-	if f.HasData {
-		f.Restored, f.Report, _ = strings.Cut(textOf(RestoredFile), "\n")
+	if f.HasData = in.hasData(); f.HasData {
+		f.Restored, f.Report, _ = strings.Cut(textOf(a.at(RestoredFile)), "\n")
 	}
-	f.Revision, f.FilesChanged = textOf(revisionFile), filesChanged(s)
+	if !in.isBlank() {
+		f.Revision = textOf(a.at(revisionFile))
+	}
+	f.FilesChanged = a.filesChanged(s)
 	return nil
 }
 
@@ -116,34 +114,15 @@ func textOf(path string) string {
 	return string(content)
 }
 
-func filesChanged(s Source) (last time.Time) {
-	for _, key := range []string{"redis_scripts", "oidc_ca"} {
+func (a *Agent) filesChanged(s Source) (last time.Time) {
+	for _, key := range keyinfo.StartFiles {
 		path := s.Config()[key]
-		if planned, ok := s.Files[strings.TrimPrefix(path, configDir)]; ok && string(planned) != textOf(path) {
+		if planned, ok := s.Files[strings.TrimPrefix(path, configDir)]; ok && string(planned) != textOf(a.at(path)) {
 			return time.Now()
 		}
-		if info, err := os.Stat(path); err == nil && info.ModTime().After(last) {
+		if info, err := os.Stat(a.at(path)); path != "" && err == nil && info.ModTime().After(last) {
 			last = info.ModTime()
 		}
 	}
 	return last
-}
-
-// newPackage refuses an older package, which may come from an old command in the shell's history.
-func (a *Agent) newPackage() (string, error) {
-	packager, given := packagers[filepath.Ext(a.packageFile)]
-	if !given {
-		return "", nil
-	}
-	installed, _ := a.run(packager.installed...) // it fails if there is none
-	offered, err := a.run(append(packager.offered, a.packageFile)...)
-	if err != nil || offered == installed {
-		return "", err
-	}
-	_, has, _ := strings.Cut(installed, " ")
-	_, version, _ := strings.Cut(offered, " ")
-	if _, err := a.run("sh", "-c", `printf '%s\n' "$@" | sort --version-sort --check=quiet`, "sh", has, version); err != nil {
-		return "", fmt.Errorf("the host has Ballast %s, and the package has the older version %s: give the newer package", has, version)
-	}
-	return version, nil
 }

@@ -56,7 +56,10 @@ type installation struct {
 
 func prepare(ctx context.Context, system System, root string, source Source) (*installation, []unit, error) {
 	in, units := &installation{system: system, root: root, source: source}, source.units()
-	if err := in.check(ctx, source.Folder, units); err != nil {
+	if err := in.identify(ctx); err != nil {
+		return nil, nil, err
+	}
+	if err := in.check(units); err != nil {
 		return nil, nil, err
 	}
 	for key, path := range source.Config() {
@@ -217,11 +220,28 @@ func (in *installation) writeChecked(ctx context.Context, u unit) (changed bool,
 	return false, fmt.Errorf("%w\nThe member keeps its old files. Correct members.toml, files or %s in the plan", err, in.state.Name)
 }
 
-// amend installs only those of the member's files that the source has.
+// amend installs only those files of the first unit that the source has. A configuration that was
+// edited on the host only gets the source's withdrawals, and still counts as edited.
 func amend(ctx context.Context, system System, root string, source Source) error {
 	in, u := &installation{system: system, root: root, source: source}, source.units()[0]
+	if err := in.identify(ctx); err != nil {
+		return err
+	}
 	u.files = slices.DeleteFunc(u.files, func(f file) bool { return source.Files[f.source] == nil })
-	if err := in.check(ctx, source.Folder, []unit{u}); err != nil {
+	i := slices.IndexFunc(u.files, func(f file) bool { return f.path == memberConfig })
+	if i >= 0 && in.checkReplaceable(u.files[i], in.state.unit(u.name)) != nil {
+		f := u.files[i]
+		edited, err := os.ReadFile(in.at(f.path))
+		if err != nil {
+			return err
+		}
+		f.content = clusterplan.Withdraw(edited, source.Config()[clusterplan.WithdrawnKey])
+		if _, err := in.write(ctx, f); err != nil {
+			return err
+		}
+		u.files = slices.Delete(u.files, i, i+1)
+	}
+	if err := in.check([]unit{u}); err != nil {
 		return err
 	}
 	_, err := in.writeChecked(ctx, u)

@@ -23,6 +23,10 @@ type host struct {
 	active     map[string]string
 	// failing is a word of the commands that fail.
 	failing string
+	// address is the result of CheckAddress.
+	address error
+	// pids returns a unit's process, if it is set.
+	pids func() string
 }
 
 var must = testcheck.Must
@@ -44,6 +48,8 @@ func (h *host) Run(_ context.Context, command ...string) (string, error) {
 	switch {
 	case slices.Contains(command, h.failing):
 		return "", errors.New(h.failing + " failed")
+	case slices.Contains(command, "MainPID") && h.pids != nil:
+		return h.pids(), nil
 	case slices.Contains(command, "UnitFileState"):
 		return "enabled", nil
 	case command[1] == "start":
@@ -54,9 +60,14 @@ func (h *host) Run(_ context.Context, command ...string) (string, error) {
 	return cmp.Or(h.active[command[2]], "inactive"), nil
 }
 
-func (*host) Owner(string) (uid, gid int, err error) { return os.Getuid(), os.Getgid(), nil }
+func (h *host) Owner(group string) (uid, gid int, err error) {
+	if group == h.failing {
+		return 0, 0, errors.New("unknown group")
+	}
+	return os.Getuid(), os.Getgid(), nil
+}
 
-func (*host) CheckAddress(context.Context, string) error { return nil }
+func (h *host) CheckAddress(context.Context, string) error { return h.address }
 
 func (h *host) replan(workers clusterplan.Workers) {
 	h.t.Helper()

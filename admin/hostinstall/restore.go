@@ -16,8 +16,6 @@ import (
 const (
 	// RestoredFile tells the data of an unfinished restore from an old member's data.
 	RestoredFile = configDir + "restored"
-	// KeysDir has the archive's files during a restore. It is in memory.
-	KeysDir = "/run/ballast-restore"
 )
 
 // Restore describes a run of ballastd restore.
@@ -31,7 +29,9 @@ type Restore struct {
 
 // restoration is a running ballastd restore.
 type restoration struct {
-	key                string
+	key string
+	// dir has the archive's files. It is in memory.
+	dir                string
 	cmd                *exec.Cmd
 	backup             io.WriteCloser
 	report, complaints strings.Builder
@@ -40,11 +40,20 @@ type restoration struct {
 // BeginRestore starts ballastd restore as the member's user.
 func (a *Agent) BeginRestore(r Restore, _ *None) (err error) {
 	in := &installation{system: Local{}, root: "/"}
-	if _, err := a.run("install", "-d", "-m", "0750", "-g", memberUser, KeysDir); err != nil {
+	dir, err := os.MkdirTemp("/run", "ballast-restore.")
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			a.restoring, err = nil, errors.Join(err, os.RemoveAll(dir))
+		}
+	}()
+	if _, err := in.protect(dir, memberUser, 0o750); err != nil {
 		return err
 	}
 	for name, content := range r.Archive.Files {
-		key := file{path: filepath.Join(KeysDir, filepath.Base(name)), group: memberUser, mode: 0o640, content: content}
+		key := file{path: filepath.Join(dir, filepath.Base(name)), group: memberUser, mode: 0o640, content: content}
 		if _, err := in.write(a.ctx, key); err != nil {
 			return err
 		}
@@ -53,8 +62,8 @@ func (a *Agent) BeginRestore(r Restore, _ *None) (err error) {
 		"-u", memberUser, "-g", memberUser, "-G", "ballast-archive", "-G", "ballast-trial-restore", // for an archive in a folder
 		"--", "/usr/bin/ballastd", "restore", "--config", memberConfig,
 	}
-	run := &restoration{key: r.Key, cmd: exec.CommandContext(a.ctx, "runuser", append(args, r.Args...)...)}
-	run.cmd.Dir, run.cmd.Env = KeysDir, []string{"PATH=" + os.Getenv("PATH")}
+	run := &restoration{key: r.Key, dir: dir, cmd: exec.CommandContext(a.ctx, "runuser", append(args, r.Args...)...)}
+	run.cmd.Dir, run.cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH")}
 	run.cmd.Stdout, run.cmd.Stderr = &run.report, &run.complaints
 	for name, value := range r.Archive.Env {
 		run.cmd.Env = append(run.cmd.Env, name+"="+value)
@@ -76,13 +85,9 @@ func (a *Agent) FeedRestore(piece []byte, _ *None) error {
 func (a *Agent) FinishRestore(_ None, report *string) error {
 	run := a.restoring
 	a.restoring = nil
-	defer os.RemoveAll(KeysDir)
+	defer os.RemoveAll(run.dir)
 	err := errors.Join(run.backup.Close(), run.cmd.Wait())
-	for line := range strings.Lines(run.complaints.String() + run.report.String()) {
-		if !strings.HasPrefix(line, "read ") { // progress
-			*report += line
-		}
-	}
+	*report = run.complaints.String() + run.report.String()
 	if err != nil {
 		return fmt.Errorf("ballastd restore: %w\n%s", err, strings.TrimSpace(*report))
 	}

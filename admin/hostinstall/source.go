@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 )
@@ -35,6 +36,13 @@ func Read(dir string) (s Source, err error) {
 		return s, fmt.Errorf("%s: %w", filepath.Join(dir, clusterplan.ConfigFile), err)
 	}
 	return s, nil
+}
+
+// SharedFile returns the path in a host's folder for the path of an installed file, if that file
+// comes from the plan's shared files.
+func SharedFile(path string) (name string, shared bool) {
+	name = strings.TrimPrefix(path, configDir)
+	return name, name != path && filepath.Dir(name) == clusterplan.FilesFolder
 }
 
 // Config returns the values of the member's configuration, as the host gets them.

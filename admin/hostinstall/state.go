@@ -1,12 +1,14 @@
 package hostinstall
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/BurntSushi/toml"
@@ -60,19 +62,41 @@ func (in *installation) load(folder clusterplan.Folder) error {
 	return json.Unmarshal(data, &in.state)
 }
 
-// check loads the state, and returns an error unless the folder can be installed without loss.
-func (in *installation) check(ctx context.Context, folder clusterplan.Folder, units []unit) error {
+// identify loads the state, and returns an error unless the folder is for this host.
+func (in *installation) identify(ctx context.Context) error {
+	folder := in.source.Folder
 	if err := in.system.CheckAddress(ctx, folder.Host); err != nil {
 		return fmt.Errorf("the folder %s is for the host %s, not for this host: %w", folder.Name, folder.Host, err)
 	}
 	if err := in.load(folder); err != nil {
 		return fmt.Errorf("%s: %w", stateFile, err)
 	}
-	if in.state.ClusterID != folder.ClusterID || in.state.Name != folder.Name && in.state.Units[memberUnit] != nil {
-		return fmt.Errorf("this host is %s of cluster %s, but the folder is for %s of cluster %s: use the plan that set up this host",
+	other := in.state.ClusterID != folder.ClusterID || in.state.Name != folder.Name && in.state.Units[memberUnit] != nil
+	if other && !in.isBlank() {
+		return fmt.Errorf("this host is %s of cluster %s, but the folder is for %s of cluster %s: use the plan that set up this host. "+
+			"To reuse the host, purge the package, and delete what the purge lists",
 			in.state.Name, in.state.ClusterID, folder.Name, folder.ClusterID)
 	}
-	in.state.Name = folder.Name
+	in.state.ClusterID, in.state.Name = folder.ClusterID, folder.Name
+	return nil
+}
+
+// hasData looks into the planned and the installed data directory.
+func (in *installation) hasData() bool {
+	installed, _ := clusterplan.ParseConfig(textOf(in.at(memberConfig))) // an invalid file names no directory
+	return slices.ContainsFunc([]string{in.source.Config()["data_dir"], installed["data_dir"]}, func(dir string) bool {
+		return !in.lacks(filepath.Join(cmp.Or(dir, memberData), "identity"))
+	})
+}
+
+// isBlank reports whether the host has neither data nor keys, so that its records mean nothing.
+func (in *installation) isBlank() bool {
+	keys, _ := filepath.Glob(in.at("/etc/ballast-*/worker.key")) // the pattern is valid
+	return len(keys) == 0 && in.lacks(memberKey) && !in.hasData()
+}
+
+// check returns an error unless the units can be installed without loss.
+func (in *installation) check(units []unit) error {
 	for _, u := range units {
 		for _, f := range u.files {
 			if err := in.checkReplaceable(f, in.state.unit(u.name)); err != nil {

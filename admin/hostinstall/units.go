@@ -14,6 +14,7 @@ const (
 	configDir    = "/etc/ballast/"
 	memberUser   = "ballast"
 	memberConfig = "/etc/ballast/ballastd.toml"
+	memberKey    = "/etc/ballast/tls/member.key"
 	memberData   = "/var/lib/ballast/data"
 )
 
@@ -50,7 +51,7 @@ func member(shared []string) unit {
 		source := filepath.Join(clusterplan.FilesFolder, filepath.Base(name))
 		u.files = append(u.files, file{path: filepath.Join(configDir, source), group: memberUser, mode: 0o640, source: source})
 	}
-	for _, path := range []string{"/etc/ballast/tls/ca.crt", "/etc/ballast/tls/member.key", "/etc/ballast/tls/member.crt", memberConfig} {
+	for _, path := range []string{"/etc/ballast/tls/ca.crt", memberKey, "/etc/ballast/tls/member.crt", memberConfig} {
 		f := file{path: path, group: memberUser, mode: 0o644, source: filepath.Base(path)}
 		if filepath.Ext(path) == ".key" {
 			f.mode = 0o640

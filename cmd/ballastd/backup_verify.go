@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/restoreenv"
 	"github.com/ballastdb/ballast/server/offline"
 )
 
@@ -86,8 +87,9 @@ func readBackup(io stdio, path string, read func(from *os.File, progress func(ui
 // sayProgress returns a function that reports from time to time how much was read.
 func sayProgress(io stdio, total string) func(read uint64) {
 	said := time.Now()
+	_, forPlan := io.lookupEnv(restoreenv.Source)
 	return func(read uint64) {
-		if time.Since(said) > sayBackup {
+		if time.Since(said) > sayBackup && !forPlan {
 			said = time.Now()
 			fmt.Fprintf(io.err, "read %s%s\n", render.Bytes(read), total)
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/restoreenv"
 	"github.com/ballastdb/ballast/internal/timetext"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/datadir"
@@ -117,7 +118,12 @@ func (f *restoreFlags) restore(cmd *cobra.Command, io stdio, source string) erro
 	for _, file := range f.archive.identities {
 		from += " --identity " + activity.ShellWord(file)
 	}
-	_, err = fmt.Fprint(io.out, restoredText(restored, options, until, from))
+	next := nextSteps{source: from, processor: " --processor URL"}
+	if words, forPlan := io.lookupEnv(restoreenv.Source); forPlan {
+		next = nextSteps{source: words, forPlan: true}
+		next.processor, _ = io.lookupEnv(restoreenv.Processor)
+	}
+	_, err = fmt.Fprint(io.out, restoredText(restored, options, until, next))
 	return failed(err)
 }
 
@@ -167,9 +173,16 @@ func (f *restoreFlags) options(io stdio) (*config.Loaded, offline.RestoreOptions
 	return loaded, o, nil
 }
 
-// restoredText says what was restored, and what needs attention. source has the words that name
-// the archive or the backup in a command.
-func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.Until, source string) string {
+// nextSteps has the parts of the commands that follow a restore.
+type nextSteps struct {
+	// source names the archive or the backup. processor has flags, each after a space.
+	source, processor string
+	// forPlan means that ballast cluster restore starts the member, and knows the processor.
+	forPlan bool
+}
+
+// restoredText says what was restored, and what needs attention.
+func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.Until, next nextSteps) string {
 	var b strings.Builder
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	id, cluster := r.Identity, "the new cluster"
@@ -206,16 +219,22 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		say("%s off, because one may have been revoked since: ballast token list, then ballast token confirm NAME.",
 			render.Count(r.TokensOff, "token is", "tokens are"))
 	}
-	say("Later entries are dropped, also freezes and paid top-ups. Start this member. Then, before callers and workers use it, run:")
-	say("  ballast dropped list %s", source)
+	when := "Start this member. Then, before callers and workers use it"
+	if next.forPlan {
+		when = "Before callers and workers use the cluster"
+	}
+	say("Later entries are dropped, including freezes and paid top-ups. %s, run:", when)
+	say("  ballast dropped list %s", next.source)
 	say("  ballast dropped numbers HIGHEST")
 	if until == (archive.Until{}) {
-		say("  ballast dropped apply %s --all --processor URL", source)
+		say("  ballast dropped apply %s --all%s", next.source, next.processor)
 	} else { // an earlier moment is chosen to drop a mistake, which --all would repeat
-		say("  ballast dropped apply %s --leave-out MISTAKE --processor URL", source)
+		say("  ballast dropped apply %s --leave-out MISTAKE%s", next.source, next.processor)
 		say("MISTAKE selects the entries that must not come back, such as 'id=job-*'.")
 	}
-	say("URL is that of your top-up workers. If you have none, give no --processor.")
+	if !next.forPlan {
+		say("URL is that of your top-up workers. If you have none, give no --processor.")
+	}
 	say(highestHelp)
 	if r.WorkersWait {
 		say("This cluster may be a copy, so it charges no card and sends no webhook. If it replaces production, end with:")

@@ -77,7 +77,7 @@ func newClusterApplyCommand(a *cli.App) *cobra.Command {
 			return err
 		})
 	}
-	cmd.Flags().StringSliceVar(&consent.Remove, "remove", nil, "`member` to remove, after it has left the plan")
+	cmd.Flags().StringSliceVar(&p.options.Remove, "remove", nil, "`member` to remove, after it has left the plan")
 	cmd.Flags().BoolVar(&consent.RaiseVersion, "raise-version", false, "raise the cluster version; this cannot be undone")
 	cmd.Flags().StringVar(&consent.NewOn, "new-on", "", "today's `date` in UTC: confirms a new cluster")
 	return cmd
@@ -191,7 +191,7 @@ func (p *applier) run(cmd *cobra.Command, dir string, plan func(context.Context,
 func (p *applier) examine(ctx context.Context, r *clusterapply.Run) (*doctorView, error) {
 	ctx, cancel := context.WithTimeout(ctx, doctorTimeout)
 	defer cancel()
-	c, err := r.Plan.Connect(r.Dir)
+	c, err := r.Connect()
 	if err != nil {
 		return nil, err
 	}
@@ -201,8 +201,11 @@ func (p *applier) examine(ctx context.Context, r *clusterapply.Run) (*doctorView
 	if err != nil {
 		return nil, err
 	}
-	if evidence.Attempts, err = tryAddresses(ctx, p.a, evidence, nil); err != nil {
-		return nil, err
+	hasRoute := r.HasRoute(ctx)
+	if hasRoute {
+		if evidence.Attempts, err = tryAddresses(ctx, p.a, evidence, nil); err != nil {
+			return nil, err
+		}
 	}
 	evidence.NoAddresses = false
 	view := viewDoctor(evidence)
@@ -210,7 +213,14 @@ func (p *applier) examine(ctx context.Context, r *clusterapply.Run) (*doctorView
 	view.Worst = doctor.Worst(view.Findings)
 	if p.a.Format == render.Table {
 		view.text(p.a)
-		p.a.Note("For other commands, first run: . %s", cli.ShellWord(filepath.Join(r.Dir, "operator/env")))
+	}
+	switch folder := filepath.Join(r.Dir, "operator"); {
+	case !hasRoute:
+		p.a.Note("This machine reaches the hosts only by SSH, but other commands need the ports 7401 and 7421. Join the hosts' network, "+
+			"such as by VPN, and run: . %s\nOr copy %s and ballast to a machine in that network, and run there: . operator/env",
+			cli.ShellWord(filepath.Join(folder, "env")), folder)
+	case p.a.Format == render.Table:
+		p.a.Note("For other commands, first run: . %s", cli.ShellWord(filepath.Join(folder, "env")))
 	}
 	return view, nil
 }

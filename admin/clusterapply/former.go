@@ -1,0 +1,139 @@
+package clusterapply
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/ballastdb/ballast/admin/clusterplan"
+	"github.com/ballastdb/ballast/admin/hostinstall"
+)
+
+// connectFormer tries the hosts that have left the plan and were never stopped. Such a host is
+// usually gone, so ssh asks questions only about a host that the operator has named.
+func (r *Run) connectFormer(ctx context.Context) error {
+	var all sync.WaitGroup
+	defer all.Wait()
+	for _, former := range r.Plan.Former {
+		name := r.Plan.MemberName(former.Number)
+		named := slices.Contains(r.Remove, name)
+		if _, err := os.Stat(filepath.Join(r.Dir, name)); former.Stopped || err != nil && !named {
+			continue
+		}
+		h := &host{name: name, source: hostinstall.Source{Folder: clusterplan.Folder{Name: name, Host: former.Host, ClusterID: r.Plan.ClusterID}}}
+		r.left = append(r.left, h)
+		r.Say(fmt.Sprintf("checking %s at %s, which has left the plan", name, former.Host))
+		if named {
+			h.absence = r.reach(ctx, h, true)
+		} else {
+			all.Go(func() { h.absence = r.reach(ctx, h, false) })
+		}
+	}
+	return nil
+}
+
+// planFence adds a step that withdraws the workers' certificates of hosts that have left the plan.
+// Then such a host charges no card and sends no event, whenever it returns. A worker has one name
+// on all hosts, so the others get a new name first.
+func (r *Run) planFence(mayStay func(name string) bool) {
+	var ids, names []string
+	for _, name := range slices.Sorted(maps.Keys(r.exposed)) {
+		if !mayStay(name) {
+			ids, names = append(ids, r.exposed[name]...), append(names, name)
+		}
+	}
+	if ids = slices.Compact(slices.Sorted(slices.Values(ids))); len(ids) == 0 {
+		return
+	}
+	r.addUrgent(fmt.Sprintf("withdraw %s, which %s had, and give the other hosts' workers new certificates",
+		strings.Join(ids, ", "), strings.Join(names, " and ")), func(ctx context.Context) error { return r.fence(ctx, ids, names) })
+	for _, h := range r.hosts { // so that each host gets a step, which installs its rewritten folder
+		if h.isMember() && !slices.Contains(h.NewFiles, clusterplan.ConfigFile) {
+			h.NewFiles = append(h.NewFiles, clusterplan.ConfigFile)
+		}
+		for _, w := range h.source.Folder.Workers {
+			id, _ := identityIn(h.source, workerFile(w, "worker.crt"))
+			if slices.Contains(ids, id.Path()) && !slices.ContainsFunc(h.Steps, func(s hostinstall.Step) bool { return s.Unit == unitOf(w) }) {
+				h.Steps = append(h.Steps, hostinstall.Step{Unit: unitOf(w), Action: hostinstall.Restarted})
+			}
+		}
+	}
+}
+
+func (r *Run) fence(ctx context.Context, ids, names []string) error {
+	if err := r.load(clusterplan.Options{Retire: ids}); err != nil {
+		return err
+	}
+	for _, h := range r.left { // a worker that is stopped finishes its charges
+		if slices.Contains(names, h.name) && h.isOurs() {
+			brief, cancel := context.WithTimeout(ctx, time.Minute)
+			_ = h.Install(brief, hostinstall.Update{Source: h.source}) // the withdrawal does not depend on it
+			cancel()
+		}
+	}
+	unstamped := r.stamp(ctx)
+	for _, h := range r.hosts {
+		if h.agent != nil {
+			_ = r.survey(ctx, h) // with the earlier facts, deliver reports the same failure
+		}
+	}
+	if err := r.deliver(ctx, r.delivery(false)); err != nil {
+		return err
+	}
+	return unstamped
+}
+
+// planRetirements stops the services of former hosts that answer, and names the others.
+func (r *Run) planRetirements(mayStay func(name string) bool) {
+	for _, h := range r.left {
+		switch {
+		case mayStay(h.name):
+		case h.isOurs():
+			r.add(h.name, "stop its services", func(ctx context.Context) error { return r.retire(ctx, h) })
+		case h.absence != nil:
+			why, _, _ := strings.Cut(h.absence.Error(), "\nCheck")
+			r.Say(fmt.Sprintf("warning: %s has left the plan, but its services were not stopped (%s). If the host returns, repeat this command. "+
+				"If the host is gone, delete %s", h.name, why, filepath.Join(r.Dir, h.name)))
+			r.adviseErasure(h)
+		}
+	}
+}
+
+func (r *Run) retire(ctx context.Context, h *host) error {
+	if err := h.Retire(ctx, h.source); err != nil { // the member has left, so the other steps go on
+		r.Say(fmt.Sprintf("warning: the services of %s were not stopped, so repeat this command: %v", h.name, err))
+		return ctx.Err()
+	}
+	r.adviseErasure(h)
+	return failure(clusterplan.Write(clusterplan.Options{Out: r.Dir, Now: r.former.Now, Stopped: h.address()}))
+}
+
+func (r *Run) adviseErasure(h *host) {
+	r.Say(fmt.Sprintf("%s keeps balances in /var/lib/ballast, and keys in /etc/ballast*. Erase its disk. If you cannot, "+
+		"add member/%s to %s, and change the workers' secrets", h.address(), h.name, clusterplan.WithdrawnKey))
+}
+
+// checkFormerHosts refuses to start over while the cluster runs on hosts that have left the plan.
+// The new hosts may have no route to the old ones, so it also asks over SSH.
+func (r *Run) checkFormerHosts(ctx context.Context) error {
+	for _, former := range r.Plan.Former {
+		name := r.Plan.MemberName(former.Number)
+		s, err := r.cluster.Status(ctx, clusterplan.OperatorAddress(former.Host))
+		i := slices.IndexFunc(r.left, func(h *host) bool { return h.name == name && h.agent != nil })
+		switch {
+		case len(s.GetMembers()) > 0, i >= 0 && r.left[i].isOurs() && r.left[i].serves():
+			return fmt.Errorf("the planned hosts are blank, but %s still runs at %s. To move the cluster, keep the old hosts in --hosts "+
+				"until the new hosts have joined. For a restore, first stop the old members", name, former.Host)
+		case err != nil && (i < 0 || r.left[i].IsOld()) && !former.Stopped:
+			r.Say(fmt.Sprintf("warning: %s at %s does not answer, so it may still run. Go on only if that member is lost or stopped",
+				name, former.Host))
+		}
+	}
+	return nil
+}
