@@ -112,7 +112,6 @@ func TestADryRunAnswersLikeTheRealCommand(t *testing.T) {
 // comparedElsewhere names the files that compare the other dry runs with their commands.
 var comparedElsewhere = map[string][]string{
 	"../import/dry_run_test.go": {"import", "import redis", "redis move switch", "redis move back", "redis move finish"},
-	"../lab/dry_run_test.go":    {"cluster apply", "cluster restore"},
 }
 
 // The golden help has every command, also the hidden ones.
@@ -121,6 +120,9 @@ func TestEveryDryRunIsComparedWithItsCommand(t *testing.T) {
 	for file, commands := range comparedElsewhere {
 		source, err := os.ReadFile(file)
 		must(t, err)
+		if strings.Contains(string(source), "//go:build") {
+			t.Errorf("%s needs a build tag, so its comparisons do not count", file)
+		}
 		for _, command := range commands {
 			if regexp.MustCompile(`compare\w+\("` + command + `[ "]`).Match(source) {
 				elsewhere = append(elsewhere, command)
@@ -137,7 +139,7 @@ func TestEveryDryRunIsComparedWithItsCommand(t *testing.T) {
 		found++
 		command, _, _ := strings.Cut(page, "\n")
 		runsIt := func(line string) bool { return strings.HasPrefix(line, command+" ") }
-		if !slices.ContainsFunc(previewedLines, runsIt) && !slices.Contains(elsewhere, command) {
+		if !slices.ContainsFunc(slices.Concat(previewedLines, plannedLines), runsIt) && !slices.Contains(elsewhere, command) {
 			t.Errorf("no test compares ballast %s with its dry run: add a line to previewedLines", command)
 		}
 	}
