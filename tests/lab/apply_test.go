@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -58,7 +59,7 @@ func TestApplyThroughALife(t *testing.T) {
 	// The keys of the dead host's worker are withdrawn before there is a new host.
 	must(t, l.hosts[1].powerOff())
 	l.fails("cp -a plan/node-2/workers/topup lost; sed -i '/^withdrawn/s|anna|anna,member/node-2,writer/topup|' plan/members.toml; "+apply,
-		"node-1 has this change", "node-3 has this change", "only the urgent step was done")
+		"node-1 has this change", "node-3 has this change", "only the urgent steps were done")
 	l.fails(operator+"ballast credit caller-0 5 --cert lost/worker.crt --key lost/worker.key --endpoints a.example:7401", "withdrawn")
 	l.admit(l.addHost())
 	l.succeeds("ballast cluster plan --hosts a.example,d.example,c.example", "--remove node-2")
@@ -86,7 +87,7 @@ func TestApplyThroughALife(t *testing.T) {
 	}
 	l.succeeds("ballast cluster plan --hosts e.example,f.example,g.example")
 	l.fails(apply+withPackage+asNew, "this cluster existed before", "ballast cluster restore")
-	l.succeeds("ballast cluster restore plan"+withPackage, "ballast dropped list s3://ballast/bank", "1 token is off", examined)
+	l.runPrinted(l.succeeds("ballast cluster restore plan"+withPackage, "--secret-file plan/", "1 token is off", examined))
 	l.checkRestored(load)
 	l.refuseAnna(l.hosts[4:]...)
 	secret, _ := co.store.LookupEnv("AWS_SECRET_ACCESS_KEY")
@@ -98,6 +99,16 @@ grep -rlF -e '%s' -e 'PRIVATE KEY' /tmp /var/tmp /home /root; journalctl | grep 
 		}
 	}
 	l.succeeds(apply, "start ballast-topup")
+}
+
+// runPrinted runs the commands that a restore has printed, in a shell without the store's keys.
+func (l *lab) runPrinted(report string) {
+	l.t.Helper()
+	commands := regexp.MustCompile(`(?m)^  (set -a|export|\.|ballast dropped)[ ;].*\n`).FindAllString(report, -1)
+	script := strings.NewReplacer("HIGHEST", "100000000", "MISTAKE", "sequence=3").Replace(strings.Join(commands, ""))
+	if l.succeeds("unset ${!AWS_*}\n" + script); !strings.Contains(script, "dropped apply") {
+		l.t.Error("the restore has printed no commands")
+	}
 }
 
 func (l *lab) refuseAnna(hosts ...*host) {
@@ -119,6 +130,7 @@ func (l *lab) checkRestored(load *load) {
 
 // TestApplyUpgrade starts from a cluster that the released programs have planned and installed.
 func TestApplyUpgrade(t *testing.T) {
+	t.Run("laptop", upgradeThroughAJumpHost)
 	for _, way := range []string{"whole", "killed"} {
 		t.Run(way, func(t *testing.T) {
 			l := openWithSSH(t)
@@ -144,9 +156,8 @@ scp -r %s plan/%[2]s root@%[4]s:`, withdraw, h.name, released, h.address))
 				})
 			}
 			if way == "whole" {
-				l.fails(apply, "--package")
 				l.succeeds(apply+withPackage, "restart ballastd (new program)", "restart ballast-topup", examined)
-				wantVersion(7)
+				wantVersion(8)
 				l.succeeds(apply + " --raise-version")
 			} else {
 				l.killedAtEachStep(apply+withPackage+" --raise-version", examined)
@@ -240,7 +251,8 @@ trial-restore = {hosts = ["c.example"], files = ["key"], flags = "--identity key
 	for _, h := range l.hosts {
 		l.on(h, "systemctl stop ballastd; mv /var/lib/ballast/data /var/lib/ballast/data.old")
 	}
-	l.succeeds("ballast cluster restore plan --until-sequence 2 -o json", "It ends with entry 2", `"target"`)
+	l.succeeds("ballast cluster restore plan --until-sequence 2 -o json", "It ends with entry 2", `"target"`,
+		"ballast dropped list /srv/archive --identity plan/node-3/workers/trial-restore/key")
 }
 
 // TestApplyMakesNothingWorse meets hosts that are not ready, a second run, and wrong settings.

@@ -87,8 +87,8 @@ func (l *lab) entries(c *client.Client) (all []*ballastv1.Entry) {
 	return all
 }
 
-// awaitEntries waits until the service, PostgreSQL and the archive have each of these entries.
-func (co *company) awaitEntries(entries []*ballastv1.Entry) {
+// awaitEvents waits until the service has each of these entries.
+func (co *company) awaitEvents(entries []*ballastv1.Entry) {
 	l := co.l
 	l.t.Helper()
 	l.until("every entry has come as a webhook", func(context.Context) error {
@@ -101,6 +101,13 @@ func (co *company) awaitEntries(entries []*ballastv1.Entry) {
 		}
 		return nil
 	})
+}
+
+// awaitEntries waits until the service, PostgreSQL and the archive have each of these entries.
+func (co *company) awaitEntries(entries []*ballastv1.Entry) {
+	l := co.l
+	l.t.Helper()
+	co.awaitEvents(entries)
 	pgtest.Await(l.t, co.database, fmt.Sprintf("(SELECT count(*) FROM ballast.entries WHERE sequence <= %d) = %[1]d", len(entries)))
 	l.until("the archive has every entry, without a gap", func(ctx context.Context) error {
 		out, err := l.shell(ctx, co.archive("list -o json")).Output()

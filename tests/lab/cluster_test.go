@@ -29,6 +29,8 @@ type lab struct {
 	workstation string
 	packages    string
 	programs    string
+	// network is the file of the workstation's own network namespace, if it has one.
+	network string
 }
 
 // open boots three hosts with nothing on them.

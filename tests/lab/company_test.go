@@ -35,17 +35,21 @@ type company struct {
 	l        *lab
 	database string
 	store    *s3test.Server
+	// secrets is the workstation's folder with the signing secrets.
+	secrets string
 
 	mu      sync.Mutex
 	events  map[uint64]string // the kinds of entries, by sequence number
 	repeats int
 	charges map[string]bool // by the top-up's id
+	senders map[string]int  // the number of requests by address
 }
 
 func (l *lab) openCompany() *company {
 	t := l.t
 	t.Helper()
 	co := &company{l: l, store: s3test.Start(t), events: map[uint64]string{}, charges: map[string]bool{}}
+	co.secrets, co.senders = "plan/secrets", map[string]int{}
 	const password = "a \"b\" $c \\d `e` %f #g" // all that a shell or systemd might take for syntax
 	server := pgtest.Start(t)
 	server.Listen(t, gateway)
@@ -109,6 +113,8 @@ func (co *company) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	co.mu.Lock()
 	defer co.mu.Unlock()
+	sender, _, _ := net.SplitHostPort(r.RemoteAddr)
+	co.senders[sender]++
 	switch r.URL.Path {
 	case "/events":
 		if co.events[request.Data.Sequence] != "" {
@@ -131,7 +137,7 @@ func (co *company) signed(r *http.Request, body []byte) bool {
 	if r.URL.Path == "/events" {
 		worker = "webhook"
 	}
-	secret, err := os.ReadFile(filepath.Join(co.l.workstation, "plan/secrets", worker))
+	secret, err := os.ReadFile(filepath.Join(co.l.workstation, co.secrets, worker))
 	if err != nil {
 		return false
 	}

@@ -121,6 +121,9 @@ func (l *lab) work(script string) string {
 // shell is a script on the workstation that has not begun.
 func (l *lab) shell(ctx context.Context, script string) *exec.Cmd {
 	c := exec.CommandContext(ctx, "bash", "-euc", script)
+	if l.network != "" {
+		c = exec.CommandContext(ctx, "nsenter", "--net="+l.network, "bash", "-euc", script)
+	}
 	c.Dir, c.WaitDelay = l.workstation, 5*time.Second
 	c.Env = append(os.Environ(), "LAB_HOME="+home, "LAB_ROOTS="+filepath.Join(l.workstation, ".roots"),
 		"PATH="+strings.Join([]string{filepath.Join(l.workstation, ".bin"), l.programs, os.Getenv("PATH")}, ":"))
