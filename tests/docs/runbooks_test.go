@@ -59,6 +59,17 @@ func TestEveryRunbookSaysWhatItMust(t *testing.T) {
 	}
 }
 
+// ballast cluster apply refuses a host that was edited, and starts what an operator has stopped.
+func TestARunbookThatChangesAHostBeginsWithThePlan(t *testing.T) {
+	changes := regexp.MustCompile(`systemctl (stop|restart|set-property)|ballastd (init|restore|join-logs)|cluster recover --config|` +
+		`Correct the file|in its configuration`)
+	for name, page := range pagesOf(t) {
+		if changes.MatchString(page) && !strings.Contains(page, "## What to do\n\nWith a plan, ") {
+			t.Errorf(`%s changes a host, so "What to do" must begin with "With a plan"`, name)
+		}
+	}
+}
+
 // TestAlertsAndRunbooksNameEachOther: each alert's runbook is there, with the heading that it
 // names, and mentions the alert.
 func TestAlertsAndRunbooksNameEachOther(t *testing.T) {
