@@ -52,6 +52,11 @@ func TestAWithdrawal(t *testing.T) {
 			},
 		},
 		story{
+			name: "reaches a member whose file was moved away", events: "1 gets ballastd.toml; 2 gets ballastd.toml", fails: "no route",
+			given: and(anna, dead(3), func(w *world) { delete(w.host(2).files, clusterplan.ConfigFile) }),
+			then:  func(t *testing.T, w *world) { wantText(t, w.host(2).installed().Config(), "tls_key") },
+		},
+		story{
 			name: "reaches no member of another cluster", events: withoutSecond, fails: "was written on this host",
 			given: and(anna, edited, func(w *world) {
 				w.host(2).files[certificateFile], w.host(2).facts.Revision = []byte(newWorld(w.t, 3).read("n-2/member.crt")), ""

@@ -53,12 +53,12 @@ func (r *Run) addUrgent(action string, do func(context.Context) error) {
 func (r *Run) delivery(all bool) delivery {
 	d := delivery{actions: map[string]bool{}}
 	for _, h := range r.members() {
-		if !h.isOurs() {
+		if !h.isOurs() || !h.isInstalled() && !h.Running {
 			continue
 		}
 		files := r.urgentFiles(h, d.actions)
 		d.withdraws = d.withdraws || files[clusterplan.ConfigFile] != nil
-		if all && h.Refusal == "" {
+		if all && h.Refusal == "" && h.isInstalled() {
 			h.addReloadedFiles(files, d.actions)
 		}
 		if len(files) > 0 {
@@ -83,9 +83,12 @@ func (r *Run) delivery(all bool) delivery {
 
 // urgentFiles only adds to the installed withdrawals.
 func (r *Run) urgentFiles(h *host, actions map[string]bool) map[string][]byte {
-	files, config := map[string][]byte{}, h.Installed.Files[clusterplan.ConfigFile]
+	files, config, present := map[string][]byte{}, h.Installed.Files[clusterplan.ConfigFile], h.Installed.Config()
+	if !h.isInstalled() { // an operator has moved an edited file away, as the refusal advises
+		config, present = h.source.Files[clusterplan.ConfigFile], h.runningConfig()
+	}
 	for _, id := range r.withdrawnIn(h.source.Config()) {
-		if !slices.Contains(r.withdrawnIn(h.Installed.Config()), id) {
+		if !slices.Contains(r.withdrawnIn(present), id) {
 			config = clusterplan.Withdraw(config, id)
 			files[clusterplan.ConfigFile], actions["withdraw "+id] = config, true
 		}
