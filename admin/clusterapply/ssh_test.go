@@ -34,6 +34,15 @@ func (stalled) Clock(hostinstall.None, *time.Time) error { return nil }
 
 func (stalled) Stamp(string, *bool) error { select {} }
 
+// Read ends the program with its input, although a call still hangs.
+func (stalled) Read(p []byte) (int, error) {
+	n, err := os.Stdin.Read(p)
+	if err != nil {
+		os.Exit(0)
+	}
+	return n, nil
+}
+
 func TestMain(m *testing.M) {
 	switch os.Getenv(agentVariable) {
 	case "real":
@@ -44,7 +53,7 @@ func TestMain(m *testing.M) {
 		rpc.ServeConn(struct {
 			io.Reader
 			io.WriteCloser
-		}{os.Stdin, os.Stdout})
+		}{stalled{}, os.Stdout})
 	default:
 		m.Run()
 	}
