@@ -28,7 +28,7 @@ func newClusterOKToStopCommand(a *cli.App) *cobra.Command {
 		Short: "Check that writes go on if a member stops now",
 		Long: "Check that writes go on if the named member stops now. Without a name, check that for every voter. Exits with 1 and " +
 			"names the reason if writes would stop, and with 3 if no member answers.",
-		Example: "  ballast cluster ok-to-stop node-2 && ssh b.example sudo systemctl stop ballastd",
+		Example: "  ballast cluster ok-to-stop node-2 && ssh root@b systemctl stop ballastd",
 		Args:    cli.Args("[NAME]"),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
