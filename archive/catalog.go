@@ -28,6 +28,8 @@ type Catalog struct {
 	// Bytes is the size of all objects. Written is when the newest was written.
 	Bytes   uint64
 	Written time.Time
+	// extended is when the newest log object or base was written.
+	extended time.Time
 	// Cold has the objects that the listing shows in a cold storage class.
 	Cold map[string]bool
 	// Damage has the objects that were found damaged or missing.
@@ -68,6 +70,9 @@ func (c *Catalog) add(folder string, o store.Object) {
 	}
 	if o.Written.After(c.Written) {
 		c.Written = o.Written
+	}
+	if (folder == logFolder || folder == basesFolder) && o.Written.After(c.extended) {
+		c.extended = o.Written
 	}
 	if l, ok := parseLog(name); ok {
 		c.Logs = append(c.Logs, l)

@@ -1,11 +1,13 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"math"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -13,21 +15,22 @@ import (
 
 // Neighbours says how a history relates to the other clusters in its store.
 type Neighbours struct {
-	// Predecessor is a history with entries that had ended before this cluster began, or nil. This
-	// cluster may have been formed empty after that one was lost. If there are several, it is the
-	// one that ended last.
-	Predecessor *Catalog
+	// Predecessors are histories with entries that had ended before this cluster began. This
+	// cluster may have been formed empty after one of them was lost. Each cluster has at most one,
+	// and those with the most entries come first.
+	Predecessors []*Catalog
 	// Unrecorded has the histories that are no predecessors, and that RecordNeighbour has yet to
 	// record.
 	Unrecorded []History
 }
 
-// Neighbours compares the history with all histories in its store. intended names the histories
-// that the caller knows to be no predecessors. It may be nil.
+// Neighbours compares the history with all histories in its store. shareWith names histories that
+// are no predecessors. origin, which may be nil, returns what the cluster was restored from: a
+// history's name, a cluster id, or nothing.
 //
 // A later epoch of the same id counts as another cluster, because a cluster that is formed again
 // with a fixed id starts at epoch 0.
-func (a *Archive) Neighbours(ctx context.Context, all []History, intended func(History) bool) (n Neighbours, err error) {
+func (a *Archive) Neighbours(ctx context.Context, all []History, shareWith []History, origin func() string) (n Neighbours, err error) {
 	lineage := []History{a.History}
 	others := map[uuid.UUID][]History{}
 	for _, h := range all {
@@ -54,25 +57,52 @@ func (a *Archive) Neighbours(ctx context.Context, all []History, intended func(H
 	if err != nil {
 		return n, err
 	}
+	intended, err := a.inherited(ctx, all, origin)
+	if err != nil {
+		return n, err
+	}
 	for _, histories := range others {
 		last, err := a.lastWithEntries(ctx, histories)
 		if err != nil {
 			return n, err
 		}
-		harmless := last == nil || last.ranAt(began) || intended != nil && intended(last.History)
+		harmless := last == nil || last.ranAt(began) || intended[last.History] || slices.Contains(shareWith, last.History)
 		if !harmless {
 			if harmless, err = a.haveMet(ctx, lineage, last.History); err != nil {
 				return n, err
 			}
 		}
-		switch {
-		case harmless:
+		if harmless {
 			n.Unrecorded = append(n.Unrecorded, slices.DeleteFunc(histories, func(h History) bool { return recorded[h] })...)
-		case n.Predecessor == nil || last.Newest().Time > n.Predecessor.Newest().Time:
-			n.Predecessor = last
+		} else {
+			n.Predecessors = append(n.Predecessors, last)
 		}
 	}
+	slices.SortFunc(n.Predecessors, func(x, y *Catalog) int {
+		return cmp.Or(cmp.Compare(y.Newest().Sequence, x.Newest().Sequence), cmp.Compare(x.History.String(), y.History.String()))
+	})
 	return n, nil
+}
+
+// inherited returns the histories of the other cluster from which this one was restored, and the
+// neighbours that those have recorded. A history that has only recorded the origin is not among
+// them, because it may have continued the origin with entries that this cluster lacks.
+func (a *Archive) inherited(ctx context.Context, all []History, origin func() string) (map[History]bool, error) {
+	if origin == nil {
+		return nil, nil
+	}
+	name := origin()
+	origins := slices.DeleteFunc(slices.Clone(all), func(h History) bool {
+		return h.Cluster == a.History.Cluster || !strings.HasPrefix(name, h.Cluster.String())
+	})
+	known, err := a.recordedBy(ctx, origins...)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range origins {
+		known[h] = true
+	}
+	return known, nil
 }
 
 // RecordNeighbour records that another history is no predecessor. The times that prove this do not
@@ -148,10 +178,12 @@ func (a *Archive) lastWithEntries(ctx context.Context, histories []History) (las
 	return last, nil
 }
 
-// ranAt reports whether the history reaches a log time. An end in the future proves nothing.
+// ranAt reports whether the history reaches a log time. Its clock may have been ahead, so the
+// store's clock must agree, unless the time is the history's very end, with which a restored
+// cluster begins. An end in the future proves nothing, because a copied store has later times.
 func (c *Catalog) ranAt(at int64) bool {
 	end := c.Newest()
-	return end.Time >= at && !end.inFuture()
+	return !end.inFuture() && (end.Time == at || end.Time > at && !c.extended.Before(time.Unix(0, at)))
 }
 
 // inFuture reports whether the moment's time is that of a test clock, or of a wrong one.

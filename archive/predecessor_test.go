@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -10,19 +11,53 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 )
 
+// span is a history with a point at each of two times, and with the neighbours that it has recorded.
+type span struct {
+	history  History
+	from, to int64
+	entries  uint64
+	records  []History
+}
+
+// storeWith returns the archive of own, and all histories in its store.
+func storeWith(t *testing.T, own span, others ...span) (*Archive, []History) {
+	t.Helper()
+	s, err := store.Open(t.TempDir(), nil)
+	testcheck.Must(t, err)
+	for _, one := range append(others, own) {
+		to := &Archive{Store: s, History: one.history}
+		for i, at := range []int64{one.from, one.to} {
+			point := Point{Index: uint64(i + 1), Time: at, Journal: Position{Sequence: one.entries}}
+			_, err := to.WriteLog(t.Context(), point.Index, point.Index, nil, nil, &point)
+			testcheck.Must(t, err)
+		}
+		for _, h := range one.records {
+			testcheck.Must(t, to.RecordNeighbour(t.Context(), h))
+		}
+	}
+	all, err := Histories(t.Context(), s)
+	testcheck.Must(t, err)
+	return &Archive{Store: s, History: own.history}, all
+}
+
+func expectHistories(t *testing.T, found []*Catalog, want ...History) {
+	t.Helper()
+	var got []History
+	for _, c := range found {
+		got = append(got, c.History)
+	}
+	if want = slices.DeleteFunc(want, func(h History) bool { return h == History{} }); !slices.Equal(got, want) {
+		t.Errorf("found %v, want %v", got, want)
+	}
+}
+
 // TestPredecessors has archives as released archivers write them, unless a history has records.
 func TestPredecessors(t *testing.T) {
-	type span struct {
-		history  History
-		from, to int64
-		entries  uint64
-		records  []History
-	}
 	a, laterA := History{uuid.UUID{1}, 0}, History{uuid.UUID{1}, 7}
 	b, laterB := History{uuid.UUID{2}, 0}, History{uuid.UUID{2}, 7}
 	c := History{uuid.UUID{3}, 0}
 	lost := span{a, 10, 20, 5, nil}
-	future := time.Now().Add(time.Hour).UnixNano()
+	future, soon := time.Now().Add(time.Hour).UnixNano(), time.Now().Add(55*time.Second).UnixNano()
 	for name, test := range map[string]struct {
 		own    span
 		others []span
@@ -37,7 +72,8 @@ func TestPredecessors(t *testing.T) {
 		"it was restored from the empty": {span{laterB, 40, 60, 1, nil}, []span{lost, {b, 30, 40, 1, nil}}, a},
 		"the other has no entries":       {span{b, 30, 40, 1, nil}, []span{{a, 10, 20, 0, nil}}, History{}},
 		"two empty ones in a row":        {span{c, 50, 60, 0, nil}, []span{lost, {b, 30, 40, 0, []History{c}}}, a},
-		"the last of two":                {span{c, 50, 60, 0, nil}, []span{lost, {b, 30, 40, 1, nil}}, b},
+		"the other's clock is ahead":     {span{b, soon - 1, soon, 1, nil}, []span{{a, 10, soon, 5, nil}}, a},
+		"its origin's clock is ahead":    {span{b, soon, soon + 1, 6, nil}, []span{{a, 10, soon, 5, nil}}, History{}},
 		"a neighbour that was restored":  {span{b, 30, 40, 1, nil}, []span{lost, {laterA, 20, 35, 6, nil}}, History{}},
 		"a live neighbour hides nothing": {span{b, 30, 40, 1, nil}, []span{lost, {c, 10, 50, 9, []History{b}}}, a},
 		"the other's clock is wrong":     {span{b, 30, 40, 1, nil}, []span{{a, 10, future, 5, nil}}, a},
@@ -49,30 +85,58 @@ func TestPredecessors(t *testing.T) {
 		"the other's record":             {span{b, 30, 40, 1, nil}, []span{{a, 10, 20, 5, []History{b}}}, History{}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := store.Open(t.TempDir(), nil)
+			own, all := storeWith(t, test.own, test.others...)
+			found, err := own.Neighbours(t.Context(), all, nil, nil)
 			testcheck.Must(t, err)
-			for _, one := range append(test.others, test.own) {
-				to := &Archive{Store: s, History: one.history}
-				for i, at := range []int64{one.from, one.to} {
-					point := Point{Index: uint64(i + 1), Time: at, Journal: Position{Sequence: one.entries}}
-					_, err := to.WriteLog(t.Context(), point.Index, point.Index, nil, nil, &point)
-					testcheck.Must(t, err)
-				}
-				for _, h := range one.records {
-					testcheck.Must(t, to.RecordNeighbour(t.Context(), h))
-				}
-			}
-			all, err := Histories(t.Context(), s)
+			expectHistories(t, found.Predecessors, test.want)
+		})
+	}
+}
+
+func TestAllPredecessorsAreNamed(t *testing.T) {
+	a, b, c := History{uuid.UUID{2}, 0}, History{uuid.UUID{1}, 0}, History{uuid.UUID{3}, 0}
+	own, all := storeWith(t, span{c, 50, 60, 1, nil}, span{a, 10, 20, 5, nil}, span{b, 30, 40, 1, nil})
+	found, err := own.Neighbours(t.Context(), all, nil, nil)
+	testcheck.Must(t, err)
+	expectHistories(t, found.Predecessors, a, b)
+}
+
+func TestARestoredClusterInheritsTheRecordsOfItsOrigin(t *testing.T) {
+	a, b, c := History{uuid.UUID{1}, 0}, History{uuid.UUID{2}, 0}, History{uuid.UUID{3}, 0}
+	own, all := storeWith(t, span{c, 50, 60, 7, nil}, span{a, 10, 20, 5, nil}, span{b, 30, 40, 6, []History{a}})
+	for _, origin := range []func() string{b.String, b.Cluster.String} {
+		found, err := own.Neighbours(t.Context(), all, nil, origin)
+		testcheck.Must(t, err)
+		expectHistories(t, found.Predecessors)
+		if len(found.Unrecorded) != 2 {
+			t.Errorf("it would record only %v", found.Unrecorded)
+		}
+	}
+	found, err := own.Neighbours(t.Context(), all, nil, a.String) // which lacks the entries of b
+	testcheck.Must(t, err)
+	expectHistories(t, found.Predecessors, b)
+}
+
+func TestTheLatestHistoriesOfACluster(t *testing.T) {
+	a, laterA, b := History{uuid.UUID{1}, 0}, History{uuid.UUID{1}, 7}, History{uuid.UUID{2}, 0}
+	lost, restored := span{a, 10, 20, 5, nil}, span{b, 30, 40, 6, []History{a}}
+	for name, test := range map[string]struct {
+		own, other span
+		want       []History
+	}{
+		"a restore with the same id":   {lost, span{laterA, 30, 40, 6, nil}, []History{laterA}},
+		"a restore that was given up":  {span{a, 10, 50, 9, nil}, span{laterA, 30, 40, 6, nil}, []History{a}},
+		"a restore with another id":    {lost, restored, []History{b, a}},
+		"a drill beside a quiet one":   {span{a, 10, 20, 5, []History{b}}, restored, []History{a}},
+		"a drill beside a busy one":    {span{a, 10, 50, 5, nil}, restored, []History{a}},
+		"a restore without any writes": {lost, span{b, 30, 40, 5, []History{a}}, []History{a}},
+		"an unrelated cluster":         {lost, span{b, 30, 40, 6, nil}, []History{a}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			own, _ := storeWith(t, test.own, test.other)
+			latest, err := own.Latest(t.Context())
 			testcheck.Must(t, err)
-			found, err := (&Archive{Store: s, History: test.own.history}).Neighbours(t.Context(), all, nil)
-			testcheck.Must(t, err)
-			var got History
-			if found.Predecessor != nil {
-				got = found.Predecessor.History
-			}
-			if got != test.want {
-				t.Errorf("the predecessor is %v, want %v", got, test.want)
-			}
+			expectHistories(t, latest, test.want...)
 		})
 	}
 }

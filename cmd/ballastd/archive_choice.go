@@ -28,8 +28,8 @@ type choice struct {
 	// cluster is preferred if the target has several. until is the wanted moment.
 	cluster uuid.UUID
 	until   archive.Until
-	// needsEntries refuses a history without entries, if another one has some.
-	needsEntries bool
+	// restores says that a cluster will be made of it, so no other history may have more of its data.
+	restores bool
 }
 
 // open lists the history at a target that --history names, or else the wanted one.
@@ -75,12 +75,25 @@ func (t target) choose(ctx context.Context, io stdio, wanted choice) (*archive.C
 	case len(t.histories) == 1:
 	case err == nil:
 		fmt.Fprintf(io.err, "reading history %s, one of %d; --history chooses another\n", catalog.History, len(t.histories))
+		if wanted.restores || wanted.name != "" {
+			t.warnOfLater(ctx, io, catalog)
+		}
 	default:
 		if table, unreadable := t.describe(ctx); unreadable == nil {
 			err = fmt.Errorf("%w\n%s", err, table)
 		}
 	}
 	return catalog, err
+}
+
+// warnOfLater describes all histories if one of them outlasts the chosen one. Another history that
+// cannot be read does not stop a restore.
+func (t target) warnOfLater(ctx context.Context, io stdio, chosen *archive.Catalog) {
+	if later, _ := chosen.Later(ctx, t.histories); len(later) > 0 {
+		table, _ := t.describe(ctx)
+		fmt.Fprintf(io.err, "warning: the history %s is not the one that ends last, so check that it has the data that you want\n%s\n",
+			chosen.History, table)
+	}
 }
 
 func (t target) find(ctx context.Context, wanted choice) (*archive.Catalog, error) {
@@ -100,15 +113,28 @@ func (t target) find(ctx context.Context, wanted choice) (*archive.Catalog, erro
 	if err != nil {
 		return nil, err
 	}
-	neighbours, err := catalog.Neighbours(ctx, t.histories, nil)
-	if lost := neighbours.Predecessor; lost != nil {
-		return nil, fmt.Errorf("the history %s began after %s had ended, so it may be an empty cluster that took the place of "+
-			"a lost one: choose with --history", catalog.History, lost.History)
+	neighbours, err := catalog.Neighbours(ctx, t.histories, nil, nil)
+	if lost := neighbours.Predecessors; len(lost) > 0 {
+		return nil, fmt.Errorf("the history %s began after another had ended, so it may be an empty cluster that took the place of "+
+			"a lost one (%s): choose with --history", catalog.History, archive.Ends(lost))
 	}
-	if err == nil && wanted.needsEntries {
+	if err == nil && wanted.restores {
 		err = t.checkEntries(ctx, catalog)
 	}
+	if err == nil && wanted.restores && wanted.until == (archive.Until{}) {
+		err = t.checkSuccessors(ctx, catalog)
+	}
 	return catalog, err
+}
+
+// checkSuccessors returns an error if the chosen history went on under another id.
+func (t target) checkSuccessors(ctx context.Context, chosen *archive.Catalog) error {
+	successors, err := chosen.Successors(ctx, t.histories)
+	if len(successors) > 0 {
+		return fmt.Errorf("another cluster seems to continue the history %s with later entries (%s): choose with --history",
+			chosen.History, archive.Ends(successors))
+	}
+	return err
 }
 
 // checkEntries returns an error if the chosen history has no entries, and another one has some.

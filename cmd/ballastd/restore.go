@@ -93,7 +93,7 @@ func (f *restoreFlags) restore(cmd *cobra.Command, io stdio, source string) erro
 	var restored *offline.Restored
 	if fromArchive {
 		var catalog *archive.Catalog
-		wanted := choice{cluster: options.ClusterID, until: until, needsEntries: true}
+		wanted := choice{cluster: options.ClusterID, until: until, restores: true}
 		if catalog, err = f.archive.open(ctx, io, source, wanted); err != nil {
 			return failed(err)
 		}

@@ -150,9 +150,10 @@ func TestANewClusterWithTheLostOnesID(t *testing.T) {
 	public, _ := newKey(t)
 	keys, err := archive.EncryptTo([]string{public})
 	must(t, err)
+	settings := len(to.names("/settings/"))
 	b.formAgain()
 	for range 2 { // the new log is first shorter than the archived one, and then longer
-		a, stop := b.keepArchiving(archiver.Config{Store: to, Keys: keys})
+		a, stop := b.keepArchiving(archiver.Config{Store: to, Keys: keys, Keep: new(time.Second)})
 		b.awaitPredecessor(a, true)
 		b.until("the archiver has tried for a while", func(context.Context) error {
 			if a.Status().Errors < 20 {
@@ -161,7 +162,7 @@ func TestANewClusterWithTheLostOnesID(t *testing.T) {
 			return nil
 		})
 		stop()
-		if a.Status().UploadedBytes > 0 {
+		if a.Status().UploadedBytes > 0 || len(to.names("/settings/")) != settings {
 			t.Fatalf("the archiver has written to the lost cluster's folder: %q", to.names("/"))
 		}
 		for range 30 {
@@ -169,6 +170,62 @@ func TestANewClusterWithTheLostOnesID(t *testing.T) {
 		}
 		b.snapshot()
 	}
+}
+
+// TestAnOutageIsNoPredecessor, although the archive has grown since the leader was last asked.
+func TestAnOutageIsNoPredecessor(t *testing.T) {
+	b := alone(t)
+	a, _ := b.keepArchiving(archiver.Config{Store: storeAfter(nil)})
+	b.awaitArchived(a.Status, b.credit(1))
+	b.awaitArchived(a.Status, b.credit(1))
+	must(t, b.cluster.Member(1).Kill())
+	b.until("the archiver has noticed the outage", func(context.Context) error {
+		if s := a.Status(); !strings.Contains(s.Failing, "no member could be read") {
+			return fmt.Errorf("%+v", s)
+		}
+		return nil
+	})
+	if found := a.Status().Predecessor; found != "" {
+		t.Error(found)
+	}
+}
+
+// TestASecondDisasterWithAFixedID: the new cluster has the folder of the first history, but the
+// second history has the newest entries.
+func TestASecondDisasterWithAFixedID(t *testing.T) {
+	b, target := alone(t), t.TempDir()
+	b.credit(1)
+	b.archiveQuietly(target)
+	b.restoreAgain(target)
+	b.credit(5)
+	b.archiveQuietly(target)
+	folders, err := filepath.Glob(filepath.Join(target, "*.[1-9]*"))
+	if err != nil || len(folders) != 1 {
+		t.Fatal(folders, err)
+	}
+	second := filepath.Base(folders[0])
+	b.formAgain()
+	b.run(1, archiveLine("run", target), earlierCluster+": the history "+second)
+	b.destroy()
+	b.run(0, b.restoreLine(target, "--history", b.firstHistory()), "not the one that ends last", "ENTRIES", second)
+}
+
+// TestTwoRestoresWithNewIDs: the third cluster has no predecessor, and the first id is out of date.
+func TestTwoRestoresWithNewIDs(t *testing.T) {
+	first, target := alone(t), t.TempDir()
+	first.archiveQuietly(target)
+	first.destroy()
+	b := first
+	for range 2 {
+		origin := b.firstHistory()
+		b = another(t)
+		b.restoreAgain(target, "--history", origin)
+		b.credit(1)
+		b.archiveQuietly(target)
+		b.destroy()
+	}
+	b.run(0, b.restoreLine(target), "reading history "+b.firstHistory())
+	first.run(1, first.restoreLine(target), "seems to continue", b.firstHistory(), "--history", "ENTRIES")
 }
 
 // TestANewClusterWithTheIDOfARestoredOne starts at epoch 0, and so gets a folder of its own.

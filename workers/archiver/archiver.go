@@ -21,6 +21,7 @@ import (
 	"github.com/ballastdb/ballast/archive/store"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/wait"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // Defaults of a Config.
@@ -119,10 +120,14 @@ type session struct {
 	archive *archive.Archive
 	members *members
 
-	// shipping is held while the log is shipped. It guards records, the memory that log objects
-	// reuse.
+	// shipping is held while the log is shipped. It guards the next three fields.
 	shipping wait.Mutex
-	records  []byte
+	// records is the memory that log objects reuse.
+	records []byte
+	// unsaved are settings that wait until a member accepts the folder as its own past.
+	unsaved *archive.Settings
+	// lost describes the earlier cluster that has written the folder, or is empty.
+	lost string
 
 	mu sync.Mutex
 	at progress
@@ -169,13 +174,13 @@ func (s *session) advance(change func(*progress)) {
 // begin finds the cluster's history, and where its archive ends.
 func (a *Archiver) begin(ctx context.Context) (*session, error) {
 	m := &members{client: a.cfg.Client}
-	history, err := m.discover(ctx)
+	history, _, err := m.discover(ctx)
 	if err != nil {
 		return nil, err
 	}
 	m.history = history
 	s := &session{Archiver: a, members: m, archive: &archive.Archive{Store: a.cfg.Store, History: history, Keys: a.cfg.Keys}}
-	if err := s.remember(ctx); err != nil {
+	if s.unsaved, err = s.newSettings(ctx); err != nil {
 		return nil, err
 	}
 	conditional, err := s.archive.Conditional(ctx)
@@ -331,14 +336,16 @@ func (s *session) poll(ctx context.Context) error {
 	if stored, _ := s.archive.Settings(ctx); len(stored.Recipients) > 0 && s.cfg.Keys.Fingerprint() == "" {
 		return fmt.Errorf("another archiver has begun to encrypt the archive: %w", errStale)
 	}
-	return s.rediscover(ctx)
+	_, err := s.rediscover(ctx)
+	return err
 }
 
-// rediscover updates the list of members. It returns errStale if the cluster has another history.
-func (s *session) rediscover(ctx context.Context) error {
-	history, err := s.members.discover(ctx)
+// rediscover updates the list of members, and returns their answers. It returns errStale if the
+// cluster has another history.
+func (s *session) rediscover(ctx context.Context) ([]*ballastv1.StatusResponse, error) {
+	history, answers, err := s.members.discover(ctx)
 	if err == nil && history != s.archive.History {
-		return fmt.Errorf("the cluster has the new history %s: %w", history, errStale)
+		return nil, fmt.Errorf("the cluster has the new history %s: %w", history, errStale)
 	}
-	return err
+	return answers, err
 }

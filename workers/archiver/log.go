@@ -35,10 +35,11 @@ func (s *session) shipLog(ctx context.Context) error {
 	case allFailed && failures.has(codes.OutOfRange) && !failures.has(codes.Aborted):
 		return read(true)
 	case allFailed:
-		if stale := s.rediscover(ctx); errors.Is(stale, errStale) {
+		answers, stale := s.rediscover(ctx)
+		if errors.Is(stale, errStale) {
 			return stale
 		}
-		s.checkOwnFolder(failures)
+		s.checkOwnFolder(ctx, failures, logEnd(answers))
 	}
 	return err
 }
@@ -63,6 +64,10 @@ func (s *session) readLog(ctx context.Context, service ballastv1.ArchiveServiceC
 		if err != nil {
 			return err
 		}
+		if err := s.storeSettings(ctx, s.unsaved); err != nil { // the member has accepted the folder
+			return err
+		}
+		s.unsaved, s.lost = nil, ""
 		if first && skip && part.GetAfter() > at.index {
 			s.skipTo(part.GetAfter())
 			object.after, object.last = part.GetAfter(), part.GetAfter()

@@ -30,16 +30,15 @@ type members struct {
 	endpoints []string
 	// applied is the highest log index that a member had applied when they were asked last.
 	applied uint64
-	// leaderLog is the index at which the leader's log ended then. 0: no leader answered.
-	leaderLog uint64
 }
 
-// discover asks all members who they are, and returns the cluster's newest history.
-func (m *members) discover(ctx context.Context) (newest archive.History, err error) {
+// discover asks all members who they are, and returns the cluster's newest history, with the
+// answers of the members that have it.
+func (m *members) discover(ctx context.Context) (newest archive.History, answers []*ballastv1.StatusResponse, err error) {
 	ctx, cancel := context.WithTimeout(ctx, discoverTimeout)
 	defer cancel()
 	var found []archive.History
-	applied, leaderLog := map[archive.History]uint64{}, map[archive.History]uint64{}
+	applied, statuses := map[archive.History]uint64{}, map[archive.History][]*ballastv1.StatusResponse{}
 	var others, voters []string
 	for _, answer := range m.client.Operator().StatusOfResponsive(ctx) {
 		s := answer.Status
@@ -49,9 +48,7 @@ func (m *members) discover(ctx context.Context) (newest archive.History, err err
 			err = answer.Err
 		case ok && len(s.GetMembers()) > 0:
 			found, applied[h] = append(found, h), max(applied[h], s.GetAppliedIndex())
-			if s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER {
-				leaderLog[h] = max(leaderLog[h], s.GetLastLogIndex(), s.GetAppliedIndex())
-			}
+			statuses[h] = append(statuses[h], s)
 		}
 		if votes(s) {
 			voters = append(voters, answer.Endpoint)
@@ -60,11 +57,11 @@ func (m *members) discover(ctx context.Context) (newest archive.History, err err
 		}
 	}
 	if len(found) == 0 {
-		return newest, errors.Join(errors.New("no member of a bootstrapped cluster answers: see ballast status"), err)
+		return newest, nil, errors.Join(errors.New("no member of a bootstrapped cluster answers: see ballast status"), err)
 	}
 	for _, h := range found {
 		if h.Cluster != found[0].Cluster {
-			return newest, fmt.Errorf("the endpoints belong to two clusters, %s and %s: give the endpoints "+
+			return newest, nil, fmt.Errorf("the endpoints belong to two clusters, %s and %s: give the endpoints "+
 				"of one cluster", found[0].Cluster, h.Cluster)
 		}
 		newest = archive.History{Cluster: h.Cluster, Epoch: max(newest.Epoch, h.Epoch)}
@@ -72,14 +69,36 @@ func (m *members) discover(ctx context.Context) (newest archive.History, err err
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.endpoints, m.applied = append(voters, others...), applied[newest] // a non-voter may be far away
-	m.leaderLog = leaderLog[newest]
-	return newest, nil
+	return newest, statuses[newest], nil
 }
 
-func (m *members) leaderEnd() uint64 {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.leaderLog
+// logEnd returns an index after which the cluster has committed nothing, or 0 if the answers do not
+// show one. A leader alone may have been deposed without knowing it, so most voters must answer.
+func logEnd(answers []*ballastv1.StatusResponse) (end uint64) {
+	leader := slices.IndexFunc(answers, leads)
+	if leader < 0 {
+		return 0
+	}
+	voters, answered := 0, 0
+	for _, m := range answers[leader].GetMembers() {
+		if m.GetRole() == ballastv1.Role_ROLE_VOTER {
+			voters++
+		}
+	}
+	for _, s := range answers {
+		end = max(end, s.GetLastLogIndex(), s.GetAppliedIndex())
+		if votes(s) {
+			answered++
+		}
+	}
+	if answered <= voters/2 {
+		return 0
+	}
+	return end
+}
+
+func leads(s *ballastv1.StatusResponse) bool {
+	return s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER
 }
 
 // origin returns what the cluster was last restored from: a history, or a cluster id. It is empty

@@ -1,11 +1,9 @@
 package archiver
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -35,23 +33,20 @@ func (s *session) checkNeighbours(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	origin := sync.OnceValue(func() string { return s.members.origin(ctx) })
-	found, err := s.archive.Neighbours(ctx, all, func(h archive.History) bool {
-		restoredFrom := func() bool {
-			return h.Cluster != s.archive.History.Cluster && strings.HasPrefix(origin(), h.Cluster.String())
-		}
-		return slices.Contains(s.cfg.ShareWith, h) || restoredFrom()
-	})
+	found, err := s.archive.Neighbours(ctx, all, s.cfg.ShareWith, func() string { return s.members.origin(ctx) })
 	if err != nil {
 		return err
 	}
-	if p := found.Predecessor; p != nil {
-		s.setPredecessor(conditions.PredecessorProblem(fmt.Sprintf("the history %s ends at %v", p.History, p.Newest())))
+	if len(found.Predecessors) > 0 {
+		s.setPredecessor(conditions.PredecessorProblem(archive.Ends(found.Predecessors)))
 	} else {
 		s.setPredecessor("")
 	}
+	if len(found.Unrecorded) == 0 {
+		return nil
+	}
 	// A record also says that this cluster still runs, so it needs a leader.
-	if len(found.Unrecorded) == 0 || s.rediscover(ctx) != nil || s.members.leaderEnd() == 0 {
+	if answers, _ := s.rediscover(ctx); !slices.ContainsFunc(answers, leads) {
 		return nil
 	}
 	for _, h := range found.Unrecorded {
@@ -63,15 +58,20 @@ func (s *session) checkNeighbours(ctx context.Context) error {
 }
 
 // checkOwnFolder notes if the reason why no member could be read is that an earlier cluster with
-// the same id has written this history's folder.
-func (s *session) checkOwnFolder(failures noMemberError) {
-	at, leaderEnd := s.progress(), s.members.leaderEnd()
-	if !failures.has(codes.Aborted) && (leaderEnd == 0 || leaderEnd >= at.index) {
+// the same id has written this history's folder. end is the logEnd from after the failures.
+func (s *session) checkOwnFolder(ctx context.Context, failures noMemberError, end uint64) {
+	if !failures.has(codes.Aborted) && (end == 0 || end >= s.progress().index) {
 		return
 	}
 	s.advance(func(at *progress) { at.matched = false })
+	// The folder is not named, because the lost cluster may have left it in an earlier restore.
+	if s.lost == "" {
+		if latest, err := s.archive.Latest(ctx); err == nil {
+			s.lost = cmp.Or(archive.Ends(latest), "it has no entries")
+		}
+	}
 	s.setPredecessor(conditions.PredecessorProblem(
-		fmt.Sprintf("the history %s ends at %v. It has this cluster's id, so nothing is archived", s.archive.History, at.point.Moment())))
+		cmp.Or(s.lost, "see ballast archive list") + ". This cluster has the same id, so nothing is archived"))
 }
 
 // setPredecessor sets Status.Predecessor, and logs a change.

@@ -26,27 +26,27 @@ func encrypted(recipients []string) error {
 	return fmt.Errorf("%w: add %s, or use another target", ErrEncrypted, flags)
 }
 
-// remember stores this archiver's settings in its history. A retention that it was not given comes
-// from the cluster's newest settings, also across a restore.
-func (s *session) remember(ctx context.Context) error {
+// newSettings returns this archiver's settings, or nil if its history has them already. A retention
+// that it was not given comes from the cluster's newest settings, also across a restore.
+func (s *session) newSettings(ctx context.Context) (*archive.Settings, error) {
 	histories, err := archive.Histories(ctx, s.cfg.Store)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	// Once this cluster is in the target, another cluster's keys must not stop its archiver.
 	histories = archive.Prefer(histories, s.archive.History.Cluster)
 	if s.cfg.ContinueOnly && len(histories) > 0 && histories[0].Cluster != s.archive.History.Cluster {
-		return errOnlyOthers
+		return nil, errOnlyOthers
 	}
 	var own, newest archive.Settings
 	for i := len(histories) - 1; i >= 0; i-- { // newest first, because its keys are the ones to name
 		other := &archive.Archive{Store: s.cfg.Store, History: histories[i]}
 		stored, err := other.Settings(ctx)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if err := s.checkClear(ctx, other, stored); err != nil {
-			return err
+			return nil, err
 		}
 		if other.History == s.archive.History {
 			own = stored
@@ -65,9 +65,17 @@ func (s *session) remember(ctx context.Context) error {
 		s.cfg.Logger.Warn("the archive has no retention, so it grows for ever; set a retention with --keep (the archive remembers the setting)")
 	}
 	if wanted.Same(own) && wanted.Same(newest) {
+		return nil, nil
+	}
+	return &wanted, nil
+}
+
+// storeSettings stores the result of newSettings.
+func (s *session) storeSettings(ctx context.Context, wanted *archive.Settings) error {
+	if wanted == nil {
 		return nil
 	}
-	return s.archive.WriteSettings(ctx, wanted)
+	return s.archive.WriteSettings(ctx, *wanted)
 }
 
 // checkClear returns ErrEncrypted if this archiver has no keys and a history in its target has.
@@ -100,7 +108,11 @@ func (s *session) expire(ctx context.Context, catalog *archive.Catalog) error {
 		return err
 	}
 	if stored.Keep == nil && s.cfg.Keep != nil { // the object is lost or cold
-		if err := s.remember(ctx); err != nil {
+		wanted, err := s.newSettings(ctx)
+		if err != nil {
+			return err
+		}
+		if err := s.storeSettings(ctx, wanted); err != nil {
 			return err
 		}
 		stored.Keep = s.cfg.Keep
