@@ -120,7 +120,8 @@ groups:
         expr: >-
           max by (job) (ballast_condition{job="ballast", name="archive-predecessor"}) == 1
           or on () max by (job) (ballast_archive_predecessor{job="ballast-archive"}) == 1
-        for: 1m
+        # A quiet cluster counts as lost for up to two minutes, until the archivers have met.
+        for: 3m
         labels: {severity: page}
         annotations:
           summary: "the archive has the data of an earlier cluster, so this one may be an empty replacement of a lost cluster"

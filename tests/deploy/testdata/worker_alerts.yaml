@@ -14,11 +14,14 @@ tests:
       - {series: 'ballast_workers_certificates_ending{job="ballast", kind="topup", worker="old"}', values: "1x200"}
       - {series: 'ballast_token_left_seconds{job="ballast", token="shop"}', values: "86400x200"}
       - {series: 'ballast_workers_active{job="ballast", kind="trial-restore", worker="stopped"}', values: "0x200"}
-      - {series: 'ballast_condition{job="ballast", instance="a", name="archive-predecessor"}', values: "_x197 1x3"}
+      - {series: 'ballast_condition{job="ballast", instance="a", name="archive-predecessor"}', values: "_x195 1x5"}
       - {series: 'ballast_archive_predecessor{job="ballast-archive", instance="old-members"}', values: "1x10 0x190"}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing", alertname="BallastArchivePredecessor"})
         eval_time: 2m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname="BallastArchivePredecessor"})
+        eval_time: 4m
         exp_samples: [{labels: '{alertname="BallastArchivePredecessor"}', value: 1}]
       - expr: count by (alertname, worker, token) (ALERTS{alertstate="firing"})
         eval_time: 199m
