@@ -171,6 +171,27 @@ func TestChartRunsSinksAndWorkers(t *testing.T) {
 	}
 }
 
+// Kubernetes gives the labels of a StatefulSet's selector to its pods and to its claims.
+func TestTheManualDeletesOnlyWithinOneRelease(t *testing.T) {
+	manual, err := os.ReadFile("../../docs/operating/kubernetes.md")
+	must(t, err)
+	text, _ := render(t, nil)
+	_, members, _ := strings.Cut(text, "kind: StatefulSet")
+	_, selector, _ := strings.Cut(members, "matchLabels:")
+	selector, _, _ = strings.Cut(strings.NewReplacer(": ", "=", `"`, "").Replace(selector), "template:")
+	commands := regexp.MustCompile(`kubectl delete \w+ -l (\S+)`).FindAllStringSubmatch(string(manual), -1)
+	if len(commands) == 0 {
+		t.Fatal("the manual deletes nothing by label")
+	}
+	for _, command := range commands {
+		labels := strings.Split(command[1], ",")
+		unknown := slices.ContainsFunc(labels, func(label string) bool { return !slices.Contains(strings.Fields(selector), label) })
+		if unknown || !slices.Contains(labels, "app.kubernetes.io/instance=ballast") {
+			t.Errorf("%s does not select the members of one release: %s", command[0], selector)
+		}
+	}
+}
+
 // During a recovery nothing charges cards. The members' pods have the archive's keys only then.
 func TestChartSetsUpARecovery(t *testing.T) {
 	folderOnBoth := []string{"archive.volumes[0].name=nfs", "volumes[0].name=nfs", "archive.volumeMounts[0].name=nfs"}
@@ -180,6 +201,9 @@ func TestChartSetsUpARecovery(t *testing.T) {
 			if stopped := objects["Deployment/ballast-"+name].Spec.Replicas == 0; stopped != (recovery && name != "archive") {
 				t.Errorf("recovery=%v: %s is stopped: %v", recovery, name, stopped)
 			}
+		}
+		if !strings.Contains(text, fmt.Sprintf("\n  suspend: %v\n", recovery)) {
+			t.Errorf("recovery=%v: the trial restore must be suspended only during a recovery", recovery)
 		}
 		_, members, _ := strings.Cut(text, "kind: StatefulSet")
 		members, _, _ = strings.Cut(members, "\n---")

@@ -22,6 +22,8 @@ kind: CronJob
 metadata: {{- include "ballast.metadata" (list . (printf "%s-verify" (include "ballast.name" .)) "verify") | nindent 2 }}
 spec:
   schedule: {{ quote $archive.verify.schedule }}
+  # A trial writes its result to the target, which in a drill is production's.
+  suspend: {{ not (not .Values.recovery) }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
