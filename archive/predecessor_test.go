@@ -11,7 +11,7 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 )
 
-// span is a history with a point at each of two times, and with the neighbours that it has recorded.
+// span is a history with a point at each of two times, and the neighbours that it has recorded.
 type span struct {
 	history  History
 	from, to int64
@@ -46,7 +46,8 @@ func expectHistories(t *testing.T, found []*Catalog, want ...History) {
 	for _, c := range found {
 		got = append(got, c.History)
 	}
-	if want = slices.DeleteFunc(want, func(h History) bool { return h == History{} }); !slices.Equal(got, want) {
+	want = slices.DeleteFunc(want, func(h History) bool { return h == History{} })
+	if !slices.Equal(got, want) {
 		t.Errorf("found %v, want %v", got, want)
 	}
 }
@@ -94,7 +95,9 @@ func TestPredecessors(t *testing.T) {
 }
 
 func TestAllPredecessorsAreNamed(t *testing.T) {
-	a, b, c := History{uuid.UUID{2}, 0}, History{uuid.UUID{1}, 0}, History{uuid.UUID{3}, 0}
+	a := History{uuid.UUID{2}, 0}
+	b := History{uuid.UUID{1}, 0}
+	c := History{uuid.UUID{3}, 0}
 	own, all := storeWith(t, span{c, 50, 60, 1, nil}, span{a, 10, 20, 5, nil}, span{b, 30, 40, 1, nil})
 	found, err := own.Neighbours(t.Context(), all, nil, nil)
 	testcheck.Must(t, err)
@@ -102,7 +105,9 @@ func TestAllPredecessorsAreNamed(t *testing.T) {
 }
 
 func TestARestoredClusterInheritsTheRecordsOfItsOrigin(t *testing.T) {
-	a, b, c := History{uuid.UUID{1}, 0}, History{uuid.UUID{2}, 0}, History{uuid.UUID{3}, 0}
+	a := History{uuid.UUID{1}, 0}
+	b := History{uuid.UUID{2}, 0}
+	c := History{uuid.UUID{3}, 0}
 	own, all := storeWith(t, span{c, 50, 60, 7, nil}, span{a, 10, 20, 5, nil}, span{b, 30, 40, 6, []History{a}})
 	for _, origin := range []func() string{b.String, b.Cluster.String} {
 		found, err := own.Neighbours(t.Context(), all, nil, origin)
@@ -118,7 +123,9 @@ func TestARestoredClusterInheritsTheRecordsOfItsOrigin(t *testing.T) {
 }
 
 func TestTheLatestHistoriesOfACluster(t *testing.T) {
-	a, laterA, b := History{uuid.UUID{1}, 0}, History{uuid.UUID{1}, 7}, History{uuid.UUID{2}, 0}
+	a := History{uuid.UUID{1}, 0}
+	laterA := History{uuid.UUID{1}, 7}
+	b := History{uuid.UUID{2}, 0}
 	lost, restored := span{a, 10, 20, 5, nil}, span{b, 30, 40, 6, []History{a}}
 	for name, test := range map[string]struct {
 		own, other span
