@@ -51,9 +51,9 @@ func (vs Voters) MayStop(name string) error {
 }
 
 // MayRemove is MayStop for a member that leaves the cluster, so that it needs only a majority of
-// the remaining voters. Replacing a voter that is silent or has a low disk is the cure for other low
-// disks, so these do not prevent it. An unwell voter does not prevent replacing a silent one. The
-// history is left to the commands that remove members, which know about non-voters too.
+// the remaining voters. Replacing a voter that is silent or has a low disk is the cure for other
+// low disks, so these do not prevent it. An unwell voter does not prevent replacing a silent one.
+// The history is left to the commands that remove members, which know about non-voters too.
 func (vs Voters) MayRemove(name string) error {
 	if !vs.has(name) {
 		return nil
@@ -61,8 +61,8 @@ func (vs Voters) MayRemove(name string) error {
 	leaving := vs.named(name)
 	vs = slices.Clone(vs)
 	for i := range vs {
-		vs[i].lowDisk = vs[i].lowDisk && leaving.answers && !leaving.lowDisk
-		if !leaving.answers {
+		vs[i].lowDisk = vs[i].lowDisk && !leaving.silent && !leaving.lowDisk
+		if leaving.silent {
 			vs[i].unwell = nil
 		}
 	}
@@ -119,7 +119,7 @@ func (vs Voters) Down() bool {
 	for _, v := range vs {
 		led = led || v.hasLeader
 		blocked = blocked || v.blocksWrites
-		if v.answers && !v.lowDisk {
+		if !v.silent && !v.lowDisk {
 			roomy++
 		}
 	}

@@ -25,16 +25,16 @@ type Voter struct {
 	Problem string
 
 	history copies.Holding
-	// These name the voters that it cannot connect to, that do not keep up with its log, and that it
-	// finds unwell. Members older than 0.9.0 do not check their connections.
-	unreached, lagging, unwell                []string
-	answers, hasLeader, lowDisk, blocksWrites bool
+	// These name the voters that it cannot connect to, that do not keep up with its log, and that
+	// it finds unwell. Members older than 0.9.0 do not check their connections.
+	unreached, lagging, unwell               []string
+	silent, hasLeader, lowDisk, blocksWrites bool
 }
 
 // VoterOf reads a voter's status, which is nil if the voter has not answered.
 func VoterOf(name string, s *ballastv1.StatusResponse) Voter {
 	v := Voter{
-		Name: name, Problem: problemOf(s), history: copies.Of(s), answers: s != nil, hasLeader: s.GetLeader() != "",
+		Name: name, Problem: problemOf(s), history: copies.Of(s), silent: s == nil, hasLeader: s.GetLeader() != "",
 		lowDisk: s.GetDisk().GetRoom() >= ballastv1.DiskRoom_DISK_ROOM_LOW, blocksWrites: s.GetWriteProblem() != "",
 	}
 	v.history.Current = v.history.Current || v.Problem == ""
