@@ -66,8 +66,8 @@ type Run struct {
 	// Obstacle is a failed check, which leaves only the steps that restart no member.
 	Obstacle error
 
-	// onlyAbsence means that the obstacle is a host that is down or refuses its folder, and that the
-	// other hosts have passed all checks.
+	// onlyAbsence means that the obstacle is a host that is down or refuses its folder, and that
+	// the other hosts have passed all checks.
 	onlyAbsence bool
 	lock        *os.File
 	// hosts begins with the members' hosts. left has former hosts that may still run services.

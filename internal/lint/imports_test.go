@@ -191,7 +191,7 @@ var rules = []rule{
 	},
 	{
 		folder: "cmd/ballast", folders: []string{"fsm", "server", "transport"}, paths: []string{"github.com/hashicorp/raft"},
-		why: "the command line is one more client",
+		allow: []string{"server/config/keyinfo"}, why: "the command line is one more client",
 	},
 	{
 		folder: "", except: []string{"cmd", "tests", "tools"}, direct: true, paths: []string{"github.com/spf13/cobra"},

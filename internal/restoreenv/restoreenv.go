@@ -3,8 +3,8 @@
 package restoreenv
 
 const (
-	// Source has the shell words that name the archive or the backup. If it is set, the report has no
-	// progress, and does not ask for the member's start.
+	// Source has the shell words that name the archive or the backup. If it is set, the report has
+	// no progress, and does not ask for the member's start.
 	Source = "_BALLASTD_DROPPED_SOURCE"
 	// Processor has the flags for the top-up processor, each after a space. It may be empty.
 	Processor = "_BALLASTD_DROPPED_PROCESSOR"
