@@ -163,7 +163,7 @@ func checkExpression(expr string) error {
 	rest := matchers.ReplaceAllString(expr, "")
 	for _, m := range grouping.FindAllStringSubmatch(rest, -1) {
 		for one := range strings.SplitSeq(m[1], ",") {
-			if !slices.Contains(labels, strings.TrimSpace(one)) {
+			if m[1] != "" && !slices.Contains(labels, strings.TrimSpace(one)) {
 				return fmt.Errorf("there is no label %q", one)
 			}
 		}
