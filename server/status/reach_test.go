@@ -18,7 +18,8 @@ func TestAVoterIsUnreachableAfterSeveralFailuresInARow(t *testing.T) {
 	r := &Reachability{Raft: cluster, Self: fakes.IDA, Probe: func(context.Context, raft.ServerID, raft.ServerAddress) (time.Time, error) {
 		return time.Time{}, failure
 	}}
-	const probes, want, wantPauses = "xx.xxxx.", ".....bb.", "ss.ss..."
+	const probes, want = "xx.xxxx.", ".....bb."
+	const wantPauses = "ss.ss..."
 	got, pauses := "", ""
 	for _, probe := range probes {
 		failure = map[rune]error{'x': errors.New("refused")}[probe]
