@@ -387,6 +387,18 @@ func TestANewSecretIsNamed(t *testing.T) {
 	})
 }
 
+func TestADeletedFileIsNamed(t *testing.T) {
+	tell(t, story{
+		name: "in its worker's step", workers: topUps("https://a.example"),
+		given: func(w *world) {
+			w.replan(topUps("https://b.example"))
+			w.host(2).facts.Unneeded = map[string][]string{"ballast-topup": {"ca.pem"}}
+		},
+		events: "2 reload, restart ballast-topup; 3 reload, restart ballast-topup",
+		says:   "ballast-topup (target, flags or env, DELETE ca.pem)",
+	})
+}
+
 func TestOnlySomeKeysNeedARestart(t *testing.T) {
 	for config, want := range map[string]string{
 		"disk_low = 0":                      "",

@@ -160,13 +160,16 @@ func (h *host) actions() string {
 	return strings.Join(all, ", ")
 }
 
-// newFilesOf names a worker's files that change, so that no secret changes without a word.
+// newFilesOf names a worker's files that change or go, so that no secret is lost without a word.
 func (h *host) newFilesOf(unit string) string {
 	var names []string
 	for _, path := range h.NewWorkerFiles {
 		if name, found := strings.CutPrefix(path, "workers/"+strings.TrimPrefix(unit, "ballast-")+"/"); found {
 			names = append(names, cmp.Or(fileTitles[name], name))
 		}
+	}
+	if unneeded := h.Unneeded[unit]; len(unneeded) > 0 {
+		names = append(names, "DELETE "+strings.Join(unneeded, " "))
 	}
 	if len(names) == 0 {
 		return ""

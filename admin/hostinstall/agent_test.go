@@ -113,6 +113,33 @@ func TestAWithdrawalIsOnlyAddedToAnEditedFile(t *testing.T) {
 	}
 }
 
+func TestNoWithdrawalIsAddedToAnInvalidFile(t *testing.T) {
+	h := newHost(t)
+	h.put(memberConfig, "log_level = 'debug\n"+textOf(h.root+memberConfig))
+	source := h.source("n-1")
+	source.Files = map[string][]byte{clusterplan.ConfigFile: []byte("withdrawn_certificates = 'operator/anna'")}
+	if err := h.agent().Amend(source, nil); err == nil || !strings.Contains(err.Error(), "correct "+memberConfig) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestASurveyNamesTheFilesThatWouldBeDeleted(t *testing.T) {
+	h := newHost(t)
+	h.replan(clusterplan.Workers{"webhook": {Target: "https://a.example", Files: map[string][]byte{"ca.pem": []byte("x")}}})
+	h.install("n-1", "{ballast-webhook restarted}")
+	if f := h.survey(); len(f.Unneeded) > 0 {
+		t.Errorf("with the same plan: %v", f.Unneeded)
+	}
+	h.replan(clusterplan.Workers{"webhook": {Target: "https://a.example"}})
+	if f := h.survey(); !slices.Equal(f.Unneeded["ballast-webhook"], []string{"ca.pem"}) {
+		t.Errorf("without the file: %v", f.Unneeded)
+	}
+	h.replan(clusterplan.Workers{})
+	if f := h.survey(); !slices.Contains(f.Unneeded["ballast-webhook"], "secret") {
+		t.Errorf("without the worker: %v", f.Unneeded)
+	}
+}
+
 func TestAnAmendmentOverwritesNothingOfAnother(t *testing.T) {
 	h := newHost(t)
 	h.put(memberKey, "by hand")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -30,6 +31,8 @@ type Facts struct {
 	NewFiles []string
 	// NewWorkerFiles are the installed files of workers that differ, by their paths in the folder.
 	NewWorkerFiles []string
+	// Unneeded has the names of the files that an installation would delete, by workers' units.
+	Unneeded map[string][]string
 	// OldPrograms are the units that do not run the package's program.
 	OldPrograms []string
 	// Running and HasData describe the member.
@@ -74,6 +77,7 @@ func (a *Agent) Survey(s Source, f *Facts) (err error) {
 			}
 		}
 	}
+	f.Unneeded = in.unneeded()
 	f.Installed = Source{Folder: s.Folder, Files: map[string][]byte{}}
 	for _, file := range member(s.Folder.Files).files {
 		text := textOf(a.at(file.path))
@@ -92,6 +96,21 @@ func (a *Agent) Survey(s Source, f *Facts) (err error) {
 	}
 	f.FilesChanged = a.filesChanged(s)
 	return nil
+}
+
+func (in *installation) unneeded() map[string][]string {
+	names, units := map[string][]string{}, in.source.units()
+	for _, name := range in.unplanned(units) {
+		units = append(units, unit{name: name})
+	}
+	for _, u := range units {
+		for _, path := range in.others(u) {
+			if u.name != memberUnit && !in.lacks(path) {
+				names[u.name] = append(names[u.name], filepath.Base(path))
+			}
+		}
+	}
+	return names
 }
 
 // checkLoopback is for plans of releases up to 0.7.0, which have no listen_host.

@@ -39,6 +39,7 @@ type Step struct {
 // Actions that callers tell apart.
 const (
 	Unchanged = "unchanged"
+	Started   = "started"
 	Reloaded  = "reloaded"
 	Restarted = "restarted"
 	Removed   = "removed"
@@ -149,7 +150,7 @@ func (in *installation) decide(ctx context.Context, u unit, repaired bool) (verb
 	}
 	switch outdated := in.state.unit(u.name).Loaded != u.digest(); {
 	case active == "inactive" || active == "failed":
-		return "start", "started", nil
+		return "start", Started, nil
 	case slices.Contains(in.restart, u.name), outdated && u.name != memberUnit:
 		return "restart", Restarted, nil
 	case outdated:
@@ -181,17 +182,19 @@ func (in *installation) remove(ctx context.Context, name string) error {
 	return in.save()
 }
 
-// deleteOthers deletes the files that were installed for a unit, and that it does not need.
+// others returns the paths of the files that were installed for a unit, and that it does not need.
+func (in *installation) others(u unit) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(in.state.unit(u.name).Files)), func(path string) bool {
+		return slices.ContainsFunc(u.files, func(f file) bool { return f.path == path })
+	})
+}
+
 func (in *installation) deleteOthers(u unit) error {
-	installed := in.state.unit(u.name).Files
-	for path := range installed {
-		if slices.ContainsFunc(u.files, func(f file) bool { return f.path == path }) {
-			continue
-		}
+	for _, path := range in.others(u) {
 		if err := os.Remove(in.at(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		delete(installed, path)
+		delete(in.state.unit(u.name).Files, path)
 	}
 	return nil
 }
@@ -202,7 +205,7 @@ func (in *installation) writeChecked(ctx context.Context, u unit) (changed bool,
 	if u.name != memberUnit {
 		return in.writeAll(ctx, u)
 	}
-	old := unit{name: u.name}
+	old, recorded := unit{name: u.name}, maps.Clone(in.state.unit(u.name).Files)
 	for _, f := range u.files {
 		if f.content, err = os.ReadFile(in.at(f.path)); err == nil {
 			old.files = append(old.files, f)
@@ -217,6 +220,10 @@ func (in *installation) writeChecked(ctx context.Context, u unit) (changed bool,
 	if _, failed := in.writeAll(ctx, old); failed != nil {
 		return false, fmt.Errorf("%w\nDo not restart the member, because its old files could not be put back: %w", err, failed)
 	}
+	for _, f := range old.files { // an old file may have been written on the host
+		in.state.unit(u.name).Files[f.path] = recorded[f.path]
+	}
+	err = errors.Join(err, in.save())
 	return false, fmt.Errorf("%w\nThe member keeps its old files. Correct members.toml, files or %s in the plan", err, in.state.Name)
 }
 
@@ -234,6 +241,9 @@ func amend(ctx context.Context, system System, root string, source Source) error
 		edited, err := os.ReadFile(in.at(f.path))
 		if err != nil {
 			return err
+		}
+		if _, err := clusterplan.ParseConfig(string(edited)); err != nil {
+			return fmt.Errorf("correct %s on the host, or move it elsewhere: %w", f.path, err)
 		}
 		f.content = clusterplan.Withdraw(edited, source.Config()[clusterplan.WithdrawnKey])
 		if _, err := in.write(ctx, f); err != nil {

@@ -179,6 +179,20 @@ func TestAMemberKeepsTheFilesThatItCanStartWith(t *testing.T) {
 	change(os.WriteFile(planned, []byte("better"), 0o600), "reloaded", "better")
 }
 
+func TestAFailedInstallationAdoptsNoEdit(t *testing.T) {
+	h := newHost(t)
+	original := textOf(h.root + memberConfig)
+	must(t, os.WriteFile(h.plan+"/members.toml", []byte("log_level = 'warn'"), 0o600))
+	must(t, os.WriteFile(h.plan+"/files/http.crt", []byte("bad"), 0o600))
+	h.replan(nil)
+	h.put(memberConfig, string(h.source("n-1").configText()))
+	h.failing = "check"
+	h.install("n-1", "keeps its old files")
+	h.failing = ""
+	h.put(memberConfig, original)
+	h.install("n-1", "{ballastd reloaded}")
+}
+
 func TestAnAmendmentIsNoEditOnTheHost(t *testing.T) {
 	h := newHost(t)
 	source, err := Read(h.plan + "/n-1")
