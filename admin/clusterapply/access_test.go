@@ -80,6 +80,7 @@ func TestAWithdrawal(t *testing.T) {
 			name: "of a worker follows its new certificate", workers: topUps("https://a.example"),
 			given:  and(sharing(withdrawing("writer/topup")), dead(2)),
 			events: "3 gets workers/topup/worker.crt workers/topup/worker.key; " + withoutSecond, fails: "no route",
+			says: "ballast-topup on n-2 cannot get a new certificate, because its host is out of reach",
 		},
 	)
 }
@@ -172,6 +173,7 @@ func TestWhileAHostIsDown(t *testing.T) {
 		story{
 			name: "nor one that the members do not trust", workers: topUps("https://a.example"), fails: "no route",
 			given: and(dead(2), trustBoth, sharing(withdrawing("writer/topup"))), events: "1 gets ballastd.toml; 3 gets ballastd.toml",
+			says: "ballast-topup on n-3 cannot get a new certificate, because the members do not trust its authority yet",
 		},
 		story{name: "the membership stays", given: and(dead(2), planning(1, 2, 3, 4)), fails: "no route"},
 		story{

@@ -47,7 +47,10 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 		return err
 	}
 	if r.Obstacle != nil {
-		r.planFence(func(name string) bool { return mayBeMember(name) && !slices.Contains(r.Remove, name) })
+		r.planFence(func(name string) bool { // a host that answers keeps its workers until its successor can start
+			alive := runs(answers, name) || slices.ContainsFunc(r.left, func(h *host) bool { return h.name == name && h.isOurs() })
+			return mayBeMember(name) && (alive || !slices.Contains(r.Remove, name))
+		})
 		if r.planRetirements(mayBeMember); len(r.Steps) == 0 {
 			return r.Obstacle
 		}

@@ -95,6 +95,11 @@ func (c remote) HandOver(ctx context.Context, s clusterplan.Succession) error {
 	return err
 }
 
+// runs reports whether the named member has answered.
+func runs(answers []client.MemberStatus, name string) bool {
+	return slices.ContainsFunc(answers, func(a client.MemberStatus) bool { return a.Status.GetName() == name })
+}
+
 // newest returns the status of the member that has seen the most; nil if none knows a cluster.
 func newest(answers []client.MemberStatus) (newest *ballastv1.StatusResponse) {
 	for _, a := range answers {

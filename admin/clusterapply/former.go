@@ -13,7 +13,11 @@ import (
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/admin/hostinstall"
+	"github.com/ballastdb/ballast/internal/pki"
 )
+
+// stopTimeout limits the wait for a former host's services, because that host may be broken.
+const stopTimeout = time.Minute
 
 // connectFormer tries the hosts that have left the plan and were never stopped. Such a host is
 // usually gone, so ssh asks questions only about a host that the operator has named.
@@ -42,15 +46,18 @@ func (r *Run) connectFormer(ctx context.Context) error {
 // Then such a host charges no card and sends no event, whenever it returns. A worker has one name
 // on all hosts, so the others get a new name first.
 func (r *Run) planFence(mayStay func(name string) bool) {
-	var ids, names []string
-	for _, name := range slices.Sorted(maps.Keys(r.exposed)) {
-		if !mayStay(name) {
-			ids, names = append(ids, r.exposed[name]...), append(names, name)
-		}
+	var ids []string
+	leaving := slices.DeleteFunc(slices.Sorted(maps.Keys(r.exposed)), mayStay)
+	for _, name := range leaving {
+		ids = append(ids, r.exposed[name]...)
 	}
-	if ids = slices.Compact(slices.Sorted(slices.Values(ids))); len(ids) == 0 {
+	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	if ids = slices.DeleteFunc(ids, r.holdsBack); len(ids) == 0 {
 		return
 	}
+	names := slices.DeleteFunc(leaving, func(name string) bool {
+		return !slices.ContainsFunc(r.exposed[name], func(id string) bool { return slices.Contains(ids, id) })
+	})
 	r.addUrgent(fmt.Sprintf("withdraw %s, which %s had, and give the other hosts' workers new certificates",
 		strings.Join(ids, ", "), strings.Join(names, " and ")), func(ctx context.Context) error { return r.fence(ctx, ids, names) })
 	for _, h := range r.hosts { // so that each host gets a step, which installs its rewritten folder
@@ -66,13 +73,53 @@ func (r *Run) planFence(mayStay func(name string) bool) {
 	}
 }
 
+// holdsBack reports whether a worker's identity must stay for now, because a planned copy of the
+// worker may run, and none that runs can get a new certificate. It warns of what the copies lose.
+func (r *Run) holdsBack(id string) bool {
+	pem, err := pki.ReadFile(clusterplan.AuthorityCertificate(r.Dir))
+	if err != nil || r.restoring { // fence reports a missing authority, and a restore stops the workers
+		return false
+	}
+	issuer, _ := pki.ParseCertificates(pem) // the members trust no broken file
+	var unit string
+	var idle []string
+	var goesOn, stranded bool
+	for _, h := range r.hosts {
+		for _, w := range h.source.Folder.Workers {
+			if own, _ := identityIn(h.source, workerFile(w, "worker.crt")); own.Path() != id {
+				continue
+			}
+			unit = unitOf(w)
+			switch warning := r.renewalWarning(h, w, issuer); {
+			case slices.Contains(h.Steps, hostinstall.Step{Unit: unit, Action: hostinstall.Started}),
+				h.agent != nil && h.isMember() && !h.isOurs():
+				idle = append(idle, h.name)
+			case warning != "":
+				r.Say(warning)
+				stranded = true
+			default:
+				goesOn = true
+			}
+		}
+	}
+	switch {
+	case goesOn:
+	case stranded:
+		r.Say(fmt.Sprintf("warning: %s is not withdrawn yet, because %s would run nowhere. "+
+			"So a former host can still use that certificate. Repeat this command soon", id, unit))
+	case len(idle) > 0:
+		r.Say(fmt.Sprintf("warning: %s runs nowhere until this command has started it on %s", unit, strings.Join(idle, " or ")))
+	}
+	return stranded && !goesOn
+}
+
 func (r *Run) fence(ctx context.Context, ids, names []string) error {
 	if err := r.load(clusterplan.Options{Retire: ids}); err != nil {
 		return err
 	}
 	for _, h := range r.left { // a worker that is stopped finishes its charges
 		if slices.Contains(names, h.name) && h.isOurs() {
-			brief, cancel := context.WithTimeout(ctx, time.Minute)
+			brief, cancel := context.WithTimeout(ctx, stopTimeout)
 			_ = h.Install(brief, hostinstall.Update{Source: h.source}) // the withdrawal does not depend on it
 			cancel()
 		}
@@ -106,7 +153,9 @@ func (r *Run) planRetirements(mayStay func(name string) bool) {
 }
 
 func (r *Run) retire(ctx context.Context, h *host) error {
-	if err := h.Retire(ctx, h.source); err != nil { // the member has left, so the other steps go on
+	brief, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	if err := h.Retire(brief, h.source); err != nil { // the member has left, so the other steps go on
 		r.Say(fmt.Sprintf("warning: the services of %s were not stopped, so repeat this command: %v", h.name, err))
 		return ctx.Err()
 	}

@@ -19,6 +19,11 @@ func TestTheMembershipChanges(t *testing.T) {
 			name: "a dead host is replaced", given: and(dead(2), planning(1, 4, 3), removing("n-2")),
 			events: "4 start; n-4 joins n-2; 3 start; n-3 leads; 1 start", says: "n-2 has left the plan, but its services were not stopped",
 		},
+		story{
+			name: "a host that hangs while it stops is left", given: and(planning(1, 4, 3), removing("n-2"), failing(2, "Retire")),
+			events: "4 start; n-4 joins n-2; 3 start; n-3 leads; 1 start", says: "the services of n-2 were not stopped",
+			then: func(*testing.T, *world) {},
+		},
 		story{name: "only with consent", given: planning(1, 4, 3), fails: "add --remove n-2"},
 		story{
 			name: "members join before others leave", hosts: 5, given: and(planning(1, 2, 3, 6), removing("n-4", "n-5")),
@@ -61,6 +66,7 @@ func TestAFormerHostChargesNoCard(t *testing.T) {
 		restarts = "3 start, restart ballast-topup; n-3 leads; 1 start"
 	)
 	workers := topUps("https://a.example")
+	onlyOnSecond := clusterplan.Workers{"topup": {Target: "https://a", Hosts: []string{addressOf(2)}}}
 	lost := and(dead(2), planning(1, 4, 3), removing("n-2"))
 	returns := func(w *world) {
 		delete(w.host(2).fails, "ssh")
@@ -104,6 +110,42 @@ func TestAFormerHostChargesNoCard(t *testing.T) {
 		story{
 			name: "while another host is down", workers: workers, given: and(lost, dead(1)), fails: "no route",
 			events: newKey + "3 gets ballastd.toml; n-3 leads",
+		},
+		story{
+			name: "but a member that answers keeps its workers", workers: onlyOnSecond, fails: "no route",
+			given: and(planning(1, 4, 3), removing("n-2"), dead(4)),
+		},
+		story{
+			name: "even if only its member answers", workers: workers, fails: "no route",
+			given: and(planning(1, 4, 3), removing("n-2"), dead(4), failing(2, "ssh")),
+		},
+		story{
+			name: "or only its host", workers: workers, fails: "no route",
+			given: and(planning(1, 4, 3), removing("n-2"), dead(4), func(w *world) { w.host(2).silent = true }),
+		},
+		story{
+			name: "if its worker then runs nowhere", workers: onlyOnSecond, given: and(lost, dead(1)), fails: "no route",
+			events: "3 gets ballastd.toml; n-3 leads", says: "ballast-topup runs nowhere until this command has started it on n-4",
+		},
+		story{
+			name: "but not if the only live worker's host is silent", workers: workers, given: and(lost, failing(3, "ssh")),
+			says:  "on n-3 cannot get a new certificate, because its host is out of reach\nwarning: writer/topup is not withdrawn yet",
+			fails: "ssh has failed",
+		},
+		story{
+			name: "nor before the members trust the authority", workers: workers, events: replace + restarts, // the worker gets ca.crt
+			given: and(lost, trustBoth, func(w *world) { w.write("n-4/ca.crt", w.read("operator/ca.crt")) }),
+			says:  "ballast-topup on n-3 cannot get a new certificate, because the members do not trust its authority yet",
+			then: func(t *testing.T, w *world) {
+				w.mustApply()
+				want("writer/topup", "topup-2")(t, w)
+			},
+		},
+		story{
+			name:    "if one of two live workers gets its certificate",
+			workers: clusterplan.Workers{"topup": {Target: "https://a", Hosts: []string{addressOf(1), addressOf(2), addressOf(3)}}},
+			given:   and(lost, dead(1)), events: newKey + "3 gets ballastd.toml; n-3 leads", fails: "no route",
+			says: "ballast-topup on n-1 cannot get a new certificate",
 		},
 		story{name: "but only with consent", workers: workers, given: and(lost, dead(1), removing()), fails: "no route"},
 		story{

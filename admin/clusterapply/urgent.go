@@ -3,6 +3,7 @@ package clusterapply
 import (
 	"bytes"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"maps"
@@ -22,6 +23,8 @@ type delivery struct {
 	withdraws bool
 	// The workers get their new certificates before the members withdraw the old ones.
 	workers, members []amendment
+	// warnings name the workers that a withdrawal shuts out.
+	warnings []string
 }
 
 // amendment has some files of one unit.
@@ -38,6 +41,9 @@ func (r *Run) planUrgent(answers []client.MemberStatus) error {
 		if id := "member/" + a.Status.GetName(); d.actions["withdraw "+id] {
 			return fmt.Errorf("the plan withdraws %s, which still runs as a member: stop it, or remove it in a run of its own", id)
 		}
+	}
+	for _, warning := range d.warnings {
+		r.Say(warning)
 	}
 	if len(d.actions) > 0 {
 		r.addUrgent(strings.Join(slices.Sorted(maps.Keys(d.actions)), ", "), func(ctx context.Context) error { return r.deliver(ctx, d) })
@@ -69,7 +75,11 @@ func (r *Run) delivery(all bool) delivery {
 		for _, w := range h.source.Folder.Workers {
 			certificate, key := workerFile(w, "worker.crt"), workerFile(w, "worker.key")
 			isNew := slices.Contains(h.NewWorkerFiles, certificate) || h.agent != nil && h.IsOld() && h.restarts(unitOf(w))
-			if isNew && (all || d.withdraws) && r.membersTrust(certificatesIn(h.source, certificate)) {
+			if warning := r.renewalWarning(h, w, certificatesIn(h.source, certificate)); warning != "" {
+				if d.withdrawsFrom(h, w) {
+					d.warnings = append(d.warnings, warning)
+				}
+			} else if isNew && (all || d.withdraws) {
 				folder := h.source.Folder
 				folder.Peers, folder.Workers = "", []clusterplan.PlacedWorker{w}
 				files := map[string][]byte{certificate: h.source.Files[certificate], key: h.source.Files[key]}
@@ -79,6 +89,30 @@ func (r *Run) delivery(all bool) delivery {
 		}
 	}
 	return d
+}
+
+// withdrawsFrom reports whether the delivery withdraws an earlier name of a worker. Those are the
+// worker's own name, and that name with a number.
+func (d delivery) withdrawsFrom(h *host, w clusterplan.PlacedWorker) bool {
+	id, _ := identityIn(h.source, workerFile(w, "worker.crt"))
+	id.Name = w.Name
+	return slices.ContainsFunc(slices.Collect(maps.Keys(d.actions)), func(action string) bool {
+		return strings.TrimRight(action, "-0123456789") == "withdraw "+id.Path()
+	})
+}
+
+// renewalWarning says why a worker cannot get a certificate with this chain now, or is empty.
+func (r *Run) renewalWarning(h *host, w clusterplan.PlacedWorker, chain []*x509.Certificate) string {
+	const warning = "warning: %s on %s cannot get a new certificate, because %s"
+	switch {
+	case h.agent == nil:
+		return fmt.Sprintf(warning, unitOf(w), h.name, "its host is out of reach")
+	case h.IsOld() && !h.ready() && h.Steps == nil: // the agent of 0.8.0 does not say then which files differ
+		return fmt.Sprintf(warning, unitOf(w), h.name, "its host refuses the plan")
+	case !r.membersTrust(chain):
+		return fmt.Sprintf(warning, unitOf(w), h.name, "the members do not trust its authority yet")
+	}
+	return ""
 }
 
 // urgentFiles only adds to the installed withdrawals.
@@ -132,7 +166,7 @@ func (h *host) addReloadedFiles(files map[string][]byte, actions map[string]bool
 func (r *Run) deliver(ctx context.Context, d delivery) error {
 	for _, a := range d.workers {
 		if err := a.to.Amend(ctx, a.source); err != nil {
-			r.Say(fmt.Sprintf("warning: a worker on %s lacks its new certificate: %v", a.to.name, err))
+			r.Say(fmt.Sprintf("warning: %s on %s lacks its new certificate: %v", unitOf(a.source.Folder.Workers[0]), a.to.name, err))
 		}
 	}
 	var lacking []string
@@ -162,10 +196,10 @@ func (r *Run) enforce(ctx context.Context, lacking []string) error {
 	answers := r.cluster.StatusOfAll(ctx)
 	var have []string
 	for _, h := range r.members() {
-		switch runs := slices.ContainsFunc(answers, func(a client.MemberStatus) bool { return a.Status.GetName() == h.name }); {
-		case runs && h.isOurs() && !slices.Contains(lacking, h.name):
+		switch running := runs(answers, h.name); {
+		case running && h.isOurs() && !slices.Contains(lacking, h.name):
 			have = append(have, h.name)
-		case runs:
+		case running:
 			r.Say(fmt.Sprintf("warning: %s runs without the withdrawal, and still admits that certificate. Repair or stop its host soon", h.name))
 		}
 	}

@@ -286,7 +286,14 @@ func (m *machine) InstallPackage(context.Context) (bool, error) {
 	return false, nil
 }
 
-func (m *machine) Retire(context.Context, hostinstall.Source) error {
+func (m *machine) Retire(ctx context.Context, _ hostinstall.Source) error {
+	if m.fails["Retire"] != nil { // it hangs
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(time.Hour):
+		}
+	}
 	m.facts.Running = false
 	clear(m.loaded)
 	m.record("stop")

@@ -13,6 +13,12 @@ import (
 
 const authorityFolder = "authority"
 
+// AuthorityCertificate returns the path of the certificate with which a plan issues new ones.
+func AuthorityCertificate(dir string) string {
+	certificate, _ := pki.Paths(filepath.Join(dir, authorityFolder), "ca")
+	return certificate
+}
+
 // createAuthority makes the certificate authority of a new plan. Later it may be kept offline, and
 // a second one would issue certificates that no member trusts.
 func (w *writer) createAuthority() error {
