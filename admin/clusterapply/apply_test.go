@@ -149,7 +149,11 @@ func TestANewCluster(t *testing.T) {
 		story{name: "needs a host that is not another member's", blank: true, given: failing(2, "Survey"), fails: "Survey has failed"},
 		story{
 			name: "needs a route if the agents have no tunnels", blank: true, fails: "this machine cannot reach",
-			given: func(w *world) { w.host(1).isOld, w.host(2).isOld, w.host(3).isOld = true, true, true },
+			given: func(w *world) {
+				w.host(1).isOld = true
+				w.host(2).isOld = true
+				w.host(3).isOld = true
+			},
 		},
 		story{
 			name: "listens on all interfaces behind NAT", blank: true, given: func(w *world) { w.host(2).facts.BehindNAT = true },
@@ -296,7 +300,10 @@ func TestNoStepMakesThingsWorse(t *testing.T) {
 			fails: `but the cluster lists ["n-1" "n-2" "n-3" "n-9"]`,
 			given: and(sharing("log_level = 'warn'"), after("1 reload", func(w *world) {
 				m := w.host(9)
-				m.name, m.facts.Running, m.facts.HasData, w.members = "n-9", true, true, append(w.members, "n-9")
+				m.name = "n-9"
+				m.facts.Running = true
+				m.facts.HasData = true
+				w.members = append(w.members, "n-9")
 			})),
 		},
 	)

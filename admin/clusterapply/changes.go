@@ -51,7 +51,8 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 			alive := runs(answers, name) || slices.ContainsFunc(r.left, func(h *host) bool { return h.name == name && h.isOurs() })
 			return mayBeMember(name) && (alive || !slices.Contains(r.Remove, name))
 		})
-		if r.planRetirements(mayBeMember); len(r.Steps) == 0 {
+		r.planRetirements(mayBeMember)
+		if len(r.Steps) == 0 {
 			return r.Obstacle
 		}
 		r.Say(fmt.Sprintf("warning: only the urgent steps can be done: %v", r.Obstacle))

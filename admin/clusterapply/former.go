@@ -52,7 +52,8 @@ func (r *Run) planFence(mayStay func(name string) bool) {
 		ids = append(ids, r.exposed[name]...)
 	}
 	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
-	if ids = slices.DeleteFunc(ids, r.holdsBack); len(ids) == 0 {
+	ids = slices.DeleteFunc(ids, r.holdsBack)
+	if len(ids) == 0 {
 		return
 	}
 	names := slices.DeleteFunc(leaving, func(name string) bool {

@@ -71,14 +71,16 @@ func (h *host) inspect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if h.Facts = facts; h.Refusal != "" {
+	h.Facts = facts
+	if h.Refusal != "" {
 		return fmt.Errorf("%s: %s", h.address(), h.Refusal)
 	}
 	return nil
 }
 
 func (r *Run) examineMember(ctx context.Context, h *host) (err error) {
-	if h.examined = nil; h.isMember() && h.serves() {
+	h.examined = nil
+	if h.isMember() && h.serves() {
 		h.examined, err = r.cluster.Examine(ctx, h.operatorAddress())
 	}
 	return err

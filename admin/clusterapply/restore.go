@@ -148,7 +148,8 @@ type progress struct {
 
 func (p *progress) Read(data []byte) (int, error) {
 	n, err := p.Reader.Read(data)
-	if p.sent += uint64(n); n > 0 {
+	p.sent += uint64(n)
+	if n > 0 {
 		p.say("sent " + render.Bytes(p.sent))
 	}
 	return n, err

@@ -152,7 +152,9 @@ func (d dialer) dial(ctx context.Context, host string, mayPrompt bool) (agent, e
 	s.cmd = exec.CommandContext(s.ctx, "ssh", d.arguments(host, mayPrompt)...)
 	in, inErr := s.cmd.StdinPipe()
 	out, outErr := s.cmd.StdoutPipe()
-	s.out, s.cmd.Stderr, s.cmd.WaitDelay = out, &s.said, leaveTimeout
+	s.out = out
+	s.cmd.Stderr = &s.said
+	s.cmd.WaitDelay = leaveTimeout
 	s.cmd.Cancel = func() error {
 		if errors.Is(context.Cause(s.ctx), errSilent) {
 			_ = s.cmd.Process.Kill() // it may have ended
@@ -202,7 +204,8 @@ func (d dialer) start(s *session, in io.Writer, lines *bufio.Reader) error {
 			s.Close()
 			return fmt.Errorf("%s: this program does not fit the host's: run the ballast command of the same release", s.host)
 		default:
-			if _, _ = s.said.Write([]byte(line)); err != nil {
+			_, _ = s.said.Write([]byte(line))
+			if err != nil {
 				return s.explain()
 			}
 		}

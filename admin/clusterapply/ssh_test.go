@@ -202,7 +202,8 @@ func TestASilentHostCountsAsDown(t *testing.T) {
 			b.Timeout = time.Hour
 		}
 		began := time.Now()
-		if wantText(t, b.refusal(), "counts as down"); time.Since(began) > maxLogin/2 {
+		wantText(t, b.refusal(), "counts as down")
+		if time.Since(began) > maxLogin/2 {
 			t.Errorf("%s: it took %v", name, time.Since(began))
 		}
 	}
@@ -257,7 +258,8 @@ func TestCallsGoThroughAnyHost(t *testing.T) {
 		t.Fatal(answers[0].Err)
 	}
 	wantText(t, failure(c.Operator().Status(t.Context(), net.JoinHostPort(addressOf(3), port))), "refused")
-	if r.hosts[2].Close(); r.hosts[2].agent.(*session).cmd.ProcessState.ExitCode() != 0 {
+	r.hosts[2].Close()
+	if r.hosts[2].agent.(*session).cmd.ProcessState.ExitCode() != 0 {
 		t.Error("an open connection kept the agent from ending")
 	}
 }

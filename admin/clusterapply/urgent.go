@@ -117,7 +117,9 @@ func (r *Run) renewalWarning(h *host, w clusterplan.PlacedWorker, chain []*x509.
 
 // urgentFiles only adds to the installed withdrawals.
 func (r *Run) urgentFiles(h *host, actions map[string]bool) map[string][]byte {
-	files, config, present := map[string][]byte{}, h.Installed.Files[clusterplan.ConfigFile], h.Installed.Config()
+	files := map[string][]byte{}
+	config := h.Installed.Files[clusterplan.ConfigFile]
+	present := h.Installed.Config()
 	if !h.isInstalled() { // an operator has moved an edited file away, as the refusal advises
 		config, present = h.source.Files[clusterplan.ConfigFile], h.runningConfig()
 	}

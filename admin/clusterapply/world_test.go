@@ -117,7 +117,9 @@ func (w *world) run(plan func(context.Context, *Run) error) (steps []string, err
 	w.events = nil
 	w.said.Reset()
 	o := w.options
-	o.Dir, o.Timeout, o.cluster = w.dir, time.Minute, w
+	o.Dir = w.dir
+	o.Timeout = time.Minute
+	o.cluster = w
 	o.Say = func(text string) { w.said.WriteString(text + "\n") }
 	o.Waiting = o.Say
 	o.dial = func(_ context.Context, host string, _ bool) (agent, error) {
@@ -250,8 +252,12 @@ func (m *machine) Install(_ context.Context, u hostinstall.Update) error {
 		if unit != hostinstall.MemberUnit {
 			done = append(done, "restart "+unit)
 		} else if u.Source.Folder.Peers != "" {
-			m.name, m.facts.Running, m.config = u.Source.Folder.Name, true, u.Source.Config()
-			m.silent, m.problem, m.facts.FilesChanged = m.config["log_format"] == "broken", "", time.Time{}
+			m.name = u.Source.Folder.Name
+			m.facts.Running = true
+			m.config = u.Source.Config()
+			m.silent = m.config["log_format"] == "broken"
+			m.problem = ""
+			m.facts.FilesChanged = time.Time{}
 			done = append([]string{"start"}, done...)
 		}
 	}
@@ -278,7 +284,8 @@ func (m *machine) Amend(_ context.Context, s hostinstall.Source) error {
 }
 
 func (m *machine) InstallPackage(context.Context) (bool, error) {
-	if m.busyFor--; m.busyFor >= 0 {
+	m.busyFor--
+	if m.busyFor >= 0 {
 		return true, nil
 	}
 	m.facts.NewPackage = ""
@@ -351,14 +358,18 @@ func (w *world) Status(_ context.Context, address string) (*ballastv1.StatusResp
 	if !m.facts.HasData {
 		return s, nil
 	}
-	s.Phase, s.Leader, s.ClusterVersion, s.NewestClusterVersion = ballastv1.Phase_PHASE_SERVING, w.leader, 8, 9
+	s.Phase = ballastv1.Phase_PHASE_SERVING
+	s.Leader = w.leader
+	s.ClusterVersion = 8
+	s.NewestClusterVersion = 9
 	for _, name := range w.members {
 		s.Members = append(s.Members, &ballastv1.Member{Id: name, Name: name, Role: ballastv1.Role_ROLE_VOTER})
 	}
 	if m.config["disk_low"] == "1PiB" {
 		s.Disk = &ballastv1.DiskStatus{Room: ballastv1.DiskRoom_DISK_ROOM_LOW}
 	}
-	if s.JournalLength = 9; m.hasHole {
+	s.JournalLength = 9
+	if m.hasHole {
 		s.Journal = &ballastv1.JournalStatus{Holes: 1, MissingEntries: 1}
 	}
 	if m.lags {

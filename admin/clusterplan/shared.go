@@ -157,7 +157,8 @@ func Withdraw(text []byte, ids string) []byte {
 // SetKey changes one key in the text of a configuration. An empty value deletes the key.
 func SetKey(text []byte, key, value string) []byte {
 	c := configuration{text: string(text), values: map[string]string{}}
-	if c.remove(key); value != "" {
+	c.remove(key)
+	if value != "" {
 		c.set(key, value)
 	}
 	return []byte(c.text)

@@ -148,10 +148,12 @@ func TestAnAmendmentOverwritesNothingOfAnother(t *testing.T) {
 	if h.agent().Amend(source, nil) == nil {
 		t.Error("a key that was written on the host was replaced")
 	}
-	if source = h.source("n-2"); h.agent().Amend(Source{Folder: source.Folder}, nil) == nil {
+	source = h.source("n-2")
+	if h.agent().Amend(Source{Folder: source.Folder}, nil) == nil {
 		t.Error("another member's host was amended")
 	}
-	if source.Folder.Peers, source.Folder.Workers = "", nil; h.agent().Retire(source, nil) == nil || h.active[memberUnit] == "" {
+	source.Folder.Peers, source.Folder.Workers = "", nil
+	if h.agent().Retire(source, nil) == nil || h.active[memberUnit] == "" {
 		t.Error("another member's host was stopped")
 	}
 }
@@ -278,7 +280,8 @@ func TestNothingIsWrittenThatAMemberWouldRefuse(t *testing.T) {
 		h.root + memberConfig + ".next": "keeps its old files", // a running member reads the file every few seconds
 	} {
 		h.failing = failing
-		if h.install("n-1", want); textOf(h.root+memberConfig) != before {
+		h.install("n-1", want)
+		if textOf(h.root+memberConfig) != before {
 			t.Errorf("without %s, the configuration has changed", failing)
 		}
 	}

@@ -88,7 +88,8 @@ func (a *Agent) Survey(s Source, f *Facts) (err error) {
 			f.NewFiles = append(f.NewFiles, file.source)
 		}
 	}
-	if f.HasData = in.hasData(); f.HasData {
+	f.HasData = in.hasData()
+	if f.HasData {
 		f.Restored, f.Report, _ = strings.Cut(textOf(a.at(RestoredFile)), "\n")
 	}
 	if !in.isBlank() {

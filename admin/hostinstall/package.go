@@ -71,11 +71,13 @@ func sumOf(path string) string {
 // holds the package manager's lock, so the call must be repeated.
 func (a *Agent) InstallPackage(_ None, busy *bool) error {
 	packager := packagers[filepath.Ext(a.packageFile)]
-	if *busy = slices.ContainsFunc(packager.locks, a.isLocked); *busy {
+	*busy = slices.ContainsFunc(packager.locks, a.isLocked)
+	if *busy {
 		return nil
 	}
 	_, err := a.run(append(packager.install, a.packageFile)...)
-	if *busy = err != nil && slices.ContainsFunc(packager.locks, a.isLocked); *busy {
+	*busy = err != nil && slices.ContainsFunc(packager.locks, a.isLocked)
+	if *busy {
 		return nil
 	}
 	return err
