@@ -133,7 +133,7 @@ func TestAFormerHostChargesNoCard(t *testing.T) {
 			fails: "ssh has failed",
 		},
 		story{
-			name: "nor before the members trust the authority", workers: workers, events: replace + restarts, // the worker gets ca.crt
+			name: "nor before the members trust the authority", workers: workers, events: replace + restarts, // for its new endpoints
 			given: and(lost, trustBoth, func(w *world) { w.write("n-4/ca.crt", w.read("operator/ca.crt")) }),
 			says:  "ballast-topup on n-3 cannot get a new certificate, because the members do not trust its authority yet",
 			then: func(t *testing.T, w *world) {

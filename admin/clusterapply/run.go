@@ -165,7 +165,9 @@ func (r *Run) load(change clusterplan.Options) error {
 	if err != nil {
 		return err
 	}
-	r.Plan, r.exposed, r.successions = plan.Plan, plan.Exposed, plan.Successions
+	r.Plan = plan.Plan
+	r.exposed = plan.Exposed
+	r.successions = plan.Successions
 	if r.hosts == nil {
 		for _, note := range plan.Notes {
 			r.Say(note)
@@ -230,7 +232,8 @@ func (r *Run) reach(ctx context.Context, h *host, mayPrompt bool) (err error) {
 
 // examine connects to the cluster, and asks the running members for their configuration.
 func (r *Run) examine(ctx context.Context) error {
-	if r.former.Options = r.throughHosts(); r.cluster == nil {
+	r.former.Options = r.throughHosts()
+	if r.cluster == nil {
 		c, err := r.Connect()
 		if err != nil {
 			return err
