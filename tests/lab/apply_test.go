@@ -106,7 +106,8 @@ func (l *lab) runPrinted(report string) {
 	l.t.Helper()
 	commands := regexp.MustCompile(`(?m)^  (set -a|export|\.|ballast dropped)[ ;].*\n`).FindAllString(report, -1)
 	script := strings.NewReplacer("HIGHEST", "100000000", "MISTAKE", "sequence=3").Replace(strings.Join(commands, ""))
-	if l.succeeds("unset ${!AWS_*}\n" + script); !strings.Contains(script, "dropped apply") {
+	l.succeeds("unset ${!AWS_*}\n" + script)
+	if !strings.Contains(script, "dropped apply") {
 		l.t.Error("the restore has printed no commands")
 	}
 }
