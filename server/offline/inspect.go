@@ -106,7 +106,8 @@ const (
 )
 
 var repairLog = "systemctl start ballastd, while the other members run: the member first fetches what it has lost from them; " +
-	"if they have no leader, or there are none, keep this directory and run " + runas.Member("ballastd join-logs") + " (docs/runbooks/damaged.md)"
+	"if they have no leader, or there are none, keep this directory and run " + runas.Member("ballastd join-logs") +
+	" (docs/runbooks/damaged.md)"
 
 // Findings returns all problems. None: everything that was examined is undamaged.
 func (l *Report) Findings() (list []Finding) {

@@ -23,7 +23,8 @@ func (f DisputeFacts) Halts() bool { return f.LaterEpoch > 0 || f.KeepsLog }
 
 // Dispute says in words what a member has proof of and what to do, or returns "".
 func Dispute(f DisputeFacts) string {
-	next := "run " + runas.Member("ballast cluster recover --config FILE") + " on its host, which says what to do (docs/runbooks/two-histories.md)"
+	next := "run " + runas.Member("ballast cluster recover --config FILE") +
+		" on its host, which says what to do (docs/runbooks/two-histories.md)"
 	names := strings.Join(f.RolledBack, ", ")
 	switch {
 	case f.LaterEpoch > 0:

@@ -68,7 +68,7 @@ func (f *droppedFlags) find(ctx context.Context, a *cli.App, c *client.Client, s
 		if source, err = saveInput(a.In); err != nil {
 			return nil, cli.CodeError{Code: cli.ExitFailed, Err: err}
 		}
-		defer os.Remove(source)
+		defer func() { _ = os.Remove(source) }() // a temporary copy
 	}
 	if err := f.source.open(ctx, a, c, source); err != nil {
 		return nil, err
