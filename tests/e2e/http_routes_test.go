@@ -120,6 +120,7 @@ func TestEveryRouteByToken(t *testing.T) {
 	must(t, json.Unmarshal(text, &description))
 	var asking sync.WaitGroup // a member waits a moment before it refuses a token
 	defer asking.Wait()
+	turns := make(chan struct{}, 32) // hundreds of handshakes at once would starve a busy machine
 	for path, methods := range description.Paths {
 		for method := range methods {
 			route := strings.ToUpper(method) + " " + path
@@ -164,6 +165,8 @@ func TestEveryRouteByToken(t *testing.T) {
 					want = 404
 				}
 				asking.Go(func() {
+					turns <- struct{}{}
+					defer func() { <-turns }()
 					if status, text := w.ask(ctx, m, token, strings.ToUpper(method), url, body, client.NewID()); status != want {
 						t.Errorf("%s with the token %s: %d %s, want %d", route, who, status, text, want)
 					}
