@@ -28,7 +28,7 @@ type choice struct {
 	// cluster is preferred if the target has several. until is the wanted moment.
 	cluster uuid.UUID
 	until   archive.Until
-	// restores says that a cluster will be made of it, so no other history may have more of its data.
+	// restores says that a cluster will be made of it, so no history may have more of its data.
 	restores bool
 }
 

@@ -100,7 +100,7 @@ func TestMembersByCommand(t *testing.T) {
 		must(t, m.Kill())
 	}
 	third := b.answering()
-	wantBallast(b, program, 1, []string{"members", "remove", third.Name}, "writes would stop after the removal", "--force", "a restart is always safe")
+	wantBallast(b, program, 1, []string{"members", "remove", third.Name}, "writes would stop after the removal", "--force", "repair that first")
 	wantBallast(b, program, 0, []string{"members", "remove", silent[0].Name}, "removed")
 	must(t, silent[1].Start())
 	b.credit(4)
