@@ -111,10 +111,11 @@ def measure(contenders: dict[str, Callable[[float], Any]], rounds: int, seconds:
             percentiles = statistics.quantiles(latencies, n=100)
             figures[name].append((rate, percentiles[49] * 1e3, percentiles[98] * 1e3, cpu * 1e6))
             made[name] += len(latencies)
-    print(f"{'':20}{'debits/s':>10}{'p50 ms':>9}{'p99 ms':>9}{'client CPU µs':>15}")
+    print(f"{'':20}{'debits/s':>10}{'p50 ms':>9}{'p99 ms':>9}{'client CPU µs':>15}  range of debits/s")
     for name, rows in figures.items():
         rate, p50, p99, cpu = map(statistics.median, zip(*rows[1:], strict=True))
-        print(f"{name:20}{rate:10,.0f}{p50:9.1f}{p99:9.1f}{cpu:15.0f}")
+        rates = [row[0] for row in rows[1:]]
+        print(f"{name:20}{rate:10,.0f}{p50:9.1f}{p99:9.1f}{cpu:15.0f}  {min(rates):,.0f} to {max(rates):,.0f}")
     return made
 
 

@@ -54,14 +54,18 @@ const posted = (await ballast.listAccounts().toArray()).map((account) => Number(
 assert.equal(accounts.length * units - sum(posted), counted(results.slice(0, 1)));
 assert.equal(accounts.length * units - sum(await redis.balances()), counted(results.slice(1)));
 
-const median = (i, name) => quantile(results[i].slice(1).map((result) => result[name]), 0.5); // the first round warms up
+const figures = (i, name) => results[i].slice(1).map((result) => result[name]); // the first round warms up
+const median = (i, name) => quantile(figures(i, name), 0.5);
+const whole = (number) => Math.round(number).toLocaleString("en");
 console.log(`${callers} callers, medians of ${rounds} alternating rounds of ${seconds} s.`);
 console.log(`Node ${process.versions.node}, Redis ${redis.version}, ${availableParallelism()} processors.\n`);
 console.log("| client | debits/s | Ballast is | p50 ms | p99 ms | Node's CPU, µs a debit |\n|---|---|---|---|---|---|");
 ways.forEach(([name], i) => {
   const ratio = i > 0 ? `${(median(0, "rate") / median(i, "rate")).toFixed(2)}x` : "";
   const others = ["p50", "p99", "cpuMicros"].map((figure) => median(i, figure).toFixed(1));
-  console.log(`| ${[name, Math.round(median(i, "rate")).toLocaleString("en"), ratio, ...others].join(" | ")} |`);
+  const rates = figures(i, "rate");
+  const rate = `${whole(median(i, "rate"))} (${whole(Math.min(...rates))} to ${whole(Math.max(...rates))})`;
+  console.log(`| ${[name, rate, ratio, ...others].join(" | ")} |`);
 });
 await stop();
 process.exit();
