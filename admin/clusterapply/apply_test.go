@@ -194,6 +194,14 @@ func TestTheOrderOfRestarts(t *testing.T) {
 			events: "3 start; 2 start; n-2 leads; 1 start",
 		},
 		story{
+			name: "even if it leads", given: and(sharing(needsRestart), func(w *world) { w.host(1).config["disk_low"] = "1PiB" }),
+			events: "n-2 leads; 1 start; 3 start; n-3 leads; 2 start",
+		},
+		story{
+			name: "the list has the leader last while a dead host is replaced", given: and(dead(2), planning(1, 4, 3), removing("n-2")),
+			events: "4 start; n-4 joins n-2; 3 start; n-3 leads; 1 start", says: "n-3: restart ballastd (peers)\nn-1:",
+		},
+		story{
 			name: "a silent member comes first", given: and(sharing(needsRestart), func(w *world) { w.host(3).silent = true }),
 			says: "n-3 runs, but does not answer", events: "3 reload", fails: "The log of n-3 ends with",
 		},

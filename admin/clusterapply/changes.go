@@ -22,13 +22,12 @@ type Consent struct {
 	RaiseVersion bool
 }
 
-// The order in which serving members are changed. A member that an earlier run has harmed comes
-// first, so that a mistake reaches no other.
+// The order in which serving members are changed. An unwell member comes first, even if it leads,
+// because an earlier run may have harmed it, and because the others would wait for it.
 const (
 	turnOfHarmed = iota
 	turnOfFollower
 	turnOfLeader
-	turnOfNeeded // another member is unwell
 )
 
 // PlanChanges sets the steps that make the hosts match the plan. Urgent changes come first, then
@@ -80,11 +79,14 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 	}
 	r.planRetirements(func(name string) bool { return status == nil && mayBeMember(name) })
 	voters := upgrade.Voters(answers)
+	_, anyUnwell := upgrade.CheckHealth(answers, "")
+	for _, h := range serving {
+		_, othersUnwell := upgrade.CheckHealth(answers, h.name)
+		h.harmed = othersUnwell == nil && (anyUnwell != nil || h.problem() != "" || voters.Well(h.name) != nil)
+	}
 	turn := func(h *host) int {
-		switch _, othersUnwell := upgrade.CheckHealth(answers, h.name); {
-		case othersUnwell != nil:
-			return turnOfNeeded
-		case h.problem() != "", voters.Well(h.name) != nil:
+		switch {
+		case h.harmed:
 			return turnOfHarmed
 		case h.name == status.GetLeader():
 			return turnOfLeader

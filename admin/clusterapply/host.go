@@ -30,6 +30,8 @@ type host struct {
 	examined *ballastv1.ExamineResponse
 	// started means that this run has started or restarted the member.
 	started bool
+	// harmed means that the member was unwell when the steps were planned.
+	harmed bool
 }
 
 func (h *host) address() string { return h.source.Folder.Host }
@@ -182,7 +184,7 @@ func (h *host) newFilesOf(unit string) string {
 func (r *Run) addUpdate(h *host) {
 	if actions := h.actions(); actions != "" {
 		r.add(h.name, actions, func(ctx context.Context) error { return r.update(ctx, h) })
-		r.Steps[len(r.Steps)-1].rolling = h.isMember() && h.serves()
+		r.Steps[len(r.Steps)-1].rolling = h.isMember() && h.serves() && !h.harmed
 	}
 }
 

@@ -259,7 +259,8 @@ func (r *Run) Execute(ctx context.Context) error {
 	unstamped := r.stamp(ctx)
 	for i := range r.Steps {
 		if rest := r.Steps[i:]; len(rest) > 1 && rest[0].rolling && rest[1].rolling && r.newest(ctx).GetLeader() == rest[0].Target {
-			slices.Reverse(rest[:2]) // leadership has moved since the steps were planned
+			r.Say(rest[0].Target + " leads now, so its step comes later")
+			slices.Reverse(rest[:2])
 		}
 		step := r.Steps[i]
 		if unstamped != nil && !step.urgent {
