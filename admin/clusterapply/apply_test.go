@@ -119,6 +119,8 @@ func removing(names ...string) func(*world) { return func(w *world) { w.options.
 
 func applied(w *world) { w.mustApply() }
 
+func tried(w *world) { _, _ = w.apply() }
+
 // after does something once an event has happened.
 func after(event string, do func(*world)) func(*world) {
 	return func(w *world) {
@@ -251,6 +253,18 @@ func TestNoStepMakesThingsWorse(t *testing.T) {
 			name: "a harmful setting, although five voters could spare two", hosts: 5, given: sharing(harmful),
 			events: "2 start", fails: "stopped at step 1 of 5. Remove the cause, then repeat the command.\nstopped waiting; you can repeat " +
 				"this command: n-2 was started with the plan's settings, but n-2 is low on disk space",
+		},
+		story{
+			name: "the same setting in a repeated run", hosts: 5, given: and(sharing(harmful), tried),
+			fails: "n-2 already has this disk_low, and n-2 is low on disk space",
+		},
+		story{
+			name: "but another setting passes an unwell member", hosts: 5, events: "3 start",
+			given: func(w *world) {
+				w.write("n-2/ballastd.toml", harmful+"\n"+w.read("n-2/ballastd.toml"))
+				tried(w)
+				w.write("n-3/ballastd.toml", needsRestart+"\n"+w.read("n-3/ballastd.toml"))
+			},
 		},
 		story{
 			name: "a setting that harms a member later", hosts: 5, events: "2 start; 3 start", fails: "n-2 was started with the plan's settings",

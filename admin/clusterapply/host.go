@@ -283,7 +283,7 @@ func (r *Run) awaitTurn(ctx context.Context, h *host, restart bool) (needed bool
 		if needed {
 			return nil
 		}
-		if err := cmp.Or(r.checkStarted(voters), voters.MayRestart(h.name)); err != nil || leader != h.name {
+		if err := cmp.Or(r.checkStarted(voters), voters.MayRestart(h.name), r.checkSettings(voters, h)); err != nil || leader != h.name {
 			return err
 		}
 		_, err = r.cluster.TransferLeadership(ctx, "")
@@ -312,6 +312,21 @@ func (r *Run) checkStarted(voters spare.Voters) error {
 	for _, h := range r.hosts {
 		if err := voters.Well(h.name); h.started && err != nil {
 			return fmt.Errorf("%s was started with the plan's settings, but %w", h.name, err)
+		}
+	}
+	return nil
+}
+
+// checkSettings keeps a new setting from a well member while an unwell member has that setting,
+// which an earlier run may have delivered.
+func (r *Run) checkSettings(voters spare.Voters, h *host) error {
+	_, keys := h.pending()
+	for _, other := range r.members() {
+		for _, key := range keys {
+			value, set := h.source.Config()[key]
+			if err := voters.Well(other.name); err != nil && voters.Well(h.name) == nil && set && other.runningConfig()[key] == value {
+				return fmt.Errorf("%s already has this %s, and %w", other.name, key, err)
+			}
 		}
 	}
 	return nil
