@@ -58,6 +58,10 @@ func (r *Run) planMembership(members []*ballastv1.Member) (err error) {
 		if unplanned[name] == nil {
 			continue
 		}
+		if !slices.ContainsFunc(r.Plan.Former, func(f clusterplan.FormerHost) bool { return r.Plan.MemberName(f.Number) == name }) {
+			r.Say(fmt.Sprintf("warning: the plan does not know which workers %s had, so they can still charge cards and send events. "+
+				"Add their present certificates, such as writer/topup, to %s in members.toml", name, clusterplan.WithdrawnKey))
+		}
 		r.addMembership(name, "remove from the cluster", func(ctx context.Context) error {
 			if err := r.awaitHistory(ctx, name); err != nil {
 				return err

@@ -3,6 +3,7 @@ package clusterapply
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
@@ -177,6 +178,19 @@ func TestAFormerHostChargesNoCard(t *testing.T) {
 		story{
 			name: "and sends no event", workers: clusterplan.Workers{"webhook": {Target: "https://a", Hosts: []string{addressOf(2)}}}, given: lost,
 			events: withdraw + "sinks to webhook-2; 4 start, start ballast-webhook; n-4 joins n-2; 3 start; n-3 leads; 1 start",
+		},
+		story{
+			name: "and its sinks are handed over by a repeated run", workers: clusterplan.Workers{"webhook": {Target: "https://a"}},
+			given:  and(planning(4, 2, 3), removing("n-1"), dead(1), dead(4), tried),
+			events: "sinks to webhook-2", fails: "no route",
+		},
+		story{
+			name: "and is named if a rebuilt plan never had it", workers: workers, says: "the plan does not know which workers n-2 had",
+			given: and(lost, func(w *world) {
+				w.replan(clusterplan.Workers{"topup": {Target: "https://a.example", Hosts: []string{addressOf(4), addressOf(3)}}})
+				w.write("plan.json", strings.NewReplacer("former_hosts", "lost", `"n-2"`, `"n-3"`).Replace(w.read("plan.json")))
+			}),
+			events: "4 start, start ballast-topup; n-4 joins; n-2 leaves; " + restarts,
 		},
 		story{
 			name: "and a missing authority spoils no plan", workers: workers, fails: "put the folder named authority back",

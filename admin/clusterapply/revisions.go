@@ -41,6 +41,8 @@ func (h *host) stamps() (last, succeeded string) {
 	return h.Revision, h.Revision
 }
 
+func (h *host) isUnfinished() bool { return strings.Contains(h.Revision, " ") }
+
 func digest(value any) string {
 	data, _ := json.Marshal(value) // it has only text and bytes
 	return fmt.Sprintf("%.8x", sha256.Sum256(data))

@@ -21,6 +21,8 @@ import (
 type delivery struct {
 	actions   map[string]bool
 	withdraws bool
+	// handsOver is for the sinks of an earlier withdrawal, whose run did not finish.
+	handsOver bool
 	// The workers get their new certificates before the members withdraw the old ones.
 	workers, members []amendment
 	// warnings name the workers that a withdrawal shuts out.
@@ -44,6 +46,10 @@ func (r *Run) planUrgent(answers []client.MemberStatus) error {
 	}
 	for _, warning := range d.warnings {
 		r.Say(warning)
+	}
+	if len(r.successions) > 0 && !d.withdraws && newest(answers) != nil && slices.ContainsFunc(r.hosts, (*host).isUnfinished) {
+		d.actions["make sure that each sink belongs to its new certificate"] = true
+		d.handsOver = true
 	}
 	if len(d.actions) > 0 {
 		r.addUrgent(strings.Join(slices.Sorted(maps.Keys(d.actions)), ", "), func(ctx context.Context) error { return r.deliver(ctx, d) })
@@ -184,10 +190,14 @@ func (r *Run) deliver(ctx context.Context, d delivery) error {
 			r.Say(h.name + " has this change")
 		}
 	}
+	var err error
 	if d.withdraws && slices.ContainsFunc(r.members(), (*host).serves) {
-		if err := errors.Join(r.enforce(ctx, lacking), r.handOver(ctx)); err != nil {
-			r.Say(fmt.Sprintf("warning: %v", err))
-		}
+		err = errors.Join(r.enforce(ctx, lacking), r.handOver(ctx))
+	} else if d.handsOver {
+		err = r.handOver(ctx)
+	}
+	if err != nil {
+		r.Say(fmt.Sprintf("warning: %v", err))
 	}
 	return ctx.Err()
 }
