@@ -1,6 +1,7 @@
 package clusterapply
 
 import (
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -35,6 +36,10 @@ func TestAWithdrawal(t *testing.T) {
 		story{
 			name: "or that has failed to take it", given: and(anna, failing(1, "Amend"), dead(3)), fails: "no route",
 			events: "2 gets ballastd.toml; n-2 leads",
+		},
+		story{
+			name: "gives advice on ssh once", events: withoutSecond, fails: sshAdvice, says: "can be done: refused\n[1/1]",
+			given: and(anna, func(w *world) { w.host(2).fails["ssh"] = errors.New("refused" + sshAdvice) }),
 		},
 		story{name: "passes a failed check", given: and(anna, failing(2, addressOf(1)+":7411")), events: toAll, fails: "7411 has failed"},
 		story{name: "passes a host that records no revision", given: and(anna, failing(2, "Stamp")), events: toAll, fails: "Stamp has failed"},

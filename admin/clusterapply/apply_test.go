@@ -334,7 +334,11 @@ func TestNoStepMakesThingsWorse(t *testing.T) {
 func TestAnUnknownKeyIsFoundBeforeAnyStep(t *testing.T) {
 	const misspelt = "redis_adress = ':7441'"
 	tell(t,
-		story{name: "by a running member", given: sharing(misspelt), fails: `"redis_adress": correct members.toml`},
+		story{name: "by a running member", given: sharing(misspelt), fails: `"redis_adress": correct members.toml in`},
+		story{
+			name: "in a member's own file", fails: "correct n-2/ballastd.toml in",
+			given: func(w *world) { w.write("n-2/ballastd.toml", misspelt+"\n"+w.read("n-2/ballastd.toml")) },
+		},
 		story{
 			name: "unless its program changes", hosts: 1, events: "1 reload", then: func(*testing.T, *world) {},
 			given: and(sharing(misspelt), func(w *world) { w.host(1).facts.OldPrograms = []string{"ballastd"} }),

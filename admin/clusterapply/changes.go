@@ -54,7 +54,7 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 		if len(r.Steps) == 0 {
 			return r.Obstacle
 		}
-		r.Say(fmt.Sprintf("warning: only the urgent steps can be done: %v", r.Obstacle))
+		r.Say("warning: only the urgent steps can be done: " + withoutAdvice(r.Obstacle))
 		return nil
 	}
 	r.planFence(func(name string) bool { return status == nil && mayBeMember(name) && !slices.Contains(r.Remove, name) })

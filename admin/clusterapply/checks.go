@@ -104,8 +104,11 @@ func (r *Run) checkKeys(context.Context) error {
 		known := h.runningConfig()
 		for key := range h.source.Config() {
 			if _, found := known[key]; !found && len(known) > 0 && len(h.OldPrograms) == 0 {
-				return fmt.Errorf("%s does not know the key %q: correct members.toml or %[1]s/%[3]s in the plan (docs/reference/configuration.md)",
-					h.name, key, clusterplan.ConfigFile)
+				file := h.name + "/" + clusterplan.ConfigFile
+				if slices.Contains(h.source.Folder.SharedKeys, key) {
+					file = "members.toml"
+				}
+				return fmt.Errorf("%s does not know the key %q: correct %s in the plan (docs/reference/configuration.md)", h.name, key, file)
 			}
 		}
 	}

@@ -145,9 +145,8 @@ func (r *Run) planRetirements(mayStay func(name string) bool) {
 		case h.isOurs():
 			r.add(h.name, "stop its services", func(ctx context.Context) error { return r.retire(ctx, h) })
 		case h.absence != nil:
-			why, _, _ := strings.Cut(h.absence.Error(), "\nCheck")
 			r.Say(fmt.Sprintf("warning: %s has left the plan, but its services were not stopped (%s). If the host returns, repeat this command. "+
-				"If the host is gone, delete %s", h.name, why, filepath.Join(r.Dir, h.name)))
+				"If the host is gone, delete %s", h.name, withoutAdvice(h.absence), filepath.Join(r.Dir, h.name)))
 			r.adviseErasure(h)
 		}
 	}

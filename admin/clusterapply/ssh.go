@@ -239,9 +239,14 @@ func (s *session) explain() error {
 	case exitFailed:
 		return fmt.Errorf("%s: %s", s.host, &s.said)
 	}
-	return fmt.Errorf("%w\nCheck that ssh knows the host's key, and logs in as root, or as a user with sudo without a password (--ssh-user). "+
-		"If the host is lost, replace it with ballast cluster plan --hosts", s.failure("ssh ended without an answer"))
+	return fmt.Errorf("%w%s", s.failure("ssh ended without an answer"), sshAdvice)
 }
+
+const sshAdvice = "\nCheck that ssh knows the host's key, and logs in as root, or as a user with sudo without a password (--ssh-user). " +
+	"If the host is lost, replace it with ballast cluster plan --hosts"
+
+// withoutAdvice is for warnings, because only a run's final error gives advice.
+func withoutAdvice(err error) string { return strings.ReplaceAll(err.Error(), sshAdvice, "") }
 
 // failure says why the session has ended, and what the host has said.
 func (s *session) failure(otherwise string) error {

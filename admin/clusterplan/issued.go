@@ -45,8 +45,9 @@ func (w *writer) warnOfUnknownWithdrawals() {
 	}
 	for _, id := range w.withdrawn() {
 		if !slices.Contains(known, id.Path()) {
-			w.note("warning: %s is withdrawn, but %s lists no such certificate. Check the spelling. If the name is right, add it to that file",
-				id.Path(), issuedFile)
+			w.note("warning: %s is withdrawn, but %s lists no such certificate. Check the spelling. "+
+				"If the name is right, add the line %[1]s to %[3]s",
+				id.Path(), issuedFile, w.path(issuedFile))
 		}
 	}
 }

@@ -57,7 +57,8 @@ func newClusterApplyCommand(a *cli.App) *cobra.Command {
 		Use:   "apply DIR [--package FILE]",
 		Short: "Make the hosts match a plan, over SSH",
 		Long: "Install, form, configure or upgrade the cluster of the plan in DIR. It checks the hosts, shows its steps, and asks. " +
-			"It restarts one member at a time. You can interrupt it and repeat the command.",
+			"It restarts one member at a time, and waits for each up to --timeout (here 5m by default). " +
+			"You can interrupt it and repeat the command.",
 		Example: "  ballast cluster apply plan --package ballast_*.deb",
 		Args:    cli.Args("DIR"),
 	}
