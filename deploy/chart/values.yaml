@@ -109,7 +109,7 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 
-# Of the archiver, and of sinks and workers that name none.
+# Of the archiver, and of sinks and workers that name none. Resources in otherPods replace these.
 clientResources:
   requests: {cpu: 50m, memory: 128Mi}
 

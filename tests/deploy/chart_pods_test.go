@@ -58,14 +58,15 @@ func TestEveryPodCanBePlacedAndSized(t *testing.T) {
 		"otherPods.all.tolerations[0].key=billing", "otherPods.all.nodeSelector.pool=small", "otherPods.all.resources.limits.cpu=100m",
 		"otherPods.all.labels.team=pay", `otherPods.all.labels.app\.kubernetes\.io/name=other`, "otherPods.all.annotations.mesh=off",
 		"otherPods.archive.nodeSelector.pool=far", "otherPods.certificates.resources.limits.cpu=300m",
+		"otherPods.sink-mail.labels.team=post", "podLabels.team=bank", `podLabels.app\.kubernetes\.io/name=other`,
 	}))
 	want := map[string]string{
-		"member":       "map[] [{members}] 8000m  ",
+		"member":       "map[] [{members}] 8000m bank ",
 		"verify":       "map[pool:small] [{members} {billing}] 8000m pay off",
 		"spare-check":  "map[pool:small] [{members} {billing}] 100m pay off",
 		"certificates": "map[pool:small] [{billing}] 300m pay off",
 		"archive":      "map[pool:far] [{billing}] 100m pay off",
-		"sink-mail":    "map[pool:small] [{billing}] 200m pay off",
+		"sink-mail":    "map[pool:small] [{billing}] 200m post off",
 	}
 	for _, component := range []string{"sink-books", "sink-events", "sink-fraud", "worker-cards", "worker-pay"} {
 		want[component] = "map[pool:small] [{billing}] 100m pay off"

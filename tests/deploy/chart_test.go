@@ -112,6 +112,12 @@ func TestChartRefusesWrongValues(t *testing.T) {
 		"clients.operator=reader": "choose another", "tls.certManager.enabled=true": "uuidgen", "archive.enabled=true": "archive.target",
 		"archive.enabled=true,archive.target=s3://b/p,archive.args={--encrypt-to,age1x}": "identitySecret",
 		"sinks.a.connect=host=db,sinks.a.url=https://shop.example":                       "sinks", "workers.a.replicas=2": "processor",
+
+		"sinks.books.connect=host=db,otherPods.sink-boks.labels.a=b": "otherPods.sink-boks: sinks has no boks",
+		"otherPods.worker-pay.labels.a=b":                            "otherPods.worker-pay: workers has no pay",
+		"otherPods.archiver.labels.a=b":                              "archiver",
+		"podLabels.team=7":                                           "podLabels",
+		"podAnnotations.scrape=true":                                 "podAnnotations",
 	} {
 		if _, err := template(t, []string{value}); err == nil || !strings.Contains(strings.SplitN(err.Error(), "\n", 2)[1], says) {
 			t.Errorf("%s: got %v, want an error that says %q", value, err, says)

@@ -1,3 +1,10 @@
+{{- range $component, $_ := .Values.otherPods -}}
+{{- $kind := regexFind "^(sink|worker)-" $component | trimSuffix "-" }}{{ $name := trimPrefix (printf "%s-" $kind) $component -}}
+{{- if and $kind (not (hasKey (get $.Values (printf "%ss" $kind) | default dict) $name)) -}}
+{{- fail (printf "otherPods.%s: %ss has no %s; correct the name, or remove this key" $component $kind $name) -}}
+{{- end -}}
+{{- end -}}
+
 {{- range $name, $sink := .Values.sinks -}}
 {{- $command := list "ballast" "sink" "postgres" "--connect" $sink.connect "--create-if-missing" "--status-address=:9187" -}}
 {{- if $sink.url }}{{ $command = list "ballast" "sink" "webhook" "--name" $name "--url" $sink.url "--status-address=:9187" }}{{ end -}}

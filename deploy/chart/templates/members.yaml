@@ -20,9 +20,7 @@ spec:
     matchLabels: {{- include "ballast.selector" (list . "member") | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- include "ballast.selector" (list . "member") | nindent 8 }}
-        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      labels: {{- merge (include "ballast.selector" (list . "member") | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
