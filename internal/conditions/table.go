@@ -408,8 +408,9 @@ var (
 		"check the store and the archiver's log", "do not do risky work on the cluster before it has caught up")
 	ArchivePredecessor = define("archive-predecessor", Critical, "restore-from-backup.md", "BallastArchivePredecessor",
 		"the archive has a cluster that ended before this one began, so this one may have replaced it without its data",
-		"if that cluster was lost, stop the callers, make the members blank, and restore the archive with --history HISTORY; "+
-			"if this cluster is intended, give its archiver another target or, if the ids differ, --share-with HISTORY",
+		"if that cluster was lost, stop the callers, back up this cluster, make its members blank, "+
+			"and restore the archive with --history and that history's name; "+
+			"if this cluster is intended, give its archiver another target or, if the ids differ, --share-with and that name",
 		"do not delete anything from the target: it may have the only copy of your customers' balances")
 	ArchiveGap = define("archive-gap", Warning, "archive-behind.md", "BallastArchiveGap",
 		"the archive got a gap within the last day",
