@@ -9,10 +9,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/ballastdb/ballast/archive"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/workers/archiver"
 )
@@ -125,6 +127,42 @@ func TestAnOperatorSaysThatTheNewClusterIsIntended(t *testing.T) {
 	b.archiveQuietly(target) // the archive remembers it
 	b.destroy()
 	b.run(0, b.restoreLine(target), "reading history "+b.firstHistory())
+	old.destroy()
+	old.run(0, old.restoreLine(target), "reading history "+old.firstHistory(), "not the one that ends last")
+}
+
+// watched is a store that counts how often its histories are listed.
+type watched struct {
+	*memory
+	looks atomic.Int64
+}
+
+func (w *watched) Folders(ctx context.Context) ([]string, error) {
+	w.looks.Add(1)
+	return w.memory.Folders(ctx)
+}
+
+// TestAnArchiverThatOutlivesItsClusterRecordsNoNeighbour, because a record would say that the lost
+// cluster still runs.
+func TestAnArchiverThatOutlivesItsClusterRecordsNoNeighbour(t *testing.T) {
+	slow.Test(t) // each look waits for the lost leader
+	lost, to := alone(t), storeAfter(nil)
+	seen := &watched{memory: to}
+	survivor, _ := lost.keepArchiving(archiver.Config{Store: seen})
+	lost.awaitArchived(survivor.Status, lost.credit(1))
+	must(t, lost.cluster.Member(1).Kill())
+	b := another(t)
+	b.archiveOnce(to)
+	before := seen.looks.Load()
+	b.until("the survivor has finished a look at the new history", func(context.Context) error {
+		if seen.looks.Load() < before+2 {
+			return errors.New("not yet")
+		}
+		return nil
+	})
+	if records := to.names("/neighbours/"); len(records) > 0 {
+		t.Errorf("the archive has the records %q", records)
+	}
 }
 
 // TestAQuietClusterIsNoPredecessor while its archiver runs, although it uploads no log.
