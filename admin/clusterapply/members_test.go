@@ -137,6 +137,7 @@ func TestAFormerHostChargesNoCard(t *testing.T) {
 			name: "nor before the members trust the authority", workers: workers, events: replace + restarts, // for its new endpoints
 			given: and(lost, trustBoth, func(w *world) { w.write("n-4/ca.crt", w.read("operator/ca.crt")) }),
 			says:  "ballast-topup on n-3 cannot get a new certificate, because the members do not trust its authority yet",
+			fails: "a former host can still use writer/topup",
 			then: func(t *testing.T, w *world) {
 				w.mustApply()
 				want("writer/topup", "topup-2")(t, w)

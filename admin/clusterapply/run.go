@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -78,6 +79,8 @@ type Run struct {
 	// exposed and successions are as in clusterplan.Result.
 	exposed     map[string][]string
 	successions []clusterplan.Succession
+	// heldBack has the identities of former hosts that this run cannot withdraw yet.
+	heldBack []string
 	// restoring leaves out all workers but the archive's.
 	restoring bool
 }
@@ -288,7 +291,11 @@ func (r *Run) Execute(ctx context.Context) error {
 	if err := r.form(ctx, len(r.Steps) > 0 && !r.restoring); err != nil {
 		return err
 	}
-	return r.stampAll(ctx, func(*host) string { return r.revisions.last() })
+	if err := r.stampAll(ctx, func(*host) string { return r.revisions.last() }); err != nil || len(r.heldBack) == 0 {
+		return err
+	}
+	return fmt.Errorf("the steps are done, but a former host can still use %s. Repeat the command to finish the removal",
+		strings.Join(r.heldBack, " and "))
 }
 
 func (r *Run) form(ctx context.Context, awaitWorkers bool) error {
