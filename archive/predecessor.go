@@ -84,6 +84,25 @@ func (a *Archive) Neighbours(ctx context.Context, all []History, shareWith []His
 	return n, nil
 }
 
+// Displaced returns the histories of this cluster's id that this history does not continue: it
+// begins after their end, and yet with fewer entries. That is how an empty cluster with a lost
+// one's id looks after it has itself been restored or recovered.
+func (c *Catalog) Displaced(ctx context.Context, all []History) (displaced []*Catalog, _ error) {
+	for _, h := range all {
+		if len(c.Bases) == 0 || h.Cluster != c.History.Cluster || h == c.History {
+			continue
+		}
+		other, err := c.of(h).Catalog(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if first, end := c.Bases[0], other.Newest(); first.Time > end.Time && first.Sequence < end.Sequence {
+			displaced = append(displaced, other)
+		}
+	}
+	return displaced, nil
+}
+
 // inherited returns the histories of the other cluster from which this one was restored, and the
 // neighbours that those have recorded. A history that has only recorded the origin is not among
 // them, because it may have continued the origin with entries that this cluster lacks.

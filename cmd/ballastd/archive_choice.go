@@ -114,7 +114,11 @@ func (t target) find(ctx context.Context, wanted choice) (*archive.Catalog, erro
 		return nil, err
 	}
 	neighbours, err := catalog.Neighbours(ctx, t.histories, nil, nil)
-	if lost := neighbours.Predecessors; len(lost) > 0 {
+	lost := neighbours.Predecessors
+	if err == nil && len(lost) == 0 && wanted.restores {
+		lost, err = catalog.Displaced(ctx, t.histories)
+	}
+	if len(lost) > 0 {
 		return nil, fmt.Errorf("the history %s began after another had ended, so it may be an empty cluster that took the place of "+
 			"a lost one (%s): choose with --history", catalog.History, archive.Ends(lost))
 	}

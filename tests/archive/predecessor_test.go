@@ -248,6 +248,29 @@ func TestASecondDisasterWithAFixedID(t *testing.T) {
 	b.run(0, b.restoreLine(target, "--history", b.firstHistory()), "not the one that ends last", "ENTRIES", second)
 }
 
+// TestARestoredReplacementWithTheLostOnesID has a newer epoch, and so looks like the lost cluster's
+// continuation.
+func TestARestoredReplacementWithTheLostOnesID(t *testing.T) {
+	b, target, backup := alone(t), t.TempDir(), filepath.Join(t.TempDir(), "backup")
+	for range 10 {
+		b.credit(1)
+	}
+	b.archiveQuietly(target)
+	b.formAgain()
+	b.run(0, []string{"ballast", "--timeout", "2m", "backup", backup})
+	b.restoreAgain(backup)
+	b.credit(1)
+	b.run(0, archiveLine("run", target))
+	b.destroy()
+	b.run(1, b.restoreLine(target), tookThePlace, b.firstHistory(), "--history", "ENTRIES")
+
+	b.restoreAgain(target, "--history", b.firstHistory())
+	b.credit(1)
+	b.archiveQuietly(target)
+	b.destroy()
+	b.run(0, b.restoreLine(target))
+}
+
 // TestTwoRestoresWithNewIDs: the third cluster has no predecessor, and the first id is out of date.
 func TestTwoRestoresWithNewIDs(t *testing.T) {
 	first, target := alone(t), t.TempDir()
