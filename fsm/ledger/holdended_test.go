@@ -61,6 +61,11 @@ func (s *forgetfulState) otherTraffic(operations int) {
 	}
 }
 
+// timedID returns a UUIDv7 of the present. Such an id needs no search.
+func (s *forgetfulState) timedID() string {
+	return fmt.Sprintf("%08x-%04x-7000-8000-000000000000", s.time/1e6>>16, s.time/1e6&0xffff)
+}
+
 // The younger hold gets the lower slot, which other traffic has freed.
 func TestHoldsOfOneInstantExpireOldestFirst(t *testing.T) {
 	for _, versions := range [][2]uint32{{7, 7}, {7, 8}, {8, 8}} {
@@ -92,11 +97,49 @@ func TestHoldThatIsFreedAfterTheSearch(t *testing.T) {
 	end := &format.HoldEnd{Kind: format.EntryHoldExpired, Time: s.time + int64(time.Second), Maker: 2, Previous: 3}
 	s.otherTraffic(5)
 
-	id := fmt.Sprintf("%08x-%04x-7000-8000-000000000000", s.time/1e6>>16, s.time/1e6&0xffff) // needs no search itself
+	id := s.timedID()
 	capture := format.Operation{Kind: format.KindCapture, Hold: []byte("job")}
 	s.want(format.CodeNotSearched, id, capture)
 	capture.Searched, capture.HoldEnd = before, &format.HoldEnd{}
 	s.want(format.CodeNotSearched, id, capture)
 	capture.Searched, capture.HoldEnd = 0, end
 	s.want(format.CodeHoldExpired, id, capture)
+}
+
+func TestEndOfAHoldWithAnUnknownMakerIsIgnored(t *testing.T) {
+	s := newForgetfulState(t, format.Version8)
+	end := &format.HoldEnd{Kind: format.EntryHoldExpired, Time: s.time, Maker: 1 << 20}
+	s.want(format.CodeUnknownHold, "capture", format.Operation{Kind: format.KindCapture, Hold: []byte("job"), HoldEnd: end})
+}
+
+// The holds end in the unit that ends the grant, and not through the heap of holds.
+func TestHoldsThatEndWithAGrantExpireOldestFirst(t *testing.T) {
+	s := newForgetfulState(t, format.Version8)
+	terms := &format.Terms{Lifetime: int64(9 * time.Second), Free: true}
+	s.want(format.CodeApplied, "grant", format.Operation{Kind: format.KindGrant, Credit: annID, Amount: 100, Terms: terms})
+	s.holdFor("forgotten", time.Second)
+	s.holdFor("older", 7*time.Second)
+	s.otherTraffic(5)
+	s.holdFor("younger", time.Second)
+	s.otherTraffic(1)
+	older, _ := s.Hold([]byte("older"))
+	younger, _ := s.Hold([]byte("younger"))
+	if older.Ended == 0 || older.Ended != younger.Ended || older.LastSequence > younger.LastSequence {
+		t.Errorf("\n%+v\n%+v", older, younger)
+	}
+}
+
+// Until the raise, a member must answer and free records exactly as a member of 0.7.0 does.
+func TestEndedHoldsFollowTheOldRulesUntilTheRaise(t *testing.T) {
+	for version, code := range map[uint32]format.Code{format.Version7: format.CodeUnknownHold, format.Version8: format.CodeNotSearched} {
+		s := newForgetfulState(t, version)
+		s.holdFor("job", time.Second)
+		for known := true; known; _, known = s.Hold([]byte("job")) {
+			s.otherTraffic(1)
+		}
+		if freed := len(s.holds.ended[0]) == 0; freed != (version == format.Version8) {
+			t.Errorf("version %d: the call that forgot the hold has freed its record: %t", version, freed)
+		}
+		s.want(code, s.timedID(), format.Operation{Kind: format.KindCapture, Hold: []byte("job")})
+	}
 }
