@@ -3,11 +3,14 @@ package money_test
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/client"
@@ -290,9 +293,30 @@ func TestMemberWithoutHistoryNeverGuesses(t *testing.T) {
 	for what, err := range failures {
 		t.Run(what, func(t *testing.T) { servertest.WantFailure(t, err, codes.Unavailable, "try again") })
 	}
-	if problem := money.Problem([]string{"usd"}, s.Fsm, late); !strings.Contains(problem, "try again") {
-		t.Errorf("a limited token: %q", problem)
+	if got := fakes.FailureOf(t, failures["a retry"], codes.Unavailable).GetOutcome(); got != ballastv1.Outcome_OUTCOME_UNKNOWN {
+		t.Errorf("the retry of an applied operation has the outcome %v", got)
 	}
+	for _, request := range []proto.Message{late, &ballastv1.GetHoldRequest{Id: "ended"}} {
+		if problem := money.Problem([]string{"usd"}, s.Fsm, request); !strings.Contains(problem, "try again") {
+			t.Errorf("a limited token, %v: %q", request, problem)
+		}
+	}
+}
+
+// The search for the capture's own id succeeds. A refusal would be final, and lose the charge.
+func TestCaptureIsNotRefusedWhileTheIndexOfHoldsFails(t *testing.T) {
+	s := newShop(t, format.Version8)
+	s.hold("job", time.Second)
+	s.busyFor(time.Minute)
+	index := filepath.Join(s.Dir, "derived", "holds")
+	if err := errors.Join(os.Rename(index, index+".old"), os.WriteFile(index, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	s.Member = s.RestartOn(t, s.Dir)
+	s.do("APPLIED", "credit", &ballastv1.Credit{Account: "ann", Amount: 1})
+	capture := s.Stamped(fakes.Op("capture", &ballastv1.CaptureHold{Hold: "job"}))
+	_, err := s.Money.Submit(fakes.Context(t), &ballastv1.SubmitRequest{Operations: []*ballastv1.Operation{capture}})
+	servertest.WantFailure(t, err, codes.Unavailable, "try again")
 }
 
 // The credit's id is about to leave the time that memory covers. It must still go first.
@@ -359,4 +383,49 @@ func TestAppliedIDsHaveALimitFromVersion8On(t *testing.T) {
 		t.Errorf("ids take %d bytes", ids)
 	}
 	s.do("INSUFFICIENT_FUNDS", "too-much", &ballastv1.Debit{Account: "busy", Amount: 5})
+}
+
+// Until the raise, a member must store exactly what a member of 0.7.0 does.
+func TestPaymentsFollowTheOldRulesUntilTheRaise(t *testing.T) {
+	s := newShop(t, format.Version7)
+	s.do("APPLIED", "pack", &ballastv1.CreateGrant{Account: "ann", Amount: 1000, ExpiresIn: int64(time.Hour)})
+	s.Pass(t, time.Hour)
+	s.busyFor(day)
+	s.do("UNKNOWN_GRANT", "revoke", &ballastv1.RevokeGrant{Grant: "pack"})
+
+	topUp := s.topUp("first", ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED)
+	s.RaiseVersion(t, format.Version8)
+	s.busyFor(day)
+	s.busyFor(30 * day)
+	s.expireHistory()
+	s.dispute("ENTRY_EXPIRED", topUp) // its record lacks the source of the money
+}
+
+// History still has the end of the earlier hold, but not its first entry. So the id is free again.
+func TestHoldIsNotTakenForAnEarlierOneWithItsID(t *testing.T) {
+	s := newShop(t, format.Version8)
+	s.hold("rent", 30*day)
+	s.busyFor(day)
+	s.busyFor(30 * day)
+	s.expireHistory()
+	s.busyFor(8 * day)
+	s.hold("rent", time.Hour)
+	s.do("APPLIED", "capture", &ballastv1.CaptureHold{Hold: "rent", Amount: 60})
+	s.busyFor(time.Hour)
+	answer, err := s.Money.GetHold(t.Context(), &ballastv1.GetHoldRequest{Id: "rent"})
+	if !strings.Contains(answer.GetHold().String(), "CAPTURED") {
+		t.Errorf("the hold is %v: %v", answer, err)
+	}
+}
+
+// If the state had to ask for the search, later operations would overtake the capture.
+func TestCaptureOfAForgottenHoldIsProposedOnce(t *testing.T) {
+	s := newShop(t, format.Version8)
+	s.hold("job", time.Second)
+	s.busyFor(time.Minute)
+	before := s.Raft.CommitIndex()
+	s.do("HOLD_EXPIRED", s.timedID(0), &ballastv1.CaptureHold{Hold: "job"})
+	if proposals := s.Raft.CommitIndex() - before; proposals != 1 {
+		t.Errorf("the capture took %d proposals", proposals)
+	}
 }
