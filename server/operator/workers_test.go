@@ -114,3 +114,23 @@ func TestNamesOfUnknownSinksAreChecked(t *testing.T) {
 	_, err := workers.ReportWorker(ctx, report)
 	fakes.FailureOf(t, err, codes.InvalidArgument)
 }
+
+// A member of 0.7.0 cannot read a proposal with a destination. A renewal must still write nothing.
+func TestDestinationIsStoredFromVersion8On(t *testing.T) {
+	for version, want := range map[uint32]uint64{proposal.Version7: 0, proposal.Version8: 42} {
+		m, sinks, _ := sinkServices(t, version)
+		before := m.Raft.CommitIndex()
+		sink := &ballastv1.Sink{Name: "kafka/events"}
+		for range 2 {
+			sink.Destination = &ballastv1.SinkDestination{Fingerprint: 42}
+			answer, err := saveSink(fakes.Context(t), sinks, sink)
+			sink = answer.GetSink()
+			if err != nil || !answer.GetSaved() || sink.GetDestination().GetFingerprint() != want {
+				t.Fatalf("version %d: %v, %v", version, answer, err)
+			}
+		}
+		if writes := m.Raft.CommitIndex() - before; writes != 1 {
+			t.Errorf("version %d: the sink was written %d times", version, writes)
+		}
+	}
+}
