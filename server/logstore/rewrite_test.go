@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 func TestRewriteFirstChecksThatTheCopyFits(t *testing.T) {
@@ -23,6 +24,9 @@ func TestRewriteFirstChecksThatTheCopyFits(t *testing.T) {
 			s = reopen(t, s, dir)
 			asked, full := uint64(0), errors.New("the disk is full")
 			s.fits = func(bytes uint64) error {
+				if bytes == 0 { // the check while entries are copied
+					return nil
+				}
 				if files, _ := os.ReadDir(dir); len(files) == 1 {
 					asked = bytes
 				}
@@ -65,6 +69,35 @@ func TestAppendsWaitForOneBatchOfARewriteAtMost(t *testing.T) {
 		requireBounds(t, s, 1, batchEntries+9)
 		if term, err := CurrentTerm(s); term != 7 {
 			t.Errorf("the term is %d: %v", term, err)
+		}
+	})
+}
+
+func TestCopyNeverBringsBackEntriesThatALeaderHasReplaced(t *testing.T) {
+	eachKind(t, func(t *testing.T, kind Kind) {
+		smallSegments(t)
+		dir := t.TempDir()
+		s := openTest(t, dir, kind)
+		s.Attach(hooks(5, 5, 1))
+		must(t, s.StoreLogs(entries(1, 10)))
+		read := 0
+		s.fits = func(bytes uint64) error {
+			if bytes > 0 {
+				return nil
+			}
+			read++
+			if read == 10 { // the copy has read the last entry
+				must(t, errors.Join(s.DeleteRange(8, 10), s.StoreLogs(entriesOf(2, 8, 10))))
+			}
+			return nil
+		}
+		err := s.rewrite(t.Context(), 1)
+		s = reopen(t, s, dir)
+		defer s.Close()
+		var log raft.Log
+		must(t, s.GetLog(10, &log))
+		if log.Term != 2 {
+			t.Errorf("entry 10 has the term %d after a rewrite that ended with %v", log.Term, err)
 		}
 	})
 }
