@@ -60,6 +60,18 @@ func TestOnlyAWrongTimeOfTheDoorIsReplaced(t *testing.T) {
 	}
 }
 
+func TestTheTimeInACallersIDIsKept(t *testing.T) {
+	op, calls := &ballastv1.Operation{Id: client.NewID()}, 0
+	want, _ := client.IssuedAt(op.GetId())
+	_, err := send(t.Context(), fakeClocks{off: time.Hour}, []*ballastv1.Operation{op}, func() ([]*ballastv1.Result, error) {
+		calls++
+		return nil, errAhead
+	})
+	if calls != 1 || !errors.Is(err, errAhead) || op.GetIssuedAt() != want {
+		t.Errorf("%d calls of %v end with %v", calls, op, err)
+	}
+}
+
 func TestACallerMayRetryIfLogTimeIsUnavailable(t *testing.T) {
 	ops := []*ballastv1.Operation{{Id: "order-18"}}
 	_, err := send(t.Context(), fakeClocks{err: client.ErrUnavailable}, ops, func() ([]*ballastv1.Result, error) { return nil, errAhead })
