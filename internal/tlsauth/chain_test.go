@@ -34,7 +34,7 @@ func TestAChainEndsWithItsFirstLink(t *testing.T) {
 			i.authority, err = pki.NewAuthority(i.cluster, time.Until(c.root), time.Now())
 			i.must(err)
 			i.must(pki.Write(i.dir, "ca", i.authority.Pair()))
-			files := i.issue(tlsauth.Member, "n1", time.Now())
+			files := i.issue(tlsauth.Member, "n1", inDays(-2)) // older than a renewed root
 			chaintest.Reissue(t, files, c.middle...)
 			ends := i.open(files).Chain().FirstToEnd().NotAfter
 			if ends.Sub(c.ends).Abs() > time.Hour {
