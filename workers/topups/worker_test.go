@@ -1,0 +1,23 @@
+package topups
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/client/topup"
+)
+
+type pausingProcessor struct {
+	topup.Processor
+	allowed time.Duration
+}
+
+func (p *pausingProcessor) AllowPauses(timeout time.Duration) { p.allowed = timeout }
+
+// If a ping had less time than a handler, it would cut a slow charge off from its answer.
+func TestAPingHasAsMuchTimeAsAHandler(t *testing.T) {
+	processor := &pausingProcessor{}
+	if _, err := New(nil, topup.Config{Processor: processor, Lease: 4 * time.Minute}); err != nil || processor.allowed != 3*time.Minute {
+		t.Errorf("a ping has %s: %v", processor.allowed, err)
+	}
+}
