@@ -431,6 +431,13 @@ func stories() []story {
 				m[1].Examination.GetConfiguration()[0].Value = "1s"
 			}, nil,
 		},
+		{"configured-unlike", Warning, "", "oidc_writer_groups is not the same everywhere", func(_ *Evidence, m []*Member) {
+			for i, groups := range []string{"billing", "billing", "staff"} {
+				examined := m[i].Examination
+				examined.Configuration = append(examined.Configuration, &ballastv1.ConfigurationValue{Key: "oidc_writer_groups", Value: groups})
+			}
+		}, nil},
+		{"no-backup", Note, "", "no member has a record of a backup", func(e *Evidence, _ []*Member) { e.NeverBackedUp = true }, nil},
 		{"programs-differ", Note, "", "0.1.0 on node-1, node-3; 0.2.0 on node-2", func(_ *Evidence, m []*Member) {
 			m[1].Status.Version = "0.2.0"
 		}, nil},
