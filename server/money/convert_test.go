@@ -215,9 +215,12 @@ func fill(v reflect.Value) {
 			fill(f)
 		case reflect.Array:
 			for j := range f.Len() {
-				if f.Index(j).CanUint() {
+				switch {
+				case f.Index(j).CanUint():
 					f.Index(j).SetUint(uint64(j + 1))
-				} else {
+				case f.Index(j).CanInt():
+					f.Index(j).SetInt(int64(j + 1))
+				default:
 					fill(f.Index(j))
 				}
 			}
