@@ -23,6 +23,7 @@ import (
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/restoreenv"
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/internal/timetext"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/datadir"
@@ -200,7 +201,8 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		say("Certificates stay valid.")
 	}
 	if id.RecoveryEpoch > 0 {
-		say("The recovery epoch is %d: members without the key peers need it for ballastd init.", id.RecoveryEpoch)
+		say("The recovery epoch is %d: members without the key peers need it when you run %s.",
+			id.RecoveryEpoch, runas.Member("ballastd init"))
 	}
 	for _, who := range r.Silent {
 		say("warning: the old member %s does not answer. If it still has its data, make sure that it never starts again.", who)

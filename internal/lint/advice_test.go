@@ -14,8 +14,8 @@ import (
 // another user.
 var notAdvice = regexp.MustCompile(strings.Join([]string{
 	`do not (remove it or )?run ballast cluster recover`, `paused for ballast cluster recover`,
-	`made by ballastd init`, `as for ballastd init`, `need it for ballastd init`, `ballastd init has not ended`, `ballastd recover printed`,
-	`ballastd restore: %w`, `ballastd archive verify did not`, `without a plan: ballastd restore`,
+	`made by ballastd init`, `as for ballastd init`, `ballastd init has not ended`, `ballastd recover printed`,
+	`ballastd restore: %w`, `ballastd archive verify did not`,
 	`by hand: ballastd run`, `(?s)In this folder:.*`, // the reader's own members: ballast dev, and a plan for one machine
 }, "|"))
 

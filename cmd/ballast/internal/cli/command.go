@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/ballastdb/ballast/internal/runas"
 )
 
 // Args requires the named arguments. If the last name ends in "...", it stands for one or more. If
@@ -55,7 +57,7 @@ var otherVerbs = map[string]string{
 	"archive restore": restoreCommands, "backup restore": restoreCommands, "snapshot restore": restoreCommands, "backup list": "archive list",
 }
 
-const restoreCommands = "cluster restore (without a plan: ballastd restore)"
+var restoreCommands = "cluster restore, or without a plan: " + runas.Remote("ballastd restore")
 
 // usualVerbs are suggested to people who leave out the verb, as in "ballast hold alice 5".
 var usualVerbs = map[string]string{

@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/views/doctor"
 )
 
@@ -89,7 +90,7 @@ func newClusterRestoreCommand(a *cli.App) *cobra.Command {
 		Use:   "restore DIR [SOURCE] [--package FILE]",
 		Short: "Restore a planned cluster onto blank hosts",
 		Long: "Install the plan in DIR over SSH, and restore its archive. SOURCE names a backup file or another archive instead. " +
-			"Top-ups and sinks stay off until the next cluster apply. Without a plan, use ballastd restore.",
+			"Top-ups and sinks stay off until the next cluster apply. Without a plan, use " + runas.Remote("ballastd restore") + ".",
 		Example: "  ballast cluster restore plan --package ballast_*.deb\n  ballast cluster restore plan bank.backup",
 		Args:    cli.Args("DIR", "[SOURCE]"),
 	}
