@@ -251,7 +251,8 @@ func TestASecondDisasterWithAFixedID(t *testing.T) {
 // TestARestoredReplacementWithTheLostOnesID has a newer epoch, and so looks like the lost cluster's
 // continuation.
 func TestARestoredReplacementWithTheLostOnesID(t *testing.T) {
-	b, target, backup := alone(t), t.TempDir(), filepath.Join(t.TempDir(), "backup")
+	b, target := alone(t), t.TempDir()
+	backup := filepath.Join(t.TempDir(), "backup")
 	for range 10 {
 		b.credit(1)
 	}
