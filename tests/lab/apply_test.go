@@ -77,7 +77,8 @@ func TestApplyThroughALife(t *testing.T) {
 	load.end(false)
 
 	l.fails("ballast cluster restore plan", "node-1 has data")
-	last := fmt.Sprintf(" --until-sequence %d", len(l.entries(c)))
+	entries := len(l.entries(c))
+	last := fmt.Sprintf(" --until-sequence %d", entries)
 	l.until("the archive has everything", func(ctx context.Context) error { return l.shell(ctx, co.archive("verify")+last).Run() })
 	for _, h := range l.hosts {
 		must(t, h.powerOff())
@@ -87,7 +88,7 @@ func TestApplyThroughALife(t *testing.T) {
 	}
 	l.succeeds("ballast cluster plan --hosts e.example,f.example,g.example")
 	l.fails(apply+withPackage+asNew, "this cluster existed before", "ballast cluster restore")
-	l.runPrinted(l.succeeds("ballast cluster restore plan"+withPackage, "--secret-file plan/", "1 token is off", examined))
+	l.runPrinted(l.succeeds("ballast cluster restore plan"+withPackage, "--secret-file plan/", "1 token is off", examined), entries+100)
 	l.checkRestored(load)
 	l.refuseAnna(l.hosts[4:]...)
 	secret, _ := co.store.LookupEnv("AWS_SECRET_ACCESS_KEY")
@@ -102,10 +103,10 @@ grep -rlF -e '%s' -e 'PRIVATE KEY' /tmp /var/tmp /home /root; journalctl | grep 
 }
 
 // runPrinted runs the commands that a restore has printed, in a shell without the store's keys.
-func (l *lab) runPrinted(report string) {
+func (l *lab) runPrinted(report string, highest int) {
 	l.t.Helper()
 	commands := regexp.MustCompile(`(?m)^  (set -a|export|\.|ballast dropped)[ ;].*\n`).FindAllString(report, -1)
-	script := strings.NewReplacer("HIGHEST", "100000000", "MISTAKE", "sequence=3").Replace(strings.Join(commands, ""))
+	script := strings.NewReplacer("HIGHEST", fmt.Sprint(highest), "MISTAKE", "sequence=3").Replace(strings.Join(commands, ""))
 	l.succeeds("unset ${!AWS_*}\n" + script)
 	if !strings.Contains(script, "dropped apply") {
 		l.t.Error("the restore has printed no commands")
