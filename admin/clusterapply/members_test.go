@@ -97,7 +97,7 @@ func TestAFormerHostChargesNoCard(t *testing.T) {
 		},
 		story{
 			name: "if the agents are old", workers: workers, given: and(lost, func(w *world) { w.host(3).isOld = true }),
-			events: newKey + withdraw + replace + restarts,
+			events: newKey + withdraw + replace + restarts, says: "ballast-topup on n-3 needs a restart",
 		},
 		story{
 			name: "if its folder was deleted", workers: workers, events: newKey + withdraw + replace + restarts,

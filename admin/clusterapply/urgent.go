@@ -173,8 +173,12 @@ func (h *host) addReloadedFiles(files map[string][]byte, actions map[string]bool
 // again.
 func (r *Run) deliver(ctx context.Context, d delivery) error {
 	for _, a := range d.workers {
+		unit := unitOf(a.source.Folder.Workers[0])
 		if err := a.to.Amend(ctx, a.source); err != nil {
-			r.Say(fmt.Sprintf("warning: %s on %s lacks its new certificate: %v", unitOf(a.source.Folder.Workers[0]), a.to.name, err))
+			r.Say(fmt.Sprintf("warning: %s on %s lacks its new certificate: %v", unit, a.to.name, err))
+		} else if a.to.IsOld() {
+			r.Say(fmt.Sprintf("warning: %s on %s needs a restart for its new certificate. If this run does not get to that host, "+
+				"run there: systemctl restart %[1]s", unit, a.to.name))
 		}
 	}
 	var lacking []string

@@ -160,9 +160,14 @@ func (a *Agent) Install(u Update, _ *None) error {
 	return err
 }
 
-// Amend installs some files of the source's first unit, and restarts nothing.
+// Amend installs some files of the source's first unit. A member reloads them. A running worker is
+// restarted, because a process keeps the name in its first certificate.
 func (a *Agent) Amend(s Source, _ *None) error {
 	if err := amend(a.ctx, reached{a.system}, a.root, s); err != nil {
+		return err
+	}
+	if name := s.units()[0].name; name != memberUnit {
+		_, err := a.run("systemctl", "try-restart", "--no-block", name) // a withdrawal must not wait for a slow worker
 		return err
 	}
 	_, _ = a.run("systemctl", "reload", memberUnit) // a stopped member reads the files when it starts

@@ -113,6 +113,18 @@ func TestAWithdrawalIsOnlyAddedToAnEditedFile(t *testing.T) {
 	}
 }
 
+// TestAnAmendmentRestartsOnlyAWorker, which would otherwise go on with its withdrawn name.
+func TestAnAmendmentRestartsOnlyAWorker(t *testing.T) {
+	h := newHost(t)
+	source := h.source("n-1")
+	must(t, h.agent().Amend(source, nil))
+	source.Folder.Peers = ""
+	must(t, h.agent().Amend(source, nil))
+	if h.active[memberUnit] != "active" || h.active["ballast-webhook"] != "activating" {
+		t.Errorf("the units are %v", h.active)
+	}
+}
+
 func TestNoWithdrawalIsAddedToAnInvalidFile(t *testing.T) {
 	h := newHost(t)
 	h.put(memberConfig, "log_level = 'debug\n"+textOf(h.root+memberConfig))

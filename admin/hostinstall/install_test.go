@@ -54,6 +54,8 @@ func (h *host) Run(_ context.Context, command ...string) (string, error) {
 		return "enabled", nil
 	case command[1] == "start":
 		h.active[command[2]] = "active"
+	case command[1] == "try-restart" && h.active[command[3]] != "":
+		h.active[command[3]] = "activating"
 	case command[1] == "disable":
 		delete(h.active, command[3])
 	}

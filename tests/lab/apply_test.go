@@ -58,8 +58,9 @@ func TestApplyThroughALife(t *testing.T) {
 
 	// The keys of the dead host's worker are withdrawn before there is a new host.
 	must(t, l.hosts[1].powerOff())
-	l.fails("cp -a plan/node-2/workers/topup lost; sed -i '/^withdrawn/s|anna|anna,member/node-2,writer/topup|' plan/members.toml; "+apply,
-		"node-1 has this change", "node-3 has this change", "only the urgent steps were done")
+	l.fails("cp -a plan/node-2/workers/topup lost; sed -i '/^withdrawn/s|anna|anna,member/node-2,writer/topup,archiver/archive|' "+
+		"plan/members.toml; "+apply, "node-1 has this change", "node-3 has this change", "only the urgent steps were done")
+	l.awaitArchive(co, len(l.entries(c))) // the live archiver has its new name
 	l.fails(operator+"ballast credit caller-0 5 --cert lost/worker.crt --key lost/worker.key --endpoints a.example:7401", "withdrawn")
 	l.admit(l.addHost())
 	l.succeeds("ballast cluster plan --hosts a.example,d.example,c.example", "--remove node-2")
@@ -78,8 +79,7 @@ func TestApplyThroughALife(t *testing.T) {
 
 	l.fails("ballast cluster restore plan", "node-1 has data")
 	entries := len(l.entries(c))
-	last := fmt.Sprintf(" --until-sequence %d", entries)
-	l.until("the archive has everything", func(ctx context.Context) error { return l.shell(ctx, co.archive("verify")+last).Run() })
+	l.awaitArchive(co, entries)
 	for _, h := range l.hosts {
 		must(t, h.powerOff())
 	}
@@ -100,6 +100,12 @@ grep -rlF -e '%s' -e 'PRIVATE KEY' /tmp /var/tmp /home /root; journalctl | grep 
 		}
 	}
 	l.succeeds(apply, "start ballast-topup")
+}
+
+func (l *lab) awaitArchive(co *company, entries int) {
+	l.t.Helper()
+	verify := fmt.Sprintf("%s --until-sequence %d", co.archive("verify"), entries)
+	l.until("the archive has everything", func(ctx context.Context) error { return l.shell(ctx, verify).Run() })
 }
 
 // runPrinted runs the commands that a restore has printed, in a shell without the store's keys.
