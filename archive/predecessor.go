@@ -84,23 +84,37 @@ func (a *Archive) Neighbours(ctx context.Context, all []History, shareWith []His
 	return n, nil
 }
 
-// Displaced returns the histories of this cluster's id that this history does not continue: it
-// begins after their end, and yet with fewer entries. That is how an empty cluster with a lost
+// Displaced returns the earlier histories of this cluster's id that this history does not continue:
+// it begins after their end, and yet with fewer entries. That is how an empty cluster with a lost
 // one's id looks after it has itself been restored or recovered.
 func (c *Catalog) Displaced(ctx context.Context, all []History) (displaced []*Catalog, _ error) {
+	first, known := c.beginning()
 	for _, h := range all {
-		if len(c.Bases) == 0 || h.Cluster != c.History.Cluster || h == c.History {
+		if !known || h.Cluster != c.History.Cluster || h.Epoch >= c.History.Epoch {
 			continue
 		}
 		other, err := c.of(h).Catalog(ctx)
 		if err != nil {
 			return nil, err
 		}
-		if first, end := c.Bases[0], other.Newest(); first.Time > end.Time && first.Sequence < end.Sequence {
+		if end := other.Newest(); first.Time > end.Time && first.Sequence < end.Sequence {
 			displaced = append(displaced, other)
 		}
 	}
 	return displaced, nil
+}
+
+// beginning returns the state that was restored, or else the first point of a log that is whole. It
+// is unknown if the archive begins later, as it does after retention.
+func (c *Catalog) beginning() (_ Moment, known bool) {
+	if len(c.Bases) > 0 && c.Bases[0].Index > 0 {
+		began, known := c.History.began()
+		return c.Bases[0].Moment, known && c.Bases[0].Time <= began.UnixNano()
+	}
+	if i := slices.IndexFunc(c.Logs, func(l Log) bool { return l.End.Time > 0 }); i >= 0 && len(c.Bases) > 0 {
+		return c.Logs[i].End, true
+	}
+	return Moment{}, false
 }
 
 // inherited returns the histories of the other cluster from which this one was restored, and the

@@ -249,24 +249,44 @@ func TestASecondDisasterWithAFixedID(t *testing.T) {
 }
 
 // TestARestoredReplacementWithTheLostOnesID has a newer epoch, and so looks like the lost cluster's
-// continuation.
+// continuation. So does a recovered one.
 func TestARestoredReplacementWithTheLostOnesID(t *testing.T) {
+	t.Parallel()
+	for _, way := range []string{"backup", "recover"} {
+		t.Run(way, func(t *testing.T) {
+			b, target := alone(t), t.TempDir()
+			for range 10 {
+				b.credit(1)
+			}
+			b.archiveQuietly(target)
+			b.formAgain()
+			losses[way](b)()
+			b.credit(1)
+			b.run(0, archiveLine("run", target))
+			b.destroy()
+			b.run(1, b.restoreLine(target), tookThePlace, b.firstHistory(), "--history", "ENTRIES")
+
+			b.restoreAgain(target, "--history", b.firstHistory())
+			b.credit(1)
+			b.archiveQuietly(target)
+			b.destroy()
+			b.run(0, b.restoreLine(target))
+		})
+	}
+}
+
+// TestARestoreToAnEarlierMomentDisplacesNothing, even if its archive begins only later, as it does
+// after retention.
+func TestARestoreToAnEarlierMomentDisplacesNothing(t *testing.T) {
 	b, target := alone(t), t.TempDir()
-	backup := filepath.Join(t.TempDir(), "backup")
+	before := b.credit(1)
 	for range 10 {
 		b.credit(1)
 	}
 	b.archiveQuietly(target)
-	b.formAgain()
-	b.run(0, []string{"ballast", "--timeout", "2m", "backup", backup})
-	b.restoreAgain(backup)
+	b.restoreAgain(target, "--until-sequence", fmt.Sprint(before))
 	b.credit(1)
-	b.run(0, archiveLine("run", target))
-	b.destroy()
-	b.run(1, b.restoreLine(target), tookThePlace, b.firstHistory(), "--history", "ENTRIES")
-
-	b.restoreAgain(target, "--history", b.firstHistory())
-	b.credit(1)
+	b.snapshot()
 	b.archiveQuietly(target)
 	b.destroy()
 	b.run(0, b.restoreLine(target))
