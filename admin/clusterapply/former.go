@@ -106,7 +106,6 @@ func (r *Run) holdsBack(id string) bool {
 	switch {
 	case goesOn:
 	case stranded:
-		r.heldBack = append(r.heldBack, id)
 		r.Say(fmt.Sprintf("warning: %s is not withdrawn yet, because %s would run nowhere. "+
 			"So a former host can still use that certificate. Repeat this command soon", id, unit))
 	case len(idle) > 0:

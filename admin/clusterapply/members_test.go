@@ -160,6 +160,18 @@ func TestAFormerHostChargesNoCard(t *testing.T) {
 			}),
 			events: newKey + toAll + "; 2 reload; 3 reload, restart ballast-topup; 1 reload",
 		},
+		story{
+			name:    "and a run that first has to start the members says so",
+			workers: clusterplan.Workers{"topup": {Target: "https://a", Hosts: []string{addressOf(3), addressOf(7)}}},
+			given: and(dead(7), func(w *world) {
+				w.replan(clusterplan.Workers{"topup": {Target: "https://a", Hosts: []string{addressOf(3)}}})
+				must(w.t, os.RemoveAll(filepath.Join(w.dir, "n-at-"+addressOf(7))))
+				for number := 1; number <= 3; number++ {
+					w.host(number).facts.Running = false
+				}
+			}),
+			events: "1 start; 2 start; 3 start", fails: "a former host can still use writer/topup",
+		},
 		story{name: "and is named while it is away", workers: workers, given: and(lost, applied, removing()), says: "n-2 has left the plan"},
 		story{name: "and is stopped when it returns", workers: workers, given: and(lost, applied, returns), events: "2 stop"},
 		story{name: "even while a host is down", given: and(lost, applied, returns, dead(3)), events: "2 stop", fails: "no route"},

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -79,8 +80,6 @@ type Run struct {
 	// exposed and successions are as in clusterplan.Result.
 	exposed     map[string][]string
 	successions []clusterplan.Succession
-	// heldBack has the identities of former hosts that this run cannot withdraw yet.
-	heldBack []string
 	// restoring leaves out all workers but the archive's.
 	restoring bool
 }
@@ -291,11 +290,13 @@ func (r *Run) Execute(ctx context.Context) error {
 	if err := r.form(ctx, len(r.Steps) > 0 && !r.restoring); err != nil {
 		return err
 	}
-	if err := r.stampAll(ctx, func(*host) string { return r.revisions.last() }); err != nil || len(r.heldBack) == 0 {
+	if err := r.stampAll(ctx, func(*host) string { return r.revisions.last() }); err != nil || len(r.exposed) == 0 {
 		return err
 	}
+	ids := slices.Concat(slices.Collect(maps.Values(r.exposed))...)
+	slices.Sort(ids)
 	return fmt.Errorf("the steps are done, but a former host can still use %s. Repeat the command to finish the removal",
-		strings.Join(r.heldBack, " and "))
+		strings.Join(slices.Compact(ids), ", "))
 }
 
 func (r *Run) form(ctx context.Context, awaitWorkers bool) error {
