@@ -176,7 +176,7 @@ func (r *Run) deliver(ctx context.Context, d delivery) error {
 		unit := unitOf(a.source.Folder.Workers[0])
 		if err := a.to.Amend(ctx, a.source); err != nil {
 			r.Say(fmt.Sprintf("warning: %s on %s lacks its new certificate: %v", unit, a.to.name, err))
-		} else if a.to.IsOld() {
+		} else if d.withdraws && a.to.IsOld() {
 			r.Say(fmt.Sprintf("warning: %s on %s needs a restart for its new certificate. If this run does not get to that host, "+
 				"run there: systemctl restart %[1]s", unit, a.to.name))
 		}

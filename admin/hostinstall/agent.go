@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
@@ -160,18 +161,30 @@ func (a *Agent) Install(u Update, _ *None) error {
 	return err
 }
 
-// Amend installs some files of the source's first unit. A member reloads them. A running worker is
+// Amend installs some files of the source's first unit. A running worker that gets a new name is
 // restarted, because a process keeps the name in its first certificate.
 func (a *Agent) Amend(s Source, _ *None) error {
+	u := s.units()[0]
+	before := a.nameOfWorker(u)
 	if err := amend(a.ctx, reached{a.system}, a.root, s); err != nil {
 		return err
 	}
-	if name := s.units()[0].name; name != memberUnit {
-		_, err := a.run("systemctl", "try-restart", "--no-block", name) // a withdrawal must not wait for a slow worker
+	if a.nameOfWorker(u) != before {
+		_, err := a.run("systemctl", "try-restart", "--no-block", u.name) // a withdrawal must not wait for a slow worker
 		return err
 	}
 	_, _ = a.run("systemctl", "reload", memberUnit) // a stopped member reads the files when it starts
 	return nil
+}
+
+// nameOfWorker returns the name in a worker's installed certificate. It is empty if there is none.
+func (a *Agent) nameOfWorker(u unit) string {
+	pem, _ := os.ReadFile(a.at(filepath.Join(u.dir, "worker.crt")))
+	chain, err := pki.ParseCertificates(pem)
+	if err != nil || len(chain) == 0 {
+		return ""
+	}
+	return fmt.Sprint(chain[0].URIs)
 }
 
 // Retire stops the workers and the member of a host that has left the cluster. Its data stays.

@@ -113,15 +113,19 @@ func TestAWithdrawalIsOnlyAddedToAnEditedFile(t *testing.T) {
 	}
 }
 
-// TestAnAmendmentRestartsOnlyAWorker, which would otherwise go on with its withdrawn name.
-func TestAnAmendmentRestartsOnlyAWorker(t *testing.T) {
+// TestAnAmendmentRestartsOnlyAWorkerWithANewName, which would otherwise go on with its old one.
+func TestAnAmendmentRestartsOnlyAWorkerWithANewName(t *testing.T) {
 	h := newHost(t)
-	source := h.source("n-1")
-	must(t, h.agent().Amend(source, nil))
-	source.Folder.Peers = ""
-	must(t, h.agent().Amend(source, nil))
-	if h.active[memberUnit] != "active" || h.active["ballast-webhook"] != "activating" {
-		t.Errorf("the units are %v", h.active)
+	must(t, h.agent().Amend(h.source("n-1"), nil))
+	for _, want := range []string{"active", "activating"} {
+		source := h.source("n-1")
+		source.Folder.Peers = ""
+		must(t, h.agent().Amend(source, nil))
+		if h.active[memberUnit] != "active" || h.active["ballast-webhook"] != want {
+			t.Errorf("the units are %v, but the worker should be %s", h.active, want)
+		}
+		must(t, os.WriteFile(h.plan+"/members.toml", []byte("withdrawn_certificates = 'reader/webhook'"), 0o600))
+		h.replan(nil)
 	}
 }
 
