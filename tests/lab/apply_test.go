@@ -146,8 +146,7 @@ func TestApplyUpgrade(t *testing.T) {
 			l.work("dpkg-deb -x " + released + ` old; PATH=$PWD/old/usr/bin:$PATH
 echo 'topup.target = "https://10.77.0.254/pay"' > workers.toml; ` + planByName + " --workers workers.toml; " + issueAnna)
 			for _, h := range l.hosts {
-				l.work(fmt.Sprintf(`%splan/%s/ballastd.toml; echo 'listen_host = "0.0.0.0"' >> plan/%[2]s/ballastd.toml
-scp -r %s plan/%[2]s root@%[4]s:`, withdraw, h.name, released, h.address))
+				l.work(fmt.Sprintf("%splan/%s/ballastd.toml; scp -r %s plan/%[2]s root@%[4]s:", withdraw, h.name, released, h.address))
 				l.on(h, installCommand)
 			}
 			l.work("old/usr/bin/ballast cluster form plan" + asNew)
