@@ -11,6 +11,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc/test/bufconn"
+
+	"github.com/ballastdb/ballast/internal/wait"
 )
 
 const leaderTimeout = 500 * time.Millisecond
@@ -46,12 +48,7 @@ type heldConn struct {
 	close  context.CancelFunc
 }
 
-func (c *heldConn) await() {
-	select {
-	case <-time.After(time.Until(time.Unix(0, c.held()))):
-	case <-c.closed.Done():
-	}
-}
+func (c *heldConn) await() { _ = wait.For(c.closed, time.Until(time.Unix(0, c.held()))) }
 
 func (c *heldConn) Read(b []byte) (int, error) {
 	defer c.await()
