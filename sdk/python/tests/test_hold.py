@@ -180,11 +180,12 @@ def test_a_hold_whose_caller_is_cancelled_meanwhile_is_voided(proxy: Proxy, clie
         async with AsyncBallast(proxy.url) as through:
             task, loop = asyncio.create_task(through.hold(alice, "1.00").__aenter__()), asyncio.get_running_loop()
 
-            def cancel_and_forward(request: Seen) -> Answer:
+            def forward_and_cancel(request: Seen) -> Answer:
+                answer = request.forward()
                 loop.call_soon_threadsafe(task.cancel)
-                return request.forward()
+                return answer
 
-            proxy.script = [cancel_and_forward]
+            proxy.script = [forward_and_cancel]
             await asyncio.wait([task])
 
     asyncio.run(cancel_while_holding())
