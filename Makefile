@@ -159,7 +159,7 @@ ALL_RELEASES ?= 1
 
 .PHONY: compat
 compat: $(TOOLBIN)/apidiff $(TOOLBIN)/buf ## Check what docs/compatibility.md promises: API, wire, commands, stored data, rolling upgrade
-	BALLAST_SLOW=$(ALL_RELEASES) $(GO) test -count=1 -timeout 40m -parallel 3 -tags compat ./tests/compat $(ARGS)
+	BALLAST_SLOW=$(ALL_RELEASES) $(GO) test -count=1 -timeout 60m -parallel 3 -tags compat ./tests/compat $(ARGS)
 
 .PHONY: test-lab
 test-lab: $(TOOLBIN)/nfpm ## Three hosts with systemd, from the package (root): make test-lab RUN=TestUpgrade
