@@ -18,6 +18,7 @@ import (
 	"github.com/ballastdb/ballast/doors/console/login"
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/testing/s3test"
 	"github.com/ballastdb/ballast/migrate/reconcile"
 	"github.com/ballastdb/ballast/migrate/redisbook"
@@ -82,6 +83,21 @@ func (s *scene) wantRow(book reconcile.Theirs) {
 func queryPostgres(s *scene) {
 	s.trigger.Store(new("BEGIN"))
 	s.wantRow(&reconcile.Postgres{Connect: s.database(), Query: "SELECT 'ann', 5", Timeout: time.Minute})
+}
+
+// awaitPostgres has nothing to retransmit, as during a long query. So only keepalives end its wait.
+func awaitPostgres(s *scene) {
+	database := s.database()
+	conn, err := postgres.Connect(s.ctx(), database)
+	must(s.t, err)
+	defer conn.Close(s.ctx())
+	s.forget()
+	if _, err = conn.WaitForNotification(s.ctx()); err == nil {
+		s.t.Fatal("a notification has arrived")
+	}
+	again, err := postgres.Connect(s.ctx(), database)
+	must(s.t, err)
+	must(s.t, again.Close(s.ctx()))
 }
 
 func readRedis(s *scene) {

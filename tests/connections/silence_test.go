@@ -34,7 +34,7 @@ var uses = map[string]func(*scene){
 	"payment_http1": func(s *scene) { chargeCards(s, false) },
 	"payment_http2": func(s *scene) { chargeCards(s, true) },
 	"s3_idle":       reuseS3, "s3_upload": uploadToS3, "s3_download": downloadFromS3,
-	"postgres_sink": fillPostgres, "postgres_query": queryPostgres,
+	"postgres_sink": fillPostgres, "postgres_query": queryPostgres, "postgres_wait": awaitPostgres,
 	"kafka": publishToKafka, "nats": publishToNATS, "redis": readRedis, "login": beginLogin,
 	"client": callCluster, "member_status": askMember,
 }
@@ -57,7 +57,7 @@ func TestSilentPeersAreReplacedWithinAMinute(t *testing.T) {
 	var all sync.WaitGroup // the tests mostly wait, so -parallel must not limit them
 	for name, use := range uses {
 		for _, through := range []string{"nat", "proxy"} {
-			if name == "postgres_query" && through == "proxy" {
+			if (name == "postgres_query" || name == "postgres_wait") && through == "proxy" {
 				continue // it cannot be told from a long query
 			}
 			s := shared
