@@ -23,8 +23,8 @@ func (t *trial) measureJobs(ctx context.Context, turn *driver.Turn) error {
 	}{
 		{"the oldest page of a statement", t.oldStatement},
 		{"the month's report", t.report},
-		{"a backup", t.backup},
 		{"a snapshot, and trimming the log", t.snapshot},
+		{"a backup", t.backup},
 		{"a new member's copy, with its index", t.copy},
 		{"a restart, until the first write", t.restart},
 	} {
@@ -95,7 +95,8 @@ func (t *trial) backup(ctx context.Context) error {
 	return err
 }
 
-// snapshot makes sure that a new member copies the history, and does not replay the log.
+// snapshot gives the backup its snapshot. It also makes sure that a new member copies the history,
+// and does not replay the log.
 func (t *trial) snapshot(ctx context.Context) error {
 	if err := t.Snapshot(ctx, t.voters...); err != nil {
 		return err
