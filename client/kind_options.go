@@ -15,6 +15,21 @@ import (
 // exceed the hold and the caps, and take the available balance down to minus the debt limit.
 func WithOverrun() OpOption { return withField("WithOverrun", "overrun", true) }
 
+// WithHold names the hold of the job that a charge is for. The charge's id is then derived from the
+// hold's, in place of any other. An empty id is ErrInvalid.
+func WithHold(id string) OpOption {
+	return func(op *ballastv1.Operation) {
+		switch charge := op.GetCharge(); {
+		case charge == nil:
+			rejectOption(op, "WithHold")
+		case id == "":
+			reject(op, "charge.hold", "empty, expected the id of the job's hold")
+		default:
+			charge.Hold = id
+		}
+	}
+}
+
 // AsOpeningBalance makes a credit or a debit book a balance from another system, or correct one. It
 // is neither a sale nor usage, no cap counts it, and reports show it apart. It needs the role
 // writer and cluster version 6.

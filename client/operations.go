@@ -246,6 +246,13 @@ func NewCaptureHold(hold string, capture Capture, options ...OpOption) *ballastv
 	}}}, options)
 }
 
+// NewCharge makes an operation that books the cost of delivered work, in minor units, as far as the
+// debt limit allows. Its result has what was booked, and what stays uncharged. It needs cluster
+// version 10. Client.Charge also keeps the charge through an outage.
+func NewCharge(account string, cost int64, options ...OpOption) *ballastv1.Operation {
+	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_Charge{Charge: &ballastv1.Charge{Account: account, Amount: cost}}}, options)
+}
+
 // NewVoidHold makes an operation that ends a hold and makes its money available again.
 func NewVoidHold(hold string, options ...OpOption) *ballastv1.Operation {
 	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_VoidHold{VoidHold: &ballastv1.VoidHold{Hold: hold}}}, options)

@@ -95,8 +95,12 @@ var (
 	ErrTooManyCaps = reason(ballastv1.ResultCode_RESULT_CODE_TOO_MANY_CAPS)
 	// ErrDailyLimitExceeded: a person in the console would give more today than the ledger allows.
 	ErrDailyLimitExceeded = reason(ballastv1.ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED)
-	// ErrHoldReserved: a charger named a hold that a writer has made with WithNoGrants.
+	// ErrHoldReserved: a charger or a charge named a hold that a writer made with WithNoGrants.
 	ErrHoldReserved = reason(ballastv1.ResultCode_RESULT_CODE_HOLD_RESERVED)
+	// ErrHoldMismatch: a charge named a hold that another account has made.
+	ErrHoldMismatch = reason(ballastv1.ResultCode_RESULT_CODE_HOLD_MISMATCH)
+	// ErrHoldInParts: a charge named a hold that was made for several captures.
+	ErrHoldInParts = reason(ballastv1.ResultCode_RESULT_CODE_HOLD_IN_PARTS)
 	// ErrAllowanceOff: the allowance is off, and WithKeepOff has kept it so.
 	ErrAllowanceOff = reason(ballastv1.ResultCode_RESULT_CODE_ALLOWANCE_OFF)
 	// ErrIncompleteTerms: a merge lacks a required term, and the account has none to keep.

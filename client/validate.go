@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/moneywire"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -78,7 +79,7 @@ func (c *Client) complete(op *ballastv1.Operation, ids *idGenerator, wanted int)
 	if op == nil {
 		return invalidf("operation", "nil")
 	}
-	if op.Id == "" {
+	if !opinfo.DeriveID(op) && op.Id == "" {
 		id, now := ids.take(c.clock, wanted)
 		op.Id = id
 		if milliseconds := now.UnixMilli(); op.IssuedAt == 0 && plausibleIDTime(milliseconds) {
@@ -216,6 +217,8 @@ func validate(op *ballastv1.Operation) error {
 			checkTimeout("hold.timeout", kind.Hold.GetTimeout()))
 	case *ballastv1.Operation_CaptureHold:
 		return validateCapture(kind.CaptureHold)
+	case *ballastv1.Operation_Charge:
+		return validateCharge(kind.Charge)
 	case *ballastv1.Operation_VoidHold:
 		return checkText("void_hold.hold", kind.VoidHold.GetHold(), limits.ID)
 	case *ballastv1.Operation_ExtendHold:
@@ -318,6 +321,20 @@ func checkThreshold(field string, units int64) error {
 func checkPart(field string, amount int64) error {
 	if amount < 0 {
 		return invalidf(field, "%d, expected 1 or more minor units, or 0 for all of it", amount)
+	}
+	return nil
+}
+
+func validateCharge(k *ballastv1.Charge) error {
+	switch err := checkAccount("charge.account", k.GetAccount()); {
+	case err != nil:
+		return err
+	case k.GetAmount() < 0:
+		return invalidf("charge.amount", "%d, expected at least 0", k.GetAmount())
+	case k.GetLeaveUncharged() < 0 || k.GetLeaveUncharged() > k.GetAmount():
+		return invalidf("charge.leave_uncharged", "%d, expected 0 up to the amount", k.GetLeaveUncharged())
+	case k.GetHold() != "":
+		return checkText("charge.hold", k.GetHold(), limits.ID)
 	}
 	return nil
 }

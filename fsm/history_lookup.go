@@ -27,6 +27,7 @@ func (f *FSM) Recall(ctx context.Context, ops []format.Operation) error {
 	var newest, legacy, expired uint64
 	var lacking []*format.Operation
 	var late []lateCharge
+	var jobs []jobSearch
 	f.Read(func(s *ledger.State) {
 		newest = s.Sequence()
 		legacy = s.LegacyThrough()
@@ -37,6 +38,7 @@ func (f *FSM) Recall(ctx context.Context, ops []format.Operation) error {
 			ops[i].HoldEnd = nil
 		}
 		lacking, late = s.LackingHolds(ops), lateChargesOf(s, ops, f.RemembersSince())
+		jobs = jobSearchesOf(s, ops, f.RemembersSince())
 	})
 	if err := f.recallHolds(ctx, lacking, newest); err != nil {
 		return err
@@ -48,11 +50,18 @@ func (f *FSM) Recall(ctx context.Context, ops []format.Operation) error {
 	for i := range late {
 		ids = append(ids, late[i].id)
 	}
+	for _, job := range jobs {
+		for _, rival := range job.rivals {
+			ids = append(ids, rival.ID)
+		}
+	}
 	entries, err := f.firstEntries(ctx, ids, newest)
 	if err != nil {
 		return err
 	}
-	f.refuseBooked(late, entries[len(ops):]) // an entry under the id itself overrules this below
+	// An entry under the id itself overrules these two below.
+	f.refuseBooked(late, entries[len(ops):][:len(late)])
+	f.setRivals(jobs, entries[len(ops)+len(late):])
 	entries = entries[:len(ops)]
 	if legacy > expired {
 		err = f.findLegacyRetries(ctx, ops, ids, entries, newest, legacy)

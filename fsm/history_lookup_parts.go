@@ -70,16 +70,21 @@ func ChargeOf(op *format.Operation) []byte {
 	return nil
 }
 
-// wasNeverLate reports whether the state knows that no late charge was tried for a hold. That saves
-// the search for most holds, whose id is a recent UUIDv7. A hash can look like one from the future.
+// wasNeverLate reports whether the state knows that no late charge was tried for a hold.
 func wasNeverLate(s *ledger.State, hold []byte, since int64) bool {
-	uuid, isUUID := format.ParseAnyUUID(hold)
-	made := time.UnixMilli(int64(binary.BigEndian.Uint64(uuid[:]) >> 16))
-	if !isUUID || uuid[6]>>4 != 7 || !made.After(time.Unix(0, since)) || made.After(time.Unix(0, s.LogTime()).Add(format.MaxEarly)) {
+	if !isRecent(s, hold, since) {
 		return false
 	}
 	_, tried := s.Operation([]byte(opid.OfCharge(string(hold), "/late")))
 	return !tried
+}
+
+// isRecent reports whether an id is a UUIDv7 that was made after a time. That saves the search for
+// most holds. A hash can look like one from the future.
+func isRecent(s *ledger.State, id []byte, since int64) bool {
+	uuid, isUUID := format.ParseAnyUUID(id)
+	made := time.UnixMilli(int64(binary.BigEndian.Uint64(uuid[:]) >> 16))
+	return isUUID && uuid[6]>>4 == 7 && made.After(time.Unix(0, since)) && !made.After(time.Unix(0, s.LogTime()).Add(format.MaxEarly))
 }
 
 // refuseBooked makes an operation a conflict if history has its charge under one of its late ids.

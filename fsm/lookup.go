@@ -23,6 +23,9 @@ func (f *FSM) Lookup(
 		return nil, false, err
 	}
 	ids := [][]byte{text, []byte(opid.OfCharge(string(text), "/charge"))}
+	if canonical := opid.ChargeOf(string(text)); canonical != string(ids[1]) {
+		ids = append(ids, []byte(canonical))
+	}
 	for _, id := range opid.LateCharges(string(text)) {
 		ids = append(ids, []byte(id))
 	}

@@ -67,7 +67,11 @@ func (f *FSM) recallHolds(ctx context.Context, ops []*format.Operation, newest u
 	}
 	ends, err := f.searchAnywhere(ctx, f.ends, ids, newest)
 	for i := range ends { // the newest entry comes last
-		*ops[ends[i].Key].HoldEnd = format.HoldEndOf(&ends[i].Entry)
+		op := ops[ends[i].Key]
+		*op.HoldEnd = format.HoldEndOf(&ends[i].Entry)
+		if op.Kind == format.KindCharge {
+			op.OwnFacts().HoldInParts = ends[i].InParts
+		}
 	}
 	return err
 }

@@ -122,7 +122,7 @@ func (s *schemas) group() object {
 	kinds := object{}
 	for _, name := range groupKinds {
 		kind := kindNamed(name)
-		kinds = append(kinds, property{name, s.request(describe(kind), append(fieldsOf(kind.Message()), details...))})
+		kinds = append(kinds, property{name, s.request(describe(kind), append(fieldsOfKind(kind), details...))})
 	}
 	one := append(objectOf("One operation, under the name of its kind.", nil, kinds), object{{"minProperties", 1}, {"maxProperties", 1}}...)
 	list := described(listOf(one), fmt.Sprintf("1 to %d operations. Each sees the effects of those before it.", limits.Group))

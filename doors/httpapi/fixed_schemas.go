@@ -59,6 +59,10 @@ var appliedProperties = object{
 	{"sequence", described(number, "Sequence number of the operation's entry.")},
 	{"amount", decimal("What was moved, held or released.")},
 	unitsOf("amount"),
+	{"uncharged", decimal("For a charge, the part of its cost that was not booked.")},
+	unitsOf("uncharged"),
+	{"state", described(text, "For a repeated hold, its state now: open, captured, voided, expired, or ended if its history is gone. "+
+		"Members before 0.10.0 leave it out.")},
 	{"posted", decimal("The account's posted balance afterwards. For a transfer, that of the debited account.")},
 	unitsOf("posted"),
 	{"available", decimal("What the account had available afterwards.")},

@@ -108,6 +108,10 @@ func (c *call) prepare(body []byte) error {
 	if err := c.route.readOperations(c, body); err != nil {
 		return err
 	}
+	if len(c.ops) == 1 && c.ops[0].GetCharge().GetHold() != "" {
+		c.key = c.ops[0].GetId()
+		c.givenKey = c.key
+	}
 	attempt := uint64(1)
 	if text := c.givenAttempt; text != "" && text != nextAttempt {
 		var err error
@@ -141,6 +145,7 @@ func (c *call) addOperation(kind protoreflect.FieldDescriptor, body []byte, path
 	if err := c.unquoteIDs(what); err != nil {
 		return err
 	}
+	opinfo.DeriveID(op)
 	scale, err := c.scaleOfOperation(op)
 	if err != nil {
 		return err
@@ -178,7 +183,7 @@ func (c *call) readGroup(body []byte) error {
 			return beside(path, kind)
 		}
 		field, body := kindNamed(kind[0].name), kind[0].value
-		if err := c.addOperation(field, body, join(path, kind[0].name), fieldsOf(field.Message())); err != nil {
+		if err := c.addOperation(field, body, join(path, kind[0].name), fieldsOfKind(field)); err != nil {
 			return err
 		}
 	}
@@ -211,13 +216,16 @@ func (c *call) outcome(results []*ballastv1.Result) (any, error) {
 		if !opinfo.Applied(results[0]) {
 			return nil, c.refusal(ops[0], results[0], scales[0])
 		}
-		return applied(ops[0], results[0], scales[0]), nil
+		return c.withHoldState(applied(ops[0], results[0], scales[0]), ops[0], results[0])
 	}
 	answers := make([]object, len(ops))
 	for i, r := range results {
 		switch {
 		case opinfo.Applied(r):
-			answers[i] = applied(ops[i], r, scales[i])
+			var err error
+			if answers[i], err = c.withHoldState(applied(ops[i], r, scales[i]), ops[i], r); err != nil {
+				return nil, err
+			}
 		case opinfo.RefusedWithGroup(r): // another result has the reason
 		default:
 			p := c.refusal(ops[i], r, scales[i])
@@ -229,6 +237,22 @@ func (c *call) outcome(results []*ballastv1.Result) (any, error) {
 		return nil, c.refusal(ops[0], results[0], scales[0])
 	}
 	return object{{"operation", ops[0].GetId()}, {"replayed", results[0].GetReplayed()}, {"operations", answers}}, nil
+}
+
+// withHoldState adds the hold's present state to the answer to a repeated hold. Otherwise the caller
+// would start work for a hold that has ended.
+func (c *call) withHoldState(answer object, op *ballastv1.Operation, r *ballastv1.Result) (object, error) {
+	if op.GetHold() == nil || !r.GetReplayed() {
+		return answer, nil
+	}
+	hold, err := c.client.GetHold(c.r.Context(), op.GetId())
+	switch {
+	case errors.Is(err, client.ErrUnknownHold): // an open hold is never forgotten
+		return append(answer, property{"state", "ended"}), nil
+	case err != nil:
+		return nil, &client.UnknownOutcomeError{IDs: []string{c.key}, Cause: errors.New(err.Error())} // never "not done"
+	}
+	return append(answer, property{"state", strings.ToLower(strings.TrimPrefix(hold.GetState().String(), "HOLD_STATE_"))}), nil
 }
 
 // applied returns the answer for an operation that took effect.
@@ -245,8 +269,12 @@ func applied(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) object
 	if layout == opinfo.EmptyResult {
 		return o
 	}
-	if moved := opinfo.Amount(op, r); moved != 0 || op.GetReverse() != nil { // a chargeback may have moved nothing
+	isCharge := op.GetCharge() != nil
+	if moved := opinfo.Amount(op, r); moved != 0 || isCharge || op.GetReverse() != nil { // a chargeback may have moved nothing
 		o.addMoney("amount", moved, scale)
+	}
+	if isCharge {
+		o.addMoney("uncharged", r.GetUncharged(), scale)
 	}
 	if posted, known := opinfo.Posted(op, r); known {
 		o.addMoney("posted", posted, scale)

@@ -61,6 +61,7 @@ var appliedSchemas = object{
 	{"AppliedSetting", appliedWith("An operation that took effect, with its account's balance.", "posted", "available")},
 	{"AppliedChange", appliedWith("An operation that took effect, with its amount and what is available.", "amount", "available")},
 	{"AppliedAmount", appliedWith("An operation that took effect, with its amount and the balance.", "amount", "posted", "available")},
+	{"AppliedCharge", appliedWith("A charge, with what was booked and what was not.", "amount", "uncharged", "posted", "available")},
 	{"AppliedTransfer", appliedWith("A transfer that took effect.", "amount", "posted", "available", "credit_posted")},
 }
 
@@ -78,6 +79,8 @@ func appliedSchemaOf(kind protoreflect.MessageDescriptor) string {
 	// An amount of 0 is left out: a charge may be declined, and a grant may be used up or expired.
 	mayMoveNothing := kind.Name() == "SettleTopUp" || kind.Name() == "RevokeGrant" || kind.Name() == "Chargeback"
 	switch layout := row.Result; {
+	case kind.Name() == "Charge":
+		return "AppliedCharge"
 	case layout == opinfo.EmptyResult, layout == opinfo.AmountOnlyResult && mayMoveNothing:
 		return "Applied"
 	case layout == opinfo.SettingResult, mayMoveNothing:

@@ -76,6 +76,8 @@ var routes = []route{
 
 	change("/v1/credits", "credit", "credit", "Raises an account's balance."),
 	change("/v1/debits", "debit", "debit", "Lowers an account's balance, or refuses if less is available."),
+	change("/v1/charges", "charge", "createCharge",
+		"Books the cost of delivered work as far as the debt limit allows, and ends its hold. With a hold, the key is ignored."),
 	change("/v1/transfers", "transfer", "transfer", "Moves an amount between two accounts of a ledger."),
 	change("/v1/partial-debits", "transfer_up_to", "transferUpTo", "Debits or transfers what is available, up to an amount."),
 	change("/v1/bounded-changes", "bounded_change", "boundedChange", "Raises or lowers a balance, but not beyond a bound."),
@@ -171,7 +173,7 @@ var details = []protoreflect.FieldDescriptor{
 // change returns a route that submits one kind of operation. kind is its name in Operation.
 func change(path, kind, name, summary string) route {
 	field := kindNamed(kind)
-	named, input := divide(path, fieldsOf(field.Message()))
+	named, input := divide(path, fieldsOfKind(field))
 	return route{
 		method: http.MethodPost, path: path, name: name, summary: summary, changes: true, request: field.Message(),
 		named: named, input: slices.Concat(input, details), schema: appliedSchemaOf(field.Message()), serve: (*call).change, maxBody: maxBody,
@@ -253,9 +255,14 @@ func (r *route) bodyFields() []protoreflect.FieldDescriptor {
 	}
 	fields := slices.Clone(details)
 	for _, kind := range groupKinds {
-		fields = append(fields, fieldsOf(kindNamed(kind).Message())...)
+		fields = append(fields, fieldsOfKind(kindNamed(kind))...)
 	}
 	return fields
+}
+
+// fieldsOfKind returns the fields that callers may send, without those that only a restore needs.
+func fieldsOfKind(kind protoreflect.FieldDescriptor) []protoreflect.FieldDescriptor {
+	return fieldsOf(kind.Message(), "leave_uncharged")
 }
 
 // kindNamed returns the field of Operation that holds a kind, or nil.

@@ -25,6 +25,8 @@ type Extension struct {
 	// reversals, it is the amount of the second.
 	Overrun bool
 	Excess  int64
+	// Uncharged is the part of a charge's cost that was not booked. Only its first entry has it.
+	Uncharged int64
 	// OpeningBalance marks a credit or debit that books a balance from another system, and the
 	// reversal of such an entry.
 	OpeningBalance bool
@@ -203,9 +205,10 @@ func (x *Extension) code(c *coder) {
 	hasRestricted, hasAllowanceAlert := x.hasRestricted(), x.AllowanceAlert != nil
 	hasCountedCode, hasExtra, hasRefusing := x.CountedCode != 0, hasAlert && x.Alert.Extra != 0, x.Refusing != nil
 	hasEffect := x.Effect != nil
+	hasUncharged := x.Uncharged != 0
 	c.flags(&hasParts, &hasLevels, &hasDue, &hasGrant, &hasOverdraft, &hasCounted, &x.Overrun, &hasExcess, &hasTerms, &hasAlert,
 		&hasDebtEnd, &hasOtherDebt, &hasLater, &hasChargeback, &x.OfPayout, &hasDisputed, &hasRestricted, &hasAllowanceAlert,
-		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect, &x.OpeningBalance)
+		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect, &x.OpeningBalance, &hasUncharged)
 	if hasParts {
 		length(c, &x.Parts, MaxParts)
 		for i := range x.Parts {
@@ -264,6 +267,7 @@ func (x *Extension) code(c *coder) {
 	if present(c, hasEffect, &x.Effect) {
 		x.Effect.code(c)
 	}
+	c.optionalInt(hasUncharged, &x.Uncharged)
 	// A flag that announces an empty field would give the same value a second encoding.
 	c.require(hasParts == (len(x.Parts) > 0) && hasLevels == (len(x.Levels) > 0) && hasCounted == (x.CountedBy != 0))
 }

@@ -133,6 +133,8 @@ func (t *Terms) fields() fieldSet {
 // as ballast.v1 calls it, that needs this version.
 func (op *Operation) Since() (version uint32, field string) {
 	switch t := op.GetTerms(); {
+	case op.Kind == KindCharge:
+		return Version10, "kind"
 	case op.Kind == KindSetLabels:
 		return Version7, "kind"
 	case len(t.Labels) > 0:

@@ -38,6 +38,7 @@ const (
 	KindAddExtra      Kind = 48
 	KindRefund        Kind = 49
 	KindSetLabels     Kind = 50
+	KindCharge        Kind = 51
 )
 
 // maxKinds limits the numbers of kinds, because the record of an operation id has six bits for one.
@@ -136,6 +137,10 @@ var kinds = [256]kindInfo{
 	KindCapture: {
 		since: Version1, entry: EntryHoldCaptured, validate: validateCapture, resultHasAmount: true,
 		fields: fieldHold | fieldCredit | fieldAmount | fieldLast | fieldOverrun | fieldSpendGrants | fieldIfVersion,
+	},
+	KindCharge: {
+		since: Version10, entry: EntryDebit, validate: validateCharge, resultHasAmount: true,
+		fields: fieldDebit | fieldAmount | fieldHold | fieldIfVersion,
 	},
 	KindVoid: {
 		since: Version1, entry: EntryHoldVoided, validate: validateHoldID, resultHasAmount: true,

@@ -53,9 +53,9 @@ type Operation struct {
 	// part of the operation's content: see caller.go.
 	Caller []byte
 
-	// Debit is the debited account (KindDebit, KindTransfer, KindUpTo, KindPayout, KindSetTopUp),
-	// or the account whose money is held (KindHold). For KindSetTopUp, empty means the ledger's
-	// system account.
+	// Debit is the debited account (KindDebit, KindTransfer, KindUpTo, KindPayout, KindSetTopUp,
+	// KindCharge), or the account whose money is held (KindHold). For KindSetTopUp, empty means the
+	// ledger's system account.
 	Debit []byte
 	// Credit is the credited account (KindCredit, KindTransfer, KindCapture, KindUpTo), or the
 	// account to create or change (KindCreateAccount, KindSetLimits, KindSetFrozen,
@@ -66,6 +66,7 @@ type Operation struct {
 	// KindUpTo). Some kinds also accept 0: everything (KindCapture, KindReverse, KindPayout,
 	// KindRevokeGrant, KindChargeback), or up to the target (KindSetTopUp). For KindSetLowBalance
 	// it is the threshold, and 0 removes it. For KindAddExtra it is negative to take room back.
+	// For KindCharge it is the cost, which may be 0.
 	Amount int64
 
 	// Simple operations set none of the fields below: see SetSimple.
@@ -87,7 +88,7 @@ type Operation struct {
 	Frozen, FrozenCredits bool
 
 	// Hold is the hold's id, which is the id of the operation that created it (KindCapture,
-	// KindVoid, KindExtend).
+	// KindVoid, KindExtend, and optionally KindCharge).
 	Hold []byte
 	// Timeout is how long, in nanoseconds from now, the hold (KindHold, KindExtend) or the lease
 	// (KindLeaseTopUp) lasts.

@@ -69,11 +69,13 @@ const (
 	CodeConflictingTerms   Code = 60
 	CodeLabelMismatch      Code = 61
 	CodeTooManyLabels      Code = 62
+	CodeHoldMismatch       Code = 63
+	CodeHoldInParts        Code = 64
 	// CodeNotSearched is for the leader only, which then searches history and proposes the
 	// operation again. It is never recorded.
 	CodeNotSearched Code = 0x7fff
 	// CodeNewest is the highest code that this version returns.
-	CodeNewest = CodeTooManyLabels
+	CodeNewest = CodeHoldInParts
 )
 
 // Side names one of an operation's two accounts.
@@ -108,6 +110,7 @@ type Result struct {
 	Restricted   int64
 	Asked        int64
 	Amount       int64
+	Uncharged    int64
 	Version      uint64 // CodeVersionMismatch: the current version
 	// At is set only on a repeated answer: the log time of the first answer, in Unix nanoseconds.
 	At int64

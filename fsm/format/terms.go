@@ -195,6 +195,34 @@ type Facts struct {
 	// ByCharger says that the caller may only charge. It matters only for reserved holds, and needs
 	// cluster version 5.
 	ByCharger bool
+
+	// The fields below need cluster version 10.
+
+	// RivalsThrough is the newest entry that the search for the operation's rivals has covered. It
+	// is 0 if the state remembered no rival then.
+	RivalsThrough uint64
+	// HoldInParts says that the hold of a charge's HoldEnd was made in parts.
+	HoldInParts bool
+	// Uncharged is what a charge that is replayed after a restore must leave uncharged. It counts
+	// only if HasUncharged is set.
+	HasUncharged bool
+	Uncharged    int64
+}
+
+var noFacts Facts
+
+// GetFacts returns the operation's facts. It never returns nil.
+func (op *Operation) GetFacts() *Facts {
+	if op.simple || op.Facts == nil {
+		return &noFacts
+	}
+	return op.Facts
+}
+
+// OwnFacts returns the operation's facts for a change. Other operations may share the present ones.
+func (op *Operation) OwnFacts() *Facts {
+	op.Facts = new(*op.GetFacts())
+	return op.Facts
 }
 
 // ByCharger returns Facts.ByCharger.
@@ -235,7 +263,8 @@ func (op *Operation) codeTerms(c *coder) {
 	}
 	hasSource, hasPayment := f.Source != nil, f.Payment != 0
 	hasOverrun := f.Overrun != nil
-	c.flags(&hasSource, &hasPayment, &hasOverrun, &f.ByCharger)
+	hasRivals := f.RivalsThrough != 0
+	c.flags(&hasSource, &hasPayment, &hasOverrun, &f.ByCharger, &hasRivals, &f.HoldInParts, &f.HasUncharged)
 	if present(c, hasSource, &f.Source) {
 		f.Source.code(c)
 	}
@@ -245,5 +274,12 @@ func (op *Operation) codeTerms(c *coder) {
 	}
 	if present(c, hasOverrun, &f.Overrun) {
 		f.Overrun.code(c)
+	}
+	if hasRivals {
+		codeUint(c, &f.RivalsThrough)
+		c.require(f.RivalsThrough != 0)
+	}
+	if f.HasUncharged {
+		c.ints(&f.Uncharged)
 	}
 }

@@ -4,13 +4,14 @@ package format
 // or a changed decision takes effect only once the version that brings it is in force.
 // docs/older-versions.md says what each version brings.
 const (
-	Version1 = 1
-	Version2 = 2
-	Version3 = 3
-	Version4 = 4
-	Version5 = 5
-	Version6 = 6
-	Version7 = 7
-	Version8 = 8
-	Version9 = 9
+	Version1  = 1
+	Version2  = 2
+	Version3  = 3
+	Version4  = 4
+	Version5  = 5
+	Version6  = 6
+	Version7  = 7
+	Version8  = 8
+	Version9  = 9
+	Version10 = 10
 )

@@ -75,6 +75,7 @@ func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAc
 			s.learnZones(ops[i].Facts)
 		}
 	}
+	defer tellUncharged(ops, results)
 	answer := s.ids.Begin(ops, states, results)
 	if answer == nil {
 		return
@@ -105,7 +106,13 @@ func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAc
 			return
 		}
 	}
+	if u.chargesNothing(ops) {
+		results[0].Sequence = 0
+		answer.Dismiss()
+		return
+	}
 	u.addFingerprints(ops, results, answer.Content)
 	s.commit(u, out)
 	answer.Accept()
+	s.blockHashedParts(ops)
 }

@@ -87,7 +87,7 @@ func (u *unit) capRoom(from levels, code uint32) int64 { return leastRoom(u.caps
 
 // checkRoom refuses an amount that one of the caps has no room for, unless this is an overrun.
 func (u *unit) checkRoom(r *request, caps []boundCap, amount int64) bool {
-	if room := leastRoom(caps); amount > room && !r.op.GetTerms().Overrun {
+	if room := leastRoom(caps); amount > room && !r.op.Overruns() {
 		r.refuseAmount(CodeVelocityExceeded, SideDebit, amount, room)
 		u.nameCap(r, caps)
 		return false

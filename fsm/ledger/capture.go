@@ -28,8 +28,16 @@ func (u *unit) evaluateCapture(r *request) {
 		excess = amount - h.remaining
 		amount = h.remaining
 	}
+	if e := u.capture(r, h, mv, amount); e != nil && excess > 0 {
+		u.postExcess(r, e, mv, excess)
+	}
+}
+
+// capture moves an amount of a hold and returns its entry, or refuses and returns nil.
+func (u *unit) capture(r *request, h *holdDraft, mv movement, amount int64) *entryDraft {
+	op, from, payer := r.op, mv.from, mv.from.payer()
 	if !r.checkPayee(mv) || !u.checkMovement(r, mv) || !u.checkCapture(r, mv, h, amount) || !u.recount(r, from, &h.hold, amount) {
-		return
+		return nil
 	}
 
 	h.remaining -= amount
@@ -49,12 +57,10 @@ func (u *unit) evaluateCapture(r *request) {
 		u.releasePins(e, h, payer)
 	}
 	if !u.owe(r, e, mv, fromPlain) {
-		return
+		return nil
 	}
 	r.tellAmount(amount)
-	if excess > 0 {
-		u.postExcess(r, e, mv, excess)
-	}
+	return e
 }
 
 // checkCapture checks an amount against the hold. The money is held, so the payer's floor and caps

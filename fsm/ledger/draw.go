@@ -31,7 +31,7 @@ func (u *unit) fundsFor(mv movement, overrun bool) int64 {
 
 // checkFunds refuses an amount above what the payer has for it.
 func (u *unit) checkFunds(r *request, mv movement, amount int64) bool {
-	funds := u.fundsFor(mv, r.op.GetTerms().Overrun)
+	funds := u.fundsFor(mv, r.op.Overruns())
 	if amount <= funds {
 		return true
 	}

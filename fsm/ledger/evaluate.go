@@ -27,6 +27,10 @@ func (u *unit) evaluate(op *Operation, named *namedAccounts, res *Result) (used 
 	r := &u.request
 	*r = request{op: op, named: named, res: res, code: op.Code}
 	before := len(u.entries)
+	if u.state.hasUnseenRival(op) {
+		r.refuse(CodeNotSearched, SideNone)
+		return used
+	}
 	kinds[op.Kind](u, r)
 	u.checkStandby(r, u.entries[before:])
 	u.checkDailyLimit(r)

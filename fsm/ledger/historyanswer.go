@@ -38,13 +38,10 @@ func (s *State) setFoundInUnit(unit []Operation, entries []*Entry) {
 			continue
 		}
 		op := &unit[i]
-		answer := s.answerOf(e, op.Kind.ResultHasAmount())
-		op.Found = &Found{
-			Sequence: e.Sequence, Time: e.Time, Attempt: answer.Attempt,
-			DebitPosted: answer.DebitPosted, CreditPosted: answer.CreditPosted, Available: answer.Available, Amount: answer.Amount,
-			Restricted: answer.Restricted,
-		}
+		op.Found = s.foundFor(op, e)
 		switch {
+		case op.Kind == KindCharge && isOfStep(e), e.BeginsCharge() && op.IsStep():
+			op.Found.Same = s.isSameJob(op, e) && repeats(op, e)
 		case e.Fingerprint != Fingerprint{}:
 			if contents == nil {
 				contents = ids.Contents(unit)
@@ -57,6 +54,20 @@ func (s *State) setFoundInUnit(unit []Operation, entries []*Entry) {
 			together := entries[0] != nil && entries[0].Time == e.Time
 			op.Found.Same = together && s.MatchesEntry(op, e)
 		}
+	}
+}
+
+// foundFor returns an entry's answer in the form that an operation expects.
+func (s *State) foundFor(op *Operation, e *Entry) *Found {
+	answer := s.answerOf(e, op.Kind.ResultHasAmount() || e.BeginsCharge())
+	if e.BeginsCharge() && !op.Kind.ResultHasAmount() {
+		answer.Amount = 0
+		answer.CreditPosted = e.CreditPosted + e.More().Excess
+	}
+	return &Found{
+		Sequence: e.Sequence, Time: e.Time, Attempt: answer.Attempt,
+		DebitPosted: answer.DebitPosted, CreditPosted: answer.CreditPosted, Available: answer.Available, Amount: answer.Amount,
+		Restricted: answer.Restricted,
 	}
 }
 
@@ -107,6 +118,10 @@ func (s *State) answerOf(e *Entry, hasAmount bool) Result {
 		res.DebitPosted, res.Amount = e.CreditPosted, e.Remaining+e.Released
 	}
 	res.DebitPosted += later
+	if e.Fingerprint.Kind == KindCharge {
+		res.Amount = booked(e)
+		res.Uncharged = e.More().Uncharged
+	}
 	if e.Kind == EntryTopUpLeased {
 		res.Amount = e.TopUp.Amount
 	}

@@ -13,7 +13,7 @@ import (
 // every hold that ended since its horizon. If there is a gap between the two, or if the record was
 // freed while the operation was on its way, the answer is CodeNotSearched.
 //
-// An operation learns of an end only within the id window, although history knows it for longer. A
+// Only a charge learns of an end before the id window, although history knows it. An older
 // library that gets HOLD_EXPIRED books a late debit, and books a part under another id if that
 // debit is refused. Once that refusal is forgotten, a repeat of the charge would book both.
 
@@ -22,15 +22,27 @@ func (s *State) MayLackHold(id []byte) bool {
 	if !s.follows(historyKnowsEndedHolds) || s.Horizon() <= s.ids.WindowHorizon() {
 		return false
 	}
-	_, found := s.findHold(id)
-	return !found && !s.ids.SurelyUnused(id)
+	return s.mayHaveFreed(id)
+}
+
+func (s *State) mayHaveFreed(hold []byte) bool {
+	_, found := s.findHold(hold)
+	return !found && !s.ids.SurelyUnused(hold)
+}
+
+// lacksHoldOf is MayLackHold for an operation. A charge learns of an end of any age.
+func (s *State) lacksHoldOf(op *format.Operation) bool {
+	if op.Kind == format.KindCharge {
+		return s.mayHaveFreed(op.Hold)
+	}
+	return s.MayLackHold(op.Hold)
 }
 
 // LackingHolds returns the operations that need a search for the end of their hold.
 func (s *State) LackingHolds(ops []format.Operation) (lacking []*format.Operation) {
 	for _, group := range format.Units(ops) {
 		for i := range group {
-			if op := &group[i]; !op.Simple() && len(op.Hold) > 0 && s.MayLackHold(op.Hold) && !makesHold(group[:i], op.Hold) {
+			if op := &group[i]; !op.Simple() && len(op.Hold) > 0 && s.lacksHoldOf(op) && !makesHold(group[:i], op.Hold) {
 				lacking = append(lacking, op)
 			}
 		}

@@ -22,6 +22,7 @@ var kinds = [256]func(u *unit, r *request){
 	KindSetLowBalance: (*unit).evaluateSetLowBalance,
 	KindHold:          (*unit).evaluateHold,
 	KindCapture:       (*unit).evaluateCapture,
+	KindCharge:        (*unit).evaluateCharge,
 	KindVoid:          (*unit).evaluateVoid,
 	KindExtend:        (*unit).evaluateExtend,
 	KindSetTopUp:      (*unit).evaluateSetTopUp,

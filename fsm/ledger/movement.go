@@ -63,7 +63,7 @@ func (u *unit) move(r *request, kind EntryKind, mv movement, amount int64) *entr
 	if !u.owe(r, e, mv, fromPlain) {
 		return nil
 	}
-	if r.op.GetTerms().Overrun {
+	if r.op.Overruns() {
 		e.extend().Overrun = true
 	}
 	if isOpening {

@@ -48,7 +48,7 @@ func (u *unit) postExcess(r *request, capture *entryDraft, mv movement, excess i
 	*r.res = Result{Attempt: r.op.Attempt}
 	if e := u.move(r, kind, mv, excess); e != nil {
 		*r.res = captured
-		r.res.Amount = r.op.Amount
+		r.res.Amount += excess
 		r.res.DebitPosted = e.DebitPosted
 		return
 	}

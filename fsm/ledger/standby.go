@@ -69,7 +69,8 @@ func (u *unit) checkStandby(r *request, entries []*entryDraft) {
 	case format.KindVoid, format.KindExtend, format.KindLeaseTopUp, format.KindSettleTopUp:
 		return
 	}
-	if r.op.Kind == format.KindHold || slices.ContainsFunc(entries, func(e *entryDraft) bool { return e.Amount != 0 }) {
+	hasCost := r.op.Kind == format.KindCharge && r.op.Amount > 0
+	if hasCost || r.op.Kind == format.KindHold || slices.ContainsFunc(entries, func(e *entryDraft) bool { return e.Amount != 0 }) {
 		r.takeBack(format.CodeAccountFrozen, format.SideNone)
 		r.sides[format.SideNone] = u.open(u.state.standbySlot(r.reported.ledger))
 	}

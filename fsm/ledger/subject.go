@@ -16,7 +16,7 @@ func (s subjects) FindAccount(id []byte) (uint32, bool) { return s.find(id) }
 // SubjectOf returns the subject of a unit that begins with this operation.
 func (s subjects) SubjectOf(op *Operation) ids.Subject {
 	switch {
-	case len(op.Hold) > 0:
+	case len(op.Hold) > 0 && op.Kind != KindCharge:
 		slot, exists := s.findHold(op.Hold)
 		if end := s.endInWindow(op); !exists && end != nil {
 			return ids.Subject{Exists: true, Account: s.families.rootOf(end.Maker), ByEntry: true, Order: end.Previous}

@@ -138,6 +138,9 @@ const (
 	recoveriesAreReported rule = Version9 // see noticeLow
 )
 
+// jobsAreChargedOnce: see job.go.
+const jobsAreChargedOnce rule = Version10
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

@@ -45,14 +45,15 @@ const (
 
 // knownFields has the fields of each format version.
 var knownFields = [FormatVersion + 1]uint64{
-	1: fieldTopUp<<1 - 1,
-	2: fieldFound<<1 - 1,
-	3: fieldTerms<<1 - 1,
-	4: fieldTerms<<1 - 1,
-	5: fieldTerms<<1 - 1,
-	6: fieldTerms<<1 - 1,
-	7: fieldTerms<<1 - 1,
-	8: fieldHoldEnd<<1 - 1,
+	1:  fieldTopUp<<1 - 1,
+	2:  fieldFound<<1 - 1,
+	3:  fieldTerms<<1 - 1,
+	4:  fieldTerms<<1 - 1,
+	5:  fieldTerms<<1 - 1,
+	6:  fieldTerms<<1 - 1,
+	7:  fieldTerms<<1 - 1,
+	8:  fieldHoldEnd<<1 - 1,
+	10: fieldHoldEnd<<1 - 1,
 }
 
 // searchedFlag is stored with the kind. It means that issued_at is followed by the log time up to

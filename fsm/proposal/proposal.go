@@ -99,9 +99,9 @@ func (k Kind) String() string {
 // that has the number of the cluster version. Version 2 adds longer texts, the results of the
 // leader's search of history, and the rounding unit of top-ups. Version 3 adds the fields that
 // docs/internals/proposal.md marks with it. Version 4 names the callers of operations. Version 5
-// adds refunds, version 6 opening balances, version 7 merges and labels, and version 8 the ends
-// of holds.
-const FormatVersion = 8
+// adds refunds, version 6 opening balances, version 7 merges and labels, version 8 the ends of
+// holds, and version 10 charges. Cluster version 9 writes version 8.
+const FormatVersion = 10
 
 // Cluster versions. docs/older-versions.md says what each of them brings.
 const (
@@ -122,10 +122,17 @@ const (
 	Version8 = format.Version8
 	// Version9 lengthens the wait after each declined top-up, and reports balances that recover.
 	Version9 = format.Version9
+	// Version10 brings the operation charge.
+	Version10 = format.Version10
 )
 
 // formatOf returns the format version for a cluster version.
-func formatOf(clusterVersion uint32) byte { return byte(max(1, min(clusterVersion, FormatVersion))) }
+func formatOf(clusterVersion uint32) byte {
+	if clusterVersion == Version9 {
+		return Version8
+	}
+	return byte(max(1, min(clusterVersion, FormatVersion)))
+}
 
 // Limits for a proposal, in bytes unless noted otherwise.
 const (

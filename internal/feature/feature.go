@@ -42,4 +42,6 @@ const (
 
 	GrowingWaits = 9 // the wait after a declined top-up doubles
 	Recoveries   = 9 // the entry balance_recovered
+
+	Charges = 10 // the operation charge
 )

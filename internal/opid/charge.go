@@ -5,14 +5,37 @@ import (
 	"encoding/hex"
 	"strings"
 
+	"github.com/google/uuid"
+
 	"github.com/ballastdb/ballast/internal/limits"
 )
 
 // Meter begins the ids of a meter's steps, in every library.
 const Meter = "meter-"
 
-// OfCharge returns the id of one of the operations by which a library books the charge with this
-// id. If the suffix would make it too long, a hash stands for the id.
+// OfHoldsCharge returns the id of the charge of a hold. A cost of 0 has another id, so that an
+// overlapping try of the same job can still charge.
+func OfHoldsCharge(hold string, cost int64) string {
+	if cost == 0 {
+		return OfCharge(Canonical(hold), "/no-charge")
+	}
+	return ChargeOf(hold)
+}
+
+// ChargeOf returns the id under which a hold's job is charged.
+func ChargeOf(hold string) string { return OfCharge(Canonical(hold), "/charge") }
+
+// Canonical returns a UUID in lower case, and any other id unchanged.
+func Canonical(id string) string {
+	const uuidLength = 36
+	if lower := strings.ToLower(id); lower != id && len(id) == uuidLength && uuid.Validate(id) == nil {
+		return lower
+	}
+	return id
+}
+
+// OfCharge returns the id of one of the operations that book the job with this id. If the suffix
+// would make it too long, a hash stands for the id.
 func OfCharge(id, suffix string) string {
 	if len(id)+len(suffix) > limits.ID {
 		sum := sha256.Sum256([]byte(id))
@@ -36,4 +59,14 @@ func InPlaceOf(id string) []string {
 		ids = append(ids, LateCharges(charge)[1:]...)
 	}
 	return ids
+}
+
+// CutStep splits an id that a library has derived from a job's. The suffix is empty for other ids.
+func CutStep(id string) (job, suffix string) {
+	at := max(0, strings.LastIndexByte(id, '/'))
+	switch id[at:] {
+	case "/charge", "/late", "/part1", "/part2", "/part3":
+		return id[:at], id[at:]
+	}
+	return id, ""
 }

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -86,6 +87,9 @@ func IDOf(op *ballastv1.Operation, class Field) string {
 	if created, _ := Creates(op); created.Class() == class {
 		return created.ID
 	}
+	if class == Hold {
+		return op.GetCharge().GetHold()
+	}
 	return ""
 }
 
@@ -98,4 +102,15 @@ func AccountOn(op *ballastv1.Operation, side Field) string {
 		}
 	}
 	return ""
+}
+
+// DeriveID gives the charge of a hold its id, in place of any other. It reports whether the
+// operation is such a charge.
+func DeriveID(op *ballastv1.Operation) bool {
+	charge := op.GetCharge()
+	if charge.GetHold() == "" {
+		return false
+	}
+	op.Id = opid.OfHoldsCharge(charge.GetHold(), charge.GetAmount())
+	return true
 }

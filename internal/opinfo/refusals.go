@@ -25,6 +25,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		variants: []variant{{
 			when:   sets("overrun"),
 			remedy: "This charge may have been booked, even late or in part. Before you give it a new [id], look the id up: [find]",
+		}, {
+			when: isKind[ballastv1.Charge],
+			remedy: "A job is charged once, and a retry needs the same amount, [reference], [code] and [event_time]. " +
+				"To see what was booked: [find]",
 		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_SUPERSEDED: {
@@ -192,6 +196,16 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	// Holds.
 	ballastv1.ResultCode_RESULT_CODE_HOLD_RESERVED: {
 		Cause: "hold {hold} is reserved for a transfer or a payout, so a charger cannot change it", Once: "a writer sends it",
+		variants: []variant{{
+			when:  isKind[ballastv1.Charge],
+			cause: "hold {hold} is reserved for a transfer or a payout, so it takes no charge", remedy: "Capture it with the role writer",
+		}},
+	},
+	ballastv1.ResultCode_RESULT_CODE_HOLD_MISMATCH: {
+		Cause: "hold {hold} was not made by account {account}", Remedy: "Charge the account that the hold has named",
+	},
+	ballastv1.ResultCode_RESULT_CODE_HOLD_IN_PARTS: {
+		Cause: "hold {hold} was made for several captures, so it takes no charge", Remedy: "Capture it instead",
 	},
 	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_HOLD: {
 		Fault: Missing, Cause: "there is no hold {hold}, or it ended long ago", Once: "it exists",

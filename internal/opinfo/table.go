@@ -61,6 +61,9 @@ var kinds = table{
 	"CaptureHold": {Result: AmountResult, fields: fields{
 		"hold": Hold | Required, "amount": Money | AllIfMissing, "credit_account": Account | Credited,
 	}},
+	"Charge": {Result: AmountResult, fields: fields{
+		"account": Account | Required, "amount": Money | Required, "hold": Hold, "leave_uncharged": Money,
+	}},
 	"VoidHold": {Result: AmountResult, fields: fields{"hold": Hold | Required}},
 	"ExtendHold": {
 		Result:   AmountResult,
@@ -197,7 +200,7 @@ var requests = table{
 var answers = map[protoreflect.Name]fields{
 	"Result": {
 		"debit_posted": Money, "credit_posted": Money, "available": Money, "asked": Money, "amount": Money, "answered_at": Instant,
-		"restricted": Money, "next_allowance_at": Instant,
+		"restricted": Money, "next_allowance_at": Instant, "uncharged": Money,
 	},
 	"Effect":          {"room": Money, "owed_again": Money, "next_grant_at": Instant, "expired": Money},
 	"ReversalPreview": {"change": Money},
@@ -230,7 +233,7 @@ var answers = map[protoreflect.Name]fields{
 	"Entry": {
 		"log_time": Instant, "event_time": Instant, "amount": Money, "debit_posted": Money, "credit_posted": Money, "asked": Money,
 		"due_time": Instant, "excess": Money, "disputed": Money, "debit_restricted": Money, "credit_restricted": Money,
-		"other_debt": Money,
+		"other_debt": Money, "uncharged": Money,
 	},
 	"ChargebackRecord": {"amount": Money | InCurrency, "expired": Money, "breakage": Money | InCurrency},
 	"LimitsAfter":      {"floor": Money, "ceiling": Money, "debt_limit": Money},
@@ -266,7 +269,7 @@ var answers = map[protoreflect.Name]fields{
 	"Sums": {
 		"opening": Money, "paid_in": Money, "granted": Money, "transferred_in": Money, "transferred_out": Money, "used": Money,
 		"refunded": Money, "expired": Money, "revoked": Money, "closing": Money, "paid_out": Money, "charged_back": Money,
-		"opening_owed": Money, "closing_owed": Money, "opening_balances": Money,
+		"opening_owed": Money, "closing_owed": Money, "opening_balances": Money, "uncharged": Money,
 	},
 	"Revenue": {
 		"opening": Money, "sold": Money, "earned": Money, "breakage": Money, "returned": Money, "revoked": Money, "paid_out": Money,

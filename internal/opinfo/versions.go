@@ -18,6 +18,7 @@ var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 		"code_name": feature.CodeNames, "create_grant": feature.Grants, "extend_grant": feature.Grants,
 		"revoke_grant": feature.Grants, "set_allowance": feature.Grants, "add_extra": feature.Plans, "payout": feature.Prices,
 		"chargeback": feature.Prices, "refund": feature.Refunds, "set_labels": feature.Labels, "if_labels": feature.Labels,
+		"charge": feature.Charges,
 	},
 	"Credit":        {"opening_balance": feature.OpeningBalances},
 	"Debit":         {"overrun": feature.Overruns, "opening_balance": feature.OpeningBalances},

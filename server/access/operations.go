@@ -36,6 +36,7 @@ var operations = [256][Actions + 1]condition{
 	format.KindHold:         {Charges: always},
 	format.KindExtend:       {Charges: always},
 	format.KindCapture:      {Charges: paysNoCustomer},
+	format.KindCharge:       {Charges: isNoReplay},
 	format.KindVoid:         {Charges: always, Actions: always},
 	format.KindRefund:       {Charges: refundsCharge},
 	format.KindReverse:      {Charges: refundsCharge, Actions: refundsCustomer},
@@ -46,6 +47,9 @@ var operations = [256][Actions + 1]condition{
 func always(*format.Operation, Books) bool { return true }
 
 func paysNoCustomer(op *format.Operation, _ Books) bool { return len(op.Credit) == 0 }
+
+// isNoReplay excludes a charge that says itself what stays uncharged.
+func isNoReplay(op *format.Operation, _ Books) bool { return !op.GetFacts().HasUncharged }
 
 // refundsCharge excludes what another customer has received.
 func refundsCharge(op *format.Operation, books Books) bool {
@@ -114,6 +118,6 @@ func (s Scope) Denial() string {
 		return "a console session may only reverse a charge by its sequence number, give goodwill credit, release a hold, " +
 			"and freeze or unfreeze an account: use a token with the role writer (ballast token create)"
 	}
-	return "this needs the role writer. A charger may only debit, hold, capture, void and refund charges, " +
+	return "this needs the role writer. A charger may only debit, hold, charge, capture, void and refund charges, " +
 		"and may not move money between customers or book opening balances: use another token or certificate"
 }

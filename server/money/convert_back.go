@@ -56,6 +56,12 @@ func fillMovement(p *ballastv1.Operation, o *format.Operation, t *format.Terms) 
 		p.Kind = &ballastv1.Operation_CaptureHold{CaptureHold: &ballastv1.CaptureHold{
 			Hold: hold, Amount: o.Amount, CreditAccount: credit, Last: o.Last, Overrun: t.Overrun, SpendGrants: t.SpendGrants,
 		}}
+	case format.KindCharge:
+		charge := &ballastv1.Charge{Account: debit, Amount: o.Amount, Hold: hold}
+		if facts := o.GetFacts(); facts.HasUncharged {
+			charge.LeaveUncharged = new(facts.Uncharged)
+		}
+		p.Kind = &ballastv1.Operation_Charge{Charge: charge}
 	case format.KindVoid:
 		p.Kind = &ballastv1.Operation_VoidHold{VoidHold: &ballastv1.VoidHold{Hold: hold}}
 	case format.KindExtend:

@@ -147,6 +147,8 @@ func (r *operationReader) kind(p *ballastv1.Operation) (err error) {
 		op.Kind, op.Hold, op.Amount = format.KindCapture, r.bytes(c.GetHold()), c.GetAmount()
 		op.Credit, op.Last = r.bytes(c.GetCreditAccount()), c.GetLast()
 		t.Overrun, t.SpendGrants = c.GetOverrun(), c.GetSpendGrants()
+	case *ballastv1.Operation_Charge:
+		r.readCharge(k.Charge)
 	case *ballastv1.Operation_VoidHold:
 		op.Kind, op.Hold = format.KindVoid, r.bytes(k.VoidHold.GetHold())
 	case *ballastv1.Operation_ExtendHold:
@@ -252,4 +254,14 @@ func accountOn(p *ballastv1.Operation, side format.Side) string {
 		return opinfo.AccountOn(p, opinfo.Credited)
 	}
 	return ""
+}
+
+func (r *operationReader) readCharge(p *ballastv1.Charge) {
+	r.op.Kind = format.KindCharge
+	r.op.Debit = r.bytes(p.GetAccount())
+	r.op.Hold = r.bytes(p.GetHold())
+	r.op.Amount = p.GetAmount()
+	if p != nil && p.LeaveUncharged != nil {
+		r.op.Facts = &format.Facts{HasUncharged: true, Uncharged: p.GetLeaveUncharged()}
+	}
 }

@@ -77,6 +77,9 @@ func EntryProto(e *fsm.StatementEntry) *ballastv1.Entry {
 			InParts: e.InParts, Ended: e.Ended,
 		}
 	}
+	if e.BeginsCharge() {
+		p.Uncharged = new(e.More().Uncharged)
+	}
 	if e.Extension != nil {
 		fillExtension(p, e)
 	}

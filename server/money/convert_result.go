@@ -70,6 +70,7 @@ func fillResult(p *ballastv1.Result, r *format.Result) {
 	p.Asked = r.Asked
 	p.FailedMember = r.FailedMember
 	p.Amount = r.Amount
+	p.Uncharged = unlessZero(r.Uncharged)
 	p.Version = r.Version
 	p.AnsweredAt = r.At
 	p.Restricted = unlessZero(r.Restricted)

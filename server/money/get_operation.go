@@ -63,6 +63,7 @@ func (m *Service) addEntry(ctx context.Context, response *ballastv1.GetOperation
 		response.Entry = shown[0]
 		response.Result.Effect = effectOf(&e.Entry)
 		response.Result.AnsweredAt = e.Time
+		response.Result.Uncharged = unlessZero(e.More().Uncharged)
 	}
 	return err
 }

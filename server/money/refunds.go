@@ -86,9 +86,16 @@ func entryUnder(ctx context.Context, store Store, id string) (*format.Entry, err
 	return lateCharge(ctx, store, id)
 }
 
-// lateCharge returns the overrun that a library has booked in place of a refused charge, or nil. A
-// library books at most one, so if there are more, these ids are the caller's own.
+// lateCharge returns the entry that has charged a job under a derived id, or nil. An older library
+// books at most one overrun, so if there are more, these ids are the caller's own.
 func lateCharge(ctx context.Context, store Store, id string) (late *format.Entry, _ error) {
+	charge, _, err := store.Requested(ctx, []byte(opid.ChargeOf(id)))
+	if err != nil {
+		return nil, err
+	}
+	if charge.BeginsCharge() {
+		return &charge, nil
+	}
 	for _, derived := range opid.LateCharges(id) {
 		e, found, err := store.Requested(ctx, []byte(derived))
 		if err != nil || found && (late != nil || !e.More().Overrun) {

@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -67,6 +68,9 @@ type admission struct {
 func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *outcome.Failure) {
 	if failure := checkCount(len(operations)); failure != nil {
 		return nil, failure
+	}
+	for _, p := range operations {
+		opinfo.DeriveID(p)
 	}
 	if failure := checkTogether(operations); failure != nil {
 		return nil, failure

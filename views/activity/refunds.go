@@ -118,7 +118,7 @@ const ChargeExpired = "The history has no charge with the id %q, but older entri
 // if the history has none. expired then means that the charge may be in history that is gone. The
 // cluster decides whether a charge can be refunded.
 func EntryOfCharge(ctx context.Context, c *client.Client, id string) (_ *ballastv1.Entry, expired bool, _ error) {
-	for _, candidate := range append([]string{id}, opid.LateCharges(id)...) {
+	for _, candidate := range append([]string{id, opid.ChargeOf(id)}, opid.LateCharges(id)...) {
 		known, err := c.Operation(ctx, candidate)
 		if err != nil || known.GetEntry() != nil {
 			return known.GetEntry(), false, err

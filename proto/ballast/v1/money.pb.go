@@ -2212,7 +2212,11 @@ type Entry struct {
 	// Minor units. It is negative if the refund of that grant brings the debt back. Absent: nothing.
 	OtherDebt *int64 `protobuf:"varint,78,opt,name=other_debt,json=otherDebt,proto3,oneof" json:"other_debt,omitempty"`
 	// Labels set, and account opened with labels: their keys.
-	LabelKeys     *LabelKeys `protobuf:"bytes,79,opt,name=label_keys,json=labelKeys,proto3" json:"label_keys,omitempty"`
+	LabelKeys *LabelKeys `protobuf:"bytes,79,opt,name=label_keys,json=labelKeys,proto3" json:"label_keys,omitempty"`
+	// The part of a charge's cost that the debt limit did not cover, minor units. It is present, even
+	// as 0, on the capture or debit with which a charge begins. The cost is the sum of `amount`,
+	// `excess` and `uncharged`.
+	Uncharged     *int64 `protobuf:"varint,80,opt,name=uncharged,proto3,oneof" json:"uncharged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2616,6 +2620,13 @@ func (x *Entry) GetLabelKeys() *LabelKeys {
 		return x.LabelKeys
 	}
 	return nil
+}
+
+func (x *Entry) GetUncharged() int64 {
+	if x != nil && x.Uncharged != nil {
+		return *x.Uncharged
+	}
+	return 0
 }
 
 // LabelKeys says which labels an operation has changed. Read the account for their values.
@@ -6004,7 +6015,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\fTotalBalance\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x14\n" +
 	"\x05scale\x18\x02 \x01(\rR\x05scale\x12\x16\n" +
-	"\x06posted\x18\x03 \x01(\x03R\x06posted\"\xef\x11\n" +
+	"\x06posted\x18\x03 \x01(\x03R\x06posted\"\xa0\x12\n" +
 	"\x05Entry\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x19\n" +
 	"\blog_time\x18\x02 \x01(\x03R\alogTime\x12)\n" +
@@ -6066,7 +6077,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\n" +
 	"other_debt\x18N \x01(\x03H\bR\totherDebt\x88\x01\x01\x124\n" +
 	"\n" +
-	"label_keys\x18O \x01(\v2\x15.ballast.v1.LabelKeysR\tlabelKeysB\v\n" +
+	"label_keys\x18O \x01(\v2\x15.ballast.v1.LabelKeysR\tlabelKeys\x12!\n" +
+	"\tuncharged\x18P \x01(\x03H\tR\tuncharged\x88\x01\x01B\v\n" +
 	"\t_disputedB\x12\n" +
 	"\x10_reverses_payoutB\x13\n" +
 	"\x11_debit_restrictedB\x14\n" +
@@ -6075,7 +6087,9 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x10_opening_balanceB\x11\n" +
 	"\x0f_inherited_codeB\x16\n" +
 	"\x14_inherited_code_nameB\r\n" +
-	"\v_other_debt\"7\n" +
+	"\v_other_debtB\f\n" +
+	"\n" +
+	"_uncharged\"7\n" +
 	"\tLabelKeys\x12\x10\n" +
 	"\x03set\x18\x01 \x03(\tR\x03set\x12\x18\n" +
 	"\aremoved\x18\x02 \x03(\tR\aremoved\"\xa4\x01\n" +

@@ -206,7 +206,8 @@ const (
 	ResultCode_RESULT_CODE_TOO_MANY_CAPS ResultCode = 55
 	// A person in the console would give more goodwill and refunds today than the ledger allows.
 	ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED ResultCode = 56
-	// A charger named a hold that a writer has made with `no_grants`, for a transfer or a payout.
+	// A charger or a charge named a hold that a writer has made with `no_grants`, for a transfer or a
+	// payout.
 	ResultCode_RESULT_CODE_HOLD_RESERVED ResultCode = 57
 	// The allowance is switched off or has ended, and the operation has `keep_off`.
 	ResultCode_RESULT_CODE_ALLOWANCE_OFF ResultCode = 58
@@ -218,6 +219,10 @@ const (
 	ResultCode_RESULT_CODE_LABEL_MISMATCH ResultCode = 61
 	// The account would have more than 16 labels.
 	ResultCode_RESULT_CODE_TOO_MANY_LABELS ResultCode = 62
+	// A charge named a hold that another account has made.
+	ResultCode_RESULT_CODE_HOLD_MISMATCH ResultCode = 63
+	// A charge named a hold that was made `in_parts`.
+	ResultCode_RESULT_CODE_HOLD_IN_PARTS ResultCode = 64
 )
 
 // Enum value maps for ResultCode.
@@ -286,6 +291,8 @@ var (
 		60: "RESULT_CODE_CONFLICTING_TERMS",
 		61: "RESULT_CODE_LABEL_MISMATCH",
 		62: "RESULT_CODE_TOO_MANY_LABELS",
+		63: "RESULT_CODE_HOLD_MISMATCH",
+		64: "RESULT_CODE_HOLD_IN_PARTS",
 	}
 	ResultCode_value = map[string]int32{
 		"RESULT_CODE_UNSPECIFIED":          0,
@@ -351,6 +358,8 @@ var (
 		"RESULT_CODE_CONFLICTING_TERMS":    60,
 		"RESULT_CODE_LABEL_MISMATCH":       61,
 		"RESULT_CODE_TOO_MANY_LABELS":      62,
+		"RESULT_CODE_HOLD_MISMATCH":        63,
+		"RESULT_CODE_HOLD_IN_PARTS":        64,
 	}
 )
 
@@ -478,6 +487,7 @@ type Operation struct {
 	//	*Operation_AddExtra
 	//	*Operation_Refund
 	//	*Operation_SetLabels
+	//	*Operation_Charge
 	Kind          isOperation_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -865,6 +875,15 @@ func (x *Operation) GetSetLabels() *SetLabels {
 	return nil
 }
 
+func (x *Operation) GetCharge() *Charge {
+	if x != nil {
+		if x, ok := x.Kind.(*Operation_Charge); ok {
+			return x.Charge
+		}
+	}
+	return nil
+}
+
 type isOperation_Kind interface {
 	isOperation_Kind()
 }
@@ -1015,6 +1034,11 @@ type Operation_SetLabels struct {
 	SetLabels *SetLabels `protobuf:"bytes,58,opt,name=set_labels,json=setLabels,proto3,oneof"`
 }
 
+type Operation_Charge struct {
+	// Books the cost of delivered work, as far as the debt limit allows. Needs cluster version 10.
+	Charge *Charge `protobuf:"bytes,59,opt,name=charge,proto3,oneof"`
+}
+
 func (*Operation_Credit) isOperation_Kind() {}
 
 func (*Operation_Debit) isOperation_Kind() {}
@@ -1072,6 +1096,8 @@ func (*Operation_AddExtra) isOperation_Kind() {}
 func (*Operation_Refund) isOperation_Kind() {}
 
 func (*Operation_SetLabels) isOperation_Kind() {}
+
+func (*Operation_Charge) isOperation_Kind() {}
 
 // Credit raises the posted balance of an account.
 type Credit struct {
@@ -2488,6 +2514,85 @@ func (x *CaptureHold) GetSpendGrants() bool {
 	return false
 }
 
+// Charge books the cost of delivered work. It passes caps, and takes the account down to its debt
+// limit. What that does not cover stays uncharged, so a lack of money never refuses a charge.
+//
+// With a hold, the server replaces the operation's id by HOLD/charge, so a job is charged once.
+type Charge struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The account to charge. If there is a hold, it is the account that the hold has named.
+	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// The cost, in minor units. 0 only voids the hold, and a later charge of the job can still pass.
+	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	// The id of the job's hold, if the job has one. An open hold is captured and ends. If the hold has
+	// expired, was voided or refused, or never arrived, the account is debited.
+	Hold string `protobuf:"bytes,3,opt,name=hold,proto3" json:"hold,omitempty"`
+	// For replaying a charge after a restore: leave exactly so many minor units uncharged, and book
+	// the rest or refuse as INSUFFICIENT_FUNDS. This field is not content. Only writers and operators
+	// may set it.
+	LeaveUncharged *int64 `protobuf:"varint,4,opt,name=leave_uncharged,json=leaveUncharged,proto3,oneof" json:"leave_uncharged,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Charge) Reset() {
+	*x = Charge{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Charge) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Charge) ProtoMessage() {}
+
+func (x *Charge) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Charge.ProtoReflect.Descriptor instead.
+func (*Charge) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *Charge) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *Charge) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *Charge) GetHold() string {
+	if x != nil {
+		return x.Hold
+	}
+	return ""
+}
+
+func (x *Charge) GetLeaveUncharged() int64 {
+	if x != nil && x.LeaveUncharged != nil {
+		return *x.LeaveUncharged
+	}
+	return 0
+}
+
 // VoidHold ends a hold and releases what it still holds. It works on a frozen account too.
 type VoidHold struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2499,7 +2604,7 @@ type VoidHold struct {
 
 func (x *VoidHold) Reset() {
 	*x = VoidHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	mi := &file_ballast_v1_operation_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2511,7 +2616,7 @@ func (x *VoidHold) String() string {
 func (*VoidHold) ProtoMessage() {}
 
 func (x *VoidHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	mi := &file_ballast_v1_operation_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2524,7 +2629,7 @@ func (x *VoidHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidHold.ProtoReflect.Descriptor instead.
 func (*VoidHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{20}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *VoidHold) GetHold() string {
@@ -2548,7 +2653,7 @@ type ExtendHold struct {
 
 func (x *ExtendHold) Reset() {
 	*x = ExtendHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[21]
+	mi := &file_ballast_v1_operation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2560,7 +2665,7 @@ func (x *ExtendHold) String() string {
 func (*ExtendHold) ProtoMessage() {}
 
 func (x *ExtendHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[21]
+	mi := &file_ballast_v1_operation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2573,7 +2678,7 @@ func (x *ExtendHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendHold.ProtoReflect.Descriptor instead.
 func (*ExtendHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{21}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ExtendHold) GetHold() string {
@@ -2665,7 +2770,7 @@ type SetTopUpPolicy struct {
 
 func (x *SetTopUpPolicy) Reset() {
 	*x = SetTopUpPolicy{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[22]
+	mi := &file_ballast_v1_operation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +2782,7 @@ func (x *SetTopUpPolicy) String() string {
 func (*SetTopUpPolicy) ProtoMessage() {}
 
 func (x *SetTopUpPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[22]
+	mi := &file_ballast_v1_operation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +2795,7 @@ func (x *SetTopUpPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopUpPolicy.ProtoReflect.Descriptor instead.
 func (*SetTopUpPolicy) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{22}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetTopUpPolicy) GetAccount() string {
@@ -2826,7 +2931,7 @@ type TopUpCount struct {
 
 func (x *TopUpCount) Reset() {
 	*x = TopUpCount{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[23]
+	mi := &file_ballast_v1_operation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2838,7 +2943,7 @@ func (x *TopUpCount) String() string {
 func (*TopUpCount) ProtoMessage() {}
 
 func (x *TopUpCount) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[23]
+	mi := &file_ballast_v1_operation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2851,7 +2956,7 @@ func (x *TopUpCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpCount.ProtoReflect.Descriptor instead.
 func (*TopUpCount) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{23}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TopUpCount) GetWindow() int64 {
@@ -2883,7 +2988,7 @@ type LeaseTopUp struct {
 
 func (x *LeaseTopUp) Reset() {
 	*x = LeaseTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	mi := &file_ballast_v1_operation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2895,7 +3000,7 @@ func (x *LeaseTopUp) String() string {
 func (*LeaseTopUp) ProtoMessage() {}
 
 func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	mi := &file_ballast_v1_operation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2908,7 +3013,7 @@ func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUp.ProtoReflect.Descriptor instead.
 func (*LeaseTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *LeaseTopUp) GetTopUp() string {
@@ -2944,7 +3049,7 @@ type SettleTopUp struct {
 
 func (x *SettleTopUp) Reset() {
 	*x = SettleTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[25]
+	mi := &file_ballast_v1_operation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3061,7 @@ func (x *SettleTopUp) String() string {
 func (*SettleTopUp) ProtoMessage() {}
 
 func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[25]
+	mi := &file_ballast_v1_operation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3074,7 @@ func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTopUp.ProtoReflect.Descriptor instead.
 func (*SettleTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SettleTopUp) GetTopUp() string {
@@ -3022,7 +3127,7 @@ type CalendarCap struct {
 
 func (x *CalendarCap) Reset() {
 	*x = CalendarCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[26]
+	mi := &file_ballast_v1_operation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +3139,7 @@ func (x *CalendarCap) String() string {
 func (*CalendarCap) ProtoMessage() {}
 
 func (x *CalendarCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[26]
+	mi := &file_ballast_v1_operation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +3152,7 @@ func (x *CalendarCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarCap.ProtoReflect.Descriptor instead.
 func (*CalendarCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CalendarCap) GetPeriod() string {
@@ -3137,7 +3242,7 @@ type CreateGrant struct {
 
 func (x *CreateGrant) Reset() {
 	*x = CreateGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[27]
+	mi := &file_ballast_v1_operation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3149,7 +3254,7 @@ func (x *CreateGrant) String() string {
 func (*CreateGrant) ProtoMessage() {}
 
 func (x *CreateGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[27]
+	mi := &file_ballast_v1_operation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3162,7 +3267,7 @@ func (x *CreateGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateGrant.ProtoReflect.Descriptor instead.
 func (*CreateGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CreateGrant) GetAccount() string {
@@ -3259,7 +3364,7 @@ type ExtendGrant struct {
 
 func (x *ExtendGrant) Reset() {
 	*x = ExtendGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[28]
+	mi := &file_ballast_v1_operation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3271,7 +3376,7 @@ func (x *ExtendGrant) String() string {
 func (*ExtendGrant) ProtoMessage() {}
 
 func (x *ExtendGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[28]
+	mi := &file_ballast_v1_operation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3284,7 +3389,7 @@ func (x *ExtendGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGrant.ProtoReflect.Descriptor instead.
 func (*ExtendGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ExtendGrant) GetGrant() string {
@@ -3331,7 +3436,7 @@ type RevokeGrant struct {
 
 func (x *RevokeGrant) Reset() {
 	*x = RevokeGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	mi := &file_ballast_v1_operation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3343,7 +3448,7 @@ func (x *RevokeGrant) String() string {
 func (*RevokeGrant) ProtoMessage() {}
 
 func (x *RevokeGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	mi := &file_ballast_v1_operation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3356,7 +3461,7 @@ func (x *RevokeGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrant.ProtoReflect.Descriptor instead.
 func (*RevokeGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RevokeGrant) GetGrant() string {
@@ -3465,7 +3570,7 @@ type SetAllowance struct {
 
 func (x *SetAllowance) Reset() {
 	*x = SetAllowance{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[30]
+	mi := &file_ballast_v1_operation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3477,7 +3582,7 @@ func (x *SetAllowance) String() string {
 func (*SetAllowance) ProtoMessage() {}
 
 func (x *SetAllowance) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[30]
+	mi := &file_ballast_v1_operation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3490,7 +3595,7 @@ func (x *SetAllowance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAllowance.ProtoReflect.Descriptor instead.
 func (*SetAllowance) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{30}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SetAllowance) GetAccount() string {
@@ -3657,7 +3762,7 @@ type Payout struct {
 
 func (x *Payout) Reset() {
 	*x = Payout{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[31]
+	mi := &file_ballast_v1_operation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3774,7 @@ func (x *Payout) String() string {
 func (*Payout) ProtoMessage() {}
 
 func (x *Payout) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[31]
+	mi := &file_ballast_v1_operation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3787,7 @@ func (x *Payout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Payout.ProtoReflect.Descriptor instead.
 func (*Payout) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{31}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Payout) GetAccount() string {
@@ -3734,7 +3839,7 @@ type Chargeback struct {
 
 func (x *Chargeback) Reset() {
 	*x = Chargeback{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[32]
+	mi := &file_ballast_v1_operation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3746,7 +3851,7 @@ func (x *Chargeback) String() string {
 func (*Chargeback) ProtoMessage() {}
 
 func (x *Chargeback) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[32]
+	mi := &file_ballast_v1_operation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3759,7 +3864,7 @@ func (x *Chargeback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chargeback.ProtoReflect.Descriptor instead.
 func (*Chargeback) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{32}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Chargeback) GetOf() isChargeback_Of {
@@ -3840,7 +3945,8 @@ type Result struct {
 	// of the retry.
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// APPLIED: the entry's sequence number, from 1. CONFLICT: the sequence number of the operation
-	// that used the id, or 0 if that was refused. Otherwise 0.
+	// that used the id, or 0 if that was refused. Otherwise 0, as for a charge of 0 that had no hold
+	// to void.
 	Sequence uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// APPLIED: posted balance of the debited account right after the operation, minor units. For a
 	// credit, that is the system account. For operations on holds, and those on top-ups that move
@@ -3871,8 +3977,8 @@ type Result struct {
 	FailedMember uint32 `protobuf:"varint,10,opt,name=failed_member,json=failedMember,proto3" json:"failed_member,omitempty"`
 	// APPLIED, minor units: the amount that was held, captured, released by a void, or moved by an
 	// up-to transfer, a bounded change, a reversal, a revocation, a payout, a chargeback or a
-	// successful top-up. For an extension, the amount held; for a lease, the amount to charge.
-	// Otherwise 0.
+	// successful top-up. For an extension, the amount held; for a lease, the amount to charge. For a
+	// charge, what was booked. Otherwise 0.
 	Amount int64 `protobuf:"varint,11,opt,name=amount,proto3" json:"amount,omitempty"`
 	// VERSION_MISMATCH: the version that the account has.
 	Version uint64 `protobuf:"varint,12,opt,name=version,proto3" json:"version,omitempty"`
@@ -3887,6 +3993,8 @@ type Result struct {
 	// INSUFFICIENT_FUNDS, from cluster version 4 on: when an allowance next brings credit that could
 	// pay, Unix nanoseconds. Absent: none will.
 	NextAllowanceAt *int64 `protobuf:"varint,16,opt,name=next_allowance_at,json=nextAllowanceAt,proto3,oneof" json:"next_allowance_at,omitempty"`
+	// APPLIED: the part of a charge's cost that was not booked, minor units. Absent: nothing.
+	Uncharged *int64 `protobuf:"varint,17,opt,name=uncharged,proto3,oneof" json:"uncharged,omitempty"`
 	// APPLIED: what an allowance's terms, a revocation, a chargeback, its reversal or extra room did.
 	// From cluster version 6 on, a void, a capture, a refund or a reversal has it too, if credit that
 	// came back was revoked or granted again. From version 7 on, they have it if such credit expired,
@@ -3899,7 +4007,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[33]
+	mi := &file_ballast_v1_operation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3911,7 +4019,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[33]
+	mi := &file_ballast_v1_operation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3924,7 +4032,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{33}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Result) GetCode() ResultCode {
@@ -4039,6 +4147,13 @@ func (x *Result) GetNextAllowanceAt() int64 {
 	return 0
 }
 
+func (x *Result) GetUncharged() int64 {
+	if x != nil && x.Uncharged != nil {
+		return *x.Uncharged
+	}
+	return 0
+}
+
 func (x *Result) GetEffect() *Effect {
 	if x != nil {
 		return x.Effect
@@ -4075,7 +4190,7 @@ type Effect struct {
 
 func (x *Effect) Reset() {
 	*x = Effect{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[34]
+	mi := &file_ballast_v1_operation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4202,7 @@ func (x *Effect) String() string {
 func (*Effect) ProtoMessage() {}
 
 func (x *Effect) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[34]
+	mi := &file_ballast_v1_operation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4215,7 @@ func (x *Effect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Effect.ProtoReflect.Descriptor instead.
 func (*Effect) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{34}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Effect) GetChanges() []*CreditChange {
@@ -4177,7 +4292,7 @@ type CreditChange struct {
 
 func (x *CreditChange) Reset() {
 	*x = CreditChange{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[35]
+	mi := &file_ballast_v1_operation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4189,7 +4304,7 @@ func (x *CreditChange) String() string {
 func (*CreditChange) ProtoMessage() {}
 
 func (x *CreditChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[35]
+	mi := &file_ballast_v1_operation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4202,7 +4317,7 @@ func (x *CreditChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditChange.ProtoReflect.Descriptor instead.
 func (*CreditChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CreditChange) GetGranted() int64 {
@@ -4276,7 +4391,7 @@ type RefusingCap struct {
 
 func (x *RefusingCap) Reset() {
 	*x = RefusingCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[36]
+	mi := &file_ballast_v1_operation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4288,7 +4403,7 @@ func (x *RefusingCap) String() string {
 func (*RefusingCap) ProtoMessage() {}
 
 func (x *RefusingCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[36]
+	mi := &file_ballast_v1_operation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4301,7 +4416,7 @@ func (x *RefusingCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusingCap.ProtoReflect.Descriptor instead.
 func (*RefusingCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{36}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RefusingCap) GetLimit() int64 {
@@ -4351,7 +4466,7 @@ var File_ballast_v1_operation_proto protoreflect.FileDescriptor
 const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"\x1aballast/v1/operation.proto\x12\n" +
-	"ballast.v1\"\xd8\x10\n" +
+	"ballast.v1\"\x86\x11\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x1b\n" +
@@ -4405,7 +4520,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\tadd_extra\x188 \x01(\v2\x14.ballast.v1.AddExtraH\x00R\baddExtra\x12,\n" +
 	"\x06refund\x189 \x01(\v2\x12.ballast.v1.RefundH\x00R\x06refund\x126\n" +
 	"\n" +
-	"set_labels\x18: \x01(\v2\x15.ballast.v1.SetLabelsH\x00R\tsetLabels\x1a;\n" +
+	"set_labels\x18: \x01(\v2\x15.ballast.v1.SetLabelsH\x00R\tsetLabels\x12,\n" +
+	"\x06charge\x18; \x01(\v2\x12.ballast.v1.ChargeH\x00R\x06charge\x1a;\n" +
 	"\rIfLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x06\n" +
@@ -4518,7 +4634,13 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x0ecredit_account\x18\x03 \x01(\tR\rcreditAccount\x12\x12\n" +
 	"\x04last\x18\x04 \x01(\bR\x04last\x12\x18\n" +
 	"\aoverrun\x18\x05 \x01(\bR\aoverrun\x12!\n" +
-	"\fspend_grants\x18\x06 \x01(\bR\vspendGrants\"\x1e\n" +
+	"\fspend_grants\x18\x06 \x01(\bR\vspendGrants\"\x90\x01\n" +
+	"\x06Charge\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x12\n" +
+	"\x04hold\x18\x03 \x01(\tR\x04hold\x12,\n" +
+	"\x0fleave_uncharged\x18\x04 \x01(\x03H\x00R\x0eleaveUncharged\x88\x01\x01B\x12\n" +
+	"\x10_leave_uncharged\"\x1e\n" +
 	"\bVoidHold\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\tR\x04hold\":\n" +
 	"\n" +
@@ -4640,7 +4762,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x06amount\x18\x03 \x01(\x03R\x06amount\x12\x1a\n" +
 	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x17\n" +
 	"\amade_by\x18\x05 \x01(\tR\x06madeByB\x04\n" +
-	"\x02of\"\xe6\x04\n" +
+	"\x02of\"\x97\x05\n" +
 	"\x06Result\x12*\n" +
 	"\x04code\x18\x01 \x01(\x0e2\x16.ballast.v1.ResultCodeR\x04code\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x18\n" +
@@ -4661,10 +4783,13 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"restricted\x18\x0f \x01(\x03H\x00R\n" +
 	"restricted\x88\x01\x01\x12/\n" +
-	"\x11next_allowance_at\x18\x10 \x01(\x03H\x01R\x0fnextAllowanceAt\x88\x01\x01\x12*\n" +
+	"\x11next_allowance_at\x18\x10 \x01(\x03H\x01R\x0fnextAllowanceAt\x88\x01\x01\x12!\n" +
+	"\tuncharged\x18\x11 \x01(\x03H\x02R\tuncharged\x88\x01\x01\x12*\n" +
 	"\x06effect\x18\x14 \x01(\v2\x12.ballast.v1.EffectR\x06effectB\r\n" +
 	"\v_restrictedB\x14\n" +
-	"\x12_next_allowance_at\"\xaf\x02\n" +
+	"\x12_next_allowance_atB\f\n" +
+	"\n" +
+	"_uncharged\"\xaf\x02\n" +
 	"\x06Effect\x122\n" +
 	"\achanges\x18\x01 \x03(\v2\x18.ballast.v1.CreditChangeR\achanges\x12\x1c\n" +
 	"\tunchanged\x18\x02 \x01(\bR\tunchanged\x12\x17\n" +
@@ -4711,7 +4836,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x1aTOP_UP_OUTCOME_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18TOP_UP_OUTCOME_SUCCEEDED\x10\x01\x12\x1b\n" +
 	"\x17TOP_UP_OUTCOME_DECLINED\x10\x02\x12\x1a\n" +
-	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xb1\x0f\n" +
+	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xef\x0f\n" +
 	"\n" +
 	"ResultCode\x12\x1b\n" +
 	"\x17RESULT_CODE_UNSPECIFIED\x10\x00\x12\x17\n" +
@@ -4777,7 +4902,9 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x1cRESULT_CODE_INCOMPLETE_TERMS\x10;\x12!\n" +
 	"\x1dRESULT_CODE_CONFLICTING_TERMS\x10<\x12\x1e\n" +
 	"\x1aRESULT_CODE_LABEL_MISMATCH\x10=\x12\x1f\n" +
-	"\x1bRESULT_CODE_TOO_MANY_LABELS\x10>B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x1bRESULT_CODE_TOO_MANY_LABELS\x10>\x12\x1d\n" +
+	"\x19RESULT_CODE_HOLD_MISMATCH\x10?\x12\x1d\n" +
+	"\x19RESULT_CODE_HOLD_IN_PARTS\x10@B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_operation_proto_rawDescOnce sync.Once
@@ -4792,7 +4919,7 @@ func file_ballast_v1_operation_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operation_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_ballast_v1_operation_proto_goTypes = []any{
 	(TopUpOutcome)(0),      // 0: ballast.v1.TopUpOutcome
 	(ResultCode)(0),        // 1: ballast.v1.ResultCode
@@ -4816,29 +4943,30 @@ var file_ballast_v1_operation_proto_goTypes = []any{
 	(*Refund)(nil),         // 19: ballast.v1.Refund
 	(*Hold)(nil),           // 20: ballast.v1.Hold
 	(*CaptureHold)(nil),    // 21: ballast.v1.CaptureHold
-	(*VoidHold)(nil),       // 22: ballast.v1.VoidHold
-	(*ExtendHold)(nil),     // 23: ballast.v1.ExtendHold
-	(*SetTopUpPolicy)(nil), // 24: ballast.v1.SetTopUpPolicy
-	(*TopUpCount)(nil),     // 25: ballast.v1.TopUpCount
-	(*LeaseTopUp)(nil),     // 26: ballast.v1.LeaseTopUp
-	(*SettleTopUp)(nil),    // 27: ballast.v1.SettleTopUp
-	(*CalendarCap)(nil),    // 28: ballast.v1.CalendarCap
-	(*CreateGrant)(nil),    // 29: ballast.v1.CreateGrant
-	(*ExtendGrant)(nil),    // 30: ballast.v1.ExtendGrant
-	(*RevokeGrant)(nil),    // 31: ballast.v1.RevokeGrant
-	(*SetAllowance)(nil),   // 32: ballast.v1.SetAllowance
-	(*Payout)(nil),         // 33: ballast.v1.Payout
-	(*Chargeback)(nil),     // 34: ballast.v1.Chargeback
-	(*Result)(nil),         // 35: ballast.v1.Result
-	(*Effect)(nil),         // 36: ballast.v1.Effect
-	(*CreditChange)(nil),   // 37: ballast.v1.CreditChange
-	(*RefusingCap)(nil),    // 38: ballast.v1.RefusingCap
-	nil,                    // 39: ballast.v1.Operation.IfLabelsEntry
-	nil,                    // 40: ballast.v1.CreateAccount.LabelsEntry
-	nil,                    // 41: ballast.v1.SetLabels.LabelsEntry
+	(*Charge)(nil),         // 22: ballast.v1.Charge
+	(*VoidHold)(nil),       // 23: ballast.v1.VoidHold
+	(*ExtendHold)(nil),     // 24: ballast.v1.ExtendHold
+	(*SetTopUpPolicy)(nil), // 25: ballast.v1.SetTopUpPolicy
+	(*TopUpCount)(nil),     // 26: ballast.v1.TopUpCount
+	(*LeaseTopUp)(nil),     // 27: ballast.v1.LeaseTopUp
+	(*SettleTopUp)(nil),    // 28: ballast.v1.SettleTopUp
+	(*CalendarCap)(nil),    // 29: ballast.v1.CalendarCap
+	(*CreateGrant)(nil),    // 30: ballast.v1.CreateGrant
+	(*ExtendGrant)(nil),    // 31: ballast.v1.ExtendGrant
+	(*RevokeGrant)(nil),    // 32: ballast.v1.RevokeGrant
+	(*SetAllowance)(nil),   // 33: ballast.v1.SetAllowance
+	(*Payout)(nil),         // 34: ballast.v1.Payout
+	(*Chargeback)(nil),     // 35: ballast.v1.Chargeback
+	(*Result)(nil),         // 36: ballast.v1.Result
+	(*Effect)(nil),         // 37: ballast.v1.Effect
+	(*CreditChange)(nil),   // 38: ballast.v1.CreditChange
+	(*RefusingCap)(nil),    // 39: ballast.v1.RefusingCap
+	nil,                    // 40: ballast.v1.Operation.IfLabelsEntry
+	nil,                    // 41: ballast.v1.CreateAccount.LabelsEntry
+	nil,                    // 42: ballast.v1.SetLabels.LabelsEntry
 }
 var file_ballast_v1_operation_proto_depIdxs = []int32{
-	39, // 0: ballast.v1.Operation.if_labels:type_name -> ballast.v1.Operation.IfLabelsEntry
+	40, // 0: ballast.v1.Operation.if_labels:type_name -> ballast.v1.Operation.IfLabelsEntry
 	3,  // 1: ballast.v1.Operation.credit:type_name -> ballast.v1.Credit
 	4,  // 2: ballast.v1.Operation.debit:type_name -> ballast.v1.Debit
 	5,  // 3: ballast.v1.Operation.transfer:type_name -> ballast.v1.Transfer
@@ -4854,36 +4982,37 @@ var file_ballast_v1_operation_proto_depIdxs = []int32{
 	17, // 13: ballast.v1.Operation.bounded_change:type_name -> ballast.v1.BoundedChange
 	20, // 14: ballast.v1.Operation.hold:type_name -> ballast.v1.Hold
 	21, // 15: ballast.v1.Operation.capture_hold:type_name -> ballast.v1.CaptureHold
-	22, // 16: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
-	23, // 17: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
-	24, // 18: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
-	26, // 19: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
-	27, // 20: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
-	29, // 21: ballast.v1.Operation.create_grant:type_name -> ballast.v1.CreateGrant
-	30, // 22: ballast.v1.Operation.extend_grant:type_name -> ballast.v1.ExtendGrant
-	31, // 23: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
-	32, // 24: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
-	33, // 25: ballast.v1.Operation.payout:type_name -> ballast.v1.Payout
-	34, // 26: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
+	23, // 16: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
+	24, // 17: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
+	25, // 18: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
+	27, // 19: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
+	28, // 20: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
+	30, // 21: ballast.v1.Operation.create_grant:type_name -> ballast.v1.CreateGrant
+	31, // 22: ballast.v1.Operation.extend_grant:type_name -> ballast.v1.ExtendGrant
+	32, // 23: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
+	33, // 24: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
+	34, // 25: ballast.v1.Operation.payout:type_name -> ballast.v1.Payout
+	35, // 26: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
 	13, // 27: ballast.v1.Operation.add_extra:type_name -> ballast.v1.AddExtra
 	19, // 28: ballast.v1.Operation.refund:type_name -> ballast.v1.Refund
 	8,  // 29: ballast.v1.Operation.set_labels:type_name -> ballast.v1.SetLabels
-	40, // 30: ballast.v1.CreateAccount.labels:type_name -> ballast.v1.CreateAccount.LabelsEntry
-	41, // 31: ballast.v1.SetLabels.labels:type_name -> ballast.v1.SetLabels.LabelsEntry
-	14, // 32: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
-	28, // 33: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
-	25, // 34: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
-	14, // 35: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
-	0,  // 36: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
-	1,  // 37: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
-	38, // 38: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
-	36, // 39: ballast.v1.Result.effect:type_name -> ballast.v1.Effect
-	37, // 40: ballast.v1.Effect.changes:type_name -> ballast.v1.CreditChange
-	41, // [41:41] is the sub-list for method output_type
-	41, // [41:41] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	22, // 30: ballast.v1.Operation.charge:type_name -> ballast.v1.Charge
+	41, // 31: ballast.v1.CreateAccount.labels:type_name -> ballast.v1.CreateAccount.LabelsEntry
+	42, // 32: ballast.v1.SetLabels.labels:type_name -> ballast.v1.SetLabels.LabelsEntry
+	14, // 33: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
+	29, // 34: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
+	26, // 35: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
+	14, // 36: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
+	0,  // 37: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
+	1,  // 38: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
+	39, // 39: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
+	37, // 40: ballast.v1.Result.effect:type_name -> ballast.v1.Effect
+	38, // 41: ballast.v1.Effect.changes:type_name -> ballast.v1.CreditChange
+	42, // [42:42] is the sub-list for method output_type
+	42, // [42:42] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operation_proto_init() }
@@ -4921,30 +5050,32 @@ func file_ballast_v1_operation_proto_init() {
 		(*Operation_AddExtra)(nil),
 		(*Operation_Refund)(nil),
 		(*Operation_SetLabels)(nil),
+		(*Operation_Charge)(nil),
 	}
 	file_ballast_v1_operation_proto_msgTypes[5].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[7].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[10].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[17].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[22].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[27].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[29].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[20].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[23].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[28].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[30].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[32].OneofWrappers = []any{
+	file_ballast_v1_operation_proto_msgTypes[31].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[33].OneofWrappers = []any{
 		(*Chargeback_Payment)(nil),
 		(*Chargeback_Sequence)(nil),
 	}
-	file_ballast_v1_operation_proto_msgTypes[33].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[34].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[35].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[36].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[37].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operation_proto_rawDesc), len(file_ballast_v1_operation_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

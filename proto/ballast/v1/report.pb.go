@@ -205,8 +205,11 @@ type Sums struct {
 	// How much of `transferred_in` were balances from another system, less their corrections and the
 	// debts from there. It can be below 0. Absent: 0.
 	OpeningBalances *int64 `protobuf:"varint,15,opt,name=opening_balances,json=openingBalances,proto3,oneof" json:"opening_balances,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// What charges could not book because the debt limit was reached. It is in no other column and in
+	// no balance, and a refund does not lower it. Absent: 0.
+	Uncharged     *int64 `protobuf:"varint,16,opt,name=uncharged,proto3,oneof" json:"uncharged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Sums) Reset() {
@@ -340,6 +343,13 @@ func (x *Sums) GetClosingOwed() int64 {
 func (x *Sums) GetOpeningBalances() int64 {
 	if x != nil && x.OpeningBalances != nil {
 		return *x.OpeningBalances
+	}
+	return 0
+}
+
+func (x *Sums) GetUncharged() int64 {
+	if x != nil && x.Uncharged != nil {
+		return *x.Uncharged
 	}
 	return 0
 }
@@ -1644,7 +1654,7 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\btimezone\x18\x03 \x01(\tR\btimezone\x12%\n" +
 	"\x02by\x18\x04 \x01(\x0e2\x15.ballast.v1.TimeBasisR\x02by\x12\x14\n" +
 	"\x05month\x18\x05 \x01(\tR\x05month\x12\x10\n" +
-	"\x03day\x18\x06 \x01(\tR\x03day\"\xbe\x04\n" +
+	"\x03day\x18\x06 \x01(\tR\x03day\"\xef\x04\n" +
 	"\x04Sums\x12\x18\n" +
 	"\aopening\x18\x01 \x01(\x03R\aopening\x12\x17\n" +
 	"\apaid_in\x18\x02 \x01(\x03R\x06paidIn\x12\x18\n" +
@@ -1661,12 +1671,15 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\fcharged_back\x18\f \x01(\x03H\x01R\vchargedBack\x88\x01\x01\x12&\n" +
 	"\fopening_owed\x18\r \x01(\x03H\x02R\vopeningOwed\x88\x01\x01\x12&\n" +
 	"\fclosing_owed\x18\x0e \x01(\x03H\x03R\vclosingOwed\x88\x01\x01\x12.\n" +
-	"\x10opening_balances\x18\x0f \x01(\x03H\x04R\x0fopeningBalances\x88\x01\x01B\v\n" +
+	"\x10opening_balances\x18\x0f \x01(\x03H\x04R\x0fopeningBalances\x88\x01\x01\x12!\n" +
+	"\tuncharged\x18\x10 \x01(\x03H\x05R\tuncharged\x88\x01\x01B\v\n" +
 	"\t_paid_outB\x0f\n" +
 	"\r_charged_backB\x0f\n" +
 	"\r_opening_owedB\x0f\n" +
 	"\r_closing_owedB\x13\n" +
-	"\x11_opening_balances\"\x9b\x02\n" +
+	"\x11_opening_balancesB\f\n" +
+	"\n" +
+	"_uncharged\"\x9b\x02\n" +
 	"\vAccountSums\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06parent\x18\x02 \x01(\tR\x06parent\x12\x16\n" +

@@ -37,7 +37,10 @@ type OpState struct {
 	keepable bool
 	// hadNoSubject means that the answer repeats a refusal whose unit had no subject.
 	hadNoSubject bool
-	verdict      verdict
+	// passed means that another operation's refusal binds the id. That record must stay unless this
+	// operation takes effect.
+	passed  bool
+	verdict verdict
 }
 
 func (s *Store) refusedAt(locator uint64) record {
@@ -128,12 +131,18 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 	if p.normal != nil && op.IsAppliedElsewhere() {
 		p.normal = nil
 	}
+	if m.passed = p.normal != nil && m.passes(op, p.normal); m.passed {
+		p.normal = nil
+	}
 	if p.exact != nil && u.ignoresDependents && p.exact.dependsOnCause() {
 		p.exact = nil
 	}
 	if p.exact != nil && m.compareAttempt(op, p.exact, res) {
 		*res = u.completed(*res, p.exactAt)
 		return
+	}
+	if p.done != nil && op.Found != nil && sharesID(op, p.done) { // only the entry can answer
+		p.done = nil
 	}
 	known, knownAt := p.done, p.doneAt
 	// A refusal does not show that the id never took effect: before cluster version 2, a forgotten
@@ -204,6 +213,8 @@ func (s *Store) compare(m *OpState, op *format.Operation, known record, p *probe
 	switch {
 	case byContent && known.payload() == m.payload:
 		return same
+	case known.applied() && sharesID(op, known) && known.sequence() > s.log.Expired:
+		return undecided
 	case byContent && !(op.Optimistic && s.isLegacy(known)):
 		return other
 	case known.payload() == p.call(), !known.applied() && known.kind() == op.Kind:

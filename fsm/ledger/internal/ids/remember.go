@@ -113,7 +113,7 @@ func (u *Unit) rememberRefusals(results []format.Result, exact bool) {
 			if p.class == scopeUnit && p.account == 0 {
 				u.noteUnknownSubject()
 			}
-			u.rememberRefused(m, u.ops[i].Kind, &results[i], keep, exact || m.verdict != fresh, &p)
+			u.rememberRefused(m, u.ops[i].Kind, &results[i], keep, exact || m.passed || m.verdict != fresh, &p)
 			n += 1 + u.rememberTexts(m, &u.ops[i], &results[i], keep, p.cell)
 			buckets |= 1 << BucketOf(p.cell)
 		}

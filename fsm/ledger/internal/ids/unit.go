@@ -7,7 +7,7 @@ import (
 )
 
 // Unit is a single operation or an atomic group that must be evaluated. It ends with exactly one
-// call of Accept, Refuse or Postpone, before the next Begin.
+// call of Accept, Refuse, Postpone or Dismiss, before the next Begin.
 type Unit struct {
 	*Store
 	ops     []format.Operation
@@ -85,7 +85,7 @@ func (u *Unit) Refuse(i int) {
 	groupRefused(u.ops, u.results, i)
 	op, res := &u.ops[i], &u.results[i]
 	if res.Code != format.CodeTooOld && !lostRace(op, res) { // these two are final without a record
-		u.rememberRefusals(u.results, aheadOfAccount(op, res))
+		u.rememberRefusals(u.results, aheadOfAccount(op, res) || namesWrongHold(op, res))
 	}
 }
 
@@ -95,6 +95,9 @@ func (u *Unit) Postpone() {
 	u.states[0].verdict = unsearched
 	u.answerUnsearched(u.results)
 }
+
+// Dismiss records nothing for a unit that has nothing to do.
+func (u *Unit) Dismiss() { u.end() }
 
 func (u *Unit) end() {
 	if !u.open {
@@ -134,8 +137,8 @@ func admit(ops []format.Operation, states []OpState, results []format.Result) bo
 	return false
 }
 
-// invalidInGroup checks an atomic group as a whole: its size, its links, and ids that occur twice.
-// It returns the position of the first invalid operation, or -1.
+// invalidInGroup checks an atomic group as a whole: its size, its links, and ids or jobs that occur
+// twice. It returns the position of the first invalid operation, or -1.
 func invalidInGroup(ops []format.Operation, states []OpState) int {
 	if len(ops) > format.MaxGroup {
 		return format.MaxGroup
@@ -146,7 +149,7 @@ func invalidInGroup(ops []format.Operation, states []OpState) int {
 	if i := repeated(len(ops), func(i int) key { return states[i].key }); i > 0 {
 		return i
 	}
-	return -1
+	return chargedTwice(ops, states)
 }
 
 // repeated returns the first of n operations that has the same id as an earlier one, or 0 if there

@@ -1,0 +1,59 @@
+package ids
+
+import (
+	"slices"
+
+	"github.com/ballastdb/ballast/fsm/format"
+)
+
+// This file has what differs for the id of a charge. Its caller may be unable to choose that id,
+// and older libraries use it too: see docs/internals/charge.md.
+
+// Applied returns the kind and the entry of the operation that took effect under an id, or zeros if
+// none is remembered.
+func (s *Store) Applied(id []byte) (format.Kind, uint64) {
+	k := s.keyFor(id)
+	p := probe{s: s, key: &k}
+	if s.byKey.Find(k.hash(s.byKey), p.sameDone); p.done == nil {
+		return 0, 0
+	}
+	return p.done.kind(), p.done.sequence()
+}
+
+// sharesID reports whether a charge meets the record of a step, or a step that of a charge.
+func sharesID(op *format.Operation, r record) bool {
+	return op.Kind == format.KindCharge && r.kind().MayBeStep() || r.kind() == format.KindCharge && op.IsStep()
+}
+
+// passes reports whether an operation is decided although a refusal binds its id to other content.
+func (m *OpState) passes(op *format.Operation, refusal record) bool {
+	return op.Kind == format.KindCharge && refusal.payload() != m.payload && (len(op.Hold) > 0 || sharesID(op, refusal))
+}
+
+// namesWrongHold reports whether a charge was refused because its hold takes no such charge. The
+// id must stay free for the capture.
+func namesWrongHold(op *format.Operation, res *format.Result) bool {
+	wrong := res.Code == format.CodeHoldMismatch || res.Code == format.CodeHoldInParts || res.Code == format.CodeHoldReserved
+	return wrong && op.Kind == format.KindCharge
+}
+
+// chargedTwice returns the first operation of a group whose job an earlier one charges, or -1.
+func chargedTwice(ops []format.Operation, states []OpState) int {
+	if !slices.ContainsFunc(ops, func(op format.Operation) bool { return op.Kind == format.KindCharge }) {
+		return -1
+	}
+	earlier := map[key]*format.Operation{}
+	for i := range ops {
+		op := &ops[i]
+		for _, rival := range op.Rivals(nil) {
+			other := earlier[keyInAnyCase(rival.ID)]
+			if other != nil && rival.Counts(other.Kind) && (len(op.Debit) == 0 || len(other.Debit) == 0 || slices.Equal(op.Debit, other.Debit)) {
+				return i
+			}
+		}
+		if op.HasRivals() {
+			earlier[states[i].key] = op
+		}
+	}
+	return -1
+}

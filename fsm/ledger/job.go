@@ -1,0 +1,130 @@
+package ledger
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger/internal/ids"
+	"github.com/ballastdb/ballast/internal/opid"
+)
+
+// This file lets only one operation charge a job, although a charge and the steps of older
+// libraries have different ids. docs/internals/charge.md has the terms, and the table of their
+// meetings.
+
+// rivalsOf returns the rivals of an operation.
+func (s *State) rivalsOf(op *format.Operation) []format.Rival {
+	if !s.follows(jobsAreChargedOnce) {
+		return nil
+	}
+	if op.Kind == format.KindCharge && len(op.Hold) > 0 {
+		if slot, found := s.findHold(op.Hold); found {
+			return op.Rivals(s.holds.idOf(s.holds.table.Get(uint64(slot))))
+		}
+	}
+	return op.Rivals(nil)
+}
+
+// RivalsToSearch returns the rivals that the leader must look up in history, and notes in the
+// operation how far that search goes. isRecent says that the state remembers all of the job.
+func (s *State) RivalsToSearch(op *format.Operation, isRecent bool) []format.Rival {
+	return slices.DeleteFunc(s.rivalsOf(op), func(rival format.Rival) bool {
+		kind, _ := s.ids.Applied(rival.ID)
+		if rival.Counts(kind) {
+			op.OwnFacts().RivalsThrough = s.Sequence()
+			return false
+		}
+		return kind != 0 || isRecent
+	})
+}
+
+// hasUnseenRival reports whether a rival has taken effect that the leader has not compared with the
+// operation. The state remembers every such rival, or the operation's own id would have needed
+// another search.
+func (s *State) hasUnseenRival(op *format.Operation) bool {
+	return slices.ContainsFunc(s.rivalsOf(op), func(rival format.Rival) bool {
+		kind, sequence := s.ids.Applied(rival.ID)
+		return rival.Counts(kind) && sequence > op.GetFacts().RivalsThrough
+	})
+}
+
+// SetRival makes an operation a repeat or a conflict if a rival has charged its job. entries has
+// the entry of each rival, or nil.
+func (s *State) SetRival(op *format.Operation, rivals []format.Rival, entries []*format.Entry) {
+	steps := 0
+	for i, e := range entries {
+		if e != nil && !rivals[i].Charge {
+			steps++
+		}
+	}
+	areCallersOwn := steps > 1 && len(op.Hold) == 0 // a library books only one step
+	for i, e := range entries {
+		if e == nil || areCallersOwn && !rivals[i].Charge {
+			continue
+		}
+		charged := rivals[i].Charge && e.BeginsCharge() && costOf(e) > 0 || rivals[i].Step && isOfStep(e)
+		if charged && s.isSameJob(op, e) {
+			op.Found = s.foundFor(op, e)
+			op.Found.Same = repeats(op, e)
+			return
+		}
+	}
+}
+
+func isOfStep(e *format.Entry) bool {
+	return !e.BeginsCharge() && (e.Kind == format.EntryHoldCaptured || e.Kind == format.EntryDebit && e.More().Overrun)
+}
+
+// isSameJob reports whether a charge's or a step's entry fits the account and the hold that an
+// operation names.
+func (s *State) isSameJob(op *format.Operation, e *format.Entry) bool {
+	if op.Kind == format.KindHold { // its charge's id is used, for whichever account
+		return true
+	}
+	otherHold := len(op.Hold) > 0 && e.Hold != nil && !format.SameOperationID(op.Hold, e.Hold)
+	hasPayee := s.storedAccount(e.CreditSlot).flags&flagSystem == 0
+	return s.matchesAccounts(op, e) && !otherHold && !hasPayee && !e.InParts
+}
+
+// repeats reports whether an operation gets the answer of the entry that has charged its job.
+func repeats(op *format.Operation, e *format.Entry) bool {
+	switch {
+	case op.Kind == format.KindCharge && e.BeginsCharge():
+		return op.Amount == costOf(e)
+	case op.Kind == format.KindCharge:
+		return op.Amount >= booked(e)
+	case op.Kind == format.KindHold, e.More().Uncharged > 0:
+		return false
+	}
+	_, suffix := opid.CutStep(string(op.ID))
+	isPart := strings.HasPrefix(suffix, "/part") && op.Amount < booked(e) && bytes.Equal(op.Reference, e.Reference)
+	return op.Amount == booked(e) || isPart
+}
+
+// booked returns what a capture or a debit has moved, with its excess.
+func booked(e *format.Entry) int64 { return e.Amount + e.More().Excess }
+
+func costOf(e *format.Entry) int64 { return booked(e) + e.More().Uncharged }
+
+// blockHashedParts follows operations that took effect. If a charge's own id is so long that the
+// ids of its parts are hashed, a part cannot find the charge. So those ids get a refusal.
+func (s *State) blockHashedParts(ops []format.Operation) {
+	for i := range ops {
+		op := &ops[i]
+		if op.Kind != format.KindCharge || len(op.Hold) > 0 || len(op.ID)+len("/part1") <= format.MaxIDLen {
+			continue
+		}
+		for _, id := range opid.LateCharges(string(op.ID)) {
+			part, states, results := []format.Operation{*op}, make([]ids.OpState, 1), make([]format.Result, 1)
+			part[0].ID = []byte(id)
+			part[0].Linked = false
+			s.ids.LookAhead(part, states)
+			if answer := s.ids.Begin(part, states, results); answer != nil {
+				results[0] = format.Result{Code: format.CodeSuperseded, Attempt: op.Attempt}
+				answer.Refuse(0)
+			}
+		}
+	}
+}
