@@ -29,6 +29,7 @@ type account struct {
 	grants       []*grant
 	holds        []*hold // open ones
 	floor        int64
+	debtLimit    int64
 	hasCeiling   bool
 	hadCeiling   bool
 
@@ -183,12 +184,16 @@ func (j *Judge) openAccounts(e *format.Entry) {
 func (a *account) setLimits(e *format.Entry) {
 	a.floor = e.Floor
 	a.hasCeiling = e.HasCeiling
+	if t := e.More().Terms; t != nil && t.HasDebtLimit {
+		a.debtLimit = t.DebtLimit
+	}
 }
 
 func (j *Judge) open(id string, r role) *account {
 	if j.byID == nil {
 		j.byID = map[string]*account{}
 		j.grants = map[uint64]*grant{}
+		j.jobs = map[string]*job{}
 		j.outflows = map[uint64]*outflow{}
 	}
 	a := &account{id: id, role: r, months: map[string]*Flows{}}

@@ -148,7 +148,8 @@ func (a *account) goOn(key capKey, was *followedCap, use *format.CalendarCapUse)
 
 func mayExceedCaps(s *Step) bool {
 	for i := range s.Operations {
-		if op := &s.Operations[i]; op.GetTerms().Overrun || op.Kind == format.KindSetVelocity || op.Kind == format.KindAddExtra {
+		op := &s.Operations[i]
+		if op.GetTerms().Overrun || op.Kind == format.KindCharge || op.Kind == format.KindSetVelocity || op.Kind == format.KindAddExtra {
 			return true
 		}
 	}

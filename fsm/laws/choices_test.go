@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/opid"
 )
 
 // choice says how the generator makes one kind of operation.
@@ -29,6 +30,7 @@ var choices = []choice{
 	{format.KindRefund, "refund", 3, (*generator).refund},
 	{format.KindHold, "hold", 6, (*generator).hold},
 	{format.KindCapture, "capture", 5, (*generator).capture},
+	{format.KindCharge, "charge", 6, (*generator).charge},
 	{format.KindVoid, "void", 2, (*generator).openHold},
 	{format.KindExtend, "extend hold", 1, func(g *generator, a *action) bool { a.Timeout = g.duration(); return g.openHold(a) }},
 	{format.KindGrant, "grant", 5, (*generator).grant},
@@ -64,7 +66,9 @@ func (g *generator) action(kind format.Kind) action {
 	if !choiceOf(kind).fill(g, &a) {
 		return g.action(pick(g, g.kinds...))
 	}
-	a.ID = g.id()
+	if a.ID = g.id(); kind == format.KindCharge && a.Hold != nil {
+		a.ID = []byte(opid.OfHoldsCharge(string(a.Hold), a.Amount))
+	}
 	if g.pair.second == nil && g.oneIn(6) { // two runs have different versions
 		a.IfVersion = pick[uint64](g, 1, 1, 1, 2)
 		a.Optimistic = g.oneIn(2)

@@ -67,6 +67,7 @@ func (j *Judge) judgeMoney(c *change) {
 	case bringsDebtBack(e):
 		j.oweAgain(c)
 	case e.More().Chargeback != nil && c.amount == 0: // the other side of one that moves nothing
+	case e.Kind == format.EntryDebit && c.amount == 0: // a charge that books nothing
 	case g != nil && (c.amount > 0 || e.Kind == format.EntryAllowanceGranted):
 		paid[colorOf(g.free)] = c.toPlain
 		j.payByNewGrant(c)

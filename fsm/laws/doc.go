@@ -10,7 +10,7 @@
 //  5. The size of the steps does not matter.
 //  6. Paid stays paid, and free stays free. What was revoked is not reported as expired.
 //  7. An edit changes only what it names.
-//  8. What is accepted happens.
+//  8. What is accepted happens. So booked plus uncharged equals the cost of a charge, once.
 //  9. Only use charges a card, and a declined card is left alone.
 //  10. No account can stop its ledger.
 //  11. A period costs what its plans cost, by whatever way the customer came there.

@@ -27,7 +27,7 @@ type generator struct {
 
 // focus has the kinds that each law is about. Its histories always use them.
 var focus = map[int][]format.Kind{
-	1:  {format.KindGrant, format.KindHold, format.KindCapture, format.KindVoid, format.KindDebit},
+	1:  {format.KindGrant, format.KindHold, format.KindCapture, format.KindVoid, format.KindDebit, format.KindCharge},
 	2:  {format.KindGrant, format.KindHold, format.KindDebit, format.KindReverse},
 	3:  {format.KindGrant, format.KindCredit, format.KindDebit, format.KindReverse},
 	4:  {format.KindGrant, format.KindSetVelocity, format.KindDebit},
@@ -152,13 +152,15 @@ func (g *generator) lawsCount() bool { return !g.raises || g.pair.first.raisedAt
 func (g *generator) next() {
 	twins := g.lawsCount()
 	var s step
-	switch {
+	switch charges := g.earlier(format.KindCharge); {
 	case g.oneIn(6):
 		s = step{jump: g.jump(), outage: g.oneIn(4)}
 	case twins && g.law == 4 && g.oneIn(4):
 		s = g.undoing()
 	case twins && g.law == 7 && g.oneIn(5):
 		s = g.repeating()
+	case len(charges) > 0 && g.oneIn(12):
+		s.actions = []action{pick(g, charges...)}
 	default:
 		s.actions = []action{g.action(pick(g, g.kinds...))}
 		for g.uses("groups") && g.oneIn(3) {
@@ -187,7 +189,8 @@ func (g *generator) jump() time.Duration {
 func (g *generator) add(s step) {
 	g.steps = append(g.steps, s)
 	results := g.pair.play(&s)
-	if !applied(results) || s.twin == split || s.twin == heldLess { // two entries cannot be refunded as one
+	inTwoEntries := s.twin == split || s.twin == heldLess || s.twin == charged // which cannot be refunded as one
+	if !applied(results) || results[0].Sequence == 0 || inTwoEntries {
 		return
 	}
 	for i, a := range s.actions {
@@ -218,6 +221,8 @@ func (g *generator) undoing() step {
 	s := step{actions: []action{a}, twin: undone, part: 1 + g.Int64N(max(1, a.Amount-1))}
 	switch {
 	case g.oneIn(2):
+	case a.Kind == format.KindHold && g.follows(format.Version10) && !a.Parts && !a.Terms.NoGrants && g.oneIn(2):
+		s.twin, s.part = chargedAndUndone, 2*g.amount()
 	case a.Kind == format.KindHold:
 		s.twin = capturedAndUndone
 	case a.Kind == format.KindDebit && a.Amount > 1:
@@ -249,6 +254,9 @@ func (g *generator) resize(s *step) {
 		s.twin = smallSteps
 	case len(s.actions) == 1 && s.actions[0].Kind == format.KindDebit && s.actions[0].Amount > 1 && g.oneIn(2):
 		s.twin = pick(g, split, heldFirst, heldMore, heldLess)
+		if g.follows(format.Version10) && g.oneIn(4) {
+			s.twin = charged
+		}
 		s.part = 1 + g.Int64N(s.actions[0].Amount-1)
 		if s.actions[0].GetTerms().OpeningBalance { // it is no charge, so no capture can replace it
 			s.twin = split

@@ -38,6 +38,7 @@ type Judge struct {
 	byID     map[string]*account
 	grants   map[uint64]*grant // by their first entries
 	outflows map[uint64]*outflow
+	jobs     map[string]*job
 	time     int64 // of the step before
 	found    []Violation
 }
@@ -49,6 +50,7 @@ func (j *Judge) Observe(s *Step) []Violation {
 	for rest := s.Entries; len(rest) > 0; {
 		e, n := whole(rest)
 		j.follow(e)
+		j.followJobs(s, e)
 		for i := range n {
 			j.followTold(&rest[i])
 		}
@@ -62,6 +64,7 @@ func (j *Judge) Observe(s *Step) []Violation {
 		}
 	}
 	j.judgeRefusals(s)
+	j.judgeChargeAnswers(s)
 	for i := range s.Readings {
 		j.judgeReading(s, &s.Readings[i])
 	}
@@ -94,6 +97,9 @@ func (j *Judge) Raise() {
 			c.unknown = true
 			c.since = 0
 		}
+	}
+	for _, b := range j.jobs {
+		b.code = 0 // as for the holds above
 	}
 	for _, o := range j.outflows {
 		o.raise()

@@ -127,7 +127,12 @@ func (r *run) do(actions ...action) []format.Result {
 			return nil
 		}
 	}
+	r.recallCharges(ops)
 	results := r.call(call{ops: ops})
+	if results[0].Code == format.CodeNotSearched && r.readings == nil { // a charge waits for what is due
+		r.tick()
+		return r.do(actions...)
+	}
 	for i, res := range results {
 		if res.Code == format.CodeApplied {
 			r.firsts[string(ops[i].ID)] = res.Sequence

@@ -160,7 +160,7 @@ func (j *Judge) followCard(c *change) {
 			k.may = false
 			k.must = false
 		}
-	case c.amount < 0 || e.Kind == format.EntryHoldCreated:
+	case c.amount < 0 || e.Kind == format.EntryHoldCreated || e.More().Uncharged > 0:
 		k.use()
 		k.must = true
 		k.charged = k.charged || c.amount < 0 && c.other.role == debits

@@ -23,11 +23,13 @@ const (
 	undone
 	undoneInParts
 	capturedAndUndone
+	chargedAndUndone
 	// Law 5.
 	split
 	heldFirst
 	heldMore
 	heldLess
+	charged
 	smallSteps
 	// Law 7. Only the second run has the step, which repeats the account's last edit of its kind.
 	repeated
@@ -37,10 +39,12 @@ var twinTexts = [...]string{
 	undone:            "only in the second run, which undoes it at once",
 	undoneInParts:     "only in the second run, which refunds PART and then the rest",
 	capturedAndUndone: "only in the second run, which captures PART and refunds that",
+	chargedAndUndone:  "only in the second run, which charges PART and refunds that",
 	split:             "the second run debits PART and then the rest",
 	heldFirst:         "the second run holds it and captures it",
 	heldMore:          "the second run holds PART more and captures it",
 	heldLess:          "the second run holds PART and captures it as an overrun",
+	charged:           "the second run holds PART and charges the whole amount",
 	smallSteps:        "the second run takes small steps",
 	repeated:          "only in the second run, which sends the last terms of this kind again",
 }
@@ -196,6 +200,10 @@ func (r *run) doAndUndo(s *step) bool {
 	case s.twin == capturedAndUndone:
 		capture := format.Operation{Kind: format.KindCapture, ID: []byte(id + "-capture"), Hold: a.ID, Amount: s.part, Last: true}
 		return applied(r.do(action{Operation: capture})) && refund(id+"-capture", id+"-refund", 0)
+	case s.twin == chargedAndUndone:
+		charge := format.Operation{Kind: format.KindCharge, ID: []byte(id + "/charge"), Debit: a.Debit, Hold: a.ID, Amount: s.part}
+		undo := format.Operation{Kind: format.KindRefund, ID: []byte(id + "-refund"), Terms: &format.Terms{Payment: charge.ID}}
+		return applied(r.do(action{Operation: charge})) && applied(r.do(action{Operation: undo, of: id + "/charge"}))
 	case a.Kind == format.KindHold:
 		return applied(r.do(action{Operation: format.Operation{Kind: format.KindVoid, ID: []byte(id + "-void"), Hold: a.ID}}))
 	case s.twin == undoneInParts && !refund(id, id+"-part", s.part):
@@ -204,7 +212,7 @@ func (r *run) doAndUndo(s *step) bool {
 	return refund(id, id+"-refund", 0)
 }
 
-// debitInSteps plays a debit as two operations. The second has the debit's id.
+// debitInSteps plays a debit as two operations. The second has the debit's id, unless it is a charge.
 func (r *run) debitInSteps(s *step) bool {
 	last := s.actions[0]
 	first := last
@@ -217,15 +225,18 @@ func (r *run) debitInSteps(s *step) bool {
 	first.Kind = format.KindHold
 	first.Timeout = int64(day)
 	first.Terms = nil
+	last.Kind = format.KindCapture
+	last.Debit = nil
 	switch s.twin {
+	case charged:
+		first.Amount = s.part
+		last.Kind, last.ID, last.Debit, last.Terms = format.KindCharge, []byte(string(first.ID)+"/charge"), first.Debit, nil
 	case heldMore:
 		first.Amount += s.part
 	case heldLess:
 		first.Amount = s.part
 		last.Terms = &format.Terms{Overrun: true}
 	}
-	last.Kind = format.KindCapture
-	last.Debit = nil
 	last.Hold = first.ID
 	last.Code *= uint32(s.part % 2) // a capture without a code has its hold's
 	return applied(r.do(first)) && applied(r.do(last))
