@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -18,17 +19,21 @@ const (
 	windowTime = 100 * time.Millisecond
 	// windowGain is how much faster than the log grows a member is sent entries, at least.
 	windowGain = 2
+	// timedHeartbeats is how many heartbeats the round trip is taken from. A route can get longer.
+	timedHeartbeats = 32
 )
 
 // window sizes the appends for one member that catches up.
 type window struct {
 	mu   sync.Mutex
 	size int
-	// roundTrip is the time of the fastest heartbeat, and small that of the last append of at most
-	// minWindow. Distance and a slow disk take that time whatever the size.
-	roundTrip, small time.Duration
-	// shortened means that an append was shortened since raft last asked for a pipeline.
-	shortened bool
+	// heartbeats has the times of the latest heartbeats.
+	heartbeats []time.Duration
+	// fastest is the shortest of those times, and small is the time of the last append that could
+	// not be shortened. Distance and a slow disk take that time whatever the size.
+	fastest, small time.Duration
+	// behind means that an append was shortened or interrupted since raft last asked for a pipeline.
+	behind bool
 }
 
 // shorten reduces an append to the window, but leaves it one entry.
@@ -39,39 +44,63 @@ func (w *window) shorten(r *raft.AppendEntriesRequest) {
 	for i, entry := range r.Entries {
 		bytes += entryBytes(entry)
 		if i > 0 && bytes > max(w.size, minWindow) {
-			r.Entries, w.shortened = r.Entries[:i], true
+			r.Entries, w.behind = r.Entries[:i], true
 			return
 		}
 	}
 }
 
 // adapt sizes the next append after one that took so long, while the log grew by so many bytes.
-func (w *window) adapt(bytes int, took time.Duration, grown int) {
+func (w *window) adapt(entries, bytes int, took time.Duration, grown int) {
+	if entries == 0 { // such an append does not wait for the disk
+		return
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if bytes <= minWindow || took < w.small { // the small one may have waited for the connection
+	if entries == 1 || bytes <= minWindow || took < w.small {
 		w.small = took
 	}
-	allowed := windowTime + 2*max(w.roundTrip, w.small)
+	allowed := windowTime + 2*max(w.fastest, w.small)
 	// A burst can pass faster than the link's lasting rate, so the size grows in steps.
-	fitting := min(float64(bytes)*allowed.Seconds()/max(took, time.Microsecond).Seconds(), float64(2*max(w.size, bytes, minWindow)))
-	w.size = max(int(fitting), windowGain*grown)
+	w.size = max(bytesWithin(allowed, bytes, took, 2*max(w.size, bytes, minWindow)), windowGain*grown)
+}
+
+// bytesWithin scales the bytes of a transfer to the allowed time. It returns at most limit.
+func bytesWithin(allowed time.Duration, bytes int, took time.Duration, limit int) int {
+	return int(min(float64(bytes)*allowed.Seconds()/max(took, time.Microsecond).Seconds(), float64(limit)))
+}
+
+// roundTrip returns the time of the fastest recent heartbeat, or 0.
+func (w *window) roundTrip() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.fastest
 }
 
 func (w *window) noteHeartbeat(took time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.roundTrip == 0 || took < w.roundTrip {
-		w.roundTrip = took
+	if len(w.heartbeats) == timedHeartbeats {
+		w.heartbeats = slices.Delete(w.heartbeats, 0, 1)
 	}
+	w.heartbeats = append(w.heartbeats, took)
+	w.fastest = slices.Min(w.heartbeats)
+}
+
+// restart follows an append that failed or waited for a connection. Raft's round ends where the log
+// ended before that wait, so only the next round shows how much the member lacks.
+func (w *window) restart() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.size, w.behind = 0, true
 }
 
 // caughtUp reports whether raft's last round of appends fitted the window, and starts the next.
 func (w *window) caughtUp() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.shortened {
-		w.shortened = false
+	if w.behind {
+		w.behind = false
 		return false
 	}
 	w.size = 0
@@ -108,9 +137,7 @@ func (g *logGrowth) read() int {
 	return g.bytes
 }
 
-// mayWait reports whether no caller waits for an append: it begins with a committed entry, and a
-// majority is up to date without its receiver.
-func (t *Transport) mayWait(id raft.ServerID, r *raft.AppendEntriesRequest) bool {
-	return len(r.Entries) > 0 && r.Entries[0].Index <= r.LeaderCommitIndex &&
-		t.urgencyOf(id, r.Term, r.LeaderCommitIndex, time.Now()) != needed
+// catchesUp reports whether an append begins with a committed entry.
+func catchesUp(r *raft.AppendEntriesRequest) bool {
+	return len(r.Entries) > 0 && r.Entries[0].Index <= r.LeaderCommitIndex
 }

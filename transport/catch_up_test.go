@@ -41,7 +41,7 @@ func TestAnAppendGoesOnWhileItsBytesMove(t *testing.T) {
 	}
 }
 
-func TestOnlyAMemberThatNoCallerWaitsForGetsShortAppends(t *testing.T) {
+func TestOnlyAMemberThatCatchesUpGetsShortAppends(t *testing.T) {
 	b, c := startMember(t, "b", nil), startMember(t, "c", nil)
 	b.answerAll(t, success)
 	c.answerAll(t, success)
@@ -58,14 +58,14 @@ func TestOnlyAMemberThatNoCallerWaitsForGetsShortAppends(t *testing.T) {
 		}
 		return len(r.Entries)
 	}
-	if n := send(b, 1, 1000); n != entries {
-		t.Errorf("a member that the majority needs got %d entries", n)
+	if n := send(b, 1, 1000); n != 1 {
+		t.Errorf("a member that the majority needs got %d entries at first", n)
 	}
 	if n := send(c, 1000, 1000); n != entries {
 		t.Errorf("%d of the entries that are not committed were sent", n)
 	}
-	if n := send(b, 1+entries, 1000); n != 1 {
-		t.Errorf("beside a majority, a member that catches up got %d entries at first", n)
+	if n := send(b, 2, 1000); n > 3 {
+		t.Errorf("beside a majority, a member that catches up got %d entries in its second append", n)
 	}
 	if _, err := a.AppendEntriesPipeline(b.id, b.address); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
 		t.Errorf("it got a pipeline, which has no window: %v", err)
@@ -98,10 +98,48 @@ func TestTheWindowFollowsTheLink(t *testing.T) {
 		for range 30 {
 			bytes = min(max(w.size, minWindow), defaultMaxAppendBytes)
 			took := c.fixed + time.Duration(bytes)*time.Second/time.Duration(c.rate)
-			w.adapt(bytes, took, int(took.Seconds()*float64(c.writes)))
+			w.adapt(bytes/kib, bytes, took, int(took.Seconds()*float64(c.writes)))
 		}
 		if bytes < c.least || bytes > c.most {
 			t.Errorf("%s: appends of %d bytes, want %d to %d", name, bytes, c.least, c.most)
 		}
+	}
+}
+
+func TestTheWindowGrowsOnASlowDiskWithLargeEntries(t *testing.T) {
+	const entry = 100 << 10
+	var w window
+	for range 4 {
+		entries := max(w.size/entry, 1)
+		w.adapt(entries, entries*entry, 700*time.Millisecond, 0)
+	}
+	if w.size < defaultMaxAppendBytes {
+		t.Errorf("the window has %d bytes", w.size)
+	}
+}
+
+func TestTheRoundTripFollowsALongerRoute(t *testing.T) {
+	var w window
+	w.noteHeartbeat(time.Millisecond)
+	for range timedHeartbeats {
+		if got := w.roundTrip(); got != time.Millisecond {
+			t.Fatalf("a few slow heartbeats made the round trip %v", got)
+		}
+		w.noteHeartbeat(time.Second)
+	}
+	if got := w.roundTrip(); got != time.Second {
+		t.Errorf("the round trip is still %v", got)
+	}
+}
+
+// The log may have grown by any amount while the append waited for the member.
+func TestAMemberThatReturnsGetsNoPipelineAtOnce(t *testing.T) {
+	a, b := startMember(t, "a", nil), startMember(t, "b", nil)
+	b.answerAll(t, success)
+	if err := a.AppendEntries(b.id, b.address, appendOf(a, 1, 0, 0), &raft.AppendEntriesResponse{}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := a.AppendEntriesPipeline(b.id, b.address); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
+		t.Errorf("the pipeline was not refused: %v", err)
 	}
 }

@@ -75,18 +75,13 @@ func newLink(c *Config, name, address string) (*link, error) {
 type socketHolder struct {
 	mu     sync.Mutex
 	newest *heldSocket // nil if it is closed or there was none yet
+	bursts bursts
 }
 
 type heldSocket struct {
 	net.Conn
 	holder  *socketHolder
 	written atomic.Int64
-}
-
-func (s *heldSocket) Write(b []byte) (int, error) {
-	n, err := s.Conn.Write(b)
-	s.written.Add(int64(n))
-	return n, err
 }
 
 func (h *socketHolder) keep(conn net.Conn) net.Conn {

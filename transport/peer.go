@@ -89,25 +89,30 @@ func callUntil[Q, A any](ctx context.Context, p *peer, l *link, what string, m m
 	return nil, p.callError(ctx, what, err)
 }
 
-// sendAppend sends one append, and waits for as long as its bytes move. An append that no caller
-// waits for is first shortened to the peer's window.
+// sendAppend sends one append in bursts, and waits for as long as its bytes move. If the peer
+// catches up, the append is first shortened to the peer's window.
 func (p *peer) sendAppend(r *raft.AppendEntriesRequest) (*raftv1.AppendEntriesResponse, error) {
 	t := p.transport
-	mayWait := t.mayWait(p.id, r)
-	if mayWait {
+	if catchesUp(r) {
 		p.window.shorten(r)
 	}
-	began := time.Now()
-	before := t.growth.read()
 	bytes := appendBytes(r.Entries)
 	m := p.appendMessage(r)
 	m.LeaderCommitIndex = provenCommit(r)
+	began, before := time.Now(), t.growth.read()
+	socket := p.appends.socket.get()
+	if bytes > minBurst {
+		defer p.appends.socket.bursts.begin(p.window.roundTrip(), &t.growth)()
+	}
 	ctx, cancel := context.WithCancelCause(t.calls)
 	defer cancel(nil)
 	defer p.appends.onStall(t.config.Timeouts.forAppend(bytes), func() { cancel(context.DeadlineExceeded) })()
 	answer, err := callUntil(ctx, p, p.appends, "append", raftv1.RaftServiceClient.AppendEntries, m)
-	if mayWait && answer.GetSuccess() {
-		p.window.adapt(bytes, time.Since(began), t.growth.read()-before)
+	if !answer.GetSuccess() || socket != p.appends.socket.get() {
+		p.appends.socket.bursts.reset()
+		p.window.restart()
+	} else {
+		p.window.adapt(len(r.Entries), bytes, time.Since(began), t.growth.read()-before)
 	}
 	return answer, err
 }
@@ -131,8 +136,12 @@ func (p *peer) probe(l *link) {
 	p.transport.config.Logger.Info("replacing a connection on which the peer does not answer", "peer", p.id, "address", p.address)
 	_ = socket.Close()
 	// The append connection is then dead too, unless its data has crowded out the probe. Appends
-	// have long time limits and would notice it late.
-	if now := p.appends.progress(); l == p.control && now.socket != nil && !now.movedSince(appended) {
+	// have long time limits and would notice it late. A paced append is left to its own limit: a
+	// proxy may hide its progress, and every repetition would end in the same way.
+	if l != p.control || p.appends.socket.bursts.active() {
+		return
+	}
+	if now := p.appends.progress(); now.socket != nil && !now.movedSince(appended) {
 		_ = now.socket.Close()
 	}
 }

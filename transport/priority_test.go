@@ -129,6 +129,7 @@ func TestFollowersAreKnown(t *testing.T) {
 	send(appendOf(a, 5, 2, 10))
 	expect(7)
 	send(appendOf(a, 1000, 2, 10))
+	_, _ = a.AppendEntriesPipeline(b.id, b.address) // the first round on a connection gets none
 	send(heartbeat(a))
 	expect(7)
 	if _, err := sendOne(t, a, b, appendOf(a, 7, 3, 10)); err != nil {

@@ -1,0 +1,110 @@
+package transport
+
+import (
+	"sync"
+	"time"
+)
+
+// On a narrow link, a single entry can take seconds. If the socket got the whole entry at once,
+// heartbeats would queue behind it, and the next term would make the append void. So outside a
+// pipeline, an append is written in bursts, and each waits until the previous one has arrived.
+
+const (
+	// minBurst is the size of the first burst, and of the smallest. It takes 64 ms at 256 kbit/s.
+	minBurst = 2 << 10
+	// burstTime is how long a burst may take, besides one and a half round trips.
+	burstTime = 50 * time.Millisecond
+	// lastSegment is how many bytes of a burst need not be acknowledged. TCP delays the
+	// acknowledgement of a single segment.
+	lastSegment = 1500
+	// arrivalPoll is how often the socket is asked whether a burst has arrived.
+	arrivalPoll = time.Millisecond
+)
+
+// bursts paces the writes of one link.
+type bursts struct {
+	mu sync.Mutex
+	// appends counts the paced appends in progress. An append of an earlier term may be among them.
+	appends int
+	// heartbeat is the time of a heartbeat, and small is the time of the smallest burst. The shorter
+	// one counts as the round trip, because heartbeats get slower as the bursts grow.
+	heartbeat, small time.Duration
+	growth           *logGrowth
+	// These describe the current burst. logBytes is the count of growth when the burst began.
+	size, written, logBytes int
+	began                   time.Time
+}
+
+// begin paces the link's writes until end is called.
+func (b *bursts) begin(heartbeat time.Duration, growth *logGrowth) (end func()) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.appends++
+	b.heartbeat, b.growth = heartbeat, growth
+	b.written = 0
+	return func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.appends--
+	}
+}
+
+func (b *bursts) active() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.appends > 0
+}
+
+// reset returns to the smallest size, because the link may have changed.
+func (b *bursts) reset() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.size, b.written = 0, 0
+}
+
+// take returns how many of the wanted bytes may be written now. If they complete a burst, the
+// writer must wait for their arrival, and then call arrived.
+func (b *bursts) take(wanted int) (bytes int, complete bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.appends == 0 {
+		return wanted, false
+	}
+	if b.written == 0 {
+		b.size = max(b.size, minBurst)
+		b.began, b.logBytes = time.Now(), b.growth.read()
+	}
+	bytes = min(wanted, b.size-b.written)
+	b.written += bytes
+	return bytes, b.written == b.size
+}
+
+// arrived sizes the next burst.
+func (b *bursts) arrived() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	took := time.Since(b.began)
+	if b.size == minBurst || took < b.small {
+		b.small = took
+	}
+	allowed := burstTime + min(b.heartbeat, b.small)*3/2
+	b.size = max(bytesWithin(allowed, b.size, took, 2*b.size), windowGain*(b.growth.read()-b.logBytes))
+	b.written = 0
+}
+
+// Write implements net.Conn. Closing the socket ends the wait for a burst.
+func (s *heldSocket) Write(b []byte) (written int, err error) {
+	for written < len(b) && err == nil {
+		n, complete := s.holder.bursts.take(len(b) - written)
+		n, err = s.Conn.Write(b[written : written+n])
+		s.written.Add(int64(n))
+		written += n
+		if complete {
+			for err == nil && unacknowledged(s.Conn) > lastSegment && s.holder.bursts.active() {
+				time.Sleep(arrivalPoll)
+			}
+			s.holder.bursts.arrived()
+		}
+	}
+	return written, err
+}
