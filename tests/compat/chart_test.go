@@ -42,6 +42,9 @@ func testChartValues(t *testing.T, r release) {
 	} else {
 		cases["recovery"] = []string{all, "--set=recovery=true"}
 	}
+	if r.clusterVersion >= v090.clusterVersion {
+		cases["no spare"] = []string{all, "--set=allowNoSpare=true"}
+	}
 	for name, flags := range cases {
 		t.Run(name, func(t *testing.T) {
 			want := manifests(t, old, flags)

@@ -42,8 +42,9 @@ var (
 	v060 = release{commit: "575b0b32", clusterVersion: 6, lastEntry: time.Date(2026, 12, 30, 7, 0, 31, 0, time.UTC), backedUp: 44}
 	v070 = release{commit: "7d2226f6", clusterVersion: 7, lastEntry: time.Date(2026, 12, 31, 5, 54, 48, 0, time.UTC), backedUp: 50}
 	v080 = release{commit: "295f951c", clusterVersion: 8, lastEntry: time.Date(2027, 1, 1, 4, 39, 26, 0, time.UTC), backedUp: 50}
+	v090 = release{commit: "3d9d08ca", clusterVersion: 9, lastEntry: time.Date(2027, 1, 2, 0, 47, 15, 0, time.UTC), backedUp: 54}
 
-	releases = []release{v010, v020, v030, v040, v050, v060, v070, v080}
+	releases = []release{v010, v020, v030, v040, v050, v060, v070, v080, v090}
 )
 
 // releasesFrom returns first and the later releases. All but the newest belong to the slow tier.
