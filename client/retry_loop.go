@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ballastdb/ballast/internal/ownmember"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -91,6 +92,10 @@ func (c *Client) ask(ctx context.Context, stale bool, ask attempt, try func(time
 	target := c.directory.leader
 	if stale {
 		target = c.directory.any
+	}
+	if stale && ownmember.IsOnly(ctx) {
+		target = func() string { return c.directory.seeds[0] }
+		again = func(*failure) bool { return false }
 	}
 	deadline := c.deadline(ctx)
 	var way retryState

@@ -2,13 +2,17 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"iter"
 	"net/http"
+	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/ownmember"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -95,8 +99,8 @@ func (c *call) scaleOfAccount(id string) (*uint32, error) {
 	if scale, known := c.scales.Get(id); known {
 		return &scale, nil
 	}
-	// Any member may answer, as long as it knows the account.
-	account, err := c.client.Account(c.r.Context(), id, client.Stale())
+	// The door's own member may answer, as long as it knows the account.
+	account, err := c.client.Account(ownmember.Only(c.r.Context()), id, client.Stale())
 	if err != nil {
 		account, err = c.client.Account(c.r.Context(), id)
 	}
@@ -121,7 +125,26 @@ func (c *call) scaleOfLedger(name string) (*uint32, error) {
 	return &scale, nil
 }
 
+// ownReadTime limits a read from the door's own member, and the age of that member's state.
+const ownReadTime = time.Second
+
+// readHere reads from the door's own member, or returns nil. That is enough for a scale, because an
+// id keeps its ledger for as long as its history is kept.
+func readHere[T any](c *call, id string, read func(context.Context, string, ...client.ReadOption) (*T, error)) *T {
+	ctx, cancel := context.WithTimeout(ownmember.Only(c.r.Context()), ownReadTime)
+	defer cancel()
+	var age time.Duration
+	answer, err := read(ctx, id, client.Stale(), client.OnState(func(s *ballastv1.ReadState) { age = time.Duration(s.GetAge()) }))
+	if err != nil || age < 0 || age > ownReadTime {
+		return nil
+	}
+	return answer
+}
+
 func (c *call) scaleOfHold(id string) (*uint32, error) {
+	if hold := readHere(c, id, c.client.GetHold); hold != nil {
+		return &hold.Scale, nil
+	}
 	hold, err := c.client.GetHold(c.r.Context(), id)
 	if errors.Is(err, client.ErrUnknownHold) {
 		return nil, notFound("unknown_hold", fmt.Sprintf("There is no hold %q, or its history has expired. Nothing was done.", id))
@@ -168,6 +191,11 @@ func (c *call) scaleOfEntry(sequence uint64) (*uint32, error) {
 func (c *call) scaleOfCharge(id string) (*uint32, error) {
 	if id == "" {
 		return nil, invalid("charge", "it is empty")
+	}
+	for _, candidate := range []string{id, opid.ChargeOf(id)} {
+		if e := readHere(c, candidate, c.client.Operation).GetEntry(); e != nil {
+			return &e.Scale, nil
+		}
 	}
 	e, expired, err := activity.EntryOfCharge(c.r.Context(), c.client, id)
 	if err != nil {
