@@ -27,13 +27,19 @@ func validateCharge(op *Operation) *FieldError {
 // Overruns reports whether the operation books work that was already delivered.
 func (op *Operation) Overruns() bool { return op.Kind == KindCharge || op.GetTerms().Overrun }
 
-// appendHold appends the hold's id to the operation's content. Like its id, the content of a charge
-// does not depend on the letter case of a UUID.
-func (op *Operation) appendHold(dst []byte) []byte {
-	if op.Kind == KindCharge {
-		return append(dst, opid.Canonical(string(op.Hold))...)
+// asContent returns a charge in the form in which its content is compared. The letter case of the
+// hold's UUID does not count. Nor does the hold's id as the reference, because that is the default.
+func (op *Operation) asContent() *Operation {
+	hold, isDefault := opid.Canonical(string(op.Hold)), len(op.Hold) > 0 && SameOperationID(op.Reference, op.Hold)
+	if hold == string(op.Hold) && !isDefault {
+		return op
 	}
-	return append(dst, op.Hold...)
+	content := *op
+	content.Hold = []byte(hold)
+	if isDefault {
+		content.Reference = nil
+	}
+	return &content
 }
 
 // BeginsCharge reports whether the entry is the capture or debit with which a charge begins.

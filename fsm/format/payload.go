@@ -7,6 +7,9 @@ import "slices"
 // operation's if it counts, otherwise 0. The state contains hashes of this encoding, so never
 // change it for an existing kind.
 func AppendPayload(dst []byte, op *Operation, issuedAt int64) []byte {
+	if op.Kind == KindCharge {
+		op = op.asContent()
+	}
 	start := len(dst)
 	dst = slices.Grow(dst, payloadFixed+MaxReferenceLen+2*MaxAccountLen)[:start+payloadFixed]
 	b := dst[start : start+payloadFixed : start+payloadFixed]
@@ -32,7 +35,7 @@ func AppendPayload(dst []byte, op *Operation, issuedAt int64) []byte {
 	dst = append(dst, op.Asset...)
 	if flags&payloadMore != 0 {
 		dst = append(dst, byte(len(op.Hold)))
-		dst = le.AppendUint64(op.appendHold(dst), uint64(op.Timeout))
+		dst = le.AppendUint64(append(dst, op.Hold...), uint64(op.Timeout))
 		dst = le.AppendUint64(le.AppendUint64(dst, op.IfVersion), op.Entry)
 		for _, c := range op.Caps {
 			dst = le.AppendUint64(le.AppendUint64(dst, uint64(c.Window)), uint64(c.Limit))

@@ -222,6 +222,7 @@ func (op *Operation) GetFacts() *Facts {
 // OwnFacts returns the operation's facts for a change. Other operations may share the present ones.
 func (op *Operation) OwnFacts() *Facts {
 	op.Facts = new(*op.GetFacts())
+	op.simple = false
 	return op.Facts
 }
 

@@ -22,7 +22,7 @@ func (u *unit) evaluateCharge(r *request) {
 	case len(u.state.expiredHolds(mv.from.payer(), saturatingAdd(u.now(), 1))) > 0:
 		// Their money is about to come back, and can pay. The leader proposes the charge again.
 		r.refuse(format.CodeNotSearched, format.SideNone)
-	case h == nil:
+	case h == nil, r.op.Amount > 0 && r.op.GetFacts().Uncharged == r.op.Amount:
 		u.chargeAccount(r, mv)
 	case r.op.Amount == 0:
 		u.evaluateVoid(r)

@@ -202,6 +202,7 @@ func operationsOfKind() map[Kind][]func(*cluster) Operation {
 		KindSetLowBalance: {just(Operation{Credit: a, Amount: 5000})},
 		KindHold:          {just(Operation{Debit: a, Amount: 300, Timeout: 60 * second})},
 		KindCapture:       {onHold(Operation{Amount: 100}), onHold(Operation{Credit: b})},
+		KindCharge:        {just(Operation{Debit: a, Amount: 5}), just(Operation{Debit: a, Amount: 5000})},
 		KindVoid:          {onHold(Operation{})},
 		KindExtend:        {onHold(Operation{Timeout: 90 * second})},
 		KindSetTopUp:      {just(policy)},

@@ -1,7 +1,7 @@
 package ledger
 
 import (
-	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -90,17 +90,44 @@ func (s *State) isSameJob(op *format.Operation, e *format.Entry) bool {
 
 // repeats reports whether an operation gets the answer of the entry that has charged its job.
 func repeats(op *format.Operation, e *format.Entry) bool {
+	asked := demand{string(op.Text()), string(op.Reference), op.Amount}
+	done := demand{string(e.OperationID), string(e.Reference), costOf(e)}
 	switch {
-	case op.Kind == format.KindCharge && e.BeginsCharge():
-		return op.Amount == costOf(e)
-	case op.Kind == format.KindCharge:
-		return op.Amount >= booked(e)
-	case op.Kind == format.KindHold, e.More().Uncharged > 0:
+	case op.Kind == format.KindHold:
 		return false
+	case op.Kind != format.KindCharge:
+		return e.More().Uncharged == 0 && asked.isStepOf(done) && (asked.isPart() || asked.amount == done.amount)
+	case e.BeginsCharge():
+		return asked.amount == done.amount
 	}
-	_, suffix := opid.CutStep(string(op.ID))
-	isPart := strings.HasPrefix(suffix, "/part") && op.Amount < booked(e) && bytes.Equal(op.Reference, e.Reference)
-	return op.Amount == booked(e) || isPart
+	return done.isStepOf(asked)
+}
+
+// demand is what a charge or a step has asked for.
+type demand struct {
+	id, reference string
+	amount        int64
+}
+
+func (d demand) isPart() bool {
+	_, suffix := opid.CutStep(d.id)
+	return strings.HasPrefix(suffix, "/part")
+}
+
+// isStepOf reports whether a step fits a charge. Without a hold, similar ids may be other work.
+func (d demand) isStepOf(charge demand) bool {
+	_, suffix := opid.CutStep(charge.id)
+	hasHold := suffix == "/charge"
+	job, _ := opid.CutStep(d.id)
+	switch {
+	case !hasHold && d.reference != charge.reference && d.reference != cmp.Or(charge.reference, job): // a late step names its job
+		return false
+	case !hasHold && format.SameOperationID([]byte(d.id), []byte(charge.id)):
+		return d.amount == charge.amount
+	case d.isPart():
+		return d.amount < charge.amount
+	}
+	return d.amount <= charge.amount
 }
 
 // booked returns what a capture or a debit has moved, with its excess.

@@ -76,6 +76,8 @@ const (
 	Either
 	// Removable marks a term that a merge can remove: see merge.go.
 	Removable
+	// MayBeZero marks an amount for which 0 is valid, and means nothing.
+	MayBeZero
 )
 
 // Class returns the field's class without its flags.

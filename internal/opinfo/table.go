@@ -62,7 +62,7 @@ var kinds = table{
 		"hold": Hold | Required, "amount": Money | AllIfMissing, "credit_account": Account | Credited,
 	}},
 	"Charge": {Result: AmountResult, fields: fields{
-		"account": Account | Required, "amount": Money | Required, "hold": Hold, "leave_uncharged": Money,
+		"account": Account | Required, "amount": Money | MayBeZero | Required, "hold": Hold, "leave_uncharged": Money,
 	}},
 	"VoidHold": {Result: AmountResult, fields: fields{"hold": Hold | Required}},
 	"ExtendHold": {

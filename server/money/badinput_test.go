@@ -101,6 +101,7 @@ var badFields = map[string][]any{
 	"BoundedChange.account": badAccount, "BoundedChange.amount": {int64(0), int64(math.MinInt64)}, "BoundedChange.bound": badPart,
 	"BoundedChange.partial": Anything,
 	"Hold.account":          badAccount, "Hold.amount": badAmount, "Hold.timeout": badTimeout, "Hold.in_parts": Anything,
+	"Charge.account": badAccount, "Charge.amount": badPart, "Charge.hold": optional(badID), "Charge.leave_uncharged": badPart,
 	"CaptureHold.hold": badID, "CaptureHold.amount": badPart, "CaptureHold.credit_account": optional(badAccount), "CaptureHold.last": Anything,
 	"SetTopUpPolicy.account": badAccount, "SetTopUpPolicy.source_account": append(
 		[]any{"account", "@usd/debits", strings.Repeat("x", format.MaxAccountLen+1)}, badText...),
@@ -252,7 +253,7 @@ func eachOperation(t *testing.T, do func(kind string, o *ballastv1.Operation)) {
 func refusedRequest(operations ...*ballastv1.Operation) *outcome.Failure {
 	latest := time.Unix(1_800_000_000, 0).Add(time.Hour).UnixNano()
 	_, failure := encodeRequest(operations, &admission{
-		version: format.Version7, since: 1, payment: noPayment, charge: noPayment,
+		version: format.Version10, since: 1, payment: noPayment, charge: noPayment,
 		latest: latest, later: func() int64 {
 			return latest
 		}, next: func(_ []byte, attempt uint32) uint32 { return attempt },

@@ -95,6 +95,7 @@ func validKinds() map[protoreflect.Name]any {
 		"refund":          &ballastv1.Refund{Charge: "x"},
 		"hold":            &ballastv1.Hold{Account: "x", Amount: 1, Timeout: 1},
 		"capture_hold":    &ballastv1.CaptureHold{Hold: "x"},
+		"charge":          &ballastv1.Charge{Account: "x", Amount: 1 << 62},
 		"void_hold":       &ballastv1.VoidHold{Hold: "x"},
 		"extend_hold":     &ballastv1.ExtendHold{Hold: "x", Timeout: 1},
 		"set_top_up_policy": &ballastv1.SetTopUpPolicy{
@@ -190,7 +191,9 @@ func TestOperationConversionIsComplete(t *testing.T) {
 		})
 		setEach(kind.(proto.Message), func(field string, with proto.Message) {
 			if field != "made_by" { // only the leader reads it: see isMeant
-				check(string(name)+"."+field, fakes.Op("id", with))
+				op := fakes.Op("id", with)
+				opinfo.DeriveID(op)
+				check(string(name)+"."+field, op)
 			}
 		})
 	}
@@ -267,6 +270,7 @@ func TestAnswersAreFilledCompletely(t *testing.T) {
 		fill(reflect.ValueOf(v).Elem())
 	}
 	result.Side = format.SideCredit
+	entry.Fingerprint.Kind = format.KindCharge
 	account.Labels = format.NewLabels(map[string]string{"plan": "pro"})
 	entry.Policy.On, policy.On = false, false // an off that is set
 	entries := &ballastv1.Entry{}             // what only entries of one kind have, of all kinds

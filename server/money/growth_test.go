@@ -23,7 +23,7 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 			l.Threshold = 5 // 0 takes it away
 		}
 		now := admission{
-			latest: math.MaxInt64, version: format.Version7, since: 1, payment: noPayment, charge: noPayment,
+			latest: math.MaxInt64, version: format.Version10, since: 1, payment: noPayment, charge: noPayment,
 			noGrowth:   func() *outcome.Failure { return low },
 			tookEffect: func([]byte) bool { return false },
 			original: func(uint64, string) (format.Original, *format.Extension, error) {
@@ -50,7 +50,7 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 		t.Errorf("refused are %q, want %q", refused, want)
 	}
 	erase := fakes.Op("erase", &ballastv1.SetLabels{Account: "alice", Remove: []string{"name"}})
-	now := admission{latest: math.MaxInt64, version: format.Version7, noGrowth: func() *outcome.Failure { return low }}
+	now := admission{latest: math.MaxInt64, version: format.Version10, noGrowth: func() *outcome.Failure { return low }}
 	if _, failure := encodeRequest([]*ballastv1.Operation{erase}, &now); failure != nil {
 		t.Errorf("the removal of a label: %v", failure)
 	}

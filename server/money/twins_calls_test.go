@@ -111,6 +111,7 @@ func (c *twinCalls) aboutHold(amount int64) proto.Message {
 	return oneOf[proto.Message](c.Rand, hold, hold, hold,
 		&ballastv1.CaptureHold{Hold: c.name("hold"), Amount: amount / 2, Overrun: c.sometimes()},
 		&ballastv1.CaptureHold{Hold: c.name("hold"), CreditAccount: oneOf(c.Rand, "", "busy")},
+		&ballastv1.Charge{Account: c.spender(), Amount: oneOf(c.Rand, 0, amount, 100*amount), Hold: oneOf(c.Rand, "", c.name("hold"))},
 		&ballastv1.VoidHold{Hold: c.name("hold")},
 		&ballastv1.ExtendHold{Hold: c.name("hold"), Timeout: c.duration()},
 		&ballastv1.Refund{Charge: c.name("hold", "hold", "debit", "capture_hold"), Amount: oneOf(c.Rand, nil, new(int64(3)))},

@@ -36,6 +36,7 @@ var requests = map[string]string{
 	"POST /v1/bounded-changes":                  `{"account": "in-usd", "amount": "1", "bound": "100"}`,
 	"POST /v1/credits":                          `{"account": "in-usd", "amount": "1"}`,
 	"POST /v1/debits":                           `{"account": "in-usd", "amount": "1"}`,
+	"POST /v1/charges":                          `{"account": "in-usd", "amount": "1", "hold": "never came"}`,
 	"POST /v1/transfers":                        `{"debit_account": "in-usd", "credit_account": "to-usd", "amount": "1"}`,
 	"POST /v1/reversals":                        `{"sequence": SEQUENCE}`,
 	"POST /v1/accounts/{account}/caps/extra":    `{"period": "day", "amount": "1"}`,

@@ -1,0 +1,174 @@
+package money_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/servertest/fakes"
+)
+
+func chargeOf(hold string, cost int64) *ballastv1.Charge {
+	return &ballastv1.Charge{Account: "ann", Amount: cost, Hold: hold}
+}
+
+func (s *shop) op(id string, kind any) *ballastv1.Operation { return s.Stamped(fakes.Op(id, kind)) }
+
+func (s *shop) wantCharged(r *ballastv1.Result, amount, uncharged int64) {
+	s.t.Helper()
+	if r.GetAmount() != amount || r.GetUncharged() != uncharged {
+		s.t.Errorf("%d booked and %d uncharged, want %d and %d", r.GetAmount(), r.GetUncharged(), amount, uncharged)
+	}
+}
+
+func (s *shop) outcomeOf(id string) *ballastv1.GetOperationResponse {
+	known, err := s.Money.GetOperation(s.t.Context(), &ballastv1.GetOperationRequest{Id: id})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return known
+}
+
+// pauses are the ways in which a member may lose its memory of a job.
+var pauses = map[string]func(*shop){
+	"at once":             func(*shop) {},
+	"on a busy cluster":   func(s *shop) { s.busyFor(time.Minute) },
+	"after the id window": func(s *shop) { s.Pass(s.t, 8*day) },
+}
+
+func TestChargeFollowsItsHold(t *testing.T) {
+	for name, pause := range pauses {
+		t.Run(name, func(t *testing.T) {
+			s, long := newShop(t, format.Version10), int64(30*day)
+			s.do("APPLIED", "funds", &ballastv1.Credit{Account: "busy", Amount: 100})
+			for _, id := range []string{"open", "voided", "captured"} {
+				s.hold(id, 30*day)
+			}
+			s.hold("expired", time.Second)
+			s.do("INSUFFICIENT_FUNDS", "refused", &ballastv1.Hold{Account: "ann", Amount: 5000, Timeout: long})
+			s.do("APPLIED", "void", &ballastv1.VoidHold{Hold: "voided"})
+			s.do("APPLIED", "capture", &ballastv1.CaptureHold{Hold: "captured"})
+			s.do("APPLIED", "reserved", &ballastv1.Hold{Account: "ann", Amount: 1, Timeout: long, NoGrants: true})
+			for state, timeout := range map[string]int64{"open": long, "ended": 1} {
+				s.do("APPLIED", "other "+state, &ballastv1.Hold{Account: "busy", Amount: 1, Timeout: timeout})
+				s.do("APPLIED", "parts "+state, &ballastv1.Hold{Account: "ann", Amount: 1, Timeout: timeout, InParts: true})
+			}
+			s.Pass(t, time.Minute)
+			pause(s)
+
+			for hold, refusal := range map[string]string{
+				"captured": "HOLD_CAPTURED", "reserved": "HOLD_RESERVED", "other open": "HOLD_MISMATCH", "other ended": "HOLD_MISMATCH",
+				"parts open": "HOLD_IN_PARTS", "parts ended": "HOLD_IN_PARTS",
+			} {
+				s.do(refusal, "", chargeOf(hold, 10))
+			}
+			s.do("APPLIED", "reserved/charge", &ballastv1.CaptureHold{Hold: "reserved"})
+			charged := []string{"open", "voided", "expired", "refused", "never came"}
+			for run := range 2 {
+				for _, hold := range charged {
+					s.wantCharged(s.do("APPLIED", fmt.Sprint("ignored-", run), chargeOf(hold, 120)), 120, 0)
+					s.do("CONFLICT", "", chargeOf(hold, 121))
+				}
+				pause(s)
+			}
+			s.wantPosted(899 - 5*120)
+			for _, hold := range charged {
+				s.do("APPLIED", "refund of "+hold, &ballastv1.Refund{Charge: hold})
+			}
+			s.wantPosted(899)
+		})
+	}
+}
+
+func TestChargeRecordsWhatStaysUncharged(t *testing.T) {
+	s := newShop(t, format.Version10)
+	s.do("APPLIED", "limit", &ballastv1.SetLimits{Account: "ann", DebtLimit: new(int64(50))})
+	s.hold("first", 30*day)
+	s.hold("second", 30*day)
+	s.do("APPLIED", "cap", &ballastv1.SetVelocity{Account: "ann", Caps: []*ballastv1.VelocityCap{{Window: int64(day), Limit: 1}}})
+	for run := range 3 {
+		for _, job := range []struct {
+			hold   string
+			booked int64
+		}{{"first", 950}, {"second", 100}, {"third", 0}} {
+			s.wantCharged(s.do("APPLIED", "", chargeOf(job.hold, 2000)), job.booked, 2000-job.booked)
+			known := s.outcomeOf(job.hold + "/charge")
+			s.wantCharged(known.GetResult(), job.booked, 2000-job.booked)
+			if e := known.GetEntry(); e.GetAmount()+e.GetExcess() != job.booked || e.GetUncharged() != 2000-job.booked {
+				t.Errorf("the entry of the %s job: %v", job.hold, e)
+			}
+		}
+		s.do("APPLIED", "more", &ballastv1.Credit{Account: "ann", Amount: 9000})
+		s.Pass(t, time.Duration(run)*8*day)
+	}
+	s.wantPosted(8950)
+}
+
+func TestChargeOfNothingOnlyVoids(t *testing.T) {
+	s := newShop(t, format.Version10)
+	s.hold("job", time.Hour)
+	for range 2 {
+		r := s.do("APPLIED", "job/charge", chargeOf("job", 0))
+		if s.wantCharged(r, 0, 0); r.GetAvailable() != 1000 {
+			t.Errorf("the hold is not released: %v", r)
+		}
+		s.Pass(t, 8*day)
+	}
+	for _, hold := range []string{"never came", ""} {
+		if r := s.do("APPLIED", "usage", chargeOf(hold, 0)); r.GetSequence() != 0 {
+			t.Errorf("it made an entry: %v", r)
+		}
+	}
+	for _, hold := range []string{"job", "never came", ""} {
+		s.do("APPLIED", "usage", chargeOf(hold, 10))
+	}
+	s.wantPosted(970)
+}
+
+func TestRefusedChargeStaysRefusedAndBlocksNoOther(t *testing.T) {
+	s := newShop(t, format.Version10)
+	s.hold("job", time.Hour)
+	s.do("APPLIED", "freeze", &ballastv1.SetFrozen{Account: "ann", Frozen: true})
+	first, second := s.op("", chargeOf("job", 10)), s.op("", chargeOf("job", 20))
+	s.Submit(t, "ACCOUNT_FROZEN", first)
+	s.Submit(t, "ACCOUNT_FROZEN", second)
+	s.do("APPLIED", "thaw", &ballastv1.SetFrozen{Account: "ann"})
+	s.Submit(t, "ACCOUNT_FROZEN", first)
+	s.Submit(t, "ACCOUNT_FROZEN", second)
+	linked := s.op("", chargeOf("job", 30))
+	linked.Linked = true
+	s.Submit(t, "GROUP_REFUSED INSUFFICIENT_FUNDS", linked, s.op("fee", &ballastv1.Debit{Account: "ann", Amount: 5000}))
+	s.do("APPLIED", "", chargeOf("job", 30))
+	s.wantPosted(970)
+}
+
+// One log entry expires only 1,000 holds.
+func TestChargeTakesTheMoneyOfHoldsThatAreAboutToExpire(t *testing.T) {
+	s := newShop(t, format.Version10)
+	s.do("APPLIED", "funds", &ballastv1.Credit{Account: "busy", Amount: 5000})
+	var others ballastv1.SubmitRequest
+	for i := range 2500 {
+		others.Operations = append(others.Operations, s.op(fmt.Sprint(i), &ballastv1.Hold{Account: "busy", Amount: 1, Timeout: 1e9}))
+	}
+	if _, err := s.Money.Submit(t.Context(), &others); err != nil {
+		t.Fatal(err)
+	}
+	s.hold("job", time.Minute)
+	s.Now = s.Now.Add(time.Hour)
+	s.wantCharged(s.do("APPLIED", "", chargeOf("job", 1000)), 1000, 0)
+}
+
+func TestReplayedChargeDoesNotDecideAgain(t *testing.T) {
+	s := newShop(t, format.Version10)
+	replay := func(hold string, uncharged int64) *ballastv1.Charge {
+		return &ballastv1.Charge{Account: "ann", Amount: 2000, Hold: hold, LeaveUncharged: &uncharged}
+	}
+	s.hold("held", time.Hour)
+	for _, hold := range []string{"held", "late"} {
+		s.wantCharged(s.do("APPLIED", "", replay(hold, 1700)), 300, 1700)
+		s.wantCharged(s.do("APPLIED", "", chargeOf(hold, 2000)), 300, 1700)
+	}
+	s.do("INSUFFICIENT_FUNDS", "", replay("dear", 1))
+}
