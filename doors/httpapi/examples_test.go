@@ -18,7 +18,8 @@ const debianPython = "/usr/bin/python3"
 // what it says, and how to see whether it can run.
 var examples = []struct{ language, program, says, needs string }{
 	{"sh", "sh", `"available":"100.00"`, "curl --version"},
-	{"java", "java", `"posted":"95.00"`, "java --version"},
+	{"sh", "sh", `"amount":"6.50","amount_units":"650","uncharged":"0.00"`, "curl --version"},
+	{"java", "java", `"posted":"88.50"`, "java --version"},
 	{"sh", "sh", "", "grpc_python_plugin </dev/null && protoc --version"},
 	{"python", debianPython, "15.00", debianPython + " -c 'import grpc' && grpc_python_plugin </dev/null"},
 }
@@ -47,6 +48,7 @@ func TestExamplesOfTheGuide(t *testing.T) {
 			must(t, os.WriteFile(file, []byte(text), 0o600))
 			command := exec.CommandContext(t.Context(), example.program, file)
 			command.Dir, command.Env = folder, append(command.Environ(), "BALLAST_URL=http://"+testaddr.Of(s.host, 7431))
+			command.Env = append(command.Env, "URL="+s.url) // as the first example sets it
 			if out, err := command.CombinedOutput(); language != example.language || err != nil || !strings.Contains(string(out), example.says) {
 				t.Errorf("%v, want %q\n%s", err, example.says, out)
 			}

@@ -119,6 +119,8 @@ var fixedSchemas = object{
 		{"undone_by", described(number, "The entry after which all of it was given back.")},
 		{"refunded", decimal("The sum of its reversals.")},
 		unitsOf("refunded"),
+		{"uncharged", decimal("The part of a charge's cost that was not booked. Only a charge's first entry has it.")},
+		unitsOf("uncharged"),
 		{"refunded_by", described(listOf(number), "The entries of its reversals, oldest first.")},
 		{"spender", described(text, "The account below this one that spent the amount.")},
 		{"grant", described(text, "The grant that the entry is about.")},

@@ -61,6 +61,10 @@ func (r *reader) setAmounts(ledgerScale *uint32) error {
 		}
 		switch name := a.field.Name(); {
 		case opinfo.OfField(a.field).Has(opinfo.Signed), units == 0 && r.terms.hasTarget():
+		case opinfo.OfField(a.field).Has(opinfo.MayBeZero):
+			if units < 0 {
+				return invalid(a.path, "%q: expected 0 or more", a.text)
+			}
 		case units <= 0 && name == "amount": // on the wire, 0 means everything
 			return invalid(a.path, "%q: expected more than 0", a.text)
 		case units > 0 && name == "floor":
