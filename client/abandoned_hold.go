@@ -5,17 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// A hold whose id the library made is lost to its caller if no answer comes. The client then makes
-// sure in the background that no money stays held.
+// A hold whose id the library made is abandoned if no answer comes, and its caller will not retry
+// it. The client then makes sure in the background that no money stays held.
 
 // admitOwnHold is admitHold for such a hold. Close interrupts the call, and waits for the void.
+//
+// After a timeout, the caller of OpenHold retries with the error's id, so that hold stays: a second
+// hold could overtake the void, and be refused or open a top-up. A meter takes no id to retry with.
 func (c *Client) admitOwnHold(ctx context.Context, op *ballastv1.Operation, least int64, create createFunc) (*keptHold, error) {
 	if !c.charges.enter() {
 		return nil, &NotDoneError{Cause: ErrClosed}
@@ -36,7 +41,8 @@ func (c *Client) admitOwnHold(ctx context.Context, op *ballastv1.Operation, leas
 		kept.unanswered = unanswered
 		return kept, nil
 	}
-	if unknown, is := errors.AsType[*UnknownOutcomeError](err); is {
+	isAbandoned := errors.Is(call.Err(), context.Canceled) || strings.HasPrefix(op.GetId(), opid.Meter)
+	if unknown, is := errors.AsType[*UnknownOutcomeError](err); is && isAbandoned {
 		c.charges.running.Go(func() { c.voidAbandoned(ctx, unanswered) })
 		// A caller may retry with the error's id, and its work must not run under the voided hold.
 		unknown.IDs = []string{c.NewID()}

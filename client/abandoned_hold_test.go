@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,6 +20,11 @@ func openHold(options ...client.OpOption) clientCall {
 		_, err := c.OpenHold(ctx, "alice", 1, options...)
 		return err
 	}
+}
+
+func openMeter(ctx context.Context, c *client.Client) error {
+	_, err := c.OpenMeter(ctx, "alice", 1)
+	return err
 }
 
 // withoutAnswers makes the leader apply operations without answering, until the time has passed. It
@@ -48,10 +54,7 @@ func TestAHoldThatItsCallerGaveUpIsVoided(t *testing.T) {
 		"OpenHold":                      {openHold(), time.Second, 1},
 		"a long hold in a long outage":  {openHold(client.WithHoldTimeout(time.Hour)), 2 * time.Minute, 1},
 		"OpenHold with the caller's id": {openHold(client.ID("job-1")), time.Second, 0},
-		"a meter": {func(ctx context.Context, c *client.Client) error {
-			_, err := c.OpenMeter(ctx, "alice", 1)
-			return err
-		}, time.Second, 1},
+		"a meter":                       {openMeter, time.Second, 1},
 		"Hold": {func(ctx context.Context, c *client.Client) error {
 			_, _, err := c.Hold(ctx, "alice", 1, client.HoldTerms{})
 			return err
@@ -72,6 +75,21 @@ func TestAHoldThatItsCallerGaveUpIsVoided(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestOnlyAMetersHoldIsVoidedAfterATimeout(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		c, voids := v.client(), v.withoutAnswers(time.Second)
+		for _, call := range []clientCall{openHold(), openMeter} {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second/4)
+			wantErr(t, call(ctx, c), client.ErrUnknownOutcome)
+			cancel()
+		}
+		_ = c.Close()
+		if voids.Load() != 1 {
+			t.Errorf("%d voids", voids.Load())
+		}
+	})
 }
 
 func TestCloseVoidsTheHoldsThatItInterrupts(t *testing.T) {
@@ -138,6 +156,47 @@ func (s lossyStream) RecvMsg(m any) error {
 	return s.ClientStream.RecvMsg(m)
 }
 
+func withLossyStream(caller context.Context, requestArrives bool, giveUp func()) client.Option {
+	return client.WithDialOptions(grpc.WithStreamInterceptor(func(
+		ctx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, o ...grpc.CallOption,
+	) (grpc.ClientStream, error) {
+		stream, err := open(ctx, d, conn, method, o...)
+		return lossyStream{stream, requestArrives, caller, giveUp}, err
+	}))
+}
+
+// manualDeadline is a context whose deadline passes when the channel is closed.
+type manualDeadline struct {
+	context.Context
+	passed chan struct{}
+}
+
+func (d manualDeadline) Done() <-chan struct{} { return d.passed }
+
+func (d manualDeadline) Err() error {
+	select {
+	case <-d.passed:
+		return context.DeadlineExceeded
+	default:
+		return nil
+	}
+}
+
+// A second hold would be refused for lack of money, or open a top-up.
+func TestARetryAfterATimeoutGetsTheSameHold(t *testing.T) {
+	u := newCustomer(t, startReal(t))
+	ctx := manualDeadline{context.WithoutCancel(t.Context()), make(chan struct{})}
+	c := u.cluster.Connect(withLossyStream(ctx, true, sync.OnceFunc(func() { close(ctx.passed) })))
+	_, err := c.OpenHold(ctx, u.account, 80)
+	wantErr(t, err, client.ErrUnknownOutcome)
+	unknown, _ := errors.AsType[*client.UnknownOutcomeError](err)
+	_, err = c.GetHold(t.Context(), unknown.IDs[0])
+	wantErr(t, err, nil)
+	retry := u.cluster.Client
+	wantErr(t, u.charge(u.hold(retry, 80, client.ID(unknown.IDs[0])), 30).Err, nil)
+	u.settles(retry, 30, 0)
+}
+
 func TestAnAbandonedHoldKeepsNoMoneyAndHarmsNoRetry(t *testing.T) {
 	cluster := startReal(t)
 	for name, arrives := range map[string]bool{"the hold arrives": true, "the hold is delayed": false} {
@@ -146,14 +205,11 @@ func TestAnAbandonedHoldKeepsNoMoneyAndHarmsNoRetry(t *testing.T) {
 			var first atomic.Pointer[ballastv1.Operation]
 			ctx, giveUp := context.WithCancel(t.Context())
 			c := cluster.Connect(client.WithHook(func(ctx context.Context, call client.Call, next func(context.Context) error) error {
-				first.CompareAndSwap(nil, proto.CloneOf(call.Operations[0]))
+				if call.Name == "Hold" {
+					first.CompareAndSwap(nil, proto.CloneOf(call.Operations[0]))
+				}
 				return next(ctx)
-			}), client.WithDialOptions(grpc.WithStreamInterceptor(func(
-				streamCtx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, o ...grpc.CallOption,
-			) (grpc.ClientStream, error) {
-				stream, err := open(streamCtx, d, conn, method, o...)
-				return lossyStream{stream, arrives, ctx, giveUp}, err
-			})))
+			}), withLossyStream(ctx, arrives, giveUp))
 			_, err := c.OpenHold(ctx, u.account, 40)
 			unknown, _ := errors.AsType[*client.UnknownOutcomeError](err)
 			if charge := u.charge(u.hold(c, 40, client.ID(unknown.IDs[0])), 30); charge.Err != nil {

@@ -19,15 +19,16 @@ type OpenHold struct {
 // ErrInsufficientFunds, do not start the work. Otherwise defer Close, and call Charge when the work
 // is delivered. The charge gets the reference, the code and the event time of the options.
 //
-// If no answer comes, and you gave no ID, the client voids the hold in the background. The
-// *UnknownOutcomeError then has a new id, so a retry makes a new hold.
+// After a timeout the hold may exist. Retry with the id in the *UnknownOutcomeError, or let the
+// hold expire. If you cancel ctx instead, and gave no ID, the client voids the hold in the
+// background, and the error has a new id.
 //
 // With the ID of a hold that has ended, the error is ErrHoldCaptured, ErrHoldVoided or
 // ErrHoldExpired, and with that of work that was billed later it is ErrConflict. So a repeated job
 // never runs unpaid. To try failed work again, use a new id. Work whose hold has expired may have
 // been delivered and charged: Find shows that.
 //
-// For work that ends in another process, use Hold and Capture.
+// For work that ends in another process, use Hold, and then Client.Charge with WithHold.
 func (c *Client) OpenHold(ctx context.Context, account string, estimate int64, options ...OpOption) (*OpenHold, error) {
 	kept, err := c.openHold(ctx, newKeptHold(account, estimate, options))
 	if err != nil {
