@@ -26,11 +26,12 @@ type Charge struct {
 	Amount int64
 	// Pending is true if the cluster has not answered. The client sends the charge again by itself.
 	Pending bool
-	// Uncharged is the part of Amount that the cluster has refused, usually because of the debt
+	// Uncharged is the part of Amount that the cluster did not book, usually because of the debt
 	// limit. If Pending is true too, the client was closed first or is serverless, and the charge
 	// may be booked.
 	Uncharged int64
-	// Err says why the charge is pending, or why something is uncharged.
+	// Err says why the charge is pending, or why something is uncharged. For a cost beyond the debt
+	// limit it matches ErrInsufficientFunds.
 	Err error
 	// RefundOf is set if this is a refund from Client.QueueRefund, and is the id of its charge.
 	// Account and Uncharged are then empty, and Err says whether the refund has failed.
@@ -40,15 +41,20 @@ type Charge struct {
 	Effect *ballastv1.Effect
 }
 
-// Charge books the cost of work that was delivered without a hold, in minor units. It is an
-// overrun: it passes caps, and takes the account down to its debt limit. A cost of 0 sends nothing.
-// The options may set the id, the reference, the code and the event time.
+// Charge books the cost of delivered work, in minor units. It passes caps, and books as much as the
+// account's debt limit allows. The options may set the id, the reference, the code and the event
+// time.
+//
+// With WithHold it ends a hold that any process has made, and needs no id: a hold's work is charged
+// once. If the hold has expired or was voided, the account is debited. If the charge is refused,
+// the hold stays open. A cost of 0 only voids the hold, and is not kept: without an answer, the
+// Charge has an Err, and the hold expires.
 //
 // It waits for the client's timeout, even if ctx has ended. An outage or a refusal is not an error:
 // the Charge reports it. Errors: ErrInvalid, ErrQueueFull, ErrClosed. The cost is then not kept.
 // See also WithServerless.
 func (c *Client) Charge(ctx context.Context, account string, cost int64, options ...OpOption) (Charge, error) {
-	op := NewDebit(account, 1, options...)
+	op := chargeOptions(account, options)
 	if err := first(checkCost(cost), c.prepareOne(op)); err != nil {
 		return Charge{}, err
 	}
@@ -57,13 +63,40 @@ func (c *Client) Charge(ctx context.Context, account string, cost int64, options
 	}
 	record := newRecord(op, account, holdNone)
 	record.Amount = cost
+	if hold := op.GetCharge().GetHold(); hold != "" {
+		record.ID, record.Hold, record.Foreign = hold, holdMaybe, true
+	}
 	if cost == 0 {
-		return record.charge(), nil
+		return c.chargeNothing(ctx, record), nil
 	}
 	if err := c.charges.checkOpen(); err != nil {
 		return Charge{}, err
 	}
 	return c.charges.withError(c.charges.firstTry(c.charges.add(ctx, record)))
+}
+
+// chargeOptions returns an operation with the options of Client.Charge. Those of a debit, such as
+// WithOverrun, are allowed too.
+func chargeOptions(account string, options []OpOption) *ballastv1.Operation {
+	op := NewCharge(account, 1, options...)
+	if rejection(op) != nil {
+		if debit := NewDebit(account, 1, options...); rejection(debit) == nil {
+			return debit
+		}
+	}
+	return op
+}
+
+// chargeNothing voids the hold of work that cost 0, unless another try's charge is pending.
+func (c *Client) chargeNothing(ctx context.Context, record chargeRecord) Charge {
+	if record.Hold == holdNone || c.charges.find(record.ID) != nil {
+		return record.charge()
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.charges.waitFor(c.config.timeout))
+	defer cancel()
+	charge := c.settle(ctx, record)
+	charge.Pending = false
+	return charge
 }
 
 func checkCost(cost int64) error {

@@ -218,8 +218,7 @@ func (q *chargeQueue) firstTry(p *pendingCharge) Charge {
 	}
 	q.start()
 	defer p.tried.Store(true)
-	charge := p.charge()
-	charge.Pending, charge.Err = true, errOutage
+	charge := p.pending(errOutage)
 	if timeout := q.waitFor(q.client.config.timeout); timeout > 0 {
 		charge = q.try(q.stopping, p, timeout)
 	}
@@ -301,8 +300,7 @@ func (q *chargeQueue) drain() {
 
 // abandon gives up a charge because the client is closed.
 func (q *chargeQueue) abandon(p *pendingCharge) Charge {
-	charge := p.charge()
-	charge.Pending, charge.Err = true, &UnknownOutcomeError{IDs: []string{p.ID}, Cause: ErrClosed}
+	charge := p.pending(&UnknownOutcomeError{IDs: []string{p.ID}, Cause: ErrClosed})
 	if p.onDisk {
 		q.client.config.logger.Warn(p.kind()+" is left in its directory for another process",
 			"id", p.ID, "account", p.Account, "amount", p.Amount)

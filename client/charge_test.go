@@ -40,6 +40,12 @@ func TestDeliveredWorkIsChargedOnce(t *testing.T) {
 		"a refund is tried again at one instant":    refundAtOneInstant,
 		"a serverless client returns errors":        serverlessInAnOutage,
 		"money that goes back is named":             moneyGoesBack,
+		"a busy account pays what was held":         busyAccount,
+		"work under a voided hold is charged":       voidedByAnotherTry,
+		"a reserved hold is captured":               reservedHold,
+		"a refused charge releases its hold":        frozenAccount,
+		"a named hold is charged after an outage":   namedHoldInAnOutage,
+		"a reused id leaves another hold alone":     reusedID,
 		"a cap of 0 lets running work pay":          suspended,
 	} {
 		t.Run(name, func(t *testing.T) { test(newCustomer(t, cluster)) })
@@ -84,6 +90,78 @@ func aboveTheDebtLimit(u *customer) {
 	_, err := c.OpenMeter(u.Context(), u.account, 1)
 	wantErr(u.T, err, client.ErrInsufficientFunds)
 	u.settles(c, 150, 0)
+}
+
+// Before each of the client's calls, another caller spends some of the account's last money.
+func busyAccount(u *customer) {
+	c := u.cluster.Connect(client.WithHook(func(ctx context.Context, _ client.Call, next func(context.Context) error) error {
+		_, err := u.cluster.Client.Debit(ctx, u.account, 1, client.WithOverrun())
+		return errors.Join(err, next(ctx))
+	}))
+	charge := u.charge(u.hold(c, 80), 200)
+	known, err := u.cluster.Client.Operation(u.Context(), charge.ID+"/charge")
+	wantErr(u.T, err, nil)
+	if e := known.GetEntry(); e.GetUncharged() != charge.Uncharged || e.GetAmount()+e.GetExcess()+charge.Uncharged != 200 {
+		u.Errorf("%+v has the entry %v", charge, e)
+	}
+	u.settles(c, 150, 0)
+}
+
+func voidedByAnotherTry(u *customer) {
+	c := u.connect()
+	hold := u.hold(c, 10, u.id("job"))
+	u.hold(c, 10, u.id("job")).Close()
+	u.charge(hold, 7)
+	u.settles(c, 7, 0)
+}
+
+func reservedHold(u *customer) {
+	c := u.connect()
+	hold := u.hold(c, 10, client.WithNoGrants())
+	named, err := c.Charge(u.Context(), u.account, 5, client.WithHold(hold.ID()))
+	wantErr(u.T, err, nil)
+	wantErr(u.T, named.Err, client.ErrHoldReserved)
+	wantErr(u.T, u.charge(hold, 7).Err, nil)
+	u.settles(c, 7, 5)
+}
+
+func frozenAccount(u *customer) {
+	c := u.connect()
+	hold := u.hold(c, 10)
+	_, err := c.SetFrozen(u.Context(), u.account, client.DebitsFrozen)
+	wantErr(u.T, err, nil)
+	wantErr(u.T, u.charge(hold, 7).Err, client.ErrAccountFrozen)
+	u.settles(c, 0, 7)
+}
+
+func namedHoldInAnOutage(u *customer) {
+	dir := u.TempDir()
+	dead := u.connect(client.WithChargesDir(dir))
+	hold, _, err := u.cluster.Client.Hold(u.Context(), u.account, 10, client.HoldTerms{})
+	wantErr(u.T, err, nil)
+	u.setDown(true)
+	for _, cost := range []int64{0, 151} {
+		if charge, err := dead.Charge(u.Context(), u.account, cost, client.WithHold(hold)); charge.Err == nil || charge.Pending != (cost > 0) {
+			u.Fatalf("%+v, %v", charge, err)
+		}
+	}
+	wantErr(u.T, dead.Close(), nil)
+	files, _ := filepath.Glob(filepath.Join(dir, "*"))
+	wantErr(u.T, os.Chtimes(files[0], time.Time{}, time.Now().Add(-time.Minute)), nil)
+	u.setDown(false)
+	u.settles(u.connect(client.WithChargesDir(dir)), 150, 1)
+}
+
+func reusedID(u *customer) {
+	c, other := u.connect(client.WithBillLater(100)), newCustomer(u.T, u.cluster)
+	hold, _, err := c.Hold(u.Context(), other.account, 10, client.HoldTerms{})
+	wantErr(u.T, err, nil)
+	u.setDown(true)
+	u.charge(u.hold(c, 10, client.ID(hold)), 7)
+	u.setDown(false)
+	u.settles(c, 0, 7)
+	_, err = c.CaptureAll(u.Context(), hold)
+	wantErr(u.T, err, nil)
 }
 
 func usageIsWhole(u *customer) {
@@ -139,7 +217,7 @@ func expiredInAnOutage(u *customer) {
 	u.cluster.Advance(time.Hour)
 	u.setDown(false)
 	u.settles(c, 8, 0)
-	late, err := c.Operation(u.Context(), hold.ID()+"/late")
+	late, err := c.Operation(u.Context(), hold.ID()+"/charge")
 	if err != nil || late.GetEntry().GetReference() != hold.ID() || late.GetEntry().GetCode() != 7 {
 		u.Errorf("%v: %v", late, err)
 	}
@@ -375,14 +453,16 @@ func TestARefundEndsWhenItsChargeCannotArrive(t *testing.T) {
 	u.hold(c, 10, u.id("voided")).Close()
 	_, err := c.Debit(u.Context(), u.account, 999, u.id("refused"))
 	wantErr(t, err, client.ErrInsufficientFunds)
-	for _, job := range []string{"voided", "refused", "unknown"} {
+	_, err = c.Submit(u.Context(), client.NewCharge("nobody", 1, client.WithHold(u.account+"unheld")))
+	wantErr(t, err, nil)
+	for _, job := range []string{"voided", "refused", "unheld", "unknown"} {
 		if refund, _ := c.QueueRefund(u.Context(), u.account+job, 0); !refund.Pending {
 			t.Fatalf("%+v", refund)
 		}
 	}
 	waitFor := func(pending int) {
 		u.until("refunds are given up", func(context.Context) error {
-			if stats := c.ChargeStats(); stats.Pending != pending || stats.Uncharged != uint64(3-pending) {
+			if stats := c.ChargeStats(); stats.Pending != pending || stats.Uncharged != uint64(4-pending) {
 				return fmt.Errorf("%+v", stats)
 			}
 			return nil

@@ -24,6 +24,8 @@ type Client struct {
 	close     context.CancelFunc
 	// clusterVersion is a cluster version that a leader has reported, or 0.
 	clusterVersion atomic.Uint32
+	// versionAskedAt is when clusterVersion was reported, or nil.
+	versionAskedAt atomic.Pointer[time.Time]
 }
 
 // New makes a client for a cluster. endpoints are client addresses of its members, as host:port.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -57,14 +58,21 @@ func (c *Client) requireVersion(ctx context.Context, need opinfo.Need, options .
 	if need.Version <= c.clusterVersion.Load() {
 		return nil
 	}
-	answer, err := c.Operation(ctx, c.NewID(), options...) // every role may ask this, and any id will do
-	if err != nil {
-		return &NotDoneError{Cause: err}
-	}
-	if answer.GetClusterVersion() < need.Version {
+	version, err := c.askVersion(ctx, options...)
+	if err == nil && version < need.Version {
 		return invalidf(need.Field, "this needs cluster version %d: upgrade all members, then run ballast cluster raise-version",
 			need.Version)
 	}
+	return err
+}
+
+// askVersion reads the cluster version, and remembers it.
+func (c *Client) askVersion(ctx context.Context, options ...ReadOption) (uint32, error) {
+	answer, err := c.Operation(ctx, c.NewID(), options...) // every role may ask this, and any id will do
+	if err != nil {
+		return 0, &NotDoneError{Cause: err}
+	}
 	c.clusterVersion.Store(answer.GetClusterVersion())
-	return nil
+	c.versionAskedAt.Store(new(time.Now()))
+	return answer.GetClusterVersion(), nil
 }

@@ -283,3 +283,13 @@ func (m *Meter) newHold(amount int64) *ballastv1.Operation {
 	op.Id, op.GetHold().Amount = opid.Meter+m.client.NewID(), amount
 	return op
 }
+
+// lowerAmount returns the amount that a refusal would have allowed, and whether that is at least
+// least and below asked.
+func lowerAmount(err error, least, asked int64) (int64, bool) {
+	refusal, refused := errors.AsType[*RefusedError](err)
+	if !refused {
+		return 0, false
+	}
+	return refusal.Available, least <= refusal.Available && refusal.Available < asked
+}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -82,7 +83,7 @@ func (q *chargeQueue) refund(ctx context.Context, p *pendingCharge) Charge {
 	case errors.Is(err, ErrUnknownEntry):
 		charge.Pending = q.awaitsCharge(ctx, p)
 	default:
-		charge.Pending = !errors.Is(err, ErrRefused) && !errors.Is(err, ErrInvalid)
+		charge.Pending = !isFinal(err)
 	}
 	return charge
 }
@@ -91,6 +92,9 @@ func (q *chargeQueue) refund(ctx context.Context, p *pendingCharge) Charge {
 func (q *chargeQueue) awaitsCharge(ctx context.Context, p *pendingCharge) bool {
 	hold, holdErr := q.client.GetHold(ctx, p.RefundOf)
 	known, err := q.client.Operation(ctx, p.RefundOf)
+	if err == nil && !known.GetKnown() { // a hold that never arrived can have a charge too
+		known, err = q.client.Operation(ctx, opid.ChargeOf(p.RefundOf))
+	}
 	if err != nil || holdErr != nil && !errors.Is(holdErr, ErrUnknownHold) {
 		return true
 	}

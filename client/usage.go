@@ -69,5 +69,5 @@ func (h *keptHold) endWhole(cost int64) error {
 	defer cancel()
 	record := h.record
 	record.Amount, record.Whole = cost, true
-	return h.client.settle(ctx, record).Err
+	return h.client.settleInSteps(ctx, record).Err
 }

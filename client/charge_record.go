@@ -1,0 +1,73 @@
+package client
+
+import ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+
+// holdState says whether a charge has a hold.
+type holdState string
+
+const (
+	holdNone   holdState = "none"
+	holdMade   holdState = "made"
+	holdMaybe  holdState = "maybe"  // the work began in an outage, or in another process
+	holdRefund holdState = "refund" // the record is a refund, which older libraries leave alone
+)
+
+// chargeRecord is all that is needed to book a charge, in any process.
+type chargeRecord struct {
+	ID        string    `json:"id"`
+	Account   string    `json:"account"`
+	Amount    int64     `json:"amount"`
+	Reference string    `json:"reference,omitempty"`
+	Code      uint32    `json:"code,omitempty"`
+	CodeName  string    `json:"code_name,omitempty"`
+	EventTime int64     `json:"event_time,omitempty"`
+	Hold      holdState `json:"hold"`
+	// Held is the amount of the hold. It is set in an outage too, so that a repeated job sends the
+	// same capture as its first run.
+	Held int64 `json:"held,omitempty"`
+	// Foreign means that the caller has named the hold, so the library knows nothing about it.
+	Foreign bool `json:"foreign,omitempty"`
+	// RefundOf is the charge of a refund, whose Amount is 0 for all that is left.
+	RefundOf string `json:"refund_of,omitempty"`
+	// Whole books all of the amount or nothing.
+	Whole bool `json:"-"`
+}
+
+func newRecord(op *ballastv1.Operation, account string, hold holdState) chargeRecord {
+	return chargeRecord{
+		ID: op.GetId(), Account: account, Hold: hold,
+		Reference: op.GetReference(), Code: op.GetCode(), CodeName: op.GetCodeName(), EventTime: op.GetEventTime(),
+	}
+}
+
+func (r chargeRecord) charge() Charge {
+	return Charge{ID: r.ID, Account: r.Account, Reference: r.Reference, Amount: r.Amount, RefundOf: r.RefundOf}
+}
+
+// pending returns the outcome of a try that got no answer.
+func (r chargeRecord) pending(err error) Charge {
+	charge := r.charge()
+	charge.Pending, charge.Err = true, err
+	return charge
+}
+
+func (r chargeRecord) kind() string {
+	if r.Hold == holdRefund {
+		return "a refund"
+	}
+	return "a charge"
+}
+
+// cost returns what stays uncharged if the record is lost.
+func (r chargeRecord) cost() int64 {
+	if r.Hold == holdRefund {
+		return 0
+	}
+	return r.Amount
+}
+
+// details is an OpOption that sets the caller's own data.
+func (r chargeRecord) details(op *ballastv1.Operation) {
+	op.Reference, op.EventTime = r.Reference, r.EventTime
+	op.Code, op.CodeName = r.Code, r.CodeName
+}

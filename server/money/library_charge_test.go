@@ -1,0 +1,155 @@
+package money_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/fsm/format"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/servertest/fakes"
+)
+
+// goLibrary is a client of a shop. It notes the names of its calls.
+type goLibrary struct {
+	*client.Client
+	t     *testing.T
+	calls []string
+}
+
+func (s *shop) goLibrary(options ...client.Option) *goLibrary {
+	l := &goLibrary{t: s.t}
+	note := func(ctx context.Context, call client.Call, next func(context.Context) error) error {
+		l.calls = append(l.calls, call.Name)
+		return next(ctx)
+	}
+	options = append(options, client.WithHook(note), client.WithTimeout(time.Minute))
+	var err error
+	if l.Client, err = client.New([]string{s.Listen(s.t)}, options...); err != nil {
+		s.t.Fatal(err)
+	}
+	s.t.Cleanup(func() { _ = l.Close() })
+	if _, err := l.Submit(s.t.Context(), s.Stamped(fakes.Credit("time", "busy", 1))); err != nil { // it learns the time
+		s.t.Fatal(err)
+	}
+	l.calls = nil
+	return l
+}
+
+// charges charges Ann for the work of a hold, and checks the outcome.
+func (l *goLibrary) charges(hold string, cost, uncharged int64, why error) {
+	l.t.Helper()
+	charge, err := l.Charge(l.t.Context(), "ann", cost, client.WithHold(hold))
+	if err != nil || charge.ID != hold || charge.Pending || charge.Uncharged != uncharged || !errors.Is(charge.Err, why) {
+		l.t.Errorf("%+v, %v: want %d uncharged, and %v", charge, err, uncharged, why)
+	}
+}
+
+func TestGoChargesTheHoldOfAnotherProcess(t *testing.T) {
+	for _, version := range []uint32{format.Version9, format.Version10} {
+		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
+			s := newShop(t, version)
+			s.hold("expired", time.Second)
+			s.Pass(t, time.Minute)
+			for _, id := range []string{"open", "voided", "free", "captured", "dear"} {
+				s.hold(id, time.Hour)
+			}
+			s.do("APPLIED", "capture", &ballastv1.CaptureHold{Hold: "captured"})
+			s.do("INSUFFICIENT_FUNDS", "refused", &ballastv1.Hold{Account: "ann", Amount: 5000, Timeout: int64(time.Hour)})
+			s.do("APPLIED", "parts", &ballastv1.Hold{Account: "ann", Amount: 100, InParts: true, Timeout: int64(time.Hour)})
+			s.work("by its owner")(10)
+			l := s.goLibrary()
+			s.do("APPLIED", "key", &ballastv1.CreateAccount{Account: "key", Parent: "ann"})
+			s.do("APPLIED", "other", &ballastv1.Hold{Account: "key", Amount: 1, Timeout: int64(time.Hour)})
+			for _, id := range []string{"voided", "free", "free", "expired", "lost"} {
+				l.charges(id, 0, 0, nil)
+			}
+			for range 2 {
+				for _, id := range []string{"open", "voided", "expired", "refused", "lost", "by its owner"} {
+					l.charges(id, 10, 0, nil)
+				}
+				l.charges("captured", 10, 10, client.ErrHoldCaptured)
+				l.charges("parts", 10, 10, client.ErrHoldInParts)
+				l.charges("other", 1, 1, client.ErrHoldMismatch)
+				l.charges("other", 0, 0, client.ErrHoldMismatch)
+				l.charges("dear", 740, 1, client.ErrInsufficientFunds)
+			}
+			s.wantPosted(101)
+			s.do("APPLIED", "still open", &ballastv1.VoidHold{Hold: "other"})
+		})
+	}
+}
+
+func TestGoAsksForTheVersionOnlyBeforeItsFirstCharge(t *testing.T) {
+	for version, want := range map[uint32]string{
+		format.Version9:  "Hold GetOperation CaptureHold Debit Hold CaptureHold Debit",
+		format.Version10: "Hold GetOperation Charge Charge Hold Charge Charge",
+	} {
+		s := newShop(t, version)
+		l := s.goLibrary()
+		for range 2 {
+			hold, err := l.OpenHold(t.Context(), "ann", 100, client.WithHoldTimeout(time.Hour))
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, _ = hold.Charge(t.Context(), 30) // the balance shows the outcomes
+			_, _ = l.Charge(t.Context(), "ann", 20, client.WithOverrun())
+		}
+		s.wantPosted(900)
+		if got := strings.Join(l.calls, " "); got != want {
+			t.Errorf("the calls at version %d are %s, want %s", version, got, want)
+		}
+	}
+}
+
+func TestGoChargesOnceAcrossTheRaise(t *testing.T) {
+	s := newShop(t, format.Version9)
+	for _, id := range []string{"before", "after", "dear"} {
+		s.hold(id, time.Hour)
+	}
+	unaware := s.goLibrary()
+	unaware.charges("before", 10, 0, nil)
+	s.RaiseVersion(t, format.Version10)
+	for _, l := range []*goLibrary{s.goLibrary(), unaware} {
+		l.charges("before", 10, 0, nil)
+		l.charges("after", 10, 0, nil)
+		l.charges("dear", 1000, 20, client.ErrInsufficientFunds)
+	}
+	s.wantPosted(0)
+}
+
+func TestGoChargesAfterARestoreFromBeforeTheRaise(t *testing.T) {
+	raised, restored := newShop(t, format.Version10), newShop(t, format.Version9)
+	var mu sync.Mutex
+	var conns []net.Conn
+	address := raised.Listen(t)
+	l := raised.goLibrary(client.WithDialOptions(grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		if err == nil {
+			conns = append(conns, conn)
+		}
+		return conn, err
+	})))
+	l.charges("first", 10, 0, nil)
+	mu.Lock()
+	address = restored.Listen(t)
+	for _, conn := range conns {
+		conn.Close()
+	}
+	mu.Unlock()
+	if _, err := l.Credit(t.Context(), "busy", 1); err != nil { // it connects again
+		t.Fatal(err)
+	}
+	l.charges("second", 20, 0, nil)
+	restored.wantPosted(980)
+}
