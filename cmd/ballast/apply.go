@@ -211,7 +211,7 @@ func (f *applyFlags) apply(c *client.Client, group []groupLine) error {
 	f.issuedAt = timetext.Format(stamp)
 	for i, line := range group {
 		op := line.op
-		if op.Id == "" {
+		if !opinfo.DeriveID(op) && op.Id == "" {
 			op.Id = fmt.Sprintf("%s-%d", f.id, i+1)
 		}
 		if op.IssuedAt == 0 {
@@ -235,6 +235,7 @@ type appliedView struct {
 	Replayed  bool   `json:"replayed"`
 	Sequence  uint64 `json:"sequence,omitempty"`
 	Refusal   string `json:"refusal,omitempty"`
+	unchargedView
 	effectView
 	// Only the first line has the top-ups of a preview.
 	termsView
@@ -268,7 +269,7 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 		}
 		preview.TopUps = nil
 		isShown := a.Format == render.JSON || returnsCredit(ops[i]) || len(r.GetEffect().GetChanges()) > 0
-		if r.GetEffect() != nil && isShown {
+		if r.GetEffect() != nil && isShown || ops[i].GetCharge() != nil && opinfo.Applied(r) {
 			views[i].readEffect(ctx, a, c, ops[:i+1], r)
 		}
 		if !opinfo.Applied(r) && !opinfo.RefusedWithGroup(r) {
@@ -292,7 +293,8 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 	return refusedGroup(views[failed], opinfo.OfRefusal(ops[failed], answer.results[failed]), flags)
 }
 
-// readEffect shows the effect of the last of some operations. That needs its ledger's scale.
+// readEffect shows the effect of the last of some operations, and what it has left uncharged. That
+// needs its ledger's scale.
 func (v *appliedView) readEffect(ctx context.Context, a *cli.App, c *client.Client, ops []*ballastv1.Operation, r *ballastv1.Result) {
 	subject, last := opinfo.Name{Field: opinfo.Entry, Sequence: v.Sequence}, len(ops)-1
 	if v.Sequence == 0 {
@@ -301,6 +303,9 @@ func (v *appliedView) readEffect(ctx context.Context, a *cli.App, c *client.Clie
 	switch d, err := ofSubject(ctx, c, subject, ops[:last]); {
 	case err == nil:
 		v.effectView = viewEffect(r.GetEffect(), d)
+		if ops[last].GetCharge() != nil {
+			v.unchargedView = viewUncharged(r.GetAmount(), r.GetUncharged(), d)
+		}
 	case v.Sequence == 0:
 		a.Note("Line %d would take effect, but its amounts cannot be shown: %s", v.Line, cli.InWords(err))
 	default:
@@ -317,6 +322,7 @@ func showAppliedGroup(a *cli.App, flags *applyFlags, views []appliedView) error 
 		if v.replaced != "" && a.Format == render.Table {
 			a.Note("Line %d: %s", v.Line, v.replaced)
 		}
+		v.tellShortfall(a, fmt.Sprintf("Line %d: ", v.Line))
 		if v.lost != "" && a.Format != render.JSON {
 			a.Note("Line %d: %s %s", v.Line, v.lost, lostCredit)
 		}
@@ -353,12 +359,23 @@ func groupGrid(views []appliedView) *render.Grid {
 			{Name: "line", Right: true}, {Name: "operation"}, {Name: "result"}, {Name: "sequence", Right: true}, {Name: "issued_at"},
 		},
 	}
-	if slices.ContainsFunc(views, func(v appliedView) bool { return v.Expired != "" }) {
+	hasExpired := slices.ContainsFunc(views, func(v appliedView) bool { return v.Expired != "" })
+	hasCharge := slices.ContainsFunc(views, func(v appliedView) bool { return v.Uncharged != "" })
+	if hasExpired {
 		g.Columns = append(g.Columns, expiredColumn)
 	}
+	if hasCharge {
+		g.Columns = append(g.Columns, render.Column{Name: "uncharged", Right: true})
+	}
 	for _, v := range views {
-		cells := []string{strconv.Itoa(v.Line), v.Operation, v.resultInWords(v.Replayed), sequenceCell(v.Sequence), v.IssuedAt, v.Expired}
-		g.Add(cells[:len(g.Columns)]...)
+		cells := []string{strconv.Itoa(v.Line), v.Operation, v.resultInWords(v.Replayed), sequenceCell(v.Sequence), v.IssuedAt}
+		if hasExpired {
+			cells = append(cells, v.Expired)
+		}
+		if hasCharge {
+			cells = append(cells, v.Uncharged)
+		}
+		g.Add(cells...)
 	}
 	return g
 }

@@ -56,8 +56,8 @@ func newHoldCreateCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create ACCOUNT AMOUNT",
 		Short: "Set money aside",
-		Long: "Set money aside: it stays on the account, but nothing else can spend it. Capture the hold to debit it, or void it to " +
-			"release it. Otherwise it expires. The hold's id is the --id of this command.",
+		Long: "Set money aside: it stays on the account, but nothing else can spend it. End the hold with ballast charge, or " +
+			"capture or void it. Otherwise it expires. The hold's id is the --id of this command.",
 		Example: "  ballast hold create alice 60.00 --for 15m --id ride-4711",
 		Args:    cli.Args("ACCOUNT", "AMOUNT"),
 	}

@@ -179,6 +179,7 @@ func showApplied(ctx context.Context, a *cli.App, n *notes, view *operationView)
 	if a.Format != render.JSON {
 		tellEffect(a, op, view)
 	}
+	view.tellShortfall(a, "")
 	warnOfPriceInUnits(ctx, a, c, op.GetSetAllowance(), d)
 	warnOfPriceInUnits(ctx, a, c, op.GetCreateGrant(), d)
 	if a.Format == render.Table {
@@ -286,6 +287,7 @@ type operationView struct {
 	Restricted        string `json:"restricted,omitempty"`
 	RestrictedUnits   string `json:"restricted_units,omitempty"`
 	NextAllowanceAt   string `json:"next_allowance_at,omitempty"`
+	unchargedView
 	paidView
 	// Revoked is the part taken from a grant that has not started. Amount is then 0.
 	Revoked      string `json:"revoked,omitempty"`
@@ -346,6 +348,9 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 	}
 	if _, fixed := opinfo.FixedAmount(op); fixed || applied && layout.HasAmount() {
 		show(opinfo.Amount(op, result), &v.Amount, &v.AmountUnits)
+	}
+	if applied && op.GetCharge() != nil {
+		v.unchargedView = viewUncharged(result.GetAmount(), result.GetUncharged(), d)
 	}
 	if applied && result.GetAmount() == 0 {
 		v.Revoked, v.RevokedUnits = d.unlessZero(unstartedCredit(op, result))
@@ -421,6 +426,9 @@ func (v *operationView) grid(op *ballastv1.Operation) *render.Grid {
 			add("revoked", v.Revoked, true)
 		} else if v.Amount != "" {
 			add("amount", v.Amount, true)
+		}
+		if v.Uncharged != "" {
+			add("uncharged", v.Uncharged, true)
 		}
 		if v.Posted != "" {
 			add("posted", v.Posted, true)

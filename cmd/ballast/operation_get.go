@@ -51,6 +51,7 @@ type knownView struct {
 	Excess string `json:"excess,omitempty"`
 	// Refunded is the sum of a refund with two entries, of which Entry is the first.
 	Refunded string `json:"refunded,omitempty"`
+	unchargedView
 	effectView
 	// InGroup means that it was refused in a group. Cause is the operation of that group that was
 	// refused for a reason of its own, if that is another one.
@@ -166,6 +167,9 @@ func viewKnown(id string, answer *ballastv1.GetOperationResponse) *knownView {
 		if e.GetExcess() != 0 {
 			v.Excess = d.format(e.GetExcess())
 		}
+		if e.Uncharged != nil {
+			v.unchargedView = viewUncharged(e.GetAmount()+e.GetExcess(), e.GetUncharged(), d)
+		}
 		v.effectView = viewEffect(result.GetEffect(), d)
 		v.denominate(d, result)
 	}
@@ -205,6 +209,7 @@ func (v *knownView) explain(a *cli.App) {
 	if v.Excess != "" {
 		a.Note("It also took %s above the hold, in entry %d.", v.Excess, v.Sequence+1)
 	}
+	v.tellShortfall(a, "")
 	if v.Entry != nil && v.Entry.LabelKeys != nil {
 		a.Note("Labels: %s.", cmp.Or(activity.LabelKeysInWords(v.Entry.LabelKeys), "none changed"))
 	}
@@ -335,6 +340,7 @@ func (v *knownView) grid() *render.Grid {
 		{name: "kind", cell: v.Kind},
 		{name: "reference", cell: v.Reference},
 		{name: "expired", cell: v.Expired, right: true},
+		{name: "uncharged", cell: v.Uncharged, right: true},
 	} {
 		g.Columns = append(g.Columns, render.Column{Name: c.name, Right: c.right})
 		cells = append(cells, c.cell)

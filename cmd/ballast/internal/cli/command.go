@@ -41,7 +41,7 @@ func UsageOf(cmd *cobra.Command) string { return strings.TrimSuffix(cmd.UseLine(
 var otherWords = map[string][]string{
 	"accounts": {"account list"}, "users": {"account list"}, "ledgers": {"ledger list"}, "holds": {"hold list"},
 	"grants": {"grant list"}, "budget": {"account budget", "account cap"}, "plan": {"allowance set", "cluster plan"},
-	"deposit": {"credit"}, "add": {"credit"}, "withdraw": {"debit"}, "charge": {"debit"}, "pay": {"debit", "transfer"}, "send": {"transfer"},
+	"deposit": {"credit"}, "add": {"credit"}, "withdraw": {"debit"}, "bill": {"charge"}, "pay": {"debit", "transfer"}, "send": {"transfer"},
 	"move": {"transfer"}, "reserve": {"hold create"}, "authorize": {"hold create"}, "undo": {"reverse"},
 	"history": {"account activity", "statement"}, "entries": {"statement"}, "health": {"status"}, "info": {"status"},
 	"search": {"find", "account list --search"}, "labels": {"account label"}, "tag": {"account label"}, "bulk": {"each", "import"},

@@ -1,0 +1,45 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestTheChargeCommand(t *testing.T) {
+	e := startEditor(t)
+	do := func(lines ...string) {
+		t.Helper()
+		for _, line := range lines {
+			e.command(strings.Fields(line)...)
+		}
+	}
+	do("credit ann 10", "account create bob --ledger usd", "hold create ann 8 --id job")
+	e.says("charge bob 1 --hold job", "was not made by account")
+	e.says("charge ann 1 --hold=", "--hold is empty")
+	e.says("charge ann 11 --hold job --dry-run", "AMOUNT UNCHARGED POSTED AVAILABLE would apply ann 10.00 1.00 0.00 0.00")
+	e.says("balance ann", "ann 2.00 10.00 8.00")
+	do("charge ann 11 --hold job") // an uncharged amount is no failure
+	e.says("charge ann 11 --hold job", "1.00 stays uncharged: the balance and the debt limit cover only 10.00 of 11.00")
+	e.says("charge ann 11 --hold job --id mine", "always has the id job/charge")
+	e.says("charge ann 11 --hold job -o json", `"uncharged": "1.00", "uncharged_units": "100"`)
+	e.says("charge ann 12 --hold job", "A job is charged once")
+	e.says("operation get job/charge", "cover only 10.00 of 11.00")
+	e.says("charge ann 2 --id broke -o json", `"amount": "0.00"`)
+	do("refund job", "hold create ann 1 --id free", "charge ann 0 --hold free")
+	e.says("charge ann 0", "applied ann 0.00 0.00 10.00 10.00")
+	e.says("balance ann", "ann 10.00 10.00 0.00")
+
+	// A block of a phone call is charged after its hold has expired, and is refunded.
+	do("hold create ann 0.50 --for 10m --id call-7-2", "clock advance 20m")
+	e.says("charge ann 0.50 --hold call-7-2 --reference call-7 -o json", `"uncharged": "0.00"`)
+	e.says("refund call-7-2 -o json", `"amount": "0.50"`)
+
+	group := filepath.Join(t.TempDir(), "group.ndjson")
+	must(t, os.WriteFile(group, []byte(`{"credit": {"account": "bob", "amount": 100}}
+		{"charge": {"account": "bob", "amount": 300, "hold": "lost"}}`), 0o600))
+	e.says("apply "+group+" --dry-run", "lost/charge would apply")
+	e.says("apply "+group+" --dry-run", "Line 2: 2.00 stays uncharged")
+	e.says("apply "+group+" -o json", `"uncharged": "2.00"`)
+}
