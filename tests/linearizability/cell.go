@@ -1,6 +1,7 @@
 package linearizability
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
@@ -40,6 +41,12 @@ type cell struct {
 	// movements that were acknowledged. The newest is last.
 	holds, grants []string
 	entries       []uint64
+	// holders has the account that asked for each hold.
+	holders map[string]string
+	// jobs has the changes with a charge, which any worker may repeat. derivedIDs has the ids that
+	// they have taken from holds.
+	jobs       [][]*ballastv1.Operation
+	derivedIDs map[string]bool
 	// charges has the ids of charges that took effect.
 	charges  []string
 	topUp    *ballastv1.TopUpRecord
@@ -60,7 +67,7 @@ func newCell(ledger string, number int, boundary time.Time) *cell {
 		ledger: ledger, name: name, number: number, roots: []string{name + "/a0", name + "/a1", name + "/a2"},
 		team: name + "/team", key: name + "/key", buyer: name + "/buyer", boundary: boundary.Truncate(time.Second),
 		holds: []string{name + "/no hold"}, grants: []string{name + "/no grant"}, versions: map[string]uint64{},
-		topUp: &ballastv1.TopUpRecord{Id: uuid.Max.String()},
+		topUp: &ballastv1.TopUpRecord{Id: uuid.Max.String()}, holders: map[string]string{}, derivedIDs: map[string]bool{},
 	}
 }
 
@@ -106,6 +113,13 @@ func (c *cell) invent(r *rand.Rand) *change {
 		if c.noTopUps && op.GetSetTopUpPolicy() != nil || count > 1 && op.GetSetAllowance().GetProrate() {
 			continue
 		}
+		// An id has one content, and the first id of a group must be its key.
+		if opinfo.DeriveID(op) {
+			if c.derivedIDs[op.GetId()] || made.watched || count > 1 && len(made.ops) == 0 {
+				continue
+			}
+			c.derivedIDs[op.GetId()] = true
+		}
 		namesAccount := slices.Contains(c.roots, opinfo.IDOf(op, opinfo.Account))
 		if !made.watched || namesAccount && redisCommand(op, "") != nil {
 			made.ops = append(made.ops, op)
@@ -122,9 +136,12 @@ func (c *cell) invent(r *rand.Rand) *change {
 	}
 	identify(made.ops, key, now)
 	for _, op := range made.ops {
+		if op.GetCharge() != nil {
+			c.jobs = append(c.jobs, made.ops)
+		}
 		switch name, _ := opinfo.Creates(op); name.Class() {
 		case opinfo.Hold:
-			c.holds = append(c.holds, name.ID)
+			c.holds, c.holders[name.ID] = append(c.holds, name.ID), op.GetHold().GetAccount()
 		case opinfo.Grant:
 			if op.GetCreateGrant().GetAccount() != c.buyer {
 				c.grants = append(c.grants, name.ID)
@@ -134,12 +151,25 @@ func (c *cell) invent(r *rand.Rand) *change {
 	return made
 }
 
+// takeOverJob returns a charge that some worker has made, and may still be sending. If there is none
+// yet, it returns a new change.
+func (c *cell) takeOverJob(r *rand.Rand) *change {
+	c.mu.Lock()
+	jobs := c.jobs
+	c.mu.Unlock()
+	if len(jobs) == 0 {
+		return c.invent(r)
+	}
+	return &change{cell: c, ops: jobs[pick(r, []int{len(jobs) - 1, r.IntN(len(jobs))})]}
+}
+
 // identify links operations, and gives them the ids that every door derives from a key.
 func identify(ops []*ballastv1.Operation, key string, issued time.Time) {
 	for i, op := range client.Group(ops...) {
 		if op.Id, op.Attempt, op.IssuedAt = key, 1, issued.UnixNano(); i > 0 {
 			op.Id = opid.InGroup(key, i)
 		}
+		opinfo.DeriveID(op)
 	}
 }
 
@@ -173,8 +203,8 @@ func (c *cell) learn(call *history.Call) {
 			c.packs = append(c.packs, pack{op.GetId(), r.GetSequence()})
 		case moves && !ofBuyer:
 			c.entries = append(c.entries, r.GetSequence())
-			if op.GetDebit() != nil || op.GetTransfer() != nil || op.GetCaptureHold() != nil {
-				c.charges = append(c.charges, op.GetId())
+			if op.GetDebit() != nil || op.GetTransfer() != nil || op.GetCaptureHold() != nil || op.GetCharge() != nil {
+				c.charges = append(c.charges, cmp.Or(op.GetCharge().GetHold(), op.GetId()))
 			}
 		}
 	}

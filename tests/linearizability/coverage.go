@@ -16,6 +16,8 @@ import (
 type coverage struct {
 	mu      sync.Mutex
 	missing map[string]bool
+	// chargers has the worker that was last told the outcome of each charge.
+	chargers map[string]int
 }
 
 const (
@@ -23,10 +25,15 @@ const (
 	fromHistory    = "an answer over %s came from history"
 	watchedApplied = "a transaction with WATCH took effect"
 	watchedLost    = "a transaction with WATCH lost a race"
+	leftUncharged  = "a charge left something uncharged"
+	jobRepeated    = "another caller repeated a charge"
 )
 
 func newCoverage() *coverage {
-	c := &coverage{missing: map[string]bool{watchedApplied: true, watchedLost: true}}
+	c := &coverage{
+		missing:  map[string]bool{watchedApplied: true, watchedLost: true, leftUncharged: true, jobRepeated: true},
+		chargers: map[string]int{},
+	}
 	for i := range opinfo.Kinds().Len() {
 		c.missing[fmt.Sprintf(tookEffect, opinfo.Kinds().Get(i).Name())] = true
 	}
@@ -43,7 +50,7 @@ func (c *coverage) note(call, first *history.Call) {
 	if call.Watch != nil && call.Watch.Lost {
 		delete(c.missing, watchedLost)
 	}
-	if !call.Applied() {
+	if !call.Applied() || call.Idle() {
 		return
 	}
 	if call.Watch != nil {
@@ -51,6 +58,15 @@ func (c *coverage) note(call, first *history.Call) {
 	}
 	for _, op := range call.Operations {
 		delete(c.missing, fmt.Sprintf(tookEffect, kindOf(op).Name()))
+	}
+	if op := call.Operations[0]; op.GetCharge() != nil {
+		if other, charged := c.chargers[op.GetId()]; charged && other != call.Client {
+			delete(c.missing, jobRepeated)
+		}
+		c.chargers[op.GetId()] = call.Client
+	}
+	if call.Results[0].GetUncharged() > 0 {
+		delete(c.missing, leftUncharged)
 	}
 	// Memory repeats the first answer exactly. Only history tells the present balance.
 	if first != nil && first.Results[0].GetAvailable() != call.Results[0].GetAvailable() {

@@ -24,7 +24,7 @@ import (
 // and takes no id.
 var routes = map[protoreflect.Name]string{
 	"credit": "/credits", "debit": "/debits", "transfer": "/transfers", "transfer_up_to": "/partial-debits",
-	"bounded_change": "/bounded-changes", "reverse": "/reversals", "refund": "/refunds",
+	"bounded_change": "/bounded-changes", "reverse": "/reversals", "refund": "/refunds", "charge": "/charges",
 	"hold": "/holds", "capture_hold": "/holds/{hold}/capture", "void_hold": "/holds/{hold}/void", "extend_hold": "/holds/{hold}/extend",
 	"create_grant": "/grants", "extend_grant": "/grants/{grant}/extend", "revoke_grant": "/grants/{grant}/revoke",
 	"set_allowance":     "/accounts/{account}/allowance",
@@ -60,6 +60,7 @@ type httpAnswer struct {
 	Replayed    bool
 	Sequence    uint64
 	Amount      int64 `json:"amount_units,string"`
+	Uncharged   int64 `json:"uncharged_units,string"`
 	Posted      int64 `json:"posted_units,string"`
 	PayeePosted int64 `json:"credit_posted_units,string"`
 	Available   int64 `json:"available_units,string"`
@@ -106,7 +107,7 @@ func (d *httpDoor) change(ctx context.Context, call *history.Call) {
 func (a *httpAnswer) applied(op *ballastv1.Operation) *ballastv1.Result {
 	r := &ballastv1.Result{
 		Code: ballastv1.ResultCode_RESULT_CODE_APPLIED, Attempt: a.Attempt, Replayed: a.Replayed, Sequence: a.Sequence,
-		Amount: a.Amount, DebitPosted: a.Posted, CreditPosted: a.Posted, Available: a.Available,
+		Amount: a.Amount, DebitPosted: a.Posted, CreditPosted: a.Posted, Available: a.Available, Uncharged: &a.Uncharged,
 	}
 	if opinfo.LayoutOf(op) == opinfo.TransferResult {
 		r.CreditPosted = a.PayeePosted

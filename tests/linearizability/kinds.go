@@ -1,6 +1,7 @@
 package linearizability
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -51,7 +52,7 @@ var kinds = []struct {
 		return &ballastv1.Reverse{Sequence: recent(d, d.entries), Amount: sometimes(d, 70, 1+d.amount()/4), InParts: d.chance(70)}
 	}},
 
-	{12, func(d *drawer) proto.Message {
+	{20, func(d *drawer) proto.Message {
 		return &ballastv1.Hold{Account: d.spender(), Amount: d.amount(), Timeout: d.seconds(), InParts: d.chance(30), NoGrants: d.chance(15)}
 	}},
 	{10, func(d *drawer) proto.Message {
@@ -60,6 +61,12 @@ var kinds = []struct {
 			Hold: recent(d, d.holds), Amount: amount, CreditAccount: to, Last: d.chance(10),
 			Overrun: amount != 0 && d.chance(50), SpendGrants: to != "" && d.chance(50),
 		}
+	}},
+	{18, func(d *drawer) proto.Message {
+		newest := d.holds[len(d.holds)-1]
+		hold := pick(d.Rand, []string{newest, newest, newest, recent(d, d.holds), pick(d.Rand, d.holds), ""})
+		account := cmp.Or(sometimes(d, 95, d.holders[hold]), d.spender())
+		return &ballastv1.Charge{Account: account, Hold: hold, Amount: d.amount() * pick(d.Rand, []int64{0, 1, 1, 1, 1, 1, 4})}
 	}},
 	{3, func(d *drawer) proto.Message { return &ballastv1.VoidHold{Hold: recent(d, d.holds)} }},
 	{3, func(d *drawer) proto.Message {

@@ -143,6 +143,9 @@ func (w *worker) run(ctx context.Context) {
 			c := w.soon[i]
 			w.soon = slices.Delete(w.soon, i, i+1)
 			w.react(c, w.send(c))
+		case chance >= 95:
+			c := cell.takeOverJob(w.rand)
+			w.react(c, w.send(c))
 		default:
 			c := cell.invent(w.rand)
 			w.react(c, w.send(c))
@@ -172,13 +175,14 @@ func (w *worker) read(c *cell) {
 //
 // HTTP and Redis have no issued_at. So if the id has no time either, a refusal is final there only
 // for as long as it is remembered. Such a change uses these doors only once it has taken effect.
+// The charge of a hold cannot choose its id, so the checks allow for that.
 func (w *worker) send(c *change) *history.Call {
 	ctx, cancel := context.WithTimeout(context.Background(), between(w.rand, 300*time.Millisecond, 3500*time.Millisecond))
 	defer cancel()
 	recorder, redis := w.load.cfg.Recorder, pick(w.rand, w.load.redis)
 	call := &history.Call{Client: w.number, Cell: c.cell.name, Operations: c.ops}
 	doors := []door{w.grpc()}
-	if _, hasTime := client.IssuedAt(c.ops[0].GetId()); hasTime || c.acknowledged != nil {
+	if _, hasTime := client.IssuedAt(c.ops[0].GetId()); hasTime || c.acknowledged != nil || c.ops[0].GetCharge().GetHold() != "" {
 		doors = append(doors, pick(w.rand, w.load.http), redis, redis)
 	}
 	if c.watched {
@@ -187,7 +191,7 @@ func (w *worker) send(c *change) *history.Call {
 	send(ctx, pick(w.rand, slices.DeleteFunc(doors, func(d door) bool { return !d.carries(c.ops) })), recorder, call)
 	c.cell.learn(call)
 	w.load.coverage.note(call, c.acknowledged)
-	if c.acknowledged == nil && call.Applied() {
+	if c.acknowledged == nil && call.Applied() && !call.Idle() {
 		c.acknowledged = call
 	}
 	return call
@@ -216,10 +220,14 @@ func (w *worker) react(c *change, call *history.Call) {
 // repeatLate sends an old change again. Sometimes it uses the id of one that took effect for
 // another amount.
 func (w *worker) repeatLate(c *change) {
-	if c.acknowledged != nil && c.ops[0].GetDebit() != nil && w.rand.IntN(4) == 0 {
+	if c.acknowledged != nil && (c.ops[0].GetDebit() != nil || c.ops[0].GetCharge().GetAmount() > 0) && w.rand.IntN(4) == 0 {
 		other := *c
 		other.ops = altered(c.ops, func(*ballastv1.Operation) {})
-		other.ops[0].GetDebit().Amount++
+		if charge := other.ops[0].GetCharge(); charge != nil {
+			charge.Amount++
+		} else {
+			other.ops[0].GetDebit().Amount++
+		}
 		c = &other
 	}
 	w.send(c)

@@ -112,5 +112,8 @@ func (w *world) checkHistory(load *linearizability.Load, recorder *history.Recor
 		if call.Outcome == history.Unknown {
 			w.count("an unknown outcome", 1)
 		}
+		if call.Applied() && call.Operations[0].GetCharge() != nil && call.Results[0].GetReplayed() {
+			w.count("a repeated charge", 1)
+		}
 	}
 }

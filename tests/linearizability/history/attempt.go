@@ -34,6 +34,8 @@ type attempt struct {
 	start, end int64
 	// calls are in the order of their ends, and so are the answers among them.
 	calls, acknowledgements, refusals []*Call
+	// interim has the answers that are not final: see provisional.
+	interim []*Call
 	// overtaken means that the next attempt of its id began before its own last call ended.
 	overtaken bool
 	// entries has the entry of each operation, if the attempt took effect.
@@ -67,9 +69,12 @@ func merge(calls []*Call) (list []*attempt, violations []Violation) {
 			attempts[k] = &attempt{attemptKey: k, cell: first[k.id].Cell, operations: c.Operations, start: math.MaxInt64, end: math.MaxInt64}
 			list = append(list, attempts[k])
 		}
-		attempts[k].add(c)
+		attempts[k].calls = append(attempts[k].calls, c)
 	}
 	for _, a := range list {
+		for _, c := range a.calls {
+			a.classify(c)
+		}
 		if next := attempts[attemptKey{a.id, a.number + 1}]; next != nil {
 			a.overtaken = slices.ContainsFunc(next.calls, func(c *Call) bool { return c.Start <= a.calls[len(a.calls)-1].End })
 		}
@@ -77,13 +82,14 @@ func merge(calls []*Call) (list []*attempt, violations []Violation) {
 	return list, violations
 }
 
-func (a *attempt) add(c *Call) {
-	a.calls = append(a.calls, c)
+func (a *attempt) classify(c *Call) {
 	own := c.Outcome == Answered && ownAnswer(a.number, c.Results)
 	if c.Outcome == Unknown || own {
 		a.start = min(a.start, c.Start)
 	}
 	switch {
+	case own && a.provisional(c):
+		a.interim = append(a.interim, c)
 	case own && c.Applied():
 		a.acknowledgements, a.end = append(a.acknowledgements, c), min(a.end, c.End)
 	case own:
@@ -165,11 +171,12 @@ func (a *attempt) reasons() (calls []*Call) {
 // mayFollow reports whether a copy can get another refusal once the id budget has evicted the first
 // one. Usually it is TOO_OLD, but the store finds that out only at the operation that was refused,
 // and only if it still knows that operation's account. That operation may be the one at which
-// a later attempt of the group was refused.
+// a later attempt of the group was refused. A refused hold becomes a conflict once its job is charged.
 func (a *attempt) mayFollow(second, first refusal) bool {
 	forgotten := slices.Contains(slices.Collect(maps.Values(whenForgotten)), second.code)
 	earlierInGroup := len(a.operations) > 1 && (second.place < first.place || first.place < 0 || a.overtaken)
-	return first.permanent() || second.permanent() || forgotten || earlierInGroup
+	charged := second.code == ballastv1.ResultCode_RESULT_CODE_CONFLICT
+	return charged || first.permanent() || second.permanent() || forgotten || earlierInGroup
 }
 
 // checkAnswers compares the answers to an attempt with each other.
@@ -186,7 +193,7 @@ func (a *attempt) checkAnswers() (violations []Violation) {
 		}
 	}
 	for _, c := range a.calls {
-		if c.NotFound && c.Start > a.end {
+		if (c.NotFound || slices.Contains(a.interim, c)) && c.Start > a.end {
 			report(a.acknowledgements[0], c)
 		}
 	}

@@ -160,7 +160,7 @@ func tells(op *ballastv1.Operation, r *ballastv1.Result, e *ballastv1.Entry, wan
 	posted, hasPosted := opinfo.Posted(op, r)
 	hasPayee := opinfo.LayoutOf(op) == opinfo.TransferResult
 	return r.GetCode() == applied && r.GetSequence() == e.GetSequence() && opinfo.Amount(op, r) == want.Amount &&
-		(!hasPosted || posted == want.Posted) && (!hasPayee || r.GetCreditPosted() == want.PayeePosted)
+		r.GetUncharged() == want.Uncharged && (!hasPosted || posted == want.Posted) && (!hasPayee || r.GetCreditPosted() == want.PayeePosted)
 }
 
 // tellsSystemBalance compares the side of a credit or a debit that the model does not have.
@@ -258,6 +258,9 @@ var whenForgotten = map[ballastv1.ResultCode]ballastv1.ResultCode{
 // refuses reports whether the model refuses operations in the state after step i, for this reason.
 func (c *cell) refuses(i int, ops []*ballastv1.Operation, got refusal) bool {
 	books := c.steps[i].books
+	if got.code == ballastv1.ResultCode_RESULT_CODE_CONFLICT {
+		return slices.ContainsFunc(ops, books.FollowsItsCharge)
+	}
 	return slices.ContainsFunc(books.Instants(c.lastsUntil(i), ops...), func(at int64) bool {
 		b := books.At(at)
 		for place, op := range ops {
@@ -265,7 +268,7 @@ func (c *cell) refuses(i int, ops []*ballastv1.Operation, got refusal) bool {
 				forgotten := refusal{
 					code: cmp.Or(whenForgotten[answer.Code], answer.Code), place: place, available: answer.Available, hasAvailable: true,
 				}
-				return got.agrees(refusal{answer.Code, place, answer.Available, true}) || got.agrees(forgotten)
+				return got.agrees(refusal{answer.Code, place, answer.Available, true}) || got.agrees(forgotten) && op.GetCharge() == nil
 			}
 		}
 		return false

@@ -43,11 +43,15 @@ func (c *cell) events(attempts []*attempt, reads []*Call) (events []*event) {
 		}
 	}
 	for _, a := range attempts {
-		for _, call := range a.reasons() {
+		for _, call := range append(a.reasons(), a.interim...) {
+			explainedBy := func(i int) bool { return refusalOf(call).byTime() || c.refuses(i, a.operations, refusalOf(call)) }
+			if call.Idle() {
+				explainedBy = func(i int) bool { return c.explainsIdle(i, call) }
+			}
 			events = append(events, &event{
 				start: a.start, end: call.End, client: call.Client,
 				describe:    func() string { return fmt.Sprintf("%v: %s", a.operations, call) },
-				explainedBy: remembering(func(i int) bool { return c.refuses(i, a.operations, refusalOf(call)) }),
+				explainedBy: remembering(explainedBy),
 			})
 		}
 	}

@@ -146,7 +146,7 @@ func (t *Truth) tookEffectIn(a *attempt, id string) bool {
 // It returns "" if they match, or if the store may have forgotten the refusal.
 func (t *Truth) forgotten(a *attempt) string {
 	reasons := a.reasons()
-	if len(reasons) == 0 || slices.ContainsFunc(reasons, func(c *Call) bool { return refusalOf(c).permanent() }) {
+	if len(reasons) == 0 || slices.ContainsFunc(reasons, func(c *Call) bool { return refusalOf(c).permanent() || refusalOf(c).leavesIDFree() }) {
 		return ""
 	}
 	r := refusalOf(reasons[0])

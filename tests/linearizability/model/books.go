@@ -36,6 +36,8 @@ type Books struct {
 	refunded  map[uint64]int64
 	// charges has the entries of each operation, newest first. Clones share it too.
 	charges map[string][]uint64
+	// chargedAhead has the holds that were charged without having been made.
+	chargedAhead []string
 	// Postings is what was booked since the books were made or cloned.
 	Postings Postings
 }
@@ -109,6 +111,10 @@ type Answer struct {
 	// Available is what the account can spend afterwards. In a refusal it is what there was room
 	// for.
 	Available int64
+	// Uncharged is the part of a charge's cost that is not in Amount.
+	Uncharged int64
+	// Idle marks a charge of 0 without an open hold. It has an entry only in a group.
+	Idle bool
 }
 
 const applied = ballastv1.ResultCode_RESULT_CODE_APPLIED
@@ -121,8 +127,8 @@ func (b *Books) Apply(op *ballastv1.Operation, sequence uint64) Answer {
 	answer := b.decide(op, sequence)
 	if answer.Code == applied {
 		b.settle()
-		b.noteCharge(op, sequence)
-		if op.GetCaptureHold() != nil || op.GetVoidHold() != nil || op.GetSetAllowance() != nil {
+		b.noteCharge(op, answer.Amount, sequence)
+		if op.GetCaptureHold() != nil || op.GetCharge() != nil || op.GetVoidHold() != nil || op.GetSetAllowance() != nil {
 			answer.Posted = b.root(answer.Account).posted
 		}
 		answer.Available = b.Available(answer.Account)
@@ -150,9 +156,14 @@ func (b *Books) decide(op *ballastv1.Operation, sequence uint64) Answer {
 	case *ballastv1.Operation_Reverse:
 		return b.reverse(k.Reverse)
 	case *ballastv1.Operation_Hold:
+		if b.FollowsItsCharge(op) {
+			return refuse(ballastv1.ResultCode_RESULT_CODE_CONFLICT)
+		}
 		return b.createHold(op.GetId(), op.GetIfVersion(), op.GetCode(), k.Hold)
 	case *ballastv1.Operation_CaptureHold:
 		return b.captureHold(k.CaptureHold, op.GetCode(), sequence)
+	case *ballastv1.Operation_Charge:
+		return b.charge(op, sequence)
 	case *ballastv1.Operation_VoidHold:
 		return b.voidHold(k.VoidHold)
 	case *ballastv1.Operation_ExtendHold:
@@ -208,13 +219,13 @@ type postingKey struct {
 type posting struct {
 	// inGrants is how much of the entry came from grants, or went back to them. released is what a
 	// hold gave back.
-	amount, inGrants, released int64
+	amount, inGrants, released, uncharged int64
 }
 
 func (p Postings) add(kind ballastv1.EntryKind, debit, credit string, more posting) {
 	key := postingKey{kind, debit, credit}
 	sum := p[key]
-	p[key] = posting{sum.amount + more.amount, sum.inGrants + more.inGrants, sum.released + more.released}
+	p[key] = posting{sum.amount + more.amount, sum.inGrants + more.inGrants, sum.released + more.released, sum.uncharged + more.uncharged}
 }
 
 // String lists the postings in a fixed order.
@@ -260,7 +271,7 @@ func (b *Books) Follow(entries []*ballastv1.Entry) error {
 				return err
 			}
 		default:
-			sum := posting{amount: e.GetAmount(), released: e.GetHold().GetReleased()}
+			sum := posting{amount: e.GetAmount(), released: e.GetHold().GetReleased(), uncharged: e.GetUncharged()}
 			for _, part := range e.GetParts() {
 				if !part.GetReleased() {
 					sum.inGrants += part.GetAmount()

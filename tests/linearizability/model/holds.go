@@ -10,7 +10,7 @@ import (
 type hold struct {
 	spender            string
 	remaining, expires int64
-	inParts            bool
+	inParts, noGrants  bool
 	code               uint32
 	counted            counted
 	// pins are the parts of grants that it has set aside. Clones of the books share the slice.
@@ -30,7 +30,7 @@ func (b *Books) createHold(id string, ifVersion uint64, chargeCode uint32, op *b
 	payer := b.root(m.from)
 	h := hold{
 		spender: m.from, remaining: m.amount, expires: b.now + op.GetTimeout(), inParts: op.GetInParts(),
-		counted: b.count(&m),
+		noGrants: op.GetNoGrants(), counted: b.count(&m),
 	}
 	if m.grants {
 		h.code, h.pins = m.code, b.draw(payer.id, m.amount, m.code)
@@ -62,7 +62,7 @@ func (b *Books) endHold(id string, how ballastv1.ResultCode) int64 {
 	}
 	b.root(h.spender).held -= h.remaining
 	b.uncount(h.spender, h.counted, h.remaining, true)
-	b.holds[id] = hold{spender: h.spender, ended: how}
+	b.holds[id] = hold{spender: h.spender, inParts: h.inParts, ended: how}
 	return h.remaining
 }
 

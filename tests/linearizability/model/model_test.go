@@ -38,6 +38,17 @@ func TestExamples(t *testing.T) {
 			before: []string{`credit{account:"a" amount:100}`, `id:"h" hold{account:"a" amount:60 timeout:100}`, `capture_hold{hold:"h" amount:50}`},
 			after:  []string{`void_hold{hold:"h"}`}, refusal: ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED, posted: 50, available: 50,
 		},
+		"a charge books its hold and the debt limit, and is refunded by the hold's id": {
+			before: []string{
+				`credit{account:"a" amount:10}`, `set_limits{account:"a" debt_limit:5}`, `id:"h" hold{account:"a" amount:8 timeout:100}`,
+			},
+			after: []string{`charge{account:"a" amount:30 hold:"h"}`, `refund{charge:"h" amount:9}`}, posted: 4, available: 4,
+		},
+		"a hold cannot follow its charge": {
+			before: []string{`credit{account:"a" amount:10}`, `charge{account:"a" amount:3 hold:"h"}`},
+			after:  []string{`id:"h" hold{account:"a" amount:5 timeout:100}`}, refusal: ballastv1.ResultCode_RESULT_CODE_CONFLICT,
+			posted: 7, available: 7,
+		},
 		"a refund goes to the grant that was drawn last": {
 			before: []string{
 				`create_grant{account:"a" amount:4 expires_at:10}`, `create_grant{account:"a" amount:6}`,

@@ -6,16 +6,17 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-func (b *Books) noteCharge(op *ballastv1.Operation, sequence uint64) {
+func (b *Books) noteCharge(op *ballastv1.Operation, amount int64, sequence uint64) {
+	id := cmp.Or(op.GetCharge().GetHold(), op.GetId())
 	switch m, moved := b.movements[sequence]; {
-	case moved && op.GetCaptureHold().GetAmount() > m.amount:
-		b.charges[op.GetId()] = []uint64{sequence + 1, sequence}
+	case moved && amount > m.amount:
+		b.charges[id] = []uint64{sequence + 1, sequence}
 	case moved:
-		b.charges[op.GetId()] = []uint64{sequence}
+		b.charges[id] = []uint64{sequence}
 	}
 }
 
-// refundByID expects the id of a charge that was acknowledged, and not that of its hold.
+// refundByID expects an id that was acknowledged: that of a debit, a transfer, a capture or a job.
 func (b *Books) refundByID(op *ballastv1.Refund) Answer {
 	rest := func(entry uint64) int64 { return b.movements[entry].amount - b.refunded[entry] }
 	var left, done int64

@@ -1,0 +1,43 @@
+package history
+
+import (
+	"slices"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// provisional reports whether an answer leaves its attempt free to take effect later. That is so
+// for a charge of 0 that finds no hold to void. It is also so for a refused charge of a hold that
+// was sent over HTTP: such a call has no time, so it counts as new once its refusal is forgotten.
+func (a *attempt) provisional(c *Call) bool {
+	if c.Applied() {
+		return c.Idle()
+	}
+	return a.operations[0].GetCharge().GetHold() != "" && slices.ContainsFunc(a.calls, func(c *Call) bool { return c.Door == HTTP })
+}
+
+// Idle reports whether the call was a charge of 0 that had nothing to do.
+func (c *Call) Idle() bool {
+	if !c.Applied() || len(c.Operations) > 1 {
+		return false
+	}
+	charge, r := c.Operations[0].GetCharge(), c.Results[0]
+	return charge != nil && charge.GetAmount() == 0 && r.GetSequence() == 0 && r.GetAmount() == 0 && r.GetUncharged() == 0
+}
+
+// leavesIDFree reports whether a lookup of the id shows nothing of the refusal.
+func (r refusal) leavesIDFree() bool {
+	return slices.Contains([]ballastv1.ResultCode{
+		ballastv1.ResultCode_RESULT_CODE_HOLD_MISMATCH, ballastv1.ResultCode_RESULT_CODE_HOLD_IN_PARTS,
+		ballastv1.ResultCode_RESULT_CODE_HOLD_RESERVED, ballastv1.ResultCode_RESULT_CODE_CONFLICT,
+	}, r.code)
+}
+
+// explainsIdle reports whether a charge of 0 has nothing to do in the state after step i.
+func (c *cell) explainsIdle(i int, call *Call) bool {
+	books := c.steps[i].books
+	return slices.ContainsFunc(books.Instants(c.lastsUntil(i)), func(at int64) bool {
+		answer := books.At(at).Apply(call.Operations[0], 0)
+		return answer.Idle && answer.Available == call.Results[0].GetAvailable()
+	})
+}
