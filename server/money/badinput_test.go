@@ -301,6 +301,9 @@ func TestBadInputOfEveryField(t *testing.T) {
 			}
 			for _, value := range bad {
 				o := proto.Clone(good).(*ballastv1.Operation)
+				if charge := o.GetCharge(); charge != nil && key == "Operation.id" {
+					charge.Hold = "" // a hold replaces the id
+				}
 				EachField(o.ProtoReflect(), func(m protoreflect.Message, of protoreflect.FieldDescriptor) {
 					if KeyOf(of) == key {
 						SetField(m, of, value)

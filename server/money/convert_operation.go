@@ -148,7 +148,7 @@ func (r *operationReader) kind(p *ballastv1.Operation) (err error) {
 		op.Credit, op.Last = r.bytes(c.GetCreditAccount()), c.GetLast()
 		t.Overrun, t.SpendGrants = c.GetOverrun(), c.GetSpendGrants()
 	case *ballastv1.Operation_Charge:
-		r.readCharge(k.Charge)
+		return r.readCharge(k.Charge)
 	case *ballastv1.Operation_VoidHold:
 		op.Kind, op.Hold = format.KindVoid, r.bytes(k.VoidHold.GetHold())
 	case *ballastv1.Operation_ExtendHold:
@@ -256,7 +256,7 @@ func accountOn(p *ballastv1.Operation, side format.Side) string {
 	return ""
 }
 
-func (r *operationReader) readCharge(p *ballastv1.Charge) {
+func (r *operationReader) readCharge(p *ballastv1.Charge) error {
 	r.op.Kind = format.KindCharge
 	r.op.Debit = r.bytes(p.GetAccount())
 	r.op.Hold = r.bytes(p.GetHold())
@@ -264,4 +264,8 @@ func (r *operationReader) readCharge(p *ballastv1.Charge) {
 	if p != nil && p.LeaveUncharged != nil {
 		r.op.Facts = &format.Facts{HasUncharged: true, Uncharged: p.GetLeaveUncharged()}
 	}
+	if !format.ValidReference(r.op.Hold) { // otherwise the error would name the id that is derived from it
+		return &format.FieldError{Field: "hold", Problem: "want at most 255 bytes of UTF-8 without control characters"}
+	}
+	return nil
 }
