@@ -2,8 +2,10 @@
 
 import asyncio
 import random
+import socket
 import threading
 from collections.abc import Callable
+from contextlib import nullcontext
 from decimal import Decimal
 
 import pytest
@@ -56,6 +58,28 @@ def test_a_cancelled_hold_that_never_arrived_opens_no_top_up(
     delayed = asyncio.run(cancel())
     assert "top_up_opened" not in {entry.kind for entry in client.get_statement(alice)}
     assert_late_copy_holds_nothing(delayed, client, alice)
+
+
+@pytest.mark.parametrize("bill_later", [None, "1.00"])
+def test_nothing_is_sent_for_a_cancelled_hold_that_was_never_sent(bill_later: str | None) -> None:
+    calls: list[str] = []
+
+    def count(call: ballast.CallInfo) -> nullcontext[None]:
+        calls.append(call.name)
+        return nullcontext()
+
+    async def give_up(url: str) -> None:
+        async with AsyncBallast(url, around_call=count, bill_later=bill_later) as away:
+            holds = [asyncio.create_task(away.hold("alice", "2.00").__aenter__()) for _ in range(100)]
+            await asyncio.to_thread(until, lambda: len(calls) == len(holds))
+            for hold in holds:  # some are connecting, and others pause between two tries
+                hold.cancel()
+                await asyncio.wait([hold])
+
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        asyncio.run(give_up(f"http://127.0.0.1:{closed.getsockname()[1]}"))
+    assert calls == ["create_hold"] * 100
 
 
 def test_a_hold_is_voided_if_the_program_ends_before_its_answer(proxy: Proxy, client: Ballast, alice: str) -> None:

@@ -51,7 +51,9 @@ class _Queue:
             try:
                 replies = await self._send([request for request, _ in batch])
             finally:
-                for (_, future), reply in zip(batch, replies, strict=True):
+                for (request, future), reply in zip(batch, replies, strict=True):
+                    if request.delivery:
+                        request.delivery.end_try(reply)
                     if not future.cancelled():
                         future.set_result(reply)
 
@@ -71,6 +73,8 @@ class _Queue:
                 future.set_result(not_sent("The request was not sent, because earlier ones took too long."))
             else:
                 batch.append((request, future))
+                if request.delivery:
+                    request.delivery.begin_try()
         return batch
 
     async def _send(self, requests: list[Request]) -> list[Reply]:

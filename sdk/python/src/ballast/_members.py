@@ -42,6 +42,28 @@ def _hide_labels(record: logging.LogRecord) -> bool:
 logging.getLogger("httpx").addFilter(_hide_labels)
 
 
+class Delivery:
+    """Follows the tries of a change, even after its call was cancelled."""
+
+    def __init__(self) -> None:
+        self._may_have_effect = False
+        self._try_ended: asyncio.Event | None = None
+
+    def begin_try(self) -> None:
+        self._try_ended = asyncio.Event()
+
+    def end_try(self, reply: "Reply") -> None:
+        self._may_have_effect |= reply.status == 200 or reply.in_doubt
+        if self._try_ended:
+            self._try_ended.set()
+
+    async def may_have_effect(self) -> bool:
+        """Waits for a try that is under way, because that try may still fail to connect."""
+        if self._try_ended and not self._may_have_effect:
+            await self._try_ended.wait()
+        return self._may_have_effect
+
+
 @dataclass(slots=True)
 class Request:
     """A call's request, which is the same at every try."""
@@ -56,6 +78,7 @@ class Request:
     attempt: int = 1
     changes: bool = True
     """False for a read or a preview, which never has an unknown outcome."""
+    delivery: Delivery | None = None
 
 
 @dataclass(slots=True)

@@ -15,11 +15,12 @@ from . import _background
 from ._background import log
 from ._charge import Bill, Charge, HoldState, derived_id
 from ._errors import BallastError, RefusedError, UnknownOutcomeError, unknown_outcome
+from ._members import Delivery
 from ._methods import CAPTURE_HOLD, CREATE_HOLD, EXTEND_HOLD, VOID_HOLD
 from ._outage import is_outage
 from ._queue import PAUSE, Kept, Queue
 from ._refusals import ConflictError
-from ._session import checked_id
+from ._session import DELIVERY, checked_id
 from ._wire import Duration, Fields, Route, as_sent, read_amount, read_duration, to_text
 from .types import AppliedAmount
 
@@ -77,7 +78,8 @@ class OpenHold:
         self._ended = False
         self._was_given_up = False
         self._is_unanswered = False
-        """The hold was sent, and may have been made without an answer that says so."""
+        """The call for the hold has begun, and no answer says whether the hold was made."""
+        self._delivery = Delivery()
         self._ending = asyncio.Lock()
         self.unknown_capture: str | None = None
         """The id of a capture that may yet take effect."""
@@ -122,7 +124,7 @@ class OpenHold:
     async def _hold(self) -> None:
         self._is_unanswered = True
         try:
-            applied: AppliedAmount = await self._call(CREATE_HOLD, dict(self._fields))
+            applied: AppliedAmount = await self._call(CREATE_HOLD, self._fields | {DELIVERY: self._delivery})
         except BallastError as error:
             self._is_unanswered = isinstance(error, UnknownOutcomeError)
             raise
@@ -155,6 +157,8 @@ class OpenHold:
 
         A repeat of the hold could open a top-up. A void of a missing hold uses up no id, because the door refuses it.
         """
+        if not await self._delivery.may_have_effect():
+            return
         fence = {"id": self.id, "account": self._account, "amount": self._fields["amount"], "if_version": NO_VERSION}
         expiry = time.monotonic() + self._timeout.total_seconds()
         while True:

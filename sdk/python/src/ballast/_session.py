@@ -22,6 +22,8 @@ FIRST_PAUSE, LONGEST_PAUSE = 0.02, 1.0
 # By default, a feed asks for frequent heartbeats, so that silence shows soon. Its caller gets one a second.
 HEARTBEAT, CALLERS_HEARTBEAT = "250ms", 1.0
 MAX_ID_BYTES = 255
+# The name of an option that only the library gives: a Delivery.
+DELIVERY = "_delivery"
 # A report may take minutes, and another try would begin it again.
 REPORTS = ("{ledger}/report", "{ledger}/revenue")
 # Another attempt cannot change these refusals.
@@ -106,7 +108,9 @@ class Session:
 
     async def _call(self, route: Route, fields: Fields, id: str | None) -> Any:
         retry_refused = (route.batched or route.previews) and fields.pop("retry_refused", False)
+        delivery = fields.pop(DELIVERY, None)
         request = self._request(route, fields, id)
+        request.delivery = delivery
         send = self._batcher.send if route.batched else self._send_singly
         reply = await self._retry(request, send)
         if retry_refused and _is_remembered_refusal(reply):
