@@ -48,7 +48,7 @@ def test_each_call_is_a_child_of_its_callers_span(proxy: Proxy, alice: str, monk
     assert sorted((names[span.parent.span_id], span.name, span.status.is_ok) for span in spans if span.parent) == [
         ("a", "ballast debit", True),
         ("b", "ballast debit", True),
-        ("c", "ballast capture_hold", True),
+        ("c", "ballast create_charge", True),
         ("c", "ballast create_hold", True),
         ("d", "ballast debit", False),
     ]

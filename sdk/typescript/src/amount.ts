@@ -24,3 +24,9 @@ export function writeAmount(amount: bigint, places = 0): string {
 export function placesOf(amount: string): number {
   return amount.split(".")[1]?.length ?? 0;
 }
+
+/** Drops the digits after so many decimal places. */
+export function roundDown(amount: string, places: number): string {
+  const exact = readAmount(amount);
+  return writeAmount(exact - (exact % 10n ** BigInt(mostPlaces - places)), places);
+}

@@ -1,5 +1,5 @@
 import { readAmount } from "./amount.js";
-import { type Bill, type Charge, type ChargeOptions, outcome } from "./charge.js";
+import { type Bill, type Charge, type ChargeOptions, derivedId, outcome } from "./charge.js";
 import { checkId, newId, optionsObject } from "./encode.js";
 import { Routes } from "./generated/routes.js";
 import { type Hold, type HoldOptions, withHold } from "./hold.js";
@@ -76,15 +76,12 @@ export class Ballast extends Routes {
   }
 
   /**
-   * Charges for work that was delivered without a hold. See {@link Hold.charge}. If `maxPending`
-   * charges are pending, it throws an UnavailableError, and the charge is not kept.
+   * Charges for delivered work, and ends its `hold` if you name one. See {@link Hold.charge}. If
+   * `maxPending` charges are pending, it throws an UnavailableError, and the charge is not kept.
    */
   async charge(account: string, cost: string, options?: ChargeOptions): Promise<Charge> {
-    const { id = newId(), reference, code, ...unknown } = optionsObject(options) ?? {};
-    const [misspelt] = Object.keys(unknown);
-    if (misspelt) throw new TypeError(`A charge has no option ${misspelt}. It has: id, reference, code.`);
-    const bill: Bill = { id: checkId(id), account, amount: cost, hold: "none", details: { reference, code }, capture: {} };
-    if (readAmount(cost) === 0n) return outcome(bill);
+    const bill = billOf(account, cost, optionsObject(options) ?? {});
+    if (readAmount(cost) === 0n) return bill.hold === "none" ? outcome(bill) : outlastRequest(this.#queue.release(bill));
     this.#queue.admit();
     return this.#queue.send(this.#queue.keep(bill));
   }
@@ -115,4 +112,13 @@ export class Ballast extends Routes {
   close(): Promise<void> {
     return this.#queue.close();
   }
+}
+
+function billOf(account: string, amount: string, { hold, id = newId(), reference, code, event_time, ...unknown }: ChargeOptions): Bill {
+  const [misspelt] = Object.keys(unknown);
+  if (misspelt) throw new TypeError(`A charge has no option ${misspelt}. It has: hold, id, reference, code, event_time.`);
+  const details = { reference, code, event_time };
+  if (hold === undefined) return { id: checkId(id), account, amount, hold: "none", details, capture: {} };
+  const capture = { ...details, id: derivedId(checkId(hold), "/charge"), amount, overrun: true };
+  return { id: hold, account, amount, hold: "maybe", details, capture };
 }

@@ -1,4 +1,4 @@
-// Charges for a stream as it goes: it holds a step, counts costs against it, captures them, and
+// Charges for a stream as it goes: it holds a step, counts costs against it, charges them, and
 // holds the next.
 import { placesOf, readAmount, readRoom, writeAmount } from "./amount.js";
 import type { Bill, Charge } from "./charge.js";

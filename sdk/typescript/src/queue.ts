@@ -1,6 +1,7 @@
 // Keeps each charge until the cluster has answered it.
-import { placesOf, readAmount, writeAmount } from "./amount.js";
-import { adoptAfterMs, type Bill, book, bookedBefore, type Charge, costOf, effectOf, outcome } from "./charge.js";
+import { readAmount } from "./amount.js";
+import { Booker } from "./booking.js";
+import { adoptAfterMs, type Bill, bookedOutcome, type Charge, costOf, outcome } from "./charge.js";
 import type { Directory } from "./directory.js";
 import { encodeBody } from "./encode.js";
 import { BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError } from "./errors.js";
@@ -68,6 +69,7 @@ export class Queue {
   readonly outage: Outage;
   /** What `close` runs first. Each charges the open step of a meter, or makes the last try to void an unanswered hold. */
   readonly beforeClose = new Set<() => Promise<void>>();
+  readonly #booker: Booker;
   readonly #kept = new Map<string, Kept>();
   readonly #firstTries = new Set<Promise<Charge>>();
   readonly #directory: Directory | undefined;
@@ -82,6 +84,7 @@ export class Queue {
     { chargesDir = variable("BALLAST_CHARGES_DIR"), maxPending = 10_000, onUncharged, billLater, serverless }: QueueOptions,
   ) {
     if (!(maxPending >= 1)) throw new TypeError(`maxPending: expected at least 1, found ${maxPending}.`);
+    this.#booker = new Booker(routes);
     this.#maxPending = maxPending;
     this.#onUncharged = onUncharged;
     this.#isServerless = serverless ?? looksServerless(chargesDir);
@@ -121,8 +124,7 @@ export class Queue {
       return isSame && kept.charge.refundOf === bill.details.charge ? kept : this.#refuseAsConflict(bill);
     }
     encodeBody({ ...bill }); // it throws now for what could not be sent later
-    const error = new UnavailableError({ code: "unavailable", detail: "The cluster has not answered yet.", operation: bill.id });
-    kept = { bill, charge: outcome(bill, { pending: true, error }), since: Date.now() };
+    kept = { bill, charge: outcome(bill, { pending: true, error: silence(bill) }), since: Date.now() };
     this.#kept.set(bill.id, kept);
     if (bill.hold !== "made") this.outage.owe(bill.account, bill.id, readAmount(bill.amount));
     Queue.#watchExit(this);
@@ -134,6 +136,19 @@ export class Queue {
     const sending = (this.#isServerless ? this.#sendOrGiveUp(kept) : this.#send(kept)).finally(() => this.#firstTries.delete(sending));
     this.#firstTries.add(sending);
     return outlastRequest(sending);
+  }
+
+  /** Voids the hold of work that costs 0. The bill is not kept, so that another try of the work can charge. */
+  async release(bill: Bill): Promise<Charge> {
+    try {
+      const booked = await this.outage.ask(() => this.#booker.book(bill));
+      if (!booked) throw silence(bill);
+      return bookedOutcome(bill, booked);
+    } catch (error) {
+      if (!(error instanceof BallastError)) throw error;
+      warn(`The hold ${bill.id} could not be voided. If it is open, it will expire: ${String(error)}`);
+      return outcome(bill, { error });
+    }
   }
 
   async #defer(kept: Kept): Promise<void> {
@@ -219,27 +234,20 @@ export class Queue {
 
   async #book(kept: Kept): Promise<Charge> {
     const { bill } = kept;
-    let booked = 0n;
     try {
       if (bill.hold === "refund") {
         kept.wait ??= new RefundWait();
         return await kept.wait.send(this.routes, bill, Date.now() - kept.since, this.#kept.has(bill.details.charge ?? ""));
       }
-      const [applied, error] = await book(this.routes, bill).catch(async (refusal: unknown) => {
-        booked = await bookedBefore(this.routes, bill, refusal);
-        throw refusal;
-      });
-      kept.applied = applied;
-      const uncharged = writeAmount(readAmount(bill.amount) - readAmount(applied.amount), placesOf(applied.amount));
-      return outcome(bill, { uncharged, error, ...effectOf(applied) });
+      const booked = await this.#booker.book(bill);
+      if (booked.amount > 0n) kept.applied = booked.applied;
+      return bookedOutcome(bill, booked);
     } catch (thrown) {
       const error = thrown instanceof BallastError ? thrown : new BallastError({ code: "internal", detail: String(thrown) }); // of a hook
       const isFinal = [RefusedError, InvalidRequestError, NotFoundError].some((kind) => error instanceof kind);
       if (!isFinal) return outcome(bill, { pending: true, error });
       if (bill.hold === "made") await this.routes.voidHold(bill.id).catch(() => {}); // it has ended, or will expire
-      if (booked === 0n) return outcome(bill, { uncharged: costOf(bill), error });
-      const rest = readAmount(bill.amount) - booked;
-      return outcome(bill, rest > 0n ? { uncharged: writeAmount(rest, placesOf(bill.amount)), error } : {});
+      return outcome(bill, { uncharged: costOf(bill), error });
     }
   }
 
@@ -318,6 +326,10 @@ export class Queue {
       if (some.every(({ charge }) => isOutage(charge.error))) return;
     }
   }
+}
+
+function silence({ id }: Bill): UnavailableError {
+  return new UnavailableError({ code: "unavailable", detail: "The cluster has not answered yet.", operation: id });
 }
 
 function warnOfDisk(error: unknown): undefined {

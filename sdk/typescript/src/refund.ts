@@ -1,12 +1,12 @@
 // A refund that waits in the queue of charges, until the cluster has answered and its charge has arrived.
 import { readAmount } from "./amount.js";
-import { adoptAfterMs, type Bill, type Charge, type ChargeOptions, effectOf, outcome } from "./charge.js";
+import { adoptAfterMs, type Bill, type Charge, type ChargeOptions, derivedId, effectOf, outcome } from "./charge.js";
 import { NotFoundError } from "./errors.js";
 import { UnknownEntryError, UnknownHoldError } from "./generated/refusals.js";
 import type { Routes } from "./generated/routes.js";
 import { runtime } from "./runtime.js";
 
-export interface QueueRefundOptions extends ChargeOptions {
+export interface QueueRefundOptions extends Pick<ChargeOptions, "id" | "reference" | "code"> {
   /** A part of the charge. Default: all that is left. */
   amount?: string;
 }
@@ -52,7 +52,9 @@ export class RefundWait {
       if (error instanceof NotFoundError || error instanceof UnknownHoldError) return undefined;
       throw error;
     });
-    const { result, state } = await routes.getOperation(charge);
+    const first = await routes.getOperation(charge);
+    // If the work began during an outage, its hold may never have come.
+    const { result, state } = first.result ? first : await routes.getOperation(derivedId(charge, "/charge"));
     const now = Date.parse(state.log_time ?? "");
     this.#queuedAt ??= now - ageMs;
     const isRefused = result !== undefined && result.code !== "applied";

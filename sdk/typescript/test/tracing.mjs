@@ -28,7 +28,7 @@ test("each call is a child of its caller's span, also in a batch that is sent tw
   const spans = exporter.getFinishedSpans();
   const parentOf = (child) => spans.find((span) => span.spanContext().spanId === child.parentSpanContext?.spanId)?.name;
   const calls = spans.filter(parentOf).map((span) => `${parentOf(span)} ${span.name}`);
-  assert.deepEqual(calls.sort(), ["a ballast debit", "b ballast debit", "c ballast captureHold", "c ballast createHold", "d ballast debit"]);
+  assert.deepEqual(calls.sort(), ["a ballast debit", "b ballast debit", "c ballast createCharge", "c ballast createHold", "d ballast debit"]);
   const failed = spans.filter(({ status }) => status.code === SpanStatusCode.ERROR);
   assert.deepEqual(failed.map(({ attributes }) => attributes), [{ "ballast.id": "traced", "ballast.account": account }]);
 });

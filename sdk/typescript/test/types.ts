@@ -10,7 +10,7 @@ export async function calls(ballast: Ballast): Promise<unknown[]> {
   // @ts-expect-error A capture cannot have an amount that may be missing.
   await ballast.hold("alice", "1.00", (hold) => hold.capture(process.env.COST));
   // @ts-expect-error There is no such kind.
-  await ballast.submitGroup([{ charge: { account: "alice", amount: "1.00" } }]);
+  await ballast.submitGroup([{ withdraw: { account: "alice", amount: "1.00" } }]);
   // @ts-expect-error A lookup that says declined needs a reference.
   topUpHandler({ charge: () => ({ status: "unknown" }), lookup: () => ({ status: "declined" }) }, "");
   // @ts-expect-error Only a lookup may say not_found.

@@ -1,36 +1,28 @@
-"""A charge for delivered work, and the operations that book it.
-
-Each operation and its id follow from the bill and from answers that the cluster has recorded. So any number of workers
-can book the same bill at once, and the money moves once.
-"""
+"""A charge for delivered work: what is kept of it, and what its caller is told."""
 
 import hashlib
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any, Literal, TypedDict
 
-from ._errors import BallastError, PermissionDeniedError, RefusedError
-from ._methods import CAPTURE_HOLD, DEBIT, GET_OPERATION
+from ._errors import BallastError
 from ._session import MAX_ID_BYTES
-from ._wire import EXACT, Fields, Route
-from .types import AppliedAmount, Effect, Entry
+from ._wire import EXACT, Fields, Route, Time
+from .types import AppliedAmount, Effect
 
 Call = Callable[[Route, Fields], Awaitable[Any]]
 """A client's way to make calls. It also stands for the client as the owner of background tasks."""
 
 HoldState = Literal["made", "maybe", "voided", "none", "refund"]
-"""What is known of the hold with a bill's id. Work that began during an outage "maybe" has one.
+"""What is known of the hold with a bill's id. Work that began during an outage or elsewhere "maybe" has one.
 
 A "refund" has no hold and no account. Its details name its charge, and an amount of 0 is all that is left.
 """
 
-PARTS = ("/part1", "/part2", "/part3")
 
-
-class ChargeOptions(TypedDict, total=False):
-    """The options of charge."""
+class BillOptions(TypedDict, total=False):
+    """The options that charge and queue_refund share."""
 
     id: str
     """Names the charge, which takes effect once. Default: a new UUIDv7."""
@@ -38,6 +30,15 @@ class ChargeOptions(TypedDict, total=False):
     """Your own text, such as the id of the request."""
     code: int | str
     """Your own classification of the entry: a number, or a name that it has in the ledger."""
+
+
+class ChargeOptions(BillOptions, total=False):
+    """The options of charge."""
+
+    hold: str
+    """The id of the work's hold, which any process may have made. It names the charge, in place of `id`."""
+    event_time: Time
+    """When the work was done, for reports by event time."""
 
 
 @dataclass(frozen=True)
@@ -69,61 +70,40 @@ class Bill:
     amount: str
     hold: HoldState
     details: Fields
-    """The reference and the code of a debit."""
+    """The reference, the code and the event time."""
     capture: Fields
-    """The fields of the capture, with its id and its amount."""
+    """The fields of the capture, with its id and its amount, for the steps and for older libraries."""
 
     @property
     def cost(self) -> Decimal:
         """What stays uncharged if the bill is lost."""
         return Decimal(0 if self.hold == "refund" else self.amount)
 
+    @property
+    def is_capture(self) -> bool:
+        """Reports whether the bill is from `hold.capture`, which has an id and conditions of its own."""
+        return self.capture.get("id") not in (None, derived_id(self.id, "/charge"))
+
     def outcome(self, **how: Any) -> Charge:
         about: Fields = {"amount": Decimal(self.amount), "refund_of": self.details.get("charge")} | how
         return Charge(self.id, self.account, reference=self.details.get("reference"), **about)
 
 
+@dataclass(frozen=True)
+class Booked:
+    """How much of a bill is booked."""
+
+    amount: Decimal
+    error: BallastError | None = None
+    """Why that is less than the cost."""
+    applied: AppliedAmount | None = None
+    """The answer to the operation that booked it, if the library has that answer."""
+
+    def outcome(self, bill: Bill) -> Charge:
+        effect = self.applied.effect if self.applied else None
+        return bill.outcome(uncharged=EXACT.subtract(bill.cost, self.amount), error=self.error, effect=effect)
+
+
 def derived_id(id: str, suffix: str) -> str:
     fits = len((id + suffix).encode()) <= MAX_ID_BYTES
     return (id if fits else hashlib.sha256(id.encode()).hexdigest()) + suffix
-
-
-async def book(call: Call, bill: Bill) -> tuple[AppliedAmount, RefusedError | None]:
-    """Books as much as the debt limit covers. If that is only a part, it also returns the refusal of the whole."""
-    debit = bill.details | {"account": bill.account, "amount": bill.amount, "overrun": True, "id": bill.id}
-    late = {"reference": bill.id} | debit | {"id": derived_id(bill.id, "/late")}
-    capture = bill.capture | {"hold": bill.id}
-    fields = {"made": capture, "voided": late}.get(bill.hold, debit)
-    parts, shortage = list(PARTS), None
-    while True:
-        try:
-            return await call(CAPTURE_HOLD if "hold" in fields else DEBIT, dict(fields)), shortage
-        except RefusedError as refusal:
-            if refusal.code == "conflict" and fields is debit and bill.hold == "maybe":
-                first = await call(GET_OPERATION, {"id": bill.id})
-                fields = capture if first.result and first.result.code == "applied" else late
-            elif refusal.code == "hold_expired" or (refusal.code == "hold_voided" and bill.hold == "maybe"):
-                fields, shortage = late, None
-            elif refusal.code == "insufficient_funds" and parts and (refusal.available or 0) > 0:
-                fields = fields | {"amount": refusal.available, "id": derived_id(bill.id, parts.pop(0))}
-                shortage = shortage or refusal
-            else:
-                raise
-
-
-async def booked_before(call: Call, bill: Bill, refusal: RefusedError) -> Decimal:
-    """Returns what an earlier run has booked late or in part, after the cluster has forgotten that run's refusals."""
-    is_capture = bill.capture.get("id") not in (None, derived_id(bill.id, "/charge"))  # it raises its refusal
-    if is_capture or refusal.code not in ("conflict", "superseded", "unknown_hold", "hold_captured"):
-        return Decimal(0)
-    reference = bill.details.get("reference") or bill.id
-    for suffix in ("/late", *PARTS):
-        with suppress(PermissionDeniedError):  # the id is of another ledger
-            entry: Entry | None = (await call(GET_OPERATION, {"id": derived_id(bill.id, suffix)})).entry
-            is_late = entry and entry.overrun and (entry.reference or bill.id) == reference
-            is_charge = is_late or (entry and entry.hold and entry.hold.id == bill.id)
-            if entry and is_charge and [*entry.spenders, entry.debit_account][0] == bill.account:
-                booked = EXACT.add(entry.amount, entry.excess)
-                if booked < bill.cost or (booked == bill.cost and suffix == "/late"):  # otherwise it is another charge
-                    return booked
-    return Decimal(0)

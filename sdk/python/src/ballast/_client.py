@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from . import _background
 from ._caller import Client
-from ._charge import Bill, Charge, ChargeOptions
+from ._charge import Bill, Charge, ChargeOptions, derived_id
 from ._hold import AsyncHold, Hold
 from ._loop import run, run_or_send
 from ._meter import AsyncMeter, Meter, MeterOptions
@@ -91,7 +91,7 @@ class _Charging(Client):
 
     async def _charge(self, bill: Bill) -> Charge:
         if bill.hold != "refund" and not Decimal(bill.amount):
-            return bill.outcome()
+            return bill.outcome() if bill.hold == "none" else await self._queue().release(bill)
         self._queue().admit()
         return await self._queue().charge(bill)
 
@@ -104,13 +104,18 @@ class _Charging(Client):
 
 def _bill(account: str, cost: Amount, options: ChargeOptions) -> Bill:
     if unknown := options.keys() - ChargeOptions.__annotations__.keys():
-        raise TypeError(f"A charge has no option {min(unknown)}. It has: id, reference, code.")
-    details = as_sent({name: value for name, value in options.items() if name != "id"})
-    return Bill(checked_id(options.get("id")), to_text(account), to_text(read_amount(cost)), "none", details, {})
+        raise TypeError(f"A charge has no option {min(unknown)}. It has: hold, id, reference, code, event_time.")
+    details = as_sent({name: value for name, value in options.items() if name not in ("id", "hold")})
+    amount = to_text(read_amount(cost))
+    if options.get("hold") is None:
+        return Bill(checked_id(options.get("id")), to_text(account), amount, "none", details, {})
+    hold = checked_id(options["hold"])
+    capture = details | {"id": derived_id(hold, "/charge"), "amount": amount, "overrun": True}
+    return Bill(hold, to_text(account), amount, "maybe", details, capture)
 
 
 def _refund(charge: str, options: QueueRefundOptions) -> Bill:
-    if unknown := options.keys() - {"amount", *ChargeOptions.__annotations__}:
+    if unknown := options.keys() - QueueRefundOptions.__annotations__.keys():
         raise TypeError(f"A queued refund has no option {min(unknown)}. It has: amount, id, reference, code.")
     amount = read_amount(options["amount"]) if "amount" in options else Decimal(0)
     if "amount" in options and not amount:
@@ -137,7 +142,7 @@ class Ballast(_Charging, Methods):
         return Meter(AsyncMeter(self._queue(), account, step, options))
 
     def charge(self, account: str, cost: Amount, **options: Unpack[ChargeOptions]) -> Charge:
-        """Charges for work that was delivered without a hold. See AsyncHold.charge.
+        """Charges for delivered work, and ends its `hold` if you name one. See AsyncHold.charge.
 
         If `max_pending` charges are pending, it raises an UnavailableError, and the charge is not kept.
         """
@@ -179,7 +184,7 @@ class AsyncBallast(_Charging, AsyncMethods):
         return await AsyncMeter(self._queue(), account, step, options)._hold()
 
     async def charge(self, account: str, cost: Amount, **options: Unpack[ChargeOptions]) -> Charge:
-        """Charges for work that was delivered without a hold. See Ballast.charge."""
+        """Charges for delivered work, and ends its `hold` if you name one. See Ballast.charge."""
         return await self._charge(_bill(account, cost, options))
 
     async def queue_refund(self, charge: str, **options: Unpack[QueueRefundOptions]) -> Charge:

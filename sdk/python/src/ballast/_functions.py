@@ -17,6 +17,7 @@ __all__ = [
     "close_account",
     "count_accounts",
     "create_account",
+    "create_charge",
     "create_grant",
     "create_hold",
     "create_ledger",
@@ -122,6 +123,7 @@ set_top_up_policy = default.set_top_up_policy
 get_top_up_policy = default.get_top_up_policy
 credit = default.credit
 debit = default.debit
+create_charge = default.create_charge
 transfer = default.transfer
 transfer_up_to = default.transfer_up_to
 bounded_change = default.bounded_change

@@ -1,4 +1,4 @@
-"""Charges for a stream as it goes: it holds a step, counts costs against it, captures them, and holds the next."""
+"""Charges for a stream as it goes: it holds a step, counts costs against it, charges them, and holds the next."""
 
 from __future__ import annotations
 

@@ -52,6 +52,7 @@ SET_TOP_UP_POLICY = Route("set_top_up_policy", "POST", "/v1/accounts/{account}/t
 GET_TOP_UP_POLICY = Route("get_top_up_policy", "GET", "/v1/accounts/{account}/top-up-policy", types.GetTopUpPolicyAnswer)
 CREDIT = Route("credit", "POST", "/v1/credits", types.AppliedAmount, has_id=True, batched=True)
 DEBIT = Route("debit", "POST", "/v1/debits", types.AppliedAmount, has_id=True, batched=True)
+CREATE_CHARGE = Route("create_charge", "POST", "/v1/charges", types.AppliedCharge, has_id=True, batched=True)
 TRANSFER = Route("transfer", "POST", "/v1/transfers", types.AppliedTransfer, has_id=True, batched=True)
 TRANSFER_UP_TO = Route("transfer_up_to", "POST", "/v1/partial-debits", types.AppliedAmount, has_id=True, batched=True)
 BOUNDED_CHANGE = Route("bounded_change", "POST", "/v1/bounded-changes", types.AppliedChange, has_id=True, batched=True)
@@ -232,6 +233,11 @@ class Methods(Caller):
     def debit(self, account: str, amount: Amount, **options: Unpack[params.DebitOptions]) -> types.AppliedAmount:
         """Lowers an account's balance, or refuses if less is available."""
         return self._call(DEBIT, {"account": account, "amount": amount, **options})
+
+    def create_charge(self, account: str, amount: Amount, **options: Unpack[params.CreateChargeOptions]) -> types.AppliedCharge:
+        """Books the cost of delivered work as far as the debt limit allows, and ends its hold. With a hold, the key is
+        ignored."""
+        return self._call(CREATE_CHARGE, {"account": account, "amount": amount, **options})
 
     def transfer(self, debit_account: str, credit_account: str, amount: Amount, **options: Unpack[params.TransferOptions]) -> types.AppliedTransfer:
         """Moves an amount between two accounts of a ledger."""
@@ -496,6 +502,11 @@ class AsyncMethods(AsyncCaller):
     async def debit(self, account: str, amount: Amount, **options: Unpack[params.DebitOptions]) -> types.AppliedAmount:
         """Lowers an account's balance, or refuses if less is available."""
         return await self._call(DEBIT, {"account": account, "amount": amount, **options})
+
+    async def create_charge(self, account: str, amount: Amount, **options: Unpack[params.CreateChargeOptions]) -> types.AppliedCharge:
+        """Books the cost of delivered work as far as the debt limit allows, and ends its hold. With a hold, the key is
+        ignored."""
+        return await self._call(CREATE_CHARGE, {"account": account, "amount": amount, **options})
 
     async def transfer(self, debit_account: str, credit_account: str, amount: Amount, **options: Unpack[params.TransferOptions]) -> types.AppliedTransfer:
         """Moves an amount between two accounts of a ledger."""

@@ -17,14 +17,14 @@ from typing import TypeVar
 
 from . import _background, _loop
 from ._background import log
-from ._charge import Bill, Call, Charge, book, booked_before
+from ._booking import Booker
+from ._charge import Bill, Call, Charge
 from ._directory import ADOPT_AFTER, Directory
 from ._errors import BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError
 from ._methods import VOID_HOLD
 from ._outage import PATIENCE, BillLater, Outage, is_outage
 from ._refund import RefundWait
 from ._refusals import ConflictError, HoldCapturedError
-from ._wire import EXACT
 from .types import AppliedAmount
 
 T = TypeVar("T")
@@ -73,12 +73,17 @@ class Kept:
         return self.bill.hold != "refund"
 
 
+def _silence(bill: Bill) -> UnavailableError:
+    return UnavailableError({"code": "unavailable", "detail": "The cluster has not answered yet."}, bill.id)
+
+
 class Queue:
     """The charges of one client in one process."""
 
     def __init__(self, call: Call, settings: QueueSettings) -> None:
         self.call, self._settings = call, settings
         self.is_serverless = settings.is_serverless
+        self._booker = Booker(call)
         self._kept: dict[str, Kept] = {}
         self.outage = Outage(settings.bill_later, lambda: any(kept.shows_outage for kept in list(self._kept.values())))
         self._directory = Directory(settings.directory) if settings.directory else None
@@ -103,8 +108,7 @@ class Queue:
 
     def keep(self, bill: Bill) -> Kept:
         """Adds a bill, unless one with its id is there. The caller must send it."""
-        silence = UnavailableError({"code": "unavailable", "detail": "The cluster has not answered yet."}, bill.id)
-        kept = self._kept.setdefault(bill.id, Kept(bill, bill.outcome(pending=True, error=silence)))
+        kept = self._kept.setdefault(bill.id, Kept(bill, bill.outcome(pending=True, error=_silence(bill))))
         is_other_refund = kept.charge.refund_of != bill.details.get("charge")
         if is_other_refund or (kept.bill.account, kept.charge.amount) != (bill.account, Decimal(bill.amount)):
             detail = f"Another charge with the id {bill.id} is pending. Give each piece of work its own id."
@@ -119,6 +123,16 @@ class Queue:
         """Keeps and sends a bill, even if the caller is cancelled."""
         sending = _background.start(self.call, self.send(self.keep(bill)))
         return await _background.result_of(sending, f"The charge {bill.id}")
+
+    async def release(self, bill: Bill) -> Charge:
+        """Voids the hold of work that costs 0. The bill is not kept, so that another try of the work can charge."""
+        try:
+            if booked := await self.outage.ask(lambda: self._booker.book(bill), lambda: True):
+                return booked.outcome(bill)
+            raise _silence(bill)
+        except BallastError as error:
+            log.warning("The hold %s could not be voided. If it is open, it will expire: %s", bill.id, error)
+            return bill.outcome(error=error)
 
     async def send(self, kept: Kept) -> Charge:
         """Makes one try, and leaves further ones to the queue. Run it in a background task."""
@@ -169,21 +183,17 @@ class Queue:
         return was_kept
 
     async def _try(self, kept: Kept) -> None:
-        bill, amount = kept.bill, kept.bill.cost
+        bill = kept.bill
         try:
             if bill.hold == "refund":
                 is_charge_kept = kept.charge.refund_of in self._kept
                 charge = await kept.wait.send(self.call, bill, time.time() - kept.since, is_charge_kept)
             else:
-                try:
-                    kept.applied, shortage = await book(self.call, bill)
-                except RefusedError as refusal:
-                    amount = EXACT.subtract(amount, await booked_before(self.call, bill, refusal))
-                    raise
-                uncharged = EXACT.subtract(amount, kept.applied.amount)
-                charge = bill.outcome(uncharged=uncharged, error=shortage, effect=kept.applied.effect)
+                booked = await self._booker.book(bill)
+                kept.applied = booked.applied if booked.amount else None
+                charge = booked.outcome(bill)
         except (RefusedError, InvalidRequestError, NotFoundError) as error:
-            charge = bill.outcome(uncharged=amount, error=error if amount or bill.hold == "refund" else None)
+            charge = bill.outcome(uncharged=bill.cost, error=error)
             if bill.hold == "made":
                 with suppress(Exception):  # it has ended, or will expire
                     await self.call(VOID_HOLD, {"hold": bill.id})

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from decimal import Decimal
 
-from ._charge import Bill, Call, Charge, ChargeOptions
+from ._charge import Bill, BillOptions, Call, Charge, derived_id
 from ._directory import ADOPT_AFTER
 from ._errors import NotFoundError
 from ._methods import GET_HOLD, GET_OPERATION, REFUND
@@ -19,7 +19,7 @@ LONGEST_WAIT = timedelta(days=7)
 """The default id window, within which a pending charge must be sent."""
 
 
-class QueueRefundOptions(ChargeOptions, total=False):
+class QueueRefundOptions(BillOptions, total=False):
     """The options of queue_refund."""
 
     amount: Amount
@@ -56,6 +56,8 @@ class RefundWait:
         except (NotFoundError, UnknownHoldError):
             hold = None
         known = await call(GET_OPERATION, {"id": charge})
+        if not known.result:  # the work began during an outage, and its hold never came
+            known = await call(GET_OPERATION, {"id": derived_id(charge, "/charge")})
         self.queued_at = self.queued_at or known.state.log_time - timedelta(seconds=age)
         is_refused = bool(known.result and known.result.code != "applied")
         is_late = bool(known.state.log_time - self.queued_at > LONGEST_WAIT)

@@ -32,6 +32,8 @@ __all__ = [
     "HoldCapturedError",
     "HoldExistsError",
     "HoldExpiredError",
+    "HoldInPartsError",
+    "HoldMismatchError",
     "HoldReservedError",
     "HoldVoidedError",
     "IncompleteTermsError",
@@ -308,3 +310,11 @@ class LabelMismatchError(RefusedError):
 
 class TooManyLabelsError(RefusedError):
     code = "too_many_labels"
+
+
+class HoldMismatchError(RefusedError):
+    code = "hold_mismatch"
+
+
+class HoldInPartsError(RefusedError):
+    code = "hold_in_parts"

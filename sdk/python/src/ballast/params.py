@@ -1028,6 +1028,40 @@ class DebitOptions(TypedDict, total=False):
     """If this id was refused before, make another attempt."""
 
 
+class CreateChargeOptions(TypedDict, total=False):
+    """The options of create_charge."""
+
+    hold: str
+    """The id of the job's hold, if the job has one. An open hold is captured and ends. If the hold has expired, was
+    voided or refused, or never arrived, the account is debited."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
 class TransferOptions(TypedDict, total=False):
     """The options of transfer."""
 
@@ -2461,6 +2495,41 @@ class OperationSetLabels(TypedDict, total=False):
     count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
 
 
+class OperationCharge(TypedDict, total=False):
+    """Books the cost of delivered work, as far as the debt limit allows. Needs cluster version 10."""
+
+    account: str
+    """The account to charge. If there is a hold, it is the account that the hold has named."""
+    amount: Amount
+    """The cost. 0 only voids the hold, and a later charge of the job can still pass. A decimal of the ledger, such as
+    "5.00"."""
+    hold: str
+    """The id of the job's hold, if the job has one. An open hold is captured and ends. If the hold has expired, was
+    voided or refused, or never arrived, the account is debited."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+    if_labels: Mapping[str, str]
+    """Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+    LABEL_MISMATCH. The account is the one that `if_version` checks, and changes by earlier operations of the same group
+    count. This field is not content, so a retry may differ in it. A charger may not set it. Needs cluster version 7."""
+
+
 class Operation(TypedDict, total=False):
     """One operation, under the name of its kind."""
 
@@ -2521,6 +2590,8 @@ class Operation(TypedDict, total=False):
     """Gives back a charge that is named by its id. Needs cluster version 5."""
     set_labels: OperationSetLabels
     """Sets or removes labels of an account. Needs cluster version 7."""
+    charge: OperationCharge
+    """Books the cost of delivered work, as far as the debt limit allows. Needs cluster version 10."""
 
 
 class SubmitGroupOptions(TypedDict, total=False):

@@ -91,6 +91,13 @@ class Applied(Record):
     """What was moved, held or released. A decimal of the ledger, such as "5.00"."""
     amount_units: int | None
     """`amount` in minor units: a whole number."""
+    uncharged: Decimal | None
+    """For a charge, the part of its cost that was not booked. A decimal of the ledger, such as "5.00"."""
+    uncharged_units: int | None
+    """`uncharged` in minor units: a whole number."""
+    state: str | None
+    """For a repeated hold, its state now: open, captured, voided, expired, or ended if its history is gone. Members
+    before 0.10.0 leave it out."""
     posted: Decimal | None
     """The account's posted balance afterwards. For a transfer, that of the debited account. A decimal of the ledger,
     such as "5.00"."""
@@ -293,6 +300,11 @@ class Sums(Record):
     It can be below 0. Absent: 0. A decimal of the ledger, such as "5.00"."""
     opening_balances_units: int | None
     """`opening_balances` in minor units: a whole number."""
+    uncharged: Decimal | None
+    """What charges could not book because the debt limit was reached. It is in no other column and in no balance, and a
+    refund does not lower it. Absent: 0. A decimal of the ledger, such as "5.00"."""
+    uncharged_units: int | None
+    """`uncharged` in minor units: a whole number."""
 
 
 class AccountSums(Record):
@@ -1242,6 +1254,12 @@ class Entry(Record):
     other_debt_units: int | None
     """`other_debt` in minor units: a whole number."""
     label_keys: LabelKeys | None
+    uncharged: Decimal | None
+    """The part of a charge's cost that the debt limit did not cover. It is present, even as 0, on the capture or debit
+    with which a charge begins. The cost is the sum of `amount`, `excess` and `uncharged`. A decimal of the ledger, such
+    as "5.00"."""
+    uncharged_units: int | None
+    """`uncharged` in minor units: a whole number."""
 
 
 class GetStatementAnswer(Record):
@@ -1402,6 +1420,11 @@ class Event(Record):
     """The sum of its reversals. A decimal of the ledger, such as "5.00"."""
     refunded_units: int | None
     """`refunded` in minor units: a whole number."""
+    uncharged: Decimal | None
+    """The part of a charge's cost that was not booked. Only a charge's first entry has it. A decimal of the ledger,
+    such as "5.00"."""
+    uncharged_units: int | None
+    """`uncharged` in minor units: a whole number."""
     refunded_by: list[int] | None
     """The entries of its reversals, oldest first."""
     spender: str | None
@@ -1429,7 +1452,7 @@ class Activity(Record):
 class Result(Record):
     """Result is the final answer to one attempt of one operation."""
 
-    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps", "daily_limit_exceeded", "hold_reserved", "allowance_off", "incomplete_terms", "conflicting_terms", "label_mismatch", "too_many_labels"]
+    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps", "daily_limit_exceeded", "hold_reserved", "allowance_off", "incomplete_terms", "conflicting_terms", "label_mismatch", "too_many_labels", "hold_mismatch", "hold_in_parts"]
     """The outcome."""
     replayed: bool
     """True if the operation was answered before this request, and this repeats that answer."""
@@ -1438,7 +1461,7 @@ class Result(Record):
     If only an entry from before cluster version 3 has the id, it is the attempt of the retry."""
     sequence: int
     """APPLIED: the entry's sequence number, from 1. CONFLICT: the sequence number of the operation that used the id, or
-    0 if that was refused. Otherwise 0."""
+    0 if that was refused. Otherwise 0, as for a charge of 0 that had no hold to void."""
     debit_posted: Decimal | None
     """APPLIED: posted balance of the debited account right after the operation. For a credit, that is the system
     account. For operations on holds, and those on top-ups that move nothing, it is the hold's or top-up's account. 0
@@ -1473,7 +1496,7 @@ class Result(Record):
     amount: Decimal | None
     """APPLIED: the amount that was held, captured, released by a void, or moved by an up-to transfer, a bounded change,
     a reversal, a revocation, a payout, a chargeback or a successful top-up. For an extension, the amount held; for a
-    lease, the amount to charge. Otherwise 0. A decimal of the ledger, such as "5.00"."""
+    lease, the amount to charge. For a charge, what was booked. Otherwise 0. A decimal of the ledger, such as "5.00"."""
     amount_units: int
     """`amount` in minor units: a whole number."""
     version: int
@@ -1489,6 +1512,11 @@ class Result(Record):
     next_allowance_at: datetime | None
     """INSUFFICIENT_FUNDS, from cluster version 4 on: when an allowance next brings credit that could pay. Absent: none
     will."""
+    uncharged: Decimal | None
+    """APPLIED: the part of a charge's cost that was not booked. Absent: nothing. A decimal of the ledger, such as
+    "5.00"."""
+    uncharged_units: int | None
+    """`uncharged` in minor units: a whole number."""
     effect: Effect | None
 
 
@@ -1742,6 +1770,28 @@ class AppliedAmount(Applied):
     """What was moved, held or released. A decimal of the ledger, such as "5.00"."""
     amount_units: int
     """`amount` in minor units: a whole number."""
+    posted: Decimal
+    """The account's posted balance afterwards. For a transfer, that of the debited account. A decimal of the ledger,
+    such as "5.00"."""
+    posted_units: int
+    """`posted` in minor units: a whole number."""
+    available: Decimal
+    """What the account had available afterwards. A decimal of the ledger, such as "5.00"."""
+    available_units: int
+    """`available` in minor units: a whole number."""
+
+
+class AppliedCharge(Applied):
+    """A charge, with what was booked and what was not."""
+
+    amount: Decimal
+    """What was moved, held or released. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    uncharged: Decimal
+    """For a charge, the part of its cost that was not booked. A decimal of the ledger, such as "5.00"."""
+    uncharged_units: int
+    """`uncharged` in minor units: a whole number."""
     posted: Decimal
     """The account's posted balance afterwards. For a transfer, that of the debited account. A decimal of the ledger,
     such as "5.00"."""
