@@ -183,13 +183,13 @@ export class OpenHold implements Hold {
     return unref(timer);
   }
 
-  private constructor(queue: Queue, account: string, { id = newId(), timeout = "1m", reference, code, in_parts }: CreateHoldOptions) {
+  private constructor(queue: Queue, account: string, { id = newId(), timeout = "1m", reference, code, event_time, in_parts }: CreateHoldOptions) {
     if (in_parts) throw new TypeError("hold captures once. For several captures, use createHold and captureHold.");
     this.id = checkId(id);
     this.#queue = queue;
     this.#routes = queue.routes;
     this.#account = account;
-    this.#details = { reference, code };
+    this.#details = { reference, code, event_time };
     this.#timeout = timeout;
   }
 

@@ -69,6 +69,7 @@ class OpenHold:
         self._queue, self._least, self._of_block = queue, least, least is None
         self._account = to_text(fields["account"])
         self._details = as_sent({name: fields[name] for name in ("reference", "code") if fields.get(name)})
+        self._event_time = as_sent({"event_time": fields["event_time"]}) if fields.get("event_time") else {}
         self._kept: Kept | None = None
         self._has_callers_id = self._of_block and fields.get("id") is not None
         self._interval = checked_timeout(fields.get("timeout")) / 3
@@ -182,10 +183,11 @@ class OpenHold:
             await _background.outlast(_background.start(self._call, self._void_or_let_expire()))
 
     def bill(self, cost: Decimal) -> Bill:
-        capture = self._details | {"id": derived_id(self.id, "/charge"), "amount": to_text(cost)}
+        details = self._details | self._event_time
+        capture = details | {"id": derived_id(self.id, "/charge"), "amount": to_text(cost)}
         if cost > self.amount:  # only then, because it needs cluster version 3
             capture["overrun"] = True
-        return Bill(self.id, self._account, to_text(cost), self.state, self._details, capture)
+        return Bill(self.id, self._account, to_text(cost), self.state, details, capture)
 
     def charge(self, cost: Decimal) -> asyncio.Task[Charge]:
         return _background.start(self._call, self._charge(cost))
