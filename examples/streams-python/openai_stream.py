@@ -18,9 +18,12 @@ def answer(customer: str, prompt: str) -> Iterator[str]:
             stream_options={"include_usage": True},
         ) as stream,
     ):
+        tokens = 0
         for chunk in stream:
             if chunk.choices and (text := chunk.choices[0].delta.content):
-                meter.add(PRICE)  # a chunk has at least one token
+                tokens += 1  # a chunk has at least one token
+                meter.add(round(tokens * PRICE, 6) - meter.total)
                 yield text
             if chunk.usage:
-                meter.add(max(chunk.usage.total_tokens * PRICE - meter.total, Decimal(0)), overrun=True)
+                tokens = max(tokens, chunk.usage.total_tokens)
+                meter.add(round(tokens * PRICE, 6) - meter.total, overrun=True)

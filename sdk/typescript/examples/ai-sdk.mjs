@@ -3,7 +3,10 @@ import { streamText } from "ai";
 import { Ballast } from "ballastdb";
 
 const ballast = new Ballast();
-const costOf = (/** @type {number} */ tokens) => ((Math.max(tokens, 0) * 15) / 1e6).toFixed(6);
+const price = 15; // for a million tokens
+
+/** @type {(from: number, to: number) => string} Returns by how much the rounded total grows between two counts of tokens. */
+const costOf = (from, to) => (Math.max(Math.round(to * price) - Math.round(from * price), 0) / 1e6).toFixed(6);
 
 /** @type {(customer: string, prompt: string, readerLeft: AbortSignal) => Promise<Response>} */
 export async function answer(customer, prompt, readerLeft) {
@@ -16,11 +19,11 @@ export async function answer(customer, prompt, readerLeft) {
     experimental_transform: () =>
       new TransformStream({
         async transform(part, stream) {
-          if (part.type === "text-delta" && part.text) await meter.add(costOf(1)).then(() => counted++);
+          if (part.type === "text-delta" && part.text) await meter.add(costOf(counted, counted + 1)).then(() => counted++);
           stream.enqueue(part);
         },
       }),
-    onFinish: ({ totalUsage: { totalTokens = 0 } }) => meter.add(costOf(totalTokens - counted), { overrun: true }).finally(() => meter.close()),
+    onFinish: ({ totalUsage: { totalTokens = 0 } }) => meter.add(costOf(counted, totalTokens), { overrun: true }).finally(() => meter.close()),
     onAbort: () => meter.close(),
     onError: () => meter.close(),
   }).toTextStreamResponse();

@@ -3,7 +3,10 @@ import OpenAI from "openai";
 
 const ballast = new Ballast();
 const openai = new OpenAI();
-const costOf = (/** @type {number} */ tokens) => ((Math.max(tokens, 0) * 15) / 1e6).toFixed(6);
+const price = 15; // for a million tokens
+
+/** @type {(from: number, to: number) => string} Returns by how much the rounded total grows between two counts of tokens. */
+const costOf = (from, to) => (Math.max(Math.round(to * price) - Math.round(from * price), 0) / 1e6).toFixed(6);
 
 /** @type {(customer: string, prompt: string) => AsyncGenerator<string>} */
 export async function* answer(customer, prompt) {
@@ -19,11 +22,11 @@ export async function* answer(customer, prompt) {
     for await (const { choices, usage } of stream) {
       const text = choices[0]?.delta.content;
       if (text) {
-        await meter.add(costOf(1)); // a chunk has at least one token
+        await meter.add(costOf(counted, counted + 1)); // a chunk has at least one token
         counted++;
         yield text;
       }
-      if (usage) await meter.add(costOf(usage.total_tokens - counted), { overrun: true });
+      if (usage) await meter.add(costOf(counted, usage.total_tokens), { overrun: true });
     }
   } finally {
     await meter.close();
