@@ -26,8 +26,26 @@ func eachLibrary(t *testing.T, r release, files []string, test func(t *testing.T
 				must(t, os.RemoveAll(filepath.Join(root, file)))
 				command(t, "../..", "cp", "-r", file, filepath.Join(root, file))
 			}
+			if replaced != nil {
+				expectCharges(t, root)
+			}
 			test(t, root, env)
 		})
+	}
+}
+
+// expectCharges adapts released tests to a library that has the operation charge. A trace names
+// that operation, and the compiler needs another example of a kind that does not exist.
+func expectCharges(t *testing.T, root string) {
+	t.Helper()
+	for file, change := range map[string]string{
+		"sdk/python/tests/test_tracing.py": "s/ballast capture_hold/ballast create_charge/",
+		"sdk/typescript/test/tracing.mjs":  "s/ballast captureHold/ballast createCharge/",
+		"sdk/typescript/test/types.ts":     "s/{ charge: { account/{ withdraw: { account/",
+	} {
+		if _, err := os.Stat(filepath.Join(root, file)); err == nil { // early releases have no traces
+			command(t, root, "sed", "-i", change, file)
+		}
 	}
 }
 
