@@ -159,7 +159,7 @@ export class OpenHold implements Hold {
       isLast = closing.aborted || runtime.now() >= expiry;
       try {
         if (failure) await this.#routes.createHold(this.#account, amount, { id: this.id, if_version: noVersion }).catch(ignoreConflict);
-        await this.#routes.voidHold(this.id);
+        await this.#routes.voidHold(this.id, this.#details);
         return;
       } catch (error) {
         if (!isOutage((failure = error))) return; // it will never be made, has ended, or will expire
@@ -217,7 +217,7 @@ export class OpenHold implements Hold {
 
   async void(): Promise<AppliedAmount> {
     return this.#endWith(async () => {
-      const applied = await this.#routes.voidHold(this.id);
+      const applied = await this.#routes.voidHold(this.id, this.#details);
       this.#end();
       this.#state = "voided";
       return applied;

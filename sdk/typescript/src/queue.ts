@@ -246,7 +246,7 @@ export class Queue {
       const error = thrown instanceof BallastError ? thrown : new BallastError({ code: "internal", detail: String(thrown) }); // of a hook
       const isFinal = [RefusedError, InvalidRequestError, NotFoundError].some((kind) => error instanceof kind);
       if (!isFinal) return outcome(bill, { pending: true, error });
-      if (bill.hold === "made") await this.routes.voidHold(bill.id).catch(() => {}); // it has ended, or will expire
+      if (bill.hold === "made") await this.routes.voidHold(bill.id, bill.details).catch(() => {}); // it has ended, or will expire
       return outcome(bill, { uncharged: costOf(bill), error });
     }
   }

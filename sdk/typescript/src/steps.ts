@@ -25,7 +25,7 @@ export function lacksCharges(error: unknown): boolean {
 export async function bookInSteps(routes: Routes, bill: Bill): Promise<Booked> {
   const cost = readAmount(bill.amount);
   if (cost === 0n) {
-    if (bill.hold !== "none" && (await hasHold(routes, bill))) await routes.voidHold(bill.id).catch(ignoreReleased);
+    if (bill.hold !== "none" && (await hasHold(routes, bill))) await routes.voidHold(bill.id, bill.details).catch(ignoreReleased);
     return { amount: cost };
   }
   try {

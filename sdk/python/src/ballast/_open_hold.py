@@ -28,6 +28,8 @@ FINALIZER_SECONDS = 1.0
 """The time that the collector gets for the finalizers that it has found."""
 NO_VERSION = 2**53 - 1
 """A version that no account reaches."""
+DETAILS = ("reference", "code", "event_time")
+"""The fields that a hold passes on to its charge or its void."""
 
 
 def checked_timeout(timeout: Duration | None) -> float:
@@ -68,8 +70,7 @@ class OpenHold:
         self.state: HoldState = "none"
         self._queue, self._least, self._of_block = queue, least, least is None
         self._account = to_text(fields["account"])
-        self._details = as_sent({name: fields[name] for name in ("reference", "code") if fields.get(name)})
-        self._event_time = as_sent({"event_time": fields["event_time"]}) if fields.get("event_time") else {}
+        self._details = as_sent({name: fields[name] for name in DETAILS if fields.get(name)})
         self._kept: Kept | None = None
         self._has_callers_id = self._of_block and fields.get("id") is not None
         self._interval = checked_timeout(fields.get("timeout")) / 3
@@ -166,7 +167,7 @@ class OpenHold:
             try:
                 with suppress(ConflictError):
                     await self._call(CREATE_HOLD, dict(fence))
-                await self._call(VOID_HOLD, {"hold": self.id})
+                await self._call(VOID_HOLD, self._details | {"hold": self.id})
                 return
             except RefusedError:
                 return  # it will never be made, or has ended
@@ -183,11 +184,10 @@ class OpenHold:
             await _background.outlast(_background.start(self._call, self._void_or_let_expire()))
 
     def bill(self, cost: Decimal) -> Bill:
-        details = self._details | self._event_time
-        capture = details | {"id": derived_id(self.id, "/charge"), "amount": to_text(cost)}
+        capture = self._details | {"id": derived_id(self.id, "/charge"), "amount": to_text(cost)}
         if cost > self.amount:  # only then, because it needs cluster version 3
             capture["overrun"] = True
-        return Bill(self.id, self._account, to_text(cost), self.state, details, capture)
+        return Bill(self.id, self._account, to_text(cost), self.state, self._details, capture)
 
     def charge(self, cost: Decimal) -> asyncio.Task[Charge]:
         return _background.start(self._call, self._charge(cost))
@@ -228,8 +228,9 @@ class OpenHold:
 
     def _keep_capture(self, fields: Fields) -> Kept:
         self.unknown_capture, capture = fields["id"], as_sent(fields)
-        own = {name: capture[name] for name in ("reference", "code", "event_time") if capture.get(name)}
-        details = {"reference": fields["id"]} | self._details | own
+        own = {name: capture[name] for name in DETAILS if capture.get(name)}
+        inherited = {name: value for name, value in self._details.items() if name != "event_time"}
+        details = {"reference": fields["id"]} | inherited | own
         bill = self.bill(read_amount(fields.get("amount", self.amount)))
         return self._hand_over(replace(bill, details=details, capture=capture))
 
@@ -251,7 +252,7 @@ class OpenHold:
 
     async def _void(self) -> AppliedAmount:
         async with self._ending:
-            return await self._end(VOID_HOLD, {})
+            return await self._end(VOID_HOLD, self._details)
 
     async def _void_or_let_expire(self) -> None:
         try:
@@ -263,7 +264,7 @@ class OpenHold:
                     self._mark_ended()
                     self._void_unanswered()
                 else:
-                    await self._queue.outage.ask(lambda: self._end(VOID_HOLD, {}), lambda: True)
+                    await self._queue.outage.ask(lambda: self._end(VOID_HOLD, self._details), lambda: True)
         except RefusedError:
             pass  # it has ended already
         except BallastError as error:

@@ -196,7 +196,7 @@ class Queue:
             charge = bill.outcome(uncharged=bill.cost, error=error)
             if bill.hold == "made":
                 with suppress(Exception):  # it has ended, or will expire
-                    await self.call(VOID_HOLD, {"hold": bill.id})
+                    await self.call(VOID_HOLD, bill.details | {"hold": bill.id})
         except BallastError as error:
             charge = bill.outcome(pending=True, error=error)
         except Exception as error:  # of the caller's hook

@@ -34,7 +34,7 @@ async def book_in_steps(call: Call, bill: Bill) -> Booked:
     if not bill.cost:
         if bill.hold != "none" and await _has_hold(call, bill):
             with suppress(HoldExpiredError, HoldVoidedError, UnknownHoldError):
-                await call(VOID_HOLD, {"hold": bill.id})
+                await call(VOID_HOLD, bill.details | {"hold": bill.id})
         return Booked(bill.cost)
     try:
         return await _take_steps(call, bill)
