@@ -205,9 +205,7 @@ func TestAnAbandonedHoldKeepsNoMoneyAndHarmsNoRetry(t *testing.T) {
 			var first atomic.Pointer[ballastv1.Operation]
 			ctx, giveUp := context.WithCancel(t.Context())
 			c := cluster.Connect(client.WithHook(func(ctx context.Context, call client.Call, next func(context.Context) error) error {
-				if call.Name == "Hold" {
-					first.CompareAndSwap(nil, proto.CloneOf(call.Operations[0]))
-				}
+				first.CompareAndSwap(nil, proto.CloneOf(call.Operations[0]))
 				return next(ctx)
 			}), withLossyStream(ctx, arrives, giveUp))
 			_, err := c.OpenHold(ctx, u.account, 40)

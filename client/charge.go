@@ -64,7 +64,8 @@ func (c *Client) Charge(ctx context.Context, account string, cost int64, options
 	record := newRecord(op, account, holdNone)
 	record.Amount = cost
 	if hold := op.GetCharge().GetHold(); hold != "" {
-		record.ID, record.Hold, record.Foreign = hold, holdMaybe, true
+		record.ID = hold
+		record.Hold, record.Foreign = holdMaybe, true
 	}
 	if cost == 0 {
 		return c.chargeNothing(ctx, record), nil

@@ -15,34 +15,36 @@ const versionRecheck = 10 * time.Second
 
 // settle books a charge as far as the cluster answers, in the way that the cluster version allows.
 func (c *Client) settle(ctx context.Context, record chargeRecord) Charge {
-	if asked := c.versionAskedAt.Load(); !c.hasCharges() && (asked == nil || time.Since(*asked) > versionRecheck) {
+	if c.needsSteps() && time.Since(*c.versionAskedAt.Load()) > versionRecheck {
 		if _, err := c.askVersion(ctx); err != nil {
 			return record.pending(err)
 		}
 	}
-	hadCharges := c.hasCharges()
+	inSteps := c.needsSteps()
 	var charge Charge
-	var mayBeOutdated bool
-	if hadCharges {
-		charge = c.settleAtOnce(ctx, record)
-		mayBeOutdated = errors.Is(charge.Err, ErrInvalid) // after the restore of an older backup
-	} else {
+	var doubtsVersion bool
+	if inSteps { // after a raise, another client's charge may be in the way
 		charge = c.settleInSteps(ctx, record)
-		mayBeOutdated = isFinal(charge.Err) && !errors.Is(charge.Err, ErrInsufficientFunds) // after a raise
+		doubtsVersion = isFinal(charge.Err) && !errors.Is(charge.Err, ErrInsufficientFunds)
+	} else { // the version may be unknown yet, or lower after a restore
+		charge = c.settleAtOnce(ctx, record)
+		doubtsVersion = errors.Is(charge.Err, ErrInvalid)
 	}
-	if !mayBeOutdated {
-		return charge
+	if doubtsVersion && c.needsSteps() == inSteps {
+		if _, err := c.askVersion(ctx); err != nil {
+			return record.pending(err)
+		}
 	}
-	if _, err := c.askVersion(ctx); err != nil {
-		return record.pending(err)
-	}
-	if c.hasCharges() != hadCharges {
+	if doubtsVersion && c.needsSteps() != inSteps {
 		return c.settle(ctx, record)
 	}
 	return charge
 }
 
-func (c *Client) hasCharges() bool { return c.clusterVersion.Load() >= feature.Charges }
+// needsSteps reports whether the cluster has named a version that lacks the operation Charge.
+func (c *Client) needsSteps() bool {
+	return c.versionAskedAt.Load() != nil && c.clusterVersion.Load() < feature.Charges
+}
 
 // settleAtOnce books a charge with the operation Charge.
 func (c *Client) settleAtOnce(ctx context.Context, record chargeRecord) Charge {

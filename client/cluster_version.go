@@ -16,7 +16,7 @@ import (
 // leader ignores fields that it does not know, and would report success for an account without its
 // parent, or for caps without those by the calendar.
 //
-// The version never goes back, so the leader is asked only until it has named one that is enough.
+// Only a restore lowers the version, so the leader is asked until it has named one that is enough.
 func (c *Client) checkClusterVersion(ctx context.Context, ops []*ballastv1.Operation) error {
 	for i, op := range ops {
 		if err := c.requireVersion(ctx, opinfo.NeedOfOperation(op)); err != nil {
@@ -66,9 +66,15 @@ func (c *Client) requireVersion(ctx context.Context, need opinfo.Need, options .
 	return err
 }
 
-// askVersion reads the cluster version, and remembers it.
+// askVersion reads the cluster version, and remembers it. The read is a part of another call, so a
+// hook does not see it.
 func (c *Client) askVersion(ctx context.Context, options ...ReadOption) (uint32, error) {
-	answer, err := c.Operation(ctx, c.NewID(), options...) // every role may ask this, and any id will do
+	// Every role may ask this, and any id will do.
+	request := &ballastv1.GetOperationRequest{Id: c.NewID(), Consistency: newRead(options).consistency}
+	answer := &ballastv1.GetOperationResponse{}
+	err := c.read(ctx, request.GetConsistency() == ballastv1.Consistency_CONSISTENCY_STALE, func(ctx context.Context, l *link) error {
+		return l.conn.Invoke(ctx, ballastv1.MoneyService_GetOperation_FullMethodName, request, answer)
+	})
 	if err != nil {
 		return 0, &NotDoneError{Cause: err}
 	}

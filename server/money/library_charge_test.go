@@ -28,10 +28,20 @@ type goLibrary struct {
 func (s *shop) goLibrary(options ...client.Option) *goLibrary {
 	l := &goLibrary{t: s.t}
 	note := func(ctx context.Context, call client.Call, next func(context.Context) error) error {
-		l.calls = append(l.calls, call.Name)
+		if call.Operations != nil {
+			l.calls = append(l.calls, call.Name)
+		}
 		return next(ctx)
 	}
-	options = append(options, client.WithHook(note), client.WithTimeout(time.Minute))
+	noteRead := grpc.WithChainUnaryInterceptor(func(
+		ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, o ...grpc.CallOption,
+	) error {
+		if _, name, isRead := strings.Cut(method, "MoneyService/"); isRead {
+			l.calls = append(l.calls, name)
+		}
+		return invoke(ctx, method, request, answer, conn, o...)
+	})
+	options = append(options, client.WithHook(note), client.WithDialOptions(noteRead), client.WithTimeout(time.Minute))
 	var err error
 	if l.Client, err = client.New([]string{s.Listen(s.t)}, options...); err != nil {
 		s.t.Fatal(err)
@@ -88,10 +98,10 @@ func TestGoChargesTheHoldOfAnotherProcess(t *testing.T) {
 	}
 }
 
-func TestGoAsksForTheVersionOnlyBeforeItsFirstCharge(t *testing.T) {
+func TestGoAsksForTheVersionOnlyWithItsFirstCharge(t *testing.T) {
 	for version, want := range map[uint32]string{
-		format.Version9:  "Hold GetOperation CaptureHold Debit Hold CaptureHold Debit",
-		format.Version10: "Hold GetOperation Charge Charge Hold Charge Charge",
+		format.Version9:  "Hold Charge GetOperation CaptureHold Debit Hold CaptureHold Debit",
+		format.Version10: "Hold Charge GetOperation Charge Hold Charge Charge",
 	} {
 		s := newShop(t, version)
 		l := s.goLibrary()

@@ -67,11 +67,7 @@ func TestCallsAreSpansOfTheirRequest(t *testing.T) {
 			got = append(got, span.Name()+": "+span.Status().Code.String())
 		}
 	}
-	want := []string{
-		"ballast GetBudget: Unset", "ballast Hold: Unset",
-		"ballast GetOperation: Unset", // a client's first charge asks for the cluster version
-		"ballast Charge: Unset", "ballast Debit: Error",
-	}
+	want := []string{"ballast GetBudget: Unset", "ballast Hold: Unset", "ballast Charge: Unset", "ballast Debit: Error"}
 	if !slices.Equal(got, want) {
 		t.Errorf("the request has the spans %q, want %q", got, want)
 	}
