@@ -23,7 +23,8 @@ const (
 
 const day = 24 * time.Hour
 
-// billing has everything that the product knows about money. Every method is safe to repeat.
+// billing has everything that the product knows about money. Every method but meter is safe to
+// repeat.
 type billing struct{ money *client.Client }
 
 // signUp opens the customer's account with a trial. The ids come from the customer's name, so there
@@ -67,13 +68,11 @@ func (b billing) addKey(ctx context.Context, customer, key, timezone string) err
 	return err
 }
 
-// meter holds the estimate, does the work, and books what it really cost. A request with the same
-// id runs once. If it has none, it counts as new.
-func (b billing) meter(ctx context.Context, account, request string, work func() (cost int64, err error)) (int64, error) {
-	if request == "" {
-		request = b.money.NewID()
-	}
-	hold, err := b.money.OpenHold(ctx, account, estimate, client.ID("hold/"+account+"/"+request), client.WithRetryRefused())
+// meter holds the estimate, does the work, and books what it really cost. Each run has a hold of
+// its own. Never let the customer choose the hold's id: overlapping requests with one id would all
+// run, and only one would be charged.
+func (b billing) meter(ctx context.Context, account string, work func() (cost int64, err error)) (int64, error) {
+	hold, err := b.money.OpenHold(ctx, account, estimate)
 	if err != nil {
 		return 0, err
 	}

@@ -7,7 +7,7 @@
 //	BALLAST_ENDPOINTS=127.0.0.1:7401 go run ./examples/plans &
 //	curl -X PUT localhost:8080/customers/alice
 //	curl -X PUT 'localhost:8080/customers/alice/keys/ci?timezone=Europe/Berlin'
-//	curl localhost:8080/customers/alice/keys/ci/count -H 'Idempotency-Key: 1' -d 'to be or not'
+//	curl localhost:8080/customers/alice/keys/ci/count -d 'to be or not'
 //	curl localhost:8080/customers/alice
 //
 // It authenticates nobody. A real service checks the caller's key, and the signatures of its
@@ -71,7 +71,7 @@ func routes(b billing) http.Handler {
 		return "ok", b.addKey(ctx, customer, r.PathValue("key"), r.URL.Query().Get("timezone"))
 	})
 	handle("POST /customers/{customer}/keys/{key}/count", func(ctx context.Context, customer string, r *http.Request) (any, error) {
-		return b.meter(ctx, keyAccount(customer, r.PathValue("key")), r.Header.Get("Idempotency-Key"), func() (int64, error) {
+		return b.meter(ctx, keyAccount(customer, r.PathValue("key")), func() (int64, error) {
 			text, err := io.ReadAll(io.LimitReader(r.Body, 1<<20))
 			return int64(min(len(strings.Fields(string(text))), maxCost)), err
 		})
@@ -92,8 +92,6 @@ func explain(w http.ResponseWriter, err error) {
 		http.Error(w, "Your credit is used up. Choose a plan or buy a pack.", http.StatusPaymentRequired)
 	case errors.Is(err, client.ErrUnknownAccount):
 		http.Error(w, "There is no such customer or key.", http.StatusNotFound)
-	case errors.Is(err, client.ErrHoldCaptured), errors.Is(err, client.ErrHoldVoided), errors.Is(err, client.ErrHoldExpired):
-		http.Error(w, "This request has ended. Use a new Idempotency-Key.", http.StatusConflict)
 	case refused != nil, errors.Is(err, client.ErrInvalid):
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	default:

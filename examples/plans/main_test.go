@@ -3,9 +3,11 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -31,27 +33,29 @@ func start(t *testing.T) *product {
 	return &product{t, money, routes(billing{money})}
 }
 
-func (p *product) want(status int, method, path, request, body string) *httptest.ResponseRecorder {
+func (p *product) want(status int, method, path, body string) *httptest.ResponseRecorder {
 	p.t.Helper()
 	r, w := httptest.NewRequestWithContext(p.t.Context(), method, "/customers/alice"+path, strings.NewReader(body)), httptest.NewRecorder()
-	r.Header.Set("Idempotency-Key", request)
 	if p.service.ServeHTTP(w, r); w.Code != status {
 		p.t.Fatalf("%s %s: %d %s, want %d", method, path, w.Code, w.Body, status)
 	}
 	return w
 }
 
-func (p *product) put(path string) { p.t.Helper(); p.want(http.StatusOK, "PUT", path, "", "") }
-
-func (p *product) count(status int, key, request string, words int) *httptest.ResponseRecorder {
+func (p *product) put(path string) {
 	p.t.Helper()
-	return p.want(status, "POST", "/keys/"+key+"/count", request, strings.Repeat("word ", words))
+	p.want(http.StatusOK, "PUT", path, "")
+}
+
+func (p *product) count(status int, key string, words int) *httptest.ResponseRecorder {
+	p.t.Helper()
+	return p.want(status, "POST", "/keys/"+key+"/count", strings.Repeat("word ", words))
 }
 
 func (p *product) has(want string) {
 	p.t.Helper()
 	var pots []pot
-	must(p.t, json.Unmarshal(p.want(http.StatusOK, "GET", "", "", "").Body.Bytes(), &pots))
+	must(p.t, json.Unmarshal(p.want(http.StatusOK, "GET", "", "").Body.Bytes(), &pots))
 	var got []string
 	for _, pot := range pots {
 		got = append(got, fmt.Sprintf("%s %d until %s", pot.Kind, pot.Cents, pot.Ends.Format(time.DateOnly)))
@@ -73,17 +77,16 @@ func TestAYearOfACustomer(t *testing.T) {
 	p.put("")
 	p.put("/keys/ci?timezone=Asia/Tokyo")
 	p.put("/keys/web")
-	p.count(http.StatusOK, "ci", "1", 30)
-	p.count(http.StatusConflict, "ci", "1", 30) // it would run unpaid
-	p.count(http.StatusOK, "ci", "2", 0)
-	p.count(http.StatusOK, "ci", "3", 170) // above the estimate
+	p.count(http.StatusOK, "ci", 30)
+	p.count(http.StatusOK, "ci", 0)
+	p.count(http.StatusOK, "ci", 170) // above the estimate
 	p.has("trial 300 until 2027-01-15")
 
 	// The trial ends, and signing up again brings no new one.
 	p.wait(14 * day)
 	p.put("")
 	p.has("")
-	p.count(http.StatusPaymentRequired, "ci", "4", 10)
+	p.count(http.StatusPaymentRequired, "ci", 10)
 
 	for range 2 { // webhooks arrive twice
 		p.put("/plan")
@@ -92,20 +95,20 @@ func TestAYearOfACustomer(t *testing.T) {
 	p.has("plan 2000 until 2027-02-15, pack 5000 until 2028-01-15")
 
 	// One key uses up its day, which ends at midnight in Tokyo. The other key goes on.
-	p.count(http.StatusOK, "ci", "4", 500)
-	p.count(http.StatusOK, "ci", "5", 500)
-	if at := p.count(http.StatusTooManyRequests, "ci", "6", 1).Header().Get("Retry-After"); at != "Fri, 15 Jan 2027 15:00:00 GMT" {
+	p.count(http.StatusOK, "ci", 500)
+	p.count(http.StatusOK, "ci", 500)
+	if at := p.count(http.StatusTooManyRequests, "ci", 1).Header().Get("Retry-After"); at != "Fri, 15 Jan 2027 15:00:00 GMT" {
 		t.Errorf("Retry-After is %q", at)
 	}
-	p.count(http.StatusOK, "web", "6", 500)
+	p.count(http.StatusOK, "web", 500)
 	p.wait(15 * time.Hour)
-	p.count(http.StatusOK, "ci", "6", 400)
-	p.count(http.StatusOK, "ci", "7", 400)
+	p.count(http.StatusOK, "ci", 400)
+	p.count(http.StatusOK, "ci", 400)
 	p.has("pack 4700 until 2028-01-15")
 
 	p.wait(31 * day)
 	p.has("plan 2000 until 2027-03-15, pack 4700 until 2028-01-15")
-	p.want(http.StatusOK, "DELETE", "/plan", "", "")
+	p.want(http.StatusOK, "DELETE", "/plan", "")
 	p.wait(28 * day)
 	p.has("pack 4700 until 2028-01-15")
 	p.wait(365 * day)
@@ -122,11 +125,36 @@ func TestTheLastRequestIsPaidLater(t *testing.T) {
 	p := start(t)
 	p.put("")
 	p.put("/keys/ci")
-	p.count(http.StatusOK, "ci", "1", 440)
-	p.count(http.StatusOK, "ci", "2", 160)
-	p.count(http.StatusPaymentRequired, "ci", "3", 1)
+	p.count(http.StatusOK, "ci", 440)
+	p.count(http.StatusOK, "ci", 160)
+	p.count(http.StatusPaymentRequired, "ci", 1)
 	p.put("/packs/payment-1")
 	p.has("pack 4900 until 2028-01-01")
+}
+
+func TestOverlappingRequestsWithOneKeyAreAllCharged(t *testing.T) {
+	p := start(t)
+	p.put("")
+	p.put("/keys/ci")
+	var requests sync.WaitGroup
+	var bodies []*io.PipeWriter
+	for range 3 {
+		body, sender := io.Pipe()
+		r := httptest.NewRequestWithContext(t.Context(), "POST", "/customers/alice/keys/ci/count", body)
+		r.Header.Set("Idempotency-Key", "1")
+		requests.Go(func() {
+			defer body.Close()
+			p.service.ServeHTTP(httptest.NewRecorder(), r)
+		})
+		_, err := io.WriteString(sender, "two words") // returns once the work has begun
+		must(t, err)
+		bodies = append(bodies, sender)
+	}
+	for _, body := range bodies {
+		body.Close()
+	}
+	requests.Wait()
+	p.has("trial 494 until 2027-01-15")
 }
 
 func must(t *testing.T, err error) {
