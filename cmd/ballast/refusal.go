@@ -189,6 +189,10 @@ func didInWords(e *ballastv1.Entry) string {
 	if opinfo.AppliedElsewhere(e) {
 		return "it was applied in another system, and brought here" + when
 	}
+	if e.Uncharged != nil { // a retry needs the cost, of which the entry's amount may be only a part
+		cost := d.format(e.GetAmount() + e.GetExcess() + e.GetUncharged())
+		return fmt.Sprintf("charge of %s to %s (%s uncharged)%s", cost, cli.ShellWord(activity.AccountOf(e)), d.format(e.GetUncharged()), when)
+	}
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_CREDIT:
 		return fmt.Sprintf("%s of %s to %s%s", kind, amount, cli.ShellWord(e.GetCreditAccount()), when)

@@ -24,7 +24,7 @@ func TestTheChargeCommand(t *testing.T) {
 	e.says("charge ann 11 --hold job", "1.00 stays uncharged: the balance and the debt limit cover only 10.00 of 11.00")
 	e.says("charge ann 11 --hold job --id mine", "always has the id job/charge")
 	e.says("charge ann 11 --hold job -o json", `"uncharged": "1.00", "uncharged_units": "100"`)
-	e.says("charge ann 12 --hold job", "A job is charged once")
+	e.says("charge ann 12 --hold job", "used before for another operation: charge of 11.00 to ann (1.00 uncharged)")
 	e.says("operation get job/charge", "cover only 10.00 of 11.00")
 	e.says("charge ann 2 --id broke -o json", `"amount": "0.00"`)
 	do("refund job", "hold create ann 1 --id free", "charge ann 0 --hold free")
