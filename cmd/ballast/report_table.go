@@ -79,6 +79,11 @@ func rowsGrid(table report.Layout, rows []report.Row, scale uint32) *render.Grid
 		}
 		g.Add(cells...)
 	}
+	if slices.ContainsFunc(rows, func(row report.Row) bool { return report.Uncharged.Of(row.All) != 0 }) {
+		addColumnIfUsed(g, render.Column{Name: report.Uncharged.Name, Right: true}, rows, func(row report.Row) string {
+			return amount.Format(report.Uncharged.Of(row.All), scale)
+		})
+	}
 	return g
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 
@@ -88,10 +89,10 @@ type usageKey struct {
 }
 
 // usageSums are minor units. free is the part of used less refunded that was free credit.
-type usageSums struct{ used, refunded, free int64 }
+type usageSums struct{ used, refunded, free, uncharged int64 }
 
 func usageOfSums(all, free *ballastv1.Sums) usageSums {
-	return usageSums{all.GetUsed(), all.GetRefunded(), free.GetUsed() - free.GetRefunded()}
+	return usageSums{all.GetUsed(), all.GetRefunded(), free.GetUsed() - free.GetRefunded(), all.GetUncharged()}
 }
 
 // groupUsage adds up the rows. What an account spent itself is what is left of a day's sums without
@@ -108,7 +109,10 @@ func groupUsage(answer *ballastv1.GetUsageResponse, g usageGroup) map[usageKey]u
 				key.code, key.codeName = c.GetCode(), c.GetCodeName()
 			}
 			sums, more := rows[key], usageOfSums(c.GetSums(), c.GetFree())
-			rows[key] = usageSums{sums.used + sign*more.used, sums.refunded + sign*more.refunded, sums.free + sign*more.free}
+			rows[key] = usageSums{
+				sums.used + sign*more.used, sums.refunded + sign*more.refunded, sums.free + sign*more.free,
+				max(0, sums.uncharged+min(sign*more.uncharged, math.MaxInt64-sums.uncharged)), // it saturates, as on the member
+			}
 		}
 	}
 	for _, day := range answer.GetDays() {
@@ -137,6 +141,8 @@ type usageRow struct {
 	Net      string  `json:"net"`
 	Paid     string  `json:"paid"`
 	Free     string  `json:"free"`
+	// Uncharged is set in all rows if anything of the period stayed uncharged.
+	Uncharged string `json:"uncharged,omitempty"`
 }
 
 type usageView struct {
@@ -153,7 +159,11 @@ func viewUsage(answer *ballastv1.GetUsageResponse, g usageGroup) *usageView {
 	money := func(units int64) string { return amount.Format(units, head.GetScale()) }
 	amounts := func(s usageSums) usageRow {
 		net := s.used - s.refunded
-		return usageRow{Used: money(s.used), Refunded: money(s.refunded), Net: money(net), Paid: money(net - s.free), Free: money(s.free)}
+		row := usageRow{Used: money(s.used), Refunded: money(s.refunded), Net: money(net), Paid: money(net - s.free), Free: money(s.free)}
+		if answer.GetSums().GetUncharged() != 0 {
+			row.Uncharged = money(s.uncharged)
+		}
+		return row
 	}
 	v := &usageView{
 		Account: answer.GetAccount(), HeadView: report.ViewHead(head), Rows: []usageRow{},
@@ -200,7 +210,11 @@ func (v *usageView) grid(group usageGroup, table bool) *render.Grid {
 	for _, name := range []string{"used", "refunded", "net", "paid", "free"} {
 		g.Columns = append(g.Columns, render.Column{Name: name, Right: true})
 	}
-	add := func(cells []string, r usageRow) { g.Add(append(cells, r.Used, r.Refunded, r.Net, r.Paid, r.Free)...) }
+	var added []usageRow
+	add := func(cells []string, r usageRow) {
+		g.Add(append(cells, r.Used, r.Refunded, r.Net, r.Paid, r.Free)...)
+		added = append(added, r)
+	}
 	for _, row := range v.Rows {
 		var cells []string
 		for _, of := range keys {
@@ -211,5 +225,6 @@ func (v *usageView) grid(group usageGroup, table bool) *render.Grid {
 	if table && len(v.Rows) > 1 {
 		add(append([]string{"total"}, slices.Repeat([]string{" "}, len(keys)-1)...), v.Total)
 	}
+	addColumnIfUsed(g, render.Column{Name: "uncharged", Right: true}, added, func(r usageRow) string { return r.Uncharged })
 	return g
 }

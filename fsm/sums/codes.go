@@ -57,8 +57,11 @@ func Inherits(e *format.Entry) bool {
 	return e.Code == 0 && (e.Kind == format.EntryHoldCaptured || e.Kind == format.EntryReversal || mayBeExcess(e))
 }
 
-// mayBeExcess reports whether an entry is an overrun right after another entry of its account.
-func mayBeExcess(e *format.Entry) bool { return e.More().Overrun && e.PrevDebit == e.Sequence-1 }
+// mayBeExcess reports whether an entry is an overrun right after another entry of its account. A
+// charge's first entry is never an excess.
+func mayBeExcess(e *format.Entry) bool {
+	return e.More().Overrun && !e.BeginsCharge() && e.PrevDebit == e.Sequence-1
+}
 
 // of returns the code under which an entry counts.
 func (f *codeFinder) of(e *format.Entry) (entryCode, error) {

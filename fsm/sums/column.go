@@ -11,7 +11,7 @@ type Column uint8
 // The columns of a report. Those before TransferredOut raise the balance, and the others lower it.
 // Callers see PaidOut and ChargedBack as parts of what was revoked. A reversal lowers these two.
 // OpeningBalances is a net amount that raises the balance. Callers see it as a part of
-// TransferredIn.
+// TransferredIn. Uncharged changes no balance.
 const (
 	PaidIn Column = iota
 	Granted
@@ -24,12 +24,16 @@ const (
 	PaidOut
 	ChargedBack
 	OpeningBalances
+	Uncharged
 	columns
 )
 
 // change returns what an amount in this column adds to the balance.
 func (c Column) change(amount int64) int64 {
-	if c < TransferredOut || c == OpeningBalances {
+	switch {
+	case c == Uncharged:
+		return 0
+	case c < TransferredOut || c == OpeningBalances:
 		return amount
 	}
 	return -amount
@@ -49,6 +53,11 @@ type posting struct {
 	spender     uint32 // slot of that child, or of the account below it that was charged
 	column      Column
 	unknownCode bool
+}
+
+// uncharged returns the posting for what the same charge could not book.
+func (p posting) uncharged(amount int64) posting {
+	return posting{booked: p.booked, event: p.event, amount: amount, code: p.code, child: p.child, spender: p.spender, column: Uncharged}
 }
 
 // role says what an account is for.
@@ -85,7 +94,7 @@ var (
 // counts reports whether an entry can have postings.
 func counts(e *format.Entry) bool {
 	x := e.More()
-	return e.Amount != 0 || e.Kind == format.EntryGrantCarried || e.Kind == format.EntryDebtPaid || x.Chargeback != nil ||
+	return e.Amount != 0 || e.Kind == format.EntryGrantCarried || e.Kind == format.EntryDebtPaid || x.Chargeback != nil || x.Uncharged != 0 ||
 		x.Grant != nil && (x.Grant.Value.Change != 0 || x.Grant.HasReturned || e.Kind == format.EntryAllowanceGranted)
 }
 
@@ -142,6 +151,9 @@ func (r roles) appendPostings(list []posting, e *format.Entry, slot uint32, code
 	}
 	if p.amount != 0 || p.free != 0 {
 		list = append(list, p)
+	}
+	if x.Uncharged != 0 {
+		list = append(list, p.uncharged(x.Uncharged))
 	}
 	if owner != slot { // an account with a parent has no balance, so the money passes through it
 		p.column, p.child, p.spender, p.unknownCode = transfer(pays), 0, 0, false

@@ -88,7 +88,7 @@ func (v *view) goBack(a *account, sequence uint64) error {
 }
 
 func (t *tally) addSpent(p *posting) {
-	if p.spender == 0 {
+	if p.spender == 0 || p.column == Uncharged {
 		return
 	}
 	spent := t.spent[p.spender]

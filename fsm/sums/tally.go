@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 )
 
@@ -110,6 +111,15 @@ func (t *tally) subtract(sum *int64, n int64) {
 	}
 }
 
+// addTo adds to a column. Uncharged saturates, because no balance limits it: otherwise one caller's
+// absurd costs would make the whole ledger's report fail.
+func (t *tally) addTo(c *Columns, column Column, n int64) {
+	if column == Uncharged {
+		n = min(n, math.MaxInt64-c.Moved[column])
+	}
+	t.add(&c.Moved[column], n)
+}
+
 // post counts a posting in an account's columns, whose closing balance starts as the present one.
 // free may be nil if the posting has no free credit. It reports whether the posting is in the
 // period.
@@ -127,7 +137,8 @@ func (t *tally) post(all, free *Columns, p *posting) bool {
 }
 
 func (t *tally) move(all, free *Columns, p *posting) {
-	if t.add(&all.Moved[p.column], p.amount); p.free != 0 {
+	t.addTo(all, p.column, p.amount)
+	if p.free != 0 {
 		t.add(&free.Moved[p.column], p.free)
 	}
 }
@@ -205,7 +216,7 @@ func (t *tally) mergeColumns(sum, c *Columns) {
 	t.add(&sum.Opening, c.Opening)
 	t.add(&sum.Closing, c.Closing)
 	for column, amount := range c.Moved {
-		t.add(&sum.Moved[column], amount)
+		t.addTo(sum, Column(column), amount)
 	}
 	t.checkParts(sum)
 }

@@ -81,7 +81,7 @@ func columnsProto(c *sums.Columns) *ballastv1.Sums {
 		Opening: c.Opening, PaidIn: m[sums.PaidIn], Granted: m[sums.Granted],
 		TransferredIn: c.AllTransferredIn(), TransferredOut: m[sums.TransferredOut], OpeningBalances: unlessZero(m[sums.OpeningBalances]),
 		Used: m[sums.Used], Refunded: m[sums.Refunded], Expired: m[sums.Expired], Revoked: c.AllRevoked(), Closing: c.Closing,
-		PaidOut: unlessZero(m[sums.PaidOut]), ChargedBack: unlessZero(m[sums.ChargedBack]),
+		PaidOut: unlessZero(m[sums.PaidOut]), ChargedBack: unlessZero(m[sums.ChargedBack]), Uncharged: unlessZero(m[sums.Uncharged]),
 	}
 }
 

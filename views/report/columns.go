@@ -48,6 +48,9 @@ var withBalances = slices.Concat(
 	[]Column{{"opening", Balance, (*ballastv1.Sums).GetOpening}}, Movements, []Column{{"closing", Balance, (*ballastv1.Sums).GetClosing}},
 )
 
+// Uncharged is what charges could not book. It is in no other column, and changes no balance.
+var Uncharged = Column{Name: "uncharged", Of: (*ballastv1.Sums).GetUncharged}
+
 // The columns that say more about others. They have no paid and free part, and no sign.
 var (
 	// ofRevoked are parts of what was revoked.
@@ -56,11 +59,11 @@ var (
 	ofTransferredIn = []Column{{Name: "opening_balances", Of: (*ballastv1.Sums).GetOpeningBalances}}
 	// partsOf has these parts by the name of their column.
 	partsOf  = map[string][]Column{"revoked": ofRevoked, "transferred_in": ofTransferredIn}
-	allParts = slices.Concat(ofRevoked, ofTransferredIn)
+	allParts = slices.Concat(ofRevoked, ofTransferredIn, []Column{Uncharged})
 	// withOwed adds how much of the balances is what customers owe.
 	withOwed = slices.Concat(ofRevoked, []Column{
 		{Name: "opening_owed", Of: (*ballastv1.Sums).GetOpeningOwed}, {Name: "closing_owed", Of: (*ballastv1.Sums).GetClosingOwed},
-	}, ofTransferredIn)
+	}, ofTransferredIn, []Column{Uncharged})
 )
 
 // Line is a line of a report's totals, for people.
@@ -72,7 +75,7 @@ type Line struct {
 }
 
 // Lines returns totals from top to bottom, with the signs that make them add up. What customers
-// have and what they owe follow the closing balance.
+// have and what they owe follow the closing balance, and then what stayed uncharged.
 func Lines(total Row) (lines []Line) {
 	detail := func(label string, amount int64) { lines = append(lines, Line{"  " + label, []int64{amount}}) }
 	for _, c := range Totals.Columns {
@@ -86,6 +89,9 @@ func Lines(total Row) (lines []Line) {
 	owed := total.All.GetClosingOwed()
 	detail("customers have", total.All.GetClosing()+owed)
 	detail("customers owe", owed)
+	if amount := Uncharged.Of(total.All); amount != 0 {
+		lines = append(lines, Line{Uncharged.Label(), []int64{amount}})
+	}
 	return lines
 }
 
