@@ -155,7 +155,7 @@ func entryParts(e *activity.Event) []string {
 	if e.HasAmount() {
 		what += " " + e.Amount
 	}
-	parts := []string{fmt.Sprintf("entry %d: %s%s", e.Sequence, what, e.Detail)}
+	parts := []string{fmt.Sprintf("entry %d: %s%s%s", e.Sequence, what, e.Detail, activity.UnchargedInWords(e.Entry))}
 	if e.Spender != "" {
 		parts = append(parts, "for "+e.Spender)
 	}
@@ -225,6 +225,7 @@ func (v *activityView) grid() *render.Grid {
 			number(e.TwiceOf), number(e.UndoneBy), e.Next, e.Refunded, e.Spender, e.Grant, number(uint64(e.Code)), e.CodeName, e.Caller,
 			number(uint64(e.InheritedCode)), e.InheritedCodeName)
 	}
+	addColumnIfUsed(g, render.Column{Name: "uncharged", Right: true}, v.Events, (*activity.Event).IfAny)
 	return g
 }
 
@@ -240,6 +241,7 @@ type foundEntry struct {
 	Reference string `json:"reference"`
 	Operation string `json:"operation"`
 	Caller    string `json:"caller,omitempty"`
+	activity.Shortfall
 }
 
 // foundRefusal is a refused operation that was found, in JSON.
@@ -300,6 +302,7 @@ func newFindCommand(a *cli.App) *cobra.Command {
 			f := foundEntry{
 				e.GetSequence(), timetext.FormatFixed(activity.EffectiveTime(e)), account, opinfo.KindName(e.GetKind()),
 				d.format(cmp.Or(e.GetAmount(), e.GetHold().GetRemaining())), d.ledger, e.GetReference(), e.GetOperationId(), e.GetCaller(),
+				activity.ShortfallOf(e),
 			}
 			found = append(found, f)
 			shown := f.Amount
@@ -308,6 +311,7 @@ func newFindCommand(a *cli.App) *cobra.Command {
 			}
 			g.Add(fmt.Sprint(f.Sequence), f.Time, f.Account, f.Kind, shown, f.Ledger, f.Reference, f.Operation, f.Caller)
 		}
+		addColumnIfUsed(g, render.Column{Name: "uncharged", Right: true}, found, foundEntry.IfAny)
 		if account, err := c.Account(ctx, args[0], read.choice()...); err == nil {
 			a.Note("%s is an account of ledger %s.", account.GetId(), account.GetLedger())
 			leadTo(account.GetId())

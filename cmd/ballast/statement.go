@@ -60,6 +60,7 @@ type entryView struct {
 	Spender string `json:"spender,omitempty"`
 	Payer   string `json:"payer,omitempty"`
 	Overrun bool   `json:"overrun,omitempty"`
+	activity.Shortfall
 	// OpeningBalance marks a balance from another system, or a correction of it.
 	OpeningBalance bool `json:"opening_balance,omitempty"`
 	// Grant is the grant that the entry is about. Parts are those that paid, or got money back.
@@ -320,6 +321,7 @@ func viewEntry(entry *ballastv1.Entry, account string, d denomination) entryView
 		AlertPercent: cmp.Or(entry.GetAllowanceAlert().GetPercent(), entry.GetAlert().GetCap().GetAlertPercent()),
 
 		OpeningBalance: entry.GetOpeningBalance(), Inherited: activity.InheritedBy(entry), LabelKeys: entry.GetLabelKeys(),
+		Shortfall: activity.ShortfallOf(entry),
 	}
 	v.Restricted, v.RestrictedUnits = d.unlessZero(side.Restricted)
 	if h := entry.GetHold(); h != nil {
@@ -423,5 +425,6 @@ func (v *statementView) grid(brief bool) *render.Grid {
 	addColumnIfUsed(g, render.Column{Name: "label_keys", Drop: 5}, v.Entries, func(e entryView) string {
 		return activity.LabelKeysInWords(e.LabelKeys)
 	})
+	addColumnIfUsed(g, render.Column{Name: "uncharged", Right: true}, v.Entries, entryView.IfAny)
 	return g
 }

@@ -28,6 +28,7 @@ type feedCredit struct {
 	Only         []string          `json:"only,omitempty"`
 	Cap          *calendarCapView  `json:"cap,omitempty"`
 	RefusingCap  *refusingCapView  `json:"refusing_cap,omitempty"`
+	activity.Shortfall
 
 	Chargeback     *activity.Chargeback `json:"chargeback,omitempty"`
 	Disputed       string               `json:"disputed,omitempty"`
@@ -139,7 +140,7 @@ func viewFeedCredit(e *ballastv1.Entry, d denomination) feedCredit {
 		return one
 	}
 	v := feedCredit{
-		DueTime: dueTime(e), Parts: viewFeedParts(e, d), Overrun: e.GetOverrun(),
+		DueTime: dueTime(e), Parts: viewFeedParts(e, d), Overrun: e.GetOverrun(), Shortfall: activity.ShortfallOf(e),
 		Spenders: e.GetSpenders(), Payer: e.GetPayer(), Parent: e.GetParent(),
 		Chargeback: activity.ChargebackOf(e), ReversesPayout: e.GetReversesPayout(), OpeningBalance: e.GetOpeningBalance(),
 	}
@@ -262,6 +263,7 @@ func sourcesInWords(e *ballastv1.Entry, d denomination) (text string) {
 	if e.GetExcess() != 0 {
 		text += ", and " + d.format(e.GetExcess()) + " above the hold in the next entry"
 	}
+	text += activity.UnchargedInWords(e)
 	if spender := activity.Spender(e); spender != "" {
 		text += ", for " + cli.ShellWord(spender)
 	}

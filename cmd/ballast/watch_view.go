@@ -335,7 +335,7 @@ func movementInWords(e *ballastv1.Entry, d denomination) string {
 		text += fmt.Sprintf(" of #%d", e.GetReversedSequence())
 	case e.GetAsked() != 0:
 		text = "at most " + d.format(e.GetAsked()) + ":"
-	case e.GetOpeningBalance():
+	case e.GetOpeningBalance(), activity.BeginsCharge(e):
 		text = activity.KindInWords(e)
 	case e.GetOverrun():
 		text = "overrun " + text

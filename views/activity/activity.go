@@ -178,7 +178,7 @@ func entries(
 // ofNamedHold reports whether an entry belongs to a hold whose id the caller chose. A retry would
 // have the same id, so equal captures of such holds are meant, as the blocks of a phone call are.
 func ofNamedHold(e *ballastv1.Entry) bool {
-	id := e.GetHold().GetId()
+	id := HoldOf(e)
 	return id != "" && uuid.Validate(id) != nil
 }
 

@@ -40,6 +40,7 @@ type Event struct {
 	Code     uint32 `json:"code,omitempty"`
 	CodeName string `json:"code_name,omitempty"`
 	Inherited
+	Shortfall
 	// Caller is who made the entry. A refusal has none.
 	Caller string `json:"caller,omitempty"`
 	// RefusedBy is the level above this account that refused. Cap names the cap, for people.
@@ -71,16 +72,17 @@ type Event struct {
 	// Room means that Available is how much a ceiling or a bound still allows.
 	Room bool `json:"-"`
 	// At is Time in Unix nanoseconds.
-	At    int64 `json:"-"`
-	units int64
-	words string
+	At       int64 `json:"-"`
+	units    int64
+	refunded int64
+	words    string
 }
 
 // Refused reports whether the operation was refused.
 func (e *Event) Refused() bool { return e.What == refused }
 
 // HasAmount reports whether there is an amount to show.
-func (e *Event) HasAmount() bool { return strings.Trim(e.Amount, "0.") != "" }
+func (e *Event) HasAmount() bool { return strings.Trim(e.Amount, "0.") != "" || BeginsCharge(e.Entry) }
 
 // Words returns what happened, for people. Other completes it, as in "transfer to bob".
 func (e *Event) Words() string { return e.words }
@@ -91,7 +93,7 @@ func ofEntry(e *ballastv1.Entry, account *ballastv1.Account) *Event {
 		What: opinfo.KindName(e.GetKind()), Sequence: e.GetSequence(), Amount: amount.Format(shown, scale), AmountUnits: digits(shown),
 		Reference: e.GetReference(), Operation: e.GetOperationId(), Grant: e.GetGrant().GetId(), Parts: PartsOf(e),
 		Next: nextStep(e, account), Detail: detailOf(e, scale), At: EffectiveTime(e), units: side.Units, words: KindInWords(e),
-		Entry: e, Code: e.GetCode(), CodeName: e.GetCodeName(), Inherited: InheritedBy(e), Caller: e.GetCaller(),
+		Entry: e, Code: e.GetCode(), CodeName: e.GetCodeName(), Inherited: InheritedBy(e), Shortfall: ShortfallOf(e), Caller: e.GetCaller(),
 	}
 	if account.GetSystem() { // its late entries lie between others, so only log times are in order
 		event.At = e.GetLogTime()

@@ -60,11 +60,29 @@ func (r refunds) addTo(event *Event, e *ballastv1.Entry, account *ballastv1.Acco
 	if !ok {
 		return
 	}
+	event.refunded = of.units
 	event.Refunded, event.RefundedUnits = amount.Format(of.units, account.GetScale()), digits(of.units)
 	event.RefundedBy, event.Next = slices.Sorted(slices.Values(of.by)), showAccount(account)
 	if of.units >= e.GetAmount() {
 		event.UndoneBy = slices.Max(of.by)
 	}
+}
+
+// WithExcess returns a capture's event with the balance after its excess, and the refunds of both.
+func (e *Event) WithExcess(excess *Event) *Event {
+	both := *e
+	both.Balance, both.BalanceUnits = excess.Balance, excess.BalanceUnits
+	both.refunded += excess.refunded
+	if both.refunded == 0 {
+		return &both
+	}
+	both.Refunded, both.RefundedUnits = amount.Format(both.refunded, e.Entry.GetScale()), digits(both.refunded)
+	both.RefundedBy = slices.Sorted(slices.Values(slices.Concat(e.RefundedBy, excess.RefundedBy)))
+	both.UndoneBy = 0
+	if e.UndoneBy != 0 && excess.UndoneBy != 0 {
+		both.UndoneBy = slices.Max(both.RefundedBy)
+	}
+	return &both
 }
 
 // offerRest offers to refund the rest of entries that are partly refunded, if the cluster can.

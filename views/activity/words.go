@@ -30,6 +30,8 @@ func KindInWords(e *ballastv1.Entry) string {
 		return "allowance ended"
 	case e.GetOpeningBalance() && e.GetReversedSequence() == 0:
 		return "opening balance"
+	case BeginsCharge(e) && e.GetHold() == nil:
+		return "charge"
 	case e.GetOverrun() && e.GetHold() == nil:
 		return "overrun " + words
 	case makesGrant(e) && e.GetGrant().GetFree():

@@ -115,6 +115,12 @@ var entryColumns = []column[*ballastv1.Entry]{
 		}
 		return money(e.GetOtherDebt(), e.GetScale())
 	}},
+	{"uncharged", func(e *ballastv1.Entry) cell {
+		if !activity.BeginsCharge(e) {
+			return text("")
+		}
+		return money(e.GetUncharged(), e.GetScale())
+	}},
 }
 
 func money(units int64, scale uint32) cell {

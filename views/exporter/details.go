@@ -16,7 +16,7 @@ var inColumns = map[protoreflect.Name]bool{
 	"sequence": true, "log_time": true, "due_time": true, "event_time": true, "kind": true, "operation_id": true, "ledger": true,
 	"scale": true, "debit_account": true, "credit_account": true, "amount": true, "debit_posted": true, "credit_posted": true,
 	"code": true, "code_name": true, "inherited_code": true, "inherited_code_name": true, "reference": true, "hold": true, "asked": true,
-	"reversed_sequence": true, "caller": true, "group_place": true, "other_debt": true,
+	"reversed_sequence": true, "caller": true, "group_place": true, "other_debt": true, "uncharged": true,
 }
 
 // Details returns all fields of an entry that have no column of their own, so that a new field is

@@ -87,11 +87,11 @@ func TestEntries(t *testing.T) {
 	})
 	want := `sequence,log_time,kind,ledger,debit_account,credit_account,amount,debit_posted,credit_posted,operation,` +
 		`event_time,code,reference,hold,hold_remaining,hold_released,hold_expires,asked,reversed_sequence,details,effective_time,spender,` +
-		`grant,code_name,caller,effective_code,effective_code_name,group_place,other_debt
+		`grant,code_name,caller,effective_code,effective_code_name,group_place,other_debt,uncharged
 12,2023-11-14T22:13:20.000000001Z,hold_captured,usd,alice,@usd/debits,1.500,-0.001,1.501,op,2020-09-13T12:26:40Z,42,a` + "\t" +
-		`b,h,0.020,0.005,2023-11-14T22:13:21Z,2.000,3,,2023-11-14T22:13:20.000000001Z,,,gpt-4,token:shop,42,gpt-4,,
+		`b,h,0.020,0.005,2023-11-14T22:13:21Z,2.000,3,,2023-11-14T22:13:20.000000001Z,,,gpt-4,token:shop,42,gpt-4,,,
 13,2023-11-14T22:13:20.000000002Z,frozen_set,usd,,alice,0.000,,-0.001,op2,,0,,,,,,,0,"{""freeze"":{""frozen"":true}}",` +
-		`2023-11-14T22:13:20.000000002Z,,,,,0,,,
+		`2023-11-14T22:13:20.000000002Z,,,,,0,,,,
 `
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -106,7 +106,7 @@ func TestAnUnknownEffectiveCodeIsEmpty(t *testing.T) {
 		unknown := write(t, Entries, CSV, "entries", true, e)
 		e.InheritedCode = new(uint32(0))
 		none := write(t, Entries, CSV, "entries", true, e)
-		if !strings.HasSuffix(unknown, ",,,,\n") || !strings.HasSuffix(none, ",0,,,\n") {
+		if !strings.HasSuffix(unknown, ",,,,,\n") || !strings.HasSuffix(none, ",0,,,,\n") {
 			t.Errorf("an unknown code gives\n%s\nand no code gives\n%s", unknown, none)
 		}
 	}
