@@ -88,18 +88,21 @@ func TestSinkOfGrantsAndBudgets(t *testing.T) {
 			SELECT coalesce(sum(CASE effect WHEN 'spent' THEN amount WHEN 'refunded' THEN -amount END), 0)
 			FROM ballast.grant_parts WHERE grant_sequence = g.created_sequence)`), nil) // bob's grant paid off debt
 	dev.must("reconcile", "--ledger", "usd", "--postgres", atOnce, "--query", "SELECT id, posted FROM ballast.accounts WHERE NOT system")
-	checkDocumentedQueries(t, atOnce)
+	credittest.Same(t, "the answers", documentedAnswers(t, atOnce),
+		[]string{"alice 73.50, bob 0.00", " 6 1079.00", "7.60", "0  13.00, 7  3.00, 8  0.30, 9  2.50", "", "key-1 8.50, key-2 2.00"})
 
 	credittest.PlayPayments(t, c, check)
 	credittest.PlayPlans(t, c, check)
 	credittest.PlayCaps(t, c, check)
 	credittest.PlayChanges(t, c, check)
+	credittest.PlayCharges(t, c, check)
 	dev.must("sink", "postgres", "--connect", atOnce, "--once")
 	credittest.CheckTables(t, c, atOnce)
+	credittest.Same(t, "what stayed uncharged", documentedAnswers(t, atOnce)[3:4], []string{"uma 6.50"})
 }
 
-// checkDocumentedQueries runs the queries of the manual, with the history's name of the team.
-func checkDocumentedQueries(t *testing.T, connect string) {
+// documentedAnswers runs the queries of the manual, with the history's name of the team.
+func documentedAnswers(t *testing.T, connect string) []string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/guides/postgresql.md")
 	if err != nil {
@@ -110,8 +113,7 @@ func checkDocumentedQueries(t *testing.T, connect string) {
 		query = strings.ReplaceAll(query, "team-a", "team")
 		got = append(got, strings.Join(credittest.Rows(t, connect, query), ", "))
 	}
-	credittest.Same(t, "the answers", got,
-		[]string{"alice 73.50, bob 0.00", " 6 1079.00", "7.60", "0  13.00, 7  3.00, 8  0.30, 9  2.50", "key-1 8.50, key-2 2.00"})
+	return got
 }
 
 // TestBooksOfGrantsAndBudgets reads the same history with each command.

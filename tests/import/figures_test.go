@@ -24,10 +24,10 @@ import (
 
 // warehouseRow is what a warehouse needs of an entry. rest has the fields of the column details.
 type warehouseRow struct {
-	kind, debit, credit, code string
-	sequence                  uint64
-	amount, otherDebt         int64
-	rest                      *ballastv1.Entry
+	kind, debit, credit, code    string
+	sequence                     uint64
+	amount, otherDebt, uncharged int64
+	rest                         *ballastv1.Entry
 }
 
 // figures are the sums of a report, by names such as "used chat" and "free used".
@@ -44,6 +44,7 @@ func (f figures) lines() (lines []string) {
 
 // add counts an entry as docs/reference/reports.md describes it.
 func (f figures) add(r warehouseRow) {
+	f["uncharged "+r.code] += r.uncharged
 	var free int64
 	for _, p := range r.rest.GetParts() {
 		if p.GetFree() && !p.GetReleased() {
@@ -106,6 +107,7 @@ func figuresOfReport(t *testing.T, c *client.Client) figures {
 		for column, units := range map[string]int64{
 			"paid_in": s.GetPaidIn(), "granted": s.GetGranted(), "transferred_in": s.GetTransferredIn(), "refunded": s.GetRefunded(),
 			"transferred_out": s.GetTransferredOut(), "used": s.GetUsed(), "expired": s.GetExpired(), "revoked": s.GetRevoked(),
+			"uncharged": s.GetUncharged(),
 		} {
 			f[column+" "+cmp.Or(code.GetCodeName(), fmt.Sprint(code.GetCode()))] = units
 		}
@@ -126,6 +128,8 @@ func parseRows(t *testing.T, rows []map[string]string) (parsed []warehouseRow) {
 		r.amount, err = amount.Parse(row["amount"], 2)
 		noError(t, err)
 		r.otherDebt, err = amount.Parse(cmp.Or(row["other_debt"], "0"), 2)
+		noError(t, err)
+		r.uncharged, err = amount.Parse(cmp.Or(row["uncharged"], "0"), 2)
 		noError(t, err)
 		noError(t, protojson.Unmarshal([]byte(cmp.Or(row["details"], "{}")), r.rest))
 		parsed = append(parsed, r)
@@ -156,7 +160,7 @@ func rowsOfTables(t *testing.T, connect string) []warehouseRow {
 	var rows []map[string]string
 	for _, text := range credittest.Rows(t, connect, `SELECT to_json(r) FROM (
 		SELECT kind, debit_account, credit_account, amount::text, other_debt::text, details::text, c.name AS effective_code_name,
-			coalesce(inherited_code, e.code)::text AS effective_code, sequence::text
+			coalesce(inherited_code, e.code)::text AS effective_code, sequence::text, uncharged::text
 		FROM ballast.entries e LEFT JOIN ballast.codes c ON (c.ledger, c.code) = (e.ledger, coalesce(inherited_code, e.code))
 		WHERE e.ledger = 'usd') r`) {
 		var row map[string]string
@@ -173,7 +177,7 @@ func rowsOfFeed(t *testing.T, c *client.Client) (rows []warehouseRow) {
 			rows = append(rows, warehouseRow{
 				kind: opinfo.KindName(e.GetKind()), debit: e.GetDebitAccount(), credit: e.GetCreditAccount(), rest: e,
 				code:   cmp.Or(e.GetCodeName(), e.GetInheritedCodeName(), fmt.Sprint(cmp.Or(e.GetCode(), e.GetInheritedCode()))),
-				amount: e.GetAmount(), otherDebt: e.GetOtherDebt(), sequence: e.GetSequence(),
+				amount: e.GetAmount(), otherDebt: e.GetOtherDebt(), uncharged: e.GetUncharged(), sequence: e.GetSequence(),
 			})
 		}
 		if part.GetSequence() >= part.GetNewestSequence() {
@@ -212,7 +216,7 @@ func TestReportsFiguresFromEachSource(t *testing.T) {
 	dev, c := startWithClock(t)
 	credittest.Play(t, c, func() {})
 	for _, play := range []func(testing.TB, *client.Client, func()){
-		credittest.PlayPayments, credittest.PlayPlans, credittest.PlayCaps, credittest.PlayChanges,
+		credittest.PlayPayments, credittest.PlayPlans, credittest.PlayCaps, credittest.PlayChanges, credittest.PlayCharges,
 	} {
 		play(t, c, func() {})
 	}
@@ -222,7 +226,7 @@ func TestReportsFiguresFromEachSource(t *testing.T) {
 	}
 	sink()
 	want := figuresOfReport(t, c)
-	if want["used chat"] != 1200 || want["refunded chat"] != 500 || want["free transferred_out"] < 200 {
+	if want["used chat"] != 1200 || want["refunded chat"] != 500 || want["free transferred_out"] < 200 || want["uncharged 31"] != 400 {
 		t.Fatalf("the history lacks what this test is about: %v", want)
 	}
 	revenue := revenueOfReport(t, c)
@@ -240,7 +244,7 @@ func TestReportsFiguresFromEachSource(t *testing.T) {
 	rows := credittest.Rows(t, connect, "SELECT * FROM ballast.entries")
 	pgtest.Do(t, connect, "SET search_path = ballast", "DROP TABLE codes", "ALTER TABLE position DROP codes_after",
 		"ALTER TABLE entries DROP inherited_code, DROP other_debt, DROP group_place", "ALTER TABLE accounts DROP labels, DROP labels_sequence",
-		"UPDATE position SET schema_version = 5")
+		"ALTER TABLE position DROP charges_after", "ALTER TABLE entries DROP uncharged", "UPDATE position SET schema_version = 5")
 	sink()
 	credittest.Same(t, "migrated entries", credittest.Rows(t, connect, "SELECT * FROM ballast.entries"), rows)
 	dev.must("code", "rename", "chat", "talk", "--ledger", "usd")

@@ -219,6 +219,7 @@ var entryColumns = []string{
 	"sequence", "log_time", "log_time_ns", "kind", "ledger", "debit_account", "credit_account", "amount", "debit_posted", "credit_posted",
 	"operation_id", "event_time", "event_time_ns", "code", "reference", "hold_id", "hold_remaining", "hold_released", "asked",
 	"reversed_sequence", "details", "due_time", "due_time_ns", "spenders", "caller", "inherited_code", "other_debt", "group_place",
+	"uncharged",
 }
 
 func entryRow(e *ballastv1.Entry) ([]any, error) {
@@ -232,7 +233,7 @@ func entryRow(e *ballastv1.Entry) ([]any, error) {
 		orNull(e.GetDebitAccount()), orNull(e.GetCreditAccount()), numeric(e.GetAmount(), scale), nil, nil,
 		e.GetOperationId(), nil, nil, int64(e.GetCode()), e.GetReference(), nil, nil, nil, nil, nil, orNull(details),
 		instant(e.GetDueTime()), nil, e.GetSpenders(), orNull(e.GetCaller()),
-		nil, otherDebt(e), orNull(opinfo.GroupPlaceName(e)),
+		nil, otherDebt(e), orNull(opinfo.GroupPlaceName(e)), uncharged(e),
 	}
 	set := func(column int, is bool, value any) {
 		if is {
@@ -255,6 +256,10 @@ func entryRow(e *ballastv1.Entry) ([]any, error) {
 
 func otherDebt(e *ballastv1.Entry) pgtype.Numeric {
 	return orNone(e.GetOtherDebt() != 0, e.GetOtherDebt(), e.GetScale())
+}
+
+func uncharged(e *ballastv1.Entry) pgtype.Numeric {
+	return orNone(activity.BeginsCharge(e), e.GetUncharged(), e.GetScale())
 }
 
 func orNull(s string) any {

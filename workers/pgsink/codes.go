@@ -2,13 +2,12 @@ package pgsink
 
 import (
 	"context"
-	"errors"
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 	"github.com/ballastdb/ballast/views/exporter"
 )
 
@@ -21,7 +20,7 @@ type stretch struct{ after, until uint64 }
 
 // noteUncoded must be called before the entry joins the batch.
 func (b *batch) noteUncoded(e *ballastv1.Entry) {
-	mayBeExcess := e.GetOverrun() && (len(b.entries) == 0 || b.uncoded.until == e.GetSequence()-1)
+	mayBeExcess := e.GetOverrun() && !activity.BeginsCharge(e) && (len(b.entries) == 0 || b.uncoded.until == e.GetSequence()-1)
 	inherits := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED || e.GetReversedSequence() != 0 || mayBeExcess
 	if inherits && e.InheritedCode == nil && (e.GetCode() == 0 || e.GetExcess() != 0) {
 		if b.uncoded == (stretch{}) {
@@ -74,38 +73,5 @@ func (b *batch) completeColumns(e *ballastv1.Entry) error {
 	details, err := exporter.Details(e)
 	b.queue("UPDATE %s.entries SET kind = $2, details = $3 WHERE sequence = $1",
 		bigint(e.GetSequence()), opinfo.KindName(e.GetKind()), details)
-	return err
-}
-
-// rereadCodes does the pass for version 6 of the tables, or what is left of it.
-func (s *sink) rereadCodes(ctx context.Context, d *database) error {
-	for {
-		done, ok, err := d.progress(ctx, codePass)
-		if !ok {
-			return err
-		}
-		s.config.Logger.Info("reading entries again, for their codes and groups", "after_entry", done, "up_to_entry", d.at.Sequence)
-		err = s.rereadFrom(ctx, d, codePass, done, done)
-		var status *client.StatusError
-		if !errors.Is(err, client.ErrExpired) || !errors.As(err, &status) || status.OldestSequence <= done+1 {
-			return err
-		}
-		s.config.Logger.Warn("older entries have expired; their rows get their codes, but lack group_place and other_debt",
-			"oldest_entry", status.OldestSequence)
-		s.refused = false
-		if err := s.passExpired(ctx, d, min(status.OldestSequence-1, d.at.Sequence)); err != nil {
-			return err
-		}
-	}
-}
-
-// passExpired moves the pass on to an entry without the feed, a batch at a time.
-func (s *sink) passExpired(ctx context.Context, d *database, until uint64) error {
-	done, _, err := d.progress(ctx, codePass)
-	for err == nil && done < until {
-		next := min(done+uint64(s.config.Batch), until)
-		err = s.writeReread(ctx, d, codePass, newBatch(d.at), done, next)
-		done = next
-	}
 	return err
 }

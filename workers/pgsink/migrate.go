@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -41,11 +42,12 @@ var (
 	callerPass   = pass{version: 4, since: 4, ddl: ddl4, column: "callers_after", complete: (*batch).completeCaller}
 	additionPass = pass{version: 5, since: 5, ddl: ddl5, column: "additions_after", complete: (*batch).completeAdditions}
 	codePass     = pass{version: 6, since: 1, ddl: ddl6, column: "codes_after", complete: (*batch).completeColumns}
+	chargePass   = pass{version: 7, since: feature.Charges, ddl: ddl7, column: "charges_after", complete: (*batch).completeCharge}
 )
 
 // migrate does the first step, for tables of an older version.
 func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) error {
-	passes := []pass{creditPass, callerPass, additionPass, codePass}[from-oldestSchemaVersion:]
+	passes := []pass{creditPass, callerPass, additionPass, codePass, chargePass}[from-oldestSchemaVersion:]
 	for _, p := range passes {
 		_, err := tx.Exec(ctx, inSchema(p.ddl, d.schema))
 		if isCode(err, notPermitted) {
@@ -58,7 +60,7 @@ func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) 
 		}
 	}
 	// The tables are locked, so the version is at least that of their newest entry.
-	version := uint32(SchemaVersion)
+	version := uint32(passes[len(passes)-1].since)
 	if c.ClusterVersion != nil {
 		var err error
 		if version, err = c.ClusterVersion(ctx); err != nil {
@@ -149,6 +151,47 @@ func (s *sink) rereadFrom(ctx context.Context, d *database, p pass, done, from u
 		b, read, done = newBatch(d.at), 0, reached
 	}
 	return ctx.Err()
+}
+
+// rereadKept does a pass, or what is left of it. It passes over the entries that have expired.
+func (s *sink) rereadKept(ctx context.Context, d *database, p pass, columns string) error {
+	for {
+		done, ok, err := d.progress(ctx, p)
+		if !ok {
+			return err
+		}
+		s.config.Logger.Info("reading entries again, for new columns", "columns", columns, "after_entry", done, "up_to_entry", d.at.Sequence)
+		err = s.rereadFrom(ctx, d, p, done, done)
+		var status *client.StatusError
+		if !errors.Is(err, client.ErrExpired) || !errors.As(err, &status) || status.OldestSequence <= done+1 {
+			return err
+		}
+		s.config.Logger.Warn("older entries have expired, so new columns stay null in their rows",
+			"columns", columns, "oldest_entry", status.OldestSequence)
+		s.refused = false
+		if err := s.passExpired(ctx, d, p, min(status.OldestSequence-1, d.at.Sequence)); err != nil {
+			return err
+		}
+	}
+}
+
+// passExpired moves a pass on to an entry without the feed, a batch at a time.
+func (s *sink) passExpired(ctx context.Context, d *database, p pass, until uint64) error {
+	done, _, err := d.progress(ctx, p)
+	for err == nil && done < until {
+		next := min(done+uint64(s.config.Batch), until)
+		err = s.writeReread(ctx, d, p, newBatch(d.at), done, next)
+		done = next
+	}
+	return err
+}
+
+// completeCharge adds what an old sink left out of a charge.
+func (b *batch) completeCharge(e *ballastv1.Entry) error {
+	if activity.BeginsCharge(e) {
+		b.queue("UPDATE %s.entries SET uncharged = $2 WHERE sequence = $1", bigint(e.GetSequence()), uncharged(e))
+	}
+	return nil
 }
 
 // complete adds what the old sink left out of an entry that it wrote.

@@ -32,7 +32,10 @@ func (b *expiredBook) Watch(ctx context.Context, from client.Position) iter.Seq2
 	}
 }
 
-const dropVersion6 = `DROP TABLE codes; ALTER TABLE position DROP codes_after; ALTER TABLE accounts DROP labels, DROP labels_sequence;
+const dropVersion7 = "ALTER TABLE position DROP charges_after; ALTER TABLE entries DROP uncharged;"
+
+const dropVersion6 = dropVersion7 + `
+	DROP TABLE codes; ALTER TABLE position DROP codes_after; ALTER TABLE accounts DROP labels, DROP labels_sequence;
 	ALTER TABLE entries DROP inherited_code, DROP other_debt, DROP group_place`
 
 // TestMigrationReadsAgain checks which entries a migration reads. tests/compat has what it makes of
@@ -117,6 +120,7 @@ func TestMigrationAddsCallers(t *testing.T) {
 				pgtest.Do(t, connect, "UPDATE "+schema+".entries SET kind = '34' WHERE sequence = 5")
 			}
 			config.Batch = 50
+			config.ClusterVersion = func(context.Context) (uint32, error) { return 4, nil }
 			oldest := min(c.oldest, len(b.entries)+1)
 			feed := &expiredBook{book: b.grow(20), oldest: uint64(oldest)}
 			if c.breaks > 0 {
@@ -133,8 +137,8 @@ func TestMigrationAddsCallers(t *testing.T) {
 				t.Errorf("watches start after %v, although no entry of the tables has a caller", feed.starts)
 			}
 			b.withoutCallers(oldest-1).check(t, connect, schema)
-			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "6" {
-				t.Errorf("the version and the progress are %q, want 6 and none", got)
+			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "7" {
+				t.Errorf("the version and the progress are %q, want 7 and none", got)
 			}
 		})
 	}
@@ -161,8 +165,41 @@ func TestMigrationBeginsAtTheFirstAddition(t *testing.T) {
 			`UPDATE entries SET kind = 'allowance_granted', details = '{"grant": {"first_sequence": "5"}}' WHERE sequence IN (5, 10)`)
 		position := uint64(len(b.entries))
 		feed := &expiredBook{book: b.grow(20), oldest: min(want.oldest, position+1)}
+		c.ClusterVersion = func(context.Context) (uint32, error) { return 5, nil }
 		if err := Run(t.Context(), feed, c); err != nil || !slices.Equal(feed.starts, append(want.starts, position)) {
 			t.Errorf("%s: watches start after %v, want %v and %d: %v", schema, feed.starts, want.starts, position, err)
+		}
+	}
+}
+
+func TestMigrationAddsWhatStayedUncharged(t *testing.T) {
+	connect := pgtest.Start(t).Database(t, "books")
+	for schema, want := range map[string]struct {
+		version uint32
+		oldest  uint64
+		starts  []uint64
+		charges []string
+	}{
+		"not_raised": {9, 1, nil, nil},
+		"raised":     {10, 1, []uint64{0}, []string{"10 true", "30 false"}},
+		"expired":    {10, 20, []uint64{0, 19}, []string{"30 false"}},
+	} {
+		c, b := configOf(connect, schema), newBook(1).grow(50)
+		if err := errors.Join(Create(t.Context(), &c), Run(t.Context(), b, c)); err != nil {
+			t.Fatal(err)
+		}
+		pgtest.Do(t, connect, "SET search_path = "+schema, dropVersion7, "UPDATE position SET schema_version = 6")
+		b.entries[9].Uncharged = new(int64(250))
+		b.entries[29].Uncharged = new(int64(0))
+		position := uint64(len(b.entries))
+		feed := &expiredBook{book: b.grow(20), oldest: want.oldest}
+		c.ClusterVersion = func(context.Context) (uint32, error) { return want.version, nil }
+		if err := Run(t.Context(), feed, c); err != nil || !slices.Equal(feed.starts, append(want.starts, position)) {
+			t.Errorf("%s: watches start after %v, want %v and %d: %v", schema, feed.starts, want.starts, position, err)
+		}
+		got := rows(t, connect, "SELECT sequence || ' ' || (uncharged > 0) FROM "+schema+".entries WHERE uncharged IS NOT NULL ORDER BY 1")
+		if !slices.Equal(got, want.charges) {
+			t.Errorf("%s: the charges are %q, want %q", schema, got, want.charges)
 		}
 	}
 }

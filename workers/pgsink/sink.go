@@ -204,7 +204,10 @@ func (s *sink) session(ctx context.Context) (wrote bool, err error) {
 	if err := s.rereadAdditions(ctx, d); err != nil {
 		return false, err
 	}
-	if err := s.rereadCodes(ctx, d); err != nil {
+	if err := s.rereadKept(ctx, d, codePass, "group_place, other_debt"); err != nil {
+		return false, err
+	}
+	if err := s.rereadKept(ctx, d, chargePass, "uncharged"); err != nil {
 		return false, err
 	}
 	begun := d.at.Sequence
