@@ -202,5 +202,10 @@ func (c *customer) Link(sequence uint64) string {
 
 // entryAddress returns the address of an account's activity from an entry back.
 func entryAddress(account string, sequence uint64) string {
-	return address(customerPath, "q", account, "before", strconv.FormatUint(sequence+1, 10)) + "#entry-" + strconv.FormatUint(sequence, 10)
+	return rowAddress(account, sequence, sequence)
+}
+
+// rowAddress is like entryAddress, for a row that stands for the entries from first to last.
+func rowAddress(account string, first, last uint64) string {
+	return address(customerPath, "q", account, "before", strconv.FormatUint(last+1, 10)) + "#entry-" + strconv.FormatUint(first, 10)
 }

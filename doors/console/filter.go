@@ -17,7 +17,7 @@ type rowKind struct {
 
 var rowKinds = []rowKind{
 	{"", "All", func(*row) bool { return true }},
-	{"charges", "Charges", func(r *row) bool { return isCharge(r.Entry, r.account) }},
+	{"charges", "Charges", func(r *row) bool { return isCharge(r.Entry, r.account) || r.Entry.GetUncharged() != 0 }},
 	{"in", "Money in", func(r *row) bool { return r.Shown().Class == "in" && r.Entry.GetReversedSequence() == 0 }},
 	{"refunds", "Refunds", func(r *row) bool { return r.Entry.GetReversedSequence() != 0 }},
 	{"holds", "Holds", func(r *row) bool { return r.Entry.GetHold() != nil }},

@@ -48,7 +48,7 @@ func (v *pageRequest) readHistory(page *customer) error {
 	}
 	var shown []*activity.Event
 	for _, row := range page.Rows {
-		shown = append(shown, row.Event)
+		shown = append(shown, row.events()...)
 	}
 	activity.AddSources(v.ctx, v.client, shown, v.read()...)
 	return err

@@ -24,15 +24,19 @@ type row struct {
 	position int
 	// Hold is the entry that made the hold which this event captures or ends.
 	Hold *ballastv1.Entry
+	// excess is what the event's charge took above its hold, or nil.
+	excess *activity.Event
 	// coded is the entry under whose code the event counts in reports.
 	coded *ballastv1.Entry
 }
 
 // rowsOf makes rows of events, newest first. A hold that was captured or has ended has no row of
-// its own: it is a part of the row that says what became of it.
+// its own: it is a part of the row that says what became of it. An open hold shows only its
+// latest extension, and a charge above its hold has one row.
 func rowsOf(events []*activity.Event, account string) []*row {
 	var all []*row
 	holds, codes, continued := map[string]*ballastv1.Entry{}, map[uint64]*ballastv1.Entry{}, map[string]bool{}
+	extended := map[string]*row{}
 	var capture *row // the latest one above its hold
 	for i, event := range slices.Backward(events) {
 		r, e := &row{Event: event, account: account, position: i, coded: event.Entry}, event.Entry
@@ -53,10 +57,29 @@ func rowsOf(events []*activity.Event, account string) []*row {
 		if e != nil {
 			codes[e.GetSequence()] = r.coded
 		}
+		if extendsHold(e) {
+			extended[e.GetHold().GetId()] = r
+		}
+		if capture != nil && isExcessOf(e, capture.Entry) {
+			capture.Event = capture.WithExcess(event)
+			capture.excess = event
+			continue
+		}
 		all = append(all, r)
 	}
 	slices.Reverse(all)
-	return slices.DeleteFunc(all, func(r *row) bool { return r.onlyHolds() && continued[r.Entry.GetHold().GetId()] })
+	return slices.DeleteFunc(all, func(r *row) bool {
+		id := r.Entry.GetHold().GetId()
+		return r.onlyHolds() && continued[id] || extendsHold(r.Entry) && extended[id] != r
+	})
+}
+
+// events returns the events whose amounts the row shows.
+func (r *row) events() []*activity.Event {
+	if r.excess == nil {
+		return []*activity.Event{r.Event}
+	}
+	return []*activity.Event{r.Event, r.excess}
 }
 
 // onlyHolds reports whether the event makes or extends a hold.
@@ -67,7 +90,7 @@ func (r *row) onlyHolds() bool {
 
 // has reports whether the row stands for an entry.
 func (r *row) has(sequence uint64) bool {
-	return sequence != 0 && (r.Sequence == sequence || r.Hold.GetSequence() == sequence)
+	return sequence != 0 && (r.Sequence == sequence || r.Hold.GetSequence() == sequence || r.excess != nil && r.excess.Sequence == sequence)
 }
 
 // Anchor returns the name of the row in its page.
@@ -84,7 +107,7 @@ func kindOf(e *ballastv1.Entry, words string) string {
 	switch {
 	case betweenCustomers, e.GetOpeningBalance():
 		return capitalized(words)
-	case e.GetOverrun() && e.GetHold() == nil:
+	case e.GetOverrun() && e.GetHold() == nil && !activity.BeginsCharge(e):
 		return "Overrun charge"
 	case e.GetReversedSequence() != 0 && strings.HasSuffix(e.GetDebitAccount(), "/debits"):
 		return "Refund"
@@ -113,7 +136,7 @@ func (c *customer) Note(r *row) string {
 	switch hold := e.GetHold(); {
 	case e.GetReversedSequence() != 0:
 		return ""
-	case e.GetExcess() != 0:
+	case e.GetExcess() != 0 && r.excess == nil:
 		return amountText(e.GetExcess(), e.GetScale()) + " above the hold is in the next entry"
 	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED && hold.GetRemaining() != 0:
 		return amountText(hold.GetRemaining(), e.GetScale()) + " stayed on hold"
@@ -148,9 +171,11 @@ func (r *row) GrantName() string {
 // ShownParts returns the grants that paid or got money back. What a hold gives back to them is left
 // out, because the row does not show the hold taking it. So are the sources of a rollover.
 func (r *row) ShownParts() (parts []activity.Part) {
-	for i, part := range r.Entry.GetParts() {
-		if !part.GetReleased() && part.GetAmount() != 0 && r.Parts[i].Effect != activity.PartCarried {
-			parts = append(parts, r.Parts[i])
+	for _, e := range r.events() {
+		for i, part := range e.Entry.GetParts() {
+			if !part.GetReleased() && part.GetAmount() != 0 && e.Parts[i].Effect != activity.PartCarried {
+				parts = append(parts, e.Parts[i])
+			}
 		}
 	}
 	return parts
@@ -233,7 +258,7 @@ func amountOf(e *ballastv1.Entry, account string) shownAmount {
 	switch {
 	case moved > 0:
 		return shownAmount{"+" + amountText(moved, e.GetScale()), "in"}
-	case moved < 0:
+	case moved < 0, activity.BeginsCharge(e):
 		return shownAmount{amountText(moved, e.GetScale()), "out"}
 	case held != 0:
 		return shownAmount{amountText(held, e.GetScale()), "held"}
@@ -245,6 +270,9 @@ func amountOf(e *ballastv1.Entry, account string) shownAmount {
 func (r *row) Shown() shownAmount {
 	if r.Refused() && r.HasAmount() {
 		return shownAmount{trimZeros(r.Amount), "refused"}
+	}
+	if r.excess != nil {
+		return amountOf(joinCharges([]*ballastv1.Entry{r.Entry, r.excess.Entry})[0], r.account)
 	}
 	return amountOf(r.Entry, r.account)
 }

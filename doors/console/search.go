@@ -20,6 +20,10 @@ import (
 // matchesShown is the most entries, and the most refusals, on a page of what a search has found.
 const matchesShown = 100
 
+// If a page of matches has extensions of holds, which are not shown, up to refills more pages of
+// refillSize entries are read in their place.
+const refills, refillSize = 10, 1000
+
 // wordsSearched is how many words of a query are searched one by one. Each looks at every account.
 const wordsSearched = 4
 
@@ -32,6 +36,8 @@ type matches struct {
 	Refusals []*ballastv1.Refusal
 	// Total adds up the charges among Entries, if there are several and this is the only page.
 	Total string
+	// Job sums up Entries, if they have one charge and this is the only page.
+	Job string
 	// Acts means that the page offers refunds.
 	Acts bool
 	// Accounts have ids that start like the query. Similar means that only a part of it matches.
@@ -104,8 +110,11 @@ func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
 		return nil, err
 	}
 	if found.More == "" && !found.Partly && !v.r.Form.Has("page") {
-		found.Total = v.totalOf(found.Entries)
+		found.Job = v.jobOf(found.Entries)
+		found.Total = v.totalOf(joinCharges(found.Entries))
 	}
+	found.Entries = joinCharges(found.Entries)
+	found.Refusals = slices.DeleteFunc(found.Refusals, found.hasCharged)
 	var accounts []string
 	for _, e := range found.Entries {
 		accounts = append(accounts, activity.AccountOf(e))
@@ -148,7 +157,19 @@ func (v *pageRequest) findEntries(found *matches) error {
 	if err != nil {
 		return err
 	}
-	found.Entries, found.Refusals, found.Partly = answer.Entries, answer.Refusals, !answer.Whole
+	found.Entries = withoutExtensions(answer.Entries)
+	found.Refusals, found.Partly = answer.Refusals, !answer.Whole
+	for range refills {
+		if answer.Next == "" || len(found.Entries) >= matchesShown || !slices.ContainsFunc(answer.Entries, extendsHold) {
+			break
+		}
+		if answer, err = v.client.FindPage(v.ctx, found.Query, answer.Next, v.read(client.WithPageSize(refillSize))...); err != nil {
+			return err
+		}
+		found.Entries = withoutExtensions(append(found.Entries, answer.Entries...))
+		found.Refusals = append(found.Refusals, answer.Refusals...)
+		found.Partly = found.Partly || !answer.Whole
+	}
 	if answer.Next != "" {
 		found.More = address(customerPath, "q", found.Query, "page", answer.Next)
 	}
@@ -302,6 +323,9 @@ func (*matches) Amount(e *ballastv1.Entry) shownAmount { return amountOf(e, acti
 
 // Link returns the address of the customer's activity from an entry back.
 func (*matches) Link(e *ballastv1.Entry) string {
+	if activity.BeginsCharge(e) && e.GetExcess() != 0 { // its row needs the next entry too
+		return rowAddress(activity.AccountOf(e), e.GetSequence(), e.GetSequence()+1)
+	}
 	return entryAddress(activity.AccountOf(e), e.GetSequence())
 }
 
