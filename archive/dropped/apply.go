@@ -74,6 +74,7 @@ func (l *Loss) Apply(ctx context.Context, processor topup.Processor) error {
 		l.compare(item, Applied)
 		l.checkCreditedOnce(item)
 		l.checkLostValues(item)
+		checkUnwritten(item)
 		if item.Status == Refused && mayBeNeedless(item.Entry) {
 			item.set(Automatic, "")
 		}
@@ -171,6 +172,9 @@ func sameEffect(item *Item) *ballastv1.Operation {
 	} else if change != nil {
 		change.Amount = -moved
 	}
+	if charge := op.GetCharge(); charge.GetAmount() > 0 {
+		charge.LeaveUncharged = new(item.Entry.GetUncharged())
+	}
 	if payout := op.GetPayout(); payout != nil {
 		payout.Amount, payout.All = moved, false
 	}
@@ -239,7 +243,7 @@ func (l *Loss) newSequence(sequence uint64) uint64 {
 		return l.live.topUps[replacedTopUp(old)].GetSequence()
 	case l.oldEntry(sequence-1).GetExcess() > 0 && now.GetExcess() > 0: // the second entry of a capture
 		return now.GetSequence() + 1
-	case kindOf(now) != kindOf(old):
+	case !sameKind(old, now):
 		return 0
 	}
 	return now.GetSequence()

@@ -229,6 +229,8 @@ func (l *Loss) compare(item *Item, status Status) {
 	// itself.
 	switch settled := l.live.topUps[replacedTopUp(old)]; {
 	case now != nil:
+	case item.Status != LeftOut && l.isNeedlessHold(old):
+		item.set(Automatic, "")
 	case mayBeNeedless(old):
 		if item.Status == Missing && hasOutcome(settled) {
 			item.Status = Automatic
@@ -249,7 +251,7 @@ func (l *Loss) compare(item *Item, status Status) {
 	case item.Status == Check:
 	case item.Status == LeftOut:
 		item.set(Check, "it is to be left out, but the cluster has it again: reverse entry %d", now.GetSequence())
-	case kindOf(now) != kindOf(old) && !isPayment(old):
+	case !sameKind(old, now) && !isPayment(old):
 		item.set(Check, "entry %d has its id, but is of another kind", now.GetSequence())
 	case !isPayment(old) && !l.sameTarget(old, now):
 		item.set(Check, "entry %d has its id, but is about another account or entry: reverse that by hand, and enter this one", now.GetSequence())
@@ -264,6 +266,8 @@ func (l *Loss) compare(item *Item, status Status) {
 			now.GetSequence(), money(moved, old), money(old.GetGrant().GetAmount(), old))
 	case moved != amountOf(old) && old.GetKind() != ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED:
 		item.set(Check, "entry %d has its id, but moved %s", now.GetSequence(), money(moved, old))
+	case now.GetUncharged() != old.GetUncharged():
+		item.set(Check, "entry %d has its id, but left %s uncharged", now.GetSequence(), money(now.GetUncharged(), old))
 	case item.Status != Present:
 		item.Status = status
 	}

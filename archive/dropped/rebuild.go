@@ -11,7 +11,7 @@ import (
 // whose log is gone. An entry does not show its atomic group or its conditions.
 func rebuild(e *ballastv1.Entry) *ballastv1.Operation {
 	op := &ballastv1.Operation{Id: e.GetOperationId(), EventTime: e.GetEventTime(), Code: e.GetCode(), Reference: e.GetReference()}
-	if rebuildMovement(op, e) || rebuildCredit(op, e) || rebuildChange(op, e) {
+	if rebuildCharge(op, e) || rebuildMovement(op, e) || rebuildCredit(op, e) || rebuildChange(op, e) {
 		return op
 	}
 	return nil

@@ -135,9 +135,9 @@ func (l *Loss) drawn(e *ballastv1.Entry) []*ballastv1.GrantPart {
 		return e.GetParts()
 	}
 	if e.GetExcess() > 0 {
-		return l.oldEntry(e.GetSequence() + 1).GetParts()
+		return append(l.unheldParts(e), l.oldEntry(e.GetSequence()+1).GetParts()...)
 	}
-	return nil
+	return l.unheldParts(e)
 }
 
 // endOf returns when a grant has expired in the cluster, or else when a dropped one ends. It

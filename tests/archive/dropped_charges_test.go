@@ -1,0 +1,96 @@
+package archive_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func holdFor(job string, i int, units int64) *ballastv1.Operation {
+	return client.NewHold(account(i), units, client.HoldTerms{Timeout: time.Hour}, client.WithID(job), client.WithCode(7))
+}
+
+// The accounts have more money after the restore, so a new decision would book each whole cost.
+func TestDroppedChargesAreNotDecidedAgain(t *testing.T) {
+	for _, from := range []string{"log", "entries"} {
+		t.Run(from, func(t *testing.T) {
+			b, target := alone(t), t.TempDir()
+			hold := client.WithHold
+			shared := b.credit(accounts)
+			b.run(0, archiveLine("run", target))
+			b.submit(holdFor("above", 0, 80), holdFor("below", 1, 80), holdFor("voided", 2, 80), holdFor("free", 3, 80))
+			b.submit(client.NewVoidHold("voided"))
+			charges := []*ballastv1.Operation{
+				client.NewCharge(account(0), 150, hold("above")),
+				client.NewCharge(account(0), 9, client.WithID("unpaid")),
+				client.NewCharge(account(1), 30, hold("below"), client.WithCode(8)),
+				client.NewCharge(account(2), 150, hold("voided")),
+				client.NewCharge(account(3), 0, hold("free")),
+				client.NewCharge(account(4), 150, hold("lost"), client.WithReference("order")),
+				client.NewCharge(account(5), 150, hold("named"), client.WithReference("named")),
+				client.NewCharge(account(6), 150, client.WithID("own/charge")),
+			}
+			answers := b.submit(charges...)
+			b.submit(client.NewRefundPart("voided", 2))
+			source := target
+			if from == "log" {
+				b.run(0, archiveLine("run", target))
+			} else {
+				source = filepath.Join(t.TempDir(), "backup")
+				b.run(0, []string{"ballast", "--timeout", "2m", "backup", source})
+			}
+			b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
+			want := map[string]int64{}
+			for i, left := range []int64{0, 71, 2, 103, 0, 0, 0} {
+				b.submit(client.NewCredit(account(i), 1000))
+				want[account(i)] = 1000 + left
+			}
+			for range 2 {
+				b.dropped(0, "apply", source, "--all")
+				for i, got := range b.submit(charges...) { // the callers' own retries
+					if got.GetAmount() != answers[i].GetAmount() || got.GetUncharged() != answers[i].GetUncharged() {
+						t.Errorf("%v is answered with %v, and was with %v", charges[i], got, answers[i])
+					}
+				}
+				b.wantBalances(want, &processor{})
+			}
+		})
+	}
+}
+
+func TestDroppedChargesInAClusterThatHasMovedOn(t *testing.T) {
+	t.Parallel()
+	start := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	b, target := openBank(t, testcluster.Options{Members: 1, Clock: start}), t.TempDir()
+	hold := client.WithHold
+	b.credit(accounts)
+	b.submit(client.NewCreateGrant(account(0), 60, client.GrantTerms{Expires: client.Expiry{At: start.Add(2 * time.Hour)}}))
+	shared := b.submit(holdFor("expires", 0, 50), holdFor("free", 1, 50))[1].GetSequence()
+	early, richer := client.NewCharge(account(2), 70, hold("early")), client.NewCharge(account(3), 150, hold("richer"))
+	b.submit(
+		client.NewCharge(account(0), 70, hold("expires")), client.NewCharge(account(1), 0, hold("free")),
+		holdFor("early", 2, 50), client.NewExtendHold("early", 2*time.Hour), early, richer,
+		client.NewCharge(account(4), 100, hold("poorer")), client.NewCharge(account(5), 100, hold("old")),
+	)
+	b.run(0, archiveLine("run", target))
+	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
+	b.advance(24 * time.Hour)
+	b.submit(early, client.NewCredit(account(3), 100), richer, client.NewDebit(account(4), 50),
+		client.NewDebit(account(5), 100, client.WithOverrun(), client.WithID("old/late")))
+
+	for range 2 {
+		rows, _ := b.dropped(1, "apply", target, "--all")
+		wantRows(t, rows, map[string]string{"richer/charge": "check", "poorer/charge": "refused", "old/charge": "check"}, true)
+		b.wantBalances(map[string]int64{
+			account(0): 90, account(1): 101, account(2): 32, account(3): 53, account(4): 54, account(5): 5,
+		}, &processor{})
+	}
+	b.submit(client.NewCredit(account(4), 50))
+	b.dropped(1, "apply", target, "--all")
+	b.wantBalances(map[string]int64{account(4): 4}, &processor{})
+}
