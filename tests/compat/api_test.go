@@ -20,7 +20,7 @@ const (
 var grownService = regexp.MustCompile(`^- \w+ServiceClient\.\w+: added$`)
 
 // TestGoAPI: a program that compiles against the packages for callers still does.
-func TestGoAPI(t *testing.T) { eachRelease(t, testGoAPI) }
+func TestGoAPI(t *testing.T) { eachRelease(t, v010, testGoAPI) }
 
 func testGoAPI(t *testing.T, r release) {
 	apidiff, err := filepath.Abs(filepath.Join(tools, "apidiff"))
@@ -45,7 +45,7 @@ func testGoAPI(t *testing.T, r release) {
 
 // TestWire: peers and callers of the released commit are understood, and understand what they are
 // answered.
-func TestWire(t *testing.T) { eachRelease(t, testWire) }
+func TestWire(t *testing.T) { eachRelease(t, v010, testWire) }
 
 func testWire(t *testing.T, r release) {
 	buf, err := filepath.Abs(filepath.Join(tools, "buf"))

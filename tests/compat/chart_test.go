@@ -16,7 +16,7 @@ import (
 
 // TestChartValues renders the released chart and this one with the same values. Everything that the
 // released one makes is still made.
-func TestChartValues(t *testing.T) { eachReleaseFrom(t, v030, testChartValues) }
+func TestChartValues(t *testing.T) { eachRelease(t, v030, testChartValues) }
 
 func testChartValues(t *testing.T, r release) {
 	if _, err := exec.LookPath("helm"); err != nil {

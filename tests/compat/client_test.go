@@ -15,7 +15,9 @@ var external = regexp.MustCompile(`(?m)^package \w+_test$`)
 
 // TestReleasedTestsOfTheClient runs the released commit's tests of the client library with this
 // tree's library. They are programs written against it that also say what it must do.
-func TestReleasedTestsOfTheClient(t *testing.T) { eachRelease(t, testReleasedTestsOfTheClient) }
+func TestReleasedTestsOfTheClient(t *testing.T) {
+	eachLiveRelease(t, v010, testReleasedTestsOfTheClient)
+}
 
 func testReleasedTestsOfTheClient(t *testing.T, r release) {
 	source, replaced := r.source(t), map[string]string{} // what the compiler reads in place of a file; "" for nothing

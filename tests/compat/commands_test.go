@@ -22,7 +22,7 @@ var record = flag.Bool("record", false, "write testdata's lists of verbs, flags 
 // TestCommandLine: every verb that a script uses is there and takes the flags that it took, with
 // the values that they took. The help is asked for, so that nothing is done. A verb or a flag that
 // is hidden counts.
-func TestCommandLine(t *testing.T) { eachRelease(t, testCommandLine) }
+func TestCommandLine(t *testing.T) { eachRelease(t, v010, testCommandLine) }
 
 func testCommandLine(t *testing.T, r release) {
 	if *record {
@@ -46,7 +46,7 @@ func testCommandLine(t *testing.T, r release) {
 
 // TestConfigurationKeys: each key is taken from the file, and its environment variable is looked
 // at.
-func TestConfigurationKeys(t *testing.T) { eachRelease(t, testConfigurationKeys) }
+func TestConfigurationKeys(t *testing.T) { eachRelease(t, v010, testConfigurationKeys) }
 
 func testConfigurationKeys(t *testing.T, r release) {
 	file := r.file(t, "ballastd.toml")

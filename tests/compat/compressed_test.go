@@ -24,7 +24,7 @@ import (
 // TestCompressedHistory lets a release write and compress a whole journal segment, which is too
 // large for testdata. This tree's program must read the same entries from it, and so must a new
 // member that has copied the history from the released one.
-func TestCompressedHistory(t *testing.T) { eachReleaseFrom(t, v050, testCompressedHistory) }
+func TestCompressedHistory(t *testing.T) { eachLiveRelease(t, v050, testCompressedHistory) }
 
 func testCompressedHistory(t *testing.T, r release) {
 	old, current := r.programs(t), newPrograms(t)

@@ -26,7 +26,7 @@ var members = []string{"node-1", "node-2", "node-3"}
 
 // TestDataDirectories: three members go on with the data directories that released ones left, and
 // each has every balance and every entry.
-func TestDataDirectories(t *testing.T) { eachRelease(t, testDataDirectories) }
+func TestDataDirectories(t *testing.T) { eachRelease(t, v010, testDataDirectories) }
 
 func testDataDirectories(t *testing.T, r release) {
 	if !inOwnNetwork(t) {
@@ -63,7 +63,7 @@ func (r release) startDev(t *testing.T, p programs, file string, env ...string) 
 
 // TestBackup: a backup of a released member is sound, and a new cluster made of it has every
 // balance and every entry.
-func TestBackup(t *testing.T) { eachRelease(t, testBackup) }
+func TestBackup(t *testing.T) { eachRelease(t, v010, testBackup) }
 
 func testBackup(t *testing.T, r release) {
 	p := newPrograms(t)

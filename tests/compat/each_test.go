@@ -13,6 +13,7 @@ import (
 // A member of 0.7.0 does not say whether an operation changes anything, and it ignores the fields
 // of a filter that it does not know.
 func TestEachChangesNoMoreAccountsOnAnOlderCluster(t *testing.T) {
+	v070.requireLive(t)
 	parallel(t)
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, Program: v070.programs(t).ballastd()})
 	b := book{t: t, ballast: newPrograms(t).ballast(), endpoints: cluster.Endpoints()[0]}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/pgtest"
-	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/tests/internal/credittest"
 )
@@ -20,7 +19,7 @@ import (
 // TestOldReadersOfTheFeed lets the sink and the watch of a release read every kind of entry, also
 // those that they do not know. Their balances must be the cluster's after each step. This build
 // then migrates the old sink's tables, which must become equal to new ones.
-func TestOldReadersOfTheFeed(t *testing.T) { eachReleaseFrom(t, v020, testOldReadersOfTheFeed) }
+func TestOldReadersOfTheFeed(t *testing.T) { eachLiveRelease(t, v020, testOldReadersOfTheFeed) }
 
 func testOldReadersOfTheFeed(t *testing.T, r release) {
 	server := pgtest.Start(t)
@@ -93,7 +92,7 @@ const sinkTables = "ledgers accounts holds top_ups entries grants grant_parts al
 // TestSinkWithoutCallers lets the sink of 0.3.0 write entries of cluster version 4. This build then
 // migrates its tables, which must become equal to new ones.
 func TestSinkWithoutCallers(t *testing.T) {
-	slow.Test(t)
+	v030.requireLive(t)
 	server := pgtest.Start(t)
 	old, current := v030.programs(t), newPrograms(t)
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, Program: current.ballastd(), Clock: credittest.Start})

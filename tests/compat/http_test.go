@@ -94,7 +94,7 @@ func askHTTP(t *testing.T, address, path, key string, body object) (status int, 
 
 // TestHTTPRoutes compares the OpenAPI descriptions, which are generated from the tables that serve
 // the requests. Every route, parameter and field of the release is still there, with its type.
-func TestHTTPRoutes(t *testing.T) { eachReleaseFrom(t, v020, testHTTPRoutes) }
+func TestHTTPRoutes(t *testing.T) { eachRelease(t, v020, testHTTPRoutes) }
 
 func testHTTPRoutes(t *testing.T, r release) {
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, HTTP: true})

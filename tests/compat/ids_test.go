@@ -12,14 +12,13 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
 // TestRecordedIDs: what was done under an id before an upgrade from 0.1.0 is not done again after
 // it, and what was refused can be tried again.
 func TestRecordedIDs(t *testing.T) {
-	slow.Test(t)
+	v010.requireLive(t)
 	old, current := v010.programs(t), newPrograms(t)
 	u := upgrade{t: t, cluster: testcluster.Start(t, testcluster.Options{Members: 1, Program: old.ballastd()})}
 	c, err := client.New(u.cluster.Endpoints())

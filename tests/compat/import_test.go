@@ -75,7 +75,7 @@ var rewritten = map[string]*strings.Replacer{
 
 // TestImportedFiles imports files with a release, and again with this build and the same flags.
 // Rows are recognised with and without the state file, and new rows take effect once.
-func TestImportedFiles(t *testing.T) { eachReleaseFrom(t, v020, testImportedFiles) }
+func TestImportedFiles(t *testing.T) { eachLiveRelease(t, v020, testImportedFiles) }
 
 func testImportedFiles(t *testing.T, r release) {
 	old, current := r.programs(t), newPrograms(t)

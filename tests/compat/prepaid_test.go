@@ -17,7 +17,7 @@ import (
 // and debt. It shows the same money as the release did, also 70 days later. The cluster version
 // stays until then, because a higher one may decide differently. The cluster's archive is continued
 // all the while.
-func TestPrepaid(t *testing.T) { eachReleaseFrom(t, v030, testPrepaid) }
+func TestPrepaid(t *testing.T) { eachRelease(t, v030, testPrepaid) }
 
 func testPrepaid(t *testing.T, r release) {
 	if !inOwnNetwork(t) {
@@ -39,7 +39,7 @@ func testPrepaid(t *testing.T, r release) {
 }
 
 // TestArchive: a released archive is sound, and restores its newest moment and an earlier one.
-func TestArchive(t *testing.T) { eachReleaseFrom(t, v030, testArchive) }
+func TestArchive(t *testing.T) { eachRelease(t, v030, testArchive) }
 
 func testArchive(t *testing.T, r release) {
 	p := newPrograms(t)
@@ -48,7 +48,10 @@ func testArchive(t *testing.T, r release) {
 	command(t, "", p.ballast(), "archive", "verify", archive)
 	r.restore(t, p, archive).checkMoney(r.read(t, "prepaid-now.txt"))
 	earlier := []string{"--until-sequence", "20"}
-	r.restore(t, p, archive, earlier...).checkMoney(r.restore(t, r.programs(t), archive, earlier...).money())
+	restored := r.restore(t, p, archive, earlier...)
+	if r.isLive() {
+		restored.checkMoney(r.restore(t, r.programs(t), archive, earlier...).money())
+	}
 }
 
 // archive returns a copy of the archive of the cluster in prepaid.tar.xz.

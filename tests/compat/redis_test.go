@@ -39,7 +39,7 @@ func dialRedis(t *testing.T, address string) *resptest.Conn {
 // every kind of declared script. It plays it with the releases too, which proves its answers.
 func TestRedisCommands(t *testing.T) {
 	all := map[string]programs{"this tree": newPrograms(t)}
-	for _, r := range releasesFrom(v020) { // 0.1.0 has no such door
+	for _, r := range liveReleasesFrom(v020) { // 0.1.0 has no such door
 		all[r.commit] = r.programs(t)
 	}
 	for name, p := range all {

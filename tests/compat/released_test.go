@@ -9,13 +9,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 )
@@ -46,34 +44,6 @@ var (
 
 	releases = []release{v010, v020, v030, v040, v050, v060, v070, v080, v090}
 )
-
-// releasesFrom returns first and the later releases. All but the newest belong to the slow tier.
-func releasesFrom(first release) (chosen []release) {
-	for _, r := range releases[slices.Index(releases, first):] {
-		if slow.Enabled() || r == releases[len(releases)-1] {
-			chosen = append(chosen, r)
-		}
-	}
-	return chosen
-}
-
-// eachRelease runs a subtest for each release.
-func eachRelease(t *testing.T, test func(t *testing.T, r release)) {
-	t.Helper()
-	eachReleaseFrom(t, v010, test)
-}
-
-// eachReleaseFrom runs a subtest for the first release that has a feature, and for each later one.
-func eachReleaseFrom(t *testing.T, first release, test func(t *testing.T, r release)) {
-	t.Helper()
-	parallel(t)
-	for _, r := range releasesFrom(first) {
-		t.Run(r.commit, func(t *testing.T) {
-			parallel(t)
-			test(t, r)
-		})
-	}
-}
 
 // parallel lets a test run beside others, unless it records: that changes the environment.
 func parallel(t *testing.T) {
@@ -137,6 +107,9 @@ func (r release) source(t *testing.T) string {
 // programs returns the release's programs, which are built once.
 func (r release) programs(t *testing.T) programs {
 	t.Helper()
+	if !r.isLive() {
+		t.Fatalf("the programs of %s do not run with LIVE=%s: use eachLiveRelease or requireLive", r.commit, *live)
+	}
 	building.Lock()
 	defer building.Unlock()
 	source := r.source(t)

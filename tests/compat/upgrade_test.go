@@ -24,7 +24,7 @@ import (
 // TestRollingUpgrade: the members of a cluster are upgraded one by one under load, and one is taken
 // back to the old program meanwhile. Each program leads the other, and each brings the other up to
 // date by a snapshot. Nothing is lost or doubled.
-func TestRollingUpgrade(t *testing.T) { eachRelease(t, testRollingUpgrade) }
+func TestRollingUpgrade(t *testing.T) { eachLiveRelease(t, v010, testRollingUpgrade) }
 
 func testRollingUpgrade(t *testing.T, r release) {
 	old, current := r.programs(t), newPrograms(t)

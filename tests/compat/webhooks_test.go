@@ -24,7 +24,7 @@ import (
 
 // TestWebhooks lets the released programs send a history with many kinds of entries. After an
 // upgrade, both sinks send it again. Each event has the same id and the same fields, and is signed.
-func TestWebhooks(t *testing.T) { eachReleaseFrom(t, v030, testWebhooks) }
+func TestWebhooks(t *testing.T) { eachLiveRelease(t, v030, testWebhooks) }
 
 func testWebhooks(t *testing.T, r release) {
 	old, current := r.programs(t), newPrograms(t)

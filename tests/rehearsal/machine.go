@@ -60,7 +60,8 @@ func rehearse(ctx context.Context, j job, tag string) (err error) {
 func environment(j job, tag string) map[string]string {
 	env := map[string]string{
 		"CI": "true", "GITHUB_ACTIONS": "true", "GITHUB_ACTOR": "maintainer", "GITHUB_REPOSITORY_OWNER": "BallastDB",
-		"GITHUB_REF_NAME": tag, "GITHUB_WORKSPACE": workspace, "GITHUB_ENV": inside + "/step/env", "GITHUB_PATH": inside + "/step/path",
+		"GITHUB_REF_TYPE": "tag", "GITHUB_REF_NAME": tag,
+		"GITHUB_WORKSPACE": workspace, "GITHUB_ENV": inside + "/step/env", "GITHUB_PATH": inside + "/step/path",
 		"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "npm_config_audit": "false",
 	}
 	if j.Container.Image == "" {
