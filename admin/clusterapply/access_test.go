@@ -39,7 +39,7 @@ func TestAWithdrawal(t *testing.T) {
 		},
 		story{
 			name: "gives advice on ssh once", events: withoutSecond, fails: sshAdvice, says: "can be done: refused\n[1/1]",
-			given: and(anna, func(w *world) { w.host(2).fails["ssh"] = errors.New("refused" + sshAdvice) }),
+			given: and(anna, func(w *world) { w.host(2).fails["ssh"] = loginError{errors.New("refused")} }),
 		},
 		story{name: "passes a failed check", given: and(anna, failing(2, addressOf(1)+":7411")), events: toAll, fails: "7411 has failed"},
 		story{name: "passes a host that records no revision", given: and(anna, failing(2, "Stamp")), events: toAll, fails: "Stamp has failed"},

@@ -52,9 +52,9 @@ func (r *Run) PlanChanges(ctx context.Context, c Consent) (err error) {
 		})
 		r.planRetirements(mayBeMember)
 		if len(r.Steps) == 0 {
-			return r.Obstacle
+			return withAdvice(r.Obstacle)
 		}
-		r.Say("warning: only the urgent steps can be done: " + withoutAdvice(r.Obstacle))
+		r.Say("warning: only the urgent steps can be done: " + r.Obstacle.Error())
 		return nil
 	}
 	r.planFence(func(name string) bool { return status == nil && mayBeMember(name) && !slices.Contains(r.Remove, name) })

@@ -146,7 +146,7 @@ func (r *Run) planRetirements(mayStay func(name string) bool) {
 			r.add(h.name, "stop its services", func(ctx context.Context) error { return r.retire(ctx, h) })
 		case h.absence != nil:
 			r.Say(fmt.Sprintf("warning: %s has left the plan, but its services were not stopped (%s). If the host returns, repeat this command. "+
-				"If the host is gone, delete %s", h.name, withoutAdvice(h.absence), filepath.Join(r.Dir, h.name)))
+				"If the host is gone, delete %s", h.name, h.absence, filepath.Join(r.Dir, h.name)))
 			r.adviseErasure(h)
 		}
 	}

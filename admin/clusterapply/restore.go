@@ -25,7 +25,7 @@ import (
 // and send events before an operator has seen what was dropped.
 func (r *Run) PlanRestore(ctx context.Context, source string, flags []string) error {
 	recovery, err := r.Plan.Recovery(r.Dir)
-	if err := cmp.Or(r.Obstacle, err); err != nil {
+	if err := cmp.Or(withAdvice(r.Obstacle), err); err != nil {
 		return err
 	}
 	source = cmp.Or(source, recovery.Archive.Target)

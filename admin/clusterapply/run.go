@@ -273,7 +273,7 @@ func (r *Run) Execute(ctx context.Context) error {
 			return fmt.Errorf("stopped at step %d of %d. Remove the cause, then repeat the command.\n%w", i+1, len(r.Steps), err)
 		}
 	}
-	if err := errors.Join(r.Obstacle, unstamped); err != nil {
+	if err := errors.Join(withAdvice(r.Obstacle), unstamped); err != nil {
 		return fmt.Errorf("only the urgent steps were done. A member that lacks a withdrawal admits that certificate whenever it runs. "+
 			"Remove the cause, then repeat the command.\n%w", err)
 	}

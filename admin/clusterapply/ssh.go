@@ -239,14 +239,22 @@ func (s *session) explain() error {
 	case exitFailed:
 		return fmt.Errorf("%s: %s", s.host, &s.said)
 	}
-	return fmt.Errorf("%w%s", s.failure("ssh ended without an answer"), sshAdvice)
+	return loginError{s.failure("ssh ended without an answer")}
 }
+
+// loginError means that ssh did not get as far as starting the agent.
+type loginError struct{ error }
 
 const sshAdvice = "\nCheck that ssh knows the host's key, and logs in as root, or as a user with sudo without a password (--ssh-user). " +
 	"If the host is lost, replace it with ballast cluster plan --hosts"
 
-// withoutAdvice is for warnings, because only a run's final error gives advice.
-func withoutAdvice(err error) string { return strings.ReplaceAll(err.Error(), sshAdvice, "") }
+// withAdvice is for a run's final error. Warnings give no advice.
+func withAdvice(err error) error {
+	if errors.As(err, new(loginError)) {
+		return fmt.Errorf("%w%s", err, sshAdvice)
+	}
+	return err
+}
 
 // failure says why the session has ended, and what the host has said.
 func (s *session) failure(otherwise string) error {

@@ -190,7 +190,7 @@ func TestWhatAHostSaysIsShown(t *testing.T) {
 		`rm usr/bin/ballast; ` + plainLogin:                  "name such a package with --package",
 		`echo ballast agent 99; exec cat`:                    "the ballast command of the same release",
 	} {
-		wantText(t, newBench(t, login).refusal(), want)
+		wantText(t, withAdvice(newBench(t, login).refusal()), want)
 	}
 }
 

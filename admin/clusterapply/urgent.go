@@ -19,8 +19,10 @@ import (
 
 // delivery has changes that need no restart, and so need no healthy cluster.
 type delivery struct {
-	actions   map[string]bool
-	withdraws bool
+	// actions are the words for the operator.
+	actions map[string]bool
+	// withdrawn has the identities that a member has yet to withdraw, as ROLE/NAME.
+	withdrawn map[string]bool
 	// handsOver is for the sinks of an earlier withdrawal, whose run did not finish.
 	handsOver bool
 	// The workers get their new certificates before the members withdraw the old ones.
@@ -28,6 +30,8 @@ type delivery struct {
 	// warnings name the workers that a withdrawal shuts out.
 	warnings []string
 }
+
+func (d delivery) withdraws() bool { return len(d.withdrawn) > 0 }
 
 // amendment has some files of one unit.
 type amendment struct {
@@ -40,14 +44,14 @@ type amendment struct {
 func (r *Run) planUrgent(answers []client.MemberStatus) error {
 	d := r.delivery(r.onlyAbsence)
 	for _, a := range answers {
-		if id := "member/" + a.Status.GetName(); d.actions["withdraw "+id] {
+		if id := "member/" + a.Status.GetName(); d.withdrawn[id] {
 			return fmt.Errorf("the plan withdraws %s, which still runs as a member: stop it, or remove it in a run of its own", id)
 		}
 	}
 	for _, warning := range d.warnings {
 		r.Say(warning)
 	}
-	if len(r.successions) > 0 && !d.withdraws && newest(answers) != nil && slices.ContainsFunc(r.hosts, (*host).isUnfinished) {
+	if len(r.successions) > 0 && !d.withdraws() && newest(answers) != nil && slices.ContainsFunc(r.hosts, (*host).isUnfinished) {
 		d.actions["make sure that each sink belongs to its new certificate"] = true
 		d.handsOver = true
 	}
@@ -63,13 +67,12 @@ func (r *Run) addUrgent(action string, do func(context.Context) error) {
 
 // delivery returns the urgent changes, or with all set, every change that needs no restart.
 func (r *Run) delivery(all bool) delivery {
-	d := delivery{actions: map[string]bool{}}
+	d := delivery{actions: map[string]bool{}, withdrawn: map[string]bool{}}
 	for _, h := range r.members() {
 		if !h.isOurs() || !h.isInstalled() && !h.Running {
 			continue
 		}
-		files := r.urgentFiles(h, d.actions)
-		d.withdraws = d.withdraws || files[clusterplan.ConfigFile] != nil
+		files := r.urgentFiles(h, &d)
 		if all && h.Refusal == "" && h.isInstalled() {
 			h.addReloadedFiles(files, d.actions)
 		}
@@ -85,7 +88,7 @@ func (r *Run) delivery(all bool) delivery {
 				if d.withdrawsFrom(h, w) {
 					d.warnings = append(d.warnings, warning)
 				}
-			} else if isNew && (all || d.withdraws) {
+			} else if isNew && (all || d.withdraws()) {
 				folder := h.source.Folder
 				folder.Peers, folder.Workers = "", []clusterplan.PlacedWorker{w}
 				files := map[string][]byte{certificate: h.source.Files[certificate], key: h.source.Files[key]}
@@ -102,8 +105,8 @@ func (r *Run) delivery(all bool) delivery {
 func (d delivery) withdrawsFrom(h *host, w clusterplan.PlacedWorker) bool {
 	id, _ := identityIn(h.source, workerFile(w, "worker.crt"))
 	id.Name = w.Name
-	return slices.ContainsFunc(slices.Collect(maps.Keys(d.actions)), func(action string) bool {
-		return strings.TrimRight(action, "-0123456789") == "withdraw "+id.Path()
+	return slices.ContainsFunc(slices.Collect(maps.Keys(d.withdrawn)), func(withdrawn string) bool {
+		return strings.TrimRight(withdrawn, "-0123456789") == id.Path()
 	})
 }
 
@@ -122,7 +125,7 @@ func (r *Run) renewalWarning(h *host, w clusterplan.PlacedWorker, chain []*x509.
 }
 
 // urgentFiles only adds to the installed withdrawals.
-func (r *Run) urgentFiles(h *host, actions map[string]bool) map[string][]byte {
+func (r *Run) urgentFiles(h *host, d *delivery) map[string][]byte {
 	files := map[string][]byte{}
 	config := h.Installed.Files[clusterplan.ConfigFile]
 	present := h.Installed.Config()
@@ -132,12 +135,13 @@ func (r *Run) urgentFiles(h *host, actions map[string]bool) map[string][]byte {
 	for _, id := range r.withdrawnIn(h.source.Config()) {
 		if !slices.Contains(r.withdrawnIn(present), id) {
 			config = clusterplan.Withdraw(config, id)
-			files[clusterplan.ConfigFile], actions["withdraw "+id] = config, true
+			files[clusterplan.ConfigFile], d.actions["withdraw "+id] = config, true
+			d.withdrawn[id] = true
 		}
 	}
 	if r.former.Now.After(certificatesIn(h.Installed, certificateFile)[0].NotAfter) {
 		files[certificateFile], files[keyFile] = h.source.Files[certificateFile], h.source.Files[keyFile]
-		actions["renew expired certificates"] = true
+		d.actions["renew expired certificates"] = true
 	}
 	return files
 }
@@ -176,7 +180,7 @@ func (r *Run) deliver(ctx context.Context, d delivery) error {
 		unit := unitOf(a.source.Folder.Workers[0])
 		if err := a.to.Amend(ctx, a.source); err != nil {
 			r.Say(fmt.Sprintf("warning: %s on %s lacks its new certificate: %v", unit, a.to.name, err))
-		} else if d.withdraws && a.to.IsOld() {
+		} else if d.withdraws() && a.to.IsOld() {
 			r.Say(fmt.Sprintf("warning: %s on %s needs a restart for its new certificate. If this run does not get to that host, "+
 				"run there: systemctl restart %[1]s", unit, a.to.name))
 		}
@@ -195,7 +199,7 @@ func (r *Run) deliver(ctx context.Context, d delivery) error {
 		}
 	}
 	var err error
-	if d.withdraws && slices.ContainsFunc(r.members(), (*host).serves) {
+	if d.withdraws() && slices.ContainsFunc(r.members(), (*host).serves) {
 		err = errors.Join(r.enforce(ctx, lacking), r.handOver(ctx))
 	} else if d.handsOver {
 		err = r.handOver(ctx)
