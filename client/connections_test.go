@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -71,11 +72,14 @@ func (l *countingListener) Accept() (net.Conn, error) {
 	return conn, err
 }
 
+// The test runs in virtual time, because the client replaces a connection that seems to hang, as
+// any may on a busy machine.
 func TestManyCallersShareFewConnections(t *testing.T) {
-	inner, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	inVirtualTime(t, testManyCallersShareFewConnections)
+}
+
+func testManyCallersShareFewConnections(t *testing.T, _ *virtualCluster) {
+	inner := bufconn.Listen(64 << 10)
 	listener := &countingListener{Listener: inner}
 	// As a member does, the server accepts the pings of a quiet connection.
 	pings := keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}
@@ -87,7 +91,8 @@ func TestManyCallersShareFewConnections(t *testing.T) {
 	defer running.Wait()
 	defer server.Stop()
 
-	base, err := client.New([]string{inner.Addr().String()}, client.WithTimeout(time.Minute))
+	dial := grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return inner.DialContext(ctx) })
+	base, err := client.New([]string{"member:1"}, client.WithDialOptions(dial))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,11 +2,13 @@ package transport
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -98,14 +100,21 @@ func replicate(t *testing.T, leader *node, nodes []*node) {
 	}
 }
 
+// The test runs in virtual time, because a voter that answers late may cause a second election.
 func TestADeadLeaderIsReplacedAtOnce(t *testing.T) {
-	for _, names := range [][]string{{"a", "b", "c"}, {"c", "e", "a", "d", "b"}} {
-		nodes, _ := patientCluster(t, names...)
-		term := nodes[0].raft.CurrentTerm()
-		nodes[0].kill()
-		if next := leader(t, nodes); next.raft.CurrentTerm() != term+1 {
-			t.Errorf("%d voters: %s leads in term %d, after term %d", len(names), next.name, next.raft.CurrentTerm(), term)
-		}
+	for _, voters := range []int{3, 5} {
+		synctest.Test(t, func(t *testing.T) {
+			c := startVirtual(t, voters, time.Hour)
+			term := c[0].raft.CurrentTerm()
+			c[0].server.Stop()
+			c[0].StopCalls()
+			if err := errors.Join(c[0].raft.Shutdown().Error(), c[0].Close()); err != nil {
+				t.Fatal(err)
+			}
+			if next, took := c.awaitSuccessor(t); next.raft.CurrentTerm() != term+1 || took > longestPause {
+				t.Errorf("%d voters: %s leads after %v in term %d, after term %d", voters, next.id, took, next.raft.CurrentTerm(), term)
+			}
+		})
 	}
 }
 

@@ -1,10 +1,12 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -78,7 +80,7 @@ func (c *virtualCluster) dialer(from *virtualMember) func(context.Context, strin
 		first, to := (*c)[0], (*c)[address[0]-'a']
 		conn, err := to.listener.DialContext(ctx)
 		if err != nil {
-			return nil, err
+			return nil, cmp.Or[error](ctx.Err(), syscall.ECONNREFUSED)
 		}
 		held := &heldConn{Conn: conn, held: func() int64 {
 			until := max(from.unplugged.Load(), to.unplugged.Load())
@@ -147,12 +149,18 @@ func (c virtualCluster) write(t *testing.T) {
 func (c virtualCluster) replaceLeader(t *testing.T) (*virtualMember, time.Duration) {
 	t.Helper()
 	c[0].unplugged.Store(after(time.Minute))
+	return c.awaitSuccessor(t)
+}
+
+// awaitSuccessor returns the member that leads after a, and how long the wait was.
+func (c virtualCluster) awaitSuccessor(t *testing.T) (*virtualMember, time.Duration) {
+	t.Helper()
 	for began := time.Now(); time.Since(began) < patience; time.Sleep(time.Millisecond) {
 		if i := slices.IndexFunc(c[1:], func(m *virtualMember) bool { return m.raft.State() == raft.Leader }); i >= 0 {
 			return c[1+i], time.Since(began)
 		}
 	}
-	t.Fatal("no member has replaced the silent leader")
+	t.Fatal("no member has replaced the leader")
 	return nil, 0
 }
 
