@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"strings"
@@ -20,8 +19,6 @@ import (
 	"github.com/ballastdb/ballast/tests/internal/residue"
 )
 
-var erasureProgram = flag.String("erasure.program", "", "another ballastd for the tests of erasures")
-
 const (
 	oldPlan   = "starter-2026"
 	allErased = "erased values of labels are gone"
@@ -30,7 +27,7 @@ const (
 // erasureOptions make a disk low at 2 MiB, so that a small log can exceed the room on it.
 func erasureOptions(members int, store string) testcluster.Options {
 	return testcluster.Options{
-		Members: members, Program: *erasureProgram, Config: map[string]string{"log_store": store, "disk_low": "2MiB", "disk_reserve": "0"},
+		Members: members, Config: map[string]string{"log_store": store, "disk_low": "2MiB", "disk_reserve": "0"},
 	}
 }
 

@@ -16,7 +16,6 @@ import (
 	"github.com/ballastdb/ballast/tools/bench/kinds"
 	"github.com/ballastdb/ballast/tools/bench/outgrown"
 	"github.com/ballastdb/ballast/tools/bench/prepaid"
-	"github.com/ballastdb/ballast/tools/bench/refill"
 	"github.com/ballastdb/ballast/tools/bench/storage"
 	"github.com/ballastdb/ballast/tools/bench/tails"
 )
@@ -50,7 +49,6 @@ func command() *cobra.Command {
 		prepaid.Reports(),
 		storage.History(),
 		storage.Memory(),
-		refill.Command(),
 		storage.Snapshots(),
 		tails.Command(),
 	)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/xml"
 	"errors"
 	"os"
 	"os/exec"
@@ -60,30 +59,24 @@ func TestSmoke(t *testing.T) {
 		{"prepaid --duration 100ms --keys 100", "| in the large organisation | in one of ten keys |"},
 		{"reports --entries 3000", "| the report | an export |", "then: median, ms | # |"},
 		{"reports --entries 3000 --priced", "| the revenue report, divided by that |  | # |"},
-		{"refill --entries 20000", "times cp and sync | # |", "p99 without, ms | # |"},
 		{
 			"snapshots --accounts 2000 --stripe-ids --beside redis",
 			"snapshot: fetched, MB | # | # |", "accounts: fetched, MB | # |", "bytes a change | # |", "times the loading | # |",
 		},
 		{"stall --lengths 100ms", "of a leader, for 100ms: the longest call, ms | # |"},
 		{"storm --accounts 100 --empty", "all have caught up after, s | # |"},
-		{"tails --accounts 100 --prepaid --rate half --steady 1s --resync 0s", "three replicas: p99, ms | # |"},
+		{"tails --accounts 100 --rate half --steady 1s --resync 0s", "three replicas: p99, ms | # |"},
 	} {
 		t.Run(strings.Fields(c[0])[0], func(t *testing.T) { smoke(t, c[0], c[1:]...) })
 	}
 }
 
-func TestTailsLeaveAPictureAndATrace(t *testing.T) {
+func TestTailsLeaveATableAndATrace(t *testing.T) {
 	results := smoke(t, "tails --accounts 200 --stripe-ids --rate 1000 --steady 2s --resync 1s --trace 1s --beside redis",
 		"resyncs finished in 1 s | # | # |")
-	var svg struct {
-		Curves []struct {
-			Points string `xml:"points,attr"`
-		} `xml:"polyline"`
-	}
-	picture, err := os.ReadFile(filepath.Join(results, "rate-1000-round-1.svg"))
-	if err != nil || xml.Unmarshal(picture, &svg) != nil || len(svg.Curves) != 4 || svg.Curves[0].Points == "" {
-		t.Errorf("want a curve for each subject and phase: %v\n%s", err, picture)
+	seconds, err := os.ReadFile(filepath.Join(results, "rate-1000-round-1.tsv"))
+	if err != nil || bytes.Count(seconds, []byte("\n")) != 1+2*3 {
+		t.Errorf("want a header, and a row for each subject and second: %v\n%s", err, seconds)
 	}
 	if trace, err := os.ReadFile(filepath.Join(results, "ballast.trace")); err != nil || !bytes.HasPrefix(trace, []byte("go 1.")) {
 		t.Errorf("there is no execution trace: %v", err)
@@ -93,7 +86,7 @@ func TestTailsLeaveAPictureAndATrace(t *testing.T) {
 func TestWrongFlagsAreNamed(t *testing.T) {
 	for _, line := range []string{
 		"kinds --rounds 0", "tails --rate 0", "tails --rate most", "tails --beside etcd", "tails --steady -1s",
-		"tails --prepaid --beside redis", "snapshots --accounts 0", "history --debits 5", "failover --callers java",
+		"snapshots --accounts 0", "history --debits 5", "failover --callers java",
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
 		"storm --ballastd go --ballastd go", "cost --operations 0",
 	} {

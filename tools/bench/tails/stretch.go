@@ -46,7 +46,7 @@ func (s *stretch) measure(ctx context.Context, b *tails, of system) error {
 	if err := of.rest(ctx); err != nil {
 		return err
 	}
-	target := b.target(of)
+	target := b.accounts.Credits(of.Target())
 	config := driver.Calls(b.accounts.Count, driver.Credits, s.rate)
 	config.Duration = s.turn.Scaled(2 * time.Second)
 	if _, err := driver.Flawless(workload.Run(ctx, config, target)); err != nil {

@@ -54,12 +54,7 @@ func (b *tails) ballastTurn(ctx context.Context, t *driver.Turn, p driver.Progra
 	if err := errors.Join(err, c.Set(ctx, driver.NoSnapshots(), fast)); err != nil {
 		return err
 	}
-	if b.prepaid {
-		err = openPrepaid(ctx, c, b.accounts)
-	} else {
-		err = c.Open(ctx, b.accounts)
-	}
-	if err != nil {
+	if err := c.Open(ctx, b.accounts); err != nil {
 		return err
 	}
 	t.Tell("one member has the accounts")

@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ballastdb/ballast/admin/workload"
 	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
@@ -33,29 +32,27 @@ const (
 // tails has the flags, and what the turns share.
 type tails struct {
 	accounts              driver.Accounts
-	prepaid               bool
 	rates, beside         []string
 	steady, resync, trace time.Duration
 	slow                  time.Duration
 
 	perSecond map[string]float64    // by the names in rates
-	pictures  map[string][]*stretch // by the name of the file
+	tables    map[string][]*stretch // by the name of the file
 }
 
 // Command returns the benchmark of the slowest calls.
 func Command() *cobra.Command {
-	b := &tails{accounts: driver.Accounts{Count: 10_000_000}, perSecond: map[string]float64{}, pictures: map[string][]*stretch{}}
+	b := &tails{accounts: driver.Accounts{Count: 10_000_000}, perSecond: map[string]float64{}, tables: map[string][]*stretch{}}
 	cmd := &cobra.Command{
 		Use:   "tails",
 		Short: "Measure the slowest calls under a steady load, during snapshots and resyncs",
 		Long: "The load is credits to random accounts, in calls of 50. A turn has two phases, each at every rate:\n\n" +
 			"  steady  three replicas; Ballast is asked for a snapshot in the middle\n" +
 			"  resync  two of them stay, and four others start with empty disks, again and again\n\n" +
-			"--out also gets the figures of each second, and pictures of them.",
+			"--out also gets the figures of each second.",
 	}
 	b.accounts.Flags(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&b.prepaid, "prepaid", false, "the load is holds and their captures; --accounts are keys, each of an account with a grant")
 	f.StringSliceVar(&b.rates, "rate", []string{"70000"}, "operations a second, or half: half of what the first subject carries")
 	f.StringSliceVar(&b.beside, "beside", nil, "more `systems` to measure: redis")
 	f.DurationVar(&b.steady, "steady", 3*time.Minute, "length of that phase; 0 leaves it out")
@@ -81,9 +78,6 @@ func (b *tails) run(ctx context.Context, r *driver.Run, _ []string) error {
 	}
 	subjects := r.EachProgram(b.ballastTurn)
 	if len(b.beside) > 0 {
-		if b.prepaid {
-			return errors.New("--prepaid cannot be measured beside Redis, which has no grants or holds")
-		}
 		subjects = append(subjects, driver.Subject{Name: "redis", Measure: b.redisTurn})
 	}
 	return r.Alternate(ctx, b.accounts.String(), subjects...)
@@ -95,7 +89,7 @@ func (b *tails) phases(ctx context.Context, t *driver.Turn, s system) error {
 		if err := s.rest(ctx); err != nil {
 			return err
 		}
-		full, err := t.Capacity(ctx, b.accounts.Count, driver.Credits, b.target(s))
+		full, err := t.Capacity(ctx, b.accounts.Count, driver.Credits, b.accounts.Credits(s.Target()))
 		if err != nil {
 			return err
 		}
@@ -117,7 +111,7 @@ func (b *tails) phases(ctx context.Context, t *driver.Turn, s system) error {
 			if len(now.timeline) > 0 {
 				now.explain(b.slow)
 			}
-			if err := b.draw(&now, fmt.Sprintf("rate-%s-round-%d", rate, t.Round)); err != nil {
+			if err := b.save(&now, fmt.Sprintf("rate-%s-round-%d", rate, t.Round)); err != nil {
 				return err
 			}
 		}
@@ -125,15 +119,8 @@ func (b *tails) phases(ctx context.Context, t *driver.Turn, s system) error {
 	return nil
 }
 
-func (b *tails) target(s system) workload.Target {
-	if b.prepaid {
-		return b.accounts.Credits(&prepaidTarget{Target: s.Target()})
-	}
-	return b.accounts.Credits(s.Target())
-}
-
-// draw adds a stretch to a picture, and to the table of its seconds.
-func (b *tails) draw(s *stretch, name string) error {
-	b.pictures[name] = append(b.pictures[name], s)
-	return errors.Join(s.turn.Save(name+".svg", drawing(b.pictures[name])), s.turn.Save(name+".tsv", bySecond(b.pictures[name])))
+// save adds a stretch to a table of seconds.
+func (b *tails) save(s *stretch, name string) error {
+	b.tables[name] = append(b.tables[name], s)
+	return s.turn.Save(name+".tsv", bySecond(b.tables[name]))
 }

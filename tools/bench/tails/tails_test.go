@@ -1,14 +1,11 @@
 package tails
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/ballastdb/ballast/client"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
@@ -30,28 +27,6 @@ func TestWaitingIsOfTheChosenSeconds(t *testing.T) {
 	}
 	if got := q.waiting(func(second int) bool { return second == 1 }); got != 75 {
 		t.Errorf("%v %%, want 75", got)
-	}
-}
-
-func TestPrepaidCallsCaptureEarlierHolds(t *testing.T) {
-	var holds, captured []string
-	target := &prepaidTarget{Target: driver.TargetFunc(func(_ context.Context, ops []*ballastv1.Operation) (int, error) {
-		for _, op := range ops {
-			if op.GetCaptureHold() == nil {
-				holds = append(holds, op.GetId())
-			} else {
-				captured = append(captured, op.GetCaptureHold().GetHold())
-			}
-		}
-		return 0, nil
-	})}
-	for range 4 {
-		if _, err := target.Submit(t.Context(), slices.Repeat([]*ballastv1.Operation{client.NewCredit("key", 1)}, 50)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if len(holds) != 125 || !slices.Equal(captured, holds[:75]) {
-		t.Errorf("%d holds and %d captures, want 125 and those of the first 75", len(holds), len(captured))
 	}
 }
 
