@@ -28,13 +28,13 @@ import (
 // lockTimeout limits the wait for another process's lock on the file.
 const lockTimeout = time.Second
 
-// File sizes. Fault tests use smaller ones.
+// File sizes. Fault tests and the simulator set smaller ones, before they open a log.
 var (
 	// initialMapBytes of address space are mapped at open, so that a growing file rarely needs a
 	// new mapping.
 	initialMapBytes = 256 << 20
-	// segmentBytes of disk space are reserved for each segment of raft-wal.
-	segmentBytes = wal.DefaultSegmentSize
+	// SegmentBytes of disk space are reserved for each segment of raft-wal.
+	SegmentBytes = wal.DefaultSegmentSize
 )
 
 // errKeyNotFound is the error for a key that was never set. Raft recognises it by its text.
@@ -95,7 +95,7 @@ func makeFiles(kind Kind, path string, logger hclog.Logger) (io.Closer, error) {
 	if err := durable.Mkdir(path, walMode); err != nil {
 		return nil, err
 	}
-	return wal.Open(path, wal.WithLogger(logger), wal.WithSegmentSize(segmentBytes))
+	return wal.Open(path, wal.WithLogger(logger), wal.WithSegmentSize(SegmentBytes))
 }
 
 func openBolt(path string) (*raftboltdb.BoltStore, error) {
@@ -121,7 +121,7 @@ func openWAL(path string, logger hclog.Logger) (backend, error) {
 		return nil, fmt.Errorf("open the raft log %s: %w", path, err)
 	}
 	meta, files := &metadb.BoltMetaDB{}, segmentDir{root, newDataSync()}
-	log, err := openSegments(path, meta, files, logger, segmentBytes)
+	log, err := openSegments(path, meta, files, logger, SegmentBytes)
 	if _, named := errors.AsType[*DamagedError](err); !named && vfs.IsDamage(err) && !errors.Is(err, syscall.EIO) { // EIO: maybe a write
 		err = &DamagedError{Reason: err}
 	}

@@ -89,7 +89,7 @@ func crossWithFaults(t *testing.T, story func(func() (*Store, error), *acknowled
 	eachKind(t, func(t *testing.T, kind Kind) {
 		t.Parallel()
 		faultdisk.Run(t, func(disk *faultdisk.Disk) {
-			initialMapBytes, segmentBytes = 0, 16<<10
+			initialMapBytes, SegmentBytes = 0, 16<<10
 			f := &faulty{T: t, disk: disk, kind: kind, under: t.TempDir(), story: story}
 			steps := f.cross(0, vfs.None)
 			for at := 1; at <= steps; at++ {

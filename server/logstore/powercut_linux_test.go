@@ -35,7 +35,7 @@ func TestPowerCutFaults(t *testing.T) {
 		seeds, others uint64 // at an append, and at every other call
 	}{
 		{"small segments", 64 << 10, 60, 3, vfs.Seeds(16), vfs.Seeds(1)},
-		{"segments as in production", segmentBytes, 1_000, 1_000, min(vfs.Seeds(1)-1, 1), 0},
+		{"segments as in production", SegmentBytes, 1_000, 1_000, min(vfs.Seeds(1)-1, 1), 0},
 	} {
 		if c.seeds == 0 {
 			continue
@@ -43,7 +43,7 @@ func TestPowerCutFaults(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			faultdisk.Run(t, func(disk *faultdisk.Disk) {
-				initialMapBytes, segmentBytes = 0, c.segment
+				initialMapBytes, SegmentBytes = 0, c.segment
 				f := &filling{
 					faulty: &faulty{T: t, disk: disk, kind: WAL, under: t.TempDir()}, batch: c.batch, p: acknowledged{repeat: c.repeat, sample: 19},
 				}
@@ -86,7 +86,7 @@ func (f *filling) fits() uint64 {
 	var entry appender
 	must(f.T, new(entryCodec).BinaryCodec.Encode(f.p.entries(1, 1, 1)[0], &entry))
 	frame := frameHeader + (len(entry)+frameHeader-1)/frameHeader*frameHeader
-	return uint64(segmentBytes / (frame + indexSlot))
+	return uint64(SegmentBytes / (frame + indexSlot))
 }
 
 func (f *filling) append(s *Store, term uint64) error {

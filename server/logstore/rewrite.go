@@ -97,7 +97,7 @@ func (c *logCopy) checkRoom() error {
 	s := c.store
 	size := s.kind.sizeOnDisk(c.backlog())
 	if s.kind == WAL {
-		size += uint64(segmentBytes) // the newest segment's space is reserved
+		size += uint64(SegmentBytes) // the newest segment's space is reserved
 	} else if file, err := os.Stat(s.path); err == nil {
 		size = min(size, uint64(file.Size()))
 	}

@@ -22,7 +22,7 @@ import (
 func TestNoWriteGrowsWithTheLog(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		faultdisk.Run(t, func(disk *faultdisk.Disk) {
-			initialMapBytes, segmentBytes = 0, 64<<10
+			initialMapBytes, SegmentBytes = 0, 64<<10
 			var (
 				mu         sync.Mutex
 				watched    atomic.Pointer[Store]

@@ -18,9 +18,9 @@ import (
 // smallSegments makes a wal change its segment every hundred entries or so, and keeps bbolt's file
 // small.
 func smallSegments(t testing.TB) {
-	segment, mapped := segmentBytes, initialMapBytes
-	segmentBytes, initialMapBytes = 16<<10, 0
-	t.Cleanup(func() { segmentBytes, initialMapBytes = segment, mapped })
+	segment, mapped := SegmentBytes, initialMapBytes
+	SegmentBytes, initialMapBytes = 16<<10, 0
+	t.Cleanup(func() { SegmentBytes, initialMapBytes = segment, mapped })
 }
 
 // wide returns marked entries of a term, of which about thirty fill a page.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/resolver"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/health"
 )
@@ -32,6 +33,8 @@ type Host struct {
 	BeforeLogWrite func()
 	// ProcessorTime returns how much processor time the member has used.
 	ProcessorTime func() time.Duration
+	// MemoryLimit returns how much memory the member may use.
+	MemoryLimit func() resources.MemoryLimit
 	// FirstVersion is the cluster version that a new cluster gets. 0: the newest.
 	FirstVersion uint32
 
@@ -51,6 +54,9 @@ func (h Host) complete(names *resolver.Resolver) Host {
 	}
 	if h.ProcessorTime == nil {
 		h.ProcessorTime = health.ProcessorTime
+	}
+	if h.MemoryLimit == nil {
+		h.MemoryLimit = resources.FindMemoryLimit
 	}
 	if h.FS == nil {
 		h.FS = vfs.OS{}

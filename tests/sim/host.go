@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/datadir"
@@ -106,6 +107,10 @@ func (h *host) options(s *sockets) node.Options {
 	return node.Options{Config: loaded.Config, Logger: h.w.logger(h.name, nil), Host: node.Host{Listen: s.listen, Dial: s.dial}}
 }
 
+func memoryLimit() resources.MemoryLimit {
+	return resources.MemoryLimit{Bytes: 16 << 30, From: "the machine"}
+}
+
 func noEnvironment(string) (string, bool) { return "", false }
 
 // offline returns the options of a command that an operator runs on the host.
@@ -139,6 +144,7 @@ func (h *host) start() {
 	options.Host.Clock = h.now
 	options.Host.DiskFree = h.diskFree
 	options.Host.ProcessorTime = func() time.Duration { return 0 } // work takes no virtual time
+	options.Host.MemoryLimit = memoryLimit
 	options.Host.BeforeLogWrite = p.awaitDisk
 	options.Host.FirstVersion = h.w.shape.FirstVersion
 	p.config = options.Config

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ballastdb/ballast/server/logstore"
 )
 
 // Each world has a process of its own. So a panic ends only one story, the goroutines of killed
@@ -75,6 +77,8 @@ func scratch() string {
 // inhabit forms a cluster, calls play and checks the books. It then reports, and ends the process.
 func inhabit(t *testing.T, seed uint64, s shape, play func(*world)) {
 	t.Helper()
+	// Each erasure starts a segment, and a file system in memory reserves its space page by page.
+	logstore.SegmentBytes = 1 << 20
 	var seconds atomic.Int64
 	go watch(&seconds)
 	synctest.Test(t, func(*testing.T) {
