@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/BurntSushi/toml"
@@ -19,6 +20,9 @@ import (
 // record has the lists of testdata written anew from the released programs.
 var record = flag.Bool("record", false, "write testdata's lists of verbs, flags and keys from the released programs")
 
+// Releases share most of their command lines and variables, so each is tried only once.
+var helpByLine, checkedVariables sync.Map
+
 // TestCommandLine: every verb that a script uses is there and takes the flags that it took, with
 // the values that they took. The help is asked for, so that nothing is done. A verb or a flag that
 // is hidden counts.
@@ -28,12 +32,11 @@ func testCommandLine(t *testing.T, r release) {
 	if *record {
 		recordCommands(t, r.programs(t), r.file(t, "commands.txt"))
 	}
-	programs := newPrograms(t)
 	helps := map[string]string{}
 	for line := range strings.Lines(r.read(t, "commands.txt") + r.read(t, "commands-hidden.txt")) { // in order: a noun comes before its verbs
 		words := strings.Fields(line)
 		verbs := verbsOf(words)
-		out, err := help(t, programs, words)
+		out, err := cachedHelp(t, words)
 		switch {
 		case err != nil:
 			t.Error(err)
@@ -53,7 +56,7 @@ func testConfigurationKeys(t *testing.T, r release) {
 	if r.clusterVersion >= v080.clusterVersion {
 		must(t, os.Chmod(r.file(t, "http.key"), 0o600)) // git does not keep this mode, and ballastd requires it
 	}
-	ballastd := newPrograms(t).ballastd()
+	ballastd := newPrograms().ballastd()
 	out, err := try(t.Context(), "", nil, ballastd, "config", "show", "--config", file)
 	if err != nil {
 		t.Fatal(err)
@@ -65,6 +68,9 @@ func testConfigurationKeys(t *testing.T, r release) {
 		t.Errorf("%d of %d values come from the file:\n%s", n, len(keys), out)
 	}
 	for key := range keys {
+		if _, checked := checkedVariables.LoadOrStore(key, true); checked {
+			continue
+		}
 		// Nonsense is refused where it is looked at. A name of a file cannot be nonsense, nothing
 		// can.
 		name, refused := "BALLAST_"+strings.ToUpper(key), false
@@ -90,7 +96,7 @@ func shown(t *testing.T, ballastd, variable string) bool {
 
 // TestClientVariables: the command line looks at the variables that scripts set.
 func TestClientVariables(t *testing.T) {
-	ballast := newPrograms(t).ballast()
+	ballast := newPrograms().ballast()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer listener.Close()
@@ -127,6 +133,13 @@ func help(t *testing.T, p programs, words []string) (string, error) {
 	// Before the other flags: one without its value would take it for that, and the verb would run.
 	args := slices.Concat(verbs[1:], []string{"--help"}, words[len(verbs):])
 	return try(t.Context(), "", nil, filepath.Join(string(p), verbs[0]), args...)
+}
+
+// cachedHelp is help for this tree's programs.
+func cachedHelp(t *testing.T, words []string) (string, error) {
+	ask := sync.OnceValues(func() (string, error) { return help(t, newPrograms(), words) })
+	first, _ := helpByLine.LoadOrStore(strings.Join(words, " "), ask)
+	return first.(func() (string, error))()
 }
 
 // verbsOf are the words of a command line before its flags.

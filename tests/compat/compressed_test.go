@@ -27,7 +27,7 @@ import (
 func TestCompressedHistory(t *testing.T) { eachLiveRelease(t, v050, testCompressedHistory) }
 
 func testCompressedHistory(t *testing.T, r release) {
-	old, current := r.programs(t), newPrograms(t)
+	old, current := r.programs(t), newPrograms()
 	u := upgrade{t: t, cluster: testcluster.Start(t, testcluster.Options{Members: 2, Idle: 1, Program: old.ballastd()})}
 	writer, copier := u.cluster.Member(1), u.cluster.Member(2)
 	c, err := client.New([]string{writer.ClientAddress})

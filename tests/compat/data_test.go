@@ -34,7 +34,7 @@ func testDataDirectories(t *testing.T, r release) {
 	}
 	clock := filepath.Join(t.TempDir(), "faults.json")
 	must(t, faults.Write(clock, faults.Faults{ClockOffset: time.Until(r.lastEntry)}))
-	b := r.startDev(t, newPrograms(t), "members.tar.xz", faults.EnvFile+"="+clock)
+	b := r.startDev(t, newPrograms(), "members.tar.xz", faults.EnvFile+"="+clock)
 	b.checkReports()
 	if r != v010 {
 		b.checkMembers()
@@ -66,7 +66,7 @@ func (r release) startDev(t *testing.T, p programs, file string, env ...string) 
 func TestBackup(t *testing.T) { eachRelease(t, v010, testBackup) }
 
 func testBackup(t *testing.T, r release) {
-	p := newPrograms(t)
+	p := newPrograms()
 	file := r.file(t, "cluster.backup")
 	command(t, "", p.ballast(), "backup", "verify", file)
 
@@ -312,6 +312,5 @@ func differences(at string, want, got any) (found []string) {
 // here.
 func inOwnNetwork(t *testing.T) bool {
 	t.Helper()
-	newPrograms(t) // a build may need the network of the host
 	return netns.Enter(t)
 }

@@ -16,7 +16,7 @@ func TestEachChangesNoMoreAccountsOnAnOlderCluster(t *testing.T) {
 	v070.requireLive(t)
 	parallel(t)
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, Program: v070.programs(t).ballastd()})
-	b := book{t: t, ballast: newPrograms(t).ballast(), endpoints: cluster.Endpoints()[0]}
+	b := book{t: t, ballast: newPrograms().ballast(), endpoints: cluster.Endpoints()[0]}
 	words := func(format string, args ...any) []string {
 		return strings.Fields("--timeout 1m " + fmt.Sprintf(format, args...))
 	}

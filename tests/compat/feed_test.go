@@ -23,7 +23,7 @@ func TestOldReadersOfTheFeed(t *testing.T) { eachLiveRelease(t, v020, testOldRea
 
 func testOldReadersOfTheFeed(t *testing.T, r release) {
 	server := pgtest.Start(t)
-	old, current := r.programs(t), newPrograms(t)
+	old, current := r.programs(t), newPrograms()
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, Program: current.ballastd(), Clock: credittest.Start})
 	c, err := client.New(cluster.Endpoints())
 	must(t, err)
@@ -94,7 +94,7 @@ const sinkTables = "ledgers accounts holds top_ups entries grants grant_parts al
 func TestSinkWithoutCallers(t *testing.T) {
 	v030.requireLive(t)
 	server := pgtest.Start(t)
-	old, current := v030.programs(t), newPrograms(t)
+	old, current := v030.programs(t), newPrograms()
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, Program: current.ballastd(), Clock: credittest.Start})
 	c, err := client.New(cluster.Endpoints())
 	must(t, err)

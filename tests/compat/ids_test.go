@@ -19,7 +19,7 @@ import (
 // it, and what was refused can be tried again.
 func TestRecordedIDs(t *testing.T) {
 	v010.requireLive(t)
-	old, current := v010.programs(t), newPrograms(t)
+	old, current := v010.programs(t), newPrograms()
 	u := upgrade{t: t, cluster: testcluster.Start(t, testcluster.Options{Members: 1, Program: old.ballastd()})}
 	c, err := client.New(u.cluster.Endpoints())
 	must(t, err)

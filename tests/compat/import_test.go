@@ -78,7 +78,7 @@ var rewritten = map[string]*strings.Replacer{
 func TestImportedFiles(t *testing.T) { eachLiveRelease(t, v020, testImportedFiles) }
 
 func testImportedFiles(t *testing.T, r release) {
-	old, current := r.programs(t), newPrograms(t)
+	old, current := r.programs(t), newPrograms()
 	upgraded := time.Date(2025, 11, 3, 0, 0, 0, 0, time.UTC) // between the first and the later files without a time
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, Program: current.ballastd(), Clock: upgraded})
 	c, err := client.New(cluster.Endpoints())

@@ -16,7 +16,7 @@ import (
 func eachLibrary(t *testing.T, r release, files []string, test func(t *testing.T, root string, env []string)) {
 	t.Helper()
 	source := r.source(t)
-	env := []string{"PATH=" + string(newPrograms(t)) + ":" + os.Getenv("PATH")}
+	env := []string{"PATH=" + string(newPrograms()) + ":" + os.Getenv("PATH")}
 	for name, replaced := range map[string][]string{"released library": nil, "current library": files} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

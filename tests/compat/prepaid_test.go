@@ -23,7 +23,7 @@ func testPrepaid(t *testing.T, r release) {
 	if !inOwnNetwork(t) {
 		return
 	}
-	p := newPrograms(t)
+	p := newPrograms()
 	archive := r.archive(t)
 	b := r.startDev(t, p, "prepaid.tar.xz")
 	b.checkMoney(r.read(t, "prepaid-now.txt"))
@@ -42,7 +42,7 @@ func testPrepaid(t *testing.T, r release) {
 func TestArchive(t *testing.T) { eachRelease(t, v030, testArchive) }
 
 func testArchive(t *testing.T, r release) {
-	p := newPrograms(t)
+	p := newPrograms()
 	archive := r.archive(t)
 	command(t, "", p.ballast(), "archive", "list", archive)
 	command(t, "", p.ballast(), "archive", "verify", archive)

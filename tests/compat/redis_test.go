@@ -38,7 +38,7 @@ func dialRedis(t *testing.T, address string) *resptest.Conn {
 // TestRedisCommands plays a session with every command of the release, every rule for keys, and
 // every kind of declared script. It plays it with the releases too, which proves its answers.
 func TestRedisCommands(t *testing.T) {
-	all := map[string]programs{"this tree": newPrograms(t)}
+	all := map[string]programs{"this tree": newPrograms()}
 	for _, r := range liveReleasesFrom(v020) { // 0.1.0 has no such door
 		all[r.commit] = r.programs(t)
 	}

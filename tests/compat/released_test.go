@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 )
 
@@ -122,16 +121,6 @@ func (r release) programs(t *testing.T) programs {
 	command(t, source, "go", "build", "-buildvcs=false", "-tags", "faults", "-o", made+"/", "./cmd/ballast", "./cmd/ballastd")
 	must(t, os.Rename(made, string(built)))
 	return built
-}
-
-// newPrograms are those of this tree.
-func newPrograms(t *testing.T) programs {
-	t.Helper()
-	dir := t.TempDir()
-	for _, name := range []string{"ballast", "ballastd"} {
-		must(t, testbuild.Program(t.Context(), filepath.Join(dir, name), name, "-tags", "faults"))
-	}
-	return programs(dir)
 }
 
 // command runs a command that must succeed, and returns what it prints.

@@ -27,7 +27,7 @@ import (
 func TestRollingUpgrade(t *testing.T) { eachLiveRelease(t, v010, testRollingUpgrade) }
 
 func testRollingUpgrade(t *testing.T, r release) {
-	old, current := r.programs(t), newPrograms(t)
+	old, current := r.programs(t), newPrograms()
 	u := upgrade{t: t, cluster: testcluster.Start(t, testcluster.Options{Program: old.ballastd()})}
 	c, err := client.New(u.cluster.Endpoints())
 	must(t, err)

@@ -27,7 +27,7 @@ import (
 func TestWebhooks(t *testing.T) { eachLiveRelease(t, v030, testWebhooks) }
 
 func testWebhooks(t *testing.T, r release) {
-	old, current := r.programs(t), newPrograms(t)
+	old, current := r.programs(t), newPrograms()
 	u := upgrade{t: t, cluster: testcluster.Start(t, testcluster.Options{Members: 1, Program: old.ballastd(), Clock: credittest.Start})}
 	c, err := client.New(u.cluster.Endpoints())
 	must(t, err)
