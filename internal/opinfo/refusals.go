@@ -260,8 +260,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Cause: "{subject} moved nothing that can be moved back", Remedy: "If the entry made a grant, use [revoke_grant]",
 		variants: []variant{
 			{
-				when: isKind[ballastv1.Refund], remedy: "Give the id of one capture. [get_statement] lists them",
-				cause: "hold {charge} may have several captures",
+				when: isKind[ballastv1.Refund], remedy: "For a hold in parts, give the id of one capture. [get_statement] lists them",
+				cause: "{charge} has booked nothing, or is a hold that may have several captures",
 			},
 			{
 				when: sets("amount"), cause: "no part of {subject} can be reversed",

@@ -43,7 +43,7 @@ func TestRefundsByID(t *testing.T) {
 	e.says("refund paid", "To take the credit back: ballast reverse")
 	e.says("refund open", "Once the charge is booked")
 	e.says("refund none", "nothing was charged under the id")
-	e.says("refund parts", "Give the id of one capture")
+	e.says("refund parts", "give the id of one capture")
 	e.says("refund part 0", "positive")
 
 	// A library books a charge after its hold has expired, or only in part.
