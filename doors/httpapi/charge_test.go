@@ -34,6 +34,7 @@ func testCharges(s *site) {
 	s.has(s.want(200, "POST", "/v1/charges", `{"account": "worker", "amount": "0", "hold": "free"}`), "amount=0.00", "uncharged=0.00")
 	s.has(s.want(400, "POST", "/v1/charges", `{"account": "worker", "amount": "1", "leave_uncharged": "1"}`), "field=leave_uncharged")
 	s.has(s.want(400, "POST", "/v1/charges", `{"account": "worker", "hold": "job"}`), "field=amount")
+	s.has(s.want(400, "POST", "/v1/charges", `{"account": "worker", "amount": "1", "hold": ""}`), "field=hold")
 
 	group := groupOf(`{"refund": {"charge": "job"}}, {"charge": {"account": "worker", "amount": "2", "hold": "next"}}`)
 	s.has(inside(s.want(200, "POST", "/v1/groups", group), "operations", 1), "operation=next/charge", "posted=98.00")

@@ -191,6 +191,9 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 		}
 		return nil
 	}
+	if string(value) == `""` && fd.FullName() == "ballast.v1.Charge.hold" { // without a key, each retry would be booked
+		return invalid(path, "it is empty: send the id of the job's hold, or leave the field out and send an Idempotency-Key")
+	}
 	if oneof := fd.ContainingOneof(); oneof != nil && m.WhichOneof(oneof) != nil {
 		return invalid(path, "send either this or %s, not both", m.WhichOneof(oneof).Name())
 	}
