@@ -37,9 +37,8 @@ type OpState struct {
 	keepable bool
 	// hadNoSubject means that the answer repeats a refusal whose unit had no subject.
 	hadNoSubject bool
-	// passed means that another operation's refusal binds the id. That record must stay unless this
-	// operation takes effect.
-	passed  bool
+	// unbound means that a refusal of this charge must not bind its id: see repeatUnbound.
+	unbound bool
 	verdict verdict
 }
 
@@ -131,7 +130,7 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 	if p.normal != nil && op.IsAppliedElsewhere() {
 		p.normal = nil
 	}
-	if m.passed = p.normal != nil && m.passes(op, p.normal); m.passed {
+	if m.unbound = p.normal != nil && m.passes(op, p.normal); m.unbound {
 		p.normal = nil
 	}
 	if p.exact != nil && u.ignoresDependents && p.exact.dependsOnCause() {
@@ -139,6 +138,9 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 	}
 	if p.exact != nil && m.compareAttempt(op, p.exact, res) {
 		*res = u.completed(*res, p.exactAt)
+		return
+	}
+	if op.Kind == format.KindCharge && p.done == nil && op.Found == nil && u.repeatUnbound(m, op, p.normal, res) {
 		return
 	}
 	if p.done != nil && op.Found != nil && sharesID(op, p.done) { // only the entry can answer

@@ -13,7 +13,7 @@
 //     the id to one content.
 //  3. Some refusals must not bind the id: a conflict, because the id is already bound, and
 //     TOO_EARLY, because that time may never come. They go into an *exact* record, which answers
-//     only copies of the same call.
+//     only copies of the same call. For some refusals of a charge, see job.go.
 //  4. A record has a *keep time*, which is at least the issued_at of its call. A *horizon* is a
 //     time that never goes back. A refusal is forgotten only once its keep time lies before a
 //     horizon that every copy of the call meets. Such a copy then gets TOO_OLD. The id window moves

@@ -30,6 +30,23 @@ func (m *OpState) passes(op *format.Operation, refusal record) bool {
 	return op.Kind == format.KindCharge && refusal.payload() != m.payload && (len(op.Hold) > 0 || sharesID(op, refusal))
 }
 
+// unboundRefusal returns the exact record that has a charge's content in place of one call, or nil.
+func (s *Store) unboundRefusal(m *OpState) (record, uint64) {
+	p, _ := s.probeKey(m.key, func() uint64 { return m.payload })
+	return p.exact, p.exactAt
+}
+
+// repeatUnbound reports whether it has answered a charge from such a record. That keeps the refusal
+// final for every retry, although it does not bind the id. normal is the charge's normal record.
+func (u *Unit) repeatUnbound(m *OpState, op *format.Operation, normal record, res *format.Result) bool {
+	r, _ := u.unboundRefusal(m)
+	if r == nil || u.ignoresDependents && r.dependsOnCause() || normal != nil && normal.attempt() > r.attempt() {
+		return false
+	}
+	m.repeatAnswer(op, r, res)
+	return m.verdict == answered
+}
+
 // namesWrongHold reports whether a charge was refused because its hold takes no such charge. The
 // id must stay free for the capture.
 func namesWrongHold(op *format.Operation, res *format.Result) bool {

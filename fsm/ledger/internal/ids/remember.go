@@ -113,7 +113,7 @@ func (u *Unit) rememberRefusals(results []format.Result, exact bool) {
 			if p.class == scopeUnit && p.account == 0 {
 				u.noteUnknownSubject()
 			}
-			u.rememberRefused(m, u.ops[i].Kind, &results[i], keep, exact || m.passed || m.verdict != fresh, &p)
+			u.rememberRefused(m, u.ops[i].Kind, &results[i], keep, exact || m.verdict != fresh, &p)
 			n += 1 + u.rememberTexts(m, &u.ops[i], &results[i], keep, p.cell)
 			buckets |= 1 << BucketOf(p.cell)
 		}
@@ -133,6 +133,11 @@ func (u *Unit) rememberRefused(m *OpState, kind format.Kind, res *format.Result,
 			u.identifyCalls()
 		}
 		payload, flags, prior, has = m.call, recordExact, m.priorExact, m.hasPriorExact
+		u.marks.ExactRecords++
+	} else if m.unbound {
+		var earlier record
+		earlier, prior = u.unboundRefusal(m)
+		flags, has = recordExact, earlier != nil
 		u.marks.ExactRecords++
 	}
 	at := u.append(&u.refused[BucketOf(p.cell)], m, payload, kind, res, keep, p, flags)
