@@ -66,11 +66,31 @@ func (f *FSM) recallHolds(ctx context.Context, ops []*format.Operation, newest u
 		ids[i], op.HoldEnd = op.Hold, &format.HoldEnd{}
 	}
 	ends, err := f.searchAnywhere(ctx, f.ends, ids, newest)
+	var charges []*format.Operation
 	for i := range ends { // the newest entry comes last
 		op := ops[ends[i].Key]
 		*op.HoldEnd = format.HoldEndOf(&ends[i].Entry)
 		if op.Kind == format.KindCharge {
 			op.OwnFacts().HoldInParts = ends[i].InParts
+			charges = append(charges, op)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return f.recallCodes(ctx, charges, newest)
+}
+
+// recallCodes notes in charges the codes of their ended holds. Only a hold's first entry has it.
+func (f *FSM) recallCodes(ctx context.Context, charges []*format.Operation, newest uint64) error {
+	ids := make([][]byte, len(charges))
+	for i, op := range charges {
+		ids[i] = op.Hold
+	}
+	made, err := f.firstEntries(ctx, ids, newest)
+	for i, e := range made {
+		if e != nil && e.Kind == format.EntryHoldCreated {
+			charges[i].OwnFacts().HoldCode = e.Code
 		}
 	}
 	return err

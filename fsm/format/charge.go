@@ -27,20 +27,15 @@ func validateCharge(op *Operation) *FieldError {
 // Overruns reports whether the operation books work that was already delivered.
 func (op *Operation) Overruns() bool { return op.Kind == KindCharge || op.GetTerms().Overrun }
 
-// asContent returns a charge in the form in which its content is compared. The letter case of the
-// hold's UUID does not count. Nor does the hold's id as the reference, because that is the default.
-func (op *Operation) asContent() *Operation {
-	hold, isDefault := opid.Canonical(string(op.Hold)), len(op.Hold) > 0 && SameOperationID(op.Reference, op.Hold)
-	if hold == string(op.Hold) && !isDefault {
-		return op
-	}
-	content := *op
-	content.Hold = []byte(hold)
-	if isDefault {
-		content.Reference = nil
-	}
-	return &content
+// asContent returns the charge of a hold in the form in which its content is compared. The processes
+// that end a job may describe it differently, and must not be told that it is unpaid.
+func (op *Operation) asContent() Operation {
+	hold := []byte(opid.Canonical(string(op.Hold)))
+	return Operation{Kind: KindCharge, Debit: op.Debit, Amount: op.Amount, Hold: hold, IfVersion: op.IfVersion}
 }
 
 // BeginsCharge reports whether the entry is the capture or debit with which a charge begins.
 func (e *Entry) BeginsCharge() bool { return e.Fingerprint.Kind == KindCharge && e.HasDebit }
+
+// ChargesHold reports whether the entry begins a charge that has named a hold.
+func (e *Entry) ChargesHold() bool { return e.BeginsCharge() && (e.Hold != nil || e.More().ForHold) }

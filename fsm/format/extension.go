@@ -27,6 +27,8 @@ type Extension struct {
 	Excess  int64
 	// Uncharged is the part of a charge's cost that was not booked. Only its first entry has it.
 	Uncharged int64
+	// ForHold marks the debit of a charge whose hold was not open.
+	ForHold bool
 	// OpeningBalance marks a credit or debit that books a balance from another system, and the
 	// reversal of such an entry.
 	OpeningBalance bool
@@ -208,7 +210,7 @@ func (x *Extension) code(c *coder) {
 	hasUncharged := x.Uncharged != 0
 	c.flags(&hasParts, &hasLevels, &hasDue, &hasGrant, &hasOverdraft, &hasCounted, &x.Overrun, &hasExcess, &hasTerms, &hasAlert,
 		&hasDebtEnd, &hasOtherDebt, &hasLater, &hasChargeback, &x.OfPayout, &hasDisputed, &hasRestricted, &hasAllowanceAlert,
-		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect, &x.OpeningBalance, &hasUncharged)
+		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect, &x.OpeningBalance, &hasUncharged, &x.ForHold)
 	if hasParts {
 		length(c, &x.Parts, MaxParts)
 		for i := range x.Parts {

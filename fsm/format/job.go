@@ -61,21 +61,26 @@ func (op *Operation) Rivals(holdID []byte) []Rival {
 		}
 	}
 	isCharge := op.Kind == KindCharge
+	chargesHold := isCharge && len(op.Hold) > 0
 	add(job, true, isCharge)
-	add(opid.ChargeOf(job), true, isCharge)
-	if stem, suffix := opid.CutStep(job); op.Kind == KindDebit && suffix != "" {
+	add(opid.ChargeOf(job), true, chargesHold)
+	switch stem, suffix := opid.CutStep(job); {
+	case suffix == "", suffix == "/charge", len(op.Hold) > 0:
+	case op.Kind == KindDebit:
 		add(stem, true, false)
+		add(opid.ChargeOf(stem), true, false)
+	case isCharge: // a program may make its own steps with a library's charge
 		add(opid.ChargeOf(stem), true, false)
 	}
 	if !isCharge {
 		return rivals
 	}
 	for i, spelling := range spellings(job, holdID) {
-		if i > 0 {
+		if i > 0 && chargesHold {
 			add(opid.OfCharge(spelling, "/charge"), false, true)
 		}
 		for _, id := range opid.LateCharges(spelling) {
-			add(id, false, true)
+			add(id, chargesHold, true)
 		}
 	}
 	return rivals

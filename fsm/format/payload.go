@@ -7,8 +7,8 @@ import "slices"
 // operation's if it counts, otherwise 0. The state contains hashes of this encoding, so never
 // change it for an existing kind.
 func AppendPayload(dst []byte, op *Operation, issuedAt int64) []byte {
-	if op.Kind == KindCharge {
-		op = op.asContent()
+	if op.Kind == KindCharge && len(op.Hold) > 0 {
+		op = new(op.asContent())
 	}
 	start := len(dst)
 	dst = slices.Grow(dst, payloadFixed+MaxReferenceLen+2*MaxAccountLen)[:start+payloadFixed]

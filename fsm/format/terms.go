@@ -201,8 +201,9 @@ type Facts struct {
 	// RivalsThrough is the newest entry that the search for the operation's rivals has covered. It
 	// is 0 if the state remembered no rival then.
 	RivalsThrough uint64
-	// HoldInParts says that the hold of a charge's HoldEnd was made in parts.
+	// HoldInParts and HoldCode describe the hold of a charge's HoldEnd.
 	HoldInParts bool
+	HoldCode    uint32
 	// Uncharged is what a charge that is replayed after a restore must leave uncharged. It counts
 	// only if HasUncharged is set.
 	HasUncharged bool
@@ -265,7 +266,8 @@ func (op *Operation) codeTerms(c *coder) {
 	hasSource, hasPayment := f.Source != nil, f.Payment != 0
 	hasOverrun := f.Overrun != nil
 	hasRivals := f.RivalsThrough != 0
-	c.flags(&hasSource, &hasPayment, &hasOverrun, &f.ByCharger, &hasRivals, &f.HoldInParts, &f.HasUncharged)
+	hasHoldCode := f.HoldCode != 0
+	c.flags(&hasSource, &hasPayment, &hasOverrun, &f.ByCharger, &hasRivals, &f.HoldInParts, &f.HasUncharged, &hasHoldCode)
 	if present(c, hasSource, &f.Source) {
 		f.Source.code(c)
 	}
@@ -282,5 +284,9 @@ func (op *Operation) codeTerms(c *coder) {
 	}
 	if f.HasUncharged {
 		c.ints(&f.Uncharged)
+	}
+	if hasHoldCode {
+		codeUint(c, &f.HoldCode)
+		c.require(f.HoldCode != 0)
 	}
 }

@@ -14,8 +14,8 @@ func (u *unit) evaluateCharge(r *request) {
 		return
 	}
 	r.sides[format.SideNone] = spender
+	h, code := u.holdToCharge(r, spender)
 	mv := movement{from: u.levelsOf(spender), to: u.debitsAccount(spender.ledger), side: format.SideDebit, grants: true, charge: r.code}
-	h, code := u.holdToCharge(r.op, spender)
 	switch {
 	case code != format.CodeNone:
 		r.refuse(code, format.SideNone)
@@ -32,8 +32,10 @@ func (u *unit) evaluateCharge(r *request) {
 	}
 }
 
-// holdToCharge returns a charge's hold if that is open, or the code with which the hold refuses.
-func (u *unit) holdToCharge(op *format.Operation, spender *accountDraft) (*holdDraft, format.Code) {
+// holdToCharge returns a charge's hold if that is open, or the code with which the hold refuses. A
+// charge without a code gets that of its hold, even if the hold has ended.
+func (u *unit) holdToCharge(r *request, spender *accountDraft) (*holdDraft, format.Code) {
+	op := r.op
 	if len(op.Hold) == 0 {
 		return nil, format.CodeNone
 	}
@@ -41,12 +43,14 @@ func (u *unit) holdToCharge(op *format.Operation, spender *accountDraft) (*holdD
 	switch end := op.HoldEnd; {
 	case h != nil:
 	case end != nil && end.Kind != 0:
-		h = &holdDraft{hold: hold{account: end.Maker, state: endStates[end.Kind], parts: op.GetFacts().HoldInParts}}
+		facts := op.GetFacts()
+		h = &holdDraft{hold: hold{account: end.Maker, state: endStates[end.Kind], parts: facts.HoldInParts, code: facts.HoldCode}}
 	case end == nil && u.state.mayHaveFreed(op.Hold):
 		return nil, format.CodeNotSearched
 	default:
 		return nil, format.CodeNone
 	}
+	r.code = cmp.Or(r.code, h.code)
 	switch {
 	case h.maker() != spender.slot:
 		return nil, format.CodeHoldMismatch
@@ -63,8 +67,6 @@ func (u *unit) holdToCharge(op *format.Operation, spender *accountDraft) (*holdD
 }
 
 func (u *unit) chargeHold(r *request, h *holdDraft, mv movement) {
-	r.code = cmp.Or(r.code, h.code)
-	mv.charge = r.code
 	held := min(h.remaining, r.op.Amount-r.op.GetFacts().Uncharged)
 	e := u.capture(r, h, mv, held)
 	if e == nil {
@@ -82,6 +84,13 @@ func (u *unit) chargeAccount(r *request, mv movement) {
 	if !u.checkConditions(r, mv.subject(), mv.side) || r.op.Amount > 0 && !r.checkOpen(mv) {
 		return
 	}
+	if len(r.op.Hold) > 0 { // a debit has no other fields that lead to the hold
+		r.op = new(*r.op)
+		r.op.Code = r.code
+		if len(r.op.Reference) == 0 {
+			r.op.Reference = r.op.Hold
+		}
+	}
 	var e *entryDraft
 	if amount := u.coveredPart(r.op, 0, mv); amount == 0 {
 		e = u.post(r, format.EntryDebit, mv, 0)
@@ -90,10 +99,7 @@ func (u *unit) chargeAccount(r *request, mv movement) {
 	} else if e = u.move(r, format.EntryDebit, mv, amount); e == nil {
 		return
 	}
-	if len(r.op.Reference) == 0 && len(r.op.Hold) > 0 { // a debit has no other field for the hold
-		e.Op = new(*r.op)
-		e.Op.Reference = r.op.Hold
-	}
+	e.extend().ForHold = len(r.op.Hold) > 0
 	r.tellAmount(e.Amount)
 	e.noteUncharged(r)
 }

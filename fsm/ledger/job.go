@@ -1,7 +1,7 @@
 package ledger
 
 import (
-	"cmp"
+	"bytes"
 	"slices"
 	"strings"
 
@@ -30,6 +30,10 @@ func (s *State) rivalsOf(op *format.Operation) []format.Rival {
 // RivalsToSearch returns the rivals that the leader must look up in history, and notes in the
 // operation how far that search goes. isRecent says that the state remembers all of the job.
 func (s *State) RivalsToSearch(op *format.Operation, isRecent bool) []format.Rival {
+	if op.Kind == format.KindCharge && len(op.Hold) > 0 { // a fast clock can make an old hold's id look recent
+		_, remembered := s.findHold(op.Hold)
+		isRecent = isRecent && remembered
+	}
 	return slices.DeleteFunc(s.rivalsOf(op), func(rival format.Rival) bool {
 		kind, _ := s.ids.Applied(rival.ID)
 		if rival.Counts(kind) {
@@ -64,7 +68,8 @@ func (s *State) SetRival(op *format.Operation, rivals []format.Rival, entries []
 		if e == nil || areCallersOwn && !rivals[i].Charge {
 			continue
 		}
-		charged := rivals[i].Charge && e.BeginsCharge() && costOf(e) > 0 || rivals[i].Step && isOfStep(e)
+		isOwnID := !e.ChargesHold() && bytes.HasSuffix(e.OperationID, []byte("/charge"))
+		charged := rivals[i].Charge && e.BeginsCharge() && costOf(e) > 0 && !isOwnID || rivals[i].Step && isOfStep(e)
 		if charged && s.isSameJob(op, e) {
 			op.Found = s.foundFor(op, e)
 			op.Found.Same = repeats(op, e)
@@ -83,6 +88,9 @@ func (s *State) isSameJob(op *format.Operation, e *format.Entry) bool {
 	if op.Kind == format.KindHold { // its charge's id is used, for whichever account
 		return true
 	}
+	if op.Kind == format.KindCapture && !e.ChargesHold() { // a capture names no account to compare
+		return false
+	}
 	otherHold := len(op.Hold) > 0 && e.Hold != nil && !format.SameOperationID(op.Hold, e.Hold)
 	hasPayee := s.storedAccount(e.CreditSlot).flags&flagSystem == 0
 	return s.matchesAccounts(op, e) && !otherHold && !hasPayee && !e.InParts
@@ -90,44 +98,31 @@ func (s *State) isSameJob(op *format.Operation, e *format.Entry) bool {
 
 // repeats reports whether an operation gets the answer of the entry that has charged its job.
 func repeats(op *format.Operation, e *format.Entry) bool {
-	asked := demand{string(op.Text()), string(op.Reference), op.Amount}
-	done := demand{string(e.OperationID), string(e.Reference), costOf(e)}
+	sameID := format.SameOperationID(op.Text(), e.OperationID)
+	sameReference := bytes.Equal(op.Reference, e.Reference)
 	switch {
 	case op.Kind == format.KindHold:
 		return false
-	case op.Kind != format.KindCharge:
-		return e.More().Uncharged == 0 && asked.isStepOf(done) && (asked.isPart() || asked.amount == done.amount)
+	case op.Kind != format.KindCharge: // a step follows a charge
+		fits := op.Amount == booked(e)
+		if !sameID && isPart(op.ID) {
+			fits = op.Amount < booked(e)
+		}
+		return fits && e.More().Uncharged == 0 && (e.ChargesHold() || sameID && sameReference)
 	case e.BeginsCharge():
-		return asked.amount == done.amount
+		return op.Amount == costOf(e)
+	case sameID && len(op.Hold) == 0:
+		return op.Amount == booked(e) && sameReference
 	}
-	return done.isStepOf(asked)
+	// A charge follows a step. Without a hold, a step with another reference may be other work. A late
+	// step has its job as the default.
+	sameWork := len(op.Hold) > 0 || sameReference || len(op.Reference) == 0 && format.SameOperationID(e.Reference, op.Text())
+	return sameWork && (op.Amount > booked(e) || op.Amount == booked(e) && !isPart(e.OperationID))
 }
 
-// demand is what a charge or a step has asked for.
-type demand struct {
-	id, reference string
-	amount        int64
-}
-
-func (d demand) isPart() bool {
-	_, suffix := opid.CutStep(d.id)
+func isPart(id []byte) bool {
+	_, suffix := opid.CutStep(string(id))
 	return strings.HasPrefix(suffix, "/part")
-}
-
-// isStepOf reports whether a step fits a charge. Without a hold, similar ids may be other work.
-func (d demand) isStepOf(charge demand) bool {
-	_, suffix := opid.CutStep(charge.id)
-	hasHold := suffix == "/charge"
-	job, _ := opid.CutStep(d.id)
-	switch {
-	case !hasHold && d.reference != charge.reference && d.reference != cmp.Or(charge.reference, job): // a late step names its job
-		return false
-	case !hasHold && format.SameOperationID([]byte(d.id), []byte(charge.id)):
-		return d.amount == charge.amount
-	case d.isPart():
-		return d.amount < charge.amount
-	}
-	return d.amount <= charge.amount
 }
 
 // booked returns what a capture or a debit has moved, with its excess.

@@ -184,7 +184,7 @@ func samples(t *testing.T) map[string][]byte {
 		}),
 		"operations-10": encodeAt(t, Version10, []format.Operation{{
 			ID: []byte("job/charge"), Attempt: 1, Kind: format.KindCharge, Debit: []byte("ann"), Amount: 5, Hold: []byte("job"),
-			Facts: &format.Facts{RivalsThrough: 7, HoldInParts: true, HasUncharged: true, Uncharged: 2},
+			Facts: &format.Facts{RivalsThrough: 7, HoldInParts: true, HoldCode: 3, HasUncharged: true, Uncharged: 2},
 		}}),
 		"save-sink-8": must(EncodeSaveSink(sampleTime, 8, &sinks.Sink{
 			Name: "nats/events", Position: 2, Destination: sinks.Destination{Fingerprint: 3, Messages: 4, Lost: true},

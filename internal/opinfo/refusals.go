@@ -26,9 +26,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 			when:   sets("overrun"),
 			remedy: "This charge may have been booked, even late or in part. Before you give it a new [id], look the id up: [find]",
 		}, {
-			when: isKind[ballastv1.Charge],
-			remedy: "A job is charged once, and a retry needs the same amount, [reference], [code] and [event_time]. " +
-				"To see what was booked: [find]",
+			when:   isKind[ballastv1.Charge],
+			remedy: "A job is charged once, so a retry must ask for the same. To see what was booked: [find]",
 		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_SUPERSEDED: {
@@ -230,8 +229,9 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Remedy: "Add [spend_grants], or capture without [credit_account]. Next time, create the hold with [no_grants]",
 	},
 	ballastv1.ResultCode_RESULT_CODE_RESTRICTED_CREDIT: {
-		Cause:  "hold {hold} is paid from credit that is only for charges with its code",
-		Remedy: "Capture it without [code] and [credit_account]",
+		Cause:    "hold {hold} is paid from credit that is only for charges with its code",
+		Remedy:   "Capture it without [code] and [credit_account]",
+		variants: []variant{{when: isKind[ballastv1.Charge], once: "you have left out the code"}},
 	},
 
 	// Refunds and chargebacks.

@@ -21,6 +21,14 @@ type meeting struct {
 	charge        func(cost int64) *ballastv1.Operation
 }
 
+// afterCharge returns the answer to the step after a whole charge of 3.00.
+func (m meeting) afterCharge() string {
+	if strings.HasSuffix(m.name, "none, step JOB/part1") {
+		return "CONFLICT"
+	}
+	return "posted 700, uncharged 0, replayed true"
+}
+
 // meetings returns a job for each step and each form of id.
 func (s *shop) meetings() (all []meeting) {
 	s.Pass(s.t, time.Hour)
@@ -145,7 +153,7 @@ func TestStepAfterAWholeCharge(t *testing.T) {
 		s.answers(m, "posted 700, uncharged 0, replayed false", m.charge(300))
 	}, func(s *shop, m meeting) {
 		s.answers(m, "CONFLICT", m.step(301))
-		s.answers(m, "posted 700, uncharged 0, replayed true", m.step(300-m.lacking))
+		s.answers(m, m.afterCharge(), m.step(300-m.lacking))
 	})
 }
 
@@ -163,18 +171,18 @@ func TestChargeAndStepShareALogEntry(t *testing.T) {
 	for _, stepFirst := range []bool{true, false} {
 		s := newShop(t, format.Version10)
 		for _, m := range s.meetings() {
-			first, second, uncharged := m.charge(300), m.step(300-m.lacking), int64(0)
+			first, second, want := m.charge(300), m.step(300-m.lacking), m.afterCharge()
 			if strings.HasSuffix(m.name, "/charge") || strings.HasSuffix(m.name, "none, step JOB") {
 				continue // one request cannot have an id twice
 			}
 			if stepFirst {
 				first, second = second, first
-				uncharged = m.lacking
+				want = fmt.Sprintf("posted %d, uncharged %d, replayed true", 700+m.lacking, m.lacking)
 			}
 			first.Linked = true
 			s.answers(m, "INVALID", first, second)
 			first.Linked = false
-			s.answers(m, fmt.Sprintf("posted %d, uncharged %d, replayed true", 700+uncharged, uncharged), first, second)
+			s.answers(m, want, first, second)
 		}
 	}
 }
@@ -229,9 +237,44 @@ func TestSpellingsOfOneChargeAreARepeat(t *testing.T) {
 	job := s.timedID(0xabc)
 	s.do("APPLIED", "", chargeOf(strings.ToUpper(job), 100))
 	again := s.op("", chargeOf(job, 100))
-	again.Reference = s.outcomeOf(job + "/charge").GetEntry().GetReference()
-	if s.Submit(t, "APPLIED", again); again.GetReference() != strings.ToUpper(job) {
-		t.Errorf("the debit has the reference %q, want the hold's id", again.GetReference())
+	again.Reference = "another process"
+	again.Code = 7
+	s.Submit(t, "APPLIED", again)
+	if reference := s.outcomeOf(job + "/charge").GetEntry().GetReference(); reference != strings.ToUpper(job) {
+		t.Errorf("the debit has the reference %q, want the hold's id", reference)
 	}
 	s.wantPosted(900)
+}
+
+func TestCallersOwnIDThatEndsInChargeNamesNoHold(t *testing.T) {
+	s := newShop(t, format.Version10)
+	for _, id := range []string{"usage/charge", "usage"} {
+		s.do("APPLIED", id, chargeOf("", 100))
+	}
+	s.wantPosted(800)
+	s.do("APPLIED", "funds", &ballastv1.Credit{Account: "busy", Amount: 100})
+	s.do("APPLIED", "job/charge", &ballastv1.Charge{Account: "busy", Amount: 100})
+	s.hold("job", time.Hour)
+	s.do("CONFLICT", "job/charge", &ballastv1.CaptureHold{Hold: "job", Amount: 100})
+}
+
+func TestChargeUnderTheIDOfALateStepIsTheHoldsCharge(t *testing.T) {
+	s := newShop(t, format.Version10)
+	s.do("APPLIED", "first/late", chargeOf("", 100))
+	s.do("APPLIED", "", chargeOf("first", 100))
+	s.do("APPLIED", "", chargeOf("second", 100))
+	s.do("APPLIED", "second/late", chargeOf("", 100))
+	s.wantPosted(800)
+}
+
+func TestJobWhoseIDWasMadeByAFastClockIsChargedOnce(t *testing.T) {
+	s := newShop(t, format.Version10)
+	s.Now = s.Now.Add(2 * time.Hour)
+	job := s.timedID(1)
+	s.Now = s.Now.Add(-2 * time.Hour)
+	s.do("APPLIED", job+"/late", overrun("ann", 300))
+	s.busyFor(time.Minute)
+	s.Pass(t, 2*time.Hour)
+	s.do("APPLIED", "", chargeOf(job, 300))
+	s.wantPosted(700)
 }

@@ -130,18 +130,33 @@ func TestChargeOfNothingOnlyVoids(t *testing.T) {
 func TestRefusedChargeStaysRefusedAndBlocksNoOther(t *testing.T) {
 	s := newShop(t, format.Version10)
 	s.hold("job", time.Hour)
+	s.do("APPLIED", "reserved", &ballastv1.Hold{Account: "ann", Amount: 1, Timeout: int64(day), NoGrants: true})
 	s.do("APPLIED", "freeze", &ballastv1.SetFrozen{Account: "ann", Frozen: true})
-	first, second := s.op("", chargeOf("job", 10)), s.op("", chargeOf("job", 20))
-	s.Submit(t, "ACCOUNT_FROZEN", first)
-	s.Submit(t, "ACCOUNT_FROZEN", second)
+	s.do("ACCOUNT_FROZEN", "job/charge", &ballastv1.CaptureHold{Hold: "job"})
+	refuseAll := func() {
+		s.Pass(t, time.Second) // each retry over HTTP is issued anew
+		for attempt := range uint32(2) {
+			again := s.op("", chargeOf("job", 10))
+			again.Attempt = attempt + 1
+			s.Submit(t, "ACCOUNT_FROZEN", again)
+		}
+		s.do("ACCOUNT_FROZEN", "", chargeOf("job", 20))
+		s.do("HOLD_RESERVED", "", chargeOf("reserved", 20))
+	}
+	refuseAll()
 	s.do("APPLIED", "thaw", &ballastv1.SetFrozen{Account: "ann"})
-	s.Submit(t, "ACCOUNT_FROZEN", first)
-	s.Submit(t, "ACCOUNT_FROZEN", second)
+	s.do("APPLIED", "void", &ballastv1.VoidHold{Hold: "reserved"})
+	refuseAll()
+	s.Member = s.RestartOn(t, s.Dir)
+	refuseAll()
+	again := s.op("", chargeOf("reserved", 20))
+	again.RetryRefused = true
+	s.Submit(t, "APPLIED", again)
 	linked := s.op("", chargeOf("job", 30))
 	linked.Linked = true
 	s.Submit(t, "GROUP_REFUSED INSUFFICIENT_FUNDS", linked, s.op("fee", &ballastv1.Debit{Account: "ann", Amount: 5000}))
 	s.do("APPLIED", "", chargeOf("job", 30))
-	s.wantPosted(970)
+	s.wantPosted(950)
 }
 
 // One log entry expires only 1,000 holds.
@@ -171,4 +186,24 @@ func TestReplayedChargeDoesNotDecideAgain(t *testing.T) {
 		s.wantCharged(s.do("APPLIED", "", chargeOf(hold, 2000)), 300, 1700)
 	}
 	s.do("INSUFFICIENT_FUNDS", "", replay("dear", 1))
+	s.Pass(t, time.Second)
+	s.wantCharged(s.do("APPLIED", "", chargeOf("dear", 2000)), 400, 1600)
+}
+
+func TestLateChargeHasTheCodeOfItsHold(t *testing.T) {
+	for name, pause := range pauses {
+		t.Run(name, func(t *testing.T) {
+			s := newShop(t, format.Version10)
+			s.do("APPLIED", "pack", &ballastv1.CreateGrant{Account: "ann", Amount: 500, Only: []string{"7"}})
+			hold := s.op("job", &ballastv1.Hold{Account: "ann", Amount: 100, Timeout: 1})
+			hold.Code = 7
+			s.Submit(t, "APPLIED", hold)
+			s.Pass(t, time.Second)
+			pause(s)
+			s.wantCharged(s.do("APPLIED", "", chargeOf("job", 1500)), 1500, 0)
+			if code := s.outcomeOf("job/charge").GetEntry().GetCode(); code != 7 {
+				t.Errorf("the debit has the code %d, want 7", code)
+			}
+		})
+	}
 }

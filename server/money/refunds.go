@@ -93,7 +93,7 @@ func lateCharge(ctx context.Context, store Store, id string) (late *format.Entry
 	if err != nil {
 		return nil, err
 	}
-	if charge.BeginsCharge() {
+	if charge.ChargesHold() {
 		return &charge, nil
 	}
 	for _, derived := range opid.LateCharges(id) {
