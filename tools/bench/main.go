@@ -45,6 +45,7 @@ func command() *cobra.Command {
 		failover.SickLeader(),
 		kinds.Command(),
 		outgrown.Command(),
+		prepaid.Charges(),
 		prepaid.Rates(),
 		prepaid.Reports(),
 		storage.History(),

@@ -50,6 +50,7 @@ func TestSmoke(t *testing.T) {
 			"compare lone unary-reads redis-pipe http --accounts 100 --warmup 0s --duration 200ms --beside raft,redis,empty-handler",
 			"| ballast | redis-incrby | redis-script | raft |", "| p99, ms | # | # | # | # |", "| ballast-http | empty-handler |",
 		},
+		{"charges --duration 500ms", "| HTTP, 64 callers | # |", "| Go, 256 callers | # |"},
 		{"cost --accounts 100 --operations 5000", "idle leader, % of a processor | # |", "bulk: processor s for a million operations | # |"},
 		{"elections --transfers 1 --faults 0 --load 200ms", "by a transfer, ms | ", "full load: elections | "},
 		{"failover killed-leader frozen-leader --callers go,http,redis", "| Go | # | # |", "| the election | # | # |"},

@@ -1,5 +1,5 @@
-// Package prepaid measures what grants, allowances and budgets cost beside plain accounts, and the
-// reports of a month.
+// Package prepaid measures what grants, allowances and budgets cost beside plain accounts, holds
+// with their charges, and the reports of a month.
 package prepaid
 
 import (
