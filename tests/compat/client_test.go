@@ -3,11 +3,11 @@
 package compat
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -35,7 +35,7 @@ func testReleasedTestsOfTheClient(t *testing.T, r release) {
 			text, err := os.ReadFile(file)
 			must(t, err)
 			if external.Match(text) {
-				replaced[filepath.Join(here, filepath.Base(file))] = withoutLowerCaseCurrency(t, text)
+				replaced[filepath.Join(here, filepath.Base(file))] = withoutOutdatedDetails(t, text)
 			}
 		}
 	}
@@ -55,11 +55,16 @@ const correctedTest = "^TestChangesLeaveADeadMember$"
 // client probes with Status. This tree's test of that name checks that a long read is sent once.
 const probeTest = "^TestALongReadIsNotCutOffWhileItsMemberAnswers$"
 
-// withoutLowerCaseCurrency returns the path of a copy of a released test. 0.4.0 has "usd" as its
-// example of a wrong currency. That is accepted now, so the copy has one that is still wrong.
-func withoutLowerCaseCurrency(t *testing.T, text []byte) string {
+// outdatedDetails replaces what released tests may no longer expect.
+var outdatedDetails = strings.NewReplacer(
+	`WithPrice(1, "usd")`, `WithPrice(1, "dollar")`, // the example of a wrong currency in 0.4.0 is valid
+	`hold.ID()+"/late"`, `hold.ID()+"/charge"`, // the id of the charge of an expired hold
+)
+
+// withoutOutdatedDetails returns the path of a copy of a released test.
+func withoutOutdatedDetails(t *testing.T, text []byte) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "released_test.go")
-	must(t, os.WriteFile(path, bytes.Replace(text, []byte(`WithPrice(1, "usd")`), []byte(`WithPrice(1, "dollar")`), 1), 0o600))
+	must(t, os.WriteFile(path, []byte(outdatedDetails.Replace(string(text))), 0o600))
 	return path
 }
