@@ -23,7 +23,8 @@ const (
 	timedHeartbeats = 32
 )
 
-// window sizes the appends for one member that catches up.
+// window sizes the appends for one member that catches up. In a pipeline, it only bounds the entries
+// that the transport adds.
 type window struct {
 	mu   sync.Mutex
 	size int
@@ -34,6 +35,13 @@ type window struct {
 	fastest, small time.Duration
 	// behind means that an append was shortened or interrupted since raft last asked for a pipeline.
 	behind bool
+}
+
+// bytes returns the size of the next append.
+func (w *window) bytes() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return max(w.size, minWindow)
 }
 
 // shorten reduces an append to the window, but leaves it one entry.
@@ -95,6 +103,13 @@ func (w *window) restart() {
 	w.size, w.behind = 0, true
 }
 
+// reset returns to the smallest size, because the link may have changed.
+func (w *window) reset() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.size = 0
+}
+
 // caughtUp reports whether raft's last round of appends fitted the window, and starts the next.
 func (w *window) caughtUp() bool {
 	w.mu.Lock()
@@ -103,7 +118,6 @@ func (w *window) caughtUp() bool {
 		w.behind = false
 		return false
 	}
-	w.size = 0
 	return true
 }
 

@@ -32,9 +32,9 @@ const (
 	minMaxMessageBytes = 2*chunkBytes + messageOverhead
 	// connBuffer is how many bytes a connection reads or writes at a time: most of a proposal.
 	connBuffer = 128 << 10
-	// connWindow is how many bytes a member may send on a stream, and on a connection, before they
-	// are read. It fits two full appends, or what is in transit at 40 MB/s over a network of 100
-	// ms. If it is not set, gRPC estimates it and sends a ping for nearly every message.
+	// connWindow is how many bytes a member may send in answers, on a stream and on a connection,
+	// before they are read. It fits what is in transit at 40 MB/s over a network of 100 ms. If it is
+	// not set, gRPC estimates it and sends a ping for nearly every message.
 	connWindow = 4 << 20
 	// maxStreams bounds the concurrent calls on one connection. Members need only a few.
 	maxStreams = 1024
@@ -43,8 +43,6 @@ const (
 	keptHandlers = 16
 	// maxHeaderBytes bounds the headers of a call.
 	maxHeaderBytes = 16 << 10
-	// pipelineDepth is how many appends of raft a pipeline keeps in flight.
-	pipelineDepth = 2
 )
 
 // Config configures a Transport.
@@ -158,6 +156,10 @@ type Config struct {
 	// Covered returns index and term of this member's latest snapshot if it has no log, or if its
 	// log begins after the entry previous. Otherwise it returns 0. Default: 0.
 	Covered func(previous uint64) (index, term uint64)
+	// GetLog reads an entry of raft's log, and LastIndex returns raft's last index. Set both or
+	// neither. nil: appends carry only the entries that raft has loaded.
+	GetLog    func(index uint64, entry *raft.Log) error
+	LastIndex func() uint64
 	// Gather is how long entries for non-voters are collected, at most, before the next append.
 	// Stale reads from such a member can be older by up to twice this time. Default 50 ms.
 	Gather time.Duration
@@ -402,6 +404,6 @@ func ServerOptions(maxMessageBytes int) []grpc.ServerOption {
 		grpc.NumStreamWorkers(keptHandlers),
 		grpc.ConnectionTimeout(10*time.Second),
 		grpc.ReadBufferSize(connBuffer), grpc.WriteBufferSize(connBuffer),
-		grpc.StaticStreamWindowSize(connWindow), grpc.StaticConnWindowSize(connWindow),
+		grpc.StaticStreamWindowSize(maxFlightBytes), grpc.StaticConnWindowSize(maxFlightBytes),
 	)
 }

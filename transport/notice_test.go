@@ -38,7 +38,7 @@ func TestAnIdleLeaderRarelyRepeatsItsCommitIndex(t *testing.T) {
 			return false
 		}
 		<-line.Consumer()
-		eventually(t, "no append is in flight", func() bool { return len(line.(*pipeline).slots) == 0 })
+		eventually(t, "no append is in flight", func() bool { return line.(*pipeline).flight.isEmpty() })
 		return true
 	}
 	for committed := range uint64(3) {
@@ -76,7 +76,7 @@ func TestRepeatsAreSentWhileAnAnswerIsOutstanding(t *testing.T) {
 	}
 	defer line.Close()
 	var last raft.AppendFuture
-	for i := 0; i < pipelineDepth && err == nil; i++ {
+	for i := 0; i < minDepth && err == nil; i++ {
 		last, err = line.AppendEntries(appendOf(a, 10, 0, 0), &raft.AppendEntriesResponse{})
 	}
 	close(synced)

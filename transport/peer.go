@@ -90,12 +90,13 @@ func callUntil[Q, A any](ctx context.Context, p *peer, l *link, what string, m m
 }
 
 // sendAppend sends one append in bursts, and waits for as long as its bytes move. If the peer
-// catches up, the append is first shortened to the peer's window.
+// catches up, the append is first fitted to the peer's window.
 func (p *peer) sendAppend(r *raft.AppendEntriesRequest) (*raftv1.AppendEntriesResponse, error) {
 	t := p.transport
 	if catchesUp(r) {
 		p.window.shorten(r)
 	}
+	t.config.extend(r, min(p.window.bytes(), t.config.MaxAppendBytes))
 	bytes := appendBytes(r.Entries)
 	m := p.appendMessage(r)
 	m.LeaderCommitIndex = provenCommit(r)

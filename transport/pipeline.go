@@ -46,10 +46,10 @@ type pipeline struct {
 	notice  commitNotice
 	noticed time.Time
 
-	// An append occupies a place in slots until it is answered, and one in untaken until raft has
+	// An append occupies a place in flight until it is answered, and one in untaken until raft has
 	// taken the answer. inFlight and answered have the same capacities, so sending to them never
 	// blocks.
-	slots    chan struct{}
+	flight   *flight
 	untaken  chan struct{}
 	inFlight chan *appendFuture // from sender to reader, in the order sent
 	answered chan *appendFuture // from reader to deliverer
@@ -67,8 +67,10 @@ type appendFuture struct {
 	answer  *raft.AppendEntriesResponse
 	parts   int
 	bytes   int
-	done    chan struct{}
-	err     error
+	// logBytes is the count of the log's growth when the append was sent.
+	logBytes int
+	done     chan struct{}
+	err      error
 }
 
 func (f *appendFuture) Error() error                          { <-f.done; return f.err }
@@ -96,9 +98,9 @@ func openPipeline(p *peer) (*pipeline, error) {
 	}
 	l := &pipeline{
 		peer: p, stream: stream, ctx: ctx, end: end,
-		slots:    make(chan struct{}, pipelineDepth),
+		flight:   newFlight(p.window.roundTrip),
 		untaken:  make(chan struct{}, answerBacklog),
-		inFlight: make(chan *appendFuture, pipelineDepth),
+		inFlight: make(chan *appendFuture, maxDepth),
 		answered: make(chan *appendFuture, answerBacklog),
 		taken:    make(chan raft.AppendFuture),
 
@@ -111,25 +113,29 @@ func openPipeline(p *peer) (*pipeline, error) {
 	return l, nil
 }
 
-// AppendEntries sends an append once fewer than two are in flight. If the pipeline has ended, it
-// fails at once.
+// AppendEntries sends an append once there is room in flight, and may add entries to args. If the
+// pipeline has ended, it fails at once.
 func (l *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if l.repeats(args) {
 		f := &appendFuture{started: time.Now(), request: args, answer: resp, done: make(chan struct{})}
 		f.finish(errRepeated)
 		return f, nil
 	}
-	parts, err := l.peer.transport.config.split(args)
-	if err != nil {
-		return nil, l.peer.failed("append", err)
-	}
-	f := &appendFuture{
-		started: time.Now(), request: args, answer: resp,
-		parts: len(parts), bytes: appendBytes(args.Entries), done: make(chan struct{}),
-	}
 	if err := l.takePlace(); err != nil {
 		return nil, err
 	}
+	t := l.peer.transport
+	t.config.extend(args, l.peer.window.bytes())
+	parts, err := t.config.split(args)
+	if err != nil {
+		<-l.untaken
+		return nil, l.peer.failed("append", err)
+	}
+	f := &appendFuture{
+		started: time.Now(), request: args, answer: resp, logBytes: t.growth.read(),
+		parts: len(parts), bytes: appendBytes(args.Entries), done: make(chan struct{}),
+	}
+	l.flight.launch(f.bytes)
 	l.inFlight <- f // from here on, the reader bounds the time for sending
 	for _, part := range parts {
 		m := l.peer.appendMessage(part)
@@ -167,7 +173,7 @@ func (l *pipeline) repeats(r *raft.AppendEntriesRequest) bool {
 		return false
 	}
 	notice := commitNotice{r.Term, r.PrevLogEntry, r.LeaderCommitIndex}
-	if notice == l.notice && len(l.slots) == 0 && time.Since(l.noticed) < noticeEvery {
+	if notice == l.notice && l.flight.isEmpty() && time.Since(l.noticed) < noticeEvery {
 		return true
 	}
 	l.notice, l.noticed = notice, time.Now()
@@ -189,12 +195,10 @@ func (l *pipeline) takePlace() error {
 	case <-l.ctx.Done():
 		return l.ended()
 	}
-	select {
-	case l.slots <- struct{}{}:
-		return nil
-	case <-l.ctx.Done():
+	if !l.flight.awaitRoom(l.ctx) {
 		return l.ended()
 	}
+	return nil
 }
 
 // abandon waits until the reader has stopped writing to f's answer, which belongs to the caller.
@@ -215,6 +219,7 @@ func (l *pipeline) Close() error {
 	l.close()
 	<-l.readerDone
 	l.delivery.Wait()
+	l.peer.window.reset()
 	return nil
 }
 
@@ -233,7 +238,7 @@ func (l *pipeline) readAnswers() {
 			if err == nil {
 				l.hand(f)
 			}
-			<-l.slots
+			l.flight.land(f.bytes, time.Since(f.started))
 		case <-l.ctx.Done():
 			l.failInFlight()
 			return
@@ -263,6 +268,7 @@ func (l *pipeline) readAnswer(f *appendFuture) error {
 		}
 	}
 	stop() // the peer has done its part
+	l.peer.window.adapt(len(f.request.Entries), f.bytes, time.Since(f.started), l.peer.transport.growth.read()-f.logBytes)
 	l.peer.transport.followers.note(l.peer.id, f.request, last, time.Now())
 	if err := l.peer.transport.storedHere(l.ctx, f.request, f.answer); err != nil {
 		l.end(err)

@@ -9,13 +9,14 @@ import (
 
 	"github.com/ballastdb/ballast/internal/guard"
 	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/transport"
 )
 
 const (
-	// maxAppendEntries bounds the entries in one append, in one read of the log cache and in one
+	// maxAppendEntries bounds the entries that raft loads for one append, and the entries in one
 	// batch for the state machine. Entries are proposals of up to 256 KiB, so this is up to 16 MiB.
 	// Raft also allocates this many slots at every commit.
-	maxAppendEntries = 64
+	maxAppendEntries = transport.RaftAppendEntries
 	// unboundedAppendEntries is raft's own maximum.
 	unboundedAppendEntries = 1024
 	// commitTimeout is how soon followers learn the latest commit index when nothing more is

@@ -148,6 +148,7 @@ func (n *node) openTransport() (err error) {
 		Room:        n.room.RoomForLog,
 		Fitness:     n.leadership.fitness,
 		Writing:     func() bool { return n.log.Writes().Running > 0 },
+		GetLog:      n.asyncLog.GetLog,
 		Stored:      n.asyncLog.Stored,
 		Dial:        n.Host.dialMember,
 		Credentials: n.security.Peer, Caller: n.security.Caller(),
@@ -158,6 +159,7 @@ func (n *node) openTransport() (err error) {
 		LeaderTimeout: n.Config.HeartbeatTimeout,
 		// Called only once members are served, which is after raft was started.
 		CurrentTerm: func() uint64 { return n.raft.CurrentTerm() },
+		LastIndex:   func() uint64 { return n.raft.LastIndex() },
 		Position:    func() transport.Position { return transport.PositionOf(n.raft) },
 		Leading:     func(term uint64) bool { return n.leading() && n.raft.CurrentTerm() == term },
 	})

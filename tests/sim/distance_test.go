@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -61,4 +63,104 @@ func TestANeededFollowerCatchesUpAsFastAsASpareOne(t *testing.T) {
 			})
 		})
 	}
+}
+
+// stream makes so many writes a second, each with a log entry of its own, until stop is called.
+func (w *world) stream(rate int) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		for wait.For(ctx, time.Second/time.Duration(rate)) == nil {
+			go w.client.Credit(context.Background(), filler, 1) //nolint:errcheck // the scenes check the log's growth
+		}
+	}()
+	return cancel
+}
+
+// moveAway puts a round trip between a host and all others, and gives all hosts fast disks.
+func (w *world) moveAway(far *host, roundTrip time.Duration) {
+	w.network.imposeBothWays(rule{from: []string{far.ip}, to: ipsOf(w.hosts), delay: roundTrip / 2})
+	for _, h := range w.hosts {
+		h.syncTime.Store(int64(-time.Millisecond))
+	}
+	time.Sleep(40 * (roundTrip + 100*time.Millisecond)) // until heartbeats have measured the distance
+}
+
+// wantLevelLag checks that a member applies each committed entry within a round trip.
+func (w *world) wantLevelLag(far *host, roundTrip time.Duration) {
+	leader := w.leader()
+	first := w.status(leader).GetCommitIndex()
+	for began := time.Now(); time.Since(began) < 2*time.Second; {
+		index := w.status(leader).GetCommitIndex()
+		time.Sleep(roundTrip)
+		applied := w.status(far).GetAppliedIndex()
+		w.want(applied >= index, "after a round trip, %s has applied %d of %d entries", far.name, applied, index)
+	}
+	grown := w.status(leader).GetCommitIndex() - first
+	w.want(grown > 1500, "the log has grown by only %d entries", grown)
+}
+
+func TestADistantMemberKeepsUp(t *testing.T) {
+	const roundTrip, rate = 300 * time.Millisecond, 1000
+	for name, play := range map[string]func(w *world, near, far *host){
+		"and-replaces-the-near-one": func(w *world, near, far *host) {
+			defer w.stream(rate)()
+			time.Sleep(2 * roundTrip)
+			w.wantLevelLag(far, roundTrip)
+			defer near.down(kill)()
+			began := time.Now()
+			w.credit()
+			w.say("the next write took %v", time.Since(began))
+			w.want(time.Since(began) < time.Second, "the write was too slow")
+		},
+		"and-takes-the-lead": func(w *world, _, far *host) {
+			defer w.stream(rate)()
+			time.Sleep(time.Second)
+			w.transfer(far.name)
+			w.want(w.leader() == far, "%s does not lead", far.name)
+			w.credit()
+		},
+		"after-a-stall": func(w *world, _, far *host) {
+			resume := raise(&far.stuck)
+			stop := w.stream(rate)
+			time.Sleep(3 * time.Second)
+			stop()
+			resume()
+			w.say("the backlog took %v", w.timeToApply(far, w.status(w.leader()).GetCommitIndex(), 2*time.Second))
+		},
+		"after-a-restart": func(w *world, _, far *host) {
+			up := far.down(terminate)
+			w.fillLog(5000, 1)
+			up()
+			w.say("the backlog took %v", w.timeToApply(far, w.status(w.leader()).GetCommitIndex(), 10*time.Second))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scene(t, three, func(w *world) {
+				near, far := w.followers()[0], w.followers()[1]
+				w.moveAway(far, roundTrip)
+				play(w, near, far)
+			})
+		})
+	}
+}
+
+func TestADistantStandbyKeepsUp(t *testing.T) {
+	const roundTrip = 300 * time.Millisecond
+	scene(t, shape{Members: 3, LogStore: "wal"}, func(w *world) {
+		standby := w.hosts[3]
+		standby.wanted.Store(true)
+		w.renew(standby)
+		w.await("the standby is not added", commandLimit, func(ctx context.Context) error {
+			_, err := membership.Add(ctx, w.client.Operator(), standby.address(operatorPort), true, membership.Silent)
+			return err
+		})
+		w.moveAway(standby, roundTrip)
+		defer w.stream(1000)()
+		time.Sleep(2 * roundTrip)
+		w.wantLevelLag(standby, roundTrip)
+		w.await("the standby is not promoted", 2*time.Second, func(ctx context.Context) error {
+			_, err := w.client.Operator().PromoteMember(ctx, standby.name, true)
+			return err
+		})
+	})
 }
