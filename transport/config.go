@@ -176,7 +176,8 @@ type Config struct {
 	MaxAppendBytes int
 }
 
-// Timeouts bound every wait of the transport. Safety does not depend on them.
+// Timeouts bound every wait of the transport. Safety does not depend on them. The defaults
+// that wait for a peer grow with Config.LeaderTimeout: see withDefaults.
 type Timeouts struct {
 	// Heartbeat bounds one heartbeat. Set it above the usual stall of the receiver's disk, because
 	// heartbeats queue behind raft's writes. Default 1 s.
@@ -216,30 +217,37 @@ type Timeouts struct {
 	// Probe bounds the check of a peer that did not answer a call in time. If it fails, the
 	// connection is replaced. Default 500 ms.
 	Probe time.Duration
+	// Connect bounds one attempt to connect. After a lost SYN, a new attempt is faster than waiting.
+	// Default 1 s.
+	Connect time.Duration
 }
 
 // unguardedHeartbeat is raft's heartbeat interval at timeouts of 1 s. It looks like a natural
 // limit, but disks usually stall for longer.
 const unguardedHeartbeat = 100 * time.Millisecond
 
-func (t Timeouts) withDefaults() Timeouts {
+// withDefaults fills in the limits that are zero. An operator who raises the leader's timeout
+// expects longer pauses, and no limit may take such a pause for a dead connection.
+func (t Timeouts) withDefaults(leaderTimeout time.Duration) Timeouts {
+	pause := max(leaderTimeout, 500*time.Millisecond)
 	set := func(d *time.Duration, value time.Duration) {
 		if *d == 0 {
 			*d = value
 		}
 	}
-	set(&t.Heartbeat, time.Second)
-	set(&t.Vote, time.Second)
-	set(&t.Confirm, time.Second)
-	set(&t.Append, 5*time.Second)
+	set(&t.Heartbeat, 2*pause)
+	set(&t.Vote, 2*pause)
+	set(&t.Confirm, 2*pause)
+	set(&t.Connect, 2*pause)
+	set(&t.Append, 10*pause)
 	set(&t.InstallTurn, 10*time.Minute)
 	set(&t.InstallOthers, 30*time.Second)
-	set(&t.InstallIdle, 10*time.Second)
-	set(&t.InstallAnswer, 30*time.Second)
+	set(&t.InstallIdle, max(10*time.Second, 4*pause))
+	set(&t.InstallAnswer, max(30*time.Second, 12*pause))
 	set(&t.PinAfter, time.Minute)
-	set(&t.Reach, 500*time.Millisecond)
+	set(&t.Reach, pause)
 	set(&t.Unreached, 10*time.Second)
-	set(&t.Probe, 500*time.Millisecond)
+	set(&t.Probe, pause)
 	if t.AppendRate == 0 {
 		t.AppendRate = 1 << 20
 	}
@@ -256,7 +264,7 @@ func (t Timeouts) forAppend(bytes int) time.Duration {
 
 // complete fills in the defaults and refuses invalid settings.
 func (c Config) complete() (Config, error) {
-	c.Timeouts = c.Timeouts.withDefaults()
+	c.Timeouts = c.Timeouts.withDefaults(c.LeaderTimeout)
 	if c.MaxMessageBytes == 0 {
 		c.MaxMessageBytes = DefaultMaxMessageBytes
 	}

@@ -163,7 +163,7 @@ func waitPeer(t *testing.T, m *member) {
 // TestRatesThatAreRefused: such a slow transfer would look stalled.
 func TestRatesThatAreRefused(t *testing.T) {
 	for rate, good := range map[int]bool{0: true, 1 << 20: true, 1000: false, -1: false} {
-		c := Config{Timeouts: Timeouts{}.withDefaults()}
+		c := Config{Timeouts: Timeouts{}.withDefaults(0)}
 		if err := c.checkPace(1, rate); (err == nil) != good {
 			t.Errorf("a rate of %d: %v", rate, err)
 		}

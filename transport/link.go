@@ -19,9 +19,6 @@ const (
 	// member that comes back is found within half a second.
 	firstRedial = 50 * time.Millisecond
 	maxRedial   = 500 * time.Millisecond
-	// connectTimeout bounds one attempt to connect. After a lost SYN, a new attempt is faster than
-	// waiting.
-	connectTimeout = time.Second
 	// unusedFor is how long a link may be unused before its connection is closed.
 	unusedFor = 5 * time.Minute
 )
@@ -51,7 +48,7 @@ func newLink(c *Config, name, address string) (*link, error) {
 		grpc.WithContextDialer(dial),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: firstRedial, Multiplier: 1.6, Jitter: 0.2, MaxDelay: maxRedial},
-			MinConnectTimeout: connectTimeout,
+			MinConnectTimeout: c.Timeouts.Connect,
 		}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(c.MaxMessageBytes), grpc.MaxCallSendMsgSize(c.MaxMessageBytes)),
 		grpc.WithReadBufferSize(connBuffer),

@@ -137,6 +137,7 @@ func (p *process) callers(pages transport.Pages) (*transport.Transport, error) {
 		Identity: p.identity, LocalID: p.id, LocalAddress: raft.ServerAddress(p.Config.MemberAddress),
 		Logger: p.Logger.Named("transport"), Stager: refusingStager{}, CurrentTerm: func() uint64 { return 0 },
 		Dial: p.Host.dialMember, Credentials: p.security.Peer, Caller: p.security.Caller(), Pages: pages,
+		LeaderTimeout: p.Config.HeartbeatTimeout,
 	})
 }
 
