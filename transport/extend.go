@@ -14,15 +14,17 @@ const (
 	maxExtendedBytes   = 8 << 20
 )
 
-// extend adds the following entries of the log to a full append, up to a size in bytes.
+func isFull(r *raft.AppendEntriesRequest) bool { return len(r.Entries) >= RaftAppendEntries }
+
+// extend adds the following entries of the log to an append, up to a size in bytes.
 func (c *Config) extend(r *raft.AppendEntriesRequest, limit int) {
-	if len(r.Entries) < RaftAppendEntries || c.GetLog == nil {
+	if c.GetLog == nil {
 		return
 	}
 	entries, bytes := r.Entries, appendBytes(r.Entries)
 	limit = min(limit, maxExtendedBytes)
 	last := min(c.LastIndex(), r.PrevLogEntry+maxExtendedEntries)
-	for index := entries[len(entries)-1].Index + 1; index <= last && bytes < limit; index++ {
+	for index := r.PrevLogEntry + uint64(len(entries)) + 1; index <= last && bytes < limit; index++ {
 		entry := new(raft.Log)
 		if c.GetLog(index, entry) != nil { // raft handles the error when it reads that entry
 			break

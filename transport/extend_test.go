@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-func TestAFullAppendIsExtendedWithinItsBounds(t *testing.T) {
+func TestAnAppendIsExtendedWithinItsBounds(t *testing.T) {
 	for name, c := range map[string]struct {
 		entries, size, limit, want int
 		last, missing, term        uint64
@@ -18,7 +18,7 @@ func TestAFullAppendIsExtendedWithinItsBounds(t *testing.T) {
 		"by the window":         {limit: 100*128 + 127, want: 100},
 		"by bytes":              {size: maxExtendedBytes / 128, want: 128},
 		"to a missing entry":    {missing: 200, want: 199},
-		"not unless it is full": {entries: 3, want: 3},
+		"a short one":           {entries: 3, last: 5, want: 5},
 		"not in a later term":   {term: 4, want: RaftAppendEntries},
 	} {
 		data := make([]byte, cmp.Or(c.size, 128)-entryOverhead)

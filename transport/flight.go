@@ -11,13 +11,16 @@ import (
 // faster than it has stored the previous ones.
 
 const (
-	// minDepth appends may always be in flight, and never more than maxDepth.
+	// minDepth appends may be in flight unless the disk is slow, and never more than maxDepth.
 	minDepth = 2
 	maxDepth = 48
 	// maxFlightBytes is the size of the appends in flight at which no further one is sent.
 	maxFlightBytes = 16 << 20
 	// minSpacing is the shortest pause before an append beyond minDepth.
 	minSpacing = 10 * time.Millisecond
+	// slowSync is how much longer than four round trips an append takes on a slow disk. Such a disk
+	// gets one small append at a time: a second one would save a round trip, and cost a sync.
+	slowSync = 100 * time.Millisecond
 )
 
 // flight bounds the unanswered appends of a pipeline. One goroutine sends, and another one reports
@@ -59,7 +62,9 @@ func (f *flight) awaitRoom(ctx context.Context) bool {
 func (f *flight) room() (pause time.Duration, room bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.bytes >= maxFlightBytes {
+	roundTrip := f.roundTrip()
+	awaitsSlowSync := f.took > slowSync+4*roundTrip && f.bytes > 0 && f.bytes < defaultMaxAppendBytes
+	if awaitsSlowSync || f.bytes >= maxFlightBytes {
 		return 0, false
 	}
 	if f.appends < minDepth {
@@ -68,7 +73,6 @@ func (f *flight) room() (pause time.Duration, room bool) {
 	if f.took == 0 { // the speed of the member's disk is not known yet
 		return 0, false
 	}
-	roundTrip := f.roundTrip()
 	spacing := max(f.took-roundTrip, minSpacing)
 	return spacing - time.Since(f.lastSent), f.appends < min(minDepth+int(roundTrip/spacing), maxDepth)
 }

@@ -96,7 +96,9 @@ func (p *peer) sendAppend(r *raft.AppendEntriesRequest) (*raftv1.AppendEntriesRe
 	if catchesUp(r) {
 		p.window.shorten(r)
 	}
-	t.config.extend(r, min(p.window.bytes(), t.config.MaxAppendBytes))
+	if isFull(r) {
+		t.config.extend(r, min(p.window.bytes(), t.config.MaxAppendBytes))
+	}
 	bytes := appendBytes(r.Entries)
 	m := p.appendMessage(r)
 	m.LeaderCommitIndex = provenCommit(r)

@@ -121,11 +121,14 @@ func (l *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 		f.finish(errRepeated)
 		return f, nil
 	}
+	loaded := time.Now()
 	if err := l.takePlace(); err != nil {
 		return nil, err
 	}
 	t := l.peer.transport
-	t.config.extend(args, l.peer.window.bytes())
+	if isFull(args) || time.Since(loaded) > minSpacing { // later entries would wait for another sync
+		t.config.extend(args, l.peer.window.bytes())
+	}
 	parts, err := t.config.split(args)
 	if err != nil {
 		<-l.untaken
