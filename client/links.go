@@ -88,7 +88,7 @@ func newConnections(cfg *config) *connections {
 	// A restarted member must be reached again well within a caller's deadline. gRPC's own pauses
 	// grow to two minutes.
 	options := []grpc.DialOption{
-		grpc.WithContextDialer(names.Dial),
+		grpc.WithContextDialer(dialWith(names)),
 		grpc.WithNoProxy(),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           grpcbackoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, Jitter: 0.3, MaxDelay: 500 * time.Millisecond},

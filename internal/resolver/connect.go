@@ -25,13 +25,29 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
 	}
-	conn, ip, err := dialAny(ctx, ips, port)
+	conn, ip, err := dialAny(ctx, alternateFamilies(ips), port)
 	if err == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.use(host).worked = ip
 	}
 	return conn, err
+}
+
+func isIPv4(ip string) bool { return !strings.Contains(ip, ":") }
+
+// alternateFamilies lets IPv6 and IPv4 take turns, as RFC 8305 advises. If one family is silent, its
+// addresses would otherwise use up the caller's time.
+func alternateFamilies(ips []string) []string {
+	var ordered []string
+	next := 0
+	for rest := slices.Clone(ips); len(rest) > 0; {
+		ip := rest[next]
+		ordered = append(ordered, ip)
+		rest = slices.Delete(rest, next, next+1)
+		next = max(slices.IndexFunc(rest, func(other string) bool { return isIPv4(other) != isIPv4(ip) }), 0)
+	}
+	return ordered
 }
 
 // dialAny returns the first connection that one of the addresses accepts, or the first error. It
@@ -81,7 +97,7 @@ func (r *Resolver) Listen(address string) (net.Listener, error) {
 		if err != nil {
 			return nil, &net.OpError{Op: "listen", Net: "tcp", Err: err}
 		}
-		v4 := slices.IndexFunc(ips, func(ip string) bool { return !strings.Contains(ip, ":") })
+		v4 := slices.IndexFunc(ips, isIPv4)
 		address = net.JoinHostPort(ips[max(v4, 0)], port)
 	}
 	return net.Listen("tcp", address)

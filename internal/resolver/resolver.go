@@ -69,7 +69,7 @@ type lookup struct {
 
 // New returns a Resolver that starts with the addresses that Refresh saved in an earlier run.
 func New(saved map[string][]string, logger hclog.Logger) *Resolver {
-	r := &Resolver{lookUp: hedged(net.DefaultResolver.LookupIPAddr, lookUpAtOtherServers), logger: logger, names: map[string]*name{}}
+	r := &Resolver{lookUp: hedged(net.DefaultResolver.LookupIPAddr, lookUpAtAllServers), logger: logger, names: map[string]*name{}}
 	for host, addresses := range saved {
 		r.use(host).answer = addresses
 	}

@@ -235,3 +235,29 @@ func TestTheNextNameServerIsAskedIfTheFirstIsSlow(t *testing.T) {
 		expect(t, r, 5*time.Second, "10.0.0.1")
 	})
 }
+
+func TestAddressFamiliesTakeTurns(t *testing.T) {
+	ips := []string{"fd00::1", "fd00::2", "fd00::3", "10.0.0.1", "10.0.0.2"}
+	if got := alternateFamilies(ips); !slices.Equal(got, []string{"fd00::1", "10.0.0.1", "fd00::2", "10.0.0.2", "fd00::3"}) {
+		t.Errorf("the order is %v", got)
+	}
+	if got := alternateFamilies(ips[3:]); !slices.Equal(got, ips[3:]) {
+		t.Errorf("the order of one family is %v", got)
+	}
+}
+
+// With "options rotate", each question begins at another name server.
+func TestEachNameServerGetsOneLookupInAnyOrder(t *testing.T) {
+	var servers nameServers
+	var asked []string
+	for lookup, order := range [][]string{{"b", "c", "a"}, {"a", "b", "c"}, {"c", "a", "b"}} {
+		for _, server := range order {
+			if servers.number(server) == lookup {
+				asked = append(asked, server)
+			}
+		}
+	}
+	if !slices.Equal(asked, []string{"b", "c", "a"}) {
+		t.Errorf("the lookups asked %v", asked)
+	}
+}
