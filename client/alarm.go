@@ -41,11 +41,11 @@ func (l *lane) expire() {
 	now := time.Now()
 	var next time.Time
 	for c := range l.openCalls {
-		switch {
-		case !c.expires.After(now):
+		switch ends := c.ends(l.progress); {
+		case !ends.After(now):
 			c.done <- answer{failure: l.giveUp(c, now, nil)}
-		case next.IsZero() || c.expires.Before(next):
-			next = c.expires
+		case next.IsZero() || ends.Before(next):
+			next = ends
 		}
 	}
 	if l.due() {

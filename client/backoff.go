@@ -63,7 +63,8 @@ const (
 
 // tryTimeout returns how long one try may take: half of the remaining time, within bounds. If a
 // member went silent, there is still time to ask another one. The lower bound gives a busy member a
-// chance; the upper one keeps a patient caller from spending minutes on a member that is gone.
+// chance; the upper one keeps a patient caller from spending minutes on a member that is gone. A
+// write stays longer at a member that makes progress: see call.ends.
 func tryTimeout(left time.Duration) time.Duration {
 	return min(left, max(left/2, shortestTry), longestTry)
 }

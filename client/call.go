@@ -15,8 +15,9 @@ type call struct {
 	count      int
 	// alone: do not share the request with other callers.
 	alone bool
-	// expires is when the caller stops waiting for this try.
-	expires time.Time
+	// expires is when the caller stops waiting. The try ends earlier, at stalls, unless the member
+	// has made progress since the try began. If stalls is zero, the try lasts until it expires.
+	began, stalls, expires time.Time
 	// done receives the one answer. Its buffer of one keeps the lane from waiting for a caller that
 	// has left.
 	done chan answer
@@ -47,6 +48,17 @@ func newCall(operations []byte, count int, alone bool, expires time.Time) *call 
 	c := calls.Get().(*call)
 	*c = call{operations: operations, count: count, alone: alone, expires: expires, done: c.done}
 	return c
+}
+
+// ends returns when the try is given up, if the member last made progress at this time.
+func (c *call) ends(progress time.Time) time.Time {
+	if c.stalls.IsZero() {
+		return c.expires
+	}
+	if progress.After(c.began) {
+		return earlier(c.expires, later(c.stalls, progress.Add(longestTry)))
+	}
+	return earlier(c.expires, c.stalls)
 }
 
 // answer passes a to the caller, unless the call was given up before. The call's request has ended.

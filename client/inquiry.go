@@ -36,10 +36,10 @@ type inquiry struct {
 	cancel context.CancelFunc
 	probes map[*link]*probe // the latest of each member
 	// lastHeard is when the link's own member last answered. It is alive if that was a probe, which
-	// reported this term.
-	lastHeard time.Time
-	alive     bool
-	term      uint64
+	// reported this term and this commit index.
+	lastHeard       time.Time
+	alive           bool
+	term, committed uint64
 	// othersAnswer: another member has answered a probe.
 	othersAnswer bool
 	scout        *link
@@ -118,6 +118,7 @@ func (q *inquiry) silentFor() time.Duration {
 		q.lastHeard = own.sent
 		q.alive = true
 		q.term = own.status.Load().GetTerm()
+		q.noteCommits(own.status.Load())
 		return 0
 	case time.Since(own.sent) < patience:
 		return 0
@@ -126,6 +127,14 @@ func (q *inquiry) silentFor() time.Duration {
 		return silent
 	}
 	return 0
+}
+
+// noteCommits tells the lane if the link's member leads, and has committed since its last probe.
+func (q *inquiry) noteCommits(s *ballastv1.StatusResponse) {
+	if q.committed > 0 && s.GetCommitIndex() > q.committed && s.GetLeader() == s.GetName() {
+		q.link.lane.noteProgress()
+	}
+	q.committed = max(q.committed, s.GetCommitIndex())
 }
 
 // uploadTime is how long the requests in flight may need to reach the member. Probes wait behind

@@ -76,10 +76,13 @@ type lane struct {
 	waiting, calls, partialRequests int
 	// lastBatchSize is how many calls the newest answer was for.
 	lastBatchSize int
-	noDelayUntil  time.Time // until then, no request waits for more calls
-	yield         func()    // lets other goroutines run; runtime.Gosched
-	tag           uint64    // of the newest request
+	noDelayUntil  time.Time     // until then, no request waits for more calls
+	yield         func()        // lets other goroutines run; runtime.Gosched
+	tag           uint64        // of the newest request
+	lastSent      time.Time     // of the newest request
+	lastTook      time.Duration // from request to results, for the newest results
 	lastResponse  time.Time
+	progress      time.Time // when the member was last seen to commit
 	alarm         alarm
 }
 
@@ -102,7 +105,7 @@ func (l *lane) enqueue(c *call) {
 	}
 	l.queue = append(l.queue, c)
 	l.waiting += len(c.operations)
-	l.alarm.by(c.expires)
+	l.alarm.by(c.ends(l.progress))
 	if l.due() {
 		l.wake.Broadcast()
 	}
@@ -181,6 +184,13 @@ func (l *lane) openCalls(yield func(*call) bool) {
 	}
 }
 
+// noteProgress keeps the calls at this member, because it has committed more of its log.
+func (l *lane) noteProgress() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.progress = time.Now()
+}
+
 // bytesInFlight returns the size of the requests that have no answer.
 func (l *lane) bytesInFlight() (bytes int) {
 	l.mu.Lock()
@@ -193,10 +203,10 @@ func (l *lane) bytesInFlight() (bytes int) {
 
 // silent reports whether the member seems to hang. It answers every request within that request's
 // timeout, so an answer that is long overdue is a sign. Answers to other requests show that the
-// stream is alive.
+// stream is alive, and commits show that the member is only slow.
 func (l *lane) silent(now time.Time) bool {
 	for _, r := range l.inflight {
-		quiet := now.Sub(l.lastResponse) >= silence && now.Sub(r.sent) >= silence
+		quiet := now.Sub(later(l.lastResponse, l.progress)) >= silence && now.Sub(r.sent) >= silence
 		if quiet || now.Sub(r.expires) >= silence {
 			return true
 		}
@@ -323,6 +333,7 @@ func (l *lane) next() frame {
 // launch numbers a request, counts it as in flight and encodes it.
 func (l *lane) launch(r *request, size int) frame {
 	l.tag++
+	l.lastSent = r.sent
 	r.tag, r.size = l.tag, size
 	l.inflight[r.tag] = r
 	l.calls += len(r.calls)
@@ -361,11 +372,17 @@ func (l *lane) settle(got *response) {
 	now := time.Now()
 	l.mu.Lock()
 	l.lastResponse = now
+	if got.failure == nil {
+		l.progress = now
+	}
 	r := l.inflight[got.tag]
 	var took time.Duration // stays 0 for an answer that came too late to say what is usual
 	if r != nil {
 		if r.left < len(r.calls) {
 			took = now.Sub(r.sent)
+		}
+		if got.failure == nil {
+			l.lastTook = took
 		}
 		l.land(r)
 		l.lastBatchSize = len(r.calls)

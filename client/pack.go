@@ -12,8 +12,18 @@ func (l *lane) due() bool {
 	if n == 0 || len(l.inflight) >= maxRequests {
 		return false
 	}
+	if l.lastTook > slowAnswer && time.Since(l.lastSent) > l.lastTook/slowRequests {
+		return true
+	}
 	return l.waiting >= packBytes || l.partialRequests < maxPartialRequests && n >= l.calls/2
 }
+
+// If a member's results take longer than slowAnswer, a call that waited for them would lose much of
+// its time. Up to slowRequests further requests are then spread over the time of one answer.
+const (
+	slowAnswer   = time.Second
+	slowRequests = 8
+)
 
 // A request waits at most gatherFor for more calls, until the scheduler returns to it. If yielding
 // takes longer, other work keeps this process busy. Then no request waits for gatherPause times as

@@ -35,6 +35,8 @@ type virtualCluster struct {
 	// oneWay delays all bytes, and perByte makes the links narrow. writeTakes delays the answer to
 	// each write. Set them before calls.
 	oneWay, perByte, writeTakes time.Duration
+	// committed is the commit index that the members report.
+	committed atomic.Uint64
 	// probes counts the calls of Status at all members.
 	probes atomic.Int64
 	// balanced has the members to which the balancer's connections lead. The last one repeats.
@@ -236,6 +238,7 @@ func (m *virtualMember) Status(context.Context, *ballastv1.StatusRequest) (*ball
 	v.probes.Add(1)
 	leader := v.leader.Load()
 	s := &ballastv1.StatusResponse{Name: m.name, Id: m.name, Term: v.term.Load(), Leader: leader.name, LastContact: durationpb.New(0)}
+	s.CommitIndex = v.committed.Load()
 	if m.outdated.Load() {
 		s.Term, s.Leader = 1, v.members[0].name
 	}

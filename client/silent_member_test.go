@@ -225,6 +225,49 @@ func TestASlowLeaderGetsEachWriteOnce(t *testing.T) {
 	}
 }
 
+// commitEverySecond raises the commit index, as other clients' writes do, until ctx ends.
+func (v *virtualCluster) commitEverySecond(ctx context.Context) {
+	for v.committed.Add(1); wait.For(ctx, time.Second) == nil; {
+		v.committed.Add(1)
+	}
+}
+
+func TestAWriteWaitsWhileItsLeaderCommits(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		v.writeTakes = 8 * time.Second
+		go v.commitEverySecond(t.Context())
+		c := v.client()
+		succeed(t, 9*time.Second, c, creditAlice)
+
+		began := time.Now()
+		err := creditAlice(within(t, 5*time.Second), c)
+		if !errors.Is(err, client.ErrUnknownOutcome) || time.Since(began) != 5*time.Second {
+			t.Errorf("a call with a deadline of 5 s ended after %v: %v", time.Since(began), err)
+		}
+		if writes := v.members[0].writes.Load(); writes != 2 {
+			t.Errorf("2 writes caused %d requests", writes)
+		}
+	})
+}
+
+func TestALeaderThatStopsCommittingIsLeft(t *testing.T) {
+	for _, commitsFor := range []time.Duration{0, 5500 * time.Millisecond} {
+		inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+			go v.commitEverySecond(within(t, commitsFor))
+			v.members[0].play(func(*exchange) error { return nil }) // it answers only probes
+			v.members[1].play(func(e *exchange) error {
+				e.serve()
+				return nil
+			})
+			began := time.Now()
+			succeed(t, time.Minute, v.client(), creditAlice)
+			if took := time.Since(began); took < commitsFor || took > commitsFor+3*time.Second+soon {
+				t.Errorf("the leader committed for %v, and was left after %v", commitsFor, took)
+			}
+		})
+	}
+}
+
 func TestALeaderThatPausesGetsEachWriteOnce(t *testing.T) {
 	for _, endpoints := range [][]string{nil, {"alias-n0:1", "alias-n1:1", "alias-n2:1"}} {
 		inVirtualTime(t, func(t *testing.T, v *virtualCluster) {

@@ -117,7 +117,7 @@ func (c *Client) reserve(ctx context.Context, size int64, deadline time.Time) *f
 	return nil
 }
 
-// try sends operations to one member and waits for the answer, for a part of the remaining time.
+// try sends operations to one member and waits for the answer, while the member makes progress.
 func (c *Client) try(
 	ctx context.Context, endpoint string, operations []byte, count int, alone bool, deadline time.Time,
 ) ([]*ballastv1.Result, *failure) {
@@ -130,7 +130,8 @@ func (c *Client) try(
 	if left <= 0 || ctx.Err() != nil {
 		return nil, notSent(endpoint, codes.DeadlineExceeded, "the deadline passed before the request could be sent", context.Cause(ctx))
 	}
-	cl := newCall(operations, count, alone, now.Add(tryTimeout(left)))
+	cl := newCall(operations, count, alone, deadline)
+	cl.began, cl.stalls = now, now.Add(tryTimeout(left))
 	link.forLeader.begin()
 	a := link.lane.ask(ctx, cl)
 	link.forLeader.end()

@@ -21,10 +21,11 @@ import (
 // state's lock.
 func (o *Service) Status(ctx context.Context, _ *ballastv1.StatusRequest) (*ballastv1.StatusResponse, error) {
 	s, r := o.withLeadership(o.cfg.Status()), o.cfg.Raft
+	s.CommitIndex = r.CommitIndex()
 	if len(metadata.ValueFromIncomingContext(ctx, moneywire.BriefHeader)) > 0 {
 		return s, nil
 	}
-	s.CommitIndex, s.LastLogIndex, s.ClusterVersion = r.CommitIndex(), r.LastIndex(), o.cfg.Store.ClusterVersion()
+	s.LastLogIndex, s.ClusterVersion = r.LastIndex(), o.cfg.Store.ClusterVersion()
 	s.UnsearchableEntries = o.cfg.Store.Unsearchable()
 	o.cfg.Store.ReadIndexed(func(state *ledger.State, index uint64) {
 		s.AppliedIndex, s.LogTime, s.Horizon, s.JournalLength = index, state.LogTime(), state.Horizon(), state.Sequence()
