@@ -65,7 +65,7 @@ func drawEndless(r *rand.Rand, members int) chapter {
 
 // demandService checks that, within a limit, writes begin to take their usual time and keep to it.
 func (w *world) demandService(limit time.Duration) {
-	w.demandWrites("a healthy majority does not serve", 100*time.Millisecond+8*w.shape.Distance, limit)
+	w.demandWrites("a healthy majority does not serve", 100*time.Millisecond+8*(w.shape.Distance+w.shape.Remote), limit)
 }
 
 func (w *world) demandWrites(promise string, usual, limit time.Duration) {

@@ -28,6 +28,8 @@ type shape struct {
 	LogStore string
 	// Distance is the time that a packet takes from one member to another.
 	Distance time.Duration
+	// Remote is how much longer a packet takes between the third member and the others.
+	Remote time.Duration
 	// Small means the least log, the fewest ids and the slowest transfers that can be set.
 	Small bool
 	// Cards means that a worker charges a card. Otherwise the load leases and settles top-ups.
@@ -66,6 +68,9 @@ func newStory(seed uint64) story {
 		Distance: pick(r, 0, 0, 0, between(r, time.Millisecond, 40*time.Millisecond).Round(time.Millisecond)),
 		Small:    r.IntN(3) > 0, Cards: r.IntN(2) == 0, FirstVersion: pick[uint32](r, 0, 0, 0, 0, 0, fsm.SupportedVersion-1),
 	}}
+	if r := rand.New(rand.NewPCG(seed, 40)); s.shape.Members >= 3 && r.IntN(4) == 0 {
+		s.shape.Remote = between(r, 10*time.Millisecond, 150*time.Millisecond-s.shape.Distance).Round(time.Millisecond)
+	}
 	// Where an operator would replace one disk, automation replaces all. That matters only in a
 	// small shape, whose history outgrows the log.
 	automated := s.shape.Small && rand.New(rand.NewPCG(seed, 6)).IntN(2) == 0

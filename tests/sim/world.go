@@ -74,6 +74,9 @@ func newWorld(seed uint64, s shape, dir string, out io.Writer) *world {
 			w.network.imposeBothWays(rule{from: []string{h.ip}, to: ipsOf(w.hosts[:i]), delay: s.Distance})
 		}
 	}
+	if s.Remote > 0 {
+		w.network.imposeBothWays(rule{from: []string{w.hosts[2].ip}, to: ipsOf(w.hosts), delay: s.Remote})
+	}
 	w.client = w.newClient(w.network.socketsAt(operatorIP))
 	w.observer = newObserver(w)
 	return w
