@@ -53,7 +53,8 @@ var endless = fault{name: "a minority stays sick", do: func(b *blow) {
 		cure := s.begin(h)
 		defer cure()
 	}
-	b.demandService(recoveryLimit)
+	// A leader is judged against the other members, so a distant one delays the verdict.
+	b.demandService(recoveryLimit + 100*b.shape.Remote)
 }}
 
 // drawEndless draws the last chapter of a story.
