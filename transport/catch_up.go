@@ -23,8 +23,8 @@ const (
 	timedHeartbeats = 32
 )
 
-// window sizes the appends for one member that catches up. In a pipeline, it only bounds the entries
-// that the transport adds.
+// window sizes the appends for one member that catches up. In a pipeline, it only bounds the
+// entries that the transport adds.
 type window struct {
 	mu   sync.Mutex
 	size int

@@ -36,8 +36,8 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 
 func isIPv4(ip string) bool { return !strings.Contains(ip, ":") }
 
-// alternateFamilies lets IPv6 and IPv4 take turns, as RFC 8305 advises. If one family is silent, its
-// addresses would otherwise use up the caller's time.
+// alternateFamilies lets IPv6 and IPv4 take turns, as RFC 8305 advises. If one family is silent,
+// its addresses would otherwise use up the caller's time.
 func alternateFamilies(ips []string) []string {
 	var ordered []string
 	next := 0
