@@ -22,22 +22,35 @@ type story struct {
 	// env, or a directory, gives the story a worker of its own.
 	env       []string
 	directory bool
+	// needsCharges leaves the story out before cluster version 10.
+	needsCharges bool
+	// needsDecimals leaves it out for Go, which counts in minor units.
+	needsDecimals bool
 	// The parts run before, during and after an outage of the whole cluster.
 	before, during, after func(*play)
 	// posted is the balance at the end, and uncharged is what the library has reported by then.
 	posted, uncharged string
 }
 
-// TestCharges plays all stories with all libraries at once, so that they share one outage. They
-// have the role charger.
+// TestCharges takes one cluster version after the other, because each starts many workers.
 func TestCharges(t *testing.T) {
 	t.Parallel()
+	t.Run("in one operation", func(t *testing.T) { compareEntries(t, playStories(t, newestVersion)) })
+	t.Run("in steps", func(t *testing.T) { playStories(t, beforeCharges) })
+}
+
+// playStories plays all stories with all libraries at once, so that they share one outage. They
+// have the role charger.
+func playStories(t *testing.T, version uint32) []*play {
 	all := libraries(t)
-	s := openShop(t, testcluster.Options{Members: 1, TLS: true, Clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)})
+	s := openShopAt(t, testcluster.Options{Members: 1, TLS: true, Clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)}, version)
 	var plays []*play
 	for _, l := range all {
 		shared := l.start(t, chargeTimeout, s.env...)
 		for i, story := range stories {
+			if story.needsCharges && version == beforeCharges || story.needsDecimals && !l.speaksHTTP() {
+				continue
+			}
 			p := &play{story: story, shop: s, title: l.name + "/" + story.name, account: fmt.Sprint(l.name, "-", i), worker: shared}
 			env := slices.Concat(s.env, story.env)
 			if story.directory {
@@ -61,6 +74,7 @@ func TestCharges(t *testing.T) {
 	_, err = s.operator.Account(t.Context(), plays[0].account)
 	must(t, err)
 	together(t, "after", plays, func(*play) func(*play) { return (*play).end })
+	return plays
 }
 
 // together runs one part of all plays. Parallel subtests would take turns, and each wait for its
@@ -107,10 +121,12 @@ func (p *play) end() {
 // id makes a name unique in the cluster.
 func (p *play) id(name string) string { return p.account + "-" + name }
 
-func (p *play) expect(c call, outcomes ...string) {
+func (p *play) expect(c call, outcomes ...string) answer {
 	p.t.Helper()
 	c.Account, c.Job = p.account, p.id(c.Job)
-	must(p.t, p.worker.do(c).is(outcomes...))
+	a := p.worker.do(c)
+	must(p.t, a.is(outcomes...))
+	return a
 }
 
 func (p *play) meter(step, timeout string, outcomes ...string) {
@@ -146,6 +162,33 @@ func (p *play) finish(job, cost, outcome string) {
 func (p *play) charge(job, cost, outcome string) {
 	p.t.Helper()
 	p.expect(call{Call: "charge", ID: p.id(job), Amount: cost}, outcome)
+}
+
+// holdElsewhere makes a hold as another process would.
+func (p *play) holdElsewhere(job string, cents int64, timeout time.Duration) {
+	p.t.Helper()
+	_, _, err := p.shop.operator.Hold(p.t.Context(), p.account, cents, client.HoldTerms{Timeout: timeout}, client.ID(p.id(job)))
+	must(p.t, err)
+}
+
+func (p *play) chargeHold(job, cost, outcome string) answer {
+	p.t.Helper()
+	return p.expect(call{Call: "charge", Hold: p.id(job), Amount: cost}, outcome)
+}
+
+// blames checks the error of a charge.
+func (p *play) blames(a answer, name string) {
+	p.t.Helper()
+	if a.Error != name {
+		p.t.Errorf("got the error %q, want %q", a.Error, name)
+	}
+}
+
+// entry returns the first entry of an operation.
+func (p *play) entry(name string) *ballastv1.Entry {
+	known, err := p.shop.operator.Operation(p.t.Context(), p.id(name))
+	must(p.t, err)
+	return known.GetEntry()
 }
 
 func (p *play) stats() answer { return p.worker.do(call{Call: "stats", Account: p.account}) }

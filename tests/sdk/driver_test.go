@@ -51,7 +51,8 @@ type call struct {
 	//   - meter, add, close: opens the meter Job with the step Amount, adds Amount, perhaps
 	//     as an Overrun, and closes it.
 	//   - begin, finish: holds Amount under ID for the block Job, and ends it with a charge.
-	//   - charge: charges Amount under ID. Like finish, it answers with Pending and Uncharged.
+	//   - charge: charges Amount under ID, or for a Hold. Like finish, it answers with Pending,
+	//     Uncharged and Error.
 	//   - stats: answers with the client's Queued charges, with the sum that was reported as
 	//     Uncharged for the account, and with the calls for the account that the hook has Traced.
 	Call      string `json:"call"`
@@ -65,6 +66,10 @@ type call struct {
 	Until     string `json:"until,omitempty"`
 	Job       string `json:"job,omitempty"`
 	Overrun   bool   `json:"overrun,omitempty"`
+	Hold      string `json:"hold,omitempty"`
+	Code      int    `json:"code,omitempty"`
+	EventTime string `json:"event_time,omitempty"`
+	NoGrants  bool   `json:"no_grants,omitempty"`
 }
 
 // Outcomes of a call. The driver takes them from the class of the error alone.

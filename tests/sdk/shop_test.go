@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/faults"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
@@ -22,7 +23,20 @@ type shop struct {
 }
 
 func openShop(t *testing.T, options testcluster.Options) *shop {
+	return openShopAt(t, options, newestVersion)
+}
+
+// Cluster versions.
+const (
+	newestVersion = 0
+	beforeCharges = 9
+)
+
+func openShopAt(t *testing.T, options testcluster.Options, version uint32) *shop {
 	options.HTTP = true
+	if version != newestVersion {
+		options.Env = append(options.Env, fmt.Sprint(faults.EnvVersion, "=", version))
+	}
 	s := &shop{cluster: testcluster.Start(t, options)}
 	scheme, connect := "http://", []client.Option{client.WithTimeout(patience)}
 	if options.TLS {
@@ -39,10 +53,7 @@ func openShop(t *testing.T, options testcluster.Options) *shop {
 	s.operator, err = client.New(s.cluster.Endpoints(), connect...)
 	must(t, err)
 	t.Cleanup(func() { must(t, s.operator.Close()) })
-	must(t, until(t, "the cluster version is raised", func(ctx context.Context) error {
-		_, _, err := s.operator.Operator().RaiseClusterVersion(ctx, 0)
-		return err
-	}))
+	s.raise(t, version)
 	_, err = s.operator.CreateLedger(t.Context(), "usd", "USD", 2)
 	must(t, err)
 	if options.TLS {
@@ -53,6 +64,13 @@ func openShop(t *testing.T, options testcluster.Options) *shop {
 		s.env = append(s.env, "BALLAST_TOKEN="+string(token), "BALLAST_CA="+ca, "NODE_EXTRA_CA_CERTS="+ca)
 	}
 	return s
+}
+
+func (s *shop) raise(t *testing.T, version uint32) {
+	must(t, until(t, "the cluster version is raised", func(ctx context.Context) error {
+		_, _, err := s.operator.Operator().RaiseClusterVersion(ctx, version)
+		return err
+	}))
 }
 
 func (s *shop) open(t *testing.T, account, ledger string, balance, debtLimit int64) {

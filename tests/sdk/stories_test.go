@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"errors"
 	"strings"
 	"time"
 
@@ -90,11 +91,106 @@ var stories = []story{
 		},
 	},
 	{
-		name: "a charge is traced, and booked once", posted: "0.80",
+		name: "a charge is traced, and booked once", needsCharges: true, posted: "0.80",
 		before: func(p *play) {
 			p.charge("sms", "0.20", done)
 			p.charge("sms", "0.20", done)
 			p.equal("traced calls", p.stats().Traced, 2)
+		},
+	},
+	{
+		name: "a charge has the event time and the code of its work", posted: "0.40",
+		before: func(p *play) {
+			when := time.Date(2026, 12, 30, 0, 0, 0, 0, time.UTC)
+			text := when.Format(time.RFC3339)
+			p.expect(call{Call: "begin", Job: "job", ID: p.id("job"), Amount: "0.50", Timeout: lasts, Code: 7, EventTime: text}, done)
+			p.finish("job", "0.30", done)
+			p.holdElsewhere("other", 50, time.Hour)
+			p.expect(call{Call: "charge", Hold: p.id("other"), Amount: "0.20", Code: 7, EventTime: text}, done)
+			p.expect(call{Call: "charge", ID: p.id("sms"), Amount: "0.10", Code: 7, EventTime: text}, done)
+			for _, name := range []string{"job/charge", "other/charge", "sms"} {
+				p.equal("the event time of "+name, int(p.entry(name).GetEventTime()), int(when.UnixNano()))
+				p.equal("the code of "+name, int(p.entry(name).GetCode()), 7)
+			}
+		},
+	},
+	{
+		name: "another process ends a job above the debt limit", posted: "-0.50", uncharged: "0.02",
+		before: func(p *play) {
+			p.holdElsewhere("job", 80, time.Hour)
+			for range 2 { // each run reports the loss
+				p.blames(p.chargeHold("job", "1.51", "0.01 uncharged"), "InsufficientFundsError")
+			}
+		},
+	},
+	{
+		name: "another process ends jobs whose holds have expired or never came", directory: true, posted: "0.50",
+		before: func(p *play) { p.holdElsewhere("job", 80, time.Hour) },
+		during: func(p *play) { p.chargeHold("job", "0.30", pending) },
+		after: func(p *play) {
+			p.chargeHold("job", "0.30", done)
+			p.chargeHold("unheld", "0.20", done)
+			p.equal("found", p.found("job")+p.found("unheld"), 50)
+		},
+	},
+	{
+		name: "a try that costs 0 voids the hold, and another try still charges", needsCharges: true, posted: "0.70",
+		before: func(p *play) {
+			p.begin("job", "0.50", lasts, done)
+			p.chargeHold("job", "0.00", done)
+			p.shop.awaitBalance(p.t, p.account, "1.00")
+			p.finish("job", "0.30", done)
+		},
+	},
+	{
+		name: "another process ends free jobs", posted: "1.00",
+		before: func(p *play) {
+			p.holdElsewhere("job", 80, 24*time.Hour)
+			for _, job := range []string{"job", "job", "unheld"} {
+				p.blames(p.chargeHold(job, "0.00", done), "")
+			}
+		},
+	},
+	{
+		name: "a charge leaves a hold in parts and another account's hold alone", posted: "1.00", uncharged: "0.50",
+		before: func(p *play) {
+			p.shop.open(p.t, p.id("other"), "usd", 1_00, 0)
+			_, err := p.shop.operator.Atomic(p.t.Context(),
+				client.NewHold(p.account, 50, client.HoldTerms{Timeout: time.Hour, InParts: true}, client.ID(p.id("parts"))),
+				client.NewHold(p.id("other"), 50, client.HoldTerms{Timeout: time.Hour}, client.ID(p.id("theirs"))))
+			must(p.t, err)
+			for _, job := range []string{"parts", "theirs"} {
+				p.chargeHold(job, "0.25", "0.25 uncharged")
+				hold, err := p.shop.operator.GetHold(p.t.Context(), p.id(job))
+				must(p.t, err)
+				p.equal("what remains of "+job, int(hold.GetRemaining()), 50)
+			}
+		},
+	},
+	{
+		name: "the books record what is uncharged, and the id is used up", needsCharges: true, posted: "8.50", uncharged: "0.80",
+		before: func(p *play) {
+			p.charge("part", "2.00", "0.50 uncharged")
+			p.charge("none", "0.30", "0.30 uncharged")
+			p.equal("uncharged of a part", int(p.entry("part").GetUncharged()), 50)
+			p.equal("uncharged of nothing", int(p.entry("none").GetUncharged()), 30)
+			p.operate(p.shop.operator.Credit(p.t.Context(), p.account, 9_00))
+			_, err := p.shop.operator.Debit(p.t.Context(), p.account, 2_00, client.ID(p.id("part")))
+			if !errors.Is(err, client.ErrConflict) {
+				p.t.Errorf("a debit under the charge's id: got %v, want a conflict", err)
+			}
+		},
+	},
+	{
+		name: "a cost with too many decimal places loses only its fraction", needsDecimals: true, posted: "-0.50", uncharged: "1.016",
+		before: func(p *play) {
+			p.begin("job", "0.50", lasts, done)
+			p.blames(p.expect(call{Call: "finish", Job: "job", Amount: "0.309"}, "0.009 uncharged"), "InvalidRequestError")
+			p.begin("tiny", "0.50", lasts, done)
+			p.finish("tiny", "0.004", "0.004 uncharged")
+			p.charge("tiny-sms", "0.002", "0.002 uncharged")
+			p.charge("zeros", "0.2000", done)
+			p.blames(p.chargeHold("dear", "2.001", "1.001 uncharged"), "InsufficientFundsError")
 		},
 	},
 	{

@@ -8,7 +8,7 @@ import (
 func TestPython(t *testing.T) {
 	t.Parallel()
 	program := python(t, "httpx", "pytest", "opentelemetry")
-	dependOn(t, "docs/recipes/tracing.md")
+	dependOn(t, "docs/recipes/tracing.md", "docs/guides/python.md")
 	t.Log(newShell(t).run(inRepository(t, "sdk/python"), program, "-m", "pytest", "-q", "-p", "no:cacheprovider"))
 }
 

@@ -5,6 +5,7 @@ import json
 import os
 import sys
 from contextlib import nullcontext, suppress
+from decimal import Decimal
 from typing import Any
 
 import ballast
@@ -33,8 +34,13 @@ class WorkError(Exception):
     pass
 
 
+def text(amount: Decimal | int) -> str:
+    return f"{amount:.3f}".removesuffix("0")
+
+
 def told(charge: ballast.Charge) -> dict[str, Any]:
-    return {"pending": charge.pending, "uncharged": f"{charge.uncharged:.2f}"}
+    error = type(charge.error).__name__ if charge.error else None
+    return {"pending": charge.pending, "uncharged": text(charge.uncharged), "error": error}
 
 
 async def make(call: str, account: str, job: str = "", **given: Any) -> dict[str, Any]:
@@ -56,7 +62,7 @@ async def make(call: str, account: str, job: str = "", **given: Any) -> dict[str
         case "stats":
             return {
                 "queued": client.charge_stats().pending,
-                "uncharged": f"{sum(charge.uncharged for charge in uncharged if charge.account == account):.2f}",
+                "uncharged": text(sum(charge.uncharged for charge in uncharged if charge.account == account)),
                 "traced": sum(seen.account == account for seen in traced),
             }
         case "debit" | "credit":

@@ -12,6 +12,7 @@ import time
 from contextlib import suppress
 from decimal import Decimal
 from pathlib import Path
+from typing import Any
 
 import pytest
 from conftest import Answer, Proxy, Seen, problem, until
@@ -71,6 +72,30 @@ def test_a_charge_after_its_block_is_booked_once(client: Ballast, alice: str) ->
     with pytest.raises(ValueError, match="no other cost"):
         hold.charge("0.50")
     assert client.get_account(alice).posted == Decimal("9.60")
+
+
+@pytest.mark.parametrize(("wait", "cost", "left"), [("1m", "11.00", "0"), ("3d", "8.00", "2.50"), ("1m", "0", "10.50")])
+def test_the_guide_ends_a_job_in_another_process(
+    cluster: Cluster, alice: str, monkeypatch: pytest.MonkeyPatch, wait: str, cost: str, left: str
+) -> None:
+    page = (Path(__file__).parents[3] / "docs/guides/python.md").read_text()
+    guide: dict[str, Any] = {}
+    exec(next(block for block in page.split("```") if "def ended(" in block).removeprefix("python"), guide)
+    monkeypatch.setenv("BALLAST_URL", cluster.url)
+    ballast.credit(alice, "0.50")
+    guide["started"](f"{alice}-job", alice)
+    ballast.advance_clock(by=wait)
+    for _ in range(2):
+        guide["ended"](f"{alice}-job", alice, Decimal(cost))
+    account = ballast.get_account(alice)
+    assert (account.posted, account.held) == (Decimal(left), Decimal(0))
+
+
+def test_a_free_job_without_an_answer_leaves_no_file(proxy: Proxy, alice: str, tmp_path: Path) -> None:
+    fail_with(proxy, 401, "unauthenticated")
+    with Ballast(proxy.url, charges_dir=tmp_path) as worker:
+        charge = worker.charge(alice, "0", hold=f"{alice}-job")
+    assert (charge.pending, type(charge.error), list(tmp_path.iterdir())) == (False, ballast.AuthenticationError, [])
 
 
 def test_a_charge_outlives_its_event_loop(proxy: Proxy, client: Ballast, alice: str) -> None:
@@ -211,13 +236,15 @@ def test_a_refund_ends_when_its_charge_cannot_arrive(
         pass
     with pytest.raises(ballast.InsufficientFundsError):
         client.debit(alice, "99.00", id=f"{alice}-refused")
+    client.set_frozen(alice, True)
+    assert client.charge(alice, "1.00", hold=f"{alice}-unheld").uncharged == 1
     with Ballast(cluster.url, on_uncharged=lost.append) as worker:
-        for charge in ("voided", "refused", "unknown"):
+        for charge in ("voided", "refused", "unheld", "unknown"):
             assert worker.queue_refund(f"{alice}-{charge}").pending
-        until(lambda: len(lost) == 2)
-        assert {refund.refund_of for refund in lost} == {f"{alice}-voided", f"{alice}-refused"}
-        client.advance_clock(by="8d")
         until(lambda: len(lost) == 3)
+        assert {refund.refund_of for refund in lost} == {f"{alice}-voided", f"{alice}-refused", f"{alice}-unheld"}
+        client.advance_clock(by="8d")
+        until(lambda: len(lost) == 4)
     assert {(refund.pending, refund.uncharged, type(refund.error)) for refund in lost} == {
         (False, Decimal(0), ballast.UnknownEntryError)
     }

@@ -14,7 +14,7 @@ const ballast = new Ballast({
     return next();
   },
 });
-const told = ({ pending, uncharged }) => ({ pending, uncharged });
+const told = ({ pending, uncharged, error }) => ({ pending, uncharged, error: error?.name });
 const failedWork = new Error("the work failed");
 
 const change = (kind) => async ({ account, amount, id, reference, retry_refused }) => {
@@ -43,24 +43,25 @@ const calls = {
   },
   add: async ({ job, amount, overrun }) => jobs.get(job).add(amount, { overrun }),
   close: async ({ job }) => jobs.get(job).close(),
-  begin: ({ job, account, amount, id, reference, timeout }) =>
+  begin: ({ job, account, amount, id, reference, timeout, code, event_time, no_grants }) =>
     new Promise((begun, failed) => {
       const work = async (hold) => {
         begun();
         return hold.charge(await new Promise((end) => jobs.set(job, { end, block })));
       };
-      const block = ballast.hold(account, amount, work, { id, reference, timeout });
+      const block = ballast.hold(account, amount, work, { id, reference, timeout, code, event_time, no_grants });
       block.catch(failed);
     }),
   async finish({ job, amount }) {
     jobs.get(job).end(amount);
     return told(await jobs.get(job).block);
   },
-  charge: async ({ account, amount, id }) => told(await ballast.charge(account, amount, { id })),
+  charge: async ({ account, amount, id, hold, reference, code, event_time }) =>
+    told(await ballast.charge(account, amount, { id, hold, reference, code, event_time })),
   async stats({ account }) {
     const own = (list) => list.filter((item) => item.account === account);
     const sum = own(uncharged).reduce((sum, charge) => sum + Number(charge.uncharged), 0);
-    return { queued: ballast.chargeStats().pending, uncharged: sum.toFixed(2), traced: own(traced).length };
+    return { queued: ballast.chargeStats().pending, uncharged: sum.toFixed(3).replace(/0$/, ""), traced: own(traced).length };
   },
   async balance({ account }) {
     return { available: (await ballast.getAccount(account)).available };

@@ -14,10 +14,13 @@ import (
 type call struct {
 	N                         int
 	Call, Job, Account, ID    string
-	Amount, Capture           string
+	Amount, Capture, Hold     string
 	Reference, Timeout, Until string
 	Overrun                   bool
-	PageSize                  uint32 `json:"page_size"`
+	Code                      uint32
+	NoGrants                  bool      `json:"no_grants"`
+	EventTime                 time.Time `json:"event_time"`
+	PageSize                  uint32    `json:"page_size"`
 }
 
 func (c call) options() []client.OpOption {
@@ -27,6 +30,18 @@ func (c call) options() []client.OpOption {
 	}
 	if c.Timeout != "" {
 		options = append(options, client.WithHoldTimeout(must(time.ParseDuration(c.Timeout))))
+	}
+	if c.Hold != "" {
+		options = append(options, client.WithHold(c.Hold))
+	}
+	if c.Code != 0 {
+		options = append(options, client.WithCode(c.Code))
+	}
+	if c.NoGrants {
+		options = append(options, client.WithNoGrants())
+	}
+	if !c.EventTime.IsZero() {
+		options = append(options, client.WithEventTime(c.EventTime))
 	}
 	return options
 }
@@ -77,6 +92,7 @@ func (d *driver) do(ctx context.Context, c call, a answer) (err error) {
 
 func (a answer) charged(charge client.Charge, err error) error {
 	a["pending"], a["uncharged"] = charge.Pending, text(charge.Uncharged)
+	a.name(charge.Err)
 	return err
 }
 

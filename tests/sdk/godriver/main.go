@@ -93,6 +93,10 @@ func (a answer) fail(err error) {
 	} else if errors.Is(err, client.ErrNotDone) {
 		a["outcome"] = "not_done"
 	}
+	a.name(err)
+}
+
+func (a answer) name(err error) {
 	if errors.Is(err, client.ErrInsufficientFunds) {
 		a["error"] = "InsufficientFundsError"
 	}
