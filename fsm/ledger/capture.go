@@ -35,7 +35,8 @@ func (u *unit) evaluateCapture(r *request) {
 
 // capture moves an amount of a hold and returns its entry, or refuses and returns nil.
 func (u *unit) capture(r *request, h *holdDraft, mv movement, amount int64) *entryDraft {
-	op, from, payer := r.op, mv.from, mv.from.payer()
+	op, from := r.op, mv.from
+	payer := from.payer()
 	if !r.checkPayee(mv) || !u.checkMovement(r, mv) || !u.checkCapture(r, mv, h, amount) || !u.recount(r, from, &h.hold, amount) {
 		return nil
 	}

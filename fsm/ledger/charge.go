@@ -96,7 +96,10 @@ func (u *unit) chargeAccount(r *request, mv movement) {
 		e = u.post(r, format.EntryDebit, mv, 0)
 		e.linkLevels(mv.from)
 		e.extend().Overrun = true
-	} else if e = u.move(r, format.EntryDebit, mv, amount); e == nil {
+	} else {
+		e = u.move(r, format.EntryDebit, mv, amount)
+	}
+	if e == nil {
 		return
 	}
 	e.extend().ForHold = len(r.op.Hold) > 0

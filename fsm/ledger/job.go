@@ -139,7 +139,8 @@ func (s *State) blockHashedParts(ops []format.Operation) {
 			continue
 		}
 		for _, id := range opid.LateCharges(string(op.ID)) {
-			part, states, results := []format.Operation{*op}, make([]ids.OpState, 1), make([]format.Result, 1)
+			part := []format.Operation{*op}
+			states, results := make([]ids.OpState, 1), make([]format.Result, 1)
 			part[0].ID = []byte(id)
 			part[0].Linked = false
 			s.ids.LookAhead(part, states)

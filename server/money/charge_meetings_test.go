@@ -171,7 +171,8 @@ func TestChargeAndStepShareALogEntry(t *testing.T) {
 	for _, stepFirst := range []bool{true, false} {
 		s := newShop(t, format.Version10)
 		for _, m := range s.meetings() {
-			first, second, want := m.charge(300), m.step(300-m.lacking), m.afterCharge()
+			first, second := m.charge(300), m.step(300-m.lacking)
+			want := m.afterCharge()
 			if strings.HasSuffix(m.name, "/charge") || strings.HasSuffix(m.name, "none, step JOB") {
 				continue // one request cannot have an id twice
 			}

@@ -111,7 +111,8 @@ func TestChargeOfNothingOnlyVoids(t *testing.T) {
 	s.hold("job", time.Hour)
 	for range 2 {
 		r := s.do("APPLIED", "job/charge", chargeOf("job", 0))
-		if s.wantCharged(r, 0, 0); r.GetAvailable() != 1000 {
+		s.wantCharged(r, 0, 0)
+		if r.GetAvailable() != 1000 {
 			t.Errorf("the hold is not released: %v", r)
 		}
 		s.Pass(t, 8*day)

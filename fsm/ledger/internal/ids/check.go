@@ -130,7 +130,8 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 	if p.normal != nil && op.IsAppliedElsewhere() {
 		p.normal = nil
 	}
-	if m.unbound = p.normal != nil && m.passes(op, p.normal); m.unbound {
+	m.unbound = p.normal != nil && m.passes(op, p.normal)
+	if m.unbound {
 		p.normal = nil
 	}
 	if p.exact != nil && u.ignoresDependents && p.exact.dependsOnCause() {

@@ -14,7 +14,8 @@ import (
 func (s *Store) Applied(id []byte) (format.Kind, uint64) {
 	k := s.keyFor(id)
 	p := probe{s: s, key: &k}
-	if s.byKey.Find(k.hash(s.byKey), p.sameDone); p.done == nil {
+	s.byKey.Find(k.hash(s.byKey), p.sameDone)
+	if p.done == nil {
 		return 0, 0
 	}
 	return p.done.kind(), p.done.sequence()
