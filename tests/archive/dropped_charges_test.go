@@ -94,3 +94,19 @@ func TestDroppedChargesInAClusterThatHasMovedOn(t *testing.T) {
 	b.dropped(1, "apply", target, "--all")
 	b.wantBalances(map[string]int64{account(4): 4}, &processor{})
 }
+
+// Each capture and its excess come back as one debit, because the holds have expired since.
+func TestDroppedReversalOfAChargeKeepsItsAmount(t *testing.T) {
+	t.Parallel()
+	b, target := openBank(t, testcluster.Options{Members: 1, Clock: time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)}), t.TempDir()
+	b.credit(accounts)
+	shared := b.submit(holdFor("one", 0, 3), holdFor("both", 1, 3))[1].GetSequence()
+	one := b.submit(client.NewCharge(account(0), 10, client.WithHold("one")))[0].GetSequence()
+	both := b.submit(client.NewCharge(account(1), 10, client.WithHold("both")))[0].GetSequence()
+	b.submit(client.NewReverseAll(one), client.NewReverseAll(both+1), client.NewReverseAll(both))
+	b.run(0, archiveLine("run", target))
+	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
+	b.advance(24 * time.Hour)
+	b.dropped(0, "apply", target, "--all")
+	b.wantBalances(map[string]int64{account(0): 93, account(1): 101}, &processor{})
+}
