@@ -88,7 +88,8 @@ func (j *Judge) judgeChargeEntry(op *format.Operation, e *format.Entry) {
 		j.report(8, spender, "a job is charged twice", "has the entries %d and %d", b.charged, e.Sequence)
 	}
 	if op.Amount == 0 {
-		if b.usedID = true; e.Amount != 0 {
+		b.usedID = true
+		if e.Amount != 0 {
 			j.report(8, spender, "a cost of 0 moves money", "pays %d", e.Amount)
 		}
 		return

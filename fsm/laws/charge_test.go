@@ -38,7 +38,8 @@ func (g *generator) earlier(kind format.Kind) (actions []action) {
 	return actions
 }
 
-// recallCharges adds to charges what a leader finds in history: their entries, and their holds' ends.
+// recallCharges adds to charges what a leader finds in history: their entries, and the ends of
+// their holds.
 func (r *run) recallCharges(ops []format.Operation) {
 	found := make([]*format.Entry, len(ops))
 	for i := range ops {

@@ -66,7 +66,8 @@ func (g *generator) action(kind format.Kind) action {
 	if !choiceOf(kind).fill(g, &a) {
 		return g.action(pick(g, g.kinds...))
 	}
-	if a.ID = g.id(); kind == format.KindCharge && a.Hold != nil {
+	a.ID = g.id()
+	if kind == format.KindCharge && a.Hold != nil {
 		a.ID = []byte(opid.OfHoldsCharge(string(a.Hold), a.Amount))
 	}
 	if g.pair.second == nil && g.oneIn(6) { // two runs have different versions

@@ -212,7 +212,8 @@ func (r *run) doAndUndo(s *step) bool {
 	return refund(id, id+"-refund", 0)
 }
 
-// debitInSteps plays a debit as two operations. The second has the debit's id, unless it is a charge.
+// debitInSteps plays a debit as two operations. The second has the debit's id, unless it is a
+// charge.
 func (r *run) debitInSteps(s *step) bool {
 	last := s.actions[0]
 	first := last
@@ -230,7 +231,10 @@ func (r *run) debitInSteps(s *step) bool {
 	switch s.twin {
 	case charged:
 		first.Amount = s.part
-		last.Kind, last.ID, last.Debit, last.Terms = format.KindCharge, []byte(string(first.ID)+"/charge"), first.Debit, nil
+		last.Kind = format.KindCharge
+		last.ID = []byte(string(first.ID) + "/charge")
+		last.Debit = first.Debit
+		last.Terms = nil
 	case heldMore:
 		first.Amount += s.part
 	case heldLess:

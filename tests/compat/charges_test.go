@@ -62,13 +62,28 @@ func TestChargesBesideOlderSteps(t *testing.T) {
 }
 
 // Each job has an account of its own, with these amounts.
-const jobBalance, jobDebtLimit, jobEstimate = 1000, 200, 500
+const (
+	jobBalance   = 1000
+	jobDebtLimit = 200
+	jobEstimate  = 500
+)
 
 // What has become of a job's hold when the work ends.
-const openHold, expiredHold, voidedHold, noHold, billedLater = "open", "expired", "voided", "none", "billed-later"
+const (
+	openHold    = "open"
+	expiredHold = "expired"
+	voidedHold  = "voided"
+	noHold      = "none"
+	billedLater = "billed-later"
+)
 
 // The orders in which the library's steps and the charge operation arrive.
-const stepsBeforeRaise, stepsFirst, chargeFirst, atOnce = "steps-before-raise", "steps-first", "charge-first", "at-once"
+const (
+	stepsBeforeRaise = "steps-before-raise"
+	stepsFirst       = "steps-first"
+	chargeFirst      = "charge-first"
+	atOnce           = "at-once"
+)
 
 type job struct {
 	hold, order string
@@ -241,8 +256,8 @@ func (b *billing) charge(jobs ...job) {
 	}
 }
 
-// race has the library finish each job while its charge is sent. The charge's delay follows the time
-// that the library takes, so the charge comes before, between and after the steps on any machine.
+// race has the library finish each job while its charge is sent. The charge's delay follows the
+// time that the library takes, so either may come first on any machine.
 func (b *billing) race(jobs []job) {
 	b.t.Helper()
 	took := time.Millisecond
@@ -274,7 +289,7 @@ func (b *billing) setClockAhead(by time.Duration) {
 	b.library.send(driverCall{Call: "credit", Account: account, Amount: "0.01"})()
 }
 
-// passIDWindow moves the member's clock, and checks that the member forgets. A test clock would not.
+// passIDWindow moves the member's clock, and checks that the member forgets.
 func (b *billing) passIDWindow() {
 	b.t.Helper()
 	_, err := b.client.Debit(b.ctx(), b.jobs[0].account(), 100*jobBalance, client.ID("refused"))
@@ -297,7 +312,8 @@ func (b *billing) check() {
 		var uncharged *int64
 		operations := map[string]bool{}
 		for e, err := range b.client.Statement(b.ctx(), j.account(), 0) {
-			if must(b.t, err); e.GetDebitAccount() == j.account() {
+			must(b.t, err)
+			if e.GetDebitAccount() == j.account() {
 				booked, uncharged = booked+e.GetAmount(), cmp.Or(uncharged, e.Uncharged)
 				operations[e.GetOperationId()] = true
 			}

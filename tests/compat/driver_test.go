@@ -88,7 +88,8 @@ func startDriver(t *testing.T, words []string, m *testcluster.Member) *driver {
 	d.kill = func() { _ = cmd.Process.Kill() } // it may have ended
 	t.Cleanup(func() {
 		d.kill()
-		if _ = cmd.Wait(); t.Failed() {
+		_ = cmd.Wait() // it was killed
+		if t.Failed() {
 			t.Logf("the end of the driver's log:\n%s", log.String()[max(0, log.Len()-2000):])
 		}
 	})

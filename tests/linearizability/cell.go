@@ -151,8 +151,8 @@ func (c *cell) invent(r *rand.Rand) *change {
 	return made
 }
 
-// takeOverJob returns a charge that some worker has made, and may still be sending. If there is none
-// yet, it returns a new change.
+// takeOverJob returns a charge that some worker has made, and may still be sending. If there is
+// none yet, it returns a new change.
 func (c *cell) takeOverJob(r *rand.Rand) *change {
 	c.mu.Lock()
 	jobs := c.jobs

@@ -171,7 +171,8 @@ func (a *attempt) reasons() (calls []*Call) {
 // mayFollow reports whether a copy can get another refusal once the id budget has evicted the first
 // one. Usually it is TOO_OLD, but the store finds that out only at the operation that was refused,
 // and only if it still knows that operation's account. That operation may be the one at which
-// a later attempt of the group was refused. A refused hold becomes a conflict once its job is charged.
+// a later attempt of the group was refused. A refused hold becomes a conflict once its job is
+// charged.
 func (a *attempt) mayFollow(second, first refusal) bool {
 	forgotten := slices.Contains(slices.Collect(maps.Values(whenForgotten)), second.code)
 	earlierInGroup := len(a.operations) > 1 && (second.place < first.place || first.place < 0 || a.overtaken)

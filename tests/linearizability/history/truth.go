@@ -146,7 +146,8 @@ func (t *Truth) tookEffectIn(a *attempt, id string) bool {
 // It returns "" if they match, or if the store may have forgotten the refusal.
 func (t *Truth) forgotten(a *attempt) string {
 	reasons := a.reasons()
-	if len(reasons) == 0 || slices.ContainsFunc(reasons, func(c *Call) bool { return refusalOf(c).permanent() || refusalOf(c).leavesIDFree() }) {
+	mayBeUnknown := func(c *Call) bool { return refusalOf(c).permanent() || refusalOf(c).leavesIDFree() }
+	if len(reasons) == 0 || slices.ContainsFunc(reasons, mayBeUnknown) {
 		return ""
 	}
 	r := refusalOf(reasons[0])
