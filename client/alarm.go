@@ -34,6 +34,22 @@ func (a *alarm) stop() {
 	}
 }
 
+// endOf returns when a try is given up, unless the member makes further progress. The caller holds
+// the lane's mutex.
+func (l *lane) endOf(c *call) time.Time {
+	if c.stalls.IsZero() {
+		return c.expires
+	}
+	end := c.stalls
+	if l.progress.After(c.began) {
+		end = later(end, l.progress.Add(longestTry))
+	}
+	if l.lastTook > slowAnswer {
+		end = later(end, l.progress.Add(longestSlowCommit))
+	}
+	return earlier(end, c.expires)
+}
+
 // expire gives up the calls whose time is over, and sets the alarm for the others.
 func (l *lane) expire() {
 	l.mu.Lock()
@@ -41,7 +57,7 @@ func (l *lane) expire() {
 	now := time.Now()
 	var next time.Time
 	for c := range l.openCalls {
-		switch ends := c.ends(l.progress); {
+		switch ends := l.endOf(c); {
 		case !ends.After(now):
 			c.done <- answer{failure: l.giveUp(c, now, nil)}
 		case next.IsZero() || ends.Before(next):

@@ -56,6 +56,9 @@ func sleep(ctx, closing context.Context, d time.Duration, deadline time.Time) bo
 const (
 	shortestTry = time.Second
 	longestTry  = 3 * time.Second
+	// longestSlowCommit is how long a member with slow answers may commit nothing. One commit can
+	// wait for several syncs. By default, a member whose disk hangs exits after this time.
+	longestSlowCommit = 10 * time.Second
 	// longestChange is for a change of the cluster, which gets no second try after a timeout. It is
 	// longer than a leader tries to hand over.
 	longestChange = 7 * time.Second
@@ -64,7 +67,7 @@ const (
 // tryTimeout returns how long one try may take: half of the remaining time, within bounds. If a
 // member went silent, there is still time to ask another one. The lower bound gives a busy member a
 // chance; the upper one keeps a patient caller from spending minutes on a member that is gone. A
-// write stays longer at a member that makes progress: see call.ends.
+// write stays longer at a member that makes progress: see lane.endOf.
 func tryTimeout(left time.Duration) time.Duration {
 	return min(left, max(left/2, shortestTry), longestTry)
 }

@@ -50,17 +50,6 @@ func newCall(operations []byte, count int, alone bool, expires time.Time) *call 
 	return c
 }
 
-// ends returns when the try is given up, if the member last made progress at this time.
-func (c *call) ends(progress time.Time) time.Time {
-	if c.stalls.IsZero() {
-		return c.expires
-	}
-	if progress.After(c.began) {
-		return earlier(c.expires, later(c.stalls, progress.Add(longestTry)))
-	}
-	return earlier(c.expires, c.stalls)
-}
-
 // answer passes a to the caller, unless the call was given up before. The call's request has ended.
 func (c *call) answer(a answer) {
 	if c.state == callAnswered {

@@ -105,7 +105,7 @@ func (l *lane) enqueue(c *call) {
 	}
 	l.queue = append(l.queue, c)
 	l.waiting += len(c.operations)
-	l.alarm.by(c.ends(l.progress))
+	l.alarm.by(l.endOf(c))
 	if l.due() {
 		l.wake.Broadcast()
 	}

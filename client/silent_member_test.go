@@ -250,6 +250,19 @@ func TestAWriteWaitsWhileItsLeaderCommits(t *testing.T) {
 	})
 }
 
+func TestASlowLeaderMayTakeSeveralSyncsForOneCommit(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		c := v.client()
+		for _, syncs := range []time.Duration{1, 4} {
+			v.writeTakes = syncs * 1200 * time.Millisecond
+			succeed(t, time.Minute, c, creditAlice)
+		}
+		if writes := v.members[0].writes.Load(); writes != 2 {
+			t.Errorf("2 writes caused %d requests", writes)
+		}
+	})
+}
+
 func TestALeaderThatStopsCommittingIsLeft(t *testing.T) {
 	for _, commitsFor := range []time.Duration{0, 5500 * time.Millisecond} {
 		inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
