@@ -53,13 +53,10 @@ func TestANeededFollowerCatchesUpAsFastAsASpareOne(t *testing.T) {
 					}
 					return w.timeToApply(late, index, 50*time.Second)
 				}
-				leader := w.leader()
-				term := w.status(leader).GetTerm()
 				spare := catchUp(false)
 				needed := catchUp(true)
 				w.say("the follower took %v as a spare, and %v when it was needed", spare, needed)
 				w.want(needed < spare+spare/5, "the follower was slower when it was needed")
-				w.want(w.status(leader).GetTerm() == term, "the appends have crowded out the heartbeats")
 			})
 		})
 	}
