@@ -48,12 +48,14 @@ func TestBusyAccountPaysAtLeastItsHold(t *testing.T) {
 	}
 }
 
-func TestWriterChargesItsHoldWithoutGrants(t *testing.T) {
+func TestWriterChargesOnlyItsOwnHoldWithoutGrants(t *testing.T) {
 	t.Parallel()
 	s := openShop(t, testcluster.Options{Members: 1})
 	for _, l := range libraries(t) {
 		p := s.newPlay(t, l, 1_00)
-		p.expect(call{Call: "begin", Job: "job", Amount: "0.50", NoGrants: true}, done)
+		p.expect(call{Call: "begin", Job: "job", ID: p.id("job"), Amount: "0.50", NoGrants: true}, done)
+		p.chargeHold("job", "0.00", done)
+		p.chargeHold("job", "0.20", "0.20 uncharged")
 		p.finish("job", "0.30", done)
 		s.awaitBalance(t, p.account, "0.70")
 	}

@@ -1,6 +1,6 @@
 // Sends a bill as the operation `charge`. The cluster decides how much is booked, and books it once.
 import { placesOf, readAmount, roundDown } from "./amount.js";
-import { type Bill, type Booked, derivedId, isCapture } from "./charge.js";
+import { type Bill, type Booked, derivedId, isCapture, isForeign } from "./charge.js";
 import { InvalidRequestError, RefusedError } from "./errors.js";
 import { HoldReservedError, InsufficientFundsError } from "./generated/refusals.js";
 import type { Routes } from "./generated/routes.js";
@@ -45,7 +45,7 @@ export class Booker {
       return await this.#charge(bill);
     } catch (error) {
       if (lacksCharges(error)) this.#stepsUntil = runtime.now() + askAgainMs;
-      else if (!(error instanceof HoldReservedError)) throw error;
+      else if (!(error instanceof HoldReservedError) || isForeign(bill)) throw error;
     }
     return bookInSteps(this.#routes, bill);
   }

@@ -62,6 +62,14 @@ export function isCapture({ id, capture }: Bill): boolean {
   return capture.id !== undefined && capture.id !== derivedId(id, "/charge");
 }
 
+/** Marks the capture of another process's hold. It is an option without effect: older libraries refuse new fields. */
+export const foreign = { retry_refused: false };
+
+/** Reports whether the caller has named the hold, so that the library has not made it. */
+export function isForeign({ capture }: Bill): boolean {
+  return capture.retry_refused === foreign.retry_refused;
+}
+
 export function bookedOutcome(bill: Bill, { amount, error, applied }: Booked): Charge {
   const uncharged = writeAmount(readAmount(bill.amount) - amount, placesOf((applied ?? bill).amount));
   return outcome(bill, { uncharged, error, ...(applied && effectOf(applied)) });

@@ -1,5 +1,5 @@
 import { readAmount } from "./amount.js";
-import { type Bill, type Charge, type ChargeOptions, derivedId, outcome } from "./charge.js";
+import { type Bill, type Charge, type ChargeOptions, derivedId, foreign, outcome } from "./charge.js";
 import { checkId, newId, optionsObject } from "./encode.js";
 import { Routes } from "./generated/routes.js";
 import { type Hold, type HoldOptions, withHold } from "./hold.js";
@@ -119,6 +119,6 @@ function billOf(account: string, amount: string, { hold, id = newId(), reference
   if (misspelt) throw new TypeError(`A charge has no option ${misspelt}. It has: hold, id, reference, code, event_time.`);
   const details = { reference, code, event_time };
   if (hold === undefined) return { id: checkId(id), account, amount, hold: "none", details, capture: {} };
-  const capture = { ...details, id: derivedId(checkId(hold), "/charge"), amount, overrun: true };
+  const capture = { ...details, ...foreign, id: derivedId(checkId(hold), "/charge"), amount, overrun: true };
   return { id: hold, account, amount, hold: "maybe", details, capture };
 }

@@ -52,7 +52,7 @@ class Booker:
         except BallastError as error:
             if lacks_charges(error):
                 self._steps_until = time.monotonic() + ASK_AGAIN
-            elif error.code != "hold_reserved":
+            elif error.code != "hold_reserved" or bill.is_foreign:
                 raise
         return await book_in_steps(self._call, bill)
 

@@ -20,6 +20,9 @@ HoldState = Literal["made", "maybe", "voided", "none", "refund"]
 A "refund" has no hold and no account. Its details name its charge, and an amount of 0 is all that is left.
 """
 
+FOREIGN: Fields = {"retry_refused": False}
+"""Marks the capture of another process's hold. It is an option without effect: older libraries refuse new fields."""
+
 
 class BillOptions(TypedDict, total=False):
     """The options that charge and queue_refund share."""
@@ -83,6 +86,11 @@ class Bill:
     def is_capture(self) -> bool:
         """Reports whether the bill is from `hold.capture`, which has an id and conditions of its own."""
         return self.capture.get("id") not in (None, derived_id(self.id, "/charge"))
+
+    @property
+    def is_foreign(self) -> bool:
+        """Reports whether the caller has named the hold, so that the library has not made it."""
+        return FOREIGN.items() <= self.capture.items()
 
     def outcome(self, **how: Any) -> Charge:
         about: Fields = {"amount": Decimal(self.amount), "refund_of": self.details.get("charge")} | how

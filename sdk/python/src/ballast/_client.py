@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from . import _background
 from ._caller import Client
-from ._charge import Bill, Charge, ChargeOptions, derived_id
+from ._charge import FOREIGN, Bill, Charge, ChargeOptions, derived_id
 from ._hold import AsyncHold, Hold
 from ._loop import run, run_or_send
 from ._meter import AsyncMeter, Meter, MeterOptions
@@ -110,7 +110,7 @@ def _bill(account: str, cost: Amount, options: ChargeOptions) -> Bill:
     if options.get("hold") is None:
         return Bill(checked_id(options.get("id")), to_text(account), amount, "none", details, {})
     hold = checked_id(options["hold"])
-    capture = details | {"id": derived_id(hold, "/charge"), "amount": amount, "overrun": True}
+    capture = details | FOREIGN | {"id": derived_id(hold, "/charge"), "amount": amount, "overrun": True}
     return Bill(hold, to_text(account), amount, "maybe", details, capture)
 
 
