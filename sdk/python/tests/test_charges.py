@@ -91,6 +91,17 @@ def test_the_guide_ends_a_job_in_another_process(
     assert (account.posted, account.held) == (Decimal(left), Decimal(0))
 
 
+def test_a_refused_charge_is_booked_once_after_a_thaw(client: Ballast, alice: str) -> None:
+    with client.hold(alice, "1.00") as hold:
+        client.set_frozen(alice, True)
+        assert isinstance(hold.charge("0.40").error, ballast.AccountFrozenError)
+    client.set_frozen(alice, False)
+    assert isinstance(client.charge(alice, "0.40", hold=hold.id).error, ballast.AccountFrozenError)
+    for _ in range(2):
+        client.create_charge(alice, "0.40", hold=hold.id, retry_refused=True)
+    assert client.get_account(alice).available == Decimal("9.60")
+
+
 def test_a_free_job_without_an_answer_leaves_no_file(proxy: Proxy, alice: str, tmp_path: Path) -> None:
     fail_with(proxy, 401, "unauthenticated")
     with Ballast(proxy.url, charges_dir=tmp_path) as worker:
