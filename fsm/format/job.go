@@ -48,8 +48,9 @@ func (op *Operation) HasRivals() bool {
 }
 
 // Rivals returns the operation's rivals. Its own id is not among them. If the job is a UUID, steps
-// may have spelled it as holdID does. If that is nil, they may have used upper case.
-func (op *Operation) Rivals(holdID []byte) []Rival {
+// may have spelled it as holdID does. If that is nil, they may have used upper case. Without late, it
+// leaves out the ids of opid.LateCharges.
+func (op *Operation) Rivals(holdID []byte, late bool) []Rival {
 	if !op.HasRivals() {
 		return nil
 	}
@@ -64,8 +65,8 @@ func (op *Operation) Rivals(holdID []byte) []Rival {
 	chargesHold := isCharge && len(op.Hold) > 0
 	add(job, true, isCharge)
 	add(opid.ChargeOf(job), true, chargesHold)
-	switch stem, suffix := opid.CutStep(job); {
-	case suffix == "", suffix == "/charge", len(op.Hold) > 0:
+	switch stem, _ := opid.CutStep(job); {
+	case len(op.Hold) > 0, !opid.IsLate(own):
 	case op.Kind == KindDebit:
 		add(stem, true, false)
 		add(opid.ChargeOf(stem), true, false)
@@ -78,6 +79,9 @@ func (op *Operation) Rivals(holdID []byte) []Rival {
 	for i, spelling := range spellings(job, holdID) {
 		if i > 0 && chargesHold {
 			add(opid.OfCharge(spelling, "/charge"), false, true)
+		}
+		if !late {
+			continue
 		}
 		for _, id := range opid.LateCharges(spelling) {
 			add(id, chargesHold, true)

@@ -14,17 +14,19 @@ import (
 // libraries have different ids. docs/internals/charge.md has the terms, and the table of their
 // meetings.
 
-// rivalsOf returns the rivals of an operation.
-func (s *State) rivalsOf(op *format.Operation) []format.Rival {
+// rivalsOf returns the rivals of an operation. With inMemory, it may leave out those that the state
+// does not remember.
+func (s *State) rivalsOf(op *format.Operation, inMemory bool) []format.Rival {
 	if !s.follows(jobsAreChargedOnce) {
 		return nil
 	}
+	late := !inMemory || s.ids.MayRememberLate()
 	if op.Kind == format.KindCharge && len(op.Hold) > 0 {
 		if slot, found := s.findHold(op.Hold); found {
-			return op.Rivals(s.holds.idOf(s.holds.table.Get(uint64(slot))))
+			return op.Rivals(s.holds.idOf(s.holds.table.Get(uint64(slot))), late)
 		}
 	}
-	return op.Rivals(nil)
+	return op.Rivals(nil, late)
 }
 
 // RivalsToSearch returns the rivals that the leader must look up in history, and notes in the
@@ -34,7 +36,7 @@ func (s *State) RivalsToSearch(op *format.Operation, isRecent bool) []format.Riv
 		_, remembered := s.findHold(op.Hold)
 		isRecent = isRecent && remembered
 	}
-	return slices.DeleteFunc(s.rivalsOf(op), func(rival format.Rival) bool {
+	return slices.DeleteFunc(s.rivalsOf(op, isRecent), func(rival format.Rival) bool {
 		kind, _ := s.ids.Applied(rival.ID)
 		if rival.Counts(kind) {
 			op.OwnFacts().RivalsThrough = s.Sequence()
@@ -48,7 +50,7 @@ func (s *State) RivalsToSearch(op *format.Operation, isRecent bool) []format.Riv
 // operation. The state remembers every such rival, or the operation's own id would have needed
 // another search.
 func (s *State) hasUnseenRival(op *format.Operation) bool {
-	return slices.ContainsFunc(s.rivalsOf(op), func(rival format.Rival) bool {
+	return slices.ContainsFunc(s.rivalsOf(op, true), func(rival format.Rival) bool {
 		kind, sequence := s.ids.Applied(rival.ID)
 		return rival.Counts(kind) && sequence > op.GetFacts().RivalsThrough
 	})

@@ -70,3 +70,9 @@ func CutStep(id string) (job, suffix string) {
 	}
 	return id, ""
 }
+
+// IsLate reports whether an id ends like those of LateCharges.
+func IsLate(id []byte) bool {
+	_, suffix := CutStep(string(id[max(0, len(id)-len("/part1")):]))
+	return suffix != ""
+}

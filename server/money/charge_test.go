@@ -34,6 +34,7 @@ func (s *shop) outcomeOf(id string) *ballastv1.GetOperationResponse {
 // pauses are the ways in which a member may lose its memory of a job.
 var pauses = map[string]func(*shop){
 	"at once":             func(*shop) {},
+	"after a restart":     func(s *shop) { s.Member = s.RestartOn(s.t, s.Dir) },
 	"on a busy cluster":   func(s *shop) { s.busyFor(time.Minute) },
 	"after the id window": func(s *shop) { s.Pass(s.t, 8*day) },
 }

@@ -41,7 +41,7 @@ func (s *Store) RememberNew(op *format.Operation, m *OpState, res *format.Result
 	s.unit.buf = format.AppendPayload(s.unit.buf[:0], op, issuedAt)
 	m.payload = payloadHash(s.unit.buf)
 	m.hasPrior = false
-	s.rememberDone(m, op.Kind, res, max(s.log.Time, op.IssuedAt))
+	s.rememberDone(m, op, res, max(s.log.Time, op.IssuedAt))
 	s.trim(&s.done, s.done.max, dropsPerDone)
 }
 

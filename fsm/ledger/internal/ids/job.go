@@ -21,6 +21,10 @@ func (s *Store) Applied(id []byte) (format.Kind, uint64) {
 	return p.done.kind(), p.done.sequence()
 }
 
+// MayRememberLate reports whether Applied may find an id for which opid.IsLate holds. Members can
+// differ in this, so it may only save look-ups.
+func (s *Store) MayRememberLate() bool { return s.done.Head() < s.lateUntil }
+
 // sharesID reports whether a charge meets the record of a step, or a step that of a charge.
 func sharesID(op *format.Operation, r record) bool {
 	return op.Kind == format.KindCharge && r.kind().MayBeStep() || r.kind() == format.KindCharge && op.IsStep()
@@ -63,7 +67,7 @@ func chargedTwice(ops []format.Operation, states []OpState) int {
 	earlier := map[key]*format.Operation{}
 	for i := range ops {
 		op := &ops[i]
-		for _, rival := range op.Rivals(nil) {
+		for _, rival := range op.Rivals(nil, true) {
 			other := earlier[keyInAnyCase(rival.ID)]
 			if other != nil && rival.Counts(other.Kind) && (len(op.Debit) == 0 || len(other.Debit) == 0 || slices.Equal(op.Debit, other.Debit)) {
 				return i

@@ -22,6 +22,7 @@ func (s *Store) Reset() {
 	s.byRefusedKey = s.byKey.Alike()
 	s.byCall = callIndex{}
 	s.done.ahead = 0
+	s.lateUntil = 0
 	for b := range s.refused {
 		s.refused[b].index = s.byRefusedKey
 		s.refused[b].ahead = 0
@@ -51,6 +52,7 @@ func (s *Store) Rebuild(log Log, v format.Settings, marks Marks, crew page.Crew)
 	if err := cmp.Or(s.rebuildLookups(), s.rebuildQueues()); err != nil {
 		return fmt.Errorf("%w: %w", ErrRecords, err)
 	}
+	s.lateUntil = s.done.Tail() // a key does not show how its id ends
 	if err := s.byKey.Build(crew, s.done.Len(), s.doneKey); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/opid"
 )
 
 // idQueue is a queue of operation id records: either all that took effect, or one bucket of refused
@@ -43,12 +44,15 @@ const (
 )
 
 // rememberDone records that an operation took effect.
-func (s *Store) rememberDone(m *OpState, kind format.Kind, res *format.Result, keep int64) {
+func (s *Store) rememberDone(m *OpState, op *format.Operation, res *format.Result, keep int64) {
 	if m.hasPrior {
 		s.overrule(m.hash, m.prior)
 	}
 	keep = s.keepUntilMade(&m.key, keep)
-	s.byKey.Insert(m.hash, s.append(&s.done, m, m.payload, kind, res, keep, nil, s.contentFlag()))
+	s.byKey.Insert(m.hash, s.append(&s.done, m, m.payload, op.Kind, res, keep, nil, s.contentFlag()))
+	if !op.UUID && opid.IsLate(op.ID) {
+		s.lateUntil = s.done.Tail()
+	}
 	if res.Restricted != 0 {
 		pos, r := s.done.Append(s.log.Index)
 		putI64(r[offKey:], res.Restricted)
@@ -270,6 +274,9 @@ func (s *Store) mustCarry(q *idQueue, r record, over bool) bool {
 
 // carry moves the record at the head to the tail, with its texts.
 func (s *Store) carry(q *idQueue, r record) {
+	if q == &s.done && s.MayRememberLate() {
+		s.lateUntil = q.Tail() + 1
+	}
 	for more := true; more; more = r.isText() {
 		pos, rec := q.Append(s.log.Index)
 		copy(rec[8:], r[8:])

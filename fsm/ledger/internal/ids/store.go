@@ -89,6 +89,9 @@ type Store struct {
 	byRefusedKey *page.Index // ids of refused operations, live records only; hashes like byKey
 	byCall       callIndex   // see refusalindex.go
 
+	// lateUntil is a position in done from which on no id is late: see MayRememberLate.
+	lateUntil uint64
+
 	unit Unit // reused, so that the usual operation does not allocate
 	// readOnly is set in the copy that ReadOnly returns.
 	readOnly bool

@@ -73,7 +73,7 @@ func (u *Unit) Accept() {
 	}
 	keep, tail := u.keep(), u.done.Tail()
 	for i := range u.states {
-		u.rememberDone(&u.states[i], u.ops[i].Kind, &u.results[i], keep)
+		u.rememberDone(&u.states[i], &u.ops[i], &u.results[i], keep)
 	}
 	u.trim(&u.done, u.done.max, dropsPerDone*int(u.done.Tail()-tail))
 }
