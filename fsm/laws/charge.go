@@ -97,10 +97,7 @@ func (j *Judge) judgeChargeEntry(op *format.Operation, e *format.Entry) {
 	b.charged = cmp.Or(b.charged, e.Sequence)
 	b.booked += e.Amount
 	b.uncharged += e.More().Uncharged
-	code := op.Code
-	if e.Kind == format.EntryHoldCaptured || isExcess {
-		code = cmp.Or(code, b.code)
-	}
+	code := cmp.Or(op.Code, b.code)
 	room := a.posted - a.restricted - a.held - a.floor + a.debtLimit
 	if e.Kind == format.EntryDebit && e.Amount > restrictedPart(e) && room < 0 {
 		j.report(8, a, "a charge passes the debt limit", "is %d beyond it", -room)

@@ -57,6 +57,7 @@ func (r *run) recallCharges(ops []format.Operation) {
 			if e := &r.entries[i]; bytes.Equal(e.Hold, op.Hold) && e.Remaining == 0 {
 				*op.HoldEnd = format.HoldEndOf(e)
 				op.OwnFacts().HoldInParts = e.InParts
+				op.Facts.HoldCode = r.entries[r.firsts[string(op.Hold)]-1].Code
 			}
 		}
 	}

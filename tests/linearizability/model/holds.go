@@ -62,7 +62,7 @@ func (b *Books) endHold(id string, how ballastv1.ResultCode) int64 {
 	}
 	b.root(h.spender).held -= h.remaining
 	b.uncount(h.spender, h.counted, h.remaining, true)
-	b.holds[id] = hold{spender: h.spender, inParts: h.inParts, ended: how}
+	b.holds[id] = hold{spender: h.spender, inParts: h.inParts, counted: counted{code: h.counted.code}, ended: how}
 	return h.remaining
 }
 
