@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
@@ -207,5 +208,27 @@ func TestLateChargeHasTheCodeOfItsHold(t *testing.T) {
 				t.Errorf("the debit has the code %d, want 7", code)
 			}
 		})
+	}
+}
+
+// The state has the hold during the search, and frees it before the charge is applied.
+func TestChargeAtTheEndOfTheIDWindowLearnsOfTheCapture(t *testing.T) {
+	s := newShop(t, format.Version10)
+	s.hold("job", time.Hour)
+	s.do("APPLIED", "capture", &ballastv1.CaptureHold{Hold: "job"})
+	s.Pass(t, 7*day-time.Minute)
+	s.Now = s.Now.Add(2 * time.Minute)
+	s.do("HOLD_CAPTURED", "", chargeOf("job", 100))
+}
+
+// The account is empty, so the charge would move nothing, and only record a loss.
+func TestFreezeAndStandbyRefuseAChargeWithoutAHold(t *testing.T) {
+	for _, frozen := range []string{"busy", limits.StandbyAccount("usd")} {
+		s := newShop(t, format.Version10)
+		standby := s.op("standby", &ballastv1.CreateAccount{Account: limits.StandbyAccount("usd"), Ledger: "usd"})
+		standby.Reference = limits.StandbyReference
+		s.Submit(t, "APPLIED", standby)
+		s.do("APPLIED", "freeze", &ballastv1.SetFrozen{Account: frozen, Frozen: true, CreditsToo: true})
+		s.do("ACCOUNT_FROZEN", "usage", &ballastv1.Charge{Account: "busy", Amount: 100})
 	}
 }
