@@ -218,10 +218,7 @@ func (a *applier) translate(ctx context.Context, item *Item, op *ballastv1.Opera
 	case op.GetRefund() != nil: // the id stays, and its charge is there again
 	case b == nil:
 		op.GetReverse().Sequence = now
-		if isDebitedCharge(a.live.operations[a.oldEntry(old).GetOperationId()]) { // it may stand for two old entries
-			op.GetReverse().Amount = item.Entry.GetAmount()
-			op.GetReverse().InParts = true
-		}
+		a.fitToCharge(item, op.GetReverse(), a.oldEntry(old))
 	case b.GetSequence() != 0 || isPayment(a.oldEntry(old)): // any other id stays
 		b.Of = &ballastv1.Chargeback_Sequence{Sequence: now}
 	}

@@ -51,6 +51,19 @@ func (l *Loss) unheldParts(e *ballastv1.Entry) (parts []*ballastv1.GrantPart) {
 	return parts
 }
 
+// fitToCharge keeps the amount of a reversal whose old entry is of a charge. One debit may stand for
+// a capture and its excess, in either history.
+func (l *Loss) fitToCharge(item *Item, reverse *ballastv1.Reverse, old *ballastv1.Entry) {
+	switch now := l.live.operations[old.GetOperationId()]; {
+	case isDebitedCharge(now):
+		reverse.Amount = item.Entry.GetAmount()
+		reverse.InParts = true
+	case isDebitedCharge(old) && now.GetExcess() > 0:
+		item.set(Refused, "its charge has two entries now: refund %s of %q by hand, and leave this row out",
+			money(item.Entry.GetAmount(), old), old.GetOperationId())
+	}
+}
+
 // checkUnwritten gives a status to a charge that the cluster has accepted without an entry.
 func checkUnwritten(item *Item) {
 	switch charge := item.Operation.GetCharge(); {

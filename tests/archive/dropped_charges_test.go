@@ -110,3 +110,19 @@ func TestDroppedReversalOfAChargeKeepsItsAmount(t *testing.T) {
 	b.dropped(0, "apply", target, "--all")
 	b.wantBalances(map[string]int64{account(0): 93, account(1): 101}, &processor{})
 }
+
+// The caller is faster than apply, and finds its hold open, so one debit comes back as two entries.
+func TestDroppedReversalOfADebitThatIsACaptureNowIsRefused(t *testing.T) {
+	b, target := alone(t), t.TempDir()
+	b.credit(accounts)
+	shared := b.submit(holdFor("job", 0, 3))[0].GetSequence()
+	charge := client.NewCharge(account(0), 10, client.WithHold("job"))
+	debit := b.submit(client.NewVoidHold("job", client.ID("void")), charge)[1].GetSequence()
+	b.submit(client.NewReverseAll(debit, client.ID("back")))
+	b.run(0, archiveLine("run", target))
+	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
+	b.submit(charge)
+	rows, _ := b.dropped(1, "apply", target, "--all")
+	wantRows(t, rows, map[string]string{"back": "refused"}, false)
+	b.wantBalances(map[string]int64{account(0): 90}, &processor{})
+}
