@@ -231,7 +231,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_RESTRICTED_CREDIT: {
 		Cause:    "hold {hold} is paid from credit that is only for charges with its code",
 		Remedy:   "Capture it without [code] and [credit_account]",
-		variants: []variant{{when: isKind[ballastv1.Charge], once: "you have left out the code"}},
+		variants: []variant{{when: isKind[ballastv1.Charge], remedy: "Charge it without [code]"}},
 	},
 
 	// Refunds and chargebacks.

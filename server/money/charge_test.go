@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
@@ -231,4 +232,19 @@ func TestFreezeAndStandbyRefuseAChargeWithoutAHold(t *testing.T) {
 		s.do("APPLIED", "freeze", &ballastv1.SetFrozen{Account: frozen, Frozen: true, CreditsToo: true})
 		s.do("ACCOUNT_FROZEN", "usage", &ballastv1.Charge{Account: "busy", Amount: 100})
 	}
+}
+
+func TestChargeWithAWrongCodeIsListedAndBlocksNoOther(t *testing.T) {
+	s := newShop(t, format.Version10)
+	s.do("APPLIED", "pack", &ballastv1.CreateGrant{Account: "ann", Amount: 500, Only: []string{"7"}})
+	hold, wrong := s.op("job", &ballastv1.Hold{Account: "ann", Amount: 100, Timeout: int64(day)}), s.op("", chargeOf("job", 50))
+	hold.Code = 7
+	wrong.Code = 8
+	s.Submit(t, "APPLIED RESTRICTED_CREDIT", hold, wrong)
+	s.Fsm.Read(func(state *ledger.State) {
+		if list := state.Refusals([]byte("ann"), 0, 10); len(list) != 1 {
+			t.Errorf("Ann's refusals: %v", list)
+		}
+	})
+	s.do("APPLIED", "", chargeOf("job", 50))
 }

@@ -40,6 +40,8 @@ type OpState struct {
 	// unbound means that a refusal of this charge must not bind its id: see repeatUnbound.
 	unbound bool
 	verdict verdict
+	// unboundPayload is the hash by which such a refusal is found.
+	unboundPayload uint64
 }
 
 func (s *Store) refusedAt(locator uint64) record {

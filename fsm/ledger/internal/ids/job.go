@@ -25,6 +25,16 @@ func (s *Store) Applied(id []byte) (format.Kind, uint64) {
 // differ in this, so it may only save look-ups.
 func (s *Store) MayRememberLate() bool { return s.done.Head() < s.lateUntil }
 
+// NoteJob follows an operation that has charged a job under a derived id. If the job's own id
+// carries a later time, that id must not pass for recent when the time comes.
+func (s *Store) NoteJob(id []byte) {
+	uuid, isUUID := format.ParseAnyUUID(id)
+	k := key{uuid, keyUUID}
+	if made, ok := k.made(); isUUID && ok && made > s.log.Time && !s.readOnly && !s.log.TestClock {
+		s.noteEarly(made)
+	}
+}
+
 // sharesID reports whether a charge meets the record of a step, or a step that of a charge.
 func sharesID(op *format.Operation, r record) bool {
 	return op.Kind == format.KindCharge && r.kind().MayBeStep() || r.kind() == format.KindCharge && op.IsStep()
@@ -37,13 +47,14 @@ func (m *OpState) passes(op *format.Operation, refusal record) bool {
 
 // unboundRefusal returns the exact record that has a charge's content in place of one call, or nil.
 func (s *Store) unboundRefusal(m *OpState) (record, uint64) {
-	p, _ := s.probeKey(m.key, func() uint64 { return m.payload })
+	p, _ := s.probeKey(m.key, func() uint64 { return m.unboundPayload })
 	return p.exact, p.exactAt
 }
 
 // repeatUnbound reports whether it has answered a charge from such a record. That keeps the refusal
 // final for every retry, although it does not bind the id. normal is the charge's normal record.
 func (u *Unit) repeatUnbound(m *OpState, op *format.Operation, normal record, res *format.Result) bool {
+	m.unboundPayload = m.payload + uint64(op.Code) // the code can be the reason
 	r, _ := u.unboundRefusal(m)
 	if r == nil || u.ignoresDependents && r.dependsOnCause() || normal != nil && normal.attempt() > r.attempt() {
 		return false
@@ -53,10 +64,13 @@ func (u *Unit) repeatUnbound(m *OpState, op *format.Operation, normal record, re
 }
 
 // namesWrongHold reports whether a charge was refused because its hold takes no such charge. The
-// id must stay free for the capture.
+// id must stay free for the capture, or for a corrected charge.
 func namesWrongHold(op *format.Operation, res *format.Result) bool {
-	wrong := res.Code == format.CodeHoldMismatch || res.Code == format.CodeHoldInParts || res.Code == format.CodeHoldReserved
-	return wrong && op.Kind == format.KindCharge
+	switch res.Code {
+	case format.CodeHoldMismatch, format.CodeHoldInParts, format.CodeHoldReserved, format.CodeRestrictedCredit:
+		return op.Kind == format.KindCharge
+	}
+	return false
 }
 
 // chargedTwice returns the first operation of a group whose job an earlier one charges, or -1.

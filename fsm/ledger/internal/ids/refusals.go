@@ -108,7 +108,7 @@ func (q *idQueue) textsAt(dst []byte, pos uint64) []byte {
 
 // repeats reports whether a record only says that a later call got an earlier refusal again.
 func (r record) repeats() bool {
-	return r.exact() && r.code() != format.CodeConflict && r.code() != format.CodeTooEarly
+	return r.exact() && !r.byContent() && r.code() != format.CodeConflict && r.code() != format.CodeTooEarly
 }
 
 func (q *idQueue) refusalAt(pos uint64) Refusal {

@@ -141,7 +141,8 @@ func (u *Unit) rememberRefused(m *OpState, kind format.Kind, res *format.Result,
 	} else if m.unbound {
 		var earlier record
 		earlier, prior = u.unboundRefusal(m)
-		flags, has = recordExact, earlier != nil
+		payload, has = m.unboundPayload, earlier != nil
+		flags |= recordExact
 		u.marks.ExactRecords++
 	}
 	at := u.append(&u.refused[BucketOf(p.cell)], m, payload, kind, res, keep, p, flags)
