@@ -114,5 +114,5 @@ func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAc
 	u.addFingerprints(ops, results, answer.Content)
 	s.commit(u, out)
 	answer.Accept()
-	s.blockHashedParts(ops)
+	s.noteJobs(ops)
 }

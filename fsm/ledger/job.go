@@ -32,9 +32,12 @@ func (s *State) rivalsOf(op *format.Operation, inMemory bool) []format.Rival {
 // RivalsToSearch returns the rivals that the leader must look up in history, and notes in the
 // operation how far that search goes. isRecent says that the state remembers all of the job.
 func (s *State) RivalsToSearch(op *format.Operation, isRecent bool) []format.Rival {
-	if op.Kind == format.KindCharge && len(op.Hold) > 0 { // a fast clock can make an old hold's id look recent
-		_, remembered := s.findHold(op.Hold)
-		isRecent = isRecent && remembered
+	switch { // a fast clock can make an old job's id look recent
+	case !isRecent:
+	case op.Kind == format.KindCharge && len(op.Hold) > 0:
+		_, isRecent = s.findHold(op.Hold)
+	default:
+		isRecent = s.ids.RemembersID(bytes.TrimPrefix(op.Job(), []byte(opid.Meter))) && !s.followsRefusal(op)
 	}
 	return slices.DeleteFunc(s.rivalsOf(op, isRecent), func(rival format.Rival) bool {
 		kind, _ := s.ids.Applied(rival.ID)
@@ -46,10 +49,18 @@ func (s *State) RivalsToSearch(op *format.Operation, isRecent bool) []format.Riv
 	})
 }
 
+// followsRefusal reports whether a charge's id has a refusal, after which a part may be booked.
+func (s *State) followsRefusal(op *format.Operation) bool {
+	return op.Kind == format.KindCharge && s.ids.IsBound(op.Text())
+}
+
 // hasUnseenRival reports whether a rival has taken effect that the leader has not compared with the
 // operation. The state remembers every such rival, or the operation's own id would have needed
 // another search.
 func (s *State) hasUnseenRival(op *format.Operation) bool {
+	if op.Searched == 0 && s.followsRefusal(op) {
+		return true
+	}
 	return slices.ContainsFunc(s.rivalsOf(op, true), func(rival format.Rival) bool {
 		kind, sequence := s.ids.Applied(rival.ID)
 		return rival.Counts(kind) && sequence > op.GetFacts().RivalsThrough
@@ -112,7 +123,7 @@ func repeats(op *format.Operation, e *format.Entry) bool {
 		}
 		return fits && e.More().Uncharged == 0 && (e.ChargesHold() || sameID && sameReference)
 	case e.BeginsCharge():
-		return op.Amount == costOf(e)
+		return op.Amount == costOf(e) && !isPart(op.ID) && !isPart(e.OperationID)
 	case sameID && len(op.Hold) == 0:
 		return op.Amount == booked(e) && sameReference
 	}
@@ -132,24 +143,36 @@ func booked(e *format.Entry) int64 { return e.Amount + e.More().Excess }
 
 func costOf(e *format.Entry) int64 { return booked(e) + e.More().Uncharged }
 
-// blockHashedParts follows operations that took effect. If a charge's own id is so long that the
-// ids of its parts are hashed, a part cannot find the charge. So those ids get a refusal.
-func (s *State) blockHashedParts(ops []format.Operation) {
+// noteJobs follows operations that took effect. It covers the rivals that would not find them.
+func (s *State) noteJobs(ops []format.Operation) {
 	for i := range ops {
-		op := &ops[i]
-		if op.Kind != format.KindCharge || len(op.Hold) > 0 || len(op.ID)+len("/part1") <= format.MaxIDLen {
-			continue
-		}
-		for _, id := range opid.LateCharges(string(op.ID)) {
-			part := []format.Operation{*op}
-			states, results := make([]ids.OpState, 1), make([]format.Result, 1)
-			part[0].ID = []byte(id)
-			part[0].Linked = false
-			s.ids.LookAhead(part, states)
-			if answer := s.ids.Begin(part, states, results); answer != nil {
-				results[0] = format.Result{Code: format.CodeSuperseded, Attempt: op.Attempt}
-				answer.Refuse(0)
+		switch op := &ops[i]; {
+		case !s.follows(jobsAreChargedOnce) || !op.Overruns():
+		case len(op.Hold) > 0:
+			if _, made := s.findHold(op.Hold); !made {
+				s.ids.NoteJob(bytes.TrimPrefix(op.Hold, []byte(opid.Meter)))
 			}
+		case op.Kind == format.KindCharge && len(op.ID)+len("/part1") > format.MaxIDLen:
+			s.blockHashedParts(op)
+		case !op.UUID && opid.IsLate(op.ID):
+			job, _ := opid.CutStep(strings.TrimPrefix(string(op.ID), opid.Meter))
+			s.ids.NoteJob([]byte(job))
+		}
+	}
+}
+
+// blockHashedParts records refusals for the parts of a charge whose own id is so long that their ids
+// are hashed. Such a part cannot find the charge.
+func (s *State) blockHashedParts(op *format.Operation) {
+	for _, id := range opid.LateCharges(string(op.ID)) {
+		part := []format.Operation{*op}
+		part[0].ID = []byte(id)
+		part[0].Linked = false
+		states, results := make([]ids.OpState, 1), make([]format.Result, 1)
+		s.ids.LookAhead(part, states)
+		if answer := s.ids.Begin(part, states, results); answer != nil {
+			results[0] = format.Result{Code: format.CodeSuperseded, Attempt: op.Attempt}
+			answer.Refuse(0)
 		}
 	}
 }

@@ -265,17 +265,30 @@ func TestChargeUnderTheIDOfALateStepIsTheHoldsCharge(t *testing.T) {
 	s.do("APPLIED", "", chargeOf("first", 100))
 	s.do("APPLIED", "", chargeOf("second", 100))
 	s.do("APPLIED", "second/late", chargeOf("", 100))
+	s.do("CONFLICT", "second/part1", chargeOf("", 100))
 	s.wantPosted(800)
 }
 
 func TestJobWhoseIDWasMadeByAFastClockIsChargedOnce(t *testing.T) {
-	s := newShop(t, format.Version10)
-	s.Now = s.Now.Add(2 * time.Hour)
-	job := s.timedID(1)
-	s.Now = s.Now.Add(-2 * time.Hour)
-	s.do("APPLIED", job+"/late", overrun("ann", 300))
+	s := newShop(t, format.Version9)
+	idAhead := func(by time.Duration) string {
+		s.Now = s.Now.Add(by)
+		defer func() { s.Now = s.Now.Add(-by) }()
+		return s.timedID(1)
+	}
+	late, part := idAhead(2*time.Hour), idAhead(3*time.Hour)
+	unheld := idAhead(4 * time.Hour)
+	s.do("APPLIED", late+"/late", overrun("ann", 100))
+	s.do("INSUFFICIENT_FUNDS", part, overrun("ann", 5000))
+	s.do("APPLIED", part+"/part1", overrun("ann", 100))
+	s.RaiseVersion(t, format.Version10)
+	s.do("APPLIED", "", chargeOf(unheld, 100))
 	s.busyFor(time.Minute)
-	s.Pass(t, 2*time.Hour)
-	s.do("APPLIED", "", chargeOf(job, 300))
+	s.Pass(t, 4*time.Hour)
+	s.do("APPLIED", "", chargeOf(late, 100))
+	s.do("APPLIED", part, chargeOf("", 5000))
+	s.do("CONFLICT", unheld, &ballastv1.Hold{Account: "ann", Amount: 1, Timeout: 1})
+	s.do("APPLIED", unheld, overrun("ann", 100))
+	s.do("APPLIED", unheld, chargeOf("", 100))
 	s.wantPosted(700)
 }
