@@ -246,5 +246,11 @@ func TestChargeWithAWrongCodeIsListedAndBlocksNoOther(t *testing.T) {
 			t.Errorf("Ann's refusals: %v", list)
 		}
 	})
+	for _, code := range []uint32{8, 7} { // the refusal of the fee is final
+		wrong.Code = code
+		wrong.Linked = true
+		s.Pass(t, time.Second)
+		s.Submit(t, "RESTRICTED_CREDIT GROUP_REFUSED", s.Stamped(wrong), s.op("fee", &ballastv1.Debit{Account: "ann", Amount: 1}))
+	}
 	s.do("APPLIED", "", chargeOf("job", 50))
 }

@@ -54,7 +54,10 @@ func (s *Store) unboundRefusal(m *OpState) (record, uint64) {
 // repeatUnbound reports whether it has answered a charge from such a record. That keeps the refusal
 // final for every retry, although it does not bind the id. normal is the charge's normal record.
 func (u *Unit) repeatUnbound(m *OpState, op *format.Operation, normal record, res *format.Result) bool {
-	m.unboundPayload = m.payload + uint64(op.Code) // the code can be the reason
+	m.unboundPayload = m.payload
+	if len(u.ops) == 1 { // the code can be the reason, but a group stays refused as a whole
+		m.unboundPayload += uint64(op.Code)
+	}
 	r, _ := u.unboundRefusal(m)
 	if r == nil || u.ignoresDependents && r.dependsOnCause() || normal != nil && normal.attempt() > r.attempt() {
 		return false

@@ -85,7 +85,7 @@ func (u *Unit) Refuse(i int) {
 	groupRefused(u.ops, u.results, i)
 	op, res := &u.ops[i], &u.results[i]
 	if res.Code != format.CodeTooOld && !lostRace(op, res) { // these two are final without a record
-		u.states[i].unbound = u.states[i].unbound || namesWrongHold(op, res)
+		u.states[i].unbound = u.states[i].unbound || len(u.ops) == 1 && namesWrongHold(op, res)
 		isReplay := op.GetFacts().HasUncharged // its refusal says nothing about the caller's own charge
 		u.rememberRefusals(u.results, aheadOfAccount(op, res) || isReplay)
 	}
