@@ -32,12 +32,12 @@ func (s *State) rivalsOf(op *format.Operation, inMemory bool) []format.Rival {
 // RivalsToSearch returns the rivals that the leader must look up in history, and notes in the
 // operation how far that search goes. isRecent says that the state remembers all of the job.
 func (s *State) RivalsToSearch(op *format.Operation, isRecent bool) []format.Rival {
-	switch { // a fast clock can make an old job's id look recent
-	case !isRecent:
-	case op.Kind == format.KindCharge && len(op.Hold) > 0:
+	// A fast clock can make an old job's id look recent.
+	isRecent = isRecent && s.ids.RemembersID(bytes.TrimPrefix(op.Job(), []byte(opid.Meter)))
+	if isRecent && op.Kind == format.KindCharge && len(op.Hold) > 0 {
 		_, isRecent = s.findHold(op.Hold)
-	default:
-		isRecent = s.ids.RemembersID(bytes.TrimPrefix(op.Job(), []byte(opid.Meter))) && !s.followsRefusal(op)
+	} else if isRecent {
+		isRecent = !s.followsRefusal(op)
 	}
 	return slices.DeleteFunc(s.rivalsOf(op, isRecent), func(rival format.Rival) bool {
 		kind, _ := s.ids.Applied(rival.ID)

@@ -283,6 +283,8 @@ func TestJobWhoseIDWasMadeByAFastClockIsChargedOnce(t *testing.T) {
 	s.do("APPLIED", part+"/part1", overrun("ann", 100))
 	s.RaiseVersion(t, format.Version10)
 	s.do("APPLIED", "", chargeOf(unheld, 100))
+	held := idAhead(time.Hour)
+	s.do("APPLIED", held+"/late", overrun("ann", 100))
 	s.busyFor(time.Minute)
 	s.Pass(t, 4*time.Hour)
 	s.do("APPLIED", "", chargeOf(late, 100))
@@ -290,5 +292,7 @@ func TestJobWhoseIDWasMadeByAFastClockIsChargedOnce(t *testing.T) {
 	s.do("CONFLICT", unheld, &ballastv1.Hold{Account: "ann", Amount: 1, Timeout: 1})
 	s.do("APPLIED", unheld, overrun("ann", 100))
 	s.do("APPLIED", unheld, chargeOf("", 100))
-	s.wantPosted(700)
+	s.hold(held, time.Hour)
+	s.do("APPLIED", "", chargeOf(held, 100))
+	s.wantPosted(600)
 }
