@@ -59,7 +59,7 @@ func (c *Client) Charge(ctx context.Context, account string, cost int64, options
 		return Charge{}, err
 	}
 	if op.GetIfVersion() != 0 || op.GetAttempt() != 0 || op.GetRetryRefused() {
-		return Charge{}, invalidf("options", "a charge cannot have a version check or an attempt: use Debit with WithOverrun")
+		return Charge{}, invalidf("options", "Charge takes no version check and no attempt: use Submit with NewCharge")
 	}
 	record := newRecord(op, account, holdNone)
 	record.Amount = cost

@@ -187,16 +187,22 @@ type RefusedError struct {
 	Asked, Available int64
 	// Result is the whole answer.
 	Result *ballastv1.Result
+
+	// chargeOption is the option that names the job of a refused charge, as Go source.
+	chargeOption string
 }
 
 // Error says which account, what was asked and what was available. For a remembered refusal, it
 // also says how to try again.
 func (e *RefusedError) Error() string {
-	if e.Result.GetReplayed() && !opinfo.OfCode(e.Code).OfID {
-		return e.describe() + ": this is the earlier answer to this id; to try again, use WithRetryRefused, " +
-			"or after a charge, debit the uncharged amount with a new id"
+	if !e.Result.GetReplayed() || opinfo.OfCode(e.Code).OfID {
+		return e.describe()
 	}
-	return e.describe()
+	text := e.describe() + ": this is the earlier answer to this id; to try again, "
+	if e.chargeOption != "" {
+		return text + "submit the same charge as NewCharge with " + e.chargeOption + " and WithRetryRefused()"
+	}
+	return text + "use WithRetryRefused, or if a charge has booked only a part, debit the uncharged amount with a new id"
 }
 
 // DescribeRefusal says why an operation was refused, without the advice for a Go programmer. So a
@@ -265,8 +271,14 @@ func AsRefusal(op *ballastv1.Operation, r *ballastv1.Result) error {
 }
 
 func newRefusedError(op *ballastv1.Operation, r *ballastv1.Result) *RefusedError {
-	return &RefusedError{
+	e := &RefusedError{
 		ID: op.GetId(), Attempt: max(op.GetAttempt(), 1), Code: r.GetCode(), Account: r.GetAccount(),
 		Asked: r.GetAsked(), Available: r.GetAvailable(), Result: r,
 	}
+	if charge := op.GetCharge(); charge.GetHold() != "" {
+		e.chargeOption = fmt.Sprintf("WithHold(%q)", charge.GetHold())
+	} else if charge != nil {
+		e.chargeOption = fmt.Sprintf("ID(%q)", op.GetId())
+	}
+	return e
 }

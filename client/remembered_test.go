@@ -7,6 +7,38 @@ import (
 	"github.com/ballastdb/ballast/client"
 )
 
+func TestARefusedChargeIsBookedOnceAfterAThaw(t *testing.T) {
+	u := newCustomer(t, startReal(t))
+	c := u.connect()
+	for advice, job := range map[string]client.OpOption{`WithHold("job")`: client.WithHold("job"), `ID("sms")`: client.ID("sms")} {
+		charge := func(want error) error {
+			t.Helper()
+			outcome, err := c.Charge(t.Context(), u.account, 4, job)
+			wantErr(t, err, nil)
+			wantErr(t, outcome.Err, want)
+			return outcome.Err
+		}
+		before, err := c.Account(t.Context(), u.account)
+		wantErr(t, err, nil)
+		_, err = c.SetFrozen(t.Context(), u.account, client.DebitsFrozen)
+		wantErr(t, err, nil)
+		_ = charge(client.ErrAccountFrozen)
+		_, err = c.SetFrozen(t.Context(), u.account, client.Thawed)
+		wantErr(t, err, nil)
+		if text := charge(client.ErrAccountFrozen).Error(); !strings.Contains(text, advice) || strings.Contains(text, "debit") {
+			t.Errorf("the advice is %q", text)
+		}
+		for range 2 {
+			_, err = c.Submit(t.Context(), client.NewCharge(u.account, 4, job, client.WithRetryRefused()))
+			wantErr(t, err, nil)
+			_ = charge(nil)
+		}
+		if after, err := c.Account(t.Context(), u.account); err != nil || after.GetPosted() != before.GetPosted()-4 {
+			t.Errorf("before: %v, after: %v, %v", before, after, err)
+		}
+	}
+}
+
 func TestARememberedRefusalSaysSo(t *testing.T) {
 	u := newCustomer(t, startReal(t))
 	c := u.connect()

@@ -83,10 +83,12 @@ def test_the_guide_ends_a_job_in_another_process(
     exec(next(block for block in page.split("```") if "def ended(" in block).removeprefix("python"), guide)
     monkeypatch.setenv("BALLAST_URL", cluster.url)
     ballast.credit(alice, "0.50")
-    guide["started"](f"{alice}-job", alice)
+    for _ in range(2):
+        assert guide["started"](f"{alice}-job", alice)
     ballast.advance_clock(by=wait)
     for _ in range(2):
         guide["ended"](f"{alice}-job", alice, Decimal(cost))
+    assert not guide["started"](f"{alice}-job", alice)
     account = ballast.get_account(alice)
     assert (account.posted, account.held) == (Decimal(left), Decimal(0))
 
@@ -100,6 +102,25 @@ def test_a_refused_charge_is_booked_once_after_a_thaw(client: Ballast, alice: st
     for _ in range(2):
         client.create_charge(alice, "0.40", hold=hold.id, retry_refused=True)
     assert client.get_account(alice).available == Decimal("9.60")
+
+
+@pytest.mark.parametrize("name", ["hold", "id"])
+def test_a_refused_charge_advises_only_a_new_attempt(client: Ballast, alice: str, name: str) -> None:
+    job: dict[str, Any] = {name: f"{alice}-job"}
+    client.set_frozen(alice, True)
+    for _ in range(2):
+        advice = str(client.charge(alice, "4.00", **job).error)
+        assert f"create_charge(..., {name}='{alice}-job', retry_refused=True)" in advice
+        assert "debit" not in advice
+    client.set_frozen(alice, False)
+    client.create_charge(alice, "4.00", retry_refused=True, **job)
+    assert client.charge(alice, "4.00", **job).error is None
+    assert client.get_account(alice).posted == 6
+
+
+def test_the_log_says_how_much_was_charged(client: Ballast, alice: str, caplog: pytest.LogCaptureFixture) -> None:
+    client.charge(alice, "14.00")
+    assert "(10.00 of 14.00 was charged)" in caplog.text
 
 
 def test_a_free_job_without_an_answer_leaves_no_file(proxy: Proxy, alice: str, tmp_path: Path) -> None:

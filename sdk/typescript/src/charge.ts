@@ -16,6 +16,7 @@ export interface ChargeOptions extends Pick<DebitOptions, "id" | "reference" | "
 export interface Charge {
   readonly id: string;
   readonly account: string;
+  /** The whole cost, including what is uncharged. */
   readonly amount: string;
   readonly reference?: string;
   /** The cluster has not answered yet. The client keeps the charge, and sends it again. */

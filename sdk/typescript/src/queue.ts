@@ -1,5 +1,5 @@
 // Keeps each charge until the cluster has answered it.
-import { readAmount } from "./amount.js";
+import { placesOf, readAmount, writeAmount } from "./amount.js";
 import { Booker } from "./booking.js";
 import { adoptAfterMs, type Bill, bookedOutcome, type Charge, costOf, outcome } from "./charge.js";
 import type { Directory } from "./directory.js";
@@ -255,8 +255,10 @@ export class Queue {
     this.#uncharged++;
     // A refusal's words advise another attempt, which would book a second time what the debt limit has covered.
     const reason = charge.error instanceof RefusedError ? charge.error.code : String(charge.error);
+    const booked = readAmount(charge.amount) - readAmount(charge.uncharged);
+    const part = booked > 0n ? ` (${writeAmount(booked, placesOf(charge.uncharged))} of ${charge.amount} was charged)` : "";
     if (charge.refundOf) log(`Ballast has given up the refund ${charge.id} of the charge ${charge.refundOf}: ${reason}`);
-    else log(`Ballast could not charge ${charge.uncharged} to ${charge.account}, and has given up the charge ${charge.id}: ${reason}`);
+    else log(`Ballast could not charge ${charge.uncharged} to ${charge.account}, and has given up the charge ${charge.id}: ${reason}${part}`);
     try {
       await this.#onUncharged?.(charge);
     } catch (error) {

@@ -15,11 +15,11 @@ export class Call {
   readonly #deadline: number;
   /** A later try would hardly be answered in time, and would only turn "not done" into "unknown". */
   readonly #lastTry: number;
-  readonly #change: { id?: string } | undefined;
+  readonly #change: { id?: string; job?: string } | undefined;
   #waitMs: number;
 
-  /** `change` is missing for a read, which never has an unknown outcome. */
-  constructor(members: Members, timeoutMs: number, change?: { id?: string }) {
+  /** `change` is missing for a read, which never has an unknown outcome. Only a charge has `job`, the option that names it. */
+  constructor(members: Members, timeoutMs: number, change?: { id?: string; job?: string }) {
     this.#members = members;
     this.#deadline = runtime.now() + timeoutMs;
     this.#lastTry = this.#deadline - Math.min(timeoutMs / 8, longestPauseMs);
@@ -74,13 +74,17 @@ export class Call {
     const problem = problemOf(answer);
     const isRefusal = problem.attempt !== undefined && problem.code !== "invalid";
     const Class = refusals.get(problem.code) ?? (isRefusal ? errors.RefusedError : (byStatus[answer.status] ?? errors.NotDoneError));
+    const job = this.#change?.job;
+    const retry = job
+      ? `send the same charge with createCharge(..., { ${job}, retry_refused: true })`
+      : "call again with the same id and retry_refused";
     let detail = problem.detail
-      .replace(/repeat the request with Idempotency-Attempt: \d+/, "call again with the same id and retry_refused")
+      .replace(/repeat the request with Idempotency-Attempt: \d+/, () => retry)
       .replaceAll("Idempotency-Key", "id");
-    if (isRememberedRefusal(answer)) {
-      detail += " This is the earlier answer to this id.";
+    if (isRememberedRefusal(answer)) detail += " This is the earlier answer to this id.";
+    if (isRememberedRefusal(answer) && !job) {
       if (!detail.includes("retry_refused")) detail += " To try again, call with the same id and retry_refused.";
-      detail += " After a charge, debit the uncharged amount with a new id instead.";
+      detail += " If a charge has booked only a part, debit the uncharged amount with a new id instead.";
     }
     return new Class({ ...problem, detail, operation: this.#change?.id });
   }

@@ -70,7 +70,7 @@ export class Transport {
     const { id: given, retry_refused, [giveUp]: signal, ...fields } = options;
     const id = (about.id = given === undefined ? newId() : checkId(given));
     const request: Request = { path: checkPath(path), key: id, body: encodeBody(fields) };
-    const call = new Call(this.#members, this.#timeoutMs, { id });
+    const call = new Call(this.#members, this.#timeoutMs, { id, job: path === "/v1/charges" ? jobOption(id, fields) : undefined });
     return this.#around(about, () => (kind === undefined ? this.#send(call, request) : this.#sendBatched(call, request, kind, retry_refused, signal)));
   }
 
@@ -128,6 +128,11 @@ export class Transport {
 }
 
 type Send = (request: Request, waitMs: number, leftMs: number) => Promise<Reply>;
+
+/** Returns the option that names a charge's job, as source text. */
+function jobOption(id: string, { hold }: Fields): string {
+  return hold ? `hold: ${JSON.stringify(hold)}` : `id: ${JSON.stringify(id)}`;
+}
 
 /** Sends a request. With `retryRefused`, it makes a new attempt if the answer is an earlier refusal. */
 async function attempt<T>(call: Call, request: Request, send: Send, retryRefused = false, signal?: AbortSignal): Promise<T> {

@@ -213,3 +213,27 @@ test("a charge and a queued refund name the money that goes back", async () => {
   const refund = await ballast.queueRefund(`job-${account}`, { amount: "10.00" });
   assert.deepEqual([charge.effect.changes[0].refund, refund.effect.changes[0].refund], ["6.00", "2.00"]);
 });
+
+test("a refused charge advises only a new attempt, which is booked once", async (t) => {
+  warnings(t);
+  for (const name of ["hold", "id"]) {
+    const account = await funded();
+    const job = { [name]: `${account}-job` };
+    await ballast.setFrozen(account, true);
+    for (let i = 0; i < 2; i++) {
+      const { message } = (await ballast.charge(account, "4.00", job)).error;
+      assert.ok(message.includes(`createCharge(..., { ${name}: "${account}-job", retry_refused: true })`), message);
+      assert.doesNotMatch(message, /debit/);
+    }
+    await ballast.setFrozen(account, false);
+    await ballast.createCharge(account, "4.00", { ...job, retry_refused: true });
+    assert.equal((await ballast.charge(account, "4.00", job)).error, undefined);
+    assert.equal(await available(account), "96.00");
+  }
+});
+
+test("the warning says how much was charged", async (t) => {
+  const count = warnings(t);
+  await ballast.charge(await funded(), "104.00");
+  assert.equal(count("(100.00 of 104.00 was charged)"), 1);
+});

@@ -51,6 +51,7 @@ class Charge:
     id: str
     account: str
     amount: Decimal
+    """The whole cost, including what is uncharged."""
     reference: str | None = None
     pending: bool = False
     """The cluster has not answered yet. The client keeps the charge, and sends it again."""

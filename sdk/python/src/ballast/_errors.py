@@ -21,20 +21,31 @@ __all__ = [
     "UnknownOutcomeError",
 ]
 
+_NEXT_ATTEMPT = re.compile(r"repeat the request with Idempotency-Attempt: \d+")
+_EARLIER_ANSWER = " This is the earlier answer to this id."
+
 
 def _with_argument_names(detail: str) -> str:
     """A member's advice names HTTP headers, which a caller of this library never sets."""
     retry = "call again with the same id and retry_refused=True"
-    detail = re.sub(r"repeat the request with Idempotency-Attempt: \d+", retry, detail)
+    detail = _NEXT_ATTEMPT.sub(retry, detail)
     return re.sub(r"Idempotency-Key|(?<=another )key\b", "id", detail)
 
 
 def as_remembered(problem: dict[str, Any]) -> dict[str, Any]:
     """Returns a refusal that says that it is the earlier answer, and how to try again."""
-    detail = problem.get("detail", "") + " This is the earlier answer to this id."
+    detail = problem.get("detail", "") + _EARLIER_ANSWER
     if "Idempotency-Attempt" not in detail:
         detail += " To try again, call with the same id and retry_refused=True."
-    return problem | {"detail": detail + " After a charge, debit the uncharged amount with a new id instead."}
+    detail += " If a charge has booked only a part, debit the uncharged amount with a new id instead."
+    return problem | {"detail": detail}
+
+
+def as_refused_charge(problem: dict[str, Any], job: str, is_remembered: bool) -> dict[str, Any]:
+    """Returns a refusal that advises the one retry that cannot charge twice. `job` is the argument that names it."""
+    retry = f"send the same charge with create_charge(..., {job}, retry_refused=True)"
+    detail = _NEXT_ATTEMPT.sub(lambda _: retry, problem.get("detail", ""))
+    return problem | {"detail": detail + (_EARLIER_ANSWER if is_remembered else "")}
 
 
 class BallastError(Exception):

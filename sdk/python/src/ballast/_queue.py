@@ -25,6 +25,7 @@ from ._methods import VOID_HOLD
 from ._outage import PATIENCE, BillLater, Outage, is_outage
 from ._refund import RefundWait
 from ._refusals import ConflictError, HoldCapturedError
+from ._wire import EXACT
 from .types import AppliedAmount
 
 T = TypeVar("T")
@@ -217,8 +218,10 @@ class Queue:
         if charge.refund_of:
             log.error("Ballast has given up the refund %s of the charge %s: %s", charge.id, charge.refund_of, reason)
         else:
-            about = charge.uncharged, charge.account, charge.id, reason
-            log.error("Ballast could not charge %s to %s, and has given up the charge %s: %s", *about)
+            booked = EXACT.subtract(charge.amount, charge.uncharged)
+            part = f" ({booked:f} of {charge.amount:f} was charged)" if booked else ""
+            about = charge.uncharged, charge.account, charge.id, reason, part
+            log.error("Ballast could not charge %s to %s, and has given up the charge %s: %s%s", *about)
         try:
             if self._settings.on_uncharged:
                 self._settings.on_uncharged(charge)

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ._batch import Batcher
-from ._errors import NotDoneError, UnavailableError, as_remembered, error_of, unknown_outcome
+from ._errors import NotDoneError, UnavailableError, as_refused_charge, as_remembered, error_of, unknown_outcome
 from ._feed import Feed
 from ._members import Members, Reply, Request
 from ._token import Token
@@ -109,6 +109,7 @@ class Session:
     async def _call(self, route: Route, fields: Fields, id: str | None) -> Any:
         retry_refused = (route.batched or route.previews) and fields.pop("retry_refused", False)
         delivery = fields.pop(DELIVERY, None)
+        hold = fields.get("hold")
         request = self._request(route, fields, id)
         request.delivery = delivery
         send = self._batcher.send if route.batched else self._send_singly
@@ -119,6 +120,9 @@ class Session:
             reply = await self._retry(request, send)
         if route.previews and reply.body.get("code") == "no_such_path":
             raise NotDoneError(reply.body | NO_PREVIEWS, id)
+        if reply.status != 200 and route.name == "create_charge":
+            job = f"hold={hold!r}" if hold else f"id={id!r}"
+            raise error_of(reply.status, as_refused_charge(reply.body, job, _is_remembered_refusal(reply)), id)
         if reply.status != 200:
             raise error_of(reply.status, as_remembered(reply.body) if _is_remembered_refusal(reply) else reply.body, id)
         return route.answer(reply.body)
