@@ -49,6 +49,30 @@ func holdError(err error, id string) error {
 	return err
 }
 
+// readHoldState returns the present state of a hold that was made earlier. It is "ended" if the
+// hold's history is gone, and "unknown" if the read fails.
+func readHoldState(ctx context.Context, c *client.Client, id string) string {
+	h, err := c.GetHold(ctx, id)
+	switch {
+	case errors.Is(err, client.ErrUnknownHold): // an open hold is never forgotten
+		return "ended"
+	case err != nil:
+		return "unknown"
+	}
+	return viewHold(h).State
+}
+
+// tellHoldState warns if a repeated hold may hold nothing, because the command still succeeds.
+func tellHoldState(a *cli.App, id, state string) {
+	switch state {
+	case "", "open":
+	case "unknown":
+		a.Note("This hold may have ended. Before you start the work, check: ballast hold get %s", cli.ShellWord(id))
+	default:
+		a.Note("Nothing is held any more: the hold's state is %s. For new work, use a new --id.", state)
+	}
+}
+
 func newHoldCreateCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
 	var terms client.HoldTerms
@@ -100,7 +124,7 @@ func newHoldCaptureCommand(a *cli.App) *cobra.Command {
 		Use:   "capture HOLD [AMOUNT]",
 		Short: "Debit a hold, fully or in part",
 		Long: "Debit all of a hold, or AMOUNT. That ends the hold and releases the rest. A hold that was created with --in-parts " +
-			"stays open until --last, or until nothing is left.",
+			"stays open until --last, or until nothing is left. To book the cost of delivered work, use ballast charge --hold.",
 		Example: "  ballast hold capture ride-4711 45.50 --to taxi-17",
 		Args:    cli.Args("HOLD", "[AMOUNT]"),
 	}

@@ -65,7 +65,11 @@ func (n *notes) tell(ctx context.Context) {
 	case op.GetHold() != nil:
 		h := after(ctx, n, &ballastv1.HoldRecord{Expires: n.outcome.GetHoldExpiresAt()}, n.c.GetHold, op.GetId())
 		if h.GetExpires() != 0 && h.GetEnded() == 0 {
-			n.say("It expires at %s, unless you capture or void it.", timetext.Words(h.GetExpires()))
+			verb := "charge"
+			if op.GetHold().GetInParts() || op.GetHold().GetNoGrants() {
+				verb = "capture"
+			}
+			n.say("It expires at %s, unless you %s or void it.", timetext.Words(h.GetExpires()), verb)
 		}
 	case op.GetChargeback() != nil:
 		if e := n.entry(ctx); e.GetChargeback() != nil {

@@ -166,6 +166,8 @@ func showApplied(ctx context.Context, a *cli.App, n *notes, view *operationView)
 	switch {
 	case op.GetChargeback() != nil && a.Format == render.JSON:
 		view.paidView = viewPaid(n.entry(ctx), d)
+	case op.GetHold() != nil && view.Replayed:
+		view.State = readHoldState(ctx, c, op.GetId())
 	case view.Sequence == 0: // a preview has no entry
 	case changesPeriod(op) && view.Changes == nil:
 		view.Changes = readPeriodChanges(ctx, c, view.Sequence, d)
@@ -180,6 +182,7 @@ func showApplied(ctx context.Context, a *cli.App, n *notes, view *operationView)
 		tellEffect(a, op, view)
 	}
 	view.tellShortfall(a, "")
+	tellHoldState(a, op.GetId(), view.State)
 	warnOfPriceInUnits(ctx, a, c, op.GetSetAllowance(), d)
 	warnOfPriceInUnits(ctx, a, c, op.GetCreateGrant(), d)
 	if a.Format == render.Table {
@@ -261,6 +264,8 @@ type operationView struct {
 	AnsweredAt string `json:"answered_at,omitempty"`
 	Sequence   uint64 `json:"sequence,omitempty"`
 	Ledger     string `json:"ledger,omitempty"`
+	// State is the present state of a repeated hold.
+	State string `json:"state,omitempty"`
 
 	Account           string `json:"account,omitempty"`
 	Hold              string `json:"hold,omitempty"`

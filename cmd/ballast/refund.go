@@ -16,8 +16,9 @@ func newRefundCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "refund CHARGE [AMOUNT]",
 		Short: "Give back a charge, fully or in part",
-		Long: "Give back all that is left of a charge, or AMOUNT of it. CHARGE is the id that you gave the debit, the transfer, the capture " +
-			"or its hold. A capture comes back with its overrun. With --ledger, this is ballast reverse, and takes a sequence number.",
+		Long: "Give back all that is left of a charge, or AMOUNT of it. CHARGE is the --hold or --id that you gave ballast charge, " +
+			"or the id of a debit, a transfer, a capture or its hold. A capture comes back with its overrun. " +
+			"With --ledger, this is ballast reverse, and takes a sequence number.",
 		Example: "  ballast refund order-17 12.00 --id return-1",
 		Args:    cli.Args("CHARGE", "[AMOUNT]"),
 	}

@@ -55,6 +55,7 @@ var spellings = map[string]string{
 	"amount": "AMOUNT", "credit_account": "--to", "if_labels": "--if-label", "sum_cap": "--sum", "threshold": "--below",
 
 	"chargeback":    "ballast chargeback",
+	"create_charge": "ballast charge",
 	"credit":        "ballast credit",
 	"find":          "ballast find ID",
 	"get_budget":    "ballast account budget ACCOUNT",
@@ -86,6 +87,7 @@ func wayOn(op *ballastv1.Operation, result *ballastv1.Result, ownID bool) string
 		return "if that is what you wanted, there is nothing more to do"
 	case why.OfID:
 		way += " by this call"
+	case op.GetCharge().GetHold() != "": // a corrected charge passes under the same id
 	case ownID && !why.Transient():
 		way += fmt.Sprintf(", and the answer to %s is final", cli.ShellWord(op.GetId()))
 	}

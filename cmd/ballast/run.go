@@ -79,7 +79,7 @@ func newRoot(a *cli.App) *cobra.Command {
 	addGroup(
 		root, "Money",
 		newBalanceCommand(a), newCreditCommand(a).Command, newDebitCommand(a), newChargeCommand(a), newTransferCommand(a),
-		cli.Noun("hold", "Set money aside, then capture or release it", newHoldCreateCommand(a), newHoldCaptureCommand(a), newHoldVoidCommand(a),
+		cli.Noun("hold", "Set money aside for a later ballast charge", newHoldCreateCommand(a), newHoldCaptureCommand(a), newHoldVoidCommand(a),
 			newHoldExtendCommand(a), newHoldGetCommand(a), newHoldListCommand(a)),
 		newRefundCommand(a), newReverseCommand(a), newPayoutCommand(a), newChargebackCommand(a),
 		newGrantCommand(a), newAllowanceCommand(a),

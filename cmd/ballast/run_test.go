@@ -83,7 +83,7 @@ func TestHoldTellsItsExpiry(t *testing.T) {
 	_, s := start(t)
 	s.must("account", "create", "alice", "--ledger", "usd")
 	if r := s.run("hold", "create", "alice", "5", "--for", "1h"); r.code != cli.ExitDone ||
-		r.err != "It expires at 2023-11-14 23:13:20 UTC, unless you capture or void it.\n" {
+		r.err != "It expires at 2023-11-14 23:13:20 UTC, unless you charge or void it.\n" {
 		t.Errorf("%+v", r)
 	}
 	if r := s.run("hold", "create", "alice", "5", "--timeout", "2h"); !strings.Contains(r.err, "use --for") {

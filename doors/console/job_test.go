@@ -72,3 +72,12 @@ func TestASearchOmitsTheRefusalsOfAChargedJob(t *testing.T) {
 	s.repeat(30, func(int) *ballastv1.Operation { return client.NewCredit("ann", 1) })
 	s.read("?q=job", "5.00 USD charged", "!insufficient funds")
 }
+
+func TestARefusedCaptureIsNotCalledACharge(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.do(client.NewHold("ann", 8_00, client.HoldTerms{Timeout: time.Minute}, client.WithID("job")))
+	_, err := s.client.Submit(t.Context(), client.NewCaptureHold("job", client.Capture{Amount: 9_00}))
+	must(t, err)
+	s.read("?q=ann", "Capture of a hold: exceeds hold")
+}

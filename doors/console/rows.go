@@ -124,7 +124,7 @@ func (r *row) Title() string {
 	}
 	kind, code := opinfo.OfEntry(r.Refusal.GetKind()), r.Refusal.GetResult().GetCode()
 	asked := capitalized(kind.Asked)
-	if kind.Charge {
+	if kind.Charge && r.Refusal.GetKind() != ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED { // a charge might have passed
 		asked = cmp.Or(kind.Staff, asked)
 	}
 	return asked + ": " + cmp.Or(opinfo.OfCode(code).StaffName, opinfo.CodeInWords(code))

@@ -25,6 +25,7 @@ func testCharges(s *site) {
 	s.has(s.want(422, "POST", "/v1/charges", `{"account": "alice", "amount": "1", "hold": "job"}`), "code=hold_mismatch")
 	s.has(s.want(200, "POST", "/v1/charges", charge), "operation=job/charge", "amount=100.00", "uncharged=11.00", "replayed=false")
 	s.has(s.want(200, "POST", "/v1/charges", charge, "Idempotency-Key", "any"), "operation=job/charge", "uncharged=11.00", "replayed=true")
+	s.says(s.want(409, "POST", "/v1/charges", `{"account": "worker", "amount": "5", "hold": "job"}`), "charge of 111.00 (11.00 uncharged)")
 	for _, answer := range s.batch(request{"/v1/charges", "a", "", []byte(charge)}, request{"/v1/charges", "b", "", []byte(charge)}) {
 		if !strings.HasPrefix(answer, "200 true") {
 			s.t.Errorf("in a batch: %s", answer)

@@ -110,7 +110,9 @@ func (c *call) usedFor(id string) string {
 		return ""
 	}
 	what := activity.KindInWords(e)
-	if e.GetAmount() != 0 {
+	if activity.BeginsCharge(e) { // a retry needs the cost, of which the entry's amount may be only a part
+		what = fmt.Sprintf("charge of %s (%s uncharged)", amount.Format(activity.CostOf(e), e.GetScale()), activity.ShortfallOf(e).Uncharged)
+	} else if e.GetAmount() != 0 {
 		what += " of " + amount.Format(e.GetAmount(), e.GetScale())
 	}
 	return fmt.Sprintf(": %s, account %q, entry %d", what, activity.AccountOf(e), e.GetSequence())

@@ -220,6 +220,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	},
 	ballastv1.ResultCode_RESULT_CODE_HOLD_EXPIRED: {
 		Cause: "hold {hold} has ended: it was left to expire", StaffCause: "The hold has expired, so its money is available again.",
+		variants: []variant{
+			{when: sets("credit_account")}, // a charge has no payee
+			{when: isKind[ballastv1.CaptureHold], remedy: "To book delivered work anyway, use [create_charge] with [hold] {hold}"},
+		},
 	},
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD: {
 		Available: "held", Cause: "hold {hold} holds less: {amounts}{in_ledger}", Remedy: "Add [overrun] to capture more than was held",

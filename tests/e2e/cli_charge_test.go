@@ -17,6 +17,8 @@ func TestTheChargeCommand(t *testing.T) {
 	}
 	do("credit ann 10", "account create bob --ledger usd", "hold create ann 8 --id job")
 	e.says("charge bob 1 --hold job", "was not made by account")
+	e.says("charge bob 1 --hold job", "nothing was done. Charge the account")
+	e.says("hold create ann 8 --id job -o json", `"state": "open"`)
 	e.says("charge ann 1 --hold=", "--hold is empty")
 	e.says("charge ann 11 --hold job --dry-run", "AMOUNT UNCHARGED POSTED AVAILABLE would apply ann 10.00 1.00 0.00 0.00")
 	e.says("balance ann", "ann 2.00 10.00 8.00")
@@ -25,7 +27,11 @@ func TestTheChargeCommand(t *testing.T) {
 	e.says("charge ann 11 --hold job --id mine", "always has the id job/charge")
 	e.says("charge ann 11 --hold job -o json", `"uncharged": "1.00", "uncharged_units": "100"`)
 	e.says("charge ann 12 --hold job", "used before for another operation: charge of 11.00 to ann (1.00 uncharged)")
+	do("hold create ann 8 --id job") // the repeat of an ended hold succeeds
+	e.says("hold create ann 8 --id job", "Nothing is held any more: the hold's state is captured")
+	e.says("hold create ann 8 --id job -o json", `"state": "captured"`)
 	e.says("operation get job/charge", "cover only 10.00 of 11.00")
+	e.says("find job", "UNCHARGED")
 	e.says("charge ann 2 --id broke -o json", `"amount": "0.00"`)
 	do("refund job", "hold create ann 1 --id free", "charge ann 0 --hold free")
 	e.says("charge ann 0", "applied ann 0.00 0.00 10.00 10.00")
@@ -33,8 +39,16 @@ func TestTheChargeCommand(t *testing.T) {
 
 	// A block of a phone call is charged after its hold has expired, and is refunded.
 	do("hold create ann 0.50 --for 10m --id call-7-2", "clock advance 20m")
+	e.says("hold capture call-7-2", `use ballast charge with --hold "call-7-2"`)
 	e.says("charge ann 0.50 --hold call-7-2 --reference call-7 -o json", `"uncharged": "0.00"`)
 	e.says("refund call-7-2 -o json", `"amount": "0.50"`)
+
+	do("hold create ann 5 --id cold", "account freeze ann")
+	e.says("charge ann 4 --hold cold", "--retry-refused")
+	e.says("account activity ann", "REFUSED charge: account frozen")
+	e.says("hold get cold -o json", `"state": "open"`)
+	do("account unfreeze ann", "charge ann 4 --hold cold --retry-refused", "charge ann 4 --hold cold --retry-refused")
+	e.says("balance ann", "ann 6.00 6.00 0.00")
 
 	group := filepath.Join(t.TempDir(), "group.ndjson")
 	must(t, os.WriteFile(group, []byte(`{"credit": {"account": "bob", "amount": 100}}

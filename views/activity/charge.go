@@ -3,6 +3,7 @@ package activity
 import (
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/internal/opid"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -27,6 +28,15 @@ func HoldOf(e *ballastv1.Entry) string {
 		}
 	}
 	return ""
+}
+
+// AskedInWords names the operation that was refused. The refusal of a charge has the kind of a
+// debit, so only the id of a hold's charge tells the two apart.
+func AskedInWords(r *ballastv1.Refusal) string {
+	if _, step := opid.CutStep(r.GetOperationId()); step == "/charge" && r.GetKind() == ballastv1.EntryKind_ENTRY_KIND_DEBIT {
+		return "charge"
+	}
+	return opinfo.OfEntry(r.GetKind()).Asked
 }
 
 // Shortfall is what a charge could not book, in JSON.

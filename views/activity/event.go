@@ -145,7 +145,7 @@ func ofRefusal(r *ballastv1.Refusal, scale uint32, names client.Codes) *Event {
 	result := r.GetResult()
 	event := &Event{
 		Time: timeText(r.GetTime()), What: refused, Refusal: r,
-		Reason: opinfo.OfEntry(r.GetKind()).Asked + ": " + opinfo.CodeInWords(result.GetCode()),
+		Reason: AskedInWords(r) + ": " + opinfo.CodeInWords(result.GetCode()),
 		Amount: amount.Format(result.GetAsked(), scale), AmountUnits: strconv.FormatInt(result.GetAsked(), 10), Operation: r.GetOperationId(),
 		Reference: r.GetReference(), Next: "ballast balance " + ShellWord(result.GetAccount()), At: r.GetTime(),
 	}
