@@ -15,6 +15,8 @@ type call struct {
 	count      int
 	// alone: do not share the request with other callers.
 	alone bool
+	// skipped: the call was due, but its deadline did not suit the request. See lane.pack.
+	skipped bool
 	// expires is when the caller stops waiting. The try ends earlier, at stalls, unless the member
 	// has made progress since the try began. If stalls is zero, the try lasts until it expires.
 	began, stalls, expires time.Time

@@ -166,7 +166,7 @@ func (l *lane) moveAll() {
 		f.code, f.message = codes.Unavailable, status.Convert(errMoved).Message()
 		c.done <- answer{failure: f}
 	}
-	l.drop(len(l.queue))
+	l.prune()
 }
 
 // openCalls yields the calls whose callers wait. The caller holds the lane's mutex.

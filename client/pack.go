@@ -1,6 +1,9 @@
 package client
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // due reports whether to send a request. The first one goes at once. A second one goes when at
 // least half as many calls wait as are in flight, and further ones only when they are full. So a
@@ -12,7 +15,7 @@ func (l *lane) due() bool {
 	if n == 0 || len(l.inflight) >= maxRequests {
 		return false
 	}
-	if l.lastTook > slowAnswer && time.Since(l.lastSent) > l.lastTook/slowRequests {
+	if l.queue[0].skipped || l.lastTook > slowAnswer && time.Since(l.lastSent) > l.lastTook/slowRequests {
 		return true
 	}
 	return l.waiting >= packBytes || l.partialRequests < maxPartialRequests && n >= l.calls/2
@@ -53,19 +56,22 @@ func (l *lane) gather() {
 	}
 }
 
-// pack takes calls from the front of the queue, in order, that fit into one request. It returns nil
-// if none waits. The caller holds the lane's mutex.
+// pack takes the oldest call, and the following ones that fit into its request. It skips calls with
+// a very different deadline, which are then due at once. Each caller waits for its answer, so no
+// caller's own calls change their order. pack returns nil if no call waits. The caller holds the
+// lane's mutex.
 func (l *lane) pack(now time.Time) (r *request, size int) {
-	taken := 0
 	for _, c := range l.queue {
 		if c.state != callWaiting {
-			taken++
 			continue
 		}
-		if r != nil && !r.accepts(c, now, size) {
+		if r != nil && !r.hasRoom(c, size) {
 			break
 		}
-		taken++
+		if r != nil && !r.sharesTimeout(c, now) {
+			c.skipped = c.skipped || !r.calls[0].skipped // otherwise, new calls would never collect
+			continue
+		}
 		size += len(c.operations)
 		if r == nil {
 			r = &request{sent: now, expires: c.expires, latest: c.expires}
@@ -78,17 +84,18 @@ func (l *lane) pack(now time.Time) (r *request, size int) {
 			break
 		}
 	}
-	l.drop(taken)
+	l.prune()
 	return r, size
 }
 
-// accepts reports whether the request can take another call. A request has one timeout, the
-// shortest of its calls', after which all are dropped. So only calls with a similar remaining time
-// share one.
-func (r *request) accepts(c *call, now time.Time, size int) bool {
-	if c.alone || size+len(c.operations) > packBytes || r.count+c.count > packOperations {
-		return false
-	}
+// hasRoom reports whether a request of this size can take another call.
+func (r *request) hasRoom(c *call, size int) bool {
+	return !c.alone && size+len(c.operations) <= packBytes && r.count+c.count <= packOperations
+}
+
+// sharesTimeout reports whether a call has a similar remaining time as the request's calls. A
+// request has one timeout, the shortest of its calls', after which all are dropped.
+func (r *request) sharesTimeout(c *call, now time.Time) bool {
 	return later(r.latest, c.expires).Sub(now) <= 2*earlier(r.expires, c.expires).Sub(now)
 }
 
@@ -106,12 +113,13 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// drop removes the first n calls of the queue and keeps its memory.
-func (l *lane) drop(n int) {
-	for _, c := range l.queue[:n] {
+// prune removes the calls that were sent or given up from the queue, and keeps its memory.
+func (l *lane) prune() {
+	l.queue = slices.DeleteFunc(l.queue, func(c *call) bool {
+		if c.state == callWaiting {
+			return false
+		}
 		l.waiting -= len(c.operations)
-	}
-	rest := copy(l.queue, l.queue[n:])
-	clear(l.queue[rest:])
-	l.queue = l.queue[:rest]
+		return true
+	})
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -76,8 +77,8 @@ func TestNoRequestWaitsForABusyProcess(t *testing.T) {
 	}
 }
 
-// Every waiting call is packed once, in order and within the bounds. Calls whose callers left are
-// skipped, and calls marked alone are sent alone.
+// Every waiting call is packed once, within the bounds. Only a call with a very different deadline
+// is overtaken. Calls whose callers left are dropped, and calls marked alone are sent alone.
 func TestPackTakesAllInOrderWithinBounds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Unix(1_700_000_000, 0)
@@ -98,22 +99,25 @@ func TestPackTakesAllInOrderWithinBounds(t *testing.T) {
 			}
 			want = append(want, c)
 		}
-		var got []*call
 		for {
 			r, size := l.pack(now)
 			if r == nil {
 				break
 			}
 			checkRequest(t, r, size, now)
-			got = append(got, r.calls...)
-		}
-		if len(got) != len(want) || len(l.queue) != 0 {
-			t.Fatalf("packed %d, %d still wait, want %d", len(got), len(l.queue), len(want))
-		}
-		for i := range got {
-			if got[i] != want[i] {
-				t.Fatalf("call %d is out of order", i)
+			for _, c := range r.calls {
+				i := slices.Index(want, c)
+				if i < 0 {
+					t.Fatal("a call was packed twice, or after its caller left")
+				}
+				if slices.ContainsFunc(want[:i], func(older *call) bool { return c == r.calls[0] || r.sharesTimeout(older, now) }) {
+					t.Fatal("a call is out of order")
+				}
+				want = slices.Delete(want, i, i+1)
 			}
+		}
+		if len(want) != 0 || len(l.queue) != 0 {
+			t.Fatalf("%d calls were not packed, and %d still wait", len(want), len(l.queue))
 		}
 	})
 }
