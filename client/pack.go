@@ -68,7 +68,7 @@ func (l *lane) pack(now time.Time) (r *request, size int) {
 		if r != nil && !r.hasRoom(c, size) {
 			break
 		}
-		if r != nil && !r.sharesTimeout(c, now) {
+		if r != nil && !l.sharesTimeout(r, c, now) {
 			c.skipped = c.skipped || !r.calls[0].skipped // otherwise, new calls would never collect
 			continue
 		}
@@ -93,10 +93,15 @@ func (r *request) hasRoom(c *call, size int) bool {
 	return !c.alone && size+len(c.operations) <= packBytes && r.count+c.count <= packOperations
 }
 
-// sharesTimeout reports whether a call has a similar remaining time as the request's calls. A
-// request has one timeout, the shortest of its calls', after which all are dropped.
-func (r *request) sharesTimeout(c *call, now time.Time) bool {
-	return later(r.latest, c.expires).Sub(now) <= 2*earlier(r.expires, c.expires).Sub(now)
+// sharesTimeout reports whether a call can share a request's timeout. That is the shortest of its
+// calls', after which all are dropped. So their remaining times must be similar, unless the member
+// has just answered in a fraction of the shortest.
+func (l *lane) sharesTimeout(r *request, c *call, now time.Time) bool {
+	shortest := earlier(r.expires, c.expires).Sub(now)
+	if later(r.latest, c.expires).Sub(now) <= 2*shortest {
+		return true
+	}
+	return shortest >= longestTry && l.lastTook > 0 && now.Sub(l.progress) < slowAnswer-l.lastTook
 }
 
 func earlier(a, b time.Time) time.Time {

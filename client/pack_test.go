@@ -110,7 +110,7 @@ func TestPackTakesAllInOrderWithinBounds(t *testing.T) {
 				if i < 0 {
 					t.Fatal("a call was packed twice, or after its caller left")
 				}
-				if slices.ContainsFunc(want[:i], func(older *call) bool { return c == r.calls[0] || r.sharesTimeout(older, now) }) {
+				if slices.ContainsFunc(want[:i], func(older *call) bool { return c == r.calls[0] || l.sharesTimeout(r, older, now) }) {
 					t.Fatal("a call is out of order")
 				}
 				want = slices.Delete(want, i, i+1)
