@@ -34,8 +34,8 @@ func (a *alarm) stop() {
 	}
 }
 
-// endOf returns when a try is given up, unless the member makes further progress. The caller holds
-// the lane's mutex.
+// endOf returns when a try ends, unless the member makes further progress. The caller holds the
+// lane's mutex.
 func (l *lane) endOf(c *call) time.Time {
 	if c.stalls.IsZero() {
 		return c.expires
@@ -43,9 +43,6 @@ func (l *lane) endOf(c *call) time.Time {
 	end := c.stalls
 	if l.progress.After(c.began) {
 		end = later(end, l.progress.Add(longestTry))
-	}
-	if l.lastTook > slowAnswer {
-		end = later(end, l.progress.Add(longestSlowCommit))
 	}
 	return earlier(end, c.expires)
 }
@@ -57,6 +54,9 @@ func (l *lane) expire() {
 	now := time.Now()
 	var next time.Time
 	for c := range l.openCalls {
+		if l.isStalled(c, now) {
+			l.reportStall(c)
+		}
 		switch ends := l.endOf(c); {
 		case !ends.After(now):
 			c.done <- answer{failure: l.giveUp(c, now, nil)}

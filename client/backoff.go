@@ -56,9 +56,6 @@ func sleep(ctx, closing context.Context, d time.Duration, deadline time.Time) bo
 const (
 	shortestTry = time.Second
 	longestTry  = 3 * time.Second
-	// longestSlowCommit is how long a member with slow answers may commit nothing. One commit can
-	// wait for several syncs. By default, a member whose disk hangs exits after this time.
-	longestSlowCommit = 10 * time.Second
 	// longestChange is for a change of the cluster, which gets no second try after a timeout. It is
 	// longer than a leader tries to hand over.
 	longestChange = 7 * time.Second

@@ -20,8 +20,8 @@ type call struct {
 	// expires is when the caller stops waiting. The try ends earlier, at stalls, unless the member
 	// has made progress since the try began. If stalls is zero, the try lasts until it expires.
 	began, stalls, expires time.Time
-	// done receives the one answer. Its buffer of one keeps the lane from waiting for a caller that
-	// has left.
+	// done receives the one answer, possibly after a report of a stall. Its buffer takes both, so
+	// that the lane never waits for a caller.
 	done chan answer
 	// state, and in, the request that the call was sent in, are guarded by the lane's mutex.
 	state callState
@@ -38,7 +38,7 @@ const (
 )
 
 // calls keeps answered calls with their channels for reuse. The lane has no reference to them.
-var calls = sync.Pool{New: func() any { return &call{done: make(chan answer, 1)} }}
+var calls = sync.Pool{New: func() any { return &call{done: make(chan answer, 2)} }}
 
 // reuse returns an answered call to the pool.
 func (c *call) reuse() {

@@ -26,6 +26,8 @@ type failure struct {
 	// silent: the member's answers have been overdue for so long that its connection should be
 	// closed.
 	silent bool
+	// stalled: the try is still open, so this failure says nothing about its outcome.
+	stalled bool
 	// leader is the client address that the member named as the leader's, or empty.
 	leader string
 	// retryAfter is the pause that the member asked for.

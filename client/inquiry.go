@@ -131,9 +131,8 @@ func (q *inquiry) silentFor() time.Duration {
 
 // noteCommits tells the lane if the link's member leads, and has committed since its last probe.
 func (q *inquiry) noteCommits(s *ballastv1.StatusResponse) {
-	if q.committed > 0 && s.GetCommitIndex() > q.committed && s.GetLeader() == s.GetName() {
-		q.link.lane.noteProgress()
-	}
+	leads := s.GetLeader() != "" && s.GetLeader() == s.GetName()
+	q.link.lane.noteProbe(leads, q.committed > 0 && s.GetCommitIndex() > q.committed)
 	q.committed = max(q.committed, s.GetCommitIndex())
 }
 

@@ -25,6 +25,9 @@ const (
 	// silence is how long an answer may be overdue, with nothing else heard from the member, before
 	// the client closes the connection.
 	silence = 2 * time.Second
+	// leaderSilence replaces silence for a leader that answers probes. One commit can wait for
+	// several syncs. By default, a member whose disk hangs exits after this time.
+	leaderSilence = 10 * time.Second
 	// connectTimeout bounds the opening of a stream.
 	connectTimeout = 2 * time.Second
 )
@@ -48,7 +51,8 @@ type submitStream interface {
 // The invariants:
 //
 //   - A call is waiting, sent, given up or answered (callState). Its state changes only under mu,
-//     and never goes back. Its caller gets exactly one answer, by the call's deadline.
+//     and never goes back. Its caller gets exactly one answer, by the call's deadline. Before that,
+//     the caller may be told that the call has stalled: see stalledTries.
 //   - A call counts as sent from the moment it is packed. If it fails before that, it is "not done"
 //     and will never be sent. If it fails later, its outcome is unknown, unless the member says
 //     otherwise.
@@ -83,6 +87,7 @@ type lane struct {
 	lastTook      time.Duration // from request to results, for the newest results
 	lastResponse  time.Time
 	progress      time.Time // when the member was last seen to commit
+	leads         bool      // according to the member's newest answer to a probe
 	alarm         alarm
 }
 
@@ -115,6 +120,11 @@ func (l *lane) enqueue(c *call) {
 // leave earlier.
 func (l *lane) ask(ctx context.Context, c *call) answer {
 	l.enqueue(c)
+	return l.await(ctx, c)
+}
+
+// await waits until a call is answered or stalls, or until ctx ends.
+func (l *lane) await(ctx context.Context, c *call) answer {
 	select {
 	case a := <-c.done:
 		return a
@@ -184,11 +194,14 @@ func (l *lane) openCalls(yield func(*call) bool) {
 	}
 }
 
-// noteProgress keeps the calls at this member, because it has committed more of its log.
-func (l *lane) noteProgress() {
+// noteProbe records whether the member leads, and whether it has committed more of its log.
+func (l *lane) noteProbe(leads, committed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.progress = time.Now()
+	l.leads = leads
+	if leads && committed {
+		l.progress = time.Now()
+	}
 }
 
 // bytesInFlight returns the size of the requests that have no answer.
@@ -206,12 +219,21 @@ func (l *lane) bytesInFlight() (bytes int) {
 // stream is alive, and commits show that the member is only slow.
 func (l *lane) silent(now time.Time) bool {
 	for _, r := range l.inflight {
-		quiet := now.Sub(later(l.lastResponse, l.progress)) >= silence && now.Sub(r.sent) >= silence
-		if quiet || now.Sub(r.expires) >= silence {
+		if !now.Before(l.silentFrom(r)) {
 			return true
 		}
 	}
 	return false
+}
+
+// silentFrom returns when a request without an answer makes the member count as silent.
+func (l *lane) silentFrom(r *request) time.Time {
+	patience := silence
+	if l.leads {
+		patience = leaderSilence
+	}
+	heard := later(l.lastResponse, l.progress)
+	return earlier(later(heard, r.sent).Add(patience), r.expires.Add(silence))
 }
 
 // run serves the lane until ctx ends. By then every call has an answer, and later calls fail at

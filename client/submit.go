@@ -86,19 +86,18 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int) (resu
 	defer c.pending.Release(int64(len(operations)))
 
 	var way retryState
+	var stalled stalledTries
 	for alone := false; ; {
 		endpoint := c.directory.leader()
-		results, f := c.try(ctx, endpoint, operations, count, alone, deadline)
+		results, f := c.try(ctx, endpoint, operations, count, alone, deadline, &stalled)
 		if f == nil {
+			stalled.end(track)
 			return results, outcome{}
 		}
 		track.note(f)
 		alone = alone || faulty(f.code) || f.ofOthers()
-		if f.final() || f.delaysOthers(ctx) || c.over(ctx, deadline) {
-			return nil, track
-		}
-		if !sleep(ctx, c.closing, c.react(f, &way), deadline) {
-			return nil, track
+		if f.final() || f.delaysOthers(ctx) || c.over(ctx, deadline) || !sleep(ctx, c.closing, c.react(f, &way), deadline) {
+			return stalled.end(track)
 		}
 	}
 }
@@ -117,9 +116,10 @@ func (c *Client) reserve(ctx context.Context, size int64, deadline time.Time) *f
 	return nil
 }
 
-// try sends operations to one member and waits for the answer, while the member makes progress.
+// try sends operations to one member and waits for the answer, while the member makes progress. If
+// the member has the operations from a stalled try, they are not sent again.
 func (c *Client) try(
-	ctx context.Context, endpoint string, operations []byte, count int, alone bool, deadline time.Time,
+	ctx context.Context, endpoint string, operations []byte, count int, alone bool, deadline time.Time, stalled *stalledTries,
 ) ([]*ballastv1.Result, *failure) {
 	link, err := c.links.get(endpoint)
 	if err != nil {
@@ -130,14 +130,23 @@ func (c *Client) try(
 	if left <= 0 || ctx.Err() != nil {
 		return nil, notSent(endpoint, codes.DeadlineExceeded, "the deadline passed before the request could be sent", context.Cause(ctx))
 	}
-	cl := newCall(operations, count, alone, deadline)
-	cl.began, cl.stalls = now, now.Add(tryTimeout(left))
+	link, cl := stalled.take(link)
 	link.forLeader.begin()
-	a := link.lane.ask(ctx, cl)
+	var a answer
+	if stalls := now.Add(tryTimeout(left)); cl != nil {
+		a = link.lane.resume(ctx, cl, stalls)
+	} else {
+		cl = newCall(operations, count, alone, deadline)
+		cl.began, cl.stalls = now, stalls
+		a = link.lane.ask(ctx, cl)
+	}
 	link.forLeader.end()
 	if a.failure == nil {
 		cl.reuse()
 		return a.open(endpoint)
+	}
+	if a.failure.stalled {
+		*stalled = append(*stalled, stalledTry{link, cl})
 	}
 	if a.failure.silent {
 		c.links.drop(link)
