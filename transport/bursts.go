@@ -3,22 +3,29 @@ package transport
 import (
 	"sync"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 // On a narrow link, a single entry can take seconds. If the socket got the whole entry at once,
-// heartbeats would queue behind it, and the next term would make the append void. So outside a
-// pipeline, an append is written in bursts, and each waits until the previous one has arrived.
+// heartbeats would queue behind it, and the next term would make the append void. So a large
+// append is written in bursts, and each waits until the previous one has arrived.
 
 const (
 	// minBurst is the size of the first burst, and of the smallest. It takes 64 ms at 256 kbit/s.
 	minBurst = 2 << 10
 	// burstTime is how long a burst may take, besides one and a half round trips.
 	burstTime = 50 * time.Millisecond
-	// lastSegment is how many bytes of a burst need not be acknowledged. TCP delays the
-	// acknowledgement of a single segment.
+	// lastSegment is how many bytes of a burst need not be acknowledged, unless the link's segments
+	// are larger. TCP delays the acknowledgement of a single segment.
 	lastSegment = 1500
 	// arrivalPoll is how often the socket is asked whether a burst has arrived.
 	arrivalPoll = time.Millisecond
+	// burstGap is the pause in writing after which a new burst begins. A pause says nothing about
+	// the link, so it must not count as a burst's time.
+	burstGap = minSpacing / 2
+	// wideBurst is the size of a burst that a narrow link cannot carry in time.
+	wideBurst = 128 << 10
 )
 
 // bursts paces the writes of one link.
@@ -29,7 +36,10 @@ type bursts struct {
 	// heartbeat is the time of a heartbeat, and small is the time of the smallest burst. The shorter
 	// one counts as the round trip, because heartbeats get slower as the bursts grow.
 	heartbeat, small time.Duration
-	growth           *logGrowth
+	// narrow rules out distantStep, because a traffic shaper passes small bursts at full speed.
+	narrow bool
+	// growth is what the bursts must outrun.
+	growth *logGrowth
 	// These describe the current burst. logBytes is the count of growth when the burst began.
 	size, written, logBytes int
 	began                   time.Time
@@ -41,12 +51,21 @@ func (b *bursts) begin(heartbeat time.Duration, growth *logGrowth) (end func()) 
 	defer b.mu.Unlock()
 	b.appends++
 	b.heartbeat, b.growth = heartbeat, growth
-	b.written = 0
+	if b.appends == 1 {
+		b.written = 0
+	}
 	return func() {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.appends--
 	}
+}
+
+// fits reports whether one burst can carry so many bytes.
+func (b *bursts) fits(bytes int) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return bytes <= max(b.size, minBurst)
 }
 
 func (b *bursts) active() bool {
@@ -63,15 +82,15 @@ func (b *bursts) reset() {
 }
 
 // take returns how many of the wanted bytes may be written now. If they complete a burst, the
-// writer must wait for their arrival, and then call arrived.
-func (b *bursts) take(wanted int) (bytes int, complete bool) {
+// writer must wait for their arrival, and then call arrived. idle is the time since the last write.
+func (b *bursts) take(wanted int, idle time.Duration) (bytes int, complete bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.appends == 0 {
 		return wanted, false
 	}
-	if b.written == 0 {
-		b.size = max(b.size, minBurst)
+	if b.written == 0 || idle > burstGap {
+		b.size, b.written = max(b.size, minBurst), 0
 		b.began, b.logBytes = time.Now(), b.growth.read()
 	}
 	bytes = min(wanted, b.size-b.written)
@@ -88,19 +107,36 @@ func (b *bursts) arrived() {
 		b.small = took
 	}
 	allowed := burstTime + min(b.heartbeat, b.small)*3/2
-	b.size = max(bytesWithin(allowed, b.size, took, 2*b.size), windowGain*(b.growth.read()-b.logBytes))
+	b.narrow = took > allowed || b.narrow && b.size < wideBurst
+	next := bytesWithin(allowed, b.size, took, 2*b.size)
+	if !b.narrow {
+		next = max(next, distantStep(b.size, took, b.heartbeat))
+	}
+	b.size = max(next, windowGain*(b.growth.read()-b.logBytes))
 	b.written = 0
+}
+
+// inBursts paces the writes to the peer until end is called. Bursts outrun the log's growth only if
+// the others commit without this peer. Otherwise, heartbeats matter more.
+func (p *peer) inBursts(r *raft.AppendEntriesRequest) (end func()) {
+	growth := &p.transport.growth
+	if !catchesUp(r) || p.transport.urgencyOf(p.id, r.Term, r.PrevLogEntry, time.Now()) == needed {
+		growth = new(logGrowth)
+	}
+	return p.appends.socket.bursts.begin(p.window.roundTrip(), growth)
 }
 
 // Write implements net.Conn. Closing the socket ends the wait for a burst.
 func (s *heldSocket) Write(b []byte) (written int, err error) {
 	for written < len(b) && err == nil {
-		n, complete := s.holder.bursts.take(len(b) - written)
+		n, complete := s.holder.bursts.take(len(b)-written, time.Since(s.lastWrite))
 		n, err = s.Conn.Write(b[written : written+n])
 		s.written.Add(int64(n))
+		s.lastWrite = time.Now()
 		written += n
 		if complete {
-			for err == nil && unacknowledged(s.Conn) > lastSegment && s.holder.bursts.active() {
+			segment := max(lastSegment, segmentSize(s.Conn))
+			for err == nil && unacknowledged(s.Conn) > segment && s.holder.bursts.active() {
 				time.Sleep(arrivalPoll)
 			}
 			s.holder.bursts.arrived()

@@ -19,6 +19,8 @@ const (
 	windowTime = 100 * time.Millisecond
 	// windowGain is how much faster than the log grows a member is sent entries, at least.
 	windowGain = 2
+	// distantGain is the most that a window or a burst grows in one step on a distant link.
+	distantGain = 16
 	// timedHeartbeats is how many heartbeats the round trip is taken from. A route can get longer.
 	timedHeartbeats = 32
 )
@@ -71,6 +73,17 @@ func (w *window) adapt(entries, bytes int, took time.Duration, grown int) {
 	allowed := windowTime + 2*max(w.fastest, w.small)
 	// A burst can pass faster than the link's lasting rate, so the size grows in steps.
 	w.size = max(bytesWithin(allowed, bytes, took, 2*max(w.size, bytes, minWindow)), windowGain*grown)
+	w.size = max(w.size, distantStep(bytes, took, w.fastest))
+}
+
+// distantStep returns how many bytes a distant link carries in burstTime, judged by the time that a
+// transfer took beyond the round trip. Each step costs a round trip, so doubling would take
+// seconds. For a near link, it returns 0.
+func distantStep(bytes int, took, roundTrip time.Duration) int {
+	if roundTrip <= burstTime {
+		return 0
+	}
+	return bytesWithin(burstTime, bytes, took-roundTrip, distantGain*bytes)
 }
 
 // bytesWithin scales the bytes of a transfer to the allowed time. It returns at most limit.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -142,4 +143,40 @@ func TestAMemberThatReturnsGetsNoPipelineAtOnce(t *testing.T) {
 	if _, err := a.AppendEntriesPipeline(b.id, b.address); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
 		t.Errorf("the pipeline was not refused: %v", err)
 	}
+}
+
+func TestTheWindowOfADistantWideLinkOpensInTwoSteps(t *testing.T) {
+	const roundTrip = 300 * time.Millisecond
+	var w window
+	w.noteHeartbeat(roundTrip)
+	for range 2 {
+		w.adapt(RaftAppendEntries, w.bytes(), roundTrip+5*time.Millisecond, 0)
+	}
+	if w.bytes() < defaultMaxAppendBytes {
+		t.Errorf("the window has %d bytes", w.bytes())
+	}
+}
+
+// A traffic shaper passes a small burst at full speed, however narrow the link is.
+func TestBurstsGrowSlowlyAfterALateOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const roundTrip = 300 * time.Millisecond
+		var b bursts
+		defer b.begin(roundTrip, new(logGrowth))()
+		send := func(takes time.Duration) int {
+			bytes, _ := b.take(defaultMaxAppendBytes, 0)
+			time.Sleep(takes)
+			b.arrived()
+			return bytes
+		}
+		send(roundTrip)
+		if bytes := send(time.Second); bytes != distantGain*minBurst {
+			t.Errorf("the second burst had %d bytes", bytes)
+		}
+		b.reset()
+		send(roundTrip)
+		if bytes := send(roundTrip); bytes > 2*minBurst {
+			t.Errorf("after a late burst and a reset, the second burst had %d bytes", bytes)
+		}
+	})
 }

@@ -79,6 +79,8 @@ type heldSocket struct {
 	net.Conn
 	holder  *socketHolder
 	written atomic.Int64
+	// lastWrite is when the last write returned. gRPC and TLS make one write at a time.
+	lastWrite time.Time
 }
 
 func (h *socketHolder) keep(conn net.Conn) net.Conn {

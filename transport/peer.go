@@ -105,7 +105,7 @@ func (p *peer) sendAppend(r *raft.AppendEntriesRequest) (*raftv1.AppendEntriesRe
 	began, before := time.Now(), t.growth.read()
 	socket := p.appends.socket.get()
 	if bytes > minBurst {
-		defer p.appends.socket.bursts.begin(p.window.roundTrip(), &t.growth)()
+		defer p.inBursts(r)()
 	}
 	ctx, cancel := context.WithCancelCause(t.calls)
 	defer cancel(nil)

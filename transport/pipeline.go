@@ -138,6 +138,9 @@ func (l *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 		started: time.Now(), request: args, answer: resp, logBytes: t.growth.read(),
 		parts: len(parts), bytes: appendBytes(args.Entries), done: make(chan struct{}),
 	}
+	if !l.peer.appends.socket.bursts.fits(f.bytes) {
+		l.pace(f)
+	}
 	l.flight.launch(f.bytes)
 	l.inFlight <- f // from here on, the reader bounds the time for sending
 	for _, part := range parts {
@@ -155,6 +158,18 @@ func (l *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	}
 	l.gather(args)
 	return f, nil
+}
+
+// pace has an append written in bursts. On a wide link, one burst soon fits every append.
+func (l *pipeline) pace(f *appendFuture) {
+	end := l.peer.inBursts(f.request)
+	go func() {
+		defer end()
+		select {
+		case <-f.done:
+		case <-l.ctx.Done():
+		}
+	}()
 }
 
 // commitNotice is the content of an append without entries.
@@ -223,6 +238,7 @@ func (l *pipeline) Close() error {
 	<-l.readerDone
 	l.delivery.Wait()
 	l.peer.window.reset()
+	l.peer.appends.socket.bursts.reset()
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"net"
 	"sync"
 	"time"
 )
@@ -24,6 +25,15 @@ func (l *link) progress() linkProgress {
 		return linkProgress{}
 	}
 	return linkProgress{s, s.written.Load() - unacknowledged(s.Conn)}
+}
+
+// unacknowledged returns how many written bytes the peer's host has not received yet, or 0 if that
+// is not known. The kernel can take a whole append at once, however slow the link is.
+func unacknowledged(conn net.Conn) int64 {
+	if counter, ok := conn.(interface{ Unacknowledged() int64 }); ok {
+		return counter.Unacknowledged()
+	}
+	return sendQueue(conn)
 }
 
 func (p linkProgress) movedSince(before linkProgress) bool {

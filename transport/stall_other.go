@@ -4,5 +4,7 @@ package transport
 
 import "net"
 
-// unacknowledged is known only on Linux. Elsewhere, bytes count as delivered once they are written.
-func unacknowledged(net.Conn) int64 { return 0 }
+// sendQueue is known only on Linux. Elsewhere, bytes count as delivered once they are written.
+func sendQueue(net.Conn) int64 { return 0 }
+
+func segmentSize(net.Conn) int64 { return 0 }

@@ -359,7 +359,6 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, address raft.ServerA
 	if !p.window.caughtUp() {
 		return nil, raft.ErrPipelineReplicationNotSupported
 	}
-	p.appends.socket.bursts.reset()
 	return openPipeline(p)
 }
 

@@ -21,6 +21,13 @@ type conn struct {
 	failure  error
 	// wake fires when a read may have something to return.
 	wake *time.Timer
+	// acks has the acknowledgements that this end waits for, in order.
+	acks []ack
+}
+
+type ack struct {
+	arrives time.Time
+	bytes   int
 }
 
 // packet without data ends the stream.
@@ -117,10 +124,30 @@ func (c *conn) send(data []byte) {
 	if c.peer.failure != nil {
 		return
 	}
-	arrives := time.Now().Add(c.owner.delay(c.owner.ip, c.peer.owner.ip))
+	delay := c.owner.delay(c.owner.ip, c.peer.owner.ip)
+	arrives := time.Now().Add(delay)
+	c.acks = append(c.pendingAcks(), ack{arrives.Add(delay), len(data)})
 	if c.peer.inbox = append(c.peer.inbox, packet{arrives, data}); len(c.peer.inbox) == 1 {
 		c.peer.arm()
 	}
+}
+
+func (c *conn) pendingAcks() []ack {
+	for len(c.acks) > 0 && !c.acks[0].arrives.After(time.Now()) {
+		c.acks = c.acks[1:]
+	}
+	return c.acks
+}
+
+// Unacknowledged tells the transport what Linux reports about a socket. An acknowledgement takes as
+// long as its packet did, and a cut does not hold it back.
+func (c *conn) Unacknowledged() (bytes int64) {
+	c.owner.mu.Lock()
+	defer c.owner.mu.Unlock()
+	for _, a := range c.pendingAcks() {
+		bytes += int64(a.bytes)
+	}
+	return bytes
 }
 
 func (c *conn) Close() error {
@@ -138,7 +165,7 @@ func (c *conn) close() {
 func (c *conn) fail(err error) {
 	delete(c.owner.conns, c)
 	c.failure = err
-	c.inbox = nil
+	c.inbox, c.acks = nil, nil
 	c.arm()
 }
 

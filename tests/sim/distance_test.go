@@ -14,15 +14,20 @@ import (
 
 // fillLog writes log entries, each with so many credits of about 130 bytes.
 func (w *world) fillLog(entries, credits int) {
-	reference := client.WithReference(strings.Repeat("x", 100))
 	for range entries {
-		ops := make([]*ballastv1.Operation, credits)
-		for i := range ops {
-			ops[i] = client.NewCredit(filler, 1, reference)
-		}
-		_, err := w.client.Submit(context.Background(), ops...)
+		err := w.submitCredits(context.Background(), credits)
 		w.want(err == nil, "the credits failed: %v", err)
 	}
+}
+
+func (w *world) submitCredits(ctx context.Context, credits int) error {
+	reference := client.WithReference(strings.Repeat("x", 100))
+	ops := make([]*ballastv1.Operation, credits)
+	for i := range ops {
+		ops[i] = client.NewCredit(filler, 1, reference)
+	}
+	_, err := w.client.Submit(ctx, ops...)
+	return err
 }
 
 // timeToApply returns how long a member takes to reach an index. It ends the scene after the limit.
@@ -57,6 +62,55 @@ func TestANeededFollowerCatchesUpAsFastAsASpareOne(t *testing.T) {
 				needed := catchUp(true)
 				w.say("the follower took %v as a spare, and %v when it was needed", spare, needed)
 				w.want(needed < spare+spare/5, "the follower was slower when it was needed")
+			})
+		})
+	}
+}
+
+// The follower is up to date, so it has a pipeline. Each batch takes several heartbeat timeouts.
+func TestLargeBatchesOnANarrowLinkCauseNoStorm(t *testing.T) {
+	for name, c := range map[string]struct {
+		rate, batches int
+		roundTrip     time.Duration
+		// wasWide means that the link carried earlier batches at full speed.
+		wasWide   bool
+		elections uint64
+	}{
+		"1-mbit":        {rate: megabit, batches: 1},
+		"three-batches": {rate: megabit, batches: 3},
+		"distant":       {rate: megabit, batches: 1, roundTrip: 150 * time.Millisecond},
+		// The batch takes so long that the leader finds itself unwell, and hands over.
+		"256-kbit": {rate: 32_000, batches: 1, elections: 1},
+		// The first burst is too large. A hand-over may follow that election.
+		"was-wide": {rate: megabit, batches: 1, wasWide: true, elections: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scene(t, three, func(w *world) {
+				leader := w.leader()
+				near, far := w.followers()[0], w.followers()[1]
+				w.moveAway(far, c.roundTrip)
+				if c.wasWide {
+					w.fillLog(2, 1000)
+					time.Sleep(time.Second)
+				}
+				defer w.network.impose(rule{from: ipsOf(w.hosts), to: []string{far.ip}, rate: c.rate})()
+				defer near.down(kill)()
+				time.Sleep(2 * time.Second)
+				term, began := w.status(leader).GetTerm(), time.Now()
+				results := make(chan error, c.batches)
+				for range c.batches {
+					go func() {
+						results <- within(time.Minute, func(ctx context.Context) error { return w.submitCredits(ctx, 1000) })
+					}()
+					time.Sleep(200 * time.Millisecond)
+				}
+				for range c.batches {
+					err := <-results
+					w.want(err == nil, "a batch failed: %v", err)
+				}
+				elections := w.status(leader).GetTerm() - term
+				w.say("the batches took %v and %d elections", time.Since(began), elections)
+				w.want(elections <= c.elections, "more than %d elections", c.elections)
 			})
 		})
 	}
@@ -115,6 +169,16 @@ func TestADistantMemberKeepsUp(t *testing.T) {
 			w.transfer(far.name)
 			w.want(w.leader() == far, "%s does not lead", far.name)
 			w.credit()
+		},
+		"under-a-new-leader": func(w *world, near, far *host) {
+			leader := w.leader()
+			w.fillLog(6, 1000)
+			index := w.status(leader).GetCommitIndex()
+			defer leader.down(kill)()
+			for began := time.Now(); w.observer.look().leader(0) != near; time.Sleep(50 * time.Millisecond) {
+				w.want(time.Since(began) < commandLimit, "%s does not lead", near.name)
+			}
+			w.say("the backlog took %v", w.timeToApply(far, index, 13*roundTrip))
 		},
 		"after-a-stall": func(w *world, _, far *host) {
 			resume := raise(&far.stuck)
