@@ -31,6 +31,7 @@ var previewedLines = []string{
 	"account create dee --ledger usd --id dee", "topup policy dee --below 1.00 --charge 5.00 --expires 30d --id card",
 	"topup settle TOP-UP succeeded", "grant revoke TOP-UP --id back", "apply GROUP", "freeze dee", "unfreeze dee",
 	"each --prefix ann --id all --yes -- allowance set 6.00 --name images",
+	"hold create ann 1.00 --id job", "charge ann 2.00 --hold job", "account create eve --ledger usd --id eve", "charge eve 1.00",
 }
 
 // previewMarks are all that may differ between a preview and the real answer.

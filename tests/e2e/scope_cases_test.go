@@ -22,7 +22,7 @@ var scopeCases = []scopeCase{
 	{chargers, "transfer_up_to", "partial-debits", `"debit_account":"ann","amount":"1"`, "INCREX ann?id=KEY BYINT -1 LBOUND 0 SATURATE"},
 	{chargers, "bounded_change", "bounded-changes", `"account":"ann","amount":"-1","bound":"5"`, "INCREX ann?id=KEY BYINT -1 LBOUND 5"},
 	{chargers, "charge", "charges", `"account":"ann","amount":"1"`, ""},
-	{chargers, "charge", "charges", `"account":"ann","amount":"1","hold":"FRESH"`, ""},
+	{chargers, "charge", "charges", `"account":"ann","amount":"1","hold":"JOB"`, ""},
 	{chargers, "hold", "holds", `"account":"ann","amount":"1","timeout":"1h"`, "BALLAST.HOLD ann 1 KEY"},
 	{chargers, "extend_hold", "holds/{hold}/extend", `"hold":"held","timeout":"1h"`, ""},
 	{chargers, "capture_hold", "holds/{hold}/capture", `"hold":"held","amount":"1"`, "BALLAST.CAPTURE held 1 KEY"},

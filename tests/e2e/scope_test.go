@@ -118,7 +118,14 @@ func (s *scopes) tryAll(name string, caller who, doors map[string]door) {
 		for _, c := range scopeCases {
 			for _, group := range [][]scopeCase{{c}, {allowed, c}} {
 				id := client.NewID()
-				answer := send(id, s.filledIn(group))
+				filled := s.filledIn(group)
+				for i := range filled {
+					filled[i].fields = strings.ReplaceAll(filled[i].fields, "JOB", "job-"+id)
+				}
+				answer := send(id, filled)
+				if strings.Contains(c.fields, "JOB") { // the charge of a hold has a derived id
+					id = "job-" + id + "/charge"
+				}
 				if answer == "" {
 					continue
 				}

@@ -176,6 +176,7 @@ func TestEveryDoorNamesLostCredit(t *testing.T) {
 		"refund request-1 4.00 --id back": "4.00", "operation get back": "4.00", "apply " + group: "5.00",
 	} {
 		out, err := e.run(strings.Fields(line + " -o csv")...)
+		out = strings.NewReplacer(",uncharged\n", "\n", ",\n", "\n").Replace(out) // a later column
 		if err != nil || !strings.Contains(out, ",expired\n") || !strings.Contains(out, ","+want+"\n") {
 			t.Errorf("the CSV of %s lacks the %s that expired: %v\n%s", line, want, err, out)
 		}

@@ -72,6 +72,7 @@ var jobs = map[string]job{
 
 	"POST /v1/credits":         {text: `{"account": "org", "amount": "1"}`},
 	"POST /v1/debits":          {text: debit},
+	"POST /v1/charges":         {text: debit},
 	"POST /v1/transfers":       {text: `{"debit_account": "org", "credit_account": "ACCOUNT", "amount": "1"}`},
 	"POST /v1/partial-debits":  {text: `{"debit_account": "mine", "amount": "1"}`},
 	"POST /v1/bounded-changes": {text: `{"account": "org", "amount": "-1", "bound": "0"}`},
