@@ -28,14 +28,19 @@ const (
 	wideBurst = 128 << 10
 )
 
+// peerState returns the time of a heartbeat, and whether the others commit without the peer.
+type peerState func() (heartbeat time.Duration, spare bool)
+
 // bursts paces the writes of one link.
 type bursts struct {
 	mu sync.Mutex
 	// appends counts the paced appends in progress. An append of an earlier term may be among them.
 	appends int
-	// heartbeat is the time of a heartbeat, and small is the time of the smallest burst. The shorter
-	// one counts as the round trip, because heartbeats get slower as the bursts grow.
-	heartbeat, small time.Duration
+	// peer is asked after each burst, because an append can outlast a change of the route.
+	peer peerState
+	// small is the time of the smallest burst. If it is shorter than a heartbeat, it counts as the
+	// round trip, because heartbeats get slower as the bursts grow.
+	small time.Duration
 	// narrow rules out distantStep, because a traffic shaper passes small bursts at full speed.
 	narrow bool
 	// growth is what the bursts must outrun.
@@ -46,11 +51,11 @@ type bursts struct {
 }
 
 // begin paces the link's writes until end is called.
-func (b *bursts) begin(heartbeat time.Duration, growth *logGrowth) (end func()) {
+func (b *bursts) begin(peer peerState, growth *logGrowth) (end func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.appends++
-	b.heartbeat, b.growth = heartbeat, growth
+	b.peer, b.growth = peer, growth
 	if b.appends == 1 {
 		b.written = 0
 	}
@@ -106,24 +111,27 @@ func (b *bursts) arrived() {
 	if b.size == minBurst || took < b.small {
 		b.small = took
 	}
-	allowed := burstTime + min(b.heartbeat, b.small)*3/2
+	heartbeat, spare := b.peer()
+	allowed := burstTime + min(heartbeat, b.small)*3/2
 	b.narrow = took > allowed || b.narrow && b.size < wideBurst
 	next := bytesWithin(allowed, b.size, took, 2*b.size)
 	if !b.narrow {
-		next = max(next, distantStep(b.size, took, b.heartbeat))
+		next = max(next, distantStep(b.size, took, heartbeat))
 	}
-	b.size = max(next, windowGain*(b.growth.read()-b.logBytes))
+	if spare {
+		next = max(next, windowGain*(b.growth.read()-b.logBytes))
+	}
+	b.size = next
 	b.written = 0
 }
 
 // inBursts paces the writes to the peer until end is called. Bursts outrun the log's growth only if
 // the others commit without this peer. Otherwise, heartbeats matter more.
 func (p *peer) inBursts(r *raft.AppendEntriesRequest) (end func()) {
-	growth := &p.transport.growth
-	if !catchesUp(r) || p.transport.urgencyOf(p.id, r.Term, r.PrevLogEntry, time.Now()) == needed {
-		growth = new(logGrowth)
-	}
-	return p.appends.socket.bursts.begin(p.window.roundTrip(), growth)
+	term, first := r.Term, r.PrevLogEntry+1
+	return p.appends.socket.bursts.begin(func() (time.Duration, bool) {
+		return p.window.roundTrip(), p.transport.urgencyOf(p.id, term, first, time.Now()) != needed
+	}, &p.transport.growth)
 }
 
 // Write implements net.Conn. Closing the socket ends the wait for a burst.

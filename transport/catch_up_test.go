@@ -162,7 +162,7 @@ func TestBurstsGrowSlowlyAfterALateOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const roundTrip = 300 * time.Millisecond
 		var b bursts
-		defer b.begin(roundTrip, new(logGrowth))()
+		defer b.begin(func() (time.Duration, bool) { return roundTrip, true }, new(logGrowth))()
 		send := func(takes time.Duration) int {
 			bytes, _ := b.take(defaultMaxAppendBytes, 0)
 			time.Sleep(takes)

@@ -225,3 +225,22 @@ func TestADistantStandbyKeepsUp(t *testing.T) {
 		})
 	})
 }
+
+// The recent heartbeats still have the old round trip, so the link seems narrow at first.
+func TestAMemberKeepsUpWhenItsRouteGetsLonger(t *testing.T) {
+	scene(t, three, func(w *world) {
+		near, far := w.followers()[0], w.followers()[1]
+		w.network.imposeBothWays(rule{from: []string{far.ip}, to: []string{w.leader().ip, near.ip}, delay: 75 * time.Millisecond})
+		for _, h := range w.hosts {
+			h.syncTime.Store(int64(-time.Millisecond))
+		}
+		stop := w.stream(2000)
+		time.Sleep(4 * time.Second)
+		stop()
+		defer near.down(kill)()
+		began := time.Now()
+		w.credit()
+		w.say("the next write took %v", time.Since(began))
+		w.want(time.Since(began) < time.Second, "the write was too slow")
+	})
+}
