@@ -35,7 +35,8 @@ type window struct {
 	// fastest is the shortest of those times, and small is the time of the last append that could
 	// not be shortened. Distance and a slow disk take that time whatever the size.
 	fastest, small time.Duration
-	// behind means that an append was shortened or interrupted since raft last asked for a pipeline.
+	// behind means that an append was shortened or interrupted since raft last asked for a
+	// pipeline.
 	behind bool
 }
 

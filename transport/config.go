@@ -33,8 +33,8 @@ const (
 	// connBuffer is how many bytes a connection reads or writes at a time: most of a proposal.
 	connBuffer = 128 << 10
 	// connWindow is how many bytes a member may send in answers, on a stream and on a connection,
-	// before they are read. It fits what is in transit at 40 MB/s over a network of 100 ms. If it is
-	// not set, gRPC estimates it and sends a ping for nearly every message.
+	// before they are read. It fits what is in transit at 40 MB/s over a network of 100 ms. If it
+	// is not set, gRPC estimates it and sends a ping for nearly every message.
 	connWindow = 4 << 20
 	// maxStreams bounds the concurrent calls on one connection. Members need only a few.
 	maxStreams = 1024
@@ -217,8 +217,8 @@ type Timeouts struct {
 	// Probe bounds the check of a peer that did not answer a call in time. If it fails, the
 	// connection is replaced. Default 500 ms.
 	Probe time.Duration
-	// Connect bounds one attempt to connect. After a lost SYN, a new attempt is faster than waiting.
-	// Default 1 s.
+	// Connect bounds one attempt to connect. After a lost SYN, a new attempt is faster than
+	// waiting. Default 1 s.
 	Connect time.Duration
 }
 

@@ -31,8 +31,8 @@ func sameKind(old, now *ballastv1.Entry) bool {
 // isDebitedCharge reports whether an entry is that of a charge which had no open hold.
 func isDebitedCharge(e *ballastv1.Entry) bool { return activity.BeginsCharge(e) && e.GetHold() == nil }
 
-// isNeedlessHold reports whether a dropped entry makes, extends or voids a hold whose job the cluster
-// has charged without it.
+// isNeedlessHold reports whether a dropped entry makes, extends or voids a hold whose job the
+// cluster has charged without it.
 func (l *Loss) isNeedlessHold(e *ballastv1.Entry) bool {
 	return e.GetHold() != nil && e.GetAmount() == 0 && isDebitedCharge(l.live.operations[opid.ChargeOf(e.GetHold().GetId())])
 }
@@ -51,8 +51,8 @@ func (l *Loss) unheldParts(e *ballastv1.Entry) (parts []*ballastv1.GrantPart) {
 	return parts
 }
 
-// fitToCharge keeps the amount of a reversal whose old entry is of a charge. One debit may stand for
-// a capture and its excess, in either history.
+// fitToCharge keeps the amount of a reversal whose old entry is of a charge. One debit may stand
+// for a capture and its excess, in either history.
 func (l *Loss) fitToCharge(item *Item, reverse *ballastv1.Reverse, old *ballastv1.Entry) {
 	switch now := l.live.operations[old.GetOperationId()]; {
 	case isDebitedCharge(now):

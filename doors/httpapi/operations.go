@@ -239,8 +239,8 @@ func (c *call) outcome(results []*ballastv1.Result) (any, error) {
 	return object{{"operation", ops[0].GetId()}, {"replayed", results[0].GetReplayed()}, {"operations", answers}}, nil
 }
 
-// withHoldState adds the hold's present state to the answer to a repeated hold. Otherwise the caller
-// would start work for a hold that has ended.
+// withHoldState adds the hold's present state to the answer to a repeated hold. Otherwise the
+// caller would start work for a hold that has ended.
 func (c *call) withHoldState(answer object, op *ballastv1.Operation, r *ballastv1.Result) (object, error) {
 	if op.GetHold() == nil || !r.GetReplayed() {
 		return answer, nil

@@ -27,8 +27,8 @@ func validateCharge(op *Operation) *FieldError {
 // Overruns reports whether the operation books work that was already delivered.
 func (op *Operation) Overruns() bool { return op.Kind == KindCharge || op.GetTerms().Overrun }
 
-// asContent returns the charge of a hold in the form in which its content is compared. The processes
-// that end a job may describe it differently, and must not be told that it is unpaid.
+// asContent returns the charge of a hold in the form in which its content is compared. The
+// processes that end a job may describe it differently, and must not be told that it is unpaid.
 func (op *Operation) asContent() Operation {
 	hold := []byte(opid.Canonical(string(op.Hold)))
 	return Operation{Kind: KindCharge, Debit: op.Debit, Amount: op.Amount, Hold: hold, IfVersion: op.IfVersion}

@@ -48,8 +48,8 @@ func (op *Operation) HasRivals() bool {
 }
 
 // Rivals returns the operation's rivals. Its own id is not among them. If the job is a UUID, steps
-// may have spelled it as holdID does. If that is nil, they may have used upper case. Without late, it
-// leaves out the ids of opid.LateCharges.
+// may have spelled it as holdID does. If that is nil, they may have used upper case. Without late,
+// it leaves out the ids of opid.LateCharges.
 func (op *Operation) Rivals(holdID []byte, late bool) []Rival {
 	if !op.HasRivals() {
 		return nil

@@ -127,8 +127,8 @@ func repeats(op *format.Operation, e *format.Entry) bool {
 	case sameID && len(op.Hold) == 0:
 		return op.Amount == booked(e) && sameReference
 	}
-	// A charge follows a step. Without a hold, a step with another reference may be other work. A late
-	// step has its job as the default.
+	// A charge follows a step. Without a hold, a step with another reference may be other work. A
+	// late step has its job as the default.
 	sameWork := len(op.Hold) > 0 || sameReference || len(op.Reference) == 0 && format.SameOperationID(e.Reference, op.Text())
 	return sameWork && (op.Amount > booked(e) || op.Amount == booked(e) && !isPart(e.OperationID))
 }
@@ -161,8 +161,8 @@ func (s *State) noteJobs(ops []format.Operation) {
 	}
 }
 
-// blockHashedParts records refusals for the parts of a charge whose own id is so long that their ids
-// are hashed. Such a part cannot find the charge.
+// blockHashedParts records refusals for the parts of a charge whose own id is so long that their
+// ids are hashed. Such a part cannot find the charge.
 func (s *State) blockHashedParts(op *format.Operation) {
 	for _, id := range opid.LateCharges(string(op.ID)) {
 		part := []format.Operation{*op}

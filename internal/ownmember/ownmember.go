@@ -1,4 +1,5 @@
-// Package ownmember lets a door read from its own member, which takes no round trip between members.
+// Package ownmember lets a door read from its own member, which takes no round trip between
+// members.
 package ownmember
 
 import "context"
