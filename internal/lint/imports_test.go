@@ -63,7 +63,7 @@ var rules = []rule{
 	{folder: "cmd/ballastd", paths: brokerLibraries, why: "a member talks to no broker; only ballast sink does"},
 	{folder: "fsm/page", onlyStdlib: true, allow: []string{"internal/prefault"}, why: "a leaf: pages know no money, no raft, no network"},
 	{
-		folder: "fsm/format", onlyStdlib: true, allow: []string{"fsm/page", "internal/limits", "internal/prefault"},
+		folder: "fsm/format", onlyStdlib: true, allow: []string{"fsm/page", "internal/limits", "internal/opid", "internal/prefault"},
 		why: "operations, results and entries know no state",
 	},
 	{
@@ -71,7 +71,7 @@ var rules = []rule{
 		why: "every member must check and encode alike",
 	},
 	{
-		folder: "fsm/ledger", onlyStdlib: true, allow: []string{"fsm/format", "fsm/page", "internal/limits", "internal/prefault"},
+		folder: "fsm/ledger", onlyStdlib: true, allow: []string{"fsm/format", "fsm/page", "internal/limits", "internal/opid", "internal/prefault"},
 		why: "pure accounting: the same on every member, whatever carries it",
 	},
 	{
@@ -79,12 +79,13 @@ var rules = []rule{
 		why: "no clock, disk, goroutine or chance in what every member must compute alike",
 	},
 	{
-		folder: "fsm/ledger/internal/ids", onlyStdlib: true, allow: []string{"fsm/format", "fsm/page", "internal/limits", "internal/prefault"},
-		why: "it remembers answers, and knows no rule about money",
+		folder: "fsm/ledger/internal/ids", onlyStdlib: true,
+		allow: []string{"fsm/format", "fsm/page", "internal/limits", "internal/opid", "internal/prefault"},
+		why:   "it remembers answers, and knows no rule about money",
 	},
 	{
 		folder: "fsm/proposal", onlyStdlib: true, allow: []string{
-			"fsm/sinks", "fsm/tokens", "fsm/codenames", "fsm/format", "fsm/page", "internal/limits", "internal/prefault",
+			"fsm/sinks", "fsm/tokens", "fsm/codenames", "fsm/format", "fsm/page", "internal/limits", "internal/opid", "internal/prefault",
 		},
 		why: "a codec: bytes to operations and back",
 	},

@@ -3,9 +3,8 @@ package opid
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"regexp"
 	"strings"
-
-	"github.com/google/uuid"
 
 	"github.com/ballastdb/ballast/internal/limits"
 )
@@ -25,10 +24,11 @@ func OfHoldsCharge(hold string, cost int64) string {
 // ChargeOf returns the id under which a hold's job is charged.
 func ChargeOf(hold string) string { return OfCharge(Canonical(hold), "/charge") }
 
+var uuidForm = regexp.MustCompile(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
+
 // Canonical returns a UUID in lower case, and any other id unchanged.
 func Canonical(id string) string {
-	const uuidLength = 36
-	if lower := strings.ToLower(id); lower != id && len(id) == uuidLength && uuid.Validate(id) == nil {
+	if lower := strings.ToLower(id); lower != id && uuidForm.MatchString(id) {
 		return lower
 	}
 	return id
