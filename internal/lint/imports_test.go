@@ -71,8 +71,9 @@ var rules = []rule{
 		why: "every member must check and encode alike",
 	},
 	{
-		folder: "fsm/ledger", onlyStdlib: true, allow: []string{"fsm/format", "fsm/page", "internal/limits", "internal/opid", "internal/prefault"},
-		why: "pure accounting: the same on every member, whatever carries it",
+		folder: "fsm/ledger", onlyStdlib: true,
+		allow: []string{"fsm/format", "fsm/page", "internal/limits", "internal/opid", "internal/prefault"},
+		why:   "pure accounting: the same on every member, whatever carries it",
 	},
 	{
 		folder: "fsm/ledger", direct: true, paths: []string{"os", "net", "context", "math/rand", "hash/maphash", "io/fs"},
