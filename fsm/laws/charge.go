@@ -122,9 +122,9 @@ func (j *Judge) judgeChargeAnswers(s *Step) {
 			}
 			b.usedID = b.usedID || len(op.Hold) == 0
 		case res.Amount+res.Uncharged != op.Amount || min(res.Amount, res.Uncharged) < 0:
-			j.report(8, spender, "booked plus uncharged is not the cost", "is told %d and %d of %d", res.Amount, res.Uncharged, op.Amount)
+			j.report(8, spender, "booked plus uncharged is not the cost", "gets %d and %d for %d", res.Amount, res.Uncharged, op.Amount)
 		case op.Amount > 0 && (res.Sequence != b.charged || res.Amount != b.booked || res.Uncharged != b.uncharged):
-			j.report(8, spender, "a charge's answer differs from its entries", "is told %d booked and %d uncharged, but has %d and %d",
+			j.report(8, spender, "a charge's answer differs from its entries", "gets %d booked and %d uncharged, but has %d and %d",
 				res.Amount, res.Uncharged, b.booked, b.uncharged)
 		case b.open:
 			j.report(8, spender, "a charge does not end its hold", "still holds %s", op.Hold)

@@ -55,7 +55,7 @@ const correctedTest = "^TestChangesLeaveADeadMember$"
 // client probes with Status. This tree's test of that name checks that a long read is sent once.
 const probeTest = "^TestALongReadIsNotCutOffWhileItsMemberAnswers$"
 
-// outdatedDetails replaces what released tests may no longer expect.
+// outdatedDetails adapts what released tests expect to today's results.
 var outdatedDetails = strings.NewReplacer(
 	`WithPrice(1, "usd")`, `WithPrice(1, "dollar")`, // the example of a wrong currency in 0.4.0 is valid
 	`hold.ID()+"/late"`, `hold.ID()+"/charge"`, // the id of the charge of an expired hold
