@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -29,12 +28,11 @@ type UnaryTarget struct {
 	next  atomic.Uint64
 }
 
-// NewUnaryTarget connects to the leader's client address, without TLS. Close closes the
-// connections.
-func NewUnaryTarget(leader string) (*UnaryTarget, error) {
+// NewUnaryTarget connects to the leader's client address. Close closes the connections.
+func NewUnaryTarget(leader string, options ...grpc.DialOption) (*UnaryTarget, error) {
 	t := &UnaryTarget{}
 	for range unaryConnections {
-		conn, err := grpc.NewClient("passthrough:///"+leader, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		conn, err := grpc.NewClient("passthrough:///"+leader, options...)
 		if err != nil {
 			return nil, errors.Join(err, t.Close())
 		}

@@ -40,6 +40,7 @@ func command() *cobra.Command {
 		catchup.Storm(),
 		compare.Command(),
 		compare.Cost(),
+		compare.Script(),
 		failover.Command(),
 		failover.Elections(),
 		failover.SickLeader(),

@@ -1,31 +1,26 @@
 """Measures debits from one Python process: this library beside redis-py with an equivalent script.
 
-It starts three members of Ballast, and Redis with two replicas. Both have a debit on two disks before they answer.
-It needs ballast, ballastd and redis-server on PATH, and the packages redis and hiredis.
+Run it with `ballastbench script`, which starts both stores. It needs the packages redis and hiredis.
 """
 
 import argparse
 import asyncio
+import os
 import random
-import socket
 import statistics
-import subprocess
-import tempfile
 import time
 import uuid
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
 from typing import Any
 
 import redis
 import redis.asyncio
 
 import ballast
-from ballast.testing import Cluster
 
 ACCOUNTS = [f"customer-{n}" for n in range(1000)]
-CENTS = 100_000_000  # of each account
+UNITS = 100_000_000  # of each account
 
 # Like Ballast, it keeps a floor, and gives a retry the first answer for seven days.
 SCRIPT = """
@@ -36,31 +31,6 @@ if tonumber(redis.call('GET', KEYS[2])) >= tonumber(ARGV[1]) then left = redis.c
 redis.call('SET', KEYS[1], left, 'EX', 604800)
 return left
 """
-
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
-
-
-@contextmanager
-def start_redis() -> Iterator[int]:
-    """Yields the master's port, once both replicas follow it."""
-    ports = [free_port() for _ in range(3)]
-    with ExitStack() as stack:
-        for port in ports:
-            command = ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", ""]
-            command += ["--dir", stack.enter_context(tempfile.TemporaryDirectory())]
-            command += ["--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0"]
-            command += ["--replicaof", "127.0.0.1", str(ports[0])] if port != ports[0] else []
-            stack.callback(stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL)).kill)
-        for _ in range(300):
-            time.sleep(0.1)
-            if str(redis.Redis("127.0.0.1", ports[0]).info("replication")).count("'online'") == 2:
-                break
-        else:
-            raise TimeoutError("The replicas of Redis did not connect.")
-        yield ports[0]
 
 
 def redis_debit(client: Any, sha: str) -> Any:
@@ -126,22 +96,26 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=3)
     flags = parser.parse_args()
     callers, runner = flags.callers, asyncio.new_event_loop()
+    if "REDIS_CA" not in os.environ:
+        parser.error("start this program with ballastbench script")
+    url = os.environ["REDIS_URL"]
+    options: dict[str, Any] = {"ssl_ca_certs": os.environ["REDIS_CA"], "max_connections": callers}
+    os.environ["SSL_CERT_FILE"] = os.devnull  # or redis-py would load the system's authorities for each connection
 
-    with Cluster(clock=None, nodes=3) as cluster, start_redis() as port:
-        ours, ours_async = cluster.client, ballast.AsyncBallast(cluster.url)
-        theirs: Any = redis.Redis("127.0.0.1", port, max_connections=callers)
-        theirs_async = redis.asyncio.Redis(host="127.0.0.1", port=port, max_connections=callers)
-        ours.create_ledger("usd", "USD", 2)
-        ours.submit_group([{"create_account": {"account": name, "ledger": "usd"}} for name in ACCOUNTS])
-        ours.submit_group([{"credit": {"account": name, "amount": str(CENTS // 100)}} for name in ACCOUNTS])
-        theirs.mset(dict.fromkeys(ACCOUNTS, CENTS))
+    with ballast.Ballast() as ours:
+        ours_async = ballast.AsyncBallast()
+        theirs: Any = redis.Redis.from_url(url, **options)
+        theirs_async = redis.asyncio.Redis.from_url(url, **options)
+        ours.submit_group([{"create_account": {"account": name, "ledger": "bench"}} for name in ACCOUNTS])
+        ours.submit_group([{"credit": {"account": name, "amount": str(UNITS // 1_000_000)}} for name in ACCOUNTS])
+        theirs.mset(dict.fromkeys(ACCOUNTS, UNITS))
         sha = theirs.script_load(SCRIPT)
 
         async def their_debit() -> None:
             check(await redis_debit(theirs_async, sha).execute())
 
         def our_debit(client: Any) -> Callable[[], Any]:
-            return lambda: client.debit(random.choice(ACCOUNTS), "0.01")
+            return lambda: client.debit(random.choice(ACCOUNTS), "0.000001")
 
         print(f"{callers} callers; redis-py {redis.__version__}, hiredis: {redis.utils.HIREDIS_AVAILABLE}")
         contenders: dict[str, Callable[[float], Any]] = {
@@ -157,11 +131,11 @@ def main() -> None:
         runner.run_until_complete(theirs_async.aclose())
 
         left = {
-            "ballast": sum(account.posted_units for account in ours.list_accounts(ledger="usd")),
+            "ballast": sum(account.posted_units for account in ours.list_accounts(ledger="bench")),
             "redis-py": sum(map(int, theirs.mget(ACCOUNTS))),
         }
-        for store, cents in left.items():
-            if len(ACCOUNTS) * CENTS - cents != sum(n for name, n in made.items() if name.startswith(store)):
+        for store, units in left.items():
+            if len(ACCOUNTS) * UNITS - units != sum(n for name, n in made.items() if name.startswith(store)):
                 raise RuntimeError(f"The balances of {store} do not match the debits that were counted.")
 
 

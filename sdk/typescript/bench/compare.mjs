@@ -1,16 +1,16 @@
 // Measures debits from one Node process: this library on three members, beside node-redis on a
-// master with two replicas. It needs ballast, ballastd and redis-server on PATH.
+// master with two replicas. Run it with `ballastbench script`, which starts both stores.
 import assert from "node:assert/strict";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { startCluster } from "ballastdb/testing";
-import { startRedis } from "./redis.mjs";
+import { Ballast } from "ballastdb";
+import { connectRedis } from "./redis.mjs";
 
 const defaults = { callers: 256, rounds: 5, seconds: 2 };
 const { values } = parseArgs({ options: Object.fromEntries(Object.keys(defaults).map((name) => [name, { type: "string" }])) });
 const [callers, rounds, seconds] = Object.entries({ ...defaults, ...values }).map(([, value]) => Number(value));
 if (![callers, rounds, seconds].every((value) => value > 0)) throw new Error("--callers, --rounds and --seconds take numbers above 0.");
-for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1)); // this stops the servers
+if (!process.env.REDIS_CA) throw new Error("Start this program with ballastbench script.");
 
 const accounts = Array.from({ length: 1000 }, (_, i) => `customer-${i}`);
 const units = 100_000_000;
@@ -36,13 +36,12 @@ async function measure(debit) {
   return { count, rate, cpuMicros, p50: quantile(latencies, 0.5), p99: quantile(latencies, 0.99) };
 }
 
-const { ballast, stop } = await startCluster({ nodes: 3, clock: false });
-await ballast.createLedger("usd", "USD", 2);
-await Promise.all(accounts.map((account) => ballast.createAccount(account, { ledger: "usd" })));
-await Promise.all(accounts.map((account) => ballast.credit(account, String(units / 100))));
-const redis = await startRedis(accounts, units, callers);
+const ballast = new Ballast();
+await Promise.all(accounts.map((account) => ballast.createAccount(account, { ledger: "bench" })));
+await Promise.all(accounts.map((account) => ballast.credit(account, String(units / 1_000_000))));
+const redis = await connectRedis(accounts, units, callers);
 
-const ways = Object.entries({ Ballast: (account) => ballast.debit(account, "0.01"), ...redis.ways });
+const ways = Object.entries({ Ballast: (account) => ballast.debit(account, "0.000001"), ...redis.ways });
 const results = ways.map(() => []);
 for (let round = 0; round <= rounds; round++) {
   for (const i of round % 2 ? [...ways.keys()].reverse() : ways.keys()) results[i].push(await measure(ways[i][1]));
@@ -50,7 +49,7 @@ for (let round = 0; round <= rounds; round++) {
 
 // Each debit that was counted has moved exactly one unit.
 const counted = (all) => sum(all.flat().map(({ count }) => count));
-const posted = (await ballast.listAccounts().toArray()).map((account) => Number(account.posted_units));
+const posted = (await ballast.listAccounts({ ledger: "bench" }).toArray()).map((account) => Number(account.posted_units));
 assert.equal(accounts.length * units - sum(posted), counted(results.slice(0, 1)));
 assert.equal(accounts.length * units - sum(await redis.balances()), counted(results.slice(1)));
 
@@ -67,5 +66,4 @@ ways.forEach(([name], i) => {
   const rate = `${whole(median(i, "rate"))} (${whole(Math.min(...rates))} to ${whole(Math.max(...rates))})`;
   console.log(`| ${[name, rate, ratio, ...others].join(" | ")} |`);
 });
-await stop();
 process.exit();

@@ -1,12 +1,7 @@
 // Redis with the same promise as Ballast: on disk and at a second server before the answer.
-import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { readFileSync } from "node:fs";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { createClient } from "redis";
 
 /** Debits once for each id, never below zero, and remembers the answer for 7 days. It keeps no history. */
@@ -18,37 +13,12 @@ if tonumber(redis.call('GET', KEYS[2])) >= tonumber(ARGV[1]) then left = redis.c
 redis.call('SET', KEYS[1], left, 'EX', 604800)
 return left`;
 
-async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
-  await once(server.close(), "close");
-  return port;
-}
-
-/** Starts a master and two replicas, which end with this process. Returns two ways to debit one unit. */
-export async function startRedis(accounts, units, callers) {
-  const folder = mkdtempSync(join(tmpdir(), "ballast-bench-redis-"));
-  const servers = [];
-  process.once("exit", () => {
-    for (const server of servers) server.kill("SIGKILL");
-    rmSync(folder, { recursive: true, maxRetries: 5 });
-  });
-  const master = await freePort();
-  for (const port of [master, await freePort(), await freePort()]) {
-    const dir = join(folder, String(port));
-    mkdirSync(dir);
-    const settings = { bind: "127.0.0.1", port, dir, appendonly: "yes", appendfsync: "always", save: "", "repl-diskless-sync-delay": 0 };
-    const flags = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)]);
-    if (port !== master) flags.push("--replicaof", "127.0.0.1", String(master));
-    servers.push(spawn("redis-server", flags, { stdio: "ignore" }));
-    await once(servers.at(-1), "spawn").catch(() => Promise.reject(new Error("Install redis-server, and put it on PATH.")));
-  }
+/** Makes the accounts, and returns two ways to debit one unit. */
+export async function connectRedis(accounts, units, callers) {
   // The timer that node-redis sets for each command by default would only slow it down.
-  const options = { socket: { host: "127.0.0.1", port: master }, commandOptions: { timeout: 0 } };
+  const options = { url: process.env.REDIS_URL, socket: { tls: true, ca: readFileSync(process.env.REDIS_CA) }, commandOptions: { timeout: 0 } };
   const connect = () => createClient(options).on("error", () => {}).connect();
   const shared = await connect();
-  while ((await shared.info("replication")).split("state=online").length < 3) await sleep(50);
   await shared.mSet(accounts.map((account) => [account, String(units)]));
   const script = await shared.scriptLoad(debitScript);
   const own = await Promise.all(Array.from({ length: callers }, connect));

@@ -15,6 +15,7 @@ const (
 
 // The other systems, and the two ways to call Redis.
 const (
+	withoutTLS   = "no-tls"
 	raftAlone    = "raft"
 	emptyHandler = "empty-handler"
 	postgres     = "postgres"

@@ -38,7 +38,7 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "compare [CASE...]",
 		Short: "Measure rates, beside raft alone and other databases",
-		Long:  "Measures rates on three members. Without names, all cases run:\n",
+		Long:  "Measures rates on three members, with TLS and a token. Without names, all cases run:\n",
 		Args:  cobra.OnlyValidArgs,
 	}
 	for _, each := range cases() {
@@ -49,7 +49,8 @@ func Command() *cobra.Command {
 	f.IntVar(&c.accounts, "accounts", 0, "accounts in every case (default: each case's own)")
 	f.DurationVar(&c.warmup, "warmup", time.Second, "time before each measurement")
 	f.DurationVar(&c.duration, "duration", 2*time.Second, "time of each measurement")
-	f.StringSliceVar(&c.beside, "beside", nil, "more `systems` to measure: raft, redis, postgres, empty-handler")
+	f.StringSliceVar(&c.beside, "beside", nil, "more `systems` to measure: raft, redis, postgres, empty-handler, "+
+		"and no-tls, which is Ballast without TLS and tokens")
 	f.BoolVar(&c.profile, "profile", false, "save a CPU profile of the leader in --out, for the first column of each case")
 	return driver.Command(cmd, 4, c.run)
 }
@@ -83,11 +84,11 @@ func (c *comparison) start(ctx context.Context, r *driver.Run, accounts driver.A
 		return err
 	}
 	var starters []starter
+	for _, p := range r.Programs {
+		starters = append(starters, ballast(p, true))
+	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(c.beside))) {
 		starters = append(starters, others[name])
-	}
-	for _, p := range r.Programs {
-		starters = append(starters, ballast(p))
 	}
 	for _, start := range starters {
 		s, err := start(ctx, r, accounts)
@@ -108,7 +109,7 @@ func (c *comparison) subjects(of loadCase) (subjects []driver.Subject) {
 				continue
 			}
 			if c.profile && len(subjects) == 0 {
-				calls = profiled(calls, s.leader)
+				calls = profiled(calls, s)
 			}
 			measure := func(ctx context.Context, t *driver.Turn) error { return c.measure(ctx, t, s, calls, of.config) }
 			subjects = append(subjects, driver.Subject{Name: s.program + way, Measure: measure})
@@ -135,15 +136,15 @@ func (c *comparison) measure(ctx context.Context, t *driver.Turn, s *system, cal
 	return s.verify(ctx)
 }
 
-// profiled also saves a CPU profile of a member, over the middle of the measured time.
-func profiled(calls caller, m *driver.Member) caller {
+// profiled also saves a CPU profile of the leader, over the middle of the measured time.
+func profiled(calls caller, s *system) caller {
 	return func(ctx context.Context, t *driver.Turn, config workload.Config) (workload.Result, error) {
 		var profile errgroup.Group
 		profile.Go(func() error {
 			if err := wait.For(ctx, config.Warmup+config.Duration/4); err != nil {
 				return err
 			}
-			return t.SaveProfile(ctx, m, "profile", config.Duration/2, config.Name+".pprof")
+			return t.SaveProfile(ctx, s.cluster, s.leader, "profile", config.Duration/2, config.Name+".pprof")
 		})
 		result, err := calls(ctx, t, config)
 		return result, errors.Join(err, profile.Wait())

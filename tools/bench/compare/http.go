@@ -20,24 +20,26 @@ import (
 //go:embed wrk.lua
 var wrkScript []byte
 
-// wrk sends credits to an address. It counts in whole seconds, so times are rounded up.
-func wrk(address string) caller {
+// wrkHandshakes is the time that wrk gets for its TLS handshakes, before the warm-up.
+const wrkHandshakes = 2 * time.Second
+
+// wrk sends credits to an address. It counts in whole seconds, so times are rounded up. One run
+// covers the warm-up too, so that the rate includes no handshakes. The latencies are those of
+// the whole run.
+func wrk(access driver.Access, address string) caller {
 	return func(ctx context.Context, t *driver.Turn, config workload.Config) (workload.Result, error) {
 		script := filepath.Join(t.Dir, "wrk.lua")
 		if err := os.WriteFile(script, wrkScript, 0o600); err != nil {
 			return workload.Result{}, err
 		}
-		run := func(d time.Duration) ([]byte, error) {
-			seconds := strconv.Itoa(int((d + time.Second - 1) / time.Second))
-			return exec.CommandContext(ctx, "wrk", "-t1", "-c"+strconv.Itoa(config.Callers), "-d"+seconds, "--timeout", "20", "-s", script,
-				"http://"+address, "--", strconv.Itoa(config.Accounts), strconv.Itoa(rand.N(1<<12))).CombinedOutput()
+		if access.TLS != nil {
+			config.Warmup += wrkHandshakes
 		}
-		if config.Warmup > 0 {
-			if out, err := run(config.Warmup); err != nil {
-				return workload.Result{}, fmt.Errorf("wrk: %w: %s", err, out)
-			}
-		}
-		out, err := run(config.Duration)
+		seconds := strconv.Itoa(int((config.Warmup + config.Duration + time.Second - 1) / time.Second))
+		cmd := exec.CommandContext(ctx, "wrk", "-t1", "-c"+strconv.Itoa(config.Callers), "-d"+seconds, "--timeout", "20", "-s", script,
+			access.URL(address), "--", strconv.Itoa(config.Accounts), strconv.Itoa(rand.N(1<<12)), fmt.Sprint(config.Warmup.Milliseconds()))
+		cmd.Env = append(cmd.Environ(), access.Env()...)
+		out, err := cmd.CombinedOutput()
 		if err != nil {
 			return workload.Result{}, fmt.Errorf("wrk: %w: %s", err, out)
 		}

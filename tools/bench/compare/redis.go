@@ -3,7 +3,6 @@ package compare
 import (
 	"context"
 	"strings"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -11,20 +10,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-const (
-	redisConnections = 256
-	redisTimeout     = 20 * time.Second
-)
-
 // redisTarget calls a member over the Redis protocol. Each operation is a command with an id, and
 // the commands of a call share a pipeline.
 type redisTarget struct{ *redis.Client }
-
-func newRedisTarget(member string) redisTarget {
-	return redisTarget{redis.NewClient(&redis.Options{
-		Addr: member, PoolSize: redisConnections, MaxRetries: -1, ReadTimeout: redisTimeout, DisableIdentity: true,
-	})}
-}
 
 // Submit counts operations as refused if too little was available.
 func (t redisTarget) Submit(ctx context.Context, ops []*ballastv1.Operation) (refused int, err error) {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/ballastdb/ballast/admin/workload"
 	"github.com/ballastdb/ballast/server/config"
@@ -24,7 +25,8 @@ type system struct {
 	pids []int
 	// verify returns an error if its promise does not hold at present.
 	verify func(context.Context) error
-	// Only Ballast has a program's name and a leader.
+	// Only Ballast has a program's name, a cluster and a leader.
+	cluster *driver.Cluster
 	program string
 	leader  *driver.Member
 }
@@ -41,11 +43,19 @@ func calling(target workload.Target) caller {
 // starter starts a system, which ends with the run.
 type starter func(context.Context, *driver.Run, driver.Accounts) (*system, error)
 
-var others = map[string]starter{raftAlone: startRaft, redisServer: startRedis, postgres: startPostgres, emptyHandler: startEmptyHandler}
+var others = map[string]starter{
+	withoutTLS: startWithoutTLS, raftAlone: startRaft, redisServer: startRedis, postgres: startPostgres, emptyHandler: startEmptyHandler,
+}
 
-func ballast(p driver.Program) starter {
+func startWithoutTLS(ctx context.Context, r *driver.Run, accounts driver.Accounts) (*system, error) {
+	p := r.Programs[0]
+	p.Name = withoutTLS
+	return ballast(p, false)(ctx, r, accounts)
+}
+
+func ballast(p driver.Program, withTLS bool) starter {
 	return func(ctx context.Context, r *driver.Run, accounts driver.Accounts) (*system, error) {
-		c, err := r.StartCluster(ctx, p, driver.Shape{Voters: 3, Doors: true})
+		c, err := r.StartCluster(ctx, p, driver.Shape{Voters: 3, Doors: true, TLS: withTLS})
 		if err != nil {
 			return nil, err
 		}
@@ -56,11 +66,15 @@ func ballast(p driver.Program) starter {
 		if err != nil {
 			return nil, err
 		}
-		unary, err := workload.NewUnaryTarget(leader.ClientAddress)
+		library, err := r.NewCaller(c)
 		if err != nil {
 			return nil, err
 		}
-		commands := newRedisTarget(leader.RedisAddress)
+		unary, err := workload.NewUnaryTarget(leader.ClientAddress, c.Access.DialOptions()...)
+		if err != nil {
+			return nil, err
+		}
+		commands := redisTarget{redis.NewClient(c.Access.Redis(leader.RedisAddress))}
 		r.Cleanup(unary.Close)
 		r.Cleanup(commands.Close)
 		verify := func(ctx context.Context) error {
@@ -70,14 +84,15 @@ func ballast(p driver.Program) starter {
 			}
 			return err
 		}
-		return &system{program: p.Name, leader: leader, pids: c.PIDs(), verify: verify, ways: map[string]caller{
-			viaLibrary: calling(c.Target()), viaUnary: calling(unary), viaRedis: calling(commands), viaHTTP: wrk(leader.HTTPAddress),
+		return &system{program: p.Name, cluster: c, leader: leader, pids: c.PIDs(), verify: verify, ways: map[string]caller{
+			viaLibrary: calling(workload.NewClientTarget(library)), viaUnary: calling(unary), viaRedis: calling(commands),
+			viaHTTP: wrk(c.Access, leader.HTTPAddress),
 		}}, nil
 	}
 }
 
 func startRedis(ctx context.Context, r *driver.Run, accounts driver.Accounts) (*system, error) {
-	p, err := peers.StartRedis(ctx, r, 3, accounts)
+	p, err := peers.StartRedisWithTLS(ctx, r, accounts)
 	if err != nil {
 		return nil, err
 	}
@@ -108,6 +123,10 @@ func startRaft(ctx context.Context, r *driver.Run, _ driver.Accounts) (*system, 
 
 // startEmptyHandler starts a net/http server that reads each request and answers 200.
 func startEmptyHandler(ctx context.Context, r *driver.Run, _ driver.Accounts) (*system, error) {
+	certificate, err := driver.NewCertificate(r.Dir)
+	if err != nil {
+		return nil, err
+	}
 	on, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
@@ -115,7 +134,7 @@ func startEmptyHandler(ctx context.Context, r *driver.Run, _ driver.Accounts) (*
 	server := &http.Server{ // without time limits, it does the least
 		Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }),
 	}
-	go func() { _ = server.Serve(on) }() // if it ends early, the calls fail
+	go func() { _ = server.ServeTLS(on, certificate.Cert, certificate.Key) }() // if it ends early, the calls fail
 	r.Cleanup(server.Close)
-	return inProcess(emptyHandler, wrk(on.Addr().String())), nil
+	return inProcess(emptyHandler, wrk(certificate.Access, on.Addr().String())), nil
 }

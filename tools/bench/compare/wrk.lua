@@ -2,25 +2,43 @@
 local ffi = require("ffi")
 ffi.cdef("typedef struct { long seconds, microseconds; } timeval; int gettimeofday(timeval *, void *);")
 local now = ffi.new("timeval")
-local accounts, run, count, form
+local accounts, run, count, form, warm_at, worker
+
+local function milliseconds()
+  ffi.C.gettimeofday(now, nil)
+  return tonumber(now.seconds) * 1000 + math.floor(tonumber(now.microseconds) / 1000)
+end
+
+function setup(thread)
+  worker = thread
+end
 
 function init(args)
   accounts, run, count = tonumber(args[1]), tonumber(args[2]), 0
+  -- done reads these two globals. measured counts the requests after the warm-up, each of which follows an answer.
+  warmup, measured = tonumber(args[3]), 0
+  warm_at = milliseconds() + warmup
+  local token = os.getenv("BALLAST_TOKEN")
   local body = '{"account": "b%07d", "amount": "0.01"}'
   form = "POST /v1/credits HTTP/1.1\r\nHost: " .. wrk.headers["Host"] .. "\r\nContent-Type: application/json\r\n" ..
+    (token ~= "" and "Authorization: Bearer " .. token .. "\r\n" or "") ..
     "Idempotency-Key: %08x-%04x-7000-8%03x-%012x\r\nContent-Length: " .. #body:format(0) .. "\r\n\r\n" .. body
 end
 
 function request()
-  ffi.C.gettimeofday(now, nil)
-  local ms = tonumber(now.seconds) * 1000 + math.floor(tonumber(now.microseconds) / 1000)
+  local ms = milliseconds()
   count = count + 1
+  if ms >= warm_at then
+    measured = measured + 1
+  end
   return form:format(math.floor(ms / 65536), ms % 65536, run, count, math.random(accounts) - 1)
 end
 
 function done(summary, latency)
   local e = summary.errors
-  print(("RESULT %d %d %d %d"):format(summary.requests, e.connect + e.read + e.write + e.status + e.timeout, summary.duration, latency.max))
+  local calls = math.min(worker:get("measured"), summary.requests)
+  local elapsed = summary.duration - 1000 * worker:get("warmup")
+  print(("RESULT %d %d %d %d"):format(calls, e.connect + e.read + e.write + e.status + e.timeout, elapsed, latency.max))
   for permille = 1, 1000 do
     print(latency:percentile((permille - 0.5) / 10))
   end

@@ -31,6 +31,8 @@ type Shape struct {
 	Sharing int
 	// Faults says that the benchmark injects faults, and Doors that it uses HTTP or Redis clients.
 	Faults, Doors bool
+	// TLS secures every connection, as in production.
+	TLS bool
 	// Clock starts a test clock at this time.
 	Clock time.Time
 	// Timeout limits a call. Default: Patience, so that slow answers are measured and do not fail.
@@ -40,9 +42,14 @@ type Shape struct {
 // Cluster is a cluster of ballastd processes with default settings, and its client.
 type Cluster struct {
 	*testcluster.Cluster
+	// Client is an operator's.
 	Client *client.Client
+	// Access is for the callers that are measured. With TLS, it has a writer's token that is limited
+	// to the ledger of workloads.
+	Access Access
 
-	timeout time.Duration
+	operator Access
+	options  []client.Option
 }
 
 // StartCluster forms a cluster. It ends with the run or turn.
@@ -58,10 +65,10 @@ func (r *Run) StartCluster(ctx context.Context, p Program, s Shape) (*Cluster, e
 		return nil, err
 	}
 	joined := s.Voters + s.NonVoters
-	c := &Cluster{timeout: cmp.Or(s.Timeout, Patience)}
+	c := &Cluster{options: []client.Option{client.WithTimeout(cmp.Or(s.Timeout, Patience))}}
 	c.Cluster, err = testcluster.New(ctx, testcluster.Options{
 		Dir: dir, Program: path, Tuned: !r.Smoke, Members: joined + s.Spares, NonVoters: s.NonVoters, Idle: s.Spares,
-		HTTP: s.Doors, Redis: s.Doors, Clock: s.Clock,
+		HTTP: s.Doors, Redis: s.Doors, Clock: s.Clock, TLS: s.TLS,
 		Config: map[string]string{"log_level": "info"}, Env: childproc.Share(cmp.Or(s.Sharing, joined)),
 	})
 	if err != nil {
@@ -76,6 +83,9 @@ func (r *Run) StartCluster(ctx context.Context, p Program, s Shape) (*Cluster, e
 	if err := c.Form(ctx); err != nil {
 		return nil, err
 	}
+	if s.TLS {
+		return c, c.connectWithTLS(ctx, c.Members[:s.Voters]...)
+	}
 	return c, c.Connect(c.Members[:s.Voters]...)
 }
 
@@ -84,12 +94,24 @@ func (c *Cluster) Connect(members ...*Member) (err error) {
 	if err := c.disconnect(); err != nil {
 		return err
 	}
-	var endpoints []string
-	for _, m := range members {
-		endpoints = append(endpoints, m.ClientAddress)
-	}
-	c.Client, err = client.New(endpoints, client.WithTimeout(c.timeout))
+	c.Client, err = client.New(endpoints(members), c.options...)
 	return err
+}
+
+// NewCaller returns a client with the cluster's Access. It ends with the run or turn.
+func (r *Run) NewCaller(c *Cluster) (*client.Client, error) {
+	caller, err := client.New(endpoints(c.Running()), append(c.Access.Options(), client.WithTimeout(Patience))...)
+	if err == nil {
+		r.Cleanup(caller.Close)
+	}
+	return caller, err
+}
+
+func endpoints(members []*Member) (addresses []string) {
+	for _, m := range members {
+		addresses = append(addresses, m.ClientAddress)
+	}
+	return addresses
 }
 
 func (c *Cluster) disconnect() error {

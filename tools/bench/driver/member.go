@@ -53,8 +53,8 @@ func Fetched(since time.Time, members ...*Member) (fromLeader, fromOthers float6
 }
 
 // SaveProfile saves a member's "profile" or "trace" of the next whole seconds as a file in Out.
-func (r *Run) SaveProfile(ctx context.Context, m *Member, kind string, length time.Duration, name string) error {
-	data, err := page(ctx, m, fmt.Sprintf("/debug/pprof/%s?seconds=%d", kind, max(1, length/time.Second)))
+func (r *Run) SaveProfile(ctx context.Context, c *Cluster, m *Member, kind string, length time.Duration, name string) error {
+	data, err := page(ctx, c.operator, m, fmt.Sprintf("/debug/pprof/%s?seconds=%d", kind, max(1, length/time.Second)))
 	if err != nil {
 		return err
 	}
@@ -62,8 +62,9 @@ func (r *Run) SaveProfile(ctx context.Context, m *Member, kind string, length ti
 }
 
 // Metrics returns a member's metrics by their series, such as `ballast_raft_state{state="leader"}`.
+// The member must run without TLS.
 func Metrics(ctx context.Context, m *Member) (map[string]float64, error) {
-	text, err := page(ctx, m, "/metrics")
+	text, err := page(ctx, Access{}, m, "/metrics")
 	values := map[string]float64{}
 	for line := range strings.Lines(text) {
 		space := strings.LastIndexByte(line, ' ')
@@ -75,13 +76,13 @@ func Metrics(ctx context.Context, m *Member) (map[string]float64, error) {
 }
 
 // page reads a page at a member's operator address. Compression would cost the member more time.
-func page(ctx context.Context, m *Member, path string) (string, error) {
-	url := "http://" + m.OperatorAddress + path
+func page(ctx context.Context, access Access, m *Member, path string) (string, error) {
+	url := access.URL(m.OperatorAddress) + path
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return "", err
 	}
-	answer, err := (&http.Transport{DisableKeepAlives: true, DisableCompression: true}).RoundTrip(request)
+	answer, err := (&http.Transport{TLSClientConfig: access.TLS, DisableKeepAlives: true, DisableCompression: true}).RoundTrip(request)
 	if err != nil {
 		return "", err
 	}

@@ -34,8 +34,11 @@ const ballast = new (require(library).Ballast)();
 require("readline").createInterface(process.stdin).on("line", () => ballast.credit(account, amount).then(() => console.log()));`
 )
 
-// callerTools are the programs and libraries that callers use.
-type callerTools struct{ ballast, python, sdk string }
+// callerTools are the programs, libraries and credentials that callers use.
+type callerTools struct {
+	ballast, python, sdk string
+	access               driver.Access
+}
 
 func (c *callerTools) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.ballast, "ballast", "bin/ballast", "the `path` of the command line")
@@ -71,8 +74,8 @@ func endpoints(members []*driver.Member) (addresses []string) {
 	return addresses
 }
 
-func connectGo(_ context.Context, r *driver.Run, _ callerTools, members []*driver.Member) (credit, error) {
-	c, err := client.New(endpoints(members))
+func connectGo(_ context.Context, r *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
+	c, err := client.New(endpoints(members), tools.access.Options()...)
 	if err != nil {
 		return nil, err
 	}
@@ -85,24 +88,31 @@ func connectGo(_ context.Context, r *driver.Run, _ callerTools, members []*drive
 
 func connectCommandLine(_ context.Context, _ *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
 	return func(ctx context.Context) error {
-		_, err := output(ctx, tools.ballast, "credit", workload.AccountID(0), oneUnit, "--endpoints", strings.Join(endpoints(members), ","))
-		return err
+		cmd := exec.CommandContext(ctx, tools.ballast, "credit", workload.AccountID(0), oneUnit,
+			"--endpoints", strings.Join(endpoints(members), ","))
+		cmd.Env = append(cmd.Environ(), tools.access.Env()...)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
 	}, nil
 }
 
-func connectHTTP(_ context.Context, r *driver.Run, _ callerTools, members []*driver.Member) (credit, error) {
-	c := &http.Client{Transport: &http.Transport{}}
+func connectHTTP(_ context.Context, r *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
+	c := &http.Client{Transport: &http.Transport{TLSClientConfig: tools.access.TLS}}
+	url := tools.access.URL(members[2].HTTPAddress) + "/v1/credits"
 	r.Cleanup(func() error {
 		c.CloseIdleConnections()
 		return nil
 	})
 	return func(ctx context.Context) error {
 		body := fmt.Sprintf(`{"account": %q, "amount": %q}`, workload.AccountID(0), oneUnit)
-		request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+members[2].HTTPAddress+"/v1/credits", strings.NewReader(body))
+		request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body))
 		if err != nil {
 			return err
 		}
 		request.Header = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {client.NewID()}}
+		request.Header.Set("Authorization", "Bearer "+tools.access.Token)
 		response, err := c.Do(request)
 		if err != nil {
 			return err
@@ -116,8 +126,8 @@ func connectHTTP(_ context.Context, r *driver.Run, _ callerTools, members []*dri
 	}, nil
 }
 
-func connectRedis(_ context.Context, r *driver.Run, _ callerTools, members []*driver.Member) (credit, error) {
-	c := redis.NewClient(&redis.Options{Addr: members[2].RedisAddress, MaxRetries: -1, ReadTimeout: patience, DisableIdentity: true})
+func connectRedis(_ context.Context, r *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
+	c := redis.NewClient(tools.access.Redis(members[2].RedisAddress))
 	r.Cleanup(c.Close)
 	return func(ctx context.Context) error {
 		return c.IncrBy(ctx, workload.AccountID(0)+"?id="+client.NewID(), 1).Err()
@@ -127,7 +137,7 @@ func connectRedis(_ context.Context, r *driver.Run, _ callerTools, members []*dr
 func connectPython(ctx context.Context, r *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
 	cmd := exec.CommandContext(ctx, tools.python, "-c", pythonCaller, workload.AccountID(0), oneUnit)
 	cmd.Env = append(cmd.Environ(), "PYTHONPATH="+filepath.Join(tools.sdk, "python", "src"))
-	return startCaller(r, cmd, members)
+	return startCaller(r, tools.access, cmd, members)
 }
 
 func connectNode(ctx context.Context, r *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
@@ -135,16 +145,17 @@ func connectNode(ctx context.Context, r *driver.Run, tools callerTools, members 
 	if err != nil {
 		return nil, err
 	}
-	return startCaller(r, exec.CommandContext(ctx, "node", "-e", nodeCaller, library, workload.AccountID(0), oneUnit), members)
+	return startCaller(r, tools.access, exec.CommandContext(ctx, "node", "-e", nodeCaller, library, workload.AccountID(0), oneUnit), members)
 }
 
 // startCaller starts one of the programs above. The context of cmd must end before the turn does.
-func startCaller(r *driver.Run, cmd *exec.Cmd, members []*driver.Member) (credit, error) {
+func startCaller(r *driver.Run, access driver.Access, cmd *exec.Cmd, members []*driver.Member) (credit, error) {
 	var urls []string
 	for _, m := range members {
-		urls = append(urls, "http://"+m.HTTPAddress)
+		urls = append(urls, access.URL(m.HTTPAddress))
 	}
 	cmd.Env, cmd.Stderr = append(cmd.Environ(), "BALLAST_URL="+strings.Join(urls, ",")), os.Stderr
+	cmd.Env = append(cmd.Env, access.Env()...)
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
 	if err := errors.Join(inErr, outErr); err != nil {

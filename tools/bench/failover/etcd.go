@@ -49,8 +49,9 @@ func etcdFlag(cmd *cobra.Command) *string {
 }
 
 // startEtcd starts members that end with the run or turn.
-func startEtcd(r *driver.Run, program string) (*etcd, error) {
-	e := &etcd{client: http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: maxUnderWay}}}
+func startEtcd(r *driver.Run, program string, certificate driver.Certificate) (*etcd, error) {
+	transport := &http.Transport{MaxIdleConnsPerHost: maxUnderWay, TLSClientConfig: certificate.TLS, ForceAttemptHTTP2: true}
+	e := &etcd{client: http.Client{Timeout: 5 * time.Second, Transport: transport}}
 	r.Cleanup(func() error {
 		e.client.CloseIdleConnections()
 		return nil
@@ -59,7 +60,7 @@ func startEtcd(r *driver.Run, program string) (*etcd, error) {
 	if err != nil {
 		return nil, err
 	}
-	url := func(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", base+i) }
+	url := func(i int) string { return certificate.URL(fmt.Sprintf("127.0.0.1:%d", base+i)) }
 	for i, name := range []string{"a", "b", "c"} {
 		m := &etcdMember{url: url(i), spec: childproc.Spec{
 			Path: program, Env: append(os.Environ(), childproc.Share(3)...), LogFile: filepath.Join(r.Dir, name+".log"),
@@ -69,6 +70,10 @@ func startEtcd(r *driver.Run, program string) (*etcd, error) {
 				"--initial-cluster", fmt.Sprintf("a=%s,b=%s,c=%s", url(3), url(4), url(5)),
 			},
 		}}
+		if c := certificate; c.TLS != nil {
+			m.spec.Args = append(m.spec.Args, "--cert-file", c.Cert, "--key-file", c.Key,
+				"--peer-cert-file", c.Cert, "--peer-key-file", c.Key, "--peer-trusted-ca-file", c.CA, "--peer-client-cert-auth")
+		}
 		if err := m.Start(); err != nil {
 			return nil, err
 		}

@@ -20,7 +20,8 @@ import (
 
 const failoverHelp = `Takes one of three members away. Each kind of caller then begins one write, and the table has the
 time from the fault to its answer. The callers are at their worst: their first address is the lost
-member's, and they have just used it. HTTP and Redis go to a follower that stays.
+member's, and they have just used it. HTTP and Redis go to a follower that stays. All connections
+have TLS, and Ballast's callers have a token.
 
 A write that etcd has passed to a lost leader is never answered. So etcd gets a write every 5 ms at
 its healthy members, and the first answer counts.
@@ -62,7 +63,11 @@ func Command() *cobra.Command {
 			return err
 		}
 		if *etcdProgram != "" {
-			if f.etcd, err = startEtcd(r, *etcdProgram); err != nil {
+			certificate, err := driver.NewCertificate(r.Dir)
+			if err != nil {
+				return err
+			}
+			if f.etcd, err = startEtcd(r, *etcdProgram, certificate); err != nil {
 				return err
 			}
 		}
@@ -75,9 +80,10 @@ func Command() *cobra.Command {
 
 // tabulate makes the table of one program, with a column for each outage.
 func (f *failover) tabulate(ctx context.Context, r *driver.Run, p driver.Program, chosen []outage) (err error) {
-	if f.rig, err = start(ctx, r, p, driver.Shape{Doors: true}); err != nil {
+	if f.rig, err = start(ctx, r, p, driver.Shape{Doors: true, TLS: true}); err != nil {
 		return err
 	}
+	f.tools.access = f.rig.cluster.Access
 	var columns []driver.Subject
 	for _, o := range chosen {
 		measure := func(ctx context.Context, t *driver.Turn) error { return f.measure(ctx, t, o) }

@@ -71,7 +71,7 @@ func ballast(p driver.Program) patient {
 
 func sickEtcd(program string) patient {
 	return func(ctx context.Context, t *driver.Turn) (int, *probe, error) {
-		e, err := startEtcd(&t.Run, program)
+		e, err := startEtcd(&t.Run, program, driver.Certificate{})
 		if err != nil {
 			return 0, nil, err
 		}

@@ -38,7 +38,7 @@ func inRun(t *testing.T, test func(context.Context, *driver.Run, []string) error
 
 func TestRedisKeepsItsPromise(t *testing.T) {
 	inRun(t, func(ctx context.Context, r *driver.Run, _ []string) error {
-		p, err := StartRedis(ctx, r, members, driver.Accounts{Count: 10})
+		p, err := StartRedisWithTLS(ctx, r, driver.Accounts{Count: 10})
 		if err == nil {
 			keepsPromise(t, p.processes, p.Verify, driver.TargetFunc(p.SubmitScript), p)
 		}

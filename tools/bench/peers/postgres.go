@@ -24,12 +24,13 @@ import (
 )
 
 // Postgres is a PostgreSQL primary with two standbys. Before a commit is answered, one standby
-// must have it on its disk (synchronous_standby_names ANY 1).
+// must have it on its disk (synchronous_standby_names ANY 1). All connections have TLS.
 type Postgres struct {
 	*processes
 	bin, version string
 	credential   *syscall.Credential // nil: the same user as this process
 	password     string
+	certificate  driver.Certificate
 	connections  int // of each pool
 	primary      *pgxpool.Pool
 	standby      *pgxpool.Pool
@@ -75,6 +76,9 @@ func postgresPrograms() (string, error) {
 
 // form makes and starts a primary and two standbys, and waits until both replicate.
 func (p *Postgres) form(ctx context.Context, r *driver.Run) (err error) {
+	if p.certificate, err = driver.NewCertificate(p.dir); err != nil {
+		return err
+	}
 	if err := p.chooseUser(); err != nil {
 		return err
 	}
@@ -139,7 +143,9 @@ func (p *Postgres) chooseUser() error {
 		return err
 	}
 	p.credential = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
-	return os.Chown(p.dir, int(uid), int(gid))
+	return filepath.WalkDir(p.dir, func(path string, _ os.DirEntry, err error) error {
+		return errors.Join(err, os.Chown(path, int(uid), int(gid)))
+	})
 }
 
 // tool runs one of PostgreSQL's programs and waits for it.
@@ -181,7 +187,7 @@ func (p *Postgres) who() string {
 }
 
 func (p *Postgres) makeStandby(ctx context.Context, i int) error {
-	source := fmt.Sprintf("host=127.0.0.1 port=%d user=bench password=%s application_name=node-%d", p.port, p.password, i+1)
+	source := fmt.Sprintf("host=127.0.0.1 port=%d user=bench password=%s sslmode=require application_name=node-%d", p.port, p.password, i+1)
 	return p.tool(ctx, "pg_basebackup", "-D", p.Folder(i), "-R", "-c", "fast", "-X", "stream", "-d", source)
 }
 
@@ -190,6 +196,7 @@ func (p *Postgres) settings() []string {
 	return []string{
 		"fsync=on", "synchronous_commit=on", "full_page_writes=on", "max_connections=300", "max_wal_senders=8",
 		"shared_buffers=1GB", "max_wal_size=8GB", "hot_standby=on", "password_encryption=scram-sha-256",
+		"ssl=on", "ssl_cert_file=" + p.certificate.Cert, "ssl_key_file=" + p.certificate.Key,
 	}
 }
 
@@ -206,7 +213,7 @@ func (p *Postgres) run(i int) error {
 }
 
 func (p *Postgres) pool(ctx context.Context, r *driver.Run, i int) (*pgxpool.Pool, error) {
-	config, err := pgxpool.ParseConfig(fmt.Sprintf("host=127.0.0.1 port=%d user=bench password=%s dbname=postgres sslmode=disable "+
+	config, err := pgxpool.ParseConfig(fmt.Sprintf("host=127.0.0.1 port=%d user=bench password=%s dbname=postgres sslmode=require "+
 		"pool_max_conns=%d",
 		p.port+i, p.password, p.connections))
 	if err != nil {

@@ -2,6 +2,7 @@ package peers
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
@@ -29,21 +30,39 @@ const (
 // its acknowledgement, in the same turn of its event loop.
 type Redis struct {
 	*processes
-	nodes [mostRedisServers]*redis.Client
+	certificate driver.Certificate
+	nodes       [mostRedisServers]*redis.Client
 }
 
 // StartRedis makes the accounts on a master, and waits until so many servers have them. They end
 // with the run or turn.
-func StartRedis(ctx context.Context, r *driver.Run, servers int, accounts driver.Accounts) (_ *Redis, err error) {
-	p := &Redis{}
+func StartRedis(ctx context.Context, r *driver.Run, servers int, accounts driver.Accounts) (*Redis, error) {
+	return startRedis(ctx, r, servers, accounts, driver.Certificate{})
+}
+
+// StartRedisWithTLS is StartRedis for three servers, whose callers and replicas need TLS and a
+// password.
+func StartRedisWithTLS(ctx context.Context, r *driver.Run, accounts driver.Accounts) (*Redis, error) {
+	certificate, err := driver.NewCertificate(r.Dir)
+	if err != nil {
+		return nil, err
+	}
+	certificate.Token = rand.Text()
+	return startRedis(ctx, r, members, accounts, certificate)
+}
+
+// Env returns the variables with which another program reaches a master that has TLS.
+func (p *Redis) Env() []string {
+	return []string{fmt.Sprintf("REDIS_URL=rediss://:%s@127.0.0.1:%d", p.certificate.Token, p.port), "REDIS_CA=" + p.certificate.CA}
+}
+
+func startRedis(ctx context.Context, r *driver.Run, servers int, accounts driver.Accounts, c driver.Certificate) (_ *Redis, err error) {
+	p := &Redis{certificate: c}
 	if p.processes, err = newProcesses(r, "redis-", mostRedisServers); err != nil {
 		return nil, err
 	}
 	for i := range p.nodes {
-		p.nodes[i] = redis.NewClient(&redis.Options{
-			Addr: fmt.Sprintf("127.0.0.1:%d", p.port+i), PoolSize: 256, MaxRetries: -1, ReadTimeout: redisTimeout,
-			DisableIdentity: true, ContextTimeoutEnabled: true,
-		})
+		p.nodes[i] = redis.NewClient(c.Redis(fmt.Sprintf("127.0.0.1:%d", p.port+i)))
 		r.Cleanup(p.nodes[i].Close)
 	}
 	for i := range servers {
@@ -93,6 +112,10 @@ func (p *Redis) Start(i int) error {
 	const settings = "--bind 127.0.0.1 --appendonly yes --appendfsync always --repl-diskless-sync yes --repl-diskless-sync-delay 0 " +
 		"--shutdown-on-sigterm nosave now force"
 	args := append(strings.Fields(settings), "--save", "", "--dir", p.Folder(i), "--port", strconv.Itoa(p.port+i))
+	if c := p.certificate; c.TLS != nil {
+		args = append(args, "--port", "0", "--tls-port", strconv.Itoa(p.port+i), "--tls-replication", "yes", "--tls-auth-clients", "no",
+			"--tls-cert-file", c.Cert, "--tls-key-file", c.Key, "--tls-ca-cert-file", c.CA, "--requirepass", c.Token, "--masterauth", c.Token)
+	}
 	if i > 0 {
 		args = append(args, "--replicaof", "127.0.0.1", strconv.Itoa(p.port))
 	}
