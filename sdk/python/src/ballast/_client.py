@@ -57,7 +57,7 @@ class _Charging(Client):
         around_call: returns a context manager, such as a span, in which a call runs with all its retries.
         charges_dir: where pending charges outlive the process. Workers can share it. Default: BALLAST_CHARGES_DIR.
         max_pending: with so many pending charges, new work is refused.
-        on_uncharged: is called for delivered work that will not be booked. It must not block.
+        on_uncharged: is called for delivered work that will not be booked. With AsyncBallast it must not block.
         bill_later: how much each account gets during an outage, or a function of the account. Default: nothing.
         serverless: the process may be frozen or ended after each request, so a charge without an answer raises, and is
             not kept. Default: BALLAST_SERVERLESS, or else true in AWS Lambda and the like.

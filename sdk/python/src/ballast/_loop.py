@@ -8,6 +8,7 @@ needs, such as that of a logging handler. So a change that is made there is sent
 
 import asyncio
 import atexit
+import contextvars
 import gc
 import multiprocessing.util
 import os
@@ -19,7 +20,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, TypeVar
 
-from . import _background
+from . import _background, _callbacks
 from ._errors import UnavailableError, unknown_outcome
 from ._wire import Record
 
@@ -49,6 +50,27 @@ class _Resolver(ThreadPoolExecutor):
         return future
 
 
+def _hide_from_other_greenlets(loop: asyncio.AbstractEventLoop) -> None:
+    """Under gevent a thread is a greenlet, but asyncio would show its running loop to all greenlets."""
+    greenlet = sys.modules.get("greenlet")
+    if not greenlet or (own := greenlet.getcurrent()).parent is None:
+        return
+    hidden = asyncio._get_running_loop()
+
+    def swap(event: str, origin_and_target: tuple[object, object]) -> None:
+        nonlocal hidden
+        if origin_and_target.count(own) == 1:
+            shown, hidden = hidden, asyncio._get_running_loop()
+            asyncio._set_running_loop(shown)
+        if earlier:
+            earlier(event, origin_and_target)
+
+    asyncio._set_running_loop(None)
+    earlier = greenlet.settrace(swap)
+    if sys.platform != "win32":
+        os.register_at_fork(after_in_child=loop.stop)  # a fork copies greenlets, unlike threads
+
+
 class _LoopThread(threading.Thread):
     def __init__(self) -> None:
         super().__init__(name="ballast", daemon=True)
@@ -56,6 +78,7 @@ class _LoopThread(threading.Thread):
         self.loop.set_default_executor(_Resolver())
 
     def run(self) -> None:
+        _hide_from_other_greenlets(self.loop)
         self.loop.run_forever()
         self.loop.close()
 
@@ -103,14 +126,14 @@ _collector.start = {}
 gc.callbacks.extend([partial(setattr, _caller), partial(setattr, _collector)])
 
 
-def _own_thread() -> _LoopThread | None:
+def own_thread() -> _LoopThread | None:
     thread = threading.current_thread()
     return thread if isinstance(thread, _LoopThread) else None
 
 
 def in_finalizer() -> bool:
     """Reports whether the garbage collector runs the caller. Nothing else runs a caller's code in our own thread."""
-    return _caller.start is _collector.start or _own_thread() is not None
+    return _caller.start is _collector.start or own_thread() is not None
 
 
 def submit(coroutine: Coroutine[Any, Any, T], beside: _LoopThread | None = None) -> "Future[T]":
@@ -123,13 +146,16 @@ def submit(coroutine: Coroutine[Any, Any, T], beside: _LoopThread | None = None)
         raise
 
 
-def _result(future: "Future[T]", id: str | None = None, changes: bool = False) -> T:
+def _result(future: "Future[T]", inbox: _callbacks.Inbox, id: str | None, changes: bool) -> T:
     """Waits for as long as the loop runs. It counts seconds, so that a process that was stopped does not give up."""
     silent, alive = 0, None
-    while not wait([future], 1).done:
+    future.add_done_callback(lambda _: inbox.bell.set())
+    while not future.done():
+        if inbox.serve(timeout=1):
+            continue
         if alive is None or alive.is_set():
             silent, alive = 0, threading.Event()
-            _loop(_own_thread()).call_soon_threadsafe(alive.set)
+            _loop(own_thread()).call_soon_threadsafe(alive.set)
         elif (silent := silent + 1) >= STALL_SECONDS:
             detail = f"The library's thread has been blocked for {STALL_SECONDS} s. Does this thread hold a lock?"
             error = UnavailableError({"code": "unavailable", "detail": detail}, id)
@@ -145,12 +171,15 @@ def run(coroutine: Coroutine[Any, Any, T], id: str | None = None, changes: bool 
     if _caller.sent and not in_finalizer():
         earlier, _caller.sent = _caller.sent, None
         wait([earlier], HEAD_START)
-    future = submit(coroutine, _own_thread())
+    inbox, context = _callbacks.Inbox(), contextvars.copy_context()
+    context.run(_callbacks.callers_inbox.set, inbox)
+    future = context.run(submit, coroutine, own_thread())
     try:
-        return _result(future, id, changes)
+        return _result(future, inbox, id, changes)
     finally:
         if not keeps:
             future.cancel()
+        inbox.close()
 
 
 def send(coroutine: Coroutine[Any, Any, T], what: str) -> "Future[T]":
@@ -185,9 +214,9 @@ class _LateFields(Mapping[str, Any]):
         self._answer, self._id = answer, id
 
     def _fields(self) -> dict[str, Any]:
-        if _own_thread() and not self._answer.done():
+        if own_thread() and not self._answer.done():
             raise RuntimeError(f"The change {self._id} is being sent. This finalizer cannot wait for its answer.")
-        return _result(self._answer, self._id, changes=True).to_dict()
+        return _result(self._answer, _callbacks.Inbox(), self._id, changes=True).to_dict()
 
     def __getitem__(self, name: str) -> Any:
         return self._fields()[name]
@@ -206,6 +235,7 @@ def _finish() -> None:
         with suppress(UnavailableError):
             run(_background.finish())
             run(_background.finish())  # the charges that failed just now
+            run(_callbacks.finish())
 
 
 def _finish_with_worker(_: object = None) -> None:

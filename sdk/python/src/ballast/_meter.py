@@ -190,7 +190,7 @@ class AsyncMeter:
         """Holds the next step, or what is left of the money if that is enough."""
         self._queue.admit()
         amount, has_expired = max(self._step_amount, at_least), False
-        room = await self._queue.outage.ask(self._room_below_caps, lambda: True) if self._may_have_caps else None
+        room = await self._queue.outage.ask(self._room_below_caps) if self._may_have_caps else None
         if room and at_least <= room < amount:
             amount = room
         while True:

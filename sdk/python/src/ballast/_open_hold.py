@@ -17,7 +17,7 @@ from ._charge import Bill, Charge, HoldState, derived_id
 from ._errors import BallastError, RefusedError, UnknownOutcomeError, unknown_outcome
 from ._members import Delivery
 from ._methods import CAPTURE_HOLD, CREATE_HOLD, EXTEND_HOLD, VOID_HOLD
-from ._outage import is_outage
+from ._outage import Loan, is_outage
 from ._queue import PAUSE, Kept, Queue
 from ._refusals import ConflictError
 from ._session import DELIVERY, checked_id
@@ -111,15 +111,16 @@ class OpenHold:
 
     async def _create(self) -> None:
         try:
-            await self._queue.outage.ask(self._hold, self._borrow)
+            await self._queue.outage.ask(self._hold, Loan(self._account, self._borrow))
         except BallastError:
             if not self._of_block:  # a block's caller may come back with the error's id
                 self._void_unanswered()
             raise
 
-    def _borrow(self) -> bool:
+    def _borrow(self, limit: Decimal) -> bool:
         most = read_amount(self._fields["amount"])
-        if lent := self._queue.outage.lend(self._account, self.id, most if self._least is None else self._least, most):
+        least = most if self._least is None else self._least
+        if lent := self._queue.outage.lend(self._account, self.id, least, most, limit):
             self.state, self.amount = "maybe", lent
         return bool(lent)
 
@@ -264,7 +265,7 @@ class OpenHold:
                     self._mark_ended()
                     self._void_unanswered()
                 else:
-                    await self._queue.outage.ask(lambda: self._end(VOID_HOLD, self._details), lambda: True)
+                    await self._queue.outage.ask(lambda: self._end(VOID_HOLD, self._details))
         except RefusedError:
             pass  # it has ended already
         except BallastError as error:

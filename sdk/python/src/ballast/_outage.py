@@ -5,9 +5,10 @@ import threading
 import time
 from collections.abc import Callable, Coroutine
 from decimal import Decimal
-from functools import reduce
-from typing import Any, TypeVar
+from functools import partial, reduce
+from typing import Any, NamedTuple, TypeVar
 
+from . import _callbacks
 from ._errors import UnavailableError, UnknownOutcomeError
 from ._wire import EXACT, Amount, read_amount
 
@@ -22,6 +23,18 @@ PATIENCE = 5.0
 def is_outage(error: BaseException | None) -> bool:
     """Reports whether a call failed because no member could serve it."""
     return is_outage(error.__cause__) if isinstance(error, UnknownOutcomeError) else isinstance(error, UnavailableError)
+
+
+def _is_unserved(call: asyncio.Task[Any]) -> bool:
+    return not call.done() or call.cancelled() or is_outage(call.exception())
+
+
+class Loan(NamedTuple):
+    """What work needs in place of a hold."""
+
+    account: str
+    take: Callable[[Decimal], bool]
+    """Gets the account's limit, and reports whether that was enough."""
 
 
 class Outage:
@@ -45,23 +58,28 @@ class Outage:
         failed_at = self._failed_at
         return failed_at is not None and (self._is_watched() or time.monotonic() - failed_at < PATIENCE)
 
-    async def ask(self, call: Callable[[], Coroutine[Any, Any, T]], can_do_without: Callable[[], bool]) -> T | None:
-        """Makes a call. Returns None if the cluster is away, the client bills later, and the caller can do without."""
+    async def ask(self, call: Callable[[], Coroutine[Any, Any, T]], loan: Loan | None = None) -> T | None:
+        """Makes a call. Returns None if the cluster is away, the client bills later, and any `loan` is granted."""
         if not self.bills_later:
             return await call()
-        if self.is_on and can_do_without():
+        if self.is_on and (not loan or loan.take(await self._limit_of(loan.account))):
             return None
         task = asyncio.create_task(call())
         try:
             await asyncio.wait([task], timeout=PATIENCE)
-            self.note(is_away := not task.done() or task.cancelled() or is_outage(task.exception()))
-            return None if is_away and can_do_without() else await task
+            limit = await self._limit_of(loan.account) if loan and _is_unserved(task) else Decimal(0)
+            self.note(is_away := _is_unserved(task))  # the answer may have come while the limit was looked up
+            return None if is_away and (not loan or loan.take(limit)) else await task
         finally:
             task.cancel()
 
-    def lend(self, account: str, id: str, least: Decimal, most: Decimal) -> Decimal:
+    async def _limit_of(self, account: str) -> Decimal:
+        if callable(self._limit):
+            return read_amount(await asyncio.wrap_future(_callbacks.submit(partial(self._limit, account))))
+        return self._limit or Decimal(0)
+
+    def lend(self, account: str, id: str, least: Decimal, most: Decimal, limit: Decimal) -> Decimal:
         """Reserves as much of the account's limit as it can. Returns 0 if that is less than `least`."""
-        limit = read_amount(self._limit(account)) if callable(self._limit) else self._limit or Decimal(0)
         with self._lock:
             owed = self._owed.get(account, {})
             amount = min(most, reduce(EXACT.subtract, owed.values(), limit))

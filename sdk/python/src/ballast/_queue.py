@@ -15,7 +15,7 @@ from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from typing import TypeVar
 
-from . import _background, _loop
+from . import _background, _callbacks, _loop
 from ._background import log
 from ._booking import Booker
 from ._charge import Bill, Call, Charge
@@ -128,7 +128,7 @@ class Queue:
     async def release(self, bill: Bill) -> Charge:
         """Voids the hold of work that costs 0. The bill is not kept, so that another try of the work can charge."""
         try:
-            if booked := await self.outage.ask(lambda: self._booker.book(bill), lambda: True):
+            if booked := await self.outage.ask(lambda: self._booker.book(bill)):
                 return booked.outcome(bill)
             raise _silence(bill)
         except BallastError as error:
@@ -173,6 +173,7 @@ class Queue:
         """Makes a last try, and reports what is left only in memory."""
         if self._was_woken:
             await asyncio.wrap_future(_loop.submit(_background.finish(self)))
+        await _callbacks.finish()
 
     def _is_kept(self, kept: Kept) -> bool:
         return self._kept.get(kept.bill.id) is kept
@@ -222,6 +223,12 @@ class Queue:
             part = f" ({booked:f} of {charge.amount:f} was charged)" if booked else ""
             about = charge.uncharged, charge.account, charge.id, reason, part
             log.error("Ballast could not charge %s to %s, and has given up the charge %s: %s%s", *about)
+        if self._settings.on_uncharged and _loop.own_thread():
+            _callbacks.submit(lambda: self._call_on_uncharged(charge))
+        else:  # the callback may use its own event loop
+            self._call_on_uncharged(charge)
+
+    def _call_on_uncharged(self, charge: Charge) -> None:
         try:
             if self._settings.on_uncharged:
                 self._settings.on_uncharged(charge)
