@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/moneywire"
+	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -71,7 +71,7 @@ func inVirtualTime(t *testing.T, test func(*testing.T, *virtualCluster)) {
 	}
 	emptyPools()
 	defer emptyPools()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		v := &virtualCluster{t: t, store: newFakeStore()}
 		v.store.balances["alice"] = 0
 		for i := range 3 {

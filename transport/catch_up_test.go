@@ -5,10 +5,11 @@ import (
 	"errors"
 	"net"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/internal/testing/bubble"
 )
 
 // trickle is a slow link: it takes each write in pieces, with a pause after each.
@@ -159,7 +160,7 @@ func TestTheWindowOfADistantWideLinkOpensInTwoSteps(t *testing.T) {
 
 // A traffic shaper passes a small burst at full speed, however narrow the link is.
 func TestBurstsGrowSlowlyAfterALateOne(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		const roundTrip = 300 * time.Millisecond
 		var b bursts
 		defer b.begin(func() (time.Duration, bool) { return roundTrip, true }, new(logGrowth))()

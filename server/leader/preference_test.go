@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/fsm/upkeep"
+	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
@@ -56,7 +56,7 @@ func (p *preferring) want(t *testing.T, after time.Duration, transfers int, note
 }
 
 func TestThePreferredLeaderWaitsForTheEndOfAnUpgrade(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		p := newPreferring(true)
 		p.want(t, time.Minute, 0, "an operator has chosen")
 		p.follower.Version = "older"
@@ -69,7 +69,7 @@ func TestThePreferredLeaderWaitsForTheEndOfAnUpgrade(t *testing.T) {
 }
 
 func TestAPreferredLeaderThatKeepsGivingWayIsTriedSeldom(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		p := newPreferring(false)
 		p.want(t, time.Minute, 3, "takes over in")
 		p.want(t, time.Hour, 12, "takes over in")

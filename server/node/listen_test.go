@@ -7,10 +7,11 @@ import (
 	"os"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/internal/testing/bubble"
 )
 
 func TestANameThatDoesNotResolveYetIsWaitedFor(t *testing.T) {
@@ -27,7 +28,7 @@ func TestANameThatDoesNotResolveYetIsWaitedFor(t *testing.T) {
 		{missing, context.DeadlineExceeded, time.Hour, time.Millisecond, time.Millisecond},
 		{inUse, inUse, time.Hour, time.Hour, 0},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), c.stop)
 			defer cancel()
 			start := time.Now()
