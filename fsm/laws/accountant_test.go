@@ -73,6 +73,33 @@ func TestAPeriodIsChargedNothingForItsPastInBulk(t *testing.T) {
 	}
 }
 
+// A customer spends a free plan's 10.00, buys 100.00 for 20.00, and returns to the free plan.
+func TestACancellationRefundsNoSpentCredit(t *testing.T) {
+	free, paid, cancel := event{changes, 0}, event{changes, 2}, event{cancels, 0}
+	for spent, want := range map[int64]struct{ released, corrected int64 }{90: {1800, 2000}, 45: {900, 1000}} {
+		begun := []event{free, {spends, 10}, paid, {spends, spent}}
+		for name, c := range map[string]struct {
+			beforeRaise, afterRaise []event
+			price                   int64
+		}{
+			"a direct downgrade":                 {nil, slices.Concat(begun, []event{free}), want.corrected},
+			"a cancellation":                     {nil, slices.Concat(begun, []event{cancel}), want.corrected},
+			"the free plan after a cancellation": {nil, slices.Concat(begun, []event{cancel, free, cancel, free}), want.corrected},
+			"an upgrade before the raise":        {begun, []event{cancel, free}, want.corrected},
+			"a refund before the raise":          {slices.Concat(begun, []event{cancel}), []event{free, cancel}, want.released},
+		} {
+			s := life{law: 11, version: format.Version9, scale: 2, events: c.beforeRaise}.live()
+			s.call(call{version: newest})
+			for _, e := range c.afterRaise {
+				s.happen(e)
+			}
+			if price := booked(s.entries).money[0]; price != c.price || len(s.found) > 0 {
+				t.Errorf("%s, with %d spent: the period costs %d, want %d; violations: %v", name, spent, price, c.price, s.found)
+			}
+		}
+	}
+}
+
 // The first payment lies more rollovers back than an entry can name.
 func TestUnusedCreditIsFoundAfterManyPeriods(t *testing.T) {
 	for version, wantDebt := range map[uint32]bool{format.Version4: true, newest: false} {
@@ -212,10 +239,13 @@ func (s *subscriber) notePurchases() {
 // withExcess returns what the period's plans cost, and the credit that was spent beyond them.
 func (s *subscriber) withExcess() [len(currencies)]int64 {
 	plans, used := s.byPlans(), s.spentOrHeld()
-	price, from := plans.money, plans.credit
+	price, from, free := plans.money, plans.credit, int64(0)
 	for _, p := range s.purchases {
 		if upTo, i := min(p.upTo, used), p.plan.column(); upTo > from {
-			price[i] += max(0, p.under.money[i]-plans.money[i]) * (upTo - from) / max(1, p.under.credit-plans.credit)
+			price[i] += max(0, p.under.money[i]-plans.money[i]) * (upTo - from) / max(1, p.under.credit-plans.credit-free)
+			if s.version >= format.Version10 && p.under.money[i] <= plans.money[i] {
+				free += upTo - from
+			}
 			from = upTo
 		}
 	}

@@ -32,6 +32,9 @@ type bill struct {
 	// hasOldExcess means that a downgrade before cluster version 5 has billed withdrawn credit as
 	// used. That stays so, because a period is charged nothing for its past.
 	hasOldExcess bool
+	// skipsFreeExcess means that the rate of the excess leaves out credit that was spent for
+	// nothing. A period begins to do so only while it has no excess, so that its price stays.
+	skipsFreeExcess bool
 
 	credit total
 	costs  [format.MaxPeriodCurrencies]cost
@@ -58,7 +61,7 @@ type use struct {
 const maxUses = 8
 
 func (b *bill) code(c *fieldCoder) {
-	c.flags(&b.plan.unpriced, &b.prorated, &b.awaitsSchedule, &b.ending.unpriced, &b.hasOldExcess)
+	c.flags(&b.plan.unpriced, &b.prorated, &b.awaitsSchedule, &b.ending.unpriced, &b.hasOldExcess, &b.skipsFreeExcess)
 	c.ints(&b.plan.amount, &b.since, &b.credit.whole, &b.credit.part)
 	c.money(&b.plan.price)
 	for i := range b.costs {
@@ -164,6 +167,9 @@ func (b *bill) owed(currency string) int64 {
 	for _, v := range b.uses {
 		if v.upTo > from && v.cost.currency == currency {
 			sum = saturatingAdd(sum, shareOf(max(0, v.cost.amount-base), v.upTo-from, v.credit-credit))
+		}
+		if b.skipsFreeExcess && v.upTo > from && v.cost.amount <= b.wholeCost(v.cost.currency) {
+			credit += v.upTo - from
 		}
 		from = max(from, v.upTo)
 	}

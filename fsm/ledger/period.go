@@ -238,6 +238,9 @@ func (p *period) openBill(old proration) {
 		}
 	}
 	p.noteUse()
+	if p.u.follows(freeExcessLowersNoRate) && p.used() <= p.credit.whole {
+		p.skipsFreeExcess = true
+	}
 }
 
 // billAsBooked sets the totals to what some grants have granted and cost.

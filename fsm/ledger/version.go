@@ -138,8 +138,11 @@ const (
 	recoveriesAreReported rule = Version9 // see noticeLow
 )
 
-// jobsAreChargedOnce: see job.go.
-const jobsAreChargedOnce rule = Version10
+// What version 10 decides differently about jobs and plans.
+const (
+	jobsAreChargedOnce     rule = Version10 // see job.go
+	freeExcessLowersNoRate rule = Version10 // see bill.skipsFreeExcess
+)
 
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
