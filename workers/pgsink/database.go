@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -191,22 +192,46 @@ func Create(ctx context.Context, c *Config) error {
 		if err := checkEncoding(ctx, tx); err != nil {
 			return err
 		}
-		if _, err := tx.Exec(ctx, DDL(c.Schema)); err != nil {
+		statements, err := missingDDL(ctx, tx, c.Schema)
+		if err != nil {
 			return err
 		}
-		_, err := tx.Exec(ctx, d.in(firstPosition), SchemaVersion, c.ClusterID)
+		if _, err := tx.Exec(ctx, statements); err != nil {
+			return err
+		}
+		_, err = tx.Exec(ctx, d.in(firstPosition), SchemaVersion, c.ClusterID)
 		return err
 	})
 	switch {
 	case postgres.WithoutTransactions(err):
 		err = ErrPoolMode
-	case isCode(err, duplicateSchema, uniqueViolation): // the latter if two sinks create it at once
+	case isCode(err, notPermitted):
+		err = fmt.Errorf("%w: have an administrator make an empty schema %s that this role owns", err, c.Schema)
+	case errors.Is(err, ErrExists), isCode(err, duplicateSchema, duplicateTable, uniqueViolation): // the codes: another sink was faster
 		err = fmt.Errorf("%w: schema %s: leave out --create to keep using this schema, or choose another schema", ErrExists, c.Schema)
 	}
 	return errors.Join(err, d.close(c.Timeout))
 }
 
-// ErrExists means that a schema of that name already exists.
+// missingDDL leaves out the schema if that exists, because PostgreSQL asks for the right to create
+// schemas even with IF NOT EXISTS.
+func missingDDL(ctx context.Context, tx pgx.Tx, schema string) (string, error) {
+	var tables []string
+	const query = "SELECT ARRAY(SELECT relname::text FROM pg_class WHERE relnamespace = n.oid) FROM pg_namespace n WHERE nspname = $1"
+	switch err := tx.QueryRow(ctx, query, schema).Scan(&tables); {
+	case errors.Is(err, pgx.ErrNoRows):
+		return DDL(schema), nil
+	case err != nil:
+		return "", err
+	case slices.Contains(tables, "position"):
+		return "", ErrExists
+	case len(tables) > 0:
+		return "", fmt.Errorf("schema %s is not empty, and is not a sink's: choose another schema with --schema", schema)
+	}
+	return strings.Replace(DDL(schema), createSchema(schema), "", 1), nil
+}
+
+// ErrExists means that the schema already has a sink's tables.
 var ErrExists = errors.New("the schema exists")
 
 // Error codes of PostgreSQL.
@@ -215,6 +240,7 @@ const (
 	undefinedColumn = "42703"
 	undefinedSchema = "3F000"
 	duplicateSchema = "42P06"
+	duplicateTable  = "42P07"
 	uniqueViolation = "23505"
 	notPermitted    = "42501"
 )

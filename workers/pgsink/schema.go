@@ -49,8 +49,10 @@ func DDL(name string) string { return inSchema(ddl2+ddl3+ddl4+ddl5+ddl6+ddl7, na
 
 func inSchema(ddl, name string) string {
 	made := strings.ReplaceAll(ddl, "ballast.", quoted(name)+".")
-	return strings.Replace(made, "CREATE SCHEMA ballast;", "CREATE SCHEMA "+quoted(name)+";", 1)
+	return strings.Replace(made, "CREATE SCHEMA ballast;", createSchema(name), 1)
 }
+
+func createSchema(name string) string { return "CREATE SCHEMA " + quoted(name) + ";" }
 
 // quoted allows SQL keywords, such as user or order, as the schema's name.
 func quoted(name string) string { return pgx.Identifier{name}.Sanitize() }

@@ -188,6 +188,27 @@ func disturb(t *testing.T, b *book, c Config, admin string, rng *rand.Rand) {
 	}
 }
 
+func TestARoleThatMayNotCreateSchemasUsesAPreparedOne(t *testing.T) {
+	admin := pgtest.Start(t).Database(t, "books")
+	pgtest.Do(t, admin, "CREATE ROLE sink LOGIN", "CREATE SCHEMA ballast AUTHORIZATION sink",
+		"CREATE SCHEMA shop AUTHORIZATION sink", "CREATE TABLE shop.orders ()", "CREATE SCHEMA closed")
+	connect := admin + " user=sink"
+	for schema, says := range map[string]string{"shop": "not empty", "closed": "administrator", "missing": "administrator"} {
+		c := configOf(connect, schema)
+		if err := Create(t.Context(), &c); err == nil || errors.Is(err, ErrExists) || !strings.Contains(err.Error(), says) {
+			t.Errorf("schema %s: %v, want an error that says %q", schema, err, says)
+		}
+	}
+	b, c := newBook(1).grow(50), configOf(connect, "ballast")
+	if err := errors.Join(Create(t.Context(), &c), Run(t.Context(), b, c)); err != nil {
+		t.Fatal(err)
+	}
+	b.check(t, admin, "ballast")
+	if err := Create(t.Context(), &c); !errors.Is(err, ErrExists) {
+		t.Errorf("the second start: %v", err)
+	}
+}
+
 // TestRefusalsOfTheSink: what needs a person is said, and nothing is written.
 func TestRefusalsOfTheSink(t *testing.T) {
 	server := pgtest.Start(t)

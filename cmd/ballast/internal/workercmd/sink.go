@@ -24,7 +24,7 @@ the same command again. It runs until you stop it (Ctrl-C, SIGTERM) or, with --o
 date. If the database is down, it waits; if a member fails, it continues with another one. It exits with 1 if a
 problem needs your attention. A second sink stands by.
 
---create first creates the tables, in a schema that must not exist yet. --create-if-missing accepts one that exists.
+--create first creates the tables, in a new or empty schema. --create-if-missing accepts tables that exist.
 --print-schema prints the statements
 for that. docs/guides/postgresql.md describes the tables.`
 
@@ -63,7 +63,7 @@ func newSinkPostgresCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&config.Connect, "connect", "", "`connection` string of the database; keep passwords in PGPASSFILE")
 	flags.StringVar(&config.Schema, "schema", pgsink.DefaultSchema, "`name` of the schema for the tables")
 	flags.BoolVar(&create.always, "create", false, "create the schema and its tables first")
-	flags.BoolVar(&create.ifMissing, "create-if-missing", false, "the same, unless the schema exists")
+	flags.BoolVar(&create.ifMissing, "create-if-missing", false, "the same, unless the tables exist")
 	flags.BoolVar(&show, "print-schema", false, "print the statements that create the tables, and do nothing else")
 	flags.StringVar(&status, "status-address", "", "answer /status and /metrics at this `host:port` (default: nowhere)")
 	flags.BoolVar(&config.Once, "once", false, "stop when the tables are up to date")
