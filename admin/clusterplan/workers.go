@@ -194,7 +194,7 @@ func checkURL(w Worker) error {
 	if _, err := webhook.NewEndpoint(w.Target, nil, strings.Contains(w.Flags, "--allow-http")); err != nil {
 		return fmt.Errorf("target: %w", err)
 	}
-	return nil
+	return w.checkFiles()
 }
 
 func checkDatabase(w Worker) error {
@@ -209,7 +209,7 @@ func checkKafka(w Worker) error {
 		Brokers: w.Target, Topic: cmp.Or(w.flag("topic"), "ballast"), Compression: cmp.Or(w.flag("compression"), "none"),
 		SASL: w.flag("sasl"), Security: w.security(),
 	}
-	return cmp.Or(config.Check(), w.checkBrokerFiles())
+	return cmp.Or(config.Check(), w.checkFiles())
 }
 
 func checkNATS(w Worker) error {
@@ -218,7 +218,7 @@ func checkNATS(w Worker) error {
 		URL: w.Target, Subject: cmp.Or(w.flag("subject"), "ballast"), InFlight: inFlight, Domain: w.flag("domain"),
 		CredentialsFile: w.flag("credentials-file"), NKeyFile: w.flag("nkey-file"), TokenFile: w.flag("token-file"), Security: w.security(),
 	}
-	return cmp.Or(config.Check(), w.checkBrokerFiles())
+	return cmp.Or(config.Check(), w.checkFiles())
 }
 
 // flag returns the value of one of the worker's flags, or "".
@@ -239,10 +239,12 @@ func (w *Worker) security() broker.Security {
 	}
 }
 
-// checkBrokerFiles returns an error if a flag names a file that the worker's directory will lack.
+// checkFiles returns an error if a flag names a file that the worker's directory will lack.
 // The error leaves the name out, in case somebody gave the secret in its place.
-func (w *Worker) checkBrokerFiles() error {
-	for _, flag := range []string{"password-file", "credentials-file", "nkey-file", "token-file", "broker-ca", "broker-cert", "broker-key"} {
+func (w *Worker) checkFiles() error {
+	for _, flag := range []string{
+		"authorization-file", "password-file", "credentials-file", "nkey-file", "token-file", "broker-ca", "broker-cert", "broker-key",
+	} {
 		name := w.flag(flag)
 		if name == "" || filepath.IsAbs(name) || slices.Contains(certificateFiles, filepath.Clean(name)) {
 			continue

@@ -88,10 +88,12 @@ func TestEachWorkerHasTwoHostsAndItsOwnCredentials(t *testing.T) {
 
 func TestMistakesInTheWorkersAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
-		`webhooks.target = "https://a"`:                        "unknown section",
-		`webhook.url = "https://a"`:                            "unknown key webhook.url",
-		`[webhook]`:                                            "target is missing",
-		`topup.target = "http://shop.example"`:                 "--allow-http",
+		`webhooks.target = "https://a"`:        "unknown section",
+		`webhook.url = "https://a"`:            "unknown key webhook.url",
+		`[webhook]`:                            "target is missing",
+		`topup.target = "http://shop.example"`: "--allow-http",
+		`topup = {target = "https://a", flags = "--authorization-file hush"}`: "to the files list",
+
 		`archive.target = "backups"`:                           "absolute path",
 		`archive.target = "s3://backups"`:                      "AWS_ACCESS_KEY_ID",
 		`archive = {target = "/a", flags = "--encrypt-to k"}`:  "--identity",

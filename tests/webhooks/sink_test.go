@@ -110,6 +110,7 @@ func TestSink(t *testing.T) {
 	b.run("killed", testKilled)
 	b.run("rejected", testRejected)
 	b.run("signed", testSigned)
+	b.run("gateway", testGateway)
 	b.run("owned", testOwned)
 	b.run("idle", testIdle)
 	b.run("hasty", testHasty)
@@ -302,6 +303,26 @@ func testSigned(b *bank, name string) {
 	}
 	if !strings.HasSuffix(got[2].Body, `"data":`+string(part.Entries[0])+"}") {
 		b.t.Errorf("the event is\n%s\nand the feed has\n%s", got[2].Body, part.Entries[0])
+	}
+}
+
+// The tokens are the two secrets, which no process of a test may print.
+func testGateway(b *bank, name string) {
+	b.open(name, "gateway-a")
+	sequence := b.credit("gateway-a")
+	gateway := b.serve(func(w http.ResponseWriter, r *http.Request, _ []byte) {
+		if got := r.Header.Get("Authorization"); got != "Bearer "+newerSecret {
+			http.Error(w, got+" has expired", http.StatusUnauthorized)
+		}
+	})
+	file := filepath.Join(b.t.TempDir(), "authorization")
+	must(b.t, os.WriteFile(file, []byte("Bearer "+secret+"\n"), 0o600))
+	b.startSink(b.hooks, name, &receiver{service: gateway}, "--authorization-file", file)
+	b.until("the gateway has refused the old token", func() bool { return len(gateway.all()) > 0 })
+	must(b.t, os.WriteFile(file, []byte("Bearer "+newerSecret+"\r\n"), 0o600))
+	b.awaitSaved(name, sequence)
+	if record := b.sink(name).String(); strings.Contains(record, "Bearer") {
+		b.t.Errorf("the sink's record has a token: %s", record)
 	}
 }
 

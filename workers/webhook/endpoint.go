@@ -10,7 +10,10 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/loopback"
 	"github.com/ballastdb/ballast/internal/outbound"
@@ -27,6 +30,8 @@ type Endpoint struct {
 	url     *url.URL
 	secrets *Secrets
 	http    *http.Client
+	// authorization is the value of the header Authorization, or empty.
+	authorization secretFile[string]
 }
 
 // NewEndpoint checks a URL. Plain HTTP is accepted only for loopback, unless allowHTTP is set. No
@@ -37,7 +42,7 @@ func NewEndpoint(address string, secrets *Secrets, allowHTTP bool) (*Endpoint, e
 	case err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http":
 		return nil, errors.New("expected a URL such as https://billing.example.com/ballast")
 	case u.User != nil:
-		return nil, errors.New("the URL has a user name or password: leave them out, because the signature identifies the sender")
+		return nil, errors.New("the URL has a user name or password: leave them out, and give --authorization-file if a gateway needs them")
 	case u.Scheme == "http" && !allowHTTP && !loopback.Is(u.Hostname()):
 		return nil, errors.New("plain HTTP can be read and changed in transit: use https, or add --allow-http if you trust the network")
 	}
@@ -46,6 +51,21 @@ func NewEndpoint(address string, secrets *Secrets, allowHTTP bool) (*Endpoint, e
 	transport.MaxIdleConnsPerHost = MaxConcurrency
 	noRedirects := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	return &Endpoint{url: u, secrets: secrets, http: &http.Client{Transport: transport, CheckRedirect: noRedirects}}, nil
+}
+
+// AuthorizeWith adds the header Authorization to each request, with the value that the file has
+// then. Call it before the first request.
+func (e *Endpoint) AuthorizeWith(file string, logger hclog.Logger) error {
+	return e.authorization.open(file, parseAuthorization, logger)
+}
+
+func parseAuthorization(text string) (string, error) {
+	value := strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
+	hasName := strings.HasPrefix(strings.ToLower(value), "authorization:")
+	if value == "" || hasName || strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return "", errors.New(`expected only the header's value, in one line of ASCII, such as "Bearer TOKEN"`)
+	}
+	return value, nil
 }
 
 // DialWith makes the endpoint connect through dial, and never through a proxy. Call it before the
@@ -91,7 +111,7 @@ func (a *answer) problem() error {
 	case a.status == 0:
 		return fmt.Errorf("the receiver did not answer: %w", a.err)
 	case a.status == http.StatusUnauthorized:
-		advice = ": check that both sides have the same secret and the right time"
+		advice = ": check that both sides have the same secret and the right time, and what a gateway needs in --authorization-file"
 	case a.status/100 == 3:
 		advice = ": redirects are not followed, so give the final URL"
 	}
@@ -112,6 +132,9 @@ func (e *Endpoint) post(ctx context.Context, path, id string, body []byte) answe
 	request.Header = http.Header{
 		"Content-Type": {"application/json"}, "User-Agent": {"Ballast"},
 		"Webhook-Id": {id}, "Webhook-Timestamp": {timestamp}, "Webhook-Signature": {e.secrets.sign(id, timestamp, body)},
+	}
+	if value := e.authorization.current(); value != "" {
+		request.Header.Set("Authorization", value)
 	}
 	response, err := e.http.Do(request)
 	if err != nil {

@@ -71,6 +71,19 @@ func FuzzParseSecrets(f *testing.F) {
 	})
 }
 
+func FuzzParseAuthorization(f *testing.F) {
+	for _, seed := range []string{"Bearer hush\r\n", "", "Authorization: Bearer hush", "Bearer hush\nHost: other", "\ufeffBasic hush="} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		value, err := parseAuthorization(text)
+		isWrong := value == "" || strings.ContainsAny(value, "\r\n\x00\ufeff") || strings.HasPrefix(value, "Authorization:")
+		if err == nil && isWrong || err != nil && strings.Contains(err.Error(), "hush") {
+			t.Errorf("%q gives %q, %v", text, value, err)
+		}
+	})
+}
+
 // NewEndpoint only parses. Nothing is sent to these URLs.
 func TestURLs(t *testing.T) {
 	for url, want := range map[string]string{

@@ -136,7 +136,7 @@ func newDroppedApplyCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.Co
 	cmd.Flags().BoolVar(&all, "all", false, "leave nothing out")
 	openProcessor := processorFlags(cmd.Flags(), "look charges up at the top-up worker's `URL`")
 	lookups.register(cmd.Flags())
-	cli.MarkRare(cmd.Flags(), droppedPage, "secret-file", "allow-http", "lookup-rate", "lookup-patience")
+	cli.MarkRare(cmd.Flags(), droppedPage, "secret-file", "authorization-file", "allow-http", "lookup-rate", "lookup-patience")
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, args []string) error {
 		if all == (len(f.leaveOut) > 0) {
 			return cli.Usagef("Give either --leave-out with the operations to skip, such as --leave-out 'id=job-*', or --all to " +

@@ -17,13 +17,14 @@ type endpointFlags struct {
 	// environment.
 	urlFlag, variable string
 
-	url, secretFile string
-	allowHTTP       bool
+	url, secretFile, authorizationFile string
+	allowHTTP                          bool
 }
 
 func (f *endpointFlags) addFlags(flags *pflag.FlagSet, urlHelp string) {
 	flags.StringVar(&f.url, f.urlFlag, "", urlHelp)
 	flags.StringVar(&f.secretFile, "secret-file", "", "`file` with the secrets, one a line; or set "+f.variable)
+	flags.StringVar(&f.authorizationFile, "authorization-file", "", "`file` with the header Authorization for a gateway")
 	flags.BoolVar(&f.allowHTTP, "allow-http", false, "allow plain HTTP to another machine")
 }
 
@@ -51,6 +52,11 @@ func (f *endpointFlags) endpoint(logger hclog.Logger) (*webhook.Endpoint, error)
 	endpoint, err := webhook.NewEndpoint(f.url, secrets, f.allowHTTP)
 	if err != nil {
 		return nil, cli.Usagef("--%s: %v", f.urlFlag, err)
+	}
+	if f.authorizationFile != "" {
+		if err := endpoint.AuthorizeWith(f.authorizationFile, logger); err != nil {
+			return nil, cli.Usagef("--authorization-file: %v", err)
+		}
 	}
 	return endpoint, nil
 }

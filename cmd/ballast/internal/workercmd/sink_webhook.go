@@ -67,7 +67,8 @@ func newSinkWebhookCommand(a *cli.App) *cobra.Command {
 	flags.IntVar(&config.Concurrency, "concurrency", 8, "how many requests may be in flight")
 	durationflag.Var(flags, &config.Timeout, "request-timeout", 15*time.Second, "how long the receiver may take")
 	durationflag.Var(flags, &config.GiveUpAfter, "give-up-after", time.Hour, "how long one rejected event may hold up its account")
-	cli.MarkRare(flags, "docs/guides/webhooks.md", "allow-http", "concurrency", "request-timeout", "give-up-after", "lease")
+	cli.MarkRare(flags, "docs/guides/webhooks.md",
+		"authorization-file", "allow-http", "concurrency", "request-timeout", "give-up-after", "lease")
 	return cmd
 }
 
