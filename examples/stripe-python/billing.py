@@ -51,7 +51,7 @@ def period_of(line: Json) -> list[datetime]:
 
 
 def details_of(line: Json) -> Any:
-    return line["parent"][line["parent"]["type"]]
+    return line["parent"][line["parent"]["type"]] if line["parent"] else {}
 
 
 def plan_of(line: Json) -> Plan:
@@ -61,10 +61,11 @@ def plan_of(line: Json) -> Plan:
 
 
 def net_cents(line: Json) -> int:
-    """Returns a line's price after discounts and without tax."""
-    discounts = sum(discount["amount"] for discount in line["discount_amounts"] or [])
-    tax = sum(tax["amount"] for tax in line["taxes"] or [] if tax["tax_behavior"] == "inclusive")
-    return int(line["amount"] - discounts - tax)
+    """Returns a line's price after discounts and without tax, also for an exempt customer."""
+    taxes = [tax for tax in line["taxes"] or [] if tax["tax_behavior"] == "inclusive"]
+    net = line["amount"] - sum(x["amount"] for x in taxes + (line["discount_amounts"] or []))
+    exempt = [tax["taxable_amount"] for tax in taxes if not tax["amount"] and tax["taxable_amount"]]
+    return int(min([net, *exempt], key=abs))
 
 
 def split_lines(invoice: Json) -> tuple[list[Json], list[Json]]:
@@ -78,7 +79,7 @@ def split_lines(invoice: Json) -> tuple[list[Json], list[Json]]:
 
 
 def is_proration(line: Json) -> bool:
-    return bool(details_of(line)["proration"])
+    return bool(details_of(line).get("proration"))
 
 
 def share_of_period(account: str, line: Json) -> Decimal:
@@ -146,7 +147,8 @@ def bought_by(invoice: Json, cents: int, about: Json) -> tuple[list[GrantRecord]
     lines, others = split_lines(invoice)
     total, net = invoice["total"], sum(map(net_cents, lines))
     share = Fraction(net * cents, max(total, cents, 1))
-    is_tax_only, is_reduced = cents == total - net, any(x["amount"] < 0 for x in others)
+    is_tax_only = cents == total - net
+    is_reduced = any(x["amount"] < 0 and (total < net or not is_proration(x)) for x in others)
     is_unclear = not lines or is_reduced or (cents < total and (others or is_tax_only))
     told = [int(about.get("metadata", {}).get(x, 0)) for x in ("plan_cents", "other_cents")]
     if is_unclear or any(told):
@@ -173,7 +175,7 @@ def follow_invoice(invoice: Json) -> None:
     is_renewal = invoice.get("billing_reason") == "subscription_cycle"
     require(not (trials and is_renewal), "a renewal costs nothing, so mark its plan as free")
     credited = invoice["pre_payment_credit_notes_amount"]
-    credited -= sum(x["amount"] for x in others if x["amount"] < 0)
+    credited -= sum(x["amount"] for x in others if x["amount"] < 0 and not is_proration(x))
     if credited:
         bought_by(invoice, credited, invoice)  # refuses before anything is booked
     for line in lines:

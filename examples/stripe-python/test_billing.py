@@ -21,6 +21,7 @@ from ballast.testing import Cluster
 
 pytestmark = pytest.mark.filterwarnings("ignore:production would have forgotten")  # ended free grants are listed
 numbers = itertools.count(1)
+invoices = {}  # all that the simulated Stripe has made, by id
 NOON = "01-16T12:00"
 JANUARY, FEBRUARY, REST = ("01-01", "02-01"), ("02-01", "03-01"), (NOON, "02-01")
 
@@ -103,7 +104,7 @@ class Customer:
         fields |= {"total": total, "total_excluding_tax": total - sum(tax["amount"] for tax in taxes)}
         fields |= {"lines": {"data": lines, "has_more": False}, "pre_payment_credit_notes_amount": 0}
         fields |= {"billing_reason": "subscription_create", "metadata": {}}
-        return checked(stripe.Invoice, fields | more)
+        return invoices.setdefault(fields["id"], checked(stripe.Invoice, fields | more))
 
     def collect(self, invoice):
         """Pays an invoice from the customer's balance first, and then by card."""
@@ -180,8 +181,11 @@ def deliver(kind, about, invoice):
     def answer(fields):
         return stripe.StripeObject.construct_from(json.loads(json.dumps(fields)), None)
 
+    def find(id):
+        return next(x for x in (about, invoice, invoices.get(id)) if x and x["id"] == id)
+
     def retrieve(id, params=None):
-        found = about if id == about["id"] else invoice
+        found = find(id)
         if "lines" in found:  # an invoice comes with only its first lines
             return answer(found | {"lines": {"data": lines_of(found)[:1], "has_more": True}})
         is_expanded = "charge" not in found or params == {"expand": ["charge"]}
@@ -191,7 +195,7 @@ def deliver(kind, about, invoice):
         return SimpleNamespace(auto_paging_iter=lambda: map(answer, items))
 
     objects = SimpleNamespace(retrieve=retrieve)
-    objects.line_items = SimpleNamespace(list=lambda id: pages(lines_of(invoice or about)))
+    objects.line_items = SimpleNamespace(list=lambda id: pages(lines_of(find(id))))
     payments = SimpleNamespace(list=lambda params: pages([{"invoice": invoice["id"]}] if invoice else []))
     api = SimpleNamespace(invoices=objects, charges=objects, disputes=objects, invoice_payments=payments)
     stripe_webhook.follow(SimpleNamespace(v1=api), kind, about)
@@ -379,6 +383,54 @@ def test_failed_upgrade(c):
     c.advance(NOON)
     c.send("invoice.payment_failed", c.invoice(c.proration(-1000, of=first), c.proration(2500, plan="pro")))
     assert c.credit == "100.00"
+
+
+def test_unpaid_time_buys_no_credit(c):
+    first = c.subscribe()
+    c.advance(NOON)
+    declined = c.invoice(c.proration(-1000, of=first), c.proration(50000, quantity=50))
+    fewer = c.collect(c.invoice(c.proration(-50000, of=declined), c.proration(49000, quantity=49)))
+    fewest = c.collect(c.invoice(c.proration(-49000, of=fewer), c.proration(48000, quantity=48)))
+    for invoice in fewer, fewest:
+        with refused("first collect the invoice " + declined["id"]):
+            c.send("invoice.paid", invoice)
+    assert c.credit == "100.00"
+    for invoice in c.collect(declined), fewer, fewest:
+        c.send("invoice.paid", invoice)
+    assert c.credit == "2450.00"
+
+
+def test_unpaid_seats_without_credit_buy_no_credit(c):
+    declined = c.invoice(c.line(5000, plan="metered", quantity=5))
+    c.advance(NOON)
+    lines = c.proration(-2500, plan="metered", of=declined), c.proration(2500, plan="pro")
+    with refused("first collect"):
+        c.send("invoice.paid", c.invoice(*lines, status="paid"))
+    assert c.credit == "0.00"
+
+
+@pytest.mark.parametrize("seats", [4, 1])
+def test_seats_without_credit_change_before_a_renewal(c, seats):
+    first = c.pay(c.line(2000), c.line(3000, plan="metered", quantity=3))
+    c.advance("02-04")
+    change = c.proration(-1500, plan="metered", of=first), c.proration(500 * seats, plan="metered")
+    renewal = c.pay(*change, c.line(2000, FEBRUARY), c.line(1000 * seats, FEBRUARY, "metered"))
+    assert c.credit == "100.00"
+    c.refund(renewal, renewal["total"])
+    c.not_credit += 3000
+    assert c.credit == "0.00"
+
+
+def test_inclusive_tax_of_an_exempt_customer(c):
+    def invoice(taxable):
+        tax = {"amount": 0, "tax_behavior": "inclusive", "taxable_amount": taxable}
+        line = c.line(5000, plan="pro") | {"taxes": [checked(stripe.InvoiceLineItem.Tax, tax)]}
+        return c.invoice(line, total=4000, total_excluding_tax=4000, status="paid")
+
+    with left_to_a_person("do not add up"):
+        c.send("invoice.paid", invoice(taxable=0))
+    c.send("invoice.paid", c.collect(invoice(taxable=4000)))
+    assert [(str(grant.amount), str(grant.price)) for grant in ballast.list_grants(c.id)] == [("400.00", "40.00")]
 
 
 def test_upgrade_arrives_before_first_invoice(c):
@@ -935,14 +987,14 @@ def test_what_is_refused(c):
         ("mark its plan as free", c.invoice(c.line(0), billing_reason="subscription_cycle")),
     ]:
         with refused(problem):
-            c.send("invoice.paid", invoice)
+            c.send("invoice.paid", invoice | {"status": "paid"})
     with refused("all lines"):
         billing.handle("invoice.paid", {"customer": c.id, "lines": {"has_more": True}}, {})
     note = {"id": "cn_1", "type": "post_payment", "total": 500, "refunds": [{"amount_refunded": 200}]}
     coupon = c.proration(-1000, off=-1000), c.proration(2500, plan="pro", off=2500)
     for problem, kind, about in [
-        ("flat fee", "invoice.paid", c.invoice(c.line(0, quantity=3), c.line(5000, quantity=0))),
-        ("coupon has paid all", "invoice.paid", c.invoice(*coupon)),
+        ("flat fee", "invoice.paid", c.invoice(c.line(0, quantity=3), c.line(5000, quantity=0), status="paid")),
+        ("coupon has paid all", "invoice.paid", c.invoice(*coupon, status="paid")),
         ("credit note cn_1", "credit_note.created", checked(stripe.CreditNote, note)),
         ("re_1 has failed", "refund.failed", {"id": "re_1"}),
         ("neither", "charge.refunded", {"id": "ch_1", "payment_intent": "pi_1", "amount_refunded": 500}),
