@@ -175,9 +175,9 @@ const refusals = schemas.Result.properties.code.enum.filter((code) => code !== "
 const classOf = (code) => (code === "overflow" ? "BalanceOverflowError" : `${pascal(code)}Error`); // as in Python
 write(
   "refusals.ts",
-  `import { RefusedError } from "../errors.js";\n`,
+  `import { register } from "../brand.js";\nimport { RefusedError } from "../errors.js";\n`,
   ...refusals.map((code) => {
-    const body = `{\n  declare readonly code: "${code}";\n}`;
+    const body = `{\n  static { register(this, "${classOf(code)}"); }\n  declare readonly code: "${code}";\n}`;
     return `${comment(`Refused as \`${code}\`.`)}export class ${classOf(code)} extends RefusedError ${body}\n`;
   }),
   `/** The error class of each refusal, by its code. */

@@ -1,3 +1,4 @@
+import { register } from "./brand.js";
 import type { PreviewedTopUp, Problem, RefusingCap } from "./generated/types.js";
 
 /** What an error is made from: a member's answer, or the library's own words in the same form. */
@@ -8,6 +9,8 @@ export type Details = Pick<Problem, "code" | "detail"> & Partial<Problem>;
  * {@link UnknownOutcomeError}.
  */
 export class BallastError extends Error {
+  static { register(this, "BallastError"); }
+
   /** For programs, such as `insufficient_funds`. */
   readonly code: string;
   /** The HTTP status, if a member answered. */
@@ -31,6 +34,8 @@ export class BallastError extends Error {
 
 /** The call moved nothing, and a retry gets the same answer. To try again, set `retry_refused`. */
 export class RefusedError extends BallastError {
+  static { register(this, "RefusedError"); }
+
   /** The account that refused. */
   declare readonly account?: string;
   /** The amount that was refused. */
@@ -50,34 +55,52 @@ export class RefusedError extends BallastError {
 }
 
 /** Nothing of this call took effect. An earlier call with the same id may have. */
-export class NotDoneError extends BallastError {}
+export class NotDoneError extends BallastError {
+  static { register(this, "NotDoneError"); }
+}
 
 /** The request is wrong, and `field` says where. */
-export class InvalidRequestError extends NotDoneError {}
+export class InvalidRequestError extends NotDoneError {
+  static { register(this, "InvalidRequestError"); }
+}
 
 /** The token is missing, wrong, expired or revoked. */
-export class AuthenticationError extends NotDoneError {}
+export class AuthenticationError extends NotDoneError {
+  static { register(this, "AuthenticationError"); }
+}
 
 /** The token's role or ledgers do not allow the call. */
-export class PermissionDeniedError extends NotDoneError {}
+export class PermissionDeniedError extends NotDoneError {
+  static { register(this, "PermissionDeniedError"); }
+}
 
 /** What the call names does not exist. */
-export class NotFoundError extends NotDoneError {}
+export class NotFoundError extends NotDoneError {
+  static { register(this, "NotFoundError"); }
+}
 
 /** The entries that the call needs are no longer kept. */
 export class HistoryExpiredError extends NotDoneError {
+  static { register(this, "HistoryExpiredError"); }
+
   /** The oldest entry that is kept. */
   declare readonly oldest_sequence?: number;
 }
 
 /** No member could do it in time. It is safe to call again. */
-export class UnavailableError extends NotDoneError {}
+export class UnavailableError extends NotDoneError {
+  static { register(this, "UnavailableError"); }
+}
 
 /**
  * The change may have taken effect, or may yet. Call again with the same `id`, or look the id up
  * with `getOperation`. Never use a new id. `cause` is how the last try failed.
  */
-export class UnknownOutcomeError extends BallastError {}
+export class UnknownOutcomeError extends BallastError {
+  static { register(this, "UnknownOutcomeError"); }
+}
 
 /** A request that claims to come from Ballast is not signed with your secret. Answer 401. */
-export class SignatureError extends BallastError {}
+export class SignatureError extends BallastError {
+  static { register(this, "SignatureError"); }
+}
