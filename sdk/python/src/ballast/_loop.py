@@ -123,7 +123,8 @@ _caller, _collector = _Caller(), _Collector()
 _collector.start = {}
 # The collector calls these with "start" or "stop" and new details. They run no Python code, because
 # the handler of a signal could run there, and Python would swallow its KeyboardInterrupt or SystemExit.
-gc.callbacks.extend([partial(setattr, _caller), partial(setattr, _collector)])
+_watchers = [partial(setattr, _caller), partial(setattr, _collector)]
+gc.callbacks.extend(_watchers)
 
 
 def own_thread() -> _LoopThread | None:
@@ -236,6 +237,8 @@ def _finish() -> None:
             run(_background.finish())
             run(_background.finish())  # the charges that failed just now
             run(_callbacks.finish())
+    if "gevent" in sys.modules:  # its thread-local values raise while Python shuts down
+        gc.callbacks[:] = [callback for callback in gc.callbacks if callback not in _watchers]
 
 
 def _finish_with_worker(_: object = None) -> None:
