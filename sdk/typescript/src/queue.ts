@@ -10,7 +10,7 @@ import type { Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
 import { type BillLater, isOutage, Outage } from "./outage.js";
 import { RefundWait } from "./refund.js";
-import { runtime, sleep, variable } from "./runtime.js";
+import { runtime, sleep, type Timer, unref, variable } from "./runtime.js";
 import { looksServerless } from "./serverless.js";
 import { storage } from "./storage.js";
 import { warn } from "./warn.js";
@@ -78,6 +78,7 @@ export class Queue {
   readonly #onUncharged: QueueOptions["onUncharged"];
   #uncharged = 0;
   #sender: { closing: AbortController; done: Promise<void> } | undefined;
+  #nextScan: Timer | undefined;
 
   constructor(
     readonly routes: Routes,
@@ -168,6 +169,7 @@ export class Queue {
     await finishAll(); // a meter's step that had no answer is voided only now
     await Promise.allSettled(this.#firstTries);
     this.#sender?.closing.abort();
+    runtime.clearTimer(this.#nextScan);
     await this.#sender?.done;
   }
 
@@ -278,8 +280,18 @@ export class Queue {
 
   #wake(): void {
     if (this.#sender) return;
+    runtime.clearTimer(this.#nextScan);
     const closing = new AbortController();
     this.#sender = { closing, done: runtime.inBackground(() => this.#keepSending(closing.signal)) };
+  }
+
+  /** Only pending charges keep a queue alive. The wait for the directory's next scan does not. */
+  static #wakeLater(reference: WeakRef<Queue>): Timer {
+    const wake = () => {
+      const queue = reference.deref();
+      if (queue) queue.#wake();
+    };
+    return unref(runtime.setTimeout(wake, adoptAfterMs));
   }
 
   #deferred(): Kept[] {
@@ -294,6 +306,7 @@ export class Queue {
         await this.#adopt();
         nextScan = runtime.now() + adoptAfterMs;
       }
+      if (this.#deferred().length === 0) break;
       await sleep(pauseMs, { signal: closing, ref: false });
       if (closing.aborted) break;
       round = this.#sendDeferred(false);
@@ -301,11 +314,12 @@ export class Queue {
         closing.onabort = resolve;
         void round.then(resolve);
       });
-    } while (!closing.aborted && (this.#directory || this.#deferred().length > 0));
+    } while (!closing.aborted && this.#deferred().length > 0);
     // A round that is under way cannot be the last: it may have failed before the cluster came back.
     if (closing.aborted) await Promise.all([round, this.#sendDeferred(true)]);
     this.#sender = undefined;
     this.#giveUp(this.#deferred());
+    if (this.#directory && !closing.aborted) this.#nextScan = Queue.#wakeLater(new WeakRef(this));
   }
 
   async #adopt(): Promise<void> {

@@ -1,9 +1,11 @@
 // The tests run in one process, so that they can share one cluster.
 import { after } from "node:test";
 import { cluster } from "./support.mjs";
+import "./bundles.mjs";
 import "./calls.mjs";
 import "./charges.mjs";
 import "./directory.mjs";
+import "./dropped.mjs";
 import "./everyday.mjs";
 import "./faults.mjs";
 import "./holds.mjs";

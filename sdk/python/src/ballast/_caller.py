@@ -23,6 +23,28 @@ def _close_later(sessions: dict[asyncio.AbstractEventLoop, Session]) -> None:
             loop.call_soon_threadsafe(lambda session: asyncio.ensure_future(session.close()), session)
 
 
+class Connections:
+    """A client's sessions. They close once the client and its queue of charges are both gone."""
+
+    def __init__(self, settings: Settings) -> None:
+        self._settings = settings
+        self.sessions: dict[asyncio.AbstractEventLoop, Session] = {}
+        weakref.finalize(self, _close_later, self.sessions).atexit = False  # type: ignore[misc]
+
+    def session(self) -> Session:
+        """Returns the session of the running event loop, because connections cannot move between loops."""
+        loop = asyncio.get_running_loop()
+        if loop not in self.sessions:
+            for other in list(self.sessions):
+                if other.is_closed():
+                    self.sessions.pop(other, None)
+            self.sessions[loop] = Session(self._settings)
+        return self.sessions[loop]
+
+    async def answer(self, route: Route, fields: Fields) -> Any:
+        return await self.session().call(route, fields, self._settings.around_call)
+
+
 class Client:
     """The settings and the connections of a client."""
 
@@ -46,25 +68,18 @@ class Client:
         if ca and not os.path.isfile(ca):
             raise FileNotFoundError(f"The CA certificate {ca} does not exist.")
         self._settings = Settings(urls, Token(token, token_file), os.fspath(ca) or None, timeout, around_call)
-        self._sessions: dict[asyncio.AbstractEventLoop, Session] = {}
-        weakref.finalize(self, _close_later, self._sessions).atexit = False  # type: ignore[misc]
+        self._connections = Connections(self._settings)
+        self._sessions = self._connections.sessions
 
-    def _session(self) -> Session:
-        """Returns the session of the running event loop, because connections cannot move between loops."""
-        loop = asyncio.get_running_loop()
-        if loop not in self._sessions:
-            for other in list(self._sessions):
-                if other.is_closed():
-                    self._sessions.pop(other, None)
-            self._sessions[loop] = Session(self._settings)
-        return self._sessions[loop]
+    def _connected(self) -> Connections:
+        return self._connections
 
     async def _close(self) -> None:
         if session := self._sessions.pop(asyncio.get_running_loop(), None):
             await session.close()
 
     async def _answer(self, route: Route, fields: Fields) -> Any:
-        return await self._session().call(route, fields)
+        return await self._connected().answer(route, fields)
 
     async def _result(self, route: Route, fields: Fields) -> Any:
         if route.joins_pages:
@@ -73,7 +88,7 @@ class Client:
         return getattr(answer, route.field) if route.field else answer
 
     async def _parts(self, route: Route, fields: Fields) -> AsyncIterator[Any]:
-        async for part in self._session().stream(route, fields):
+        async for part in self._connected().session().stream(route, fields):
             yield part
 
 

@@ -10,7 +10,7 @@ from decimal import Decimal
 from typing import TYPE_CHECKING
 
 from . import _background
-from ._caller import Client
+from ._caller import Client, Connections
 from ._charge import FOREIGN, Bill, Charge, ChargeOptions, derived_id
 from ._hold import AsyncHold, Hold
 from ._loop import run, run_or_send
@@ -21,7 +21,7 @@ from ._outage import BillLater
 from ._queue import ChargeStats, Queue, QueueSettings
 from ._refund import QueueRefundOptions
 from ._serverless import looks_serverless
-from ._session import AroundCall, Session, checked_id
+from ._session import AroundCall, checked_id
 from ._wire import Amount, as_sent, read_amount, to_text
 from .params import CreateHoldOptions
 
@@ -87,7 +87,8 @@ class _Charging(Client):
     def _queue(self) -> Queue:
         """Returns the queue of this process. A forked child leaves its parent's charges alone."""
         process = os.getpid()
-        return self._queues.get(process) or self._queues.setdefault(process, Queue(self._answer, self._queue_settings))
+        call = self._connections.answer
+        return self._queues.get(process) or self._queues.setdefault(process, Queue(call, self._queue_settings))
 
     async def _charge(self, bill: Bill) -> Charge:
         if bill.hold != "refund" and not Decimal(bill.amount):
@@ -96,7 +97,7 @@ class _Charging(Client):
         return await self._queue().charge(bill)
 
     async def _close(self) -> None:
-        await _background.finish(self._answer)
+        await _background.finish(self._connections.answer)
         if queue := self._queues.get(os.getpid()):
             await queue.close()
         await super()._close()
@@ -211,8 +212,8 @@ class _Default(Ballast):
     def __init__(self) -> None:
         pass
 
-    def _session(self) -> Session:
-        return self._client()._session()
+    def _connected(self) -> Connections:
+        return self._client()._connected()
 
     def _queue(self) -> Queue:
         return self._client()._queue()

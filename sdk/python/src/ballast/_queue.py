@@ -9,6 +9,7 @@ import math
 import os
 import random
 import time
+import weakref
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -78,6 +79,11 @@ def _silence(bill: Bill) -> UnavailableError:
     return UnavailableError({"code": "unavailable", "detail": "The cluster has not answered yet."}, bill.id)
 
 
+def _call_if_alive(reference: Callable[[], Callable[[], None] | None]) -> None:
+    if method := reference():
+        method()
+
+
 class Queue:
     """The charges of one client in one process."""
 
@@ -86,11 +92,13 @@ class Queue:
         self.is_serverless = settings.is_serverless
         self._booker = Booker(call)
         self._kept: dict[str, Kept] = {}
-        self.outage = Outage(settings.bill_later, lambda: any(kept.shows_outage for kept in list(self._kept.values())))
+        all_kept = self._kept.values()  # with `self` in the function, only the collector could free the queue
+        self.outage = Outage(settings.bill_later, lambda: any(kept.shows_outage for kept in list(all_kept)))
         self._directory = Directory(settings.directory) if settings.directory else None
         self._uncharged = 0
-        self._sender: asyncio.Task[None] | None = None
+        self._is_sending = False
         self._was_woken = False
+        self._next_scan: asyncio.TimerHandle | None = None
         if self._directory:
             self._wake()
 
@@ -172,8 +180,12 @@ class Queue:
     async def close(self) -> None:
         """Makes a last try, and reports what is left only in memory."""
         if self._was_woken:
-            await asyncio.wrap_future(_loop.submit(_background.finish(self)))
+            await asyncio.wrap_future(_loop.submit(self._stop()))
         await _callbacks.finish()
+
+    async def _stop(self) -> None:
+        await _background.finish(self)
+        self._cancel_scan()
 
     def _is_kept(self, kept: Kept) -> bool:
         return self._kept.get(kept.bill.id) is kept
@@ -254,12 +266,31 @@ class Queue:
 
     def _wake(self) -> None:
         async def start() -> None:
-            if not self._sender or self._sender.done():
-                closing = asyncio.get_running_loop().create_future()
-                self._sender = _background.start(self, self._keep_sending(closing), on_cancel=closing.cancel)
+            self._start_sending()
 
         self._was_woken = True
         contextvars.Context().run(_loop.submit, start())  # its calls belong to no caller's trace
+
+    def _start_sending(self) -> None:
+        if not self._is_sending:
+            self._is_sending = True
+            self._cancel_scan()
+            closing = asyncio.get_running_loop().create_future()
+            _background.start(self, self._send_and_rest(closing), on_cancel=closing.cancel)
+
+    async def _send_and_rest(self, closing: asyncio.Future[None]) -> None:
+        """Only pending charges keep the queue alive. The wait for the directory's next scan does not."""
+        try:
+            await self._keep_sending(closing)
+        finally:
+            self._is_sending = False
+        if self._directory and not closing.done():
+            start = weakref.WeakMethod(self._start_sending)
+            self._next_scan = asyncio.get_running_loop().call_later(ADOPT_AFTER, _call_if_alive, start)
+
+    def _cancel_scan(self) -> None:
+        if self._next_scan:
+            self._next_scan.cancel()
 
     def _deferred(self) -> list[Kept]:
         return [kept for kept in self._kept.copy().values() if kept.is_deferred]
@@ -267,10 +298,12 @@ class Queue:
     async def _keep_sending(self, closing: asyncio.Future[None]) -> None:
         next_scan = 0.0
         under_way: list[asyncio.Task[None]] = []
-        while self._directory or self._deferred():
+        while True:
             if time.monotonic() >= next_scan:
                 await self._adopt()
                 next_scan = time.monotonic() + ADOPT_AFTER
+            if not self._deferred():
+                return
             await asyncio.wait([closing], timeout=PAUSE)
             if closing.done():  # a round that is under way may have failed before the cluster came back
                 await asyncio.gather(*under_way, self._send_deferred(is_last=True))

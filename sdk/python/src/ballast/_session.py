@@ -78,7 +78,7 @@ class Session:
     """A client's state in one event loop."""
 
     def __init__(self, settings: Settings) -> None:
-        self._timeout, self._around_call = settings.timeout, settings.around_call
+        self._timeout = settings.timeout
         self._members = Members(settings.urls, settings.token, settings.ca, settings.timeout)
         self._batcher = Batcher(self._members)
 
@@ -91,14 +91,14 @@ class Session:
             try_timeout = self._timeout
         return Request(route.method, *route.encode(fields), deadline, try_timeout, id, changes=route.changes)
 
-    async def call(self, route: Route, fields: Fields) -> Any:
-        """Returns the route's answer, or raises a BallastError."""
+    async def call(self, route: Route, fields: Fields, around_call: AroundCall | None) -> Any:
+        """Returns the route's answer, or raises a BallastError. A hook that was stored could keep its client alive."""
         given = fields.pop("id", None) if route.has_id or route.previews else None
         id = checked_id(given) if route.has_id or given is not None else None
-        if not self._around_call:
+        if not around_call:
             return await self._call(route, fields, id)
         account = fields["id"] if route.name == "get_account" else fields.get("account", fields.get("debit_account"))
-        with self._around_call(CallInfo(route.name, id, account)):
+        with around_call(CallInfo(route.name, id, account)):
             try:
                 return await self._call(route, fields, id)
             except BaseException as error:
