@@ -75,7 +75,8 @@ func TestAPeriodIsChargedNothingForItsPastInBulk(t *testing.T) {
 
 // A customer spends a free plan's 10.00, buys 100.00 for 20.00, and returns to the free plan.
 func TestACancellationRefundsNoSpentCredit(t *testing.T) {
-	free, paid, cancel := event{changes, 0}, event{changes, 2}, event{cancels, 0}
+	free, paid := event{changes, 0}, event{changes, 2}
+	cancel := event{cancels, 0}
 	for spent, want := range map[int64]struct{ released, corrected int64 }{90: {1800, 2000}, 45: {900, 1000}} {
 		begun := []event{free, {spends, 10}, paid, {spends, spent}}
 		for name, c := range map[string]struct {
@@ -239,7 +240,8 @@ func (s *subscriber) notePurchases() {
 // withExcess returns what the period's plans cost, and the credit that was spent beyond them.
 func (s *subscriber) withExcess() [len(currencies)]int64 {
 	plans, used := s.byPlans(), s.spentOrHeld()
-	price, from, free := plans.money, plans.credit, int64(0)
+	price, from := plans.money, plans.credit
+	var free int64
 	for _, p := range s.purchases {
 		if upTo, i := min(p.upTo, used), p.plan.column(); upTo > from {
 			price[i] += max(0, p.under.money[i]-plans.money[i]) * (upTo - from) / max(1, p.under.credit-plans.credit-free)

@@ -37,7 +37,8 @@ var (
 func enter() {
 	mu.Lock()
 	defer mu.Unlock()
-	if running++; running == 1 {
+	running++
+	if running == 1 {
 		processors = runtime.GOMAXPROCS(1)
 	}
 }
@@ -45,7 +46,8 @@ func enter() {
 func leave() {
 	mu.Lock()
 	defer mu.Unlock()
-	if running--; running == 0 {
+	running--
+	if running == 0 {
 		runtime.GOMAXPROCS(processors)
 	}
 }
