@@ -229,3 +229,21 @@ func TestCopiesLeaveALineAnHour(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 }
+
+func TestTheLastBackupSurvivesARestart(t *testing.T) {
+	dir := t.TempDir()
+	l, err := Open(vfs.OS{}, dir)
+	must(t, err)
+	if at := *l.LastBackup(); at != 0 {
+		t.Errorf("an empty log has a backup at %d", at)
+	}
+	for i, outcome := range []string{"OK", "OK", "Unavailable", begun} {
+		must(t, l.Append(Entry{Time: time.Unix(0, int64(i+1)), Call: ballastv1.OperatorService_Backup_FullMethodName, Outcome: outcome}))
+	}
+	must(t, l.Append(Entry{Time: time.Unix(0, 9), Call: ballastv1.OperatorService_TakeSnapshot_FullMethodName, Outcome: "OK"}))
+	reopened, err := Open(vfs.OS{}, dir)
+	must(t, err)
+	if before, after := *l.LastBackup(), *reopened.LastBackup(); before != 2 || after != 2 {
+		t.Errorf("the last backup is at %d, and after a restart at %d; want 2", before, after)
+	}
+}

@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -64,6 +65,8 @@ type Log struct {
 	dir string
 	// behind counts the lines that no call waits for.
 	behind sync.WaitGroup
+	// lastBackup is not guarded by mu, because a status must not wait for the disk.
+	lastBackup atomic.Pointer[int64]
 
 	mu   sync.Mutex
 	torn bool // the last write failed
@@ -77,7 +80,9 @@ func Open(fsys vfs.FS, dir string) (*Log, error) {
 	if err := fsys.SyncDir(filepath.Dir(dir)); err != nil {
 		return nil, fmt.Errorf("audit log: %w", err)
 	}
-	return &Log{fs: fsys, dir: dir}, nil
+	l := &Log{fs: fsys, dir: dir}
+	l.findBackup()
+	return l, nil
 }
 
 // Close waits for the lines that are still being written.
@@ -95,6 +100,7 @@ func (l *Log) path(age int) string {
 
 // Append writes a line and waits until it is on disk.
 func (l *Log) Append(e Entry) error {
+	l.noteBackup(e)
 	e.Request, e.Error = clip(e.Request), clip(e.Error)
 	line, err := json.Marshal(e)
 	if err != nil {

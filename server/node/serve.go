@@ -75,7 +75,7 @@ func (sv *services) makeServices() error {
 		Identity: sv.who(), Boots: sv.parts.census.Boots,
 		Marked: sv.proposing.duties.Marked, Facts: sv.front.facts,
 		Steady: sv.promotion.Steady, Unfit: sv.memory.limiter.Unfit,
-		ConfigurationIndex: sv.configurationIndex, Audit: sv.audit.Newest, Clock: sv.proposing.clock,
+		ConfigurationIndex: sv.configurationIndex, Audit: sv.audit.Newest, LastBackup: sv.audit.LastBackup, Clock: sv.proposing.clock,
 		Examine: health.NewExaminer(selfExaminer{sv.monitoring}).Examine, Debug: sv.debugParts, RedisScripts: sv.doors.redisScripts,
 		ConfiguredPeers: sv.Config.Peers, Preferred: sv.leadership.preference.Release,
 	})

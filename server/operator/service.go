@@ -93,6 +93,8 @@ type Config struct {
 	// Audit returns the latest actions of operators on this member, newest first. nil: there is no
 	// audit log.
 	Audit func(limit int, before time.Time) ([]audit.Entry, error)
+	// LastBackup returns the status' last_backup. May be nil.
+	LastBackup func() *int64
 	// Examine makes this member examine itself and its connections to the others. Its error is the
 	// context's. nil: not supported.
 	Examine func(ctx context.Context) (*ballastv1.ExamineResponse, error)

@@ -43,6 +43,9 @@ func (o *Service) Status(ctx context.Context, _ *ballastv1.StatusRequest) (*ball
 	}
 	s.Activity = o.sentence(s, &facts)
 	status.Show(s, &facts)
+	if o.cfg.LastBackup != nil {
+		s.LastBackup = o.cfg.LastBackup()
+	}
 	if o.cfg.Clock != nil {
 		term, ok := cluster.Leads(r)
 		s.Clock = o.cfg.Clock.Status(term, ok)

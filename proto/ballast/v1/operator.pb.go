@@ -873,7 +873,10 @@ type StatusResponse struct {
 	// What the member is doing, in a sentence; empty if it is older than 0.6.0.
 	Activity string `protobuf:"bytes,70,opt,name=activity,proto3" json:"activity,omitempty"`
 	// What this member finds wrong. Members older than 0.6.0 report none.
-	Conditions    []*Condition `protobuf:"bytes,71,rep,name=conditions,proto3" json:"conditions,omitempty"`
+	Conditions []*Condition `protobuf:"bytes,71,rep,name=conditions,proto3" json:"conditions,omitempty"`
+	// When the newest backup that this member has sent began, Unix nanoseconds. 0: its audit log has
+	// none. Absent: that is not known, or the member is older than 0.10.0.
+	LastBackup    *int64 `protobuf:"varint,72,opt,name=last_backup,json=lastBackup,proto3,oneof" json:"last_backup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1291,6 +1294,13 @@ func (x *StatusResponse) GetConditions() []*Condition {
 		return x.Conditions
 	}
 	return nil
+}
+
+func (x *StatusResponse) GetLastBackup() int64 {
+	if x != nil && x.LastBackup != nil {
+		return *x.LastBackup
+	}
+	return 0
 }
 
 // Condition is a problem that a member reports. It carries its remedy, so that a caller can show a
@@ -5704,7 +5714,7 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x05boots\x18\b \x01(\x04R\x05boots\x124\n" +
 	"\x16newest_cluster_version\x18\t \x01(\rR\x14newestClusterVersion\x12\x1a\n" +
 	"\breplaces\x18\n" +
-	" \x01(\tR\breplaces\"\xef\x11\n" +
+	" \x01(\tR\breplaces\"\xa5\x12\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
@@ -5767,8 +5777,11 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\bactivity\x18F \x01(\tR\bactivity\x125\n" +
 	"\n" +
 	"conditions\x18G \x03(\v2\x15.ballast.v1.ConditionR\n" +
-	"conditionsB\b\n" +
-	"\x06_ready\"\xbe\x01\n" +
+	"conditions\x12$\n" +
+	"\vlast_backup\x18H \x01(\x03H\x01R\n" +
+	"lastBackup\x88\x01\x01B\b\n" +
+	"\x06_readyB\x0e\n" +
+	"\f_last_backup\"\xbe\x01\n" +
 	"\tCondition\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
 	"\bseverity\x18\x02 \x01(\x0e2\x14.ballast.v1.SeverityR\bseverity\x12\x16\n" +
