@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/views/survey"
 )
 
 // membersTimeout is the default timeout for changes that wait until a member has the whole state.
@@ -165,7 +166,7 @@ func showMembers(ctx context.Context, a *cli.App, c *client.Client) error {
 func listMembers(answers []client.MemberStatus) []listedMember {
 	status := viewStatus(answers)
 	list := []listedMember{}
-	for _, m := range newestStatus(answers).GetMembers() {
+	for _, m := range survey.Newest(answers).GetMembers() {
 		_, incarnation, _ := strings.Cut(m.GetId(), "/")
 		l := listedMember{
 			ID: m.GetId(), Name: m.GetName(), Incarnation: incarnation, StaysNonVoter: m.GetStayNonVoter(), Boots: m.GetBoots(),

@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/cmd/internal/snapshotparts"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/survey"
 )
 
 const dataDirHelp = "data `directory` of a stopped member on this machine"
@@ -100,7 +101,7 @@ func inspectionCommand(
 // onlyMembers leaves out the endpoints that add no member of the cluster, such as the address of a
 // removed member. If no answer has a list of members, it keeps all.
 func onlyMembers(answers []client.MemberStatus) []client.MemberStatus {
-	members := newestStatus(answers).GetMembers()
+	members := survey.Newest(answers).GetMembers()
 	if len(members) == 0 {
 		return answers
 	}

@@ -13,16 +13,8 @@ import (
 
 // evidence returns what the doctor can learn from the members' answers.
 func (v *statusView) evidence(callers doctor.Callers) *doctor.Evidence {
-	e := &doctor.Evidence{
-		At: time.Now(), Leader: v.Leader, NeedsTLS: v.needsTLS, NoAddresses: v.noAddresses, Callers: callers,
-		DigestsDiffer: v.DigestsEqual != nil && !*v.DigestsEqual, DigestIndex: v.DigestIndex,
-	}
-	for _, m := range v.Members {
-		e.Members = append(e.Members, &doctor.Member{
-			Name: m.Name, Listed: m.Role != "unknown", Voter: m.voter, Status: m.status, Err: m.Error, Refused: m.refused,
-			Asked: m.asked.Asked, Took: m.asked.Took, Namesake: m.namesake,
-		})
-	}
+	e := v.survey.Evidence(time.Now(), callers)
+	e.NeedsTLS, e.NoAddresses = v.needsTLS, v.noAddresses
 	return e
 }
 
@@ -65,12 +57,7 @@ func (v *statusView) writeConditions(a *cli.App) {
 	}
 }
 
-// leftBehind reports whether a member has data of an earlier recovery epoch than the cluster's.
-func (v *statusView) leftBehind(m *memberView) bool {
-	return len(m.status.GetMembers()) > 0 && m.status.GetClusterId() == v.ClusterID && m.status.GetRecoveryEpoch() < v.RecoveryEpoch
-}
-
 // twoHistories reports whether the members that answer do not share one history.
 func (v *statusView) twoHistories() bool {
-	return slices.ContainsFunc(v.Members, v.leftBehind) || slices.ContainsFunc(v.Conditions, conditions.Disputed.Is)
+	return slices.ContainsFunc(v.survey.Members, v.survey.LeftBehind) || slices.ContainsFunc(v.Conditions, conditions.Disputed.Is)
 }

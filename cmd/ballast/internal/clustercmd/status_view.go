@@ -1,8 +1,6 @@
 package clustercmd
 
 import (
-	"cmp"
-	"encoding/hex"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/doctor"
+	"github.com/ballastdb/ballast/views/survey"
 )
 
 // memberView is a member in JSON. If it did not answer, the fields that only the member itself
@@ -46,12 +45,9 @@ type memberView struct {
 	// Error says why it did not answer.
 	Error string `json:"error,omitempty"`
 
-	voter  bool
 	status *ballastv1.StatusResponse
 	// namesake is as in doctor.Member.
 	namesake *ballastv1.StatusResponse
-	// refused means that Error is its refusal of the caller's certificate or token.
-	refused bool
 	// asked says at which address and when it was asked, and how long the answer took.
 	asked client.MemberStatus
 }
@@ -92,7 +88,7 @@ type statusView struct {
 	ClusterVersion  uint32        `json:"cluster_version"`
 	Members         []*memberView `json:"members"`
 	// Workers is absent if there are none, or if the leader did not list them.
-	Workers []workerView `json:"workers,omitempty"`
+	Workers []survey.Worker `json:"workers,omitempty"`
 	// TestClock is the time of the cluster's test clock; absent if it follows real time.
 	TestClock string `json:"test_clock,omitempty"`
 	// WriteProblem is why the leader would not let a write pass; absent if it would.
@@ -102,6 +98,7 @@ type statusView struct {
 	// Conditions has the problems and the notes as values, like the doctor's findings.
 	Conditions []conditions.Condition `json:"conditions"`
 
+	survey *survey.Cluster
 	// hints name endpoints that resolve to this machine by mistake.
 	hints []string
 	// needsTLS means that a member requires certificates, and the caller had none.
@@ -112,17 +109,27 @@ type statusView struct {
 
 // viewStatus combines the members' answers.
 func viewStatus(answers []client.MemberStatus) *statusView {
-	v := &statusView{Members: []*memberView{}}
-	newest := newestStatus(answers)
+	all := survey.Of(answers, cli.InWords)
+	v := &statusView{
+		Members: []*memberView{}, Leader: all.Leader, Voters: all.Voters, ReachableVoters: all.ReachableVoters,
+		DigestIndex: all.DigestIndex, DigestsEqual: all.DigestsEqual, survey: all,
+	}
+	newest := all.Newest
 	v.ClusterID, v.RecoveryEpoch, v.Term = newest.GetClusterId(), newest.GetRecoveryEpoch(), newest.GetTerm()
 	v.OldestEntry, v.OldestEntryTime = newest.GetOldestSequence(), timetext.Format(newest.GetOldestTime())
 	v.Horizon, v.JournalLength = timetext.Format(newest.GetHorizon()), newest.GetJournalLength()
 	v.EffectiveIDWindowSeconds, v.ClusterVersion = newest.GetEffectiveWindow().AsDuration().Seconds(), newest.GetClusterVersion()
 	v.TestClock = timetext.Format(newest.GetClock().GetTestTime())
-	v.listMembers(newest, answers)
-	v.findLeader()
-	v.measureLag()
-	v.compareDigests()
+	for _, m := range all.Members {
+		member := viewMember(m)
+		if m.Digest != "" {
+			member.DigestIndex = all.DigestIndex
+		}
+		if m.Role == survey.Leader {
+			v.addLeader(m.Status)
+		}
+		v.Members = append(v.Members, member)
+	}
 	v.needsTLS = slices.ContainsFunc(answers, func(a client.MemberStatus) bool { return cli.NeedsTLS(a.Err) })
 	for _, a := range answers {
 		if a.Err == nil {
@@ -137,135 +144,34 @@ func viewStatus(answers []client.MemberStatus) *statusView {
 	return v
 }
 
-// newestStatus returns the answer of the member that has seen the most, in the latest recovery
-// epoch. Its configuration counts.
-func newestStatus(answers []client.MemberStatus) *ballastv1.StatusResponse {
-	var newest *ballastv1.StatusResponse
-	for _, a := range answers {
-		s := a.Status
-		if s == nil {
-			continue
-		}
-		older := newest == nil || len(newest.GetMembers()) == 0 && len(s.GetMembers()) > 0
-		if !older && len(s.GetMembers()) > 0 {
-			older = cmp.Or(cmp.Compare(s.GetRecoveryEpoch(), newest.GetRecoveryEpoch()), cmp.Compare(s.GetTerm(), newest.GetTerm()),
-				cmp.Compare(seen(s), seen(newest))) > 0
-		}
-		if older {
-			newest = s
-		}
+func viewMember(m *survey.Member) *memberView {
+	view := &memberView{
+		Name: m.Name, Role: m.Role, ClientAddress: m.Address, Error: m.Err, NewestClusterVersion: m.Listing.GetNewestClusterVersion(),
+		LagEntries: m.Lag, Digest: m.Digest, namesake: m.Namesake, asked: m.Answer,
 	}
-	return newest
-}
-
-// seen returns the log index up to which a member knows the changes of the configuration. After a
-// start, it applies its log only once there is a leader.
-func seen(s *ballastv1.StatusResponse) uint64 {
-	if s.GetLeader() == "" {
-		return max(s.GetAppliedIndex(), s.GetLastLogIndex())
+	if m.Status != nil {
+		view.answered(m.Status)
 	}
-	return s.GetAppliedIndex()
-}
-
-func (v *statusView) listMembers(newest *ballastv1.StatusResponse, answers []client.MemberStatus) {
-	byID := make(map[string]*memberView)
-	byAddress := make(map[string]*memberView)
-	for _, m := range newest.GetMembers() {
-		member := &memberView{
-			Name: m.GetName(), Role: "voter", ClientAddress: m.GetClientAddress(), Error: "did not answer",
-			NewestClusterVersion: m.GetNewestClusterVersion(),
-		}
-		if member.voter = m.GetRole() == ballastv1.Role_ROLE_VOTER; !member.voter {
-			member.Role = "non-voter"
-		} else {
-			v.Voters++
-		}
-		byID[m.GetId()], byAddress[m.GetClientAddress()] = member, member
-		v.Members = append(v.Members, member)
-	}
-	for _, a := range answers {
-		if a.Status == nil {
-			v.addSilent(byAddress[a.Endpoint], a)
-			continue
-		}
-		member := byID[a.Status.GetId()]
-		if member == nil {
-			member = &memberView{Name: a.Status.GetName(), Role: "unknown", ClientAddress: a.Status.GetClientAddress()}
-			byID[a.Status.GetId()] = member
-			v.Members = append(v.Members, member)
-		}
-		member.answered(a.Status)
-		member.asked = a
-	}
-	v.findNamesakes()
-	slices.SortFunc(v.Members, func(a, b *memberView) int { return strings.Compare(a.Name, b.Name) })
-	for _, m := range v.Members {
-		if m.voter && m.Reachable && !doctor.Starts(m.status) {
-			v.ReachableVoters++
-		}
-	}
-}
-
-// findNamesakes notes the silent members whose name a process with another data directory uses. If
-// that directory was replaced, the member is listed only once.
-func (v *statusView) findNamesakes() {
-	for _, other := range slices.Clone(v.Members) {
-		s := other.status
-		i := slices.IndexFunc(v.Members, func(m *memberView) bool { return m.Role != "unknown" && m.Name == other.Name && !m.Reachable })
-		sameHistory := s.GetClusterId() == v.ClusterID && s.GetRecoveryEpoch() == v.RecoveryEpoch && !conditions.Halted(s)
-		if i < 0 || s == nil || s.GetLeader() != "" || !sameHistory {
-			continue
-		}
-		v.Members[i].namesake = s
-		if doctor.Replaced(s) {
-			v.Members[i].Error = "runs on a data directory that a newer one has replaced"
-			v.Members = slices.DeleteFunc(v.Members, func(m *memberView) bool { return m == other })
-		}
-	}
-}
-
-// addSilent records why an endpoint did not answer. An endpoint that is not in the configuration
-// may be another name for a listed member. So it is shown only if there is no configuration.
-func (v *statusView) addSilent(member *memberView, a client.MemberStatus) {
-	if member == nil && v.Voters > 0 {
-		return
-	}
-	if member == nil {
-		member = &memberView{Name: a.Endpoint, Role: "unknown", ClientAddress: a.Endpoint}
-		v.Members = append(v.Members, member)
-	}
-	if !member.Reachable {
-		member.Error, member.refused = cli.InWords(a.Err), cli.RoleRefused(a.Err)
-	}
+	return view
 }
 
 func (m *memberView) answered(s *ballastv1.StatusResponse) {
 	pid := s.GetPid()
-	m.status, m.Reachable, m.Error, m.refused = s, true, "", false
+	m.status, m.Reachable = s, true
 	m.State, m.PID, m.Term, m.Version = s.GetState(), &pid, s.GetTerm(), s.GetVersion()
 	if applied := s.GetAppliedIndex(); !doctor.Starts(s) {
 		m.AppliedIndex = &applied
 	}
 	m.OldestClusterVersion, m.NewestClusterVersion = s.GetOldestClusterVersion(), s.GetNewestClusterVersion()
 	m.memberDetail = viewDetail(s)
-	if m.ClientAddress == "" {
-		m.ClientAddress = s.GetClientAddress()
-	}
 }
 
-// findLeader finds the leader, and counts the voters that replicate from it.
-func (v *statusView) findLeader() {
-	v.Leader = doctor.Leader(v.evidence(doctor.Callers{}).Members)
-	for _, m := range v.Members {
-		if !m.voter || m.Name != v.Leader {
-			continue
-		}
-		m.Role = "leader"
-		v.Term, v.WriteProblem = m.Term, m.status.GetWriteProblem()
-		if m.status.GetActivity() != "" { // an older leader does not report them
-			stuck := slices.DeleteFunc(conditions.Of(m.status), func(c conditions.Condition) bool { return !conditions.NotReplicating.Is(c) })
-			v.ReplicatingVoters = new(v.Voters - len(stuck))
-		}
+// addLeader adds what only the leader knows.
+func (v *statusView) addLeader(s *ballastv1.StatusResponse) {
+	v.Term, v.WriteProblem = s.GetTerm(), s.GetWriteProblem()
+	if s.GetActivity() != "" { // an older leader does not report which voters replicate
+		stuck := slices.DeleteFunc(conditions.Of(s), func(c conditions.Condition) bool { return !conditions.NotReplicating.Is(c) })
+		v.ReplicatingVoters = new(v.Voters - len(stuck))
 	}
 }
 
@@ -274,59 +180,6 @@ func (v *statusView) countCopies() {
 	tally, lacking := v.evidence(doctor.Callers{}).Copies()
 	if (tally.Least > 0 || len(lacking) > 0) && !v.twoHistories() {
 		v.HistoryCopies, v.HistoryMissing = &tally.Least, tally.Lost
-	}
-}
-
-func (v *statusView) measureLag() {
-	newest := uint64(0)
-	for _, m := range v.Members {
-		if !v.leftBehind(m) {
-			newest = max(newest, m.status.GetCommitIndex(), m.status.GetAppliedIndex())
-		}
-	}
-	for _, m := range v.Members {
-		if m.status != nil && !doctor.Starts(m.status) && !v.leftBehind(m) {
-			lag := newest - m.status.GetAppliedIndex()
-			m.LagEntries = &lag
-		}
-	}
-}
-
-// compareDigests finds the newest checkpoint that every answering member has. It ignores members
-// without any checkpoint: a new member has no state yet.
-func (v *statusView) compareDigests() {
-	digests := make(map[uint64]map[*memberView]string)
-	answered := 0
-	for _, m := range v.Members {
-		if m.Role == "unknown" || len(m.status.GetCheckpoints()) == 0 {
-			continue
-		}
-		answered++
-		for _, c := range m.status.GetCheckpoints() {
-			if digests[c.GetIndex()] == nil {
-				digests[c.GetIndex()] = make(map[*memberView]string)
-			}
-			digests[c.GetIndex()][m] = hex.EncodeToString(c.GetDigest())
-		}
-	}
-	for index, of := range digests {
-		if len(of) == answered && index > v.DigestIndex {
-			v.DigestIndex = index
-		}
-	}
-	if v.DigestIndex == 0 {
-		return
-	}
-	equal, first := true, ""
-	for m, digest := range digests[v.DigestIndex] {
-		m.Digest, m.DigestIndex = digest, v.DigestIndex
-		if first == "" {
-			first = digest
-		}
-		equal = equal && digest == first
-	}
-	if answered > 1 {
-		v.DigestsEqual = &equal
 	}
 }
 

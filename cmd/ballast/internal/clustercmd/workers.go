@@ -16,21 +16,8 @@ import (
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/doctor"
+	"github.com/ballastdb/ballast/views/survey"
 )
-
-// workerView is a worker's process in JSON, or a worker that has none.
-type workerView struct {
-	Kind string `json:"kind"`
-	Name string `json:"name"`
-	Host string `json:"host"`
-	// State is active or standby. Without a process it is missing, or unknown if the leader is new.
-	State   string `json:"state"`
-	Version string `json:"version"`
-	// LagEntries and LagSeconds are null unless it is active.
-	LagEntries *uint64 `json:"lag_entries"`
-	LagSeconds *uint64 `json:"lag_seconds"`
-	Problem    string  `json:"problem"`
-}
 
 // callersTimeout limits the questions about workers and tokens.
 const callersTimeout = 2 * time.Second
@@ -38,11 +25,9 @@ const callersTimeout = 2 * time.Second
 // askAboutCallers asks the leader for workers and tokens. What an older leader does not know, or
 // this caller may not see, is left out.
 func askAboutCallers(ctx context.Context, c *client.Client, v *statusView) (callers doctor.Callers) {
-	at := slices.IndexFunc(v.Members, func(m *memberView) bool { return m.Name == v.Leader && m.Reachable })
-	if at < 0 {
+	if v.Leader == "" {
 		return callers
 	}
-	callers.LeaderVersion = v.Members[at].Version
 	// A member that is down may have used up the command's time.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callersTimeout)
 	defer cancel()
@@ -56,31 +41,8 @@ func askAboutCallers(ctx context.Context, c *client.Client, v *statusView) (call
 
 // addCallers adds the workers, and the problems of workers and tokens.
 func (v *statusView) addCallers(callers doctor.Callers) {
-	for _, w := range callers.Workers.GetWorkers() {
-		if len(w.GetProcesses()) == 0 {
-			none := workerView{Kind: w.GetKind(), Name: w.GetName(), State: "missing"}
-			if callers.Workers.GetIncomplete() {
-				none.State = "unknown"
-			}
-			v.Workers = append(v.Workers, none)
-		}
-		for _, p := range w.GetProcesses() {
-			v.Workers = append(v.Workers, viewProcess(w, p))
-		}
-	}
+	v.Workers = survey.Workers(callers.Workers)
 	v.diagnose(callers)
-}
-
-func viewProcess(w *ballastv1.Worker, p *ballastv1.WorkerProcess) workerView {
-	v := workerView{
-		Kind: w.GetKind(), Name: w.GetName(), Host: p.GetHost(), State: "standby", Version: doctor.WorkerVersion(p), Problem: p.GetProblem(),
-	}
-	if !p.GetStandby() {
-		v.State = "active"
-		v.LagEntries = new(p.GetLagEntries())
-		v.LagSeconds = new(uint64(p.GetLagSeconds()))
-	}
-	return v
 }
 
 // writeWorkers writes the table of workers, if there are any.
