@@ -16,6 +16,10 @@ import (
 func checkAnswers(c *diagnosis) {
 	all, _ := c.voters()
 	switch {
+	case len(c.answering()) == 0 && slices.ContainsFunc(c.Members, cannotCheckTokens):
+		c.add(conditions.NobodyAnswers.New("the cluster may have lost its majority: no member that was reached can check your token "+
+			"or session%s", reasons(c.Members)).
+			Advise("start the members that are down; to see which, run ballast status with a certificate, which needs no leader"))
 	case len(c.answering()) == 0 && c.NeedsTLS:
 		c.add(conditions.CertificatesMissing.New(CertificatesMissing))
 	case len(c.answering()) == 0 && c.NoAddresses:
@@ -42,6 +46,11 @@ func checkAnswers(c *diagnosis) {
 			c.stranger(m)
 		}
 	}
+}
+
+// cannotCheckTokens reports whether a member runs, but is not in touch with a leader.
+func cannotCheckTokens(m *Member) bool {
+	return strings.Contains(m.Err, "cannot check whether the token")
 }
 
 // CertificatesMissing is for callers whose connection was closed. A member with TLS does that to a
