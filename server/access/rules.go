@@ -43,9 +43,9 @@ func Rules() Table {
 		ballastv1.MoneyService_GetHold_FullMethodName:        lookup,
 		ballastv1.MoneyService_ListHolds_FullMethodName:      lookup,
 		ballastv1.MoneyService_LeaseTopUps_FullMethodName:    writer,
-		ballastv1.MoneyService_GetTopUp_FullMethodName:       reader,
+		ballastv1.MoneyService_GetTopUp_FullMethodName:       console,
 		ballastv1.MoneyService_ListTopUps_FullMethodName:     reader,
-		ballastv1.MoneyService_GetTopUpPolicy_FullMethodName: reader,
+		ballastv1.MoneyService_GetTopUpPolicy_FullMethodName: console,
 		ballastv1.MoneyService_Watch_FullMethodName:          reader,
 		ballastv1.MoneyService_GetPastBalance_FullMethodName: charger,
 
@@ -84,7 +84,7 @@ func Rules() Table {
 
 		// The service requires the role that the worker's kind needs.
 		ballastv1.WorkerService_ReportWorker_FullMethodName: {Least: tlsauth.Reader, Archivers: true},
-		ballastv1.WorkerService_ListWorkers_FullMethodName:  reader,
+		ballastv1.WorkerService_ListWorkers_FullMethodName:  console,
 
 		ballastv1.BooksService_ExportAccounts_FullMethodName: console,
 		ballastv1.BooksService_ExportEntries_FullMethodName:  reader,
