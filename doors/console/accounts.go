@@ -139,7 +139,8 @@ func (v *pageRequest) readTotals(page *accountList, request *ballastv1.ListAccou
 	for _, l := range ledgers {
 		answer := &ballastv1.ListAccountsResponse{}
 		request.Ledger = l.GetName()
-		if v.client.Read(ctx, ballastv1.MoneyService_ListAccounts_FullMethodName, request, answer) != nil {
+		if err := v.client.Read(ctx, ballastv1.MoneyService_ListAccounts_FullMethodName, request, answer); err != nil {
+			v.omit("The number of accounts and their total balance", err)
 			page.Total, page.Balances = 0, nil
 			return
 		}

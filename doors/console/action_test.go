@@ -1,7 +1,6 @@
 package console_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"html"
 	"io"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
+	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -44,12 +44,10 @@ func (s *site) send(path string, fields url.Values, status int, texts ...string)
 	return page
 }
 
-// signInAs opens a writer's link of a member without TLS.
+// signInAs opens a writer's link.
 func (s *site) signInAs(user string) {
 	s.t.Helper()
-	var link struct{ Path string }
-	must(s.t, json.Unmarshal([]byte(s.send("links", url.Values{"user": {user}}, 200)), &link))
-	s.see(200, "GET", link.Path, "You are signed in")
+	s.see(200, "GET", s.newLink(user, "writer"), "You are signed in")
 }
 
 var hiddenField = regexp.MustCompile(`<input type="hidden" name="([^"]*)" value="([^"]*)">`)
@@ -72,11 +70,19 @@ func TestOnlyAWriterActs(t *testing.T) {
 	form := url.Values{"account": {"ann"}, "id": {"console-" + strings.Repeat("a", 26)}, "reason": {"fraud"}}
 	s.read("?q=ann", "Read-only", "!Freeze")
 	s.send("freeze", form, 403, "This session is read-only")
-	s.send("links", url.Values{"user": {"a: b"}}, 409)
+	s.send("links", url.Values{"user": {"eve"}}, 401)
 	s.signInAs("eve")
 	s.read("freeze?"+form.Encode()+"&review=yes", "What will happen") // an address alone does nothing
 	s.read("?q=ann", "Freeze", "!Frozen")
 	s.send("freeze", url.Values{"account": {"ann"}, "reason": {"fraud"}}, 400, "This form is incomplete")
+	s.send("leave", nil, 200, "You are signed out")
+	s.send("freeze", form, 401)
+
+	s.failCalls(func(string) error { return nil }) // this console has no TLS
+	s.send("freeze", form, 403, "This session is read-only")
+	s.send("links", url.Values{"user": {"a: b"}}, 409)
+	s.signInAs("eve")
+	s.read("?q=ann", "Freeze")
 	s.send("leave", nil, 200, "You are signed out")
 	s.send("freeze", form, 403)
 }
@@ -191,11 +197,13 @@ func TestReviewKnowsOfMoneyThatGoesBack(t *testing.T) {
 func TestUnansweredActionIsOfferedAgain(t *testing.T) {
 	s := open(t)
 	s.customer("ann")
-	closed, err := client.New([]string{strings.TrimPrefix(s.url, "http://")})
+	closed, err := client.New([]string{strings.TrimPrefix(s.url, "https://")})
 	must(t, err)
 	must(t, closed.Close())
+	eve := s.client.As(s.member.Token(t, callername.NewSessionToken("eve"), "writer"))
+	defer eve.Close()
 	var through atomic.Pointer[client.Client]
-	through.Store(s.client)
+	through.Store(eve)
 	server := httptest.NewServer(console.New(console.Config{
 		Links: &console.Links{},
 		Clock: time.Now, Client: func(string) (*client.Client, func(), error) { return through.Load(), func() {}, nil },
@@ -209,7 +217,7 @@ func TestUnansweredActionIsOfferedAgain(t *testing.T) {
 	if offered.Encode() != sent.Encode() {
 		t.Errorf("it offers %v after %v", offered, sent)
 	}
-	through.Store(s.client)
+	through.Store(eve)
 	s.send("goodwill", offered, 200, "Done.", "Available 105.00")
 }
 

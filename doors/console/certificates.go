@@ -7,6 +7,7 @@ import (
 	"time"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/survey"
 )
 
 // certificatesAge is how old the shown certificates may be. A handshake for every page would cost
@@ -40,24 +41,27 @@ func (c *certificates) put(address string, certificate *ballastv1.Certificate) {
 	c.known[address] = seen{certificate, time.Now()}
 }
 
-// addCertificates adds the certificate that each answering member presents to new connections.
-func (c *console) addCertificates(ctx context.Context, members []*member) {
+// certificatesOf returns the certificate that each answering member presents to new connections.
+func (c *console) certificatesOf(ctx context.Context, members []*survey.Member) []*ballastv1.Certificate {
+	all := make([]*ballastv1.Certificate, len(members))
 	var looking sync.WaitGroup
-	for _, m := range members {
+	for i, m := range members {
 		if m.Status == nil {
 			continue
 		}
-		address := m.answer.Endpoint
-		if m.Certificate = c.certificates.get(address); m.Certificate != nil {
+		address := m.Answer.Endpoint
+		all[i] = c.certificates.get(address)
+		if all[i] != nil {
 			continue
 		}
 		looking.Go(func() {
 			// After an error, the page says that the certificate is unknown.
 			if shown, err := c.Certificate(ctx, address); err == nil {
-				m.Certificate = shown
+				all[i] = shown
 				c.certificates.put(address, shown)
 			}
 		})
 	}
 	looking.Wait()
+	return all
 }

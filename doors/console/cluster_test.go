@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/survey"
 )
 
 // A member on a read-only file system has not measured its disk.
@@ -15,7 +17,8 @@ func TestAnUnmeasuredDiskDoesNotLookFull(t *testing.T) {
 		"not known": {Problem: "read-only file system"},
 		"0 B free":  {SizeBytes: 100},
 	} {
-		page := &cluster{Members: []*member{{Name: "node-1", Status: &ballastv1.StatusResponse{Disk: disk}}}}
+		answers := []client.MemberStatus{{Status: &ballastv1.StatusResponse{Name: "node-1", Disk: disk}}}
+		page := &cluster{Cluster: survey.Of(answers, why)}
 		w := httptest.NewRecorder()
 		write(w, http.StatusOK, "cluster", &view{Body: page})
 		if !strings.Contains(w.Body.String(), `data-name="Disk">`+want) {

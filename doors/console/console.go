@@ -59,6 +59,9 @@ type Config struct {
 	Clock func() time.Time
 	// Certificate returns what the member at a client address presents. It is nil without TLS.
 	Certificate func(ctx context.Context, address string) (*ballastv1.Certificate, error)
+	// ExpiringTokens returns the tokens that expire soon. A session may not list tokens, but any
+	// reader of all ledgers may know these, as from the metrics. May be nil.
+	ExpiringTokens func() []*ballastv1.Token
 }
 
 type console struct {
@@ -87,40 +90,55 @@ var templates = func() map[string]*template.Template {
 func New(cfg Config) http.Handler {
 	c := &console{Config: cfg, certificates: certificates{known: map[string]seen{}}}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+customerPath+"{$}", func(w http.ResponseWriter, r *http.Request) {
-		if r.FormValue("top") != "" {
-			c.serve(reportTime, (*pageRequest).spenders)(w, r)
-		} else {
-			c.serve(answerTime, (*pageRequest).search)(w, r)
-		}
-	})
-	mux.HandleFunc("GET "+accountsPath, c.serve(reportTime, (*pageRequest).accountsFile))
-	mux.HandleFunc("GET "+booksPath, c.serve(reportTime, (*pageRequest).books))
-	mux.HandleFunc("GET "+journalPath, c.serve(reportTime, (*pageRequest).journal))
-	mux.HandleFunc("GET "+roundedPath, c.serve(reportTime, (*pageRequest).roundedJournal))
-	mux.HandleFunc("GET "+workbookPath, c.serve(reportTime, (*pageRequest).workbook))
-	mux.HandleFunc("GET "+clusterPath, c.serve(answerTime, (*pageRequest).cluster))
-	for _, a := range actions {
-		mux.HandleFunc("GET "+Path+a.Name, c.serve(answerTime, a.serve))
-		mux.HandleFunc("POST "+Path+a.Name, c.serve(answerTime, a.serve))
+	for pattern, handler := range c.routes() {
+		mux.HandleFunc(pattern, handler)
 	}
-	mux.HandleFunc("POST "+Path+"links", c.makeLink)
-	mux.HandleFunc("GET "+Path+"enter", c.enter)
-	mux.HandleFunc("POST "+Path+"leave", c.leave)
-	if c.Login != nil {
-		mux.HandleFunc("GET "+loginPath, c.loginStep(c.beginLogin))
-		mux.HandleFunc("GET "+callbackPath, c.loginStep(c.finishLogin))
-	}
-	kept := http.StripPrefix(Path, http.FileServerFS(files))
-	mux.HandleFunc("GET "+Path+"files/{name}", func(w http.ResponseWriter, r *http.Request) {
-		// A new version has a new address.
-		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
-		kept.ServeHTTP(w, r)
-	})
-	mux.HandleFunc(Path, func(w http.ResponseWriter, _ *http.Request) {
-		c.notice(w, http.StatusNotFound, notice{Title: "There is no such page", Text: "Search for an account above, or choose a page."})
-	})
 	return guarded(mux)
+}
+
+// routes returns the handlers by their patterns.
+func (c *console) routes() map[string]http.HandlerFunc {
+	routes := map[string]http.HandlerFunc{
+		"GET " + customerPath + "{$}":  c.firstPage,
+		"GET " + accountsPath:          c.serve(reportTime, (*pageRequest).accountsFile),
+		"GET " + booksPath:             c.serve(reportTime, (*pageRequest).books),
+		"GET " + journalPath:           c.serve(reportTime, (*pageRequest).journal),
+		"GET " + roundedPath:           c.serve(reportTime, (*pageRequest).roundedJournal),
+		"GET " + workbookPath:          c.serve(reportTime, (*pageRequest).workbook),
+		"GET " + clusterPath:           c.serve(answerTime, (*pageRequest).cluster),
+		"POST " + Path + "links":       c.makeLink,
+		"GET " + Path + "enter":        c.enter,
+		"POST " + Path + "leave":       c.leave,
+		"GET " + Path + "files/{name}": serveFile,
+		Path:                           c.noSuchPage,
+	}
+	for _, a := range actions {
+		routes["GET "+Path+a.Name] = c.serve(answerTime, a.serve)
+		routes["POST "+Path+a.Name] = c.serve(answerTime, a.serve)
+	}
+	if c.Login != nil {
+		routes["GET "+loginPath] = c.loginStep(c.beginLogin)
+		routes["GET "+callbackPath] = c.loginStep(c.finishLogin)
+	}
+	return routes
+}
+
+func (c *console) firstPage(w http.ResponseWriter, r *http.Request) {
+	if r.FormValue("top") != "" {
+		c.serve(reportTime, (*pageRequest).spenders)(w, r)
+	} else {
+		c.serve(answerTime, (*pageRequest).search)(w, r)
+	}
+}
+
+func serveFile(w http.ResponseWriter, r *http.Request) {
+	// A new version has a new address.
+	w.Header().Set("Cache-Control", "max-age=31536000, immutable")
+	http.StripPrefix(Path, http.FileServerFS(files)).ServeHTTP(w, r)
+}
+
+func (c *console) noSuchPage(w http.ResponseWriter, _ *http.Request) {
+	c.notice(w, http.StatusNotFound, notice{Title: "There is no such page", Text: "Search for an account above, or choose a page."})
 }
 
 // policy lets a page load from and connect to this member only, and forbids other sites to frame

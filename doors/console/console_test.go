@@ -1,7 +1,6 @@
 package console_test
 
 import (
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"strings"
@@ -39,40 +38,31 @@ func TestNamesStayText(t *testing.T) {
 	}
 }
 
-func TestClusterSaysWhatIsWrong(t *testing.T) {
-	s := open(t)
-	s.see(200, "GET", "/console/cluster", "1 finding", "node-1 leads", "one voter is all there is", "<b>Do:</b> add two more members")
-	s.see(404, "GET", "/console/nothing", "There is no such page")
-	s.see(200, "GET", "/console/files/style.css?v=1", "prefers-color-scheme")
-}
-
 // A link signs one browser in, once.
 func TestLinkWorksOnce(t *testing.T) {
-	s := open(t).signedIn()
+	s := open(t)
+	s.see(200, "POST", "/console/leave")
 	s.see(401, "GET", "/console/", "Sign in", "This browser is not signed in", "ballast console")
-	made, _ := s.see(200, "POST", "/console/links")
-	var link struct{ Path string }
-	must(t, json.Unmarshal([]byte(made), &link))
-	s.see(200, "HEAD", link.Path) // a program that checks links in mails
-	_, header := s.see(200, "GET", link.Path, `content="0; url=/console/"`)
+	link := s.newLink("", "reader")
+	s.see(200, "HEAD", link) // a program that checks links in mails
+	_, header := s.see(200, "GET", link, `content="0; url=/console/"`)
 	if session := header.Get("Set-Cookie"); !strings.Contains(session, "HttpOnly; Secure; SameSite=Strict") {
 		t.Errorf("the session is %s", session)
 	}
 	s.see(200, "GET", "/console/", "Find a customer", "Sign out")
-	s.see(410, "GET", link.Path, "A link works once", `<a href="/console/">Already signed in?`)
+	s.see(410, "GET", link, "A link works once", `<a href="/console/">Already signed in?`)
 	s.see(200, "POST", "/console/leave", "You are signed out")
 	s.see(401, "GET", "/console/")
 }
 
 // A reader who opens a page before signing in gets there by the link, and never to another site.
 func TestSignInLeadsBack(t *testing.T) {
-	s := open(t).signedIn()
+	s := open(t)
+	s.see(200, "POST", "/console/leave")
 	enter := func(to string) {
 		t.Helper()
-		made, _ := s.see(200, "POST", "/console/links")
-		var link struct{ Path string }
-		must(t, json.Unmarshal([]byte(made), &link))
-		s.see(200, "GET", link.Path, `content="0; url=`+to+`"`, `<a href="`+to+`">Open the console`)
+		link := s.newLink("", "reader")
+		s.see(200, "GET", link, `content="0; url=`+to+`"`, `<a href="`+to+`">Open the console`)
 	}
 	s.see(401, "GET", "/console/?q=ann%22+b&zone=Europe%2FParis", "Sign in")
 	enter("/console/?q=ann%22&#43;b&amp;zone=Europe%2FParis")

@@ -62,12 +62,13 @@ func (v *pageRequest) customer(account *ballastv1.Account, found *matches) (err 
 	if page.credit, err = v.readCredit(account); err != nil {
 		return err
 	}
-	for _, read := range []func(*customer) error{v.readReceipt, v.readHolds, v.readTopUps, v.readHistory} {
+	for _, read := range []func(*customer) error{v.readReceipt, v.readHolds, v.readHistory} {
 		if err := read(page); err != nil {
 			return err
 		}
 	}
 	if !account.GetSystem() {
+		v.omit("The top-ups", v.readTopUps(page))
 		page.Usage = v.readUsage(page)
 	}
 	return v.render(http.StatusOK, "customer", cmp.Or(nameOf(account), account.GetId()), page)
@@ -131,10 +132,16 @@ func (v *pageRequest) readHolds(page *customer) error {
 	})
 	page.MoreHolds = part.Next
 	for _, hold := range part.Items {
-		first, _ := v.client.Entry(v.ctx, hold.GetFirstSequence(), client.Stale()) // without it, the hold's id is shown
-		page.Holds = append(page.Holds, openHold{hold, cmp.Or(first.GetReference(), hold.GetId())})
+		page.Holds = append(page.Holds, openHold{hold, cmp.Or(v.referenceOf(hold), hold.GetId())})
 	}
 	return err
+}
+
+// referenceOf returns the reference of a hold's first entry. It is empty if that entry has expired.
+func (v *pageRequest) referenceOf(hold *ballastv1.HoldRecord) string {
+	first, err := v.entryIfShown(hold.GetFirstSequence())
+	v.omit("The reference of a hold", err)
+	return first.GetReference()
 }
 
 // Payer returns the account that has the money.

@@ -1,12 +1,11 @@
 package console_test
 
 import (
-	"errors"
+	"encoding/json"
 	"html"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
-	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
@@ -15,7 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/doors/console"
+	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -24,10 +23,11 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// site is one real member with a console, and a browser that looks at it.
+// site is one real member with TLS and a console, and a browser that is signed in as a reader.
 type site struct {
 	t       *testing.T
 	client  *client.Client
+	member  testmember.Secured
 	host    string
 	url     string
 	browser *http.Client
@@ -43,35 +43,30 @@ func openAt(t *testing.T, version uint32) *site {
 	t.Helper()
 	t.Parallel() // most of a test is the wait for the first election
 	host := testmember.Host()
-	s := &site{t: t, host: host, url: "http://" + testaddr.Of(host, 7431)}
-	s.browser = &http.Client{Transport: &http.Transport{}, Timeout: 30 * time.Second}
+	member := testmember.StartWithTLS(t, version, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
+	s := &site{t: t, client: member.Operator, member: member, host: host, url: "https://" + testaddr.Of(host, 7431)}
+	s.browser = &http.Client{Transport: &http.Transport{TLSClientConfig: member.Trust.Clone()}, Timeout: 30 * time.Second}
 	s.browser.Jar, _ = cookiejar.New(nil) // never fails
-	s.client = testmember.StartAt(t, version, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
 	t.Cleanup(s.browser.CloseIdleConnections)
 	_, err := s.client.CreateLedger(t.Context(), "usd", "USD", 2)
 	must(t, err)
+	s.see(200, "GET", s.newLink("", "reader"), "You are signed in")
 	return s
 }
 
-// signedIn is a console of the same member that asks browsers to sign in: it accepts the reader's
-// token "good".
-func (s *site) signedIn() *site {
-	server := httptest.NewTLSServer(console.New(console.Config{
-		Clock:    time.Now,
-		Links:    &console.Links{},
-		Client:   func(string) (*client.Client, func(), error) { return s.client, func() {}, nil },
-		Describe: func(string) (string, bool) { return "console-abcdefgh.ann", false },
-		Caller: func(r *http.Request) (string, error) {
-			if r.Header.Get("Authorization") != "Bearer good" {
-				return "", errors.New("the token is not known")
-			}
-			return "good", nil
-		},
-	}))
-	s.t.Cleanup(server.Close)
-	browser := server.Client()
-	browser.Jar, _ = cookiejar.New(nil) // never fails
-	return &site{t: s.t, client: s.client, url: server.URL, browser: browser}
+// newLink returns the path of a sign-in link, which it makes as ballast console does.
+func (s *site) newLink(user, role string, ledgers ...string) string {
+	s.t.Helper()
+	request, err := http.NewRequestWithContext(s.t.Context(), "POST", s.url+"/console/links", strings.NewReader("user="+user))
+	must(s.t, err)
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	request.Header.Set("Authorization", "Bearer "+string(s.member.Token(s.t, callername.NewSessionToken(user), role, ledgers...)))
+	answer, err := s.browser.Do(request)
+	must(s.t, err)
+	defer answer.Body.Close()
+	var link struct{ Path string }
+	must(s.t, json.NewDecoder(answer.Body).Decode(&link))
+	return link.Path
 }
 
 var must = testcheck.Must
@@ -81,9 +76,6 @@ func (s *site) see(status int, method, path string, texts ...string) (string, ht
 	s.t.Helper()
 	request, err := http.NewRequestWithContext(s.t.Context(), method, s.url+path, nil)
 	must(s.t, err)
-	if method == http.MethodPost {
-		request.Header.Set("Authorization", "Bearer good")
-	}
 	answer, err := s.browser.Do(request)
 	must(s.t, err)
 	defer answer.Body.Close()
@@ -103,7 +95,8 @@ func (s *site) see(status int, method, path string, texts ...string) (string, ht
 
 var (
 	digits = regexp.MustCompile(`<span class="(?:thousands|fine)">(\d+)</span>`)
-	markup = regexp.MustCompile(`<[^>]*>`)
+	// markup includes the caller that nearly all rows have.
+	markup = regexp.MustCompile(`<span>by cert:ops</span>|<[^>]*>`)
 )
 
 // textOf returns what a user reads in a page.
@@ -121,12 +114,20 @@ func (s *site) read(path string, texts ...string) string {
 
 func (s *site) expect(page string, texts ...string) {
 	s.t.Helper()
+	if lacks := unmet(page, texts); len(lacks) > 0 {
+		s.t.Errorf("expected %q in:\n%s", lacks, textOf(page))
+	}
+}
+
+// unmet returns the expectations that a page does not meet.
+func unmet(page string, texts []string) (lacks []string) {
 	shown := textOf(page)
 	for _, text := range texts {
 		if wanted, absent := strings.CutPrefix(text, "!"); strings.Contains(shown, wanted) == absent {
-			s.t.Errorf("expected %q in:\n%s", text, shown)
+			lacks = append(lacks, text)
 		}
 	}
+	return lacks
 }
 
 // link returns the address of the link with a text, without the console's path.

@@ -65,12 +65,11 @@ func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	if err != nil {
 		return nil, err
 	}
-	first, _ := v.client.Entry(v.ctx, hold.GetFirstSequence(), v.read()...) // without it, only the reference is missing
 	held := f.text(hold.GetRemaining())
 	f.Button = "Release " + held
 	f.Facts = []fact{
 		{Name: "Hold", Value: held + ", entry #" + strconv.FormatUint(hold.GetFirstSequence(), 10)},
-		{Name: "Reference", Value: first.GetReference()},
+		{Name: "Reference", Value: v.referenceOf(hold)},
 		{Name: "Made", At: hold.GetCreated()},
 		{Name: "Expires", At: hold.GetExpires()},
 	}

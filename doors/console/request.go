@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -25,6 +26,8 @@ type pageRequest struct {
 	fresh bool
 	query string
 	state *ballastv1.ReadState // from the newest answer
+	// omitted has the parts that the page lacks, each with the reason.
+	omitted map[string]string
 }
 
 // serve returns a handler that calls answer with the user's credentials, and explains its error.
@@ -49,7 +52,7 @@ func (c *console) serve(limit time.Duration, answer func(*pageRequest) error) ht
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(2 * limit))
 		ctx, cancel := context.WithTimeout(r.Context(), limit)
 		defer cancel()
-		v := &pageRequest{console: c, session: user, ctx: ctx, w: w, r: r, client: asks}
+		v := &pageRequest{console: c, session: user, ctx: ctx, w: w, r: r, client: asks, omitted: map[string]string{}}
 		v.readCalendar()
 		if err := answer(v); err != nil {
 			c.failed(w, r, err)
@@ -66,9 +69,18 @@ func (v *pageRequest) read(more ...client.ReadOption) []client.ReadOption {
 	return append(options, client.Stale())
 }
 
+// omit makes the page say that a part could not be read, unless err is nil. Use it for every error
+// that does not fail the whole page.
+func (v *pageRequest) omit(part string, err error) {
+	if err != nil {
+		v.omitted[part] = strings.TrimSuffix(why(err), ".")
+	}
+}
+
 // assetOf returns what a ledger counts, such as EUR. It is empty if the ledger cannot be read.
 func (v *pageRequest) assetOf(ledger string) string {
-	found, _ := v.client.Ledger(v.ctx, ledger, client.Stale())
+	found, err := v.client.Ledger(v.ctx, ledger, client.Stale())
+	v.omit("The ledger's asset", err)
 	return found.GetAsset()
 }
 
@@ -89,6 +101,7 @@ type view struct {
 	calendar
 	Title, Page, Query string
 	State              *ballastv1.ReadState
+	Omitted            map[string]string
 	Body               any
 }
 
@@ -96,6 +109,7 @@ type view struct {
 func (v *pageRequest) render(status int, name, title string, body any) error {
 	write(v.w, status, name, &view{
 		session: v.session, calendar: v.calendar, Title: inert(title), Page: name, Query: v.query, State: v.state, Body: body,
+		Omitted: v.omitted,
 	})
 	return nil
 }

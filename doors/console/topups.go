@@ -30,13 +30,10 @@ type topUps struct {
 }
 
 func (v *pageRequest) readTopUps(page *customer) error {
-	if page.Account.GetSystem() {
-		return nil
-	}
 	payer := page.Payer().GetId()
 	policy, err := v.client.GetTopUpPolicy(v.ctx, payer, v.read()...)
 	switch {
-	case errors.Is(err, client.ErrNoTopUpPolicy), denied(err):
+	case errors.Is(err, client.ErrNoTopUpPolicy):
 		return nil
 	case err != nil || policy.GetPolicy().GetOff() && policy.GetOpenTopUp() == "":
 		return err
@@ -48,9 +45,6 @@ func (v *pageRequest) readTopUps(page *customer) error {
 	if id := policy.GetOpenTopUp(); id != "" {
 		page.TopUps.Open, err = v.client.GetTopUp(v.ctx, id, v.read()...)
 	}
-	if errors.Is(err, client.ErrUnknownTopUp) { // the second read came from a member that lags
-		return nil
-	}
 	return err
 }
 
@@ -59,7 +53,8 @@ func (v *pageRequest) lastDecline(account string) *ballastv1.Entry {
 	ctx, cancel := context.WithTimeout(v.ctx, declineTime)
 	defer cancel()
 	declines := client.Stretch{Kinds: &client.Kinds{declinedTopUp}}
-	for e := range v.client.History(ctx, account, declines, v.read(client.WithPageSize(1))...) {
+	for e, err := range v.client.History(ctx, account, declines, v.read(client.WithPageSize(1))...) {
+		v.omit("The last declined top-up", err)
 		return e
 	}
 	return nil

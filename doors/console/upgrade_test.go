@@ -13,12 +13,13 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
+	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -29,12 +30,15 @@ var releasedServices = []string{
 	"BooksService", "MoneyService", "OperatorService", "SupportService", "TokenService",
 }
 
-// failCalls makes the site a console whose calls reach the member only if fail returns nil.
+// failCalls makes the site a console whose calls reach the member only if fail returns nil. That
+// console has no TLS itself, but its calls arrive in eve's name. They are not restricted, because
+// the oldest members that it imitates do not restrict sessions.
 func (s *site) failCalls(fail func(method string) error) { s.failAfter(0, fail) }
 
 // failAfter does the same as failCalls, but first passes on so many messages of the answer.
 func (s *site) failAfter(messages int, fail func(method string) error) {
-	member, err := grpc.NewClient(testaddr.Of(s.host, 7401), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	member, err := grpc.NewClient(testaddr.Of(s.host, 7401), grpc.WithTransportCredentials(credentials.NewTLS(s.member.Trust)),
+		grpc.WithPerRPCCredentials(s.member.Token(s.t, callername.NewSessionToken("eve"), "operator")))
 	must(s.t, err)
 	proxy := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 		method, _ := grpc.MethodFromServerStream(stream)

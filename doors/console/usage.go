@@ -73,7 +73,8 @@ const spendersShown = 10
 func (v *pageRequest) topSpenders(ctx context.Context, page *customer, shown period.Period) (top []*ballastv1.Spender) {
 	id := page.Account.GetId()
 	for spender, err := range v.client.ListSpenders(ctx, id, wirePeriod(shown), v.read(client.WithPageSize(spendersShown))...) {
-		if err != nil { // the page is of use without them
+		if err != nil {
+			v.omit("The accounts that spent the most", err)
 			return nil
 		}
 		if top = append(top, spender); len(top) == spendersShown {

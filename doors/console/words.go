@@ -30,22 +30,17 @@ var words = template.FuncMap{
 		if nanoseconds > now {
 			return "in " + left(time.Duration(nanoseconds-now))
 		}
-		return "has ended"
+		return "has expired"
 	},
-	"age": func(nanoseconds int64) string { return left(time.Duration(nanoseconds)) },
-	"old": func(nanoseconds int64) bool { return nanoseconds < 0 || nanoseconds > int64(oldAnswer) },
-	"entries": func(n any) string {
-		if count := fmt.Sprint(n); count != "1" {
-			return count + " entries"
-		}
-		return "1 entry"
-	},
-	"count": plural,
-	"used":  func(size, free uint64) uint64 { return size - min(free, size) },
-	"bar":   bar,
-	"meter": meter,
-	"trim":  func(doNot string) string { return strings.TrimPrefix(doNot, "do not ") },
-	"file":  func(name string) string { return Path + "files/" + name + "?v=" + version(name) },
+	"age":     func(nanoseconds int64) string { return left(time.Duration(nanoseconds)) },
+	"old":     func(nanoseconds int64) bool { return nanoseconds < 0 || nanoseconds > int64(oldAnswer) },
+	"entries": entriesInWords,
+	"count":   plural,
+	"used":    func(size, free uint64) uint64 { return size - min(free, size) },
+	"bar":     bar,
+	"meter":   meter,
+	"trim":    func(doNot string) string { return strings.TrimPrefix(doNot, "do not ") },
+	"file":    func(name string) string { return Path + "files/" + name + "?v=" + version(name) },
 }
 
 // meter shows usage as a bar, in the colour of the member's own judgement of the free space. It
@@ -94,6 +89,13 @@ func left(d time.Duration) string {
 		return plural(int(d/time.Hour), "hour")
 	}
 	return plural(int(d/(24*time.Hour)), "day")
+}
+
+func entriesInWords(n any) string {
+	if count := fmt.Sprint(n); count != "1" {
+		return count + " entries"
+	}
+	return "1 entry"
 }
 
 func plural(n int, what string) string {

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
 
 	"github.com/hashicorp/raft"
 
@@ -15,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 )
 
@@ -36,7 +39,7 @@ func (ds *doors) serveHTTP(on net.Listener) {
 	}}
 	pages := console.Config{
 		Client: server.Client, Caller: cfg.Caller, Clock: ds.timeOfDay,
-		Member: ds.dir.Identity().Name, Links: &ds.links, TakeLink: ds.takeLink,
+		Member: ds.dir.Identity().Name, Links: &ds.links, TakeLink: ds.takeLink, ExpiringTokens: ds.expiringTokens,
 	}
 	if ds.TLS != nil {
 		pages.Certificate, pages.Describe = ds.certificateAt, ds.parts.tokens.Describe
@@ -63,6 +66,20 @@ func (ds *doors) serveHTTP(on net.Listener) {
 		<-done
 		return err
 	})
+}
+
+// expiringTokens returns the tokens that this member's metrics report.
+func (ds *doors) expiringTokens() (list []*ballastv1.Token) {
+	if !ds.starting.Ended() {
+		return nil
+	}
+	ending := ds.monitoring.endingTokens()
+	for _, name := range slices.Sorted(maps.Keys(ending)) {
+		if token, exists := ds.machine.TokenNamed(name); exists {
+			list = append(list, &ballastv1.Token{Name: name, Expires: token.Expires, EndsSoon: ending[name]})
+		}
+	}
+	return list
 }
 
 // answerReady is for load balancers. It gives no reasons, because this port may be public.

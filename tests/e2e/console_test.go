@@ -2,10 +2,14 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"html"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,7 +17,8 @@ import (
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
-// A link that ballast console prints signs a browser in, once, until its token is revoked.
+// A link that ballast console prints signs a browser in, once, until its token is revoked. The
+// page about the cluster agrees with ballast status, and invents no figure.
 func TestConsoleLink(t *testing.T) {
 	t.Parallel()
 	w := openWeb(t)
@@ -54,6 +59,31 @@ func TestConsoleLink(t *testing.T) {
 	see(home+"?q=in-usd", 200, "Ledger usd")
 	see(home+"books", 200, "Closing balance")
 	see(home+"cluster", 200, "in 399 days<small>")
+	await := func(texts ...string) {
+		t.Helper()
+		for _, text := range texts {
+			must(t, testcluster.Until(ctx, "the page says "+text, func(ctx context.Context) error { return look(ctx, home+"cluster", 200, text) }))
+		}
+	}
+	others := slices.DeleteFunc(slices.Clone(w.cluster.Members), func(m *testcluster.Member) bool {
+		return strings.Contains(home, m.HTTPAddress)
+	})
+	must(t, others[0].Kill())
+	await("2 of 3", " leads,", "Not known, because not all members have reported their backups")
+	must(t, testcluster.Until(ctx, "the page agrees with ballast status", func(ctx context.Context) error {
+		var status struct{ Conditions []struct{ Do string } }
+		printed, _, _ := s.ballast("status", "-o", "json")
+		must(t, json.Unmarshal([]byte(printed), &status))
+		err := look(ctx, home+"cluster", 200, fmt.Sprintf("<h1>%d finding", len(status.Conditions)))
+		for _, c := range status.Conditions {
+			err = errors.Join(err, look(ctx, home+"cluster", 200, "<b>Do:</b> "+html.EscapeString(c.Do)+"</p>"))
+		}
+		return err
+	}))
+	must(t, others[1].Kill())
+	await("may have lost its majority", "Members that answer</dt><dd>not known", `data-entries=""`, "This page is incomplete")
+	must(t, others[1].Start())
+	await(" leads,")
 	must(t, w.operator.Operator().RevokeToken(ctx, token))
 	must(t, testcluster.Until(ctx, "the session ends", func(ctx context.Context) error { return look(ctx, home, 401, "Sign in") }))
 }

@@ -49,11 +49,6 @@ func checkCertificates(c *diagnosis) {
 		}
 		c.files(m.Name, x)
 	}
-	for _, m := range c.Members {
-		if m.Examination == nil && m.Certificate != nil {
-			c.ends(m, m.Certificate)
-		}
-	}
 	for _, a := range believed {
 		c.authorityEnds(a)
 	}

@@ -37,8 +37,6 @@ type Member struct {
 	// ExamineErr says why.
 	Examination *ballastv1.ExamineResponse
 	ExamineErr  string
-	// Certificate is the one that it presents, if it was not examined; nil if unknown.
-	Certificate *ballastv1.Certificate
 }
 
 // Evidence is everything on which findings are based.

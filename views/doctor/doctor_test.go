@@ -342,9 +342,6 @@ func stories() []story {
 			e.Members = append(e.Members, wellMember("node-4"), wellMember("node-5"))
 		}, nil},
 		{"certificate-ending", Warning, "node-2", "expires in 12 days", func(_ *Evidence, m []*Member) { ends(m[1], 0, 12*day+time.Hour) }, nil},
-		{"certificate-ending", Warning, "node-2", "expires in 12 days", func(_ *Evidence, m []*Member) {
-			m[1].Examination, m[1].Certificate = nil, &ballastv1.Certificate{NotAfter: at.Add(12*day + time.Hour).UnixNano()}
-		}, nil},
 		{"certificate-ending", Critical, "node-2", "expires in 26h0m0s", func(_ *Evidence, m []*Member) { ends(m[1], 0, 26*time.Hour) }, nil},
 		{"certificate-ending", Critical, "node-2", "not valid yet", func(_ *Evidence, m []*Member) {
 			m[1].Examination.Certificates[0].NotBefore = at.Add(time.Hour).UnixNano()

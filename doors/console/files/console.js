@@ -39,6 +39,7 @@ document.addEventListener("keydown", (event) => {
 function count(before, after) {
   const [was, is] = [before, after].map((part) => part.querySelector("[data-entries]").dataset);
   const seconds = (is.at - was.at) / 1e9;
+  if (!was.entries || !is.entries) return; // a count is not known
   if (seconds > 0) after.querySelector("[data-rate]").textContent = Math.round(Math.max(0, is.entries - was.entries) / seconds);
 }
 
@@ -48,7 +49,7 @@ async function renew() {
   const lost = document.querySelector("[data-lost]");
   if (document.hidden || !getSelection().isCollapsed || live.contains(document.activeElement)) return;
   try {
-    const answer = await fetch(location.href, { signal: AbortSignal.timeout(5000) });
+    const answer = await fetch(location.href, { signal: AbortSignal.timeout(7000) });
     if (answer.status === 401) return location.reload(); // the session has ended
     if (!answer.ok) throw answer;
     const next = new DOMParser().parseFromString(await answer.text(), "text/html").querySelector("[data-live]");

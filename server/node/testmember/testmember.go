@@ -39,8 +39,15 @@ func Start(t testing.TB, host string, settings map[string]string) *client.Client
 // StartAt is Start for a cluster that begins with an older cluster version.
 func StartAt(t testing.TB, version uint32, host string, settings map[string]string) *client.Client {
 	t.Helper()
+	return run(t, version, initialise(t, uuid.New(), host, settings))
+}
+
+func run(t testing.TB, version uint32, cfg config.Config, credentials ...client.Option) *client.Client {
+	t.Helper()
+	certificates, err := node.OpenTLS(cfg)
+	must(t, err)
 	options := node.Options{
-		Config: initialise(t, host, settings), Logger: hclog.NewNullLogger(), Fatal: func(err error) { panic(err) },
+		Config: cfg, TLS: certificates, Logger: hclog.NewNullLogger(), Fatal: func(err error) { panic(err) },
 		RedisAnswerTime: time.Minute, // a busy machine must not make commands fail
 		Host:            node.Host{FirstVersion: version},
 	}
@@ -49,14 +56,14 @@ func StartAt(t testing.TB, version uint32, host string, settings map[string]stri
 	go func() {
 		defer ended()
 		if err := node.Run(ctx, options); err != nil {
-			t.Errorf("the member at %s: %v", host, err)
+			t.Errorf("the member at %s: %v", cfg.ClientAddress, err)
 		}
 	}()
 	t.Cleanup(func() {
 		stop()
 		<-running.Done()
 	})
-	c, err := client.New([]string{options.Config.ClientAddress})
+	c, err := client.New([]string{options.Config.ClientAddress}, credentials...)
 	must(t, err)
 	t.Cleanup(func() { must(t, c.Close()) })
 	starting, cancel := context.WithTimeout(running, startTimeout)
@@ -71,10 +78,10 @@ func StartAt(t testing.TB, version uint32, host string, settings map[string]stri
 const startTimeout = 2 * time.Minute
 
 // initialise makes a data directory, and returns the configuration of its member.
-func initialise(t testing.TB, host string, settings map[string]string) config.Config {
+func initialise(t testing.TB, cluster uuid.UUID, host string, settings map[string]string) config.Config {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "data")
-	_, err := offline.Init(dir, offline.NewMember{ClusterID: uuid.New(), Name: "node-1"}, "wal", hclog.NewNullLogger())
+	_, err := offline.Init(dir, offline.NewMember{ClusterID: cluster, Name: "node-1"}, "wal", hclog.NewNullLogger())
 	must(t, err)
 	flags := map[string]string{
 		"data_dir": dir, "client_address": testaddr.Of(host, 7401),
