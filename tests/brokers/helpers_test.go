@@ -18,6 +18,7 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/tests/internal/fixture"
 )
 
@@ -39,6 +40,8 @@ type bank struct {
 	cluster *testcluster.Cluster
 	client  *client.Client
 	program string
+	// credentials is the environment that gives commands a reader's token; empty without TLS.
+	credentials []string
 }
 
 // accounts have ids that would change a subject if they were part of it.
@@ -47,7 +50,11 @@ var accounts = []string{"alice", "a.b.c", "*", "x.>", "two words", "bob", "carol
 func openBank(t *testing.T, options testcluster.Options) *bank {
 	t.Helper()
 	b := &bank{t: t, program: filepath.Join(testbuild.Programs(t, "ballast"), "ballast"), cluster: testcluster.Start(t, options)}
-	b.client = fixture.Connect(t, b.cluster)
+	if options.TLS {
+		b.connectWithTLS()
+	} else {
+		b.client = fixture.Connect(t, b.cluster)
+	}
 	_, err := b.client.CreateLedger(t.Context(), "usd", "USD", 2)
 	must(t, err)
 	for _, account := range accounts {
@@ -57,6 +64,16 @@ func openBank(t *testing.T, options testcluster.Options) *bank {
 		must(t, err)
 	}
 	return b
+}
+
+func (b *bank) connectWithTLS() {
+	files, err := b.cluster.Issue(tlsauth.Operator, "anna")
+	must(b.t, err)
+	b.client = fixture.Connect(b.t, b.cluster, client.WithTLS(files.CA, files.Certificate, files.Key))
+	terms := client.TokenTerms{Name: "events", Role: "reader", Expires: time.Now().Add(time.Hour)}
+	token, _, err := b.client.Operator().CreateToken(b.t.Context(), terms)
+	must(b.t, err)
+	b.credentials = []string{"BALLAST_CA=" + files.CA, "BALLAST_TOKEN=" + string(token)}
 }
 
 // in returns the bank for a part of a test.
@@ -134,7 +151,7 @@ func start(t *testing.T, spec childproc.Spec) *process {
 func (b *bank) start(args ...string) *process {
 	b.t.Helper()
 	env := []string{"BALLAST_ENDPOINTS=" + strings.Join(b.cluster.Endpoints(), ",")}
-	return start(b.t, childproc.Spec{Path: b.program, Args: append(args, "--timeout=1m"), Env: env})
+	return start(b.t, childproc.Spec{Path: b.program, Args: append(args, "--timeout=1m"), Env: append(env, b.credentials...)})
 }
 
 // startSink starts a sink from the first entry, and returns the name of its record.

@@ -34,7 +34,7 @@ func TestKills(t *testing.T) {
 	t.Parallel()
 	eachBroker(t, func(t *testing.T, startBroker func() broker) {
 		t.Parallel()
-		b, to := openBank(t, testcluster.Options{}), startBroker()
+		b, to := openBank(t, testcluster.Options{TLS: true}), startBroker()
 		sink, name := b.startSink(to, "events", "--lease=2s")
 		b.awaitSaved(name)
 		kills := []func(){

@@ -69,7 +69,8 @@ var forEveryLedger = map[string]bool{"GET /v1/ledgers": true, "GET /v1/find": tr
 var inBraces = regexp.MustCompile(`\{\w+\}`)
 
 // Every route, and every call by gRPC that depends on ledgers, with every kind of token: what a
-// role or a ledger does not allow is refused, and so is a token that is not in force.
+// role or a ledger does not allow is refused, and so is a token that is not in force. The narrowest
+// token that is allowed gets the whole answer.
 func TestEveryRouteByToken(t *testing.T) {
 	t.Parallel()
 	w := openWeb(t)
@@ -111,7 +112,7 @@ func TestEveryRouteByToken(t *testing.T) {
 
 	leader, err := w.cluster.WaitLeader(ctx)
 	must(t, err)
-	w.tryEveryCall(ctx, leader, w.token(ctx, "usd", "writer", "usd"), tokens["other ledger"], hold, grant, topUp)
+	w.tryEveryCall(ctx, leader, tokens["other ledger"], hold, grant, topUp)
 
 	w.tryBatch(ctx, m, tokens["other ledger"], tokens["revoked"])
 
@@ -120,11 +121,12 @@ func TestEveryRouteByToken(t *testing.T) {
 	must(t, err)
 	must(t, json.Unmarshal(text, &description))
 	var asking sync.WaitGroup // a member waits a moment before it refuses a token
-	defer asking.Wait()
+	var routes []string
 	turns := make(chan struct{}, 32) // hundreds of handshakes at once would starve a busy machine
 	for path, methods := range description.Paths {
 		for method := range methods {
 			route := strings.ToUpper(method) + " " + path
+			routes = append(routes, route)
 			if path == "/v1/batch" { // its requests are refused one by one
 				continue
 			}
@@ -175,6 +177,10 @@ func TestEveryRouteByToken(t *testing.T) {
 			}
 		}
 	}
+	asking.Wait()
+	ctx, cancel = context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	w.useEveryRoute(ctx, m, routes)
 }
 
 // tryBatch expects that a request that a token may not make does not harm the others of its batch.

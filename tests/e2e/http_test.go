@@ -72,6 +72,13 @@ func (w *web) token(ctx context.Context, name, role string, ledgers ...string) c
 // ask returns the status, 0 if there was no answer, and what came.
 func (w *web) ask(ctx context.Context, m *testcluster.Member, token client.Token, method, path, body, key string) (int, string) {
 	w.t.Helper()
+	return w.askAndRead(ctx, m, token, method, path, body, key, io.ReadAll)
+}
+
+func (w *web) askAndRead(
+	ctx context.Context, m *testcluster.Member, token client.Token, method, path, body, key string, read func(io.Reader) ([]byte, error),
+) (int, string) {
+	w.t.Helper()
 	request, err := http.NewRequestWithContext(ctx, method, "https://"+m.HTTPAddress+path, strings.NewReader(body))
 	must(w.t, err)
 	request.Header.Set("Idempotency-Key", key)
@@ -83,7 +90,7 @@ func (w *web) ask(ctx context.Context, m *testcluster.Member, token client.Token
 		return 0, err.Error()
 	}
 	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
+	text, err := read(response.Body)
 	if err != nil {
 		return 0, err.Error()
 	}

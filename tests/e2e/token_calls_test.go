@@ -3,8 +3,11 @@ package e2e
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
+	"strings"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -13,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
@@ -26,81 +30,114 @@ import (
 type limitedCall struct {
 	request  proto.Message
 	usd, eur codes.Code
+	// says is a part of the answer to the narrowest tokens, in the text format without spaces.
+	says string
 }
+
+var workerReport = &ballastv1.ReportWorkerRequest{Kind: "postgres", Name: "books", Process: &ballastv1.WorkerProcess{Id: "1"}}
 
 // limitedCalls has every call that a token with a ledger may make. Roles, and tokens that are not
 // in force, are tried in server/access.
-func limitedCalls(hold, grant, topUp string) map[protoreflect.FullName]limitedCall {
+func limitedCalls(hold, grant, topUp string, entry uint64) map[protoreflect.FullName]limitedCall {
 	const may, not = codes.OK, codes.PermissionDenied
-	credit := func() []*ballastv1.Operation {
-		return []*ballastv1.Operation{client.NewCredit("in-usd", 1, client.WithID(client.NewID()))}
+	debit := func() []*ballastv1.Operation {
+		return []*ballastv1.Operation{client.NewDebit("in-usd", 1, client.WithID(client.NewID()))}
 	}
 	return map[protoreflect.FullName]limitedCall{
-		"MoneyService.Submit":       {&ballastv1.SubmitRequest{Operations: credit()}, may, not},
-		"MoneyService.SubmitStream": {&ballastv1.SubmitStreamRequest{Operations: credit()}, may, not},
-		"MoneyService.GetAccounts":  {&ballastv1.GetAccountsRequest{Ids: []string{"in-usd"}}, may, not},
-		"MoneyService.ListAccounts": {&ballastv1.ListAccountsRequest{Ledger: "usd"}, may, not},
-		"MoneyService.GetStatement": {&ballastv1.GetStatementRequest{Account: "in-usd"}, may, not},
+		"MoneyService.Submit":       {&ballastv1.SubmitRequest{Operations: debit()}, may, not, "APPLIED"},
+		"MoneyService.SubmitStream": {&ballastv1.SubmitStreamRequest{Operations: debit()}, may, not, "APPLIED"},
+		"MoneyService.GetAccounts":  {&ballastv1.GetAccountsRequest{Ids: []string{"in-usd"}}, may, not, "held:500"},
+		"MoneyService.ListAccounts": {&ballastv1.ListAccountsRequest{Ledger: "usd"}, may, not, "held:500"},
+		"MoneyService.GetStatement": {&ballastv1.GetStatementRequest{Account: "in-usd"}, may, not, "amount:900"},
 		"MoneyService.GetPastBalance": {
-			&ballastv1.GetPastBalanceRequest{Account: "in-usd", At: &ballastv1.GetPastBalanceRequest_Sequence{Sequence: 10}}, may, not,
+			&ballastv1.GetPastBalanceRequest{Account: "in-usd", At: &ballastv1.GetPastBalanceRequest_Sequence{Sequence: 10}}, may, not, "posted:",
 		},
-		"MoneyService.GetOperation":   {&ballastv1.GetOperationRequest{Id: hold}, may, not},
-		"MoneyService.GetHold":        {&ballastv1.GetHoldRequest{Id: hold}, may, not},
-		"MoneyService.ListHolds":      {&ballastv1.ListHoldsRequest{Account: "in-usd"}, may, not},
-		"MoneyService.LeaseTopUps":    {&ballastv1.LeaseTopUpsRequest{Worker: "w", Limit: 1, Timeout: 1e9}, not, not}, // of all ledgers
-		"MoneyService.GetTopUp":       {&ballastv1.GetTopUpRequest{Id: topUp}, may, not},
-		"MoneyService.ListTopUps":     {&ballastv1.ListTopUpsRequest{}, not, not},
-		"MoneyService.GetTopUpPolicy": {&ballastv1.GetTopUpPolicyRequest{Account: "in-usd"}, may, not},
-		"MoneyService.ListLedgers":    {&ballastv1.ListLedgersRequest{}, may, may}, // the list has only its own
-		"MoneyService.Watch":          {&ballastv1.WatchRequest{Filter: &ballastv1.WatchFilter{Ledger: "usd"}}, may, not},
-		"SupportService.GetRefusals":  {&ballastv1.GetRefusalsRequest{Account: "in-usd"}, may, not},
-		"SupportService.FindEntries":  {&ballastv1.FindEntriesRequest{Text: hold}, may, may}, // what is found is looked at below
-		"EntryService.GetEntry":       {&ballastv1.GetEntryRequest{Sequence: 1 << 40}, codes.NotFound, codes.NotFound},
-		"BooksService.ExportAccounts": {&ballastv1.ExportAccountsRequest{Ledger: "usd", FromLeader: true}, may, not},
-		"BooksService.ExportEntries":  {&ballastv1.ExportEntriesRequest{Ledger: "usd", FromLeader: true}, may, not},
+		"MoneyService.GetOperation":   {&ballastv1.GetOperationRequest{Id: hold}, may, not, "APPLIED"},
+		"MoneyService.GetHold":        {&ballastv1.GetHoldRequest{Id: hold}, may, not, "remaining:500"},
+		"MoneyService.ListHolds":      {&ballastv1.ListHoldsRequest{Account: "in-usd"}, may, not, "remaining:500"},
+		"MoneyService.LeaseTopUps":    {&ballastv1.LeaseTopUpsRequest{Worker: "w", Limit: 9, Timeout: 1e9}, not, not, "to-usd"}, // of all ledgers
+		"MoneyService.GetTopUp":       {&ballastv1.GetTopUpRequest{Id: topUp}, may, not, "amount:5000"},
+		"MoneyService.ListTopUps":     {&ballastv1.ListTopUpsRequest{}, not, not, "amount:5000"},
+		"MoneyService.GetTopUpPolicy": {&ballastv1.GetTopUpPolicyRequest{Account: "in-usd"}, may, not, "threshold:1000"},
+		"MoneyService.ListLedgers":    {&ballastv1.ListLedgersRequest{}, may, may, "USD"}, // the list has only its own
+		"MoneyService.Watch":          {&ballastv1.WatchRequest{Filter: &ballastv1.WatchFilter{Ledger: "usd"}}, may, not, "amount:900"},
+		"SupportService.GetRefusals":  {&ballastv1.GetRefusalsRequest{Account: "in-usd"}, may, not, "too-dear"},
+		"SupportService.FindEntries":  {&ballastv1.FindEntriesRequest{Text: hold}, may, may, "remaining:500"}, // what is found is looked at below
+		"EntryService.GetEntry":       {&ballastv1.GetEntryRequest{Sequence: entry}, may, codes.NotFound, "below-usd"},
+		"BooksService.ExportAccounts": {&ballastv1.ExportAccountsRequest{Ledger: "usd", FromLeader: true}, may, not, "held:500"},
+		"BooksService.ExportEntries":  {&ballastv1.ExportEntriesRequest{Ledger: "usd", FromLeader: true}, may, not, "amount:900"},
 
-		"ReportService.GetUsage":       {&ballastv1.GetUsageRequest{Account: "in-usd"}, may, not},
-		"ReportService.ExportReport":   {&ballastv1.ExportReportRequest{Ledger: "usd", FromLeader: true}, may, not},
-		"ReportService.ExportBalances": {&ballastv1.ExportBalancesRequest{FromLeader: true}, not, not}, // of all ledgers
-		"RevenueService.ExportRevenue": {&ballastv1.ExportRevenueRequest{Ledger: "usd", FromLeader: true}, may, not},
-		"SpenderService.ListSpenders":  {&ballastv1.ListSpendersRequest{Account: "in-usd"}, may, not},
+		"ReportService.GetUsage":       {&ballastv1.GetUsageRequest{Account: "in-usd"}, may, not, "paid_in:900"},
+		"ReportService.ExportReport":   {&ballastv1.ExportReportRequest{Ledger: "usd", FromLeader: true}, may, not, "paid_in:900"},
+		"ReportService.ExportBalances": {&ballastv1.ExportBalancesRequest{FromLeader: true}, not, not, "in-usd"}, // of all ledgers
+		"RevenueService.ExportRevenue": {&ballastv1.ExportRevenueRequest{Ledger: "usd", FromLeader: true}, may, not, "USD"},
+		"SpenderService.ListSpenders":  {&ballastv1.ListSpendersRequest{Account: "in-usd"}, may, not, "below-usd"},
 
-		"PreviewService.Preview": {&ballastv1.PreviewRequest{Operations: credit()}, may, not},
+		"PreviewService.Preview": {&ballastv1.PreviewRequest{Operations: debit()}, may, not, "APPLIED"},
 
-		"AllowanceService.ListAllowances": {&ballastv1.ListAllowancesRequest{Account: "in-usd"}, may, not},
+		"AllowanceService.ListAllowances": {&ballastv1.ListAllowancesRequest{Account: "in-usd"}, may, not, "amount:100"},
 
-		"CodeService.NameCode":   {&ballastv1.NameCodeRequest{Ledger: "usd", Code: 7, Name: "seven"}, may, not},
-		"CodeService.RenameCode": {&ballastv1.RenameCodeRequest{Ledger: "usd", Name: "seven", NewName: "sieben"}, may, not},
-		"CodeService.ListCodes":  {&ballastv1.ListCodesRequest{Ledger: "usd"}, may, not},
+		"CodeService.NameCode":   {&ballastv1.NameCodeRequest{Ledger: "usd", Code: 7, Name: "seven"}, may, not, "seven"},
+		"CodeService.RenameCode": {&ballastv1.RenameCodeRequest{Ledger: "usd", Name: "seven", NewName: "sieben"}, may, not, "sieben"},
+		"CodeService.ListCodes":  {&ballastv1.ListCodesRequest{Ledger: "usd"}, may, not, "chat"},
 		"StatementService.FilterStatement": {
-			&ballastv1.FilterStatementRequest{Statement: &ballastv1.GetStatementRequest{Account: "in-usd"}, Code: "7"}, may, not,
+			&ballastv1.FilterStatementRequest{Statement: &ballastv1.GetStatementRequest{Account: "in-usd"}, Code: "chat"}, may, not, "below-usd",
 		},
 
-		"CreditService.GetGrant":     {&ballastv1.GetGrantRequest{Id: grant}, may, not},
-		"CreditService.ListGrants":   {&ballastv1.ListGrantsRequest{Account: "in-usd"}, may, not},
-		"CreditService.GetAllowance": {&ballastv1.GetAllowanceRequest{Account: "in-usd"}, may, not},
-		"CreditService.GetBudget":    {&ballastv1.GetBudgetRequest{Account: "in-usd"}, may, not},
-		"CreditService.ListChildren": {&ballastv1.ListChildrenRequest{Account: "in-usd"}, may, not},
+		"CreditService.GetGrant":     {&ballastv1.GetGrantRequest{Id: grant}, may, not, "amount:100"},
+		"CreditService.ListGrants":   {&ballastv1.ListGrantsRequest{Account: "in-usd"}, may, not, "amount:100"},
+		"CreditService.GetAllowance": {&ballastv1.GetAllowanceRequest{Account: "in-usd"}, may, not, "amount:100"},
+		"CreditService.GetBudget":    {&ballastv1.GetBudgetRequest{Account: "in-usd"}, may, not, "in-usd"},
+		"CreditService.ListChildren": {&ballastv1.ListChildrenRequest{Account: "in-usd"}, may, not, "below-usd"},
 
-		"SinkService.ListSinks": {&ballastv1.ListSinksRequest{}, not, not}, // a position counts the entries of all ledgers
-		"SinkService.SaveSink":  {&ballastv1.SaveSinkRequest{Sink: &ballastv1.Sink{Name: "mail"}}, not, not},
+		"SinkService.ListSinks": {&ballastv1.ListSinksRequest{}, not, not, "newest_sequence:"}, // a position counts the entries of all ledgers
+		"SinkService.SaveSink":  {&ballastv1.SaveSinkRequest{Sink: &ballastv1.Sink{Name: "mail"}}, not, not, "mail"},
 
-		"WorkerService.ListWorkers":  {&ballastv1.ListWorkersRequest{}, not, not},
-		"WorkerService.ReportWorker": {&ballastv1.ReportWorkerRequest{Kind: "postgres", Name: "books"}, not, not},
+		"WorkerService.ListWorkers":  {&ballastv1.ListWorkersRequest{}, not, not, "books"},
+		"WorkerService.ReportWorker": {workerReport, not, not, "newest_sequence:"},
 
 		// About no ledger.
-		"ClockService.GetClock":              {&ballastv1.GetClockRequest{}, may, may},
-		"OperatorService.Status":             {&ballastv1.StatusRequest{}, may, may},
-		"OperatorService.GetSettings":        {&ballastv1.GetSettingsRequest{}, may, may},
-		"OperatorService.GetSettingsHistory": {&ballastv1.GetSettingsHistoryRequest{}, may, may},
+		"ClockService.GetClock":              {&ballastv1.GetClockRequest{}, may, may, "time:"},
+		"OperatorService.Status":             {&ballastv1.StatusRequest{}, may, may, "node-3"},
+		"OperatorService.GetSettings":        {&ballastv1.GetSettingsRequest{}, may, may, "window"},
+		"OperatorService.GetSettingsHistory": {&ballastv1.GetSettingsHistoryRequest{}, may, may, "id_window"},
 	}
 }
 
+// narrowest names the narrowest tokens that may make the call.
+func (c limitedCall) narrowest(rule access.Rule) (names []string) {
+	for _, role := range []tlsauth.Role{tlsauth.Reader, tlsauth.Charger, tlsauth.Writer} {
+		switch {
+		case !rule.Allows(role), role == tlsauth.Writer && len(names) > 0:
+		case c.usd == codes.OK:
+			names = append(names, role.String())
+		default:
+			names = append(names, role.String()+"-of-all")
+		}
+	}
+	return names
+}
+
+// fillLists gives each list that the calls read an item. It returns the entry of a subaccount.
+func (w *web) fillLists(ctx context.Context) uint64 {
+	_, err := w.operator.NameCode(ctx, "usd", 8, "chat")
+	must(w.t, err)
+	_, err = w.operator.ReportWorker(ctx, workerReport)
+	must(w.t, err)
+	_, err = w.operator.Operator().SetSettings(ctx, &ballastv1.Settings{IdWindow: durationpb.New(48 * time.Hour)})
+	must(w.t, err)
+	results, err := w.operator.Submit(ctx, client.NewCreateChildAccount("below-usd", "in-usd"),
+		client.NewDebit("below-usd", 1, client.WithCode(8)), client.NewDebit("in-usd", 1e6, client.WithID("too-dear")),
+		client.NewSetTopUpPolicy("to-usd", client.TopUpPolicy{Threshold: 1000, Amount: 2000}))
+	must(w.t, err)
+	return results[1].GetSequence()
+}
+
 // tryEveryCall makes every call that a writer may, by gRPC, with tokens that are limited to the
-// ledger that it is about, and to another one.
-func (w *web) tryEveryCall(ctx context.Context, m *testcluster.Member, usd, eur client.Token, hold, grant, topUp string) {
+// ledger that it is about, and to another one. It checks the answers to the narrowest tokens.
+func (w *web) tryEveryCall(ctx context.Context, m *testcluster.Member, eur client.Token, hold, grant, topUp string) {
 	w.t.Helper()
-	calls := limitedCalls(hold, grant, topUp)
+	calls := limitedCalls(hold, grant, topUp, w.fillLists(ctx))
 	connect := func(token client.Token) *grpc.ClientConn {
 		conn, err := grpc.NewClient("passthrough:///"+m.ClientAddress, grpc.WithPerRPCCredentials(token),
 			grpc.WithTransportCredentials(credentials.NewTLS(w.http.Transport.(*http.Transport).TLSClientConfig.Clone())))
@@ -108,7 +145,11 @@ func (w *web) tryEveryCall(ctx context.Context, m *testcluster.Member, usd, eur 
 		w.t.Cleanup(func() { conn.Close() })
 		return conn
 	}
-	ofUSD, ofEUR := connect(usd), connect(eur)
+	as := map[string]*grpc.ClientConn{}
+	for name, token := range w.narrowTokens(ctx, "usd") {
+		as[name] = connect(token)
+	}
+	ofUSD, ofEUR := as["writer"], connect(eur)
 	protoregistry.GlobalFiles.RangeFilesByPackage("ballast.v1", func(file protoreflect.FileDescriptor) bool {
 		for i := range file.Services().Len() {
 			methods := file.Services().Get(i).Methods()
@@ -123,10 +164,15 @@ func (w *web) tryEveryCall(ctx context.Context, m *testcluster.Member, usd, eur 
 					w.t.Errorf("%s is not tried", name)
 					continue
 				}
-				if _, err := callOnce(ctx, ofUSD, name, method, c.request); status.Code(err) != c.usd {
+				for _, token := range c.narrowest(access.Rules()[name]) {
+					if answer, err := callOnce(ctx, as[token], name, method, c.request, c.says); err != nil {
+						w.t.Errorf("%s as %s: %v after {%v}, want %s", name, token, err, answer, c.says)
+					}
+				}
+				if _, err := callOnce(ctx, ofUSD, name, method, c.request, ""); status.Code(err) != c.usd {
 					w.t.Errorf("%s with a token for usd: %v, want %v", name, err, c.usd)
 				}
-				answer, err := callOnce(ctx, ofEUR, name, method, c.request)
+				answer, err := callOnce(ctx, ofEUR, name, method, c.request, "")
 				if status.Code(err) != c.eur {
 					w.t.Errorf("%s with a token for eur: %v, want %v", name, err, c.eur)
 				}
@@ -139,9 +185,9 @@ func (w *web) tryEveryCall(ctx context.Context, m *testcluster.Member, usd, eur 
 	})
 }
 
-// callOnce makes a call with one request, and returns the first answer.
+// callOnce makes a call with one request, and returns the first answer that has a text.
 func callOnce(
-	ctx context.Context, conn *grpc.ClientConn, name string, method protoreflect.MethodDescriptor, request proto.Message,
+	ctx context.Context, conn *grpc.ClientConn, name string, method protoreflect.MethodDescriptor, request proto.Message, text string,
 ) (proto.Message, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -158,6 +204,9 @@ func callOnce(
 	}
 	answer := of.New().Interface()
 	err = stream.RecvMsg(answer)
+	for err == nil && !strings.Contains(strings.ReplaceAll(fmt.Sprint(answer), " ", ""), text) {
+		err = stream.RecvMsg(answer)
+	}
 	if one, ok := answer.(*ballastv1.SubmitStreamResponse); ok && one.GetFailure() != nil {
 		err = status.Error(codes.Code(one.GetFailure().GetCode()), one.GetFailure().GetMessage())
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -99,6 +100,12 @@ func TestEveryWorkerHasAStandby(t *testing.T) {
 	status := b.start(b.reader, "status")
 	status.WantExit(0, "postgres books.ballast", "webhook mail", "standby")
 	t.Log("\n" + status.Output())
+	for _, kind := range workerkind.Kinds {
+		needsBroker := kind.Name == workerkind.Kafka || kind.Name == workerkind.NATS // see TestKills in tests/brokers
+		if !needsBroker && !strings.Contains(status.Output(), "\n"+kind.Name+" ") {
+			t.Errorf("no %s runs with TLS and the role %s: start one in this test", kind.Title, kind.Role)
+		}
+	}
 	b.wantMetrics(`ballast_workers_running{kind="webhook",worker="mail"} 2`, `ballast_workers_active{kind="webhook",worker="mail"} 1`)
 	b.start(b.operator, "cluster", "forget-worker", "topup", "all").WantExit(1, "still runs")
 	if sinks, err := b.client.Sinks(b.ctx(), ""); err != nil || len(sinks.GetSinks()) != 1 {
