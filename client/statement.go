@@ -32,6 +32,8 @@ type Stretch struct {
 	// Kinds selects the entries of some kinds. It needs cluster version 7. It is a pointer so that
 	// stretches can be compared.
 	Kinds *Kinds
+	// Incoming selects the entries that bring money into the account. It needs cluster version 10.
+	Incoming bool
 }
 
 // Kinds are kinds of entries.
@@ -60,9 +62,8 @@ func (c *Client) History(ctx context.Context, account string, of Stretch, option
 	})
 }
 
-// StatementPage reads the first page of a Stretch. With a Code, a Reference or Kinds, the member
-// looks at 10,000 entries at most. So a page may be empty, and is the last only if it names no next
-// one.
+// StatementPage reads the first page of a Stretch. With a filter, the member reads 10,000 entries
+// at most. So a page may be empty, and is the last only if it names no next one.
 //
 // If there is no such account, the error is ErrUnknownAccount. If the member is too old to filter,
 // it is errors.ErrUnsupported.
@@ -76,12 +77,15 @@ func (c *Client) StatementPage(
 	}
 	page := &ballastv1.GetStatementResponse{}
 	var err error
-	if of.Code == "" && of.Reference == "" && of.Kinds == nil {
+	if of.Code == "" && of.Reference == "" && of.Kinds == nil && !of.Incoming {
 		err = c.Read(ctx, ballastv1.MoneyService_GetStatement_FullMethodName, request, page)
 	} else {
 		filter := &ballastv1.FilterStatementRequest{Statement: request, Code: of.Code, Reference: of.Reference}
 		if of.Kinds != nil {
 			filter.Kinds = *of.Kinds
+		}
+		if of.Incoming {
+			filter.Incoming = new(true)
 		}
 		if err := c.checkVersionOfRead(ctx, filter); err != nil {
 			return nil, err

@@ -42,13 +42,13 @@ func (c *call) statement(plain []protoreflect.FieldDescriptor) (any, error) {
 
 func (c *call) statementPage(filter *ballastv1.FilterStatementRequest) (*ballastv1.GetStatementResponse, error) {
 	r := filter.GetStatement()
-	if filter.GetCode() == "" && filter.GetReference() == "" && len(filter.GetKinds()) == 0 {
+	if filter.GetCode() == "" && filter.GetReference() == "" && len(filter.GetKinds()) == 0 && !filter.GetIncoming() {
 		page := &ballastv1.GetStatementResponse{}
 		return page, c.client.Read(c.r.Context(), ballastv1.MoneyService_GetStatement_FullMethodName, r, page)
 	}
 	stretch := client.Stretch{
 		After: r.GetAfterSequence(), Before: r.GetBeforeSequence(), From: time.Unix(0, r.GetFromTime()), Until: time.Unix(0, r.GetUntilTime()),
-		Forward: r.GetForward(), Code: filter.GetCode(), Reference: filter.GetReference(),
+		Forward: r.GetForward(), Code: filter.GetCode(), Reference: filter.GetReference(), Incoming: filter.GetIncoming(),
 	}
 	if len(filter.GetKinds()) > 0 {
 		stretch.Kinds = new(client.Kinds(filter.GetKinds()))

@@ -43,5 +43,6 @@ const (
 	GrowingWaits = 9 // the wait after a declined top-up doubles
 	Recoveries   = 9 // the entry balance_recovered
 
-	Charges = 10 // the operation charge
+	Charges  = 10 // the operation charge
+	Incoming = 10 // the filter for the money that came into an account
 )

@@ -162,7 +162,7 @@ var requests = table{
 	"WatchFilter":           {fields: fields{"ledger": Ledger, "accounts": Account}},
 	"ExportAccountsRequest": {Scope: AllUnlessNamed, fields: fields{"least_index": Plain, "ledger": Ledger}},
 	"ExportEntriesRequest": {Scope: AllUnlessNamed, fields: fields{
-		"least_index": Plain, "ledger": Ledger, "after_sequence": Plain, "until_sequence": Plain, "caller": Plain,
+		"least_index": Plain, "ledger": Ledger, "after_sequence": Plain, "until_sequence": Plain, "caller": Plain, "until_time": Instant,
 	}},
 
 	"Period":               {fields: fields{"from": Instant, "until": Instant, "timezone": Plain, "month": Plain, "day": Plain}},

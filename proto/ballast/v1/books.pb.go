@@ -283,7 +283,11 @@ type ExportEntriesRequest struct {
 	UntilSequence uint64 `protobuf:"varint,5,opt,name=until_sequence,json=untilSequence,proto3" json:"until_sequence,omitempty"`
 	// Only entries of this caller: a whole `Entry.caller`, such as "token:shop", or only the name,
 	// such as "shop". Empty: all. A member older than 0.4.0 ignores this field.
-	Caller        string `protobuf:"bytes,6,opt,name=caller,proto3" json:"caller,omitempty"`
+	Caller string `protobuf:"bytes,6,opt,name=caller,proto3" json:"caller,omitempty"`
+	// Stop after the last entry that can count from before this instant, Unix nanoseconds. Expiries
+	// and renewals may be written late, so the export may have some entries of later instants too.
+	// Absent: no bound. A member older than 0.10.0 ignores this field.
+	UntilTime     *int64 `protobuf:"varint,7,opt,name=until_time,json=untilTime,proto3,oneof" json:"until_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -358,6 +362,13 @@ func (x *ExportEntriesRequest) GetCaller() string {
 		return x.Caller
 	}
 	return ""
+}
+
+func (x *ExportEntriesRequest) GetUntilTime() int64 {
+	if x != nil && x.UntilTime != nil {
+		return *x.UntilTime
+	}
+	return 0
 }
 
 // ExportEntriesResponse is a piece of an export. The first has only the head, the last only the
@@ -452,7 +463,7 @@ const file_ballast_v1_books_proto_rawDesc = "" +
 	"\x04head\x18\x01 \x01(\v2\x15.ballast.v1.BooksHeadR\x04head\x12/\n" +
 	"\baccounts\x18\x02 \x03(\v2\x13.ballast.v1.AccountR\baccounts\x12\x17\n" +
 	"\x04rows\x18\x03 \x01(\x04H\x00R\x04rows\x88\x01\x01B\a\n" +
-	"\x05_rows\"\xd6\x01\n" +
+	"\x05_rows\"\x89\x02\n" +
 	"\x14ExportEntriesRequest\x12\x1f\n" +
 	"\vleast_index\x18\x01 \x01(\x04R\n" +
 	"leastIndex\x12\x1f\n" +
@@ -461,7 +472,10 @@ const file_ballast_v1_books_proto_rawDesc = "" +
 	"\x06ledger\x18\x03 \x01(\tR\x06ledger\x12%\n" +
 	"\x0eafter_sequence\x18\x04 \x01(\x04R\rafterSequence\x12%\n" +
 	"\x0euntil_sequence\x18\x05 \x01(\x04R\runtilSequence\x12\x16\n" +
-	"\x06caller\x18\x06 \x01(\tR\x06caller\"\x91\x01\n" +
+	"\x06caller\x18\x06 \x01(\tR\x06caller\x12\"\n" +
+	"\n" +
+	"until_time\x18\a \x01(\x03H\x00R\tuntilTime\x88\x01\x01B\r\n" +
+	"\v_until_time\"\x91\x01\n" +
 	"\x15ExportEntriesResponse\x12)\n" +
 	"\x04head\x18\x01 \x01(\v2\x15.ballast.v1.BooksHeadR\x04head\x12+\n" +
 	"\aentries\x18\x02 \x03(\v2\x11.ballast.v1.EntryR\aentries\x12\x17\n" +
@@ -518,6 +532,7 @@ func file_ballast_v1_books_proto_init() {
 	}
 	file_ballast_v1_money_proto_init()
 	file_ballast_v1_books_proto_msgTypes[2].OneofWrappers = []any{}
+	file_ballast_v1_books_proto_msgTypes[3].OneofWrappers = []any{}
 	file_ballast_v1_books_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

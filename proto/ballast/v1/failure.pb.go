@@ -106,6 +106,8 @@ const (
 	Reason_REASON_UNKNOWN_ACCOUNT Reason = 8
 	// The cluster was restored under another id, and no operator has allowed top-ups and webhooks yet.
 	Reason_REASON_WORKERS_WAIT Reason = 12
+	// A read of the history ran out of time. Ask for less, or allow more time.
+	Reason_REASON_READ_TOO_LONG Reason = 13
 )
 
 // Enum value maps for Reason.
@@ -121,6 +123,7 @@ var (
 		7:  "REASON_UNKNOWN_CODE",
 		8:  "REASON_UNKNOWN_ACCOUNT",
 		12: "REASON_WORKERS_WAIT",
+		13: "REASON_READ_TOO_LONG",
 	}
 	Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED":     0,
@@ -133,6 +136,7 @@ var (
 		"REASON_UNKNOWN_CODE":    7,
 		"REASON_UNKNOWN_ACCOUNT": 8,
 		"REASON_WORKERS_WAIT":    12,
+		"REASON_READ_TOO_LONG":   13,
 	}
 )
 
@@ -332,7 +336,7 @@ const file_ballast_v1_failure_proto_rawDesc = "" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10OUTCOME_NOT_DONE\x10\x01\x12\x13\n" +
-	"\x0fOUTCOME_UNKNOWN\x10\x02*\x80\x02\n" +
+	"\x0fOUTCOME_UNKNOWN\x10\x02*\x9a\x02\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fREASON_DISK_LOW\x10\x01\x12\x18\n" +
@@ -343,7 +347,8 @@ const file_ballast_v1_failure_proto_rawDesc = "" +
 	"\x11REASON_MEMORY_LOW\x10\x06\x12\x17\n" +
 	"\x13REASON_UNKNOWN_CODE\x10\a\x12\x1a\n" +
 	"\x16REASON_UNKNOWN_ACCOUNT\x10\b\x12\x17\n" +
-	"\x13REASON_WORKERS_WAIT\x10\fB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x13REASON_WORKERS_WAIT\x10\f\x12\x18\n" +
+	"\x14REASON_READ_TOO_LONG\x10\rB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_failure_proto_rawDescOnce sync.Once

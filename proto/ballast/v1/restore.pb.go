@@ -132,9 +132,12 @@ type GetPrecautionsResponse struct {
 	// Top-ups and webhooks wait for AllowWorkers.
 	WorkersWait bool `protobuf:"varint,2,opt,name=workers_wait,json=workersWait,proto3" json:"workers_wait,omitempty"`
 	// In order of `after`.
-	LostNumbers   []*LostNumbers `protobuf:"bytes,3,rep,name=lost_numbers,json=lostNumbers,proto3" json:"lost_numbers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LostNumbers []*LostNumbers `protobuf:"bytes,3,rep,name=lost_numbers,json=lostNumbers,proto3" json:"lost_numbers,omitempty"`
+	// Present and true while `journal_retention_time` does not apply: until AllowWorkers, or until
+	// that setting is set again.
+	ExpirySuspended *bool `protobuf:"varint,4,opt,name=expiry_suspended,json=expirySuspended,proto3,oneof" json:"expiry_suspended,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetPrecautionsResponse) Reset() {
@@ -186,6 +189,13 @@ func (x *GetPrecautionsResponse) GetLostNumbers() []*LostNumbers {
 		return x.LostNumbers
 	}
 	return nil
+}
+
+func (x *GetPrecautionsResponse) GetExpirySuspended() bool {
+	if x != nil && x.ExpirySuspended != nil {
+		return *x.ExpirySuspended
+	}
+	return false
 }
 
 // AllowWorkersRequest confirms that the cluster may charge cards and send webhooks.
@@ -365,11 +375,13 @@ const file_ballast_v1_restore_proto_rawDesc = "" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
 	"\ahighest\x18\x02 \x01(\x04R\ahighest\x12#\n" +
 	"\rguarded_since\x18\x03 \x01(\x04R\fguardedSince\"\x17\n" +
-	"\x15GetPrecautionsRequest\"\x8f\x01\n" +
+	"\x15GetPrecautionsRequest\"\xd4\x01\n" +
 	"\x16GetPrecautionsResponse\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12!\n" +
 	"\fworkers_wait\x18\x02 \x01(\bR\vworkersWait\x12:\n" +
-	"\flost_numbers\x18\x03 \x03(\v2\x17.ballast.v1.LostNumbersR\vlostNumbers\"\x15\n" +
+	"\flost_numbers\x18\x03 \x03(\v2\x17.ballast.v1.LostNumbersR\vlostNumbers\x12.\n" +
+	"\x10expiry_suspended\x18\x04 \x01(\bH\x00R\x0fexpirySuspended\x88\x01\x01B\x13\n" +
+	"\x11_expiry_suspended\"\x15\n" +
 	"\x13AllowWorkersRequest\"\x16\n" +
 	"\x14AllowWorkersResponse\"V\n" +
 	"\x15SetLostNumbersRequest\x12\x18\n" +
@@ -424,6 +436,7 @@ func file_ballast_v1_restore_proto_init() {
 	if File_ballast_v1_restore_proto != nil {
 		return
 	}
+	file_ballast_v1_restore_proto_msgTypes[2].OneofWrappers = []any{}
 	file_ballast_v1_restore_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -32,7 +32,9 @@ type FilterStatementRequest struct {
 	// Only entries with exactly this reference.
 	Reference string `protobuf:"bytes,3,opt,name=reference,proto3" json:"reference,omitempty"`
 	// Only entries of these kinds. It needs cluster version 7, because older members ignore it.
-	Kinds         []EntryKind `protobuf:"varint,4,rep,packed,name=kinds,proto3,enum=ballast.v1.EntryKind" json:"kinds,omitempty"`
+	Kinds []EntryKind `protobuf:"varint,4,rep,packed,name=kinds,proto3,enum=ballast.v1.EntryKind" json:"kinds,omitempty"`
+	// Only entries that bring money into the account. It needs cluster version 10.
+	Incoming      *bool `protobuf:"varint,5,opt,name=incoming,proto3,oneof" json:"incoming,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -95,6 +97,13 @@ func (x *FilterStatementRequest) GetKinds() []EntryKind {
 	return nil
 }
 
+func (x *FilterStatementRequest) GetIncoming() bool {
+	if x != nil && x.Incoming != nil {
+		return *x.Incoming
+	}
+	return false
+}
+
 // FilterStatementResponse answers a FilterStatementRequest.
 type FilterStatementResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -146,12 +155,14 @@ var File_ballast_v1_statement_proto protoreflect.FileDescriptor
 const file_ballast_v1_statement_proto_rawDesc = "" +
 	"\n" +
 	"\x1aballast/v1/statement.proto\x12\n" +
-	"ballast.v1\x1a\x16ballast/v1/money.proto\"\xb6\x01\n" +
+	"ballast.v1\x1a\x16ballast/v1/money.proto\"\xe4\x01\n" +
 	"\x16FilterStatementRequest\x12=\n" +
 	"\tstatement\x18\x01 \x01(\v2\x1f.ballast.v1.GetStatementRequestR\tstatement\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x1c\n" +
 	"\treference\x18\x03 \x01(\tR\treference\x12+\n" +
-	"\x05kinds\x18\x04 \x03(\x0e2\x15.ballast.v1.EntryKindR\x05kinds\"O\n" +
+	"\x05kinds\x18\x04 \x03(\x0e2\x15.ballast.v1.EntryKindR\x05kinds\x12\x1f\n" +
+	"\bincoming\x18\x05 \x01(\bH\x00R\bincoming\x88\x01\x01B\v\n" +
+	"\t_incoming\"O\n" +
 	"\x17FilterStatementResponse\x124\n" +
 	"\x04page\x18\x01 \x01(\v2 .ballast.v1.GetStatementResponseR\x04page2n\n" +
 	"\x10StatementService\x12Z\n" +
@@ -196,6 +207,7 @@ func file_ballast_v1_statement_proto_init() {
 		return
 	}
 	file_ballast_v1_money_proto_init()
+	file_ballast_v1_statement_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

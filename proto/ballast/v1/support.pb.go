@@ -175,7 +175,9 @@ type Refusal struct {
 	Reference string `protobuf:"bytes,5,opt,name=reference,proto3" json:"reference,omitempty"`
 	// Set if a level above the operation's account refused, which `result.account` then names: the
 	// account that was to spend. GetRefusals lists the refusal for this account.
-	Spender       string `protobuf:"bytes,6,opt,name=spender,proto3" json:"spender,omitempty"`
+	Spender string `protobuf:"bytes,6,opt,name=spender,proto3" json:"spender,omitempty"`
+	// Present and true if the operation was a charge. Its `kind` is then that of a debit.
+	Charge        *bool `protobuf:"varint,7,opt,name=charge,proto3,oneof" json:"charge,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -250,6 +252,13 @@ func (x *Refusal) GetSpender() string {
 		return x.Spender
 	}
 	return ""
+}
+
+func (x *Refusal) GetCharge() bool {
+	if x != nil && x.Charge != nil {
+		return *x.Charge
+	}
+	return false
 }
 
 // FindEntriesRequest says what to look for.
@@ -436,14 +445,16 @@ const file_ballast_v1_support_proto_rawDesc = "" +
 	"\brefusals\x18\x01 \x03(\v2\x13.ballast.v1.RefusalR\brefusals\x12+\n" +
 	"\x05state\x18\x02 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\x12+\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tH\x00R\rnextPageToken\x88\x01\x01B\x12\n" +
-	"\x10_next_page_token\"\xcf\x01\n" +
+	"\x10_next_page_token\"\xf7\x01\n" +
 	"\aRefusal\x12!\n" +
 	"\foperation_id\x18\x01 \x01(\tR\voperationId\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12)\n" +
 	"\x04kind\x18\x03 \x01(\x0e2\x15.ballast.v1.EntryKindR\x04kind\x12*\n" +
 	"\x06result\x18\x04 \x01(\v2\x12.ballast.v1.ResultR\x06result\x12\x1c\n" +
 	"\treference\x18\x05 \x01(\tR\treference\x12\x18\n" +
-	"\aspender\x18\x06 \x01(\tR\aspender\"\x9f\x01\n" +
+	"\aspender\x18\x06 \x01(\tR\aspender\x12\x1b\n" +
+	"\x06charge\x18\a \x01(\bH\x00R\x06charge\x88\x01\x01B\t\n" +
+	"\a_charge\"\x9f\x01\n" +
 	"\x12FindEntriesRequest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x129\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\x12\x1b\n" +
@@ -518,6 +529,7 @@ func file_ballast_v1_support_proto_init() {
 	file_ballast_v1_money_proto_init()
 	file_ballast_v1_operation_proto_init()
 	file_ballast_v1_support_proto_msgTypes[1].OneofWrappers = []any{}
+	file_ballast_v1_support_proto_msgTypes[2].OneofWrappers = []any{}
 	file_ballast_v1_support_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -632,6 +632,8 @@ class GetStatementOptions(TypedDict, total=False):
     """Only entries with exactly this reference."""
     kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]]
     """Only entries of these kinds. It needs cluster version 7, because older members ignore it."""
+    incoming: bool
+    """Only entries that bring money into the account. It needs cluster version 10."""
 
 
 class GetPastBalanceOptions(TypedDict, total=False):

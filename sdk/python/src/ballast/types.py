@@ -1535,6 +1535,8 @@ class Refusal(Record):
     spender: str
     """Set if a level above the operation's account refused, which `result.account` then names: the account that was to
     spend. GetRefusals lists the refusal for this account."""
+    charge: bool | None
+    """Present and true if the operation was a charge. Its `kind` is then that of a debit."""
 
 
 class GetRefusalsAnswer(Record):
