@@ -18,6 +18,7 @@ const (
 	LogRewrite
 	Transfer
 	Search
+	LongRead
 )
 
 // jobs has each job's name, and how many slices the job has begun in this process.
@@ -27,6 +28,7 @@ var jobs = [...]struct {
 }{
 	Snapshot: {name: "snapshot"}, Compression: {name: "compression"}, Indexing: {name: "indexing"}, Summaries: {name: "summaries"},
 	Scrub: {name: "scrub"}, LogRewrite: {name: "log_rewrite"}, Transfer: {name: "transfer"}, Search: {name: "search"},
+	LongRead: {name: "long_read"},
 }
 
 // SlicesBegun yields the name of each job, and how many slices it has begun.

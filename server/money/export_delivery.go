@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/internal/fair"
+	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -22,8 +23,11 @@ type delivery[T any] struct {
 	cancel context.CancelFunc
 	stream grpc.ServerStreamingServer[T]
 	pace   func(context.Context, int) error
+	read   *pace.Read
 	idle   time.Duration
 	rows   uint64 // sent
+	// fullSpeed means that the export does not give way to writes.
+	fullSpeed bool
 
 	timer   *time.Timer
 	timed   atomic.Bool // the timer has ended the export
@@ -33,13 +37,13 @@ type delivery[T any] struct {
 	giveUp func()
 }
 
-// deliver takes a place for an export. Call end afterwards.
+// deliver takes a place for an export. Call end afterwards, in the same goroutine.
 func deliver[T any](b *Books, stream grpc.ServerStreamingServer[T], places *fair.Pool) (*delivery[T], *outcome.Failure) {
 	release, ok := places.TryTake(access.Caller(stream.Context()), 1)
 	if !ok {
 		return nil, busy("this member is busy with other exports: ask another one, or wait")
 	}
-	d := &delivery[T]{stream: stream, pace: b.cfg.Pace, idle: b.cfg.Idle, release: release}
+	d := &delivery[T]{stream: stream, pace: b.cfg.Pace, read: pace.StartRead(), idle: b.cfg.Idle, release: release}
 	d.ctx, d.cancel = b.cfg.Gate.WhileOpen(stream.Context())
 	d.timer = time.AfterFunc(d.idle, d.timeOut)
 	return d, nil
@@ -74,8 +78,11 @@ func (d *delivery[T]) idled() error {
 	return d.ctx.Err()
 }
 
-// goOn extends the time while there is work but nothing to send.
+// goOn gives way to writes, and extends the time while there is work but nothing to send.
 func (d *delivery[T]) goOn() error {
+	if !d.fullSpeed && d.read.Due() {
+		d.read.Rest(d.ctx)
+	}
 	d.timer.Reset(d.idle)
 	return d.idled()
 }
@@ -91,7 +98,7 @@ func (d *delivery[T]) send(piece *T, rows int) error {
 		}
 	}
 	d.timer.Reset(d.idle)
-	if err := d.stream.Send(piece); err != nil {
+	if err := d.read.Await(func() error { return d.stream.Send(piece) }); err != nil {
 		return err
 	}
 	d.rows += uint64(rows)
@@ -108,6 +115,7 @@ func (d *delivery[T]) sendLast(piece *T) error {
 // end releases the place.
 func (d *delivery[T]) end() {
 	d.cancel()
+	d.read.Stop()
 	d.timer.Stop()
 	d.release()
 }

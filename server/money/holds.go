@@ -34,7 +34,7 @@ func (m *Service) holdInHistory(ctx context.Context, id string) (*ballastv1.Hold
 	ctx, cancel := m.withTimeout(ctx, 0)
 	defer cancel()
 	var found bool
-	hold, err := inTurn(ctx, m.pageReads, func() (hold ledger.Hold, err error) {
+	hold, err := inTurn(ctx, m.pageReads.short, func() (hold ledger.Hold, err error) {
 		hold, found, err = m.cfg.Store.Hold(ctx, []byte(id))
 		return hold, err
 	})

@@ -14,7 +14,6 @@ import (
 	"github.com/ballastdb/ballast/internal/fair"
 	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -24,7 +23,7 @@ const (
 	// million accounts. namedReports is the same for reports of named accounts.
 	ledgerReports = 2
 	namedReports  = 8
-	// usageReads is how many reads of usage run at a time. Others wait.
+	// usageReads is how many short and how many long reads of usage run at a time. Others wait.
 	usageReads = 4
 	// maxReportAccounts is how many accounts a request may name.
 	maxReportAccounts = 1000
@@ -44,14 +43,16 @@ type Reports struct {
 	books *Books
 	store *sums.Store
 
-	ledgers, named, usage *fair.Pool // a place for each concurrent call
+	ledgers, named *fair.Pool // a place for each concurrent call
+	usage          readPlaces
 }
 
 // NewReports returns the report service. It has no goroutines between calls.
 func NewReports(money *Service, books *Books, store *sums.Store) *Reports {
 	return &Reports{
 		money: money, books: books, store: store,
-		ledgers: newPlaces(ledgerReports), named: newPlaces(namedReports), usage: newPlaces(usageReads),
+		ledgers: newPlaces(ledgerReports), named: newPlaces(namedReports),
+		usage: readPlaces{short: newPlaces(usageReads), long: newPlaces(usageReads)},
 	}
 }
 
@@ -80,12 +81,8 @@ func (s *Reports) walk(
 	if err != nil {
 		return nil, nil, err
 	}
-	release, err := s.usage.Take(ctx, access.Caller(ctx))
-	if err != nil {
-		return nil, nil, outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
-	}
-	defer release()
-	head, err := do(ctx, period)
+	head, err := readHistory(ctx, s.usage, "ask for a shorter or more recent period, or for a report of this account",
+		func(ctx context.Context) (sums.Head, error) { return do(ctx, period) })
 	switch {
 	case errors.Is(err, fsm.ErrUnknownAccount):
 		return nil, nil, outcome.UnknownAccount(r.GetAccount())

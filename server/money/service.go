@@ -138,7 +138,7 @@ type Service struct {
 	// naming lets one name at a time wait for the proposer, which the leader's duties need too.
 	naming *fair.Pool
 	// pageReads bounds the statements, past balances and searches that read history at a time.
-	pageReads *fair.Pool
+	pageReads readPlaces
 	// searches gives listings their turns, and guards searching.
 	searches  *fair.Pool
 	searching pace.Slices
@@ -158,8 +158,9 @@ func New(cfg Config) *Service {
 	cfg.WatchCatch = cmp.Or(cfg.WatchCatch, 3*time.Second)
 	cfg.Store = limitedStore{Store: cfg.Store, places: newReadPlaces()}
 	return &Service{
-		cfg: cfg, watches: newPlaces(cfg.Watches), watchReads: newTurns(), naming: newTurns(), pageReads: newReadPlaces(),
-		searches: newTurns(), searching: pace.Slices{Job: pace.Search},
+		cfg: cfg, watches: newPlaces(cfg.Watches), watchReads: newTurns(), naming: newTurns(),
+		pageReads: readPlaces{short: newReadPlaces(), long: newReadPlaces()},
+		searches:  newTurns(), searching: pace.Slices{Job: pace.Search},
 	}
 }
 

@@ -59,7 +59,8 @@ func (m *Service) statement(
 		return nil, err
 	}
 	// This reads the journal, so it must not run under the state's lock.
-	st, err := inTurn(ctx, m.pageReads, func() (fsm.Statement, error) { return read(ctx, query) })
+	st, err := readHistory(ctx, m.pageReads, "ask for fewer entries, for a shorter period, or for the newest entries first",
+		func(ctx context.Context) (fsm.Statement, error) { return read(ctx, query) })
 	if err != nil {
 		return nil, statementFailure(ctx, r.GetAccount(), err)
 	}
@@ -136,7 +137,7 @@ func (m *Service) GetPastBalance(
 	if err != nil {
 		return nil, err
 	}
-	b, err := inTurn(ctx, m.pageReads, func() (fsm.PastBalance, error) { return read(ctx) })
+	b, err := readHistory(ctx, m.pageReads, "ask for a more recent balance, or export the balances at that time", read)
 	if err != nil {
 		return nil, statementFailure(ctx, r.GetAccount(), err)
 	}
@@ -148,9 +149,6 @@ func (m *Service) GetPastBalance(
 }
 
 func statementFailure(ctx context.Context, account string, err error) *outcome.Failure {
-	if failure, is := errors.AsType[*outcome.Failure](err); is {
-		return failure
-	}
 	if errors.Is(err, fsm.ErrUnknownAccount) {
 		f := outcome.UnknownAccount(account)
 		f.Message += ", or it did not exist at that time"
@@ -176,6 +174,9 @@ func historyExpired(e *journal.ExpiredError) *outcome.Failure {
 
 // journalFailure returns why the journal could not be read.
 func journalFailure(ctx context.Context, err error) *outcome.Failure {
+	if failure, is := errors.AsType[*outcome.Failure](err); is {
+		return failure
+	}
 	switch {
 	case ctx.Err() != nil:
 		return outcome.OfContext(ctx.Err(), ballastv1.Outcome_OUTCOME_NOT_DONE)

@@ -49,6 +49,9 @@ func refusalProto(s *ledger.State, r *ledger.Refusal) *ballastv1.Refusal {
 		OperationId: r.ID, Reference: r.Reference, Time: r.Time, Kind: ballastv1.EntryKind(r.Kind.Entry()),
 		Result: rememberedResult(s, &r.Result),
 	}
+	if r.Kind == format.KindCharge {
+		p.Charge = new(true)
+	}
 	if r.Level > 0 {
 		p.Spender, _, _, _ = s.AccountNames(r.Account - 1)
 	}
@@ -73,7 +76,7 @@ func (m *Service) FindEntries(ctx context.Context, r *ballastv1.FindEntriesReque
 		return nil, err
 	}
 	var whole bool
-	entries, err := inTurn(ctx, m.pageReads, func() (found []fsm.StatementEntry, err error) {
+	entries, err := inTurn(ctx, m.pageReads.short, func() (found []fsm.StatementEntry, err error) {
 		found, whole, err = m.cfg.Store.Lookup(ctx, []byte(r.GetText()), access.Ledgers(ctx), page.after, page.entries+1)
 		return found, err
 	})

@@ -43,7 +43,7 @@ func (m *countingFSM) ApplyBatch(logs []*raft.Log) []any {
 	}
 	m.begun.Add(1)
 	defer m.done.Add(1)
-	pace.NoteCall()
+	pace.NoteWrite()
 	runtime.Gosched() // lets the answer to the leader go first, because callers wait for it
 	// Configurations come first, so that a reader that has waited for their index finds them.
 	for _, log := range logs {
