@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -30,6 +31,9 @@ var (
 	// ErrExpired: the entries needed for this are no longer kept. The *StatusError names the oldest
 	// entry that is available.
 	ErrExpired = errors.New("history expired")
+	// ErrReadTooLong: a member was still reading the history when the time ran out. Ask for less,
+	// or allow more time. The error also matches ErrUnavailable and context.DeadlineExceeded.
+	ErrReadTooLong = errors.New("read too long")
 	// ErrNoTopUpPolicy: the account does not exist or never had a top-up policy.
 	ErrNoTopUpPolicy = errors.New("no top-up policy")
 	// ErrNoAllowance: the account does not exist or never had an allowance.
@@ -108,6 +112,8 @@ func (e *StatusError) Is(target error) bool {
 		return e.Reason == ballastv1.Reason_REASON_MEMORY_LOW && !unindexed.Is(e.Code, e.Reason)
 	case ErrExpired:
 		return e.Reason == ballastv1.Reason_REASON_HISTORY_EXPIRED
+	case ErrReadTooLong, context.DeadlineExceeded:
+		return e.Reason == ballastv1.Reason_REASON_READ_TOO_LONG
 	case ErrUnknownCode:
 		return e.Reason == ballastv1.Reason_REASON_UNKNOWN_CODE
 	case ErrUnknownAccount:

@@ -126,7 +126,7 @@ func (f *failure) final() bool {
 		codes.OutOfRange:
 		return true
 	}
-	return f.reason == ballastv1.Reason_REASON_WORKERS_WAIT
+	return f.reason == ballastv1.Reason_REASON_WORKERS_WAIT || f.reason == ballastv1.Reason_REASON_READ_TOO_LONG
 }
 
 // preferredError chooses the failure to report. A member's own report says more than a later

@@ -44,6 +44,9 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 		fmt.Fprintln(io.Err, "error:", doctor.CertificatesMissing)
 	case errors.Is(err, client.ErrMemoryLow):
 		fmt.Fprintln(io.Err, "error: memory low:", cli.InWords(err))
+	case errors.Is(err, client.ErrReadTooLong):
+		fmt.Fprintln(io.Err, "error:", cli.InWords(err))
+		fmt.Fprintln(io.Err, "A longer --timeout gives the read more time, up to 1m.")
 	case code == cli.ExitUnavailable:
 		fmt.Fprintln(io.Err, "error: unavailable:", cli.InWords(err))
 		if advice := a.TimeoutAdvice(time.Since(began)); advice != "" {

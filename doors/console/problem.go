@@ -54,6 +54,10 @@ func (c *console) failed(w http.ResponseWriter, r *http.Request, err error) {
 		c.signIn(w, r, sessionEnded)
 	case errors.As(err, &said) && said.Code == codes.PermissionDenied:
 		c.notice(w, http.StatusForbidden, notice{Title: "This session does not have permission", Text: grpctext.Plain(said.Message)})
+	case errors.Is(err, client.ErrReadTooLong):
+		c.notice(w, http.StatusServiceUnavailable, notice{
+			Title: "Too much history to read", Text: "The time for this page ran out. Go back, and choose fewer or more recent days.",
+		})
 	case errors.As(err, &said):
 		c.notice(w, http.StatusServiceUnavailable, notice{
 			Title: "No answer from the cluster", Text: "Reload the page in a moment. " + grpctext.Plain(said.Message), Command: "ballast status",
