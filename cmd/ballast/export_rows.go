@@ -54,12 +54,13 @@ func (e *exportFlags) balances(
 	}, nil
 }
 
-// entries returns the entries between two sequence numbers that count in the period. Late entries
-// can be anywhere after the period's start, so it reads on to the newest one.
+// entries returns the entries between two sequence numbers that count in the period. By event time,
+// they can be anywhere in the journal.
 func (e *exportFlags) entries(
 	ctx context.Context, a *cli.App, c *client.Client, after, until uint64,
 ) (*exportRows[*ballastv1.Entry], error) {
 	final := false
+	var end *int64
 	if e.period != nil {
 		start, _, err := e.writtenBefore(ctx, c, e.period.GetFrom())
 		if err == nil {
@@ -69,12 +70,13 @@ func (e *exportFlags) entries(
 			return nil, err
 		}
 		if !report.IsByEventTime(e.period) && (until == 0 || start < until) {
-			after = max(after, start)
+			after, end = max(after, start), new(e.period.GetUntil())
 		}
 	}
 	rows, err := rowsOf(openBooks(ctx, a, c, e.source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Entry], error) {
 		return c.ExportEntries(ctx, r.endpoint, &ballastv1.ExportEntriesRequest{
 			LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: e.ledger, AfterSequence: after, UntilSequence: until, Caller: e.caller,
+			UntilTime: end,
 		})
 	}))
 	if err != nil {

@@ -107,6 +107,7 @@ func (b *Books) ExportAccounts(
 		return failure
 	}
 	defer d.end()
+	d.fullSpeed = true // every write adds to the memory that the export keeps
 	accounts, err := whenWritten(ctx, b, func() (*accountSource, error) { return b.openAccounts(r.GetLedger(), &filter) })
 	if err != nil {
 		return b.failure(ctx, err)
@@ -242,12 +243,14 @@ func (b *Books) ExportEntries(
 	}
 	head.ExpectedRows = max(until, after) - after
 	err := d.send(&ballastv1.ExportEntriesResponse{Head: b.signed(head)}, 0)
-	for at := after; err == nil && at < until; {
+	period := fsm.PeriodEnd{Until: r.GetUntilTime()}
+	for at, ended := after, false; err == nil && at < until && !ended; {
 		var entries []fsm.StatementEntry
 		if entries, err = feed.Read(at, until, pieceBytes); err != nil || len(entries) == 0 {
 			break
 		}
 		at = entries[len(entries)-1].Sequence
+		entries, ended = period.Cut(entries)
 		var piece []*ballastv1.Entry
 		switch piece, err = entriesProto(b.cfg.Store, selectEntries(entries, r.GetLedger(), callers)); {
 		case err != nil:

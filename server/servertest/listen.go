@@ -15,14 +15,14 @@ import (
 )
 
 // Listen serves the member on loopback too, for the client library, and returns the address.
-func (m *Member) Listen(t *testing.T) string {
+func (m *Member) Listen(t *testing.T, options ...grpc.ServerOption) string {
 	t.Helper()
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	cfg := grpcserver.Config{Logger: hclog.NewNullLogger(), Fatal: func(err error) { t.Error(err) }}
-	s := grpc.NewServer(append(grpcserver.Options(cfg), money.Codec())...)
+	s := grpc.NewServer(append(append(grpcserver.Options(cfg), money.Codec()), options...)...)
 	m.register(s)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = s.Serve(listener) }) // ends with Stop
