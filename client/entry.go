@@ -14,6 +14,14 @@ import (
 // Entry reads the entry with a sequence number. If there is none in a ledger that the caller may
 // see, the error is ErrUnknownEntry. If it has expired, the error is ErrExpired.
 func (c *Client) Entry(ctx context.Context, sequence uint64, options ...ReadOption) (*ballastv1.Entry, error) {
+	answer, err := c.getEntry(ctx, sequence, options)
+	if hasCode(err, codes.Unimplemented) {
+		return c.entryFromFeed(ctx, sequence)
+	}
+	return answer.GetEntry(), err
+}
+
+func (c *Client) getEntry(ctx context.Context, sequence uint64, options []ReadOption) (*ballastv1.GetEntryResponse, error) {
 	if sequence == 0 {
 		return nil, invalidf("sequence", "expected the sequence number of an entry, from 1")
 	}
@@ -22,15 +30,20 @@ func (c *Client) Entry(ctx context.Context, sequence uint64, options ...ReadOpti
 	answer := &ballastv1.GetEntryResponse{}
 	err := c.Read(ctx, ballastv1.EntryService_GetEntry_FullMethodName, request, answer)
 	switch {
-	case hasCode(err, codes.Unimplemented):
-		return c.entryFromFeed(ctx, sequence)
 	case hasCode(err, codes.NotFound):
 		return nil, fmt.Errorf("%w: %d", ErrUnknownEntry, sequence)
 	case err != nil:
 		return nil, err
 	}
 	r.state(answer.GetState())
-	return answer.GetEntry(), nil
+	return answer, nil
+}
+
+// Reversed returns the sum of an entry's reversals and refunds so far, in minor units. It fails
+// like Entry, but needs members of 0.3.0 or later.
+func (c *Client) Reversed(ctx context.Context, sequence uint64, options ...ReadOption) (int64, error) {
+	answer, err := c.getEntry(ctx, sequence, options)
+	return answer.GetReversed(), err
 }
 
 // feedTimeout is how long entryFromFeed waits for a member that may be slightly behind the leader.

@@ -34,6 +34,9 @@ type Range struct {
 	// an earlier time. 0 means no limit.
 	Before uint64
 	Until  int64
+	// OnlyEntries leaves out the refusals.
+	OnlyEntries bool
+	Filter
 }
 
 // Page is a part of the list.
@@ -67,15 +70,17 @@ func (r *Range) StartAt(token string) bool {
 
 // Read reads the entries and refusals of an account and merges them.
 func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r Range, options ...client.ReadOption) (*Page, error) {
-	refunded, err := refundsAfter(ctx, c, account.GetId(), r.Before, options)
-	if err != nil {
+	from := source{client: c, account: account.GetId(), options: options}
+	entries, rest, err := from.entries(ctx, r)
+	page := &Page{Expired: errors.Is(err, client.ErrExpired)}
+	if err != nil && !page.Expired {
 		return nil, err
 	}
-	all, expired, err := entries(ctx, c, account, r, refunded, options)
-	if err != nil {
+	refunded, err := from.refundsOf(ctx, entries, r)
+	if err != nil && !errors.Is(err, client.ErrExpired) { // the entries may have expired a moment ago
 		return nil, err
 	}
-	page := &Page{Expired: expired}
+	all := eventsOf(entries, account, refunded)
 	refusals, err := refusalsIn(ctx, c, account.GetId(), r, options)
 	if errors.Is(err, errors.ErrUnsupported) {
 		page.NoRefusals = true
@@ -84,6 +89,9 @@ func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r R
 	}
 	var names client.Codes
 	for _, refusal := range refusals {
+		if rest != nil && refusal.GetTime() < rest.Until {
+			break
+		}
 		if names == nil {
 			names = CodesFor(ctx, c, account.GetLedger(), refusal.GetResult().GetCap(), options...)
 		}
@@ -91,6 +99,7 @@ func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r R
 	}
 	slices.SortStableFunc(all, func(x, y *Event) int { return int(min(1, max(-1, y.At-x.At))) })
 	page.Events, page.Older = Cut(all, r)
+	page.Older = cmp.Or(page.Older, rest)
 	if err := offerRest(ctx, c, page.Events, account.GetLedger(), options); err != nil {
 		return nil, err
 	}
@@ -100,8 +109,11 @@ func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r R
 // refusalsIn reads the refusals that a page may have, and one more to show that older ones follow.
 // With an error, it returns those that it has read.
 func refusalsIn(ctx context.Context, c *client.Client, account string, r Range, options []client.ReadOption) ([]*ballastv1.Refusal, error) {
+	if r.OnlyEntries {
+		return nil, nil
+	}
 	if r.Until == 0 { // otherwise newer ones must be passed over
-		options = append(slices.Clone(options), client.WithPageSize(uint32(min(r.Limit+1, 1000))))
+		options = append(slices.Clone(options), client.WithPageSize(uint32(min(r.Limit+1, largestPage))))
 	}
 	var list []*ballastv1.Refusal
 	for refusal, err := range c.ListRefusals(ctx, account, options...) {
@@ -130,7 +142,8 @@ func Cut(all []*Event, r Range) ([]*Event, *Range) {
 	if n == len(all) {
 		return all, nil
 	}
-	older := &Range{Limit: r.Limit, Before: r.Before, Until: all[n-1].At}
+	older := &r
+	older.Until = all[n-1].At
 	for _, e := range all[:n] {
 		if !e.Refused() {
 			older.Before = e.Sequence
@@ -142,24 +155,10 @@ func Cut(all []*Event, r Range) ([]*Event, *Range) {
 	return all[:n], older
 }
 
-// entries reads the entries of a page, and some before them to find duplicates.
-func entries(
-	ctx context.Context, c *client.Client, account *ballastv1.Account, r Range, refunded refunds, options []client.ReadOption,
-) (list []*Event, expired bool, err error) {
-	stretch := client.Stretch{Before: r.Before}
-	if r.Before == 0 && r.Until != 0 {
-		stretch.Until = time.Unix(0, r.Until)
-	}
+// eventsOf returns the events of entries, which are sorted newest first.
+func eventsOf(entries []*ballastv1.Entry, account *ballastv1.Account, refunded refunds) (list []*Event) {
 	ended := map[string]bool{}
-	sized := append(slices.Clone(options), client.WithPageSize(uint32(min(r.Limit+lookBack, 1000))))
-	for e, err := range c.History(ctx, account.GetId(), stretch, sized...) {
-		if expired = errors.Is(err, client.ErrExpired); expired {
-			break
-		}
-		if err != nil {
-			return nil, false, err
-		}
-		refunded.see(e)
+	for _, e := range entries {
 		event := ofEntry(e, account)
 		refunded.addTo(event, e, account)
 		if hold := e.GetHold(); hold.GetEnded() {
@@ -167,12 +166,10 @@ func entries(
 		} else if ended[hold.GetId()] && !reversible(e) { // nothing is left to void
 			event.Next = "ballast hold get " + ShellWord(hold.GetId())
 		}
-		if list = append(list, event); len(list) == r.Limit+lookBack {
-			break
-		}
+		list = append(list, event)
 	}
 	markTwice(list)
-	return list, expired, nil
+	return list
 }
 
 // ofNamedHold reports whether an entry belongs to a hold whose id the caller chose. A retry would

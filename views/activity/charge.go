@@ -30,10 +30,11 @@ func HoldOf(e *ballastv1.Entry) string {
 	return ""
 }
 
-// AskedInWords names the operation that was refused. The refusal of a charge has the kind of a
-// debit, so only the id of a hold's charge tells the two apart.
+// AskedInWords names the operation that was refused. An older library charges a job with a debit,
+// which only its id tells from other debits.
 func AskedInWords(r *ballastv1.Refusal) string {
-	if _, step := opid.CutStep(r.GetOperationId()); step == "/charge" && r.GetKind() == ballastv1.EntryKind_ENTRY_KIND_DEBIT {
+	_, step := opid.CutStep(r.GetOperationId())
+	if r.GetCharge() || step == "/charge" && r.GetKind() == ballastv1.EntryKind_ENTRY_KIND_DEBIT {
 		return "charge"
 	}
 	return opinfo.OfEntry(r.GetKind()).Asked

@@ -2,8 +2,8 @@ package activity
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/ballastdb/ballast/client"
@@ -12,9 +12,6 @@ import (
 	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
-
-// lookAhead is how many entries after a page are searched for its refunds.
-const lookAhead = 1000
 
 // refunds has the reversals that were seen, by the entry that they reverse.
 type refunds map[uint64]refund
@@ -30,27 +27,64 @@ func (r refunds) see(e *ballastv1.Entry) {
 	}
 }
 
-// refundsAfter finds the reversals among the entries that follow a page.
-func refundsAfter(ctx context.Context, c *client.Client, account string, before uint64, options []client.ReadOption) (refunds, error) {
+// refundsOf finds the reversals of the entries that a range has selected, newest first.
+func (s source) refundsOf(ctx context.Context, entries []*ballastv1.Entry, r Range) (refunds, error) {
 	found := refunds{}
-	if before == 0 {
+	if len(entries) == 0 {
 		return found, nil
 	}
-	seen := 0
-	sized := append(slices.Clone(options), client.WithPageSize(lookAhead))
-	for e, err := range c.History(ctx, account, client.Stretch{After: before - 1, Forward: true}, sized...) {
-		if errors.Is(err, client.ErrExpired) {
-			break
+	if r.Filter != (Filter{}) {
+		return found, s.findRefunds(ctx, found, entries, entries[len(entries)-1].GetSequence())
+	}
+	for _, e := range entries {
+		found.see(e)
+	}
+	if r.Before == 0 && r.Until == 0 {
+		return found, nil
+	}
+	return found, s.findRefunds(ctx, found, entries, entries[0].GetSequence())
+}
+
+// findRefunds adds the reversals of entries that come after a sequence number. One page usually has
+// all later reversals of the account. If not, it reads on only while some refunds are missing.
+func (s source) findRefunds(ctx context.Context, found refunds, entries []*ballastv1.Entry, after uint64) error {
+	later := client.Stretch{After: after, Forward: true, Kinds: &client.Kinds{ballastv1.EntryKind_ENTRY_KIND_REVERSAL}}
+	var missing map[uint64]int64
+	for {
+		page, err := s.page(ctx, &later, largestPage)
+		for _, e := range page.GetEntries() {
+			found.see(e)
 		}
+		later.After = page.GetNextAfterSequence()
+		if later.After == 0 {
+			return err
+		}
+		if missing == nil {
+			if missing, err = s.refundedSums(ctx, entries); err != nil {
+				return err
+			}
+		}
+		maps.DeleteFunc(missing, func(sequence uint64, units int64) bool { return found[sequence].units >= units })
+		if len(missing) == 0 {
+			return nil
+		}
+	}
+}
+
+// refundedSums asks how much of each entry has been reversed.
+func (s source) refundedSums(ctx context.Context, entries []*ballastv1.Entry) (map[uint64]int64, error) {
+	sums := map[uint64]int64{}
+	for _, e := range entries {
+		if !reversible(e) {
+			continue
+		}
+		units, err := s.client.Reversed(ctx, e.GetSequence(), s.options...)
 		if err != nil {
 			return nil, err
 		}
-		found.see(e)
-		if seen++; seen == lookAhead {
-			break
-		}
+		sums[e.GetSequence()] = units
 	}
-	return found, nil
+	return sums, nil
 }
 
 // addTo adds the refunds of an entry to its event. A plain reversal would then be refused, so that
