@@ -189,7 +189,8 @@ func TestFiltersInBulk(t *testing.T) {
 		_, err := s.client.Submit(t.Context(), ops...)
 		must(t, err)
 	}
-	searched := s.read("?q=ann&kind=charges", "Nothing on this page", "This page looked back to")
+	s.read("?q=ann&kind=charges", "Job-1", "!Older")
+	searched := s.read("?q=ann&text=job", "Nothing on this page", "This page looked back to")
 	s.read(s.link(searched, "Older"), "Job-1", "!Older")
 }
 

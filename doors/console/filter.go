@@ -4,30 +4,58 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/period"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
 
 // rowKind is a kind of row that the activity can be limited to.
 type rowKind struct {
 	Name, Label string
-	matches     func(*row) bool
+	// entries has the member select the entries from which such rows are made.
+	entries activity.Filter
+	matches func(*row) bool
 }
 
 var rowKinds = []rowKind{
-	{"", "All", func(*row) bool { return true }},
-	{"charges", "Charges", func(r *row) bool { return isCharge(r.Entry, r.account) || r.Entry.GetUncharged() != 0 }},
-	{"in", "Money in", func(r *row) bool { return r.Shown().Class == "in" && r.Entry.GetReversedSequence() == 0 }},
-	{"refunds", "Refunds", func(r *row) bool { return r.Entry.GetReversedSequence() != 0 }},
-	{"holds", "Holds", func(r *row) bool { return r.Entry.GetHold() != nil }},
-	{"top-ups", "Top-ups", func(r *row) bool { return r.Entry.GetTopUp() != nil || r.Entry.GetTopUpPolicy() != nil }},
-	{"refused", "Refused", func(r *row) bool { return r.Refused() || r.Entry.GetKind() == declinedTopUp }},
-	{"console", "By staff", func(r *row) bool { return r.Signature() != nil }},
+	{"", "All", activity.Filter{}, func(*row) bool { return true }},
+	{"charges", "Charges", chargesAndHolds(), func(r *row) bool { return isCharge(r.Entry, r.account) || r.Entry.GetUncharged() != 0 }},
+	{"in", "Money in", activity.Filter{Incoming: true}, func(r *row) bool {
+		return r.Shown().Class == "in" && r.Entry.GetReversedSequence() == 0
+	}},
+	{"refunds", "Refunds", kindsNamed("reversal"), func(r *row) bool { return r.Entry.GetReversedSequence() != 0 }},
+	{"holds", "Holds", kindsNamed("hold_"), func(r *row) bool { return r.Entry.GetHold() != nil }},
+	{"top-ups", "Top-ups", kindsNamed("top_up_"), func(r *row) bool { return r.Entry.GetTopUp() != nil || r.Entry.GetTopUpPolicy() != nil }},
+	{"refused", "Refused", kindsNamed("top_up_declined"), func(r *row) bool { return r.Refused() || r.Entry.GetKind() == declinedTopUp }},
+	{"console", "By staff", activity.Filter{}, func(r *row) bool { return r.Signature() != nil }},
 }
 
-// filter selects rows of the activity. It works on rows, not on entries, so that a capture matches
-// the code and reference of its hold, and a charge keeps the mark of its refund.
+func kindsWhere(wanted func(ballastv1.EntryKind) bool) activity.Filter {
+	var kinds client.Kinds
+	for number := range ballastv1.EntryKind_name {
+		if kind := ballastv1.EntryKind(number); wanted(kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	return activity.Filter{Kinds: &kinds}
+}
+
+func kindsNamed(prefix string) activity.Filter {
+	return kindsWhere(func(kind ballastv1.EntryKind) bool { return strings.HasPrefix(opinfo.KindName(kind), prefix) })
+}
+
+func chargesAndHolds() activity.Filter {
+	return kindsWhere(func(kind ballastv1.EntryKind) bool {
+		return opinfo.OfEntry(kind).Charge || kind == ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED
+	})
+}
+
+// filter selects rows of the activity. The member selects the entries by kind, code and day. The
+// text is compared with rows, so that a capture matches the reference of its hold.
 type filter struct {
 	account string
 	// These are the fields as the user sent them. From and To are days, and both are included.
@@ -73,6 +101,19 @@ func (v *pageRequest) readFilter(page *customer) filter {
 
 // Narrowed reports whether a field of the filter's form is set.
 func (f filter) Narrowed() bool { return f.Code+f.Text+f.From+f.To != "" }
+
+// forMember returns the part of the filter that the member applies to every page.
+func (f filter) forMember() activity.Range {
+	r := activity.Range{Limit: eventsRead, Filter: f.kind.entries}
+	r.OnlyEntries = f.Code != "" || f.Kind != "" && f.Kind != "refused"
+	if f.Code != "" && f.Kind != "holds" { // the entry that releases a hold lacks the hold's code
+		r.Code = strconv.FormatUint(uint64(f.code), 10)
+	}
+	if f.from > 0 && r.Filter != (activity.Filter{}) {
+		r.From = time.Unix(0, f.from)
+	}
+	return r
+}
 
 // endsAt reports whether an event is older than the first day.
 func (f filter) endsAt(e *activity.Event) bool { return e.At < f.from }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -38,11 +37,9 @@ func (v *pageRequest) readHistory(page *customer) error {
 	if page.Filter = v.readFilter(page); page.Filter.Problem != "" {
 		return nil
 	}
-	r, err := v.rangeOf(page)
-	if err != nil {
-		return err
-	}
-	if err = v.readRows(page, r); err == nil && page.SearchedTo != 0 {
+	r := v.rangeOf(page)
+	err := v.readRows(page, r)
+	if err == nil && page.SearchedTo != 0 {
 		r.Limit = eventsSearched
 		err = v.readRows(page, r)
 	}
@@ -85,15 +82,15 @@ func (v *pageRequest) readRows(page *customer, r activity.Range) error {
 	if page.Expired = expired && older == nil; older != nil {
 		page.Older = page.Filter.address("before", strconv.FormatUint(older.Before, 10), "until", strconv.FormatInt(older.Until, 10))
 		if len(page.Rows) < rowsShown {
-			page.SearchedTo = events[len(events)-1].At
+			page.SearchedTo = older.Until
 		}
 	}
 	return nil
 }
 
 // rangeOf returns which events to read for a page.
-func (v *pageRequest) rangeOf(page *customer) (activity.Range, error) {
-	r := activity.Range{Limit: eventsRead}
+func (v *pageRequest) rangeOf(page *customer) activity.Range {
+	r := page.Filter.forMember()
 	// Anything but a number starts at the newest event.
 	r.Before, _ = strconv.ParseUint(v.r.FormValue("before"), 10, 64)
 	r.Until, _ = strconv.ParseInt(v.r.FormValue("until"), 10, 64)
@@ -103,31 +100,29 @@ func (v *pageRequest) rangeOf(page *customer) (activity.Range, error) {
 			r.Until = e.GetLogTime() + 1
 		}
 	}
-	if page.Later || page.Filter.until == 0 {
-		return r, nil
+	if !page.Later {
+		r.Until = page.Filter.until
 	}
-	// With a sequence number, the refunds that came after the chosen days are found too.
-	r.Until = page.Filter.until
-	stretch := client.Stretch{Until: time.Unix(0, r.Until)}
-	for e, err := range v.client.History(v.ctx, page.Account.GetId(), stretch, v.read(client.WithPageSize(1))...) {
-		if errors.Is(err, client.ErrExpired) {
-			break
-		}
-		r.Before = e.GetSequence() + 1
-		return r, err
-	}
-	return r, nil
+	return r
 }
 
 // complete looks up what the events that were read do not say about a row's hold. It reports
 // whether the row is to be shown: a hold that has ended is in a later row.
 func (v *pageRequest) complete(r *row, page *customer) (shown bool, _ error) {
-	change := r.Entry.GetHold()
+	if r.excess == nil && activity.BeginsCharge(r.Entry) && r.Entry.GetExcess() != 0 { // a filter has left out that debit
+		debit := activity.Range{Limit: 1, Before: r.Sequence + 2, OnlyEntries: true}
+		next, err := activity.Read(v.ctx, v.client, page.Account, debit, v.read()...)
+		if err != nil || len(next.Events) == 0 {
+			return false, err
+		}
+		r.Event, r.excess = r.WithExcess(next.Events[0]), next.Events[0]
+	}
+	change, byCode := r.Entry.GetHold(), page.Filter.Code != ""
 	switch {
-	case r.onlyHolds() && (page.Later || page.Filter.until != 0):
+	case r.onlyHolds() && (page.Later || page.Filter.until != 0 || byCode):
 		hold, err := v.client.GetHold(v.ctx, change.GetId(), v.read()...)
 		if errors.Is(err, client.ErrUnknownHold) || err == nil && hold.GetState() != ballastv1.HoldState_HOLD_STATE_OPEN {
-			return r.position == 0, nil // a link may lead to it
+			return r.position == 0 && !byCode, nil // a link may lead to it
 		}
 		return true, err
 	case change.GetPreviousSequence() != 0 && r.Hold == nil:

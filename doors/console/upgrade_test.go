@@ -125,7 +125,7 @@ func TestExpiredHistory(t *testing.T) {
 	s.customer("ann")
 	s.read("?q=ann", "!expired")
 	s.failCalls(func(method string) error {
-		if !slices.Contains([]string{"GetStatement", "GetEntry", "GetUsage", "ExportReport"}, path.Base(method)) {
+		if !slices.Contains([]string{"GetStatement", "FilterStatement", "GetEntry", "GetUsage", "ExportReport"}, path.Base(method)) {
 			return nil
 		}
 		expired := outcome.NotDone(codes.OutOfRange, "entries up to 3 have expired")

@@ -1,0 +1,36 @@
+package console_test
+
+import (
+	"testing"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func TestFiltersReachPastManyCharges(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.customer("shop")
+	payment := s.do(client.NewCredit("ann", 4900, client.WithReference("invoice-4711")))
+	charge := client.NewCharge("ann", 150, client.WithID("job/charge"))
+	charge.GetCharge().Hold = "job"
+	s.do(
+		client.NewHold("ann", 100, anHour, client.WithID("job"), client.WithCode(7), client.WithReference("old-job")),
+		charge,
+		client.NewHold("ann", 100, anHour, client.WithID("idle"), client.WithCode(7), client.WithReference("idle-job")),
+		client.NewVoidHold("idle"),
+		client.NewReverse(payment, 200, client.WithReference("sorry")),
+	)
+	for range 12 {
+		ops := make([]*ballastv1.Operation, 500)
+		for i := range ops {
+			ops[i] = client.NewTransfer("ann", "shop", 1)
+		}
+		_, err := s.client.Submit(t.Context(), ops...)
+		must(t, err)
+	}
+	s.read("?q=ann&kind=refunds", "sorry", "!Older")
+	s.read("?q=ann&kind=holds&code=7", "old-job", "-1.50", "idle-job", "Hold released", "!Older")
+	s.read("?q=ann&code=7", "old-job", "-1.50", "!idle-job", "!Older")
+	s.read("?q=ann&kind=top-ups", "Nothing matches the filter")
+}
