@@ -50,6 +50,7 @@ func command() *cobra.Command {
 		prepaid.Rates(),
 		prepaid.Reports(),
 		storage.History(),
+		storage.Readers(),
 		storage.Memory(),
 		storage.Snapshots(),
 		tails.Command(),

@@ -54,6 +54,7 @@ func TestSmoke(t *testing.T) {
 		{"cost --accounts 100 --operations 5000", "idle leader, % of a processor | # |", "bulk: processor s for a million operations | # |"},
 		{"elections --transfers 1 --faults 0 --load 200ms", "by a transfer, ms | ", "full load: elections | "},
 		{"failover killed-leader frozen-leader --callers go,http,redis", "| Go | # | # |", "| the election | # | # |"},
+		{"readers --debits 2000", "their ratio | # |"},
 		{"history --debits 30000 --accounts 1000 --stripe-ids", "bytes a debit | # |", "on that page | # |", "old id: median, ms | # |"},
 		{"kinds", "| reversal | # |", "| one transfer, ns | # |"},
 		{"memory --accounts 100 --grants", "bytes an account | # |"},
