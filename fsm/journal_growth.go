@@ -56,7 +56,7 @@ func (f *FSM) positionBefore(ctx context.Context, t int64, after, newest uint64)
 // mostKept returns the bytes of entries that the retention keeps at this growth, or infinity.
 func (f *FSM) mostKept(perDay float64) float64 {
 	within := func(d time.Duration) float64 { return perDay * float64(d) / float64(day) }
-	care := f.Upkeep()
+	care := f.retention()
 	most := math.Inf(1)
 	if care.JournalRetentionBytes > 0 {
 		most = float64(care.JournalRetentionBytes)

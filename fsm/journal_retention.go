@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/fsm/upkeep"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
@@ -24,12 +25,26 @@ func (f *FSM) Beginning() journal.Beginning {
 	return f.state.beginning()
 }
 
+// retention returns the settings of upkeep, without a limit in time that a restore has suspended.
+func (f *FSM) retention() upkeep.Settings {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	care := f.state.upkeep.Settings()
+	if f.state.members.Precautions().ExpirySuspended {
+		care.JournalRetentionTime = 0
+	}
+	return care
+}
+
+// ExpiresByTime reports whether the copy has a journal_retention_time.
+func (c *Copy) ExpiresByTime() bool { return c.state.upkeep.Settings().JournalRetentionTime != 0 }
+
 // Expirable returns how far the current settings allow cutting the journal: to the last beginning
 // of a segment before which everything may go. It returns false if nothing may. It reads one entry
 // for each such segment. now is the cluster's time in Unix nanoseconds: log time stands still while
 // writes are refused.
 func (f *FSM) Expirable(now int64) (to format.Beginning, ok bool, err error) {
-	care := f.Upkeep()
+	care := f.retention()
 	if care.JournalRetentionBytes == 0 && care.JournalRetentionTime == 0 || f.hasStarted() != nil {
 		return to, false, nil
 	}

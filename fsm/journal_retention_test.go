@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -169,8 +170,13 @@ func TestExpirable(t *testing.T) {
 	if to, ok := expirable(); ok {
 		t.Errorf("younger than that: %+v", to)
 	}
+	must(t, f.state.members.Put(f.index, roster.WorkersWaitRecord(true)))
+	set(0, time.Second)
+	if to, ok := expirable(); ok {
+		t.Errorf("by time in a copy: %+v", to)
+	}
 	end := f.journal.End()
-	set(end.Bytes-begins[1].Bytes, 0)
+	set(end.Bytes-begins[1].Bytes, time.Second)
 	if to, ok := expirable(); !ok || to.Sequence != begins[1].Sequence {
 		t.Errorf("by bytes: %+v, %v, want %+v", to, ok, begins[1])
 	}

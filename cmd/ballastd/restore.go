@@ -242,5 +242,8 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		say("This cluster may be a copy, so it charges no card and sends no webhook. If it replaces production, end with:")
 		say("  ballast token confirm --allow-workers")
 	}
+	if r.ExpirySuspended {
+		say("journal_retention_time is suspended: old entries stay until you allow workers, or set the retention again.")
+	}
 	return b.String()
 }

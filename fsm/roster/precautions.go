@@ -21,6 +21,8 @@ const (
 
 	// WorkersWaitID is the id of the record that holds workers back until it is removed.
 	WorkersWaitID = precautionPrefix + "workers wait"
+	// expirySuspended is the value of that record while entries do not expire by time.
+	expirySuspended = "expiry suspended"
 )
 
 // Precautions is what restores and recoveries have left for leaders to enforce. No decision of the
@@ -31,6 +33,8 @@ type Precautions struct {
 	Origin string
 	// WorkersWait means that the cluster may be a copy, which must do nothing outside.
 	WorkersWait bool
+	// ExpirySuspended means that such a copy keeps entries that are older than its retention.
+	ExpirySuspended bool
 	// Lost is in order of After.
 	Lost []LostNumbers
 }
@@ -69,12 +73,20 @@ func (n LostNumbers) Record() Member {
 func (p Precautions) Records() []Member {
 	records := []Member{precaution(originID, p.Origin)}
 	if p.WorkersWait {
-		records = append(records, precaution(WorkersWaitID, ""))
+		records = append(records, WorkersWaitRecord(p.ExpirySuspended))
 	}
 	for _, n := range p.Lost {
 		records = append(records, n.Record())
 	}
 	return records
+}
+
+// WorkersWaitRecord returns the record that marks a cluster as a possible copy.
+func WorkersWaitRecord(suspendExpiry bool) Member {
+	if suspendExpiry {
+		return precaution(WorkersWaitID, expirySuspended)
+	}
+	return precaution(WorkersWaitID, "")
 }
 
 func precaution(id, value string) Member {
@@ -96,7 +108,7 @@ func (r *Roster) Precautions() (p Precautions) {
 		case originID:
 			p.Origin = m.ClientAddress
 		case WorkersWaitID:
-			p.WorkersWait = true
+			p.WorkersWait, p.ExpirySuspended = true, m.ClientAddress == expirySuspended
 		default:
 			var n LostNumbers
 			_, err := fmt.Sscanf(m.ID+" "+m.ClientAddress, lostNumbersID+" "+lostNumbersValue, &n.After, &n.Highest, &n.GuardedSince)

@@ -188,6 +188,10 @@ var (
 		"top-ups and webhooks wait, because the cluster was restored under another id",
 		"if it replaces production, run ballast token confirm --allow-workers",
 		"do not allow them in a copy whose workers reach real cards or receivers")
+	ExpirySuspended = define("expiry-suspended", Note, "", "",
+		"journal_retention_time is suspended, because the cluster was restored under another id",
+		"to let old entries expire, set journal_retention_time again",
+		"do not allow workers while you need the old entries: that also ends the suspension")
 	LostNumbers = define("lost-numbers", Note, "restore-from-backup.md", "BallastLostNumbers",
 		"new entries cannot be reversed by their number alone, because a lost history may have had the same numbers",
 		"run ballast dropped numbers with the highest number that a caller may have",

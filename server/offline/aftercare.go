@@ -29,6 +29,8 @@ type Aftercare struct {
 	TokensOff int
 	// WorkersWait means that top-ups and webhooks wait for that too.
 	WorkersWait bool
+	// ExpirySuspended means that no entry expires by time until then.
+	ExpirySuspended bool
 }
 
 // extendsPerEntry is how many holds one log entry extends. With the longest ids it has 300 KiB.
@@ -66,7 +68,9 @@ func (a *Aftercare) plan(
 			commands = append(commands, off)
 		}
 	}
-	precautions, err := takePrecautions(from.origin, then.Journal.Sequence, from.cluster != self.ClusterID)
+	mayBeCopy := from.cluster != self.ClusterID
+	precautions, err := takePrecautions(then.Journal.Sequence,
+		roster.Precautions{Origin: from.origin, WorkersWait: mayBeCopy, ExpirySuspended: mayBeCopy && state.ExpiresByTime()})
 	if err != nil {
 		return nil, err
 	}
@@ -78,6 +82,7 @@ func (a *Aftercare) plan(
 		entries = append(entries, entry)
 	}
 	a.WorkersWait = state.Precautions().WorkersWait
+	a.ExpirySuspended = state.Precautions().ExpirySuspended
 	a.Expiring = state.HoldsDueBefore(resumes)
 	if len(due) > 0 {
 		a.Extended = len(due) - len(state.HoldsDueBefore(a.HoldsUntil.UnixNano()))
@@ -87,8 +92,8 @@ func (a *Aftercare) plan(
 
 // takePrecautions returns the first commands of a history that leaves its origin after an entry.
 // They fit every cluster version, and do not move log time.
-func takePrecautions(origin string, after uint64, mayBeCopy bool) (commands [][]byte, _ error) {
-	precautions := roster.Precautions{Origin: origin, WorkersWait: mayBeCopy, Lost: []roster.LostNumbers{roster.LostAfter(after)}}
+func takePrecautions(after uint64, precautions roster.Precautions) (commands [][]byte, _ error) {
+	precautions.Lost = []roster.LostNumbers{roster.LostAfter(after)}
 	for _, record := range precautions.Records() {
 		command, err := proposal.EncodeAnnounce(0, fsm.FirstVersion, proposal.Member(record))
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/durable"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
@@ -114,7 +115,8 @@ func (j *Join) newHistory(term uint64) (entries []*raft.Log, err error) {
 		return nil, err
 	}
 	id := j.Members[0].Dir.Identity()
-	commands, err := takePrecautions(archive.History{Cluster: id.ClusterID, Epoch: id.RecoveryEpoch}.String(), sequence, false)
+	origin := archive.History{Cluster: id.ClusterID, Epoch: id.RecoveryEpoch}
+	commands, err := takePrecautions(sequence, roster.Precautions{Origin: origin.String()})
 	if err != nil {
 		return nil, err
 	}

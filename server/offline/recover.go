@@ -13,6 +13,7 @@ import (
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/store"
+	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
@@ -212,7 +213,7 @@ func (r *Recovery) append(d *datadir.Dir) (err error) {
 		}
 	}
 	origin := archive.History{Cluster: r.Identity.ClusterID, Epoch: r.Identity.RecoveryEpoch}
-	commands, err := takePrecautions(origin.String(), r.applied, false)
+	commands, err := takePrecautions(r.applied, roster.Precautions{Origin: origin.String()})
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,9 @@ func (s *RestoreService) GetPrecautions(
 	}
 	p := s.operator.cfg.Store.Precautions()
 	answer := &ballastv1.GetPrecautionsResponse{Origin: p.Origin, WorkersWait: p.WorkersWait}
+	if p.ExpirySuspended {
+		answer.ExpirySuspended = new(true)
+	}
 	for _, n := range p.Lost {
 		answer.LostNumbers = append(answer.LostNumbers, &ballastv1.LostNumbers{After: n.After, Highest: n.Highest, GuardedSince: n.GuardedSince})
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/fsm/upkeep"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
@@ -77,6 +78,12 @@ func (o *Service) SetSettings(
 	}
 	if err := o.cfg.Commands.Settings(c.ctx, access.Caller(ctx), list); err != nil {
 		return nil, outcome.WithLeader(err, o.leader)
+	}
+	// This comes second, so that the old retention never applies in between.
+	if r.GetSettings().GetJournalRetentionTime() != nil && o.cfg.Store.Precautions().ExpirySuspended {
+		if err := o.cfg.Commands.Announce(c.ctx, roster.WorkersWaitRecord(false)); err != nil {
+			return nil, outcome.WithLeader(err, o.leader)
+		}
 	}
 	if prefers && o.cfg.Preferred != nil {
 		o.cfg.Preferred()

@@ -61,6 +61,9 @@ func detect(f *Facts) (found []conditions.Condition) {
 	if f.Precautions.WorkersWait {
 		found = append(found, conditions.WorkersWait.New("%s", conditions.WorkersWait.Cause))
 	}
+	if f.Precautions.ExpirySuspended {
+		found = append(found, conditions.ExpirySuspended.New("%s", conditions.ExpirySuspended.Cause))
+	}
 	if f.NumbersInDoubt {
 		lost := conditions.LostNumbers.New("%s", conditions.LostNumbers.Cause)
 		if highest := f.Precautions.HighestLost(); highest != roster.NoEnd { // that command has not finished

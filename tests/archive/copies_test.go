@@ -38,16 +38,18 @@ func (b *bank) startAndAwait(text string, line ...string) {
 // TestACopyDoesNothingOutside until an operator allows it, even if it is restored once more.
 func TestACopyDoesNothingOutside(t *testing.T) {
 	const advice = "ballast token confirm --allow-workers"
+	const suspended = "journal_retention_time is suspended"
 	production, target := alone(t), t.TempDir()
 	records := production.withCards(client.TopUpPolicy{Amount: 50_00})
 	production.run(0, []string{"ballast", "--timeout", "2m", "token", "create", "shop", "--role", "writer"})
+	production.run(0, []string{"ballast", "--timeout", "2m", "settings", "set", "journal_retention_time=400d", "--forget"})
 	production.run(0, archiveLine("run", target))
 	b := connect(t, testcluster.Start(t, testcluster.Options{Members: 1}), false)
 	b.restoreAgain(target)
 	b.spend(records, 0)
 	own := t.TempDir()
 	b.run(0, archiveLine("run", own))
-	if said, _ := b.restoreAgain(own); !strings.Contains(said, advice) {
+	if said, _ := b.restoreAgain(own); !strings.Contains(said, advice) || !strings.Contains(said, suspended) {
 		t.Errorf("the restore says: %s", said)
 	}
 	b.run(0, []string{"ballast", "--timeout", "2m", "token", "confirm", "shop"}, "still wait")
@@ -60,6 +62,7 @@ func TestACopyDoesNothingOutside(t *testing.T) {
 	b.startAndAwait(advice, "ballast", "--timeout", "2m", "topup", "worker", "--processor", p.url)
 	b.startAndAwait(advice, "ballast", "--timeout", "2m", "sink", "webhook", "--name", "shop", "--url", receiver.URL, "--after", "0")
 	b.awaitState(m, advice)
+	b.awaitState(m, suspended)
 	b.awaitPage(m, "/metrics", "\nballast_workers_waiting 1\n")
 	for open, err := range b.client.ListTopUps(b.ctx, false) {
 		must(t, err)

@@ -240,7 +240,7 @@ func newSettingsSetCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		if wanted.JournalRetentionTime != nil || wanted.JournalRetentionBytes != nil || wanted.PreferredLeader != nil {
-			now, err := c.Operator().Settings(ctx)
+			now, err := settingsInForce(ctx, c)
 			if err != nil {
 				return cli.OperatorError(err)
 			}
@@ -264,6 +264,19 @@ func newSettingsSetCommand(a *cli.App) *cobra.Command {
 		return writeSettings(a, settings, "")
 	})
 	return cmd
+}
+
+// settingsInForce returns the settings, without a retention that a restore has suspended.
+func settingsInForce(ctx context.Context, c *client.Client) (*ballastv1.Settings, error) {
+	settings, err := c.Operator().Settings(ctx)
+	if err != nil {
+		return nil, err
+	}
+	precautions, err := c.Operator().Precautions(ctx)
+	if precautions.GetExpirySuspended() {
+		settings.JournalRetentionTime = nil
+	}
+	return settings, err
 }
 
 // forgets reports whether the journal would keep less than at present. 0 means no limit.
