@@ -66,7 +66,7 @@ func TestEveryFieldOfAnEffectIsCarried(t *testing.T) {
 
 func TestEveryFieldOfARefusalIsCarried(t *testing.T) {
 	refusal := filled[ledger.Refusal]()
-	refusal.Kind = format.KindDebit
+	refusal.Kind = format.KindCharge
 	refusal.Account, refusal.Level = 0, 0 // the spender's name would need a state
 	protofields.CheckConverter(t, refusal, func(r ledger.Refusal) *ballastv1.Refusal { return refusalProto(nil, &r) },
 		"Result.*", "result.*", "spender", "Place") // the page token has the place
