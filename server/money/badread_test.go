@@ -90,6 +90,7 @@ var badReads = map[string][]any{
 	"ExportEntriesRequest.least_index": money.Anything, "ExportEntriesRequest.from_leader": money.Anything,
 	"ExportEntriesRequest.ledger": badFilter, "ExportEntriesRequest.caller": money.Anything,
 	"ExportEntriesRequest.after_sequence": money.Anything, "ExportEntriesRequest.until_sequence": money.Anything,
+	"ExportEntriesRequest.until_time": {int64(-1), int64(math.MinInt64)},
 }
 
 // goodReads are requests that are answered.

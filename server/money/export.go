@@ -210,6 +210,9 @@ func (b *Books) ExportEntries(
 	r *ballastv1.ExportEntriesRequest, stream grpc.ServerStreamingServer[ballastv1.ExportEntriesResponse],
 ) error {
 	ctx := stream.Context()
+	if r.GetUntilTime() < 0 {
+		return outcome.Invalid("until_time: want Unix nanoseconds above 0, or 0 for no bound, found %d", r.GetUntilTime())
+	}
 	callers, failure := callerFilter(r.GetCaller())
 	if failure != nil {
 		return failure
