@@ -76,7 +76,9 @@ func newAccountActivityCommand(a *cli.App) *cobra.Command {
 		if a.Format != render.Table {
 			return a.Write(view.grid(), view)
 		}
-		activity.AddSources(ctx, c, view.Events, read.choice()...)
+		if err := activity.AddSources(ctx, c, view.Events, read.choice()...); err != nil {
+			a.Note("The origins of some grants could not be read: %s", cli.InWords(err))
+		}
 		view.text(a)
 		read.printAge(a)
 		return nil

@@ -47,7 +47,7 @@ func (v *pageRequest) readHistory(page *customer) error {
 	for _, row := range page.Rows {
 		shown = append(shown, row.events()...)
 	}
-	activity.AddSources(v.ctx, v.client, shown, v.read()...)
+	v.omit("The origins of grants", activity.AddSources(v.ctx, v.client, shown, v.read()...))
 	return err
 }
 
@@ -95,8 +95,10 @@ func (v *pageRequest) rangeOf(page *customer) activity.Range {
 	r.Before, _ = strconv.ParseUint(v.r.FormValue("before"), 10, 64)
 	r.Until, _ = strconv.ParseInt(v.r.FormValue("until"), 10, 64)
 	page.Later = r.Before != 0 || r.Until != 0
-	if r.Before != 0 && r.Until == 0 { // a link to an entry: leave out later refusals
-		if e, err := v.client.Entry(v.ctx, r.Before-1, v.read()...); err == nil {
+	if r.Before > 1 && r.Until == 0 { // a link to an entry: leave out later refusals
+		e, err := v.entryIfShown(r.Before - 1)
+		v.omit("The time of the linked entry", err)
+		if e != nil {
 			r.Until = e.GetLogTime() + 1
 		}
 	}
@@ -135,7 +137,11 @@ func (v *pageRequest) complete(r *row, page *customer) (shown bool, _ error) {
 // holdBefore returns the entry that made an entry's hold, if nothing else happened to the hold in
 // between. Otherwise, or if that cannot be read, it returns nil.
 func (v *pageRequest) holdBefore(e *ballastv1.Entry) *ballastv1.Entry {
-	previous, _ := v.client.Entry(v.ctx, e.GetHold().GetPreviousSequence(), v.read()...)
+	if e.GetHold().GetPreviousSequence() == 0 {
+		return nil
+	}
+	previous, err := v.entryIfShown(e.GetHold().GetPreviousSequence())
+	v.omit("The hold of a charge", err)
 	if previous.GetKind() != ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED {
 		return nil
 	}

@@ -1,7 +1,9 @@
 package activity
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"github.com/google/uuid"
 
@@ -16,8 +18,8 @@ type Source struct {
 }
 
 // AddSources looks up the Source of each part whose grant has an id that Ballast derived. A grant
-// that cannot be read gets none.
-func AddSources(ctx context.Context, c *client.Client, events []*Event, options ...client.ReadOption) {
+// that cannot be read gets none, and the first such error is returned.
+func AddSources(ctx context.Context, c *client.Client, events []*Event, options ...client.ReadOption) (failed error) {
 	const derived = 8 // the version of such a UUID
 	sources := map[string]Source{}
 	for _, event := range events {
@@ -26,19 +28,24 @@ func AddSources(ctx context.Context, c *client.Client, events []*Event, options 
 				continue
 			}
 			if _, known := sources[part.GetGrant()]; !known {
-				sources[part.GetGrant()] = readSource(ctx, c, part, options)
+				source, err := readSource(ctx, c, part, options)
+				sources[part.GetGrant()], failed = source, cmp.Or(failed, err)
 			}
 			event.Parts[i].Source = sources[part.GetGrant()]
 		}
 	}
+	return failed
 }
 
 // readSource asks in two places, because an ended grant is forgotten, and the entry of an open one
 // may have expired.
-func readSource(ctx context.Context, c *client.Client, part *ballastv1.GrantPart, options []client.ReadOption) Source {
+func readSource(ctx context.Context, c *client.Client, part *ballastv1.GrantPart, options []client.ReadOption) (Source, error) {
 	if g, err := c.GetGrant(ctx, part.GetGrant(), options...); err == nil {
-		return Source{g.GetOrigin(), g.GetAllowance()}
+		return Source{g.GetOrigin(), g.GetAllowance()}, nil
 	}
-	first, _ := c.Entry(ctx, part.GetFirstSequence(), options...)
-	return Source{first.GetGrant().GetOrigin(), first.GetGrant().GetAllowance()}
+	first, err := c.Entry(ctx, part.GetFirstSequence(), options...)
+	if errors.Is(err, client.ErrExpired) {
+		return Source{}, nil
+	}
+	return Source{first.GetGrant().GetOrigin(), first.GetGrant().GetAllowance()}, err
 }
