@@ -31,6 +31,9 @@ type Row struct {
 	Place string
 	// Problem says why the balance cannot be read; empty if it can.
 	Problem string
+	// Stray means that Account is a Redis key with a change that never reached its balance. Such a
+	// row is always a difference.
+	Stray bool
 }
 
 // Theirs is the other book.
@@ -141,6 +144,10 @@ func (c *comparison) read(ctx context.Context, theirs Theirs) error {
 	for row, err := range theirs.Rows(ctx) {
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrTheirs, err)
+		}
+		if row.Stray {
+			c.recordStray(row)
+			continue
 		}
 		units, err := c.units(row)
 		if err != nil {
@@ -328,6 +335,20 @@ func (c *comparison) record(account string, ours, theirs balance) {
 		r.Agree++
 		return
 	}
+	c.addDifference(d)
+}
+
+func (c *comparison) recordStray(row Row) {
+	units, err := amount.Parse(row.Balance, c.options.Scale)
+	c.report.Compared++
+	c.addDifference(Difference{
+		Account: row.Account, Kind: StrayKey, distance: distance(0, units),
+		ours: balance{absent: true}, theirs: balance{units: units, absent: err != nil},
+	})
+}
+
+func (c *comparison) addDifference(d Difference) {
+	r := c.report
 	r.Differ++
 	r.largest = max(r.largest, d.distance)
 	if len(r.Differences) < c.options.Limit {

@@ -23,6 +23,8 @@ const (
 	MissingThere Kind = "missing_there"
 	// UnknownHere: the other book has an account that the ledger does not have.
 	UnknownHere Kind = "unknown_here"
+	// StrayKey: the other book has a row with Stray set.
+	StrayKey Kind = "stray_key"
 )
 
 // Report is the result of a run.
@@ -36,7 +38,7 @@ type Report struct {
 	// Tolerated of those are not exactly equal. Differ are the rest.
 	Compared, Agree, Tolerated, Differ uint64
 	// Differences are the first ones, in the order in which our accounts were opened. Accounts that
-	// we do not have come last.
+	// we do not have come last, and stray keys first.
 	Differences []Difference
 	// Skipped says which rows of the other book were left out, and why.
 	Skipped []string

@@ -55,6 +55,7 @@ type findings struct {
 	firstWithout   string
 	rounded        int
 	suspects       suspects
+	strays         examples
 	// whole and decimal are the balances without and with a decimal point, except 0. hasPoint
 	// counts 0.00 too.
 	whole, decimal numbers
@@ -122,6 +123,16 @@ func (b *Book) Form() string {
 
 // Warnings implements importer.Balances.
 func (b *Book) Warnings() []string {
+	warnings := b.BalanceWarnings()
+	if b.strays.count > 0 {
+		warnings = append(warnings, fmt.Sprintf("Redis has %s, such as %.200q: %s",
+			render.Count(b.strays.count, "stray key", "stray keys"), b.strays.first[0], strayProblem))
+	}
+	return warnings
+}
+
+// BalanceWarnings is Warnings for a caller that reports stray keys by itself.
+func (b *Book) BalanceWarnings() []string {
 	warnings := slices.Clone(b.warnings)
 	if b.found == 0 {
 		warnings = append(warnings, "no key has a balance. Check the pattern and the database, and that this Redis has not lost its data")
@@ -172,9 +183,13 @@ func (b *Book) Rows(ctx context.Context) iter.Seq2[reconcile.Row, error] {
 			if again {
 				return nil
 			}
-			b.found++
-			b.suspects.see(row.Account, strings.TrimSuffix(v.key+" "+v.field, " "))
-			b.inHashes = b.inHashes || v.field != ""
+			if row.Stray {
+				b.strays.add(1, v.key)
+			} else {
+				b.found++
+				b.suspects.see(row.Account, strings.TrimSuffix(v.key+" "+v.field, " "))
+				b.inHashes = b.inHashes || v.field != ""
+			}
 			if !yield(row, nil) {
 				return errStopped
 			}
@@ -197,6 +212,9 @@ func (b *Book) Rows(ctx context.Context) iter.Seq2[reconcile.Row, error] {
 // row finds the account of a value and parses the number. again means that SCAN returned the key
 // before.
 func (b *Book) row(v value, seen *seen) (row reconcile.Row, again bool) {
+	if b.isStray(v.key) {
+		return b.strayRow(v), seen.note(v.key, v.key) == samePlace
+	}
 	row.Place = "key " + v.key
 	name, _ := b.Rules.Account(v.key)
 	if v.field != "" {

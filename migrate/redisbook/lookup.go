@@ -19,10 +19,14 @@ import (
 // MarkerPrefix begins the key that ballast redis move keeps in Redis. It is never a balance.
 const MarkerPrefix = "ballast-move:"
 
-// Find returns where a key stores balances, and the name of the field.
+// Find returns where a key stores balances, and the name of the field. A stray key of any type
+// counts as a string, so that every reader passes it on.
 func (b *Book) Find(key string) (place keys.Place, field string) {
 	if strings.HasPrefix(key, MarkerPrefix) {
 		return keys.Nowhere, ""
+	}
+	if b.isStray(key) {
+		return keys.String, ""
 	}
 	place, field = b.Rules.Find(key)
 	if b.Exclude.has(key, field) {
@@ -47,6 +51,8 @@ type Balance struct {
 	Units  int64
 	// Problem says why the balance cannot be read.
 	Problem string
+	// Stray means that Account is a stray key that exists. It always has a Problem.
+	Stray bool
 
 	scale uint32 // of the text
 	whole bool   // the text has no decimal point
@@ -80,7 +86,7 @@ func (b *Book) Lookup(ctx context.Context, conn redis.Conn, accounts []string) (
 	places := make([][]keys.Location, len(accounts))
 	commands := []command{{name: "PING"}} // so that there is a reply
 	for i, account := range accounts {
-		places[i] = slices.DeleteFunc(b.Rules.Locations(account), func(at keys.Location) bool { return b.Exclude.has(at.Key, at.Field) })
+		places[i] = b.locations(account)
 		for _, at := range places[i] {
 			commands = append(commands, readCommand(at.Key, at.Field))
 		}
@@ -94,7 +100,7 @@ func (b *Book) Lookup(ctx context.Context, conn redis.Conn, accounts []string) (
 		balance := &found[i]
 		balance.Account = account
 		for _, at := range places[i] {
-			if balance.Key == "" {
+			if balance.Key == "" && !b.isStray(at.Key) {
 				b.locate(balance, at)
 			}
 			replies = replies[1:]
@@ -111,6 +117,16 @@ func (b *Book) Lookup(ctx context.Context, conn redis.Conn, accounts []string) (
 	return found, nil
 }
 
+// locations returns where to look for an account's balance, or for a stray key.
+func (b *Book) locations(account string) []keys.Location {
+	if b.isStray(account) {
+		return []keys.Location{{Key: account}}
+	}
+	return slices.DeleteFunc(b.Rules.Locations(account), func(at keys.Location) bool {
+		return b.Exclude.has(at.Key, at.Field) || b.isStray(at.Key)
+	})
+}
+
 func (b *Book) locate(balance *Balance, at keys.Location) {
 	balance.Location, balance.scale = at, b.Scale
 	balance.whole = !b.hasPoint
@@ -120,6 +136,11 @@ func (b *Book) locate(balance *Balance, at keys.Location) {
 }
 
 func (b *Book) parse(balance *Balance, v value) {
+	if b.isStray(v.key) {
+		balance.Exists, balance.Stray = true, true
+		balance.Problem = strayProblem
+		return
+	}
 	row := reconcile.Row{Account: balance.Account, Problem: v.problem}
 	if balance.Exists {
 		row.Problem = "another key names this account, too"
@@ -140,6 +161,9 @@ func (b *Book) SharedKeys() []string { return b.shared }
 // AccountsOf returns the accounts whose balances a key has. It asks the server only about a hash
 // with a field for each account.
 func (b *Book) AccountsOf(ctx context.Context, conn redis.Conn, key string) (accounts []string, err error) {
+	if b.isStray(key) {
+		return []string{key}, nil
+	}
 	if name, _, _ := b.Rules.Key(key); name.Account != "" {
 		return []string{name.Account}, nil
 	}

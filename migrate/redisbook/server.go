@@ -42,6 +42,7 @@ func (b *Book) readServer(ctx context.Context, take func(value) error) error {
 // keys of the next.
 func (b *Book) readKeys(ctx context.Context, c *connection, take func(value) error) error {
 	s := c.server
+	glob := b.Rules.Glob() + "*" // a stray key has a suffix
 	var page []string
 	for cursor, more := firstCursor, true; ; more = cursor != firstCursor {
 		reads, commands := b.planReads(page)
@@ -53,7 +54,7 @@ func (b *Book) readKeys(ctx context.Context, c *connection, take func(value) err
 		}
 		expiries := len(commands) - firstExpiry
 		if more {
-			commands = append(commands, command{"SCAN", []any{cursor, "MATCH", b.Rules.Glob(), "COUNT", pageKeys}})
+			commands = append(commands, command{"SCAN", []any{cursor, "MATCH", glob, "COUNT", pageKeys}})
 		}
 		replies, err := c.roundTrip(ctx, commands...)
 		if err != nil {

@@ -34,7 +34,7 @@ func (m *mover) checkBalances(ctx context.Context, l *checklist, r *request) err
 }
 
 func (m *mover) keyWarnings() []string {
-	warnings := slices.Clone(m.Book.Warnings())
+	warnings := m.Book.BalanceWarnings()
 	if shared := m.Book.SharedKeys(); len(shared) > 0 {
 		warnings = append(warnings, fmt.Sprintf("each change of the hash %q makes the mover compare all its fields, so the switch takes "+
 			"longer as the hash grows", shared[0]))

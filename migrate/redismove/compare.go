@@ -150,6 +150,8 @@ func (m *mover) difference(p pair) Difference {
 	unknown := m.unsure && moved && !returned // what a mover has left in Redis
 	var d Difference
 	switch {
+	case theirs.Stray:
+		return m.describe(p, Stray, theirs.Problem)
 	case theirs.Problem != "" && m.SkipBad && p.ours == nil, m.isElsewhere(p.ours) && !theirs.Exists:
 	case theirs.Problem != "":
 		return m.describe(p, Unreadable, theirs.Problem)

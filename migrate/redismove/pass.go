@@ -31,7 +31,9 @@ func (m *mover) markAll(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		balances++
+		if !row.Stray {
+			balances++
+		}
 		m.changed.add(row.Account)
 	}
 	if balances > 0 || m.phase != notBegun {

@@ -92,6 +92,8 @@ const (
 	Unreadable Kind = "unreadable"
 	// Refused: the other side does not take the balance.
 	Refused Kind = "refused"
+	// Stray: Redis has booked a change under a key with a suffix such as ?id=. Account is that key.
+	Stray Kind = "stray_key"
 )
 
 // Difference is an account that the mover leaves as it is.
@@ -288,7 +290,7 @@ func (b *board) show(withTerms bool) *Answer {
 		for _, account := range slices.Sorted(maps.Keys(b.differences)) {
 			d := b.differences[account]
 			a.Differences = append(a.Differences, d)
-			if d.Kind == Unreadable || d.Kind == Refused {
+			if d.Kind == Unreadable || d.Kind == Refused || d.Kind == Stray {
 				continue
 			}
 			acceptable = append(acceptable, d)

@@ -238,8 +238,13 @@ func (m *mover) goBack(ctx context.Context, r *request) error {
 		return nil
 	}
 	checkIDs := func(ctx context.Context) error { return m.checkIDsKept(ctx, r) }
-	if err := inOrder(ctx, m.checkAgreed, checkTerms, checkIDs); err != nil || r.DryRun {
+	if err := inOrder(ctx, m.checkAgreed, checkTerms, checkIDs); err != nil {
 		return err
+	}
+	m.caution("remove ?id= and ?overrun from your programs' keys when you change their address. Redis would book such changes " +
+		"under other keys")
+	if r.DryRun {
+		return nil
 	}
 	record := func(phase Phase) func(context.Context) error {
 		return func(ctx context.Context) error { return m.record(ctx, phase) }

@@ -282,3 +282,24 @@ func moveBackWithOpenTopUp(m *move) {
 	m.check(err)
 	m.says("redis move back", 0, "back:")
 }
+
+// After going back, a program still sends the keys that it sent to Ballast.
+func moveWithStrayKeys(m *move) {
+	m.primary.Do(m.t, "SET b:stu 1000")
+	m.follow("--skip-bad")
+	m.says("redis move switch", 0, "go:")
+	m.says("redis move back", 0, "back:", "remove ?id= and ?overrun")
+	m.primary.Do(m.t, "INCRBY b:stu?id=payment-2 5000")
+	m.says("redis move switch", 1, "b:stu?id=payment-2 stray_key")
+	m.says("account get stu?id=payment-2", 1)
+	from := " redis://" + m.primary.Address + " --keys 'b:{account}' --ledger stray"
+	m.says("reconcile --skip-bad --missing-as-zero --tolerance 99 --redis"+from, 5, "b:stu?id=payment-2 stray_key - 50.00", "delete the key")
+	m.says("import redis --dry-run --connect"+from, 1, "key b:stu?id=payment-2: a program has sent")
+	m.startMover()
+	m.says("redis move switch", 1, "b:stu?id=payment-2 stray_key")
+	m.primary.Do(m.t, "INCRBY b:stu 5000", "DEL b:stu?id=payment-2")
+	if out := m.says("redis move switch", 0, "go:"); strings.Contains(out, "payment-2") {
+		m.t.Error(out)
+	}
+	m.has("stu", 6000)
+}

@@ -60,6 +60,7 @@ func TestMove(t *testing.T) {
 		"claiming":  {0, moveWhileProgramsGoOnClaiming},
 		"sharded":   {0, moveBackToShards},
 		"checklist": {0, moveWithWarnings},
+		"stray":     {0, moveWithStrayKeys},
 		"stranger":  {0, moveWithStranger},
 		"hidden":    {0, moveWithHiddenReplicas},
 		"idle":      {0, moveWithIdleConnections},

@@ -1,0 +1,49 @@
+package redisbook
+
+import (
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/redistest"
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
+)
+
+// Every reader finds stray keys, under every form of rule.
+func TestStrayKeys(t *testing.T) {
+	redis := redistest.Start(t)
+	redis.Do(t, "MSET b:ann 1 b:who?overruns 1 page?id=1 1 b:ann?id=1 5 b:ann?overrun -5 b:ann?overrun&id=2 -5 u:ann:b?id=3&attempt=2 5",
+		"HSET h:ann?id=4 quota 5", "HSET all?id=5 ann 5", "SAVE")
+	live := server(t, "redis://"+redis.Address)
+	conn, err := live.Dial(t.Context())
+	testcheck.Must(t, err)
+	defer conn.Close()
+	for rules, want := range map[string][]string{
+		"b:{account}":       {"b:ann?id=1", "b:ann?overrun", "b:ann?overrun&id=2"},
+		"u:{account}:b":     {"u:ann:b?id=3&attempt=2"},
+		"h:{account} quota": {"h:ann?id=4"},
+		"all {account}":     {"all?id=5"},
+	} {
+		b := bookOf(t, rules)
+		b.Unit, b.Dump = ByRule, filepath.Join(redis.Dir, "dump.rdb")
+		for _, b.Server = range []*Server{nil, live} {
+			var got []string
+			for row, err := range b.Rows(t.Context()) {
+				testcheck.Must(t, err)
+				if row.Stray {
+					got = append(got, row.Account)
+				}
+			}
+			slices.Sort(got)
+			if !slices.Equal(got, want) {
+				t.Errorf("%s in %s: %q, want %q", rules, b.Name(), got, want)
+			}
+		}
+		accounts, err := b.AccountsOf(t.Context(), conn, want[0])
+		testcheck.Must(t, err)
+		found, err := b.Lookup(t.Context(), conn, append(accounts, "ann?id=1"))
+		if err != nil || !found[0].Stray || found[1].Exists {
+			t.Errorf("%s: %+v, %v", rules, found, err)
+		}
+	}
+}
