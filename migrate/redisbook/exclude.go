@@ -11,7 +11,7 @@ import (
 	"github.com/ballastdb/ballast/migrate/cells"
 )
 
-// Exclusions name keys that match the rules but have no balances. The zero value names none.
+// Exclusions name keys that have no balances. The zero value names none.
 type Exclusions struct{ pattern *regexp.Regexp }
 
 // ParseExclusions reads patterns in which * stands for any text. A pattern names keys, or fields of
@@ -32,6 +32,9 @@ func ParseExclusions(patterns []string) (Exclusions, error) {
 func (e Exclusions) has(key, field string) bool {
 	return e.pattern != nil && (e.pattern.MatchString(key) || field != "" && e.pattern.MatchString(key+" "+field))
 }
+
+// Has reports whether a whole key is excluded.
+func (e Exclusions) Has(key string) bool { return e.has(key, "") }
 
 // bookkeepingWords name what programs keep beside balances.
 var bookkeepingWords = cells.SetOf(`total, totals, sum, count, counter, lock, locks, mutex, version, seq, sequence, nonce,

@@ -19,7 +19,7 @@ const strayProblem = "a program has sent Ballast's key suffix to Redis, so the c
 // strayOf returns the balance that a stray key was meant for.
 func (b *Book) strayOf(key string) (name keys.Name, isStray bool) {
 	suffix := doorSuffix.FindStringIndex(key)
-	if suffix == nil || b.Exclude.has(key, "") || b.Exclude.has(key[:suffix[0]], "") {
+	if suffix == nil || b.Exclude.Has(key) || b.Exclude.Has(key[:suffix[0]]) {
 		return name, false
 	}
 	name, _, isStray = b.Rules.Key(key[:suffix[0]])

@@ -222,6 +222,11 @@ func (r *Rules) rulesOf(key string) []*rule {
 }
 
 func (r *Rules) mayHave(rule *rule, key string) bool {
+	if rule.byValue() && r.balances.Exclude.Has(key) {
+		// Markers that look like balances have to be excluded, and are ids all the same.
+		place, _ := r.balances.Rules.Find(key)
+		return place != keys.Nowhere && rule.fits(key)
+	}
 	return !strings.HasPrefix(key, redisbook.MarkerPrefix) && rule.fits(key) && !r.hasBalance(key, rule.Type)
 }
 

@@ -157,11 +157,12 @@ func (r *Rules) Lookalikes(ctx context.Context, conn redis.Conn, between func(co
 	return found, err
 }
 
-// eachOtherKey passes on the type and the value of each key that has neither a balance nor ids.
+// eachOtherKey passes on the type and the value of each key that has neither a balance nor ids,
+// unless the key is excluded.
 func (r *Rules) eachOtherKey(ctx context.Context, conn redis.Conn, page []string, take func(key, kind, value string)) error {
 	page = slices.DeleteFunc(page, func(key string) bool {
 		place, _ := r.balances.Find(key)
-		return place != keys.Nowhere || strings.HasPrefix(key, redisbook.MarkerPrefix) || r.Names(key)
+		return place != keys.Nowhere || strings.HasPrefix(key, redisbook.MarkerPrefix) || r.Names(key) || r.balances.Exclude.Has(key)
 	})
 	if len(page) == 0 {
 		return nil

@@ -37,7 +37,8 @@ type checklist struct {
 	// onlyScripts is the operator's word that no id is a claim.
 	onlyScripts bool
 	// other describes something in Redis that is neither a balance nor an id, if it has any.
-	other string
+	// unexplained does the same, but passes over excluded keys.
+	other, unexplained string
 }
 
 func (l *checklist) add(result Result, format string, args ...any) {
@@ -85,6 +86,10 @@ func (m *mover) checkSetup(ctx context.Context, l *checklist) (err error) {
 		return err
 	}
 	l.other, err = m.Book.OtherData(ctx, m.conn, m.servers.primary.info, m.IDs.Names)
+	if err == nil && l.other != "" {
+		isExplained := func(key string) bool { return m.IDs.Names(key) || m.Book.Exclude.Has(key) }
+		l.unexplained, err = m.Book.OtherData(ctx, m.conn, m.servers.primary.info, isExplained)
+	}
 	if err != nil {
 		return err
 	}

@@ -50,12 +50,12 @@ func (m *mover) checkIDs(ctx context.Context, l *checklist) error {
 	for _, warning := range m.IDs.Warnings {
 		l.add(Warning, "%s", warning)
 	}
-	if l.other != "" && len(m.IDs.Prefixes())+len(m.IDs.Unknown) == 0 {
+	if l.unexplained != "" && len(m.IDs.Prefixes())+len(m.IDs.Unknown) == 0 {
 		l.add(Warning, "Redis has %s. If they remember the ids of payments, a repeated payment is credited twice after the switch. "+
-			"To bring the ids, start the mover with --scripts or --ids", l.other)
+			"To bring the ids, start the mover with --scripts or --ids", l.unexplained)
 	}
 	if !m.bringsIDs() {
-		l.okIfEmpty("no ids are brought, and Redis has nothing but balances")
+		l.okIfEmpty("no ids are brought, and Redis has no keys that could be ids")
 		return nil
 	}
 	for _, source := range m.IDs.Sources() {
@@ -73,7 +73,7 @@ func (m *mover) checkIDs(ctx context.Context, l *checklist) error {
 	}
 	lookalikes, err := m.IDs.Lookalikes(ctx, m.conn, m.guardIfDue)
 	for _, finding := range lookalikes {
-		l.risk(riskIDs, finding, "If those keys remember payments, add them to --ids. Otherwise")
+		l.risk(riskIDs, finding, "If those keys remember payments, add them to --ids. If not, add them to --exclude. To ignore them")
 	}
 	return err
 }
@@ -97,8 +97,8 @@ func (m *mover) checkWriters(_ context.Context, l *checklist) error {
 	case !m.NoFence:
 		l.risk(riskOtherKeys, "the switch makes Redis refuse all writes, also to "+l.other,
 			"If programs must write there, start the mover with --no-fence. Otherwise")
-	case m.bringsIDs() && !slices.Contains(l.accepted, riskOtherKeys):
-		l.add(Warning, "Redis has %s. If they remember payments, add them to --ids. Otherwise, give --accept %s", l.other, riskOtherKeys)
+	case l.unexplained != "" && m.bringsIDs() && !slices.Contains(l.accepted, riskOtherKeys):
+		l.add(Warning, "Redis has %s. If they remember payments, add them to --ids. Otherwise, give --accept %s", l.unexplained, riskOtherKeys)
 	}
 	return nil
 }

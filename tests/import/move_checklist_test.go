@@ -57,6 +57,24 @@ return redis.call('INCRBY', KEYS[1], ARGV[1])`
 	m.doubtsAre("switch --claim-time 0", "claimed:1 released")
 }
 
+// A counter of 1 has the same value as the script's ids.
+func TestMoveTakesNoExcludedCounterForAnID(t *testing.T) {
+	t.Parallel()
+	m, _ := startWithDraft(t, "b:{account}")
+	m.primary.Do(t, "MSET b:alice 5000 paid:1 1 b:paid:2 1", "SET rl:alice 1 EX 3600")
+	m.command = "ballast redis move run --keys 'b:{account}' --exclude 'b:paid:*' --ledger usd --no-fence --scripts scripts.toml " +
+		"--connect redis://" + m.primary.Address
+	m.follow("--ids 'paid:*,b:paid:*'")
+	m.says("redis move switch --dry-run", 1, `such as ["rl:alice"]`, "--exclude")
+	for _, ids := range []string{"--ids 'paid:*,b:paid:*'", ""} {
+		m.follow(ids, "--exclude 'rl:*'")
+		out := m.says("redis move switch --dry-run", 0, "keeps 2 ids")
+		if strings.Contains(out, `"rl:alice". If they remember`) {
+			t.Error(out)
+		}
+	}
+}
+
 func moveWithWarnings(m *move) {
 	m.primary.Do(m.t, "SELECT 2", "SET b:wim 2000", "ACL SETUSER mover on >sesame ~* &* +@all -eval")
 	_, err := m.dial(m.primary.Address).Do("CLIENT", "TRACKING", "ON")
