@@ -36,6 +36,7 @@ type checklist struct {
 	checks   []Check
 	// onlyScripts is the operator's word that no id is a claim.
 	onlyScripts bool
+	dryRun      bool
 	// other describes something in Redis that is neither a balance nor an id, if it has any.
 	// unexplained does the same, but passes over excluded keys.
 	other, unexplained string
@@ -123,7 +124,7 @@ func (m *mover) warn(ctx context.Context) error {
 
 // checkAll runs the checklist of a switch, and refuses the switch if anything blocks it.
 func (m *mover) checkAll(ctx context.Context, r *request) error {
-	l := &checklist{accepted: r.Accept, onlyScripts: r.OnlyScripts, topic: "balances"}
+	l := &checklist{accepted: r.Accept, onlyScripts: r.OnlyScripts, dryRun: r.DryRun, topic: "balances"}
 	if err := errors.Join(m.checkBalances(ctx, l, r), m.checkSetup(ctx, l)); err != nil {
 		return err
 	}

@@ -145,6 +145,12 @@ func (m *mover) checkWayBack(ctx context.Context, l *checklist) error {
 // nothing here blocks it.
 func (m *mover) checkClients(ctx context.Context, l *checklist) error {
 	m.checkMembers(ctx, l)
+	if len(m.debtors) > 0 {
+		l.add(Warning, "%s below 0 in Redis, but Ballast refuses a plain DECRBY that goes below 0. Charge finished work with "+
+			"BALLAST.CHARGE or DECRBY KEY?overrun&id=ID, and give all accounts a debt limit: "+
+			"ballast each --ledger %s --no-parent --id debt-limit -- account set --debt-limit AMOUNT",
+			render.Count(len(m.debtors), "balance is", "balances are"), m.Ledger)
+	}
 	if database := m.Book.Server.Database(); database != 0 {
 		l.add(Warning, "programs use database %d, but Ballast has only database 0 and refuses SELECT %d. Remove the number from their URLs",
 			database, database)
@@ -172,10 +178,10 @@ const sampleAccount = "ACCOUNT"
 
 // checkMembers checks that the members read the keys as the mover does.
 func (m *mover) checkMembers(ctx context.Context, l *checklist) {
-	ctx, cancel := context.WithTimeout(ctx, membersPatience)
+	limited, cancel := context.WithTimeout(ctx, membersPatience)
 	defer cancel()
-	agreeing := 0
-	for _, member := range m.client.Operator().StatusOfAll(ctx) {
+	var agreeing []string
+	for _, member := range m.client.Operator().StatusOfAll(limited) {
 		theirs, err := keys.Parse(member.Status.GetRedisKeys())
 		if err != nil || member.Status.GetRedisAddress() == "" { // it may be down, or too old to say
 			continue
@@ -188,11 +194,37 @@ func (m *mover) checkMembers(ctx context.Context, l *checklist) {
 				return
 			}
 		}
-		agreeing++
+		agreeing = append(agreeing, member.Endpoint)
 	}
-	if agreeing == 0 {
+	if len(agreeing) == 0 {
 		l.add(Warning, "no member reports a redis_address to the mover. If Redis clients are to use Ballast, check that setting and redis_keys")
 		return
 	}
-	l.add(OK, "redis_keys fits on %s; each change needs an id", render.Count(agreeing, "member", "members"))
+	ids := "each change needs an id, unless you set redis_plain_writes"
+	if l.dryRun { // the question may take seconds, and writes may have been stopped for a real switch
+		ids = cmp.Or(plainWrites[m.setting(ctx, agreeing[0], "redis_plain_writes")], ids)
+	}
+	l.add(OK, "redis_keys fits on %s; %s", render.Count(len(agreeing), "member", "members"), ids)
+}
+
+// plainWrites says what the values of redis_plain_writes mean for programs.
+var plainWrites = map[string]string{
+	"credits": "redis_plain_writes allows credits without an id, so clients must never resend them",
+	"all":     "redis_plain_writes allows changes without an id, so clients must never resend them",
+}
+
+// setting returns a value of a member's configuration, or "". A member tells only an operator.
+func (m *mover) setting(ctx context.Context, endpoint, key string) string {
+	ctx, cancel := context.WithTimeout(ctx, m.Timeout)
+	defer cancel()
+	examined, err := m.client.Operator().Examine(ctx, endpoint)
+	if err != nil {
+		return ""
+	}
+	for _, value := range examined.GetConfiguration() {
+		if value.GetKey() == key {
+			return value.GetValue()
+		}
+	}
+	return ""
 }

@@ -37,6 +37,7 @@ func (m *mover) compare(ctx context.Context, accounts []string) error {
 	for _, p := range pairs {
 		d := m.difference(p)
 		m.board.setAccount(p.theirs.Account, d, m.termsOf(p.ours))
+		setOrDelete(m.debtors, p.theirs.Account, p.theirs.Units < p.ours.GetFloor())
 		differs := p.theirs.Units != p.ours.GetPosted()
 		switch {
 		case d.Kind != "", p.theirs.Problem != "", m.phase == Switched, m.isElsewhere(p.ours):

@@ -102,6 +102,7 @@ type mover struct {
 	guarded   time.Time
 	asked     time.Time // for the cluster version
 	accepted  map[string]Difference
+	debtors   map[string]bool // accounts whose balance in Redis is below their floor
 	// returned has the balances that going back has left in Redis. If unsure is set, it may have
 	// written to other accounts too.
 	returned map[string]int64
@@ -140,6 +141,7 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 	}
 	defer unlock()
 	m := &mover{Options: o, client: c, board: newBoard(o), requests: make(chan *request), accepted: map[string]Difference{}}
+	m.debtors = map[string]bool{}
 	m.returned = map[string]int64{}
 	m.carrier = &redisids.Carrier{Rules: o.IDs, Ledger: o.Ledger, Now: c.Now, Submit: m.submit}
 	m.feed, err = openFeed(o, &m.changed)

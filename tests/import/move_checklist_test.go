@@ -75,6 +75,30 @@ func TestMoveTakesNoExcludedCounterForAnID(t *testing.T) {
 	}
 }
 
+// A service charges finished calls, so Redis has balances below 0. The test follows the advice.
+func TestMoveSaysHowToChargeBelowZero(t *testing.T) {
+	t.Parallel()
+	c := startDevWith(t, []string{"BALLAST_REDIS_KEYS=b:{account}", "BALLAST_REDIS_PLAIN_WRITES=all"}, oneNode)
+	m := newMove(t, c, 0)
+	m.says("ledger create usd --asset USD --scale 2", 0)
+	m.primary.Do(t, "MSET b:ann 100 b:bob 100")
+	m.command = "ballast redis move run --keys 'b:{account}' --ledger usd --connect redis://" + m.primary.Address
+	m.follow()
+	m.says("redis move switch --dry-run", 0, "allows changes without an id", "Nothing is in the way")
+	m.answers("DECRBY b:bob 250", "-150")
+	out := m.says("redis move switch --dry-run", 0, "clients warning 1 balance is below 0", "refuses a plain DECRBY")
+	_, advice, _ := strings.Cut(out, "ballast each")
+	advice, _, _ = strings.Cut(advice, "AMOUNT")
+	m.says("each --yes"+advice+"5.00", 0)
+	m.primary.Do(t, "SET b:cy 0")
+	m.says("redis move switch", 0, "go:")
+	m.says("each --yes"+advice+"5.00", 0)
+	for account, want := range map[string]int64{"ann": -150, "bob": -400, "cy": -250} {
+		m.says("debit "+account+" 2.50 --overrun", 0)
+		m.has(account, want)
+	}
+}
+
 func moveWithWarnings(m *move) {
 	m.primary.Do(m.t, "SELECT 2", "SET b:wim 2000", "ACL SETUSER mover on >sesame ~* &* +@all -eval")
 	_, err := m.dial(m.primary.Address).Do("CLIENT", "TRACKING", "ON")

@@ -30,6 +30,7 @@ var (
 	moveFigures  = regexp.MustCompile(`[\d.]+ (balances|ids|s\b|members?)`)
 	shownCode    = regexp.MustCompile(`accept [0-9a-f]{8}`)
 	refusedList  = regexp.MustCompile(`(?m)^\d+ payments? \w+ refused on standby: .*\n(  .*\n)*`)
+	debtWarning  = regexp.MustCompile(`warning: 1 balance is below 0 .*\n`)
 	varying      = regexp.MustCompile(`accept [0-9a-f]{8}|\d+ balances|[\d.]+ s\b`)
 )
 
@@ -54,6 +55,7 @@ func TestMoveThereBackAndThere(t *testing.T) {
 		got, exit := m.typed(shownCode.ReplaceAllString(line, code))
 		t.Logf("$ %s (%.1f s)\n%s", line, time.Since(started).Seconds(), got)
 		got = refusedList.ReplaceAllString(got, "") // the writers may reach Ballast before "go"
+		got = debtWarning.ReplaceAllString(got, "") // the guide's Redis has no debtor
 		if exit != 0 || varying.ReplaceAllString(strings.TrimSpace(got), "") != varying.ReplaceAllString(strings.TrimSpace(want), "") {
 			t.Fatalf("exit %d, and the guide shows\n%s", exit, want)
 		}

@@ -292,7 +292,8 @@ func headline(r redismove.Request, answer *redismove.Answer) string {
 	case answer.StoppedSeconds == 0:
 		return fmt.Sprintf("%s: %s already.", word, answer.Serving())
 	}
-	return fmt.Sprintf("%s: %s. Writes stopped for %.2f s.", word, answer.Serving(), answer.StoppedSeconds)
+	return fmt.Sprintf("%s: %s. Writes stopped for %.2f s, plus the time that your programs take to follow.",
+		word, answer.Serving(), answer.StoppedSeconds)
 }
 
 func outcomeOf(r redismove.Request, answer *redismove.Answer) error {
