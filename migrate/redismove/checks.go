@@ -80,7 +80,7 @@ func (m *mover) checkIDs(ctx context.Context, l *checklist) error {
 
 func (m *mover) checkWriters(_ context.Context, l *checklist) error {
 	if m.NoFence {
-		l.add(OK, "there is no fence, so you must stop the writers")
+		m.checkWithoutFence(l)
 	} else {
 		m.checkFence(l)
 	}
@@ -96,11 +96,23 @@ func (m *mover) checkWriters(_ context.Context, l *checklist) error {
 	case l.other == "":
 	case !m.NoFence:
 		l.risk(riskOtherKeys, "the switch makes Redis refuse all writes, also to "+l.other,
-			"If programs must write there, start the mover with --no-fence. Otherwise")
+			"If programs must write there, start the mover with --no-fence, and "+aclRecipe+". Otherwise")
 	case l.unexplained != "" && m.bringsIDs() && !slices.Contains(l.accepted, riskOtherKeys):
 		l.add(Warning, "Redis has %s. If they remember payments, add them to --ids. Otherwise, give --accept %s", l.unexplained, riskOtherKeys)
 	}
 	return nil
+}
+
+const aclRecipe = "make the balances read-only with ACLs (docs/guides/redis-move.md#a-redis-with-other-data)"
+
+func (m *mover) checkWithoutFence(l *checklist) {
+	l.add(OK, "there is no fence, so you must stop the writers, or %s", aclRecipe)
+	for _, n := range m.servers.silent() {
+		if errors.As(n.err, new(redis.Error)) { // the replicas of a hosted Redis cannot be reached at all
+			l.add(Warning, "a server refuses the mover, which could not follow a failover to that server (%v). "+
+				"Create the mover's user on every server", n.err)
+		}
+	}
 }
 
 func (m *mover) checkFence(l *checklist) {

@@ -61,6 +61,7 @@ func TestMove(t *testing.T) {
 		"sharded":   {0, moveBackToShards},
 		"checklist": {0, moveWithWarnings},
 		"stray":     {0, moveWithStrayKeys},
+		"userless":  {1, moveWithoutUserOnReplica},
 		"stranger":  {0, moveWithStranger},
 		"hidden":    {0, moveWithHiddenReplicas},
 		"idle":      {0, moveWithIdleConnections},
