@@ -58,11 +58,11 @@ func addMappingFlags(flags *pflag.FlagSet, m *importer.Mapping) {
 	flags.StringArrayVar(&m.Label, "label", nil, "give accounts a label from a column: `key=column`; can be repeated")
 	flags.StringVar(&m.Labels, "labels", "", "`column` with a JSON object of labels, as in an export of accounts")
 	flags.BoolVar(&m.LabelsOnly, "labels-only", false, "read only accounts and labels, and move no money")
-	flags.StringVar(&m.Floor, "floor", "", "lowest `balance` of accounts that are opened, such as -100.00 (default 0)")
+	flags.StringVar(&m.Floor, "floor", "", "an overdraft for every account that is opened, a `balance` such as -100.00")
 	flags.BoolVar(&m.DayFirst, "day-first", false, "dates such as 03/04/2026 are in April (default: found)")
 	flags.BoolVar(&m.MonthFirst, "month-first", false, "dates such as 03/04/2026 are in March (default: found)")
 	flags.StringSliceVar(&m.Accept, "accept", nil, "go on although the file contradicts the flags in these `topics`: "+
-		"currency, kind, status, balance, fees, terms")
+		"currency, kind, status, balance, fees, terms, debts")
 	flags.StringVar(&m.Duplicates, "duplicates", "", "`action` for rows that may have been imported under another id: skip or import")
 	addNotationFlags(flags, &m.Decimal)
 	addTableFlags(flags, &m.Options)

@@ -192,6 +192,7 @@ func (r *run) eachRow(do func(*row) error) error {
 		if r.plan.useLegacyID.has(next.line) {
 			next.id = next.legacyID
 		}
+		next.overrun = next.overrun || r.plan.overruns.has(next.line)
 		return do(next)
 	})
 }

@@ -79,6 +79,8 @@ type plan struct {
 	// which the import leaves as they are.
 	differing  []DifferingRow
 	debtLimits []*ballastv1.Operation // to send before the rows
+	debtors    []string               // whose limits may be lowered after the rows
+	overruns   lines                  // the debits of a file that leave a debt
 	stops      []string               // why nothing may be sent until the user has decided
 }
 

@@ -2,12 +2,16 @@ package importer
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/render"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // A balance below its account's floor arrives as an overrun, within a debt limit of that account
@@ -19,9 +23,120 @@ func (p *plan) planDebt(b *balance, debt int64, version uint64) bool {
 	if debt <= b.ours.GetDebtLimit() {
 		return false
 	}
-	id := shortID(fmt.Sprintf("import-debt:%s:%d:%d", b.Account, version, debt), "import-debt:")
-	p.debtLimits = append(p.debtLimits, client.NewSetLimits(b.Account, client.Limits{}, client.WithDebtLimit(debt), client.ID(id)))
+	p.debtLimits = append(p.debtLimits, newDebtLimit(b.Account, version, debt))
 	return true
+}
+
+// debtID starts the id of every operation by which an import sets a debt limit.
+const debtID = "import-debt:"
+
+func newDebtLimit(account string, version uint64, limit int64) *ballastv1.Operation {
+	id := shortID(fmt.Sprintf("%s%s:%d:%d", debtID, account, version, limit), debtID)
+	return client.NewSetLimits(account, client.Limits{}, client.WithDebtLimit(limit), client.ID(id))
+}
+
+// planFileDebts raises each account's limit to its deepest debt.
+func (p *plan) planFileDebts(projections map[string]*projection) {
+	for _, name := range slices.Sorted(maps.Keys(projections)) {
+		of := projections[name]
+		if of.shortLine != 0 {
+			p.summary.Debts++
+		}
+		limit := max(of.ours.GetDebtLimit(), of.floor-of.lowest)
+		if limit > of.ours.GetDebtLimit() {
+			p.debtLimits = append(p.debtLimits, newDebtLimit(name, of.ours.GetVersion(), limit))
+		}
+		if limit > 0 && !of.keepsLimit {
+			p.debtors = append(p.debtors, name)
+		}
+	}
+}
+
+// lowerDebtLimits leaves each debtor of a file a limit of what it owes after its last row.
+func (r *run) lowerDebtLimits(ctx context.Context) error {
+	var limits []*ballastv1.Operation
+	err := r.eachAccount(ctx, r.plan.debtors, func(a *ballastv1.Account) {
+		if owed := max(0, a.GetFloor()-a.GetPosted()); owed < a.GetDebtLimit() {
+			limits = append(limits, newDebtLimit(a.GetId(), a.GetVersion(), owed))
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return r.setDebtLimits(ctx, limits)
+}
+
+// accountHistory is what resumeDebts needs from a statement.
+type accountHistory struct {
+	openedByImport, hasOwnLimits bool
+	movements                    int
+}
+
+// resumeDebts lets a run continue or repeat an earlier one, and returns the rows that are booked.
+// A row that was booked as an overrun must be sent as one again, or it would conflict. An account
+// still counts as new, and gets a projection, if an import has opened it and only the file's rows
+// have moved its money.
+func (r *run) resumeDebts(ctx context.Context, projections map[string]*projection) (booked lines, err error) {
+	p, histories := r.plan, map[string]*accountHistory{}
+	entries, overruns := newKeys(r.seed), newKeys(r.seed)
+	defer entries.close()
+	defer overruns.close()
+	err = r.readStatements(ctx, p.accounts, r.newest, 0, func(account string) func(*ballastv1.Entry) error {
+		h := &accountHistory{}
+		histories[account] = h
+		return func(e *ballastv1.Entry) error {
+			id := e.GetOperationId()
+			h.openedByImport = h.openedByImport || id == accountOperation(r.IDPrefix, account)
+			h.hasOwnLimits = h.hasOwnLimits || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET && !strings.HasPrefix(id, debtID)
+			if e.GetAmount() == 0 {
+				return nil
+			}
+			h.movements++
+			key := bookingKey(rowOf(account, e), id)
+			if e.GetOverrun() {
+				return errors.Join(entries.add(key, 0), overruns.add(key, 0))
+			}
+			return entries.add(key, 0)
+		}
+	})
+	if err != nil || len(histories) == 0 {
+		return nil, err
+	}
+	booked = slices.Clone(p.duplicates)
+	if err := errors.Join(p.findBooked(entries, booked.add), p.findBooked(overruns, p.overruns.add)); err != nil {
+		return nil, err
+	}
+	err = r.eachRow(func(next *row) error {
+		if h := histories[next.account]; h != nil && booked.has(next.line) {
+			h.movements--
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(histories, func(_ string, h *accountHistory) bool { return !h.openedByImport || h.movements > 0 })
+	return booked, r.eachAccount(ctx, slices.Collect(maps.Keys(histories)), func(a *ballastv1.Account) {
+		projections[a.GetId()] = &projection{ours: a, floor: a.GetFloor(), balance: a.GetPosted(), keepsLimit: histories[a.GetId()].hasOwnLimits}
+	})
+}
+
+// eachAccount reads any number of accounts, and calls do with those that exist.
+func (r *run) eachAccount(ctx context.Context, ids []string, do func(*ballastv1.Account)) error {
+	for some := range slices.Chunk(ids, accountsPerCall) {
+		var found []*ballastv1.Account
+		err := r.retry(ctx, func(ctx context.Context) (err error) {
+			found, _, err = r.store.Accounts(ctx, some)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		for _, a := range found {
+			do(a)
+		}
+	}
+	return nil
 }
 
 // checkDebts stops an import of debts into a cluster that has none.
@@ -37,10 +152,10 @@ func (r *run) checkDebts(ctx context.Context) error {
 	return err
 }
 
-// setDebtLimits sends the planned limits. If one is refused, so is its overrun, which the report
-// then names.
-func (r *run) setDebtLimits(ctx context.Context) error {
-	for ops := range slices.Chunk(r.plan.debtLimits, accountsPerCall) {
+// setDebtLimits sends planned limits. If a higher limit is refused, so is its overrun, which the
+// report then names. A lower limit is refused if the account needs the higher one.
+func (r *run) setDebtLimits(ctx context.Context, limits []*ballastv1.Operation) error {
+	for ops := range slices.Chunk(limits, accountsPerCall) {
 		for _, op := range ops {
 			op.Attempt, op.IssuedAt = r.Attempt, r.issuedAt
 		}

@@ -17,9 +17,10 @@ const (
 	aboutBalance  = "balance"
 	aboutFees     = "fees"
 	aboutTerms    = "terms"
+	aboutDebts    = "debts"
 )
 
-var evidenceTopics = []string{aboutCurrency, aboutKind, aboutStatus, aboutBalance, aboutFees, aboutTerms}
+var evidenceTopics = []string{aboutCurrency, aboutKind, aboutStatus, aboutBalance, aboutFees, aboutTerms, aboutDebts}
 
 // evidence is something in a file that contradicts the way in which it is read, such as a column
 // that names another currency than the ledger's. It stops the import, unless the mapping accepts

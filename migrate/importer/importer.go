@@ -229,10 +229,13 @@ func Run(ctx context.Context, store Store, options Options) (*Report, error) {
 		err = r.setLabels(ctx)
 	}
 	if err == nil {
-		err = r.setDebtLimits(ctx)
+		err = r.setDebtLimits(ctx, r.plan.debtLimits)
 	}
 	if err == nil {
 		err = r.send(ctx)
+	}
+	if err == nil {
+		err = r.lowerDebtLimits(ctx)
 	}
 	if err == nil && o.AfterRows != nil {
 		err = o.AfterRows(ctx)
@@ -352,7 +355,7 @@ func (r *run) prepare(ctx context.Context, in *table.Table) error {
 		return err
 	}
 	if len(r.plan.stops) == 0 { // advice about floors would be wrong for a file that is misread
-		if err := r.checkFloors(); err != nil {
+		if err := r.checkFloors(ctx); err != nil {
 			return err
 		}
 	}

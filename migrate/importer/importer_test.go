@@ -337,7 +337,7 @@ func TestRefusedAndDifferingRows(t *testing.T) {
 		t.Fatalf("%+v, %v", report, err)
 	}
 	if warnings := strings.Join(report.Summary.Warnings, "\n"); !strings.Contains(warnings, "1 new account would go below the floor "+
-		"of -100.00, and those debits would be refused: line 3: a falls to -140.00. --floor -160.00 allows them all") {
+		"of -100.00: line 3: a falls to -140.00. Check in the summary") {
 		t.Errorf("warnings: %s", warnings)
 	}
 	if !strings.Contains(report.RetryAdvice(), "--attempt 2") {

@@ -99,7 +99,7 @@ type Mapping struct {
 	Hint string `toml:"hint,omitempty"`
 
 	// Accept are the topics of evidence that does not stop the import: currency, kind, status,
-	// balance, fees and terms.
+	// balance, fees, terms and debts.
 	Accept []string `toml:"accept,omitempty"`
 	// Duplicates says what to do with rows that may have been imported under another id: skip or
 	// import. If it is empty, they stop the import.

@@ -126,13 +126,25 @@ func TestAsksHowLowNewAccountsMayGo(t *testing.T) {
 	options.Mapping = Mapping{ID: "id", Account: "account", Amount: "amount", Signed: true}
 	var usage *UsageError
 	if _, err := Run(t.Context(), store, options); !errors.As(err, &usage) || len(store.order) > 0 ||
-		!strings.Contains(err.Error(), "2 new accounts would go below 0, which is the floor of new accounts: line 3: "+
-			"b falls to -6.19. Give --floor -20.00 or lower") {
+		!strings.Contains(err.Error(), "2 new accounts would go below the floor of 0.00: line 3: "+
+			"b falls to -6.19. Check in the summary that accounts and directions are right. If the debts are real, --accept debts") {
 		t.Errorf("%v, and %v", store.order, err)
 	}
 	options.Floor = "0"
 	if report, err := Run(t.Context(), store, options); err != nil || report.Applied != 1 || report.Refused != 2 {
 		t.Errorf("%+v, %v", report, err)
+	}
+}
+
+func TestFindsADebtorAtTheEndOfALongList(t *testing.T) {
+	list := []byte("account,amount\n")
+	for i := range floorCheckAccounts + accountsPerCall {
+		list = fmt.Appendf(list, "c%d,1\n", i)
+	}
+	options := optionsFor(writeFile(t, string(list)+"debtor,-1\n"))
+	options.Mapping = Mapping{ID: "account", Account: "account", Amount: "amount", Signed: true}
+	if _, err := Run(t.Context(), newFakeStore(), options); err == nil || !strings.Contains(err.Error(), "debtor falls to -1.00") {
+		t.Error(err)
 	}
 }
 

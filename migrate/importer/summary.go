@@ -59,6 +59,10 @@ type Summary struct {
 	// Opens are the first accounts that will be opened. OpensCount is their total number.
 	Opens      []string `json:"opens"`
 	OpensCount int      `json:"opens_count"`
+	// Overdraft is how far each of those accounts may go below 0, and TotalOverdraft the sum for
+	// all of them. Both are empty if the floor is 0.
+	Overdraft      string `json:"overdraft,omitempty"`
+	TotalOverdraft string `json:"total_overdraft,omitempty"`
 	// AppliedBefore is how many rows took effect in an earlier import, and will not do so again.
 	// AppliedBeforeLines are the first of them, such as "2-40".
 	AppliedBefore      int64    `json:"applied_before"`
@@ -94,7 +98,7 @@ type Summary struct {
 	scale                 uint32
 	asset                 string
 	zone                  *time.Location
-	largest               int64
+	floor, largest        int64
 	last                  int64 // event time of the row before
 	ascending, descending int64
 }
@@ -102,7 +106,7 @@ type Summary struct {
 func newSummary(r *run, form string, zone *time.Location) *Summary {
 	return &Summary{
 		File: r.File, Ledger: r.Ledger, Form: form, First: []string{}, AppliedBeforeLines: []string{}, Opens: []string{}, Warnings: []string{},
-		OpeningBalances: r.OpeningBalances, scale: r.scale, asset: r.asset, zone: zone, labelsOnly: r.LabelsOnly,
+		OpeningBalances: r.OpeningBalances, scale: r.scale, asset: r.asset, zone: zone, labelsOnly: r.LabelsOnly, floor: r.floor,
 	}
 }
 
@@ -204,6 +208,12 @@ func (s *Summary) finish(statusPlaces uint32) {
 	s.Flow.finish(s.scale, s.scale)
 	s.finishStatuses(statusPlaces)
 	s.Largest = amount.Format(s.largest, s.scale)
+	if s.floor < 0 && s.OpensCount > 0 {
+		overdraftOf := func(accounts int) string {
+			return formatSum(new(big.Int).Mul(big.NewInt(s.floor), big.NewInt(int64(-accounts))), s.scale, s.scale)
+		}
+		s.Overdraft, s.TotalOverdraft = overdraftOf(1), overdraftOf(s.OpensCount)
+	}
 }
 
 // Text returns the summary for people.
@@ -255,7 +265,6 @@ func (s *Summary) Text() string {
 	}{
 		{s.Grants, "with the terms of a grant"},
 		{s.Priced, "with a price"},
-		{s.Debts, "with a debt"},
 		{s.Overwritten, "overwriting what has moved here"},
 		{s.Bad, "that cannot be imported, skipped in these sums"},
 		{s.Zero - s.Empty, zero},
@@ -275,6 +284,12 @@ func (s *Summary) Text() string {
 			more = " ..."
 		}
 		say("  opens %s: %s%s", render.Count(s.OpensCount, "account", "accounts"), strings.Join(s.Opens, ", "), more)
+	}
+	if s.Overdraft != "" {
+		say("  --floor lets every new account spend %s more than it has, %s in all", s.Overdraft, s.TotalOverdraft)
+	}
+	if s.Debts > 0 {
+		say("  %s with a debt", render.Count(int(s.Debts), "account", "accounts"))
 	}
 	if l := s.Labels; l != nil {
 		say("  labels: %d missing, %d there already, %d with another value", l.Missing, l.Same, l.Different)

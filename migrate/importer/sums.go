@@ -30,9 +30,12 @@ func (f *Flow) add(credit bool, units *big.Int) {
 
 // finish formats the sums, whose units have so many places.
 func (f *Flow) finish(places, scale uint32) {
+	f.Credits, f.Debits = formatSum(&f.credits, places, scale), formatSum(&f.debits, places, scale)
+}
+
+func formatSum(units *big.Int, places, scale uint32) string {
 	one := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(places)), nil)
-	f.Credits = new(big.Rat).SetFrac(&f.credits, one).FloatString(int(scale))
-	f.Debits = new(big.Rat).SetFrac(&f.debits, one).FloatString(int(scale))
+	return new(big.Rat).SetFrac(units, one).FloatString(int(scale))
 }
 
 func (f *Flow) text() string { return fmt.Sprintf("in %s, out %s", f.Credits, f.Debits) }

@@ -325,7 +325,7 @@ func moveWithoutFence(m *move) {
 func moveByImport(m *move) {
 	importing := "import redis --keys 'b:{account}' --ledger imported --connect redis://" + m.primary.Address
 	m.primary.Do(m.t, "MSET b:ida -35 b:ike 0 b:ivy 2000")
-	m.says(importing, 0, "1 row with a debt")
+	m.says(importing, 0, "1 account with a debt")
 	m.has("ida", -35)
 	m.says("debit ike 0.30 --overrun", 1)
 	m.says("debit ivy 1.00", 0)
