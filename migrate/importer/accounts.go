@@ -142,8 +142,8 @@ func (r *run) readAccounts(ctx context.Context) error {
 				problem = fmt.Sprintf("account %q would be opened for what looks like a missing value. "+
 					"Remove the row, or open the account first (ballast account create)", a.name)
 			case !exists && cells.SumLabel(a.name):
-				problem = fmt.Sprintf("account %q would be opened for what looks like a total, although it is not the sum of the rows "+
-					"above. Remove the row, or open the account first (ballast account create)", a.name)
+				problem = fmt.Sprintf("account %q would be opened for what looks like a total. "+
+					"Remove the row, or open the account first (ballast account create)", a.name)
 			case !exists:
 				r.plan.accounts.opens.add(a.place)
 				r.plan.summary.opens(a.name)

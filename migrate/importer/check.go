@@ -44,6 +44,8 @@ type plan struct {
 	newestFirst bool
 	opening     *openingBalance // nil: the file has none
 
+	suspectedTotals []suspectedTotal
+
 	ids            *keys
 	movements      *keys // of rows that have ids of their own; see movementKey
 	samples        *keys // of the rows of totals; see sampleKey

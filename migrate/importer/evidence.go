@@ -62,6 +62,7 @@ func (p *plan) reportEvidence(detectors []detector, accepted []string) {
 		}
 		if balances, ok := d.(*balanceDetector); ok {
 			p.opening = balances.findOpening()
+			p.suspectedTotals = balances.findTotals()
 		}
 	}
 }

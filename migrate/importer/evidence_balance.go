@@ -26,6 +26,8 @@ type balanceDetector struct {
 	rows                      int
 	first, second, prev, last seenRow
 	net                       int64 // of all rows before the last
+	lastIsSum                 bool
+	subtotal                  seenRow // the first labelled row that has the sum of the rows above
 }
 
 type seenRow struct {
@@ -36,6 +38,10 @@ type seenRow struct {
 func (d *balanceDetector) see(cells []string, parsed *row) {
 	d.net += d.last.signedUnits()
 	d.prev, d.last = d.last, seenRow{*parsed, append(d.prev.cells[:0], cells...)}
+	d.lastIsSum = d.equalsSums || d.net != 0 && parsed.signedUnits() == d.net
+	if d.lastIsSum && d.subtotal.line == 0 && totalColumn(cells) >= 0 {
+		d.subtotal = seenRow{*parsed, slices.Clone(cells)}
+	}
 	switch d.rows++; d.rows {
 	case 1:
 		d.first = seenRow{*parsed, slices.Clone(cells)}

@@ -190,6 +190,18 @@ func TestEvidenceStopsTheImport(t *testing.T) {
 			"id,account,amount\n1,a,5\n2,Ending Balance,5\n", signed, "line 3 says",
 			with(signed, leavingOut("account", "Ending Balance")), "a 500", "Ending Balance 500, a 500",
 		},
+		"balance: a total with a date": {
+			"date,text,amount\n2026-10-01,x,50\n2026-10-02,y,-5\n2026-10-31,Total for October 2026,45\n", statement,
+			"--leave-out 'text=Total for October 2026'", with(statement, leavingOut("text", "Total for October 2026")), "a 4500", "a 9000",
+		},
+		"balance: the total of a column, whatever the kinds": {
+			"id,account,kind,amount\n1,a,credit,50\n2,a,debit,5\nTOTAL,a,credit,55\n", with(),
+			"--leave-out 'id=TOTAL'", leavingOut("id", "TOTAL"), "a 4500", "a 10000",
+		},
+		"balance: a total among rows that are added up": {
+			"account,text,amount\na,x,0.5001\na,y,0.4999\na,Summe,1.00\n", with(allCredits, func(o *Options) { o.Total = true }),
+			"--leave-out 'text=Summe'", nil, "", "a 200",
+		},
 		"balance: in an unknown language": {
 			"date,text,amount\n2026-10-01,x,50\n2026-10-02,y,-5\n,Zůstatek,45\n", statement,
 			"--leave-out 'date='", with(statement, leavingOut("date", "")), "a 4500", "a 9000",
@@ -212,6 +224,28 @@ func TestEvidenceStopsTheImport(t *testing.T) {
 			got, _, err = balances(t, c.content, "EUR", 2, with(c.flags, func(o *Options) { o.Accept = []string{topic} }))
 			checkOutcome(t, got, err, c.regardless)
 		})
+	}
+}
+
+func TestPossibleTotalsCauseAWarning(t *testing.T) {
+	for rows, want := range map[string]string{
+		"1,a,x,5\n2,a,y,6\n3,a,Celkem,11\n":         "line 4 is the last row, and its amount is the sum",
+		"1,a,x,5\n2,a,y,6\n3,a,Total Fitness,11\n":  "line 4 is the last row, and its amount is the sum",
+		"1,a,x,5\n2,a,Total,5\n":                    `line 3, which says "Total", is the last row, and`,
+		"1,a,x,5\n2,b,y,6\n3,b,Total,6\n":           `line 4, which says "Total", is the last row.`,
+		"1,a,Total,11\n2,a,x,5\n3,a,y,6\n":          `line 2, which says "Total", is the first row`,
+		"1,a,x,5\n2,a,y,6\n3,a,Total,11\n4,a,z,1\n": `line 4, which says "Total", has the sum`,
+		"1,a,x,5\n2,a,y,5\n":                        "",
+		"1,a,x,5\n2,a,y,6\n3,a,Payout,-11\n":        "",
+		"1,a,x,5\n2,a,y,6\n3,Total,,11\n":           "", // it is skipped as a bad row
+	} {
+		_, report, err := balances(t, "id,account,text,amount\n"+rows, "EUR", 2, with(signed, func(o *Options) { o.SkipBad = true }))
+		if err != nil {
+			t.Fatalf("%q: %v", rows, err)
+		}
+		if got := strings.Join(report.Summary.Warnings, "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%q: %q, want %q", rows, got, want)
+		}
 	}
 }
 

@@ -386,6 +386,7 @@ func (r *run) checkFile(ctx context.Context, in *table.Table) (err error) {
 	if err := r.readAccounts(ctx); err != nil {
 		return err
 	}
+	r.reportTotals()
 	if err := r.readEmptyAccounts(ctx); err != nil {
 		return err
 	}

@@ -50,6 +50,7 @@ type reading struct {
 	kinds                   map[string]bool // words that were seen; true: a credit
 	sums                    cells.Sums
 	hadText                 bool     // the last row had more than amounts
+	equalsSums              bool     // the present row has the sums of the columns above
 	unsignedDebit           int      // line of the first debit without a minus; 0: none
 	cells                   []string // reused
 }

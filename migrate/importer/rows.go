@@ -143,6 +143,7 @@ func (r *reading) looksLikeSums(row []string) (labelled, bare bool) {
 
 // repeatsSums reports whether a row has the sums of the columns, as people add them below a table.
 func (r *reading) repeatsSums(row []string, likely bool) bool {
+	r.equalsSums = false
 	var amounts [3]int64
 	for i, column := range [...]int{r.amount, r.credit, r.debit} {
 		number, err := r.optional(cell(row, column))
@@ -156,7 +157,10 @@ func (r *reading) repeatsSums(row []string, likely bool) bool {
 			return false
 		}
 	}
-	return r.sums.Repeats(amounts, func() bool { return likely })
+	return r.sums.Repeats(amounts, func() bool {
+		r.equalsSums = true
+		return likely
+	})
 }
 
 func (r *reading) parseAccount(row []string, isDebit bool, out *row) error {
