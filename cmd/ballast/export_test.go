@@ -188,7 +188,7 @@ func TestReconcile(t *testing.T) {
 		{"not a number", "account,balance\nalice,x\n", nil, cli.ExitNotCompared, "line 2"},
 		{"no such column", "account,sum\nalice,x\n", nil, cli.ExitNotCompared, `no column "balance"`},
 		{"no such ledger", "account,balance\n", []string{"--ledger", "eur"}, cli.ExitNotCompared, "eur"},
-		{"tolerance", "account,balance\n", []string{"--tolerance", "0.001"}, cli.ExitUsage, "too many decimals"},
+		{"tolerance", "account,balance\n", []string{"--tolerance", "1.001"}, cli.ExitUsage, "too many decimals"},
 		{"less tolerance", "account,balance\n", []string{"--tolerance=-1"}, cli.ExitUsage, "must not be negative"},
 		{"both books", "account,balance\n", []string{"--postgres", "host=x", "--query", "y"}, cli.ExitUsage, "exactly one"},
 		{"of what", "account,balance\n", []string{"--of", "sums"}, cli.ExitUsage, "posted, held or available"},

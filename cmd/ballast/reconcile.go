@@ -180,11 +180,13 @@ func runReconcile(
 		return nil, err
 	}
 	r.options.Scale, r.file.Scale, r.file.Asset = denominated.scale, denominated.scale, denominated.asset
+	r.options.Tolerance, err = denominated.parse("--tolerance", r.tolerance)
+	if err != nil && (cells.Thousands(r.tolerance) || !r.options.SetFineTolerance(r.tolerance)) {
+		return nil, err
+	}
 	if r.redisBook != nil {
 		r.redisBook.Scale = denominated.scale
-	}
-	if r.options.Tolerance, err = denominated.parse("--tolerance", r.tolerance); err != nil {
-		return nil, err
+		r.redisBook.Round = r.redisBook.Round || r.options.HasTolerance()
 	}
 	if r.options.Tolerance < 0 {
 		return nil, cli.Usagef("--tolerance %s: it must not be negative", r.tolerance)

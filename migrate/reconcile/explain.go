@@ -50,8 +50,7 @@ func (c *comparison) explainOne(ctx context.Context, ours Ours, d *Difference) e
 		if c.options.ByEventTime && hasBalance(e, d.Account) {
 			side.Posted, byEventTime = byEventTime, byEventTime-side.Units
 		}
-		off := distance(side.Posted, d.theirs.units)
-		if c.options.Balance == Posted && !d.theirs.absent && off <= uint64(c.options.Tolerance) {
+		if c.options.Balance == Posted && !d.theirs.absent && c.options.tolerates(side.Posted, d.theirs) {
 			d.AgreedAt = e.GetSequence()
 			break
 		}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/table"
 )
@@ -75,8 +74,8 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 				if failed := in.CheckCells(line, account, balance); failed != nil && !cells.SumLabel(row.Account) {
 					row.Problem = failed.Error()
 				}
-				units, failed := amount.Parse(row.Balance, f.Scale)
-				if failed == nil && sums.Repeats([3]int64{units}, func() bool { return row.Account == "" || cells.SumLabel(row.Account) }) {
+				parsed, failed := parseBalance(row.Balance, f.Scale)
+				if failed == nil && sums.Repeats([3]int64{parsed.units}, func() bool { return row.Account == "" || cells.SumLabel(row.Account) }) {
 					f.note(row.Place + " has the total of those above and is not compared")
 					continue
 				}

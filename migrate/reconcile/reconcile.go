@@ -7,7 +7,7 @@
 //     at that point.
 //  3. Compare, and read the entries of each account that differs.
 //
-// The other book's rows stay in memory, about 100 bytes plus the account's id each. Ours are
+// The other book's rows stay in memory, about 150 bytes plus the account's id each. Ours are
 // streamed.
 package reconcile
 
@@ -83,6 +83,8 @@ type Options struct {
 	ByEventTime bool
 	// Tolerance is how much balances may differ, in minor units.
 	Tolerance int64
+	// fineTolerance replaces Tolerance if it is not empty.
+	fineTolerance string
 	// Listed skips accounts that the other book does not have.
 	Listed bool
 	// SkipBad leaves out rows of the other book that cannot be compared, and reports them.
@@ -123,7 +125,7 @@ func Run(ctx context.Context, ours Ours, theirs Theirs, o Options) (*Report, err
 // comparison is one run.
 type comparison struct {
 	options Options
-	theirs  map[string]int64
+	theirs  map[string]balance
 	// past has the balances at the compared sequence number, of accounts that have newer entries.
 	past map[string]balance
 	// late has each account's last entry that counts although it follows that sequence number.
@@ -136,11 +138,13 @@ type comparison struct {
 type balance struct {
 	units  int64
 	absent bool
+	// unrounded is the balance as it was written, if it has more decimals than the ledger.
+	unrounded string
 }
 
 // read reads the other book.
 func (c *comparison) read(ctx context.Context, theirs Theirs) error {
-	c.theirs = map[string]int64{}
+	c.theirs = map[string]balance{}
 	for row, err := range theirs.Rows(ctx) {
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrTheirs, err)
@@ -149,7 +153,7 @@ func (c *comparison) read(ctx context.Context, theirs Theirs) error {
 			c.recordStray(row)
 			continue
 		}
-		units, err := c.units(row)
+		parsed, err := c.balanceOf(row)
 		if err != nil {
 			if !c.options.SkipBad {
 				return fmt.Errorf("%w: %w", ErrTheirs, err)
@@ -157,29 +161,33 @@ func (c *comparison) read(ctx context.Context, theirs Theirs) error {
 			c.report.Skipped = append(c.report.Skipped, err.Error())
 			continue
 		}
-		c.theirs[row.Account] = units
+		c.theirs[row.Account] = parsed
 	}
 	return nil
 }
 
-// units returns the balance of a row, or why it cannot be compared.
-func (c *comparison) units(row Row) (int64, error) {
-	units, err := amount.Parse(row.Balance, c.options.Scale)
+// balanceOf returns the balance of a row, or why it cannot be compared.
+func (c *comparison) balanceOf(row Row) (balance, error) {
+	parsed, err := parseBalance(row.Balance, c.options.Scale)
+	if !c.options.HasTolerance() {
+		_, err = amount.Parse(row.Balance, c.options.Scale)
+	}
 	_, twice := c.theirs[row.Account]
 	switch {
 	case row.Problem != "":
-		return 0, fmt.Errorf("%s: %s", row.Place, row.Problem)
+		return balance{}, fmt.Errorf("%s: %s", row.Place, row.Problem)
 	case row.Account == "":
-		return 0, fmt.Errorf("%s: there is no account", row.Place)
-	case errors.Is(err, amount.ErrTooManyDecimals):
-		return 0, fmt.Errorf("%s: account %q: the balance %s has more decimals than ledger %q, which counts in steps of %s",
-			row.Place, row.Account, row.Balance, c.options.Ledger, amount.Format(1, c.options.Scale))
+		return balance{}, fmt.Errorf("%s: there is no account", row.Place)
+	case errors.Is(err, amount.ErrTooManyDecimals), err != nil && parsed.unrounded != "":
+		return balance{}, fmt.Errorf("%s: account %q: the balance %s has more decimals than ledger %q, which counts in steps of %s. "+
+			"If the other book keeps floats, give --tolerance %s",
+			row.Place, row.Account, row.Balance, c.options.Ledger, amount.Format(1, c.options.Scale), decimal(1, c.options.Scale+2))
 	case err != nil:
-		return 0, fmt.Errorf("%s: account %q: the balance: %w", row.Place, row.Account, err)
+		return balance{}, fmt.Errorf("%s: account %q: the balance: %w", row.Place, row.Account, err)
 	case twice:
-		return 0, fmt.Errorf("%s: account %q comes twice", row.Place, row.Account)
+		return balance{}, fmt.Errorf("%s: account %q comes twice", row.Place, row.Account)
 	}
-	return units, nil
+	return parsed, nil
 }
 
 // compare compares all our accounts.
@@ -283,9 +291,9 @@ func (c *comparison) compareAccount(a *ballastv1.Account) {
 	if past, changed := c.past[a.GetId()]; changed {
 		mine = past
 	}
-	their, listed := c.theirs[a.GetId()]
+	theirs, listed := c.theirs[a.GetId()]
 	delete(c.theirs, a.GetId())
-	theirs := balance{units: their, absent: !listed}
+	theirs.absent = !listed
 	optional := c.options.Listed || a.GetParent() != "" // an account with a parent has no balance
 	if !listed && optional || mine.absent && theirs.absent {
 		return
@@ -311,7 +319,7 @@ func (c *comparison) recordUnknown() {
 	}
 	slices.Sort(left)
 	for _, account := range left {
-		c.record(account, balance{absent: true}, balance{units: c.theirs[account]})
+		c.record(account, balance{absent: true}, c.theirs[account])
 	}
 }
 
@@ -320,7 +328,7 @@ func (c *comparison) record(account string, ours, theirs balance) {
 	r := c.report
 	r.Compared++
 	d := Difference{Account: account, ours: ours, theirs: theirs, distance: distance(ours.units, theirs.units)}
-	switch within := d.distance <= uint64(c.options.Tolerance); {
+	switch within := c.options.tolerates(ours.units, theirs); {
 	case (ours.absent || theirs.absent) && !(c.options.Zero && within):
 		d.Kind = MissingThere
 		if ours.absent {
@@ -329,7 +337,7 @@ func (c *comparison) record(account string, ours, theirs balance) {
 	case !within:
 		d.Kind = Differs
 	default:
-		if d.distance > 0 {
+		if d.distance > 0 || theirs.unrounded != "" {
 			r.Tolerated++
 		}
 		r.Agree++

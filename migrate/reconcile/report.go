@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"math/big"
 	"strings"
 
@@ -173,5 +174,5 @@ func (b balance) text(scale uint32) string {
 	if b.absent {
 		return ""
 	}
-	return amount.Format(b.units, scale)
+	return cmp.Or(b.unrounded, amount.Format(b.units, scale))
 }

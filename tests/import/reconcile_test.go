@@ -115,3 +115,21 @@ func reconcileWithTheBank(t *testing.T, c *devCluster, data string) {
 		c.reconcile(t, 0, append(query, "SELECT account, printed FROM balances", "--tolerance", "0.30")...)
 	})
 }
+
+func TestReconcileWithFloats(t *testing.T) {
+	t.Parallel()
+	c := startDev(t, oneNode)
+	c.must("ledger", "create", "usd", "--asset", "USD", "--scale", "2")
+	c.must("import", writeFile(t, "id,account,amount\n1,ann,38037.83\n2,bob,0\n"), "--ledger", "usd", "--signed", "--create-accounts")
+	comparing := func(ann string) string {
+		return "reconcile --timeout 2m --ledger usd " + writeFile(t, "account,balance\nann,"+ann+"\nbob,-2.842170943040401e-14\nTotal,"+ann+"\n")
+	}
+	floats := comparing("38037.83000000004")
+	c.says(t, 6, floats, "give --tolerance 0.0001")
+	for _, tolerance := range []string{"0.0001", "0.005", "0.01"} {
+		c.says(t, 0, floats+" --tolerance "+tolerance, "all agree, 2 of them within the tolerance")
+	}
+	c.says(t, 2, floats+" --tolerance -0.0001")
+	c.says(t, 5, comparing("38037.84")+" --tolerance 0.009", "1 differ")
+	c.says(t, 5, comparing("38037.8401")+" --tolerance 0.01", "ann differs 38037.83 38037.8401")
+}
