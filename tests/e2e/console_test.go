@@ -22,11 +22,11 @@ import (
 func TestConsoleLink(t *testing.T) {
 	t.Parallel()
 	w := openWeb(t)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
 	files, err := w.cluster.Issue(tlsauth.Operator, "operator")
 	must(t, err)
 	s := &secured{t: t, cluster: w.cluster, program: ballastProgram(t), files: files}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
 	w.http.Jar, _ = cookiejar.New(nil) // never fails
 	look := func(ctx context.Context, url string, status int, says string) error {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
@@ -58,13 +58,13 @@ func TestConsoleLink(t *testing.T) {
 	see(link, 410, "A link works once")
 	see(home+"?q=in-usd", 200, "Ledger usd")
 	see(home+"books", 200, "Closing balance")
-	see(home+"cluster", 200, "in 399 days<small>")
 	await := func(texts ...string) {
 		t.Helper()
 		for _, text := range texts {
 			must(t, testcluster.Until(ctx, "the page says "+text, func(ctx context.Context) error { return look(ctx, home+"cluster", 200, text) }))
 		}
 	}
+	await("in 399 days<small>")
 	others := slices.DeleteFunc(slices.Clone(w.cluster.Members), func(m *testcluster.Member) bool {
 		return strings.Contains(home, m.HTTPAddress)
 	})
