@@ -42,7 +42,9 @@ func (f *FSM) BalanceAfter(ctx context.Context, account []byte, sequence uint64)
 	if err != nil {
 		return PastBalance{}, err
 	}
-	return f.balanceAfter(ctx, &st, sequence, true)
+	w := f.openWalk(ctx, &st.Account)
+	b, err := w.balanceAfter(&st, sequence, true)
+	return b, errors.Join(err, w.close())
 }
 
 // BalanceAt returns an account's balance at a log time in Unix nanoseconds, after all entries that
@@ -72,16 +74,17 @@ func (f *FSM) BalanceAt(ctx context.Context, account []byte, time int64) (PastBa
 		}
 		after = first - 1
 	}
-	b, err := f.balanceAfter(ctx, &st, after, time < st.LogTime)
+	w := f.openWalk(ctx, &st.Account)
+	b, err := w.balanceAfter(&st, after, time < st.LogTime)
 	if err == nil && st.mayBeLate {
-		err = f.addLate(ctx, &st, &b, time)
+		err = w.addLate(&b, time)
 	}
-	return b, err
+	return b, errors.Join(err, w.close())
 }
 
 // balanceAfter reads the account's next entry, which also holds the balance before it. So it needs
 // no older entry.
-func (f *FSM) balanceAfter(ctx context.Context, st *Statement, sequence uint64, final bool) (PastBalance, error) {
+func (w *walk) balanceAfter(st *Statement, sequence uint64, final bool) (PastBalance, error) {
 	a := &st.Account
 	b := PastBalance{
 		Account: *a, Sequence: sequence, Posted: a.Posted - a.Unwritten, LastSequence: a.LastSequence, Final: final,
@@ -90,12 +93,10 @@ func (f *FSM) balanceAfter(ctx context.Context, st *Statement, sequence uint64, 
 	if sequence >= a.LastSequence {
 		return b, nil
 	}
-	s := search{slot: a.Slot, after: sequence, last: a.LastSequence, limit: 1}
-	found, _, err := s.run(ctx, f.journal)
+	next, err := w.firstAbove(sequence)
 	if err != nil {
 		return PastBalance{}, fmt.Errorf("balance of account %q: %w", a.ID, err)
 	}
-	next := &found[0]
 	if next.Kind == format.EntryAccountCreated || next.Kind == format.EntryLedgerCreated {
 		return PastBalance{}, fmt.Errorf("%w: %q was opened by entry %d", ErrUnknownAccount, a.ID, next.Sequence)
 	}

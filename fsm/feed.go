@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
@@ -94,6 +95,57 @@ func (d *Feed) Read(after, until uint64, maxBytes int) ([]StatementEntry, error)
 	}
 	d.machine.name(entries)
 	return entries, nil
+}
+
+// ReadFor is like Read, but may leave out entries that concern none of some accounts or are of
+// other kinds. The last entry that it returns is where it has stopped. No accounts: all.
+func (d *Feed) ReadFor(accounts []string, kinds Kinds, after, until uint64, maxBytes int) ([]StatementEntry, error) {
+	reader := d.machine.OpenReader()
+	defer reader.Close()
+	var entries []StatementEntry
+	var skimmed format.Entry
+	left := maxBytes
+	for _, sequence := range d.indexed(accounts, kinds, after, until) {
+		if left <= 0 || reader.Read(sequence, &skimmed) != nil {
+			break // Read reports the error when the feed gets there
+		}
+		e, size, err := reader.whole(sequence)
+		if err != nil {
+			return nil, err
+		}
+		entries, left = append(entries, e), left-size
+	}
+	if len(entries) == 0 {
+		return d.Read(after, until, maxBytes)
+	}
+	d.machine.name(entries)
+	return entries, nil
+}
+
+// indexed returns the next entries of some accounts, and then the last entry that the index has
+// searched. It returns nothing if the index cannot help.
+func (d *Feed) indexed(accounts []string, kinds Kinds, after, until uint64) (list []uint64) {
+	if len(accounts) == 0 || after < d.machine.journal.Beginning().Sequence {
+		return nil
+	}
+	index := d.machine.openAccountIndex()
+	defer index.Close()
+	for _, id := range accounts {
+		var account ledger.Account
+		var exists bool
+		d.machine.Read(func(s *ledger.State) { account, exists = s.Account([]byte(id)) })
+		if !exists {
+			continue
+		}
+		found, through := index.Forward(account.Slot, kinds, after)
+		if through == after {
+			return nil
+		}
+		list, until = append(list, found...), min(until, through)
+	}
+	list = slices.DeleteFunc(list, func(sequence uint64) bool { return sequence >= until })
+	slices.Sort(list)
+	return append(slices.Compact(list), until)
 }
 
 // readEntry reads an entry into its own memory.

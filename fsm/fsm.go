@@ -77,6 +77,8 @@ type FSM struct {
 	marks   chan *Mark // has room for the pinned mark
 	now     func() time.Time
 	others  SearchFunc
+	// accountIndex opens the index by account. nil: there is none.
+	accountIndex atomic.Pointer[func() AccountIndex]
 	// askForHoldsAt is when the others may be asked for the ends of holds again.
 	askForHoldsAt atomic.Pointer[time.Time]
 	// remembers caches RemembersSince.

@@ -172,7 +172,11 @@ func (b *backlog) compareStatement(all []StatementEntry, q StatementQuery) {
 		if len(st.Entries) == 0 {
 			b.t.Errorf("%s from %d until %d: an empty page is not the last", q.Account, q.From, q.Until)
 		}
-		page.continueAt(st.Next)
+		if q.Forward {
+			page.After = st.Next
+		} else {
+			page.Before = st.Next
+		}
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
 		b.t.Errorf("%s from %d until %d: %d, want %d", q.Account, q.From, q.Until, got, want)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -43,4 +44,10 @@ func (r *Reader) Read(sequence uint64, e *format.Entry) (err error) {
 		return fmt.Errorf("entry %d: %w", sequence, err)
 	}
 	return nil
+}
+
+// whole decodes the entry that Read has just returned, completely and into its own memory.
+func (r *Reader) whole(sequence uint64) (e StatementEntry, size int, err error) {
+	e.Entry, size, err = format.DecodeEntry(bytes.Clone(r.near[sequence-r.first]))
+	return e, size, err
 }

@@ -1,11 +1,11 @@
 package fsm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
@@ -55,15 +55,26 @@ type StatementQuery struct {
 	Forward bool
 	// Limit is the largest number of entries on a page, at least 1.
 	Limit int
+	// Only entries of these kinds. 0: all.
+	Kinds Kinds
+	// Only entries that Match accepts. It gets them as Reader.Read decodes them. nil: all.
+	Match func(*format.Entry) (bool, error)
+	// Exhausted is called for each entry that was read. If it returns true, the page ends there,
+	// even if it is empty. nil: no limit.
+	Exhausted func() bool
 }
 
-// continueAt turns the query into that for the page after one with this Next.
-func (q *StatementQuery) continueAt(next uint64) {
-	if q.Forward {
-		q.After = next
-	} else {
-		q.Before = next
+// selects reports whether an entry between the query's ends belongs on the page. A system account's
+// late entries lie between others, so near both ends of a time range some entries do not.
+func (q *StatementQuery) selects(e *format.Entry, a *ledger.Account) (bool, error) {
+	ofKind := q.Kinds.Selects(KindOf(e.Kind) | Direction(e, a.Slot))
+	if at := e.EffectiveTime(); !ofKind || a.System && (at < q.From || q.Until != 0 && at >= q.Until) {
+		return false, nil
 	}
+	if q.Match == nil {
+		return true, nil
+	}
+	return q.Match(e)
 }
 
 // Statement is a page of an account's entries.
@@ -108,11 +119,9 @@ func (f *FSM) NamedEntry(sequence uint64) (StatementEntry, error) {
 	return named[0], nil
 }
 
-// Statement returns a page of an account's entries. Backward, it follows the links from each entry
-// to the account's previous one. Forward, and to find the starting point, it searches (see search).
-// The page ends early before an entry that has expired or has not arrived here yet. If the page
-// would then be empty, it fails with ErrExpired or ErrMissing. It fails with ErrUnknownAccount if
-// the account does not exist.
+// Statement returns a page of an account's entries. The page ends early before an entry that has
+// expired or has not arrived here yet. If the page would then be empty, it fails with ErrExpired or
+// ErrMissing. It fails with ErrUnknownAccount if the account does not exist.
 func (f *FSM) Statement(ctx context.Context, q StatementQuery) (Statement, error) {
 	st, newest, err := f.statementHead(q.Account, math.MaxInt64)
 	// A range that has ended must be complete. A customer's newest entries never wait.
@@ -124,9 +133,11 @@ func (f *FSM) Statement(ctx context.Context, q StatementQuery) (Statement, error
 	if err != nil {
 		return Statement{}, err
 	}
-	c := f.journal.Cursor()
-	err = f.fillStatement(ctx, c, &st, q, newest)
-	if err = errors.Join(err, c.Close()); err != nil {
+	c, w := f.journal.Cursor(), f.openWalk(ctx, &st.Account)
+	if err = q.narrow(c, w, &st, newest); err == nil {
+		err = st.fill(w, q)
+	}
+	if err = errors.Join(err, c.Close(), w.close()); err != nil {
 		return Statement{}, fmt.Errorf("statement of account %q: %w", q.Account, err)
 	}
 	f.name(st.Entries)
@@ -150,12 +161,13 @@ func (f *FSM) statementHead(account []byte, until int64) (st Statement, newest u
 	return st, newest, err
 }
 
-func (f *FSM) fillStatement(ctx context.Context, c *journal.Cursor, st *Statement, q StatementQuery, newest uint64) error {
+// narrow moves After and Before to the ends of the time range.
+func (q *StatementQuery) narrow(c *journal.Cursor, w *walk, st *Statement, newest uint64) error {
 	if q.Before == 0 || q.Before > newest {
 		q.Before = newest + 1
 	}
 	// If the oldest remaining entry is already in the time range, expired ones may have been too.
-	beginning := f.journal.Beginning().Sequence
+	beginning := w.beginning.Sequence
 	for _, bound := range []struct {
 		time int64
 		// late says whether to move the bound past the late entries that count from before it.
@@ -172,113 +184,44 @@ func (f *FSM) fillStatement(ctx context.Context, c *journal.Cursor, st *Statemen
 		if bound.time == 0 {
 			continue
 		}
-		first, err := sequenceAt(ctx, c, bound.time, beginning, newest)
-		if err == nil && bound.late {
-			var last uint64
-			last, err = f.lastLate(ctx, st, first-1, bound.time-1)
-			first = last + 1
+		first, err := sequenceAt(w.ctx, c, bound.time, beginning, newest)
+		if err == nil && bound.late && st.mayBeLate {
+			err = w.eachLate(st.Account.System, first-1, bound.time-1, func(e *format.Entry) { first = e.Sequence + 1 })
 		}
 		if err != nil {
 			return err
 		}
 		bound.set(first)
 	}
-	return f.statementPage(ctx, c, st, q)
-}
-
-// statementPage collects the entries between q.After and q.Before. A system account's late entries
-// lie between others, so near both ends of a time range some entries do not belong to it.
-func (f *FSM) statementPage(ctx context.Context, c *journal.Cursor, st *Statement, q StatementQuery) (err error) {
-	for {
-		if q.Forward {
-			err = f.statementForward(ctx, st, q)
-		} else {
-			err = f.statementBackward(ctx, c, st, q)
-		}
-		if err != nil || !st.Account.System {
-			return err
-		}
-		st.Entries = slices.DeleteFunc(st.Entries, func(e StatementEntry) bool {
-			return e.EffectiveTime() < q.From || q.Until != 0 && e.EffectiveTime() >= q.Until
-		})
-		if len(st.Entries) > 0 || st.Next == 0 {
-			return nil
-		}
-		q.continueAt(st.Next)
-		st.Next = 0
-	}
-}
-
-func (f *FSM) statementForward(ctx context.Context, st *Statement, q StatementQuery) error {
-	if q.After+1 >= q.Before {
-		return nil
-	}
-	s := search{slot: st.Account.Slot, after: q.After, last: st.Account.LastSequence, limit: q.Limit}
-	found, more, err := s.run(ctx, f.journal)
-	for _, e := range found {
-		if e.Sequence >= q.Before {
-			return err
-		}
-		st.Entries = append(st.Entries, StatementEntry{Entry: e})
-	}
-	if more {
-		st.Next = found[len(found)-1].Sequence
-	}
-	return err
-}
-
-// statementBackward collects entries, newest first.
-func (f *FSM) statementBackward(ctx context.Context, c *journal.Cursor, st *Statement, q StatementQuery) error {
-	sequence, err := f.newestBelow(ctx, c, &st.Account, q.Before)
-	if err != nil {
-		return err
-	}
-	for sequence > q.After && len(st.Entries) < q.Limit {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		e, err := readEntry(c, sequence)
-		if (errors.Is(err, ErrMissing) || errors.Is(err, ErrExpired)) && len(st.Entries) > 0 {
-			break // return what is here; the next page reports the error
-		}
-		if err != nil {
-			return err
-		}
-		st.Entries = append(st.Entries, StatementEntry{Entry: e})
-		if sequence, err = leadsOn(&e, st.Account.Slot); err != nil {
-			return err
-		}
-	}
-	if n := len(st.Entries); n > 0 && sequence > q.After {
-		st.Next = st.Entries[n-1].Sequence
-	}
 	return nil
 }
 
-// newestBelow returns the account's newest entry with a sequence number below before, or 0 if it
-// has none.
-func (f *FSM) newestBelow(ctx context.Context, c *journal.Cursor, a *ledger.Account, before uint64) (uint64, error) {
-	if before > a.LastSequence {
-		return a.LastSequence, nil
+// fill collects the entries between q.After and q.Before.
+func (st *Statement) fill(w *walk, q StatementQuery) error {
+	q.Kinds = cmp.Or(q.Kinds, AllKinds)
+	each := w.backward
+	if q.Forward {
+		each = w.forward
 	}
-	e, err := readEntry(c, before)
-	// The usual case: before is where the previous page ended.
-	if err == nil && concerns(&e, a.Slot) {
-		return leadsOn(&e, a.Slot)
+	err := each(q.After, q.Before-1, q.Kinds, func(e *format.Entry) error {
+		selected, err := q.selects(e, &st.Account)
+		if err == nil && selected {
+			var whole StatementEntry
+			whole, _, err = w.reader.whole(e.Sequence)
+			st.Entries = append(st.Entries, whole)
+		}
+		if err != nil || len(st.Entries) < q.Limit && (q.Exhausted == nil || !q.Exhausted()) {
+			return err
+		}
+		previous, _ := e.Previous(w.slot)
+		if q.Forward && e.Sequence < min(w.newest, q.Before-1) || !q.Forward && previous > q.After {
+			st.Next = e.Sequence
+		}
+		return errStopWalk
+	})
+	if n := len(st.Entries); n > 0 && (errors.Is(err, ErrMissing) || errors.Is(err, ErrExpired)) {
+		st.Next = st.Entries[n-1].Sequence // the next page reports the error
+		return nil
 	}
-	s := search{slot: a.Slot, after: before - 1, last: a.LastSequence, limit: 1}
-	found, _, err := s.run(ctx, f.journal)
-	if err != nil {
-		return 0, err
-	}
-	return leadsOn(&found[0], a.Slot)
-}
-
-// leadsOn returns the previous entry of the account at slot, or 0 if there is none.
-func leadsOn(e *format.Entry, slot uint32) (uint64, error) {
-	previous, ok := e.Previous(slot)
-	if !ok || previous >= e.Sequence {
-		return 0, fmt.Errorf("%w: entry %d has no valid link to the previous entry of account slot %d", journal.ErrCorrupt, e.Sequence, slot)
-	}
-	return previous, nil
+	return err
 }

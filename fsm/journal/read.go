@@ -230,6 +230,13 @@ func (j *Journal) segmentOf(sequence, beginning uint64) (int, error) {
 	return 0, &MissingError{Hole{After: later(after, j.beginning.Position), Until: j.segments[i].from()}}
 }
 
+// Cuts returns how often the journal was cut or replaced.
+func (j *Journal) Cuts() uint64 {
+	j.mu.RLock()
+	defer j.mu.RUnlock()
+	return j.cuts
+}
+
 // unchanged returns ErrReplaced if the journal was cut or replaced since its counter was cuts.
 func (j *Journal) unchanged(cuts uint64) error {
 	j.mu.RLock()

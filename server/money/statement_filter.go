@@ -12,8 +12,8 @@ import (
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
-// A page of a filtered statement is read in steps of filterStep entries. It ends after
-// MaxFiltered entries, or after filterTime, so that a slow disk gives short pages and no timeouts.
+// A page of a filtered statement ends when MaxFiltered entries were read, or after filterTime, so
+// that a slow disk gives short pages and no timeouts. The clock is read every filterStep entries.
 const (
 	MaxFiltered = 10_000
 	filterStep  = 500
@@ -30,11 +30,21 @@ func (m *Service) FilterStatement(
 	page, err := m.statement(ctx, r.GetStatement(), func(ctx context.Context, q fsm.StatementQuery) (fsm.Statement, error) {
 		reader := m.cfg.Store.OpenReader()
 		defer reader.Close()
-		matches, err := m.statementFilter(r, reader)
-		if err != nil {
+		var failure *outcome.Failure
+		q.Kinds, failure = kindsOf("kinds", r.GetKinds())
+		if failure != nil {
+			return fsm.Statement{}, failure
+		}
+		var err error
+		if q.Match, err = m.statementFilter(r, reader); err != nil {
 			return fsm.Statement{}, err
 		}
-		return m.filteredStatement(ctx, q, matches)
+		read, began := 0, time.Now()
+		q.Exhausted = func() bool {
+			read++
+			return read == MaxFiltered || read%filterStep == 0 && time.Since(began) > filterTime
+		}
+		return m.cfg.Store.Statement(ctx, q)
 	})
 	return answerRead(&ballastv1.FilterStatementResponse{Page: page}, err)
 }
@@ -42,16 +52,10 @@ func (m *Service) FilterStatement(
 // entryFilter reports whether an entry is wanted.
 type entryFilter func(*format.Entry) (bool, error)
 
-// statementFilter returns the filter of a request. A capture matches the code of its hold, and a
-// refund that of its charge, as in usage. The filter looks those up with reader.
+// statementFilter returns the filter for a request's reference and code. A capture matches the code
+// of its hold, and a refund that of its charge, as in usage. The filter looks those up with reader.
 func (m *Service) statementFilter(r *ballastv1.FilterStatementRequest, reader *fsm.Reader) (entryFilter, error) {
-	kinds, failure := kindsOf("kinds", r.GetKinds())
-	if failure != nil {
-		return nil, failure
-	}
-	passes := func(e *format.Entry) bool { // all but the code
-		return (len(kinds) == 0 || kinds[e.Kind]) && (r.GetReference() == "" || string(e.Reference) == r.GetReference())
-	}
+	passes := func(e *format.Entry) bool { return r.GetReference() == "" || string(e.Reference) == r.GetReference() }
 	if r.GetCode() == "" {
 		return func(e *format.Entry) (bool, error) { return passes(e), nil }, nil
 	}
@@ -75,50 +79,4 @@ func (m *Service) statementFilter(r *ballastv1.FilterStatementRequest, reader *f
 		code, _, err := codes.Of(e)
 		return code == wanted, err
 	}, nil
-}
-
-// filteredStatement reads a page of the entries that match. Its Next is the last entry that was
-// looked at, whether that matched or not.
-func (m *Service) filteredStatement(ctx context.Context, q fsm.StatementQuery, matches entryFilter) (fsm.Statement, error) {
-	limit, began := q.Limit, time.Now()
-	q.Limit = filterStep
-	var page fsm.Statement
-	for steps := range MaxFiltered / filterStep {
-		step, err := m.cfg.Store.Statement(ctx, q)
-		if err != nil && steps > 0 {
-			break // return what is here; the next page reports the error
-		}
-		if err != nil {
-			return fsm.Statement{}, err
-		}
-		if steps == 0 {
-			page.Account, page.Index, page.LogTime = step.Account, step.Index, step.LogTime
-		}
-		page.Next = step.Next
-		for i := range step.Entries {
-			e := &step.Entries[i]
-			wanted, err := matches(&e.Entry)
-			if err != nil {
-				return fsm.Statement{}, err
-			}
-			if !wanted {
-				continue
-			}
-			if page.Entries = append(page.Entries, *e); len(page.Entries) == limit {
-				if i < len(step.Entries)-1 {
-					page.Next = e.Sequence
-				}
-				return page, nil
-			}
-		}
-		if step.Next == 0 || time.Since(began) > filterTime {
-			break
-		}
-		if q.Forward {
-			q.After = step.Next
-		} else {
-			q.Before = step.Next
-		}
-	}
-	return page, nil
 }

@@ -208,7 +208,7 @@ func (w *watcher) search(ctx context.Context, until uint64) (list []*ballastv1.E
 		return nil, err
 	}
 	defer release()
-	entries, err := w.feed.Read(w.position, until, watchBytes)
+	entries, err := w.feed.ReadFor(w.filter.accounts, w.filter.kinds, w.position, until, watchBytes)
 	if err != nil {
 		return nil, err
 	}

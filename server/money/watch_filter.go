@@ -1,6 +1,7 @@
 package money
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -20,6 +21,9 @@ const (
 type watchFilter struct {
 	passes func(*fsm.StatementEntry) bool // all but the code
 	codes  map[uint32]bool
+	// accounts and kinds say what to look up in the index by account.
+	accounts []string
+	kinds    fsm.Kinds
 }
 
 // newWatchFilter returns a filter that also keeps to the ledgers that the caller is limited to. No
@@ -53,25 +57,24 @@ func newWatchFilter(f *ballastv1.WatchFilter, ledgers []string) (*watchFilter, *
 	passes := func(e *fsm.StatementEntry) bool {
 		allowed := len(ledgers) == 0 || slices.Contains(ledgers, e.LedgerName)
 		ofLedger := f.GetLedger() == "" || e.LedgerName == f.GetLedger()
-		ofKind := len(kinds) == 0 || kinds[e.Kind]
+		ofKind := kinds.Selects(fsm.KindOf(e.Kind))
 		if !allowed || !ofLedger || !ofKind {
 			return false
 		}
 		return len(accounts) == 0 || accounts[e.DebitAccount] || accounts[e.CreditAccount] || slices.ContainsFunc(e.Spenders, isWatched)
 	}
-	return &watchFilter{passes: passes, codes: codes}, nil
+	return &watchFilter{passes: passes, codes: codes, accounts: f.GetAccounts(), kinds: kinds}, nil
 }
 
-// kindsOf checks the kinds of entries in a field of a filter.
-func kindsOf(field string, list []ballastv1.EntryKind) (map[format.EntryKind]bool, *outcome.Failure) {
-	kinds := map[format.EntryKind]bool{}
+// kindsOf checks the kinds of entries in a field of a filter. An empty list means all kinds.
+func kindsOf(field string, list []ballastv1.EntryKind) (kinds fsm.Kinds, _ *outcome.Failure) {
 	for i, kind := range list {
 		if kind < 1 || kind > ballastv1.EntryKind(format.EntryNewest) {
-			return nil, outcome.Invalid("%s[%d]: want a kind of entry that this version knows, found %d", field, i, kind)
+			return 0, outcome.Invalid("%s[%d]: want a kind of entry that this version knows, found %d", field, i, kind)
 		}
-		kinds[format.EntryKind(kind)] = true
+		kinds |= fsm.KindOf(format.EntryKind(kind))
 	}
-	return kinds, nil
+	return cmp.Or(kinds, fsm.AllKinds), nil
 }
 
 // apply removes the entries that do not match. A code selects what usage counts under it, as in a
