@@ -1,8 +1,10 @@
 package laws
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -63,7 +65,15 @@ func rowsOf(store *sums.Store, p sums.Period, accounts ...string) map[string]sum
 func (r *run) checkReports() (found []Violation) {
 	machine := r.replay()
 	defer machine.Close()
-	store := sums.New(sums.Config{Machine: machine, Dir: "/nowhere", Logger: hclog.NewNullLogger()})
+	dir, err := os.MkdirTemp("", "laws")
+	must(err)
+	defer os.RemoveAll(dir)
+	store := sums.New(sums.Config{
+		Machine: machine, Dir: dir, Logger: hclog.NewNullLogger(), SummaryEntries: 1 + machine.Head().Sequence/4,
+	})
+	if len(r.log)%2 == 0 { // the other histories are read from the journal
+		must(store.Summarize(context.Background(), false))
+	}
 	check := func(ok bool, rule, account, period string, row sums.Sums) {
 		if !ok {
 			found = append(found, Violation{6, rule, fmt.Sprintf("%s in %s: %+v", account, period, row)})

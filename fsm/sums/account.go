@@ -51,7 +51,6 @@ type account struct {
 	Row
 	slot      uint32
 	newest    uint64 // its newest entry
-	rewound   bool   // it has newer entries, which do not count
 	unwritten []format.Entry
 }
 
@@ -80,12 +79,26 @@ type walker struct {
 	tally     *tally
 	breakDown bool
 
-	entry    format.Entry
-	postings []posting
+	entry format.Entry
+	existence
+}
+
+// existence finds out from an account's records whether the account existed in a period.
+type existence struct {
 	// openedLater is set if the account was opened after the period, and moved if it has a movement
 	// that counts before the period's end.
 	openedLater, moved bool
 }
+
+// note takes a record, and reports whether the record counts after the period.
+func (x *existence) note(p *Period, r *record) (isLater bool) {
+	isLater = p.endsBy(p.timeOf(r.booked, r.event))
+	x.moved = x.moved || !isLater && r.column != noColumn
+	x.openedLater = x.openedLater || r.previous == 0 && p.endsBy(r.booked)
+	return isLater
+}
+
+func (x *existence) existed() bool { return !x.openedLater || x.moved }
 
 // walk completes an account's sums, and reports whether the account existed in the period. With
 // breakDown it also counts the postings in the tally's cells.
@@ -94,26 +107,29 @@ func (v *view) walk(a *account, t *tally, breakDown bool) (existed bool, err err
 	for i := range a.unwritten {
 		w.count(&a.unwritten[i], entryCode{})
 	}
-	summaries := summaryReader{view: v, slot: a.slot}
-	if a.rewound { // a run with its newest entry may have later ones
-		summaries.tried = summaries.firstOf(a.newest)
-	}
+	w.openedLater = false // an unwritten entry may lack its link
+	summaries := cursor{catalog: &v.store.catalog}
+	defer summaries.Close()
 	for next := a.newest; next != 0 && err == nil && t.err == nil; {
 		if next <= v.Beginning.Sequence {
 			err = v.checkKept(&t.period)
 			break
 		}
-		if r := summaries.runEndingAt(next); r != nil {
-			next, err = w.takeRun(r), v.step(len(r.postings))
+		var records []record
+		if p := summaries.pieceWith(a.slot, next); p != nil {
+			records, _ = summaries.read(p, span{v.Beginning.Sequence, next}, t.period.endsBefore(p))
+		}
+		if len(records) > 0 {
+			next, err = w.takeRecords(records), v.step(len(records))
 		} else if next, err = w.takeEntry(next); err == nil {
-			err = v.step(1)
+			err = v.step(journalCost)
 		}
 	}
 	if err != nil {
 		return false, err
 	}
 	t.open(&a.Row)
-	return a.System || !w.openedLater || w.moved, t.err
+	return a.System || w.existed(), t.err
 }
 
 // takeEntry counts an entry, and returns the next one to count, or 0 at the end.
@@ -127,45 +143,38 @@ func (w *walker) takeEntry(sequence uint64) (next uint64, err error) {
 		return 0, fmt.Errorf("%w: entry %d has no valid link to the previous entry of account %q",
 			journal.ErrCorrupt, sequence, w.account.Account)
 	}
-	if opens(e) && e.CreditSlot == w.account.slot {
-		w.openedLater = period.endsBy(e.Time)
-	}
 	code, err := w.codeIn(period, e)
 	w.count(e, code)
 	return next, err
 }
 
-// takeRun does the same as takeEntry for the entries of a run.
-func (w *walker) takeRun(r *run) (next uint64) {
-	for i := range r.postings {
-		w.post(&r.postings[i])
+// takeRecords does the same as takeEntry for records from a summary.
+func (w *walker) takeRecords(records []record) (next uint64) {
+	for i := len(records) - 1; i >= 0; i-- {
+		r := &records[i]
+		if w.tally.period.excludesUpTo(r.booked + r.late) {
+			return 0
+		}
+		r.expireCode(w.Beginning.Sequence)
+		w.post(r)
 	}
-	if w.tally.period.excludesUpTo(r.firstTime) {
-		return 0
-	}
-	return r.previous
+	return records[0].previous
 }
 
 func (w *walker) count(e *format.Entry, code entryCode) {
-	w.postings = w.roles.appendPostings(w.postings[:0], e, w.account.slot, code)
-	w.postings = appendRestricted(w.postings, e, w.account.slot)
-	for i := range w.postings {
-		w.post(&w.postings[i])
+	records := w.recordsOf(e, w.account.slot, code)
+	for i := range records {
+		w.post(&records[i])
 	}
 }
 
-func (w *walker) post(p *posting) {
+func (w *walker) post(r *record) {
 	t := w.tally
-	isLater := t.period.endsBy(t.period.timeOf(p.booked, p.event))
-	if p.restricted != 0 {
-		if isLater {
-			w.account.Restricted -= p.restricted
-		}
-		return
+	if isLater := w.note(&t.period, r); isLater {
+		w.account.Restricted -= r.restricted
 	}
-	w.moved = w.moved || !isLater
-	if t.post(&w.account.All, &w.account.Free, p) && w.breakDown {
-		t.breakDown(p)
+	if r.column != noColumn && t.post(&w.account.All, &w.account.Free, &r.posting) && w.breakDown {
+		t.breakDown(&r.posting)
 	}
 }
 
@@ -176,6 +185,3 @@ func (v *view) codeIn(p *Period, e *format.Entry) (entryCode, error) {
 	}
 	return v.codes.of(e)
 }
-
-// opens reports whether an entry opens the account at its CreditSlot.
-func opens(e *format.Entry) bool { return e.Kind == format.EntryAccountCreated }

@@ -1,6 +1,8 @@
 package sums
 
 import (
+	"cmp"
+
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 )
@@ -9,6 +11,8 @@ import (
 type entryCode struct {
 	number  uint32
 	unknown bool // the entry that has the code has expired
+	// source is the oldest other entry that is needed to find the code. 0: none.
+	source uint64
 }
 
 // codeFinder finds the codes of entries that have none of their own. A capture and its excess count
@@ -81,13 +85,15 @@ func (f *codeFinder) of(e *format.Entry) (entryCode, error) {
 // ofEarlier returns the code of an earlier entry if that applies, and otherwise none.
 func (f *codeFinder) ofEarlier(sequence uint64, applies func(*format.Entry) bool) (entryCode, error) {
 	if sequence <= f.expired {
-		return entryCode{unknown: true}, nil
+		return entryCode{unknown: true, source: sequence}, nil
 	}
 	var e format.Entry
 	if err := f.reader.Read(sequence, &e); err != nil || !applies(&e) {
-		return entryCode{}, err
+		return entryCode{source: sequence}, err
 	}
-	return f.of(&e)
+	code, err := f.of(&e)
+	code.source = cmp.Or(code.source, sequence)
+	return code, err
 }
 
 // ofHold follows a capture's hold back to its first entry, or to one whose code is remembered.
@@ -99,13 +105,13 @@ func (f *codeFinder) ofHold(capture *format.Entry) (entryCode, error) {
 			break
 		}
 		if at <= f.expired {
-			code.unknown = true
+			code = entryCode{unknown: true, source: at}
 			break
 		}
 		if err := f.reader.Read(at, &e); err != nil {
 			return code, err
 		}
-		code, found = entryCode{number: e.Code}, e.Kind == format.EntryHoldCreated
+		code, found = entryCode{number: e.Code, source: at}, e.Kind == format.EntryHoldCreated
 	}
 	// The hold's next capture needs one of these, in either direction.
 	f.remember(capture.Sequence, code)
@@ -116,7 +122,7 @@ func (f *codeFinder) ofHold(capture *format.Entry) (entryCode, error) {
 // note takes the code from a new hold, which saves reading it again for its capture.
 func (f *codeFinder) note(e *format.Entry) {
 	if e.Kind == format.EntryHoldCreated {
-		f.remember(e.Sequence, entryCode{number: e.Code})
+		f.remember(e.Sequence, entryCode{number: e.Code, source: e.Sequence})
 	}
 }
 

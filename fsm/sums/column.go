@@ -45,14 +45,11 @@ type posting struct {
 	// free is the part of amount that is free credit. It exceeds amount only if paid credit turns
 	// into free credit, or the reverse.
 	amount, free int64
-	// restricted is what the entry added to credit for certain codes. Such a posting has only its
-	// times besides: see appendRestricted.
-	restricted  int64
-	code        uint32
-	child       uint32 // slot of the account's child that spent it; 0, a system account's slot: none
-	spender     uint32 // slot of that child, or of the account below it that was charged
-	column      Column
-	unknownCode bool
+	code         uint32
+	child        uint32 // slot of the account's child that spent it; 0, a system account's slot: none
+	spender      uint32 // slot of that child, or of the account below it that was charged
+	column       Column
+	unknownCode  bool
 }
 
 // uncharged returns the posting for what the same charge could not book.
@@ -163,15 +160,6 @@ func (r roles) appendPostings(list []posting, e *format.Entry, slot uint32, code
 		// A new free grant may have paid for earlier usage, or for money that has left the account.
 		list = appendFree(list, uncoded, Used, max(0, e.Amount-g.Left)-x.OtherDebt)
 		list = appendFree(list, uncoded, TransferredOut, x.OtherDebt)
-	}
-	return list
-}
-
-// appendRestricted appends a posting if an entry changed the restricted credit of the account at
-// slot. A hold does that too, so it is no part of any column.
-func appendRestricted(list []posting, e *format.Entry, slot uint32) []posting {
-	if change := e.RestrictedOf(slot).Change; change != 0 {
-		return append(list, posting{booked: e.EffectiveTime(), event: e.EventTime, restricted: change})
 	}
 	return list
 }

@@ -1,10 +1,12 @@
-// Package sums adds up the journal for reports, past balances and usage.
+// Package sums adds up the journal for reports, past balances and usage, and keeps the journal's
+// index by account.
 //
-// column.go says under which column an entry counts, and codes.go under which code. Everything else
-// reads entries and passes them through these two. A report of a ledger reads the journal forward
-// (report.go). The sums of one account follow its entries back (account.go), and take long runs of
-// them from summary files (summary.go), which are written in the background (summarize.go).
-// The revenue report reads the journal backward (revenue.go), and values each entry (valuation.go).
+// column.go says under which column an entry counts, codes.go under which code, and valuation.go
+// what it is worth. record.go joins these into records. Summary files have the records sorted by
+// account (summary.go), and are written in the background (summarize.go). The sums of one account
+// follow its records back (account.go), and a report reads those of all accounts (sweep.go). Both
+// read the journal where a summary is missing. The revenue report reads its period from the
+// journal, backward (revenue.go).
 //
 // Past balances are the present ones less what came later, so a period needs no entry from before
 // it. docs/internals/sums.md has the design and the file format.

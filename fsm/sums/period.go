@@ -38,6 +38,9 @@ func (p *Period) beginsAfter(t int64) bool { return p.From != 0 && t < p.From }
 
 func (p *Period) endsBy(t int64) bool { return p.Until != 0 && t >= p.Until }
 
+// endsBefore reports whether all entries of a piece are known to count after the period.
+func (p *Period) endsBefore(entries *piece) bool { return !p.ByEvent && p.endsBy(entries.net.booked) }
+
 // excludesUpTo reports whether all entries up to a log time count before the period. No entry is
 // booked later than its log time, but its event time can be anything.
 func (p *Period) excludesUpTo(logTime int64) bool { return !p.ByEvent && p.beginsAfter(logTime) }

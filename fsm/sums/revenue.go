@@ -77,8 +77,6 @@ type RevenueReport struct {
 	tally tally
 	// rows begins with the ledger's asset. Until Run ends, Opening has the changes of the period.
 	rows []*Revenue
-	// side is the memory of valueOf.
-	side side
 }
 
 // OpenRevenue begins the revenue report of a ledger, or of some of its accounts. Of the query, it
@@ -196,15 +194,25 @@ func positionOf(plain, disputed int64) Position {
 	return Position{Deferred: max(0, undisputed), Receivable: -min(0, undisputed), Disputed: disputed}
 }
 
-// scanBack counts all entries that may belong to the period or to a later time, the newest first.
+// scanBack undoes the entries after the period, and counts the other entries, the newest first.
 // That way it knows each account's plain balance after each entry, which no entry records.
 func (r *RevenueReport) scanBack() error {
 	first, err := r.firstEntry(&r.period)
 	if err != nil {
 		return err
 	}
+	last, err := r.lastEntry()
+	if err != nil {
+		return err
+	}
+	later := sweep{view: r.view, period: &r.period, take: r.undo, wants: func(slot uint32) (bool, bool) {
+		return int(slot) < len(r.selected) && r.selected[slot], false
+	}}
+	if err := later.run(last); err != nil {
+		return err
+	}
 	var e format.Entry
-	for sequence := r.Sequence; sequence >= first; sequence-- {
+	for sequence := last; sequence >= first; sequence-- {
 		if err := cmp.Or(r.step(1), r.reader.Read(sequence, &e)); err != nil {
 			return err
 		}
@@ -221,17 +229,51 @@ func (r *RevenueReport) scanBack() error {
 	return nil
 }
 
+// lastEntry returns the newest entry that may count in the period or at the instant of its close.
+func (r *RevenueReport) lastEntry() (last uint64, err error) {
+	p := &r.period
+	if p.ByEvent || !p.endsBy(r.LogTime-1) {
+		return r.Sequence, nil
+	}
+	next, err := r.firstEntry(&Period{From: p.Until + 1})
+	if err != nil {
+		return 0, err
+	}
+	last = next - 1
+	err = r.reader.EachLate(func() error { return r.step(1) }, last, r.Sequence, p.Until, func(e *format.Entry) { last = e.Sequence })
+	return last, err
+}
+
+// undo takes a record from after the period out of the closing positions. The order of such records
+// does not matter, because a position depends only on the balances that remain.
+func (r *RevenueReport) undo(slot uint32, later *record) {
+	change := r.takeBack(slot, later.column.change(later.amount)-later.inGrants, later.disputed)
+	r.subtractPosition(&r.rows[0].Closing, &change)
+	if later.currency == overflowed {
+		r.tally.err = ErrOverflow
+	} else if later.deferred != 0 {
+		r.tally.subtract(&r.rowOf(later.currency.String()).Closing.Deferred, later.deferred)
+	}
+}
+
+// takeBack undoes changes of an account's plain balance and of its debt from chargebacks. It
+// returns what they had added to its position.
+func (r *RevenueReport) takeBack(slot uint32, toPlain, toDisputed int64) Position {
+	disputed := r.disputed[slot]
+	change := positionOf(r.plain[slot], disputed)
+	r.plain[slot] -= toPlain
+	if toDisputed != 0 {
+		r.disputed[slot] -= toDisputed
+	}
+	r.subtractPosition(&change, new(positionOf(r.plain[slot], disputed-toDisputed)))
+	return change
+}
+
 // count counts what an entry means for one of its accounts, and takes that account back to before
 // the entry.
 func (r *RevenueReport) count(e *format.Entry, slot uint32) {
 	s := r.valueOf(e, slot)
-	disputed := r.disputed[slot]
-	change := positionOf(r.plain[slot], disputed)
-	r.plain[slot] -= s.toPlain
-	if s.disputed != 0 {
-		r.disputed[slot] -= s.disputed
-	}
-	r.subtractPosition(&change, new(positionOf(r.plain[slot], disputed-s.disputed)))
+	change := r.takeBack(slot, s.toPlain, s.disputed)
 	r.addPosition(&s.values[0].change, &change)
 
 	at := r.period.timeOf(e.EffectiveTime(), e.EventTime)

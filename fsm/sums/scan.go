@@ -1,8 +1,8 @@
 package sums
 
 import (
+	"cmp"
 	"errors"
-	"math"
 	"slices"
 	"sort"
 
@@ -11,7 +11,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 )
 
-// pass adds up some of a report's accounts in one scan of the journal.
+// pass adds up some of a report's accounts in one sweep.
 type pass struct {
 	*Report
 	rows       []passRow
@@ -19,8 +19,6 @@ type pass struct {
 	restricted map[uint32]int64  // Row.Restricted by the account's slot
 	// places has the place in rows plus 1 for each slot from that of the first row on. 0: none.
 	places []uint32
-	// unopened is the lowest slot that was opened after the period. Slots rise with time.
-	unopened uint32
 }
 
 // passRow is a Row without what most accounts lack, because a pass has a million of them.
@@ -30,7 +28,7 @@ type passRow struct {
 	slot     uint32
 	inTotals bool
 	leftOut  bool
-	moved    bool // it has a movement that counts before the period's end
+	existence
 }
 
 // scanAll emits the rows of the pinned accounts.
@@ -112,40 +110,12 @@ func (p *pass) scan() error {
 	if err != nil {
 		return err
 	}
-	p.unopened = math.MaxUint32
-	var e format.Entry
-	for sequence := first; sequence <= p.Sequence; sequence++ {
-		if err := p.step(1); err != nil {
-			return err
-		}
-		if err := p.reader.Read(sequence, &e); err != nil {
-			return err
-		}
-		if e.Extension != nil {
-			p.takeBackRestricted(&e)
-		}
-		switch {
-		case counts(&e):
-			if err := p.count(&e); err != nil {
-				return err
-			}
-		case opens(&e) && p.query.Period.endsBy(e.Time):
-			p.unopened = min(p.unopened, e.CreditSlot)
-		default:
-			p.codes.note(&e)
-		}
-	}
-	return p.tally.err
-}
-
-// takeBackRestricted undoes what an entry after the period did to restricted credit.
-func (p *pass) takeBackRestricted(e *format.Entry) {
-	for _, slot := range [...]uint32{e.DebitSlot, e.CreditSlot} {
-		period, change := &p.query.Period, e.RestrictedOf(slot).Change
-		if change != 0 && p.rowOf(slot) != nil && period.endsBy(period.timeOf(e.EffectiveTime(), e.EventTime)) {
-			p.restricted[slot] -= change
-		}
-	}
+	all := sweep{view: p.view, period: &p.query.Period, take: p.count, wants: func(slot uint32) (bool, bool) {
+		row := p.rowOf(slot)
+		return row != nil, row != nil && row.inTotals
+	}}
+	err = all.run(first - 1)
+	return cmp.Or(err, p.tally.err)
 }
 
 // firstEntry returns the oldest entry that the period does not exclude by its log time. checkHoles
@@ -169,34 +139,17 @@ func (v *view) firstEntry(p *Period) (first uint64, err error) {
 	return first, err
 }
 
-func (p *pass) count(e *format.Entry) (err error) {
-	var slots [2 + format.MaxLevels]uint32
-	var postings [2]posting
-	t := p.tally
-	for _, slot := range appendSlots(slots[:0], e) {
-		row := p.rowOf(slot)
-		if row == nil {
-			continue
-		}
-		var code entryCode
-		if row.inTotals {
-			if code, err = p.codeIn(&t.period, e); err != nil {
-				return err
-			}
-		}
-		list := p.roles.appendPostings(postings[:0], e, slot, code)
-		for i := range list {
-			posting := &list[i]
-			if posting.free != 0 && row.free == nil {
-				row.free = &Columns{}
-			}
-			row.moved = row.moved || !t.period.endsBy(t.period.timeOf(posting.booked, posting.event))
-			if t.post(&row.all, row.free, posting) && row.inTotals {
-				t.breakDown(posting)
-			}
-		}
+func (p *pass) count(slot uint32, r *record) {
+	t, row := p.tally, p.rowOf(slot)
+	if isLater := row.note(&t.period, r); isLater && r.restricted != 0 {
+		p.restricted[slot] -= r.restricted
 	}
-	return nil
+	if r.free != 0 && row.free == nil {
+		row.free = &Columns{}
+	}
+	if r.column != noColumn && t.post(&row.all, row.free, &r.posting) && row.inTotals {
+		t.breakDown(&r.posting)
+	}
 }
 
 // appendRows completes the rows of the accounts that existed in the period.
@@ -205,7 +158,7 @@ func (p *pass) appendRows(rows []Row, from []passRow) []Row {
 		for i := range from {
 			r := &from[i]
 			row := Row{Parent: p.parents[r.slot], System: p.roles[r.slot] != customer, Sums: Sums{All: r.all}, leftOut: r.leftOut}
-			if r.slot >= p.unopened && !r.moved && !row.System {
+			if !r.existed() && !row.System {
 				continue
 			}
 			row.Account, row.Ledger, row.Scale, _ = state.AccountNames(r.slot)

@@ -83,7 +83,7 @@ func (v *view) goBack(a *account, sequence uint64) error {
 	if _, isOwn := e.Previous(a.slot); !isOwn {
 		return ErrPage
 	}
-	a.newest, a.rewound = sequence, sequence < a.newest
+	a.newest = sequence
 	return nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"path/filepath"
-	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -23,10 +22,10 @@ type Config struct {
 	Logger hclog.Logger
 	// Disk returns how much room the disk has. nil: it is not watched.
 	Disk func() resources.DiskState
-	// SummaryEntries is how many entries one summary file covers. Default 65,536.
+	// SummaryEntries is how many entries the smallest summary covers. Default 4,096.
 	SummaryEntries uint64
-	// MinRun is how many of these an account needs to be in the file. Default 16.
-	MinRun int
+	// MergeFiles is how many summaries make one of the next size, at least 2. Default 16.
+	MergeFiles uint64
 	// PassAccounts is how many accounts a report adds up in one pass over the journal, which bounds
 	// its memory. Default 1,048,576.
 	PassAccounts int
@@ -36,20 +35,26 @@ type Config struct {
 type Store struct {
 	cfg     Config
 	machine *fsm.FSM
-	dir     string
-	// incomplete is set when a reader finds a summary missing or damaged.
-	incomplete atomic.Bool
+	catalog catalog
 }
 
-// New returns a store. It works without Run, but the sums of busy accounts then take longer.
+// New returns a store, and makes it the machine's index by account. It works without Run, but all
+// answers then come from the journal.
 func New(cfg Config) *Store {
-	cfg.SummaryEntries = cmp.Or(cfg.SummaryEntries, 1<<16)
-	cfg.MinRun = cmp.Or(cfg.MinRun, 16)
+	cfg.SummaryEntries = cmp.Or(cfg.SummaryEntries, 1<<12)
+	cfg.MergeFiles = cmp.Or(cfg.MergeFiles, 16)
 	cfg.PassAccounts = cmp.Or(cfg.PassAccounts, 1<<20)
 	if cfg.Disk == nil {
 		cfg.Disk = func() resources.DiskState { return resources.DiskState{} }
 	}
-	return &Store{cfg: cfg, machine: cfg.Machine, dir: filepath.Join(cfg.Dir, "derived", "sums")}
+	least, n := cfg.SummaryEntries, cfg.MergeFiles
+	s := &Store{cfg: cfg, machine: cfg.Machine, catalog: catalog{
+		machine: cfg.Machine, logger: cfg.Logger, dir: filepath.Join(cfg.Dir, "derived", "sums"),
+		sizes: [...]uint64{least * n * n * n, least * n * n, least * n, least},
+	}}
+	s.catalog.reset()
+	s.machine.UseAccountIndex(func() fsm.AccountIndex { return &cursor{catalog: &s.catalog} })
+	return s
 }
 
 // Head describes the state that an answer is as of.
@@ -73,6 +78,9 @@ type view struct {
 	// goOn returns an error if reading should stop.
 	goOn  func() error
 	steps int
+	// records and side are the memory of recordsOf and valueOf.
+	records []record
+	side    side
 }
 
 // openView returns a view that remembers the codes of so many holds. Call see afterwards.
@@ -113,7 +121,7 @@ func (s *Store) nameOf(slot uint32) (id string) {
 }
 
 // checkEvery is how many entries a view reads between two calls of goOn.
-const checkEvery = 1 << 12
+const checkEvery = 256
 
 // step counts entries that were read, and returns an error if reading should stop.
 func (v *view) step(entries int) error {

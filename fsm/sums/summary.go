@@ -1,29 +1,25 @@
 package sums
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
-	"maps"
-	"math"
-	"os"
-	"path/filepath"
 	"slices"
-	"sort"
 
-	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm"
 )
 
-// A summary covers a fixed range of entries. For each account that has many of them it has a run:
-// the account's postings, close together. docs/internals/sums.md has the layout.
+// A summary has the records of a range of entries, sorted by account and cut into pieces. Pages
+// list the pieces, and a directory lists the pages. docs/internals/sums.md has the layout.
 const (
 	summaryMagic   = "BALLASTU"
-	summaryVersion = 3
-	summarySuffix  = ".sums"
-	headerBytes    = 28 // magic 8 | version 4 | runs 4 | link 8 | CRC-32C 4
-	listingBytes   = 16 // slot 4 | offset 4 | length 4 | CRC-32C 4
+	summaryVersion = 4
+	summaryName    = "%020d-%020d.summary"
+	footerBytes    = 36 // magic 8 | version 4 | first entry 8 | link 8 | directory's length 4 | CRC-32C 4
 )
 
 var (
@@ -32,234 +28,148 @@ var (
 	errDamaged = errors.New("the summary file is damaged, has another format version, or belongs to another history")
 )
 
-// run is what consecutive entries of one account mean for it.
-type run struct {
-	previous  uint64 // the account's entry before them
-	last      uint64 // the newest of them
-	firstTime int64  // log time of the oldest
-	postings  []posting
+// span is the entries above after and up to last.
+type span struct{ after, last uint64 }
+
+func (s span) entries() uint64 { return s.last - s.after }
+
+func (s span) overlaps(other span) bool { return s.after < other.last && other.after < s.last }
+
+func (s span) fileName() string { return fmt.Sprintf(summaryName, s.after+1, s.last) }
+
+// key orders the records of a summary.
+type key struct {
+	slot     uint32
+	sequence uint64
 }
 
-// Flags of an encoded posting, above its column.
-const (
-	columnBits = 1<<4 - 1
-	hasEvent   = 1 << (3 + iota)
-	hasFree
-	hasCode
-	hasChild
-	isUnknown
-	hasRestricted
-	hasSpender // it is not the child
-)
-
-func flag(set bool, bit uint64) uint64 {
-	if set {
-		return bit
-	}
-	return 0
+func (k key) compare(other key) int {
+	return cmp.Or(cmp.Compare(k.slot, other.slot), cmp.Compare(k.sequence, other.sequence))
 }
 
-// encode appends the run. Differences of times may wrap, which decoding undoes.
-func (r *run) encode(b []byte) []byte {
-	b = binary.AppendVarint(binary.AppendUvarint(binary.AppendUvarint(b, r.previous), r.last), r.firstTime)
-	before := r.firstTime
-	for i := range r.postings {
-		p := &r.postings[i]
-		b = binary.AppendUvarint(b, uint64(p.column)|flag(p.event != 0, hasEvent)|flag(p.free != 0, hasFree)|flag(p.code != 0, hasCode)|
-			flag(p.child != 0, hasChild)|flag(p.unknownCode, isUnknown)|flag(p.restricted != 0, hasRestricted)|
-			flag(p.spender != p.child, hasSpender))
-		b = binary.AppendVarint(binary.AppendVarint(b, p.booked-before), p.amount)
-		if before = p.booked; p.event != 0 {
-			b = binary.AppendVarint(b, p.event-p.booked)
-		}
-		for _, n := range [...]int64{p.free, int64(p.code), int64(p.child), p.restricted, int64(p.spender - p.child)} {
-			if n != 0 {
-				b = binary.AppendVarint(b, n)
-			}
-		}
-	}
-	return b
+// extent is a part of a file.
+type extent struct {
+	offset           uint64
+	length, checksum uint32
 }
 
-// numbers reads varints, and remembers if one was cut or too large.
-type numbers struct {
-	rest []byte
-	bad  bool
+func (x extent) end() uint64 { return x.offset + uint64(x.length) }
+
+// summary is what stays in memory of a file. It never changes.
+type summary struct {
+	span
+	size  uint64
+	pages []page
 }
 
-func (n *numbers) unsigned() uint64 {
-	v, size := binary.Uvarint(n.rest)
-	if size <= 0 {
-		n.rest, n.bad = nil, true
-		return 0
-	}
-	n.rest = n.rest[size:]
-	return v
+type page struct {
+	extent
+	last key
 }
 
-// signedIf reads a signed number if it is there, and otherwise returns 0.
-func (n *numbers) signedIf(there bool) int64 {
-	if !there {
-		return 0
-	}
-	v := n.unsigned()
-	return int64(v>>1) ^ -int64(v&1)
-}
-
-// decode replaces the run, and reuses its memory.
-func (r *run) decode(b []byte) error {
-	n := numbers{rest: b}
-	*r = run{previous: n.unsigned(), last: n.unsigned(), firstTime: n.signedIf(true), postings: r.postings[:0]}
-	for before := r.firstTime; len(n.rest) > 0; {
-		flags := n.unsigned()
-		if Column(flags&columnBits) >= columns {
-			return errDamaged
-		}
-		p := posting{column: Column(flags & columnBits), unknownCode: flags&isUnknown != 0, booked: before + n.signedIf(true)}
-		p.amount = n.signedIf(true)
-		if before = p.booked; flags&hasEvent != 0 {
-			p.event = p.booked + n.signedIf(true)
-		}
-		p.free, p.code, p.child = n.signedIf(flags&hasFree != 0), uint32(n.signedIf(flags&hasCode != 0)), uint32(n.signedIf(flags&hasChild != 0))
-		p.restricted = n.signedIf(flags&hasRestricted != 0)
-		p.spender = p.child + uint32(n.signedIf(flags&hasSpender != 0))
-		r.postings = append(r.postings, p)
-	}
-	if n.bad || r.previous >= r.last {
-		return errDamaged
-	}
-	return nil
-}
-
-// encodeSummary returns the file for runs by slot. link is that of the newest entry that it covers.
-func encodeSummary(runs map[uint32]*run, link uint64) []byte {
-	b := make([]byte, headerBytes+listingBytes*len(runs))
-	for i, slot := range slices.Sorted(maps.Keys(runs)) {
-		start := len(b)
-		b = runs[slot].encode(b)
-		for k, n := range [...]uint32{slot, uint32(start), uint32(len(b) - start), crc32.Checksum(b[start:], castagnoli)} {
-			le.PutUint32(b[headerBytes+listingBytes*i+4*k:], n)
-		}
-	}
-	copy(b, summaryMagic)
-	le.PutUint32(b[8:], summaryVersion)
-	le.PutUint32(b[12:], uint32(len(runs)))
-	le.PutUint64(b[16:], link)
-	le.PutUint32(b[24:], headerChecksum(b[:headerBytes], b[headerBytes:headerBytes+listingBytes*len(runs)]))
-	return b
-}
-
-func headerChecksum(header, listings []byte) uint32 {
-	return crc32.Update(crc32.Checksum(header[:24], castagnoli), castagnoli, listings)
-}
-
-// summaryFile is an open summary.
-type summaryFile struct {
-	io.ReaderAt
-	size int64
-}
-
-// readAt reads a part of the file into the memory of buf.
-func (f summaryFile) readAt(buf []byte, offset, length int64) ([]byte, error) {
-	if offset+length > min(f.size, math.MaxUint32) {
-		return buf, errDamaged
-	}
-	buf = slices.Grow(buf[:0], int(length))[:length]
-	if n, err := f.ReadAt(buf, offset); n < len(buf) {
-		return buf, err
-	}
-	return buf, nil
-}
-
-// summaryReader finds the runs of one account.
-type summaryReader struct {
-	*view
+// piece describes consecutive entries of one account.
+type piece struct {
+	// The extent has the records. It is empty if net is the only record.
+	extent
 	slot  uint32
-	tried uint64 // first entry of the summary that was looked at last
-	buf   []byte
-	run   run
+	kinds fsm.Kinds
+	// net stands for all records: it has the last entry, the link of the first, the earliest
+	// booking, and the sums of the changes. Its booking is 0 if the changes cannot be added up.
+	net record
 }
 
-// firstOf returns the first entry of the summary that covers an entry.
-func (s *summaryReader) firstOf(sequence uint64) uint64 {
-	size := s.store.cfg.SummaryEntries
-	return (sequence-1)/size*size + 1
+func (p *piece) last() key { return key{p.slot, p.net.sequence} }
+
+// base returns what the piece's first record is encoded against.
+func (p *piece) base() record {
+	return record{sequence: p.net.previous, posting: posting{booked: p.net.booked}}
 }
 
-// runEndingAt returns the account's run whose newest entry is sequence, if there is one. It is
-// valid until the next call. A summary that cannot be used is removed, and Run writes it again.
-func (s *summaryReader) runEndingAt(sequence uint64) *run {
-	size, first := s.store.cfg.SummaryEntries, s.firstOf(sequence)
-	if first == s.tried || first <= s.Beginning.Sequence || first+size-1 > s.Sequence {
-		return nil
+func (p *piece) encode(b []byte, before *piece) []byte {
+	b = appendFields(b, uint64(p.slot-before.slot), uint64(p.kinds^before.kinds), p.offset-before.end(), uint64(p.length), uint64(p.checksum))
+	return p.net.encode(b, &before.net)
+}
+
+// decodeNext turns a piece into the piece that follows it on its page.
+func (p *piece) decodeNext(n *numbers) {
+	var f [5]uint64
+	n.fields(f[:])
+	p.slot += uint32(f[0])
+	p.kinds ^= fsm.Kinds(f[1])
+	p.extent = extent{p.end() + f[2], uint32(f[3]), uint32(f[4])}
+	p.net.decodeNext(n)
+}
+
+func (p *page) encode(b []byte) []byte {
+	return appendFields(b, p.offset, uint64(p.length), uint64(p.checksum), uint64(p.last.slot), p.last.sequence)
+}
+
+func (p *page) decodeNext(n *numbers) {
+	var f [5]uint64
+	n.fields(f[:])
+	*p = page{extent{f[0], uint32(f[1]), uint32(f[2])}, key{uint32(f[3]), f[4]}}
+}
+
+// footerStart returns the part of the footer that says what a file is. link is that of the span's
+// last entry.
+func footerStart(of span, link uint64) []byte {
+	return le.AppendUint64(le.AppendUint64(le.AppendUint32([]byte(summaryMagic), summaryVersion), of.after+1), link)
+}
+
+// readSummary reads the directory of a file.
+func readSummary(file io.ReaderAt, size int64, of span, link uint64) (_ *summary, err error) {
+	footer := make([]byte, footerBytes)
+	if _, err := file.ReadAt(footer, size-footerBytes); err != nil || !bytes.HasPrefix(footer, footerStart(of, link)) {
+		return nil, errors.Join(errDamaged, err)
 	}
-	s.tried = first
-	var last format.Entry
-	if s.reader.Read(first+size-1, &last) != nil {
-		return nil // the account's own entries may still be here
+	s := &summary{span: of, size: uint64(size)}
+	length := le.Uint32(footer[footerBytes-8:])
+	directory := extent{s.size - footerBytes - uint64(length), length, le.Uint32(footer[footerBytes-4:])}
+	s.pages, err = readList(&window{file: file, size: s.size}, directory, nil, page{}, (*page).decodeNext)
+	return s, err
+}
+
+// window reads parts of a file. It reads at least ahead bytes at once.
+type window struct {
+	file            io.ReaderAt
+	size, ahead, at uint64
+	buf             []byte
+}
+
+// read returns a checked part of the file, which is valid until the next call.
+func (w *window) read(x extent) ([]byte, error) {
+	if x.offset > w.size || x.end() > w.size {
+		return nil, errDamaged
 	}
-	path := s.store.pathOf(first)
-	found, err := s.load(path, last.Link)
-	if err == nil && found && s.run.last != sequence {
-		err = errDamaged
+	if x.offset < w.at || x.end() > w.at+uint64(len(w.buf)) {
+		length := int(min(max(uint64(x.length), w.ahead), w.size-x.offset))
+		w.at, w.buf = x.offset, slices.Grow(w.buf[:0], length)[:length]
+		if _, err := w.file.ReadAt(w.buf, int64(w.at)); err != nil {
+			return nil, errors.Join(errDamaged, err)
+		}
 	}
-	if errors.Is(err, errDamaged) {
-		s.store.cfg.Logger.Warn("a summary of the journal cannot be used, and is written again", "file", path, "error", err)
-		_ = os.Remove(path) // if it stays, the next reader passes it over too
+	b := w.buf[x.offset-w.at:][:x.length]
+	if crc32.Checksum(b, castagnoli) != x.checksum {
+		return nil, errDamaged
 	}
+	return b, nil
+}
+
+// readList decodes the items of an extent into the memory of list. Each item is encoded against the
+// item before, and the first against base. No list is empty.
+func readList[T any](w *window, x extent, list []T, base T, decodeNext func(*T, *numbers)) ([]T, error) {
+	b, err := w.read(x)
 	if err != nil {
-		s.store.incomplete.Store(true)
+		return nil, err
 	}
-	if err != nil || !found {
-		return nil
+	n := numbers{rest: b}
+	for list = append(list[:0], base); ; list = append(list, list[len(list)-1]) {
+		decodeNext(&list[len(list)-1], &n)
+		if n.bad {
+			return nil, errDamaged
+		}
+		if len(n.rest) == 0 {
+			return list, nil
+		}
 	}
-	return &s.run
-}
-
-func (s *summaryReader) load(path string, link uint64) (found bool, err error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return false, err
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	info, err := f.Stat()
-	if err != nil {
-		return false, err
-	}
-	return s.find(summaryFile{f, info.Size()}, link)
-}
-
-// find decodes the account's run, if the file has one.
-func (s *summaryReader) find(f summaryFile, link uint64) (found bool, err error) {
-	header, err := f.readAt(nil, 0, headerBytes)
-	if err != nil {
-		return false, err
-	}
-	if string(header[:8]) != summaryMagic || le.Uint32(header[8:]) != summaryVersion || le.Uint64(header[16:]) != link {
-		return false, errDamaged
-	}
-	runs := int(le.Uint32(header[12:]))
-	if s.buf, err = f.readAt(s.buf, headerBytes, int64(runs)*listingBytes); err != nil {
-		return false, err
-	}
-	if headerChecksum(header, s.buf) != le.Uint32(header[24:]) {
-		return false, errDamaged
-	}
-	listing := s.buf[listingBytes*sort.Search(runs, func(i int) bool { return le.Uint32(s.buf[listingBytes*i:]) >= s.slot }):]
-	if len(listing) == 0 || le.Uint32(listing) != s.slot {
-		return false, nil
-	}
-	checksum := le.Uint32(listing[12:])
-	if s.buf, err = f.readAt(s.buf, int64(le.Uint32(listing[4:])), int64(le.Uint32(listing[8:]))); err != nil {
-		return false, err
-	}
-	if crc32.Checksum(s.buf, castagnoli) != checksum {
-		return false, errDamaged
-	}
-	return true, s.run.decode(s.buf)
-}
-
-// pathOf returns the path of the summary that begins with an entry.
-func (s *Store) pathOf(first uint64) string {
-	return filepath.Join(s.dir, fmt.Sprintf("%020d%s", first, summarySuffix))
 }

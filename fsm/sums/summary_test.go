@@ -4,72 +4,117 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
+	"maps"
 	"math"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 )
 
 const sampleLink = 0x1122334455667788
 
-func sampleRuns() map[uint32]*run {
-	return map[uint32]*run{
-		9: {previous: 3, last: 70, firstTime: 1000, postings: []posting{
-			{booked: 900, amount: 5, free: 5, column: Expired},
-			{booked: 1001, event: math.MinInt64, amount: math.MaxInt64, code: math.MaxUint32, child: 12, column: Used},
-			{booked: 1001, amount: 1, column: Refunded, unknownCode: true},
-		}},
-		4: {last: 66, firstTime: 1000},
+var sampleSpan = span{64, 1 << 20}
+
+func sampleRecords() map[uint32][]record {
+	return map[uint32][]record{
+		4: {{sequence: 66, kind: 5, posting: posting{booked: 1000, column: noColumn}}},
+		9: {
+			{sequence: 67, previous: 3, late: 100, kind: 29, inGrants: -5, posting: posting{booked: 900, amount: 5, free: 5, column: Expired}},
+			{sequence: 70, previous: 67, kind: 2, deferred: -4, currency: currencyOf("EUR"), posting: posting{
+				booked: 1001, event: math.MinInt64 + 1001, amount: math.MaxInt64, code: math.MaxUint32, child: 12, column: Used,
+			}},
+			{sequence: 70, previous: 67, kind: 15, direction: 1, codeDistance: 9, restricted: 2, disputed: -3, posting: posting{
+				booked: 1001, event: 1001, amount: 1, column: Refunded, unknownCode: true,
+			}},
+		},
 	}
 }
 
-func find(file []byte, slot uint32) (*run, error) {
-	s := summaryReader{slot: slot}
-	if found, err := s.find(summaryFile{bytes.NewReader(file), int64(len(file))}, sampleLink); err != nil || !found {
-		return nil, err
+func encodeSummary(records map[uint32][]record) (file []byte) {
+	w := summaryWriter{write: func(b []byte, offset int64) error {
+		file = append(file[:offset], b...)
+		return nil
+	}}
+	for _, slot := range slices.Sorted(maps.Keys(records)) {
+		for i := range records[slot] {
+			w.add(slot, &records[slot][i])
+		}
 	}
-	return &s.run, nil
+	_ = w.finish(sampleSpan, sampleLink)
+	return file
+}
+
+// decodeSummary returns all records of a file, or nil if the file is damaged.
+func decodeSummary(file []byte) map[uint32][]record {
+	s, err := readSummary(bytes.NewReader(file), int64(len(file)), sampleSpan, sampleLink)
+	if err != nil {
+		return nil
+	}
+	w := window{file: bytes.NewReader(file), size: s.size}
+	c := cursor{catalog: &catalog{}, summary: s, ofPages: w, ofRecords: w}
+	all := map[uint32][]record{}
+	for p, ok := c.seek(key{}); ok; p, ok = c.next() {
+		if p == nil {
+			return all
+		}
+		records, readable := c.read(p, sampleSpan, false)
+		if !readable {
+			break
+		}
+		all[p.slot] = append(all[p.slot], records...)
+	}
+	return nil
 }
 
 func TestSummaryFormat(t *testing.T) {
-	const golden = "42414c4c41535455030000000200000088776655443322114bcf0e33040000003c000000040000004b686fa50900000040000000300000000ceeb23e" +
-		"0042d00f0346d00f26c7010a0ad509ca01feffffffffffffffff01aef0ffffffffffffff01feffffff1f18e8ffffff1f83020002"
-	file := encodeSummary(sampleRuns(), sampleLink)
+	const golden = "af86028001880e05063a0a09c801ffc81106ca01faffffffffffffff7f03ffffffff0f3e0c070cc5aac902e9878080808080808001fcb00dfeffffff" +
+		"ffffffff7f06ffffffff0f1b0c1301c5aac90204050304202b8401d00f0c0a1b05a58082800251c19cc7990aaf8f0d08cf0f83808080808080808001" +
+		"090a7d0a0907c5aac90204051f5133dbce83de0c094642414c4c4153545504000000410000000000000088776655443322110a00000096c5c4e4"
+	file := encodeSummary(sampleRecords())
 	if got := hex.EncodeToString(file); got != golden {
 		t.Errorf("the bytes have changed: raise summaryVersion\n%s", got)
 	}
-	for slot := range uint32(11) {
-		if got, err := find(file, slot); err != nil || !reflect.DeepEqual(got, sampleRuns()[slot]) {
-			t.Errorf("slot %d: %+v, %v", slot, got, err)
-		}
+	if got := decodeSummary(file); !reflect.DeepEqual(got, sampleRecords()) {
+		t.Errorf("the records come back as %+v", got)
+	}
+}
+
+func TestASummaryWithSeveralGroupsOfPages(t *testing.T) {
+	records := map[uint32][]record{}
+	for slot := range uint32(groupBytes / 8) {
+		records[slot] = sampleRecords()[9][slot%3:]
+	}
+	for i := range uint64(3 * pieceRecords) {
+		records[7] = append(records[7], record{sequence: 71 + i/3, previous: 70 + i/3})
+	}
+	if !maps.EqualFunc(decodeSummary(encodeSummary(records)), records, slices.Equal) {
+		t.Error("the records have changed")
 	}
 }
 
 func TestEveryDamageOfASummaryIsFound(t *testing.T) {
-	whole := encodeSummary(sampleRuns(), sampleLink)
+	whole := encodeSummary(sampleRecords())
 	for at := range whole {
 		flipped := bytes.Clone(whole)
 		flipped[at] ^= 4
-		for _, file := range [][]byte{flipped, whole[:at]} {
-			_, of4 := find(file, 4)
-			if _, of9 := find(file, 9); !errors.Is(errors.Join(of4, of9), errDamaged) {
-				t.Errorf("damage at byte %d of %d: %v, %v", at, len(file), of4, of9)
-			}
+		if decodeSummary(flipped) != nil || decodeSummary(whole[:at]) != nil {
+			t.Errorf("damage at byte %d of %d is not found", at, len(whole))
 		}
 	}
 }
 
 func FuzzSummary(f *testing.F) {
-	f.Add(encodeSummary(sampleRuns(), sampleLink))
-	f.Add(sampleRuns()[9].encode(nil))
+	f.Add(encodeSummary(sampleRecords()))
+	f.Add(sampleRecords()[9][1].encode(nil, &record{}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		_, _ = find(b, 9)
-		var r, again run
-		if r.decode(b) != nil {
-			return
-		}
-		if err := again.decode(r.encode(nil)); err != nil || !reflect.DeepEqual(r, again) {
-			t.Errorf("%+v comes back as %+v, %v", r, again, err)
+		decodeSummary(b)
+		new(piece).decodeNext(&numbers{rest: b})
+		var r, again record
+		r.decodeNext(&numbers{rest: b})
+		again.decodeNext(&numbers{rest: r.encode(nil, &record{})})
+		if r != again {
+			t.Errorf("%+v comes back as %+v", r, again)
 		}
 	})
 }

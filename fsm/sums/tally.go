@@ -83,7 +83,7 @@ type tally struct {
 	lastCell     cell
 	lastSums     *Sums
 	unknownCodes uint64
-	err          error
+	checked
 }
 
 // cell is the smallest group of postings that an answer shows.
@@ -96,15 +96,17 @@ func newTally(p Period, byChild bool) *tally {
 	return &tally{period: p, calendar: calendar{zone: p.Zone}, byChild: byChild, cells: map[cell]*Sums{}}
 }
 
-// add and subtract are the only arithmetic on amounts in a tally.
-func (t *tally) add(sum *int64, n int64) {
+// checked does the only arithmetic on amounts, and notes an overflow in err.
+type checked struct{ err error }
+
+func (t *checked) add(sum *int64, n int64) {
 	before := *sum
 	if *sum += n; (*sum < before) != (n < 0) {
 		t.err = ErrOverflow
 	}
 }
 
-func (t *tally) subtract(sum *int64, n int64) {
+func (t *checked) subtract(sum *int64, n int64) {
 	before := *sum
 	if *sum -= n; (*sum > before) != (n < 0) {
 		t.err = ErrOverflow

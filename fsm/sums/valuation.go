@@ -2,6 +2,7 @@ package sums
 
 import (
 	"bytes"
+	"cmp"
 	"math/bits"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -18,6 +19,7 @@ type side struct {
 	toPlain, disputed int64
 	// values has one element for each currency, the ledger's asset first.
 	values []value
+	checked
 }
 
 // value is what an entry means in one currency.
@@ -37,21 +39,31 @@ func (s *side) in(currency string) *value {
 	return &s.values[len(s.values)-1]
 }
 
-// valueOf returns what an entry means for the account at slot. The changes in position are only
-// those of its grants. The result is valid until the next call.
-func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
-	s, pays := &r.side, e.HasDebit && e.DebitSlot == slot
+// setChanges sets what an entry changes for the account at slot, without any lines.
+func (s *side) setChanges(e *format.Entry, slot uint32) {
+	pays := e.HasDebit && e.DebitSlot == slot
 	*s = side{toPlain: e.ChangeOf(slot), values: append(s.values[:0], value{})}
 	if x := e.Extension; x != nil {
 		if pays == (e.Kind == format.EntryChargeback) {
 			s.disputed = x.Disputed
 		}
 		if pays == partsAreDebited(e) {
-			r.valueParts(s, e)
+			s.valueParts(e)
 		}
 		if x.Grant != nil && pays != fills(e) {
-			r.valueGrant(s, e)
+			s.valueGrant(e)
 		}
+	}
+}
+
+// valueOf returns what an entry means for the account at slot. The changes in position are only
+// those of its grants. The result is valid until the next call.
+func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
+	s, pays := &r.side, e.HasDebit && e.DebitSlot == slot
+	s.setChanges(e, slot)
+	r.tally.err = cmp.Or(r.tally.err, s.err)
+	if x := e.More(); !pays && x.OtherDebt > 0 && x.Grant != nil && fills(e) && !e.AddsToGrant() {
+		s.nameOtherDebt(e)
 	}
 	other := e.DebitSlot
 	if pays {
@@ -62,7 +74,7 @@ func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
 		s.explainGrants(LineBreakage, -1)
 	case e.Kind == format.EntryGrantScheduled:
 		s.explainGrants(LineSold, 1)
-	case e.More().OtherDebt < 0: // this undoes what valueGrant has added
+	case e.More().OtherDebt < 0: // this undoes what nameOtherDebt has added
 		s.explainGrants(LineAdded, 1)
 		s.in("").lines[LineAdded] += e.Extension.OtherDebt
 	case !e.HasDebit, e.Kind == format.EntryGrantStarted:
@@ -85,15 +97,15 @@ func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
 func partsAreDebited(e *format.Entry) bool { return e.HasDebit && e.Kind != format.EntryReversal }
 
 // valueParts counts the grants that paid in an entry, or got money back.
-func (r *RevenueReport) valueParts(s *side, e *format.Entry) {
+func (s *side) valueParts(e *format.Entry) {
 	for i := range e.Extension.Parts {
 		switch p := &e.Extension.Parts[i]; {
 		case p.Released:
-			r.changeGrant(s, 0, p.Free, &p.Value)
+			s.changeGrant(0, p.Free, &p.Value)
 		case e.Kind == format.EntryReversal:
-			r.changeGrant(s, p.Amount, p.Free, &p.Value)
+			s.changeGrant(p.Amount, p.Free, &p.Value)
 		default:
-			r.changeGrant(s, -p.Amount, p.Free, &p.Value)
+			s.changeGrant(-p.Amount, p.Free, &p.Value)
 		}
 	}
 }
@@ -104,27 +116,30 @@ func fills(e *format.Entry) bool {
 }
 
 // valueGrant counts the grant that an entry filled, or that it took credit from.
-func (r *RevenueReport) valueGrant(s *side, e *format.Entry) {
-	g, other := e.Extension.Grant, e.Extension.OtherDebt
+func (s *side) valueGrant(e *format.Entry) {
+	g := e.Extension.Grant
 	if e.AddsToGrant() || !fills(e) {
-		r.changeGrant(s, signed(e.Amount, fills(e)), g.Free, &g.Value)
+		s.changeGrant(signed(e.Amount, fills(e)), g.Free, &g.Value)
 		return
 	}
-	r.changeGrant(s, g.Left, g.Free, &g.Value)
-	if other > 0 { // the grant has paid debt that no charge made, so that part is not earned
-		spentValue := -worth(g.Left, g.Free, &g.Value)
-		if e.Kind != format.EntryGrantStarted { // which had its value before
-			spentValue += priceOf(e)
-		}
-		s.in("").lines[LineAdded] += other
-		s.in(g.Value.Currency).lines[LineAdded] -= share(spentValue, other, e.Amount-g.Left)
+	s.changeGrant(g.Left, g.Free, &g.Value)
+}
+
+// nameOtherDebt names what a new grant has paid of debt that no charge made. That is not earned.
+func (s *side) nameOtherDebt(e *format.Entry) {
+	g, other := e.Extension.Grant, e.Extension.OtherDebt
+	spentValue := -worth(g.Left, g.Free, &g.Value)
+	if e.Kind != format.EntryGrantStarted { // which had its value before
+		spentValue += priceOf(e)
 	}
+	s.in("").lines[LineAdded] += other
+	s.in(g.Value.Currency).lines[LineAdded] -= share(spentValue, other, e.Amount-g.Left)
 }
 
 // changeGrant counts credit that a grant of the account gained.
-func (r *RevenueReport) changeGrant(s *side, credit int64, free bool, v *format.Value) {
+func (s *side) changeGrant(credit int64, free bool, v *format.Value) {
 	s.toPlain -= credit
-	r.tally.add(&s.in(v.Currency).change.Deferred, worth(credit, free, v))
+	s.add(&s.in(v.Currency).change.Deferred, worth(credit, free, v))
 }
 
 // worth returns the value that a grant gained with some credit.

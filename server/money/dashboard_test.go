@@ -34,7 +34,7 @@ func (r *reporting) spendersPage(t *testing.T, q *ballastv1.ListSpendersRequest)
 // The second page comes after more spending, and after a summary has covered the first page's
 // newest entry together with later ones.
 func TestSpendersAtAnyDepthInStablePages(t *testing.T) {
-	r := newReporting(t, sums.Config{SummaryEntries: 8, MinRun: 2})
+	r := newReporting(t, sums.Config{SummaryEntries: 8})
 	r.RaiseVersion(t, format.Version4)
 	r.Open(t, "acme", "shop")
 	for _, pair := range [][2]string{{"team", "acme"}, {"ann", "team"}, {"k1", "ann"}, {"k2", "ann"}, {"k3", "acme"}, {"idle", "team"}} {

@@ -12,7 +12,7 @@ import (
 )
 
 func TestUnchargedChangesNoBalance(t *testing.T) {
-	r := newReporting(t, sums.Config{SummaryEntries: 2, MinRun: 1})
+	r := newReporting(t, sums.Config{SummaryEntries: 2})
 	r.RaiseVersion(t, format.Version10)
 	r.Open(t, "alice")
 	hold := fakes.Op("job", &ballastv1.Hold{Account: "alice", Amount: 80, Timeout: int64(time.Hour)})

@@ -273,7 +273,7 @@ func TestReportsEqualAReplayOfTheFeedInBulk(t *testing.T) {
 	for seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 47))
-			cfg := sums.Config{SummaryEntries: 40, MinRun: 1 + random.IntN(6), PassAccounts: pick(random, []int{3, 100})}
+			cfg := sums.Config{SummaryEntries: 5 + random.Uint64N(10), MergeFiles: 2, PassAccounts: pick(random, []int{3, 100})}
 			h := &history{reporting: newReporting(t, cfg), Rand: random, t: t}
 			h.run(700)
 			h.Pass(t, time.Hour)
@@ -287,6 +287,8 @@ func TestReportsEqualAReplayOfTheFeedInBulk(t *testing.T) {
 			h.compare(r, 8)
 			h.damage()
 			h.compare(r, 3)
+			h.summarize(t)
+			h.compare(r, 1)
 			for _, l := range r.lines {
 				seen[fmt.Sprint(l.entry.GetKind(), " ", l.column)]++
 				seen[fmt.Sprint("free ", l.free != 0, " ", l.column)]++

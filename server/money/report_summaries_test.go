@@ -43,21 +43,25 @@ func TestADamagedSummaryIsWrittenAgain(t *testing.T) {
 	r := newReporting(t, sums.Config{SummaryEntries: 20})
 	r.Open(t, "alice")
 	r.metered(t, 60)
+	r.summarize(t)
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer stop()
 	running.Go(func() { r.store.Run(ctx) })
-	oldest := filepath.Join(r.Dir, "derived", "sums", "00000000000000000001.sums") // it is written last
+	oldest := filepath.Join(r.Dir, "derived", "sums", "00000000000000000001-00000000000000000020.summary")
 	var whole []byte
 	fakes.Eventually(t, "the summaries are written", func() bool { whole, _ = os.ReadFile(oldest); return whole != nil })
 
-	if err := os.WriteFile(oldest, append(bytes.Clone(whole[:len(whole)-1]), 4), 0o600); err != nil { // an amount of 2
+	if err := os.WriteFile(oldest, make([]byte, len(whole)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	q := &ballastv1.GetUsageRequest{Account: "alice"}
-	wantSame(t, q, r.mustUsage(t, q).GetSums(), &ballastv1.Sums{PaidIn: 1000, Used: 60, Closing: 940})
-	fakes.Eventually(t, "it is written again", func() bool { again, _ := os.ReadFile(oldest); return bytes.Equal(again, whole) })
+	fakes.Eventually(t, "it is written again", func() bool {
+		wantSame(t, q, r.mustUsage(t, q).GetSums(), &ballastv1.Sums{PaidIn: 1000, Used: 60, Closing: 940})
+		again, _ := os.ReadFile(oldest)
+		return bytes.Equal(again, whole)
+	})
 }
 
 func TestUsageNeedsNoSummaries(t *testing.T) {
@@ -67,7 +71,7 @@ func TestUsageNeedsNoSummaries(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(r.Dir, "derived", "sums"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.store.Summarize(t.Context()); err == nil {
+	if err := r.store.Summarize(t.Context(), false); err == nil {
 		t.Error("summaries were written below a file")
 	}
 	q := &ballastv1.GetUsageRequest{Account: "alice"}
@@ -191,7 +195,7 @@ func TestSummariesFollowAFilledHole(t *testing.T) {
 // An operator may bring back only the last part of a hole, which leaves as many holes as before.
 func TestSummariesFollowAShortenedHole(t *testing.T) {
 	t.Parallel()
-	r := newReporting(t, sums.Config{SummaryEntries: 1})
+	r := newReporting(t, sums.Config{SummaryEntries: 1, MergeFiles: 100})
 	r.Open(t, "alice")
 	r.metered(t, 60)
 	history := r.history(t)
@@ -261,7 +265,7 @@ func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
 	r.Open(t, "alice")
 	r.metered(t, 60)
 	free.Store(200)
-	err := r.store.Summarize(t.Context())
+	err := r.store.Summarize(t.Context(), false)
 	if err == nil || len(r.summaries()) != 1 {
 		t.Fatalf("there was room for one summary, and these were written: %v, %v", r.summaries(), err)
 	}

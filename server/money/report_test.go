@@ -57,7 +57,7 @@ func reportingOf(t *testing.T, m *servertest.Member, cfg sums.Config) *reporting
 
 func (r *reporting) summarize(t *testing.T) {
 	t.Helper()
-	if err := r.store.Summarize(fakes.Context(t)); err != nil {
+	if err := r.store.Summarize(fakes.Context(t), false); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -197,7 +197,7 @@ func TestSumsDuringABacklog(t *testing.T) {
 
 func TestSumsOfExpiredHistorySaySo(t *testing.T) {
 	m, oldest := shortened(t)
-	r, ctx := reportingOf(t, m, sums.Config{SummaryEntries: 4, MinRun: 1}), fakes.Context(t)
+	r, ctx := reportingOf(t, m, sums.Config{SummaryEntries: 4}), fakes.Context(t)
 	r.summarize(t)
 	says := func(_ any, err error) {
 		t.Helper()
@@ -244,7 +244,7 @@ func TestNoSumWraps(t *testing.T) {
 }
 
 func TestEventTimesAtTheEndsOfTimeHaveDays(t *testing.T) {
-	r := newReporting(t, sums.Config{SummaryEntries: 5, MinRun: 1})
+	r := newReporting(t, sums.Config{SummaryEntries: 5})
 	r.Open(t, "alice")
 	for _, at := range []int64{math.MaxInt64, math.MinInt64, -1} {
 		op := fakes.Credit(fmt.Sprint(at), "alice", 1)

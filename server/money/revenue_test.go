@@ -88,7 +88,7 @@ func TestRevenueIsRoundedWithoutLoss(t *testing.T) {
 
 // Payouts and chargebacks have their columns, whether they are read from entries or from summaries.
 func TestMoneyThatGoesBackIsNoUsage(t *testing.T) {
-	r := newSelling(t, sums.Config{SummaryEntries: 4, MinRun: 1}, 10000, 8000)
+	r := newSelling(t, sums.Config{SummaryEntries: 4}, 10000, 8000)
 	r.Submit(t, "APPLIED APPLIED", fakes.Debit("use", "alice", 3000), chargeBack("dispute", "pack"))
 	r.wantRevenueOf(t, nil, &ballastv1.Revenue{Sold: 8000, Returned: 8000, ChargedBack: 8000, ClosingDisputed: 3000})
 	q := &ballastv1.GetUsageRequest{Account: "alice"}
@@ -138,7 +138,7 @@ func TestRevenueAfterHistoryHasExpired(t *testing.T) {
 
 // Opening balances have their column, whether they are read from entries or from summaries.
 func TestOpeningBalancesAreNeitherSoldNorUsed(t *testing.T) {
-	r := newSelling(t, sums.Config{SummaryEntries: 4, MinRun: 1}, 10000, 8000)
+	r := newSelling(t, sums.Config{SummaryEntries: 4}, 10000, 8000)
 	r.RaiseVersion(t, format.Version6)
 	lower := func(id string, amount int64) *ballastv1.Operation {
 		return fakes.Op(id, &ballastv1.Debit{Account: "alice", Amount: amount, OpeningBalance: true})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -21,8 +22,8 @@ const (
 	reportDays = 30
 	// busy is the account that has a hundredth of all entries.
 	busy = "customer-0"
-	// summaryEntries is how many entries a member puts into one summary file.
-	summaryEntries = 1 << 16
+	// summaryEntries is how many entries a member puts into its smallest summary file.
+	summaryEntries = 1 << 12
 	// A grant with a price has pack units, each of which cost yenPerUnit.
 	pack       = 1 << 24
 	yenPerUnit = 3
@@ -210,7 +211,15 @@ func (m *month) usage(ctx context.Context, t *driver.Turn) error {
 	t.Add("usage of the busy account right after the load, ms", took)
 	began := time.Now()
 	err = driver.Await(ctx, "has written its summaries", func(*ballastv1.StatusResponse) bool {
-		return len(driver.FilesIn(m.Member(1).DataDir(), "derived", "sums")) >= int(answer.GetHead().GetSequence()/summaryEntries)
+		var covered, first, last uint64
+		for path := range driver.FilesIn(m.Member(1).DataDir(), "derived", "sums") {
+			if filepath.Ext(path) == ".sums" { // up to 0.9.0
+				covered = max(covered, 15*summaryEntries) + 16*summaryEntries
+			} else if _, err := fmt.Sscanf(filepath.Base(path), "%d-%d.summary\n", &first, &last); err == nil {
+				covered += last - first + 1
+			}
+		}
+		return covered+summaryEntries > answer.GetHead().GetSequence()
 	}, m.Members...)
 	if err != nil {
 		return err
