@@ -112,6 +112,7 @@ func (h *history) fill(ctx context.Context, r *driver.Run, debits int) error {
 func (h *history) measure(ctx context.Context, t *driver.Turn) error {
 	t.Add("history with its index, bytes a debit", h.journal+h.index)
 	t.Add("of these, the index", h.index)
+	t.Add("summaries, MB", driver.FilesIn(h.Member(1).DataDir(), "derived", "sums").Bytes()/1e6)
 	entries := 0
 	statement, err := driver.MedianTime(reads, func(i int) error {
 		page, err := h.Client.StatementPage(ctx, h.accounts.ID((t.Round*reads+i)%h.accounts.Count), client.Stretch{})
