@@ -145,12 +145,7 @@ func TestSummariesChangeNoAnswerInBulk(t *testing.T) {
 			same("with damaged summaries")
 			h.summarize(t)
 
-			retention := durationpb.New(h.Now.Sub(time.Unix(0, feed[len(feed)/3].GetLogTime())))
-			settings := &ballastv1.SetSettingsRequest{Settings: &ballastv1.Settings{JournalRetentionTime: retention}}
-			if _, err := h.Operator.SetSettings(fakes.Context(t), settings); err != nil {
-				t.Fatal(err)
-			}
-			h.Terms.Step(fakes.Context(t), time.Now().Add(time.Hour))
+			h.retain(t, h.Now.Sub(time.Unix(0, feed[len(feed)/3].GetLogTime())))
 			want = h.answers(feed, seed) // with summaries from before the cut
 			h.reporting = reportingOf(t, h.Member, cfg)
 			same("cut, without summaries")
@@ -205,4 +200,70 @@ func TestSummariesOfAnotherHistoryOrFormatAreReplaced(t *testing.T) {
 	if err != nil || len(page.Entries) != 22 || len(ours.summaries()) != 1 {
 		t.Errorf("%d entries, %v, and the files %v", len(page.Entries), err, ours.summaries())
 	}
+}
+
+// A summary was written while the hold was still there. Another member may have no summary.
+func TestACodeInASummaryExpiresWithItsHold(t *testing.T) {
+	r := newReporting(t, sums.Config{SummaryEntries: 1})
+	r.Open(t, "alice", "bob")
+	hold := fakes.Op("hold", &ballastv1.Hold{Account: "bob", Amount: 5, Timeout: int64(20 * 24 * time.Hour)})
+	hold.Code = 7
+	r.Submit(t, "APPLIED APPLIED", fakes.Credit("bob's", "bob", 5), hold)
+	r.metered(t, 30)
+	r.Now = r.Now.Add(8 * 24 * time.Hour) // beyond the id window
+	r.Submit(t, "APPLIED", r.Stamped(fakes.Op("capture", &ballastv1.CaptureHold{Hold: "hold"})))
+	r.summarize(t)
+	r.retain(t, 24*time.Hour)
+	got := r.mustUsage(t, &ballastv1.GetUsageRequest{Account: "bob", Period: &ballastv1.Period{From: r.Now.UnixNano()}})
+	if got.GetCodes()[0].GetCode() != 0 || got.GetUnknownCodes() != 1 {
+		t.Errorf("the capture counts as %v", got)
+	}
+}
+
+func TestAReportCountsNothingTwiceIfItMeetsDamageHalfway(t *testing.T) {
+	r := newReporting(t, sums.Config{SummaryEntries: 20})
+	r.Open(t, "alice")
+	r.metered(t, 20)
+	q := &ballastv1.ExportReportRequest{Ledger: "usd", IncludeSystem: true}
+	want := r.mustReport(t, q)
+	for tenth := range 10 {
+		r.summarize(t)
+		b, err := os.ReadFile(r.summaries()[0])
+		if err == nil {
+			b[len(b)*tenth/10] ^= 1
+			err = os.WriteFile(r.summaries()[0], b, 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantSame(t, q, r.mustReport(t, q), want)
+	}
+}
+
+// After the period, alice disputes her pack, and bob buys packs in two currencies.
+func TestRevenueUndoesLaterEntriesFromSummaries(t *testing.T) {
+	r := newSelling(t, sums.Config{SummaryEntries: 20}, 10000, 8000)
+	r.Submit(t, "APPLIED", fakes.Op("bob", &ballastv1.CreateAccount{Account: "bob", Ledger: "usd"}))
+	p := &ballastv1.Period{Until: r.Now.Add(time.Hour).UnixNano()}
+	r.Pass(t, revenueDay)
+	pack := func(currency string) *ballastv1.Operation {
+		return fakes.Op(currency, &ballastv1.CreateGrant{Account: "bob", Amount: 100, Price: new(int64(90)), Currency: currency})
+	}
+	r.metered(t, 20) // the next entries lie in the second summary, which is wholly after the period
+	applied(r.Member, t, fakes.Debit("use", "alice", 5000), chargeBack("dispute", "pack"), pack("EUR"), pack("JPY"))
+	for i := range 20 {
+		applied(r.Member, t, fakes.Credit(fmt.Sprint("more-", i), "bob", 1))
+	}
+	r.summarize(t)
+	r.wantRevenueOf(t, p, &ballastv1.Revenue{Sold: 8000, Closing: 8000})
+}
+
+// retain lets the history expire that is older than a duration.
+func (r *reporting) retain(t *testing.T, d time.Duration) {
+	t.Helper()
+	settings := &ballastv1.Settings{JournalRetentionTime: durationpb.New(d)}
+	if _, err := r.Operator.SetSettings(fakes.Context(t), &ballastv1.SetSettingsRequest{Settings: settings}); err != nil {
+		t.Fatal(err)
+	}
+	r.Terms.Step(fakes.Context(t), time.Now().Add(time.Hour))
 }
