@@ -35,6 +35,9 @@ func (m *Service) FilterStatement(
 		if failure != nil {
 			return fsm.Statement{}, failure
 		}
+		if r.GetIncoming() {
+			q.Kinds |= fsm.Incoming
+		}
 		var err error
 		if q.Match, err = m.statementFilter(r, reader); err != nil {
 			return fsm.Statement{}, err
