@@ -84,7 +84,11 @@ func (a *Agent) Survey(s Source, f *Facts) (err error) {
 		if file.mode&0o004 != 0 {
 			f.Installed.Files[file.source] = []byte(text)
 		}
-		if !strings.HasSuffix(text, string(s.Files[file.source])) { // the peers come first
+		planned := string(s.Files[file.source])
+		if file.path == memberConfig { // it may have been copied from a host
+			planned = string(keyinfo.WithoutChecksum([]byte(planned)))
+		}
+		if !strings.HasSuffix(text, planned) { // the checksum and the peers come first
 			f.NewFiles = append(f.NewFiles, file.source)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
+	"github.com/ballastdb/ballast/server/config/keyinfo"
 )
 
 // host is a System with files in a directory. tests/lab has real ones.
@@ -120,6 +121,34 @@ func TestAMemberGetsOnlyAConfigurationThatItAccepts(t *testing.T) {
 	h.install("n-1", "{ballastd reloaded}")
 }
 
+func TestOnlyAnUneditedConfigurationCountsAsPlanned(t *testing.T) {
+	h := newHost(t)
+	want := func(planned bool) {
+		t.Helper()
+		if text := textOf(h.root + memberConfig); keyinfo.IsPlanned([]byte(text)) != planned {
+			t.Errorf("planned should be %v for\n%s", planned, text)
+		}
+	}
+	withdraw := func(identity string) {
+		source := h.survey().Installed
+		source.Files = map[string][]byte{clusterplan.ConfigFile: clusterplan.Withdraw(source.Files[clusterplan.ConfigFile], identity)}
+		must(t, h.agent().Amend(source, nil))
+	}
+	want(true)
+	must(t, os.WriteFile(h.plan+"/n-1/ballastd.toml", []byte("log_level = 'warn'\n"+textOf(h.root+memberConfig)), 0o600))
+	h.install("n-1", "{ballastd reloaded}")
+	want(true)
+	if files := h.survey().NewFiles; len(files) > 0 {
+		t.Errorf("a file that was copied from the host into the plan stays new: %v", files)
+	}
+	withdraw("operator/anna")
+	want(true)
+	h.put(memberConfig, strings.Replace(textOf(h.root+memberConfig), "warn", "debug", 1))
+	want(false)
+	withdraw("operator/bob")
+	want(false)
+}
+
 func TestWhatIsNotFromThePlanIsKept(t *testing.T) {
 	h := newHost(t)
 	h.install("n-2", "this host is n-1")
@@ -202,7 +231,7 @@ func TestAnAmendmentIsNoEditOnTheHost(t *testing.T) {
 	config := clusterplan.Withdraw([]byte(textOf(h.root+memberConfig)), "operator/anna")
 	source.Files = map[string][]byte{clusterplan.ConfigFile: config}
 	must(t, amend(t.Context(), h, h.root, source))
-	if textOf(h.root+memberConfig) != string(config) || textOf(h.root+"/etc/ballast/tls/member.key") == "" {
+	if textOf(h.root+memberConfig) != string(keyinfo.WithChecksum(config)) || textOf(h.root+"/etc/ballast/tls/member.key") == "" {
 		t.Error("the host lacks the withdrawal, or has lost its key")
 	}
 	must(t, os.WriteFile(h.plan+"/members.toml", []byte("withdrawn_certificates = 'operator/anna'"), 0o600))

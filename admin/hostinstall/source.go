@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
+	"github.com/ballastdb/ballast/server/config/keyinfo"
 )
 
 // Source is a host's folder in memory, so that its secrets reach the host without a temporary file.
@@ -74,7 +75,7 @@ func (s Source) units() (units []unit) {
 		for i, f := range u.files {
 			switch {
 			case f.path == memberConfig:
-				u.files[i].content = s.configText()
+				u.files[i].content = keyinfo.WithChecksum(s.configText())
 			case f.source != "":
 				u.files[i].content = s.Files[f.source]
 			}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/server/config/keyinfo"
 )
 
 const stateFile = "/etc/ballast/installed.json"
@@ -122,6 +123,9 @@ func (in *installation) checkReplaceable(f file, record *unitState) error {
 		record.Files[f.path] = digest(found)
 	}
 	if slices.Equal(found, f.content) || digest(found) == record.Files[f.path] {
+		return nil
+	}
+	if f.path == memberConfig && slices.Equal(keyinfo.WithChecksum(found), f.content) { // the plan has the same edit
 		return nil
 	}
 	if planned, ok := in.source.Files[f.source]; ok && slices.Equal(found, planned) { // it was copied by hand

@@ -114,7 +114,7 @@ func showDrift(out io.Writer, loaded *config.Loaded) error {
 	if last.At.IsZero() {
 		return nil
 	}
-	for _, d := range config.Drift(loaded.Values, last.Config) {
+	for _, d := range config.Drift(loaded.Values, last.Config, loaded.Planned) {
 		_, err = fmt.Fprintf(out, "differs from the last good run (%s): %s was %q, is %q (%s)\n",
 			last.At.UTC().Format(time.RFC3339), d.Key, d.Was, d.Text, d.Origin)
 		if err != nil {

@@ -46,7 +46,7 @@ func runCommand(io stdio, log *logqueue.Queue) *cobra.Command {
 		defer r.onHangup()()
 		defer r.watchCertificates(cmd.Context())()
 		err = node.Run(cmd.Context(), node.Options{
-			Config: loaded.Config, Values: loaded.Values, Configured: r.configured,
+			Config: loaded.Config, Values: loaded.Values, Planned: loaded.Planned, Configured: r.configured,
 			TLS: certificates, Logger: logger, RecentLog: recent.Lines, DroppedLines: log.Dropped,
 			Systemd: systemd.FromEnvironment(logger.Named("systemd")),
 			Fatal: func(err error) {

@@ -1,5 +1,7 @@
 package config
 
+import "strings"
+
 // RevisionKey is the key with which a deployment tool says that it has changed the configuration.
 const RevisionKey = "config_revision"
 
@@ -18,13 +20,16 @@ type Difference struct {
 // keys that only the earlier run knew, because this version does not use them. It also omits new
 // keys with their default, and a list of peers that has replaced another, which is a step of every
 // change of members. Further withdrawn certificates are omitted too: they need no restart. After a
-// change of RevisionKey, nothing is listed.
-func Drift(values []Value, earlier map[string]string) []Difference {
+// change of RevisionKey, nothing is listed. If the file is planned, only flags and variables are.
+func Drift(values []Value, earlier map[string]string, planned bool) []Difference {
 	if revision := ByKey(values)[RevisionKey]; revision != "" && revision != earlier[RevisionKey] {
 		return nil
 	}
 	var list []Difference
 	for _, v := range values {
+		if planned && (v.Origin == "default" || strings.HasPrefix(v.Origin, "file ")) {
+			continue
+		}
 		was, known := earlier[v.Key]
 		if !known && v.Origin == "default" { // the earlier program did not have this key
 			continue

@@ -13,6 +13,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/ballastdb/ballast/internal/spelling"
+	"github.com/ballastdb/ballast/server/config/keyinfo"
 )
 
 // maxFile limits how much of a configuration file is read.
@@ -42,6 +43,8 @@ type Value struct {
 type Loaded struct {
 	Config
 	Values []Value
+	// Planned means that the file is exactly as a plan has installed it.
+	Planned bool
 }
 
 // Error lists everything that is wrong with a configuration, one line each.
@@ -55,8 +58,8 @@ func Load(in Input) (*Loaded, error) {
 	if in.File == "" {
 		in.File, _ = in.LookupEnv(FileVariable)
 	}
-	file, problems := readFile(in.File)
-	loaded := &Loaded{}
+	file, planned, problems := readFile(in.File)
+	loaded := &Loaded{Planned: planned}
 	for _, key := range Keys() {
 		value, ok := choose(key, in, file)
 		if !ok && in.File != "" && file == nil {
@@ -111,18 +114,18 @@ func checkTogether(c *Config) (problems []string) {
 	return append(problems, placeAddresses(c)...)
 }
 
-// readFile returns the file's values as text, by key.
-func readFile(path string) (values map[string]string, problems []string) {
+// readFile returns the file's values as text, by key, and whether the file is a plan's.
+func readFile(path string) (values map[string]string, planned bool, problems []string) {
 	if path == "" {
-		return nil, nil
+		return nil, false, nil
 	}
 	data, err := readLimited(path)
 	if err != nil {
-		return nil, []string{fmt.Sprintf("file %s: %v", filepath.Clean(path), err)}
+		return nil, false, []string{fmt.Sprintf("file %s: %v", filepath.Clean(path), err)}
 	}
 	var raw map[string]any
 	if err := toml.Unmarshal(data, &raw); err != nil {
-		return nil, []string{fmt.Sprintf("file %s: %v", path, err)}
+		return nil, false, []string{fmt.Sprintf("file %s: %v", path, err)}
 	}
 	values = make(map[string]string, len(raw))
 	for name, v := range raw {
@@ -142,7 +145,7 @@ func readFile(path string) (values map[string]string, problems []string) {
 		}
 	}
 	slices.Sort(problems)
-	return values, problems
+	return values, keyinfo.IsPlanned(data), problems
 }
 
 func readLimited(path string) ([]byte, error) {

@@ -29,7 +29,7 @@ func (dr *drift) logDrift() error {
 	if last.At.IsZero() {
 		return nil
 	}
-	dr.drifted = config.Drift(dr.Values, last.Config)
+	dr.drifted = config.Drift(dr.Values, last.Config, dr.Planned)
 	for _, d := range dr.drifted {
 		dr.Logger.Warn("the configuration has changed since the last good run; "+
 			"if that was intended, there is nothing to do; if it was a mistake, restore the old value and restart",

@@ -31,6 +31,8 @@ type Options struct {
 	// Values has the configured values with their origins. Once the member is up, they are stored
 	// in the data directory, for comparison at the next start. nil: nothing is stored or compared.
 	Values []config.Value
+	// Planned is as in config.Loaded.
+	Planned bool
 	// Configured returns the values that the member runs with, and the configuration that a restart
 	// would use, or why it would refuse it. nil: only Values are known.
 	Configured func() (running []config.Value, next *config.Loaded, refused error)

@@ -1,5 +1,5 @@
-// Package keyinfo says when the keys of a member's configuration take effect. It imports nothing of
-// the server, so tools that configure members can use it.
+// Package keyinfo says when the keys of a member's configuration take effect, and marks the files
+// of a plan. It imports nothing of the server, so tools that configure members can use it.
 package keyinfo
 
 import "strings"

@@ -18,7 +18,6 @@ import (
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/runas"
-	"github.com/ballastdb/ballast/views/doctor"
 )
 
 // applier is what cluster apply and cluster restore share.
@@ -211,8 +210,6 @@ func (p *applier) examine(ctx context.Context, r *clusterapply.Run) (*doctorView
 	}
 	evidence.NoAddresses = false
 	view := viewDoctor(evidence)
-	view.Findings = slices.DeleteFunc(view.Findings, conditions.Drift.Is) // the plan has asked for it
-	view.Worst = doctor.Worst(view.Findings)
 	if p.a.Format == render.Table {
 		view.text(p.a)
 	}
