@@ -33,6 +33,13 @@ func TestOKToStop(t *testing.T) {
 
 	must(t, followers[1].Stop(b.ctx()))
 	rollout(0, "takes no writes anyway", b.cluster.Members...)
+
+	must(t, leader.Pause()) // to the hook, this is the same as dropped packets
+	rollout(1, "no member answers. If the members run", b.cluster.Members...)
+	must(t, leader.Resume())
+	const noPod = "--endpoints=no..pod:7401" // no name server is asked about a malformed name
+	b.waitSays(0, "no member's name exists", "cluster", "ok-to-stop", "--timeout=1s", "--rollout=a", noPod)
+	b.waitSays(1, "set allowNoSpare=true", "cluster", "ok-to-stop", "--timeout=1s", "--rollout=a", noPod+","+followers[0].ClientAddress)
 	missing := t.TempDir() + "/missing"
 	b.waitSays(0, "first install", "cluster", "ok-to-stop", "--rollout=a", "--ca="+missing, "--cert="+missing, "--key="+missing)
 }

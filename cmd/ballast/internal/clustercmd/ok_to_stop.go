@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"regexp"
 	"slices"
@@ -58,7 +59,7 @@ type stopView struct {
 func showOKToStop(a *cli.App, answers []client.MemberStatus, args []string) error {
 	voters := upgrade.Voters(answers)
 	if len(voters) == 0 {
-		return cli.CodeError{Code: cli.ExitUnavailable, Err: errors.New("no member of a cluster answers")}
+		return cli.CodeError{Code: cli.ExitFailed, Err: errors.New("no member of a cluster answers")}
 	}
 	view := stopView{OKToStop: true}
 	refusal := voters.Spare()
@@ -80,8 +81,8 @@ func showOKToStop(a *cli.App, answers []client.MemberStatus, args []string) erro
 	return a.Write(g, view)
 }
 
-// awaitRollout waits up to --timeout for a spare. A cluster that is still down by then passes,
-// because the rollout may be its repair.
+// awaitRollout waits up to --timeout for a spare. A cluster that reports being down by then
+// passes, because the rollout may be its repair. Silence proves nothing: the hook may be cut off.
 func awaitRollout(ctx context.Context, a *cli.App, c *client.Client, kept []string) error {
 	for end := time.Now().Add(a.Timeout); ; {
 		answers := cli.LookAround(ctx, c)
@@ -92,6 +93,12 @@ func awaitRollout(ctx context.Context, a *cli.App, c *client.Client, kept []stri
 			a.Note("the rollout may begin")
 			return nil
 		case time.Now().Before(end):
+		case !slices.ContainsFunc(answers, func(m client.MemberStatus) bool { return m.Status != nil || rejects(m) }):
+			if err := checkAbsent(ctx, answers); err != nil {
+				return cli.CodeError{Code: cli.ExitFailed, Err: err}
+			}
+			a.Note("the rollout may begin, because no member's name exists")
+			return nil
 		case voters.Down() && !slices.ContainsFunc(answers, rejects):
 			a.Note("the rollout may begin, because the cluster takes no writes anyway (%v)", err)
 			return nil
@@ -103,6 +110,21 @@ func awaitRollout(ctx context.Context, a *cli.App, c *client.Client, kept []stri
 			return err
 		}
 	}
+}
+
+// checkAbsent returns an error unless DNS says of every member that its name does not exist, so
+// that it has no pod. A name server that does not answer says no such thing.
+func checkAbsent(ctx context.Context, silent []client.MemberStatus) error {
+	for _, m := range silent {
+		host, _, _ := net.SplitHostPort(m.Endpoint) // the client has checked it
+		_, err := net.DefaultResolver.LookupHost(ctx, host)
+		if failure, ok := errors.AsType[*net.DNSError](err); !ok || !failure.IsNotFound {
+			return fmt.Errorf("the rollout is refused, because no member answers. If the members run, let this pod reach DNS and "+
+				"their client port: otherPods.spare-check sets its labels for a network policy or a service mesh. "+
+				"If they are down, set allowNoSpare=true for the repair. The first error was: %s", cmp.Or(err, m.Err).Error())
+		}
+	}
+	return nil
 }
 
 // rejects reports whether a member runs, but it and the caller do not accept each other.
