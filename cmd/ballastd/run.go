@@ -42,6 +42,7 @@ func runCommand(io stdio, log *logqueue.Queue) *cobra.Command {
 			logger.Debug("configured", "key", v.Key, "value", v.Text, "origin", v.Origin)
 		}
 		logUnknownVariables(logger, io.environment)
+		logRefusedCalls(logger)
 		r := &reloader{logger: logger, load: load, running: slices.Clone(loaded.Values), certificates: certificates, http: loaded.HTTPCertificate}
 		defer r.onHangup()()
 		defer r.watchCertificates(cmd.Context())()
