@@ -69,6 +69,17 @@ func (s *State) Account(id []byte) (Account, bool) {
 	return s.AccountBySlot(slot)
 }
 
+// LedgerOf returns the ledger of an account, or "" if there is no such account. Unlike Account, it
+// reads no grants, caps, labels or parents.
+func (s *State) LedgerOf(id []byte) string {
+	slot, ok := s.find(id)
+	if !ok {
+		return ""
+	}
+	rec := s.accounts.Get(uint64(slot))
+	return string(decodeLedger(s.ledgers.Get(uint64(le.Uint32(rec[offAccountLedger:])))).name)
+}
+
 // AccountBySlot returns an account by the slot that entries use, or false if there is none.
 func (s *State) AccountBySlot(slot uint32) (Account, bool) {
 	if uint64(slot) >= s.accounts.Len() {

@@ -14,20 +14,18 @@ import (
 
 // This file finds the ledger of what a request names.
 
+// nouns has the classes that ownerOf knows.
 var nouns = map[opinfo.Field]string{
 	opinfo.Account: "account", opinfo.Hold: "hold", opinfo.Grant: "grant", opinfo.TopUp: "top-up",
-	opinfo.Charge: "charge", opinfo.Payment: "payment",
+	opinfo.Charge: "charge", opinfo.Payment: "payment", opinfo.Entry: "entry",
 }
 
-// describe returns a name as messages show it, or "" if ownerOf does not know its class.
+// describe returns a name as messages show it.
 func describe(name opinfo.Name) string {
 	if name.Class() == opinfo.Entry {
 		return fmt.Sprintf("entry %d", name.Sequence)
 	}
-	if noun, known := nouns[name.Class()]; known {
-		return fmt.Sprintf("%s %q", noun, outcome.Clip(name.ID))
-	}
-	return ""
+	return fmt.Sprintf("%s %q", nouns[name.Class()], outcome.Clip(name.ID))
 }
 
 // ownerOf returns the ledger of a name, or "" if nothing has that name. It fails if history cannot
@@ -37,8 +35,7 @@ func ownerOf(ctx context.Context, store Store, name opinfo.Name) (owner string, 
 	store.ReadIndexed(func(s *ledger.State, _ uint64) {
 		switch name.Class() {
 		case opinfo.Account:
-			a, _ := s.Account(id)
-			owner = a.Ledger
+			owner = s.LedgerOf(id)
 		case opinfo.Hold:
 			h, _ := s.Hold(id)
 			owner = h.Ledger

@@ -137,7 +137,7 @@ func isOfGRPC(m proto.Message) bool {
 	return strings.HasPrefix(string(m.ProtoReflect().Descriptor().FullName()), "grpc.")
 }
 
-func (c *ledgerCheck) message(m protoreflect.Message) (err error) {
+func (c *ledgerCheck) message(m protoreflect.Message) error {
 	d := m.Descriptor()
 	switch row, classified := opinfo.OfRequest(d); {
 	case !classified:
@@ -151,16 +151,7 @@ func (c *ledgerCheck) message(m protoreflect.Message) (err error) {
 		c.op = op
 		defer c.endOperation()
 	}
-	m.Range(func(fd protoreflect.FieldDescriptor, v protoreflect.Value) bool {
-		if !fd.IsList() {
-			err = c.value(fd, v)
-		}
-		for i := 0; fd.IsList() && i < v.List().Len() && err == nil; i++ {
-			err = c.value(fd, v.List().Get(i))
-		}
-		return err == nil
-	})
-	return err
+	return c.fields(m)
 }
 
 // endOperation remembers what an operation creates, for the rest of its group. That is safe because
@@ -179,10 +170,8 @@ func (c *ledgerCheck) endOperation() {
 
 func (c *ledgerCheck) value(fd protoreflect.FieldDescriptor, v protoreflect.Value) error {
 	switch f := opinfo.OfField(fd); {
-	case f.Class() == opinfo.Unclassified, fd.IsMap() && (f != opinfo.Plain || fd.MapValue().Message() != nil):
+	case f.Class() == opinfo.Unclassified, fd.IsMap():
 		return c.deny("%s cannot be checked", fd.Name())
-	case fd.IsMap():
-		return nil
 	case fd.Message() != nil:
 		return c.message(v.Message())
 	case f.IsName():
@@ -203,15 +192,14 @@ func (c *ledgerCheck) name(name opinfo.Name) error {
 		return nil // it need not exist, and the state refuses the hold of any other account
 	}
 	mayChange := name.Class() == opinfo.Payment && c.mayBecomeGrant([]byte(name.ID)) // before its owner is read
-	what := describe(name)
 	owner, err := ownerOf(c.ctx, c.store, name)
 	switch {
 	case err != nil:
 		return notSearched(c.ctx, err)
-	case what == "":
+	case nouns[name.Class()] == "":
 		return c.deny("this request cannot be checked")
 	case mayChange && slices.Contains(c.ledgers, owner):
-		return c.deny("%s is a UUID of version 8, so give its sequence number", what)
+		return c.deny("%s is a UUID of version 8, so give its sequence number", describe(name))
 	case owner != "":
 	case c.op == nil:
 		c.readsUnknown = true
@@ -232,7 +220,7 @@ func (c *ledgerCheck) name(name opinfo.Name) error {
 	// An operation may not name something unknown, because another ledger could create it before
 	// the operation is applied.
 	if !slices.Contains(c.ledgers, owner) {
-		return c.deny("%s belongs to another ledger or does not exist", what)
+		return c.deny("%s belongs to another ledger or does not exist", describe(name))
 	}
 	return nil
 }
