@@ -125,6 +125,9 @@ func (c *comparison) measure(ctx context.Context, t *driver.Turn, s *system, cal
 	if len(s.pids) > 0 { // what runs in this process may use the whole machine
 		defer childproc.TakeShare(len(s.pids) + 1)()
 	}
+	if t.Round == 1 { // pools make their connections
+		config.Warmup += t.Scaled(time.Second)
+	}
 	config.Seed = uint64(t.Round)
 	result, err := driver.Flawless(calls(ctx, t, config))
 	if err != nil {
