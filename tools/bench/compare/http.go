@@ -33,7 +33,10 @@ func wrk(access driver.Access, address string) caller {
 			return workload.Result{}, err
 		}
 		if access.TLS != nil {
-			config.Warmup += wrkHandshakes
+			config.Warmup += t.Scaled(wrkHandshakes)
+		}
+		if t.Smoke { // on a busy machine, some of many handshakes would time out
+			config.Callers = 4
 		}
 		seconds := strconv.Itoa(int((config.Warmup + config.Duration + time.Second - 1) / time.Second))
 		cmd := exec.CommandContext(ctx, "wrk", "-t1", "-c"+strconv.Itoa(config.Callers), "-d"+seconds, "--timeout", "20", "-s", script,

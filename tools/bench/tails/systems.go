@@ -109,7 +109,9 @@ func (b *ballast) snapshot(ctx context.Context, trace time.Duration) error {
 	}
 	var tracing errgroup.Group
 	if trace > 0 {
-		tracing.Go(func() error { return b.turn.SaveProfile(ctx, b.Cluster, leader, "trace", trace, b.turn.Subject+".trace") })
+		tracing.Go(func() error {
+			return b.turn.SaveProfile(ctx, b.Cluster, leader, "trace", trace, b.turn.Subject+".trace")
+		})
 	}
 	return errors.Join(b.Snapshot(ctx), tracing.Wait())
 }
