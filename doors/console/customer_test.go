@@ -189,7 +189,7 @@ func TestFiltersInBulk(t *testing.T) {
 		_, err := s.client.Submit(t.Context(), ops...)
 		must(t, err)
 	}
-	s.read("?q=ann&kind=charges", "Job-1", "!Older")
+	s.await("?q=ann&kind=charges", "Job-1", "!Older")
 	searched := s.read("?q=ann&text=job", "Nothing on this page", "This page looked back to")
 	s.read(s.link(searched, "Older"), "Job-1", "!Older")
 }

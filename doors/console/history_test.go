@@ -29,8 +29,10 @@ func TestFiltersReachPastManyCharges(t *testing.T) {
 		_, err := s.client.Submit(t.Context(), ops...)
 		must(t, err)
 	}
-	s.read("?q=ann&kind=refunds", "sorry", "!Older")
-	s.read("?q=ann&kind=holds&code=7", "old-job", "-1.50", "idle-job", "Hold released", "!Older")
-	s.read("?q=ann&code=7", "old-job", "-1.50", "!idle-job", "!Older")
-	s.read("?q=ann&kind=top-ups", "Nothing matches the filter")
+	// On a busy machine, the member may end a search early.
+	s.await("?q=ann&kind=in", "invoice-4711", "2.00 of it refunded", "!Older")
+	s.await("?q=ann&kind=refunds", "sorry", "!Older")
+	s.await("?q=ann&kind=holds&code=7", "old-job", "-1.50", "idle-job", "Hold released", "!Older")
+	s.await("?q=ann&code=7", "old-job", "-1.50", "!idle-job", "!Older")
+	s.await("?q=ann&kind=top-ups", "Nothing matches the filter")
 }
