@@ -15,7 +15,7 @@ import (
 const (
 	// firstSlice is the processor time that a read may use at full speed. It is enough for an
 	// ordinary page. readSlice is the processor time between two rests after that.
-	firstSlice = 10 * time.Millisecond
+	firstSlice = 5 * time.Millisecond
 	readSlice  = 500 * time.Microsecond
 )
 
@@ -45,6 +45,10 @@ func StartRead() *Read {
 	runtime.LockOSThread()
 	return &Read{began: threadTime(), slice: firstSlice}
 }
+
+// MarkLong shortens the first slice of a read that is known to be more than an ordinary page.
+// Otherwise, a few callers that repeat such reads could occupy all processors.
+func (r *Read) MarkLong() { r.slice, r.check = readSlice, time.Time{} }
 
 // Stop ends the read.
 func (r *Read) Stop() { runtime.UnlockOSThread() }

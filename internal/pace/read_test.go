@@ -57,7 +57,9 @@ func TestAbandonedReadsDelayNoOthers(t *testing.T) {
 		NoteWrite()
 		ctx, cancel := context.WithCancel(ctx)
 		cancel()
-		workAndRest(ctx)
+		for range 3 {
+			workAndRest(ctx)
+		}
 		if wait := longReads.reserve(0); wait > 0 {
 			t.Errorf("the next read waits for %v", wait)
 		}
@@ -74,4 +76,16 @@ func TestWaitingUsesNoSlice(t *testing.T) {
 			t.Error("the wait for the disk has used up the slice")
 		}
 	})
+}
+
+func TestAReadThatIsKnownToBeLongHasAShortFirstSlice(t *testing.T) {
+	r := StartRead()
+	defer r.Stop()
+	r.Due()
+	r.MarkLong()
+	for threadTime()-r.began < readSlice {
+	}
+	if !r.Due() {
+		t.Error("the read goes on at full speed")
+	}
 }

@@ -44,6 +44,7 @@ func deliver[T any](b *Books, stream grpc.ServerStreamingServer[T], places *fair
 		return nil, busy("this member is busy with other exports: ask another one, or wait")
 	}
 	d := &delivery[T]{stream: stream, pace: b.cfg.Pace, read: pace.StartRead(), idle: b.cfg.Idle, release: release}
+	d.read.MarkLong()
 	d.ctx, d.cancel = b.cfg.Gate.WhileOpen(stream.Context())
 	d.timer = time.AfterFunc(d.idle, d.timeOut)
 	return d, nil

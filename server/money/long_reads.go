@@ -17,6 +17,8 @@ import (
 const (
 	// longAfter is when a read that mostly waits for the disk counts as long.
 	longAfter = 500 * time.Millisecond
+	// pageSteps is how often the read of an ordinary page calls Err at most: about once an entry.
+	pageSteps = 600
 	// answerMargin is how long before its deadline a read ends at most, so that its caller still
 	// learns why.
 	answerMargin = 250 * time.Millisecond
@@ -70,6 +72,7 @@ type pacedContext struct {
 	cancel  context.CancelCauseFunc
 	read    *pace.Read
 	began   time.Time
+	steps   int
 	next    *fair.Pool // nil: the read has a place for long reads
 	release func()
 }
@@ -78,6 +81,10 @@ type pacedContext struct {
 func (c *pacedContext) Err() error {
 	if err := c.Context.Err(); err != nil {
 		return err
+	}
+	c.steps++
+	if c.steps == pageSteps {
+		c.read.MarkLong()
 	}
 	due := c.read.Due()
 	if c.next != nil && (due || time.Since(c.began) >= longAfter) {
