@@ -45,6 +45,8 @@ type Config struct {
 	UnquoteKeys func() bool
 	// IDsInQuery reports whether all members take an id in the query.
 	IDsInQuery func() bool
+	// SilentMembers returns how many members do not answer this member. May be nil.
+	SilentMembers func() int
 	// Failed is called for each request that fails on its way in. May be nil.
 	Failed func(*http.Request, callfailures.Cause)
 	// IdleTimeout is how long a connection without a request stays open. 0 means 30 s.
@@ -164,5 +166,6 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, route *route) err
 	if errors.Is(r.Context().Err(), context.Canceled) {
 		s.config.failed(r, callfailures.Deadline)
 	}
+	c.answerProbe()
 	return c.send(answer)
 }

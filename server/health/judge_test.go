@@ -61,6 +61,25 @@ func (c *court) play(rounds int, now conditions) *Verdict {
 	return c.judges[2].verdict()
 }
 
+func TestWhichMembersAreSilent(t *testing.T) {
+	far := conditions{"a": {roundTrip: 300 * ms}}
+	for name, test := range map[string]struct {
+		usual, now conditions
+		want       int
+	}{
+		"unreachable": {now: conditions{"a": {silent: true}}, want: 1},
+		"overdue":     {now: far, want: 1},
+		"distant":     {usual: far, now: far},
+		"slow":        {now: conditions{"a": {work: time.Minute}, "b": {disk: time.Minute}}},
+		"older":       {now: conditions{"a": {older: true}}},
+		"back":        {usual: conditions{"a": {silent: true}}},
+	} {
+		if got := newCourt(test.usual).play(1, test.now).Silent; got != test.want {
+			t.Errorf("%s: %d members are silent, want %d", name, got, test.want)
+		}
+	}
+}
+
 func TestWhichLeaderIsDeposed(t *testing.T) {
 	slowDisk := condition{disk: 3000 * ms}
 	far := conditions{"a": {roundTrip: 150 * ms, work: 300 * ms}}

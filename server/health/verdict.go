@@ -20,6 +20,8 @@ type Verdict struct {
 	CutOff bool
 	// NoOtherReady means that no other voter is ready for callers.
 	NoOtherReady bool
+	// Silent counts the other voters whose last check has failed, or is overdue.
+	Silent int
 
 	slowDisks []string
 	passing   []raft.ServerID
@@ -79,6 +81,9 @@ func (j *judge) verdict() *Verdict {
 	for id, r := range j.others {
 		if r.report.GetReady() || r.unknown() {
 			v.NoOtherReady = false
+		}
+		if r.failed || r.roundTrip > j.period+slowFactor*r.distance {
+			v.Silent++
 		}
 		if id == j.reign.leader {
 			v.CutOff = r.complaint == unwell.Unreachable

@@ -28,6 +28,7 @@ func (ds *doors) serveHTTP(on net.Listener) {
 	cfg.Failed, cfg.IdleTimeout = ds.countHTTP, ds.Config.HTTPIdleTimeout
 	cfg.UnquoteKeys = func() bool { return ds.starting.Ended() && ds.machine.ClusterVersion() >= proposal.Version3 }
 	cfg.IDsInQuery = func() bool { return ds.starting.Ended() && ds.machine.ClusterVersion() >= proposal.Version4 }
+	cfg.SilentMembers = func() int { return ds.monitoring.leadership.fitness.Verdict().Silent }
 	if ds.TLS != nil {
 		cfg.Caller = ds.shownToken
 		on = ds.TLS.ListenHTTP(on, ds.Config.HTTPCertificate, ds.security.Guard.Refused)
