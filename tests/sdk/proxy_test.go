@@ -76,6 +76,10 @@ func (b *bank) proxy(t *testing.T, member *testcluster.Member, f fault) string {
 			panic(http.ErrAbortHandler)
 		}
 		defer response.Body.Close()
+		if r.Header.Get("Ballast-Probe") != "" { // a library sends probes whenever the machine is busy
+			passOn(w, response)
+			return
+		}
 		f(w, response)
 	}))
 	t.Cleanup(server.Close)

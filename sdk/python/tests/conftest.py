@@ -70,6 +70,8 @@ class Proxy:
     script: list[Callable[[Seen], Answer]] = field(default_factory=list)
     then: Callable[[Seen], Answer] = field(default_factory=lambda: lambda request: request.forward())
     seen: list[Seen] = field(default_factory=list)
+    probe: Callable[[], int | None] = field(default_factory=lambda: lambda: None)
+    """Answers the probes of a client with one URL, which are not in `seen`. It returns how many members are silent."""
 
     def count(self, path: str) -> int:
         return sum(request.path.startswith(path) for request in self.seen)
@@ -112,7 +114,11 @@ def _run_proxy(cluster: Cluster) -> Iterator[Proxy]:
                 self.end_headers()
                 self.wfile.write((json.dumps(body) if isinstance(body, dict) else body).encode())
 
-        do_GET = do_POST
+        def do_GET(self) -> None:
+            if "Ballast-Probe" not in self.headers:
+                self.do_POST()
+            elif (silent := proxy.probe()) is not None:
+                self.wfile.write(b"HTTP/1.0 200 OK\r\nBallast-Silent-Members: %d\r\n\r\n{}" % silent)
 
         def log_message(self, *_: object, **__: object) -> None:
             pass

@@ -199,6 +199,7 @@ def test_a_slow_lookup_is_not_begun_again(cluster: Cluster, alice: str, monkeypa
         return ["127.0.0.1"]
 
     fake_names(monkeypatch, slowly)
+    monkeypatch.setattr(Members, "_count_silent", lambda _: asyncio.sleep(0))  # a probe has its own lookup
     monkeypatch.setattr(_session, "FIRST_TRY_TIMEOUT", 1)
     with Ballast(cluster.url.replace("127.0.0.1", "localhost")) as client:
         assert client.get_account(alice).available == 10
@@ -217,3 +218,63 @@ def test_a_name_whose_first_address_is_silent(proxy: Proxy, monkeypatch: pytest.
         with Ballast(f"http://localhost:{port}") as client:
             client.get_clock()
     assert len(proxy.seen) == 1
+
+
+def test_with_one_url_a_stuck_request_is_resent_although_a_probe_is_stuck_too(
+    proxy: Proxy, silence: Script, alice: str
+) -> None:
+    probes = itertools.count()
+
+    def probe() -> int:
+        until(lambda: proxy.seen)
+        if next(probes) == 0:
+            silence(proxy.seen[0])
+        return 1
+
+    proxy.script, proxy.probe = [silence], probe
+    with Ballast(proxy.url, timeout=240) as client:
+        assert client.debit(alice, "1.00").available == 9
+    assert next(probes) >= 2
+
+
+@pytest.mark.parametrize(("silent", "tries"), [(0, 1), (1, 5)])
+@pytest.mark.usefixtures("silence")
+def test_with_one_url_a_slow_call_is_resent_a_few_times_and_only_if_a_member_is_silent(
+    proxy: Proxy, alice: str, silent: int, tries: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    sent: list[float] = []
+    probed: list[int] = []
+    send = Members.send
+
+    async def count(*arguments: Any) -> Reply:
+        sent.append(time.monotonic())
+        return await send(*arguments)
+
+    def probe() -> int:
+        probed.append(len(sent))
+        return silent
+
+    def slow(request: Seen) -> Answer:
+        until(lambda: probed.count(tries) >= 3)
+        return request.forward()
+
+    monkeypatch.setattr(Members, "send", count)
+    proxy.then, proxy.probe = slow, probe
+    with Ballast(proxy.url, timeout=240) as client:
+        assert client.debit(alice, "1.00").available == 9
+    assert len(sent) == tries
+    assert all(later - earlier >= 0.15 * 2**i for i, (earlier, later) in enumerate(itertools.pairwise(sent)))
+
+
+def test_with_one_url_stuck_requests_block_no_others(proxy: Proxy, silence: Script, alice: str) -> None:
+    async def call() -> None:
+        async with AsyncBallast(proxy.url, timeout=240) as client:
+            stuck: list[asyncio.Task[Any]] = []
+            for _ in range(3):
+                stuck.append(asyncio.create_task(client.debit(alice, "1.00")))
+                await asyncio.to_thread(until, lambda: len(proxy.script) == 3 - len(stuck))
+            assert (await client.debit(alice, "1.00")).available == 9
+            assert all(task.cancel() for task in stuck)
+
+    proxy.script, proxy.probe = [silence] * 3, lambda: 0
+    asyncio.run(call())

@@ -2,7 +2,8 @@
 //
 // A request costs both sides far more than a change in it. But a single caller must not wait for a
 // batch to fill. So changes wait in a queue, and only a few requests are in flight. While these are
-// on their way, new changes collect: batches grow with the load, and no timer is needed.
+// on their way, new changes collect: batches grow with the load, and no timer is needed. Behind a
+// load balancer, a request that a probe has overtaken may be stuck, and so does not count as in flight.
 //
 // Outside Node, a request may end with all that it has begun, as in Cloudflare Workers. So there a
 // batch has only the changes of one turn, which belong to one request, and waits for no other batch.
@@ -12,6 +13,7 @@
 import { isFragile } from "./encode.js";
 import type { Applied, BatchAnswer } from "./generated/types.js";
 import { type Members, problemOf, type Reply, type Request } from "./members.js";
+import type { Try } from "./retry.js";
 import { runtime } from "./runtime.js";
 
 /** The limits of POST /v1/batch are 1,000 changes and 1 MiB. A character has up to three bytes. */
@@ -30,7 +32,7 @@ interface Waiting {
   request: Request;
   /** The request as an element of a batch. */
   json: string;
-  waitMs: number;
+  thisTry: Try;
   state: "queued" | "sent" | "expired";
   settle: (reply: Reply) => void;
   signal: AbortSignal | undefined;
@@ -49,20 +51,20 @@ export class Batcher {
     this.#members = members;
   }
 
-  /** Makes one try. Its request gets `waitMs` for the answer, and the try ends within `leftMs`. After `signal`, it is not sent. */
-  send(request: Request, waitMs: number, leftMs: number, signal?: AbortSignal): Promise<Reply> {
+  /** Makes one try, which ends within its `leftMs`. After `signal`, it is not sent. */
+  send(request: Request, thisTry: Try, signal?: AbortSignal): Promise<Reply> {
     return new Promise((resolve) => {
       const { path, key, attempt = 1, body } = request;
       const json = `{"path":"${path}","key":${JSON.stringify(key)},${attempt > 1 ? `"attempt":"${attempt}",` : ""}"body":${body}}`;
       const timeout = runtime.setTimeout(() => {
         resolve({ error: new Error("no answer in time"), sent: waiting.state === "sent" });
         waiting.state = "expired";
-      }, leftMs);
+      }, thisTry.leftMs);
       const settle = (reply: Reply) => {
         runtime.clearTimer(timeout);
         resolve(reply);
       };
-      const waiting: Waiting = { request, json, waitMs, state: "queued", settle, signal };
+      const waiting: Waiting = { request, json, thisTry, state: "queued", settle, signal };
       this.#queue.push(waiting);
       this.#schedule();
     });
@@ -90,11 +92,18 @@ export class Batcher {
     const changes = this.#pack(takesBatches ? this.#batchSize() : maxSingles);
     this.#requestsInFlight++;
     this.#changesInFlight += changes.length;
+    let isInFlight = true;
+    const release = () => {
+      if (isInFlight) {
+        this.#requestsInFlight--;
+        this.#changesInFlight -= changes.length;
+      }
+      isInFlight = false;
+      this.#schedule();
+    };
     const needsBatch = changes.length > 1 || changes.some(({ request }) => isFragile(request.path)); // its paths are in the body
-    await (takesBatches && needsBatch ? this.#sendBatch(changes) : this.#sendSingly(changes));
-    this.#requestsInFlight--;
-    this.#changesInFlight -= changes.length;
-    this.#schedule();
+    await (takesBatches && needsBatch ? this.#sendBatch(changes, release) : this.#sendSingly(changes, release));
+    release();
   }
 
   /** Takes half of all changes, so that the cluster works on one half while we read the other. */
@@ -121,14 +130,17 @@ export class Batcher {
     return changes;
   }
 
-  async #sendSingly(changes: Waiting[]): Promise<void> {
-    await Promise.all(changes.map(async ({ request, waitMs, settle }) => settle(await this.#members.send(request, waitMs, readApplied))));
+  async #sendSingly(changes: Waiting[], onOvertaken: () => void): Promise<void> {
+    const send = ({ request, thisTry, settle }: Waiting) => this.#members.send(request, { ...thisTry, onOvertaken }, readApplied).then(settle);
+    await Promise.all(changes.map(send));
   }
 
-  async #sendBatch(changes: Waiting[]): Promise<void> {
+  async #sendBatch(changes: Waiting[], onOvertaken: () => void): Promise<void> {
     const body = `{"requests":[${changes.map(({ json }) => json).join(",")}]}`;
-    const waitMs = Math.max(...changes.map((change) => change.waitMs));
-    const reply = await this.#members.send({ path: "/v1/batch", body }, waitMs, (response) => readAnswers(response, changes.length));
+    const waitMs = Math.max(...changes.map(({ thisTry }) => thisTry.waitMs));
+    const resends = Math.max(...changes.map(({ thisTry }) => thisTry.resends));
+    const read = (response: Response) => readAnswers(response, changes.length);
+    const reply = await this.#members.send({ path: "/v1/batch", body }, { waitMs, resends, onOvertaken }, read);
     if (reply.status === 200) {
       const { member } = reply;
       const answers = reply.body as BatchAnswer["answers"];

@@ -2,9 +2,8 @@
 import { checkPath, encodeQuery, type Fields, parseDuration } from "./encode.js";
 import type { WatchAnswer } from "./generated/types.js";
 import type { Members } from "./members.js";
-import { Call } from "./retry.js";
+import { Call, type Try } from "./retry.js";
 import { runtime, sleep } from "./runtime.js";
-import { Watchdog } from "./watchdog.js";
 
 const reconnectPauseMs = 50;
 /** By default, a feed asks for frequent heartbeats, so that silence shows soon. Its caller gets only some of them. */
@@ -31,11 +30,11 @@ export async function* watch(
     while (!signal?.aborted) {
       const token = members.token();
       const request = { path: checkPath(path + encodeQuery(query)) };
-      const connect = (waitMs: number) => members.send(request, waitMs, begin, (connection = new AbortController()));
+      const connect = (thisTry: Try) => members.send(request, thisTry, begin, (connection = new AbortController()));
       const answer = await new Call(members, timeoutMs).run(connect, signal);
       const { first, rest } = answer.body as Awaited<ReturnType<typeof begin>>;
       // A member without a leader still sends heartbeats, so they must not calm the watchdog of the calls.
-      const watchdog = new Watchdog(answer.member, members.peers);
+      const watchdog = members.newWatchdog(answer.member);
       for (let part: WatchAnswer | void = first; part && !signal?.aborted; ) {
         query = { ...query, after_sequence: part.sequence, after_link: part.link, from_now: undefined };
         if (part.entries.length > 0 || runtime.now() + heartbeatMs / 2 >= quietUntil) {
@@ -44,7 +43,7 @@ export async function* watch(
         }
         if (token !== members.token()) break; // the old secret must go out of use
         const silence = runtime.setTimeout(disconnect, silenceMs); // the caller's own time does not count
-        part = await watchdog.wait(rest.next(), connection, heartbeatMs).then(({ value }) => value, ignore);
+        part = await watchdog.wait(rest.next(), connection, { heartbeatMs }).then(({ value }) => value, ignore);
         runtime.clearTimer(silence);
       }
       signal?.throwIfAborted();

@@ -1,8 +1,9 @@
 // Sends one request to one member, and says what is known afterwards.
+import { BalancerWatchdog } from "./balancer.js";
 import { latin1, utf8 } from "./bytes.js";
 import type { Problem } from "./generated/types.js";
 import { runtime, type Token } from "./runtime.js";
-import { leastPatienceMs, type Peers, SilenceError, Watchdog } from "./watchdog.js";
+import { Latency, type Peers, SilenceError, type WaitOptions, Watchdog } from "./watchdog.js";
 import { isWorker } from "./workers.js";
 
 /** How one try ended: with Ballast's own answer, or without one. */
@@ -34,6 +35,13 @@ export interface Request {
   body?: string;
   key?: string;
   attempt?: number;
+  /** Asks how many members are silent. */
+  isProbe?: boolean;
+}
+
+export interface SendOptions extends WaitOptions {
+  /** How long the request may wait for its answer. */
+  waitMs: number;
 }
 
 /** Returns the problem in an answer. A missing account gets one code, whichever route it was. */
@@ -52,13 +60,15 @@ const keepAliveMs = 4000;
 
 type Read = (response: Response) => Promise<unknown>;
 const readJson: Read = (response) => response.json();
+/** Members before 0.10.0 send no such header. */
+const readSilent: Read = (response) => response.json().then(() => Number(response.headers.get("Ballast-Silent-Members")));
 
 /** The members of a cluster. All calls use the same one, until it fails or falls silent. */
 export class Members {
   readonly #urls: readonly string[];
   readonly token: Token;
-  readonly peers: Peers;
-  readonly #watchdogs = new Map<string, Watchdog>();
+  readonly #peers: Peers;
+  readonly #watchdogs = new Map<string, Watchdog | BalancerWatchdog>();
   readonly #answeredAt = new Map<string, number>();
   #index = 0;
 
@@ -66,17 +76,22 @@ export class Members {
     this.#urls = (typeof urls === "string" ? urls.split(",") : urls).map(checkUrl);
     if (this.#urls.length === 0) throw new TypeError("url: the list is empty.");
     this.token = token;
-    this.peers = {
+    this.#peers = {
       urls: this.#urls,
-      leastPatienceMs: Math.min(leastPatienceMs, timeoutMs / 8),
-      latenciesMs: [],
+      latency: new Latency(timeoutMs),
       probe: (member, isWatched, controller) => this.#probe(member, isWatched, controller),
       replace: (silent, substitute) => {
         if (silent === this.current) this.#index = this.#urls.indexOf(substitute);
       },
     };
     // Outside Node, a request must not use the timers and signals of another.
-    if (runtime.setImmediate) for (const url of this.#urls) this.#watchdogs.set(url, new Watchdog(url, this.peers));
+    if (runtime.setImmediate) for (const url of this.#urls) this.#watchdogs.set(url, this.newWatchdog(url));
+  }
+
+  newWatchdog(member: string): Watchdog | BalancerWatchdog {
+    if (this.#urls.length > 1) return new Watchdog(member, this.#peers);
+    const countSilent = (controller: AbortController) => this.#countSilent(controller);
+    return new BalancerWatchdog({ countSilent, needsLookup: () => this.#needsLookup() }, this.#peers.latency);
   }
 
   get current(): string {
@@ -85,12 +100,15 @@ export class Members {
 
   /**
    * Returns the time that a try may need to look up a name, which the next try would begin again. A
-   * single URL has no watchdog, and may be a load balancer's, so its first try gets no such time.
+   * single URL may be a load balancer's, where the next try can reach another member. So its first try gets no such time.
    */
   lookupMs(hasTimedOut: boolean): number {
-    if (this.#urls.length === 1 && !hasTimedOut) return 0;
+    return (this.#urls.length > 1 || hasTimedOut) && this.#needsLookup() ? lookupMs : 0;
+  }
+
+  #needsLookup(): boolean {
     const isConnected = runtime.now() - (this.#answeredAt.get(this.current) ?? -Infinity) < keepAliveMs;
-    return isConnected || /^https?:\/\/([\d.]+|\[.*\])(:|\/|$)/.test(this.current) ? 0 : lookupMs;
+    return !isConnected && !/^https?:\/\/([\d.]+|\[.*\])(:|\/|$)/.test(this.current);
   }
 
   /** Moves on to the next member, unless another call has done so already. */
@@ -102,11 +120,11 @@ export class Members {
    * Sends a request to the current member, and waits for its answer. `read` makes the body of a
    * success. If it throws, the answer does not count as Ballast's.
    */
-  async send(request: Request, waitMs: number, read = readJson, controller = new AbortController()): Promise<Reply> {
+  async send(request: Request, options: SendOptions, read = readJson, controller = new AbortController()): Promise<Reply> {
     const member = this.current;
-    const watchdog = this.#watchdogs.get(member) ?? new Watchdog(member, this.peers);
+    const watchdog = this.#watchdogs.get(member) ?? this.newWatchdog(member);
     try {
-      return await watchdog.wait(this.#ask(member, request, waitMs, read, controller), controller);
+      return await watchdog.wait(this.#ask(member, request, options.waitMs, read, controller), controller, options);
     } catch (thrown) {
       this.leave(member);
       return noAnswer(member, thrown as Error);
@@ -120,6 +138,11 @@ export class Members {
   #probe(member: string, isWatched: boolean, controller: AbortController): Promise<boolean> {
     const answer = this.#ask(member, { path: "/v1/clock" }, longestWaitMs, readJson, controller);
     return answer.then(({ status }) => [200, 404, 501].includes(status) || (isWatched && status === 429), () => false);
+  }
+
+  #countSilent(controller: AbortController): Promise<number | undefined> {
+    const answer = this.#ask(this.current, { path: "/v1/clock", isProbe: true }, longestWaitMs, readSilent, controller);
+    return answer.then(({ status, body }) => (status === 200 ? (body as number) : undefined), () => undefined);
   }
 
   async #ask(member: string, request: Request, waitMs: number, read: Read, controller: AbortController): Promise<Answer> {
@@ -144,13 +167,14 @@ export class Members {
     }
   }
 
-  #headersOf({ body, key, attempt }: Request): Record<string, string> {
+  #headersOf({ body, key, attempt, isProbe }: Request): Record<string, string> {
     const token = this.token();
     const headers: Record<string, string> = token ? { Authorization: `Bearer ${token}` } : {};
     if (body !== undefined) headers["Content-Type"] = "application/json";
     // fetch sends a byte for each character of a header, but that of a Worker sends UTF-8.
     if (key !== undefined) headers["Idempotency-Key"] = isWorker ? key : latin1(utf8(key));
     if (attempt !== undefined) headers["Idempotency-Attempt"] = String(attempt);
+    if (isProbe) headers["Ballast-Probe"] = "1";
     return headers;
   }
 }

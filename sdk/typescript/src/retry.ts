@@ -1,13 +1,20 @@
 // Repeats a request until it is answered, and decides between refused, not done and unknown.
 import * as errors from "./errors.js";
 import { refusals } from "./generated/refusals.js";
-import { type Answer, longestWaitMs, type Members, problemOf, type Reply } from "./members.js";
+import { type Answer, longestWaitMs, type Members, problemOf, type Reply, type SendOptions } from "./members.js";
 import { runtime, sleep } from "./runtime.js";
 
 const firstPauseMs = 20;
 const longestPauseMs = 1000;
 /** A member waits up to 3 seconds for a leader that hangs, and then finds the next one by itself. */
 const firstWaitMs = 4000;
+
+/** One try of a call. */
+export interface Try extends SendOptions {
+  /** The rest of the call's time. */
+  leftMs: number;
+  resends: number;
+}
 
 /** One call, with all its tries. */
 export class Call {
@@ -39,14 +46,15 @@ export class Call {
    * After a try that may have taken effect, only these two settle the call. Any other answer, such
    * as a 401, speaks only of its own try.
    */
-  async run(send: (waitMs: number, leftMs: number) => Promise<Reply>, signal?: AbortSignal): Promise<Answer> {
+  async run(send: (thisTry: Try) => Promise<Reply>, signal?: AbortSignal): Promise<Answer> {
     let inDoubt = false;
     let hasTimedOut = false;
-    let abandonments = 0;
+    let resends = 0;
     let failure: Error | undefined;
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
       const leftMs = Math.max(Math.ceil(this.#deadline - runtime.now()), 1);
-      const reply = await send(Math.min(this.#waitMs + this.#members.lookupMs(hasTimedOut), leftMs), leftMs);
+      const waitMs = Math.min(this.#waitMs + this.#members.lookupMs(hasTimedOut), leftMs);
+      const reply = await send({ waitMs, leftMs, resends });
       if (reply.status === 200 || (reply.status !== undefined && problemOf(reply).attempt !== undefined)) return reply;
 
       signal?.throwIfAborted();
@@ -59,7 +67,7 @@ export class Call {
         if (!(failure instanceof errors.BallastError)) failure = reply.error; // a member's own words say more
         if (reply.timedOut) this.#waitMs = Math.min(2 * this.#waitMs, longestWaitMs);
         hasTimedOut ||= reply.timedOut === true;
-        if (reply.abandoned && ++abandonments === 1 && runtime.now() < this.#deadline) continue;
+        if (reply.abandoned && ++resends === 1 && runtime.now() < this.#deadline) continue;
       }
 
       const jittered = pauseMs * (0.5 + Math.random() / 2);

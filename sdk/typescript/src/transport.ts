@@ -5,7 +5,7 @@ import { NotDoneError } from "./errors.js";
 import { watch } from "./feed.js";
 import type { Preview, WatchAnswer } from "./generated/types.js";
 import { type Answer, type Members, problemOf, type Reply, type Request } from "./members.js";
-import { Call, isRememberedRefusal } from "./retry.js";
+import { Call, isRememberedRefusal, type Try } from "./retry.js";
 
 /** The options of every change. */
 export interface ChangeOptions {
@@ -82,7 +82,7 @@ export class Transport {
     const call = new Call(this.#members, this.#timeoutMs);
     return this.#around(about, async () => {
       try {
-        return await attempt<Preview>(call, request, (next, waitMs) => this.#members.send(next, waitMs), retry_refused);
+        return await attempt<Preview>(call, request, (next, thisTry) => this.#members.send(next, thisTry), retry_refused);
       } catch (error) {
         if (!(error instanceof NotDoneError && error.code === "no_such_path")) throw error;
         const detail = "The member is too old for previews. Upgrade all members.";
@@ -100,7 +100,7 @@ export class Transport {
 
   #sendBatched<T>(call: Call, request: Request, kind: string, retryRefused = false, signal?: AbortSignal): Promise<T> {
     const batcher = this.#batcherFor(kind);
-    return attempt(call, request, (next, waitMs, leftMs) => batcher.send(next, waitMs, leftMs, signal), retryRefused, signal);
+    return attempt(call, request, (next, thisTry) => batcher.send(next, thisTry, signal), retryRefused, signal);
   }
 
   watch(path: string, { signal, ...fields }: Abortable & Fields): AsyncGenerator<WatchAnswer, void> {
@@ -108,16 +108,16 @@ export class Transport {
   }
 
   async #send<T>(call: Call, request: Request): Promise<T> {
-    return bodyOf(call, await call.run((waitMs) => this.#sendSingly(request, waitMs)));
+    return bodyOf(call, await call.run((thisTry) => this.#sendSingly(request, thisTry)));
   }
 
-  async #sendSingly(request: Request, waitMs: number): Promise<Reply> {
+  async #sendSingly(request: Request, thisTry: Try): Promise<Reply> {
     if (request.body === undefined && isFragile(request.path)) {
-      const reply = await this.#members.send({ path: withIdInQuery(request.path) }, waitMs);
+      const reply = await this.#members.send({ path: withIdInQuery(request.path) }, thisTry);
       const needsIdInPath = reply.status === 400 && problemOf(reply).field === "id"; // a member of release 0.3.0
       if (!needsIdInPath || hasDotsAsId(request.path)) return reply;
     }
-    return this.#members.send(request, waitMs);
+    return this.#members.send(request, thisTry);
   }
 
   #batcherFor(kind: string): Batcher {
@@ -127,7 +127,7 @@ export class Transport {
   }
 }
 
-type Send = (request: Request, waitMs: number, leftMs: number) => Promise<Reply>;
+type Send = (request: Request, thisTry: Try) => Promise<Reply>;
 
 /** Returns the option that names a charge's job, as source text. */
 function jobOption(id: string, { hold }: Fields): string {
@@ -136,11 +136,11 @@ function jobOption(id: string, { hold }: Fields): string {
 
 /** Sends a request. With `retryRefused`, it makes a new attempt if the answer is an earlier refusal. */
 async function attempt<T>(call: Call, request: Request, send: Send, retryRefused = false, signal?: AbortSignal): Promise<T> {
-  let answer = await call.run((waitMs, leftMs) => send(request, waitMs, leftMs), signal);
+  let answer = await call.run((thisTry) => send(request, thisTry), signal);
   if (retryRefused && isRememberedRefusal(answer)) {
     // With "next" in place of the number, a late copy of the request would make yet another attempt.
     const next = { ...request, attempt: problemOf(answer).attempt! + 1 };
-    answer = await call.run((waitMs, leftMs) => send(next, waitMs, leftMs), signal);
+    answer = await call.run((thisTry) => send(next, thisTry), signal);
   }
   return bodyOf(call, answer);
 }

@@ -5,24 +5,62 @@
 // it cannot.
 import { runtime, sleep, type Timer, unref } from "./runtime.js";
 
-export const leastPatienceMs = 150;
-const mostPatienceMs = 2000;
+const leastPatienceMs = 150;
+export const mostPatienceMs = 2000;
 /** An answer is overdue after so many times the usual latency. A new connection with TLS takes three. */
 const overdueFactor = 4;
 const keptLatencies = 9;
 /** After an election, healthy members answer their probes at nearly the same time. */
-const graceMs = 50;
+export const graceMs = 50;
 /** A probe that is no longer needed may run for so long, because a member counts an aborted request as a failure. */
 const lingerMs = 1000;
 
 /** The wait was given up, because another member can serve. */
 export class SilenceError extends Error {}
 
+/** The times of a client's recent answers. They keep a distant or slow cluster from looking silent. */
+export class Latency {
+  readonly leastPatienceMs: number;
+  readonly #recentMs: number[] = [];
+
+  constructor(timeoutMs: number) {
+    this.leastPatienceMs = Math.min(leastPatienceMs, timeoutMs / 8);
+  }
+
+  observe(ms: number): void {
+    if (this.#recentMs.push(ms) > keptLatencies) this.#recentMs.shift();
+  }
+
+  /** Returns the time after which an answer is overdue. */
+  patienceMs(heartbeatMs = 0): number {
+    if (heartbeatMs) return heartbeatMs + leastPatienceMs; // heartbeats keep their pace at any distance
+    const sorted = [...this.#recentMs].sort((a, b) => a - b);
+    return this.bounded(overdueFactor * (sorted[(sorted.length - 1) >> 1] ?? 0));
+  }
+
+  bounded(ms: number): number {
+    return Math.min(Math.max(this.leastPatienceMs, ms), mostPatienceMs);
+  }
+}
+
+export interface WaitOptions {
+  /** The next part of a feed is due only after its heartbeat. */
+  heartbeatMs?: number;
+  /** How many tries of the call were abandoned. */
+  resends?: number;
+  /** Is called if the client has one URL, and a later probe is answered first. */
+  onOvertaken?: () => void;
+}
+
+/** Ends probes that are no longer needed. */
+export function dismiss(probes: AbortController[]): void {
+  unref(runtime.setTimeout(() => probes.forEach((controller) => controller.abort()), lingerMs));
+}
+
 /** What the watchdogs of a client share. */
 export interface Peers {
   readonly urls: readonly string[];
-  readonly leastPatienceMs: number;
-  readonly latenciesMs: number[];
+  readonly latency: Latency;
   /** Reports whether a member can serve. It does not throw. */
   probe(member: string, isWatched: boolean, controller: AbortController): Promise<boolean>;
   replace(silent: string, substitute: string): void;
@@ -43,15 +81,14 @@ export class Watchdog {
     this.#others = peers.urls.filter((url) => url !== member);
   }
 
-  /** Returns the answer, or aborts its request with a SilenceError. The next part of a feed is due only after its heartbeat. */
-  async wait<T>(answer: Promise<T>, request: AbortController, heartbeatMs = 0): Promise<T> {
-    if (this.#others.length === 0) return answer;
-    const [begun, { latenciesMs }] = [runtime.now(), this.#peers];
+  /** Returns the answer, or aborts its request with a SilenceError. */
+  async wait<T>(answer: Promise<T>, request: AbortController, { heartbeatMs = 0 }: WaitOptions): Promise<T> {
+    const begun = runtime.now();
     this.#waits.add(request);
     this.#arm(heartbeatMs);
     try {
       const result = await answer;
-      if (!heartbeatMs && latenciesMs.push(runtime.now() - begun) > keptLatencies) latenciesMs.shift();
+      if (!heartbeatMs) this.#peers.latency.observe(runtime.now() - begun);
       this.#disarm();
       return result;
     } finally {
@@ -63,11 +100,8 @@ export class Watchdog {
 
   #arm(heartbeatMs: number): void {
     if (this.#timer !== undefined) return;
-    const sorted = [...this.#peers.latenciesMs].sort((a, b) => a - b);
-    const usualMs = sorted[(sorted.length - 1) >> 1] ?? 0;
-    const patienceMs = Math.min(Math.max(this.#peers.leastPatienceMs, overdueFactor * usualMs), mostPatienceMs);
-    const delayMs = heartbeatMs ? heartbeatMs + leastPatienceMs : patienceMs; // heartbeats keep their pace at any distance
-    this.#timer = runtime.setTimeout(() => void this.#keepChecking(patienceMs), delayMs);
+    const { latency } = this.#peers;
+    this.#timer = runtime.setTimeout(() => void this.#keepChecking(latency.patienceMs()), latency.patienceMs(heartbeatMs));
   }
 
   #disarm(): void {
@@ -101,7 +135,7 @@ export class Watchdog {
     const own = probe(this.#member);
     const servesWithin = (ms: number) => Promise.race([own, sleep(ms, { signal })]);
     try {
-      if ((await servesWithin(this.#peers.leastPatienceMs)) || signal.aborted) return undefined;
+      if ((await servesWithin(this.#peers.latency.leastPatienceMs)) || signal.aborted) return undefined;
       const substitute = await new Promise<string | undefined>((resolve) => {
         const others = this.#others.map(probe);
         for (const probing of [own, ...others]) void probing.then((member) => member && resolve(member));
@@ -112,7 +146,7 @@ export class Watchdog {
       probes[0]!.abort(); // it would keep the process alive
       return substitute;
     } finally {
-      unref(runtime.setTimeout(() => probes.forEach((controller) => controller.abort()), lingerMs));
+      dismiss(probes);
     }
   }
 }

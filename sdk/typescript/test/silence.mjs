@@ -107,5 +107,5 @@ test("with a single URL, the second try outlasts the slow lookup of its name", a
   const slowly = (_name, _options, done) => setTimeout(done, 2200, null, [{ address: "127.0.0.1", family: 4 }]);
   const { mock } = t.mock.method(dns, "lookup", slowly);
   await new Ballast({ url: url.replace("127.0.0.1", "localhost"), timeoutMs: 4000 }).getClock();
-  assert.ok(mock.callCount() <= 2, `${mock.callCount()} lookups`);
+  assert.ok(mock.callCount() <= 6, `${mock.callCount()} lookups`); // each try has up to two probes
 });

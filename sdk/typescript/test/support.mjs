@@ -38,11 +38,12 @@ export async function serve(t, listener) {
 
 /**
  * Starts a proxy to the cluster. `handle` decides what happens to each request, and `seen` lists
- * their paths.
+ * their paths. A client with one URL sends probes whenever the machine is busy, so these go to `probe`.
  */
-export async function proxy(t, handle = (exchange) => exchange.pass()) {
+export async function proxy(t, handle = (exchange) => exchange.pass(), probe = (outgoing) => outgoing.writeHead(502).end()) {
   const seen = [];
   const url = await serve(t, async (incoming, outgoing) => {
+    if (incoming.headers["ballast-probe"]) return probe(outgoing);
     const body = await buffer(incoming);
     const forward = async () => {
       const upstream = request(cluster.url + incoming.url, { method: incoming.method, headers: incoming.headers }).end(body);

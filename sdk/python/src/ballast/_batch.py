@@ -3,6 +3,7 @@
 import asyncio
 import time
 from collections import defaultdict, deque
+from collections.abc import Callable
 
 from ._members import Members, Reply, Request, no_answer, not_sent
 from ._wire import is_fragile, to_json
@@ -31,6 +32,8 @@ class _Queue:
         self._members = members
         self._queue: deque[Waiting] = deque()
         self._senders: list[asyncio.Task[None]] = []
+        # Behind a load balancer, these senders may be stuck. So they do not count, and take no further batch.
+        self._overtaken: set[asyncio.Task[None] | None] = set()
 
     def send(self, request: Request) -> "asyncio.Future[Reply]":
         future: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
@@ -40,16 +43,23 @@ class _Queue:
 
     def _start_sender(self, _ended: object = None) -> None:
         self._senders = [task for task in self._senders if not task.done()]
-        if self._queue and len(self._senders) < MAX_IN_FLIGHT:
+        self._overtaken.intersection_update(self._senders)
+        if self._queue and len(self._senders) - len(self._overtaken) < MAX_IN_FLIGHT:
             self._senders.append(task := asyncio.create_task(self._drain()))
             # A program that ends cancels all tasks, and then waits for its blocks to void their holds.
             task.add_done_callback(self._start_sender)
 
     async def _drain(self) -> None:
-        while batch := self._take():
+        sender = asyncio.current_task()
+
+        def on_overtaken() -> None:
+            self._overtaken.add(sender)
+            self._start_sender()
+
+        while sender not in self._overtaken and (batch := self._take()):
             replies = [no_answer("The request was cancelled.", None)] * len(batch)
             try:
-                replies = await self._send([request for request, _ in batch])
+                replies = await self._send([request for request, _ in batch], on_overtaken)
             finally:
                 for (request, future), reply in zip(batch, replies, strict=True):
                     if request.delivery:
@@ -77,12 +87,12 @@ class _Queue:
                     request.delivery.begin_try()
         return batch
 
-    async def _send(self, requests: list[Request]) -> list[Reply]:
+    async def _send(self, requests: list[Request], on_overtaken: Callable[[], None]) -> list[Reply]:
         if len(requests) > 1 or is_fragile(requests[0].path):  # a batch has its paths in the body
-            reply = await self._members.send(_combined(requests))
+            reply = await self._members.send(_combined(requests), on_overtaken)
             if reply.body.get("code") != "no_such_path":  # members of release 0.2.0 take no batches
                 return _split(reply, len(requests))
-        return await asyncio.gather(*map(self._members.send, requests))
+        return await asyncio.gather(*(self._members.send(request, on_overtaken) for request in requests))
 
 
 def _combined(requests: list[Request]) -> Request:
@@ -92,7 +102,8 @@ def _combined(requests: list[Request]) -> Request:
         for r in requests
     )
     deadline, try_timeout = max(r.deadline for r in requests), max(r.try_timeout for r in requests)
-    return Request("POST", "/v1/batch", b'{"requests":[%b]}' % items, deadline, try_timeout)
+    resends = max(r.resends for r in requests)
+    return Request("POST", "/v1/batch", b'{"requests":[%b]}' % items, deadline, try_timeout, resends=resends)
 
 
 def _split(reply: Reply, count: int) -> list[Reply]:

@@ -5,6 +5,7 @@ from collections.abc import AsyncIterator, Awaitable
 
 import httpx
 
+from ._balancer import BalancerWatchdog
 from ._members import Members, Reply, Request, connect_timeout, no_answer, reply_of_error, reply_of_response
 from ._watchdog import Watchdog
 
@@ -13,15 +14,15 @@ class Feed:
     def __init__(self, members: Members, heartbeat: float) -> None:
         self._members, self._heartbeat = members, heartbeat
         self._response: httpx.Response | None = None
-        self._watchdog: Watchdog | None = None
+        self._watchdog: Watchdog | BalancerWatchdog | None = None
 
     async def connect(self, request: Request) -> Reply:
         """Replaces the connection, and returns the first part. A member that misses its heartbeats counts as gone."""
         await self.aclose()
         self._member, self._headers = self._members.current, self._members.token.headers()
         # A member without a leader still sends heartbeats, so they must not calm the watchdog of the calls.
-        self._watchdog = Watchdog(self._member, self._members.peers)
-        return await self._watched(self._begin(request), heartbeat=0)
+        self._watchdog = self._members.new_watchdog(self._member)
+        return await self._watched(self._begin(request), heartbeat=0, resends=request.resends)
 
     async def receive(self) -> Reply:
         if self._headers != self._members.token.headers():
@@ -34,10 +35,10 @@ class Feed:
         if self._response:
             await self._response.aclose()
 
-    async def _watched(self, reply: Awaitable[Reply], heartbeat: float) -> Reply:
+    async def _watched(self, reply: Awaitable[Reply], heartbeat: float, resends: int = 0) -> Reply:
         assert self._watchdog
         try:
-            return await self._watchdog.wait(reply, heartbeat)
+            return await self._watchdog.wait(reply, heartbeat, resends=resends)
         except Exception as error:
             return reply_of_error(error, self._member)
 

@@ -6,13 +6,14 @@ import logging
 import re
 import ssl
 import time
-from collections.abc import AsyncIterator, Coroutine, Sequence
+from collections.abc import AsyncIterator, Callable, Coroutine, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 import anyio
 import httpx
 
+from ._balancer import BalancerWatchdog
 from ._token import Token
 from ._watchdog import LEAST_PATIENCE, Peers, SilenceError, Watchdog
 from ._wire import Fields
@@ -79,6 +80,8 @@ class Request:
     changes: bool = True
     """False for a read or a preview, which never has an unknown outcome."""
     delivery: Delivery | None = None
+    resends: int = 0
+    """How many tries were abandoned."""
 
 
 @dataclass(slots=True)
@@ -162,8 +165,8 @@ class Members:
 
     def __init__(self, urls: Sequence[str], token: Token, ca: str | None, timeout: float) -> None:
         self._urls, self._index = urls, 0
-        self.peers = Peers(urls, self._probe, self._replace, min(LEAST_PATIENCE, timeout / 8))
-        self._watchdogs = {url: Watchdog(url, self.peers) for url in urls}
+        self._peers = Peers(urls, self._probe, self._replace, min(LEAST_PATIENCE, timeout / 8))
+        self._watchdogs = {url: self.new_watchdog(url) for url in urls}
         self._slots = asyncio.Semaphore(MAX_REQUESTS)
         headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"}
         self.token = token
@@ -177,6 +180,11 @@ class Members:
     @property
     def current(self) -> str:
         return self._urls[self._index]
+
+    def new_watchdog(self, member: str) -> Watchdog | BalancerWatchdog:
+        if len(self._urls) > 1:
+            return Watchdog(member, self._peers)
+        return BalancerWatchdog(self._count_silent, self._peers)
 
     def leave(self, member: str | None) -> None:
         """Moves on to the next member, unless another call has done so."""
@@ -193,21 +201,31 @@ class Members:
         A busy member answers 429. It keeps its calls, because it is not silent, but it takes over no others.
         """
         try:
-            with anyio.fail_after(PROBE_TIMEOUT):
-                response = await self.http.get(member + "/v1/clock", headers=self.token.headers(), timeout=None)
+            status = reply_of_response(await self._read_clock(member, {}), member).status
         except Exception:
             return False
-        status = reply_of_response(response, member).status
         return status in (200, 404, 501) or (is_watched and status == 429)
+
+    async def _count_silent(self) -> int | None:
+        """Returns how many members are silent, or None if the probe has failed. Members before 0.10.0 do not say."""
+        try:
+            response = await self._read_clock(self.current, {b"Ballast-Probe": b"1"})
+            return int(response.headers.get("Ballast-Silent-Members", 0)) if response.status_code == 200 else None
+        except Exception:
+            return None
+
+    async def _read_clock(self, member: str, headers: dict[bytes, bytes]) -> httpx.Response:
+        with anyio.fail_after(PROBE_TIMEOUT):
+            return await self.http.get(member + "/v1/clock", headers=self.token.headers() | headers, timeout=None)
 
     async def close(self) -> None:
         for watchdog in self._watchdogs.values():
             watchdog.disarm()
-        for task in self.peers.tasks:
+        for task in self._peers.tasks:
             task.cancel()
         await self.http.aclose()
 
-    async def send(self, request: Request) -> Reply:
+    async def send(self, request: Request, on_overtaken: Callable[[], None] | None = None) -> Reply:
         headers = self.token.headers()
         if request.id is not None:
             headers[b"Idempotency-Key"] = request.id.encode()
@@ -237,7 +255,11 @@ class Members:
                         headers=headers,
                         timeout=httpx.Timeout(timeout, connect=connect_timeout(request, member)),
                     )
-                    response = await self._watchdogs[member].wait(answer if request.changes else _cancellable(answer))
+                    response = await self._watchdogs[member].wait(
+                        answer if request.changes else _cancellable(answer),
+                        resends=request.resends,
+                        on_overtaken=on_overtaken,
+                    )
             except Exception as error:  # httpx lets some errors of TLS and of anyio through
                 return reply_of_error(error, member, sent)
         reply = reply_of_response(response, member)

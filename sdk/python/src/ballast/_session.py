@@ -136,12 +136,12 @@ class Session:
 
     async def _retry(self, request: Request, send: Callable[[Request], Awaitable[Reply]]) -> Reply:
         """Tries one member after the other, and returns the reply that settles the request."""
-        in_doubt, was_abandoned, pause, failure = False, False, FIRST_PAUSE, None
+        in_doubt, pause, failure = False, FIRST_PAUSE, None
         while (reply := await send(request)).retryable:
             in_doubt |= reply.in_doubt and request.changes
             failure = max(reply, failure or reply, key=_detail)
-            if reply.abandoned and not was_abandoned:
-                was_abandoned = True
+            request.resends += reply.abandoned
+            if reply.abandoned and request.resends == 1:
                 continue
             self._members.leave(reply.member)
             if reply.timed_out:

@@ -8,7 +8,7 @@ import asyncio
 import statistics
 import time
 from collections import deque
-from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
@@ -43,9 +43,14 @@ class Peers:
     latencies: deque[float] = field(default_factory=lambda: deque(maxlen=9))
     tasks: set[asyncio.Task[Any]] = field(default_factory=set)
 
-    def patience(self) -> float:
-        usual = statistics.median_low(self.latencies or [0.0])
-        return min(max(self.least_patience, OVERDUE_FACTOR * usual), MOST_PATIENCE)
+    def patience(self, heartbeat: float = 0) -> float:
+        """Returns the time after which an answer is overdue."""
+        if heartbeat:
+            return heartbeat + LEAST_PATIENCE  # heartbeats keep their pace, however distant the member is
+        return self.bounded(OVERDUE_FACTOR * statistics.median_low(self.latencies or [0.0]))
+
+    def bounded(self, seconds: float) -> float:
+        return min(max(self.least_patience, seconds), MOST_PATIENCE)
 
     def start(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         self.tasks.add(task := asyncio.create_task(work))
@@ -62,13 +67,11 @@ class Watchdog:
         self._waits: set[anyio.CancelScope] = set()
         self._alarm: asyncio.TimerHandle | asyncio.Task[None] | None = None
 
-    async def wait(self, answer: Awaitable[T], heartbeat: float = 0) -> T:
+    async def wait(self, answer: Awaitable[T], heartbeat: float = 0, **_for_one_url: object) -> T:
         """Returns the answer, or raises SilenceError. The next part of a feed is due only after its `heartbeat`.
 
         If the caller is cancelled, the check goes on, so that calls with short deadlines leave a silent member too.
         """
-        if not self._others:
-            return await answer
         begun = time.monotonic()
         with anyio.CancelScope() as scope:
             self._waits.add(scope)
@@ -95,9 +98,7 @@ class Watchdog:
 
     def _arm(self, heartbeat: float = 0) -> None:
         if self._waits and not self._alarm:
-            # Heartbeats keep their pace, however distant the member is.
-            delay = heartbeat + LEAST_PATIENCE if heartbeat else self._peers.patience()
-            self._alarm = asyncio.get_running_loop().call_later(delay, self._ring)
+            self._alarm = asyncio.get_running_loop().call_later(self._peers.patience(heartbeat), self._ring)
 
     def _ring(self) -> None:
         self._alarm = self._peers.start(self._check())
@@ -129,9 +130,14 @@ class Watchdog:
             await asyncio.wait([own], timeout=GRACE)
             return None if _serves(own) else next((url for probe, url in probes.items() if _serves(probe)), None)
         finally:
-            with suppress(RuntimeError):  # the loop is closed
-                for probe in probes:
-                    probe.get_loop().call_later(LINGER, probe.cancel)
+            dismiss(probes)
+
+
+def dismiss(probes: Iterable[asyncio.Task[Any]]) -> None:
+    """Ends probes that are no longer needed."""
+    for probe in probes:
+        with suppress(RuntimeError):  # the loop is closed
+            probe.get_loop().call_later(LINGER, probe.cancel)
 
 
 def _serves(probe: asyncio.Task[bool]) -> bool:
