@@ -20,8 +20,9 @@ import (
 // together. A member serves 1,024 calls at a time on each.
 const maxConnections = 64
 
-// connections owns the gRPC connections of a client and of those made from it by As. Each link gets
-// a connection of its own until there are maxConnections. Later links share the least used one.
+// connections owns the gRPC connections of a client and of those made from it by As. Each client
+// gets its own connection to a member until there are maxConnections. Later clients share the least
+// used one.
 type connections struct {
 	// Each connection's own credentials go between these options, where the program gave them.
 	before, after []grpc.DialOption
@@ -41,14 +42,17 @@ type connection struct {
 	received atomic.Pointer[time.Time]
 }
 
-// acquire returns a connection to an address. It does not wait until that is established.
-func (p *connections) acquire(endpoint string) (*connection, error) {
+// acquire returns a connection to an address: shared, unless that is nil. It does not wait until the
+// connection is established.
+func (p *connections) acquire(endpoint string, shared *connection) (*connection, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if open := p.byAddr[endpoint]; len(open) >= maxConnections {
-		c := slices.MinFunc(open, func(a, b *connection) int { return a.links - b.links })
-		c.links++
-		return c, nil
+	if open := p.byAddr[endpoint]; shared == nil && len(open) >= maxConnections {
+		shared = slices.MinFunc(open, func(a, b *connection) int { return a.links - b.links })
+	}
+	if shared != nil {
+		shared.links++
+		return shared, nil
 	}
 	c := &connection{endpoint: endpoint, links: 1}
 	own := grpc.WithTransportCredentials(tappedCredentials{p.credentials, c})

@@ -116,19 +116,24 @@ func (p *links) get(endpoint string) (*link, error) {
 	if l := p.byRoute[way]; l != nil && !p.closed {
 		return l, nil
 	}
-	l, err := p.open(way)
+	var shared *connection
+	if direct := p.byRoute[route{endpoint: endpoint}]; direct != nil {
+		shared = direct.conn.connection // through a balancer, a new connection might lead to a silent member
+	}
+	l, err := p.open(way, shared)
 	if err == nil {
 		p.byRoute[way] = l
 	}
 	return l, err
 }
 
-// open makes a link. The caller holds the mutex.
-func (p *links) open(way route) (*link, error) {
+// open makes a link, over a connection that is in use if shared is not nil. The caller holds the
+// mutex.
+func (p *links) open(way route, shared *connection) (*link, error) {
 	if p.closed {
 		return nil, ErrClosed
 	}
-	shared, err := p.pool.acquire(way.endpoint)
+	shared, err := p.pool.acquire(way.endpoint, shared)
 	if err != nil {
 		return nil, err
 	}
@@ -222,14 +227,24 @@ func (s rawStream) Recv() (response, error) {
 	return r, nil
 }
 
-// drop closes a link. Its calls in progress fail, and the next get makes a new connection.
+// drop closes a link, and the other links to its endpoint. Their calls in progress fail, and the
+// next get makes a new connection.
 func (p *links) drop(l *link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.byRoute[l.route] == l {
-		delete(p.byRoute, l.route)
-		p.pool.retire(l.conn.connection)
-		l.cancel()
+		p.dropEndpoint(l.endpoint)
+	}
+}
+
+// dropEndpoint closes the links to an endpoint. The caller holds the mutex.
+func (p *links) dropEndpoint(endpoint string) {
+	for way, l := range p.byRoute {
+		if way.endpoint == endpoint {
+			delete(p.byRoute, way)
+			p.pool.retire(l.conn.connection)
+			l.cancel()
+		}
 	}
 }
 

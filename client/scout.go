@@ -25,9 +25,6 @@ func (q *inquiry) askScout(every time.Duration) {
 
 // adoptScout makes the scout the link to its endpoint, in place of the silent ones.
 func (q *inquiry) adoptScout() {
-	if q.link.endpoint == q.scout.endpoint {
-		q.links.drop(q.link)
-	}
 	q.links.replace(q.scout)
 	q.scout = nil
 }
@@ -45,18 +42,15 @@ func (q *inquiry) closeScout() {
 func (p *links) openUnlisted(endpoint string) *link {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l, _ := p.open(route{endpoint: endpoint}) // the endpoint has worked before, so the client is closed
+	l, _ := p.open(route{endpoint: endpoint}, nil) // the endpoint has worked before, so the client is closed
 	return l
 }
 
-// replace closes the link that has the same route as l, and lists l instead.
+// replace closes the links to the endpoint of l, and lists l instead.
 func (p *links) replace(l *link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if old := p.byRoute[l.route]; old != nil {
-		p.pool.retire(old.conn.connection)
-		old.cancel()
-	}
+	p.dropEndpoint(l.endpoint)
 	p.byRoute[l.route] = l
 	if p.closed {
 		l.cancel()

@@ -130,6 +130,19 @@ func (v *virtualCluster) dial(ctx context.Context, address string) (net.Conn, er
 	return own, nil
 }
 
+// behindFirewall lets a client reach only the balancer. Other connections are refused, or dropped.
+func (v *virtualCluster) behindFirewall(drops bool) client.Option {
+	return client.WithDialOptions(grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
+		if address == balancer {
+			return v.dial(ctx, address)
+		}
+		if drops {
+			<-ctx.Done()
+		}
+		return nil, net.ErrClosed
+	}))
+}
+
 // carry passes bytes on after the link's delay, and not while the member is silent.
 func (m *virtualMember) carry(from, to net.Conn) {
 	type packet struct {

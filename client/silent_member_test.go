@@ -3,6 +3,8 @@ package client_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -139,6 +141,27 @@ func TestCallsLeaveASilentMemberBehindABalancer(t *testing.T) {
 					succeed(t, time.Millisecond, c, call)
 				})
 			})
+		}
+	}
+}
+
+func TestCallsLeaveASilentMemberIfOnlyTheBalancerIsReachable(t *testing.T) {
+	for name, call := range callsToTheLeader {
+		for frozen, role := range []string{"leader", "follower"} {
+			for _, drops := range []bool{false, true} {
+				t.Run(fmt.Sprintf("%s, frozen %s, firewall drops: %v", name, role, drops), func(t *testing.T) {
+					inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+						v.options = []client.Option{v.behindFirewall(drops)}
+						v.balanced = slices.Repeat([]int{frozen}, 100)
+						c := v.client(balancer)
+						succeed(t, time.Minute, c, call)
+						v.members[frozen].freeze()
+						v.elect(1 - frozen)
+						copy(v.balanced[v.dials.Load():], slices.Repeat([]int{2, frozen}, 40))
+						succeed(t, 2*time.Second, c, call)
+					})
+				})
+			}
 		}
 	}
 }
