@@ -16,6 +16,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/testing/testbalancer"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/tests/internal/fixture"
@@ -33,7 +34,7 @@ type bank struct {
 }
 
 func openBank(t *testing.T) *bank {
-	b := &bank{cluster: testcluster.Start(t, testcluster.Options{TLS: true, HTTP: true})}
+	b := &bank{cluster: testcluster.Start(t, testcluster.Options{TLS: true, HTTP: true, SharedHosts: testbalancer.SharedHosts()})}
 	files, err := b.cluster.Issue(tlsauth.Operator, "operator")
 	must(t, err)
 	b.operator = fixture.Connect(t, b.cluster, client.WithTLS(files.CA, files.Certificate, files.Key), client.WithTimeout(patience))
@@ -108,6 +109,7 @@ type customer struct {
 	references atomic.Int64
 	mu         sync.Mutex
 	changes    []change
+	slowest    time.Duration
 }
 
 type change struct {
@@ -145,10 +147,12 @@ var (
 // change makes a call with a reference of its own, by which audit finds it in the books.
 func (c *customer) change(d *driver, what call) answer {
 	what.Account, what.Reference = c.account, fmt.Sprint("call-", c.references.Add(1))
+	begun := time.Now()
 	a := d.do(what)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.changes = append(c.changes, change{what, a})
+	c.slowest = max(c.slowest, time.Since(begun))
 	return a
 }
 
@@ -178,8 +182,8 @@ func (c *customer) books() (sequences []uint64, references map[string]int) {
 // audit compares what the library said with the books. It repeats calls whose outcome is unknown,
 // with their id and through a driver that has no faults.
 func (c *customer) audit(healthy *driver) {
-	c.t.Logf("%s: %d done, %d refused, %d not done, %d unknown", c.library.name,
-		c.count(done), c.count(refused), c.count(notDone), c.count(unknown))
+	c.t.Logf("%s: %d done, %d refused, %d not done, %d unknown; the slowest took %v", c.library.name,
+		c.count(done), c.count(refused), c.count(notDone), c.count(unknown), c.slowest.Round(time.Millisecond))
 	for i, change := range c.changes {
 		if change.answer.Outcome != unknown {
 			continue

@@ -18,6 +18,7 @@ import (
 //
 // A driver gets the client's timeout in seconds as its argument, and all else from the environment:
 // the library's own variables, BALLAST_CHARGES_DIR, DRIVER_BILL_LATER and DRIVER_MAX_PENDING.
+// A driver for gRPC connects to nothing but DRIVER_BALANCER, if that is set.
 // It makes one client. It reads one call a line, starts each at once, and writes one answer a line
 // when a call ends. It exits at the end of its input.
 type library struct {

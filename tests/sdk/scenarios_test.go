@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/ballastdb/ballast/internal/testing/testbalancer"
 )
 
 // TestScenarios runs each scenario with all libraries at once, on one cluster. After each, the
@@ -28,6 +30,9 @@ func TestScenarios(t *testing.T) {
 		{"a proxy drops answers", dropSomeAnswers, true},
 		{"a proxy drops all answers", dropAllAnswers, true},
 		{"a member hangs", hangMember, false},
+		{"a member hangs behind nginx", hangBehind(testbalancer.Nginx), false},
+		{"a member hangs behind HAProxy", hangBehind(testbalancer.HAProxy), false},
+		{"a member hangs behind a TCP balancer", hangBehind(testbalancer.TCP), false},
 		{"the leader is silent", silenceLeader, false},
 		{"a token is revoked", revokeToken, true},
 		{"a token is renewed", renewToken, false},

@@ -61,6 +61,8 @@ type Options struct {
 	Redis bool
 	// TLS secures all connections with the cluster's own certificate authority.
 	TLS bool
+	// SharedHosts are more names in every member's certificate, such as a load balancer's.
+	SharedHosts []string
 	// CertificateAge backdates the certificates, for members whose clocks start in the past.
 	CertificateAge time.Duration
 	// Peers makes members start on empty volumes, and form by themselves with a permit.

@@ -125,7 +125,7 @@ func (m *Member) secure(file *strings.Builder) error {
 		return err
 	}
 	id := tlsauth.Identity{Cluster: m.cluster.ID, Role: tlsauth.Member, Name: m.Name}
-	if m.TLS, err = m.cluster.security.issue(id, []string{host}); err != nil {
+	if m.TLS, err = m.cluster.security.issue(id, append([]string{host}, m.cluster.options.SharedHosts...)); err != nil {
 		return err
 	}
 	for _, kv := range [][2]string{{"tls_ca", m.TLS.CA}, {"tls_certificate", m.TLS.Certificate}, {"tls_key", m.TLS.Key}} {

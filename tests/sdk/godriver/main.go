@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/testing/testbalancer"
 )
 
 const scale = 2
@@ -31,7 +33,7 @@ type driver struct {
 
 func main() {
 	d := &driver{uncharged: map[string]int64{}, traced: map[string]int64{}}
-	d.client = must(client.New([]string{os.Getenv("BALLAST_ENDPOINTS")}, d.options()...))
+	d.client = must(client.New([]string{cmp.Or(os.Getenv("DRIVER_BALANCER"), os.Getenv("BALLAST_ENDPOINTS"))}, d.options()...))
 	defer d.client.Close()
 	var calls sync.WaitGroup
 	defer calls.Wait()
@@ -64,6 +66,7 @@ func (d *driver) options() []client.Option {
 		"BALLAST_TOKEN":       func(token string) client.Option { return client.WithToken(ca, client.Token(token)) },
 		"BALLAST_TOKEN_FILE":  func(file string) client.Option { return client.WithTokenFile(ca, file) },
 		"BALLAST_CHARGES_DIR": client.WithChargesDir,
+		"DRIVER_BALANCER":     func(address string) client.Option { return client.WithDialOptions(testbalancer.OnlyThrough(address)) },
 		"DRIVER_BILL_LATER":   func(limit string) client.Option { return client.WithBillLater(units(limit)) },
 		"DRIVER_MAX_PENDING":  func(n string) client.Option { return client.WithMaxPending(must(strconv.Atoi(n))) },
 	} {
