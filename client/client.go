@@ -105,12 +105,12 @@ func (c *Client) over(ctx context.Context, deadline time.Time) bool {
 func (c *Client) react(f *failure, way *retryState) time.Duration {
 	switch {
 	case f.moved():
-		return 0 // the inquiry has chosen the next member
+		return 0 // the prober has chosen the next member
 	case f.ofOthers():
 		return 0 // the same member, in a request of its own
 	case f.code == codes.ResourceExhausted:
 		return way.pause(f.retryAfter) // this member leads but is busy
-	case f.notLeader() && c.links.beginDetour(f.endpoint, f.leader):
+	case f.notLeader() && c.links.startForwarding(f.endpoint, f.leader):
 		return way.pause(0) // the same member, which passes it on
 	case f.leader != "" && c.directory.follow(f.endpoint, f.leader):
 		if way.isNewHint(f.endpoint, f.leader) {

@@ -55,7 +55,7 @@ func (p *connections) acquire(endpoint string, shared *connection) (*connection,
 		return shared, nil
 	}
 	c := &connection{endpoint: endpoint, links: 1}
-	own := grpc.WithTransportCredentials(tappedCredentials{p.credentials, c})
+	own := grpc.WithTransportCredentials(timedCredentials{p.credentials, c})
 	// passthrough, because an address names one member. If a name resolved to several, gRPC would
 	// mix them up.
 	conn, err := grpc.NewClient("passthrough:///"+endpoint, slices.Concat(p.before, []grpc.DialOption{own}, p.after)...)

@@ -16,7 +16,7 @@ type directory struct {
 	learned  []string // from hints, oldest first, at most maxLearned
 	current  string
 	readFrom int
-	shunned  []string // silent members, which get no turn
+	avoided  []string // silent members, which get no turn
 }
 
 func newDirectory(endpoints []string) *directory {
@@ -72,21 +72,21 @@ func (d *directory) any() string {
 	return d.at(d.readFrom)
 }
 
-// shun takes a member's turns away until readmit. It returns false if they are taken already.
-func (d *directory) shun(address string) bool {
+// avoid takes a member's turns away until readmit. It returns false if they are taken already.
+func (d *directory) avoid(address string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if slices.Contains(d.shunned, address) {
+	if slices.Contains(d.avoided, address) {
 		return false
 	}
-	d.shunned = append(d.shunned, address)
+	d.avoided = append(d.avoided, address)
 	return true
 }
 
 func (d *directory) readmit(address string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.shunned = slices.DeleteFunc(d.shunned, func(other string) bool { return other == address })
+	d.avoided = slices.DeleteFunc(d.avoided, func(other string) bool { return other == address })
 }
 
 // all returns the known addresses.
@@ -103,10 +103,10 @@ func (d *directory) after(address string) string {
 	return d.at(d.turnAfter(len(d.seeds) + slices.Index(d.learned, address)))
 }
 
-// turnAfter returns the next position that is not shunned. If all are, it returns the next one.
+// turnAfter returns the next position that is not avoided. If all are, it returns the next one.
 func (d *directory) turnAfter(i int) int {
 	for step := range len(d.seeds) + len(d.learned) {
-		if next := i + 1 + step; !slices.Contains(d.shunned, d.at(next)) {
+		if next := i + 1 + step; !slices.Contains(d.avoided, d.at(next)) {
 			return next
 		}
 	}

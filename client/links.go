@@ -72,12 +72,12 @@ type links struct {
 	mu      sync.Mutex
 	closed  bool
 	byRoute map[route]*link
-	// detours has the leader that is reached through an endpoint.
-	detours map[string]string
+	// forwardsTo has the leader that is reached through an endpoint.
+	forwardsTo map[string]string
 }
 
 func newLinks(cfg *config, pool *connections, d *directory, clock *logClock) *links {
-	return &links{pool: pool, directory: d, clock: clock, config: cfg, byRoute: map[route]*link{}, detours: map[string]string{}}
+	return &links{pool: pool, directory: d, clock: clock, config: cfg, byRoute: map[route]*link{}, forwardsTo: map[string]string{}}
 }
 
 func newConnections(cfg *config) *connections {
@@ -259,4 +259,24 @@ func (p *links) close() {
 	p.mu.Unlock()
 	p.wg.Wait()
 	p.pool.cancelLookups()
+}
+
+// openUnlisted returns a link that get does not return, or nil. The caller must cancel it, or pass
+// it to replace.
+func (p *links) openUnlisted(endpoint string) *link {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l, _ := p.open(route{endpoint: endpoint}, nil) // the endpoint has worked before, so the client is closed
+	return l
+}
+
+// replace closes the links to the endpoint of l, and lists l instead.
+func (p *links) replace(l *link) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.dropEndpoint(l.endpoint)
+	p.byRoute[l.route] = l
+	if p.closed {
+		l.cancel()
+	}
 }

@@ -87,7 +87,7 @@ func (c *Client) accounts(ctx context.Context, ids []string, r *readConfig) (*ba
 		w := l.watchdog(r.stale())
 		w.begin()
 		defer w.end()
-		answer, err = l.readLane(r.stale()).accounts(ctx, ids, within, w.stay.Load().Done())
+		answer, err = l.readLane(r.stale()).accounts(ctx, ids, within, w.moved.Load().Done())
 		return err
 	}, tryTimeout, isNotFinal)
 	if err != nil {

@@ -13,6 +13,13 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
+// Calls get past a silent member in three steps:
+//
+//  1. A link's watchdog notices that answers are overdue.
+//  2. Its prober asks that member who leads, and then the other members (prober.go).
+//  3. If another member can answer, the waiting tries end with errMoved, and their calls go on
+//     there. If only this client cannot reach the leader, a follower forwards them (forwarding.go).
+
 const (
 	// watchdogTick is how often a watchdog looks at its link while tries wait.
 	watchdogTick = 25 * time.Millisecond
@@ -41,7 +48,7 @@ func (l *latency) usual() time.Duration { return time.Duration(l.peak.Load()) }
 
 func (l *latency) overdue() time.Duration { return minOverdue + 2*l.usual() }
 
-// watchdog notices when a link leaves its tries unanswered, and then starts an inquiry. A host that
+// watchdog notices when a link leaves its tries unanswered, and then starts a prober. A host that
 // hangs or has lost power closes no connection, so nothing else would end those tries early.
 //
 // A link has one watchdog for the tries that need the leader, and one for those that any member can
@@ -54,26 +61,26 @@ type watchdog struct {
 	waiting  atomic.Int32
 	answered atomic.Bool // since the last tick
 	running  atomic.Bool
-	stay     atomic.Pointer[stay]
+	moved    atomic.Pointer[moveSignal]
 	// quiet is how long tries have waited since the last answer. It adds up over tries, so that
 	// calls with short deadlines leave a silent member too. Only run uses it.
 	quiet time.Duration
 }
 
-// stay ends when the tries that began during it must move to another member.
-type stay struct {
+// moveSignal is cancelled when the tries that are waiting must move to another member.
+type moveSignal struct {
 	context.Context
 	end context.CancelFunc
 }
 
-func newStay() *stay {
+func newMoveSignal() *moveSignal {
 	ctx, end := context.WithCancel(context.Background())
-	return &stay{ctx, end}
+	return &moveSignal{ctx, end}
 }
 
 func newWatchdog(p *links, l *link, forLeader bool) *watchdog {
 	w := &watchdog{links: p, link: l, forLeader: forLeader}
-	w.stay.Store(newStay())
+	w.moved.Store(newMoveSignal())
 	return w
 }
 
@@ -119,7 +126,7 @@ func (w *watchdog) watch(cancel context.CancelCauseFunc) (end func()) {
 
 // onMove cancels a try if it must move before stop is called.
 func (w *watchdog) onMove(cancel context.CancelCauseFunc) (stop func() bool) {
-	return context.AfterFunc(w.stay.Load(), func() { cancel(errMoved) })
+	return context.AfterFunc(w.moved.Load(), func() { cancel(errMoved) })
 }
 
 func causeIfMoved(ctx context.Context, err error) error {
@@ -131,14 +138,14 @@ func causeIfMoved(ctx context.Context, err error) error {
 
 // move ends the waiting tries.
 func (w *watchdog) move() {
-	w.stay.Swap(newStay()).end()
+	w.moved.Swap(newMoveSignal()).end()
 	if w.forLeader {
 		w.link.lane.moveAll()
 	}
 }
 
 func (w *watchdog) run() {
-	q := inquiry{watchdog: w}
+	q := prober{watchdog: w}
 	defer q.reset()
 	state := w.link.conn.GetState()
 	for idle := time.Duration(0); wait.For(w.link.conn.link, watchdogTick) == nil; {

@@ -19,30 +19,30 @@ func (c *connection) silentFor(limit time.Duration) time.Duration {
 	return limit
 }
 
-// tappedCredentials puts a tap on each socket of a connection.
-type tappedCredentials struct {
+// timedCredentials wraps each socket of a connection in a timedConn.
+type timedCredentials struct {
 	credentials.TransportCredentials
 	of *connection
 }
 
 // ClientHandshake implements credentials.TransportCredentials.
-func (t tappedCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return t.TransportCredentials.ClientHandshake(ctx, authority, tap{raw, t.of})
+func (t timedCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	return t.TransportCredentials.ClientHandshake(ctx, authority, timedConn{raw, t.of})
 }
 
 // Clone implements credentials.TransportCredentials.
-func (t tappedCredentials) Clone() credentials.TransportCredentials {
-	return tappedCredentials{t.TransportCredentials.Clone(), t.of}
+func (t timedCredentials) Clone() credentials.TransportCredentials {
+	return timedCredentials{t.TransportCredentials.Clone(), t.of}
 }
 
-// tap tells a connection when bytes arrive.
-type tap struct {
+// timedConn tells a connection when bytes arrive.
+type timedConn struct {
 	net.Conn
 	of *connection
 }
 
 // Read implements net.Conn.
-func (t tap) Read(p []byte) (int, error) {
+func (t timedConn) Read(p []byte) (int, error) {
 	n, err := t.Conn.Read(p)
 	if n > 0 {
 		t.of.received.Store(new(time.Now()))

@@ -2,10 +2,10 @@ package client
 
 import "google.golang.org/grpc/connectivity"
 
-// Behind a balancer, the leader's own address may be out of reach. The client then takes a detour:
-// it asks the member that named this leader to pass its calls on. gRPC keeps trying the leader's
-// address meanwhile, and the detour ends when that answers. If another member comes to lead, the
-// client learns that, and tries that one's address first.
+// Behind a balancer, the leader's own address may be out of reach. The client then asks the member
+// that named this leader to forward its calls. gRPC keeps trying the leader's address meanwhile, and
+// forwarding stops when the leader answers there. After an election, the client first tries the new
+// leader's own address.
 
 // route is what a link leads to.
 type route struct {
@@ -14,32 +14,32 @@ type route struct {
 	leader string
 }
 
-// beginDetour sends later calls for an endpoint through it to a leader, if that cannot be reached.
+// startForwarding lets an endpoint forward later calls, if the leader cannot be reached directly.
 // It reports whether this is a new way.
-func (p *links) beginDetour(endpoint, leader string) bool {
+func (p *links) startForwarding(endpoint, leader string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if endpoint == leader || p.detours[endpoint] == leader || !p.isUnreachable(leader) {
+	if endpoint == leader || p.forwardsTo[endpoint] == leader || !p.isUnreachable(leader) {
 		return false
 	}
-	p.detours[endpoint] = leader
+	p.forwardsTo[endpoint] = leader
 	return true
 }
 
-// endDetour forgets a detour whose leader was replaced.
-func (p *links) endDetour(way route) {
+// stopForwarding forgets a route whose leader was replaced.
+func (p *links) stopForwarding(way route) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.detours[way.endpoint] == way.leader {
-		delete(p.detours, way.endpoint)
+	if p.forwardsTo[way.endpoint] == way.leader {
+		delete(p.forwardsTo, way.endpoint)
 	}
 }
 
 // routeTo returns the way for calls to an endpoint. The caller holds the mutex.
 func (p *links) routeTo(endpoint string) route {
-	leader, found := p.detours[endpoint]
+	leader, found := p.forwardsTo[endpoint]
 	if found && !p.isUnreachable(leader) {
-		delete(p.detours, endpoint)
+		delete(p.forwardsTo, endpoint)
 		leader = ""
 	}
 	return route{endpoint, leader}

@@ -18,19 +18,19 @@ const (
 	// bounds. A member that answers its probe is only slow, and all are probed at slowProbes.
 	fastProbes = 2 * watchdogTick
 	slowProbes = 500 * time.Millisecond
-	// lingerFor is how long an inquiry outlasts its tries, for the sake of the next call.
+	// lingerFor is how long a prober outlasts its tries, for the sake of the next call.
 	lingerFor = 250 * time.Millisecond
-	// detourAfter is how long a leader may be silent while its followers still hear it. After that,
+	// forwardAfter is how long a leader may be silent while its followers still hear it. After that,
 	// calls go through a follower.
-	detourAfter = time.Second
+	forwardAfter = time.Second
 	// uploadPerByte allows for links as narrow as 0.5 Mbit/s.
 	uploadPerByte = 16 * time.Microsecond
 )
 
-// inquiry finds out why a link's answers are overdue. It probes the link's member first, and then
+// prober finds out why a link's answers are overdue. It probes the link's member first, and then
 // the others. Tries move only if another member can answer them: a slow leader keeps its tries, so
 // that no write is sent twice. The cost is the same for one waiting call as for thousands.
-type inquiry struct {
+type prober struct {
 	*watchdog
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -42,8 +42,9 @@ type inquiry struct {
 	term, committed uint64
 	// othersAnswer: another member has answered a probe.
 	othersAnswer bool
-	scout        *link
-	scouted      time.Time // when the scout was opened
+	// redialed is a second connection to the client's only endpoint, or nil.
+	redialed   *link
+	redialedAt time.Time
 }
 
 // probe asks a member who leads.
@@ -59,19 +60,19 @@ func (p *probe) hearsLeader(silent time.Duration) bool {
 	return contact != nil && contact.AsDuration()+time.Since(p.sent) < silent/2
 }
 
-func (q *inquiry) isOpen() bool { return q.cancel != nil }
+func (q *prober) isOpen() bool { return q.cancel != nil }
 
-// reset ends the inquiry and its probes.
-func (q *inquiry) reset() {
+// reset ends the probes, and forgets their answers.
+func (q *prober) reset() {
 	if q.isOpen() {
 		q.cancel()
-		q.closeScout()
-		*q = inquiry{watchdog: q.watchdog}
+		q.closeRedialed()
+		*q = prober{watchdog: q.watchdog}
 	}
 }
 
 // step reads the answers, and sends the probes that are due. It returns true if the tries moved.
-func (q *inquiry) step() bool {
+func (q *prober) step() bool {
 	if !q.isOpen() {
 		q.ctx, q.cancel = context.WithCancel(q.link.conn.link)
 		q.probes, q.lastHeard = map[*link]*probe{}, time.Now().Add(-q.quiet)
@@ -96,7 +97,7 @@ func (q *inquiry) step() bool {
 	case silent > 0:
 		every := min(max(silent/10, fastProbes), slowProbes/2)
 		if q.askOthers(every) == 0 || silent >= q.links.latency.overdue()+3*fastProbes {
-			q.askScout(every)
+			q.askOnNewConnection(every)
 		}
 	case q.alive && time.Since(q.lastHeard) >= slowProbes/2: // it may not know that it was replaced
 		q.askOthers(slowProbes)
@@ -105,7 +106,7 @@ func (q *inquiry) step() bool {
 }
 
 // silentFor returns how long the link's member has been silent, or 0 if it may be only slow.
-func (q *inquiry) silentFor() time.Duration {
+func (q *prober) silentFor() time.Duration {
 	patience := fastProbes + q.links.latency.usual()
 	if q.alive {
 		patience = slowProbes
@@ -130,7 +131,7 @@ func (q *inquiry) silentFor() time.Duration {
 }
 
 // noteCommits tells the lane if the link's member leads, and has committed since its last probe.
-func (q *inquiry) noteCommits(s *ballastv1.StatusResponse) {
+func (q *prober) noteCommits(s *ballastv1.StatusResponse) {
 	leads := s.GetLeader() != "" && s.GetLeader() == s.GetName()
 	q.link.lane.noteProbe(leads, q.committed > 0 && s.GetCommitIndex() > q.committed)
 	q.committed = max(q.committed, s.GetCommitIndex())
@@ -138,59 +139,67 @@ func (q *inquiry) noteCommits(s *ballastv1.StatusResponse) {
 
 // uploadTime is how long the requests in flight may need to reach the member. Probes wait behind
 // them.
-func (q *inquiry) uploadTime() time.Duration {
+func (q *prober) uploadTime() time.Duration {
 	return time.Duration(q.link.lane.bytesInFlight()) * uploadPerByte
 }
 
 // moveBy moves the tries if a member's answer shows a better place, and reports whether it did.
-func (q *inquiry) moveBy(from *link, p *probe, silent time.Duration) bool {
+func (q *prober) moveBy(from *link, p *probe, silent time.Duration) bool {
 	s := p.status.Load()
 	leader := clientAddress(s, s.GetLeader())
-	to := leader
 	switch {
-	case !q.forLeader && silent > 0:
-		to = ""
+	case !q.forLeader && silent > 0: // any other member will do
+		q.moveTo("", from, silent)
 	case !q.forLeader, leader == "":
 		return false
-	case leader != q.link.destination():
-		if silent == 0 && q.link.leader == "" && (!q.alive || s.GetTerm() <= q.term) {
-			return false // the member will answer by itself
-		}
-		if silent > 0 && q.link.isConnected() && !p.hearsLeader(silent) {
-			return false // the endpoint may be another address of that leader
-		}
-		q.links.endDetour(q.link.route)
+	case leader != q.link.destination() && q.isReplaced(p, silent):
+		q.links.stopForwarding(q.link.route)
 		if s.GetLeader() == s.GetName() {
-			to = from.endpoint // this address works, whatever the member calls itself
+			leader = from.endpoint // this address works, whatever the member calls itself
 		}
-	case q.isCutOff(p, silent):
+		q.moveTo(leader, from, silent)
+	case leader == q.link.destination() && q.isCutOff(p, silent):
 		q.link.unreachable.Store(true)
-		to = from.endpoint
+		q.moveTo(from.endpoint, from, silent)
 	default:
 		return false
 	}
+	return true
+}
+
+// moveTo sends the tries to an endpoint, on the advice of another link's member.
+func (q *prober) moveTo(endpoint string, adviser *link, silent time.Duration) {
 	if silent > 0 {
-		q.links.shun(q.link)
+		q.links.avoid(q.link)
 	}
-	q.links.directory.follow(q.link.endpoint, to)
-	if from == q.scout {
-		q.adoptScout()
+	q.links.directory.follow(q.link.endpoint, endpoint)
+	if adviser == q.redialed {
+		q.links.replace(q.redialed)
+		q.redialed = nil
 	}
 	q.move()
-	return true
+}
+
+// isReplaced reports whether the tries must leave for the other leader that a probe has named.
+func (q *prober) isReplaced(p *probe, silent time.Duration) bool {
+	if silent > 0 { // if the named leader is silent too, the endpoint may be its other address
+		return !q.link.isConnected() || p.hearsLeader(silent)
+	}
+	// A member that answers redirects the tries itself, unless it forwards them or has missed a term.
+	return q.link.leader != "" || q.alive && p.status.Load().GetTerm() > q.term
 }
 
 // isCutOff reports whether the leader is well, and silent only on this link. If the leader itself
 // may have received the tries, it gets more time.
-func (q *inquiry) isCutOff(p *probe, silent time.Duration) bool {
+func (q *prober) isCutOff(p *probe, silent time.Duration) bool {
 	if !p.hearsLeader(silent) {
 		return false
 	}
-	return !q.link.isConnected() || q.link.leader != "" || silent >= detourAfter+q.uploadTime()
+	return !q.link.isConnected() || q.link.leader != "" || silent >= forwardAfter+q.uploadTime()
 }
 
 // askOthers probes the other known members, and returns their number.
-func (q *inquiry) askOthers(every time.Duration) (others int) {
+func (q *prober) askOthers(every time.Duration) (others int) {
 	for _, endpoint := range q.links.directory.all() {
 		if endpoint == q.link.endpoint {
 			continue
@@ -203,10 +212,36 @@ func (q *inquiry) askOthers(every time.Duration) (others int) {
 	return others
 }
 
+// askOnNewConnection probes the client's only endpoint again, unless another member answers. That
+// endpoint may be a load balancer, where a new connection probably leads to another member.
+func (q *prober) askOnNewConnection(every time.Duration) {
+	seeds := q.links.directory.seeds
+	if len(seeds) > 1 || q.redialed == nil && q.othersAnswer {
+		return
+	}
+	if q.redialed != nil && !q.redialed.isConnected() && time.Since(q.redialedAt) > 2*q.links.latency.overdue() {
+		q.closeRedialed() // it may lead to the silent member too
+	}
+	if q.redialed == nil {
+		q.redialed, q.redialedAt = q.links.openUnlisted(seeds[0]), time.Now()
+	}
+	if q.redialed != nil {
+		q.ask(q.redialed, every)
+	}
+}
+
+func (q *prober) closeRedialed() {
+	if q.redialed != nil {
+		q.redialed.cancel()
+		delete(q.probes, q.redialed)
+		q.redialed = nil
+	}
+}
+
 // ask probes a member, unless its last probe is recent or unanswered. If there is no connection, it
 // only connects: across a distant link, the overdue connection is then ready first, and the client
 // sends no probe at all.
-func (q *inquiry) ask(l *link, every time.Duration) {
+func (q *prober) ask(l *link, every time.Duration) {
 	if last := q.probes[l]; last != nil && (last.status.Load() == nil || time.Since(last.sent) < every) {
 		return
 	}
@@ -250,9 +285,9 @@ func (l *link) destination() string {
 
 func (l *link) isConnected() bool { return l.conn.GetState() == connectivity.Ready }
 
-// shun keeps calls away from a silent member until it answers, or until its connection fails.
-func (p *links) shun(l *link) {
-	if !p.directory.shun(l.endpoint) {
+// avoid keeps calls away from a silent member until it answers, or until its connection fails.
+func (p *links) avoid(l *link) {
+	if !p.directory.avoid(l.endpoint) {
 		return
 	}
 	p.spawn(func() {
