@@ -65,8 +65,13 @@ export class Batcher {
         resolve(reply);
       };
       const waiting: Waiting = { request, json, thisTry, state: "queued", settle, signal };
-      this.#queue.push(waiting);
-      this.#schedule();
+      if (thisTry.alone) {
+        waiting.state = "sent";
+        void this.#send([waiting]);
+      } else {
+        this.#queue.push(waiting);
+        this.#schedule();
+      }
     });
   }
 
@@ -76,7 +81,7 @@ export class Batcher {
     this.#scheduled = true;
     (runtime.setImmediate ?? queueMicrotask)(() => {
       this.#scheduled = false;
-      while (this.#isDue()) void this.#sendNext();
+      while (this.#isDue()) void this.#send(this.#pack(this.#takesBatches() ? this.#batchSize() : maxSingles));
     });
   }
 
@@ -87,9 +92,11 @@ export class Batcher {
     return this.#requestsInFlight < usualInFlight || queued >= maxChanges;
   }
 
-  async #sendNext(): Promise<void> {
-    const takesBatches = runtime.now() >= (this.#singlesUntil.get(this.#members.current) ?? 0);
-    const changes = this.#pack(takesBatches ? this.#batchSize() : maxSingles);
+  #takesBatches(): boolean {
+    return runtime.now() >= (this.#singlesUntil.get(this.#members.current) ?? 0);
+  }
+
+  async #send(changes: Waiting[]): Promise<void> {
     this.#requestsInFlight++;
     this.#changesInFlight += changes.length;
     let isInFlight = true;
@@ -102,7 +109,7 @@ export class Batcher {
       this.#schedule();
     };
     const needsBatch = changes.length > 1 || changes.some(({ request }) => isFragile(request.path)); // its paths are in the body
-    await (takesBatches && needsBatch ? this.#sendBatch(changes, release) : this.#sendSingly(changes, release));
+    await (this.#takesBatches() && needsBatch ? this.#sendBatch(changes, release) : this.#sendSingly(changes, release));
     release();
   }
 

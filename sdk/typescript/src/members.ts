@@ -1,6 +1,7 @@
 // Sends one request to one member, and says what is known afterwards.
 import { BalancerWatchdog } from "./balancer.js";
 import { latin1, utf8 } from "./bytes.js";
+import { endsPrerendering, noStore } from "./cache.js";
 import type { Problem } from "./generated/types.js";
 import { runtime, type Token } from "./runtime.js";
 import { Latency, type Peers, SilenceError, type WaitOptions, Watchdog } from "./watchdog.js";
@@ -27,6 +28,8 @@ export interface NoAnswer {
   timedOut?: boolean;
   /** The library has ended the try, because another member can serve. */
   abandoned?: boolean;
+  /** Next.js has refused the request, and `error` is its own. */
+  prerendering?: boolean;
 }
 
 export interface Request {
@@ -126,6 +129,7 @@ export class Members {
     try {
       return await watchdog.wait(this.#ask(member, request, options.waitMs, read, controller), controller, options);
     } catch (thrown) {
+      if (endsPrerendering(thrown)) return { error: thrown as Error, sent: false, prerendering: true };
       this.leave(member);
       return noAnswer(member, thrown as Error);
     }
@@ -154,6 +158,7 @@ export class Members {
         body: request.body,
         redirect: "manual", // with "error", Node 20 ignores the signal after a garbage collection
         signal: controller.signal,
+        ...noStore,
       });
       const body = await (response.status === 200 ? read(response) : readProblem(response));
       this.#answeredAt.set(member, runtime.now());

@@ -14,6 +14,8 @@ export interface Try extends SendOptions {
   /** The rest of the call's time. */
   leftMs: number;
   resends: number;
+  /** The request must be sent in its caller's context, and so not with other changes. */
+  alone: boolean;
 }
 
 /** One call, with all its tries. */
@@ -50,11 +52,12 @@ export class Call {
     let inDoubt = false;
     let hasTimedOut = false;
     let resends = 0;
+    let alone = false;
     let failure: Error | undefined;
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
       const leftMs = Math.max(Math.ceil(this.#deadline - runtime.now()), 1);
       const waitMs = Math.min(this.#waitMs + this.#members.lookupMs(hasTimedOut), leftMs);
-      const reply = await send({ waitMs, leftMs, resends });
+      const reply = await send({ waitMs, leftMs, resends, alone });
       if (reply.status === 200 || (reply.status !== undefined && problemOf(reply).attempt !== undefined)) return reply;
 
       signal?.throwIfAborted();
@@ -63,6 +66,10 @@ export class Call {
         failure = this.errorOf(reply);
         if (!isTemporary(reply.status)) throw inDoubt ? this.#unknown(failure) : failure;
         this.#members.leave(reply.member);
+      } else if (reply.prerendering) {
+        if (alone || !this.#change) throw inDoubt ? this.#unknown(reply.error) : reply.error;
+        alone = true; // its batch may have been sent from another caller's page
+        continue;
       } else {
         if (!(failure instanceof errors.BallastError)) failure = reply.error; // a member's own words say more
         if (reply.timedOut) this.#waitMs = Math.min(2 * this.#waitMs, longestWaitMs);

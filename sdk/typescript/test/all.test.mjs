@@ -3,6 +3,7 @@ import { after } from "node:test";
 import { cluster } from "./support.mjs";
 import "./bundles.mjs";
 import "./balancer.mjs";
+import "./cache.mjs";
 import "./calls.mjs";
 import "./charges.mjs";
 import "./directory.mjs";
