@@ -33,6 +33,8 @@ type Shape struct {
 	Faults, Doors bool
 	// TLS secures every connection, as in production.
 	TLS bool
+	// SharedHosts are more names in every member's certificate.
+	SharedHosts []string
 	// Clock starts a test clock at this time.
 	Clock time.Time
 	// Timeout limits a call. Default: Patience, so that slow answers are measured and do not fail.
@@ -68,7 +70,7 @@ func (r *Run) StartCluster(ctx context.Context, p Program, s Shape) (*Cluster, e
 	c := &Cluster{options: []client.Option{client.WithTimeout(cmp.Or(s.Timeout, Patience))}}
 	c.Cluster, err = testcluster.New(ctx, testcluster.Options{
 		Dir: dir, Program: path, Tuned: !r.Smoke, Members: joined + s.Spares, NonVoters: s.NonVoters, Idle: s.Spares,
-		HTTP: s.Doors, Redis: s.Doors, Clock: s.Clock, TLS: s.TLS,
+		HTTP: s.Doors, Redis: s.Doors, Clock: s.Clock, TLS: s.TLS, SharedHosts: s.SharedHosts,
 		Config: map[string]string{"log_level": "info"}, Env: childproc.Share(cmp.Or(s.Sharing, joined)),
 	})
 	if err != nil {

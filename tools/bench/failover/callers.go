@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -38,6 +39,8 @@ require("readline").createInterface(process.stdin).on("line", () => ballast.cred
 type callerTools struct {
 	ballast, python, sdk string
 	access               driver.Access
+	// goOptions are more options of the Go client.
+	goOptions []client.Option
 }
 
 func (c *callerTools) addFlags(cmd *cobra.Command) {
@@ -57,14 +60,16 @@ type callerKind struct {
 }
 
 func callerKinds() []callerKind {
-	return []callerKind{
+	libraries := []callerKind{
 		{"go", "Go", connectGo},
 		{"python", "Python", connectPython},
 		{"typescript", "TypeScript", connectNode},
+	}
+	return slices.Concat(libraries, []callerKind{
 		{"cli", "the command line", connectCommandLine},
 		{"http", "HTTP, at a follower", connectHTTP},
 		{"redis", "Redis, at a follower", connectRedis},
-	}
+	}, behindBalancers(libraries))
 }
 
 func endpoints(members []*driver.Member) (addresses []string) {
@@ -75,7 +80,7 @@ func endpoints(members []*driver.Member) (addresses []string) {
 }
 
 func connectGo(_ context.Context, r *driver.Run, tools callerTools, members []*driver.Member) (credit, error) {
-	c, err := client.New(endpoints(members), tools.access.Options()...)
+	c, err := client.New(endpoints(members), append(tools.access.Options(), tools.goOptions...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/ballastdb/ballast/internal/testing/testbalancer"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/tools/bench/driver"
 )
@@ -22,6 +23,9 @@ const failoverHelp = `Takes one of three members away. Each kind of caller then 
 time from the fault to its answer. The callers are at their worst: their first address is the lost
 member's, and they have just used it. HTTP and Redis go to a follower that stays. All connections
 have TLS, and Ballast's callers have a token.
+
+A caller such as go-nginx, python-haproxy or typescript-tcp reaches only a load balancer, which
+sends its write to the lost member. These callers run only if --callers names them.
 
 A write that etcd has passed to a lost leader is never answered. So etcd gets a write every 5 ms at
 its healthy members, and the first answer counts.
@@ -46,11 +50,14 @@ func Command() *cobra.Command {
 		cmd.ValidArgs = append(cmd.ValidArgs, o.name)
 	}
 	cmd.Args, cmd.Long = cobra.OnlyValidArgs, failoverHelp+strings.Join(cmd.ValidArgs, ", ")
-	var known []string
+	var known, direct []string
 	for _, kind := range callerKinds() {
 		known = append(known, kind.name)
+		if !strings.Contains(kind.name, "-") {
+			direct = append(direct, kind.name)
+		}
 	}
-	cmd.Flags().StringSliceVar(&f.kinds, "callers", known, "the `kinds` of callers")
+	cmd.Flags().StringSliceVar(&f.kinds, "callers", direct, "the `kinds` of callers")
 	f.tools.addFlags(cmd)
 	etcdProgram := etcdFlag(cmd)
 	return driver.Command(cmd, 9, func(ctx context.Context, r *driver.Run, names []string) (err error) {
@@ -80,7 +87,7 @@ func Command() *cobra.Command {
 
 // tabulate makes the table of one program, with a column for each outage.
 func (f *failover) tabulate(ctx context.Context, r *driver.Run, p driver.Program, chosen []outage) (err error) {
-	if f.rig, err = start(ctx, r, p, driver.Shape{Doors: true, TLS: true}); err != nil {
+	if f.rig, err = start(ctx, r, p, driver.Shape{Doors: true, TLS: true, SharedHosts: testbalancer.SharedHosts()}); err != nil {
 		return err
 	}
 	f.tools.access = f.rig.cluster.Access
