@@ -45,6 +45,7 @@ contents:
   - {src: "completions/_ballast", dst: /usr/share/zsh/site-functions/_ballast, file_info: {mode: 0644}, packager: rpm}
   - {src: "completions/ballast.fish", dst: /usr/share/fish/vendor_completions.d/ballast.fish, file_info: {mode: 0644}}
   - {src: deploy/alerts/ballast.yaml, dst: /usr/share/ballast/alerts/ballast.yaml, file_info: {mode: 0644}}
+  - {src: "deploy/balancers/*", dst: /usr/share/ballast/balancers/, file_info: {mode: 0644}}
   - {src: deploy/grafana/ballast.json, dst: /usr/share/ballast/grafana/ballast.json, file_info: {mode: 0644}}
   - {src: docs, dst: /usr/share/doc/ballast, type: tree}
   - {src: "copyright", dst: /usr/share/doc/ballast/copyright, file_info: {mode: 0644}}
