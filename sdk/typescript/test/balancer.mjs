@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Ballast } from "ballastdb";
+import { BalancerWatchdog } from "../dist/balancer.js";
 import { Members } from "../dist/members.js";
+import { Latency } from "../dist/watchdog.js";
 import { funded, proxy, until } from "./support.mjs";
 
 const saySilent = (outgoing, count) => outgoing.writeHead(200, { "Ballast-Silent-Members": count }).end("{}");
@@ -51,4 +53,11 @@ test("with one URL, stuck requests block no others", async (t) => {
   }
   assert.equal((await client.debit(account, "1.00")).available, "99.00");
   await Promise.all([...stuck.map((x) => x.pass()), ...calls]);
+});
+
+test("with one URL, at most two probes wait for a name server", async () => {
+  let [probes, heldBack] = [0, 0];
+  const balancer = { countSilent: () => new Promise(() => probes++), needsLookup: () => ++heldBack > 0 };
+  await new BalancerWatchdog(balancer, new Latency(80)).wait(until(() => probes + heldBack > 4), new AbortController(), {});
+  assert.equal(probes, 2);
 });

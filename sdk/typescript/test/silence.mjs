@@ -105,7 +105,9 @@ test("with a single URL, the second try outlasts the slow lookup of its name", a
   const start = now();
   t.mock.method(performance, "now", () => start + (now() - start) / 100); // the deadline stays far away
   const slowly = (_name, _options, done) => setTimeout(done, 2200, null, [{ address: "127.0.0.1", family: 4 }]);
+  const { fetch } = globalThis; // a probe would have its own lookup
+  t.mock.method(globalThis, "fetch", (to, init) => (init.headers["Ballast-Probe"] ? Promise.reject(new Error("no probes")) : fetch(to, init)));
   const { mock } = t.mock.method(dns, "lookup", slowly);
   await new Ballast({ url: url.replace("127.0.0.1", "localhost"), timeoutMs: 4000 }).getClock();
-  assert.ok(mock.callCount() <= 6, `${mock.callCount()} lookups`); // each try has up to two probes
+  assert.ok(mock.callCount() <= 2, `${mock.callCount()} lookups`);
 });
