@@ -42,8 +42,8 @@ type connection struct {
 	received atomic.Pointer[time.Time]
 }
 
-// acquire returns a connection to an address: shared, unless that is nil. It does not wait until the
-// connection is established.
+// acquire returns a connection to an address: shared, unless that is nil. It does not wait until
+// the connection is established.
 func (p *connections) acquire(endpoint string, shared *connection) (*connection, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -3,9 +3,9 @@ package client
 import "google.golang.org/grpc/connectivity"
 
 // Behind a balancer, the leader's own address may be out of reach. The client then asks the member
-// that named this leader to forward its calls. gRPC keeps trying the leader's address meanwhile, and
-// forwarding stops when the leader answers there. After an election, the client first tries the new
-// leader's own address.
+// that named this leader to forward its calls. gRPC keeps trying the leader's address meanwhile,
+// and forwarding stops when the leader answers there. After an election, the client first tries the
+// new leader's own address.
 
 // route is what a link leads to.
 type route struct {

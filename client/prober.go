@@ -20,8 +20,8 @@ const (
 	slowProbes = 500 * time.Millisecond
 	// lingerFor is how long a prober outlasts its tries, for the sake of the next call.
 	lingerFor = 250 * time.Millisecond
-	// forwardAfter is how long a leader may be silent while its followers still hear it. After that,
-	// calls go through a follower.
+	// forwardAfter is how long a leader may be silent while its followers still hear it. After
+	// that, calls go through a follower.
 	forwardAfter = time.Second
 	// uploadPerByte allows for links as narrow as 0.5 Mbit/s.
 	uploadPerByte = 16 * time.Microsecond
@@ -185,7 +185,7 @@ func (q *prober) isReplaced(p *probe, silent time.Duration) bool {
 	if silent > 0 { // if the named leader is silent too, the endpoint may be its other address
 		return !q.link.isConnected() || p.hearsLeader(silent)
 	}
-	// A member that answers redirects the tries itself, unless it forwards them or has missed a term.
+	// A member that answers redirects the tries, unless it forwards them or has missed a term.
 	return q.link.leader != "" || q.alive && p.status.Load().GetTerm() > q.term
 }
 

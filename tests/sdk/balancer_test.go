@@ -47,12 +47,14 @@ func (s *scenario) awaitProbes(url string, inARow int, silent string) {
 	must(s.t, until(s.t, silent+" members are silent", func(ctx context.Context) error {
 		for range inARow {
 			request, _ := http.NewRequestWithContext(ctx, http.MethodGet, url+"/v1/clock", nil) // it is valid
-			request.Header, request.Close = http.Header{"Authorization": {"Bearer " + s.bank.token}, "Ballast-Probe": {"1"}}, true
+			request.Header = http.Header{"Authorization": {"Bearer " + s.bank.token}, "Ballast-Probe": {"1"}}
+			request.Close = true
 			response, err := caller.Do(request)
 			if err != nil {
 				return err
 			}
-			if response.Body.Close(); response.Header.Get("Ballast-Silent-Members") != silent {
+			response.Body.Close()
+			if response.Header.Get("Ballast-Silent-Members") != silent {
 				return fmt.Errorf("the answer is %s, with %v", response.Status, response.Header)
 			}
 		}

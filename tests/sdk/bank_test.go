@@ -107,6 +107,7 @@ type customer struct {
 	account string
 
 	references atomic.Int64
+	answered   atomic.Bool
 	mu         sync.Mutex
 	changes    []change
 	slowest    time.Duration
@@ -147,12 +148,15 @@ var (
 // change makes a call with a reference of its own, by which audit finds it in the books.
 func (c *customer) change(d *driver, what call) answer {
 	what.Account, what.Reference = c.account, fmt.Sprint("call-", c.references.Add(1))
-	begun := time.Now()
+	hasStarted, begun := c.answered.Load(), time.Now()
 	a := d.do(what)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.changes = append(c.changes, change{what, a})
-	c.slowest = max(c.slowest, time.Since(begun))
+	c.answered.Store(true)
+	if hasStarted { // the first calls wait for the driver's start
+		c.slowest = max(c.slowest, time.Since(begun))
+	}
 	return a
 }
 

@@ -62,7 +62,9 @@ func startNext(t *testing.T, project string, env []string) string {
 	address := freeAddress(t)
 	host, port, _ := strings.Cut(address, ":")
 	server := exec.CommandContext(t.Context(), "node", next, "start", "-H", host, "-p", port)
-	server.Dir, server.Env, server.Stderr = project, sh.env, t.Output()
+	server.Dir = project
+	server.Env = sh.env
+	server.Stderr = t.Output()
 	must(t, server.Start())
 	t.Cleanup(func() { _ = server.Wait() }) // the test's context has killed it
 	awaitListener(t, address)

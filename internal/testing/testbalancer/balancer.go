@@ -19,8 +19,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
-// The kinds of balancers. TCP has no health checks, like a Kubernetes Service whose pods still count
-// as ready.
+// The kinds of balancers. TCP has no health checks, like a Kubernetes Service whose pods still
+// count as ready.
 const (
 	Nginx   = "nginx"
 	HAProxy = "haproxy"

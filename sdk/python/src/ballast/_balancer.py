@@ -51,6 +51,7 @@ class BalancerWatchdog:
         patience = self._peers.patience(heartbeat)
         backoff = self._peers.least_patience * 2**resends if resends < MAX_RESENDS else math.inf
         wait = _Wait(anyio.CancelScope(), begun + backoff, on_overtaken)
+        timer: asyncio.TimerHandle
 
         def check() -> None:
             nonlocal timer
