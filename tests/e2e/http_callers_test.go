@@ -82,8 +82,8 @@ func (w *web) callers(ctx context.Context, token string, dies *testcluster.Membe
 	if w.generatedForPython(ctx, folder) {
 		run(debianPython, write("credit-by-grpc.py", exampleOf(w.t, "import time\nfrom decimal", "\nsubmit(",
 			"127.0.0.1:7401", dies.ClientAddress, "127.0.0.1:7402", others[0].ClientAddress, "127.0.0.1:7403", others[1].ClientAddress,
-			"grpc.insecure_channel(member)", `grpc.secure_channel(member, grpc.composite_channel_credentials(
-        grpc.ssl_channel_credentials(open("`+w.ca+`", "rb").read()), grpc.access_token_call_credentials("`+token+`")))`)+`
+			"grpc.insecure_channel(member", `grpc.secure_channel(member, grpc.composite_channel_credentials(
+        grpc.ssl_channel_credentials(open("`+w.ca+`", "rb").read()), grpc.access_token_call_credentials("`+token+`"))`)+`
 import sys
 for line in sys.stdin:
     submit(line.strip(), credit=operations.Credit(account="in-usd", amount=units("1.00")))
