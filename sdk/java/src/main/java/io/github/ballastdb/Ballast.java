@@ -1,0 +1,128 @@
+package io.github.ballastdb;
+
+import static io.github.ballastdb.Route.require;
+import static io.github.ballastdb.Threads.now;
+import static java.lang.Math.min;
+
+import io.github.ballastdb.exception.BallastException;
+import io.github.ballastdb.exception.InvalidRequestException;
+import io.github.ballastdb.exception.NotDoneException;
+import io.github.ballastdb.exception.PendingChargeException;
+import io.github.ballastdb.exception.UnknownOutcomeException;
+import io.github.ballastdb.model.AppliedCharge;
+import io.github.ballastdb.param.CreateChargeParams;
+import io.github.ballastdb.param.CreateHoldParams;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+
+/**
+ * A client of one cluster, which needs cluster version 10. Make one, and share it among threads.
+ */
+public final class Ballast extends Routes {
+  private static final int CLUSTER_VERSION = 10;
+  private static final Duration HOLD_TIMEOUT = Duration.ofMinutes(1);
+
+  private final AtomicBoolean versionChecked;
+
+  Ballast(Transport transport, AtomicBoolean versionChecked) {
+    super(transport);
+    this.versionChecked = versionChecked;
+  }
+
+  /** Returns a builder whose defaults come from the environment. */
+  public static BallastBuilder builder() {
+    return new BallastBuilder();
+  }
+
+  /** Makes an id for a change: a UUIDv7. */
+  public static String newId() {
+    UUID random = UUID.randomUUID();
+    long high = System.currentTimeMillis() << 16 | 0x7000 | random.getMostSignificantBits() & 0xfff;
+    return new UUID(high, random.getLeastSignificantBits()).toString();
+  }
+
+  /** Returns a client with the same connections and another timeout. It is cheap. */
+  public Ballast withTimeout(Duration timeout) {
+    return until(after(timeout));
+  }
+
+  /** Opens a hold with a new id. See {@link #hold(CreateHoldParams)}. */
+  public Hold hold(String account, BigDecimal amount) {
+    return hold(CreateHoldParams.builder(account, amount).build());
+  }
+
+  /** Sets money aside for a try block. If it throws, do not start the work. */
+  public Hold hold(CreateHoldParams given) {
+    require(
+        !Boolean.TRUE.equals(given.getInParts()) && !Boolean.TRUE.equals(given.getNoGrants()),
+        "A charge cannot end a hold in parts or without grants. Use createHold and captureHold.");
+    String id = Objects.requireNonNullElseGet(given.getId(), Ballast::newId);
+    Duration timeout = Objects.requireNonNullElse(given.getTimeout(), HOLD_TIMEOUT);
+    require(timeout.toMillis() > 0, "The hold's timeout must be at least a millisecond.");
+    var params = given.toBuilder().setId(id).setTimeout(timeout).build();
+    long deadline = transport.deadline().getAsLong();
+    Ballast opening = until(() -> deadline);
+    // An older cluster would let the work run, and then turn its charge away.
+    if (!versionChecked.get()
+        && opening.getOperation(newId()).getClusterVersion() < CLUSTER_VERSION) {
+      throw clusterTooOld(id, null);
+    }
+    versionChecked.set(true);
+    if (opening.createHold(params).getReplayed()) {
+      try {
+        Hold.extend(opening, params); // this is refused if the hold has ended since
+      } catch (NotDoneException | UnknownOutcomeException e) {
+        throw Call.unknown(id, e); // the exception speaks only of the extension
+      }
+    }
+    return new Hold(this, params);
+  }
+
+  /**
+   * Charges for delivered work, and ends its hold if you name one. The answer says how much the
+   * debt limit has left uncharged.
+   *
+   * @throws PendingChargeException if the cluster has not decided, so that you must repeat it
+   */
+  @Override
+  public AppliedCharge createCharge(CreateChargeParams given) {
+    String job = given.getHold() != null ? given.getHold() : given.getId();
+    var charge = given.toBuilder().setId(job != null ? job : newId()).build();
+    try {
+      return super.createCharge(charge);
+    } catch (InvalidRequestException e) {
+      // An older member names the path. A newer member names the kind of operation.
+      boolean lacksCharges = String.valueOf(e.getProblem().getField()).matches("path|.*charge");
+      throw lacksCharges ? pending(charge, clusterTooOld(charge.getId(), e)) : e;
+    } catch (NotDoneException | UnknownOutcomeException e) {
+      throw pending(charge, e);
+    }
+  }
+
+  static LongSupplier after(Duration timeout) {
+    long millis = min(TimeUnit.MILLISECONDS.convert(timeout), Integer.MAX_VALUE);
+    require(millis > 0, "The timeout must be at least a millisecond.");
+    return () -> now() + millis;
+  }
+
+  private Ballast until(LongSupplier deadline) {
+    var other = new Transport(transport.members(), deadline, transport.hook());
+    return new Ballast(other, versionChecked);
+  }
+
+  private static BallastException pending(CreateChargeParams charge, BallastException cause) {
+    String detail = "Repeat this charge until it is answered: " + Json.GSON.toJson(charge) + ". ";
+    var problem = Json.problem(cause.getCode(), charge.getId(), detail + cause.getMessage());
+    return new PendingChargeException(problem, charge, cause);
+  }
+
+  private static BallastException clusterTooOld(String id, Exception cause) {
+    String detail = "This library needs cluster version 10. Upgrade all members, and raise it.";
+    return new NotDoneException(Json.problem("not_implemented", id, detail), cause);
+  }
+}

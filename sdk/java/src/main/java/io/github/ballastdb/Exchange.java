@@ -1,0 +1,106 @@
+package io.github.ballastdb;
+
+import static io.github.ballastdb.Threads.now;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.JsonObject;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.net.ConnectException;
+import java.security.cert.CertificateException;
+import java.util.concurrent.CompletableFuture;
+
+/** One request to one member, and its answer. */
+final class Exchange {
+  final Member member;
+  int status;
+  boolean replayed;
+  long silentMembers;
+  JsonObject body;
+  private BufferedReader lines;
+  private final CompletableFuture<Void> aborted = new CompletableFuture<>();
+
+  Exchange(Member member) {
+    this.member = member;
+  }
+
+  /**
+   * Waits for the answer, or for the first part of the feed. It throws if that is not Ballast's.
+   */
+  Exchange send(Route.Request request) throws IOException, InterruptedException {
+    final long begun = now();
+    var response = member.send(request);
+    aborted.thenRun(() -> Threads.POOL.submit(() -> close(response.body())));
+    status = response.statusCode();
+    replayed = response.headers().firstValue("Idempotent-Replayed").isPresent();
+    silentMembers = response.headers().firstValueAsLong("Ballast-Silent-Members").orElse(0);
+    String type = response.headers().firstValue("Content-Type").orElse("");
+    if (status == 200 && request.target().startsWith("/v1/feed")) {
+      lines = new BufferedReader(new InputStreamReader(response.body(), UTF_8));
+      return readPart();
+    }
+    String text = new String(response.body().readAllBytes(), UTF_8);
+    boolean isJson = type.startsWith(status == 200 ? "application/json" : "application/problem+");
+    body = isJson ? Json.GSON.fromJson(text, JsonObject.class) : null;
+    if (body == null || status != 200 && !isProblem()) {
+      throw new IOException("status %d, not from Ballast: %.200s".formatted(status, text.strip()));
+    }
+    if (status == 200 && request.target().equals(Route.BATCH)) {
+      JsonObject only = body.getAsJsonArray("answers").get(0).getAsJsonObject();
+      status = only.get("status").getAsInt();
+      replayed = only.get("replayed").getAsBoolean();
+      body = only.getAsJsonObject("body");
+    }
+    if (status < 500) {
+      member.noteAnswer(begun);
+    }
+    return this;
+  }
+
+  /** A proxy's 503 does not say whether the member did the work. */
+  private boolean isProblem() {
+    boolean hasForm = body.has("code") && body.has("detail") && status != 408;
+    return hasForm && (status != 503 || text("code").equals("unavailable"));
+  }
+
+  Exchange readPart() throws IOException {
+    body = Json.GSON.fromJson(lines.readLine(), JsonObject.class);
+    if (body == null || !body.has("link")) {
+      throw new IOException("the feed has ended");
+    }
+    return this;
+  }
+
+  String text(String field) {
+    return body.has(field) ? body.get(field).getAsString() : "";
+  }
+
+  /** Ends a read of the body, which ignores interrupts in Java 17. */
+  void abort() {
+    aborted.complete(null);
+  }
+
+  private static Void close(InputStream stream) throws IOException {
+    stream.close();
+    return null;
+  }
+
+  /** A try has ended without Ballast's own answer. */
+  static final class NoAnswer extends IOException {
+    NoAnswer(Member member, Throwable cause) {
+      super(member.url + ": " + cause + (isUntrusted(cause) ? ". Check BALLAST_CA." : ""), cause);
+    }
+
+    boolean mayHaveArrived() {
+      // With this property, the JDK sends a POST again by itself, and reports only the last try.
+      boolean hidesTries = System.getProperty("jdk.httpclient.enableAllMethodRetry") != null;
+      return hidesTries || !(getCause() instanceof ConnectException || isUntrusted(getCause()));
+    }
+
+    private static boolean isUntrusted(Throwable e) {
+      return e != null && (e instanceof CertificateException || isUntrusted(e.getCause()));
+    }
+  }
+}

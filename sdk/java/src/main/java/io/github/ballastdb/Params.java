@@ -1,0 +1,54 @@
+package io.github.ballastdb;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.Serializable;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/** The fields of a request. They are immutable, so you can send them again. */
+public abstract class Params implements Serializable {
+  private final Map<String, Object> fields;
+
+  protected Params(Map<String, Object> fields) {
+    this.fields = Map.copyOf(fields);
+  }
+
+  /** Returns a copy of the fields, by their names in the HTTP API. */
+  public Map<String, Object> fields() {
+    return new TreeMap<>(fields);
+  }
+
+  @SuppressWarnings("unchecked")
+  protected <T> T get(String name) {
+    return (T) fields.get(name);
+  }
+
+  protected <B extends Builder<B>> B copyTo(B builder) {
+    builder.fields().putAll(fields);
+    return builder;
+  }
+
+  /** Refuses null, because a capture without its amount would take the whole hold. */
+  public abstract static class Builder<B> {
+    private final Map<String, Object> fields = new TreeMap<>();
+
+    protected Map<String, Object> fields() {
+      return fields;
+    }
+
+    @SuppressWarnings("unchecked")
+    protected B set(String name, Object value) {
+      Objects.requireNonNull(value, () -> name + " is null. Give a value, or do not set it.");
+      // Java would send "?" for half of a surrogate pair, so two ids would become one.
+      if (!UTF_8.newEncoder().canEncode(value.toString())) {
+        throw new IllegalArgumentException(name + " has half of a surrogate pair.");
+      }
+      Object copy = value instanceof Map<?, ?> map ? Map.copyOf(map) : value;
+      fields.put(name, value instanceof List<?> list ? List.copyOf(list) : copy);
+      return (B) this;
+    }
+  }
+}

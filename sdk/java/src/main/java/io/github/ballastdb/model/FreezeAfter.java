@@ -1,0 +1,17 @@
+// Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+package io.github.ballastdb.model;
+
+import com.google.gson.annotations.SerializedName;
+import io.github.ballastdb.Model;
+
+/** FreezeAfter is an account's freeze flags after an entry. */
+public final class FreezeAfter extends Model {
+  @SerializedName("frozen") private boolean frozen;
+  @SerializedName("frozen_credits") private boolean frozenCredits;
+
+  /** No debits are accepted. */
+  public boolean getFrozen() { return frozen; }
+
+  /** No credits either. */
+  public boolean getFrozenCredits() { return frozenCredits; }
+}

@@ -1,0 +1,68 @@
+// Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+package io.github.ballastdb.model;
+
+import com.google.gson.annotations.SerializedName;
+import io.github.ballastdb.Model;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Instant;
+
+/** GetTopUpPolicyResponse has an account's policy and the state of its top-ups. */
+public final class GetTopUpPolicyAnswer extends Model {
+  @SerializedName("policy") private SetTopUpPolicy policy;
+  @SerializedName("ledger") private String ledger;
+  @SerializedName("scale") private long scale;
+  @SerializedName("open_top_up") private String openTopUp;
+  @SerializedName("made") private long made;
+  @SerializedName("declines") private long declines;
+  @SerializedName("rests_until") private Instant restsUntil;
+  @SerializedName("looks_at") private Instant looksAt;
+  @SerializedName("counted") private long counted;
+  @SerializedName("summed") private BigDecimal summed;
+  @SerializedName("summed_units") private BigInteger summedUnits;
+  @SerializedName("state") private ReadState state;
+  @SerializedName("paused") private boolean paused;
+  @SerializedName("held_back") private String heldBack;
+
+  public SetTopUpPolicy getPolicy() { return policy; }
+
+  /** The account's ledger. */
+  public String getLedger() { return ledger; }
+
+  /** Scale of the amounts: decimal places of a minor unit. */
+  public long getScale() { return scale; }
+
+  /** Id of the open top-up; empty: there is none. */
+  public String getOpenTopUp() { return openTopUp; }
+
+  /** Top-ups made so far. */
+  public long getMade() { return made; }
+
+  /** Declined in a row. */
+  public long getDeclines() { return declines; }
+
+  /** Log time at which the back-off after a decline ends; if absent: no back-off applies. */
+  public Instant getRestsUntil() { return restsUntil; }
+
+  /** Log time at which the account is checked again because of a back-off or a cap; if absent: no check is
+   * scheduled. */
+  public Instant getLooksAt() { return looksAt; }
+
+  /** What counts against count_cap now. */
+  public long getCounted() { return counted; }
+
+  /** What counts against sum_cap now. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getSummed() { return summed; }
+
+  /** <code>summed</code> in minor units: a whole number. */
+  public BigInteger getSummedUnits() { return summedUnits; }
+
+  public ReadState getState() { return state; }
+
+  /** A top-up was reversed or its grant revoked. None is created until the policy is resumed. */
+  public boolean getPaused() { return paused; }
+
+  /** Why the account has no open top-up although it is below its threshold. Absent: it is not below, or has one.
+   * Known values: paused, unused, frozen, ceiling, back_off, count_cap, sum_cap. */
+  public String getHeldBack() { return heldBack; }
+}

@@ -1,0 +1,88 @@
+// Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+package io.github.ballastdb.model;
+
+import com.google.gson.annotations.SerializedName;
+import io.github.ballastdb.Model;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Instant;
+import java.util.List;
+
+/** An error or a refusal (RFC 9457). */
+public final class Problem extends Model {
+  @SerializedName("title") private String title;
+  @SerializedName("status") private long status;
+  @SerializedName("code") private String code;
+  @SerializedName("detail") private String detail;
+  @SerializedName("field") private String field;
+  @SerializedName("reason") private String reason;
+  @SerializedName("operation") private String operation;
+  @SerializedName("attempt") private Long attempt;
+  @SerializedName("account") private String account;
+  @SerializedName("cap") private RefusingCap cap;
+  @SerializedName("next_allowance_at") private Instant nextAllowanceAt;
+  @SerializedName("asked") private BigDecimal asked;
+  @SerializedName("asked_units") private BigInteger askedUnits;
+  @SerializedName("available") private BigDecimal available;
+  @SerializedName("available_units") private BigInteger availableUnits;
+  @SerializedName("preview") private boolean preview;
+  @SerializedName("top_ups") private List<PreviewedTopUp> topUps = List.of();
+  @SerializedName("ask") private String ask;
+  @SerializedName("oldest_sequence") private Long oldestSequence;
+
+  /** The name of the HTTP status. */
+  public String getTitle() { return title; }
+
+  /** The HTTP status. */
+  public long getStatus() { return status; }
+
+  /** For programs, such as insufficient_funds. */
+  public String getCode() { return code; }
+
+  /** For people: what happened, and what to do. */
+  public String getDetail() { return detail; }
+
+  /** What is wrong in the request. */
+  public String getField() { return field; }
+
+  /** unknown_account if a read is about an account that does not exist, whatever its code. */
+  public String getReason() { return reason; }
+
+  /** The operation's id. */
+  public String getOperation() { return operation; }
+
+  /** The attempt that was refused. */
+  public Long getAttempt() { return attempt; }
+
+  /** The account that a refusal is about. If an account with a parent spends, the level that refused. */
+  public String getAccount() { return account; }
+
+  public RefusingCap getCap() { return cap; }
+
+  /** If funds were lacking, when an allowance next brings credit that could pay. */
+  public Instant getNextAllowanceAt() { return nextAllowanceAt; }
+
+  /** The amount that was refused. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getAsked() { return asked; }
+
+  /** <code>asked</code> in minor units: a whole number. */
+  public BigInteger getAskedUnits() { return askedUnits; }
+
+  /** The most that would have passed. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getAvailable() { return available; }
+
+  /** <code>available</code> in minor units: a whole number. */
+  public BigInteger getAvailableUnits() { return availableUnits; }
+
+  /** True if a preview has this refusal. The preview has not recorded it. */
+  public boolean getPreview() { return preview; }
+
+  /** In a preview, the top-ups that the refusal would open. */
+  public List<PreviewedTopUp> getTopUps() { return topUps; }
+
+  /** GET this path for the outcome of the operation. */
+  public String getAsk() { return ask; }
+
+  /** If entries have expired, the oldest one that is kept. */
+  public Long getOldestSequence() { return oldestSequence; }
+}

@@ -1,0 +1,122 @@
+// Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+package io.github.ballastdb.param;
+
+import io.github.ballastdb.Params;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/** The request of <code>createGrant</code>. */
+public final class CreateGrantParams extends Params {
+  private CreateGrantParams(Map<String, Object> fields) { super(fields); }
+
+  public static Builder builder(String account, BigDecimal amount) { return new Builder().setAccount(account).setAmount(amount); }
+
+  public Builder toBuilder() { return copyTo(new Builder()); }
+
+  public String getAccount() { return get("account"); }
+  public BigDecimal getAmount() { return get("amount"); }
+  public Duration getExpiresIn() { return get("expires_in"); }
+  public Instant getExpiresAt() { return get("expires_at"); }
+  public Long getPriority() { return get("priority"); }
+  public Boolean getFree() { return get("free"); }
+  public BigDecimal getPrice() { return get("price"); }
+  public String getCurrency() { return get("currency"); }
+  public List<String> getOnly() { return get("only"); }
+  public Instant getStartsAt() { return get("starts_at"); }
+  public Duration getWarn() { return get("warn"); }
+  public String getReference() { return get("reference"); }
+  public String getCode() { return get("code"); }
+  public Instant getEventTime() { return get("event_time"); }
+  public Long getIfVersion() { return get("if_version"); }
+  public Boolean getOptimistic() { return get("optimistic"); }
+  public Map<String, String> getIfLabels() { return get("if_labels"); }
+  public String getId() { return get("id"); }
+  public Boolean getRetryRefused() { return get("retry_refused"); }
+
+  public static final class Builder extends Params.Builder<Builder> {
+    private Builder() {}
+
+    /** The account to credit. */
+    public Builder setAccount(String value) { return set("account", value); }
+
+    /** An amount, more than 0. A decimal of the ledger, such as "5.00". */
+    public Builder setAmount(BigDecimal value) { return set("amount", value); }
+
+    /** A duration from its start until it ends, up to 100 years. Without this and <code>expires_at</code> it never
+     * ends. Text with a unit, such as "15m". */
+    public Builder setExpiresIn(Duration value) { return set("expires_in", value); }
+
+    /** When it ends. From that instant on it cannot be spent. Not together with <code>expires_in</code>. */
+    public Builder setExpiresAt(Instant value) { return set("expires_at", value); }
+
+    /** 0 to 100. Grants with a lower number are spent first. Absent: 50. */
+    public Builder setPriority(long value) { return set("priority", value); }
+
+    /** The customer did not pay for it. */
+    public Builder setFree(boolean value) { return set("free", value); }
+
+    /** What the customer paid for the whole grant, more than 0. It never changes what can be spent. Absent: a paid
+     * grant counts at face value. Needs cluster version 4. A decimal of the ledger, such as "5.00". */
+    public Builder setPrice(BigDecimal value) { return set("price", value); }
+
+    /** The currency of <code>price</code>, as a code of ISO 4217 such as "USD". The price then has that currency's
+     * decimals. Empty: it is in the ledger's asset. */
+    public Builder setCurrency(String value) { return set("currency", value); }
+
+    /** Up to 8 codes, each a name or a decimal number: it pays only for charges with one of them. It then pays no
+     * debt, and is in <code>restricted</code> instead of <code>available</code>. This field and the next two need
+     * cluster version 4. */
+    public Builder setOnly(List<String> value) { return set("only", value); }
+
+    /** When it begins. Until then it is in no balance. The ceiling and the number of grants are checked when it is
+     * made, and nothing refuses its start. 0, or a time that has come: at once. */
+    public Builder setStartsAt(Instant value) { return set("starts_at", value); }
+
+    /** A duration: write an entry this long before it ends, if something is left then. If it lasts less than that,
+     * the entry is written at its start. Text with a unit, such as "15m". */
+    public Builder setWarn(Duration value) { return set("warn", value); }
+
+    /** The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+     * characters. */
+    public Builder setReference(String value) { return set("reference", value); }
+
+    /** The caller's own classification of the entry: a number, or a name that it has in the ledger. */
+    public Builder setCode(String value) { return set("code", value); }
+
+    /** The caller's own classification of the entry: a number, or a name that it has in the ledger. */
+    public Builder setCode(long value) { return set("code", Long.toString(value)); }
+
+    /** When the business event happened. The caller defines its meaning. If absent: not given. */
+    public Builder setEventTime(Instant value) { return set("event_time", value); }
+
+    /** Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+     * transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's
+     * account. A reversal checks the account that it debits, or the other one if that is a system account. Other
+     * operations check the account that they name. Changes by earlier operations of the same group count. Not
+     * allowed when creating a ledger or an account. */
+    public Builder setIfVersion(long value) { return set("if_version", value); }
+
+    /** The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for
+     * all tries. <code>if_version</code> is then not part of the content, so a try after one that took effect
+     * gets the first answer. VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation
+     * of a group. Needs cluster version 3. */
+    public Builder setOptimistic(boolean value) { return set("optimistic", value); }
+
+    /** Apply the operation only if the account has all of these labels, at most 16. Otherwise it is refused as
+     * LABEL_MISMATCH. The account is the one that <code>if_version</code> checks, and changes by earlier
+     * operations of the same group count. This field is not content, so a retry may differ in it. A charger may
+     * not set it. Needs cluster version 7. */
+    public Builder setIfLabels(Map<String, String> value) { return set("if_labels", value); }
+
+    /** Names the change, which takes effect once. Default: a new UUIDv7. */
+    public Builder setId(String value) { return set("id", value); }
+
+    /** If this id was refused before, make another attempt. */
+    public Builder setRetryRefused(boolean value) { return set("retry_refused", value); }
+
+    public CreateGrantParams build() { return new CreateGrantParams(fields()); }
+  }
+}

@@ -1,0 +1,37 @@
+// Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+package io.github.ballastdb.param;
+
+import io.github.ballastdb.Params;
+import java.util.Map;
+
+/** The request of <code>listHolds</code>. */
+public final class ListHoldsParams extends Params {
+  private ListHoldsParams(Map<String, Object> fields) { super(fields); }
+
+  public static Builder builder(String account) { return new Builder().setAccount(account); }
+
+  public Builder toBuilder() { return copyTo(new Builder()); }
+
+  public String getAccount() { return get("account"); }
+  public Long getPageSize() { return get("page_size"); }
+  public String getPageToken() { return get("page_token"); }
+  public String getConsistency() { return get("consistency"); }
+
+  public static final class Builder extends Params.Builder<Builder> {
+    private Builder() {}
+
+    /** The account. */
+    public Builder setAccount(String value) { return set("account", value); }
+
+    /** 1 to 1,000; 0: 100. */
+    public Builder setPageSize(long value) { return set("page_size", value); }
+
+    /** From the previous page. Empty: the first. */
+    public Builder setPageToken(String value) { return set("page_token", value); }
+
+    /** How fresh the answer must be. Known values: linearizable, stale. */
+    public Builder setConsistency(String value) { return set("consistency", value); }
+
+    public ListHoldsParams build() { return new ListHoldsParams(fields()); }
+  }
+}

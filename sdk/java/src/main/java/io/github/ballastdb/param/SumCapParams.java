@@ -1,0 +1,31 @@
+// Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+package io.github.ballastdb.param;
+
+import io.github.ballastdb.Params;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.Map;
+
+/** A part of a request. */
+public final class SumCapParams extends Params {
+  private SumCapParams(Map<String, Object> fields) { super(fields); }
+
+  public static Builder builder(Duration window, BigDecimal limit) { return new Builder().setWindow(window).setLimit(limit); }
+
+  public Builder toBuilder() { return copyTo(new Builder()); }
+
+  public Duration getWindow() { return get("window"); }
+  public BigDecimal getLimit() { return get("limit"); }
+
+  public static final class Builder extends Params.Builder<Builder> {
+    private Builder() {}
+
+    /** A duration, 1 second to 400 days. Text with a unit, such as "15m". */
+    public Builder setWindow(Duration value) { return set("window", value); }
+
+    /** The highest sum, at least 0. A decimal of the ledger, such as "5.00". */
+    public Builder setLimit(BigDecimal value) { return set("limit", value); }
+
+    public SumCapParams build() { return new SumCapParams(fields()); }
+  }
+}
