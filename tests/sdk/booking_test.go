@@ -26,7 +26,7 @@ func (s *shop) newPlay(t *testing.T, l library, balance int64, env ...string) *p
 func TestBusyAccountPaysAtLeastItsHold(t *testing.T) {
 	t.Parallel()
 	s := openShop(t, testcluster.Options{Members: 1})
-	for _, l := range libraries(t) {
+	for _, l := range withJava(t, libraries(t)) {
 		p := s.newPlay(t, l, 10_000_00)
 		p.begin("job", "8000.00", lasts, done)
 		ctx, stop := context.WithCancel(t.Context())

@@ -24,12 +24,22 @@ type story struct {
 	directory bool
 	// needsCharges leaves the story out before cluster version 10.
 	needsCharges bool
-	// needsDecimals leaves it out for Go, which counts in minor units.
+	// needsDecimals leaves it out for Go, which counts in minor units, and for Java, which never
+	// rounds a cost.
 	needsDecimals bool
+	// needsQueue leaves it out for Java, which has no meters and keeps no charges. So does env.
+	needsQueue bool
 	// The parts run before, during and after an outage of the whole cluster.
 	before, during, after func(*play)
 	// posted is the balance at the end, and uncharged is what the library has reported by then.
 	posted, uncharged string
+}
+
+func (s story) suits(l library, version uint32) bool {
+	if l.name == "java" {
+		return !s.needsDecimals && !s.needsQueue && s.env == nil
+	}
+	return (!s.needsCharges || version != beforeCharges) && (!s.needsDecimals || l.speaksHTTP())
 }
 
 // TestCharges takes one cluster version after the other, because each starts many workers.
@@ -43,12 +53,15 @@ func TestCharges(t *testing.T) {
 // have the role charger.
 func playStories(t *testing.T, version uint32) []*play {
 	all := libraries(t)
+	if version != beforeCharges {
+		all = withJava(t, all)
+	}
 	s := openShopAt(t, testcluster.Options{Members: 1, TLS: true, Clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)}, version)
 	var plays []*play
 	for _, l := range all {
 		shared := l.start(t, chargeTimeout, s.env...)
 		for i, story := range stories {
-			if story.needsCharges && version == beforeCharges || story.needsDecimals && !l.speaksHTTP() {
+			if !story.suits(l, version) {
 				continue
 			}
 			p := &play{story: story, shop: s, title: l.name + "/" + story.name, account: fmt.Sprint(l.name, "-", i), worker: shared}
@@ -61,6 +74,9 @@ func playStories(t *testing.T, version uint32) []*play {
 				p.worker = p.start()
 			}
 			p.worker.awaitEmptyQueue(t) // it has started
+			if l.name == "java" {
+				p.worker.awaitConnection(t)
+			}
 			s.open(t, p.account, "usd", 1_00, 50)
 			plays = append(plays, p)
 		}

@@ -23,8 +23,9 @@ func compareEntries(t *testing.T, plays []*play) {
 	}
 }
 
-// varyingID matches a UUID, a hashed id, and the longest name.
-var varyingID = regexp.MustCompile(`[0-9a-f]{64}|[0-9a-f]{8}-[0-9a-f-]{27}|n{200,}`)
+// varyingID matches a UUID, a hashed id, and the longest name. It also matches the id under which
+// Java ends a free block, where the other libraries use a UUID.
+var varyingID = regexp.MustCompile(`[0-9a-f]{64}|[0-9a-f]{8}-[0-9a-f-]{27}|n{200,}|ACCOUNT-free/no-charge`)
 
 // history returns the account's entries as text, without what depends on the other plays.
 func (p *play) history(t *testing.T) string {

@@ -66,10 +66,7 @@ func decodePaths(s *scenario) {
 	url := startNginx(s.t, location) + "/ballast"
 	for i, d := range s.connect(func() string { return url }, s.bank.token, patience) {
 		c := s.customers[i]
-		dots := "."
-		if c.library.name == "python" { // the libraries share one space of ids
-			dots = ".."
-		}
+		dots := map[string]string{"typescript": ".", "python": "..", "java": "../."}[c.library.name] // they share one space of ids
 		for _, id := range []string{c.account, c.account + "//x/../y", c.library.name + ` 50%2F?#\;ü`, dots} {
 			if a := c.change(d, call{Call: "hold", ID: id, Amount: "1.00", Timeout: "10m", Capture: "0.40"}); a.Outcome != done {
 				s.t.Errorf("%s: the hold %q: %+v", c.library.name, id, a)

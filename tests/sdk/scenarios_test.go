@@ -18,7 +18,7 @@ import (
 // which an error said that it was refused or not done.
 func TestScenarios(t *testing.T) {
 	t.Parallel()
-	all := libraries(t)
+	all := withJava(t, libraries(t))
 	b := openBank(t)
 	for _, test := range []struct {
 		name string

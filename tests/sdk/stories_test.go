@@ -22,7 +22,7 @@ func (p *play) longestName() string { return strings.Repeat("n", 255-len(p.id(""
 // stories is the one list of what every library must do about charges.
 var stories = []story{
 	{
-		name: "a meter's steps are no duplicates", posted: "0.65",
+		name: "a meter's steps are no duplicates", needsQueue: true, posted: "0.65",
 		before: func(p *play) {
 			p.meter("0.10", lasts, done)
 			for range 7 {
@@ -40,7 +40,7 @@ var stories = []story{
 		},
 	},
 	{
-		name: "a final cost above the balance", posted: "-0.25",
+		name: "a final cost above the balance", needsQueue: true, posted: "-0.25",
 		before: func(p *play) {
 			p.meter("0.10", lasts, done)
 			p.add("0.05", done)
@@ -50,7 +50,7 @@ var stories = []story{
 		},
 	},
 	{
-		name: "a final cost above the debt limit", posted: "-0.50", uncharged: "0.55",
+		name: "a final cost above the debt limit", needsQueue: true, posted: "-0.50", uncharged: "0.55",
 		before: func(p *play) {
 			p.meter("0.10", lasts, done)
 			p.add("0.05", done)
@@ -59,7 +59,7 @@ var stories = []story{
 		},
 	},
 	{
-		name: "a final cost after the end", posted: "0.70",
+		name: "a final cost after the end", needsQueue: true, posted: "0.70",
 		before: func(p *play) {
 			p.meter("0.10", lasts, done)
 			p.close()
@@ -67,7 +67,7 @@ var stories = []story{
 		},
 	},
 	{
-		name: "a cap reports only a real refusal", posted: "0.75",
+		name: "a cap reports only a real refusal", needsQueue: true, posted: "0.75",
 		before: func(p *play) {
 			p.operate(p.shop.operator.SetVelocity(p.t.Context(), p.account, []client.Cap{{Limit: 25, Window: 24 * time.Hour}}))
 			p.meter("0.20", lasts, done)
@@ -202,11 +202,11 @@ var stories = []story{
 		},
 	},
 	{
-		name: "an outage refuses new work", posted: "1.00",
+		name: "an outage refuses new work", needsQueue: true, posted: "1.00",
 		during: func(p *play) { p.meter("0.10", lasts, notDone) },
 	},
 	{
-		name: "a stream ends during an outage", posted: "0.60",
+		name: "a stream ends during an outage", needsQueue: true, posted: "0.60",
 		before: func(p *play) {
 			p.meter("0.50", lasts, done)
 			p.add("0.40", done)
@@ -215,7 +215,7 @@ var stories = []story{
 		after:  func(p *play) { p.equal("captures", p.entries(ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED), 1) },
 	},
 	{
-		name: "an outage stops a stream, whose hold expires", posted: "0.60",
+		name: "an outage stops a stream, whose hold expires", needsQueue: true, posted: "0.60",
 		before: func(p *play) { p.meter("0.50", expires, done) },
 		during: func(p *play) {
 			p.add("0.40", done)
@@ -224,7 +224,7 @@ var stories = []story{
 		after: func(p *play) { p.equal("found by the reference", p.found("stream"), 40) },
 	},
 	{
-		name: "the caller's id finds a late charge", posted: "0.70",
+		name: "the caller's id finds a late charge", needsQueue: true, posted: "0.70",
 		before: func(p *play) { p.begin("job", "0.50", expires, done) },
 		during: func(p *play) {
 			p.finish("job", "0.30", pending)
@@ -269,7 +269,7 @@ var stories = []story{
 		},
 	},
 	{
-		name: "two workers take over from a killed one", directory: true, posted: "0.70",
+		name: "two workers take over from a killed one", directory: true, needsQueue: true, posted: "0.70",
 		before: func(p *play) { p.begin("job", "0.50", expires, done) },
 		during: func(p *play) {
 			p.finish("job", "0.30", pending)

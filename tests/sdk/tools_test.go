@@ -1,5 +1,5 @@
-// Package sdk tests the libraries for Python and TypeScript. It runs the same scenarios with faults
-// through both and the Go client, runs each library's own tests, and installs their packages.
+// Package sdk tests the libraries for Python, TypeScript and Java. It runs the same scenarios with
+// faults through these and the Go client, runs each library's own tests, and installs its package.
 package sdk
 
 import (

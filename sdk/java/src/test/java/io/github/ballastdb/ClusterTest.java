@@ -1,0 +1,220 @@
+package io.github.ballastdb;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.ballastdb.exception.InsufficientFundsException;
+import io.github.ballastdb.exception.InvalidRequestException;
+import io.github.ballastdb.exception.NotDoneException;
+import io.github.ballastdb.exception.UnknownAccountException;
+import io.github.ballastdb.model.Account;
+import io.github.ballastdb.model.WatchAnswer;
+import io.github.ballastdb.param.AdvanceClockParams;
+import io.github.ballastdb.param.CapParams;
+import io.github.ballastdb.param.CaptureHoldParams;
+import io.github.ballastdb.param.CreateAccountParams;
+import io.github.ballastdb.param.CreateHoldParams;
+import io.github.ballastdb.param.DebitParams;
+import io.github.ballastdb.param.FindParams;
+import io.github.ballastdb.param.GetReportParams;
+import io.github.ballastdb.param.GetRevenueParams;
+import io.github.ballastdb.param.GetStatementParams;
+import io.github.ballastdb.param.ListAccountsParams;
+import io.github.ballastdb.param.Operation;
+import io.github.ballastdb.param.PreviewParams;
+import io.github.ballastdb.param.SetAllowanceParams;
+import io.github.ballastdb.param.SetCapsParams;
+import io.github.ballastdb.param.SetLabelsParams;
+import io.github.ballastdb.param.WatchParams;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/**
+ * Calls a real cluster, which TestJava in tests/sdk starts with a test clock and the ledger usd.
+ */
+@EnabledIfSystemProperty(named = "ballast.test.url", matches = ".+")
+@Timeout(120)
+class ClusterTest {
+  private static final BigDecimal ONE = new BigDecimal("1.00");
+
+  private final BallastBuilder options =
+      Ballast.builder().setUrl(System.getProperty("ballast.test.url"));
+  private final Ballast ballast = options.build();
+  private final String account = "ü +/" + Ballast.newId();
+
+  @BeforeEach
+  void openAccount() {
+    ballast.createAccount(CreateAccountParams.builder(account).setLedger("usd").build());
+    ballast.credit(account, new BigDecimal("1E+1"));
+  }
+
+  private void assertAvailable(String wanted) {
+    assertEquals(new BigDecimal(wanted), ballast.getAccount(account).getAvailable());
+  }
+
+  private DebitParams.Builder debit(String id) {
+    return DebitParams.builder(account, ONE).setId(id);
+  }
+
+  @Test
+  void idsKeepTheirLetters() {
+    for (String id : List.of("fee-münster", "fee-mönster", "料金😀", ".", "..", "-", "a+b $1 {id}")) {
+      assertEquals(id, ballast.debit(debit(id).build()).getOperation());
+      assertTrue(ballast.debit(debit(id).build()).getReplayed());
+      assertEquals(id, ballast.getOperation(id).getEntry().getOperationId());
+    }
+    assertAvailable("3.00");
+  }
+
+  @Test
+  void slipsMoveNothing() {
+    for (String id : List.of("", "fee ", "😀".substring(0, 1))) {
+      assertThrows(IllegalArgumentException.class, () -> ballast.debit(debit(id).build()));
+    }
+    assertThrows(NullPointerException.class, () -> CaptureHoldParams.builder("h").setAmount(null));
+    assertThrows(
+        InvalidRequestException.class,
+        () -> ballast.createCharge(account, new BigDecimal("0.405")));
+    var nobody = ListAccountsParams.builder().setLabels(Map.of()).build();
+    assertThrows(IllegalArgumentException.class, () -> ballast.listAccounts(nobody).iterator());
+    var reserved = CreateHoldParams.builder(account, ONE).setNoGrants(true).build();
+    assertThrows(IllegalArgumentException.class, () -> ballast.hold(reserved));
+    assertThrows(UnknownAccountException.class, () -> ballast.getStatement("nobody").iterator());
+    assertAvailable("10.00");
+  }
+
+  @Test
+  void refusalIsFinalUntilAnotherAttempt() {
+    var dear = debit(account).setAmount(new BigDecimal("11"));
+    var refusal = assertThrows(InsufficientFundsException.class, () -> ballast.debit(dear.build()));
+    assertEquals(account, refusal.getId());
+    assertFalse(refusal.getMessage().contains("Idempotency"), refusal.getMessage());
+    dear.setRetryRefused(true);
+    assertThrows(InsufficientFundsException.class, () -> ballast.debit(dear.build()));
+    ballast.credit(account, ONE);
+    assertTrue(ballast.debit(dear.build()).getAttempt() >= 3);
+    assertTrue(ballast.debit(dear.build()).getReplayed());
+    assertAvailable("0.00");
+  }
+
+  @Test
+  void groupsAndPreviewsTakeTheRequestsOfRoutes() {
+    var caps = List.of(CapParams.builder(Duration.ofMinutes(1501), BigDecimal.TEN).build());
+    var labels = Map.of("name", account);
+    var operations =
+        List.of(
+            Operation.debit(DebitParams.builder(account, ONE).setCode(7).build()),
+            Operation.setLabels(SetLabelsParams.builder(account).setLabels(labels).build()),
+            Operation.setVelocity(SetCapsParams.builder(account).setCaps(caps).build()));
+    assertTrue(ballast.preview(operations).getPreview());
+    var garbled = PreviewParams.builder(operations).setId("ü").build();
+    assertThrows(IllegalArgumentException.class, () -> ballast.preview(garbled));
+    assertAvailable("10.00");
+    long sequence = ballast.submitGroup(operations).getOperations().get(0).getSequence();
+    assertEquals(7, ballast.getEntry(sequence).getCode());
+    var found = ballast.listAccounts(ListAccountsParams.builder().setLabels(labels).build());
+    assertEquals(List.of(account), found.stream().map(Account::getId).toList());
+    assertEquals(
+        Duration.ofMinutes(1501),
+        ballast.getAccount(account).getCaps().get(0).getCap().getWindow());
+  }
+
+  @Test
+  void answersOfOtherRoutesCanBeRead() {
+    Instant before = ballast.getClock().getTime();
+    var step = AdvanceClockParams.builder().setBy(Duration.ofMillis(1)).build();
+    assertEquals(before.plusMillis(1), ballast.advanceClock(step).getTime());
+    assertEquals("sms", ballast.nameCode("usd", 9, "sms").getName());
+    ballast.setAllowance(
+        SetAllowanceParams.builder(account).setAmount(ONE).setEvery("month").setPrice(ONE).build());
+    assertEquals(ONE, ballast.getAllowance(account).getAllowance().getAmount());
+    assertEquals(ONE, ballast.listGrants(account).iterator().next().getPrice());
+    assertEquals(new BigDecimal("11.00"), ballast.getBudget(account).getSpendable());
+    assertTrue(ballast.getActivity(account).iterator().hasNext());
+    var report = GetReportParams.builder("usd").setMonth("2027-01").setAccounts(List.of(account));
+    assertEquals(1, ballast.getReport(report.build()).getAccounts().size());
+    var revenue = GetRevenueParams.builder("usd").setMonth("2027-01").build();
+    assertEquals("USD", ballast.getRevenue(revenue).getCurrencies().get(0).getCurrency());
+  }
+
+  @Test
+  void listsFetchOnlyThePagesThatAreRead() {
+    for (int i = 0; i < 5; i++) {
+      ballast.debit(debit(account + i).setReference(account).build());
+    }
+    var calls = new AtomicInteger();
+    Ballast counted =
+        options.setAroundCall((name, id, owner, next) -> calls.incrementAndGet()).build();
+    var statement =
+        counted.getStatement(
+            GetStatementParams.builder(account).setPageSize(2).setForward(true).build());
+    assertEquals("account_created", statement.iterator().next().getKind());
+    assertEquals(1, calls.get());
+    assertEquals(7, statement.stream().count());
+    var found = ballast.find(FindParams.builder(account).setPageSize(2).build());
+    assertEquals(5, found.getEntries().size());
+    assertFalse(found.getIncomplete());
+  }
+
+  @Test
+  void holdIsExtendedAndThenVoidedEvenAfterAnInterrupt() {
+    var params = CreateHoldParams.builder(account, ONE).setTimeout(Duration.ofMillis(300)).build();
+    var extensions =
+        WatchParams.builder().setAccounts(List.of(account)).setKinds(List.of("hold_extended"));
+    try (Hold hold = ballast.hold(params);
+        Feed feed = ballast.watch(extensions.build())) {
+      for (int seen = 0; seen < 2; ) {
+        seen += feed.iterator().next().getEntries().size();
+      }
+      assertEquals("open", ballast.getHold(hold.getId()).getState());
+      Thread.currentThread().interrupt();
+    }
+    assertTrue(Thread.interrupted());
+    assertAvailable("10.00");
+  }
+
+  @Test
+  void chargeAfterItsBlockIsBookedOnce() {
+    Hold hold = ballast.hold(account, BigDecimal.TEN);
+    try (hold) {
+      assertThrows(InvalidRequestException.class, () -> hold.charge(new BigDecimal("1.001")));
+    }
+    assertAvailable("10.00");
+    assertEquals(hold.charge(ONE).getSequence(), hold.charge(ONE).getSequence());
+    assertAvailable("9.00");
+  }
+
+  @Test
+  void feedContinuesFromStoredPosition() {
+    WatchAnswer stored;
+    try (Feed feed = ballast.watch(WatchParams.builder().setFromNow(true).build())) {
+      stored = feed.iterator().next();
+    }
+    ballast.debit(debit(account).build());
+    var position = WatchParams.builder().setAfterSequence(stored.getSequence());
+    Feed feed = ballast.watch(position.setAfterLink(stored.getLink()).build());
+    var ids = new ArrayList<String>();
+    for (WatchAnswer part : feed) {
+      part.getEntries().forEach(entry -> ids.add(entry.getOperationId()));
+      if (!ids.isEmpty()) {
+        Threads.POOL.execute(feed::close);
+      }
+    }
+    assertEquals(List.of(account), ids);
+    Feed foreign = ballast.watch(position.setAfterLink("1").build());
+    assertEquals(
+        "out_of_range",
+        assertThrows(NotDoneException.class, () -> foreign.iterator().next()).getCode());
+  }
+}
