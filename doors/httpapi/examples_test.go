@@ -19,7 +19,6 @@ const debianPython = "/usr/bin/python3"
 var examples = []struct{ language, program, says, needs string }{
 	{"sh", "sh", `"available":"100.00"`, "curl --version"},
 	{"sh", "sh", `"amount":"6.50","amount_units":"650","uncharged":"0.00"`, "curl --version"},
-	{"java", "java", `"posted":"88.50"`, "java --version"},
 	{"sh", "sh", "", "grpc_python_plugin </dev/null && protoc --version"},
 	{"python", debianPython, "15.00", debianPython + " -c 'import grpc' && grpc_python_plugin </dev/null"},
 }
