@@ -88,7 +88,7 @@ func TestTailsLeaveATableAndATrace(t *testing.T) {
 func TestWrongFlagsAreNamed(t *testing.T) {
 	for _, line := range []string{
 		"kinds --rounds 0", "tails --rate 0", "tails --rate most", "tails --beside etcd", "tails --steady -1s",
-		"snapshots --accounts 0", "history --debits 5", "failover --callers java",
+		"snapshots --accounts 0", "history --debits 5", "failover --callers cobol",
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
 		"storm --ballastd go --ballastd go", "cost --operations 0",
 	} {

@@ -46,7 +46,7 @@ type callerTools struct {
 func (c *callerTools) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.ballast, "ballast", "bin/ballast", "the `path` of the command line")
 	cmd.Flags().StringVar(&c.python, "python", "python3", "the `path` of a Python that has httpx")
-	cmd.Flags().StringVar(&c.sdk, "sdk", "sdk", "the `folder` of the libraries for Python and TypeScript, which must be built")
+	cmd.Flags().StringVar(&c.sdk, "sdk", "sdk", "the `folder` of the libraries for Python, TypeScript and Java, which must be built")
 }
 
 // credit adds one unit to the first account.
@@ -64,6 +64,7 @@ func callerKinds() []callerKind {
 		{"go", "Go", connectGo},
 		{"python", "Python", connectPython},
 		{"typescript", "TypeScript", connectNode},
+		{"java", "Java", connectJava},
 	}
 	return slices.Concat(libraries, []callerKind{
 		{"cli", "the command line", connectCommandLine},
