@@ -2,6 +2,7 @@
 
 GO        ?= go
 PYTHON    ?= python3
+MVN       ?= mvn
 BIN       := bin
 TOOLBIN   := .cache/bin
 FUZZTIME  ?= 20s
@@ -79,6 +80,7 @@ bench-tails: build-bench ## Measure the slowest calls under a steady load, besid
 .PHONY: bench-failover
 bench-failover: build-bench sdk/typescript/node_modules/.package-lock.json ## Time every kind of caller when a member is lost: make bench-failover ARGS="--etcd PATH"
 	@npm run --silent --prefix sdk/typescript build
+	@.ci/mvn --quiet -f sdk/java test-compile
 	@exec unshare -rn $(BIN)/ballastbench failover --ballast $(BIN)/ballast --python $(PYTHON) $(ARGS)
 
 .PHONY: bench-check
@@ -220,7 +222,7 @@ proto-image: proto-tools ## Bless the wire as it is now; needs a CHANGELOG line
 proto-check: proto-tools ## Generated Go current, lint, nothing broken since the committed image
 	@$(GO) build -o $(TOOLBIN)/ ./tools/protocheck && PATH=$(CURDIR)/$(TOOLBIN):$$PATH $(TOOLBIN)/protocheck
 
-# ---- the libraries for Python and TypeScript; make test-all runs their tests too ----
+# ---- the libraries for Python, TypeScript and Java; make test-all runs their tests too ----
 
 NODE_MODULES := sdk/typescript/node_modules/.package-lock.json
 
@@ -228,24 +230,40 @@ $(NODE_MODULES): sdk/typescript/package-lock.json
 	npm ci --prefix sdk/typescript
 
 .PHONY: sdk
-sdk: $(NODE_MODULES) ## The Python wheel and the npm tarball in dist/; needs hatchling, build and npm
+sdk: $(NODE_MODULES) ## The Python wheel, the npm tarball and the jar in dist/; needs hatchling, build, npm and Maven
 	$(PYTHON) -m build --no-isolation --wheel --outdir dist sdk/python
 	cd sdk/typescript && npm pack --pack-destination ../../dist
+	rm -rf sdk/java/target
+	$(MVN) --quiet -f sdk/java -Dmaven.test.skip package
+	cp sdk/java/target/ballastdb-*.jar dist/
 
 .PHONY: sdk-types
-sdk-types: ## Generate Python's types and methods from docs/openapi.json; TypeScript's build does that by itself
+sdk-types: ## Generate Python's and Java's types and methods from docs/openapi.json; TypeScript's build does that by itself
 	$(PYTHON) sdk/python/generate.py
+	$(PYTHON) sdk/java/generate.py
 
 .PHONY: test-sdk
-test-sdk: $(NODE_MODULES) ## Test both libraries on real clusters; skips a library whose tools are not installed
+test-sdk: $(NODE_MODULES) ## Test the libraries on real clusters; skips a library whose tools are not installed
 	@$(MAKE) --no-print-directory test-all ARGS='$(ARGS) ./tests/sdk'
 
 .PHONY: lint-sdk
-lint-sdk: $(NODE_MODULES) ## ruff and mypy, eslint and tsc
+lint-sdk: $(NODE_MODULES) lint-java ## ruff and mypy, eslint and tsc, and the linters for Java
 	$(PYTHON) -m ruff check sdk/python examples
 	$(PYTHON) -m ruff format --check sdk/python examples
 	cd sdk/python && $(PYTHON) -m mypy
 	npm run --silent --prefix sdk/typescript lint
+
+JAVA_BY_HAND = $$(grep -rL --include='*.java' '^// Generated' sdk/java/src sdk/java/bench tests/sdk/testdata)
+# A command that runs the linters, if they are not on PATH: micromamba run -p DIR
+JAVA_LINT_IN ?=
+
+.PHONY: lint-java
+lint-java: ## google-java-format and checkstyle, and ruff and mypy for the generator
+	$(JAVA_LINT_IN) google-java-format --dry-run --set-exit-if-changed $(JAVA_BY_HAND)
+	$(JAVA_LINT_IN) checkstyle -c sdk/java/checkstyle.xml $(JAVA_BY_HAND)
+	$(PYTHON) -m ruff check --config sdk/python/pyproject.toml sdk/java
+	$(PYTHON) -m ruff format --config sdk/python/pyproject.toml --check sdk/java/generate.py
+	$(PYTHON) -m mypy --strict --cache-dir .cache/mypy-java sdk/java/generate.py
 
 # ---- the manual ----
 

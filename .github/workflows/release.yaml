@@ -47,14 +47,16 @@ jobs:
         run: sudo apt-get update && sudo apt-get install --yes ca-certificates tzdata '?exact-name(tzdata-legacy)'
       - name: Build
         run: make release image chart VERSION="$VERSION" ARCHES="amd64 arm64"
-      - name: Build the libraries for Python and TypeScript
+      - name: Build the libraries for Python, TypeScript and Java
         env:
           GH_TOKEN: "" # their build tools must not be able to publish
         run: |
           micromamba create -y -q -p "$PWD/.cache/python" -c conda-forge python=3.13 hatchling python-build
           sed -i "s/^version = .*/version = \"$VERSION\"/" sdk/python/pyproject.toml
           npm version --prefix sdk/typescript --no-git-tag-version --allow-same-version "$VERSION"
-          make sdk PYTHON="$PWD/.cache/python/bin/python3"
+          .ci/mvn --packages | xargs sudo apt-get install --yes --no-install-recommends
+          sed -i "s|^  <version>.*|  <version>$VERSION</version>|" sdk/java/pom.xml
+          make sdk MVN=.ci/mvn PYTHON="$PWD/.cache/python/bin/python3"
           cd dist && sha256sum ballastdb-* >>SHA256SUMS
       - name: Publish the image
         run: |
