@@ -116,6 +116,9 @@ func (s *scenario) await(n int, outcome string) {
 func (s *scenario) outlast(drivers []*driver, fault func()) {
 	feeds := make([]chan answer, len(drivers))
 	for i, c := range s.customers {
+		if c.library.name == "java" { // the others' load would starve a JVM that is still starting
+			drivers[i].awaitConnection(s.t)
+		}
 		feeds[i] = make(chan answer, 1)
 		go func() { feeds[i] <- drivers[i].do(call{Call: "watch", Account: c.account, Until: "last"}) }()
 	}
