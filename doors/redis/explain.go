@@ -60,6 +60,11 @@ func explain(err error) reply {
 	return failure("ERR %v", err)
 }
 
+// asksForRetry reports whether the reply says that the cluster gave no final answer.
+func (r reply) asksForRetry() bool {
+	return r.kind == errorReply && (strings.HasPrefix(r.text, "LOADING ") || strings.HasPrefix(r.text, "OUTCOME_UNKNOWN "))
+}
+
 // isTransient reports whether nothing was done and another attempt may succeed.
 func isTransient(err error) bool {
 	for _, cause := range []error{client.ErrNotDone, client.ErrUnavailable, client.ErrClosed, context.Canceled, context.DeadlineExceeded} {

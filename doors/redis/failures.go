@@ -1,20 +1,14 @@
 package redis
 
 import (
-	"errors"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/callfailures"
 )
 
-const (
-	// lateAnswer is the time from which a client may have stopped waiting for an answer. Looking
-	// for that delays the answer by lookTime, so faster answers are sent without a look.
-	lateAnswer = 25 * time.Millisecond
-	lookTime   = time.Millisecond
-)
+// lateAnswer is the time from which a client may have stopped waiting for an answer.
+const lateAnswer = 25 * time.Millisecond
 
 // failed counts a command that has failed on its way in. token may be empty.
 func (c *session) failed(cause callfailures.Cause, token string) {
@@ -37,14 +31,11 @@ func (c *session) countDenial(r reply) {
 // lookForClient counts a client that has closed its connection before a late answer is sent. The
 // protocol has no other sign of a timeout. If more commands have arrived, it reads them into p.
 func (c *session) lookForClient(p []byte) (n int) {
-	if len(c.out) == 0 || c.subscribed.Load() || time.Since(c.lastRead) < lateAnswer {
+	if len(c.out) == 0 || c.subscribed.Load() || time.Since(c.turnBegan) < lateAnswer {
 		return 0
 	}
-	if c.conn.SetReadDeadline(time.Now().Add(lookTime)) != nil {
-		return 0
-	}
-	n, err := c.conn.Read(p) // the next read repeats an error
-	if n == 0 && err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+	n, err := c.busy.ReadArrived(c.conn, p) // the next read repeats an error
+	if n == 0 && err != nil {
 		c.failed(callfailures.Deadline, c.token)
 	}
 	return n

@@ -2,6 +2,7 @@ package redis
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -22,7 +23,9 @@ const (
 	commandTime = 30 * time.Second
 	// maxPending is how many commands of a pipeline are answered together.
 	maxPending = 1000
-	readBuffer = 8 << 10
+	// maxReadAhead is how many more bytes are read while commands are pending.
+	maxReadAhead = 128 << 10
+	readBuffer   = 8 << 10
 	// writeBuffer is how many bytes of answers are collected before they are sent.
 	writeBuffer = 64 << 10
 )
@@ -40,11 +43,13 @@ type session struct {
 	// rest, if it has to be waited for.
 	inCommand       bool
 	commandDeadline time.Time
-	// lastRead is when the newest bytes arrived. The time for an answer starts there.
-	lastRead time.Time
+	// turnBegan is when the time for the next answer began: when its command arrived, or when the
+	// answers before it were sent. readAhead counts the bytes that were read since then.
+	turnBegan time.Time
+	readAhead int
 	// busy keeps a full port from closing the connection, except while it waits for bytes.
 	busy *connlimit.Conn
-	// calls is the context of the commands that came with these bytes, or nil until one needs it.
+	// calls is the context of the commands of this turn, or nil until one needs it.
 	calls       context.Context
 	cancelCalls context.CancelFunc
 
@@ -110,16 +115,21 @@ func (c *session) serve() error {
 	return c.flush()
 }
 
-// Read waits for more of the next command. First it answers all commands before it. So no answer
-// waits for another command to arrive, and a pipeline takes few calls.
+// Read returns more of the next command. Commands that have already arrived join the pending ones,
+// so that they share a call. Before Read waits, it answers all of them.
 func (c *session) Read(p []byte) (int, error) {
+	if len(c.pending) > 0 && c.calls == nil && c.readAhead < maxReadAhead {
+		if n, _ := c.busy.ReadArrived(c.conn, p); n > 0 { // the next read repeats an error
+			c.readAhead += n
+			return n, nil
+		}
+	}
 	c.runPending()
 	if n := c.lookForClient(p); n > 0 {
-		if err := c.flush(); err != nil {
+		if err := cmp.Or(c.flush(), c.reasonToEnd()); err != nil {
 			return 0, err
 		}
-		c.endCalls()
-		c.lastRead = time.Now()
+		c.beginTurn()
 		return n, nil
 	}
 	for {
@@ -133,22 +143,35 @@ func (c *session) Read(p []byte) (int, error) {
 		if err := c.conn.SetReadDeadline(deadline); err != nil {
 			return 0, err
 		}
-		if c.server.serving.Err() != nil {
-			// Checked after the deadline is set, because Close wakes connections after it sets this
-			// flag.
-			return 0, errStopping
+		// Checked after the deadline is set, which would otherwise undo a call of wake.
+		if err := c.reasonToEnd(); err != nil {
+			return 0, err
 		}
 		c.endCalls()
 		c.busy.End()
 		c.busy = nil
 		n, err := c.conn.Read(p)
-		c.lastRead = time.Now()
-		woken := n == 0 && errors.Is(err, os.ErrDeadlineExceeded) && (deadline.IsZero() || c.lastRead.Before(deadline))
+		c.beginTurn()
+		woken := n == 0 && errors.Is(err, os.ErrDeadlineExceeded) && (deadline.IsZero() || c.turnBegan.Before(deadline))
 		if !woken {
 			c.busy = connlimit.Begin(c.conn.LocalAddr())
 			return n, err
 		}
 	}
+}
+
+// reasonToEnd returns why the connection takes no further commands, or nil.
+func (c *session) reasonToEnd() error {
+	if c.server.serving.Err() != nil {
+		return errStopping
+	}
+	return nil
+}
+
+// beginTurn gives the next commands the whole time for their answers.
+func (c *session) beginTurn() {
+	c.endCalls()
+	c.turnBegan, c.readAhead = time.Now(), 0
 }
 
 // readDeadline returns until when the next bytes must arrive. It is zero between commands, because
@@ -245,7 +268,7 @@ func (c *session) add(s step, err error) {
 // this time for all of them.
 func (c *session) callContext() context.Context {
 	if c.calls == nil {
-		c.calls, c.cancelCalls = context.WithDeadline(c.server.calls, c.lastRead.Add(c.server.config.AnswerTime))
+		c.calls, c.cancelCalls = context.WithDeadline(c.server.calls, c.turnBegan.Add(c.server.config.AnswerTime))
 	}
 	return c.calls
 }

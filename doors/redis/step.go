@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/codes"
 
@@ -48,10 +49,6 @@ func (s *step) changes() bool { return s.ops != nil }
 // runPending does all pending commands in their order. Successive commands of one kind share a
 // call.
 func (c *session) runPending() {
-	if len(c.pending) == 0 {
-		return
-	}
-	ctx := c.callContext()
 	for rest := c.pending; len(rest) > 0 && c.writeErr == nil; {
 		var replies []reply
 		count := 1
@@ -60,17 +57,23 @@ func (c *session) runPending() {
 			replies = []reply{*first.answer}
 		case first.changes():
 			count = batchSize(rest)
-			replies = c.runBatch(ctx, rest[:count], c.change)
+			replies = c.runBatch(c.callContext(), rest[:count], c.change)
 		default:
 			for count < len(rest) && rest[count].found != nil {
 				count++
 			}
-			replies = c.runBatch(ctx, rest[:count], c.read)
+			replies = c.runBatch(c.callContext(), rest[:count], c.read)
 		}
 		for _, r := range replies {
 			c.write(r)
 		}
-		rest = rest[count:]
+		// Reads between changes make many calls. While the cluster answers them, neither this
+		// member's timeout nor the client's may end a long pipeline.
+		served := rest[0].answer == nil && !replies[count-1].asksForRetry()
+		if rest = rest[count:]; served && len(rest) > 0 && time.Since(c.turnBegan) > lateAnswer {
+			_ = c.flush() // the error is stored
+			c.beginTurn()
+		}
 	}
 	clear(c.pending)
 	c.pending = c.pending[:0]
@@ -96,18 +99,16 @@ func batchSize(steps []step) int {
 	return changes
 }
 
-// runBatch does steps in one call. If one of them makes the whole call fail, it does each step
-// alone.
+// runBatch does steps in one call. If one of them makes the whole call fail, it does each half
+// by itself.
 func (c *session) runBatch(ctx context.Context, steps []step, do func(context.Context, []step) ([]reply, error)) []reply {
 	replies, err := do(ctx, steps)
 	if err == nil {
 		return replies
 	}
 	if len(steps) > 1 && isCommandError(err) {
-		for i := range steps {
-			replies = append(replies, c.runBatch(ctx, steps[i:i+1], do)...)
-		}
-		return replies
+		half := len(steps) / 2
+		return append(c.runBatch(ctx, steps[:half], do), c.runBatch(ctx, steps[half:], do)...)
 	}
 	for i := range steps {
 		replies = append(replies, explain(steps[i].ownError(err)))

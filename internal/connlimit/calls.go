@@ -18,6 +18,8 @@ type Conn struct {
 	host     string
 	local    *address
 	release  func()
+	// nonblocking is set during ReadArrived.
+	nonblocking bool
 
 	used  atomic.Bool
 	calls atomic.Int32

@@ -1,0 +1,50 @@
+package connlimit
+
+import (
+	"errors"
+	"io"
+	"os"
+	"syscall"
+)
+
+// ReadArrived reads from outer, which is c or a layer above it such as TLS, without waiting for the
+// network. If nothing has arrived, or c is nil, it returns 0 and no error. Only the goroutine that
+// reads the connection may call it.
+func (c *Conn) ReadArrived(outer io.Reader, p []byte) (int, error) {
+	if c == nil {
+		return 0, nil
+	}
+	c.nonblocking = true
+	n, err := outer.Read(p)
+	c.nonblocking = false
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return n, nil
+	}
+	return n, err
+}
+
+// Read implements net.Conn. During ReadArrived it reports an empty socket as a timeout, which is
+// the only error that TLS recovers from. An expired deadline would not look at the socket at all.
+func (c *Conn) Read(p []byte) (int, error) {
+	if c.nonblocking && !c.readable() {
+		return 0, os.ErrDeadlineExceeded
+	}
+	return c.Conn.Read(p)
+}
+
+// readable reports whether a read would return at once, with bytes or with an error.
+func (c *Conn) readable() (is bool) {
+	socket, ok := c.Conn.(syscall.Conn)
+	if !ok {
+		return false
+	}
+	raw, err := socket.SyscallConn()
+	if err == nil {
+		err = raw.Control(func(fd uintptr) {
+			var first [1]byte
+			_, _, err := syscall.Recvfrom(int(fd), first[:], syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
+			is = !errors.Is(err, syscall.EAGAIN) && !errors.Is(err, syscall.EINTR)
+		})
+	}
+	return is || err != nil
+}
