@@ -20,8 +20,11 @@ const (
 	pollInterval = 500 * time.Millisecond
 	// pollTimeout limits a round. A member that has not answered by then counts as down.
 	pollTimeout = 3 * time.Second
-	// firstPollWait is how long a command waits for the first round.
-	firstPollWait = time.Second
+	// firstPollWait is how long a command waits for the first round. A silent member delays that
+	// round just when its clients come here, so the wait is shorter than their timeouts.
+	firstPollWait = 100 * time.Millisecond
+	// firstPollWaitForLeader replaces it if the answer needs the leader's address.
+	firstPollWaitForLeader = time.Second
 )
 
 // member is a member that serves the Redis protocol.
@@ -48,13 +51,13 @@ type peers struct {
 
 // latest returns the members by name, as the last round found them. The rounds go on until the
 // context of the first call ends.
-func (p *peers) latest(ctx context.Context) []member {
+func (p *peers) latest(ctx context.Context, firstWait time.Duration) []member {
 	p.start.Do(func() {
 		p.firstPoll = make(chan struct{})
 		p.polling.Go(func() { p.poll(ctx) })
 		select {
 		case <-p.firstPoll:
-		case <-time.After(firstPollWait):
+		case <-time.After(firstWait):
 		}
 	})
 	if members := p.members.Load(); members != nil {

@@ -27,16 +27,16 @@ func sentinel(c *session, args []string) reply {
 	switch sub := strings.ToUpper(args[0]); sub {
 	case "GET-MASTER-ADDR-BY-NAME", "MASTER", "MASTERS":
 		members := c.members()
-		if !c.reachesLeader() {
-			return reply{kind: nullListReply}
+		if c.server.isCutOff() || !c.reachesLeader() {
+			return noMaster(sub)
 		}
 		master, known := c.master(members)
 		if !known {
 			master = c.self()
 		}
 		c.remember(name, master)
-		described := describeInstance(name, master, "master", "num-slaves", "0", "num-other-sentinels", strconv.Itoa(len(members)-1),
-			"quorum", "1")
+		others := max(len(members), c.server.config.Members()) - 1 // the first poll may still run
+		described := describeInstance(name, master, "master", "num-slaves", "0", "num-other-sentinels", strconv.Itoa(others), "quorum", "1")
 		switch sub {
 		case "MASTER":
 			return described
@@ -60,6 +60,18 @@ func sentinel(c *session, args []string) reply {
 	return failure("ERR SENTINEL %.40q is not supported. ballast status shows the members.", args[0])
 }
 
+// noMaster answers as a Sentinel that does not know the master's name. Clients then ask the next
+// one. If the master were only flagged as down, node-redis would keep asking this member.
+func noMaster(subcommand string) reply {
+	switch subcommand {
+	case "MASTER":
+		return failure("ERR No such master with that name: this member reaches no leader. Ask another member.")
+	case "MASTERS":
+		return list()
+	}
+	return reply{kind: nullListReply}
+}
+
 // describeInstance returns the fields by which Sentinel describes a master or another Sentinel.
 func describeInstance(name string, m member, flags string, more ...string) reply {
 	fields := pairs()
@@ -77,8 +89,11 @@ func (c *session) reachesLeader() bool {
 
 // members returns the members that this client can use: first this one, then the others by name.
 func (c *session) members() []member {
-	all := []member{c.self()}
-	for _, m := range c.server.peers.latest(c.server.serving) {
+	all, firstWait := []member{c.self()}, firstPollWait
+	if c.server.config.LeaderIsMaster {
+		firstWait = firstPollWaitForLeader
+	}
+	for _, m := range c.server.peers.latest(c.server.serving, firstWait) {
 		if m.name != c.server.config.Name && (!loopback.Is(m.host) || m.onThisMachine && c.isLocal()) {
 			all = append(all, m)
 		}

@@ -53,8 +53,12 @@ type Config struct {
 	// Name is this member's name, and Address its configured address, which Sentinel clients
 	// receive.
 	Name, Address string
-	// Leader returns the name of the leader; empty if this member knows none.
+	// Leader returns the name of the leader; empty if this member knows none, or refuses all calls.
 	Leader func() string
+	// ElectionTime is how long an ordinary election may take. Less than a second counts as one.
+	ElectionTime time.Duration
+	// Members returns the number of the cluster's members, or 0 if it is unknown.
+	Members func() int
 	// LeaderIsMaster makes Sentinel clients go to the leader. Otherwise they stay with this member.
 	LeaderIsMaster bool
 	// ConnectAsMember makes a client that may ask all members for their status.
@@ -95,6 +99,9 @@ type Server struct {
 	// peers and masterNames serve Sentinel clients.
 	peers       peers
 	masterNames masterNames
+	// leaderLost is when this member lost its leader; nil while it has one.
+	leaderLost atomic.Pointer[time.Time]
+	watching   sync.WaitGroup
 	// atVersion3 is set once the cluster version is known to be 3 or higher.
 	atVersion3 atomic.Bool
 
@@ -103,9 +110,10 @@ type Server struct {
 	sessions sync.WaitGroup
 }
 
-// New makes a server. It answers nothing before Serve.
+// New makes a server. It answers nothing before Serve, and must be closed.
 func New(cfg Config) *Server {
 	cfg.AnswerTime = cmp.Or(cfg.AnswerTime, DefaultAnswerTime)
+	cfg.ElectionTime = max(cfg.ElectionTime, minElectionTime)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
@@ -116,6 +124,9 @@ func New(cfg Config) *Server {
 	s.peers.connect, s.peers.polled = cfg.ConnectAsMember, s.wakeSubscribers
 	s.calls, s.endCalls = context.WithCancel(unindexed.WithoutRetry(context.Background()))
 	s.serving, s.stop = context.WithCancel(s.calls)
+	if cfg.Leader != nil {
+		s.watching.Go(s.watchLeader)
+	}
 	return s
 }
 
@@ -164,10 +175,14 @@ func (s *Server) endSession(c *session) {
 }
 
 func (s *Server) wakeSubscribers() {
+	s.wakeIf(func(c *session) bool { return c.subscribed.Load() })
+}
+
+func (s *Server) wakeIf(concerned func(*session) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.open {
-		if c.subscribed.Load() {
+		if concerned(c) {
 			c.wake()
 		}
 	}
@@ -205,6 +220,7 @@ func (s *Server) Close(ctx context.Context) error {
 	}
 	s.endCalls()
 	s.peers.polling.Wait()
+	s.watching.Wait()
 	if err := s.callers.Close(); err != nil {
 		return fmt.Errorf("close the callers' clients: %w", err)
 	}

@@ -38,7 +38,8 @@ type session struct {
 	conn   net.Conn
 	reader reader
 	id     int64
-	opened time.Time
+	// accepted never changes, but RESET renews opened.
+	accepted, opened time.Time
 	// inCommand means that a part of a command has arrived. commandDeadline is the deadline for the
 	// rest, if it has to be waited for.
 	inCommand       bool
@@ -72,7 +73,7 @@ type session struct {
 }
 
 func newSession(s *Server, conn net.Conn) *session {
-	c := &session{server: s, conn: conn, id: s.lastID.Add(1), opened: time.Now()}
+	c := &session{server: s, conn: conn, id: s.lastID.Add(1), accepted: time.Now(), opened: time.Now()}
 	c.reader = reader{in: bufio.NewReaderSize(c, readBuffer), limit: maxBytesBeforeAuth}
 	return c
 }
@@ -164,6 +165,9 @@ func (c *session) Read(p []byte) (int, error) {
 func (c *session) reasonToEnd() error {
 	if c.server.serving.Err() != nil {
 		return errStopping
+	}
+	if c.mustMove() {
+		return errNoLeader
 	}
 	return nil
 }

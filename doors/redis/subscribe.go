@@ -129,11 +129,17 @@ func unsubscribe(command string) func(*session, []string) reply {
 }
 
 // publishNews tells a subscribed client of members that went down, and of a new master. While there
-// is no master, the news waits.
+// is no master, the news waits, but a member that is cut off reports itself as down.
 func (c *session) publishNews() {
 	s, members := &c.subscriber, c.members()
 	master, known := c.master(members)
 	if !known {
+		if self := members[0]; c.server.isCutOff() && !s.down[self.name] {
+			s.down[self.name] = true
+			for _, name := range c.namesOfMaster() {
+				c.publishDown(name, self)
+			}
+		}
 		return
 	}
 	var left []member // members that clients should stop using
@@ -148,21 +154,30 @@ func (c *session) publishNews() {
 		left = append(left, s.master)
 	}
 	s.master = master
-	names := s.names.all()
+	for _, old := range left {
+		for _, name := range c.namesOfMaster() {
+			if s.down[old.name] {
+				c.publishDown(name, old)
+			}
+			c.publish("+switch-master", fmt.Sprintf("%s %s %s %s %s", name, old.host, old.port, master.host, master.port))
+		}
+	}
+}
+
+// namesOfMaster returns the names under which the client expects news.
+func (c *session) namesOfMaster() []string {
+	names := c.subscriber.names.all()
 	if len(names) == 0 { // the client may have asked on another connection
 		names = c.server.masterNames.all()
 	}
 	if len(names) == 0 {
 		names = []string{defaultMasterName}
 	}
-	for _, old := range left {
-		for _, name := range names {
-			if s.down[old.name] {
-				c.publish("+sdown", fmt.Sprintf("master %s %s %s", name, old.host, old.port))
-			}
-			c.publish("+switch-master", fmt.Sprintf("%s %s %s %s %s", name, old.host, old.port, master.host, master.port))
-		}
-	}
+	return names
+}
+
+func (c *session) publishDown(name string, m member) {
+	c.publish("+sdown", fmt.Sprintf("master %s %s %s", name, m.host, m.port))
 }
 
 // publish writes a message for each subscription that matches its channel.

@@ -12,13 +12,22 @@ import (
 	"github.com/ballastdb/ballast/server/cluster"
 )
 
-// leaderName returns the name of the leader that this member knows; empty if none.
+// leaderName implements redis.Config.Leader.
 func (ds *doors) leaderName() string {
-	if !ds.starting.Ended() {
+	if !ds.starting.Ended() || ds.gate.Closed() {
 		return ""
 	}
 	_, id := ds.raft.LeaderWithID()
 	return cluster.Name(id)
+}
+
+// memberCount implements redis.Config.Members.
+func (ds *doors) memberCount() int {
+	if !ds.starting.Ended() {
+		return 0
+	}
+	configuration, _, _ := cluster.Latest(ds.raft) // empty after an error
+	return len(configuration.Servers)
 }
 
 // serveRedis serves the Redis protocol by calls to this member's own client address, which names
@@ -32,6 +41,7 @@ func (ds *doors) serveRedis(on net.Listener) {
 		TTL: ds.Config.RedisTTL, Scripts: ds.Config.RedisScripts, AnswerTime: ds.RedisAnswerTime,
 		Name: cluster.Name(ds.id), Leader: ds.leaderName, ConnectAsMember: func() (*client.Client, error) { return connect("") },
 		LeaderIsMaster: ds.Config.RedisSentinelMaster == "leader", Now: ds.timeOfDay, Failed: ds.countRedis,
+		ElectionTime: ds.Config.HeartbeatTimeout + ds.Config.ElectionTimeout, Members: ds.memberCount,
 	}
 	if ds.TLS != nil {
 		cfg.Check = ds.parts.tokens.Check
