@@ -12,18 +12,20 @@ import (
 func available(results []*ballastv1.Result) reply { return number(results[0].GetAvailable()) }
 
 // creditOrDebit returns a credit, or a debit if the amount is negative.
-func creditOrDebit(account string, units int64) *ballastv1.Operation {
-	if units < 0 {
-		return client.NewDebit(account, -units)
+func creditOrDebit(to target, units int64) *ballastv1.Operation {
+	if units >= 0 {
+		return client.NewCredit(to.Account, units)
 	}
-	return client.NewCredit(account, units)
+	op := client.NewDebit(to.Account, -units)
+	op.GetDebit().Overrun = to.overrun
+	return op
 }
 
 // add plans a credit or a debit. show makes the answer from the balance after it. An amount of 0
 // moves nothing, so it is a read and needs no id.
 func add(to target, units int64, show func(balance int64) reply) step {
 	s := step{
-		ops:     []*ballastv1.Operation{creditOrDebit(to.Account, units)},
+		ops:     []*ballastv1.Operation{creditOrDebit(to, units)},
 		applied: func(results []*ballastv1.Result) reply { return show(results[0].GetAvailable()) },
 	}
 	if units == 0 {

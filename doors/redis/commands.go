@@ -84,6 +84,7 @@ var commands = map[string]command{
 	"BALLAST.REFUND": {
 		3, -1, "charge units|ALL id [ATTEMPT n]", withID(argumentForm{names: 1, holds: true, amount: true}, refund), nil, false, true,
 	},
+	"BALLAST.CHARGE":  {3, -1, "key units id [HOLD] [ATTEMPT n]", charge, nil, false, true},
 	"BALLAST.VOID":    {2, -1, "hold id [ATTEMPT n]", withID(argumentForm{names: 1, holds: true}, void), nil, false, true},
 	"BALLAST.OUTCOME": {1, 1, "id", nil, outcome, false, false},
 

@@ -54,6 +54,9 @@ func addBounded(c *session, args []string) (step, error) {
 	if err != nil {
 		return step{}, err
 	}
+	if to.overrun {
+		return step{}, errNoOverrun
+	}
 	w, err := parseIncrexOptions(args[1:])
 	if err != nil {
 		return step{}, err

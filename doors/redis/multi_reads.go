@@ -68,7 +68,8 @@ func (c *session) checkSharedMoney(read []string, ops []*ballastv1.Operation) er
 // changesWithoutResult reports whether an operation may change an account without returning what is
 // available afterwards.
 func changesWithoutResult(op *ballastv1.Operation, account string) bool {
-	return op.GetCaptureHold() != nil || op.GetVoidHold() != nil || op.GetRefund() != nil || op.GetTransfer().GetCreditAccount() == account
+	endsHold := op.GetCaptureHold() != nil || op.GetVoidHold() != nil || op.GetCharge().GetHold() != ""
+	return endsHold || op.GetRefund() != nil || op.GetTransfer().GetCreditAccount() == account
 }
 
 // availableAfter returns what is available on an account after the first done operations of a
@@ -104,7 +105,7 @@ func amountTaken(op *ballastv1.Operation, r *ballastv1.Result) int64 {
 			return -r.GetAmount()
 		}
 		return r.GetAmount()
-	case *ballastv1.Operation_TransferUpTo:
+	case *ballastv1.Operation_TransferUpTo, *ballastv1.Operation_Charge:
 		return r.GetAmount()
 	}
 	return 0

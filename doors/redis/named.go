@@ -16,6 +16,7 @@ type argumentForm struct {
 	names  int
 	holds  bool // the names are holds or charges, not keys
 	amount bool
+	zero   bool // the amount may be 0
 }
 
 // withID plans a BALLAST command. It takes the id as an argument, so repeating the command never
@@ -34,6 +35,9 @@ func withID(f argumentForm, build func(names []string, units int64, t terms) *ba
 			if to.id != "" {
 				return step{}, refuse("The key %.80q already contains an id: give the id only once, after the amount", key)
 			}
+			if to.overrun {
+				return step{}, errNoOverrun
+			}
 			names[i] = to.Account
 		}
 		n := int64(0) // all of it
@@ -43,7 +47,7 @@ func withID(f argumentForm, build func(names []string, units int64, t terms) *ba
 				if n, err = units(rest[0]); err != nil {
 					return step{}, err
 				}
-				if n <= 0 {
+				if n < 0 || n == 0 && !f.zero {
 					return step{}, refuse("The amount is %d, expected 1 or more minor units", n)
 				}
 			}

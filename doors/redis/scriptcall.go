@@ -72,6 +72,9 @@ func (c *session) targetAt(place scripts.Place, call scripts.Call) (target, erro
 			if err != nil {
 				return target{}, err
 			}
+			if found.overrun { // the declaration says what a script does
+				return target{}, errNoOverrun
+			}
 			name, carried = name+part, cmp.Or(carried, found)
 		}
 		if e != nil {
@@ -159,7 +162,7 @@ func (s *scriptCall) read() step {
 func (s *scriptCall) operation(c *session) (*ballastv1.Operation, error) {
 	switch s.Do {
 	case scripts.Credit, scripts.Debit:
-		return creditOrDebit(s.account.Account, s.Change(s.amount)), nil
+		return creditOrDebit(s.account, s.Change(s.amount)), nil
 	case scripts.Transfer:
 		return client.NewTransfer(s.account.Account, s.payee.Account, s.amount), nil
 	case scripts.Hold:

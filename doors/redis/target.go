@@ -16,7 +16,11 @@ import (
 const (
 	idSeparator      = "?id="
 	attemptSeparator = "&attempt="
+	// overrunOption stands before the id, so that no text in an id can ask for an overrun.
+	overrunOption = "?overrun"
 )
+
+var errNoOverrun = refuse("This command cannot be an overrun. Use ?overrun with DECRBY, or use BALLAST.CHARGE. Nothing was done")
 
 // target is what a key names: an account, and possibly the id and attempt of a change.
 type target struct {
@@ -24,6 +28,7 @@ type target struct {
 	hash    bool // the key of a hash, without a field
 	id      string
 	attempt uint32
+	overrun bool // a debit may use the debt limit
 }
 
 // target parses a key, and the field if the command is about a hash.
@@ -33,7 +38,7 @@ func (c *session) target(key string, field ...string) (target, error) {
 		return carried, err
 	}
 	to, err := c.targetNamed(name, field...)
-	to.id, to.attempt = carried.id, carried.attempt
+	to.id, to.attempt, to.overrun = carried.id, carried.attempt, carried.overrun
 	return to, err
 }
 
@@ -70,10 +75,15 @@ func noRule(key string) error {
 		"need no marker or lock keys: give each change an id instead", key)
 }
 
-// cutID separates the id of a change from a key.
+// cutID separates the id and the options of a change from a key.
 func cutID(key string) (name string, to target, err error) {
 	name, id, named := cutLast(key, idSeparator)
 	if !named {
+		name, id, named = strings.Cut(key, overrunOption+"&id=")
+		to.overrun = named
+	}
+	if !named {
+		name, to.overrun = strings.CutSuffix(key, overrunOption)
 		return name, to, nil
 	}
 	if rest, n, has := cutLast(id, attemptSeparator); has {

@@ -1,0 +1,78 @@
+package redis_test
+
+import (
+	"testing"
+
+	"github.com/ballastdb/ballast/client"
+)
+
+// openWithDebtLimit returns a connection to a member on which ann has 100, and may owe 200.
+func openWithDebtLimit(t *testing.T, settings map[string]string) *talk {
+	s := open(t, settings)
+	_, err := s.client.CreateAccount(t.Context(), "ann", "usd", client.Limits{}, client.WithDebtLimit(200))
+	must(t, err)
+	c := s.connect()
+	c.want("100", "BALLAST.CREDIT balance:ann 100 payment")
+	return c
+}
+
+func TestChargeBooksWhatTheDebtLimitAllows(t *testing.T) {
+	c := openWithDebtLimit(t, nil)
+	c.want("[0 0 100]", "BALLAST.CHARGE balance:ann 0 free")
+	c.want("[250 0 -150]", "BALLAST.CHARGE balance:ann 250 call-1")
+	c.want("[50 30 -200]", "BALLAST.CHARGE balance:ann 80 call-2")
+	c.want("[50 30 -200]", "BALLAST.CHARGE balance:ann 80 call-2")
+	c.want("[0 5 -200]", "BALLAST.CHARGE balance:ann 5 hold") // an id, not the option
+	c.want("-CONFLICT", "BALLAST.CHARGE balance:ann 81 call-2")
+	c.want("-UNKNOWN_ACCOUNT", "BALLAST.CHARGE balance:nobody 1 call-3")
+	c.want("-ERR The amount is -1", "BALLAST.CHARGE balance:ann -1 call-4")
+	c.want("-ERR Expected the option", "BALLAST.CHARGE balance:ann 1 call-4 HOLD job")
+	c.want("-150", "BALLAST.REFUND call-2 ALL refund")
+}
+
+func TestChargeEndsItsHold(t *testing.T) {
+	c := openWithDebtLimit(t, nil)
+	c.want("40", "BALLAST.HOLD balance:ann 60 free")
+	c.want("[0 0 100]", "BALLAST.CHARGE balance:ann 0 free HOLD")
+	c.want("40", "BALLAST.HOLD balance:ann 60 job")
+	c.want("-CONFLICT", "BALLAST.CHARGE balance:ann 130 job")
+	c.want("[130 0 -30]", "BALLAST.CHARGE balance:ann 130 job HOLD")
+	c.want("[130 0 -30]", "BALLAST.CHARGE balance:ann 130 job ATTEMPT 2 hold")
+	c.want("applied", "BALLAST.OUTCOME job/charge")
+	c.want("[170 30 -200]", "BALLAST.CHARGE balance:ann 200 never-held HOLD")
+}
+
+func TestChargeInATransaction(t *testing.T) {
+	c := openWithDebtLimit(t, nil)
+	transact := func(answer string, commands ...string) {
+		t.Helper()
+		c.want("OK", "MULTI")
+		for _, command := range commands {
+			c.want("QUEUED", command)
+		}
+		c.want(answer, "EXEC")
+	}
+	c.want("40", "BALLAST.HOLD balance:ann 60 job")
+	transact("-EXECABORT The balance of ann cannot be read", "GET balance:ann", "BALLAST.CHARGE balance:ann 10 job HOLD")
+	for range 2 {
+		transact("[[10 0 90] 1]", "BALLAST.CHARGE balance:ann 10 job HOLD", "INCR balance:alice")
+	}
+	transact("[90 [290 10 -200] -200]", "GET balance:ann", "BALLAST.CHARGE balance:ann 300 call", "GET balance:ann")
+}
+
+func TestOverrunOnTheKey(t *testing.T) {
+	c := openWithDebtLimit(t, map[string]string{"redis_plain_writes": "all"})
+	c.want("-INSUFFICIENT", "DECRBY balance:ann?id=plain 250")
+	c.want("-INSUFFICIENT", "DECRBY balance:ann?id=text?overrun&id=more 250")
+	c.want("-150", "DECRBY balance:ann?overrun&id=call-1 250")
+	c.want("-150", "DECRBY balance:ann?overrun&id=call-1 250")
+	c.want("-INSUFFICIENT", "DECRBY balance:ann?overrun&id=call-2 51")
+	c.want("-140", "INCRBY balance:ann?overrun&id=credit 10")
+	c.want("-191", "DECRBY balance:ann?overrun&id=call-2&attempt=2 51")
+	c.want("-192", "HINCRBY user:ann?overrun quota -1")
+	c.want("-1.93", "INCRBYFLOAT cash:ann?overrun&id=call-3 -0.01")
+	c.want("-ERR The key", "DECR balance:ann?overrun&id=")
+	c.want("-ERR This command cannot be an overrun", "INCREX balance:ann?overrun BYINT -1")
+	c.want("-ERR This command cannot be an overrun", "BALLAST.HOLD balance:ann?overrun 1 job")
+	c.want("-193", "GET balance:ann?overrun")
+}
