@@ -63,5 +63,5 @@ func (ds *doors) dialForDoor(ctx context.Context, address string) (net.Conn, err
 	if address == ds.Config.ClientAddress {
 		return ds.ownDoors.DialContext(ctx)
 	}
-	return ds.Host.dial(ctx, address)
+	return ds.Host.dialMember(ctx, address)
 }

@@ -124,9 +124,9 @@ func (b *bank) note(l library, format string, args ...any) {
 // caller is a client with a way of its own.
 type caller struct {
 	*way
-	library  library
-	send     sender
-	repeated atomic.Int64 // calls that the library gave up, so that the program repeated them
+	library    library
+	send       sender
+	sawLoading atomic.Int64 // calls that the library gave up with LOADING
 }
 
 // connect makes a client that uses this member while it runs, and another one otherwise.

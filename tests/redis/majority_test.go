@@ -43,8 +43,9 @@ func noMajority(b *bank) {
 		})
 		b.start(func() error {
 			got := a.givesUp.caller.send(b.ctx, a.withoutID(a.givesUp))
-			// If a command's time ends in the middle of a try, its outcome is unknown.
-			for got.is("-OUTCOME_UNKNOWN ...") && b.ctx.Err() == nil {
+			// If a command's time ends in the middle of a try, its outcome is unknown. The member
+			// also closes its connections every few seconds.
+			for got.open() && b.ctx.Err() == nil {
 				got = a.givesUp.caller.send(b.ctx, a.withoutID(a.givesUp))
 			}
 			if !got.loading() {
@@ -78,9 +79,9 @@ func noMajority(b *bank) {
 
 // wentOn checks that a library hid LOADING from the program for as long as its retries lasted.
 func wentOn(b *bank, c *caller) {
-	loading, unknown := c.count("-LOADING ").passed, c.count("-OUTCOME_UNKNOWN ").passed
-	seen := int(c.repeated.Load()) - unknown
-	if seen > loading/(c.library.loadingRetries+1) {
+	// A connection that the member closes uses up a retry too.
+	loading, seen := c.count("-LOADING ").passed, int(c.sawLoading.Load())
+	if seen > (loading+int(c.ended.Load()))/(c.library.loadingRetries+1) {
 		b.t.Errorf("%s has %d retries, but returned %d errors for %d LOADING", c.library.name, c.library.loadingRetries, seen, loading)
 	}
 	b.note(c.library, "a command got %d LOADING, of which the program saw %d; then it moved once", loading, seen)

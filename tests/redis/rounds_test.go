@@ -72,7 +72,9 @@ func (r *round) ask(c *caller, text string) (a answer, err error) {
 		case r.in == quiet && a.open():
 			return testcluster.Final(fmt.Errorf("%w: %s: %s", errDisturbed, text, a))
 		case a.open(), a.loading():
-			c.repeated.Add(1)
+			if a.loading() {
+				c.sawLoading.Add(1)
+			}
 			return errors.New(a.String())
 		case r.in != unsteady && c.missed():
 			return testcluster.Final(errors.New("the reply was not held back"))

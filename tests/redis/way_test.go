@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/ballastdb/ballast/internal/testing/relay"
@@ -15,6 +16,7 @@ import (
 // traffic and can hold replies back.
 type way struct {
 	address *net.TCPAddr
+	ended   atomic.Int64 // connections
 
 	mu                      sync.Mutex
 	mark                    []byte // of the next message whose reply is held back
@@ -78,6 +80,7 @@ func (w *way) serve(caller, member net.Conn) {
 		return !silent
 	})
 	relay.Copy(caller, member, messages, replies)
+	w.ended.Add(1)
 }
 
 // filter passes what allow accepts, and the end of the connection. allow runs under the lock.
