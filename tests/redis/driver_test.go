@@ -31,7 +31,7 @@ type driver struct {
 }
 
 // startDriver starts a driver that ends with the test.
-func startDriver(t *testing.T, interpreter, program string) *driver {
+func startDriver(t testing.TB, interpreter, program string) *driver {
 	process := exec.CommandContext(t.Context(), interpreter, program)
 	process.Stderr = os.Stderr
 	input, err := process.StdinPipe()
@@ -72,6 +72,10 @@ func (d *driver) connect(t *testing.T, s settings) sender {
 	client := d.numbers.Add(1)
 	d.send(request{Client: client, Settings: &s})
 	t.Cleanup(func() { d.send(request{Client: client}) })
+	return d.sender(client)
+}
+
+func (d *driver) sender(client int64) sender {
 	return func(ctx context.Context, c call) answer {
 		id, answered := d.numbers.Add(1), make(chan answer, 1)
 		d.waiting.Store(id, answered)

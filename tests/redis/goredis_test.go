@@ -17,7 +17,10 @@ func goRedis(t *testing.T, s settings) sender {
 	if s.Once {
 		options.MaxRetries = -1
 	}
-	client := redis.NewClient(&options)
+	return goRedisSender(t, redis.NewClient(&options))
+}
+
+func goRedisSender(t testing.TB, client *redis.Client) sender {
 	t.Cleanup(func() { client.Close() })
 	return func(ctx context.Context, c call) answer {
 		var refused redis.Error

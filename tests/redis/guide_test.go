@@ -1,0 +1,116 @@
+package redis
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/logging"
+)
+
+// go-redis would log every connection that fails.
+func init() { logging.Disable() }
+
+// guideClients are the libraries for which the guide prints a connection.
+var guideClients = []string{"ioredis", "node-redis", "redis-py", "go-redis"}
+
+// access is what a reader puts into the guide's connections.
+type access struct {
+	sentinels []string
+	ca, token string
+}
+
+func readText(t testing.TB, path string) string {
+	text, err := os.ReadFile(path)
+	must(t, err)
+	return string(text)
+}
+
+// fromGuide returns the first group of a pattern's match in the guide.
+func fromGuide(t testing.TB, pattern string) string {
+	found := regexp.MustCompile(pattern).FindStringSubmatch(readText(t, "../../docs/guides/redis.md"))
+	if found == nil {
+		t.Fatalf("the guide has nothing like %q", pattern)
+	}
+	return found[1]
+}
+
+// guideBlock returns the first block of code below a heading.
+func guideBlock(t testing.TB, heading string) string {
+	return fromGuide(t, "(?s)# "+heading+"\n.*?```\\w+\n(.*?)```")
+}
+
+func neverResend(t testing.TB, library string) string {
+	return fromGuide(t, `\| `+library+" \\| `(.*?)`")
+}
+
+func TestGuidePrintsTheTestedGoCode(t *testing.T) {
+	_, tested, _ := strings.Cut(readText(t, "guide_goredis_test.go"), "the rest of this file.\n\n")
+	if guideBlock(t, "go-redis") != tested || neverResend(t, "go-redis") != "MaxRetries: -1," {
+		t.Error("the guide's settings for go-redis differ from those of the tests")
+	}
+}
+
+// forBusyMachine gives handshakes more time, and repeats a first connect that fails. Benchmarks run
+// the guide's code without these changes.
+var forBusyMachine = strings.NewReplacer("connectTimeout: 500", "connectTimeout: 1500", `"socket_timeout": 0.3`, `"socket_timeout": 1`,
+	"await redis.connect();", "while (!(await redis.connect().catch(() => false)));")
+
+// code returns the guide's connection for a library of Node or Python.
+func (a access) code(t testing.TB, library string, resends bool) string {
+	code := guideBlock(t, library)
+	if !resends {
+		code = regexp.MustCompile(`(?m)^.* resends$`).ReplaceAllLiteralString(code, neverResend(t, library))
+	}
+	for i, address := range a.sentinels {
+		host, port, _ := net.SplitHostPort(address)
+		code = regexp.MustCompile(fmt.Sprintf(`bank-%d(\D+)7441`, i+1)).ReplaceAllString(code, host+"${1}"+port)
+	}
+	if _, isTest := t.(*testing.T); isTest {
+		code = forBusyMachine.Replace(code)
+	}
+	token := strconv.Quote(a.token)
+	return strings.NewReplacer("ca.crt", a.ca, "process.env.BALLAST_TOKEN", token, `os.environ["BALLAST_TOKEN"]`, token).Replace(code)
+}
+
+// saveForNode saves a program where it finds the clients for Node.
+func saveForNode(t testing.TB, code string) (path string) {
+	modules, err := filepath.Abs("node/node_modules")
+	must(t, err)
+	if _, err := os.Stat(modules); err != nil {
+		t.Skip("the clients for Node are not installed: npm ci --prefix tests/redis/node")
+	}
+	dir := t.TempDir()
+	must(t, os.Symlink(modules, filepath.Join(dir, "node_modules")))
+	path = filepath.Join(dir, "program.mjs")
+	must(t, os.WriteFile(path, []byte(code), 0o600))
+	return path
+}
+
+// connect makes a client as the guide prints it.
+func (a access) connect(t testing.TB, library string, resends bool) sender {
+	switch library {
+	case "go-redis":
+		options := failoverOptions(a.sentinels, []byte(readText(t, a.ca)), a.token)
+		if !resends {
+			options.MaxRetries = -1
+		}
+		return goRedisSender(t, redis.NewFailoverClient(options))
+	case "redis-py":
+		python, path := cmp.Or(os.Getenv("PYTHON"), "python3"), filepath.Join(t.TempDir(), "program.py")
+		if exec.CommandContext(t.Context(), python, "-c", "import redis; assert redis.VERSION[0] >= 7").Run() != nil {
+			t.Skip("redis-py 7 or later is not installed for PYTHON")
+		}
+		must(t, os.WriteFile(path, []byte(a.code(t, library, resends)+readText(t, "testdata/guide.py")), 0o600))
+		return startDriver(t, python, path).sender(0)
+	}
+	return startDriver(t, "node", saveForNode(t, a.code(t, library, resends)+readText(t, "node/guide.js"))).sender(0)
+}
