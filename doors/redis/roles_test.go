@@ -84,6 +84,10 @@ var narrowestUses = []struct{ role, command, answer string }{
 	{"charger", "EXPIRE balance:ann 60", `QUEUED`},
 	{"charger", "PEXPIRE balance:ann 60", `QUEUED`},
 	{"charger", "EXEC", `\[700 700 1 1]`},
+	{"charger", "DECRBY balance:ann?overrun&id=u 50", `650`},
+	{"charger", "BALLAST.CHARGE balance:ann 50 v", `\[50 0 600]`},
+	{"charger", "BALLAST.HOLD balance:ann 400 job-3", `200`},
+	{"charger", "BALLAST.CHARGE balance:ann 610 job-3 HOLD", `\[600 10 0]`},
 
 	{"reader", "MULTI", `OK`},
 	{"reader", "DISCARD", `OK`},
