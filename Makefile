@@ -30,7 +30,7 @@ BUILD_FLAGS    ?= -trimpath '-pgo=$(CURDIR)/$(PROFILE)' -gcflags=all=-dwarf=fals
 # The compiler and vet end soon, so they need to collect garbage only if they grow large. Their output is the same.
 RARE_GC        := '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
 SHARED_GOFLAGS := $(BUILD_FLAGS) $(RARE_GC) $(shell $(GO) env GOFLAGS)
-build build-bench demo demo-redis demo-recording test test-all test-slow test-portable test-bench guards power-cuts simulate nemesis compat test-lab: export GOFLAGS := $(SHARED_GOFLAGS)
+build build-bench bench-sentinel demo demo-redis demo-recording test test-all test-slow test-portable test-bench guards power-cuts simulate nemesis compat test-lab: export GOFLAGS := $(SHARED_GOFLAGS)
 
 guards power-cuts test-slow: export BALLAST_SLOW := 1
 
@@ -76,6 +76,10 @@ bench-peers: build-bench ## Measure beside raft alone, Redis and PostgreSQL: mak
 .PHONY: bench-tails
 bench-tails: build-bench ## Measure the slowest calls under a steady load, beside Redis: make bench-tails ARGS="--rate half"
 	@exec $(BIN)/ballastbench tails --beside redis $(ARGS)
+
+.PHONY: bench-sentinel
+bench-sentinel: build ## Time four Redis clients when a host is lost, and one busy connection, beside Redis with Sentinel
+	PYTHON=$(PYTHON) $(GO) test ./tests/redis -exec 'unshare -rn' -v -run '^$$' -bench . -benchtime 1x -own-network -ballastd $(abspath $(BIN))/ballastd $(ARGS)
 
 .PHONY: bench-failover
 bench-failover: build-bench sdk/typescript/node_modules/.package-lock.json ## Time every kind of caller when a member is lost: make bench-failover ARGS="--etcd PATH"
