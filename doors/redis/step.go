@@ -70,7 +70,8 @@ func (c *session) runPending() {
 		// Reads between changes make many calls. While the cluster answers them, neither this
 		// member's timeout nor the client's may end a long pipeline.
 		served := rest[0].answer == nil && !replies[count-1].asksForRetry()
-		if rest = rest[count:]; served && len(rest) > 0 && time.Since(c.turnBegan) > lateAnswer {
+		rest = rest[count:]
+		if served && len(rest) > 0 && time.Since(c.turnBegan) > lateAnswer {
 			_ = c.flush() // the error is stored
 			c.beginTurn()
 		}

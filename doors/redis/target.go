@@ -38,7 +38,8 @@ func (c *session) target(key string, field ...string) (target, error) {
 		return carried, err
 	}
 	to, err := c.targetNamed(name, field...)
-	to.id, to.attempt, to.overrun = carried.id, carried.attempt, carried.overrun
+	to.id, to.attempt = carried.id, carried.attempt
+	to.overrun = carried.overrun
 	return to, err
 }
 

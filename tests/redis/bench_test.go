@@ -115,7 +115,10 @@ func BenchmarkFailover(b *testing.B) {
 // forgetStart drops the delays and errors from the time in which the programs were starting.
 func forgetStart(payers []*payer) {
 	for _, p := range payers {
-		p.update(func(t *tally) { t.longest, t.failed, t.lastError = 0, 0, "" })
+		p.update(func(t *tally) {
+			t.longest = 0
+			t.failed, t.lastError = 0, ""
+		})
 	}
 }
 

@@ -117,7 +117,6 @@ func TestCutOffMemberSendsItsClientsOn(t *testing.T) {
 
 // ioredis writes each command by itself, which makes a TLS record of each.
 func TestArrivedCommandsShareProposals(t *testing.T) {
-	t.Parallel()
 	const commands, invalid = 400, 123
 	d := deploy(t, testcluster.Options{Members: 1})
 	d.open("ann")
@@ -149,7 +148,8 @@ func TestArrivedCommandsShareProposals(t *testing.T) {
 		must(t, errors.Join(err, contains(answer, want)))
 	}
 	entries := index() - before
-	if t.Logf("%d commands took %d log entries", commands, entries); entries > commands/8 {
+	t.Logf("%d commands took %d log entries", commands, entries)
+	if entries > commands/8 {
 		t.Error("too many entries")
 	}
 }
@@ -157,7 +157,6 @@ func TestArrivedCommandsShareProposals(t *testing.T) {
 // Reads between changes need a round for each change. Together these take longer than one command
 // may take.
 func TestLongPipelineDoesNotTimeOut(t *testing.T) {
-	t.Parallel()
 	const pairs = 80
 	d := deploy(t, testcluster.Options{Members: 1})
 	d.open("ann")

@@ -62,7 +62,8 @@ func startPayer(t testing.TB, account string, send sender, withIDs bool) *payer 
 	p.stop = func() {
 		endPaying()
 		limit := time.AfterFunc(patience, endCalls)
-		if running.Wait(); !limit.Stop() {
+		running.Wait()
+		if !limit.Stop() {
 			t.Errorf("a call of %s never ended: %+v", account, p.seen())
 		}
 		endCalls()
