@@ -87,7 +87,9 @@ public final class BallastBuilder {
     var options = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
     var http = (ca.isEmpty() ? options : options.sslContext(trusting(ca))).build();
     var all = Stream.of(url.split(",", -1)).map(one -> new Member(one.strip(), http, tokens));
-    var members = new Members(all.toList(), new AtomicInteger(), new Semaphore(maxRequests, true));
+    var requests = new Semaphore(maxRequests, true);
+    var extensions = new Semaphore(maxRequests, true);
+    var members = new Members(all.toList(), new AtomicInteger(), requests, extensions);
     return new Ballast(new Transport(members, Ballast.after(timeout), hook), new AtomicBoolean());
   }
 

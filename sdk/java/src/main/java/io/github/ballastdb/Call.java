@@ -53,7 +53,7 @@ record Call(Members members, Route route, String id, long deadline) {
     boolean inDoubt = false;
     int resends = 0;
     Exception failure = null;
-    for (long pause = FIRST_PAUSE_MS; members.admit(lastTry); ) {
+    for (long pause = FIRST_PAUSE_MS; members.admit(route, lastTry); ) {
       var exchange = new Exchange(members.current());
       long jittered = ThreadLocalRandom.current().nextLong(pause / 2, pause);
       try {
@@ -78,7 +78,7 @@ record Call(Members members, Route route, String id, long deadline) {
           jittered = 0;
         }
       } finally {
-        members.requests().release();
+        members.release(route);
       }
       members.leave(exchange.member);
       if (now() + jittered >= lastTry || !Threads.sleep(jittered)) {

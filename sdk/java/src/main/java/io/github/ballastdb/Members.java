@@ -8,15 +8,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The members of a cluster. All calls use the same one, until it fails or falls silent. */
-record Members(List<Member> all, AtomicInteger index, Semaphore requests) {
+record Members(List<Member> all, AtomicInteger index, Semaphore requests, Semaphore extensions) {
+  /** Extensions have their own limit, so that no hold expires behind a queue of other calls. */
+  private Semaphore limitOf(Route route) {
+    return route.name().equals("extendHold") ? extensions : requests;
+  }
+
   /** Waits until another request may run. Hundreds of TLS handshakes at once would all time out. */
-  boolean admit(long deadline) {
+  boolean admit(Route route, long deadline) {
     try {
-      return requests.tryAcquire(deadline - now(), TimeUnit.MILLISECONDS);
+      return limitOf(route).tryAcquire(deadline - now(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }
+  }
+
+  void release(Route route) {
+    limitOf(route).release();
   }
 
   Member current() {

@@ -145,6 +145,16 @@ class FaultsTest {
   }
 
   @Test
+  void holdIsExtendedWhileOtherCallsTakeAllRoom() throws IOException {
+    Ballast ballast =
+        Ballast.builder().setUrl(member(0, request -> DONE)).setMaxRequests(1).build();
+    assertTrue(ballast.transport.members().requests().tryAcquire());
+    var params = CreateHoldParams.builder("ann", BigDecimal.ONE).setId("job");
+    Hold.extend(ballast, params.setTimeout(Duration.ofMinutes(1)).build());
+    assertTrue(changes.toString().contains("/job/extend"));
+  }
+
+  @Test
   void onlyTryThatMayHaveArrivedLeavesDoubt() throws IOException {
     String gone = member(0, request -> DONE);
     String busy = member(0, request -> batch(503, "{'code': 'unavailable', 'detail': 'Later.'}"));
