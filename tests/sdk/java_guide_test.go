@@ -75,6 +75,15 @@ func TestJavaGuide(t *testing.T) {
 		}
 		return nil
 	}))
+
+	// Delivered work is charged even if its row cannot be stored.
+	s.open(t, "ann", "usd", 1_00, 0)
+	must(t, service.do(call{Call: "begin", Job: "job", Account: "ann", Amount: "1.00"}).is(done))
+	must(t, service.do(call{Call: "lose the table"}).is(done))
+	if a := service.do(call{Call: "finish", Job: "job", Amount: "0.40"}); !strings.Contains(a.Message, "INSERT") {
+		t.Errorf("the job ends with %q, not with the database's error", a.Message)
+	}
+	s.awaitBalance(t, "ann", "0.60")
 }
 
 // TestJavaService ends half of its jobs while the leader is frozen, and the others while all

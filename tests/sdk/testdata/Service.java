@@ -28,6 +28,7 @@ final class Service {
   public static void main(String[] arguments) throws Exception {
     var options = Ballast.builder().setTimeout(Duration.parse("PT" + arguments[0] + "S"));
     var database = JdbcConnectionPool.create(System.getenv("DATABASE"), "", "");
+    database.setMaxConnections(1); // the guide must not wait for a second connection
     database.getConnection().close();
     billing = new Billing(options.build(), database);
     var gson = new Gson();
@@ -48,6 +49,7 @@ final class Service {
           JOBS.get(line.job).ended.join();
         }
         case "settle" -> billing.settlePending();
+        case "lose the table" -> dropTable();
         case "stats" -> answer.put("queued", unpaid());
         case "listen" -> answer.put("message", listen());
         case "feed" -> answer.put("sequences", FEED);
@@ -83,6 +85,12 @@ final class Service {
         };
     new Thread(run).start();
     CompletableFuture.anyOf(begun, job.ended).join();
+  }
+
+  private static void dropTable() throws Exception {
+    try (var connection = billing.database().getConnection()) {
+      connection.createStatement().execute("DROP TABLE charges");
+    }
   }
 
   private static int unpaid() throws Exception {
