@@ -36,6 +36,7 @@ func TestOKToStop(t *testing.T) {
 
 	must(t, leader.Pause()) // to the hook, this is the same as dropped packets
 	rollout(1, "no member answers. If the members run", b.cluster.Members...)
+	b.waitSays(3, "no member of a cluster answers", "cluster", "ok-to-stop", "--timeout=1s")
 	must(t, leader.Resume())
 	const noPod = "--endpoints=no..pod:7401" // no name server is asked about a malformed name
 	b.waitSays(0, "no member's name exists", "cluster", "ok-to-stop", "--timeout=1s", "--rollout=a", noPod)

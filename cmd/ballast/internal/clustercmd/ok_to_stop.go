@@ -59,7 +59,7 @@ type stopView struct {
 func showOKToStop(a *cli.App, answers []client.MemberStatus, args []string) error {
 	voters := upgrade.Voters(answers)
 	if len(voters) == 0 {
-		return cli.CodeError{Code: cli.ExitFailed, Err: errors.New("no member of a cluster answers")}
+		return cli.CodeError{Code: cli.ExitUnavailable, Err: errors.New("no member of a cluster answers")}
 	}
 	view := stopView{OKToStop: true}
 	refusal := voters.Spare()
