@@ -278,3 +278,22 @@ def test_with_one_url_stuck_requests_block_no_others(proxy: Proxy, silence: Scri
 
     proxy.script, proxy.probe = [silence] * 3, lambda: 0
     asyncio.run(call())
+
+
+@pytest.mark.usefixtures("silence")
+def test_with_one_url_a_slow_lease_of_top_ups_is_not_resent(proxy: Proxy) -> None:
+    probes = 0
+
+    def probe() -> int:
+        nonlocal probes
+        probes += 1
+        return 1
+
+    def slow(_: Seen) -> Answer:
+        until(lambda: probes >= 3)
+        return 200, {"top_ups": []}
+
+    proxy.then, proxy.probe = slow, probe
+    with Ballast(proxy.url, timeout=240) as client:
+        client.lease_top_ups()
+    assert len(proxy.seen) == 1

@@ -117,7 +117,8 @@ export class Transport {
       const needsIdInPath = reply.status === 400 && problemOf(reply).field === "id"; // a member of release 0.3.0
       if (!needsIdInPath || hasDotsAsId(request.path)) return reply;
     }
-    return this.#members.send(request, thisTry);
+    // Only its own answer names the leased top-ups, so a lease is not resent early.
+    return this.#members.send(request, request.path === "/v1/top-ups/lease" ? { ...thisTry, resends: Infinity } : thisTry);
   }
 
   #batcherFor(kind: string): Batcher {

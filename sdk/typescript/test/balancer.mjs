@@ -61,3 +61,11 @@ test("with one URL, at most two probes wait for a name server", async () => {
   await new BalancerWatchdog(balancer, new Latency(80)).wait(until(() => probes + heldBack > 4), new AbortController(), {});
   assert.equal(probes, 2);
 });
+
+test("with one URL, a slow lease of top-ups is not resent", async (t) => {
+  let probes = 0;
+  const slow = (x) => until(() => probes >= 3).then(() => x.outgoing.end('{"top_ups":[]}'));
+  const { client, tries } = connect(t, await proxy(t, slow, (outgoing) => ++probes && saySilent(outgoing, 1)));
+  await client.leaseTopUps();
+  assert.equal(tries.length, 1);
+});

@@ -9,6 +9,7 @@ from contextlib import AbstractContextManager, aclosing
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ._balancer import MAX_RESENDS
 from ._batch import Batcher
 from ._errors import NotDoneError, UnavailableError, as_refused_charge, as_remembered, error_of, unknown_outcome
 from ._feed import Feed
@@ -112,6 +113,9 @@ class Session:
         hold = fields.get("hold")
         request = self._request(route, fields, id)
         request.delivery = delivery
+        if route.name == "lease_top_ups":
+            # Only its own answer names the leased top-ups, so a lease is not resent early.
+            request.resends = MAX_RESENDS
         send = self._batcher.send if route.batched else self._send_singly
         reply = await self._retry(request, send)
         if retry_refused and _is_remembered_refusal(reply):

@@ -51,7 +51,8 @@ record Call(Members members, Route route, String id, long deadline) {
     long lastTry = deadline - min(timeout / 8, LONGEST_PAUSE_MS);
     boolean changes = route.kind() != Route.Kind.READ && route.kind() != Route.Kind.PREVIEW;
     boolean inDoubt = false;
-    int resends = 0;
+    // Only its own answer names the leased top-ups, so a lease is not resent early.
+    int resends = route.name().equals("leaseTopUps") ? Watchdog.MOST_RESENDS : 0;
     Exception failure = null;
     for (long pause = FIRST_PAUSE_MS; members.admit(route, lastTry); ) {
       var exchange = new Exchange(members.current());

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeoutException;
 /** Waits for one answer. A call must leave a silent member, but not go to a slow cluster twice. */
 final class Watchdog {
   private static final long CHECK_EVERY_MS = 20;
-  private static final int MOST_RESENDS = 4;
+  static final int MOST_RESENDS = 4;
 
   private final long begun = now();
   private final Members members;

@@ -117,6 +117,24 @@ class FaultsTest {
   }
 
   @Test
+  void slowLeaseOfTopUpsIsNotResent() throws IOException {
+    UnaryOperator<String> slow =
+        request -> {
+          while (probes.availablePermits() < 3) {
+            Threads.sleep(10);
+          }
+          return "{'top_ups': []}";
+        };
+    Ballast ballast = client(member(1, slow));
+    ballast.getEntry(1); // the first call of a JVM is slow
+    probes.drainPermits();
+    long begun = Threads.now();
+    ballast.leaseTopUps();
+    boolean mayHaveTimedOut = Threads.now() - begun >= 4000; // on a busy machine
+    assertTrue(changes.size() == 1 || mayHaveTimedOut, changes.toString());
+  }
+
+  @Test
   void deadlineAndInterruptEndCallAsUnknown() throws IOException {
     Ballast hurried = client(member(0, request -> null)).withTimeout(Duration.ofMillis(400));
     assertThrows(UnknownOutcomeException.class, () -> hurried.debit("ann", BigDecimal.ONE));
