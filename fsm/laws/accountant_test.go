@@ -245,7 +245,7 @@ func (s *subscriber) withExcess() [len(currencies)]int64 {
 	for _, p := range s.purchases {
 		if upTo, i := min(p.upTo, used), p.plan.column(); upTo > from {
 			price[i] += max(0, p.under.money[i]-plans.money[i]) * (upTo - from) / max(1, p.under.credit-plans.credit-free)
-			if s.version >= format.Version10 && p.under.money[i] <= plans.money[i] {
+			if s.version >= format.Version10 && (p.plan.price == 0 && p.plan.credit > 0 || p.under.money[i] == 0) {
 				free += upTo - from
 			}
 			from = upTo

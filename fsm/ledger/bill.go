@@ -32,8 +32,9 @@ type bill struct {
 	// hasOldExcess means that a downgrade before cluster version 5 has billed withdrawn credit as
 	// used. That stays so, because a period is charged nothing for its past.
 	hasOldExcess bool
-	// skipsFreeExcess means that the rate of the excess leaves out credit that was spent for
-	// nothing. A period begins to do so only while it has no excess, so that its price stays.
+	// skipsFreeExcess means that the rate of the excess leaves out credit that was spent under a
+	// plan without a price. A period begins to do so only while it has no excess, so that its price
+	// stays.
 	skipsFreeExcess bool
 
 	credit total
@@ -168,7 +169,7 @@ func (b *bill) owed(currency string) int64 {
 		if v.upTo > from && v.cost.currency == currency {
 			sum = saturatingAdd(sum, shareOf(max(0, v.cost.amount-base), v.upTo-from, v.credit-credit))
 		}
-		if b.skipsFreeExcess && v.upTo > from && v.cost.amount <= b.wholeCost(v.cost.currency) {
+		if b.skipsFreeExcess && v.upTo > from && v.cost.amount == 0 {
 			credit += v.upTo - from
 		}
 		from = max(from, v.upTo)
