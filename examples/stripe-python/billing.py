@@ -146,8 +146,7 @@ def bought_by(invoice: Json, cents: int, about: Json) -> tuple[list[GrantRecord]
     """Returns an invoice's grants, and how much of some money that goes back has paid for them."""
     lines, others = split_lines(invoice)
     total, net = invoice["total"], sum(map(net_cents, lines))
-    share = Fraction(net * cents, max(total, cents, 1))
-    is_tax_only = cents == total - net
+    share, is_tax_only = Fraction(net * cents, max(total, cents, 1)), cents == total - net
     is_reduced = any(x["amount"] < 0 and (total < net or not is_proration(x)) for x in others)
     is_unclear = not lines or is_reduced or (cents < total and (others or is_tax_only))
     told = [int(about.get("metadata", {}).get(x, 0)) for x in ("plan_cents", "other_cents")]
@@ -162,7 +161,6 @@ def bought_by(invoice: Json, cents: int, about: Json) -> tuple[list[GrantRecord]
 
 
 def follow_invoice(invoice: Json) -> None:
-    account = invoice["customer"]
     lines, others = split_lines(invoice)
     paid = [x["pricing"] for x in lines if x["amount"] > 0 and not is_proration(x)]
     zeros = [x for x in lines if not x["amount"] and x["quantity"] and not is_proration(x)]
@@ -182,9 +180,9 @@ def follow_invoice(invoice: Json) -> None:
         if line["amount"] > 0 or (line in zeros and line not in trials):
             sell(invoice, line)
     if trials and invoice["billing_reason"] == "subscription_create":
-        give_trial(account, trials[0])
+        give_trial(invoice["customer"], trials[0])
     for line in sorted((x for x in lines if x["amount"] < 0), key=period_of):
-        grants = grants_of(account, credited_ids(line, lines))
+        grants = grants_of(invoice["customer"], credited_ids(line, lines))
         total = money(-net_cents(line), invoice["currency"])
         returns.take_back(grants, total, line["id"], returns.as_unused_time)
     if credited:

@@ -93,8 +93,7 @@ def returnable(grant: GrantRecord) -> Decimal:
 
 
 def entries_of(reference: str, *kinds: str) -> list[Entry]:
-    found = ballast.find(reference)
-    if found.incomplete:
+    if (found := ballast.find(reference)).incomplete:
         raise NotYet("A member lacks a part of the history. Try again.")
     return [entry for entry in found.entries if entry.kind in kinds]
 

@@ -24,23 +24,26 @@ def fetch_invoice(client: stripe.StripeClient, id: str) -> Any:
     return plain(client.v1.invoices.retrieve(id)) | {"lines": {"data": lines, "has_more": False}}
 
 
-def check_paid(client: stripe.StripeClient, invoice: billing.Json) -> None:
+def check_paid(client: stripe.StripeClient, invoice: billing.Json, *seen: str) -> None:
     """Refuses money that was never collected. Stripe credits unused time even if it is unpaid."""
     billing.require(invoice["status"] == "paid", f"first collect the invoice {invoice['id']}")
     lines = invoice["lines"]["data"]
     if abs(sum(map(billing.net_cents, lines))) > abs(invoice["total_excluding_tax"]) + len(lines):
         raise billing.ByHand(f"The lines of {invoice['id']} do not add up to its total before tax.")
     prorations = filter(None, (billing.details_of(x).get("proration_details") for x in lines))
-    for id in {x["credited_items"]["invoice"] for x in prorations if x["credited_items"]}:
-        if id != invoice["id"] and not returns.entries_of(id, "grant_created"):
-            check_paid(client, fetch_invoice(client, id))
+    sources = {x["credited_items"]["invoice"] for x in prorations if x["credited_items"]}
+    if invoice.get("starting_balance", 0) < 0:  # negative invoices fill the customer's balance
+        paid = client.v1.invoices.list({"customer": invoice["customer"], "status": "paid"})
+        sources |= {x.id for x in paid.auto_paging_iter() if x.total < 0}
+    for id in (x for x in sources if x not in seen and not returns.entries_of(x, "grant_created")):
+        check_paid(client, fetch_invoice(client, id), *seen, *sources)
 
 
 def follow(client: stripe.StripeClient, kind: str, about: billing.Json) -> None:
     """Fetches the event's object again, because a repeated event lacks metadata that is new."""
     invoice = {}
     if kind == "invoice.paid":
-        check_paid(client, about := fetch_invoice(client, about["id"]))
+        check_paid(client, about := fetch_invoice(client, about["id"]), about["id"])
         about = move.without_booked_lines(about, MOVED) if MOVED else about
     elif kind == "charge.refunded":
         about = plain(client.v1.charges.retrieve(about["id"]))

@@ -109,7 +109,7 @@ class Customer:
     def collect(self, invoice):
         """Pays an invoice from the customer's balance first, and then by card."""
         due = invoice["total"] - invoice["pre_payment_credit_notes_amount"] - self.balance
-        invoice |= {"status": "paid", "amount_paid": max(due, 0)}
+        invoice |= {"status": "paid", "amount_paid": max(due, 0), "starting_balance": -self.balance}
         self.cash, self.balance = self.cash + max(due, 0), max(-due, 0)
         fees = sum(x["amount"] for x in lines_of(invoice) if x["parent"]["invoice_item_details"])
         self.not_credit += invoice["total"] - invoice["total_excluding_tax"] + fees
@@ -195,6 +195,7 @@ def deliver(kind, about, invoice):
         return SimpleNamespace(auto_paging_iter=lambda: map(answer, items))
 
     objects = SimpleNamespace(retrieve=retrieve)
+    objects.list = lambda params: pages([x for x in invoices.values() if params.items() <= x.items()])
     objects.line_items = SimpleNamespace(list=lambda id: pages(lines_of(find(id))))
     payments = SimpleNamespace(list=lambda params: pages([{"invoice": invoice["id"]}] if invoice else []))
     api = SimpleNamespace(invoices=objects, charges=objects, disputes=objects, invoice_payments=payments)
@@ -398,6 +399,21 @@ def test_unpaid_time_buys_no_credit(c):
     for invoice in c.collect(declined), fewer, fewest:
         c.send("invoice.paid", invoice)
     assert c.credit == "2450.00"
+
+
+def test_unpaid_time_in_the_customers_balance_buys_no_credit(c):
+    first = c.subscribe()
+    c.advance(NOON)
+    declined = c.invoice(c.proration(-1000, of=first), c.proration(50000, quantity=50))
+    fewer = c.collect(c.invoice(c.proration(-50000, of=declined), c.proration(1000)))
+    c.advance("02-01")
+    renewal = c.collect(c.invoice(c.line(40000, FEBRUARY, quantity=20)))
+    with refused("first collect the invoice " + declined["id"]):
+        c.send("invoice.paid", renewal)
+    assert c.credit == "100.00"
+    for invoice in c.collect(declined), fewer, renewal:
+        c.send("invoice.paid", invoice)
+    assert c.credit == "2100.00"
 
 
 def test_unpaid_seats_without_credit_buy_no_credit(c):
