@@ -79,7 +79,10 @@ class _LoopThread(threading.Thread):
 
     def run(self) -> None:
         _hide_from_other_greenlets(self.loop)
+        process = os.getpid()
         self.loop.run_forever()
+        if os.getpid() != process:  # a greenlet's copy must not end, because `threading` has forgotten it
+            threading.Event().wait()
         self.loop.close()
 
 
