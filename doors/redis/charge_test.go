@@ -1,6 +1,7 @@
 package redis_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/ballastdb/ballast/client"
@@ -75,4 +76,20 @@ func TestOverrunOnTheKey(t *testing.T) {
 	c.want("-ERR This command cannot be an overrun", "INCREX balance:ann?overrun BYINT -1")
 	c.want("-ERR This command cannot be an overrun", "BALLAST.HOLD balance:ann?overrun 1 job")
 	c.want("-193", "GET balance:ann?overrun")
+}
+
+// A transaction with a conflict is sent again with the ids of release 0.2.0, which hide the job.
+func TestTransactionDoesNotChargeAJobAgain(t *testing.T) {
+	c := openWithDebtLimit(t, nil)
+	for i, again := range []string{
+		"BALLAST.CHARGE balance:ann 10 job-0", "BALLAST.CHARGE balance:ann 11 job-1",
+		"DECRBY balance:ann?overrun&id=job-2 11", "BALLAST.HOLD balance:ann 10 job-3",
+	} {
+		c.want(fmt.Sprintf("[10 0 %d]", 90-10*i), fmt.Sprintf("BALLAST.CHARGE balance:ann 10 job-%d HOLD", i))
+		c.want("OK", "MULTI")
+		c.want("QUEUED", "INCR balance:alice")
+		c.want("QUEUED", again)
+		c.want("-EXECABORT CONFLICT", "EXEC")
+	}
+	c.want("[60 0]", "MGET balance:ann balance:alice")
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/issuetime"
+	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -42,14 +43,8 @@ func (c *session) submitTransaction(
 		op.Optimistic = true
 	}
 	results, err := issuetime.Submit(ctx, c.caller.Client, client.Group(ops...)...)
-	if err != nil || ops[0].GetId() == key || !conflictsOn(key, ops, results) {
+	if err != nil || ops[0].GetId() == key || !c.mayRepeatLegacy(ctx, key, ops, results) {
 		return results, err
-	}
-	// It may be a retry of a transaction from before cluster version 3, whose first operation had
-	// the key. If the key's entry rules that out, a second call would only store a false refusal.
-	known, err := c.caller.Client.Operation(ctx, key)
-	if err == nil && known.GetEntry() != nil && !records(known.GetEntry(), ops[0]) {
-		return results, nil
 	}
 	return issuetime.Submit(ctx, c.caller.Client, client.Group(withLegacyIDs(steps)...)...)
 }
@@ -68,8 +63,22 @@ func (c *session) checkUnchanged(ctx context.Context, watched map[string]uint64)
 	return nil
 }
 
-// conflictsOn reports whether the operation with this id was refused as a conflict.
-func conflictsOn(id string, ops []*ballastv1.Operation, results []*ballastv1.Result) bool {
-	at := slices.IndexFunc(ops, func(op *ballastv1.Operation) bool { return op.GetId() == id })
-	return at >= 0 && results[at].GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT
+// mayRepeatLegacy reports whether a conflict on the key may come from a retry of a transaction from
+// before cluster version 3, whose first operation had the key. Otherwise a call with those ids
+// would store a false refusal, or book a job again under another id.
+func (c *session) mayRepeatLegacy(ctx context.Context, key string, ops []*ballastv1.Operation, results []*ballastv1.Result) bool {
+	at := slices.IndexFunc(ops, func(op *ballastv1.Operation) bool { return op.GetId() == key })
+	if at < 0 || results[at].GetCode() != ballastv1.ResultCode_RESULT_CODE_CONFLICT {
+		return false
+	}
+	if ops[at].GetCharge() != nil || ops[at].GetDebit().GetOverrun() { // release 0.2.0 has no such command
+		return false
+	}
+	if ops[at].GetHold() != nil { // the job may have been charged before its hold came
+		if charged, err := c.caller.Client.Operation(ctx, opid.ChargeOf(key)); err == nil && charged.GetEntry() != nil {
+			return false
+		}
+	}
+	known, err := c.caller.Client.Operation(ctx, key)
+	return err != nil || known.GetEntry() == nil || records(known.GetEntry(), ops[0])
 }
