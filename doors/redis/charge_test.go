@@ -2,6 +2,9 @@ package redis_test
 
 import (
 	"fmt"
+	"io"
+	"net"
+	"strings"
 	"testing"
 
 	"github.com/ballastdb/ballast/client"
@@ -92,4 +95,23 @@ func TestTransactionDoesNotChargeAJobAgain(t *testing.T) {
 		c.want("-EXECABORT CONFLICT", "EXEC")
 	}
 	c.want("[60 0]", "MGET balance:ann balance:alice")
+}
+
+func TestRefundFollowsItsChargeInAPipeline(t *testing.T) {
+	c := openWithDebtLimit(t, nil)
+	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", c.site.address)
+	must(t, err)
+	defer conn.Close()
+	_, err = io.WriteString(conn, strings.Join([]string{
+		"BALLAST.DEBIT balance:ann 1 a", "BALLAST.REFUND a ALL refund-a",
+		"BALLAST.CHARGE balance:ann 2 b HOLD", "BALLAST.REFUND b ALL refund-b",
+		"BALLAST.HOLD balance:ann 4 c", "GET balance:ann", "BALLAST.CAPTURE c 4 capture", "BALLAST.REFUND c ALL refund-c",
+		"QUIT\r\n",
+	}, "\r\n"))
+	must(t, err)
+	answers, err := io.ReadAll(conn)
+	must(t, err)
+	if strings.Count(string(answers), ":100\r\n") != 3 {
+		t.Errorf("each refund should restore the balance of 100:\n%s", answers)
+	}
 }

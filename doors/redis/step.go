@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/issuetime"
 	"github.com/ballastdb/ballast/internal/moneywire"
+	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/unindexed"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -92,12 +94,24 @@ func batchSize(steps []step) int {
 	seen := moneywire.NewIDSet(ops) // if it takes two ids for equal, they only go in separate calls
 	for i := range changes {
 		for _, op := range steps[i].ops {
-			if id := strings.ToLower(op.GetId()); id != "" && !seen.AddString(id) {
+			if id := strings.ToLower(op.GetId()); id != "" && !seen.AddString(id) || refundsOneOf(op, steps[:i]) {
 				return max(i, 1)
 			}
 		}
 	}
 	return changes
+}
+
+// refundsOneOf reports whether an operation refunds what one of the steps books. The leader looks
+// for that charge before it proposes the call, so the refund needs a later call.
+func refundsOneOf(op *ballastv1.Operation, steps []step) bool {
+	charge := op.GetRefund().GetCharge()
+	return charge != "" && slices.ContainsFunc(steps, func(s step) bool {
+		first := s.ops[0]
+		job, _ := opid.CutStep(first.GetId())
+		hold := cmp.Or(first.GetCaptureHold().GetHold(), first.GetCharge().GetHold(), job)
+		return strings.EqualFold(first.GetId(), charge) || strings.EqualFold(hold, charge)
+	})
 }
 
 // runBatch does steps in one call. If one of them makes the whole call fail, it does each half
