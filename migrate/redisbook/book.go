@@ -233,6 +233,9 @@ func (b *Book) row(v value, seen *seen) (row reconcile.Row, again bool) {
 	if row.Problem == "" {
 		row.Balance, row.Problem = b.decimals(v.text, row.Place, b.isMinor(name.Decimals))
 	}
+	if isStrayAccount(row.Account) {
+		row.Stray, row.Problem = true, strayProblem
+	}
 	return row, false
 }
 

@@ -136,7 +136,7 @@ func (b *Book) locate(balance *Balance, at keys.Location) {
 }
 
 func (b *Book) parse(balance *Balance, v value) {
-	if b.isStray(v.key) {
+	if b.isStray(v.key) || isStrayAccount(balance.Account) {
 		balance.Exists, balance.Stray = true, true
 		balance.Problem = strayProblem
 		return

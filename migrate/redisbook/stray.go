@@ -31,6 +31,10 @@ func (b *Book) isStray(key string) bool {
 	return is
 }
 
+// isStrayAccount reports whether the suffix is inside the account's part of a key or a field, where
+// a script's argument puts it.
+func isStrayAccount(account string) bool { return doorSuffix.MatchString(account) }
+
 // strayRow describes a stray key. The row has a balance only if the key is a string with an amount.
 func (b *Book) strayRow(v value) reconcile.Row {
 	name, _ := b.strayOf(v.key)

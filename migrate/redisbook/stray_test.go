@@ -13,7 +13,7 @@ import (
 func TestStrayKeys(t *testing.T) {
 	redis := redistest.Start(t)
 	redis.Do(t, "MSET b:ann 1 b:who?overruns 1 page?id=1 1 b:ann?id=1 5 b:ann?overrun -5 b:ann?overrun&id=2 -5 u:ann:b?id=3&attempt=2 5",
-		"HSET h:ann?id=4 quota 5", "HSET all?id=5 ann 5", "SAVE")
+		"HSET h:ann?id=4 quota 5", "HSET all?id=5 ann 5", "SET s:ann?id=6:b 5", "HSET shared ann 1 ann?id=7 5", "SAVE")
 	live := server(t, "redis://"+redis.Address)
 	conn, err := live.Dial(t.Context())
 	testcheck.Must(t, err)
@@ -23,6 +23,8 @@ func TestStrayKeys(t *testing.T) {
 		"u:{account}:b":     {"u:ann:b?id=3&attempt=2"},
 		"h:{account} quota": {"h:ann?id=4"},
 		"all {account}":     {"all?id=5"},
+		"s:{account}:b":     {"ann?id=6"}, // a script has joined the key or the field
+		"shared {account}":  {"ann?id=7"},
 	} {
 		b := bookOf(t, rules)
 		b.Unit, b.Dump = ByRule, filepath.Join(redis.Dir, "dump.rdb")
@@ -39,8 +41,11 @@ func TestStrayKeys(t *testing.T) {
 				t.Errorf("%s in %s: %q, want %q", rules, b.Name(), got, want)
 			}
 		}
-		accounts, err := b.AccountsOf(t.Context(), conn, want[0])
-		testcheck.Must(t, err)
+		accounts := want
+		if b.isStray(want[0]) {
+			accounts, err = b.AccountsOf(t.Context(), conn, want[0])
+			testcheck.Must(t, err)
+		}
 		found, err := b.Lookup(t.Context(), conn, append(accounts, "ann?id=1"))
 		if err != nil || !found[0].Stray || found[1].Exists {
 			t.Errorf("%s: %+v, %v", rules, found, err)
