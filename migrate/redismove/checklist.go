@@ -37,6 +37,8 @@ type checklist struct {
 	// onlyScripts is the operator's word that no id is a claim.
 	onlyScripts bool
 	dryRun      bool
+	// stopped means that the operator has already stopped the writes, so every scan costs downtime.
+	stopped bool
 	// other describes something in Redis that is neither a balance nor an id, if it has any.
 	// unexplained does the same, but passes over excluded keys.
 	other, unexplained string
@@ -87,9 +89,10 @@ func (m *mover) checkSetup(ctx context.Context, l *checklist) (err error) {
 		return err
 	}
 	l.other, err = m.Book.OtherData(ctx, m.conn, m.servers.primary.info, m.IDs.Names)
-	if err == nil && l.other != "" {
+	if err == nil && l.other != "" && (!l.stopped || !m.othersExcluded) {
 		isExplained := func(key string) bool { return m.IDs.Names(key) || m.Book.Exclude.Has(key) }
 		l.unexplained, err = m.Book.OtherData(ctx, m.conn, m.servers.primary.info, isExplained)
+		m.othersExcluded = err == nil && l.unexplained == ""
 	}
 	if err != nil {
 		return err
@@ -124,7 +127,7 @@ func (m *mover) warn(ctx context.Context) error {
 
 // checkAll runs the checklist of a switch, and refuses the switch if anything blocks it.
 func (m *mover) checkAll(ctx context.Context, r *request) error {
-	l := &checklist{accepted: r.Accept, onlyScripts: r.OnlyScripts, dryRun: r.DryRun, topic: "balances"}
+	l := &checklist{accepted: r.Accept, onlyScripts: r.OnlyScripts, dryRun: r.DryRun, stopped: m.NoFence && !r.DryRun, topic: "balances"}
 	if err := errors.Join(m.checkBalances(ctx, l, r), m.checkSetup(ctx, l)); err != nil {
 		return err
 	}

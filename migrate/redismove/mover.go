@@ -103,6 +103,8 @@ type mover struct {
 	asked     time.Time // for the cluster version
 	accepted  map[string]Difference
 	debtors   map[string]bool // accounts whose balance in Redis is below their floor
+	// othersExcluded means that the last full scan found only balances, ids and excluded keys.
+	othersExcluded bool
 	// returned has the balances that going back has left in Redis. If unsure is set, it may have
 	// written to other accounts too.
 	returned map[string]int64

@@ -75,6 +75,22 @@ func TestMoveTakesNoExcludedCounterForAnID(t *testing.T) {
 	}
 }
 
+// Without the fence, writes have stopped before the switch begins.
+func TestMoveScansExcludedKeysOnlyBeforeTheStop(t *testing.T) {
+	t.Parallel()
+	m := newMove(t, startDevWith(t, nil, oneNode), 0)
+	m.says("ledger create usd --asset USD --scale 2", 0)
+	m.primary.Do(t, "MSET b:alice 5000 session:1 x")
+	m.command = "ballast redis move run --keys 'b:{account}' --ledger usd --no-fence --connect redis://" + m.primary.Address
+	m.follow("--exclude 'session:*'")
+	m.says("redis move switch --dry-run", 0)
+	m.primary.Do(t, "CONFIG RESETSTAT")
+	m.says("redis move switch", 0, "go:")
+	if stats := m.ask(m.primary, "INFO commandstats"); !strings.Contains(stats, "cmdstat_scan:calls=1,") {
+		t.Errorf("want only the scan that ends at the first other key:\n%s", stats)
+	}
+}
+
 // A service charges finished calls, so Redis has balances below 0. The test follows the advice.
 func TestMoveSaysHowToChargeBelowZero(t *testing.T) {
 	t.Parallel()
