@@ -142,7 +142,8 @@ var fixedSchemas = object{
 		{"code", described(text, "For programs, such as insufficient_funds.")},
 		{"detail", described(text, "For people: what happened, and what to do.")},
 		{"field", described(text, "What is wrong in the request.")},
-		{"reason", described(text, "unknown_account if a read is about an account that does not exist, whatever its code.")},
+		{"reason", described(text, "unknown_account if a read is about an account that does not exist, whatever its code. "+
+			"read_too_long if a read of the history ran out of time.")},
 		{"operation", described(text, "The operation's id.")},
 		{"attempt", described(number, "The attempt that was refused.")},
 		{"account", described(text, "The account that a refusal is about. If an account with a parent spends, the level that refused.")},

@@ -100,7 +100,8 @@ func explain(err error) *problem {
 	case errors.Is(err, client.ErrExpired) && errors.As(err, &said):
 		return &problem{http.StatusGone, "history_expired", said.Message, object{{"oldest_sequence", said.OldestSequence}}}
 	case errors.Is(err, client.ErrReadTooLong) && errors.As(err, &said):
-		return &problem{http.StatusServiceUnavailable, "read_too_long", said.Message, nil}
+		// The libraries take a 503 with another code for a proxy's answer.
+		return &problem{http.StatusServiceUnavailable, "unavailable", said.Message, object{{"reason", "read_too_long"}}}
 	case errors.Is(err, errors.ErrUnsupported):
 		return ofStatus(&client.StatusError{Code: codes.Unimplemented})
 	case errors.As(err, &said):

@@ -229,3 +229,9 @@ def test_an_answer_that_trickles_does_not_outlast_the_timeout() -> None:
                 await asyncio.wait_for(client.get_account("alice"), 30)
 
     asyncio.run(call())
+
+
+def test_a_read_that_is_too_long_is_not_repeated(proxy: Proxy, alice: str) -> None:
+    proxy.script = [lambda _: problem(503, "unavailable", reason="read_too_long", detail="Ask for less.")]
+    with Ballast(proxy.url) as client, pytest.raises(ballast.UnavailableError, match="Ask for less"):
+        client.get_account(alice)

@@ -64,6 +64,7 @@ export class Call {
       inDoubt ||= this.#change !== undefined && mayHaveEffect(reply);
       if (reply.status !== undefined) {
         failure = this.errorOf(reply);
+        if (problemOf(reply).reason === "read_too_long") throw failure; // another try would take just as long
         if (!isTemporary(reply.status)) throw inDoubt ? this.#unknown(failure) : failure;
         this.#members.leave(reply.member);
       } else if (reply.prerendering) {

@@ -79,6 +79,13 @@ test("without any doubt, an error says not done", async (t) => {
   });
 });
 
+test("a read that is too long is not repeated", async (t) => {
+  const body = JSON.stringify({ code: "unavailable", reason: "read_too_long", detail: "Ask for less." });
+  const refuse = (x) => x.outgoing.writeHead(503, { "Content-Type": "application/problem+json" }).end(body);
+  const { url } = await proxy(t, (x) => (x.number === 1 ? refuse(x) : x.pass()));
+  await assert.rejects(new Ballast({ url }).getAccount("a"), { name: "UnavailableError", message: /Ask for less/ });
+});
+
 test("a proxy's 503 leaves the outcome unknown, and a member's 429 or 503 does not", async (t) => {
   const outcomeAfter = async (first) => {
     const { url } = await proxy(t, (x) => (x.number === 1 ? first(x) : x.problem(403, "permission_denied")));

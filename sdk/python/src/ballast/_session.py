@@ -142,6 +142,8 @@ class Session:
         """Tries one member after the other, and returns the reply that settles the request."""
         in_doubt, pause, failure = False, FIRST_PAUSE, None
         while (reply := await send(request)).retryable:
+            if reply.body.get("reason") == "read_too_long":  # another try would take just as long
+                raise UnavailableError(reply.body, request.id)
             in_doubt |= reply.in_doubt and request.changes
             failure = max(reply, failure or reply, key=_detail)
             request.resends += reply.abandoned

@@ -2065,7 +2065,8 @@ class Problem(Record):
     field: str | None
     """What is wrong in the request."""
     reason: str | None
-    """unknown_account if a read is about an account that does not exist, whatever its code."""
+    """unknown_account if a read is about an account that does not exist, whatever its code. read_too_long if a read of
+    the history ran out of time."""
     operation: str | None
     """The operation's id."""
     attempt: int | None

@@ -65,7 +65,8 @@ record Call(Members members, Route route, String id, long deadline) {
           return exchange;
         }
         BallastException error = exceptionOf(exchange);
-        if (status != 429 && (status < 500 || status == 501)) {
+        boolean isTemporary = status == 429 || (status >= 500 && status != 501);
+        if (!isTemporary || exchange.text("reason").equals("read_too_long")) {
           throw inDoubt ? unknown(id, error) : error;
         }
         inDoubt |= changes && status != 429 && status != 503;

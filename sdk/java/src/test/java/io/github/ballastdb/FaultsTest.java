@@ -173,6 +173,24 @@ class FaultsTest {
   }
 
   @Test
+  void readThatIsTooLongIsNotRepeated() throws IOException {
+    String body = "{'code': 'unavailable', 'reason': 'read_too_long', 'detail': 'Ask for less.'}";
+    Ballast ballast = client(member(0, request -> DONE));
+    HttpServer server = servers.get(0);
+    server.createContext(
+        "/v1/accounts",
+        exchange -> {
+          exchange.getResponseHeaders().set("Content-Type", "application/problem+json");
+          exchange.sendResponseHeaders(503, 0);
+          exchange.getResponseBody().write(body.replace('\'', '"').getBytes(UTF_8));
+          exchange.close();
+        });
+    var error = assertThrows(UnavailableException.class, () -> ballast.getAccount("ann"));
+    assertTrue(error.getMessage().contains("Ask for less."));
+    assertFalse(error.getMessage().contains("no member"));
+  }
+
+  @Test
   void onlyTryThatMayHaveArrivedLeavesDoubt() throws IOException {
     String gone = member(0, request -> DONE);
     String busy = member(0, request -> batch(503, "{'code': 'unavailable', 'detail': 'Later.'}"));

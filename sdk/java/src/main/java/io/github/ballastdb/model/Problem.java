@@ -45,7 +45,8 @@ public final class Problem extends Model {
   /** What is wrong in the request. */
   public String getField() { return field; }
 
-  /** unknown_account if a read is about an account that does not exist, whatever its code. */
+  /** unknown_account if a read is about an account that does not exist, whatever its code. read_too_long if a read
+   * of the history ran out of time. */
   public String getReason() { return reason; }
 
   /** The operation's id. */
