@@ -10,7 +10,7 @@ import (
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
 
-func TestActivityShowsMuchLaterRefunds(t *testing.T) {
+func TestActivityAndStatementShowMuchLaterRefunds(t *testing.T) {
 	for _, version := range []uint32{6, fsm.SupportedVersion} { // version 6 cannot select by kind
 		m := servertest.NewForBulk(t)
 		m.RaiseVersion(t, version)
@@ -25,11 +25,17 @@ func TestActivityShowsMuchLaterRefunds(t *testing.T) {
 		}
 		submitMany(t, m, 1100, func(i int) *ballastv1.Operation { return fakes.Debit(fmt.Sprint("use-", i), "ann", 1) })
 		s.says(oldPage, fmt.Sprintf("1.00 of it refunded by entry %d", refund(100)))
+		statement := fmt.Sprint("statement ann --before ", charge+1)
+		s.says(statement, "REFUNDED", "1.00")
+		s.says("statement ann --forward --limit 3 -o json", `"refunded": "1.00"`)
 
 		submitMany(t, m, 1100, func(i int) *ballastv1.Operation {
 			return fakes.Op(fmt.Sprint("undo-", i), &ballastv1.Reverse{Sequence: charge + 1 + uint64(i)})
 		})
 		s.says(oldPage, fmt.Sprintf("undone in 2 parts, the last by entry %d", refund(200)))
+		s.says(statement+" -o csv", ",refunded", ",3.00")
+		s.says("statement ann --limit 0 -o json", `"refunded_units": "300"`)
+		s.says(fmt.Sprint("statement ann --before ", charge), "not REFUNDED")
 	}
 }
 

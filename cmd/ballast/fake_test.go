@@ -403,7 +403,9 @@ func (f *fakeCluster) ListAccounts(_ context.Context, request *ballastv1.ListAcc
 func (f *fakeCluster) GetStatement(_ context.Context, request *ballastv1.GetStatementRequest) (*ballastv1.GetStatementResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.asked = request
+	if f.asked == nil { // later requests look for refunds
+		f.asked = request
+	}
 	response := &ballastv1.GetStatementResponse{Scale: 2}
 	if f.allExpired || f.expired && (request.GetForward() || request.GetBeforeSequence() != 0) {
 		return nil, historyExpired()

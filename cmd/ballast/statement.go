@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -61,6 +62,9 @@ type entryView struct {
 	Payer   string `json:"payer,omitempty"`
 	Overrun bool   `json:"overrun,omitempty"`
 	activity.Shortfall
+	// Refunded is how much of the entry has been reversed so far. Only a statement has it.
+	Refunded      string `json:"refunded,omitempty"`
+	RefundedUnits string `json:"refunded_units,omitempty"`
 	// OpeningBalance marks a balance from another system, or a correction of it.
 	OpeningBalance bool `json:"opening_balance,omitempty"`
 	// Grant is the grant that the entry is about. Parts are those that paid, or got money back.
@@ -111,6 +115,8 @@ type statementView struct {
 	Oldest     uint64    `json:"oldest,omitempty"`
 	OldestTime string    `json:"oldest_time,omitempty"`
 	Read       *readView `json:"read,omitempty"`
+	// refundsErr says why later refunds could not be read.
+	refundsErr error
 }
 
 // statementFlags select a part of an account's history.
@@ -191,6 +197,7 @@ func (f *statementFlags) statement(ctx context.Context, c *client.Client, id str
 	if f.limit > 0 && f.limit < 1000 && !byEventTime {
 		options = append(options, client.WithPageSize(uint32(f.limit)))
 	}
+	var listed []*ballastv1.Entry
 	for entry, err := range c.History(ctx, id, f.stretch, options...) {
 		if err != nil && view.endsAt(err, f.stretch, f.period) {
 			break
@@ -204,7 +211,14 @@ func (f *statementFlags) statement(ctx context.Context, c *client.Client, id str
 		tooNew := view.Period != nil && entry.GetSequence() > view.Sequence
 		if !tooNew && (!byEventTime || report.Contains(f.period, entry)) {
 			view.Entries = append(view.Entries, viewEntry(entry, id, of(account)))
+			listed = append(listed, entry)
 		}
+	}
+	var refunded map[uint64]int64
+	refunded, view.refundsErr = activity.Refunded(ctx, c, id, listed, f.read.choice()...)
+	for i := range view.Entries {
+		e := &view.Entries[i]
+		e.Refunded, e.RefundedUnits = of(account).unlessZero(refunded[e.Sequence])
 	}
 	if n := len(view.Entries); n > 0 && n == f.limit && f.stretch.Forward {
 		view.NextAfter = view.Entries[n-1].Sequence
@@ -226,6 +240,9 @@ func showStatement(a *cli.App, view *statementView, f *statementFlags) error {
 	}
 	if view.Period != nil {
 		a.Note("%s", caption("Entries", f.period, view.Sequence))
+	}
+	if view.refundsErr != nil {
+		a.Note("some refunds may not be shown, because later entries could not be read: %s", cli.InWords(view.refundsErr))
 	}
 	if view.Expired {
 		a.Note("older entries of %s have expired: the oldest available of all accounts is entry %d of %s",
@@ -426,5 +443,10 @@ func (v *statementView) grid(brief bool) *render.Grid {
 		return activity.LabelKeysInWords(e.LabelKeys)
 	})
 	addColumnIfUsed(g, render.Column{Name: "uncharged", Right: true}, v.Entries, entryView.IfAny)
+	refundedColumn := render.Column{Name: "refunded", Right: true}
+	if strings.HasPrefix(v.Account, "@") { // a system account's table needs the counterparty more
+		refundedColumn.Drop = 4
+	}
+	addColumnIfUsed(g, refundedColumn, v.Entries, func(e entryView) string { return e.Refunded })
 	return g
 }

@@ -16,8 +16,8 @@ func TestBooksOfPayments(t *testing.T) {
 
 	dev.says(t, 0, "account activity carol --limit 100", "grant 100.00 for 80.00", "80.00 of the payment in entry", "part of a grant revoked")
 	dev.says(t, 0, "statement erin -o csv", ",payout,-7.00,", ",chargeback,-40.00,")
-	dev.says(t, 0, "statement carol -o csv", ",caller,price,charged_back,currency,restricted ",
-		",80.00,,, ", ",,80.00,, ", ",,-80.00,, ", ",,16.00,, ")
+	dev.says(t, 0, "statement carol -o csv", ",caller,price,charged_back,currency,restricted,refunded ",
+		",80.00,,,, ", ",,80.00,,,100.00 ", ",,-80.00,,, ", ",,16.00,,, ")
 	dev.says(t, 0, "statement dan", "MONEY", "3000 JPY")
 	dev.says(t, 0, "statement dan -o json", `"price": "3000", "price_units": "3000", "currency": "JPY"`, `"charged_back": "3000"`)
 	if csv := dev.says(t, 0, "statement dan -o csv", ",3000,,JPY", ",,3000,JPY"); strings.Count(csv, "JPY") != 3 {

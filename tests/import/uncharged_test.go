@@ -19,7 +19,7 @@ func TestBooksOfCharges(t *testing.T) {
 	dev.says(t, 0, "watch --after 0 --to-newest", "in the next entry, 4.00 uncharged", "charge 0.00 from uma", ", 2.50 uncharged")
 	dev.says(t, 0, "watch --after 0 --to-newest -o json", `"uncharged":"4.00","uncharged_units":"400"`, `"uncharged":"0.00"`)
 	dev.says(t, 0, "statement uma", "UNCHARGED", "2.50")
-	dev.says(t, 0, "statement uma -o csv", ",uncharged ", ",4.00 ")
+	dev.says(t, 0, "statement uma -o csv", ",uncharged,refunded ", ",4.00, ", ",,1.00 ")
 	dev.says(t, 0, "statement uma-key -o json", `"uncharged": "4.00"`)
 	dev.says(t, 0, "account activity uma", "charge 0.00, 2.50 uncharged", "charge -1.00, balance")
 	dev.says(t, 0, "account activity uma -o csv", ",uncharged ", ",2.50 ")

@@ -13,6 +13,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
+// lookUpsPerPage is about how many requests for one entry take as long as the largest page.
+const lookUpsPerPage = 100
+
 // refunds has the reversals that were seen, by the entry that they reverse.
 type refunds map[uint64]refund
 
@@ -45,12 +48,29 @@ func (s source) refundsOf(ctx context.Context, entries []*ballastv1.Entry, r Ran
 	return found, s.findRefunds(ctx, found, entries, entries[0].GetSequence())
 }
 
+// Refunded returns how many minor units of some of an account's entries have been reversed so far,
+// by sequence number. The entries must be in order, with the oldest first or last.
+func Refunded(
+	ctx context.Context, c *client.Client, account string, entries []*ballastv1.Entry, options ...client.ReadOption,
+) (map[uint64]int64, error) {
+	found, sums := refunds{}, map[uint64]int64{}
+	if !slices.ContainsFunc(entries, reversible) {
+		return sums, nil
+	}
+	oldest := min(entries[0].GetSequence(), entries[len(entries)-1].GetSequence())
+	err := source{client: c, account: account, options: options}.findRefunds(ctx, found, entries, oldest)
+	for sequence, of := range found {
+		sums[sequence] = of.units
+	}
+	return sums, err
+}
+
 // findRefunds adds the reversals of entries that come after a sequence number. One page usually has
 // all later reversals of the account. If not, it reads on only while some refunds are missing.
 func (s source) findRefunds(ctx context.Context, found refunds, entries []*ballastv1.Entry, after uint64) error {
 	later := client.Stretch{After: after, Forward: true, Kinds: &client.Kinds{ballastv1.EntryKind_ENTRY_KIND_REVERSAL}}
 	var missing map[uint64]int64
-	for {
+	for pages := 1; ; pages++ {
 		page, err := s.page(ctx, &later, largestPage)
 		for _, e := range page.GetEntries() {
 			found.see(e)
@@ -58,6 +78,9 @@ func (s source) findRefunds(ctx context.Context, found refunds, entries []*balla
 		later.After = page.GetNextAfterSequence()
 		if later.After == 0 {
 			return err
+		}
+		if pages < len(entries)/lookUpsPerPage {
+			continue
 		}
 		if missing == nil {
 			if missing, err = s.refundedSums(ctx, entries); err != nil {
