@@ -43,8 +43,14 @@ func (c *session) submitTransaction(
 		op.Optimistic = true
 	}
 	results, err := issuetime.Submit(ctx, c.caller.Client, client.Group(ops...)...)
-	if err != nil || ops[0].GetId() == key || !c.mayRepeatLegacy(ctx, key, ops, results) {
+	if err != nil || ops[0].GetId() == key {
 		return results, err
+	}
+	switch repeats, err := c.mayRepeatLegacy(ctx, key, ops, results); {
+	case err != nil:
+		return nil, err
+	case !repeats:
+		return results, nil
 	}
 	return issuetime.Submit(ctx, c.caller.Client, client.Group(withLegacyIDs(steps)...)...)
 }
@@ -66,19 +72,19 @@ func (c *session) checkUnchanged(ctx context.Context, watched map[string]uint64)
 // mayRepeatLegacy reports whether a conflict on the key may come from a retry of a transaction from
 // before cluster version 3, whose first operation had the key. Otherwise a call with those ids
 // would store a false refusal, or book a job again under another id.
-func (c *session) mayRepeatLegacy(ctx context.Context, key string, ops []*ballastv1.Operation, results []*ballastv1.Result) bool {
+func (c *session) mayRepeatLegacy(ctx context.Context, key string, ops []*ballastv1.Operation, results []*ballastv1.Result) (bool, error) {
 	at := slices.IndexFunc(ops, func(op *ballastv1.Operation) bool { return op.GetId() == key })
 	if at < 0 || results[at].GetCode() != ballastv1.ResultCode_RESULT_CODE_CONFLICT {
-		return false
+		return false, nil
 	}
 	if ops[at].GetCharge() != nil || ops[at].GetDebit().GetOverrun() { // release 0.2.0 has no such command
-		return false
+		return false, nil
 	}
 	if ops[at].GetHold() != nil { // the job may have been charged before its hold came
-		if charged, err := c.caller.Client.Operation(ctx, opid.ChargeOf(key)); err == nil && charged.GetEntry() != nil {
-			return false
+		if charged, err := c.caller.Client.Operation(ctx, opid.ChargeOf(key)); err != nil || charged.GetEntry() != nil {
+			return false, err
 		}
 	}
 	known, err := c.caller.Client.Operation(ctx, key)
-	return err != nil || known.GetEntry() == nil || records(known.GetEntry(), ops[0])
+	return err != nil || known.GetEntry() == nil || records(known.GetEntry(), ops[0]), nil
 }
