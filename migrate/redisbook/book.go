@@ -183,11 +183,12 @@ func (b *Book) Rows(ctx context.Context) iter.Seq2[reconcile.Row, error] {
 			if again {
 				return nil
 			}
+			place := strings.TrimSuffix(v.key+" "+v.field, " ")
 			if row.Stray {
-				b.strays.add(1, v.key)
+				b.strays.add(1, place)
 			} else {
 				b.found++
-				b.suspects.see(row.Account, strings.TrimSuffix(v.key+" "+v.field, " "))
+				b.suspects.see(row.Account, place)
 				b.inHashes = b.inHashes || v.field != ""
 			}
 			if !yield(row, nil) {

@@ -14,7 +14,7 @@ import (
 var doorSuffix = regexp.MustCompile(`\?(id=|overrun(&|$))`)
 
 const strayProblem = "a program has sent Ballast's key suffix to Redis, so the change never reached the balance. " +
-	"Correct the program, book the change, record its id, and delete the key"
+	"Correct the program, book the change, record its id, and delete the key, or only the field if the suffix is in a field"
 
 // strayOf returns the balance that a stray key was meant for.
 func (b *Book) strayOf(key string) (name keys.Name, isStray bool) {

@@ -55,7 +55,7 @@ func (m *mover) checkIDs(ctx context.Context, l *checklist) error {
 			"To bring the ids, start the mover with --scripts or --ids", l.unexplained)
 	}
 	if !m.bringsIDs() {
-		l.okIfEmpty("no ids are brought, and Redis has no keys that could be ids")
+		l.okIfEmpty("no ids are brought, and the last scan found no keys that could be ids")
 		return nil
 	}
 	for _, source := range m.IDs.Sources() {
