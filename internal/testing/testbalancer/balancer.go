@@ -59,7 +59,8 @@ func Start(ctx context.Context, o Options) (*Balancer, error) {
 	case Nginx:
 		const temp = "client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;"
 		err = b.run(ctx, o, "nginx.conf", []string{"-e", "stderr", "-g", "daemon off; master_process off; user root; pid " + pidFile + ";", "-c"},
-			"/etc/nginx/ballast/ca.crt", files.CA, "/etc/nginx/ballast/balancer.crt", files.Certificate, "/etc/nginx/ballast/balancer.key", files.Key,
+			"/etc/nginx/ballast/ca.crt", files.CA,
+			"/etc/nginx/ballast/balancer.crt", files.Certificate, "/etc/nginx/ballast/balancer.key", files.Key,
 			"\nhttp {", "\nhttp {"+strings.ReplaceAll(temp, " t;", " "+filepath.Join(o.Dir, "temp")+";"))
 	case HAProxy:
 		err = b.run(ctx, o, "haproxy.cfg", []string{"-db", "-n", "400", "-f"},
