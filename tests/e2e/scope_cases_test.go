@@ -52,8 +52,8 @@ var scopeCases = []scopeCase{
 	{writersOnly, "create_grant", "grants", `"account":"bob","amount":"1"`, ""},
 	{writersOnly, "extend_grant", "grants/{grant}/extend", `"grant":"granted","expires_in":"1h"`, ""},
 	{writersOnly, "revoke_grant", "grants/{grant}/revoke", `"grant":"granted"`, ""},
-	{writersOnly, "lease_top_up", "", `"top_up":"a-top-up","timeout":"1h"`, ""},
-	{writersOnly, "settle_top_up", "top-ups/{top_up}/settle", `"top_up":"a-top-up","outcome":"succeeded"`, ""},
+	{writersOnly, "lease_top_up", "", `"top_up":"TOP-UP","timeout":"1h"`, ""},
+	{writersOnly, "settle_top_up", "top-ups/{top_up}/settle", `"top_up":"TOP-UP","outcome":"succeeded"`, ""},
 
 	// Opening balances, which pass all caps.
 	{writersOnly, "debit", "debits", `"account":"ann","amount":"1","opening_balance":true`, ""},

@@ -100,6 +100,12 @@ func (s *scopes) prepare() {
 	s.do("paid", client.NewPayout("ann", 10))
 	s.do("disputed", client.NewChargeback(client.Dispute{Payment: "funded", Amount: 10}))
 	s.do("granted", client.NewCreateGrant("bob", 10, client.GrantTerms{}))
+	s.do("cem", client.NewCreateAccount("cem", "units", client.Limits{}))
+	s.do("policy", client.NewSetTopUpPolicy("cem", client.TopUpPolicy{Threshold: 10, Amount: 50}))
+	for topUp, err := range s.operator.ListTopUps(s.ctx, false) {
+		must(s.t, err)
+		s.made = append(s.made, "TOP-UP", topUp.GetId())
+	}
 	must(s.t, s.cluster.WaitEqual(s.ctx))
 	leader, err := s.cluster.WaitLeader(s.ctx)
 	must(s.t, err)
