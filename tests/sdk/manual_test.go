@@ -51,7 +51,7 @@ func saveExamples(t *testing.T, root string, extensions map[string]string) (file
 	return files
 }
 
-// mypyConfig has no loose setting for the examples. It names the packages that have no types, or
+// mypyConfig is strict about the examples' own code. It names the packages that have no types, or
 // that the reader generates, and one whose types take too long to read.
 const mypyConfig = `
 [mypy]
@@ -61,11 +61,14 @@ explicit_package_bases = true
 ignore_missing_imports = true
 [mypy-openai.*]
 follow_imports = skip
+# redis-py's Sentinel has no types.
+[mypy-docs_guides_redis_md.*]
+disallow_untyped_calls = false
 `
 
 func TestTheManualPassesMypy(t *testing.T) {
 	t.Parallel()
-	program, root := python(t, "httpx", "mypy", "pytest", "flask", "stripe", "fastapi", "openai", "opentelemetry"), t.TempDir()
+	program, root := python(t, "httpx", "mypy", "pytest", "flask", "stripe", "fastapi", "openai", "opentelemetry", "redis"), t.TempDir()
 	files := saveExamples(t, root, map[string]string{"python": ".py"})
 	// mypy takes all files at once only if their modules have different names. So it finds a page's
 	// other examples in a folder of their own.
@@ -96,12 +99,16 @@ func TestTheManualPassesMypy(t *testing.T) {
 const tsconfig = `{"compilerOptions": {
 	"strict": true, "allowJs": true, "checkJs": true, "noEmit": true, "skipLibCheck": true,
 	"target": "es2022", "module": "node16", "lib": ["es2022"], "types": ["node"], "moduleDetection": "force",
-	"paths": {"ballastdb": ["%[1]s/dist/index.d.ts"], "ballastdb/testing": ["%[1]s/dist/testing.d.ts"]}
+	"paths": {"ballastdb": ["%[1]s/dist/index.d.ts"], "ballastdb/testing": ["%[1]s/dist/testing.d.ts"], "ioredis": ["%[2]s"]}
 }}`
 
 func TestTheManualPassesTsc(t *testing.T) {
 	t.Parallel()
 	library, root := typeScript(t), t.TempDir()
+	ioredis := inRepository(t, "tests/redis/node/node_modules/ioredis/built/index.d.ts")
+	if _, err := os.Stat(ioredis); err != nil {
+		t.Skip("run `npm ci --prefix tests/redis/node` to run this test")
+	}
 	saveExamples(t, root, map[string]string{"js": ".mjs", "ts": ".mts"})
 	for _, file := range []string{ // the pages link to these
 		"docs_recipes_llm_metering_md/model.mjs", "docs_recipes_llm_metering_md/ai-sdk.mjs", "docs_recipes_stripe_typescript_md/stripe.ts",
@@ -111,7 +118,7 @@ func TestTheManualPassesTsc(t *testing.T) {
 		write(t, root, file, string(code))
 	}
 	write(t, root, "package.json", `{"type": "module"}`)
-	write(t, root, "tsconfig.json", fmt.Sprintf(tsconfig, library))
+	write(t, root, "tsconfig.json", fmt.Sprintf(tsconfig, library, ioredis))
 	must(t, os.Symlink(filepath.Join(library, "node_modules"), filepath.Join(root, "node_modules")))
 	newShell(t).run(root, "node", "node_modules/typescript/bin/tsc")
 }
