@@ -48,7 +48,8 @@ func TestSmoke(t *testing.T) {
 	for _, c := range [][]string{
 		{
 			"compare lone unary-reads redis-pipe http --accounts 100 --warmup 0s --duration 200ms --beside raft,redis,empty-handler,no-tls",
-			"| ballast | no-tls | redis-incrby | redis-script | raft |", "| p99, ms | # | # | # | # |", "| ballast-http | no-tls-http | empty-handler |",
+			"| ballast | no-tls | redis-incrby | redis-script | raft |", "| p99, ms | # | # | # | # |",
+			"| ballast-http | no-tls-http | empty-handler |",
 		},
 		{"charges --duration 500ms", "| HTTP, 64 callers | # |", "| Go, 256 callers | # |"},
 		{"cost --accounts 100 --operations 5000", "idle leader, % of a processor | # |", "bulk: processor s for a million operations | # |"},
