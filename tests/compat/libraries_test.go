@@ -28,6 +28,7 @@ func eachLibrary(t *testing.T, r release, files []string, test func(t *testing.T
 			}
 			if replaced != nil {
 				expectCharges(t, root)
+				ignoreProbes(t, root)
 			}
 			test(t, root, env)
 		})
@@ -38,12 +39,33 @@ func eachLibrary(t *testing.T, r release, files []string, test func(t *testing.T
 // that operation, and the compiler needs another example of a kind that does not exist.
 func expectCharges(t *testing.T, root string) {
 	t.Helper()
-	for file, change := range map[string]string{
+	editTests(t, root, map[string]string{
 		"sdk/python/tests/test_tracing.py": "s/ballast capture_hold/ballast create_charge/",
 		"sdk/typescript/test/tracing.mjs":  "s/ballast captureHold/ballast createCharge/",
 		"sdk/typescript/test/types.ts":     "s/{ charge: { account/{ withdraw: { account/",
-	} {
-		if _, err := os.Stat(filepath.Join(root, file)); err == nil { // early releases have no traces
+	})
+}
+
+// ignoreProbes keeps the probes of a library with one URL out of what released tests count: the
+// requests at a proxy, and the lookups of a name. Today's tests do the same.
+func ignoreProbes(t *testing.T, root string) {
+	t.Helper()
+	editTests(t, root, map[string]string{
+		"sdk/python/tests/conftest.py": `s/do_GET = do_POST/def do_GET(self): "Ballast-Probe" in self.headers or self.do_POST()/`,
+		"sdk/python/tests/test_silence.py": `s/fake_names(monkeypatch, slowly)/&; ` +
+			`monkeypatch.setattr("ballast._members.Members._count_silent", lambda _: asyncio.sleep(0))/`,
+		"sdk/typescript/test/support.mjs": `s/const body = await buffer(incoming);/` +
+			`if (incoming.headers["ballast-probe"]) return outgoing.writeHead(502).end(); &/`,
+		"sdk/typescript/test/silence.mjs": `s/const { mock } = t.mock.method(dns, "lookup", slowly);/& const { fetch } = globalThis; ` +
+			`t.mock.method(globalThis, "fetch", (to, init) => init.headers["Ballast-Probe"] ? Promise.reject(new Error()) : fetch(to, init));/`,
+	})
+}
+
+// editTests runs a script of sed on each file.
+func editTests(t *testing.T, root string, changes map[string]string) {
+	t.Helper()
+	for file, change := range changes {
+		if _, err := os.Stat(filepath.Join(root, file)); err == nil { // early releases lack some tests
 			command(t, root, "sed", "-i", change, file)
 		}
 	}
