@@ -1,13 +1,16 @@
 package redis_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/fsm"
 )
 
 // openWithDebtLimit returns a connection to a member on which ann has 100, and may owe 200.
@@ -114,4 +117,20 @@ func TestRefundFollowsItsChargeInAPipeline(t *testing.T) {
 	if strings.Count(string(answers), ":100\r\n") != 3 {
 		t.Errorf("each refund should restore the balance of 100:\n%s", answers)
 	}
+}
+
+func TestTransactionFailsIfItsJobCannotBeLookedUp(t *testing.T) {
+	var failsNext atomic.Bool
+	hook := func(ctx context.Context, call client.Call, next func(context.Context) error) error {
+		if call.Name == "Submit" && call.Operations[1].GetHold() != nil { // the look-up of the job comes next
+			failsNext.Store(true)
+		} else if call.Name == "GetOperation" && failsNext.Swap(false) {
+			return io.ErrUnexpectedEOF
+		}
+		return next(ctx)
+	}
+	h := openAt(t, fsm.SupportedVersion, client.WithHook(hook))
+	h.want("[10 0 990]", "BALLAST.CHARGE ann 10 job HOLD")
+	h.exec("-LOADING Nothing was done", "INCR fee", "BALLAST.HOLD ann 10 job")
+	h.want("[990 1000]", "MGET ann fee")
 }

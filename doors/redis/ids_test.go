@@ -26,11 +26,11 @@ type history struct {
 	member *servertest.Member
 }
 
-func openAt(t *testing.T, version uint32) *history {
+func openAt(t *testing.T, version uint32, options ...client.Option) *history {
 	m := servertest.New(t, nil)
 	m.RaiseVersion(t, version)
 	m.Open(t)
-	c, err := client.New([]string{m.Listen(t)})
+	c, err := client.New([]string{m.Listen(t)}, options...)
 	must(t, err)
 	rules, err := keys.Parse("{account}")
 	must(t, err)
