@@ -3,6 +3,7 @@ package redisbook
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/ballastdb/ballast/internal/testing/redistest"
@@ -49,6 +50,25 @@ func TestStrayKeys(t *testing.T) {
 		found, err := b.Lookup(t.Context(), conn, append(accounts, "ann?id=1"))
 		if err != nil || !found[0].Stray || found[1].Exists {
 			t.Errorf("%s: %+v, %v", rules, found, err)
+		}
+	}
+}
+
+// An operator who deletes what the warning names must not delete the hash of all balances.
+func TestTheWarningNamesAStrayField(t *testing.T) {
+	redis := redistest.Start(t)
+	redis.Do(t, "HSET shared ann 1 ann?id=7 5", "SAVE")
+	b := bookOf(t, "shared {account}")
+	b.Unit, b.Dump = ByRule, filepath.Join(redis.Dir, "dump.rdb")
+	for _, b.Server = range []*Server{nil, server(t, "redis://"+redis.Address)} {
+		for _, err := range b.Rows(t.Context()) {
+			testcheck.Must(t, err)
+		}
+		warnings := strings.Join(b.Warnings(), "\n")
+		for _, want := range []string{`1 stray key, such as "shared ann?id=7"`, "only the field"} {
+			if !strings.Contains(warnings, want) {
+				t.Errorf("%s: want %q in %q", b.Name(), want, warnings)
+			}
 		}
 	}
 }
