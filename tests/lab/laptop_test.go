@@ -93,7 +93,7 @@ func TestApplyBehindNAT(t *testing.T) {
 	l.succeeds(apply, "nothing to do")
 }
 
-// upgradeThroughAJumpHost upgrades a cluster that 0.8.0 has applied. Then a host hangs, is
+// upgradeThroughAJumpHost upgrades a cluster that 0.9.0 has applied. Then a host hangs, is
 // replaced, and returns.
 func upgradeThroughAJumpHost(t *testing.T) {
 	l := openWithSSH(t)
@@ -106,7 +106,7 @@ func upgradeThroughAJumpHost(t *testing.T) {
 	l.prepareAccounts(c)
 	customers := l.signUp(c)
 	l.behindJumpHost()
-	l.fails(apply, "With a --package of 0.9.0 or later, SSH is enough")
+	l.succeeds(apply, "nothing to do")
 	l.succeeds(apply+withPackage+" --raise-version", "restart ballastd (new program)", examined, noRoute)
 	co.worksGoOn(c)
 

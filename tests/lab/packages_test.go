@@ -20,7 +20,7 @@ const (
 	firstVersion  = "9.0.0~lab1"
 	secondVersion = "9.0.0~lab2"
 	// The release that TestApplyUpgrade starts from.
-	releasedVersion, releasedCommit = "0.8.0", "295f951c"
+	releasedVersion, releasedCommit = "0.9.0", "3d9d08ca"
 	secondTags                      = "nextversion"
 )
 
