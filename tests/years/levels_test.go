@@ -182,7 +182,8 @@ func (s *shop) checkSizing(f, first figures) {
 	sinks, err := s.client.Sinks(s.ctx(), "")
 	must(s.t, err)
 	const newestSegment = 64 // it is not compressed yet
-	history := float64(sinks.GetNewestSequence()-status.GetOldestSequence())*size(`its capture take (\d+) each`) + newestSegment
+	entry := size(`its capture take (\d+) each`) + size(`or (\d+) if a subaccount pays with codes`) // with its summaries
+	history := float64(sinks.GetNewestSequence()-status.GetOldestSequence())*entry + newestSegment
 	for name, most := range (figures{
 		"state MiB": state + first["state MiB"], "resident MiB": 2*state + 1024,
 		"history MiB": history, "snapshots MiB": 3 * state, "log MiB": 1024,
