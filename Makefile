@@ -71,7 +71,7 @@ bench: build-bench ## Measure throughput and latency beside raft alone, and what
 
 .PHONY: bench-peers
 bench-peers: build-bench ## Measure beside raft alone, Redis and PostgreSQL: make bench-peers CASE="lone callers256" ARGS="--duration 20s"
-	@exec $(BIN)/ballastbench compare --beside raft,redis,postgres,empty-handler $(CASE) $(ARGS)
+	@exec $(BIN)/ballastbench compare --beside raft,redis,postgres $(CASE) $(ARGS)
 
 .PHONY: bench-tails
 bench-tails: build-bench ## Measure the slowest calls under a steady load, beside Redis: make bench-tails ARGS="--rate half"

@@ -39,7 +39,6 @@ func command() *cobra.Command {
 		catchup.Stall(),
 		catchup.Storm(),
 		compare.Command(),
-		compare.Cost(),
 		compare.Script(),
 		failover.Command(),
 		failover.Elections(),

@@ -47,13 +47,12 @@ func smoke(t *testing.T, args string, want ...string) (results string) {
 func TestSmoke(t *testing.T) {
 	for _, c := range [][]string{
 		{
-			"compare lone unary-reads redis-pipe http --accounts 100 --warmup 0s --duration 200ms --beside raft,redis,empty-handler,no-tls",
+			"compare lone unary-reads redis-pipe http --accounts 100 --warmup 0s --duration 200ms --beside raft,redis,no-tls",
 			"| ballast | no-tls | redis-incrby | redis-script | raft |", "| p99, ms | # | # | # | # |",
-			"| ballast-http | no-tls-http | empty-handler |",
+			"| ballast-http | no-tls-http |",
 		},
 		{"charges --duration 500ms", "| HTTP, 64 callers | # |", "| Go, 256 callers | # |"},
-		{"cost --accounts 100 --operations 5000", "idle leader, % of a processor | # |", "bulk: processor s for a million operations | # |"},
-		{"elections --transfers 1 --faults 0 --load 200ms", "by a transfer, ms | ", "full load: elections | "},
+		{"elections --faults 0 --load 200ms", "full load: elections | "},
 		{"failover killed-leader frozen-leader --callers go,http,redis", "| Go | # | # |", "| the election | # | # |"},
 		{"readers --debits 2000", "their ratio | # |"},
 		{"history --debits 30000 --accounts 1000 --stripe-ids", "bytes a debit | # |", "on that page | # |", "old id: median, ms | # |"},
@@ -74,15 +73,12 @@ func TestSmoke(t *testing.T) {
 	}
 }
 
-func TestTailsLeaveATableAndATrace(t *testing.T) {
-	results := smoke(t, "tails --accounts 200 --stripe-ids --rate 1000 --steady 2s --resync 1s --trace 1s --beside redis",
+func TestTailsLeaveATable(t *testing.T) {
+	results := smoke(t, "tails --accounts 200 --stripe-ids --rate 1000 --steady 2s --resync 1s --beside redis",
 		"resyncs finished in 1 s | # | # |")
 	seconds, err := os.ReadFile(filepath.Join(results, "rate-1000-round-1.tsv"))
 	if err != nil || bytes.Count(seconds, []byte("\n")) != 1+2*3 {
 		t.Errorf("want a header, and a row for each subject and second: %v\n%s", err, seconds)
-	}
-	if trace, err := os.ReadFile(filepath.Join(results, "ballast.trace")); err != nil || !bytes.HasPrefix(trace, []byte("go 1.")) {
-		t.Errorf("there is no execution trace: %v", err)
 	}
 }
 
@@ -91,7 +87,7 @@ func TestWrongFlagsAreNamed(t *testing.T) {
 		"kinds --rounds 0", "tails --rate 0", "tails --rate most", "tails --beside etcd", "tails --steady -1s",
 		"snapshots --accounts 0", "history --debits 5", "failover --callers cobol",
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
-		"storm --ballastd go --ballastd go", "cost --operations 0",
+		"storm --ballastd go --ballastd go",
 	} {
 		args := strings.Fields(line)
 		report, _, err := run(t, args...)

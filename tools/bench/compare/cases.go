@@ -15,13 +15,12 @@ const (
 
 // The other systems, and the two ways to call Redis.
 const (
-	withoutTLS   = "no-tls"
-	raftAlone    = "raft"
-	emptyHandler = "empty-handler"
-	postgres     = "postgres"
-	redisServer  = "redis"
-	redisIncr    = "redis-incrby"
-	redisScript  = "redis-script"
+	withoutTLS  = "no-tls"
+	raftAlone   = "raft"
+	postgres    = "postgres"
+	redisServer = "redis"
+	redisIncr   = "redis-incrby"
+	redisScript = "redis-script"
 )
 
 // loadCase is a workload, and the ways of calling that take turns at it.
@@ -46,10 +45,9 @@ func cases() []loadCase {
 		{"256 callers, one operation each", load("callers256", 100_000, driver.Mixed, 256, 1), writers},
 		{"256 callers, plain unary gRPC", load("unary256", 100_000, driver.Mixed, 256, 1), unary},
 		{"one caller", load("lone", 100_000, driver.Mixed, 1, 1), writers},
-		{"Redis protocol, one caller", load("redis1", 100_000, either, 1, 1), commands},
 		{"Redis protocol, 50 callers", load("redis50", 100_000, either, 50, 1), commands},
 		{"Redis protocol, 8 callers with pipelines of 100", load("redis-pipe", 100_000, either, 8, 100), commands},
-		{"HTTP, 256 connections of wrk", load("http", 1000, driver.Credits, 256, 1), []string{viaHTTP, emptyHandler}},
+		{"HTTP, 256 connections of wrk", load("http", 1000, driver.Credits, 256, 1), []string{viaHTTP}},
 		{"256 readers, linearizable", load("reads", 100_000, workload.Mix{Read: 1}, 256, 1), readers},
 		{"256 readers, stale", load("stale-reads", 100_000, workload.Mix{Stale: 1}, 256, 1), readers},
 		{"256 readers, plain unary gRPC", load("unary-reads", 100_000, workload.Mix{Read: 1}, 256, 1), unary},

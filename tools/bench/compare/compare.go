@@ -49,7 +49,7 @@ func Command() *cobra.Command {
 	f.IntVar(&c.accounts, "accounts", 0, "accounts in every case (default: each case's own)")
 	f.DurationVar(&c.warmup, "warmup", time.Second, "time before each measurement")
 	f.DurationVar(&c.duration, "duration", 2*time.Second, "time of each measurement")
-	f.StringSliceVar(&c.beside, "beside", nil, "more `systems` to measure: raft, redis, postgres, empty-handler, "+
+	f.StringSliceVar(&c.beside, "beside", nil, "more `systems` to measure: raft, redis, postgres, "+
 		"and no-tls, which is Ballast without TLS and tokens")
 	f.BoolVar(&c.profile, "profile", false, "save a CPU profile of the leader in --out, for the first column of each case")
 	return driver.Command(cmd, 4, c.run)
@@ -147,7 +147,7 @@ func profiled(calls caller, s *system) caller {
 			if err := wait.For(ctx, config.Warmup+config.Duration/4); err != nil {
 				return err
 			}
-			return t.SaveProfile(ctx, s.cluster, s.leader, "profile", config.Duration/2, config.Name+".pprof")
+			return t.SaveProfile(ctx, s.cluster, s.leader, config.Duration/2, config.Name+".pprof")
 		})
 		result, err := calls(ctx, t, config)
 		return result, errors.Join(err, profile.Wait())

@@ -3,9 +3,6 @@ package compare
 import (
 	"context"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/redis/go-redis/v9"
@@ -44,7 +41,7 @@ func calling(target workload.Target) caller {
 type starter func(context.Context, *driver.Run, driver.Accounts) (*system, error)
 
 var others = map[string]starter{
-	withoutTLS: startWithoutTLS, raftAlone: startRaft, redisServer: startRedis, postgres: startPostgres, emptyHandler: startEmptyHandler,
+	withoutTLS: startWithoutTLS, raftAlone: startRaft, redisServer: startRedis, postgres: startPostgres,
 }
 
 func startWithoutTLS(ctx context.Context, r *driver.Run, accounts driver.Accounts) (*system, error) {
@@ -108,33 +105,11 @@ func startPostgres(ctx context.Context, r *driver.Run, accounts driver.Accounts)
 	return &system{pids: p.PIDs(), verify: p.Verify, ways: map[string]caller{postgres: calling(p)}}, nil
 }
 
-func inProcess(name string, calls caller) *system {
-	return &system{verify: func(context.Context) error { return nil }, ways: map[string]caller{name: calls}}
-}
-
 func startRaft(ctx context.Context, r *driver.Run, _ driver.Accounts) (*system, error) {
 	c, err := raftalone.Open(ctx, r.Dir, logstore.Kind(config.Default("log_store")), hclog.NewNullLogger())
 	if err != nil {
 		return nil, err
 	}
 	r.Cleanup(c.Close)
-	return inProcess(raftAlone, calling(c)), nil
-}
-
-// startEmptyHandler starts a net/http server that reads each request and answers 200.
-func startEmptyHandler(ctx context.Context, r *driver.Run, _ driver.Accounts) (*system, error) {
-	certificate, err := driver.NewCertificate(r.Dir)
-	if err != nil {
-		return nil, err
-	}
-	on, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, err
-	}
-	server := &http.Server{ // without time limits, it does the least
-		Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }),
-	}
-	go func() { _ = server.ServeTLS(on, certificate.Cert, certificate.Key) }() // if it ends early, the calls fail
-	r.Cleanup(server.Close)
-	return inProcess(emptyHandler, wrk(certificate.Access, on.Addr().String())), nil
+	return &system{verify: func(context.Context) error { return nil }, ways: map[string]caller{raftAlone: calling(c)}}, nil
 }

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -52,44 +51,24 @@ func Fetched(since time.Time, members ...*Member) (fromLeader, fromOthers float6
 	return fromLeader, fromOthers, nil
 }
 
-// SaveProfile saves a member's "profile" or "trace" of the next whole seconds as a file in Out.
-func (r *Run) SaveProfile(ctx context.Context, c *Cluster, m *Member, kind string, length time.Duration, name string) error {
-	data, err := page(ctx, c.operator, m, fmt.Sprintf("/debug/pprof/%s?seconds=%d", kind, max(1, length/time.Second)))
+// SaveProfile saves a member's CPU profile of the next whole seconds as a file in Out.
+func (r *Run) SaveProfile(ctx context.Context, c *Cluster, m *Member, length time.Duration, name string) error {
+	url := fmt.Sprintf("%s/debug/pprof/profile?seconds=%d", c.operator.URL(m.OperatorAddress), max(1, length/time.Second))
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
 	}
-	return r.Save(name, data)
-}
-
-// Metrics returns a member's metrics by their series, such as `ballast_raft_state{state="leader"}`.
-// The member must run without TLS.
-func Metrics(ctx context.Context, m *Member) (map[string]float64, error) {
-	text, err := page(ctx, Access{}, m, "/metrics")
-	values := map[string]float64{}
-	for line := range strings.Lines(text) {
-		space := strings.LastIndexByte(line, ' ')
-		if value, err := strconv.ParseFloat(strings.TrimSpace(line[space+1:]), 64); err == nil && space > 0 {
-			values[line[:space]] = value
-		}
-	}
-	return values, err
-}
-
-// page reads a page at a member's operator address. Compression would cost the member more time.
-func page(ctx context.Context, access Access, m *Member, path string) (string, error) {
-	url := access.URL(m.OperatorAddress) + path
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	answer, err := (&http.Transport{TLSClientConfig: c.operator.TLS, DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
-		return "", err
-	}
-	answer, err := (&http.Transport{TLSClientConfig: access.TLS, DisableKeepAlives: true, DisableCompression: true}).RoundTrip(request)
-	if err != nil {
-		return "", err
+		return err
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("GET %s: %s", url, answer.Status)
+		return fmt.Errorf("GET %s: %s", url, answer.Status)
 	}
 	data, err := io.ReadAll(answer.Body)
-	return string(data), err
+	if err != nil {
+		return err
+	}
+	return r.Save(name, string(data))
 }

@@ -6,7 +6,6 @@
 // earlier ones. No call may fail, and at the end the accounts must have what was acknowledged.
 //
 //   - Command times each kind of caller after a member was killed, frozen or unplugged.
-//   - Elections counts the elections after lesser faults and under full load. It also hands leadership
-//     over, and compares the slowest write around each transfer with the slowest before it.
+//   - Elections counts the elections after lesser faults and under full load.
 //   - SickLeader measures faults that never end, each on a new cluster.
 package failover

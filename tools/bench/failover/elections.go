@@ -22,15 +22,14 @@ const (
 	shortPause = 300 * time.Millisecond
 )
 
-// Elections returns the benchmark of what should cause no election, and of hand-overs.
+// Elections returns the benchmark of what should cause no election.
 func Elections() *cobra.Command {
-	cmd := &cobra.Command{Use: "elections", Short: "Count the elections that lesser faults and full load cause, and time hand-overs"}
-	transfers := cmd.Flags().Uint("transfers", 5, "how often leadership is handed over")
+	cmd := &cobra.Command{Use: "elections", Short: "Count the elections that lesser faults and full load cause"}
 	each := cmd.Flags().Uint("faults", 5, "how often each of six lesser faults happens")
 	load := cmd.Flags().Duration("load", time.Minute, "how long the full load lasts")
 	return driver.Command(cmd, 1, func(ctx context.Context, r *driver.Run, _ []string) error {
 		return r.Alternate(ctx, "elections", r.EachProgram(func(ctx context.Context, t *driver.Turn, p driver.Program) error {
-			if err := disturb(ctx, t, p, *transfers, *each); err != nil || *load <= 0 {
+			if err := disturb(ctx, t, p, *each); err != nil || *load <= 0 {
 				return err
 			}
 			return overload(ctx, t, p, *load)
@@ -38,18 +37,11 @@ func Elections() *cobra.Command {
 	})
 }
 
-// disturb hands leadership over, and injects each lesser fault.
-func disturb(ctx context.Context, t *driver.Turn, p driver.Program, transfers, each uint) error {
+// disturb injects each lesser fault.
+func disturb(ctx context.Context, t *driver.Turn, p driver.Program, each uint) error {
 	r, err := start(ctx, &t.Run, p, driver.Shape{Faults: each > 0})
 	if err != nil {
 		return err
-	}
-	for range transfers {
-		added, err := r.transfer(ctx)
-		if err != nil {
-			return err
-		}
-		t.Add("added to the slowest write by a transfer, ms", driver.Milliseconds(added))
 	}
 	for _, f := range otherFaults() {
 		for range each {
@@ -85,31 +77,6 @@ func overload(ctx context.Context, t *driver.Turn, p driver.Program, length time
 	t.Add("full load: operations a second", result.Throughput())
 	t.Add("full load: elections", float64(after.GetTerm()-before.GetTerm()))
 	return err
-}
-
-// transfer transfers leadership and returns how much slower the slowest write was than in the
-// same time before.
-func (r *rig) transfer(ctx context.Context) (time.Duration, error) {
-	if _, err := r.whole(ctx); err != nil {
-		return 0, err
-	}
-	quiet := time.Now()
-	if err := wait.For(ctx, window); err != nil {
-		return 0, err
-	}
-	begin := time.Now()
-	if _, err := r.cluster.Client.Operator().TransferLeadership(ctx, ""); err != nil {
-		return 0, err
-	}
-	if err := wait.For(ctx, time.Until(begin.Add(window))); err != nil {
-		return 0, err
-	}
-	end := time.Now()
-	// After that, earlier writes have ended, or are slower than all others.
-	if _, err := r.probe.firstAfter(ctx, end); err != nil {
-		return 0, err
-	}
-	return r.probe.slowest(begin, end) - r.probe.slowest(quiet, begin), nil
 }
 
 // fault is something that happens to a leader whose process stays alive.

@@ -122,19 +122,6 @@ func (p *probe) firstAfter(ctx context.Context, moment time.Time) (time.Time, er
 	}
 }
 
-// slowest returns the slowest write that was running at any time between two moments. Writes that
-// have not ended yet do not count.
-func (p *probe) slowest(from, to time.Time) (slowest time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, w := range p.writes {
-		if w.ended.After(from) && w.began.Before(to) {
-			slowest = max(slowest, w.took())
-		}
-	}
-	return slowest
-}
-
 // outcome counts the results of all writes. Call it after close.
 func (p *probe) outcome() (done, failed int, last error) {
 	for _, w := range p.writes {

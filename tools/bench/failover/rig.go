@@ -15,8 +15,7 @@ import (
 const (
 	// rest is how long the cluster must be healthy before each change.
 	rest = time.Second
-	// window is the time around a transfer whose writes count for it. It starts just before and
-	// ends long after the transfer.
+	// window is how long writes must take their usual time after a sickness.
 	window = 2 * time.Second
 	// patience limits every wait.
 	patience = time.Minute

@@ -29,7 +29,6 @@ type options struct {
 	entries                               []int
 	members, pageCache, memory, diskReads int
 	duration                              time.Duration
-	jobs                                  bool
 }
 
 // Command returns the command "outgrown".
@@ -49,7 +48,6 @@ func Command() *cobra.Command {
 	f.IntVar(&o.memory, "memory", 0, "instead of --page-cache, limit all memory to so many `MiB` from the start")
 	f.IntVar(&o.diskReads, "disk-reads", 0, "also measure callers while the disk allows only so many reads a second")
 	f.DurationVar(&o.duration, "duration", 10*time.Second, "how long each kind of write is measured, after half as long to warm up")
-	f.BoolVar(&o.jobs, "jobs", false, "also measure an old statement, a month's report, a backup, a new member's copy and a restart")
 	return driver.Command(cmd, 1, func(ctx context.Context, r *driver.Run, _ []string) error {
 		if err := o.check(); err != nil {
 			return err
@@ -76,12 +74,11 @@ func (o *options) check() error {
 	return errors.Join(errs...)
 }
 
-// trial is a cluster whose members each run in a cgroup. Its last member is a spare.
+// trial is a cluster whose members each run in a cgroup.
 type trial struct {
 	options
 	*driver.Cluster
 	run    *driver.Run
-	voters []*driver.Member
 	groups []*cgroup // for each member
 }
 
@@ -105,24 +102,23 @@ func measure(ctx context.Context, r *driver.Run, p driver.Program, o options) er
 
 // stop stops the voters.
 func (t *trial) stop(ctx context.Context) (err error) {
-	for _, m := range t.voters {
+	for _, m := range t.Members {
 		err = errors.Join(err, m.Stop(ctx))
 	}
 	return err
 }
 
 func (t *trial) start(ctx context.Context, p driver.Program) (err error) {
-	for range t.members + 1 { // first, so that they are removed after their members have ended
+	for range t.members { // first, so that they are removed after their members have ended
 		g, err := newCgroup(t.run)
 		if err != nil {
 			return err
 		}
 		t.groups = append(t.groups, g)
 	}
-	if t.Cluster, err = t.run.StartCluster(ctx, p, driver.Shape{Voters: t.members, Spares: 1, Sharing: t.members}); err != nil {
+	if t.Cluster, err = t.run.StartCluster(ctx, p, driver.Shape{Voters: t.members}); err != nil {
 		return err
 	}
-	t.voters = t.Members[:t.members]
 	if err := t.stop(ctx); err != nil {
 		return err
 	}
@@ -133,7 +129,7 @@ func (t *trial) start(ctx context.Context, p driver.Program) (err error) {
 		}
 		m.SetProgram(script)
 	}
-	for _, m := range t.voters {
+	for _, m := range t.Members {
 		if err := m.Start(); err != nil {
 			return err
 		}
@@ -154,14 +150,14 @@ func (t *trial) fill(ctx context.Context, entries int) error {
 	bytes, changed := 0.0, time.Now()
 	return driver.Await(ctx, "has finished its files", func(*ballastv1.StatusResponse) bool {
 		now := 0.0
-		for _, m := range t.voters {
+		for _, m := range t.Members {
 			now += driver.FilesIn(m.DataDir(), "derived").Bytes() + driver.FilesIn(m.DataDir(), "journal").Bytes()
 		}
 		if now != bytes {
 			bytes, changed = now, time.Now()
 		}
 		return time.Since(changed) > t.run.Scaled(10*time.Second)
-	}, t.voters[0])
+	}, t.Members[0])
 }
 
 // newest returns the number of entries.
@@ -188,9 +184,6 @@ func (t *trial) measureSize(ctx context.Context, title string) error {
 	if err == nil && t.diskReads > 0 {
 		err = t.measureSlowDisk(ctx, title+limits)
 	}
-	if err == nil && t.jobs {
-		err = t.run.Alternate(ctx, title+limits, driver.Subject{Name: "jobs", Measure: t.measureJobs})
-	}
 	return errors.Join(err, t.eachVoter(func(g *cgroup) error { return g.limitMemory(t.memory * mib) }))
 }
 
@@ -203,7 +196,7 @@ func (t *trial) measureSlowDisk(ctx context.Context, title string) error {
 }
 
 func (t *trial) eachVoter(do func(*cgroup) error) (err error) {
-	for _, g := range t.groups[:t.members] {
+	for _, g := range t.groups {
 		err = errors.Join(err, do(g))
 	}
 	return err

@@ -31,7 +31,6 @@ type stretch struct {
 	// snapshots has the seconds in which a member wrote one; nil if that is unknown.
 	snapshots        map[int]bool
 	servers, callers runQueues
-	timeline         timeline // of the steady phase only
 }
 
 func (s *stretch) seconds() int { return int(math.Ceil(s.length.Seconds())) }
@@ -56,16 +55,13 @@ func (s *stretch) measure(ctx context.Context, b *tails, of system) error {
 	config.Seed++ // other accounts than in the warmup
 	s.load = s.turn.StartLoad(ctx, config, target)
 	pids := of.PIDs()
-	end := driver.Repeat(ctx, 0, func(ctx context.Context) (err error) {
+	end := driver.Repeat(ctx, 0, func(ctx context.Context) error {
 		s.servers.lap(pids...)
 		s.callers.lap(os.Getpid())
-		if s.phase == steady && b.slow > 0 {
-			err = s.timeline.lap(ctx, of)
-		}
 		_ = wait.For(ctx, time.Second-time.Since(s.load.Began)%time.Second) // end interrupts it
-		return err
+		return nil
 	})
-	if err := s.disturb(ctx, of, b.trace); err != nil {
+	if err := s.disturb(ctx, of); err != nil {
 		return errors.Join(err, end())
 	}
 	result, err := driver.Flawless(s.load.Wait())
@@ -77,9 +73,9 @@ func (s *stretch) measure(ctx context.Context, b *tails, of system) error {
 }
 
 // disturb asks for the snapshot, or starts each comer again as soon as it has caught up.
-func (s *stretch) disturb(ctx context.Context, of system, trace time.Duration) error {
+func (s *stretch) disturb(ctx context.Context, of system) error {
 	if s.phase == steady {
-		return errors.Join(wait.For(ctx, s.length/2), of.snapshot(ctx, trace))
+		return errors.Join(wait.For(ctx, s.length/2), of.snapshot(ctx))
 	}
 	for i := range comers {
 		if err := of.join(ctx, i); err != nil {
@@ -153,14 +149,13 @@ func (s *stretch) markSnapshot(ended time.Time, took time.Duration) {
 
 func bySecond(stretches []*stretch) string {
 	var text strings.Builder
-	text.WriteString("subject\tphase\tsecond\tmedian ms\tp99 ms\tlongest ms\tservers wait %\tcallers wait %\tsnapshot\tcauses\n")
+	text.WriteString("subject\tphase\tsecond\tmedian ms\tp99 ms\tlongest ms\tservers wait %\tcallers wait %\tsnapshot\n")
 	for _, s := range stretches {
 		for i := range s.seconds() {
 			this := func(second int) bool { return second == i }
 			calls := s.load.During(this)
-			fmt.Fprintf(&text, "%s\t%s\t%d\t%.1f\t%.1f\t%.1f\t%.0f\t%.0f\t%t\t%s\n", s.turn.Subject, s.phase, i,
-				calls.Median, calls.P99, calls.Longest, s.servers.waiting(this), s.callers.waiting(this), s.snapshots[i],
-				strings.Join(s.timeline.causes(i), ", "))
+			fmt.Fprintf(&text, "%s\t%s\t%d\t%.1f\t%.1f\t%.1f\t%.0f\t%.0f\t%t\n", s.turn.Subject, s.phase, i,
+				calls.Median, calls.P99, calls.Longest, s.servers.waiting(this), s.callers.waiting(this), s.snapshots[i])
 		}
 	}
 	return text.String()

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/ballastdb/ballast/admin/workload"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/tools/bench/driver"
@@ -20,16 +18,14 @@ type system interface {
 	PIDs() []int
 	// rest waits until it has nothing left to do.
 	rest(ctx context.Context) error
-	// snapshot asks for one, and for an execution trace of that length, if the system has them.
-	snapshot(ctx context.Context, trace time.Duration) error
+	// snapshot asks for one, if the system has them.
+	snapshot(ctx context.Context) error
 	// shrink leaves only the stayers.
 	shrink(ctx context.Context) error
 	// join starts a comer with an empty disk. If it runs, it is ended first.
 	join(ctx context.Context, comer int) error
 	// caughtUp reports whether a comer has what the system had when it joined.
 	caughtUp(ctx context.Context, comer int) (bool, error)
-	// count adds what only the system knows of the causes of slow seconds.
-	count(ctx context.Context, t totals) error
 	// finish ends the comers after a stretch, checks the others and adds what only they know.
 	finish(ctx context.Context, s *stretch) error
 }
@@ -102,19 +98,7 @@ func (b *ballast) rest(ctx context.Context) error {
 	return errors.Join(b.snapshotsEnded(ctx), b.turn.Settle(ctx, b.PIDs()))
 }
 
-func (b *ballast) snapshot(ctx context.Context, trace time.Duration) error {
-	leader, _, err := b.Leader(ctx)
-	if err != nil {
-		return err
-	}
-	var tracing errgroup.Group
-	if trace > 0 {
-		tracing.Go(func() error {
-			return b.turn.SaveProfile(ctx, b.Cluster, leader, "trace", trace, b.turn.Subject+".trace")
-		})
-	}
-	return errors.Join(b.Snapshot(ctx), tracing.Wait())
-}
+func (b *ballast) snapshot(ctx context.Context) error { return b.Snapshot(ctx) }
 
 func (b *ballast) shrink(ctx context.Context) error {
 	if b.come == nil {
@@ -191,9 +175,7 @@ func (g redisGroup) Target() workload.Target { return g.Redis }
 
 func (g redisGroup) rest(ctx context.Context) error { return g.turn.Settle(ctx, g.PIDs()) }
 
-func (g redisGroup) snapshot(context.Context, time.Duration) error { return nil }
-
-func (g redisGroup) count(context.Context, totals) error { return nil }
+func (g redisGroup) snapshot(context.Context) error { return nil }
 
 func (g redisGroup) shrink(ctx context.Context) error {
 	for comer := range comers {

@@ -31,10 +31,9 @@ const (
 
 // tails has the flags, and what the turns share.
 type tails struct {
-	accounts              driver.Accounts
-	rates, beside         []string
-	steady, resync, trace time.Duration
-	slow                  time.Duration
+	accounts       driver.Accounts
+	rates, beside  []string
+	steady, resync time.Duration
 
 	perSecond map[string]float64    // by the names in rates
 	tables    map[string][]*stretch // by the name of the file
@@ -57,9 +56,6 @@ func Command() *cobra.Command {
 	f.StringSliceVar(&b.beside, "beside", nil, "more `systems` to measure: redis")
 	f.DurationVar(&b.steady, "steady", 3*time.Minute, "length of that phase; 0 leaves it out")
 	f.DurationVar(&b.resync, "resync", 3*time.Minute, "length of that phase; 0 leaves it out")
-	f.DurationVar(&b.slow, "slow", 12*time.Millisecond,
-		"explain the steady phase's seconds whose p99 is above this; 0 spares the members a scrape in each second")
-	f.DurationVar(&b.trace, "trace", 0, "save an execution trace of the leader, of this length, from the middle of the steady phase")
 	return driver.Command(cmd, 1, b.run)
 }
 
@@ -108,9 +104,6 @@ func (b *tails) phases(ctx context.Context, t *driver.Turn, s system) error {
 				return fmt.Errorf("%s: %w", now.phase, err)
 			}
 			calm[rate] = now.addFigures(calm[rate])
-			if len(now.timeline) > 0 {
-				now.explain(b.slow)
-			}
 			if err := b.save(&now, fmt.Sprintf("rate-%s-round-%d", rate, t.Round)); err != nil {
 				return err
 			}

@@ -29,21 +29,3 @@ func TestWaitingIsOfTheChosenSeconds(t *testing.T) {
 		t.Errorf("%v %%, want 75", got)
 	}
 }
-
-func TestOnlyWhatIsUnusualExplainsASecond(t *testing.T) {
-	var seconds timeline
-	for _, c := range []struct{ collections, slow, faults float64 }{{0, 0, 0}, {0, 0, 3000}, {1, 0, 6000}, {1, 2, 16000}, {1, 2, 19000}} {
-		now := totals{pageFaults: c.faults, stolenTime: c.slow / 200}
-		now.addMember(map[string]float64{
-			`ballast_raft_state{state="leader"}`: 1, "go_gc_duration_seconds_count": c.collections, "go_memstats_alloc_bytes_total": c.collections,
-			"ballast_log_write_seconds_count": c.faults + c.slow, fastWrites: c.faults,
-			`ballast_background_slices_total{work="scrub"}`: c.faults, `ballast_background_slices_total{work="indexing"}`: c.slow,
-		})
-		seconds = append(seconds, now)
-	}
-	for i, want := range [][]string{nil, {leaderCollects}, {slowSync, pageFaults, "the job indexing", "the job scrub"}, nil, nil} {
-		if got := seconds.causes(i); !slices.Equal(got, want) {
-			t.Errorf("second %d: %q, want %q", i, got, want)
-		}
-	}
-}
