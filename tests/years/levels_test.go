@@ -182,7 +182,7 @@ func (s *shop) checkSizing(f, first figures) {
 	sinks, err := s.client.Sinks(s.ctx(), "")
 	must(s.t, err)
 	const newestSegment = 64 // it is not compressed yet
-	entry := size(`its capture take (\d+) each`) + size(`or (\d+) if a subaccount pays with codes`) // with its summaries
+	entry := size(`its capture take (\d+) each`) + size(`or (\d+) if a subaccount pays with codes`)
 	history := float64(sinks.GetNewestSequence()-status.GetOldestSequence())*entry + newestSegment
 	for name, most := range (figures{
 		"state MiB": state + first["state MiB"], "resident MiB": 2*state + 1024,
