@@ -23,9 +23,6 @@ var grownService = regexp.MustCompile(`^- \w+ServiceClient\.\w+: added$`)
 func TestGoAPI(t *testing.T) { eachRelease(t, v010, testGoAPI) }
 
 func testGoAPI(t *testing.T, r release) {
-	if *live == "newest" { // compiling a release is slow, and the newest API contains the earlier ones
-		r.requireLive(t)
-	}
 	apidiff, err := filepath.Abs(filepath.Join(tools, "apidiff"))
 	must(t, err)
 	source := r.source(t)
