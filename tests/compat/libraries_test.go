@@ -100,9 +100,7 @@ func testPythonPrograms(t *testing.T, r release) {
 			"sdk/python": nil,
 			".":          {"-p", "pytest_ballast", "examples/plans-python", "examples/stripe-python"},
 		} {
-			if _, err := try(t.Context(), filepath.Join(root, dir), env, python, append(pytest, more...)...); err != nil {
-				t.Error(err)
-			}
+			runReleasedTests(t, filepath.Join(root, dir), env, python, append(pytest, more...)...)
 		}
 	})
 }
@@ -129,8 +127,6 @@ func testTypeScriptPrograms(t *testing.T, r release) {
 			`s/^test("every route that the member serves/test.skip("every route that the member serves/`, "test/calls.mjs")
 		command(t, dir, "npm", "run", "build")
 		command(t, dir, "node", "node_modules/typescript/bin/tsc")
-		if _, err := try(t.Context(), dir, env, "node", "--test", "test/all.test.mjs"); err != nil {
-			t.Error(err)
-		}
+		runReleasedTests(t, dir, env, "node", "--test", "test/all.test.mjs")
 	})
 }

@@ -133,6 +133,20 @@ func command(t *testing.T, dir, name string, args ...string) string {
 	return out
 }
 
+// runReleasedTests fails if a release's own tests fail twice. A race in such a test can be repaired
+// only in its successor in this tree, which gets no second run.
+func runReleasedTests(t *testing.T, dir string, env []string, name string, args ...string) {
+	t.Helper()
+	_, err := try(t.Context(), dir, env, name, args...)
+	if err != nil {
+		t.Logf("the first run failed: %v", err)
+		_, err = try(t.Context(), dir, env, name, args...)
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
+
 // try runs a command in a directory, with more environment variables. What it says about a failure
 // is in the error.
 func try(ctx context.Context, dir string, env []string, name string, args ...string) (string, error) {
