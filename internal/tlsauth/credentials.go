@@ -73,7 +73,7 @@ func FromContext(ctx context.Context) (Identity, error) {
 // connection, but every call on it must be refused with the reason from FromContext. refused is
 // called for such connections, and for failed handshakes.
 func (s *Store) Server(refused func(net.Conn, error)) credentials.TransportCredentials {
-	return &serverSide{store: s, refused: refused}
+	return &serverSide{store: s, refused: refused, pacer: newPacer()}
 }
 
 // Client returns the credentials for connections to members. The server must be a member of the
@@ -111,13 +111,14 @@ func authInfo(state tls.ConnectionState) AuthInfo {
 type serverSide struct {
 	store   *Store
 	refused func(net.Conn, error)
+	pacer   pacer
 }
 
 // ServerHandshake implements credentials.TransportCredentials.
 func (s *serverSide) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	c := s.store.wrap(raw)
 	// The certificate is verified below. The handshake could not give a reason for a refusal.
-	h := s.store.newServerHandshake(c, "h2", tls.RequestClientCert)
+	h := s.store.newServerHandshake(c, "h2", tls.RequestClientCert, s.pacer)
 	conn := h.conn
 	if err := conn.Handshake(); err != nil {
 		if isPlaintext(err) {
@@ -162,7 +163,7 @@ func (s *serverSide) ClientHandshake(context.Context, string, net.Conn) (net.Con
 func (s *serverSide) Info() credentials.ProtocolInfo { return security() }
 
 // Clone implements credentials.TransportCredentials.
-func (s *serverSide) Clone() credentials.TransportCredentials { return &serverSide{s.store, s.refused} }
+func (s *serverSide) Clone() credentials.TransportCredentials { return new(*s) }
 
 // OverrideServerName implements credentials.TransportCredentials.
 func (s *serverSide) OverrideServerName(string) error { return errWrongSide }

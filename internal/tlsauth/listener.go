@@ -13,14 +13,14 @@ import (
 // Listen secures a listener for HTTP/1.1 or the Redis protocol. It asks for no certificate, so its
 // callers authenticate with their requests. refused is called for each failed handshake.
 func (s *Store) Listen(on net.Listener, refused func(net.Conn, error)) net.Listener {
-	return &listener{Listener: on, store: s, asks: tls.NoClientCert, refused: refused}
+	return &listener{Listener: on, store: s, asks: tls.NoClientCert, refused: refused, pacer: newPacer()}
 }
 
 // ListenForCertificates is Listen for callers that may show a certificate. Like Server, it accepts
 // connections with a refused certificate, because the handshake could not give a reason. Call
 // Caller to check them.
 func (s *Store) ListenForCertificates(on net.Listener, refused func(net.Conn, error)) net.Listener {
-	return &listener{Listener: on, store: s, asks: tls.RequestClientCert, refused: refused}
+	return &listener{Listener: on, store: s, asks: tls.RequestClientCert, refused: refused, pacer: newPacer()}
 }
 
 // Caller returns the identity of the other end of a connection from ListenForCertificates, or why
@@ -44,6 +44,7 @@ type listener struct {
 	store   *Store
 	asks    tls.ClientAuthType
 	refused func(net.Conn, error)
+	pacer   pacer
 	// own is the port's own certificate, or nil.
 	own *HTTPCertificate
 }
@@ -56,7 +57,7 @@ func (l *listener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := l.store.wrap(raw)
-	h := l.store.newServerHandshake(c, "http/1.1", l.asks)
+	h := l.store.newServerHandshake(c, "http/1.1", l.asks, l.pacer)
 	if l.own != nil {
 		h.config.Certificates, h.config.GetCertificate = nil, l.choose
 	}
@@ -82,7 +83,7 @@ type serverHandshake struct {
 	began bool
 }
 
-func (s *Store) newServerHandshake(c *connection, protocol string, asks tls.ClientAuthType) *serverHandshake {
+func (s *Store) newServerHandshake(c *connection, protocol string, asks tls.ClientAuthType, p pacer) *serverHandshake {
 	h := &serverHandshake{}
 	h.config = &tls.Config{
 		MinVersion:   tls.VersionTLS13,
@@ -93,6 +94,7 @@ func (s *Store) newServerHandshake(c *connection, protocol string, asks tls.Clie
 		SessionTicketsDisabled: true,
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 			h.began = true
+			p.wait()
 			return nil, nil // keeps this configuration
 		},
 	}
