@@ -52,6 +52,7 @@ export async function proxy(t, handle = (exchange) => exchange.pass(), probe = (
     };
     const exchange = {
       path: incoming.url,
+      body,
       number: seen.push(incoming.url),
       outgoing,
       forward,

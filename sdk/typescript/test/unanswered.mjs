@@ -4,10 +4,13 @@ import { test } from "node:test";
 import { Ballast, ConflictError, UnknownHoldError, UnknownOutcomeError } from "ballastdb";
 import { available, ballast, funded, proxy, until } from "./support.mjs";
 
-/** Returns a client that bills later, and whose holds do not reach the cluster until `recover`. */
+/** A try of a hold may still be on its way when a proxy recovers. Unlike a fence, a real hold has a timeout. */
+const isRealHold = ({ body }) => body.includes('"timeout"');
+
+/** Returns a client that bills later. Its holds never reach the cluster, and its fences only after `recover`. */
 async function withDelayedHolds(t) {
   let isAway = true;
-  const { url } = await proxy(t, (x) => (isAway && x.path === "/v1/holds" ? x.problem(504, "outcome_unknown") : x.pass()));
+  const { url } = await proxy(t, (x) => ((isAway && x.path === "/v1/holds") || isRealHold(x) ? x.problem(504, "outcome_unknown") : x.pass()));
   return { client: new Ballast({ url, timeoutMs: 2000, billLater: "1.00" }), recover: () => (isAway = false) };
 }
 
@@ -36,12 +39,12 @@ test("a hold that its void has overtaken is never made", async (t) => {
   assert.equal(await available(account), "100.00");
 });
 
-test("holds that never arrived open no top-up, even if their calls still run when the work ends", async (t) => {
+test("holds that never arrived open no top-up, even if their calls still run when the work ends", { timeout: 45_000 }, async (t) => {
   const account = await funded();
   await ballast.setTopUpPolicy(account, { threshold: "99.50", amount: "20.00" });
   t.after(() => ballast.setTopUpPolicy(account, { off: true }));
   let isAway = true;
-  const { url } = await proxy(t, (x) => (isAway ? x.problem(504, "outcome_unknown") : x.pass()));
+  const { url } = await proxy(t, (x) => (isAway || isRealHold(x) ? x.problem(504, "outcome_unknown") : x.pass()));
   const client = new Ballast({ url, timeoutMs: 60_000, billLater: "3.00" });
   const ids = await Promise.all([1, 2, 3].map(() => client.hold(account, "1.00", ({ id }) => id)));
   isAway = false;
