@@ -27,6 +27,8 @@ type story struct {
 	// needsDecimals leaves it out for Go, which counts in minor units, and for Java, which never
 	// rounds a cost.
 	needsDecimals bool
+	// needsCapture leaves it out for Go and Java, whose blocks end only with a charge.
+	needsCapture bool
 	// needsQueue leaves it out for Java, which has no meters and keeps no charges. So does env.
 	needsQueue bool
 	// The parts run before, during and after an outage of the whole cluster.
@@ -36,10 +38,13 @@ type story struct {
 }
 
 func (s story) suits(l library, version uint32) bool {
-	if l.name == "java" {
-		return !s.needsDecimals && !s.needsQueue && s.env == nil
+	if (s.needsDecimals || s.needsCapture) && (l.name == "go" || l.name == "java") {
+		return false
 	}
-	return (!s.needsCharges || version != beforeCharges) && (!s.needsDecimals || l.speaksHTTP())
+	if l.name == "java" {
+		return !s.needsQueue && s.env == nil
+	}
+	return !s.needsCharges || version != beforeCharges
 }
 
 // TestCharges takes one cluster version after the other, because each starts many workers.
@@ -145,14 +150,14 @@ func (p *play) expect(c call, outcomes ...string) answer {
 	return a
 }
 
-func (p *play) meter(step, timeout string, outcomes ...string) {
+func (p *play) meter(step, timeout string, outcomes ...string) answer {
 	p.t.Helper()
-	p.expect(call{Call: "meter", Amount: step, Timeout: timeout, Reference: p.id("stream")}, outcomes...)
+	return p.expect(call{Call: "meter", Amount: step, Timeout: timeout, Reference: p.id("stream")}, outcomes...)
 }
 
-func (p *play) add(cost string, outcomes ...string) {
+func (p *play) add(cost string, outcomes ...string) answer {
 	p.t.Helper()
-	p.expect(call{Call: "add", Amount: cost}, outcomes...)
+	return p.expect(call{Call: "add", Amount: cost}, outcomes...)
 }
 
 func (p *play) overrun(cost, outcome string) {
@@ -160,14 +165,14 @@ func (p *play) overrun(cost, outcome string) {
 	p.expect(call{Call: "add", Amount: cost, Overrun: true}, outcome)
 }
 
-func (p *play) close() {
+func (p *play) close(total string) {
 	p.t.Helper()
-	p.expect(call{Call: "close"}, done)
+	p.equal("the meter's total", p.expect(call{Call: "close"}, done).Total, total)
 }
 
-func (p *play) begin(job, most, timeout string, outcomes ...string) {
+func (p *play) begin(job, most, timeout string, outcomes ...string) answer {
 	p.t.Helper()
-	p.expect(call{Call: "begin", Job: job, ID: p.id(job), Amount: most, Timeout: timeout, Reference: "a job"}, outcomes...)
+	return p.expect(call{Call: "begin", Job: job, ID: p.id(job), Amount: most, Timeout: timeout, Reference: "a job"}, outcomes...)
 }
 
 func (p *play) finish(job, cost, outcome string) {
@@ -175,9 +180,9 @@ func (p *play) finish(job, cost, outcome string) {
 	p.expect(call{Call: "finish", Job: job, Amount: cost}, outcome)
 }
 
-func (p *play) charge(job, cost, outcome string) {
+func (p *play) charge(job, cost, outcome string) answer {
 	p.t.Helper()
-	p.expect(call{Call: "charge", ID: p.id(job), Amount: cost}, outcome)
+	return p.expect(call{Call: "charge", ID: p.id(job), Amount: cost}, outcome)
 }
 
 // holdElsewhere makes a hold as another process would.
@@ -192,12 +197,18 @@ func (p *play) chargeHold(job, cost, outcome string) answer {
 	return p.expect(call{Call: "charge", Hold: p.id(job), Amount: cost}, outcome)
 }
 
-// blames checks the error of a charge.
+// blames checks the error of a call or of a charge.
 func (p *play) blames(a answer, name string) {
 	p.t.Helper()
-	if a.Error != name {
-		p.t.Errorf("got the error %q, want %q", a.Error, name)
-	}
+	p.equal("the error", a.Error, name)
+}
+
+// books checks the account's cents without waiting.
+func (p *play) books(posted, held int64) {
+	p.t.Helper()
+	account, err := p.shop.operator.Account(p.t.Context(), p.account)
+	must(p.t, err)
+	p.equal("posted and held", [2]int64{account.GetPosted(), account.GetHeld()}, [2]int64{posted, held})
 }
 
 // entry returns the first entry of an operation.
@@ -215,10 +226,10 @@ func (p *play) operate(_ *ballastv1.Result, err error) {
 	must(p.t, err)
 }
 
-func (p *play) equal(what string, got, want int) {
+func (p *play) equal(what string, got, want any) {
 	p.t.Helper()
 	if got != want {
-		p.t.Errorf("%s: got %d, want %d", what, got, want)
+		p.t.Errorf("%s: got %#v, want %#v", what, got, want)
 	}
 }
 

@@ -50,8 +50,10 @@ type call struct {
 	//   - statement: answers with the Sequences of all pages.
 	//   - watch: answers with the Sequences of the account's feed, up to the reference Until.
 	//   - meter, add, close: opens the meter Job with the step Amount, adds Amount, perhaps
-	//     as an Overrun, and closes it.
+	//     as an Overrun, and closes it. The last answer has the Total.
 	//   - begin, finish: holds Amount under ID for the block Job, and ends it with a charge.
+	//   - capture, leave: captures Amount, or else the whole hold, in the block Job, and ends the
+	//     block without a charge. Only Python and TypeScript have these calls.
 	//   - charge: charges Amount under ID, or for a Hold. Like finish, it answers with Pending,
 	//     Uncharged and Error.
 	//   - stats: answers with the client's Queued charges, with the sum that was reported as
@@ -92,7 +94,7 @@ type answer struct {
 	Asked, Available string
 	Sequences        []uint64
 	Pending          bool
-	Uncharged        string
+	Uncharged, Total string
 	Queued, Traced   int
 }
 

@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -22,13 +23,59 @@ func (p *play) longestName() string { return strings.Repeat("n", 255-len(p.id(""
 // stories is the one list of what every library must do about charges.
 var stories = []story{
 	{
+		name: "a meter holds a step at a time", needsQueue: true, posted: "0.63",
+		before: func(p *play) {
+			p.expect(call{Call: "meter", Amount: "0.10", Timeout: lasts, Reference: "chat-7", Code: 5}, done)
+			p.books(1_00, 10)
+			for range 4 {
+				p.add("0.03", done)
+			}
+			p.books(91, 10)
+			p.add("0.25", done) // more than a step
+			p.books(88, 25)
+			p.close("0.37")
+			p.books(63, 0)
+			for entry, err := range p.shop.operator.History(p.t.Context(), p.account, client.Stretch{}) {
+				must(p.t, err)
+				if entry.GetHold() != nil && entry.GetKind() != ballastv1.EntryKind_ENTRY_KIND_HOLD_EXTENDED {
+					p.equal("the reference and the code", fmt.Sprint(entry.GetReference(), " ", entry.GetCode()), "chat-7 5")
+				}
+			}
+			p.equal("a later cost finds the meter closed", strings.Contains(p.add("0.01", notDone, "crash").Message, "closed"), true)
+		},
+	},
+	{
+		name: "a meter spends the last money", needsQueue: true, posted: "0.00",
+		before: func(p *play) {
+			p.meter("0.40", lasts, done)
+			for range 33 {
+				p.add("0.03", done)
+			}
+			p.blames(p.add("0.03", refused), "InsufficientFundsError")
+			p.close("0.99")
+			p.books(1, 0)
+			p.meter("0.40", lasts, done)
+			p.add("0.01", done)
+			p.blames(p.add("0.01", refused), "InsufficientFundsError")
+			p.blames(p.meter("0.40", lasts, refused), "InsufficientFundsError")
+		},
+	},
+	{
+		name: "a meter charges although its hold has expired", needsQueue: true, posted: "0.60",
+		before: func(p *play) {
+			p.meter("0.50", expires, done)
+			p.add("0.40", done)
+		},
+		after: func(p *play) { p.close("0.40") },
+	},
+	{
 		name: "a meter's steps are no duplicates", needsQueue: true, posted: "0.65",
 		before: func(p *play) {
 			p.meter("0.10", lasts, done)
 			for range 7 {
 				p.add("0.05", done)
 			}
-			p.close()
+			p.close("0.35")
 			p.equal("captures", p.entries(ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED), 4)
 			account, err := p.shop.operator.Account(p.t.Context(), p.account)
 			must(p.t, err)
@@ -62,7 +109,7 @@ var stories = []story{
 		name: "a final cost after the end", needsQueue: true, posted: "0.70",
 		before: func(p *play) {
 			p.meter("0.10", lasts, done)
-			p.close()
+			p.close("0.00")
 			p.overrun("0.30", done)
 		},
 	},
@@ -75,7 +122,7 @@ var stories = []story{
 				p.add("0.05", done)
 			}
 			p.equal("reports while the stream runs", p.entries(ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED), 0)
-			p.add("0.05", refused)
+			p.blames(p.add("0.05", refused), "VelocityExceededError")
 			p.equal("reports at its end", p.entries(ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED), 1)
 		},
 	},
@@ -88,6 +135,55 @@ var stories = []story{
 			p.begin("job", "0.50", lasts, done)
 			p.finish("job", "0.60", done)
 			p.begin("job", "0.50", lasts, refused)
+		},
+	},
+	{
+		name: "a capture takes a part of the hold, all of it, or an overrun", needsCapture: true, posted: "0.74",
+		before: func(p *play) {
+			for _, job := range []string{"part", "all", "more"} {
+				p.begin(job, "0.10", lasts, done)
+				p.blames(p.expect(call{Call: "capture", Job: job, Amount: "0.12"}, refused), "ExceedsHoldError")
+			}
+			p.books(1_00, 30)
+			p.equal("available", p.expect(call{Call: "capture", Job: "part", Amount: "0.04"}, done).Available, "0.76")
+			p.equal("available", p.expect(call{Call: "capture", Job: "all"}, done).Available, "0.76")
+			p.equal("available", p.expect(call{Call: "capture", Job: "more", Amount: "0.12", Overrun: true}, done).Available, "0.74")
+			p.expect(call{Call: "leave", Job: "part"}, done)
+			p.blames(p.begin("part", "0.10", lasts, refused), "HoldCapturedError")
+			p.blames(p.begin("dear", "0.75", lasts, refused), "InsufficientFundsError")
+		},
+	},
+	{
+		name: "a capture that has failed is left to its caller", needsCapture: true, posted: "1.00",
+		before: func(p *play) { p.begin("job", "0.50", expires, done) },
+		during: func(p *play) {
+			p.expect(call{Call: "capture", Job: "job", Amount: "0.60", Overrun: true}, notDone, unknown)
+		},
+		after: func(p *play) {
+			p.expect(call{Call: "leave", Job: "job"}, done)
+			p.worker.awaitEmptyQueue(p.t)
+		},
+	},
+	{
+		name: "only a charge replaces an expired hold", needsCapture: true, posted: "0.60",
+		before: func(p *play) { p.begin("job", "0.50", expires, done) },
+		after: func(p *play) {
+			p.blames(p.expect(call{Call: "capture", Job: "job", Amount: "0.40", Overrun: true}, refused), "HoldExpiredError")
+			p.finish("job", "0.40", done)
+		},
+	},
+	{
+		name: "a repeat finds what the first run has booked", needsCharges: true, posted: "0.20", uncharged: "0.80",
+		before: func(p *play) {
+			repeat := func(job, suffix string, booked int64, reference, outcome string) {
+				id := client.ID(p.id(job + suffix))
+				p.operate(p.shop.operator.Debit(p.t.Context(), p.account, booked, id, client.WithOverrun(), client.WithReference(reference)))
+				p.equal(job+" has an error", p.charge(job, "0.30", outcome).Error != "", outcome != done)
+			}
+			repeat("partial", "/part2", 10, "", "0.20 uncharged")
+			repeat("whole", "/late", 30, "", done)
+			repeat("too-large", "/part1", 30, "", "0.30 uncharged") // a part is less than its charge
+			repeat("unrelated", "/part1", 10, "other work", "0.30 uncharged")
 		},
 	},
 	{
@@ -211,7 +307,7 @@ var stories = []story{
 			p.meter("0.50", lasts, done)
 			p.add("0.40", done)
 		},
-		during: (*play).close,
+		during: func(p *play) { p.close("0.40") },
 		after:  func(p *play) { p.equal("captures", p.entries(ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED), 1) },
 	},
 	{

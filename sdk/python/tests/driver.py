@@ -51,8 +51,13 @@ async def make(call: str, account: str, job: str = "", **given: Any) -> dict[str
             await jobs[job].add(given.pop("amount"), **given)
         case "close":
             await jobs[job].close()
+            return {"total": text(jobs[job].total)}
         case "begin":
             jobs[job] = await client.hold(account, **given).__aenter__()
+        case "capture":
+            return {"available": (await jobs[job].capture(given.pop("amount", ...), **given)).available}
+        case "leave":
+            await jobs.pop(job).__aexit__()
         case "finish":
             charge = await jobs[job].charge(given["amount"])
             await jobs.pop(job).__aexit__()

@@ -30,41 +30,6 @@ def recover(proxy: Proxy) -> None:
     proxy.then = lambda request: request.forward()
 
 
-def test_a_capture_that_has_failed_is_left_to_its_caller(proxy: Proxy, client: Ballast, alice: str) -> None:
-    with Ballast(proxy.url, timeout=5) as through, through.hold(alice, "1.00") as hold:
-        fail_with(proxy, 503, "unavailable")
-        with pytest.raises(ballast.BallastError):
-            hold.capture("1.20", overrun=True)
-        client.advance_clock(by="2m")
-        recover(proxy)
-        client.debit(alice, "1.20", overrun=True)
-    assert client.get_account(alice).posted == Decimal("8.80")
-
-
-def test_only_a_charge_replaces_an_expired_hold(client: Ballast, alice: str) -> None:
-    with client.hold(alice, "1.00") as hold:
-        client.advance_clock(by="2m")
-        with pytest.raises(ballast.HoldExpiredError):
-            hold.capture("0.40", overrun=True)
-        hold.charge("0.40")
-    assert client.get_account(alice).posted == Decimal("9.60")
-
-
-@pytest.mark.parametrize(
-    ("suffix", "booked", "uncharged"), [("/part2", "1.00", "2.00"), ("/late", "3.00", "0"), ("/part1", "3.00", "3.00")]
-)
-def test_a_repeat_finds_what_was_booked(client: Ballast, alice: str, suffix: str, booked: str, uncharged: str) -> None:
-    client.debit(alice, booked, overrun=True, id=f"{alice}-job{suffix}")  # all that is left of the first run
-    charge = client.charge(alice, "3.00", id=f"{alice}-job")
-    assert (charge.uncharged, charge.error is None) == (Decimal(uncharged), uncharged == "0")
-    assert client.get_account(alice).posted == 10 - Decimal(booked)
-
-
-def test_a_part_with_another_reference_hides_no_loss(client: Ballast, alice: str) -> None:
-    client.debit(alice, "1.00", overrun=True, id=f"{alice}-job/part1", reference="other work")
-    assert client.charge(alice, "3.00", id=f"{alice}-job").uncharged == 3
-
-
 def test_a_charge_after_its_block_is_booked_once(client: Ballast, alice: str) -> None:
     with client.hold(alice, "1.00") as hold:
         pass

@@ -39,26 +39,12 @@ def test_without_a_capture_nothing_is_charged(client: Ballast, alice: str) -> No
     assert client.get_account(alice).available == 10
 
 
-def test_a_refused_capture_can_be_corrected(client: Ballast, alice: str) -> None:
-    with client.hold(alice, "1.00") as hold:
-        with pytest.raises(ballast.ExceedsHoldError):
-            hold.capture("1.20")
-        assert hold.capture("1.20", overrun=True).available == Decimal("8.80")
-
-
 def test_it_is_extended_while_the_block_blocks(client: Ballast, alice: str) -> None:
     with client.hold(alice, "1.00", timeout="90ms"):
         extensions = (
             entry for part in client.watch(accounts=[alice], kinds=["hold_extended"]) for entry in part.entries
         )
         assert next(extensions).sequence < next(extensions).sequence
-
-
-def test_a_hold_that_has_ended_fails_before_the_work(client: Ballast, alice: str) -> None:
-    with client.hold(alice, "1.00", id=alice) as hold:
-        hold.capture()
-    with pytest.raises(ballast.HoldCapturedError), client.hold(alice, "1.00", id=alice):
-        pytest.fail("the block ran again")
 
 
 def test_a_failed_void_does_not_hide_the_blocks_error(

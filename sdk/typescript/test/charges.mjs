@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { Ballast, HoldExpiredError, HoldVoidedError, InsufficientFundsError } from "ballastdb";
+import { Ballast, HoldVoidedError, InsufficientFundsError } from "ballastdb";
 import { available, ballast, cluster, deadUrl, funded, proxy, until } from "./support.mjs";
 
 const turningAway = async (t) => (await proxy(t, (x) => x.problem(401, "unauthenticated"))).url;
@@ -33,52 +33,6 @@ test("after its block, a capture is a warning, and a charge is booked once", asy
   assert.equal(count("voided before its capture"), 1);
   assert.deepEqual(await hold.charge("0.40"), await hold.charge("0.4"));
   await assert.rejects(hold.charge("0.50"), /no other cost/);
-  assert.equal(await available(account), "99.60");
-});
-
-test("a repeat finds what was booked", async (t) => {
-  warnings(t);
-  for (const [suffix, booked, uncharged, left] of [
-    ["/part2", "1.00", "2.00", "99.00"],
-    ["/late", "3.00", "0.00", "97.00"],
-    ["/part1", "3.00", "3.00", "97.00"], // a part is less than its charge, so this is another one
-  ]) {
-    const account = await funded();
-    await ballast.debit(account, booked, { overrun: true, id: `${account}-job${suffix}` }); // all that is left of the first run
-    const charge = await ballast.charge(account, "3.00", { id: `${account}-job` });
-    assert.deepEqual([charge.uncharged, !charge.error, await available(account)], [uncharged, uncharged === "0.00", left]);
-  }
-});
-
-test("a part with another reference hides no loss", async (t) => {
-  warnings(t);
-  const account = await funded();
-  await ballast.debit(account, "1.00", { overrun: true, id: `${account}-job/part1`, reference: "other work" });
-  assert.equal((await ballast.charge(account, "3.00", { id: `${account}-job` })).uncharged, "3.00");
-});
-
-test("a capture that has failed is left to its caller", async (t) => {
-  let isAway = false;
-  const { url } = await proxy(t, (x) => (isAway ? x.problem(503, "unavailable") : x.pass()));
-  const [client, account] = [new Ballast({ url, timeoutMs: 5000 }), await funded()];
-  await client.hold(account, "1.00", async (hold) => {
-    isAway = true;
-    await assert.rejects(hold.capture("1.20", { overrun: true }));
-    await ballast.advanceClock({ by: "2m" });
-    isAway = false;
-    await ballast.debit(account, "1.20", { overrun: true });
-  });
-  await client.close();
-  assert.equal(await available(account), "98.80");
-});
-
-test("only a charge replaces an expired hold", async () => {
-  const account = await funded();
-  await ballast.hold(account, "1.00", async (hold) => {
-    await ballast.advanceClock({ by: "2m" });
-    await assert.rejects(hold.capture("0.40", { overrun: true }), HoldExpiredError);
-    await hold.charge("0.40");
-  });
   assert.equal(await available(account), "99.60");
 });
 

@@ -38,20 +38,29 @@ const calls = {
       if (error !== failedWork) throw error;
     }
   },
-  async meter({ job, account, amount, reference, timeout }) {
-    jobs.set(job, await ballast.meter(account, amount, { reference, timeout }));
+  async meter({ job, account, amount, reference, timeout, code }) {
+    jobs.set(job, await ballast.meter(account, amount, { reference, timeout, code }));
   },
   add: async ({ job, amount, overrun }) => jobs.get(job).add(amount, { overrun }),
-  close: async ({ job }) => jobs.get(job).close(),
+  close: async ({ job }) => jobs.get(job).close().then(() => ({ total: jobs.get(job).total })),
   begin: ({ job, account, amount, id, reference, timeout, code, event_time, no_grants }) =>
     new Promise((begun, failed) => {
       const work = async (hold) => {
         begun();
-        return hold.charge(await new Promise((end) => jobs.set(job, { end, block })));
+        const cost = await new Promise((end) => jobs.set(job, { hold, end, block }));
+        return cost && hold.charge(cost);
       };
       const block = ballast.hold(account, amount, work, { id, reference, timeout, code, event_time, no_grants });
       block.catch(failed);
     }),
+  async capture({ job, amount, overrun }) {
+    const { hold } = jobs.get(job);
+    return { available: (await (amount ? hold.capture(amount, { overrun }) : hold.capture())).available };
+  },
+  async leave({ job }) {
+    jobs.get(job).end();
+    await jobs.get(job).block;
+  },
   async finish({ job, amount }) {
     jobs.get(job).end(amount);
     return told(await jobs.get(job).block);

@@ -2,23 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { Ballast, ExceedsHoldError, HoldCapturedError, HoldVoidedError, InsufficientFundsError, UnknownOutcomeError } from "ballastdb";
+import { Ballast, HoldVoidedError, UnknownOutcomeError } from "ballastdb";
 import { available, ballast, funded, proxy, until } from "./support.mjs";
 
 const kinds = async (account) => (await ballast.getStatement(account, { forward: true }).toArray()).slice(2).map(({ kind }) => kind);
-
-test("a hold is captured in part or in full, and the result is returned", async () => {
-  const account = await funded();
-  const result = await ballast.hold(account, "1.00", async (hold) => {
-    assert.equal(await available(account), "99.00");
-    await assert.rejects(hold.capture("1.20"), ExceedsHoldError);
-    await hold.capture("0.40");
-    return "reply";
-  });
-  assert.deepEqual([result, await available(account)], ["reply", "99.60"]);
-  assert.equal((await ballast.hold(account, "1.00", (hold) => hold.capture())).available, "98.60");
-  await assert.rejects(ballast.hold(account, "99.00", assert.fail), InsufficientFundsError);
-});
 
 test("a hold is voided unless it is captured", async () => {
   const account = await funded();
@@ -48,12 +35,6 @@ test("a hold is extended while the work runs, and its signal says when it is los
     assert.ok(hold.signal.reason instanceof HoldVoidedError);
   };
   await ballast.hold(account, "1.00", work, { timeout: "1s" });
-});
-
-test("the work does not run again with the id of a hold that has ended", async () => {
-  const account = await funded();
-  await ballast.hold(account, "1.00", (hold) => hold.capture(), { id: "job" });
-  await assert.rejects(ballast.hold(account, "1.00", assert.fail, { id: "job" }), HoldCapturedError);
 });
 
 test("a capture with an unknown outcome keeps its id, and the hold is not voided", async (t) => {

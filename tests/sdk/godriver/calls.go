@@ -72,6 +72,7 @@ func (d *driver) do(ctx context.Context, c call, a answer) (err error) {
 		}
 		return job.(*client.Meter).Add(ctx, units(c.Amount))
 	case "close":
+		a["total"] = text(job.(*client.Meter).Total())
 		return job.(*client.Meter).Close()
 	case "begin":
 		job, err = d.client.OpenHold(ctx, c.Account, units(c.Amount), c.options()...)

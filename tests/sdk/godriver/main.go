@@ -100,8 +100,13 @@ func (a answer) fail(err error) {
 }
 
 func (a answer) name(err error) {
-	if errors.Is(err, client.ErrInsufficientFunds) {
+	switch {
+	case errors.Is(err, client.ErrInsufficientFunds):
 		a["error"] = "InsufficientFundsError"
+	case errors.Is(err, client.ErrVelocityExceeded):
+		a["error"] = "VelocityExceededError"
+	case errors.Is(err, client.ErrConflict):
+		a["error"] = "ConflictError"
 	}
 }
 
