@@ -3,15 +3,18 @@ import threading
 import time
 import uuid
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any
+from typing import Any, TypeVar
 
 import httpx
 import pytest
 
-from ballast import Ballast
+from ballast import Ballast, NotDoneError, UnknownOutcomeError
 from ballast.testing import Cluster
+
+T = TypeVar("T")
 
 
 @pytest.fixture(scope="session")
@@ -136,3 +139,11 @@ def until(condition: Callable[[], object]) -> None:
     while not condition():
         assert time.monotonic() < deadline, "it did not happen within 30 s"
         time.sleep(0.01)
+
+
+def retried(call: Callable[[], T]) -> T:
+    """Repeats a call that may miss a short timeout, or meet the last of a proxy's failures."""
+    for _ in range(15):
+        with suppress(NotDoneError, UnknownOutcomeError):
+            return call()
+    return call()

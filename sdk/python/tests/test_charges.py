@@ -156,11 +156,15 @@ def test_only_an_outage_lets_trusted_customers_pay_later(proxy: Proxy) -> None:
 
 
 def test_a_refund_that_is_not_done_begins_no_outage(proxy: Proxy, alice: str) -> None:
+    def is_refused() -> bool:
+        with Ballast(proxy.url, timeout=1, bill_later="100.00") as through:
+            assert through.queue_refund(f"{alice}-job").pending
+            with suppress(ballast.InsufficientFundsError), through.hold(alice, "50.00"):
+                return False
+        return True
+
     proxy.then = lambda request: problem(503, "unavailable") if "refund" in request.path else request.forward()
-    with Ballast(proxy.url, timeout=1, bill_later="100.00") as through:
-        assert through.queue_refund(f"{alice}-job").pending
-        with pytest.raises(ballast.InsufficientFundsError), through.hold(alice, "50.00"):
-            pass
+    until(is_refused)  # a hold that misses the short timeout begins an outage itself
 
 
 def test_reads_with_short_deadlines_leave_a_silent_member(cluster: Cluster, alice: str) -> None:

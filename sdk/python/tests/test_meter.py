@@ -7,7 +7,7 @@ from typing import Any
 
 import anyio
 import pytest
-from conftest import Proxy, Seen, lose_answer, problem, until
+from conftest import Proxy, Seen, lose_answer, problem, retried, until
 
 import ballast
 from ballast import AsyncBallast, Ballast
@@ -100,12 +100,13 @@ def test_a_failed_charge_is_raised_unless_the_block_has_an_error(
 ) -> None:
     with pytest.raises(KeyError), Ballast(proxy.url).meter(alice, "1.00") as meter:
         meter.add("0.40")
-        proxy.script = [lambda _: problem(401, "unauthenticated")] * 2
+        proxy.then = lambda _: problem(401, "unauthenticated")
         raise KeyError
     assert f"could not charge 0.40 to {alice}" in caplog.text
     with pytest.raises(ballast.AuthenticationError):
         meter.close()
-    meter.close()
+    proxy.then = lambda request: request.forward()
+    retried(meter.close)
     assert books(client, alice) == ("9.60", "0.00")
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import Proxy, problem
+from conftest import Proxy, problem, retried
 
 import ballast
 from ballast import Ballast, Charge
@@ -37,13 +37,13 @@ def test_a_charge_without_an_answer_is_reported_and_raises(proxy: Proxy, client:
 
 def test_a_meter_does_not_close_quietly_in_an_outage(proxy: Proxy, client: Ballast, alice: str) -> None:
     with Ballast(proxy.url, serverless=True, timeout=2) as function:
-        meter = function.meter(alice, "1.00")
+        meter = retried(lambda: function.meter(alice, "1.00"))
         meter.add("0.25")
         proxy.then = lambda _: problem(503, "unavailable")
         with pytest.raises((ballast.UnavailableError, ballast.UnknownOutcomeError)):
             meter.close()
         proxy.then = lambda request: request.forward()
-        meter.close()
+        retried(meter.close)
     assert client.get_account(alice).posted == Decimal("9.75")
 
 

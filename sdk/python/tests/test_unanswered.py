@@ -16,12 +16,13 @@ from ballast import AsyncBallast, Ballast
 from ballast.testing import Cluster
 
 
-def delay_holds(proxy: Proxy, on_hold: Callable[[], object] = lambda: None) -> list[Seen]:
-    """Keeps the holds from the cluster, and leaves their outcome unknown."""
+def delay_hold(proxy: Proxy, on_hold: Callable[[], object] = lambda: None) -> list[Seen]:
+    """Keeps every copy of the first hold from the cluster, and leaves its outcome unknown."""
     delayed: list[Seen] = []
 
     def delay(request: Seen) -> Answer:
-        if request.path != "/v1/holds":
+        first = delayed[0] if delayed else request
+        if (request.path, request.headers, request.body) != ("/v1/holds", first.headers, first.body):
             return request.forward()
         delayed.append(request)
         on_hold()
@@ -49,9 +50,8 @@ def test_a_cancelled_hold_that_never_arrived_opens_no_top_up(
     async def cancel() -> list[Seen]:
         async with AsyncBallast(proxy.url) as through:
             task, loop = asyncio.create_task(work(through)), asyncio.get_running_loop()
-            delayed = delay_holds(proxy, lambda: loop.call_soon_threadsafe(task.cancel))
+            delayed = delay_hold(proxy, lambda: loop.call_soon_threadsafe(task.cancel))
             await asyncio.wait([task])
-            proxy.then = lambda request: request.forward()
         return delayed
 
     client.set_top_up_policy(alice, threshold="5.00", amount="20.00")
@@ -109,18 +109,18 @@ def test_a_meter_that_fails_to_open_holds_nothing(proxy: Proxy, client: Ballast,
 
 
 def test_a_hold_that_its_void_has_overtaken_is_never_made(proxy: Proxy, client: Ballast, alice: str) -> None:
-    delayed = delay_holds(proxy)
-    with Ballast(proxy.url, timeout=2, bill_later="1.00") as through, through.hold(alice, "1.00") as hold:
+    delayed = delay_hold(proxy)
+    with Ballast(proxy.url, bill_later="1.00") as through, through.hold(alice, "1.00") as hold:
+        until(lambda: delayed)
         with pytest.raises(ballast.UnknownHoldError):
             hold.void()
-        proxy.then = lambda request: request.forward()
     assert_late_copy_holds_nothing(delayed, client, alice)
 
 
 def test_an_unanswered_hold_with_the_callers_id_stays(proxy: Proxy, client: Ballast, alice: str) -> None:
-    delayed = delay_holds(proxy)
+    delayed = delay_hold(proxy)
     with Ballast(proxy.url, timeout=2, bill_later="1.00") as through, through.hold(alice, "1.00", id=alice):
-        proxy.then = lambda request: request.forward()
+        until(lambda: delayed)
     delayed[0].forward()
     assert client.get_account(alice).held == 1
 
@@ -151,9 +151,8 @@ def test_a_cancelled_block_that_is_entered_again_has_a_new_hold(proxy: Proxy, cl
         async with AsyncBallast(proxy.url) as through:
             block, loop = through.hold(alice, "1.00"), asyncio.get_running_loop()
             first, task = block.id, asyncio.create_task(block.__aenter__())
-            delay_holds(proxy, lambda: loop.call_soon_threadsafe(task.cancel))
+            delay_hold(proxy, lambda: loop.call_soon_threadsafe(task.cancel))
             await asyncio.wait([task])
-            proxy.then = lambda request: request.forward()
             async with block:
                 assert block.id != first
                 assert (await block.charge("0.40")).uncharged == 0
@@ -163,10 +162,9 @@ def test_a_cancelled_block_that_is_entered_again_has_a_new_hold(proxy: Proxy, cl
 
 
 def test_closing_the_client_voids_the_unanswered_step_of_a_meter(proxy: Proxy, client: Ballast, alice: str) -> None:
-    delayed = delay_holds(proxy)
-    with Ballast(proxy.url, timeout=2, bill_later="1.00") as through:
+    delayed = delay_hold(proxy)
+    with Ballast(proxy.url, bill_later="1.00") as through:
         meter = through.meter(alice, "1.00")
         delayed[0].forward()
-        proxy.then = lambda request: request.forward()
     assert meter.total == 0
     assert client.get_account(alice).held == 0

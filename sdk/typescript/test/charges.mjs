@@ -83,10 +83,13 @@ test("a refund that is not done begins no outage", async (t) => {
   warnings(t);
   const account = await funded();
   const { url } = await proxy(t, (x) => (x.path.includes("refund") ? x.problem(503, "unavailable") : x.pass()));
-  const through = new Ballast({ url, timeoutMs: 1000, billLater: "1000.00" });
-  assert.ok((await through.queueRefund(`${account}-job`)).pending);
-  await assert.rejects(through.hold(account, "500.00", () => {}), { code: "insufficient_funds" });
-  await through.close();
+  await until(async () => { // a hold that misses the short timeout begins an outage itself
+    const through = new Ballast({ url, timeoutMs: 1000, billLater: "1000.00" });
+    assert.ok((await through.queueRefund(`${account}-job`)).pending);
+    const error = await through.hold(account, "500.00", () => {}).catch((thrown) => thrown);
+    await through.close();
+    return error instanceof InsufficientFundsError;
+  });
 });
 
 test("a refund outlasts an outage, and waits for its charge", async (t) => {

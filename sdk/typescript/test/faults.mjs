@@ -101,7 +101,7 @@ test("a proxy's 503 leaves the outcome unknown, and a member's 429 or 503 does n
 
 test("calls leave a member that hangs, and end in time if all hang", async (t) => {
   const [account, hanging] = [await funded(), await proxy(t, () => {})];
-  const client = new Ballast({ url: [hanging.url, cluster.url], timeoutMs: 4000 });
+  const client = new Ballast({ url: [hanging.url, cluster.url] });
   const [results] = await Promise.all([
     debits(client, account, 300),
     assert.rejects(new Ballast({ url: hanging.url, timeoutMs: 300 }).debit(account, "1"), UnknownOutcomeError),

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { test } from "node:test";
 import { AccountFrozenError, Ballast, UnknownOutcomeError } from "ballastdb";
 import { ballast, funded, proxy, until } from "./support.mjs";
@@ -27,17 +26,19 @@ test("costs that are not awaited still come before the end of the meter", async 
   assert.equal(await books(account), "96.50 0.00");
 });
 
-test("a meter that is idle holds nothing, and reports a refusal at its next call", async () => {
+test("a meter that is idle holds nothing, and reports a refusal at its next call", async (t) => {
   const account = await funded();
   const meter = await ballast.meter(account, "1.00", { timeout: "300ms" });
   for (const wanted of ["99.60 0.00", "99.20 0.00"]) {
     await meter.add("0.40");
     await until(async () => (await books(account)) === wanted);
   }
-  const slow = await ballast.meter(account, "1.00", { timeout: "3s" });
-  await slow.add("0.40");
-  await Promise.all([once(process, "warning"), ballast.setFrozen(account, true)]);
-  await assert.rejects(slow.close(), AccountFrozenError);
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const { url } = await proxy(t, (x) => (/charges|batch/.test(x.path) ? ballast.setFrozen(account, true).then(x.pass) : x.pass()));
+  const refused = await new Ballast({ url }).meter(account, "1.00", { timeout: "300ms" });
+  await refused.add("0.40");
+  await until(() => mock.calls.some((call) => call.arguments[0].includes(account)));
+  await assert.rejects(refused.close(), AccountFrozenError);
   assert.equal(await books(account), "99.20 0.00");
 });
 

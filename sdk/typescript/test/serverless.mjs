@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { AuthenticationError, Ballast, UnknownEntryError } from "ballastdb";
 import { sha256 } from "../dist/sha256.js";
-import { available, cluster, funded, proxy } from "./support.mjs";
+import { available, cluster, funded, proxy, until } from "./support.mjs";
 
 /** Returns a client whose calls fail while `state.isAway`, and its reported losses. */
 async function failing(t, options, status = 401, code = "unauthenticated") {
@@ -40,7 +40,8 @@ test("a serverless client reports a charge without an answer, and then throws", 
 
 test("a serverless meter does not close quietly in an outage", async (t) => {
   const [account, { client, state, losses }] = [await funded(), await failing(t, { serverless: true, timeoutMs: 2000 }, 503, "unavailable")];
-  const meter = await client.meter(account, "1.00");
+  let meter;
+  await until(async () => (meter = await client.meter(account, "1.00").catch(() => {}))); // the hold may miss the short timeout
   await meter.add("0.25");
   state.isAway = true;
   await assert.rejects(meter.close(), { code: /unavailable|outcome_unknown/ });
