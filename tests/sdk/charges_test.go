@@ -79,14 +79,17 @@ func playStories(t *testing.T, version uint32) []*play {
 				p.worker = p.start()
 			}
 			p.worker.awaitEmptyQueue(t) // it has started
-			if l.name == "java" {
+			if l.speaksHTTP() {
 				p.worker.awaitConnection(t)
 			}
 			s.open(t, p.account, "usd", 1_00, 50)
 			plays = append(plays, p)
 		}
 	}
-	together(t, "before", plays, func(p *play) func(*play) { return p.before })
+	for _, hasEnv := range []bool{true, false} { // in the crowd, a worker that bills later could take a slow answer for an outage
+		some := slices.DeleteFunc(slices.Clone(plays), func(p *play) bool { return (p.env != nil) != hasEnv })
+		together(t, "before", some, func(p *play) func(*play) { return p.before })
+	}
 	_, err := s.operator.AdvanceClock(t.Context(), 2*time.Hour)
 	must(t, err)
 	s.killAll(t)
@@ -94,6 +97,9 @@ func playStories(t *testing.T, version uint32) []*play {
 	must(t, s.cluster.StartAll())
 	_, err = s.operator.Account(t.Context(), plays[0].account)
 	must(t, err)
+	for _, p := range plays { // if all plays polled at once, they would starve the member on a busy machine
+		p.worker.awaitEmptyQueue(t)
+	}
 	together(t, "after", plays, func(*play) func(*play) { return (*play).end })
 	return plays
 }
@@ -127,7 +133,6 @@ type play struct {
 }
 
 func (p *play) end() {
-	p.worker.awaitEmptyQueue(p.t)
 	if p.after != nil {
 		p.after(p)
 	}

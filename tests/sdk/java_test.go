@@ -58,7 +58,7 @@ func withJava(t *testing.T, all []library) []library {
 	return all
 }
 
-// awaitConnection makes a first call, for which a JVM on a busy machine needs seconds.
+// awaitConnection makes a first call, for which a driver on a busy machine needs seconds.
 func (d *driver) awaitConnection(t *testing.T) {
 	t.Helper()
 	must(t, until(t, "the driver reaches the cluster", func(context.Context) error {
