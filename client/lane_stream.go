@@ -142,7 +142,8 @@ func (l *lane) launch(r *request, size int) frame {
 	r.tag, r.size = l.tag, size
 	l.inflight[r.tag] = r
 	l.calls += len(r.calls)
-	if r.partial = size < packBytes; r.partial {
+	r.partial = size < packBytes
+	if r.partial {
 		l.partialRequests++
 	}
 	f := newFrame(r.tag, serverTimeout(r.expires.Sub(r.sent)), size)
