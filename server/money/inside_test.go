@@ -29,6 +29,11 @@ func Problem(ledgers []string, store Store, request proto.Message) string {
 	return ""
 }
 
+// OwnsSimple reports whether a frame of a caller with these ledgers passes without being decoded.
+func OwnsSimple(ledgers []string, store Store, frame []byte) bool {
+	return (&ledgerCheck{ledgers: ledgers, store: store}).ownsSimple(frame)
+}
+
 // MayGet reports whether a caller with these ledgers may get an answer to its request.
 func MayGet(ledgers []string, store Store, request, answer proto.Message) bool {
 	c := &ledgerCheck{ctx: context.Background(), ledgers: ledgers, store: store}

@@ -81,6 +81,9 @@ func (s *limitedStream) RecvMsg(m any) error {
 	if !isFrame {
 		return s.checker().request(m)
 	}
+	if s.checker().ownsSimple(frame.data) {
+		return nil
+	}
 	var request ballastv1.SubmitStreamRequest
 	if err := proto.Unmarshal(frame.data, &request); err != nil {
 		return undecodable(err)
@@ -130,6 +133,24 @@ func (c *ledgerCheck) request(request any) error {
 		return c.deny("ledger: expected one to be named")
 	}
 	return c.message(m.ProtoReflect())
+}
+
+// ownsSimple reports whether a frame has only credits, debits and transfers of the caller's
+// accounts. That spares the usual frame its decoding. For any other frame, request decides.
+func (c *ledgerCheck) ownsSimple(frame []byte) bool {
+	r, err := readStreamRequest(frame)
+	if err != nil || checkCount(r.operations.count()) != nil {
+		return false
+	}
+	owned := true
+	c.store.ReadIndexed(func(s *ledger.State, _ uint64) {
+		owns := func(account []byte) bool { return len(account) == 0 || slices.Contains(c.ledgers, s.LedgerOf(account)) }
+		var op format.Operation
+		for i := 0; i < r.operations.count() && owned; i++ {
+			owned = readSimple(r.operations.at(i), &op) && owns(op.Debit) && owns(op.Credit)
+		}
+	})
+	return owned
 }
 
 // isOfGRPC reports whether a message belongs to health or reflection, which know no ledgers.

@@ -61,6 +61,31 @@ func TestLimitedCallersUseWhatTheirGroupMakes(t *testing.T) {
 	}
 }
 
+func TestTheShortCutPassesOnlyWhatTheWholeCheckPasses(t *testing.T) {
+	m, own := twoTenants(t), []string{"usd"}
+	accounts := []string{"alice", "eva", "nobody"}
+	ops := []*ballastv1.Operation{fakes.Op("h", &ballastv1.Hold{Account: "eva", Amount: 1})}
+	for _, from := range accounts {
+		ops = append(ops, fakes.Credit("c", from, 1), fakes.Debit("d", from, 1))
+		for _, to := range accounts {
+			ops = append(ops, fakes.Op("t", &ballastv1.Transfer{DebitAccount: from, CreditAccount: to, Amount: 1}))
+		}
+	}
+	for _, first := range ops {
+		for _, second := range ops {
+			request := &ballastv1.SubmitStreamRequest{Operations: []*ballastv1.Operation{first, second}}
+			frame, err := proto.Marshal(request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			passes, problem := money.OwnsSimple(own, m.Fsm, frame), money.Problem(own, m.Fsm, request)
+			if passes != (problem == "") {
+				t.Errorf("%v: the short cut says %v, and the whole check %q", request, passes, problem)
+			}
+		}
+	}
+}
+
 // The id of an allowance's next grant can be computed, and a credit may have any id. A chargeback
 // of such a credit could pass the check, and then meet another ledger's grant.
 func TestLimitedCallersNameNoCreditByADerivedID(t *testing.T) {
