@@ -2,10 +2,12 @@ package client
 
 import "google.golang.org/grpc/connectivity"
 
-// Behind a balancer, the leader's own address may be out of reach. The client then asks the member
-// that named this leader to forward its calls. gRPC keeps trying the leader's address meanwhile,
-// and forwarding stops when the leader answers there. After an election, the client first tries the
-// new leader's own address.
+// The leader may be out of this client's reach: behind a balancer, or across a broken network path.
+// In the second case, the prober marks the leader's link as unreachable, and moves the tries to a
+// follower. When a follower names that leader, the client asks the follower to forward its calls.
+//
+// gRPC keeps trying the leader's address meanwhile, and forwarding stops when the leader answers
+// there. After an election, the client first tries the new leader's own address.
 
 // route is what a link leads to.
 type route struct {

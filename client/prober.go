@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	// While a member is silent, the others are probed after a tenth of its silence, within these
-	// bounds. A member that answers its probe is only slow, and all are probed at slowProbes.
+	// While a member is silent, the others are probed after a tenth of its silence, between
+	// fastProbes and half of slowProbes. A member that answers its probe is only slow, and all are
+	// probed at slowProbes.
 	fastProbes = 2 * watchdogTick
 	slowProbes = 500 * time.Millisecond
 	// lingerFor is how long a prober outlasts its tries, for the sake of the next call.
@@ -35,8 +36,8 @@ type prober struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	probes map[*link]*probe // the latest of each member
-	// lastHeard is when the link's own member last answered. It is alive if that was a probe, which
-	// reported this term and this commit index.
+	// lastHeard is when the link's own member last answered. alive says that one of its probes has
+	// ended, even with an error. term and committed come from those probes.
 	lastHeard       time.Time
 	alive           bool
 	term, committed uint64
@@ -60,20 +61,21 @@ func (p *probe) hearsLeader(silent time.Duration) bool {
 	return contact != nil && contact.AsDuration()+time.Since(p.sent) < silent/2
 }
 
-func (q *prober) isOpen() bool { return q.cancel != nil }
+func (q *prober) isProbing() bool { return q.cancel != nil }
 
 // reset ends the probes, and forgets their answers.
 func (q *prober) reset() {
-	if q.isOpen() {
+	if q.isProbing() {
 		q.cancel()
 		q.closeRedialed()
 		*q = prober{watchdog: q.watchdog}
 	}
 }
 
-// step reads the answers, and sends the probes that are due. It returns true if the tries moved.
+// step reads the answers, and sends the probes that are due. It returns true if the tries moved,
+// or if it closed the link.
 func (q *prober) step() bool {
-	if !q.isOpen() {
+	if !q.isProbing() {
 		q.ctx, q.cancel = context.WithCancel(q.link.conn.link)
 		q.probes, q.lastHeard = map[*link]*probe{}, time.Now().Add(-q.quiet)
 	}
@@ -83,7 +85,7 @@ func (q *prober) step() bool {
 			continue
 		}
 		q.othersAnswer = q.othersAnswer || from != q.link
-		if q.moveBy(from, p, silent) {
+		if q.moveIfAdvised(from, p, silent) {
 			return true
 		}
 	}
@@ -112,7 +114,7 @@ func (q *prober) silentFor() time.Duration {
 		patience = slowProbes
 	}
 	switch own := q.probes[q.link]; {
-	case !q.link.isConnected():
+	case !q.link.isConnected(): // no probe can be sent, so the time below decides
 	case own == nil:
 		return 0
 	case own.status.Load() != nil:
@@ -143,8 +145,9 @@ func (q *prober) uploadTime() time.Duration {
 	return time.Duration(q.link.lane.bytesInFlight()) * uploadPerByte
 }
 
-// moveBy moves the tries if a member's answer shows a better place, and reports whether it did.
-func (q *prober) moveBy(from *link, p *probe, silent time.Duration) bool {
+// moveIfAdvised moves the tries if a member's answer shows a better place, and reports whether
+// the tries moved.
+func (q *prober) moveIfAdvised(from *link, p *probe, silent time.Duration) bool {
 	s := p.status.Load()
 	leader := clientAddress(s, s.GetLeader())
 	switch {

@@ -19,6 +19,10 @@ import (
 //  2. Its prober asks that member who leads, and then the other members (prober.go).
 //  3. If another member can answer, the waiting tries end with errMoved, and their calls go on
 //     there. If only this client cannot reach the leader, a follower forwards them (forwarding.go).
+//
+// A link is the connection to one member, and its lane carries the writes. A try is one attempt of
+// a call on a link. If the silence lasts and no member can take over, the prober closes the link.
+// stall.go handles a leader that answers probes, but commits nothing.
 
 const (
 	// watchdogTick is how often a watchdog looks at its link while tries wait.
@@ -158,7 +162,7 @@ func (w *watchdog) run() {
 		idle += watchdogTick
 		if w.waiting.Load() > 0 {
 			idle = 0
-		} else if (!q.isOpen() || idle > lingerFor) && w.stop() {
+		} else if (!q.isProbing() || idle > lingerFor) && w.stop() {
 			return
 		}
 	}
