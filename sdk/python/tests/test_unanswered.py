@@ -165,6 +165,7 @@ def test_closing_the_client_voids_the_unanswered_step_of_a_meter(proxy: Proxy, c
     delayed = delay_hold(proxy)
     with Ballast(proxy.url, bill_later="1.00") as through:
         meter = through.meter(alice, "1.00")
+        until(lambda: delayed)
         delayed[0].forward()
     assert meter.total == 0
     assert client.get_account(alice).held == 0

@@ -11,7 +11,7 @@ const isRealHold = ({ body }) => body.includes('"timeout"');
 async function withDelayedHolds(t) {
   let isAway = true;
   const { url } = await proxy(t, (x) => ((isAway && x.path === "/v1/holds") || isRealHold(x) ? x.problem(504, "outcome_unknown") : x.pass()));
-  return { client: new Ballast({ url, timeoutMs: 2000, billLater: "1.00" }), recover: () => (isAway = false) };
+  return { client: new Ballast({ url, billLater: "1.00" }), recover: () => (isAway = false) };
 }
 
 const sendLateCopy = (account, id) => ballast.createHold(account, "1.00", { id, timeout: "1m" });
@@ -67,11 +67,11 @@ test("closing the client fences the unanswered step of an open meter", async (t)
   let [isAway, fences] = [true, 0];
   const { url } = await proxy(t, (x) => {
     if (x.path !== "/v1/holds") return x.pass();
-    if (isAway) return x.problem(504, "outcome_unknown");
+    if (isAway || isRealHold(x)) return x.problem(504, "outcome_unknown");
     fences++;
     return x.pass();
   });
-  const client = new Ballast({ url, timeoutMs: 2000, billLater: "1.00" });
+  const client = new Ballast({ url, billLater: "1.00" });
   await client.meter(await funded(), "1.00");
   isAway = false;
   await client.close();
