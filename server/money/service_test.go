@@ -77,7 +77,7 @@ func TestSubmitNamesTheFieldAtFault(t *testing.T) {
 			[]*ballastv1.Operation{fakes.Credit("a", "x", 1), fakes.Credit("", "x", 1)}, []string{"operations[1].id", `found ""`},
 		},
 		"no issue time":    {[]*ballastv1.Operation{early}, []string{"operations[0].issued_at", "found 0"}},
-		"issued far ahead": {[]*ballastv1.Operation{ahead}, []string{"operations[0].issued_at", "1h0m0s", "found 2h0m0s ahead"}},
+		"issued far ahead": {[]*ballastv1.Operation{ahead}, []string{"operations[0].issued_at: want at most 1h0m0s", "found 2h0m0s ahead"}},
 		"no kind":          {[]*ballastv1.Operation{fakes.Op("k", nil)}, []string{"operations[0].kind"}},
 		"no amount":        {[]*ballastv1.Operation{fakes.Debit("d", "x", -5)}, []string{"operations[0].amount", "found -5"}},
 		"system account":   {[]*ballastv1.Operation{fakes.Credit("s", "@usd/debits", 1)}, []string{"operations[0].account", "@usd/debits"}},
