@@ -190,6 +190,37 @@ def test_the_feed_leaves_a_silent_member(proxy: Proxy, other: Proxy, silence: Sc
     assert other.count("/v1/feed?heartbeat=250ms&after_sequence=2&after_link=7") == 1
 
 
+@pytest.mark.parametrize("more_urls", [[], ["http://127.0.0.1:1"]])
+def test_no_probe_outlives_the_event_loop(proxy: Proxy, silence: Script, alice: str, more_urls: list[str]) -> None:
+    is_probed = threading.Event()
+
+    def probe() -> None:
+        is_probed.set()
+        silence(proxy.seen[0])
+
+    def answer_after_a_probe(request: Seen) -> Answer:
+        if request.path == PROBE:
+            probe()
+            return None
+        is_probed.wait(30)
+        return request.forward()
+
+    async def work(working: asyncio.Event) -> None:
+        async with AsyncBallast([proxy.url, *more_urls], timeout=240).hold(alice, "1.00"):
+            proxy.then, proxy.probe = answer_after_a_probe, probe
+            working.set()
+            await asyncio.Future()
+
+    async def main() -> asyncio.Task[None]:
+        task = asyncio.create_task(work(working := asyncio.Event()))
+        await working.wait()
+        return task
+
+    loop = asyncio.run(main()).get_loop()  # the hold is voided after all tasks were cancelled
+    assert is_probed.is_set()
+    assert not asyncio.all_tasks(loop)
+
+
 def fake_names(monkeypatch: pytest.MonkeyPatch, addresses: Callable[[], list[str]]) -> None:
     def look_up(_: object, port: int, *__: object, **___: object) -> list[Any]:
         return [(socket.AF_INET, socket.SOCK_STREAM, 0, "", (address, port)) for address in addresses()]

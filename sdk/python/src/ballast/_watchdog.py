@@ -8,7 +8,7 @@ import asyncio
 import statistics
 import time
 from collections import deque
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
@@ -55,6 +55,7 @@ class Peers:
     def start(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         self.tasks.add(task := asyncio.create_task(work))
         task.add_done_callback(self.tasks.discard)
+        _end_with_loop(task)
         return task
 
 
@@ -138,6 +139,29 @@ def dismiss(probes: Iterable[asyncio.Task[Any]]) -> None:
     for probe in probes:
         with suppress(RuntimeError):  # the loop is closed
             probe.get_loop().call_later(LINGER, probe.cancel)
+
+
+def _end_with_loop(task: asyncio.Task[Any]) -> None:
+    """Ends even a task that began after asyncio.run had cancelled all others, such as the probe of a last void.
+
+    asyncio.run closes the open generators last, so a generator stays open while the task runs.
+    """
+
+    async def guard() -> AsyncGenerator[None, None]:
+        try:
+            yield
+        except GeneratorExit:
+            task.remove_done_callback(advance)
+            while task.cancel():  # httpx can swallow a cancellation
+                await asyncio.wait([task], timeout=GRACE)
+
+    def advance(_: object = None) -> None:
+        with suppress(StopIteration, StopAsyncIteration):
+            generator.asend(None).send(None)
+
+    generator = guard()
+    advance()
+    task.add_done_callback(advance)
 
 
 def _serves(probe: asyncio.Task[bool]) -> bool:
