@@ -94,7 +94,7 @@ func (t *Truth) settle(attempts []*attempt) []Violation {
 		case len(found) == 0 && len(a.acknowledgements) > 0:
 			report(Lost, "has no entry, but %s", a.acknowledgements[0])
 		case len(found) == 0:
-			if problem := t.forgotten(a); problem != "" {
+			if problem := t.forgotten(a); problem != "" && !t.startedOver(a, attempts) {
 				report(Forgotten, "%s", problem)
 			}
 		case len(found) != len(a.operations):
