@@ -13,19 +13,20 @@ func (a *attempt) provisional(c *Call) bool {
 	if c.Applied() {
 		return c.Idle()
 	}
-	return a.chargesHoldOverHTTP()
-}
-
-func (a *attempt) chargesHoldOverHTTP() bool {
 	return a.operations[0].GetCharge().GetHold() != "" && slices.ContainsFunc(a.calls, func(c *Call) bool { return c.Door == HTTP })
 }
 
 // startedOver reports whether the store may have forgotten a refusal, and then taken a provisional
 // attempt with a lower number for a new call.
 func (t *Truth) startedOver(refused *attempt, attempts []*attempt) bool {
-	now := t.Operations[refused.id]
-	return refused.operations[0].GetIssuedAt() < now.GetHorizon() && slices.ContainsFunc(attempts, func(a *attempt) bool {
-		return a.id == refused.id && a.number < refused.number && a.number == now.GetResult().GetAttempt() && a.chargesHoldOverHTTP()
+	op, now := refused.operations[0], t.Operations[refused.id]
+	booked := attemptKey{refused.id, now.GetResult().GetAttempt()}
+	if op.GetCharge().GetHold() == "" || op.GetIssuedAt() >= now.GetHorizon() || booked.number >= refused.number {
+		return false
+	}
+	mayHaveBooked := func(c *Call) bool { return c.Door == HTTP && (c.Outcome == Unknown || c.Applied()) }
+	return slices.ContainsFunc(attempts, func(a *attempt) bool {
+		return a.attemptKey == booked && slices.ContainsFunc(a.calls, mayHaveBooked)
 	})
 }
 

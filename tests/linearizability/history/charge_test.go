@@ -24,8 +24,9 @@ func TestOnlyAChargeOverHTTPStartsOverAfterAForgottenRefusal(t *testing.T) {
 			return &Call{Door: door, Outcome: Answered, Operations: []*ballastv1.Operation{op}, Results: []*ballastv1.Result{result}}
 		}
 		frozen := &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN, Attempt: 2}
+		first := &ballastv1.Result{Code: frozen.GetCode(), Attempt: 1}
 		booked := &ballastv1.Result{Code: applied, Attempt: 1}
-		attempts, _ := merge([]*Call{call(GRPC, frozen), call(row.door, booked)})
+		attempts, _ := merge([]*Call{call(HTTP, first), call(GRPC, frozen), call(row.door, booked)})
 		truth := Truth{
 			Entries:    []*ballastv1.Entry{{Kind: ballastv1.EntryKind_ENTRY_KIND_DEBIT, OperationId: id}},
 			Operations: map[string]*ballastv1.GetOperationResponse{id: {Known: true, Result: booked, Horizon: row.horizon}},
