@@ -213,7 +213,7 @@ def test_no_probe_outlives_the_event_loop(proxy: Proxy, silence: Script, alice: 
 
     async def main() -> asyncio.Task[None]:
         task = asyncio.create_task(work(working := asyncio.Event()))
-        await working.wait()
+        await asyncio.wait_for(working.wait(), 60)
         return task
 
     loop = asyncio.run(main()).get_loop()  # the hold is voided after all tasks were cancelled
