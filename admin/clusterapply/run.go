@@ -13,11 +13,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/admin/hostinstall"
+	"github.com/ballastdb/ballast/internal/flock"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -71,7 +71,7 @@ type Run struct {
 	// onlyAbsence means that the obstacle is a host that is down or refuses its folder, and that
 	// the other hosts have passed all checks.
 	onlyAbsence bool
-	lock        *os.File
+	lock        flock.File
 	// hosts begins with the members' hosts. left has former hosts that may still run services.
 	hosts, left []*host
 	operator    *tlsauth.Store
@@ -145,11 +145,11 @@ func (r *Run) read(context.Context) (err error) {
 	if r.Plan.InPlace {
 		return errors.New("a plan with --in-place has no hosts to install: follow the README.md files in its folders")
 	}
-	if r.lock, err = os.Open(r.Dir); err != nil {
+	if r.lock, err = flock.Open(r.Dir); err != nil {
 		return err
 	}
 	// If the file system has no locks, the hosts' locks still keep two runs apart.
-	if err := syscall.Flock(int(r.lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
+	if errors.Is(r.lock.TryLock(flock.Exclusive), flock.ErrHeld) {
 		return fmt.Errorf("another run is working with %s: wait until that run has ended", r.Dir)
 	}
 	if err := r.load(clusterplan.Options{}); err != nil {

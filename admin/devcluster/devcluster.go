@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/BurntSushi/toml"
@@ -18,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/internal/flock"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -58,7 +58,7 @@ type Cluster struct {
 	dir     string
 	members []Member
 	record  *record
-	lock    *os.File
+	lock    flock.File
 	watch   *supervisor
 	client  *client.Client
 	leader  string
@@ -141,16 +141,16 @@ func (s Shape) withDefaults(other Shape) Shape {
 }
 
 // lockDir prevents a second cluster from using the directory. The lock ends with the process.
-func lockDir(dir string) (*os.File, error) {
-	file, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o644)
+func lockDir(dir string) (flock.File, error) {
+	file, err := flock.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
-		return nil, err
+		return flock.File{}, err
 	}
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		if errors.Is(err, syscall.EWOULDBLOCK) {
+	if err := file.TryLock(flock.Exclusive); err != nil {
+		if errors.Is(err, flock.ErrHeld) {
 			err = fmt.Errorf("a cluster is already running in %s; to start a second cluster, give another --dir and --port", dir)
 		}
-		return nil, errors.Join(err, file.Close())
+		return flock.File{}, errors.Join(err, file.Close())
 	}
 	return file, nil
 }

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ballastdb/ballast/internal/flock"
 )
 
 // Step is what an operator asks of a mover.
@@ -102,11 +104,11 @@ func listen(ctx context.Context, dir string) (listener net.Listener, unlock func
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, nil, err
 	}
-	folder, err := os.Open(dir)
+	folder, err := flock.Open(dir)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := unix.Flock(int(folder.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	if err := folder.TryLock(flock.Exclusive); err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("a mover already runs in %s. For another ledger, give another --dir", dir), folder.Close())
 	}
 	_ = os.Remove(socketIn(dir)) // of a mover that was killed; if it stays, Listen fails

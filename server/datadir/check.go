@@ -12,8 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/ballastdb/ballast/internal/flock"
 	"github.com/ballastdb/ballast/internal/runas"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
@@ -68,19 +67,19 @@ func userName(uid int) string {
 
 // lock takes the directory's lock. It ends when the returned file is closed or the process ends.
 // The lock is on the directory itself, so taking it writes nothing.
-func lock(dir string) (*os.File, error) {
-	f, err := os.Open(dir)
+func lock(dir string) (io.Closer, error) {
+	f, err := flock.Open(dir)
 	if err != nil {
 		return nil, err
 	}
-	err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+	err = f.TryLock(flock.Exclusive)
 	if err == nil {
 		return f, nil
 	}
 	if closeErr := f.Close(); closeErr != nil {
 		return nil, errors.Join(err, closeErr)
 	}
-	if !errors.Is(err, unix.EWOULDBLOCK) {
+	if !errors.Is(err, flock.ErrHeld) {
 		return nil, fmt.Errorf("lock data directory %s: %w", dir, err)
 	}
 	return nil, &RefusedError{

@@ -3,6 +3,7 @@ package datadir
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -19,7 +20,7 @@ type Dir struct {
 	Layout
 	identity Identity
 	boots    uint64
-	lock     *os.File
+	lock     io.Closer
 
 	raising sync.Mutex
 	format  int // version of the identity record

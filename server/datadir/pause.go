@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/internal/flock"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
@@ -20,7 +18,7 @@ import (
 // Pause asks the member that runs on dir to release it, and waits for that until timeout. The
 // member starts again after resume.
 func Pause(ctx context.Context, dir string, timeout time.Duration) (resume func() error, err error) {
-	request, err := os.Open(Layout{dir}.Snapshots())
+	request, err := flock.Open(Layout{dir}.Snapshots())
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +29,7 @@ func Pause(ctx context.Context, dir string, timeout time.Duration) (resume func(
 	}()
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for unix.Flock(int(request.Fd()), unix.LOCK_EX|unix.LOCK_NB) != nil { // the member may be looking
+	for request.TryLock(flock.Exclusive) != nil { // the member may be looking
 		if wait.For(ctx, lockPoll) != nil {
 			return nil, fmt.Errorf("another command is working on %s: wait until it has ended", dir)
 		}
@@ -46,12 +44,12 @@ func Pause(ctx context.Context, dir string, timeout time.Duration) (resume func(
 
 // PauseWanted reports whether a command has asked for dir with Pause.
 func PauseWanted(dir string) bool {
-	f, err := os.Open(Layout{dir}.Snapshots())
+	f, err := flock.Open(Layout{dir}.Snapshots())
 	if err != nil {
 		return false
 	}
 	defer f.Close()
-	return errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
+	return errors.Is(f.TryLock(flock.Shared), flock.ErrHeld)
 }
 
 // SetAside renames the data directory, so that a new one can be made in its place. It returns the

@@ -8,6 +8,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ballastdb/ballast/internal/flock"
 )
 
 // maxFile limits how much of a file is read. A record of 128 founders has about 13 KiB.
@@ -18,7 +20,7 @@ const maxFile = 64 << 10
 type permitFile string
 
 func (path permitFile) read(context.Context) (_ string, err error) {
-	f, err := path.open(os.O_RDONLY, unix.LOCK_SH)
+	f, err := path.open(os.O_RDONLY, flock.Shared)
 	if err != nil {
 		return "", err
 	}
@@ -28,7 +30,7 @@ func (path permitFile) read(context.Context) (_ string, err error) {
 }
 
 func (path permitFile) writeIfEmpty(_ context.Context, content string) (_ string, err error) {
-	f, err := path.open(os.O_RDWR, unix.LOCK_EX)
+	f, err := path.open(os.O_RDWR, flock.Exclusive)
 	if err != nil {
 		return "", err
 	}
@@ -47,8 +49,8 @@ func (path permitFile) writeIfEmpty(_ context.Context, content string) (_ string
 }
 
 // open opens and locks the file. It never creates it, and never waits.
-func (path permitFile) open(mode, lock int) (*os.File, error) {
-	f, err := os.OpenFile(string(path), mode|unix.O_NONBLOCK, 0)
+func (path permitFile) open(mode int, lock flock.Mode) (*flock.File, error) {
+	f, err := flock.OpenFile(string(path), mode|unix.O_NONBLOCK, 0)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, ErrPermitMissing
 	}
@@ -60,10 +62,10 @@ func (path permitFile) open(mode, lock int) (*os.File, error) {
 		err = fmt.Errorf("expected a regular file, found %s", info.Mode())
 	}
 	if err == nil {
-		err = os.NewSyscallError("flock", unix.Flock(int(f.Fd()), lock|unix.LOCK_NB))
+		err = os.NewSyscallError("flock", f.TryLock(lock))
 	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	return f, nil
+	return &f, nil
 }
