@@ -24,10 +24,25 @@ func (t *Truth) startedOver(refused *attempt, attempts []*attempt) bool {
 	if op.GetCharge().GetHold() == "" || op.GetIssuedAt() >= now.GetHorizon() || booked.number >= refused.number {
 		return false
 	}
-	mayHaveBooked := func(c *Call) bool { return c.Door == HTTP && (c.Outcome == Unknown || c.Applied()) }
 	return slices.ContainsFunc(attempts, func(a *attempt) bool {
-		return a.attemptKey == booked && slices.ContainsFunc(a.calls, mayHaveBooked)
+		afterTheBooking := func(c *Call) bool { return c.Start > a.end && !refusalOf(c).byTime() }
+		return a.attemptKey == booked && a.mayHaveBookedOverHTTP() && !slices.ContainsFunc(refused.refusals, afterTheBooking)
 	})
+}
+
+// mayHaveBookedOverHTTP reports whether a call over HTTP may have made the attempt's entry.
+func (a *attempt) mayHaveBookedOverHTTP() bool {
+	return slices.ContainsFunc(a.calls, func(c *Call) bool {
+		return c.Door == HTTP && c.Start <= a.end && (c.Outcome == Unknown || c.Applied() && !c.Idle())
+	})
+}
+
+// bindingRefusals returns the refusals that rule out an entry of the attempt.
+func (a *attempt) bindingRefusals() []*Call {
+	if a.mayHaveBookedOverHTTP() {
+		return a.refusals
+	}
+	return slices.DeleteFunc(slices.Concat(a.refusals, a.interim), (*Call).Idle)
 }
 
 // Idle reports whether the call was a charge of 0 that had nothing to do.

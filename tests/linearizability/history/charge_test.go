@@ -8,32 +8,38 @@ import (
 )
 
 func TestOnlyAChargeOverHTTPStartsOverAfterAForgottenRefusal(t *testing.T) {
-	const id, issuedAt = "job/charge", 100
+	const id, issuedAt, later = "job/charge", 100, 101
+	call := func(door Door, result *ballastv1.Result) *Call {
+		charge := &ballastv1.Operation_Charge{Charge: &ballastv1.Charge{Account: "ann", Hold: "job", Amount: 1}}
+		op := &ballastv1.Operation{Id: id, IssuedAt: issuedAt, Attempt: result.GetAttempt(), Kind: charge}
+		return &Call{Door: door, Outcome: Answered, Operations: []*ballastv1.Operation{op}, Results: []*ballastv1.Result{result}}
+	}
+	first := &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN, Attempt: 1}
+	second := &ballastv1.Result{Code: first.GetCode(), Attempt: 2}
+	booked := &ballastv1.Result{Code: applied, Attempt: 1}
 	for name, row := range map[string]struct {
-		door    Door
+		calls   []*Call // one after the other
 		horizon int64
-		allowed bool
+		want    []Kind
 	}{
-		"forgotten":          {HTTP, issuedAt + 1, true},
-		"must be remembered": {HTTP, issuedAt, false},
-		"has a time":         {GRPC, issuedAt + 1, false},
+		"forgotten":                 {[]*Call{call(HTTP, first), call(GRPC, second), call(HTTP, booked)}, later, nil},
+		"must be remembered":        {[]*Call{call(HTTP, first), call(GRPC, second), call(HTTP, booked)}, issuedAt, []Kind{Forgotten}},
+		"has a time":                {[]*Call{call(GRPC, second), call(GRPC, booked)}, later, []Kind{Forgotten}},
+		"only repeated over HTTP":   {[]*Call{call(GRPC, second), call(GRPC, booked), call(HTTP, booked)}, later, []Kind{Forgotten}},
+		"only refused over HTTP":    {[]*Call{call(HTTP, first), call(GRPC, booked)}, later, []Kind{RefusedTookEffect}},
+		"refused after the booking": {[]*Call{call(HTTP, booked), call(GRPC, second)}, later, []Kind{Forgotten}},
 	} {
-		call := func(door Door, result *ballastv1.Result) *Call {
-			charge := &ballastv1.Operation_Charge{Charge: &ballastv1.Charge{Account: "ann", Hold: "job", Amount: 1}}
-			op := &ballastv1.Operation{Id: id, IssuedAt: issuedAt, Attempt: result.GetAttempt(), Kind: charge}
-			return &Call{Door: door, Outcome: Answered, Operations: []*ballastv1.Operation{op}, Results: []*ballastv1.Result{result}}
+		for i, c := range row.calls {
+			c.Start, c.End = int64(2*i), int64(2*i+1)
 		}
-		frozen := &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN, Attempt: 2}
-		first := &ballastv1.Result{Code: frozen.GetCode(), Attempt: 1}
-		booked := &ballastv1.Result{Code: applied, Attempt: 1}
-		attempts, _ := merge([]*Call{call(HTTP, first), call(GRPC, frozen), call(row.door, booked)})
+		attempts, _ := merge(row.calls)
 		truth := Truth{
 			Entries:    []*ballastv1.Entry{{Kind: ballastv1.EntryKind_ENTRY_KIND_DEBIT, OperationId: id}},
 			Operations: map[string]*ballastv1.GetOperationResponse{id: {Known: true, Result: booked, Horizon: row.horizon}},
 		}
 		violations := truth.settle(attempts)
-		if slices.ContainsFunc(violations, func(v Violation) bool { return v.Kind == Forgotten }) == row.allowed {
-			t.Errorf("%s: the violations are %v", name, violations)
+		if !slices.EqualFunc(violations, row.want, func(v Violation, kind Kind) bool { return v.Kind == kind }) {
+			t.Errorf("%s: the violations are %v, want %v", name, violations, row.want)
 		}
 	}
 }

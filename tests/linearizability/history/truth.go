@@ -90,7 +90,7 @@ func (t *Truth) settle(attempts []*attempt) []Violation {
 		report := func(kind Kind, format string, args ...any) {
 			violations = append(violations, Violation{kind, a.String() + " " + fmt.Sprintf(format, args...)})
 		}
-		switch {
+		switch refusals := a.bindingRefusals(); {
 		case len(found) == 0 && len(a.acknowledgements) > 0:
 			report(Lost, "has no entry, but %s", a.acknowledgements[0])
 		case len(found) == 0:
@@ -99,8 +99,8 @@ func (t *Truth) settle(attempts []*attempt) []Violation {
 			}
 		case len(found) != len(a.operations):
 			report(NotLinearizable, "is an atomic group of %d, of which %d took effect", len(a.operations), len(found))
-		case len(a.refusals) > 0:
-			report(RefusedTookEffect, "has the entry %v, but %s", found[0], a.refusals[0])
+		case len(refusals) > 0:
+			report(RefusedTookEffect, "has the entry %v, but %s", found[0], refusals[0])
 		case a.start == math.MaxInt64:
 			report(NotDoneTookEffect, "was reported not done by all its %d calls; the journal has %v", len(a.calls), found[0])
 		default:
