@@ -19,6 +19,7 @@ import (
 	"github.com/ballastdb/ballast/internal/faults"
 	"github.com/ballastdb/ballast/internal/testing/netns"
 	"github.com/ballastdb/ballast/internal/testing/slow"
+	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/wait"
 )
@@ -141,9 +142,7 @@ func (m *monitored) regainLead() {
 // limitFiles gives the leader 1,024 open files.
 func (m *monitored) limitFiles() {
 	m.restartLeader(func() {
-		script := m.t.TempDir() + "/ballastd"
-		must(m.t, os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh\nulimit -n 1024 && exec %q \"$@\"\n", m.cluster.Binary()), 0o700))
-		m.leader.SetProgram(script)
+		m.leader.SetProgram(testbuild.Script(m.t, fmt.Sprintf(`ulimit -n 1024 && exec %q "$@"`, m.cluster.Binary())))
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -21,6 +20,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
+	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
@@ -33,8 +33,7 @@ func TestIdleConnectionsLockNobodyOut(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 	defer cancel()
 	m := cluster.Member(3)
-	limited := filepath.Join(m.Dir, "limited.sh")
-	must(t, os.WriteFile(limited, fmt.Appendf(nil, "#!/bin/sh\nulimit -n 1024 && exec %q \"$@\"\n", cluster.Binary()), 0o700))
+	limited := testbuild.Script(t, fmt.Sprintf(`ulimit -n 1024 && exec %q "$@"`, cluster.Binary()))
 	must(t, m.Stop(ctx))
 	m.SetProgram(limited)
 	must(t, m.Start())

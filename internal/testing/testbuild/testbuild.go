@@ -168,3 +168,16 @@ func copyFile(from, to string) error {
 	_, err = io.Copy(out, in)
 	return errors.Join(err, out.Close(), in.Close())
 }
+
+// Script writes a shell script, and returns its path. The script can be run at once, even while
+// parallel tests start programs.
+func Script(t testing.TB, commands string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "script")
+	syscall.ForkLock.RLock() // as in copyFile
+	defer syscall.ForkLock.RUnlock()
+	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+commands+"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
