@@ -37,12 +37,14 @@ func (a *attempt) mayHaveBookedOverHTTP() bool {
 	})
 }
 
-// bindingRefusals returns the refusals that rule out an entry of the attempt.
+// bindingRefusals returns the refusals that rule out an entry of the attempt. A call over HTTP has
+// the door's time, so a refusal for its time says nothing about a copy that has another.
 func (a *attempt) bindingRefusals() []*Call {
 	if a.mayHaveBookedOverHTTP() {
 		return a.refusals
 	}
-	return slices.DeleteFunc(slices.Concat(a.refusals, a.interim), (*Call).Idle)
+	bindsNothing := func(c *Call) bool { return c.Idle() || c.Door == HTTP && refusalOf(c).byTime() }
+	return append(slices.DeleteFunc(slices.Clone(a.interim), bindsNothing), a.refusals...)
 }
 
 // Idle reports whether the call was a charge of 0 that had nothing to do.

@@ -16,6 +16,7 @@ func TestOnlyAChargeOverHTTPStartsOverAfterAForgottenRefusal(t *testing.T) {
 	}
 	first := &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN, Attempt: 1}
 	second := &ballastv1.Result{Code: first.GetCode(), Attempt: 2}
+	tooOld := &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_TOO_OLD, Attempt: 1}
 	booked := &ballastv1.Result{Code: applied, Attempt: 1}
 	for name, row := range map[string]struct {
 		calls   []*Call // one after the other
@@ -27,6 +28,7 @@ func TestOnlyAChargeOverHTTPStartsOverAfterAForgottenRefusal(t *testing.T) {
 		"has a time":                {[]*Call{call(GRPC, second), call(GRPC, booked)}, later, []Kind{Forgotten}},
 		"only repeated over HTTP":   {[]*Call{call(GRPC, second), call(GRPC, booked), call(HTTP, booked)}, later, []Kind{Forgotten}},
 		"only refused over HTTP":    {[]*Call{call(HTTP, first), call(GRPC, booked)}, later, []Kind{RefusedTookEffect}},
+		"a door's clock is behind":  {[]*Call{call(HTTP, tooOld), call(GRPC, booked)}, 0, nil},
 		"refused after the booking": {[]*Call{call(HTTP, booked), call(GRPC, second)}, later, []Kind{Forgotten}},
 	} {
 		for i, c := range row.calls {
