@@ -1,18 +1,13 @@
 package redismove
 
 import (
-	"os"
 	"os/exec"
 	"testing"
 )
 
 // A child process shares the folder's lock between its fork and its exec.
-func TestTheNextMoverGetsTheFolderWhileProgramsStart(t *testing.T) {
-	dir, err := os.MkdirTemp("", "move") // the path of t.TempDir may be too long for a socket
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer os.RemoveAll(dir)
+func TestUnlockWhileForking(t *testing.T) {
+	dir := t.TempDir()
 	started := make(chan error, 1)
 	go func() {
 		var err error
