@@ -42,7 +42,9 @@ func TestCloseReleasesALockThatAChildShares(t *testing.T) {
 
 func TestCloseLeavesTheLocksOfOthers(t *testing.T) {
 	dir := t.TempDir()
-	holder, sharer, refused := open(t, dir), open(t, dir), open(t, dir)
+	holder := open(t, dir)
+	sharer := open(t, dir)
+	refused := open(t, dir)
 	tries(t, holder, Shared, nil)
 	tries(t, sharer, Shared, nil)
 	tries(t, refused, Exclusive, ErrHeld)

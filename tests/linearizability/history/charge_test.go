@@ -8,7 +8,8 @@ import (
 )
 
 func TestOnlyAChargeOverHTTPStartsOverAfterAForgottenRefusal(t *testing.T) {
-	const id, issuedAt, later = "job/charge", 100, 101
+	const id, issuedAt = "job/charge", 100
+	const later = issuedAt + 1
 	call := func(door Door, result *ballastv1.Result) *Call {
 		charge := &ballastv1.Operation_Charge{Charge: &ballastv1.Charge{Account: "ann", Hold: "job", Amount: 1}}
 		op := &ballastv1.Operation{Id: id, IssuedAt: issuedAt, Attempt: result.GetAttempt(), Kind: charge}
