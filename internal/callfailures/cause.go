@@ -23,6 +23,8 @@ const (
 	Denied               Cause = "denied"
 	BadRequest           Cause = "bad_request"
 	Deadline             Cause = "deadline"
+	// Overloaded is a call or a connection that the member had no time for.
+	Overloaded Cause = "overloaded"
 )
 
 // Healthy callers meet some causes now and then, so these causes need frequent failures to count as
