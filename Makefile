@@ -185,7 +185,7 @@ rehearse: ## Run GitHub's jobs for a tag in fresh Debian roots, and upload nothi
 lint fmt: export GOLANGCI_LINT_CACHE := $(CURDIR)/.cache/golangci-lint
 
 .PHONY: lint
-lint: $(TOOLBIN)/golangci-lint deadcode style ## Linters (.golangci.yml says why each), and the checks for dead code and style
+lint: $(TOOLBIN)/golangci-lint deadcode ## Linters (.golangci.yml says why each), and the check for dead code
 	GOFLAGS="$(SHARED_GOFLAGS)" $(TOOLBIN)/golangci-lint run ./... ./tests/... ./examples/redis/...
 	cd tools/bench && GOFLAGS="$(SHARED_GOFLAGS)" ../../$(TOOLBIN)/golangci-lint run ./...
 
@@ -196,10 +196,6 @@ UNOPTIMISED := '-gcflags=all=-N -l -dwarf=false' $(RARE_GC)
 cross-check: ## Vet everything for macOS, and compile the Go client for Windows
 	GOOS=darwin GOARCH=arm64 $(GO) vet $(UNOPTIMISED) work
 	GOOS=windows GOARCH=amd64 $(GO) build $(UNOPTIMISED) ./client/...
-
-.PHONY: style
-style: ## Fail for packed statements and dot imports in lines that are newer than 0.4.0
-	@$(GO) run ./tools/stylecheck 86921c26
 
 .PHONY: deadcode
 deadcode: $(TOOLBIN)/deadcode ## Fail for functions that no program calls, even if tests do

@@ -31,7 +31,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the check of style compares with a release
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
