@@ -99,7 +99,7 @@ func TestHTTPRoutes(t *testing.T) { eachRelease(t, v020, testHTTPRoutes) }
 func testHTTPRoutes(t *testing.T, r release) {
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, HTTP: true})
 	var d descriptions
-	must(t, json.Unmarshal([]byte(r.read(t, "openapi.json")), &d.old))
+	must(t, json.Unmarshal([]byte(r.description(t)), &d.old))
 	_, d.current = askHTTP(t, cluster.Member(1).HTTPAddress, "/v1/openapi.json", "", nil)
 	for _, broken := range d.compare("", d.old["paths"], d.current["paths"]) {
 		if r != v020 || !alwaysRequired.MatchString(broken) {
@@ -114,7 +114,7 @@ var alwaysRequired = regexp.MustCompile(`\.(count_cap|sum_cap): callers must now
 
 // TestHTTPRoutesNoticeBreaks changes the released description in ways that would break a caller.
 func TestHTTPRoutesNoticeBreaks(t *testing.T) {
-	text := strings.Join(strings.Fields(v020.read(t, "openapi.json")), "")
+	text := strings.Join(strings.Fields(v020.description(t)), "")
 	for _, change := range [][2]string{
 		{`"/v1/credits"`, `"/v1/deposits"`},
 		{`"name":"Idempotency-Attempt"`, `"name":"Attempt"`},

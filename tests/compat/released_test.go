@@ -103,6 +103,14 @@ func (r release) source(t *testing.T) string {
 	return source
 }
 
+// description returns the release's OpenAPI description.
+func (r release) description(t *testing.T) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(r.source(t), "docs", "openapi.json"))
+	must(t, err)
+	return string(text)
+}
+
 // programs returns the release's programs, which are built once.
 func (r release) programs(t *testing.T) programs {
 	t.Helper()
