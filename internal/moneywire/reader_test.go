@@ -16,7 +16,8 @@ func TestTags(t *testing.T) {
 		tags    fields
 	}{
 		{
-			(&ballastv1.SubmitStreamRequest{}).ProtoReflect(), fields{"tag": RequestTag, "operations": RequestOperations, "timeout": RequestTimeout},
+			(&ballastv1.SubmitStreamRequest{}).ProtoReflect(),
+			fields{"tag": RequestTag, "operations": RequestOperations, "timeout": RequestTimeout, "has_shed": RequestHasShed},
 		},
 		{(&ballastv1.Operation{}).ProtoReflect(), fields{
 			"id": OperationID, "attempt": OperationAttempt, "issued_at": OperationIssuedAt, "event_time": OperationEventTime, "code": OperationCode,
@@ -30,7 +31,9 @@ func TestTags(t *testing.T) {
 				"debit_account": TransferDebit, "credit_account": TransferCredit, "amount": TransferAmount,
 			},
 		},
-		{(&ballastv1.SubmitStreamResponse{}).ProtoReflect(), fields{"tag": AnswerTag, "response": AnswerResponse}},
+		{(&ballastv1.SubmitStreamResponse{}).ProtoReflect(), fields{
+			"tag": AnswerTag, "response": AnswerResponse, "queue_delay": AnswerQueueDelay,
+		}},
 		{(&ballastv1.SubmitResponse{}).ProtoReflect(), fields{"results": ResponseResults, "log_time": ResponseLogTime}},
 		{(&ballastv1.Result{}).ProtoReflect(), fields{
 			"code": ResultCode, "replayed": ResultReplayed, "attempt": ResultAttempt, "sequence": ResultSequence, "debit_posted": ResultDebitPosted,

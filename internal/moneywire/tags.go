@@ -11,6 +11,7 @@ const (
 	RequestTag        = 1<<3 | number
 	RequestOperations = 2<<3 | text
 	RequestTimeout    = 3<<3 | number
+	RequestHasShed    = 4<<3 | number
 )
 
 // Tags of an Operation.
@@ -43,8 +44,9 @@ const (
 
 // Tags of a SubmitStreamResponse.
 const (
-	AnswerTag      = 1<<3 | number
-	AnswerResponse = 2<<3 | text
+	AnswerTag        = 1<<3 | number
+	AnswerResponse   = 2<<3 | text
+	AnswerQueueDelay = 4<<3 | number
 )
 
 // Tags of a SubmitResponse.

@@ -883,7 +883,10 @@ type SubmitStreamRequest struct {
 	Operations []*Operation `protobuf:"bytes,2,rep,name=operations,proto3" json:"operations,omitempty"`
 	// Nanoseconds that the caller waits for this request. 0: the server's own limit. Operations still
 	// queued when it has passed are dropped and answered NOT_DONE.
-	Timeout       int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	Timeout int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// Since its last request, the caller has shed calls without sending them, because the cluster is
+	// overloaded. The member only counts this for its operators.
+	HasShed       bool `protobuf:"varint,4,opt,name=has_shed,json=hasShed,proto3" json:"has_shed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -939,6 +942,13 @@ func (x *SubmitStreamRequest) GetTimeout() int64 {
 	return 0
 }
 
+func (x *SubmitStreamRequest) GetHasShed() bool {
+	if x != nil {
+		return x.HasShed
+	}
+	return false
+}
+
 // SubmitStreamResponse answers one SubmitStreamRequest.
 type SubmitStreamResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -950,7 +960,10 @@ type SubmitStreamResponse struct {
 	//
 	//	*SubmitStreamResponse_Response
 	//	*SubmitStreamResponse_Failure
-	Outcome       isSubmitStreamResponse_Outcome `protobuf_oneof:"outcome"`
+	Outcome isSubmitStreamResponse_Outcome `protobuf_oneof:"outcome"`
+	// Nanoseconds that an answered request has waited behind the leader's backlog, if that was more
+	// than 100 ms. The caller should then keep fewer operations in flight.
+	QueueDelay    int64 `protobuf:"varint,4,opt,name=queue_delay,json=queueDelay,proto3" json:"queue_delay,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1015,6 +1028,13 @@ func (x *SubmitStreamResponse) GetFailure() *StreamFailure {
 		}
 	}
 	return nil
+}
+
+func (x *SubmitStreamResponse) GetQueueDelay() int64 {
+	if x != nil {
+		return x.QueueDelay
+	}
+	return 0
 }
 
 type isSubmitStreamResponse_Outcome interface {
@@ -5899,17 +5919,20 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"operations\"Y\n" +
 	"\x0eSubmitResponse\x12,\n" +
 	"\aresults\x18\x01 \x03(\v2\x12.ballast.v1.ResultR\aresults\x12\x19\n" +
-	"\blog_time\x18\x02 \x01(\x03R\alogTime\"x\n" +
+	"\blog_time\x18\x02 \x01(\x03R\alogTime\"\x93\x01\n" +
 	"\x13SubmitStreamRequest\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x125\n" +
 	"\n" +
 	"operations\x18\x02 \x03(\v2\x15.ballast.v1.OperationR\n" +
 	"operations\x12\x18\n" +
-	"\atimeout\x18\x03 \x01(\x03R\atimeout\"\xa4\x01\n" +
+	"\atimeout\x18\x03 \x01(\x03R\atimeout\x12\x19\n" +
+	"\bhas_shed\x18\x04 \x01(\bR\ahasShed\"\xc5\x01\n" +
 	"\x14SubmitStreamResponse\x12\x10\n" +
 	"\x03tag\x18\x01 \x01(\x04R\x03tag\x128\n" +
 	"\bresponse\x18\x02 \x01(\v2\x1a.ballast.v1.SubmitResponseH\x00R\bresponse\x125\n" +
-	"\afailure\x18\x03 \x01(\v2\x19.ballast.v1.StreamFailureH\x00R\afailureB\t\n" +
+	"\afailure\x18\x03 \x01(\v2\x19.ballast.v1.StreamFailureH\x00R\afailure\x12\x1f\n" +
+	"\vqueue_delay\x18\x04 \x01(\x03R\n" +
+	"queueDelayB\t\n" +
 	"\aoutcome\"l\n" +
 	"\rStreamFailure\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\x05R\x04code\x12\x18\n" +
