@@ -10,9 +10,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -87,9 +85,7 @@ public final class BallastBuilder {
     var options = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
     var http = (ca.isEmpty() ? options : options.sslContext(trusting(ca))).build();
     var all = Stream.of(url.split(",", -1)).map(one -> new Member(one.strip(), http, tokens));
-    var requests = new Semaphore(maxRequests, true);
-    var extensions = new Semaphore(maxRequests, true);
-    var members = new Members(all.toList(), new AtomicInteger(), requests, extensions);
+    var members = Members.of(all.toList(), maxRequests);
     return new Ballast(new Transport(members, Ballast.after(timeout), hook), new AtomicBoolean());
   }
 

@@ -32,6 +32,17 @@ record Call(Members members, Route route, String id, long deadline) {
 
   /** Returns the try that has succeeded. */
   Exchange run(Map<String, Object> fields, boolean retryRefused) {
+    if (route.name().equals("createHold")) {
+      return members.holds().create(id, () -> attempt(fields, retryRefused));
+    }
+    if (fields.get("hold") instanceof String hold
+        && !members.holds().awaitCreation(hold, deadline)) {
+      throw unavailable(null);
+    }
+    return attempt(fields, retryRefused);
+  }
+
+  private Exchange attempt(Map<String, Object> fields, boolean retryRefused) {
     Exchange last = settle(route.request(fields, id, 1));
     if (retryRefused && last.replayed && last.status != 200 && !FINAL.contains(last.text("code"))) {
       // With "next" in place of the number, a late copy would make yet another attempt.
@@ -80,7 +91,7 @@ record Call(Members members, Route route, String id, long deadline) {
           jittered = 0;
         }
       } finally {
-        members.release(route);
+        members.release(route, exchange);
       }
       members.leave(exchange.member);
       if (now() + jittered >= lastTry || !Threads.sleep(jittered)) {

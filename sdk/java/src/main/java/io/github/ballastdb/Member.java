@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /** The URL of a member or a load balancer, and what its answers have shown. */
@@ -40,6 +41,7 @@ final class Member {
   private int nextLatency;
   private long probedAt;
   private int unansweredProbes;
+  private final AtomicInteger openProbes = new AtomicInteger();
 
   Member(String url, HttpClient http, Supplier<String> token) {
     boolean isValid = url.matches("https?://[^@?#]+") && URI.create(url).getHost() != null;
@@ -79,19 +81,29 @@ final class Member {
     return min(max(4 * sorted[sorted.length / 2], LEAST_PATIENCE_MS), MOST_PATIENCE_MS);
   }
 
-  /** Starts a probe, unless one is recent. It does not wait for older ones, which may be stuck. */
-  synchronized boolean probe() {
+  /**
+   * Starts a probe, unless one is recent. Each open probe needs a connection, whose handshake slows
+   * a starved host. So beyond {@code mostOpen}, it adds only rare probes, in case all are stuck.
+   */
+  synchronized boolean probe(int mostOpen) {
     long sentAt = now();
-    if (sentAt - probedAt < min(max(unansweredProbes, 1) * PROBE_PAUSE_MS, MOST_PATIENCE_MS)) {
+    boolean isFull = min(openProbes.get(), unansweredProbes) >= mostOpen;
+    long pause = min(max(unansweredProbes, 1) * PROBE_PAUSE_MS, MOST_PATIENCE_MS);
+    if (sentAt - probedAt < (isFull ? MOST_PATIENCE_MS : pause)) {
       return false;
     }
     unansweredProbes = sentAt - probedAt > 2 * MOST_PATIENCE_MS ? 1 : unansweredProbes + 1;
     probedAt = sentAt;
+    openProbes.incrementAndGet();
     Threads.POOL.submit(
         () -> {
-          Exchange answer = new Exchange(this).send(PROBE);
-          return Threads.TIMER.schedule(
-              () -> noteProbe(sentAt, answer), GRACE_MS, TimeUnit.MILLISECONDS);
+          try {
+            Exchange answer = new Exchange(this).send(PROBE);
+            return Threads.TIMER.schedule(
+                () -> noteProbe(sentAt, answer), GRACE_MS, TimeUnit.MILLISECONDS);
+          } finally {
+            openProbes.decrementAndGet();
+          }
         });
     return true;
   }

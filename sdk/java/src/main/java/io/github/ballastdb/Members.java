@@ -1,31 +1,53 @@
 package io.github.ballastdb;
 
-import static io.github.ballastdb.Threads.now;
-
+import com.google.gson.JsonPrimitive;
 import java.util.List;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The members of a cluster. All calls use the same one, until it fails or falls silent. */
-record Members(List<Member> all, AtomicInteger index, Semaphore requests, Semaphore extensions) {
-  /** Extensions have their own limit, so that no hold expires behind a queue of other calls. */
-  private Semaphore limitOf(Route route) {
-    return route.name().equals("extendHold") ? extensions : requests;
+record Members(
+    List<Member> all,
+    AtomicInteger index,
+    Slots requests,
+    Slots endings,
+    Slots extensions,
+    HoldOrder holds) {
+  private static final long BUSY_PAUSE_MS = 250;
+  private static final JsonPrimitive BUSY = new JsonPrimitive("busy");
+
+  /** While calls that end work are waiting, other calls get only half of their slots. */
+  static Members of(List<Member> all, int limit) {
+    var endings = new Slots(() -> limit);
+    var requests = new Slots(() -> endings.hasBacklog() ? limit - limit / 2 : limit);
+    var extensions = new Slots(() -> limit);
+    return new Members(all, new AtomicInteger(), requests, endings, extensions, new HoldOrder());
   }
 
-  /** Waits until another request may run. Hundreds of TLS handshakes at once would all time out. */
+  /** Work that has begun has its own slots, so that it is not lost behind a queue of new work. */
+  private Slots slotsOf(Route route) {
+    return switch (route.name()) {
+      case "createCharge", "captureHold", "voidHold" -> endings;
+      case "extendHold" -> extensions;
+      default -> requests;
+    };
+  }
+
+  /** Waits until another request may run. */
   boolean admit(Route route, long deadline) {
-    try {
-      return limitOf(route).tryAcquire(deadline - now(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
+    return slotsOf(route).acquire(deadline);
   }
 
-  void release(Route route) {
-    limitOf(route).release();
+  /** Frees a slot. A busy member answers at once, and so would get the whole backlog at once. */
+  void release(Route route, Exchange ended) {
+    Slots slots = slotsOf(route);
+    int status = ended.status;
+    boolean isBusy = status == 429 && ended.body != null && BUSY.equals(ended.body.get("code"));
+    if (isBusy && slots.hasBacklog()) {
+      Threads.TIMER.schedule(() -> slots.release(false), BUSY_PAUSE_MS, TimeUnit.MILLISECONDS);
+    } else {
+      slots.release(status >= 200 && status < 500 && status != 429);
+    }
   }
 
   Member current() {

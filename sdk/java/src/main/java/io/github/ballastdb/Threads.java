@@ -1,5 +1,6 @@
 package io.github.ballastdb;
 
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -29,6 +30,16 @@ final class Threads {
   /** Reads a monotonic clock, in milliseconds from 1. */
   static long now() {
     return 1 + (System.nanoTime() - START) / 1_000_000;
+  }
+
+  /** Returns false at the deadline, or if the thread is interrupted, and leaves it so. */
+  static boolean await(CountDownLatch latch, long deadline) {
+    try {
+      return latch.await(deadline - now(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
   }
 
   /** Returns false if the thread is interrupted, and leaves it so. */

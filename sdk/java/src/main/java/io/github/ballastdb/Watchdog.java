@@ -16,6 +16,8 @@ import java.util.concurrent.TimeoutException;
 final class Watchdog {
   private static final long CHECK_EVERY_MS = 20;
   static final int MOST_RESENDS = 4;
+  // A load balancer may send several probes in a row to the silent member.
+  private static final int MOST_BALANCER_PROBES = 6;
 
   private final long begun = now();
   private final Members members;
@@ -68,14 +70,14 @@ final class Watchdog {
     } else if (overdueSince <= member.answeredAt) {
       overdueSince = now();
     }
-    member.probe();
+    member.probe(1);
     for (Member other : members.all()) {
       if (other != member && now() >= overdueSince + LEAST_PATIENCE_MS) {
         if (other.lastProbe.sentAt() >= overdueSince) {
           members.replace(member, other);
           return true;
         }
-        other.probe();
+        other.probe(1);
       }
     }
     return false;
@@ -85,7 +87,7 @@ final class Watchdog {
   private boolean isSilentBehindBalancer() {
     long age = now() - begun;
     Member.Probe probe = member.lastProbe;
-    if (now() >= nextProbe && member.probe()) {
+    if (now() >= nextProbe && member.probe(MOST_BALANCER_PROBES)) {
       nextProbe = now() + min(max(age / 4, LEAST_PATIENCE_MS), MOST_PATIENCE_MS);
     }
     boolean mayResend = resends < MOST_RESENDS && age >= LEAST_PATIENCE_MS << resends;
