@@ -43,7 +43,8 @@ func newAccountActivityCommand(a *cli.App) *cobra.Command {
 		Use:   "activity ACCOUNT",
 		Short: "Show what happened on an account, including refusals",
 		Long: "Show what happened on an account, newest first: movements, holds, top-ups and refusals, " +
-			"each with the command for the next step. Charges with the same reference and amount within 10 minutes are marked as likely duplicates.",
+			"each with the command for the next step. Charges with the same reference and amount within 10 minutes are marked as " +
+			"likely duplicates, if their ids are UUIDs.",
 		Example: "  ballast account activity alice",
 		Args:    cli.Args("ACCOUNT"),
 	}

@@ -172,11 +172,11 @@ func eventsOf(entries []*ballastv1.Entry, account *ballastv1.Account, refunded r
 	return list
 }
 
-// ofNamedHold reports whether an entry belongs to a hold whose id the caller chose. A retry would
-// have the same id, so equal captures of such holds are meant, as the blocks of a phone call are.
-func ofNamedHold(e *ballastv1.Entry) bool {
-	id := HoldOf(e)
-	return id != "" && uuid.Validate(id) != nil
+// hasUUID reports whether the id of an entry's hold, or else its own id, is a UUID. Only such an id
+// is likely to be new at each retry. With other ids, equal charges are intended, as in a campaign.
+func hasUUID(e *ballastv1.Entry) bool {
+	job, _ := opid.CutStep(e.GetOperationId())
+	return uuid.Validate(cmp.Or(HoldOf(e), job)) == nil
 }
 
 // markTwice marks charges that are likely duplicates. The entries are sorted newest first.
@@ -187,7 +187,7 @@ func markTwice(entries []*Event) {
 	}
 	newest := map[charge]*Event{}
 	for _, e := range slices.Backward(entries) {
-		if e.Reference == "" || e.units == 0 || ofNamedHold(e.Entry) || strings.HasPrefix(e.Entry.GetOperationId(), opid.Meter) {
+		if e.Reference == "" || e.units == 0 || !hasUUID(e.Entry) {
 			continue
 		}
 		like := charge{e.Reference, e.What, e.units}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/google/uuid"
+
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -61,7 +63,8 @@ func TestPagesJoin(t *testing.T) {
 // Of three equal charges the first was undone. Only one more is too many.
 func TestUndoneChargeHasNoDuplicate(t *testing.T) {
 	charge := func(sequence, undoneBy uint64) *Event {
-		return &Event{What: "debit", Reference: "order-7", units: -5, Sequence: sequence, UndoneBy: undoneBy}
+		entry := &ballastv1.Entry{OperationId: uuid.NewString()}
+		return &Event{What: "debit", Reference: "order-7", units: -5, Sequence: sequence, UndoneBy: undoneBy, Entry: entry}
 	}
 	all := []*Event{charge(3, 0), charge(2, 0), charge(1, 4)}
 	if markTwice(all); all[0].TwiceOf != 2 || all[1].TwiceOf != 0 {
@@ -71,7 +74,8 @@ func TestUndoneChargeHasNoDuplicate(t *testing.T) {
 
 func TestRefundsOfTwoChargesAreNoDuplicates(t *testing.T) {
 	refund := func(sequence, of uint64) *Event {
-		return &Event{What: "reversal", Sequence: sequence, Reference: "outage", units: 100, Entry: &ballastv1.Entry{ReversedSequence: of}}
+		entry := &ballastv1.Entry{OperationId: uuid.NewString(), ReversedSequence: of}
+		return &Event{What: "reversal", Sequence: sequence, Reference: "outage", units: 100, Entry: entry}
 	}
 	all := []*Event{refund(4, 2), refund(3, 1)}
 	if markTwice(all); all[0].TwiceOf != 0 {
@@ -79,13 +83,21 @@ func TestRefundsOfTwoChargesAreNoDuplicates(t *testing.T) {
 	}
 }
 
-func TestStepsOfAMeterAreNoDuplicates(t *testing.T) {
-	step := func(sequence uint64, id string) *Event {
-		return &Event{What: "debit", Sequence: sequence, Reference: "chat-7", units: -10, Entry: &ballastv1.Entry{OperationId: id}}
-	}
-	all := []*Event{step(2, "meter-b/late"), step(1, "meter-a")}
-	markTwice(all)
-	if all[0].TwiceOf != 0 {
-		t.Errorf("entry 2 counts as a duplicate of entry %d", all[0].TwiceOf)
+// The messages of a campaign and the steps of a meter have one reference and one price.
+func TestOnlyUUIDsAreDuplicates(t *testing.T) {
+	const generated = "01900000-0000-7000-8000-00000000000%d"
+	for id, marked := range map[string]bool{
+		"sms-%d": false, "sms-%d/charge": false, "spring/%d": false, "meter-" + generated + "/late": false,
+		generated: true, generated + "/late": true,
+	} {
+		var all []*Event
+		for _, sequence := range []uint64{2, 1} {
+			entry := &ballastv1.Entry{OperationId: fmt.Sprintf(id, sequence)}
+			all = append(all, &Event{What: "debit", Sequence: sequence, Reference: "spring-sale", units: -79, Entry: entry})
+		}
+		markTwice(all)
+		if (all[0].TwiceOf == 1) != marked {
+			t.Errorf("with ids like %s, entry 2 is called a duplicate of %d", id, all[0].TwiceOf)
+		}
 	}
 }
