@@ -38,7 +38,11 @@ func newRefundCommand(a *cli.App) *cobra.Command {
 			}
 			op = client.NewRefundPart(args[0], units)
 		}
-		return applyAndSubmit(ctx, a, c, &flags.operationFlags, op, d)
+		if err := applyAndSubmit(ctx, a, c, &flags.operationFlags, op, d); err != nil {
+			return err
+		}
+		tellGroup(ctx, a, c, args[0])
+		return nil
 	})
 	flags.addFlags(cmd.Flags())
 	for _, name := range []string{"ledger", "in-parts", "made-by"} {
