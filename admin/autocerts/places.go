@@ -11,12 +11,19 @@ import (
 	"github.com/ballastdb/ballast/internal/durable"
 	"github.com/ballastdb/ballast/internal/kube"
 	"github.com/ballastdb/ballast/internal/pki"
+	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
 // Directory is a Place on disk.
 type Directory string
 
 func (d Directory) String() string { return string(d) }
+
+// Paths returns where the files of a member or a client are.
+func (d Directory) Paths() tlsauth.Files {
+	in := func(name string) string { return filepath.Join(string(d), name) }
+	return tlsauth.Files{CA: in(authorityFile), Certificate: in(certificateFile), Key: in(keyFile)}
+}
 
 // Load implements Place. An empty directory does not count as existing.
 func (d Directory) Load(context.Context) (Files, error) {

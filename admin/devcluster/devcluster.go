@@ -37,9 +37,11 @@ type Config struct {
 	Clock time.Time
 	// Restart restarts members that die.
 	Restart bool
-	// ListenHost is where the members listen for callers; empty means loopback. They have no TLS,
-	// and advertise loopback in any case.
+	// ListenHost is where the members listen for callers; empty means loopback. They advertise
+	// loopback in any case.
 	ListenHost string
+	// TLS makes the members require certificates or tokens in this run. See Cluster.Credentials.
+	TLS bool
 	// Tell gets messages about the members. It is called from several goroutines, one at a time.
 	Tell func(text string)
 }
@@ -65,6 +67,7 @@ type Cluster struct {
 	// reservation holds the base port if it was chosen by FreePorts.
 	reservation net.Listener
 	testTime    time.Time
+	credentials *Credentials
 }
 
 // Start starts a cluster and waits until it has a leader. ctx limits only this wait. Start uses the
@@ -117,11 +120,15 @@ func (c *Cluster) start(ctx context.Context, dir string, config Config) (err err
 			return err
 		}
 	}
+	options, err := c.configure(ctx, config)
+	if err != nil {
+		return err
+	}
 	c.watch = newSupervisor(config.Program, config.Restart, config.Tell)
 	if err := c.watch.start(c.members); err != nil {
 		return err
 	}
-	if c.client, err = client.New(c.Endpoints()); err != nil {
+	if c.client, err = client.New(c.Endpoints(), options...); err != nil {
 		return err
 	}
 	return c.form(ctx)
@@ -155,7 +162,7 @@ func lockDir(dir string) (flock.File, error) {
 	return file, nil
 }
 
-// prepare makes a member's missing files. It initialises a member only once.
+// prepare makes a member's directories. It initialises a member only once.
 func (c *Cluster) prepare(ctx context.Context, m *Member, config Config) error {
 	if err := durable.Mkdir(m.Dir, 0o755); err != nil {
 		return err
@@ -179,12 +186,29 @@ func (c *Cluster) prepare(ctx context.Context, m *Member, config Config) error {
 			return err
 		}
 	}
-	return m.writeConfig(config)
+	return nil
+}
+
+// configure writes the members' configurations, and returns the options for an operator's client.
+func (c *Cluster) configure(ctx context.Context, config Config) (options []client.Option, err error) {
+	if config.TLS {
+		if err := c.ensureCertificates(ctx); err != nil {
+			return nil, err
+		}
+		files := c.credentials.Operator
+		options = append(options, client.WithTLS(files.CA, files.Certificate, files.Key))
+	}
+	for _, m := range c.members {
+		if err := m.writeConfig(config); err != nil {
+			return nil, err
+		}
+	}
+	return options, nil
 }
 
 func (m *Member) writeConfig(config Config) error {
 	withoutTLS := ""
-	if config.ListenHost != "" {
+	if config.ListenHost != "" && !config.TLS {
 		withoutTLS = "anywhere"
 	}
 	var text bytes.Buffer
@@ -200,9 +224,12 @@ func (m *Member) writeConfig(config Config) error {
 		ClockStepLimit  string `toml:"clock_step_limit"` // a laptop may sleep for any time
 		ListenHost      string `toml:"listen_host,omitempty"`
 		WithoutTLS      string `toml:"listen_without_tls,omitempty"`
+		CA              string `toml:"tls_ca,omitempty"`
+		Certificate     string `toml:"tls_certificate,omitempty"`
+		Key             string `toml:"tls_key,omitempty"`
 	}{
 		m.DataDir(), m.ClientAddress, m.MemberAddress, m.OperatorAddress, m.HTTPAddress, m.RedisAddress,
-		"text", "unlimited", config.ListenHost, withoutTLS,
+		"text", "unlimited", config.ListenHost, withoutTLS, m.tls.CA, m.tls.Certificate, m.tls.Key,
 	})
 	if err != nil {
 		return err
@@ -268,6 +295,11 @@ func (c *Cluster) formMembers(ctx context.Context) error {
 	}
 	if err := c.awaitLeader(ctx); err != nil {
 		return err
+	}
+	if c.credentials != nil {
+		if err := c.ensureToken(ctx); err != nil {
+			return err
+		}
 	}
 	return c.readTestClock(ctx)
 }

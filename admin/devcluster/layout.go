@@ -8,6 +8,8 @@ import (
 	"net"
 	"path/filepath"
 	"strconv"
+
+	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
 // Offsets of a member's ports from the cluster's base port. Member i, counted from 1, adds i to
@@ -32,6 +34,8 @@ type Member struct {
 	Dir string
 	// All addresses are host:port on loopback.
 	ClientAddress, MemberAddress, OperatorAddress, HTTPAddress, RedisAddress string
+
+	tls tlsauth.Files
 }
 
 // DataDir returns the member's data directory.

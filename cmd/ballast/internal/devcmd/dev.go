@@ -76,7 +76,9 @@ func NewDevCommand(a *cli.App) *cobra.Command {
 			if !ip.IsUnspecified() { // the members must still reach each other on loopback
 				return cli.Usagef("--listen %s: expected 0.0.0.0 or ::, which mean all interfaces", config.ListenHost)
 			}
-			fmt.Fprint(a.Err, devWarning)
+			if !config.TLS {
+				fmt.Fprint(a.Err, devWarning)
+			}
 		}
 		if flags.Changed("clock") {
 			var err error
@@ -103,7 +105,8 @@ func NewDevCommand(a *cli.App) *cobra.Command {
 	flags.IntVar(&config.Shape.Port, "port", devcluster.DefaultPort, "base `port`: all other ports follow from it; 0 finds free ones")
 	flags.IntVar(&config.Shape.Nodes, "nodes", devcluster.DefaultNodes, "number of voters")
 	flags.IntVar(&config.Shape.NonVoters, "non-voters", 0, "number of members without a vote")
-	flags.StringVar(&config.ListenHost, "listen", "", "in a container: listen on the `host` 0.0.0.0, without TLS")
+	flags.StringVar(&config.ListenHost, "listen", "", "in a container: listen on the `host` 0.0.0.0")
+	flags.BoolVar(&config.TLS, "tls", false, "require TLS and tokens, and print the variables for callers")
 	flags.StringVar(&clock, "clock", "", "stop the cluster's clock at this `time`; see ballast clock advance")
 	flags.BoolVar(&temporary, "temp", false, "use a new directory, and remove it at the end")
 	flags.BoolVar(&noRestart, "no-restart", false, "do not restart members that die")
@@ -207,16 +210,22 @@ func welcome(ctx context.Context, a *cli.App, cluster *devcluster.Cluster) strin
 			m.ClientAddress, m.MemberAddress, m.OperatorAddress, m.HTTPAddress, m.RedisAddress, m.LogFile())
 	}
 	fmt.Fprintf(&text, "%s leads\n", cluster.Leader())
-	fmt.Fprintf(&text, "console: http://%s/console/\n", cluster.Members()[0].HTTPAddress)
+	fmt.Fprintf(&text, "console: %s/console/\n", cluster.URLs()[0])
 	if at := cluster.TestTime(); !at.IsZero() {
 		fmt.Fprintf(&text, "the test clock stands at %s until you move it with: ballast clock advance 14d\n", timetext.Words(at.UnixNano()))
 	}
-	text.WriteString("\ntry, in another terminal:\n")
-	program := programName()
-	if endpoints != cli.DefaultEndpoints || os.Getenv("BALLAST_ENDPOINTS") != "" {
-		program += " --endpoints " + endpoints
+	program, commands := programName(), suggestions(ctx, a, cluster.Client())
+	if operatorEnv, programEnv := variables(cluster); operatorEnv != nil {
+		text.WriteString("\nfor your program, with a writer's token:\n" + exports(programEnv))
+		text.WriteString("\ntry as an operator, in a separate terminal:\n" + exports(operatorEnv))
+		commands = append(commands, "token create shop --role charger")
+	} else {
+		text.WriteString("\ntry, in another terminal:\n")
+		if endpoints != cli.DefaultEndpoints || os.Getenv("BALLAST_ENDPOINTS") != "" {
+			program += " --endpoints " + endpoints
+		}
 	}
-	for _, command := range suggestions(ctx, a, cluster.Client()) {
+	for _, command := range commands {
 		fmt.Fprintf(&text, "  %s %s\n", program, command)
 	}
 	text.WriteString("\nCtrl-C stops all members\n")

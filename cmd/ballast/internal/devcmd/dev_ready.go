@@ -19,6 +19,9 @@ type readyView struct {
 	Dir     string          `json:"dir"`
 	PID     int             `json:"pid"`
 	Members []devMemberView `json:"members"`
+	// OperatorEnv and ProgramEnv are the environment variables for a cluster with TLS.
+	OperatorEnv map[string]string `json:"operator_env,omitempty"`
+	ProgramEnv  map[string]string `json:"program_env,omitempty"`
 }
 
 type devMemberView struct {
@@ -34,9 +37,10 @@ type devMemberView struct {
 func newReadyView(cluster *devcluster.Cluster) readyView {
 	members := cluster.Members()
 	v := readyView{
-		Endpoints: strings.Join(cluster.Endpoints(), ","), HTTP: "http://" + members[0].HTTPAddress, Redis: members[0].RedisAddress,
+		Endpoints: strings.Join(cluster.Endpoints(), ","), HTTP: cluster.URLs()[0], Redis: members[0].RedisAddress,
 		Clock: cluster.TestTime(), Dir: cluster.Dir(), PID: os.Getpid(),
 	}
+	v.OperatorEnv, v.ProgramEnv = variables(cluster)
 	for _, m := range members {
 		v.Members = append(v.Members,
 			devMemberView{m.Name, m.Voter, m.ClientAddress, m.OperatorAddress, m.HTTPAddress, m.RedisAddress, m.LogFile()})
