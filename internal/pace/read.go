@@ -43,7 +43,7 @@ type Read struct {
 // StartRead begins a read's first slice. Call Stop afterwards.
 func StartRead() *Read {
 	runtime.LockOSThread()
-	return &Read{began: threadTime(), slice: firstSlice}
+	return &Read{began: ThreadTime(), slice: firstSlice}
 }
 
 // MarkLong shortens the first slice of a read that is known to be more than an ordinary page.
@@ -55,11 +55,11 @@ func (r *Read) Stop() { runtime.UnlockOSThread() }
 
 // Await gives up the thread during a call that may block for long.
 func (r *Read) Await(call func() error) error {
-	used := threadTime() - r.began
+	used := ThreadTime() - r.began
 	runtime.UnlockOSThread()
 	defer func() {
 		runtime.LockOSThread()
-		r.began = threadTime() - used
+		r.began = ThreadTime() - used
 	}()
 	return call()
 }
@@ -69,7 +69,7 @@ func (r *Read) Due() bool {
 	if time.Until(r.check) > 0 {
 		return false
 	}
-	left := r.slice - (threadTime() - r.began)
+	left := r.slice - (ThreadTime() - r.began)
 	r.check = time.Now().Add(left)
 	return left <= 0
 }
@@ -78,13 +78,13 @@ func (r *Read) Due() bool {
 // or until ctx ends. Call it without a lock.
 func (r *Read) Rest(ctx context.Context) {
 	if time.Since(time.Unix(0, lastWrite.Load())).Abs() < callsLinger {
-		cost := (threadTime() - r.began) * shareOf / time.Duration(runtime.GOMAXPROCS(0))
+		cost := (ThreadTime() - r.began) * shareOf / time.Duration(runtime.GOMAXPROCS(0))
 		if wait.For(ctx, longReads.reserve(cost)) != nil {
 			longReads.reserve(-cost) // otherwise abandoned reads could delay the others without bound
 		}
 	}
 	jobs[LongRead].slices.Add(1)
-	r.began, r.slice = threadTime(), readSlice
+	r.began, r.slice = ThreadTime(), readSlice
 }
 
 // schedule hands out stretches of time, one after the other.
@@ -107,8 +107,9 @@ func (s *schedule) reserve(length time.Duration) time.Duration {
 	return time.Until(s.free)
 }
 
-// threadTime returns the processor time that the calling thread has used.
-func threadTime() time.Duration {
+// ThreadTime returns the processor time that the calling thread has used. The simulator replaces
+// it, because computing takes no virtual time.
+var ThreadTime = func() time.Duration {
 	var t unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // without this clock, no read rests
 	return time.Duration(t.Nano())

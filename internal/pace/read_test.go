@@ -32,7 +32,7 @@ func restOfReads(t *testing.T, reads int, before func(context.Context)) (rested 
 func workAndRest(ctx context.Context) {
 	r := StartRead()
 	defer r.Stop()
-	for threadTime()-r.began < firstSlice {
+	for ThreadTime()-r.began < firstSlice {
 	}
 	if r.Due() {
 		r.Rest(ctx)
@@ -83,7 +83,7 @@ func TestAReadThatIsKnownToBeLongHasAShortFirstSlice(t *testing.T) {
 	defer r.Stop()
 	r.Due()
 	r.MarkLong()
-	for threadTime()-r.began < readSlice {
+	for ThreadTime()-r.began < readSlice {
 	}
 	if !r.Due() {
 		t.Error("the read goes on at full speed")

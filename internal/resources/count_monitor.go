@@ -28,10 +28,15 @@ func (m *CountMonitor) Counts() []Count {
 	return nil
 }
 
-// Run checks until ctx ends. dir is the data directory.
-func (m *CountMonitor) Run(ctx context.Context, dir string, logger hclog.Logger) {
+// CountAll counts the inodes of dir's file system, and this process's open files and threads.
+func CountAll(dir string) []Count {
+	return []Count{CountInodes(dir), countOpenFiles("/"), countThreads("/")}
+}
+
+// Run checks until ctx ends. dir is the data directory, and count is usually CountAll.
+func (m *CountMonitor) Run(ctx context.Context, dir string, count func(dir string) []Count, logger hclog.Logger) {
 	for ctx.Err() == nil {
-		m.rate(logger, CountInodes(dir), countOpenFiles("/"), countThreads("/"))
+		m.rate(logger, count(dir)...)
 		_ = wait.For(ctx, countEvery) // the loop sees the end of ctx
 	}
 }

@@ -14,6 +14,8 @@ import (
 type MemoryConfig struct {
 	// Limit returns the process's memory limit. FindLimit does that.
 	Limit func() MemoryLimit
+	// InUse returns the memory that the process has. MemoryInUse does that.
+	InUse func() uint64
 	// State returns how much memory the state takes at present.
 	State  func() Footprint
 	Logger hclog.Logger
@@ -54,7 +56,7 @@ func (k *MemoryMonitor) Usage() MemoryUsage {
 func (k *MemoryMonitor) Check() MemoryUsage {
 	limit := k.cfg.Limit()
 	state := k.cfg.State()
-	used := inUse()
+	used := k.cfg.InUse()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	before := k.room
@@ -67,9 +69,9 @@ func (k *MemoryMonitor) Check() MemoryUsage {
 	return k.room
 }
 
-// inUse returns the memory that this process has from the kernel, without its program and without
-// mapped files.
-func inUse() uint64 {
+// MemoryInUse returns the memory that this process has from the kernel, without its program and
+// without mapped files.
+func MemoryInUse() uint64 {
 	s := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(s)
 	return s[0].Value.Uint64() - s[1].Value.Uint64()

@@ -1,6 +1,7 @@
 package diskpolicy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,6 +45,8 @@ type RoomConfig struct {
 	DataDir string // for messages
 	// DiskFree changes the free space that the member sees, in bytes. May be nil.
 	DiskFree func(free uint64) uint64
+	// DiskSize replaces the size of the disk, in bytes, unless it is 0.
+	DiskSize uint64
 	// Fatal must end the process.
 	Fatal  func(error)
 	Logger hclog.Logger
@@ -153,7 +156,7 @@ func (rm *Room) measureDisk(dir string) (free, size uint64, err error) {
 	if rm.cfg.DiskFree != nil {
 		free = rm.cfg.DiskFree(free)
 	}
-	return free, size, nil
+	return free, cmp.Or(rm.cfg.DiskSize, size), nil
 }
 
 // Run watches the disk space until ctx ends.

@@ -28,6 +28,8 @@ type Host struct {
 	FS vfs.FS
 	// DiskFree changes the free space that the member sees, in bytes.
 	DiskFree func(free uint64) uint64
+	// DiskSize is the size of the disk that the member sees, in bytes. 0: the real size.
+	DiskSize uint64
 	// BeforeLogWrite is called before each write of the raft log and each trial write, and may
 	// wait.
 	BeforeLogWrite func()
@@ -35,6 +37,10 @@ type Host struct {
 	ProcessorTime func() time.Duration
 	// MemoryLimit returns how much memory the member may use.
 	MemoryLimit func() resources.MemoryLimit
+	// MemoryInUse returns how much memory the member has, in bytes.
+	MemoryInUse func() uint64
+	// Counts counts the inodes at a folder, and the member's open files and threads.
+	Counts func(dir string) []resources.Count
 	// FirstVersion is the cluster version that a new cluster gets. 0: the newest.
 	FirstVersion uint32
 
@@ -57,6 +63,12 @@ func (h Host) complete(names *resolver.Resolver) Host {
 	}
 	if h.MemoryLimit == nil {
 		h.MemoryLimit = resources.FindMemoryLimit
+	}
+	if h.MemoryInUse == nil {
+		h.MemoryInUse = resources.MemoryInUse
+	}
+	if h.Counts == nil {
+		h.Counts = resources.CountAll
 	}
 	if h.FS == nil {
 		h.FS = vfs.OS{}

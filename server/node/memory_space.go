@@ -32,7 +32,7 @@ type memoryWatch struct {
 // openMemory keeps garbage within the memory limit. It starts before anything is loaded.
 func (mw *memoryWatch) openMemory() {
 	mw.monitor = resources.NewMemoryMonitor(resources.MemoryConfig{
-		Limit: mw.Host.MemoryLimit, State: mw.footprint, Logger: mw.Logger.Named("memory"),
+		Limit: mw.Host.MemoryLimit, InUse: mw.Host.MemoryInUse, State: mw.footprint, Logger: mw.Logger.Named("memory"),
 	})
 	mw.monitor.Check()
 }

@@ -42,7 +42,9 @@ func (mo *monitoring) startMonitoring() error {
 	mo.disk = health.NewDiskProbe(mo.dir.Root())
 	mo.disk.BeforeWrite = mo.Host.BeforeLogWrite
 	mo.spawn("end the trial writes", mo.disk.Run)
-	mo.spawn("stop counting files and threads", func(ctx context.Context) { mo.counts.Run(ctx, mo.dir.Root(), mo.Logger.Named("limits")) })
+	mo.spawn("stop counting files and threads", func(ctx context.Context) {
+		mo.counts.Run(ctx, mo.dir.Root(), mo.Host.Counts, mo.Logger.Named("limits"))
+	})
 	mo.progress = status.NewProgress(status.ProgressConfig{
 		Raft: mo.raft, LocalID: mo.id, Roster: mo.machine, Asker: mo.leadership.peers, Gate: mo.gate, Facts: mo.ownFacts, LogTime: mo.logTime,
 		OperatorAddress: mo.parts.census.OperatorOf,

@@ -15,7 +15,6 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/roster"
-	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	"github.com/ballastdb/ballast/internal/version"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
@@ -121,7 +120,7 @@ func (p *process) joinRequest() *raftv1.JoinRequest {
 	return &raftv1.JoinRequest{
 		ClusterId: p.clusterID(), Id: self.ID,
 		MemberAddress: self.MemberAddress, ClientAddress: self.ClientAddress, OperatorAddress: self.OperatorAddress,
-		Version: version.String(), NewestClusterVersion: self.NewestVersion, MemoryLimit: resources.FindMemoryLimit().Bytes,
+		Version: version.String(), NewestClusterVersion: self.NewestVersion, MemoryLimit: p.Host.MemoryLimit().Bytes,
 	}
 }
 

@@ -38,7 +38,9 @@ type node struct {
 // newNode gives each part the others that it needs. Nothing is open or runs before build.
 func newNode(options Options) *node {
 	p := newProcess(options)
-	room := diskpolicy.NewRoom(diskpolicy.RoomConfig{DataDir: p.Config.DataDir, DiskFree: p.Host.DiskFree, Fatal: p.Fatal, Logger: p.Logger})
+	room := diskpolicy.NewRoom(diskpolicy.RoomConfig{
+		DataDir: p.Config.DataDir, DiskFree: p.Host.DiskFree, DiskSize: p.Host.DiskSize, Fatal: p.Fatal, Logger: p.Logger,
+	})
 	st := &stores{process: p, room: room}
 	co := &consensus{stores: st, sessionCalls: make(chan struct{}, maxSessionCalls)}
 	n := &node{consensus: co, parts: &parts{}}
