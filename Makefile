@@ -30,7 +30,7 @@ BUILD_FLAGS    ?= -trimpath '-pgo=$(CURDIR)/$(PROFILE)' -gcflags=all=-dwarf=fals
 # The compiler and vet end soon, so they need to collect garbage only if they grow large. Their output is the same.
 RARE_GC        := '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
 SHARED_GOFLAGS := $(BUILD_FLAGS) $(RARE_GC) $(shell $(GO) env GOFLAGS)
-build build-bench bench-sentinel demo demo-redis demo-recording test test-all test-slow test-portable test-bench guards power-cuts simulate nemesis compat test-lab: export GOFLAGS := $(SHARED_GOFLAGS)
+build build-bench bench-sentinel demo demo-redis demo-recording test test-all test-slow test-portable test-bench guards power-cuts build-simulator nemesis compat test-lab: export GOFLAGS := $(SHARED_GOFLAGS)
 
 guards power-cuts test-slow: export BALLAST_SLOW := 1
 
@@ -137,17 +137,30 @@ power-cuts: ## Cut the power more than 10,000 times, while each kind of durable 
 fuzz: ## Run every fuzzer of the module for FUZZTIME (20s)
 	@$(GO) build -o $(TOOLBIN)/ ./tools/runfuzz && $(TOOLBIN)/runfuzz -time $(FUZZTIME) $(ARGS)
 
-.PHONY: simulate
-simulate: ## Play stories of faults on whole clusters in virtual time: make simulate SEED=1 SEEDS=1000 REPEAT=1
+# The overlay makes runs repeat exactly. It changes Go's runtime, so all packages are compiled again, which is faster without the profile.
+OVERLAY   ?= on
+
+.PHONY: build-simulator
+build-simulator:
 	@mkdir -p .cache/sim
-	$(GO) test -C tests/sim -count=1 -timeout 0 -v -run '^TestStories$$' \
-		-args -seed $(SEED) -seeds $(SEEDS) -repeat $(REPEAT) -timelines $(CURDIR)/.cache/sim $(ARGS)
+ifeq ($(OVERLAY),off)
+	$(GO) test -c -vet=off -o .cache/sim/simulator ./tests/sim
+else
+	@$(GO) build -o $(TOOLBIN)/ ./tests/sim/overlay && GOFLAGS="$$GOFLAGS -pgo=off" $(TOOLBIN)/overlay .cache/sim/overlay
+	$(GO) test -c -vet=off -pgo=off -overlay .cache/sim/overlay/overlay.json -o .cache/sim/simulator ./tests/sim
+endif
+
+.PHONY: simulate
+simulate: build-simulator ## Play stories of faults on whole clusters in virtual time: make simulate SEED=1 SEEDS=1000 ARGS=-light
+	.cache/sim/simulator -test.v $(if $(SCENE),-test.run "$(SCENE)" -test.skip,-test.run) '^TestStories$$' \
+		-seed $(SEED) -seeds $(SEEDS) -repeat $(REPEAT) -timelines .cache/sim $(ARGS)
 
 .PHONY: simulate-planted
 simulate-planted: ## Plant each known bug and expect the simulator's stories to find it
 	$(GO) run ./tests/linearizability/planted .cache/planted
-	$(GO) test -count=1 -timeout 0 -v -vet=off -tags planted,unguarded -overlay .cache/planted/overlay.json -run '^TestPlanted' \
-		./tests/sim -args -seed $(SEED)
+	$(GO) run ./tests/sim/overlay .cache/planted/sim .cache/planted/overlay.json
+	$(GO) test -count=1 -timeout 0 -v -vet=off -tags planted,unguarded -overlay .cache/planted/sim/overlay.json -run '^TestPlanted/$(BUG)' \
+		./tests/sim -args -seed $(SEED) -repeat $(REPEAT) $(ARGS)
 
 .PHONY: nemesis
 nemesis: ## Check linearizability under faults: make nemesis SEED=7 MINUTES=10

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -175,6 +176,9 @@ func copySparse(target, source string) error {
 	}
 	return errors.Join(err, to.Close())
 }
+
+// touch gives a real file the virtual time.
+func touch(path string) { check(os.Chtimes(path, time.Time{}, time.Now())) }
 
 // check ends the story if the simulator itself has failed.
 func check(err error) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -134,6 +135,9 @@ func (h *host) start() {
 	if h.process != nil || h.holds > 0 || h.refusal != nil {
 		return
 	}
+	for _, path := range must(filepath.Glob(filepath.Join(h.volume, "snapshots", "*"))) {
+		touch(path) // a status has the time of the newest snapshot's file
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	p := &process{host: h, sockets: h.w.network.socketsAt(h.ip), stop: stop, halted: make(chan struct{}), gone: make(chan struct{})}
 	p.disk = &disk{root: h.volume, inject: p.diskFault, beforeCopy: h.w.copyDelay(ctx), beforeRead: p.awaitRead}
@@ -143,8 +147,11 @@ func (h *host) start() {
 	options.Host.FS = p.disk
 	options.Host.Clock = h.now
 	options.Host.DiskFree = h.diskFree
+	options.Host.DiskSize = 20 << 30
 	options.Host.ProcessorTime = func() time.Duration { return 0 } // work takes no virtual time
 	options.Host.MemoryLimit = memoryLimit
+	options.Host.MemoryInUse = func() uint64 { return 256 << 20 }
+	options.Host.Counts = func(string) []resources.Count { return nil }
 	options.Host.BeforeLogWrite = p.awaitDisk
 	options.Host.FirstVersion = h.w.shape.FirstVersion
 	p.config = options.Config

@@ -68,6 +68,9 @@ func (w *world) underLoad(ledger string, seed uint64, do func()) {
 		Ledger: ledger, Seed: seed, Cells: 1, Workers: 6, Think: 300 * time.Millisecond, Boundary: time.Now().Add(10 * time.Second),
 		NoTopUps: w.shape.Cards, Direct: w.client, Recorder: history.NewRecorder(),
 	}
+	if w.shape.Light {
+		cfg.Think *= 4
+	}
 	var callers []*sockets
 	for _, ip := range callerIPs {
 		from := w.network.socketsAt(ip)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"runtime/debug"
@@ -17,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/logstore"
 )
 
@@ -36,12 +38,20 @@ type outcome struct {
 	cpu      time.Duration
 }
 
+// worldBytes is the memory that a large world needs, with its files.
+const worldBytes = 2 << 30
+
+// places limits the worlds that run at once to those that fit in memory.
+var places = make(chan struct{}, max(1, resources.FindMemoryLimit().Bytes/worldBytes))
+
 // isChild reports whether this is the process of a world.
 func isChild() bool { return os.Getenv(dirVariable) != "" }
 
 // spawn runs a test in a new process, where it must call inhabit.
 func spawn(t *testing.T, test string, environment []string, args ...string) outcome {
 	t.Helper()
+	places <- struct{}{}
+	defer func() { <-places }()
 	dir, err := os.MkdirTemp(scratch(), "ballast-sim-") //nolint:usetesting // in memory, and gone after each of many stories
 	if err != nil {
 		t.Fatal(err)
@@ -50,7 +60,7 @@ func spawn(t *testing.T, test string, environment []string, args ...string) outc
 	pattern := "^" + strings.ReplaceAll(test, "/", "$/^") + "$"
 	child := exec.CommandContext(t.Context(), os.Args[0], append([]string{"-test.run", pattern}, args...)...)
 	// With GOGC, the members leave the collector alone.
-	child.Env = append(os.Environ(), dirVariable+"="+dir, "GOMAXPROCS=1", "GOGC=400")
+	child.Env = append(os.Environ(), dirVariable+"="+dir, "GOMAXPROCS=1", "GOGC=400", "TZ=UTC")
 	child.Env = append(child.Env, environment...)
 	output, err := child.CombinedOutput()
 	if child.ProcessState == nil {
@@ -81,8 +91,10 @@ func inhabit(t *testing.T, seed uint64, s shape, play func(*world)) {
 	logstore.SegmentBytes = 1 << 20
 	var seconds atomic.Int64
 	go watch(&seconds)
+	dir := enter(t, os.Getenv(dirVariable))
+	removeChance(t, seed)
 	synctest.Test(t, func(*testing.T) {
-		w := newWorld(seed, s, os.Getenv(dirVariable), os.Stdout)
+		w := newWorld(seed, s, dir, os.Stdout)
 		go func() {
 			for range time.Tick(time.Second) {
 				seconds.Add(1)
@@ -99,6 +111,7 @@ func inhabit(t *testing.T, seed uint64, s shape, play func(*world)) {
 			}
 		}()
 		<-ended
+		w.say("the next random number is %x", rand.Uint64()) // shows a difference that no log line has
 		pprof.StopCPUProfile()
 		result := must(json.Marshal(w.report()))
 		w.timeline.mu.Lock() // no line may follow

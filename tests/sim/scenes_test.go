@@ -27,14 +27,27 @@ var three = shape{Members: 3, Peers: true, LogStore: "wal"}
 func scene(t *testing.T, s shape, play func(*world)) {
 	t.Helper()
 	if isChild() {
-		inhabit(t, 1, s, func(w *world) {
+		inhabit(t, *firstSeed, s, func(w *world) {
 			time.Sleep(2 * time.Second) // until the last member has announced itself
 			play(w)
 			w.repair()
 		})
 	}
 	t.Parallel()
-	judge(t, "", spawn(t, t.Name(), nil))
+	name := t.Name()
+	try := func(t *testing.T, seed uint64) {
+		judge(t, "", playRepeatedly(t, *repeat, func() outcome { return spawn(t, name, nil, fmt.Sprint("-seed=", seed)) }))
+		sayHowToRepeat(t, seed, fmt.Sprintf("SCENE=%q", name))
+	}
+	if *seeds == 0 {
+		try(t, *firstSeed)
+	}
+	for i := range *seeds {
+		t.Run(fmt.Sprint(*firstSeed+i), func(t *testing.T) {
+			t.Parallel()
+			try(t, *firstSeed+i)
+		})
+	}
 }
 
 // want ends a scene unless the condition holds.

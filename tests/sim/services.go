@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -65,7 +66,8 @@ func (w *world) openShop() {
 		return err
 	})
 	folder := must(os.MkdirTemp(w.dir, "archive-"))
-	s := &services{w: w, store: must(store.Open(folder, noEnvironment)), cards: topup.NewSimulated(topup.SimulatedConfig{
+	files := timedStore{must(store.Open(folder, noEnvironment)), folder}
+	s := &services{w: w, store: files, cards: topup.NewSimulated(topup.SimulatedConfig{
 		Seed: w.seed, LostPercent: 10, LatePercent: 10, LateBy: time.Second, AnswerLostPercent: 10, DuplicatePercent: 10,
 		DeclinePercent: 25, KeyLifetime: time.Hour, Pause: 300 * time.Millisecond,
 	})}
@@ -139,6 +141,20 @@ func (s *services) awaitArchive() {
 		}
 		return nil
 	})
+}
+
+// timedStore is a store in a folder whose objects have virtual times.
+type timedStore struct {
+	store.Store
+	folder string
+}
+
+func (s timedStore) Create(ctx context.Context, name string, data []byte) error {
+	err := s.Store.Create(ctx, name, data)
+	if err == nil {
+		touch(filepath.Join(s.folder, name))
+	}
+	return err
 }
 
 // failingStore loses the answers to writes during an outage, and lists nothing.

@@ -16,8 +16,9 @@ import (
 var (
 	firstSeed = flag.Uint64("seed", 1, "the first seed")
 	seeds     = flag.Uint64("seeds", 0, "how many seeds to play; 0: a few chosen ones")
-	ci        = flag.Bool("ci", false, "play the seeds that CI adds to those of make test")
-	repeat    = flag.Int("repeat", 1, "how often to play each seed, unless it fails")
+	ci        = flag.Bool("ci", false, "play the seeds that CI adds to those of make test, the first one twice")
+	light     = flag.Bool("light", false, "play shorter stories under less load")
+	repeat    = flag.Int("repeat", 1, "how often to play each seed; repeatable runs are compared")
 	timelines = flag.String("timelines", "", "`folder` for the timelines of failures (default: print them)")
 	list      = flag.Bool("list", false, "only print the stories")
 	tell      = flag.Bool("tell", false, "keep the timelines of stories that pass too")
@@ -25,7 +26,7 @@ var (
 
 func TestStories(t *testing.T) {
 	if isChild() {
-		s := newStory(*firstSeed)
+		s := chosenStory(*firstSeed)
 		inhabit(t, s.seed, s.shape, func(w *world) { w.play(s.chapters) })
 	}
 	if *repeat < 1 {
@@ -42,35 +43,47 @@ func TestStories(t *testing.T) {
 	}
 	if *list {
 		for _, seed := range chosen {
-			fmt.Print(newStory(seed))
+			fmt.Print(chosenStory(seed))
 		}
 		return
+	}
+	if !repeatable() {
+		t.Log("these runs do not repeat exactly: that needs Linux, and the overlay of make simulate")
 	}
 	sum := &summary{counts: map[string]int{}, stories: map[string]int{}}
 	t.Cleanup(func() { t.Log(sum) })
 	for _, seed := range chosen {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			for try := 0; try < *repeat && !t.Failed(); try++ {
-				o := playSeed(t, seed)
-				for _, name := range faultsOf(newStory(seed)) {
-					if len(o.Broken) == 0 && o.Counts["fault: "+name] == 0 {
-						o.Broken = []string{"a fault of the story was not played: " + name}
-					}
+			times := *repeat
+			if *ci && seed == ciSeeds[0] {
+				times = max(times, 2)
+			}
+			s := chosenStory(seed)
+			o := playRepeatedly(t, times, func() outcome { return playSeed(t, seed) })
+			for _, name := range faultsOf(s) {
+				if len(o.Broken) == 0 && o.Counts["fault: "+name] == 0 {
+					o.Broken = []string{"a fault of the story was not played: " + name}
 				}
-				sum.add(o)
-				judge(t, newStory(seed).String(), o)
 			}
-			if t.Failed() {
-				t.Logf("to see it again: make simulate SEED=%d SEEDS=1 REPEAT=100", seed)
-			}
+			sum.add(o)
+			judge(t, s.String(), o)
+			sayHowToRepeat(t, seed, map[bool]string{true: "ARGS=-light"}[*light])
 		})
 	}
 }
 
+// chosenStory returns a seed's story in the mode that the flags choose.
+func chosenStory(seed uint64) story {
+	if *light {
+		return newStory(seed).lightened()
+	}
+	return newStory(seed)
+}
+
 func playSeed(t *testing.T, seed uint64, environment ...string) outcome {
 	t.Helper()
-	return spawn(t, "TestStories", environment, fmt.Sprint("-seed=", seed))
+	return spawn(t, "TestStories", environment, fmt.Sprint("-seed=", seed), fmt.Sprint("-light=", *light))
 }
 
 // judge fails the test if a promise was broken, and shows the story and its timeline.

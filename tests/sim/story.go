@@ -36,6 +36,8 @@ type shape struct {
 	Cards bool
 	// FirstVersion is the first cluster version. 0: the newest.
 	FirstVersion uint32
+	// Light means that the callers make a quarter of their usual calls.
+	Light bool
 }
 
 // chapter begins and ends with a whole cluster. It is either steps under load, or a disaster.
@@ -113,6 +115,17 @@ func newStory(seed uint64) story {
 		s.chapters = append(s.chapters, drawRot(seed, members)...)
 		s.chapters = append(s.chapters, drawSpares(seed), drawEndless(r, members))
 	}
+	return s
+}
+
+// lightened returns the story with less load. The last two chapters take the most processor time,
+// so each stays in only one of eight stories.
+func (s story) lightened() story {
+	r := rand.New(rand.NewPCG(s.seed, 41))
+	s.shape.Light = true
+	s.chapters = slices.DeleteFunc(slices.Clone(s.chapters), func(c chapter) bool {
+		return (c.has(stopSpares) || c.has(endless)) && r.IntN(8) > 0
+	})
 	return s
 }
 
