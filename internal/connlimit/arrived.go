@@ -33,18 +33,32 @@ func (c *Conn) Read(p []byte) (int, error) {
 }
 
 // readable reports whether a read would return at once, with bytes or with an error.
-func (c *Conn) readable() (is bool) {
+func (c *Conn) readable() bool {
+	n, ended := c.peek()
+	return n > 0 || ended
+}
+
+// hasLeft reports whether the caller has closed the connection, and all its bytes were read.
+func (c *Conn) hasLeft() bool {
+	_, ended := c.peek()
+	return ended
+}
+
+// peek looks at the socket's next byte without waiting. A connection that is not a socket always
+// looks empty and open.
+func (c *Conn) peek() (n int, ended bool) {
 	socket, ok := c.Conn.(syscall.Conn)
 	if !ok {
-		return false
+		return 0, false
 	}
 	raw, err := socket.SyscallConn()
 	if err == nil {
 		err = raw.Control(func(fd uintptr) {
 			var first [1]byte
-			_, _, err := syscall.Recvfrom(int(fd), first[:], syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
-			is = !errors.Is(err, syscall.EAGAIN) && !errors.Is(err, syscall.EINTR)
+			var err error
+			n, _, err = syscall.Recvfrom(int(fd), first[:], syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
+			ended = n <= 0 && !errors.Is(err, syscall.EAGAIN) && !errors.Is(err, syscall.EINTR)
 		})
 	}
-	return is || err != nil
+	return n, ended || err != nil
 }

@@ -1,6 +1,7 @@
 package connlimit
 
 import (
+	"container/list"
 	"context"
 	"net"
 	"net/http"
@@ -20,10 +21,12 @@ type Conn struct {
 	release  func()
 	// nonblocking is set during ReadArrived.
 	nonblocking bool
+	// queued is its place in the listener's queue, or nil.
+	queued *list.Element
 
 	used  atomic.Bool
 	calls atomic.Int32
-	// lastCall is when the last call ended, or else when the connection was accepted.
+	// lastCall is when the last call ended, or else when the connection entered or left the queue.
 	lastCall atomic.Int64
 }
 

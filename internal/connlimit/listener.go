@@ -1,6 +1,7 @@
 // Package connlimit bounds the connections to a port, so that callers cannot use up a process's
 // open files. A full port closes an idle connection to make room for a new one. Servers mark their
-// calls with Begin, and a connection is never closed during a call.
+// calls with Begin, and a connection is never closed during a call. New connections wait until the
+// process has time for them (admission.go).
 package connlimit
 
 import (
@@ -51,20 +52,36 @@ type Listener struct {
 	// share is the number of connections up to which a host may use the reserve.
 	share   int
 	started time.Time
+	// shed is nil if the port has no queue.
+	shed func(port, host string)
+	// steps holds the number of steps until the next yield. Receiving the number locks it.
+	steps chan int
 
 	mu       sync.Mutex
 	byHost   map[string]map[*Conn]struct{}
 	stats    Stats
 	lastFull time.Time
+
+	waiting       queue
+	lastCongested time.Time
+	// filling is set while fill runs, and err is why it has ended.
+	filling bool
+	err     error
+	// changed announces a new connection in the queue, and the end of fill.
+	changed sync.Cond
 }
 
 // New limits the connections of a listener.
-func New(l net.Listener, name string, limit int, logger hclog.Logger) *Listener {
+func New(on net.Listener, name string, limit int, logger hclog.Logger) *Listener {
 	share := max(limit/64, 4)
-	return &Listener{
-		Listener: l, logger: logger, started: time.Now(), byHost: map[string]map[*Conn]struct{}{}, stats: Stats{Name: name, Limit: limit},
+	l := &Listener{
+		Listener: on, logger: logger, started: time.Now(), byHost: map[string]map[*Conn]struct{}{}, stats: Stats{Name: name, Limit: limit},
 		places: fair.New(fair.Limits{Size: int64(limit), Reserve: int64(limit / 4), Share: int64(share)}), share: share,
+		steps: make(chan int, 1), waiting: queue{byHost: map[string]*hostQueue{}},
 	}
+	l.changed.L = &l.mu
+	l.steps <- 0
+	return l
 }
 
 // Stats returns the present numbers.
@@ -76,9 +93,9 @@ func (l *Listener) Stats() Stats {
 	return s
 }
 
-// Accept implements net.Listener. If there is no room for a connection, Accept closes it at once,
-// so that its caller tries another member.
-func (l *Listener) Accept() (net.Conn, error) {
+// receive returns the next connection from the kernel. If there is no room for a connection,
+// receive closes it at once, so that its caller tries another member.
+func (l *Listener) receive() (*Conn, error) {
 	for {
 		raw, err := l.Listener.Accept()
 		if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
@@ -101,6 +118,9 @@ func (l *Listener) admit(raw net.Conn) *Conn {
 	release, ok := l.places.TryTake(host, 1)
 	for ; !ok; release, ok = l.places.TryTake(host, 1) {
 		idle := l.leastNeeded(host)
+		if idle != nil && l.shedIfQueued(idle) {
+			continue
+		}
 		l.countClosed(idle != nil)
 		if idle == nil {
 			return nil
@@ -145,6 +165,9 @@ func (l *Listener) countClosed(idle bool) {
 func (l *Listener) leastNeeded(newcomer string) *Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.waiting.length > l.stats.Limit/4 { // an overloaded member has no time for the search below
+		return l.waiting.last()
+	}
 	var unused, idle candidate
 	unusedCount, idleBefore := 0, l.now()-int64(idleAfter)
 	for _, conns := range l.byHost {

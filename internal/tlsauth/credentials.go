@@ -73,7 +73,7 @@ func FromContext(ctx context.Context) (Identity, error) {
 // connection, but every call on it must be refused with the reason from FromContext. refused is
 // called for such connections, and for failed handshakes.
 func (s *Store) Server(refused func(net.Conn, error)) credentials.TransportCredentials {
-	return &serverSide{store: s, refused: refused, pacer: newPacer()}
+	return &serverSide{store: s, refused: refused}
 }
 
 // Client returns the credentials for connections to members. The server must be a member of the
@@ -111,14 +111,13 @@ func authInfo(state tls.ConnectionState) AuthInfo {
 type serverSide struct {
 	store   *Store
 	refused func(net.Conn, error)
-	pacer   pacer
 }
 
 // ServerHandshake implements credentials.TransportCredentials.
 func (s *serverSide) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	c := s.store.wrap(raw)
 	// The certificate is verified below. The handshake could not give a reason for a refusal.
-	h := s.store.newServerHandshake(c, "h2", tls.RequestClientCert, s.pacer)
+	h := s.store.newServerHandshake(c, "h2", tls.RequestClientCert)
 	conn := h.conn
 	if err := conn.Handshake(); err != nil {
 		if isPlaintext(err) {

@@ -42,7 +42,7 @@ func (h *HTTPCertificate) FirstToEnd() *x509.Certificate {
 // ListenHTTP is Listen with the port's own certificate, which may be nil. A caller still gets the
 // member's certificate if only that one has the name that the caller dialled.
 func (s *Store) ListenHTTP(on net.Listener, own *HTTPCertificate, refused func(net.Conn, error)) net.Listener {
-	return &listener{Listener: on, store: s, asks: tls.NoClientCert, refused: refused, pacer: newPacer(), own: own}
+	return &listener{Listener: on, store: s, asks: tls.NoClientCert, refused: refused, own: own}
 }
 
 func (l *listener) choose(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 
 	"github.com/ballastdb/ballast/internal/callfailures"
@@ -13,14 +14,14 @@ import (
 // Listen secures a listener for HTTP/1.1 or the Redis protocol. It asks for no certificate, so its
 // callers authenticate with their requests. refused is called for each failed handshake.
 func (s *Store) Listen(on net.Listener, refused func(net.Conn, error)) net.Listener {
-	return &listener{Listener: on, store: s, asks: tls.NoClientCert, refused: refused, pacer: newPacer()}
+	return &listener{Listener: on, store: s, asks: tls.NoClientCert, refused: refused}
 }
 
 // ListenForCertificates is Listen for callers that may show a certificate. Like Server, it accepts
 // connections with a refused certificate, because the handshake could not give a reason. Call
 // Caller to check them.
 func (s *Store) ListenForCertificates(on net.Listener, refused func(net.Conn, error)) net.Listener {
-	return &listener{Listener: on, store: s, asks: tls.RequestClientCert, refused: refused, pacer: newPacer()}
+	return &listener{Listener: on, store: s, asks: tls.RequestClientCert, refused: refused}
 }
 
 // Caller returns the identity of the other end of a connection from ListenForCertificates, or why
@@ -44,7 +45,6 @@ type listener struct {
 	store   *Store
 	asks    tls.ClientAuthType
 	refused func(net.Conn, error)
-	pacer   pacer
 	// own is the port's own certificate, or nil.
 	own *HTTPCertificate
 }
@@ -57,7 +57,7 @@ func (l *listener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := l.store.wrap(raw)
-	h := l.store.newServerHandshake(c, "http/1.1", l.asks, l.pacer)
+	h := l.store.newServerHandshake(c, "http/1.1", l.asks)
 	if l.own != nil {
 		h.config.Certificates, h.config.GetCertificate = nil, l.choose
 	}
@@ -75,15 +75,25 @@ func (l *listener) Accept() (net.Conn, error) {
 	return h.conn, nil
 }
 
+// admission is implemented by the local address of a connection from package connlimit.
+type admission interface {
+	AwaitHandshake() (callerWaits bool)
+	Congested() bool
+}
+
+var errCallerLeft = errors.New("the caller closed the connection before the TLS handshake was answered")
+
 // serverHandshake is the server's side of one handshake. It uses the present certificates.
 type serverHandshake struct {
 	conn   *tls.Conn
 	config *tls.Config
 	// began means that the caller has sent its first message.
 	began bool
+	// port may be nil.
+	port admission
 }
 
-func (s *Store) newServerHandshake(c *connection, protocol string, asks tls.ClientAuthType, p pacer) *serverHandshake {
+func (s *Store) newServerHandshake(c *connection, protocol string, asks tls.ClientAuthType) *serverHandshake {
 	h := &serverHandshake{}
 	h.config = &tls.Config{
 		MinVersion:   tls.VersionTLS13,
@@ -94,7 +104,10 @@ func (s *Store) newServerHandshake(c *connection, protocol string, asks tls.Clie
 		SessionTicketsDisabled: true,
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 			h.began = true
-			p.wait()
+			h.port, _ = c.LocalAddr().(admission)
+			if h.port != nil && !h.port.AwaitHandshake() {
+				return nil, errCallerLeft
+			}
 			return nil, nil // keeps this configuration
 		},
 	}
@@ -105,13 +118,26 @@ func (s *Store) newServerHandshake(c *connection, protocol string, asks tls.Clie
 // failure explains the error of a handshake. It returns nil if the caller only checked that the
 // port is open, or if this side closed the connection.
 func (h *serverHandshake) failure(err error) error {
+	cause := callfailures.Handshake
 	switch {
 	case isPlaintext(err):
 		err = fmt.Errorf("the connection is not TLS, but this address accepts only TLS: %w", err)
 	case err == nil, !h.began, errors.Is(err, net.ErrClosed):
 		return nil
+	case isDisconnect(err) && h.port != nil && h.port.Congested():
+		cause = callfailures.Overloaded
+	case errors.Is(err, errCallerLeft):
+		cause = callfailures.Deadline
 	}
-	return &callfailures.Error{Cause: callfailures.Handshake, Err: err}
+	return &callfailures.Error{Cause: cause, Err: err}
+}
+
+// isDisconnect reports whether a handshake has ended without an objection from either side.
+func isDisconnect(err error) bool {
+	if op, is := errors.AsType[*net.OpError](err); is {
+		return op.Op == "read" || op.Op == "write" // TLS alerts have other names
+	}
+	return errors.Is(err, errCallerLeft) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 func isPlaintext(err error) bool {

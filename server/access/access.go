@@ -182,8 +182,11 @@ func isWithdrawn(refused error) bool {
 func (g *Guard) Refused(conn net.Conn, why error) {
 	remote := conn.RemoteAddr().String()
 	cause, caller := callfailures.Of(why, "")
-	g.say("a connection was refused", cmp.Or(caller, "unknown"), host(remote), why.Error())
-	if cause == callfailures.Handshake {
+	callerLeft := cause == callfailures.Overloaded || cause == callfailures.Deadline
+	if !callerLeft {
+		g.say("a connection was refused", cmp.Or(caller, "unknown"), host(remote), why.Error())
+	}
+	if callerLeft || cause == callfailures.Handshake {
 		g.CountAt(conn.LocalAddr(), remote, cause, "")
 	}
 }

@@ -19,6 +19,11 @@ func (p *process) callerFacts() status.CallerFacts {
 	return f
 }
 
+// countShed counts a connection that a port had no time for.
+func (p *process) countShed(port, host string) {
+	p.security.Guard.Failures.Add(callfailures.Key{Port: port, Cause: callfailures.Overloaded}, host)
+}
+
 // countHTTP implements httpapi.Config.Failed.
 func (ds *doors) countHTTP(r *http.Request, cause callfailures.Cause) {
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)

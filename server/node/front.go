@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/grpcserver"
 	"github.com/ballastdb/ballast/server/metrics"
@@ -39,6 +40,11 @@ func (fr *front) bindAddresses(ctx context.Context, addresses config.Config) (er
 		return err
 	}
 	fr.undo.pushClose("close the addresses", fr.listeners.close)
+	for _, port := range []*connlimit.Listener{fr.listeners.client, fr.listeners.http, fr.listeners.redis} {
+		if port != nil {
+			port.EnableQueue(fr.countShed)
+		}
+	}
 	return nil
 }
 

@@ -1,0 +1,148 @@
+package connlimit
+
+import (
+	"net"
+	"runtime"
+	"time"
+)
+
+// A TLS handshake costs as much as several calls, and a caller that times out connects again. So a
+// member that served every new connection in order would soon work only for callers that have left.
+
+const (
+	// stepsPerYield is how many steps each processor takes for new connections before all other
+	// goroutines have run. Handing a connection to its server is one step, and its handshake another.
+	stepsPerYield = 8
+	// slowYield is the wait for a processor from which only one step follows.
+	slowYield = 50 * time.Millisecond
+	// maxWait is how long a connection may wait in the queue.
+	maxWait = 10 * time.Second
+	// A port counts as congested for congestedFor after a connection has waited for longWait.
+	longWait, congestedFor = 250 * time.Millisecond, 5 * time.Second
+)
+
+// EnableQueue makes new connections wait until the process has time for them. They count towards
+// the limit meanwhile. shed is called for each one that is closed while it waits. Call EnableQueue
+// before Accept.
+func (l *Listener) EnableQueue(shed func(port, host string)) { l.shed = shed }
+
+// Accept implements net.Listener.
+func (l *Listener) Accept() (net.Conn, error) {
+	next := l.dequeue
+	if l.shed == nil {
+		next = l.receive
+	}
+	c, err := next()
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// Close implements net.Listener. It also closes the connections in the queue.
+func (l *Listener) Close() error {
+	err := l.Listener.Close()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for l.filling {
+		l.changed.Wait()
+	}
+	return err
+}
+
+// fill keeps the kernel's backlog empty, because that backlog serves the oldest connection first,
+// and one host can fill it. fill ends when the port is closed.
+func (l *Listener) fill() {
+	c, err := l.receive()
+	for ; err == nil; c, err = l.receive() {
+		l.mu.Lock()
+		l.waiting.push(c)
+		l.mu.Unlock()
+		l.changed.Broadcast()
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for l.waiting.length > 0 {
+		c := l.waiting.pop()
+		l.mu.Unlock()
+		_ = c.Close() // nothing was sent on it
+		l.mu.Lock()
+	}
+	l.filling, l.err = false, err
+	l.changed.Broadcast()
+}
+
+// dequeue waits for the next connection of the queue.
+func (l *Listener) dequeue() (*Conn, error) {
+	l.awaitStep()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.filling && l.err == nil {
+		l.filling = true
+		go l.fill()
+	}
+	for l.err == nil {
+		if l.waiting.olderThan(longWait) != nil {
+			l.lastCongested = time.Now()
+		}
+		switch expired := l.waiting.olderThan(maxWait); {
+		case expired != nil:
+			l.mu.Unlock()
+			l.shedIfQueued(expired)
+			l.mu.Lock()
+		case l.waiting.length > 0:
+			c := l.waiting.pop()
+			c.lastCall.Store(l.now())
+			return c, nil
+		default:
+			l.changed.Wait()
+		}
+	}
+	return nil, l.err
+}
+
+// shedIfQueued closes a connection if it is in the queue, and reports whether it was.
+func (l *Listener) shedIfQueued(c *Conn) bool {
+	l.mu.Lock()
+	queued := l.waiting.remove(c)
+	l.mu.Unlock()
+	if queued {
+		_ = c.Close() // nothing was sent on it
+		l.shed(l.stats.Name, c.host)
+	}
+	return queued
+}
+
+// awaitStep lets heartbeats and open connections go first. Go runs goroutines in the order in which
+// they wake, and signing for a thousand callers can take longer than an election's timeout. Nothing
+// is held afterwards, so a caller that stalls delays no other caller.
+func (l *Listener) awaitStep() {
+	steps := <-l.steps
+	if steps == 0 {
+		began := time.Now()
+		runtime.Gosched()
+		steps = stepsPerYield * runtime.GOMAXPROCS(0)
+		if time.Since(began) > slowYield {
+			steps = 1
+		}
+	}
+	l.steps <- steps - 1
+}
+
+// AwaitHandshake waits until the process has time for the connection's TLS handshake, and reports
+// whether the caller is still there. Package tlsauth calls it when the caller's hello has arrived.
+func (a *address) AwaitHandshake() bool {
+	if a.conn.hasLeft() {
+		return false
+	}
+	a.conn.listener.awaitStep()
+	return !a.conn.hasLeft()
+}
+
+// Congested reports whether new connections have lately had to wait at the connection's port.
+func (a *address) Congested() bool {
+	l := a.conn.listener
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Since(l.lastCongested) < congestedFor
+}

@@ -1,0 +1,80 @@
+package connlimit
+
+import (
+	"container/list"
+	"time"
+)
+
+// queue orders the connections that wait for their server. Hosts take turns. A host's newest
+// connection goes first, because its caller has the most time left. Listener.mu guards the queue.
+type queue struct {
+	length int
+	byHost map[string]*hostQueue
+	turns  list.List // of *hostQueue, the next one first
+}
+
+// hostQueue has at least one connection.
+type hostQueue struct {
+	conns list.List // of *Conn, the oldest first
+	turn  *list.Element
+}
+
+func (q *queue) push(c *Conn) {
+	h := q.byHost[c.host]
+	if h == nil {
+		h = &hostQueue{}
+		h.turn = q.turns.PushBack(h)
+		q.byHost[c.host] = h
+	}
+	c.queued = h.conns.PushBack(c)
+	q.length++
+}
+
+// pop removes and returns the next connection. The queue must not be empty.
+func (q *queue) pop() *Conn {
+	h := q.turns.Front().Value.(*hostQueue)
+	q.turns.MoveToBack(h.turn)
+	c := h.conns.Back().Value.(*Conn)
+	q.remove(c)
+	return c
+}
+
+// remove reports whether the connection was in the queue.
+func (q *queue) remove(c *Conn) bool {
+	if c.queued == nil {
+		return false
+	}
+	h := q.byHost[c.host]
+	h.conns.Remove(c.queued)
+	c.queued = nil
+	q.length--
+	if h.conns.Len() == 0 {
+		q.turns.Remove(h.turn)
+		delete(q.byHost, c.host)
+	}
+	return true
+}
+
+// olderThan returns the oldest connection of the next host if it has waited for so long, or nil.
+func (q *queue) olderThan(age time.Duration) *Conn {
+	if q.length == 0 {
+		return nil
+	}
+	if c := q.turns.Front().Value.(*hostQueue).oldest(); c.listener.now()-c.lastCall.Load() >= int64(age) {
+		return c
+	}
+	return nil
+}
+
+// last returns the connection that would be served last. The queue must not be empty.
+func (q *queue) last() *Conn {
+	longest := q.turns.Front().Value.(*hostQueue)
+	for turn := longest.turn.Next(); turn != nil; turn = turn.Next() {
+		if h := turn.Value.(*hostQueue); h.conns.Len() >= longest.conns.Len() {
+			longest = h
+		}
+	}
+	return longest.oldest()
+}
+
+func (h *hostQueue) oldest() *Conn { return h.conns.Front().Value.(*Conn) }
