@@ -8,6 +8,7 @@ import io.github.ballastdb.exception.BallastException;
 import io.github.ballastdb.exception.InvalidRequestException;
 import io.github.ballastdb.exception.NotDoneException;
 import io.github.ballastdb.exception.PendingChargeException;
+import io.github.ballastdb.exception.TooEarlyException;
 import io.github.ballastdb.exception.UnknownOutcomeException;
 import io.github.ballastdb.model.AppliedCharge;
 import io.github.ballastdb.param.CreateChargeParams;
@@ -94,13 +95,32 @@ public final class Ballast extends Routes {
     String job = given.getHold() != null ? given.getHold() : given.getId();
     var charge = given.toBuilder().setId(job != null ? job : newId()).build();
     try {
-      return super.createCharge(charge);
+      return chargeWhenDue(charge);
     } catch (InvalidRequestException e) {
+      if (e.getMessage().contains("issued_at: want at most")) { // it is over an hour too early
+        throw pending(charge, e);
+      }
       // An older member names the path. A newer member names the kind of operation.
       boolean lacksCharges = String.valueOf(e.getProblem().getField()).matches("path|.*charge");
       throw lacksCharges ? pending(charge, clusterTooOld(charge.getId(), e)) : e;
-    } catch (NotDoneException | UnknownOutcomeException e) {
+    } catch (NotDoneException | UnknownOutcomeException | TooEarlyException e) {
       throw pending(charge, e);
+    }
+  }
+
+  /** The refusal too_early is final, so this makes a new attempt once the id's time has come. */
+  private AppliedCharge chargeWhenDue(CreateChargeParams charge) {
+    try {
+      return super.createCharge(charge);
+    } catch (TooEarlyException e) {
+      if (!charge.getId().matches("\\p{XDigit}{8}-\\p{XDigit}{4}-7[-\\p{XDigit}]{21}")) {
+        throw e;
+      }
+      long millis = Long.parseLong(charge.getId().replace("-", "").substring(0, 12), 16);
+      if (getClock().getTime().toEpochMilli() < millis) {
+        throw e;
+      }
+      return super.createCharge(charge.toBuilder().setRetryRefused(true).build());
     }
   }
 
