@@ -40,6 +40,12 @@ func (c *Client) Preview(ctx context.Context, ops ...*ballastv1.Operation) (*bal
 	case err != nil:
 		return nil, err
 	}
+	switch renewed, err := c.renewTimes(ctx, request.GetOperations(), answer.GetResults(), renewable(ops)); {
+	case err != nil:
+		return nil, err
+	case len(renewed) > 0:
+		return c.Preview(ctx, request.GetOperations()...)
+	}
 	return answer, nil
 }
 

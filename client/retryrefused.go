@@ -13,6 +13,10 @@ import (
 // it returns the first answer again. Submit writes the attempt number into the operation, so
 // submitting it again is a retry, not another attempt. Set on one operation of a group, it applies
 // to the whole group.
+//
+// A charge whose id is too old gets the present time, unless the charge is in a group, has an
+// issued_at, or is older than the history that is kept. Submit sets issued_at, so make a new
+// operation for that attempt.
 func WithRetryRefused() OpOption { return func(op *ballastv1.Operation) { op.RetryRefused = true } }
 
 // retryRefused makes the next attempts of operations that ask for one and were refused before. The

@@ -25,14 +25,23 @@ import (
 // Before the first operation that needs cluster version 3, Submit asks the leader for the version.
 //
 // Errors: ErrInvalid, ErrNotDone (possibly with ErrUnavailable), ErrUnknownOutcome.
-func (c *Client) Submit(ctx context.Context, ops ...*ballastv1.Operation) ([]*ballastv1.Result, error) {
+func (c *Client) Submit(ctx context.Context, ops ...*ballastv1.Operation) (results []*ballastv1.Result, err error) {
+	places := renewable(ops)
 	if err := c.prepare(ops); err != nil {
 		return nil, err
 	}
 	if c.config.hook != nil {
-		return c.submitInHook(ctx, slices.Clone(ops)) // with a copy, ops can stay on the caller's stack
+		results, err = c.submitInHook(ctx, slices.Clone(ops)) // with a copy, ops can stay on the caller's stack
+	} else {
+		results, err = c.submitPrepared(ctx, ops)
 	}
-	return c.submitPrepared(ctx, ops)
+	if err != nil || len(places) == 0 {
+		return results, err
+	}
+	if err := c.resubmitTooOld(ctx, ops, results, places); err != nil {
+		return nil, partlyAnswered(ops, err)
+	}
+	return results, nil
 }
 
 // submitPrepared is Submit for operations that are complete and valid.

@@ -125,7 +125,7 @@ func notKnown(id string, answer *ballastv1.GetOperationResponse) error {
 	switch {
 	case answer.GetState().GetStale():
 		return fmt.Errorf("this member does not know operation %q; the member may be behind, so try again without --stale", id)
-	case mayBeInExpiredHistory(answer, issued):
+	case opinfo.MayBeInExpiredHistory(answer, issued):
 		return fmt.Errorf("operation %q is not known: it is not in the history, which goes back to %s. Older history has expired, so "+
 			"Ballast cannot tell whether it took effect before then", id, timetext.Words(answer.GetHistoryBegins()))
 	case answer.GetHorizon() <= 0 || carried && issued >= answer.GetHorizon():

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
@@ -144,19 +143,17 @@ func explainNoCharge(ctx context.Context, c *client.Client, id, text, way string
 // explainTooOld returns more exact texts for TOO_OLD if history shows that the id did not take
 // effect. Otherwise it returns text and way.
 func explainTooOld(ctx context.Context, c *client.Client, op *ballastv1.Operation, text, way string) (string, string) {
+	if op.GetCharge() != nil { // with another id, the job could be charged twice
+		return text, way
+	}
 	known, err := c.Operation(ctx, op.GetId())
-	if err != nil || known.GetClusterVersion() < feature.HistoryLookup || known.GetKnown() || mayBeInExpiredHistory(known, op.GetIssuedAt()) {
+	if err != nil || known.GetClusterVersion() < feature.HistoryLookup || known.GetKnown() ||
+		opinfo.MayBeInExpiredHistory(known, op.GetIssuedAt()) {
 		return text, way
 	}
 	return fmt.Sprintf("operation id %q never took effect. It may have been refused, but refusals this old are forgotten",
 			op.GetId()),
 		"nothing was done. To do it now, give it another --id"
-}
-
-// mayBeInExpiredHistory reports whether an unknown id may have taken effect in history that has
-// expired. issued is the time of its call, or 0. A caller's clock may be a minute ahead.
-func mayBeInExpiredHistory(answer *ballastv1.GetOperationResponse, issued int64) bool {
-	return answer.GetHistoryBegins() != 0 && issued-int64(time.Minute) <= answer.GetHistoryBegins()
 }
 
 // usedBefore adds to text what an id was used for, as far as that is known.

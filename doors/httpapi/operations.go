@@ -124,6 +124,9 @@ func (c *call) prepare(body []byte) error {
 		// The time is part of what a repeat must have in common with the first request.
 		return invalid(keyHeader, "expected a UUIDv7, found %.80q: other keys need cluster version 2", c.key)
 	}
+	if len(c.ops) == 1 {
+		issued = 0 // the client reads the time from the id, and may renew that time for a charge
+	}
 	for _, op := range c.ops {
 		op.Attempt, op.IssuedAt, op.RetryRefused = uint32(attempt), issued, c.givenAttempt == nextAttempt
 	}

@@ -8,7 +8,6 @@ package issuetime
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -22,7 +21,7 @@ import (
 // what the cluster tolerates.
 const tolerance = 30 * time.Second
 
-// Submit is Client.Submit for a door. It never replaces a time that an operation or its id has.
+// Submit is Client.Submit for a door. It corrects only the times that the door has given.
 func Submit(ctx context.Context, c *client.Client, ops ...*ballastv1.Operation) ([]*ballastv1.Result, error) {
 	return send(ctx, c, ops, func() ([]*ballastv1.Result, error) { return c.Submit(ctx, ops...) })
 }
@@ -53,10 +52,7 @@ func send(ctx context.Context, c clocks, ops []*ballastv1.Operation, call func()
 ) {
 	var timeless []*ballastv1.Operation
 	for _, op := range ops {
-		if op.GetIssuedAt() == 0 {
-			op.IssuedAt, _ = client.IssuedAt(op.GetId())
-		}
-		if op.GetIssuedAt() == 0 {
+		if _, hasTime := client.IssuedAt(op.GetId()); !hasTime && op.GetIssuedAt() == 0 {
 			timeless = append(timeless, op)
 		}
 	}
@@ -88,8 +84,7 @@ func send(ctx context.Context, c clocks, ops []*ballastv1.Operation, call func()
 // effect and its entry may have expired, so a repeat could apply the call twice.
 func Refused(results []*ballastv1.Result, err error) bool {
 	if err != nil {
-		// Members of all releases name the field, but give no reason code.
-		return errors.Is(err, client.ErrInvalid) && strings.Contains(err.Error(), "issued_at: want at most")
+		return errors.Is(err, client.ErrInvalid) && opinfo.IsFarAhead(err)
 	}
 	refused := false
 	for _, r := range results {

@@ -62,12 +62,11 @@ func TestOnlyAWrongTimeOfTheDoorIsReplaced(t *testing.T) {
 
 func TestTheTimeInACallersIDIsKept(t *testing.T) {
 	op, calls := &ballastv1.Operation{Id: client.NewID()}, 0
-	want, _ := client.IssuedAt(op.GetId())
 	_, err := send(t.Context(), fakeClocks{off: time.Hour}, []*ballastv1.Operation{op}, func() ([]*ballastv1.Result, error) {
 		calls++
 		return nil, errAhead
 	})
-	if calls != 1 || !errors.Is(err, errAhead) || op.GetIssuedAt() != want {
+	if calls != 1 || !errors.Is(err, errAhead) || op.GetIssuedAt() != 0 { // the client reads the id
 		t.Errorf("%d calls of %v end with %v", calls, op, err)
 	}
 }

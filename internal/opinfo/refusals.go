@@ -11,6 +11,9 @@ const (
 	neverOpens = "this policy could never open a top-up: its smallest charge is {asked}"
 	seeCaps    = "To see its caps: [get_budget]"
 	seeGrants  = "To see the account's grants: [list_grants]"
+
+	beyondLimits = "account {account}: insufficient funds: without its grants and what is held it has {available}, and these limits " +
+		"allow no less than {asked}. Grants do not count, because they can end"
 )
 
 var paymentNotKept = variant{when: isKind[ballastv1.Chargeback], cause: "there is no {subject} in the history that is kept"}
@@ -36,7 +39,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	},
 	ballastv1.ResultCode_RESULT_CODE_TOO_OLD: {
 		OfID: true, Cause: "operation id {id} is too old to be tried, and the outcome of earlier calls with this id is no longer known",
-		Remedy: "Check your books of record before you make this change again",
+		Remedy:   "Check your books of record before you make this change again",
+		variants: []variant{{when: isFirstCharge, once: "you know that the job was not settled in another way"}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_TOO_EARLY: {
 		Cause: "the operation is stamped more than a minute ahead of the cluster's time: check this machine's clock",
@@ -102,10 +106,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		StaffCause: "The account that received the money does not have that much available.",
 		variants: []variant{
 			{
-				when: isKind[ballastv1.SetLimits], once: "it has that much",
-				cause: "account {account}: insufficient funds: without its grants and what is held it has {available}, and these limits " +
-					"allow no less than {asked}. Grants do not count, because they can end",
+				when: sets("floor"), cause: beyondLimits, once: "it has that much",
+				remedy: "To withdraw an overdraft that is in use, follow docs/recipes/overdraft.md",
 			},
+			{when: isKind[ballastv1.SetLimits], cause: beyondLimits, once: "it has that much"},
 			{
 				when: isKind[ballastv1.Payout], remedy: "To refund a grant, use [revoke_grant]", once: "there is cash",
 				cause: "account {account}: insufficient funds: {available} can be paid out; grants, holds and the overdraft do not " +
@@ -366,6 +370,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 
 func isPlanWithoutCurrency(op *ballastv1.Operation, _ *ballastv1.Result) bool {
 	return op.GetSetAllowance() != nil && op.GetSetAllowance().GetCurrency() == ""
+}
+
+func isFirstCharge(op *ballastv1.Operation, _ *ballastv1.Result) bool {
+	return op.GetCharge() != nil && !op.GetLinked() && IsFirstAttempt(op)
 }
 
 func byStandby(_ *ballastv1.Operation, r *ballastv1.Result) bool {
