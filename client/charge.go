@@ -22,13 +22,21 @@ type Charge struct {
 	ID        string
 	Account   string
 	Reference string
+	// Hold is the id of the work's hold, or empty.
+	Hold string
+	// Code, CodeName and EventTime are those of the charge's options, or zero.
+	Code      uint32
+	CodeName  string
+	EventTime time.Time
 	// Amount is the cost, in minor units.
 	Amount int64
 	// Pending is true if the cluster has not answered. The client sends the charge again by itself.
 	Pending bool
+	// Request is set with Pending. It has the whole charge as text, for Client.RepeatCharge.
+	Request string
 	// Uncharged is the part of Amount that the cluster did not book, usually because of the debt
-	// limit. If Pending is true too, the client was closed first or is serverless, and the charge
-	// may be booked.
+	// limit. If Pending is true too, the client was closed first or is serverless. Store Request
+	// then, and repeat it.
 	Uncharged int64
 	// Err says why the charge is pending, or why something is uncharged. For a cost beyond the debt
 	// limit it matches ErrInsufficientFunds.
@@ -76,6 +84,19 @@ func (c *Client) Charge(ctx context.Context, account string, cost int64, options
 	return c.charges.withError(c.charges.firstTry(c.charges.add(ctx, record)))
 }
 
+// RepeatCharge sends the Request of a loss that had no answer, from any Go program. The job is
+// booked once, however often you repeat it. The result and the errors are those of Client.Charge.
+func (c *Client) RepeatCharge(ctx context.Context, request string) (Charge, error) {
+	record, err := parseCharge([]byte(request))
+	if err != nil {
+		return Charge{}, invalidf("request", "expected the Request of a pending Charge: %v", err)
+	}
+	if err := c.charges.checkOpen(); err != nil {
+		return Charge{}, err
+	}
+	return c.charges.withError(c.charges.firstTry(c.charges.add(ctx, record)))
+}
+
 // chargeOptions returns an operation with the options of Client.Charge. Those of a debit, such as
 // WithOverrun, are allowed too.
 func chargeOptions(account string, options []OpOption) *ballastv1.Operation {
@@ -96,7 +117,7 @@ func (c *Client) chargeNothing(ctx context.Context, record chargeRecord) Charge 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.charges.waitFor(c.config.timeout))
 	defer cancel()
 	charge := c.settle(ctx, record)
-	charge.Pending = false
+	charge.Pending, charge.Request = false, ""
 	return charge
 }
 

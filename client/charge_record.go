@@ -1,6 +1,11 @@
 package client
 
-import ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+import (
+	"encoding/json"
+	"time"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
 
 // holdState says whether a charge has a hold.
 type holdState string
@@ -41,13 +46,25 @@ func newRecord(op *ballastv1.Operation, account string, hold holdState) chargeRe
 }
 
 func (r chargeRecord) charge() Charge {
-	return Charge{ID: r.ID, Account: r.Account, Reference: r.Reference, Amount: r.Amount, RefundOf: r.RefundOf}
+	charge := Charge{
+		ID: r.ID, Account: r.Account, Amount: r.Amount, RefundOf: r.RefundOf,
+		Reference: r.Reference, Code: r.Code, CodeName: r.CodeName,
+	}
+	if r.Hold == holdMade || r.Hold == holdMaybe {
+		charge.Hold = r.ID
+	}
+	if r.EventTime != 0 {
+		charge.EventTime = time.Unix(0, r.EventTime).UTC()
+	}
+	return charge
 }
 
 // pending returns the outcome of a try that got no answer.
 func (r chargeRecord) pending(err error) Charge {
 	charge := r.charge()
 	charge.Pending, charge.Err = true, err
+	request, _ := json.Marshal(chargeFile{Version: fileVersion, chargeRecord: r}) // it has only texts and numbers
+	charge.Request = string(request)
 	return charge
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/feature"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -81,8 +82,11 @@ func shortfall(op *ballastv1.Operation, result *ballastv1.Result) error {
 	})
 }
 
-// isFinal reports whether sending an operation again would end with the same error.
-func isFinal(err error) bool { return errors.Is(err, ErrRefused) || errors.Is(err, ErrInvalid) }
+// isFinal reports whether sending a charge again would end with the same error. Each try has a new
+// time of issue, so a charge that is too early can pass later.
+func isFinal(err error) bool {
+	return errors.Is(err, ErrRefused) && !errors.Is(err, ErrTooEarly) || errors.Is(err, ErrInvalid) && !opinfo.IsFarAhead(err)
+}
 
 // isAboutOtherWork reports whether a refusal shows that the hold is not the charge's own. Work that
 // began in an outage may have reused an id.

@@ -70,7 +70,7 @@ func (c *Client) settleInSteps(ctx context.Context, record chargeRecord) Charge 
 		}
 		c.voidRefused(ctx, record)
 	default:
-		charge.Pending = true
+		return record.pending(charge.Err)
 	}
 	return charge
 }
@@ -150,9 +150,12 @@ func (s *settlement) book(ctx context.Context, id string, operation func(amount 
 			s.effect = result.GetEffect()
 			return nil
 		}
-		less, possible := lowerAmount(err, 1, amount)
-		if !possible || !errors.Is(err, ErrInsufficientFunds) || s.record.Whole || len(s.partIDs) == 0 {
+		if !errors.Is(err, ErrInsufficientFunds) || s.record.Whole || len(s.partIDs) == 0 {
 			return err
+		}
+		less, readErr := s.nextPart(ctx, op, err)
+		if less <= 0 || less >= amount {
+			return first(readErr, err)
 		}
 		s.shortfall = first(s.shortfall, err)
 		amount, id = less, s.partIDs[0]
@@ -160,11 +163,31 @@ func (s *settlement) book(ctx context.Context, id string, operation func(amount 
 	}
 }
 
-// findBooked looks up what an earlier run has booked late or in part. Once the cluster has
-// forgotten that run's refusals, its answers do not lead to that id. An entry for more than the
-// cost, a part that is not less than the cost, or one with another reference may be other work.
+// nextPart returns the amount to ask for after a lack of funds. Other spending can take all but the
+// held money, so no capture asks for less than the hold, and the last part asks for no more.
+func (s *settlement) nextPart(ctx context.Context, refused *ballastv1.Operation, lack error) (int64, error) {
+	refusal, _ := errors.AsType[*RefusedError](lack)
+	if refused.GetCaptureHold() == nil {
+		return refusal.Available, nil
+	}
+	switch hold, err := s.client.GetHold(ctx, s.record.ID); {
+	case errors.Is(err, ErrUnknownHold):
+		return refusal.Available, nil
+	case err != nil:
+		return 0, &NotDoneError{Cause: err}
+	case len(s.partIDs) == 1:
+		return hold.GetAmount(), nil
+	default:
+		return max(hold.GetAmount(), refusal.Available), nil
+	}
+}
+
+// findBooked looks up what another run has booked. That run may have had other options, or the
+// cluster has forgotten the refusals that lead to its id. An entry for more than the cost, a part
+// that is not less than the cost, or an entry with another reference may be other work.
 func (s *settlement) findBooked(ctx context.Context) error {
-	for part, id := range opid.LateCharges(s.record.ID) {
+	late, captureID := opid.LateCharges(s.record.ID), opid.OfCharge(s.record.ID, "/charge")
+	for part, id := range append(late, captureID) {
 		known, err := s.client.Operation(ctx, id)
 		if err != nil && !hasCode(err, codes.PermissionDenied) { // a denied id is of another ledger
 			return err
@@ -176,6 +199,9 @@ func (s *settlement) findBooked(ctx context.Context) error {
 		}
 		booked := e.GetAmount() + e.GetExcess()
 		fits := booked < s.record.Amount || booked == s.record.Amount && part == 0
+		if id == captureID {
+			fits = s.record.Hold != holdNone && e.GetHold() != nil && booked == s.record.Amount && e.GetUncharged() == 0
+		}
 		sameReference := cmp.Or(e.GetReference(), s.record.ID) == cmp.Or(s.record.Reference, s.record.ID)
 		if fits && spender == s.record.Account && (e.GetOverrun() && sameReference || e.GetHold().GetId() == s.record.ID) {
 			s.booked = booked

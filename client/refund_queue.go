@@ -80,10 +80,8 @@ func (q *chargeQueue) refund(ctx context.Context, p *pendingCharge) Charge {
 	case err == nil:
 		charge.Amount = result.GetAmount()
 		charge.Effect = result.GetEffect()
-	case errors.Is(err, ErrUnknownEntry):
-		charge.Pending = q.awaitsCharge(ctx, p)
-	default:
-		charge.Pending = !isFinal(err)
+	case errors.Is(err, ErrUnknownEntry) && q.awaitsCharge(ctx, p), !isFinal(err):
+		return p.pending(err)
 	}
 	return charge
 }

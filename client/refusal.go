@@ -195,6 +195,10 @@ type RefusedError struct {
 // Error says which account, what was asked and what was available. For a remembered refusal, it
 // also says how to try again.
 func (e *RefusedError) Error() string {
+	if e.chargeOption != "" && e.Code == ballastv1.ResultCode_RESULT_CODE_TOO_OLD {
+		return e.describe() + ": if the job was not settled in another way, and its history is kept, submit it alone as NewCharge with " +
+			e.chargeOption + " and WithRetryRefused()"
+	}
 	if !e.Result.GetReplayed() || opinfo.OfCode(e.Code).OfID {
 		return e.describe()
 	}
@@ -202,7 +206,7 @@ func (e *RefusedError) Error() string {
 	if e.chargeOption != "" {
 		return text + "submit the same charge as NewCharge with " + e.chargeOption + " and WithRetryRefused()"
 	}
-	return text + "use WithRetryRefused, or if a charge has booked only a part, debit the uncharged amount with a new id"
+	return text + "use WithRetryRefused"
 }
 
 // DescribeRefusal says why an operation was refused, without the advice for a Go programmer. So a

@@ -49,7 +49,7 @@ func TestARememberedRefusalSaysSo(t *testing.T) {
 	_, again := c.Debit(t.Context(), u.account, 1e9, client.ID("order"))
 	wantErr(t, again, client.ErrInsufficientFunds)
 	if added := strings.TrimPrefix(again.Error(), first.Error()); !strings.Contains(added, "earlier answer") ||
-		!strings.Contains(added, "WithRetryRefused") || !strings.Contains(added, "uncharged amount") {
+		!strings.Contains(added, "WithRetryRefused") || strings.Contains(added, "new id") {
 		t.Errorf("the first answer is %q, and the second %q", first, again)
 	}
 	_, err = c.Debit(t.Context(), u.account, 1e9, client.ID("order"), client.WithRetryRefused())

@@ -59,6 +59,7 @@ const probeTest = "^TestALongReadIsNotCutOffWhileItsMemberAnswers$"
 var outdatedDetails = strings.NewReplacer(
 	`WithPrice(1, "usd")`, `WithPrice(1, "dollar")`, // the example of a wrong currency in 0.4.0 is valid
 	`hold.ID()+"/late"`, `hold.ID()+"/charge"`, // the id of the charge of an expired hold
+	`!strings.Contains(added, "uncharged amount")`, `false`, // no message advises a debit of a write-off
 )
 
 // withoutOutdatedDetails returns the path of a copy of a released test.
