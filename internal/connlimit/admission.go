@@ -1,8 +1,10 @@
 package connlimit
 
 import (
+	"context"
 	"net"
 	"runtime"
+	"sync"
 	"time"
 )
 
@@ -28,11 +30,10 @@ func (l *Listener) EnableQueue(shed func(port, host string)) { l.shed = shed }
 
 // Accept implements net.Listener.
 func (l *Listener) Accept() (net.Conn, error) {
-	next := l.dequeue
-	if l.shed == nil {
-		next = l.receive
+	if l.shed != nil {
+		return l.dequeue()
 	}
-	c, err := next()
+	c, err := l.receive(l.Listener)
 	if err != nil {
 		return nil, err
 	}
@@ -53,13 +54,23 @@ func (l *Listener) Close() error {
 // fill keeps the kernel's backlog empty, because that backlog serves the oldest connection first,
 // and one host can fill it. fill ends when the port is closed.
 func (l *Listener) fill() {
-	c, err := l.receive()
-	for ; err == nil; c, err = l.receive() {
-		l.mu.Lock()
-		l.waiting.push(c)
-		l.mu.Unlock()
-		l.changed.Broadcast()
+	ctx, cancel := context.WithCancel(context.Background())
+	var watching sync.WaitGroup
+	watchForFloods := sync.OnceFunc(func() {
+		watching.Go(func() {
+			if err := l.divertFloods(ctx); err != nil {
+				l.logger.Info("this system cannot give hosts that flood a port a backlog of their own", "error", err)
+			}
+		})
+	})
+	c, err := l.receive(l.Listener)
+	for ; err == nil; c, err = l.receive(l.Listener) {
+		if l.enqueue(c) >= floodGrowth {
+			watchForFloods()
+		}
 	}
+	cancel()
+	watching.Wait()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for l.waiting.length > 0 {
@@ -72,8 +83,16 @@ func (l *Listener) fill() {
 	l.changed.Broadcast()
 }
 
+func (l *Listener) enqueue(c *Conn) (length int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.waiting.push(c)
+	l.changed.Broadcast()
+	return l.waiting.length
+}
+
 // dequeue waits for the next connection of the queue.
-func (l *Listener) dequeue() (*Conn, error) {
+func (l *Listener) dequeue() (net.Conn, error) {
 	l.awaitStep()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -82,6 +101,10 @@ func (l *Listener) dequeue() (*Conn, error) {
 		go l.fill()
 	}
 	for l.err == nil {
+		select {
+		case l.demand <- struct{}{}:
+		default:
+		}
 		if l.waiting.olderThan(longWait) != nil {
 			l.lastCongested = time.Now()
 		}
@@ -108,9 +131,16 @@ func (l *Listener) shedIfQueued(c *Conn) bool {
 	l.mu.Unlock()
 	if queued {
 		_ = c.Close() // nothing was sent on it
-		l.shed(l.stats.Name, c.host)
+		l.countShed(c.host)
 	}
 	return queued
+}
+
+func (l *Listener) countShed(host string) {
+	l.mu.Lock()
+	l.lastCongested = time.Now()
+	l.mu.Unlock()
+	l.shed(l.stats.Name, host)
 }
 
 // awaitStep lets heartbeats and open connections go first. Go runs goroutines in the order in which

@@ -56,6 +56,8 @@ type Listener struct {
 	shed func(port, host string)
 	// steps holds the number of steps until the next yield. Receiving the number locks it.
 	steps chan int
+	// demand gets a token whenever the server asks for a connection.
+	demand chan struct{}
 
 	mu       sync.Mutex
 	byHost   map[string]map[*Conn]struct{}
@@ -77,7 +79,7 @@ func New(on net.Listener, name string, limit int, logger hclog.Logger) *Listener
 	l := &Listener{
 		Listener: on, logger: logger, started: time.Now(), byHost: map[string]map[*Conn]struct{}{}, stats: Stats{Name: name, Limit: limit},
 		places: fair.New(fair.Limits{Size: int64(limit), Reserve: int64(limit / 4), Share: int64(share)}), share: share,
-		steps: make(chan int, 1), waiting: queue{byHost: map[string]*hostQueue{}},
+		steps: make(chan int, 1), demand: make(chan struct{}, stepsPerYield), waiting: queue{byHost: map[string]*hostQueue{}},
 	}
 	l.changed.L = &l.mu
 	l.steps <- 0
@@ -95,9 +97,9 @@ func (l *Listener) Stats() Stats {
 
 // receive returns the next connection from the kernel. If there is no room for a connection,
 // receive closes it at once, so that its caller tries another member.
-func (l *Listener) receive() (*Conn, error) {
+func (l *Listener) receive(from net.Listener) (*Conn, error) {
 	for {
-		raw, err := l.Listener.Accept()
+		raw, err := from.Accept()
 		if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
 			time.Sleep(acceptBackoff)
 			continue

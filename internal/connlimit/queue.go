@@ -60,7 +60,7 @@ func (q *queue) olderThan(age time.Duration) *Conn {
 	if q.length == 0 {
 		return nil
 	}
-	if c := q.turns.Front().Value.(*hostQueue).oldest(); c.listener.now()-c.lastCall.Load() >= int64(age) {
+	if c := q.turns.Front().Value.(*hostQueue).oldest(); c.waited() >= age {
 		return c
 	}
 	return nil
@@ -76,5 +76,8 @@ func (q *queue) last() *Conn {
 	}
 	return longest.oldest()
 }
+
+// waited returns for how long a connection has been in the queue.
+func (c *Conn) waited() time.Duration { return time.Duration(c.listener.now() - c.lastCall.Load()) }
 
 func (h *hostQueue) oldest() *Conn { return h.conns.Front().Value.(*Conn) }

@@ -100,5 +100,7 @@ func (r *Resolver) Listen(address string) (net.Listener, error) {
 		v4 := slices.IndexFunc(ips, isIPv4)
 		address = net.JoinHostPort(ips[max(v4, 0)], port)
 	}
-	return net.Listen("tcp", address)
+	var config net.ListenConfig
+	config.SetMultipathTCP(false) // package connlimit needs a socket option that only plain TCP has
+	return config.Listen(context.Background(), "tcp", address)
 }
