@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"sync"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/spare"
+	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -59,33 +61,62 @@ const (
 	// MaxLag is how many entries a caught-up member may be behind the commit index, because some
 	// are always in transit. It is 16 MiB of full proposals.
 	MaxLag = 64
+	// MaxDelay is how long after its commit a caught-up member may apply an entry. Under load, a
+	// member that keeps up can always be more than MaxLag entries behind.
+	MaxDelay = time.Second
 )
 
-// CaughtUp asks a member for its progress and returns an error if it is not caught up.
-func CaughtUp(ctx context.Context, r Raft, peers Peers, member roster.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
-	defer cancel()
-	term, commit := r.CurrentTerm(), r.CommitIndex() // read before the member is asked
-	p, err := peers.Progress(ctx, member)
-	switch {
-	case err != nil:
-		return fmt.Errorf("%s does not report its progress: %w", Name(raft.ServerID(member.ID)), err)
-	case string(p.ID) != member.ID:
-		return fmt.Errorf("%s was asked for its progress, but %s answered: the member at that address has another data directory",
-			member.ID, p.ID)
+// CaughtUp asks a member for its progress and returns an error if it is not caught up. A member
+// that lags is asked again for up to MaxDelay.
+func CaughtUp(ctx context.Context, r Raft, peers Peers, member roster.Member) (err error) {
+	for goal := range Goals(ctx, r) {
+		brief, cancel := context.WithTimeout(ctx, AskTimeout)
+		p, failure := peers.Progress(brief, member)
+		cancel()
+		switch {
+		case failure != nil:
+			return fmt.Errorf("%s does not report its progress: %w", Name(raft.ServerID(member.ID)), failure)
+		case string(p.ID) != member.ID:
+			return fmt.Errorf("%s was asked for its progress, but %s answered: the member at that address has another data directory",
+				member.ID, p.ID)
+		}
+		lag := p.Lag(goal)
+		if lag == "" {
+			return nil
+		}
+		err = errors.New(Name(p.ID) + " " + lag)
 	}
-	if lag := p.Lag(term, commit); lag != "" {
-		return errors.New(Name(p.ID) + " " + lag)
-	}
-	return nil
+	return err
 }
 
-// Lag says how a member is behind a leader's term and commit index, in words that follow the
-// member's name. It is empty if the member has caught up.
-func (p Progress) Lag(term, commit uint64) string {
-	switch {
-	case p.Term != term:
-		return fmt.Sprintf("is in term %d, the cluster in %d", p.Term, term)
+// Goal is where the leader was just before it asked a member for its progress.
+type Goal struct {
+	term, commit uint64
+	// earlier is the commit index before the first question.
+	earlier uint64
+}
+
+// Goals yields a goal for each question to members: the first at once, and the last after MaxDelay.
+func Goals(ctx context.Context, r Raft) iter.Seq[Goal] {
+	return func(yield func(Goal) bool) {
+		earlier, end := r.CommitIndex(), time.Now().Add(MaxDelay)
+		for {
+			last := !time.Now().Before(end)
+			if !yield(Goal{r.CurrentTerm(), r.CommitIndex(), earlier}) || last || wait.For(ctx, min(MaxDelay/10, time.Until(end))) != nil {
+				return
+			}
+		}
+	}
+}
+
+// Lag says how a member is behind a goal, in words that follow the member's name. It is empty if
+// the member has caught up.
+func (p Progress) Lag(goal Goal) string {
+	switch commit := goal.commit; {
+	case p.Term != goal.term:
+		return fmt.Sprintf("is in term %d, the cluster in %d", p.Term, goal.term)
+	case p.Applied >= goal.earlier:
+		return ""
 	case p.LastIndex+MaxLag < commit:
 		return fmt.Sprintf("has received the log only up to entry %d of %d", p.LastIndex, commit)
 	case p.Applied+MaxLag < commit:

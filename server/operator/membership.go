@@ -315,26 +315,23 @@ func (o *Service) replaces(id, old raft.ServerID) bool {
 // safeWithout refuses to remove a voter if writes would stop. It asks again for a moment, because
 // healthy voters may not have heard from a new leader yet.
 func (o *Service) safeWithout(c change, id raft.ServerID) *outcome.Failure {
-	for end := time.Now().Add(cluster.AskTimeout); ; {
-		err := o.voters(c).MayRemove(cluster.Name(id))
-		if err == nil {
+	var err error
+	for goal := range cluster.Goals(c.ctx, o.cfg.Raft) {
+		if err = o.voters(c, goal).MayRemove(cluster.Name(id)); err == nil {
 			return nil
 		}
-		if time.Now().After(end) || wait.For(c.ctx, cluster.AskTimeout/10) != nil {
-			return outcome.Precondition("%v: repair that first, or add another voter; --force removes %s anyway", err, cluster.Name(id))
-		}
 	}
+	return outcome.Precondition("%v: repair that first, or add another voter; --force removes %s anyway", err, cluster.Name(id))
 }
 
 // voters asks all voters how they are.
-func (o *Service) voters(c change) spare.Voters {
-	term, commit := o.cfg.Raft.CurrentTerm(), o.cfg.Raft.CommitIndex() // read before they are asked
+func (o *Service) voters(c change, goal cluster.Goal) spare.Voters {
 	own, facts := &ballastv1.StatusResponse{}, o.facts()
 	status.Show(own, &facts)
 	voters := spare.Voters{spare.VoterOf(cluster.Name(o.localID()), own)}
 	for _, a := range cluster.AskVoters(c.ctx, o.cfg.Peers, o.cfg.Store, c.configuration, o.localID()) {
 		v := a.Progress.Voter
-		v.Name, v.Problem = cluster.Name(a.Server.ID), cmp.Or(v.Problem, a.Progress.Lag(term, commit))
+		v.Name, v.Problem = cluster.Name(a.Server.ID), cmp.Or(v.Problem, a.Progress.Lag(goal))
 		if a.Err != nil {
 			v = spare.VoterOf(v.Name, nil)
 		}
