@@ -62,6 +62,7 @@ func sentinel(c *session, args []string) reply {
 
 // noMaster answers as a Sentinel that does not know the master's name. Clients then ask the next
 // one. If the master were only flagged as down, node-redis would keep asking this member.
+// Predis gives up after a null, but not after IDONTKNOW.
 func noMaster(subcommand string) reply {
 	switch subcommand {
 	case "MASTER":
@@ -69,7 +70,7 @@ func noMaster(subcommand string) reply {
 	case "MASTERS":
 		return list()
 	}
-	return reply{kind: nullListReply}
+	return failure("IDONTKNOW This member reaches no leader. Ask another member.")
 }
 
 // describeInstance returns the fields by which Sentinel describes a master or another Sentinel.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
@@ -107,12 +108,35 @@ func TestCutOffMemberSendsItsClientsOn(t *testing.T) {
 		t.Errorf("the idle connection was not closed: %s, %v", answer, err)
 	}
 	for command, want := range map[string]string{
-		"SENTINEL get-master-addr-by-name shop": "nil", "SENTINEL masters": "[]", "SENTINEL master shop": "-ERR No such master",
+		"SENTINEL get-master-addr-by-name shop": "-IDONTKNOW", "SENTINEL masters": "[]", "SENTINEL master shop": "-ERR No such master",
 	} {
 		await(t, command, func(context.Context) error { return contains(d.ask(t, address, command), want) })
 	}
 	undo()
 	d.settle()
+}
+
+func TestPredisGetsPastACutOffMember(t *testing.T) {
+	if exec.CommandContext(t.Context(), "php", "-r", `require "Predis/Autoloader.php";`).Run() != nil {
+		t.Skip("Predis is not installed (Debian: php-cli php-predis)")
+	}
+	t.Parallel()
+	d := deploy(t, testcluster.Options{})
+	d.open("ann")
+	d.cut(0)
+	await(t, "the first member names no master", func(context.Context) error {
+		return contains(d.ask(t, d.sentinels[0], "SENTINEL master shop"), "-ERR No such master")
+	})
+	await(t, "Predis pays", func(ctx context.Context) error { // the others may still be electing a leader
+		out, err := exec.CommandContext(ctx, "php", append([]string{"testdata/predis.php", d.ca, d.token}, d.sentinels...)...).CombinedOutput()
+		if err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
+	if balance := d.balance("ann"); balance != 1 {
+		t.Errorf("the balance is %d after one credit of 1", balance)
+	}
 }
 
 // ioredis writes each command by itself, which makes a TLS record of each.
