@@ -237,7 +237,7 @@ func (m *mover) checkIDsKept(ctx context.Context, r *request) error {
 		}
 		if m.servers.notes.LostData {
 			unknown = append(unknown, "Redis has lost data since the switch, and the mover does not write back the ids from before the "+
-				"switch. Restore those ids from a backup of Redis first")
+				"switch. Restore those ids from a backup of Redis first"+m.servers.adviceOnACLs())
 		}
 	}
 	if len(unknown) > 0 {

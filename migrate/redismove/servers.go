@@ -25,6 +25,8 @@ type servers struct {
 	notes           serverNotes
 	// trusted means that the primary counts as whole, whatever its marker says.
 	trusted bool
+	// noFence means that the operator may stop the writers with ACLs.
+	noFence bool
 
 	all     []*node
 	ours    []*node // those that answered the last survey and have this move's data, each once
@@ -55,7 +57,7 @@ func openServers(o Options, begun bool) (*servers, error) {
 	trusted := !begun || slices.Contains(o.Accept, riskSource)
 	s := &servers{
 		path: filepath.Join(o.Dir, "redis.json"), markerKey: redisbook.MarkerPrefix + o.Ledger, fenceID: fenceID(o.Ledger),
-		first: o.Book.Server, trusted: trusted,
+		first: o.Book.Server, trusted: trusted, noFence: o.NoFence,
 	}
 	err := load(s.path, &s.notes)
 	keys := fmt.Sprint(o.Book.Rules, cmp.Or(o.Book.Unit, redisbook.Major))
@@ -236,8 +238,8 @@ func (s *servers) adviceOnUnmarked() string {
 
 // checkMarker returns a fatal error if a server with this marker has lost data.
 func (s *servers) checkMarker(marker int64) error {
-	const advice = "The move has stopped, and Ballast keeps the balances that it has. Restore Redis. " +
-		"Once its balances are the right ones, start the mover with --accept " + riskSource
+	advice := "The move has stopped, and Ballast keeps the balances that it has. Restore Redis. " +
+		"Once its balances are the right ones, start the mover with --accept " + riskSource + s.adviceOnACLs()
 	switch {
 	case s.trusted:
 	case marker == 0:
@@ -246,6 +248,15 @@ func (s *servers) checkMarker(marker int64) error {
 		return fatalf("this Redis has come back with old data: %s is %d, but was %d. %s", s.markerKey, marker, s.notes.Marker, advice)
 	}
 	return nil
+}
+
+// adviceOnACLs names a cause of lost data that the operator can undo, as a sentence to append.
+func (s *servers) adviceOnACLs() string {
+	if !s.noFence {
+		return ""
+	}
+	return ". If Redis restarted while the user default was restricted, its append-only file may still have the data " +
+		"(docs/guides/redis-move.md#a-redis-with-other-data)"
 }
 
 // noteLostData remembers if the primary's marker shows that it has lost data since the switch.
@@ -275,7 +286,7 @@ func (s *servers) advanceMarker(ctx context.Context) error {
 	if !s.trusted {
 		args = args.Add("XX")
 	}
-	_, err := redis.DoContext(s.primary.conn, ctx, "SET", args...)
+	err := s.setMarker(ctx, args)
 	if errors.As(err, new(redis.Error)) && !s.trusted {
 		return nil
 	}
@@ -287,4 +298,21 @@ func (s *servers) advanceMarker(ctx context.Context) error {
 	s.notes.LostData = false
 	s.trusted = false
 	return nil
+}
+
+// markerScript writes twice, so that Redis stores a transaction in its append-only file. Redis 7.0
+// and 7.2 replay transactions with the rights of the user default (redis/redis#14541). If a restart
+// drops the programs' scripts for that reason, it drops the marker too.
+const markerScript = `for _ = 1, 2 do redis.call('SET', KEYS[1], unpack(ARGV)) end`
+
+// setMarker takes the arguments of SET.
+func (s *servers) setMarker(ctx context.Context, args redis.Args) error {
+	if s.noFence {
+		_, err := redis.DoContext(s.primary.conn, ctx, "EVAL", redis.Args{markerScript, 1}.Add(args...)...)
+		if !errors.As(err, new(redis.Error)) { // only going back requires the right to run scripts
+			return err
+		}
+	}
+	_, err := redis.DoContext(s.primary.conn, ctx, "SET", args...)
+	return err
 }

@@ -33,25 +33,8 @@ func TestMoveOfASharedRedis(t *testing.T) {
 		server.Do(t, "ACL SETUSER shop on nopass ~* +@all")
 	}
 	ours := strings.NewReplacer("old:6379", servers[0].Address, "replica-1:6379", servers[1].Address, "replica-2:6379", servers[2].Address)
-	blocks := recipeBlock.FindAllStringSubmatch(ours.Replace(m.guide(sharedSection)), -1)
-	if len(blocks) != 5 {
-		t.Fatalf("the recipe has %d blocks", len(blocks))
-	}
-	run := func(lines string) {
-		t.Helper()
-		out, exit := m.typed(blocks[0][1] + lines)
-		t.Logf("%s\n%s", lines, out)
-		if exit != 0 {
-			t.Fatalf("exit %d", exit)
-		}
-	}
-	createUser, runMover, _ := strings.Cut(blocks[1][1], "\n")
-	switchOver, goBack := blocks[2][1], blocks[3][1]
-
 	s := startSharedTraffic(m, fmt.Sprint("127.0.0.1:", c.port+41))
-	run(createUser)
-	m.command = "env " + strings.TrimSuffix(runMover, "&\n")
-	m.follow()
+	run, switchOver, goBack, finish := m.beginSharedRecipe(ours)
 	m.says("redis move switch --dry-run", 0, "#a-redis-with-other-data")
 	run(switchOver)
 	s.checkBalances(s.door)
@@ -63,7 +46,7 @@ func TestMoveOfASharedRedis(t *testing.T) {
 	s.checkBalances(m.primary.Address)
 	run(switchOver)
 	s.checkBalances(s.door)
-	run(blocks[4][1])
+	run(finish)
 	m.moverFinishes()
 	s.checkBalances(s.door)
 
@@ -71,6 +54,92 @@ func TestMoveOfASharedRedis(t *testing.T) {
 	m.primary.Restart(t)
 	m.primary.Do(t, "REPLICAOF NO ONE", "SET session:1 x")
 	m.answers("DECRBY balance:0 1", "NOPERM")
+}
+
+// Redis 7.0 replays the transactions and scripts in its append-only file with the rights of the
+// user default. The recipe avoids that loss, and the mover notices the loss if the recipe is not followed.
+func TestMoveOfASharedRedisThatRestarts(t *testing.T) {
+	t.Parallel()
+	const pay = `redis-cli -e -u $servers EVAL "if redis.call('SET', KEYS[2], 1, 'NX') then redis.call('INCRBY', KEYS[1], 5000) end" ` +
+		"2 balance:ann paid:17"
+	const restrictAndSave = "acl SETUSER default resetkeys '~session:*' '%R~*' && save"
+	for name, test := range map[string]func(m *move, run func(string), switchOver, goBack string){
+		"as in the recipe": func(m *move, run func(string), switchOver, goBack string) {
+			run(strings.Replace(switchOver, "ballast redis move switch", "exit; :", 1))
+			m.primary.Restart(m.t)
+			m.answers("GET balance:ann", "6000")
+			run(switchOver)
+			m.primary.Restart(m.t)
+			m.answers("DECRBY balance:ann 1", "NOPERM")
+			m.agrees()
+			m.says("debit ann 1.00", 0)
+			run(goBack)
+			m.primary.Restart(m.t)
+			run(pay)
+			m.answers("GET balance:ann", "5900")
+		},
+		"saved too early, before the switch": func(m *move, run func(string), _, _ string) {
+			run(restrictAndSave)
+			if m.losesPaymentInRestart() {
+				m.ends("append-only file")
+			}
+			m.has("ann", 6000)
+		},
+		"saved too early, after the switch": func(m *move, run func(string), _, _ string) {
+			run(restrictAndSave + " && ballast redis move switch --claim-time 1ms")
+			if m.losesPaymentInRestart() {
+				m.says("redis move accept "+m.code(), 0)
+				m.says("redis move back", 1, "Redis has lost data since the switch", "append-only file")
+				run("acl SETUSER default resetkeys '~*' && save") // the advice
+				m.primary.Restart(m.t)
+			}
+			m.answers("GET paid:17", "1")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := newMove(t, startDevWith(t, nil, oneNode), 0)
+			m.usePrimary("--appendonly", "yes")
+			m.env = append(m.env, "MOVER_PASSWORD=example")
+			m.says("ledger create usd --asset USD --scale 2", 0)
+			m.primary.Do(t, "ACL SETUSER shop on nopass ~* +@all", "MSET balance:ann 1000 session:1 x")
+			run, switchOver, goBack, _ := m.beginSharedRecipe(strings.NewReplacer(
+				" redis://replica-1:6379 redis://replica-2:6379", "", "old:6379", m.primary.Address,
+				"move run", "move run --ids 'paid:*'", "move switch", "move switch --claim-time 1ms",
+			))
+			run(pay)
+			m.agrees()
+			test(m, run, switchOver, goBack)
+		})
+	}
+}
+
+// losesPaymentInRestart restarts Redis, and reports whether this version of Redis has the fault.
+func (m *move) losesPaymentInRestart() bool {
+	m.primary.Restart(m.t)
+	return m.ask(m.primary, "GET balance:ann") != "6000"
+}
+
+// beginSharedRecipe starts the mover as the guide does. It returns the guide's other steps, and a
+// function that types a step.
+func (m *move) beginSharedRecipe(ours *strings.Replacer) (run func(lines string), switchOver, goBack, finish string) {
+	blocks := recipeBlock.FindAllStringSubmatch(ours.Replace(m.guide(sharedSection)), -1)
+	if len(blocks) != 5 {
+		m.t.Fatalf("the recipe has %d blocks", len(blocks))
+	}
+	run = func(lines string) {
+		m.t.Helper()
+		out, exit := m.typed(blocks[0][1] + lines)
+		m.t.Logf("%s\n%s", lines, out)
+		if exit != 0 {
+			m.t.Fatalf("exit %d", exit)
+		}
+	}
+	createUser, runMover, _ := strings.Cut(blocks[1][1], "\n")
+	run(createUser)
+	m.command = "env " + strings.TrimSuffix(runMover, "&\n")
+	m.follow()
+	return run, blocks[2][1], blocks[3][1], blocks[4][1]
 }
 
 func moveWithoutUserOnReplica(m *move) {

@@ -82,7 +82,11 @@ func (s *Server) await(t *testing.T) {
 	for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
 		conn, err := resptest.Dial(t.Context(), s.Address)
 		if err == nil {
-			_, err = conn.Do("PING") // any answer will do: the server may require a password
+			var answer string
+			answer, err = conn.Do("PING")
+			if strings.HasPrefix(answer, "-LOADING") { // any other answer will do: the server may require a password
+				err = fmt.Errorf("PING: %s", answer)
+			}
 			_ = conn.Close()
 		}
 		if err == nil {
