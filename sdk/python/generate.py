@@ -242,7 +242,7 @@ def files() -> dict[str, str]:
     for name, schema in SCHEMAS.items():
         if not name.startswith("Batch"):
             answers.hint(schema, name)
-    names = ["hold", "meter", "charge", "queue_refund", "charge_stats", *(m.name for m in methods)]
+    names = ["hold", "meter", "charge", "repeat_charge", "queue_refund", "charge_stats", *(m.name for m in methods)]
     imports = {
         "collections.abc": "AsyncIterator Iterator Mapping Sequence",
         "datetime": "datetime timedelta",

@@ -29,6 +29,7 @@ func eachLibrary(t *testing.T, r release, files []string, test func(t *testing.T
 			if replaced != nil {
 				expectCharges(t, root)
 				ignoreProbes(t, root)
+				expectWriteOffs(t, root)
 			}
 			test(t, root, env)
 		})
@@ -44,6 +45,14 @@ func expectCharges(t *testing.T, root string) {
 		"sdk/typescript/test/tracing.mjs":  "s/ballast captureHold/ballast createCharge/",
 		"sdk/typescript/test/types.ts":     "s/{ charge: { account/{ withdraw: { account/",
 	})
+}
+
+// expectWriteOffs removes the checks that a message advises a debit of what stays uncharged. A
+// refund of the job would not return that debit.
+func expectWriteOffs(t *testing.T, root string) {
+	t.Helper()
+	const change = "/debit the uncharged amount with a new id/d"
+	editTests(t, root, map[string]string{"sdk/python/tests/test_messages.py": change, "sdk/typescript/test/calls.mjs": change})
 }
 
 // ignoreProbes keeps the probes of a library with one URL out of what released tests count: the

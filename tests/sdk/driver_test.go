@@ -56,6 +56,9 @@ type call struct {
 	//     block without a charge. Only Python and TypeScript have these calls.
 	//   - charge: charges Amount under ID, or for a Hold. Like finish, it answers with Pending,
 	//     Uncharged and Error.
+	//   - retry: makes a new attempt of the charge ID with retry_refused.
+	//   - loss, repeat: answers with the Request of the account's last loss, and with its hold, code
+	//     and day as the Message, and repeats such a Request. Java has neither call.
 	//   - stats: answers with the client's Queued charges, with the sum that was reported as
 	//     Uncharged for the account, and with the calls for the account that the hook has Traced.
 	Call      string `json:"call"`
@@ -73,6 +76,7 @@ type call struct {
 	Code      int    `json:"code,omitempty"`
 	EventTime string `json:"event_time,omitempty"`
 	NoGrants  bool   `json:"no_grants,omitempty"`
+	Request   string `json:"request,omitempty"`
 }
 
 // Outcomes of a call. The driver takes them from the class of the error alone.
@@ -90,7 +94,7 @@ type answer struct {
 	Outcome string
 	// Error is the name of the error's class.
 	Error, Message   string
-	ID               string
+	ID, Request      string
 	Asked, Available string
 	Sequences        []uint64
 	Pending          bool

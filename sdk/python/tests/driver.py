@@ -64,6 +64,13 @@ async def make(call: str, account: str, job: str = "", **given: Any) -> dict[str
             return told(charge)
         case "charge":
             return told(await client.charge(account, given.pop("amount"), **given))
+        case "retry":
+            await client.create_charge(account, retry_refused=True, **given)
+        case "loss":
+            loss = [charge for charge in uncharged if charge.account == account][-1]
+            return {"request": loss.request, "message": f"{loss.hold} {loss.code} {loss.event_time:.10}"}
+        case "repeat":
+            return told(await client.repeat_charge(given["request"]))
         case "stats":
             return {
                 "queued": client.charge_stats().pending,

@@ -33,6 +33,7 @@ async function stream(ballast: Ballast, customer: string): Promise<Response> {
 
 export default {
   async fetch(request: Request, env: Env): Promise<Response> {
+    // In your app, add onUncharged, and store the `request` of each pending loss for repeatCharge.
     const ballast = (shared ??= new Ballast({ url: env.BALLAST_URL, token: env.BALLAST_TOKEN }));
     const { pathname, searchParams } = new URL(request.url);
     const customer = searchParams.get("customer") ?? ""; // in your app, take it from the caller's credentials

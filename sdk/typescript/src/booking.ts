@@ -1,6 +1,7 @@
 // Sends a bill as the operation `charge`. The cluster decides how much is booked, and books it once.
 import { placesOf, readAmount, roundDown } from "./amount.js";
 import { type Bill, type Booked, derivedId, isCapture, isForeign } from "./charge.js";
+import { sendWhenDue } from "./early.js";
 import { InvalidRequestError, RefusedError } from "./errors.js";
 import { HoldReservedError, InsufficientFundsError } from "./generated/refusals.js";
 import type { Routes } from "./generated/routes.js";
@@ -54,7 +55,9 @@ export class Booker {
     const cost = readAmount(bill.amount);
     // With a hold, the cluster derives the same id, which traces and errors should show.
     const names = bill.hold === "none" ? { id: bill.id } : { hold: bill.id, id: derivedId(bill.id, cost > 0n ? "/charge" : "/no-charge") };
-    const applied = await this.#routes.createCharge(bill.account, bill.amount, { ...bill.details, ...names });
+    const applied = await sendWhenDue(this.#routes, (attempt) =>
+      this.#routes.createCharge(bill.account, bill.amount, { ...bill.details, ...names, ...attempt }),
+    );
     const amount = readAmount(applied.amount);
     return { amount, error: amount < cost ? shortage(bill, applied) : undefined, applied };
   }
@@ -63,7 +66,8 @@ export class Booker {
 /** Returns the refusal that the whole cost would have got. */
 function shortage({ account, amount }: Bill, { amount: available, operation, attempt }: AppliedAmount): InsufficientFundsError {
   const asked = roundDown(amount, placesOf(available));
-  const detail = `The account ${account} could pay ${available} of ${asked}. Once there is money, debit the uncharged amount with a new id.`;
+  const advice = "The rest is written off. To collect such costs in future, raise the debt limit.";
+  const detail = `The account ${account} could pay ${available} of ${asked}. ${advice}`;
   return new InsufficientFundsError({ code: "insufficient_funds", status: 422, detail, operation, attempt, account, asked, available });
 }
 

@@ -1,7 +1,7 @@
 // A charge for delivered work: what is kept of it, and what its caller is told.
 import { placesOf, readAmount, writeAmount } from "./amount.js";
 import { hex, utf8 } from "./bytes.js";
-import { maxIdBytes } from "./encode.js";
+import { checkId, encodeBody, maxIdBytes } from "./encode.js";
 import type { BallastError } from "./errors.js";
 import type { CaptureHoldOptions, DebitOptions } from "./generated/routes.js";
 import type { Applied, AppliedAmount, Effect } from "./generated/types.js";
@@ -19,9 +19,15 @@ export interface Charge {
   /** The whole cost, including what is uncharged. */
   readonly amount: string;
   readonly reference?: string;
+  /** The id of the work's hold. */
+  readonly hold?: string;
+  readonly code?: DebitOptions["code"];
+  readonly event_time?: DebitOptions["event_time"];
+  /** If `pending` is set: the whole charge as text, for `repeatCharge`. */
+  readonly request?: string;
   /** The cluster has not answered yet. The client keeps the charge, and sends it again. */
   readonly pending: boolean;
-  /** The part of the amount that will not be booked, such as "0.00". */
+  /** The part of the amount that is not booked, such as "0.00". If a loss is `pending`, store `request`, and repeat it. */
   readonly uncharged: string;
   /** Why it is pending, or why something is uncharged. Without it, all is booked. */
   readonly error?: BallastError;
@@ -34,7 +40,10 @@ export interface Charge {
 /** For so long, a bill in a directory is left to the worker that wrote it. */
 export const adoptAfterMs = 5000;
 
-export const holdStates = ["made", "maybe", "voided", "none", "refund"] as const;
+/** The version of a bill's JSON. */
+export const version = 1;
+
+const holdStates = ["made", "maybe", "voided", "none", "refund"] as const;
 
 /** All that is needed to book a charge. It is stored as JSON, which the library for Python reads too. */
 export interface Bill {
@@ -76,9 +85,36 @@ export function bookedOutcome(bill: Bill, { amount, error, applied }: Booked): C
   return outcome(bill, { uncharged, error, ...(applied && effectOf(applied)) });
 }
 
-export function outcome({ id, account, amount, details: { reference, charge } }: Bill, how?: Partial<Charge>): Charge {
-  const refund = charge === undefined ? {} : { refundOf: charge };
-  return { id, account, amount, reference, pending: false, uncharged: writeAmount(0n, placesOf(amount)), ...refund, ...how };
+export function outcome(bill: Bill, how?: Partial<Charge>): Charge {
+  const { id, account, amount, hold } = bill;
+  const { reference, code, event_time, charge } = bill.details;
+  return {
+    id,
+    account,
+    amount,
+    reference,
+    pending: false,
+    uncharged: writeAmount(0n, placesOf(amount)),
+    ...(hold !== "none" && hold !== "refund" && { hold: id }),
+    ...(code !== undefined && { code }),
+    ...(event_time !== undefined && { event_time }),
+    ...(charge !== undefined && { refundOf: charge }),
+    ...(how?.pending && { request: JSON.stringify({ version, ...bill }) }),
+    ...how,
+  };
+}
+
+/** Reads a file's content or a charge's `request`. It throws for other text. */
+export function readBill(text: string): Bill {
+  const { version: found, ...bill } = JSON.parse(text) as Bill & { version: unknown };
+  if (found !== version) throw new Error(`it does not have version ${version}`);
+  const hasTypes = typeof bill.account === "string" && [bill.details, bill.capture].every((part) => part && typeof part === "object");
+  const isEmpty = readAmount(bill.amount) === 0n;
+  const isComplete = hasTypes && (bill.hold === "refund" ? typeof bill.details.charge === "string" : !isEmpty);
+  if (!isComplete || !holdStates.includes(bill.hold)) throw new Error("a field is wrong");
+  checkId(bill.id);
+  encodeBody(bill);
+  return bill;
 }
 
 /** Returns the part of a Charge that passes on the effect of its operation. */

@@ -1,5 +1,5 @@
 import { readAmount } from "./amount.js";
-import { type Bill, type Charge, type ChargeOptions, derivedId, foreign, outcome } from "./charge.js";
+import { type Bill, type Charge, type ChargeOptions, derivedId, foreign, outcome, readBill } from "./charge.js";
 import { checkId, newId, optionsObject } from "./encode.js";
 import { Routes } from "./generated/routes.js";
 import { type Hold, type HoldOptions, withHold } from "./hold.js";
@@ -82,6 +82,18 @@ export class Ballast extends Routes {
   async charge(account: string, cost: string, options?: ChargeOptions): Promise<Charge> {
     const bill = billOf(account, cost, optionsObject(options) ?? {});
     if (readAmount(cost) === 0n) return bill.hold === "none" ? outcome(bill) : outlastRequest(this.#queue.release(bill));
+    this.#queue.admit();
+    return this.#queue.send(this.#queue.keep(bill));
+  }
+
+  /** Sends the `request` of a loss that had no answer, as `charge` would. The job is booked only once. */
+  async repeatCharge(request: string): Promise<Charge> {
+    let bill: Bill;
+    try {
+      bill = readBill(request);
+    } catch (cause) {
+      throw new TypeError(`Expected the request of a pending charge: ${String(cause)}`, { cause });
+    }
     this.#queue.admit();
     return this.#queue.send(this.#queue.keep(bill));
   }

@@ -4,12 +4,9 @@ import { randomUUID } from "node:crypto";
 import { accessSync, constants, mkdirSync } from "node:fs";
 import { open, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { readAmount } from "./amount.js";
-import { adoptAfterMs, type Bill, type Charge, hashOf, holdStates } from "./charge.js";
-import { checkId, encodeBody } from "./encode.js";
+import { adoptAfterMs, type Bill, type Charge, hashOf, readBill, version } from "./charge.js";
 import { warn } from "./warn.js";
 
-const version = 1;
 /** Writes take turns in so many lines, so that a burst of charges cannot use up the process's open files. */
 const lines = 16;
 
@@ -61,14 +58,8 @@ export class Directory {
   }
 
   async #read(file: string): Promise<Bill> {
-    const { version: found, ...bill } = JSON.parse(await readFile(file, "utf8")) as Bill & { version: unknown };
-    if (found !== version) throw new Error(`it does not have version ${version}`);
-    const hasTypes = typeof bill.account === "string" && [bill.details, bill.capture].every((part) => part && typeof part === "object");
-    const isEmpty = readAmount(bill.amount) === 0n;
-    const isComplete = hasTypes && (bill.hold === "refund" ? typeof bill.details.charge === "string" : !isEmpty);
-    if (!isComplete || !holdStates.includes(bill.hold)) throw new Error("a field is wrong");
-    if (file !== this.#file(checkId(bill.id))) throw new Error("its name does not belong to its id");
-    encodeBody(bill);
+    const bill = readBill(await readFile(file, "utf8"));
+    if (file !== this.#file(bill.id)) throw new Error("its name does not belong to its id");
     return bill;
   }
 

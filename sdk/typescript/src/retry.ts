@@ -98,9 +98,8 @@ export class Call {
       .replace(/repeat the request with Idempotency-Attempt: \d+/, () => retry)
       .replaceAll("Idempotency-Key", "id");
     if (isRememberedRefusal(answer)) detail += " This is the earlier answer to this id.";
-    if (isRememberedRefusal(answer) && !job) {
-      if (!detail.includes("retry_refused")) detail += " To try again, call with the same id and retry_refused.";
-      detail += " If a charge has booked only a part, debit the uncharged amount with a new id instead.";
+    if (isRememberedRefusal(answer) && !job && !detail.includes("retry_refused")) {
+      detail += " To try again, call with the same id and retry_refused.";
     }
     return new Class({ ...problem, detail, operation: this.#change?.id });
   }

@@ -5,6 +5,7 @@
 // So any number of workers can book the same bill at once, and the money moves once.
 import { readAmount, readRoom } from "./amount.js";
 import { type Bill, type Booked, derivedId, isCapture } from "./charge.js";
+import { sendWhenDue } from "./early.js";
 import { BallastError, PermissionDeniedError, RefusedError, UnknownOutcomeError } from "./errors.js";
 import { HoldInPartsError, HoldMismatchError } from "./generated/refusals.js";
 import type { DebitOptions, Routes } from "./generated/routes.js";
@@ -43,7 +44,7 @@ function ignoreReleased(error: unknown): void {
 }
 
 async function takeSteps(routes: Routes, bill: Bill): Promise<Booked> {
-  type Part = { id: string; amount: string };
+  type Part = { id?: string; amount?: string; retry_refused?: true };
   const debitWith = (options: DebitOptions) => (part?: Part) =>
     routes.debit(bill.account, part?.amount ?? bill.amount, { ...bill.details, ...options, ...part, overrun: true });
   const debit = debitWith({ id: bill.id });
@@ -55,7 +56,7 @@ async function takeSteps(routes: Routes, bill: Bill): Promise<Booked> {
   let shortage: RefusedError | undefined;
   for (const parts = [...partSuffixes]; ; ) {
     try {
-      const applied = await send(part);
+      const applied = await sendWhenDue(routes, (attempt) => send({ ...part, ...attempt }));
       return { amount: readAmount(applied.amount), error: shortage, applied };
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
@@ -64,8 +65,12 @@ async function takeSteps(routes: Routes, bill: Bill): Promise<Booked> {
       } else if (error.code === "hold_expired" || (error.code === "hold_voided" && bill.hold === "maybe")) {
         send = late;
         part = shortage = undefined;
-      } else if (error.code === "insufficient_funds" && parts.length > 0 && readRoom(error.available) > 0n) {
-        part = { id: derivedId(bill.id, parts.shift()!), amount: error.available! };
+      } else if (error.code === "insufficient_funds" && parts.length > 0) {
+        // Other spending can take all but the held money, so the last part asks only for the held amount.
+        const held = send === capture ? await heldFor(routes, bill) : undefined;
+        const amount = held && (parts.length === 1 || readRoom(held) > readRoom(error.available)) ? held : error.available;
+        if (readRoom(amount) <= 0n) throw error;
+        part = { id: derivedId(bill.id, parts.shift()!), amount };
         shortage ??= error;
       } else {
         throw error;
@@ -74,10 +79,16 @@ async function takeSteps(routes: Routes, bill: Bill): Promise<Booked> {
   }
 }
 
-/** Returns what an earlier run has booked late or in part, after the cluster has forgotten that run's refusals. */
+/** Returns how much of the cost the bill's hold has set aside, unless the hold's entry has expired. */
+async function heldFor(routes: Routes, { id, amount }: Bill): Promise<string | undefined> {
+  const held = (await routes.getOperation(id)).entry?.hold?.remaining;
+  return readRoom(held) > readAmount(amount) ? amount : held;
+}
+
+/** Returns what another run has booked, if that run had other options or the cluster has forgotten its refusals. */
 async function bookedBefore(routes: Routes, bill: Bill, refusal: RefusedError): Promise<bigint> {
   if (isCapture(bill) || !["conflict", "superseded", "unknown_hold", "hold_captured"].includes(refusal.code)) return 0n;
-  for (const suffix of ["/late", ...partSuffixes]) {
+  for (const suffix of ["/late", ...partSuffixes, "/charge"]) {
     const known = await routes.getOperation(derivedId(bill.id, suffix)).catch((error: unknown) => {
       if (!(error instanceof PermissionDeniedError)) throw error; // a denied id is of another ledger
     });
@@ -85,7 +96,9 @@ async function bookedBefore(routes: Routes, bill: Bill, refusal: RefusedError): 
     const isLate = entry?.overrun && (entry.reference || bill.id) === (bill.details.reference || bill.id);
     if (entry && (isLate || entry.hold?.id === bill.id) && spenderOf(entry) === bill.account) {
       const [booked, cost] = [readRoom(entry.amount) + readRoom(entry.excess), readAmount(bill.amount)];
-      if (booked < cost || (booked === cost && suffix === "/late")) return booked; // otherwise it is another charge
+      const capturedCost = bill.hold !== "none" && entry.hold && booked === cost && readRoom(entry.uncharged) === 0n;
+      const fits = suffix === "/charge" ? capturedCost : booked < cost || (booked === cost && suffix === "/late");
+      if (fits) return booked; // otherwise it is another charge
     }
   }
   return 0n;

@@ -67,6 +67,14 @@ const calls = {
   },
   charge: async ({ account, amount, id, hold, reference, code, event_time }) =>
     told(await ballast.charge(account, amount, { id, hold, reference, code, event_time })),
+  async retry({ account, amount, id }) {
+    await ballast.createCharge(account, amount, { id, retry_refused: true });
+  },
+  async loss({ account }) {
+    const { request, hold, code, event_time } = uncharged.findLast((charge) => charge.account === account);
+    return { request, message: `${hold} ${code} ${event_time.slice(0, 10)}` };
+  },
+  repeat: async ({ request }) => told(await ballast.repeatCharge(request)),
   async stats({ account }) {
     const own = (list) => list.filter((item) => item.account === account);
     const sum = own(uncharged).reduce((sum, charge) => sum + Number(charge.uncharged), 0);

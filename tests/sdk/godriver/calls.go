@@ -16,6 +16,7 @@ type call struct {
 	Call, Job, Account, ID    string
 	Amount, Capture, Hold     string
 	Reference, Timeout, Until string
+	Request                   string
 	Overrun                   bool
 	Code                      uint32
 	NoGrants                  bool      `json:"no_grants"`
@@ -82,6 +83,14 @@ func (d *driver) do(ctx context.Context, c call, a answer) (err error) {
 		return a.charged(job.(*client.OpenHold).Charge(ctx, units(c.Amount)))
 	case "charge":
 		return a.charged(d.client.Charge(ctx, c.Account, units(c.Amount), c.options()...))
+	case "retry":
+		return d.change(ctx, client.NewCharge(c.Account, units(c.Amount), client.ID(c.ID), client.WithRetryRefused()), a)
+	case "loss":
+		last, _ := d.losses.Load(c.Account)
+		loss := last.(client.Charge)
+		a["request"], a["message"] = loss.Request, fmt.Sprintf("%s %d %s", loss.Hold, loss.Code, loss.EventTime.Format(time.DateOnly))
+	case "repeat":
+		return a.charged(d.client.RepeatCharge(ctx, c.Request))
 	case "stats":
 		a["queued"] = d.client.ChargeStats().Pending
 		a["uncharged"], a["traced"] = text(d.count(d.uncharged, c.Account, 0)), d.count(d.traced, c.Account, 0)

@@ -26,6 +26,7 @@ type answer map[string]any
 type driver struct {
 	client *client.Client
 	jobs   sync.Map // the meters and holds, by name
+	losses sync.Map // the last one of each account
 
 	mu                sync.Mutex
 	uncharged, traced map[string]int64 // by account
@@ -55,7 +56,10 @@ func main() {
 func (d *driver) options() []client.Option {
 	options := []client.Option{
 		client.WithTimeout(must(time.ParseDuration(os.Args[1] + "s"))),
-		client.WithOnUncharged(func(c client.Charge) { d.count(d.uncharged, c.Account, c.Uncharged) }),
+		client.WithOnUncharged(func(c client.Charge) {
+			d.losses.Store(c.Account, c)
+			d.count(d.uncharged, c.Account, c.Uncharged)
+		}),
 		client.WithHook(func(ctx context.Context, c client.Call, next func(context.Context) error) error {
 			d.count(d.traced, c.Account, 1)
 			return next(ctx)

@@ -6,6 +6,7 @@ from dataclasses import replace
 from decimal import ROUND_DOWN, Decimal
 
 from ._charge import Bill, Booked, Call, derived_id
+from ._early import send_when_due
 from ._errors import BallastError, InvalidRequestError, RefusedError
 from ._methods import CREATE_CHARGE, GET_ACCOUNT
 from ._refusals import InsufficientFundsError
@@ -60,7 +61,7 @@ class Booker:
         fields = bill.details | {"account": bill.account, "amount": bill.amount, "id": bill.id}
         if bill.hold != "none":  # the cluster derives the same id, which traces and errors should show
             fields |= {"hold": bill.id, "id": derived_id(bill.id, "/charge" if bill.cost else "/no-charge")}
-        applied = AppliedAmount((await self._call(CREATE_CHARGE, fields)).to_dict())
+        applied = AppliedAmount((await send_when_due(self._call, CREATE_CHARGE, fields)).to_dict())
         return Booked(applied.amount, _shortage(bill, applied) if applied.amount < bill.cost else None, applied)
 
 
@@ -68,7 +69,7 @@ def _shortage(bill: Bill, applied: AppliedAmount) -> InsufficientFundsError:
     """Returns the refusal that the whole cost would have got."""
     booked = to_text(applied.amount)
     detail = f"The account {bill.account} could pay {booked} of {bill.amount}."
-    detail += " Once there is money, debit the uncharged amount with a new id."
+    detail += " The rest is written off. To collect such costs in future, raise the debt limit."
     problem = {"code": "insufficient_funds", "status": 422, "detail": detail, "attempt": applied.attempt}
     amounts = {"account": bill.account, "asked": bill.amount, "available": booked}
     return InsufficientFundsError(problem | amounts, applied.operation)

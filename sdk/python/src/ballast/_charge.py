@@ -1,14 +1,15 @@
 """A charge for delivered work: what is kept of it, and what its caller is told."""
 
 import hashlib
+import json
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from decimal import Decimal
-from typing import Any, Literal, TypedDict
+from typing import Any, Literal, TypedDict, get_args
 
 from ._errors import BallastError
-from ._session import MAX_ID_BYTES
-from ._wire import EXACT, Fields, Route, Time
+from ._session import MAX_ID_BYTES, checked_id
+from ._wire import EXACT, Fields, Route, Time, read_amount, to_json
 from .types import AppliedAmount, Effect
 
 Call = Callable[[Route, Fields], Awaitable[Any]]
@@ -19,6 +20,9 @@ HoldState = Literal["made", "maybe", "voided", "none", "refund"]
 
 A "refund" has no hold and no account. Its details name its charge, and an amount of 0 is all that is left.
 """
+
+VERSION = 1
+"""The version of a bill's JSON."""
 
 FOREIGN: Fields = {"retry_refused": False}
 """Marks the capture of another process's hold. It is an option without effect: older libraries refuse new fields."""
@@ -56,13 +60,20 @@ class Charge:
     pending: bool = False
     """The cluster has not answered yet. The client keeps the charge, and sends it again."""
     uncharged: Decimal = Decimal(0)
-    """The part of the amount that will not be booked."""
+    """The part of the amount that is not booked. If `pending` is set too, store `request`, and repeat it."""
     error: BallastError | None = None
     """Why it is pending, or why something is uncharged."""
     refund_of: str | None = None
     """If this is from `queue_refund`: the id of the charge. `uncharged` is then 0, and `error` tells a failure."""
     effect: Effect | None = None
     """The money that goes back to the customer, if credit has returned to a plan that was downgraded or cancelled."""
+    hold: str | None = None
+    """The id of the work's hold."""
+    code: int | str | None = None
+    event_time: str | None = None
+    """As it was sent, in RFC 3339."""
+    request: str = field(default="", repr=False)
+    """If `pending` is set: the whole charge as text, for `repeat_charge`."""
 
 
 @dataclass(frozen=True)
@@ -95,7 +106,25 @@ class Bill:
 
     def outcome(self, **how: Any) -> Charge:
         about: Fields = {"amount": Decimal(self.amount), "refund_of": self.details.get("charge")} | how
-        return Charge(self.id, self.account, reference=self.details.get("reference"), **about)
+        about |= {name: self.details.get(name) for name in ("reference", "code", "event_time")}
+        if how.get("pending"):
+            about["request"] = to_json({"version": VERSION} | vars(self))
+        return Charge(self.id, self.account, hold=None if self.hold in ("none", "refund") else self.id, **about)
+
+
+def read_bill(text: str | bytes) -> Bill:
+    """Reads a file's content or a charge's `request`. It raises a ValueError or a TypeError for other text."""
+    fields = dict(json.loads(text))
+    if fields.pop("version", None) != VERSION:
+        raise ValueError(f"it does not have version {VERSION}")
+    bill = Bill(**fields)
+    has_types = [type(part) for part in (bill.id, bill.account, bill.details, bill.capture)] == [str, str, dict, dict]
+    is_refund = has_types and bill.hold == "refund" and isinstance(bill.details.get("charge"), str)
+    is_charge = has_types and bill.hold != "refund" and bill.hold in get_args(HoldState)
+    if not ((read_amount(bill.amount) and is_charge) or is_refund):
+        raise ValueError("a field is wrong")
+    checked_id(bill.id)
+    return bill
 
 
 @dataclass(frozen=True)

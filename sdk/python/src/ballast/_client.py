@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from . import _background
 from ._caller import Client, Connections
-from ._charge import FOREIGN, Bill, Charge, ChargeOptions, derived_id
+from ._charge import FOREIGN, Bill, Charge, ChargeOptions, derived_id, read_bill
 from ._hold import AsyncHold, Hold
 from ._loop import run, run_or_send
 from ._meter import AsyncMeter, Meter, MeterOptions
@@ -115,6 +115,13 @@ def _bill(account: str, cost: Amount, options: ChargeOptions) -> Bill:
     return Bill(hold, to_text(account), amount, "maybe", details, capture)
 
 
+def _repeat(request: str) -> Bill:
+    try:
+        return read_bill(request)
+    except (ValueError, TypeError) as error:
+        raise ValueError(f"Expected the `request` of a pending charge: {error}") from error
+
+
 def _refund(charge: str, options: QueueRefundOptions) -> Bill:
     if unknown := options.keys() - QueueRefundOptions.__annotations__.keys():
         raise TypeError(f"A queued refund has no option {min(unknown)}. It has: amount, id, reference, code.")
@@ -148,6 +155,11 @@ class Ballast(_Charging, Methods):
         If `max_pending` charges are pending, it raises an UnavailableError, and the charge is not kept.
         """
         bill = _bill(account, cost, options)
+        return run_or_send(self._charge(bill), bill.id) or bill.outcome(pending=True)
+
+    def repeat_charge(self, request: str) -> Charge:
+        """Sends the `request` of a loss that had no answer, as `charge` would. The job is booked only once."""
+        bill = _repeat(request)
         return run_or_send(self._charge(bill), bill.id) or bill.outcome(pending=True)
 
     def queue_refund(self, charge: str, **options: Unpack[QueueRefundOptions]) -> Charge:
@@ -187,6 +199,10 @@ class AsyncBallast(_Charging, AsyncMethods):
     async def charge(self, account: str, cost: Amount, **options: Unpack[ChargeOptions]) -> Charge:
         """Charges for delivered work, and ends its `hold` if you name one. See Ballast.charge."""
         return await self._charge(_bill(account, cost, options))
+
+    async def repeat_charge(self, request: str) -> Charge:
+        """Sends the `request` of a loss that had no answer. See Ballast.repeat_charge."""
+        return await self._charge(_repeat(request))
 
     async def queue_refund(self, charge: str, **options: Unpack[QueueRefundOptions]) -> Charge:
         """Refunds a charge, and keeps the refund through an outage. See Ballast.queue_refund."""

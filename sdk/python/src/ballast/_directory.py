@@ -5,23 +5,19 @@ It makes no hard links, because some volumes have none, such as Azure Files and 
 
 import errno
 import hashlib
-import json
 import os
 import sys
 import tempfile
 import time
-import typing
 from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 
 from ._background import log
-from ._charge import Bill, Charge, HoldState
-from ._session import checked_id
-from ._wire import Fields, read_amount, to_json, to_text
+from ._charge import VERSION, Bill, Charge, read_bill
+from ._wire import Fields, to_json, to_text
 
-VERSION = 1
 ADOPT_AFTER = 5.0
 """For so many seconds, a bill is left to the worker that wrote it."""
 
@@ -71,16 +67,8 @@ class Directory:
         return self._path / f"{hashlib.sha256(id.encode()).hexdigest()[:32]}.charge"
 
     def _read(self, file: Path) -> Bill:
-        fields = dict(json.loads(file.read_bytes()))
-        if fields.pop("version", None) != VERSION:
-            raise ValueError(f"it does not have version {VERSION}")
-        bill = Bill(**fields)
-        has_types = [type(part) for part in (bill.account, bill.details, bill.capture)] == [str, dict, dict]
-        is_refund = has_types and bill.hold == "refund" and isinstance(bill.details.get("charge"), str)
-        is_charge = has_types and bill.hold != "refund" and bill.hold in typing.get_args(HoldState)
-        if not ((read_amount(bill.amount) and is_charge) or is_refund):
-            raise ValueError("a field is wrong")
-        if file != self._file(checked_id(bill.id)):
+        bill = read_bill(file.read_bytes())
+        if file != self._file(bill.id):
             raise ValueError("its name does not belong to its id")
         return bill
 

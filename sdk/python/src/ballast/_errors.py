@@ -37,7 +37,6 @@ def as_remembered(problem: dict[str, Any]) -> dict[str, Any]:
     detail = problem.get("detail", "") + _EARLIER_ANSWER
     if "Idempotency-Attempt" not in detail:
         detail += " To try again, call with the same id and retry_refused=True."
-    detail += " If a charge has booked only a part, debit the uncharged amount with a new id instead."
     return problem | {"detail": detail}
 
 

@@ -63,6 +63,7 @@ __all__ = [
     "queue_refund",
     "refund",
     "rename_code",
+    "repeat_charge",
     "reverse",
     "revoke_grant",
     "set_allowance",
@@ -84,6 +85,7 @@ __all__ = [
 hold = default.hold
 meter = default.meter
 charge = default.charge
+repeat_charge = default.repeat_charge
 queue_refund = default.queue_refund
 charge_stats = default.charge_stats
 create_ledger = default.create_ledger

@@ -9,6 +9,7 @@ from contextlib import suppress
 from decimal import Decimal
 
 from ._charge import Bill, Booked, Call, derived_id
+from ._early import send_when_due
 from ._errors import BallastError, PermissionDeniedError, RefusedError, UnknownOutcomeError
 from ._methods import CAPTURE_HOLD, DEBIT, GET_OPERATION, VOID_HOLD
 from ._refusals import HoldExpiredError, HoldInPartsError, HoldMismatchError, HoldVoidedError, UnknownHoldError
@@ -52,18 +53,29 @@ async def _take_steps(call: Call, bill: Bill) -> Booked:
     parts, shortage = list(PARTS), None
     while True:
         try:
-            applied = await call(CAPTURE_HOLD if "hold" in fields else DEBIT, dict(fields))
+            applied = await send_when_due(call, CAPTURE_HOLD if "hold" in fields else DEBIT, fields)
             return Booked(applied.amount, shortage, applied)
         except RefusedError as refusal:
             if refusal.code == "conflict" and fields is debit and bill.hold == "maybe":
                 fields = capture if await _has_hold(call, bill) else late
             elif refusal.code == "hold_expired" or (refusal.code == "hold_voided" and bill.hold == "maybe"):
                 fields, shortage = late, None
-            elif refusal.code == "insufficient_funds" and parts and (refusal.available or 0) > 0:
-                fields = fields | {"amount": refusal.available, "id": derived_id(bill.id, parts.pop(0))}
+            elif refusal.code == "insufficient_funds" and parts:
+                # Other spending can take all but the held money, so the last part asks only for the held amount.
+                held = await _held(call, bill) if "hold" in fields else Decimal(0)
+                amount = held if held and len(parts) == 1 else max(held, refusal.available or Decimal(0))
+                if not amount:
+                    raise
+                fields = fields | {"amount": amount, "id": derived_id(bill.id, parts.pop(0))}
                 shortage = shortage or refusal
             else:
                 raise
+
+
+async def _held(call: Call, bill: Bill) -> Decimal:
+    """Returns how much of the cost the bill's hold has set aside, or 0 if the hold's entry has expired."""
+    entry: Entry | None = (await call(GET_OPERATION, {"id": bill.id})).entry
+    return min(entry.hold.remaining, bill.cost) if entry and entry.hold else Decimal(0)
 
 
 async def _has_hold(call: Call, bill: Bill) -> bool:
@@ -85,17 +97,21 @@ def _spender(entry: Entry) -> str | None:
 
 
 async def _booked_before(call: Call, bill: Bill, refusal: RefusedError) -> Decimal:
-    """Returns what an earlier run has booked late or in part, after the cluster has forgotten that run's refusals."""
+    """Returns what another run has booked, if that run had other options or the cluster has forgotten its refusals."""
     if bill.is_capture or refusal.code not in ("conflict", "superseded", "unknown_hold", "hold_captured"):
         return Decimal(0)
     reference = bill.details.get("reference") or bill.id
-    for suffix in ("/late", *PARTS):
+    for suffix in ("/late", *PARTS, "/charge"):
         with suppress(PermissionDeniedError):  # the id is of another ledger
             entry: Entry | None = (await call(GET_OPERATION, {"id": derived_id(bill.id, suffix)})).entry
             is_late = entry and entry.overrun and (entry.reference or bill.id) == reference
             is_charge = is_late or (entry and entry.hold and entry.hold.id == bill.id)
             if entry and is_charge and _spender(entry) == bill.account:
                 booked = EXACT.add(entry.amount, entry.excess)
-                if booked < bill.cost or (booked == bill.cost and suffix == "/late"):  # otherwise it is another charge
+                if suffix == "/charge":
+                    fits = bill.hold != "none" and bool(entry.hold) and booked == bill.cost and not entry.uncharged
+                else:
+                    fits = booked < bill.cost or (booked == bill.cost and suffix == "/late")
+                if fits:  # otherwise it is another charge
                     return booked
     return Decimal(0)
