@@ -76,12 +76,7 @@ func (r *Run) checkTrust(context.Context) error {
 		if own := certificatesIn(h.source, certificateFile); len(own) > 0 && own[0].VerifyHostname(h.source.Folder.Host) != nil {
 			return fmt.Errorf("%s/%s does not name its host: issue it with --host %s", h.name, certificateFile, h.source.Folder.Host)
 		}
-		const key = "http_tls_certificate"
-		web := certificatesIn(h.source, filepath.Join(clusterplan.FilesFolder, filepath.Base(h.source.Config()[key])))
-		if h.HasData && h.Installed.Config()[key] == "" && len(web) > 0 && web[0].VerifyHostname(h.source.Folder.Host) == nil {
-			r.Say(fmt.Sprintf("warning: %s names %s, so HTTP callers of that host will fail if they trust only ca.crt. "+
-				"First give them the new authority, or use a certificate for another name", key, h.source.Folder.Host))
-		}
+		r.warnOfHTTPCertificate(h)
 	}
 	for owner, chain := range chains {
 		for peer, roots := range authorities {
@@ -92,6 +87,24 @@ func (r *Run) checkTrust(context.Context) error {
 		}
 	}
 	return nil
+}
+
+// warnOfHTTPCertificate names the hosts at which callers will begin to get the certificate for
+// browsers, instead of the member's certificate.
+func (r *Run) warnOfHTTPCertificate(h *host) {
+	const key = "http_tls_certificate"
+	covers := func(s hostinstall.Source, file, name string) bool {
+		chain := certificatesIn(s, file)
+		return len(chain) > 0 && chain[0].VerifyHostname(name) == nil
+	}
+	web := filepath.Join(clusterplan.FilesFolder, filepath.Base(h.source.Config()[key]))
+	for _, name := range append([]string{h.source.Folder.Host}, r.Plan.SharedHosts...) {
+		isNew := h.HasData && (h.Installed.Config()[key] == "" || !covers(h.Installed, certificateFile, name))
+		if isNew && covers(h.source, web, name) {
+			r.Say(fmt.Sprintf("warning: %s on %s names %s, so HTTP callers and proxies that use this name will fail if they trust only ca.crt. "+
+				"First give them the new authority, or use a certificate for another name", key, h.name, name))
+		}
+	}
 }
 
 // trusts checks only the issuer, because a run also renews expired certificates.

@@ -200,6 +200,20 @@ func TestAnAuthorityIsReplacedOnlyInSteps(t *testing.T) {
 	)
 }
 
+func TestANewSharedHost(t *testing.T) {
+	shared := func(w *world) {
+		must(w.t, failure(clusterplan.Write(clusterplan.Options{Out: w.dir, Now: time.Now(), SharedHosts: []string{"ballast.example.com"}})))
+	}
+	tell(t, story{name: "needs no restart", given: shared, events: "2 reload; 3 reload; 1 reload"}, story{
+		name: "in the HTTP certificate", events: "2 start; 3 start; n-2 leads; 1 start", says: "on n-2 names ballast.example.com",
+		given: func(w *world) {
+			shared(w)
+			w.write("files/http.crt", w.read("n-1/member.crt"))
+			w.share("http_tls_certificate = '/etc/ballast/files/http.crt'")
+		},
+	})
+}
+
 func TestAnHTTPCertificateForAMembersNameCausesAWarning(t *testing.T) {
 	tell(t, story{
 		name: "once", events: "2 start; 3 start; n-2 leads; 1 start", says: "trust only ca.crt",

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
@@ -101,6 +102,55 @@ func (w *writer) renew(trusted, certificate, key string) error {
 		return fmt.Errorf("%s: %w", certificate, err)
 	}
 	w.Changed = true
+	return pki.Replace(certificate, pair)
+}
+
+// addSharedHosts puts names into all members' certificates, and only then into the plan.
+func (w *writer) addSharedHosts(hosts []string) error {
+	for _, number := range w.Numbers {
+		if err := w.addNames(w.MemberName(number), hosts); err != nil {
+			return err
+		}
+	}
+	for _, host := range hosts {
+		if !in(w.SharedHosts...)(host) {
+			w.SharedHosts = append(w.SharedHosts, host)
+		}
+	}
+	return nil
+}
+
+// addNames issues a member's certificate again if it lacks one of the hosts. The certificate keeps
+// its key and its other names.
+func (w *writer) addNames(member string, hosts []string) error {
+	certificate, key := pki.Paths(w.path(member), "member")
+	old, err := readCertificates(certificate)
+	if err != nil {
+		return err
+	}
+	missing := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return old[0].VerifyHostname(host) == nil })
+	if len(missing) == 0 {
+		return nil
+	}
+	a, err := w.signer(certificate)
+	if err != nil {
+		return err
+	}
+	if old[0].CheckSignatureFrom(a.Certificate()) != nil {
+		return fmt.Errorf("%s lacks the name %s, and the plan's certificate authority did not issue it: add the name with the authority "+
+			"that did, or finish replacing that authority (docs/operating/security.md)", certificate, missing[0])
+	}
+	pair, err := pki.Read(certificate, key)
+	if err != nil {
+		return err
+	}
+	identity := tlsauth.Identity{Cluster: w.ClusterID, Role: tlsauth.Member, Name: member}
+	request := pki.Request{Identity: identity, Hosts: append(pki.Hosts(old[0]), missing...), Life: pki.DefaultLife}
+	if pair.Certificate, err = a.Reissue(request, pair.Key, w.now); err != nil {
+		return fmt.Errorf("%s: %w", certificate, err)
+	}
+	w.Changed = true
+	w.note("%s has a new certificate for %s", member, strings.Join(request.Hosts, ", "))
 	return pki.Replace(certificate, pair)
 }
 

@@ -11,8 +11,8 @@
 //
 // A second run adds missing files, renews old certificates, and follows changes of the workers. It
 // never replaces a signing secret, an operator's own setting, or a key that is not withdrawn. Hosts
-// can be added, replaced and left out. If an interruption left a key without its certificate, the
-// next run names the file.
+// can be added, replaced and left out, and shared hosts can be added. If an interruption left a key
+// without its certificate, the next run names the file.
 package clusterplan
 
 import (
@@ -59,6 +59,7 @@ type Options struct {
 	// Hosts are the host names or addresses of the members, one for each.
 	Hosts []string
 	// SharedHosts are further names in every member's certificate, such as that of a load balancer.
+	// They are added to the names of an existing plan, which callers may still use.
 	SharedHosts []string
 	// Out is the directory of the plan.
 	Out string
@@ -195,6 +196,9 @@ func Write(o Options) (Result, error) {
 	if err := w.folders(workers); err != nil {
 		return Result{}, err
 	}
+	if err := w.addSharedHosts(o.SharedHosts); err != nil {
+		return Result{}, err
+	}
 	w.recordHolders()
 	w.Exposed, w.Successions = w.exposed(), w.successions()
 	err = w.putJSON(planFile, w.Plan)
@@ -236,9 +240,6 @@ func (o *Options) inherit() error {
 	if o.Hosts == nil {
 		o.Hosts = p.Hosts
 	}
-	if o.SharedHosts == nil {
-		o.SharedHosts = p.SharedHosts
-	}
 	o.InPlace = o.InPlace || p.InPlace
 	return err
 }
@@ -247,8 +248,6 @@ func (o Options) check() error {
 	if err := tlsauth.CheckName(o.Name + "-1"); err != nil {
 		return fmt.Errorf("name: %w", err)
 	}
-	// Check this before writing anything. Certificates are never replaced, so a wrong shared host
-	// could not be corrected later.
 	for _, host := range o.SharedHosts {
 		if err := pki.CheckHost(host); err != nil {
 			return fmt.Errorf("shared host: %w", err)
@@ -289,9 +288,6 @@ func (o Options) plan() (Plan, error) {
 	case p.Name != o.Name || !o.repeated && !slices.ContainsFunc(o.Hosts, in(p.Hosts...)) || p.InPlace != o.InPlace:
 		return p, fmt.Errorf("%s is the plan of %s on %q, but you asked for %s on %q: name another directory. To change the existing plan, "+
 			"leave out --name and --in-place", path, p.Name, p.Hosts, o.Name, o.Hosts)
-	case !slices.Equal(p.SharedHosts, o.SharedHosts):
-		return p, fmt.Errorf("%s: the plan has the shared hosts %q, not %q: name another directory, or issue new certificates with "+
-			"ballast certs issue", path, p.SharedHosts, o.SharedHosts)
 	}
 	return p, nil
 }

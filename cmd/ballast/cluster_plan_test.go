@@ -33,8 +33,10 @@ func TestPlanPutsASharedHostIntoEveryCertificate(t *testing.T) {
 	if got := shown(t, s.done("certs", "show", out+"/n-3/member.crt", "-o", "json")).Hosts; strings.Join(got, " ") != "c ballast.example.com" {
 		t.Errorf("the new host has the names %q", got)
 	}
-	if r := s.run(append(plan, "--shared-host", "other.example.com")...); r.code == cli.ExitDone || !strings.Contains(r.err, "shared hosts") {
-		t.Errorf("the same plan with another shared host: exit %d, %s", r.code, r.err)
+	s.done("cluster", "plan", "--shared-host", "lb", "--out", out)
+	got := shown(t, s.done("certs", "show", out+"/n-1/member.crt", "-o", "json")).Hosts
+	if strings.Join(got, " ") != "a ballast.example.com lb" {
+		t.Errorf("after another shared host, a member has the names %q", got)
 	}
 }
 

@@ -11,9 +11,17 @@ import (
 // TestCommandsWhereOperatorsAre uses a new shell, a host, and a workstation behind a balancer.
 func TestCommandsWhereOperatorsAre(t *testing.T) {
 	l := openWithSSH(t)
-	l.succeeds(planByName+" --shared-host d.example; "+apply+withPackage+asNew, "no-backup")
+	l.succeeds(planByName+"; "+apply+withPackage+asNew, "no-backup")
 	c := l.planned()
 	l.prepareAccounts(c)
+	load := l.start(c)
+	before := l.processes()
+	l.succeeds("ballast cluster plan --shared-host d.example; "+apply, "reload")
+	load.goesOn("the members got the balancer's name")
+	load.end(false)
+	if after := l.processes(); after != before {
+		t.Errorf("a new name has restarted members: their processes were %s, and are %s", before, after)
+	}
 	for _, command := range []string{"ballast status", "ballast cluster doctor"} {
 		for _, out := range []string{l.work(command + " || true"), l.on(l.hosts[0], "%s || true", command)} {
 			if !strings.Contains(out, "operator/env") || strings.Contains(out, "quorum-lost") {
