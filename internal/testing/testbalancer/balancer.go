@@ -37,34 +37,37 @@ type Options struct {
 	Configs, Dir string
 	// Members get their turns in this order.
 	Members []*testcluster.Member
+	// Edits are further replacements in the file, as pairs of the old and the new text.
+	Edits []string
 }
 
 // Balancer is a running load balancer. Close it.
 type Balancer struct {
-	// ClientAddress is for gRPC.
-	ClientAddress, HTTPAddress string
+	// ClientAddress is for gRPC. Only HAProxy listens at RedisAddress.
+	ClientAddress, HTTPAddress, RedisAddress string
 
 	stops []func()
 }
 
 // Start returns a balancer that listens. If its program is missing, the error is exec.ErrNotFound.
 func Start(ctx context.Context, o Options) (*Balancer, error) {
-	port, err := childproc.FreePorts(2)
+	port, err := childproc.FreePorts(3)
 	if err != nil {
 		return nil, err
 	}
 	b := &Balancer{ClientAddress: fmt.Sprint("127.0.0.1:", port), HTTPAddress: fmt.Sprint("127.0.0.1:", port+1)}
+	b.RedisAddress = fmt.Sprint("127.0.0.1:", port+2)
 	pidFile, files := filepath.Join(o.Dir, "pid"), o.Members[0].TLS
 	switch o.Kind {
 	case Nginx:
 		const temp = "client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;"
 		err = b.run(ctx, o, "nginx.conf", []string{"-e", "stderr", "-g", "daemon off; master_process off; user root; pid " + pidFile + ";", "-c"},
-			"/etc/nginx/ballast/ca.crt", files.CA,
+			"/etc/nginx/ballast/ca.crt", files.CA, "/var/log/nginx/error.log", "stderr",
 			"/etc/nginx/ballast/balancer.crt", files.Certificate, "/etc/nginx/ballast/balancer.key", files.Key,
 			"\nhttp {", "\nhttp {"+strings.ReplaceAll(temp, " t;", " "+filepath.Join(o.Dir, "temp")+";"))
 	case HAProxy:
 		err = b.run(ctx, o, "haproxy.cfg", []string{"-db", "-n", "400", "-f"},
-			"/etc/haproxy/ballast/ca.crt", files.CA, "user haproxy", "", "group haproxy", "")
+			"/etc/haproxy/ballast/ca.crt", files.CA, "user haproxy", "", "group haproxy", "", "*:7441", b.RedisAddress)
 	default:
 		err = errors.Join(
 			b.relay(ctx, b.ClientAddress, func(turn int) string { return o.Members[turn%len(o.Members)].ClientAddress }),
@@ -90,7 +93,11 @@ func (b *Balancer) run(ctx context.Context, o Options, file string, args []strin
 	for i, m := range o.Members {
 		host := fmt.Sprint("10.77.0.", i+1)
 		replacements = append(replacements, host+":7401", m.ClientAddress, host+":7431", m.HTTPAddress)
+		if o.Kind == HAProxy {
+			replacements = append(replacements, host+":7421", m.OperatorAddress, host+":7441", m.RedisAddress)
+		}
 	}
+	replacements = append(replacements, o.Edits...)
 	config := string(shipped)
 	for i := 0; i < len(replacements); i += 2 {
 		if !strings.Contains(config, replacements[i]) { // the balancer must not call an example's address
