@@ -20,31 +20,35 @@ import (
 //go:embed wrk.lua
 var wrkScript []byte
 
-// wrkHandshakes is the time that wrk gets for its TLS handshakes, before the warm-up.
+// wrkHandshakes is the time that wrk gets to connect, before it sends the first request.
 const wrkHandshakes = 2 * time.Second
 
 // wrk sends credits to an address. It counts in whole seconds, so times are rounded up. One run
-// covers the warm-up too, so that the rate includes no handshakes. The latencies are those of
-// the whole run.
+// covers the handshakes and the warm-up too. The latencies include the warm-up, but no request
+// waits behind a handshake.
 func wrk(access driver.Access, address string) caller {
 	return func(ctx context.Context, t *driver.Turn, config workload.Config) (workload.Result, error) {
 		script := filepath.Join(t.Dir, "wrk.lua")
 		if err := os.WriteFile(script, wrkScript, 0o600); err != nil {
 			return workload.Result{}, err
 		}
-		if access.TLS != nil {
-			config.Warmup += t.Scaled(wrkHandshakes)
-		}
+		handshakes := t.Scaled(wrkHandshakes)
+		config.Warmup += handshakes
 		if t.Smoke { // on a busy machine, some of many handshakes would time out
 			config.Callers = 4
 		}
 		seconds := strconv.Itoa(int((config.Warmup + config.Duration + time.Second - 1) / time.Second))
 		cmd := exec.CommandContext(ctx, "wrk", "-t1", "-c"+strconv.Itoa(config.Callers), "-d"+seconds, "--timeout", "20", "-s", script,
-			access.URL(address), "--", strconv.Itoa(config.Accounts), strconv.Itoa(rand.N(1<<12)), fmt.Sprint(config.Warmup.Milliseconds()))
+			access.URL(address), "--", strconv.Itoa(config.Accounts), strconv.Itoa(rand.N(1<<12)), fmt.Sprint(config.Warmup.Milliseconds()),
+			fmt.Sprint(handshakes.Milliseconds()))
 		cmd.Env = append(cmd.Environ(), access.Env()...)
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			return workload.Result{}, fmt.Errorf("wrk: %w: %s", err, out)
+		}
+		if !t.Smoke && !strings.Contains(string(out), fmt.Sprintln("CONNECTED", config.Callers)) {
+			summary, _, _ := strings.Cut(string(out), "RESULT")
+			return workload.Result{}, fmt.Errorf("wrk did not open its %d connections within %v: %s", config.Callers, handshakes, summary)
 		}
 		return readWrk(config, string(out))
 	}

@@ -2,7 +2,7 @@
 local ffi = require("ffi")
 ffi.cdef("typedef struct { long seconds, microseconds; } timeval; int gettimeofday(timeval *, void *);")
 local now = ffi.new("timeval")
-local accounts, run, count, form, warm_at, worker
+local accounts, run, count, form, start_at, warm_at, worker
 
 local function milliseconds()
   ffi.C.gettimeofday(now, nil)
@@ -15,14 +15,26 @@ end
 
 function init(args)
   accounts, run, count = tonumber(args[1]), tonumber(args[2]), 0
-  -- done reads these two globals. measured counts the requests after the warm-up, each of which follows an answer.
+  -- done reads these three globals. measured counts the requests after the warm-up, each of which follows an answer.
   warmup, measured = tonumber(args[3]), 0
+  connected = 0
+  start_at = milliseconds() + tonumber(args[4])
   warm_at = milliseconds() + warmup
   local token = os.getenv("BALLAST_TOKEN")
   local body = '{"account": "b%07d", "amount": "0.01"}'
   form = "POST /v1/credits HTTP/1.1\r\nHost: " .. wrk.headers["Host"] .. "\r\nContent-Type: application/json\r\n" ..
     (token ~= "" and "Authorization: Bearer " .. token .. "\r\n" or "") ..
     "Idempotency-Key: %08x-%04x-7000-8%03x-%012x\r\nContent-Length: " .. #body:format(0) .. "\r\n\r\n" .. body
+end
+
+-- wrk calls delay before each request. A connection's first request waits until the others have had time to connect.
+function delay()
+  local left = start_at - milliseconds()
+  if left <= 0 then
+    return 0
+  end
+  connected = connected + 1
+  return left + 1
 end
 
 function request()
@@ -38,6 +50,7 @@ function done(summary, latency)
   local e = summary.errors
   local calls = math.min(worker:get("measured"), summary.requests)
   local elapsed = summary.duration - 1000 * worker:get("warmup")
+  print("CONNECTED " .. worker:get("connected"))
   print(("RESULT %d %d %d %d"):format(calls, e.connect + e.read + e.write + e.status + e.timeout, elapsed, latency.max))
   for permille = 1, 1000 do
     print(latency:percentile((permille - 0.5) / 10))
