@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/tools/bench/failover"
 	"github.com/ballastdb/ballast/tools/bench/kinds"
 	"github.com/ballastdb/ballast/tools/bench/outgrown"
+	"github.com/ballastdb/ballast/tools/bench/overload"
 	"github.com/ballastdb/ballast/tools/bench/prepaid"
 	"github.com/ballastdb/ballast/tools/bench/storage"
 	"github.com/ballastdb/ballast/tools/bench/tails"
@@ -45,6 +46,7 @@ func command() *cobra.Command {
 		failover.SickLeader(),
 		kinds.Command(),
 		outgrown.Command(),
+		overload.Command(),
 		prepaid.Charges(),
 		prepaid.Rates(),
 		prepaid.Reports(),

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/xml"
 	"errors"
 	"os"
 	"os/exec"
@@ -82,12 +83,24 @@ func TestTailsLeaveATable(t *testing.T) {
 	}
 }
 
+func TestOverloadLeavesAPlot(t *testing.T) {
+	results := smoke(t, "overload limited-pool go go-redis --beside redis --cpus 0 --loads 0.5,1 --duration 200ms --deadline 10s --stop 100ms",
+		"| capacity, calls a second | # | # |", "| elections | ", "5 s after a stop of 100ms, % | # | # |")
+	var plot struct {
+		Points []struct{} `xml:"g>circle"`
+	}
+	text, err := os.ReadFile(filepath.Join(results, "overload.svg"))
+	if err := errors.Join(err, xml.Unmarshal(text, &plot)); err != nil || len(plot.Points) != 4*2 {
+		t.Errorf("want a point for each caller, subject and load: %v\n%s", err, text)
+	}
+}
+
 func TestWrongFlagsAreNamed(t *testing.T) {
 	for _, line := range []string{
 		"kinds --rounds 0", "tails --rate 0", "tails --rate most", "tails --beside etcd", "tails --steady -1s",
 		"snapshots --accounts 0", "history --debits 5", "failover --callers cobol",
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
-		"storm --ballastd go --ballastd go",
+		"storm --ballastd go --ballastd go", "overload --loads 0", "overload --libraries old=.",
 	} {
 		args := strings.Fields(line)
 		report, _, err := run(t, args...)

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
 	"github.com/ballastdb/ballast/tools/bench/driver"
@@ -31,8 +30,8 @@ type diskReads struct{ count, bytes float64 }
 // newCgroup makes a cgroup, which is removed at the end of the run.
 func newCgroup(r *driver.Run) (g *cgroup, err error) {
 	g = &cgroup{}
-	if g.memory, err = newFolder(r, "memory"); err == nil {
-		g.blkio, err = newFolder(r, "blkio")
+	if g.memory, err = r.NewCgroup("memory"); err == nil {
+		g.blkio, err = r.NewCgroup("blkio")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoCgroups, err)
@@ -41,25 +40,6 @@ func newCgroup(r *driver.Run) (g *cgroup, err error) {
 		return nil, fmt.Errorf("%w, and a --dir on a disk: %w", ErrNoCgroups, err)
 	}
 	return g, g.limitReads(0) // newer kernels count reads only once a limit was set
-}
-
-func newFolder(r *driver.Run, controller string) (string, error) {
-	self, err := procfs.Self()
-	if err != nil {
-		return "", err
-	}
-	groups, err := self.Cgroups()
-	for _, own := range groups {
-		if strings.Join(own.Controllers, ",") != controller {
-			continue
-		}
-		folder, err := os.MkdirTemp(filepath.Join("/sys/fs/cgroup", controller, own.Path), "ballastbench-")
-		if err == nil {
-			r.Cleanup(func() error { return os.Remove(folder) })
-		}
-		return folder, err
-	}
-	return "", errors.Join(err, fmt.Errorf("there is no %s controller", controller))
 }
 
 // diskOf returns the whole disk on which a folder lies, because a partition cannot be limited.

@@ -56,6 +56,11 @@ func (p *Redis) Env() []string {
 	return []string{fmt.Sprintf("REDIS_URL=rediss://:%s@127.0.0.1:%d", p.certificate.Token, p.port), "REDIS_CA=" + p.certificate.CA}
 }
 
+// Master returns the master's address, and what a caller needs there.
+func (p *Redis) Master() (string, driver.Access) {
+	return p.nodes[0].Options().Addr, p.certificate.Access
+}
+
 func startRedis(ctx context.Context, r *driver.Run, servers int, accounts driver.Accounts, c driver.Certificate) (_ *Redis, err error) {
 	p := &Redis{certificate: c}
 	if p.processes, err = newProcesses(r, "redis-", mostRedisServers); err != nil {

@@ -1,0 +1,104 @@
+package overload
+
+import (
+	"bufio"
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/ballastdb/ballast/tools/bench/driver"
+)
+
+// A library runs in a program of its own, so that it can come from another checkout. The program's
+// arguments are an account, a timeout in milliseconds, and the members' addresses. It prints a line
+// when it is ready. For each line of its input it starts a call, and later prints that line again.
+// If the call has failed, the line continues with a space and the reason.
+var (
+	//go:embed gocaller/main.go
+	goCaller []byte
+	//go:embed caller.cjs
+	nodeCaller string
+)
+
+func connectGo(ctx context.Context, t *driver.Turn, to target) (call, error) {
+	program := filepath.Join(t.Dir, "gocaller")
+	if err := os.WriteFile(program+".go", goCaller, 0o600); err != nil {
+		return nil, err
+	}
+	build := exec.CommandContext(ctx, "go", "build", "-o", program, program+".go")
+	build.Dir = to.checkout
+	if out, err := build.CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("build a caller with the Go library in %s: %w: %s", to.checkout, err, out)
+	}
+	return startLibrary(t, to, exec.CommandContext(ctx, program), func(m *driver.Member) string { return m.ClientAddress })
+}
+
+func connectNode(ctx context.Context, t *driver.Turn, to target) (call, error) {
+	cmd := exec.CommandContext(ctx, "node", "--no-warnings", "-e", nodeCaller)
+	return startLibrary(t, to, cmd, func(m *driver.Member) string { return to.URL(m.HTTPAddress) })
+}
+
+func startLibrary(t *driver.Turn, to target, cmd *exec.Cmd, address func(*driver.Member) string) (call, error) {
+	cmd.Args = append(cmd.Args, account, fmt.Sprint(to.deadline.Milliseconds()))
+	for _, m := range to.members {
+		cmd.Args = append(cmd.Args, address(m))
+	}
+	cmd.Dir = to.checkout
+	cmd.Env = append(cmd.Environ(), to.Env()...)
+	cmd.Stderr = os.Stderr
+	in, inErr := cmd.StdinPipe()
+	out, outErr := cmd.StdoutPipe()
+	if err := errors.Join(inErr, outErr); err != nil {
+		return nil, err
+	}
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	var reader sync.WaitGroup
+	t.Cleanup(func() error {
+		reader.Wait()
+		if err := cmd.Wait(); cmd.ProcessState.String() != "signal: killed" {
+			return errors.Join(errors.New("the library's program has ended by itself"), err)
+		}
+		return nil
+	})
+	lines := bufio.NewScanner(out)
+	if !lines.Scan() {
+		return nil, fmt.Errorf("the library in %s did not start: check that it is built", to.checkout)
+	}
+	var waiting sync.Map
+	reader.Go(func() {
+		for lines.Scan() {
+			number, failure, _ := strings.Cut(lines.Text(), " ")
+			if answer, found := waiting.LoadAndDelete(number); found {
+				answer.(chan string) <- failure
+			}
+		}
+	})
+	var calls atomic.Int64
+	return func(ctx context.Context) error {
+		number := strconv.FormatInt(calls.Add(1), 10)
+		answer := make(chan string, 1)
+		waiting.Store(number, answer)
+		if _, err := fmt.Fprintln(in, number); err != nil {
+			return err
+		}
+		select {
+		case failure := <-answer:
+			if failure != "" {
+				return errors.New(failure)
+			}
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}, nil
+}
