@@ -3,23 +3,25 @@
 // A request costs both sides far more than a change in it. But a single caller must not wait for a
 // batch to fill. So changes wait in a queue, and only a few requests are in flight. While these are
 // on their way, new changes collect: batches grow with the load, and no timer is needed. Behind a
-// load balancer, a request that a probe has overtaken may be stuck, and so does not count as in flight.
+// load balancer, a request that a probe has overtaken may be stuck, and so lets another one start.
 //
 // Outside Node, a request may end with all that it has begun, as in Cloudflare Workers. So there a
 // batch has only the changes of one turn, which belong to one request, and waits for no other batch.
 //
 // A change counts as sent from the moment it is packed. If its time ends before that, it is never
 // sent. The batcher does not retry: see Call.
+import { Backlog, type Entry, waitedTooLong, wasServed } from "./backlog.js";
 import { isFragile } from "./encode.js";
 import type { Applied, BatchAnswer } from "./generated/types.js";
-import { type Members, problemOf, type Reply, type Request } from "./members.js";
+import { type Members, problemOf, type Reply, type Request, type SendOptions } from "./members.js";
 import type { Try } from "./retry.js";
-import { runtime } from "./runtime.js";
+import { runtime, sleep } from "./runtime.js";
+import { Window } from "./window.js";
 
 /** The limits of POST /v1/batch are 1,000 changes and 1 MiB. A character has up to three bytes. */
 const maxChanges = 1000;
 const maxCharacters = 256 * 1024;
-/** So many requests may be in flight, and up to maxInFlight if the further ones are full. */
+/** So many requests may be in flight, and up to maxInFlight if the further ones are full or the earlier ones overtaken. */
 const usualInFlight = 2;
 const maxInFlight = 8;
 /** A smaller queue is not worth two requests. */
@@ -27,13 +29,17 @@ const smallestSplit = 64;
 /** A member of release 0.2.0 gets this many single requests for a batch, and is asked again later. */
 const maxSingles = 32;
 const askAgainMs = 60_000;
+/** A busy member answers at once. Without a pause, it would get the whole backlog at once. */
+const busyPauseMs = 250;
 
 interface Waiting {
   request: Request;
   /** The request as an element of a batch. */
   json: string;
   thisTry: Try;
-  state: "queued" | "sent" | "expired";
+  /** Its place in the queue, until it is sent. */
+  entry: Entry<Waiting> | undefined;
+  reply: Reply | undefined;
   settle: (reply: Reply) => void;
   signal: AbortSignal | undefined;
 }
@@ -42,13 +48,23 @@ export class Batcher {
   readonly #members: Members;
   /** Until when a member counts as one without batches. */
   readonly #singlesUntil = new Map<string, number>();
-  #queue: Waiting[] = [];
+  readonly #givesWay: () => boolean;
+  readonly #queue = new Backlog<Waiting>();
+  readonly #window = new Window();
   #scheduled = false;
   #requestsInFlight = 0;
+  #overtaken = 0;
   #changesInFlight = 0;
 
-  constructor(members: Members) {
+  /** While `givesWay` is true, only one request is in flight. */
+  constructor(members: Members, givesWay: () => boolean) {
     this.#members = members;
+    this.#givesWay = givesWay;
+  }
+
+  /** More changes are waiting than may be in flight. */
+  get isBehind(): boolean {
+    return this.#queue.size > this.#window.size;
   }
 
   /** Makes one try, which ends within its `leftMs`. After `signal`, it is not sent. */
@@ -57,19 +73,18 @@ export class Batcher {
       const { path, key, attempt = 1, body } = request;
       const json = `{"path":"${path}","key":${JSON.stringify(key)},${attempt > 1 ? `"attempt":"${attempt}",` : ""}"body":${body}}`;
       const timeout = runtime.setTimeout(() => {
-        resolve({ error: new Error("no answer in time"), sent: waiting.state === "sent" });
-        waiting.state = "expired";
+        if (waiting.entry) this.#queue.shed(waiting.entry);
+        settle(waiting.entry ? { error: waitedTooLong(), sent: false } : { error: new Error("no answer in time"), sent: true });
       }, thisTry.leftMs);
       const settle = (reply: Reply) => {
         runtime.clearTimer(timeout);
-        resolve(reply);
+        resolve((waiting.reply = reply));
       };
-      const waiting: Waiting = { request, json, thisTry, state: "queued", settle, signal };
+      const waiting: Waiting = { request, json, thisTry, entry: undefined, reply: undefined, settle, signal };
       if (thisTry.alone) {
-        waiting.state = "sent";
         void this.#send([waiting]);
       } else {
-        this.#queue.push(waiting);
+        waiting.entry = this.#queue.add(waiting, thisTry.leftMs);
         this.#schedule();
       }
     });
@@ -86,10 +101,13 @@ export class Batcher {
   }
 
   #isDue(): boolean {
-    const queued = this.#queue.length;
+    const queued = this.#queue.size;
     if (!runtime.setImmediate) return queued > 0;
-    if (queued === 0 || this.#requestsInFlight >= maxInFlight) return false;
-    return this.#requestsInFlight < usualInFlight || queued >= maxChanges;
+    const room = this.#window.size - this.#changesInFlight;
+    if (queued === 0 || room <= 0 || this.#requestsInFlight >= maxInFlight) return false;
+    const awaited = this.#requestsInFlight - this.#overtaken;
+    if (awaited > 0 && this.#givesWay()) return false;
+    return awaited < usualInFlight || Math.min(queued, room) >= maxChanges;
   }
 
   #takesBatches(): boolean {
@@ -97,44 +115,49 @@ export class Batcher {
   }
 
   async #send(changes: Waiting[]): Promise<void> {
-    this.#requestsInFlight++;
-    this.#changesInFlight += changes.length;
-    let isInFlight = true;
-    const release = () => {
-      if (isInFlight) {
-        this.#requestsInFlight--;
-        this.#changesInFlight -= changes.length;
-      }
-      isInFlight = false;
+    if (changes.length === 0) return;
+    const wasFirst = ++this.#requestsInFlight === 1;
+    const inFlight = (this.#changesInFlight += changes.length);
+    let state: "awaited" | "overtaken" | "ended" = "awaited";
+    const become = (next: typeof state) => {
+      if (state === "ended") return;
+      this.#overtaken += Number(next === "overtaken") - Number(state === "overtaken");
+      state = next;
       this.#schedule();
     };
+    const begun = runtime.now();
+    const waitMs = Math.max(...changes.map(({ thisTry }) => thisTry.waitMs));
+    const options = { waitMs: Math.max(waitMs, this.#window.leastWaitMs), onOvertaken: () => become("overtaken") };
     const needsBatch = changes.length > 1 || changes.some(({ request }) => isFragile(request.path)); // its paths are in the body
-    await (this.#takesBatches() && needsBatch ? this.#sendBatch(changes, release) : this.#sendSingly(changes, release));
-    release();
+    await (this.#takesBatches() && needsBatch ? this.#sendBatch(changes, options) : this.#sendSingly(changes, options.onOvertaken));
+
+    const served = changes.filter(({ reply }) => wasServed(reply?.status)).length;
+    this.#queue.noteAnswers(served);
+    if (2 * served > changes.length) this.#window.noteAnswer({ tookMs: runtime.now() - begun, waitMs, inFlight, wasFirst });
+    else this.#window.noteFailure();
+    if (this.#queue.size >= smallestSplit && changes.every(({ reply }) => isBusy(reply))) await sleep(busyPauseMs);
+    this.#requestsInFlight--;
+    this.#changesInFlight -= changes.length;
+    become("ended");
   }
 
   /** Takes half of all changes, so that the cluster works on one half while we read the other. */
   #batchSize(): number {
-    const half = Math.ceil((this.#queue.length + this.#changesInFlight) / usualInFlight);
-    return Math.min(Math.max(half, smallestSplit), maxChanges);
+    const all = Math.min(this.#queue.size + this.#changesInFlight, runtime.setImmediate ? this.#window.size : Infinity);
+    return Math.min(Math.max(Math.ceil(all / usualInFlight), smallestSplit), maxChanges);
   }
 
   #pack(most: number): Waiting[] {
-    const changes: Waiting[] = [];
-    let [taken, characters] = [0, 0];
-    for (const waiting of this.#queue) {
-      if (waiting.signal?.aborted) {
-        waiting.settle({ error: new Error("given up"), sent: false });
-      } else if (waiting.state === "queued") {
-        characters += waiting.json.length + 1;
-        if (changes.length === most || (changes.length > 0 && characters > maxCharacters)) break;
-        waiting.state = "sent";
-        changes.push(waiting);
-      }
-      taken++;
+    let characters = 0;
+    const changes = this.#queue.take(this.#changesInFlight, ({ json }, taken) => {
+      characters += json.length + 1;
+      return taken === 0 || (taken < most && characters <= maxCharacters);
+    });
+    for (const change of changes) {
+      change.entry = undefined;
+      if (change.signal?.aborted) change.settle({ error: new Error("given up"), sent: false });
     }
-    this.#queue = this.#queue.slice(taken);
-    return changes;
+    return changes.filter(({ reply }) => !reply);
   }
 
   async #sendSingly(changes: Waiting[], onOvertaken: () => void): Promise<void> {
@@ -142,25 +165,26 @@ export class Batcher {
     await Promise.all(changes.map(send));
   }
 
-  async #sendBatch(changes: Waiting[], onOvertaken: () => void): Promise<void> {
+  async #sendBatch(changes: Waiting[], options: SendOptions): Promise<void> {
     const body = `{"requests":[${changes.map(({ json }) => json).join(",")}]}`;
-    const waitMs = Math.max(...changes.map(({ thisTry }) => thisTry.waitMs));
     const resends = Math.max(...changes.map(({ thisTry }) => thisTry.resends));
     const read = (response: Response) => readAnswers(response, changes.length);
-    const reply = await this.#members.send({ path: "/v1/batch", body }, { waitMs, resends, onOvertaken }, read);
+    const reply = await this.#members.send({ path: "/v1/batch", body }, { ...options, resends }, read);
     if (reply.status === 200) {
       const { member } = reply;
       const answers = reply.body as BatchAnswer["answers"];
       answers.forEach(({ status, replayed, body }, i) => changes[i]!.settle({ member, status, replayed, body }));
     } else if (reply.status === 404 && problemOf(reply).code === "no_such_path") {
       this.#singlesUntil.set(reply.member, runtime.now() + askAgainMs);
-      const waiting = changes.filter(({ state }) => state === "sent");
-      for (const change of waiting) change.state = "queued";
-      this.#queue = [...waiting, ...this.#queue];
+      for (const change of changes) if (!change.reply) change.entry = this.#queue.add(change, change.thisTry.leftMs);
     } else {
       for (const { settle } of changes) settle(reply);
     }
   }
+}
+
+function isBusy(reply: Reply | undefined): boolean {
+  return reply?.status === 429 && problemOf(reply).code === "busy";
 }
 
 async function readApplied(response: Response): Promise<Applied> {

@@ -82,6 +82,8 @@ export class OpenHold implements Hold {
   readonly #account: string;
   readonly #details: Bill["details"];
   readonly #timeout: string;
+  /** Ends the tries to create the hold. */
+  readonly #tries = new AbortController();
   readonly #lost = new AbortController();
   readonly signal: AbortSignal = this.#lost.signal;
   #timer: Timer | undefined;
@@ -100,7 +102,7 @@ export class OpenHold implements Hold {
     const hold = new OpenHold(queue, account, optionsObject(options) ?? {});
     const intervalMs = Math.min(parseDuration("timeout", hold.#timeout) / 3, longestIntervalMs);
     queue.admit(hold.id);
-    const tries = new AbortController();
+    const tries = hold.#tries;
     let creation: Creation | undefined;
     const asking = queue.outage.ask(
       () => (creation = { amount, answer: hold.#create(amount, tries.signal, options), tries }).answer,
@@ -245,6 +247,7 @@ export class OpenHold implements Hold {
       throw new TypeError(`The hold ${this.id} is charged with ${this.#kept.bill.amount}. It takes no other cost.`);
     }
     this.#kept ??= this.#queue.keep(bill);
+    if (this.#state === "maybe") this.#tries.abort(); // the work is done, and its charge must not wait for the hold
     this.#end();
     return this.#kept;
   }

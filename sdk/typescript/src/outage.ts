@@ -6,7 +6,7 @@ import { runtime } from "./runtime.js";
 export type BillLater = string | ((account: string) => string);
 
 /** After so long without an answer, a client that bills later goes on. A failover takes less. */
-const patienceMs = 5000;
+export const patienceMs = 5000;
 
 /** Reports whether a call failed because no member could serve it. */
 export function isOutage(error: unknown): boolean {

@@ -4,8 +4,10 @@ import { checkId, checkPath, encodeBody, encodeQuery, type Fields, hasDotsAsId, 
 import { NotDoneError } from "./errors.js";
 import { watch } from "./feed.js";
 import type { Preview, WatchAnswer } from "./generated/types.js";
+import { HoldOrder } from "./hold-order.js";
 import { type Answer, type Members, problemOf, type Reply, type Request } from "./members.js";
 import { Call, isRememberedRefusal, type Try } from "./retry.js";
+import { Slots } from "./slots.js";
 
 /** The options of every change. */
 export interface ChangeOptions {
@@ -39,12 +41,17 @@ export interface CallInfo {
 /** Runs around a call with all its retries. It must call `next`, and cannot change the call's result. */
 export type AroundCall = (call: CallInfo, next: () => Promise<unknown>) => Promise<unknown>;
 
+/** The kinds of changes that finish work, or keep its hold. */
+const finishing = ["createCharge", "captureHold", "voidHold", "extendHold"];
+
 export class Transport {
   readonly #members: Members;
   readonly #timeoutMs: number;
   readonly #aroundCall: AroundCall | undefined;
   /** Each kind has its own batches: a cluster that is low on memory delays holds, but not debits. */
   readonly #batchers = new Map<string, Batcher>();
+  readonly #slots = new Slots();
+  readonly #holds = new HoldOrder();
 
   constructor(members: Members, timeoutMs: number, aroundCall?: AroundCall) {
     this.#members = members;
@@ -71,7 +78,10 @@ export class Transport {
     const id = (about.id = given === undefined ? newId() : checkId(given));
     const request: Request = { path: checkPath(path), key: id, body: encodeBody(fields) };
     const call = new Call(this.#members, this.#timeoutMs, { id, job: path === "/v1/charges" ? jobOption(id, fields) : undefined });
-    return this.#around(about, () => (kind === undefined ? this.#send(call, request) : this.#sendBatched(call, request, kind, retry_refused, signal)));
+    if (kind === undefined) return this.#around(about, () => this.#send(call, request));
+    const send = () => this.#sendBatched<T>(call, request, kind, retry_refused, signal);
+    if (kind === "createHold") return this.#around(about, () => this.#holds.create(id, send(), signal));
+    return this.#around(about, finishing.includes(kind) ? () => this.#holds.after(holdOf(path, fields), send) : send);
   }
 
   /** Asks what a change would do. Like a read, it never has an unknown outcome. */
@@ -82,7 +92,7 @@ export class Transport {
     const call = new Call(this.#members, this.#timeoutMs);
     return this.#around(about, async () => {
       try {
-        return await attempt<Preview>(call, request, (next, thisTry) => this.#members.send(next, thisTry), retry_refused);
+        return await attempt<Preview>(call, request, (next, thisTry) => this.#sendInSlot(next, thisTry), retry_refused);
       } catch (error) {
         if (!(error instanceof NotDoneError && error.code === "no_such_path")) throw error;
         const detail = "The member is too old for previews. Upgrade all members.";
@@ -108,7 +118,11 @@ export class Transport {
   }
 
   async #send<T>(call: Call, request: Request): Promise<T> {
-    return bodyOf(call, await call.run((thisTry) => this.#sendSingly(request, thisTry)));
+    return bodyOf(call, await call.run((thisTry) => this.#sendInSlot(request, thisTry)));
+  }
+
+  #sendInSlot(request: Request, thisTry: Try): Promise<Reply> {
+    return this.#slots.send(thisTry, (admitted) => this.#sendSingly(request, admitted));
   }
 
   async #sendSingly(request: Request, thisTry: Try): Promise<Reply> {
@@ -123,12 +137,20 @@ export class Transport {
 
   #batcherFor(kind: string): Batcher {
     let batcher = this.#batchers.get(kind);
-    if (!batcher) this.#batchers.set(kind, (batcher = new Batcher(this.#members)));
+    if (!batcher) {
+      const givesWay = () => !finishing.includes(kind) && finishing.some((other) => this.#batchers.get(other)?.isBehind);
+      this.#batchers.set(kind, (batcher = new Batcher(this.#members, givesWay)));
+    }
     return batcher;
   }
 }
 
 type Send = (request: Request, thisTry: Try) => Promise<Reply>;
+
+/** Returns the hold that a charge names in its body, or another change in its path, /v1/holds/{hold}/... */
+function holdOf(path: string, { hold }: Fields): string {
+  return typeof hold === "string" ? hold : decodeURIComponent(path.split("/")[3] ?? "");
+}
 
 /** Returns the option that names a charge's job, as source text. */
 function jobOption(id: string, { hold }: Fields): string {

@@ -1,0 +1,45 @@
+// Decides how many changes of one kind may be in flight.
+//
+// A distant cluster, or one with slow disks, needs many to reach its rate. At a cluster that lacks
+// CPU, more changes only wait longer, until they time out and are sent again.
+import { longestWaitMs } from "./members.js";
+
+const smallest = 512;
+const largest = 8000;
+/** The changes in flight should be answered within this time, or within twice the latency of an idle client. */
+const targetMs = 500;
+
+/** A request that has ended. */
+export interface Sample {
+  tookMs: number;
+  /** How long it was allowed to take. */
+  waitMs: number;
+  /** The changes that were in flight when it was sent, its own included. */
+  inFlight: number;
+  /** No other request was in flight when it was sent. */
+  wasFirst: boolean;
+}
+
+export class Window {
+  size = smallest;
+  #idleMs = 0;
+  #lastMs = 0;
+
+  /** How long a request should wait at least, so that a slow cluster does not get every request twice. */
+  get leastWaitMs(): number {
+    return Math.min(2 * this.#lastMs, longestWaitMs);
+  }
+
+  noteAnswer({ tookMs, waitMs, inFlight, wasFirst }: Sample): void {
+    this.#lastMs = tookMs;
+    this.#idleMs = wasFirst ? tookMs : Math.min(this.#idleMs, tookMs);
+    const allowedMs = Math.min(Math.max(targetMs, 2 * this.#idleMs), waitMs / 2);
+    const fitting = Math.floor(inFlight * Math.min(allowedMs / tookMs, 2));
+    const size = tookMs < allowedMs ? Math.max(this.size, fitting) : Math.min(this.size, fitting);
+    this.size = Math.min(Math.max(size, smallest), largest);
+  }
+
+  noteFailure(): void {
+    this.size = smallest;
+  }
+}
