@@ -1,26 +1,32 @@
 """Lets concurrent changes share requests. No change waits for others: those that are ready go together."""
 
 import asyncio
-import time
-from collections import defaultdict, deque
+from collections import defaultdict
 from collections.abc import Callable
 
-from ._members import Members, Reply, Request, no_answer, not_sent
+from ._backlog import Backlog, Waiting
+from ._members import Members, Reply, Request, no_answer
+from ._slots import Slots
 from ._wire import is_fragile, to_json
 
 # Batches are small enough that this process prepares one while the cluster works on another.
 MAX_IN_FLIGHT = 2
 MAX_REQUESTS = 128
 MAX_BYTES = 512 * 1024  # of paths and bodies; with the ids a batch stays below the member's 1 MiB
-
-Waiting = tuple[Request, "asyncio.Future[Reply]"]
+# The limit if earlier batches may be stuck behind a load balancer.
+MAX_WITH_OVERTAKEN = 8
+# A busy member answers at once. Without a pause, it would get the whole backlog at once.
+BUSY_PAUSE = 0.25
+# The kinds of changes that finish work, or keep its hold.
+FINISHING = ("charges", "capture", "void", "extend")
 
 
 class Batcher:
     """Each kind of change has its own batches: a cluster that is low on memory delays holds, but not debits."""
 
-    def __init__(self, members: Members) -> None:
-        self._queues: dict[str, _Queue] = defaultdict(lambda: _Queue(members))
+    def __init__(self, members: Members, slots: Slots) -> None:
+        finishing = {kind: _Queue(members, slots, []) for kind in FINISHING}
+        self._queues = defaultdict(lambda: _Queue(members, slots, list(finishing.values())), finishing)
 
     def send(self, request: Request) -> "asyncio.Future[Reply]":
         kind = request.path.rpartition("/")[2]  # such as "debits" or "capture"; no path ends with an id
@@ -28,23 +34,22 @@ class Batcher:
 
 
 class _Queue:
-    def __init__(self, members: Members) -> None:
-        self._members = members
-        self._queue: deque[Waiting] = deque()
+    def __init__(self, members: Members, slots: Slots, gives_way_to: "list[_Queue]") -> None:
+        self._members, self._slots, self._gives_way_to = members, slots, gives_way_to
+        self._queue = Backlog(MAX_IN_FLIGHT * MAX_REQUESTS)
         self._senders: list[asyncio.Task[None]] = []
         # Behind a load balancer, these senders may be stuck. So they do not count, and take no further batch.
         self._overtaken: set[asyncio.Task[None] | None] = set()
 
     def send(self, request: Request) -> "asyncio.Future[Reply]":
-        future: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
-        self._queue.append((request, future))
+        future = self._queue.add(request)
         self._start_sender()
         return future
 
     def _start_sender(self, _ended: object = None) -> None:
         self._senders = [task for task in self._senders if not task.done()]
         self._overtaken.intersection_update(self._senders)
-        if self._queue and len(self._senders) - len(self._overtaken) < MAX_IN_FLIGHT:
+        if self._queue and len(self._senders) < min(MAX_IN_FLIGHT + len(self._overtaken), MAX_WITH_OVERTAKEN):
             self._senders.append(task := asyncio.create_task(self._drain()))
             # A program that ends cancels all tasks, and then waits for its blocks to void their holds.
             task.add_done_callback(self._start_sender)
@@ -59,32 +64,24 @@ class _Queue:
         while sender not in self._overtaken and (batch := self._take()):
             replies = [no_answer("The request was cancelled.", None)] * len(batch)
             try:
-                replies = await self._send([request for request, _ in batch], on_overtaken)
+                replies = await self._send([call.request for call in batch], on_overtaken)
             finally:
-                for (request, future), reply in zip(batch, replies, strict=True):
+                for (request, future, _), reply in zip(batch, replies, strict=True):
                     if request.delivery:
                         request.delivery.end_try(reply)
                     if not future.cancelled():
                         future.set_result(reply)
+            self._queue.note_replies(replies)
+            if len(self._queue) >= MAX_REQUESTS and all(reply.body.get("code") == "busy" for reply in replies):
+                await asyncio.sleep(BUSY_PAUSE)
 
     def _take(self) -> list[Waiting]:
-        """Removes the next batch from the queue. Calls that were cancelled or have timed out are not sent."""
-        batch: list[Waiting] = []
-        size, now = 0, time.monotonic()
-        while self._queue and len(batch) < MAX_REQUESTS:
-            request, future = self._queue[0]
-            size += len(request.path) + len(request.body)
-            if batch and size > MAX_BYTES:
-                break
-            self._queue.popleft()
-            if future.cancelled():
-                continue
-            if request.deadline <= now:
-                future.set_result(not_sent("The request was not sent, because earlier ones took too long."))
-            else:
-                batch.append((request, future))
-                if request.delivery:
-                    request.delivery.begin_try()
+        """Removes the next batch from the queue. It is half as large while changes that finish work pile up."""
+        gives_way = any(len(other._queue) > MAX_IN_FLIGHT * MAX_REQUESTS for other in self._gives_way_to)
+        batch = self._queue.take(MAX_REQUESTS // 2 if gives_way else MAX_REQUESTS, MAX_BYTES)
+        for call in batch:
+            if call.request.delivery:
+                call.request.delivery.begin_try()
         return batch
 
     async def _send(self, requests: list[Request], on_overtaken: Callable[[], None]) -> list[Reply]:
@@ -92,7 +89,8 @@ class _Queue:
             reply = await self._members.send(_combined(requests), on_overtaken)
             if reply.body.get("code") != "no_such_path":  # members of release 0.2.0 take no batches
                 return _split(reply, len(requests))
-        return await asyncio.gather(*(self._members.send(request, on_overtaken) for request in requests))
+            return await asyncio.gather(*map(self._slots.send, requests))
+        return [await self._members.send(requests[0], on_overtaken)]
 
 
 def _combined(requests: list[Request]) -> Request:

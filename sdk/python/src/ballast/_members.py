@@ -18,8 +18,8 @@ from ._token import Token
 from ._watchdog import LEAST_PATIENCE, Peers, SilenceError, Watchdog
 from ._wire import Fields
 
-# httpx gets slow if many requests wait in its pool, so they wait here.
-MAX_REQUESTS = 32
+# Enough for the single requests, and for the batches of several kinds.
+KEPT_CONNECTIONS = 48
 # If the first name server is silent, the system asks the next one after 5 s.
 LOOKUP_SECONDS = 6.0
 # A member answers every request within 10 s.
@@ -167,13 +167,12 @@ class Members:
         self._urls, self._index = urls, 0
         self._peers = Peers(urls, self._probe, self._replace, min(LEAST_PATIENCE, timeout / 8))
         self._watchdogs = {url: self.new_watchdog(url) for url in urls}
-        self._slots = asyncio.Semaphore(MAX_REQUESTS)
         headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"}
         self.token = token
         self.http = httpx.AsyncClient(
             headers=headers,
             verify=ssl.create_default_context(cafile=ca),
-            limits=httpx.Limits(max_connections=None, max_keepalive_connections=MAX_REQUESTS),
+            limits=httpx.Limits(max_connections=None, max_keepalive_connections=KEPT_CONNECTIONS),
             trust_env=False,  # a proxy for the internet is not the way to one's own database
         )
 
@@ -241,27 +240,26 @@ class Members:
             sent = True
             yield request.body
 
-        async with self._slots:
-            member, timeout = self.current, min(request.try_timeout, request.deadline - time.monotonic())
-            if timeout <= 0 or self.http.is_closed:
-                return not_sent("The request was not sent.")
-            try:
-                # httpx limits each read, so an answer that trickles would never time out.
-                with anyio.fail_after(request.deadline - time.monotonic() + 1):
-                    answer = self.http.request(
-                        request.method,
-                        member + request.path,
-                        content=body() if request.body else None,
-                        headers=headers,
-                        timeout=httpx.Timeout(timeout, connect=connect_timeout(request, member)),
-                    )
-                    response = await self._watchdogs[member].wait(
-                        answer if request.changes else _cancellable(answer),
-                        resends=request.resends,
-                        on_overtaken=on_overtaken,
-                    )
-            except Exception as error:  # httpx lets some errors of TLS and of anyio through
-                return reply_of_error(error, member, sent)
+        member, timeout = self.current, min(request.try_timeout, request.deadline - time.monotonic())
+        if timeout <= 0 or self.http.is_closed:
+            return not_sent("The request was not sent.")
+        try:
+            # httpx limits each read, so an answer that trickles would never time out.
+            with anyio.fail_after(request.deadline - time.monotonic() + 1):
+                answer = self.http.request(
+                    request.method,
+                    member + request.path,
+                    content=body() if request.body else None,
+                    headers=headers,
+                    timeout=httpx.Timeout(timeout, connect=connect_timeout(request, member)),
+                )
+                response = await self._watchdogs[member].wait(
+                    answer if request.changes else _cancellable(answer),
+                    resends=request.resends,
+                    on_overtaken=on_overtaken,
+                )
+        except Exception as error:  # httpx lets some errors of TLS and of anyio through
+            return reply_of_error(error, member, sent)
         reply = reply_of_response(response, member)
         if request.id and reply.status == 200 and not reply.body.keys() & {"operation", "replayed"}:
             return no_answer(f"{member} sent an answer that does not name the change.", member)

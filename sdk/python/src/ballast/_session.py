@@ -13,7 +13,9 @@ from ._balancer import MAX_RESENDS
 from ._batch import Batcher
 from ._errors import NotDoneError, UnavailableError, as_refused_charge, as_remembered, error_of, unknown_outcome
 from ._feed import Feed
+from ._hold_order import HoldOrder
 from ._members import Members, Reply, Request
+from ._slots import Slots
 from ._token import Token
 from ._wire import Fields, Route, is_fragile, read_duration, with_id_in_query
 
@@ -81,7 +83,9 @@ class Session:
     def __init__(self, settings: Settings) -> None:
         self._timeout = settings.timeout
         self._members = Members(settings.urls, settings.token, settings.ca, settings.timeout)
-        self._batcher = Batcher(self._members)
+        self._slots = Slots(self._members)
+        self._batcher = Batcher(self._members, self._slots)
+        self._holds = HoldOrder()
 
     async def close(self) -> None:
         await self._members.close()
@@ -117,11 +121,10 @@ class Session:
             # Only its own answer names the leased top-ups, so a lease is not resent early.
             request.resends = MAX_RESENDS
         send = self._batcher.send if route.batched else self._send_singly
-        reply = await self._retry(request, send)
-        if retry_refused and _is_remembered_refusal(reply):
-            # With "next" in place of the number, a late copy of the request would make yet another attempt.
-            request.attempt = reply.body["attempt"] + 1
-            reply = await self._retry(request, send)
+        if route.batched and isinstance(hold, str):
+            await self._holds.wait_for(hold)
+        attempt = self._attempt(request, send, retry_refused)
+        reply = await (self._holds.create(id, attempt) if id and route.name == "create_hold" else attempt)
         if route.previews and reply.body.get("code") == "no_such_path":
             raise NotDoneError(reply.body | NO_PREVIEWS, id)
         if reply.status != 200 and route.name == "create_charge":
@@ -131,12 +134,22 @@ class Session:
             raise error_of(reply.status, as_remembered(reply.body) if _is_remembered_refusal(reply) else reply.body, id)
         return route.answer(reply.body)
 
+    async def _attempt(
+        self, request: Request, send: Callable[[Request], Awaitable[Reply]], retry_refused: bool
+    ) -> Reply:
+        reply = await self._retry(request, send)
+        if retry_refused and _is_remembered_refusal(reply):
+            # With "next" in place of the number, a late copy of the request would make yet another attempt.
+            request.attempt = reply.body["attempt"] + 1
+            reply = await self._retry(request, send)
+        return reply
+
     async def _send_singly(self, request: Request) -> Reply:
         if request.method == "GET" and is_fragile(request.path):
-            reply = await self._members.send(replace(request, path=with_id_in_query(request.path)))
+            reply = await self._slots.send(replace(request, path=with_id_in_query(request.path)))
             if reply.body.get("field") != "id":  # members of release 0.3.0 take an id only in the path
                 return reply
-        return await self._members.send(request)
+        return await self._slots.send(request)
 
     async def _retry(self, request: Request, send: Callable[[Request], Awaitable[Reply]]) -> Reply:
         """Tries one member after the other, and returns the reply that settles the request."""
