@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -10,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 func newChargeCommand(a *cli.App) *cobra.Command {
@@ -42,11 +45,42 @@ func newChargeCommand(a *cli.App) *cobra.Command {
 			}
 			flags.id = op.GetId()
 		}
-		return applyAndSubmit(ctx, a, c, &flags, op, d)
+		return submitCharge(ctx, a, c, &flags, op, d)
 	})
 	cmd.Flags().StringVar(&hold, "hold", "", "`id` of the hold to end; it takes the place of --id")
 	flags.addFlags(cmd.Flags())
 	return cmd
+}
+
+func submitCharge(ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, op *ballastv1.Operation, d denomination) error {
+	if err := flags.apply(c, op); err != nil {
+		return err
+	}
+	stamp := op.GetIssuedAt()
+	if flags.issuedAt == "" {
+		op.IssuedAt = 0 // the client renews only a time that it has taken from the id
+	}
+	answer, err := send(ctx, a, c, op)
+	op.IssuedAt = cmp.Or(op.GetIssuedAt(), stamp) // a preview sets no time
+	if err := showOutcome(ctx, a, c, flags, op, d, answer, err); err != nil {
+		return err
+	}
+	if hold := op.GetCharge().GetHold(); hold != "" {
+		warnOfUnknownHold(ctx, a, c, hold, !answer.preview && answer.results[0].GetAmount() > 0)
+	}
+	return nil
+}
+
+// warnOfUnknownHold points out a hold's id that may be mistyped. The corrected command would be
+// another job, so the customer would pay twice.
+func warnOfUnknownHold(ctx context.Context, a *cli.App, c *client.Client, hold string, booked bool) {
+	if _, err := c.GetHold(ctx, hold); !errors.Is(err, client.ErrUnknownHold) {
+		return
+	}
+	a.Note("warning: no hold %q is known, so this charge ends no hold.", hold)
+	if booked {
+		a.Note("If the id is mistyped, undo this charge before you charge the right hold: ballast refund %s", cli.ShellWord(hold))
+	}
 }
 
 // unchargedView is the part of a charge's cost that was not booked, in JSON. Every charge that took
@@ -62,7 +96,8 @@ func viewUncharged(booked, uncharged int64, d denomination) (v unchargedView) {
 	v.Uncharged, v.UnchargedUnits = d.withUnits(uncharged)
 	if uncharged > 0 {
 		v.shortfall = fmt.Sprintf("%s stays uncharged: the balance and the debt limit cover only %s of %s.\n"+
-			"To collect the rest later, debit it with a new id.", v.Uncharged, d.format(booked), d.format(booked+uncharged))
+			"The rest is written off. To collect such costs in future, raise the account's --debt-limit.",
+			v.Uncharged, d.format(booked), d.format(booked+uncharged))
 	}
 	return v
 }

@@ -71,6 +71,8 @@ func (n *notes) tell(ctx context.Context) {
 			}
 			n.say("It expires at %s, unless you %s or void it.", timetext.Words(h.GetExpires()), verb)
 		}
+	case op.GetSetFrozen().GetFrozen():
+		n.tellRunningWork(ctx)
 	case op.GetChargeback() != nil:
 		if e := n.entry(ctx); e.GetChargeback() != nil {
 			n.say("Charged back: %s.", activity.ChargebackInWords(e))
@@ -83,6 +85,16 @@ func (n *notes) tell(ctx context.Context) {
 		}
 	case op.GetSetTopUpPolicy() != nil:
 		n.tellObstacle(ctx, subject(op))
+	}
+}
+
+// tellRunningWork warns that a freeze makes the work of open holds free.
+func (n *notes) tellRunningWork(ctx context.Context) {
+	for _, err := range n.c.ListHolds(ctx, subject(n.op)) {
+		if err == nil {
+			n.say("The account has open holds, whose charges will be refused. To stop only new work, set a cap of 0 instead of the freeze.")
+		}
+		break // one hold is enough
 	}
 }
 

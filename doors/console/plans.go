@@ -73,7 +73,10 @@ func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 		{Name: "Made", At: hold.GetCreated()},
 		{Name: "Expires", At: hold.GetExpires()},
 	}
-	f.Effects = []string{"The hold of " + held + " ends.", "If its work is still running, the capture will be refused."}
+	f.Effects = []string{
+		"The hold of " + held + " ends.",
+		"If its work is still running, the customer can still be charged. To make the work free, refund that charge.",
+	}
 	f.caveat, f.describe = lossCaveat, func(preview *ballastv1.PreviewResponse) {
 		f.Effects = append(f.Effects, describeReturn(f.text, hold.GetScale(), preview.GetResults()...)...)
 		f.Changes = []change{{"Available to " + spender.GetId(), spender.GetAvailable(), preview.GetResults()[0].GetAvailable()}}

@@ -145,7 +145,7 @@ func freezeAfterAStricterOne(s *site) {
 func releaseOfACapturedHold(s *site) {
 	s.customer("rider")
 	s.do(client.NewHold("rider", 1000, anHour, client.WithID("ride")))
-	form := s.read("release?account=rider&hold=ride")
+	form := s.read("release?account=rider&hold=ride", "the customer can still be charged")
 	s.do(client.NewCaptureHold("ride", client.Capture{Amount: 700}))
 	s.read("release?account=rider&hold=ride", "You can refund the charge instead", "!What will happen")
 	s.send("release", fieldsOf(form, "reason", "stuck"), 409, "You can refund the charge instead")

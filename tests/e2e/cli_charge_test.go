@@ -24,6 +24,7 @@ func TestTheChargeCommand(t *testing.T) {
 	e.says("balance ann", "ann 2.00 10.00 8.00")
 	do("charge ann 11 --hold job") // an uncharged amount is no failure
 	e.says("charge ann 11 --hold job", "1.00 stays uncharged: the balance and the debt limit cover only 10.00 of 11.00")
+	e.says("charge ann 11 --hold job", "The rest is written off")
 	e.says("charge ann 11 --hold job --id mine", "always has the id job/charge")
 	e.says("charge ann 11 --hold job -o json", `"uncharged": "1.00", "uncharged_units": "100"`)
 	e.says("charge ann 12 --hold job", "used before for another operation: charge of 11.00 to ann (1.00 uncharged)")
@@ -56,4 +57,19 @@ func TestTheChargeCommand(t *testing.T) {
 	e.says("apply "+group+" --dry-run", "lost/charge would apply")
 	e.says("apply "+group+" --dry-run", "Line 2: 2.00 stays uncharged")
 	e.says("apply "+group+" -o json", `"uncharged": "2.00"`)
+}
+
+func TestWarningsAboutHolds(t *testing.T) {
+	e := startEditor(t)
+	e.commands("credit ann 10", "hold create ann 1 --id call-1")
+	e.says("charge ann 0.50 --hold cal-1 --dry-run", `no hold "cal-1" is known`)
+	e.says("charge ann 0.50 --hold cal-1", "before you charge the right hold: ballast refund cal-1")
+	e.says("account freeze ann --dry-run", "charges will be refused")
+	e.commands("refund cal-1", "hold void call-1")
+	for _, line := range []string{"charge ann 0.50 --hold call-1", "account freeze ann"} {
+		if out, err := e.run(strings.Fields(line)...); err != nil || strings.Contains(out, "hold") {
+			t.Errorf("ballast %s: %v\n%s", line, err, out)
+		}
+	}
+	e.says("balance ann", "ann 9.50 9.50 0.00")
 }
