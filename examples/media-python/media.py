@@ -67,6 +67,8 @@ def revenue(month: str) -> ballast.types.Revenue:
 
 
 def leave(org: str) -> Decimal:
+    if ballast.get_account(org).held:
+        raise RuntimeError(f"{org} has running jobs. Stop them, and try again.")
     for code in PLANS["basic"]:
         ballast.set_allowance(org, name=code, off=True)
     for grant in ballast.list_grants(org):

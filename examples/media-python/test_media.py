@@ -124,6 +124,14 @@ def test_a_customer_gets_back_what_is_left_of_the_payments() -> None:
     assert ballast.get_account("acme").posted == 0
 
 
+def test_a_customer_leaves_only_after_running_jobs() -> None:
+    media.sell("acme", "payment-1")
+    for _ in media.run_job(KEY, range(5)):
+        with pytest.raises(RuntimeError, match="running jobs"):
+            media.leave("acme")
+    assert media.leave("acme") == Decimal("28.00") + Decimal("79.92")
+
+
 def test_the_dashboard() -> None:
     media.add_key("acme", "acme/bo", "acme/bo/web", "100.00")
     media.add_key("zenith", "zenith/cy", "zenith/cy/web", "100.00")

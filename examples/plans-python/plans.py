@@ -1,7 +1,6 @@
 """A prepaid API that counts words, for a cent each. Ballast is its only database. See README.md."""
 
 from decimal import Decimal
-from uuid import uuid4
 
 import ballast
 from flask import Flask, request
@@ -45,8 +44,7 @@ def add_key(name, key):
 
 @app.post("/customers/<name>/keys/<key>/count")
 def count(name, key):
-    id = f"count/{name}/{key}/{request.headers.get('Idempotency-Key') or uuid4()}"
-    with ballast.hold(f"{name}/{key}", "0.50", id=id, retry_refused=True) as hold:
+    with ballast.hold(f"{name}/{key}", "0.50") as hold:
         words = min(len(request.stream.read(1 << 20).split()), 500)
         hold.charge(words * Decimal("0.01"))
     return {"words": words}
@@ -55,5 +53,6 @@ def count(name, key):
 @app.errorhandler(ballast.BallastError)
 def explain(error):
     refused = isinstance(error, ballast.RefusedError)
-    headers = {"Retry-After": f"{error.cap.room_at:%a, %d %b %Y %T} GMT"} if refused and error.cap else {}
+    room_at = refused and error.cap and error.cap.room_at  # a withdrawn key's cap of 0 never has room
+    headers = {"Retry-After": f"{room_at:%a, %d %b %Y %T} GMT"} if room_at else {}
     return {"error": error.code}, STATUS.get(error.code, 409 if refused else 503), headers

@@ -19,8 +19,8 @@ class Customer:
         assert response.status_code == status, response.text
         return response
 
-    def count(self, key, id, words, status=200):
-        return self.call("POST", f"/keys/{key}/count", status, data="word " * words, headers={"Idempotency-Key": id})
+    def count(self, key, words, status=200):
+        return self.call("POST", f"/keys/{key}/count", status, data="word " * words, headers={"Idempotency-Key": "1"})
 
     def credit(self):
         pots = self.call("GET").json
@@ -38,18 +38,18 @@ def alice(ballast_cluster):
 
 def test_a_year_of_a_customer(alice):
     alice.call("PUT", "/keys/web")
-    alice.count("ci", "1", 30)
-    alice.count("ci", "1", 30, status=409)  # a repeat is not charged again
-    alice.count("ci", "2", 0)
-    alice.count("ci", "3", 170)  # above the estimate
-    alice.count("nobody", "1", 1, status=404)
+    alice.count("ci", 15)
+    alice.count("ci", 15)  # the caller's Idempotency-Key makes no work free
+    alice.count("ci", 0)
+    alice.count("ci", 170)  # above the estimate
+    alice.count("nobody", 1, status=404)
     assert alice.credit() == ["trial 3.00 until 2027-01-15"]
 
     # The trial ends, and signing up again brings no new one.
     ballast.advance_clock(by="14d")
     alice.call("PUT")
     assert alice.credit() == []
-    alice.count("ci", "4", 10, status=402)
+    alice.count("ci", 10, status=402)
 
     for _ in range(2):  # webhooks arrive twice
         alice.call("PUT", "/plan")
@@ -57,13 +57,13 @@ def test_a_year_of_a_customer(alice):
     assert alice.credit() == ["plan 20.00 until 2027-02-15", "pack 50.00 until 2028-01-15"]
 
     # One key uses up its day, which ends at midnight in Tokyo. The other key goes on.
-    alice.count("ci", "4", 500)
-    alice.count("ci", "5", 500)
-    assert alice.count("ci", "6", 1, status=429).headers["Retry-After"] == "Fri, 15 Jan 2027 15:00:00 GMT"
-    alice.count("web", "6", 500)
+    alice.count("ci", 500)
+    alice.count("ci", 500)
+    assert alice.count("ci", 1, status=429).headers["Retry-After"] == "Fri, 15 Jan 2027 15:00:00 GMT"
+    alice.count("web", 500)
     ballast.advance_clock(by="15h")
-    alice.count("ci", "6", 400)
-    alice.count("ci", "7", 400)
+    alice.count("ci", 400)
+    alice.count("ci", 400)
     assert alice.credit() == ["pack 47.00 until 2028-01-15"]
 
     ballast.advance_clock(by="31d")
@@ -77,11 +77,16 @@ def test_a_year_of_a_customer(alice):
 
 
 def test_the_last_request_is_paid_by_the_next_pack(alice):
-    alice.count("ci", "1", 440)
-    alice.count("ci", "2", 160)
-    alice.count("ci", "3", 1, status=402)
+    alice.count("ci", 440)
+    alice.count("ci", 160)
+    alice.count("ci", 1, status=402)
     alice.call("PUT", "/packs/payment-1")
     assert alice.credit() == ["pack 49.00 until 2028-01-01"]
+
+
+def test_a_withdrawn_key_is_refused(alice):
+    ballast.set_caps("alice/ci", calendar_caps=[{"period": "day", "limit": "0"}])
+    assert "Retry-After" not in alice.count("ci", 1, status=429).headers
 
 
 def test_it_is_as_short_as_the_manual_says():
