@@ -61,7 +61,7 @@ func TestPagesShowRealOutput(t *testing.T) {
 
 // pagesWithCommands returns the paths of the pages to run, from the top of the repository.
 func pagesWithCommands(t *testing.T) []string {
-	pages := []string{"README.md", "tests/e2e/testdata/rare-corners.md"}
+	pages := []string{"README.md", "tests/e2e/testdata/rare-corners.md", "tests/e2e/testdata/beside-charges.md"}
 	must(t, fs.WalkDir(os.DirFS(repository), "docs", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(path) != ".md" {
 			return err
