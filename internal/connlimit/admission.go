@@ -74,7 +74,8 @@ func (l *Listener) fill() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for l.waiting.length > 0 {
-		c := l.waiting.pop()
+		c := l.waiting.nextHost().newest()
+		l.waiting.remove(c)
 		l.mu.Unlock()
 		_ = c.Close() // nothing was sent on it
 		l.mu.Lock()
@@ -101,27 +102,54 @@ func (l *Listener) dequeue() (net.Conn, error) {
 		go l.fill()
 	}
 	for l.err == nil {
-		select {
-		case l.demand <- struct{}{}:
-		default:
-		}
-		if l.waiting.olderThan(longWait) != nil {
-			l.lastCongested = time.Now()
-		}
-		switch expired := l.waiting.olderThan(maxWait); {
-		case expired != nil:
+		c, expired := l.choose()
+		switch {
+		case expired:
 			l.mu.Unlock()
-			l.shedIfQueued(expired)
+			l.shedIfQueued(c)
 			l.mu.Lock()
-		case l.waiting.length > 0:
-			c := l.waiting.pop()
+		case c != nil:
+			l.waiting.remove(c)
 			c.lastCall.Store(l.now())
+			l.askForMore()
 			return c, nil
-		default:
+		case l.waiting.length == 0:
+			l.askForMore()
 			l.changed.Wait()
+		default: // all hosts are held back
+			l.mu.Unlock()
+			time.Sleep(holdFor / 10)
+			l.mu.Lock()
+			l.askForMore()
 		}
 	}
 	return nil, l.err
+}
+
+// choose returns a connection to serve, a connection that has waited for too long, or nil.
+func (l *Listener) choose() (c *Conn, expired bool) {
+	for range len(l.waiting.byHost) {
+		h := l.waiting.nextHost()
+		oldest := h.oldest()
+		if oldest.waited() >= longWait {
+			l.lastCongested = time.Now()
+		}
+		if oldest.waited() >= maxWait {
+			l.waiting.turns.MoveToFront(h.turn) // the host has not had its turn yet
+			return oldest, true
+		}
+		if l.now() >= l.heldUntil[oldest.host] {
+			return h.newest(), false
+		}
+	}
+	return nil, false
+}
+
+func (l *Listener) askForMore() {
+	select {
+	case l.demand <- struct{}{}:
+	default:
+	}
 }
 
 // shedIfQueued closes a connection if it is in the queue, and reports whether it was.
@@ -152,7 +180,7 @@ func (l *Listener) awaitStep() {
 		began := time.Now()
 		runtime.Gosched()
 		steps = stepsPerYield * runtime.GOMAXPROCS(0)
-		if time.Since(began) > slowYield {
+		if time.Since(began) > slowYield || l.reads.waiting.Load() > readsPerYield {
 			steps = 1
 		}
 	}

@@ -29,7 +29,11 @@ func (c *Conn) Read(p []byte) (int, error) {
 	if c.nonblocking && !c.readable() {
 		return 0, os.ErrDeadlineExceeded
 	}
-	return c.Conn.Read(p)
+	n, err := c.Conn.Read(p)
+	if n > 0 && !c.nonblocking && c.listener.reads.pass(c.host) >= longWait {
+		c.listener.holdBack(c.host)
+	}
+	return n, err
 }
 
 // readable reports whether a read would return at once, with bytes or with an error.

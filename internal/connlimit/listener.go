@@ -1,7 +1,9 @@
 // Package connlimit bounds the connections to a port, so that callers cannot use up a process's
 // open files. A full port closes an idle connection to make room for a new one. Servers mark their
-// calls with Begin, and a connection is never closed during a call. New connections wait until the
-// process has time for them (admission.go).
+// calls with Begin, and a connection is never closed during a call.
+//
+// If the process is short of time, heartbeats go first, then open connections (reads.go), and then
+// new ones (admission.go, flood.go).
 package connlimit
 
 import (
@@ -56,6 +58,7 @@ type Listener struct {
 	shed func(port, host string)
 	// steps holds the number of steps until the next yield. Receiving the number locks it.
 	steps chan int
+	reads readGate
 	// demand gets a token whenever the server asks for a connection.
 	demand chan struct{}
 
@@ -66,6 +69,8 @@ type Listener struct {
 
 	waiting       queue
 	lastCongested time.Time
+	// heldUntil says until when the new connections of a host stay in the queue.
+	heldUntil map[string]int64
 	// filling is set while fill runs, and err is why it has ended.
 	filling bool
 	err     error
@@ -80,6 +85,7 @@ func New(on net.Listener, name string, limit int, logger hclog.Logger) *Listener
 		Listener: on, logger: logger, started: time.Now(), byHost: map[string]map[*Conn]struct{}{}, stats: Stats{Name: name, Limit: limit},
 		places: fair.New(fair.Limits{Size: int64(limit), Reserve: int64(limit / 4), Share: int64(share)}), share: share,
 		steps: make(chan int, 1), demand: make(chan struct{}, stepsPerYield), waiting: queue{byHost: map[string]*hostQueue{}},
+		reads: readGate{turns: fair.New(fair.Limits{Size: 1})}, heldUntil: map[string]int64{},
 	}
 	l.changed.L = &l.mu
 	l.steps <- 0
@@ -138,8 +144,14 @@ func (l *Listener) admit(raw net.Conn) *Conn {
 		l.byHost[host] = map[*Conn]struct{}{}
 	}
 	l.byHost[host][c] = struct{}{}
-	l.stats.Open++
+	l.countOpen(1)
 	return c
+}
+
+// countOpen needs the lock.
+func (l *Listener) countOpen(change int) {
+	l.stats.Open += change
+	l.reads.enabled.Store(l.shed != nil && l.stats.Open > fewConnections)
 }
 
 // now returns monotonic nanoseconds.
@@ -217,9 +229,10 @@ func (l *Listener) forget(c *Conn) {
 	if _, open := l.byHost[c.host][c]; !open {
 		return
 	}
-	l.stats.Open--
+	l.countOpen(-1)
 	delete(l.byHost[c.host], c)
 	if len(l.byHost[c.host]) == 0 {
 		delete(l.byHost, c.host)
+		delete(l.heldUntil, c.host)
 	}
 }

@@ -30,13 +30,18 @@ func (q *queue) push(c *Conn) {
 	q.length++
 }
 
-// pop removes and returns the next connection. The queue must not be empty.
-func (q *queue) pop() *Conn {
+// nextHost returns the host whose turn it is. The queue must not be empty.
+func (q *queue) nextHost() *hostQueue {
 	h := q.turns.Front().Value.(*hostQueue)
 	q.turns.MoveToBack(h.turn)
-	c := h.conns.Back().Value.(*Conn)
-	q.remove(c)
-	return c
+	return h
+}
+
+func (q *queue) lengthOf(host string) int {
+	if h := q.byHost[host]; h != nil {
+		return h.conns.Len()
+	}
+	return 0
 }
 
 // remove reports whether the connection was in the queue.
@@ -55,17 +60,6 @@ func (q *queue) remove(c *Conn) bool {
 	return true
 }
 
-// olderThan returns the oldest connection of the next host if it has waited for so long, or nil.
-func (q *queue) olderThan(age time.Duration) *Conn {
-	if q.length == 0 {
-		return nil
-	}
-	if c := q.turns.Front().Value.(*hostQueue).oldest(); c.waited() >= age {
-		return c
-	}
-	return nil
-}
-
 // last returns the connection that would be served last. The queue must not be empty.
 func (q *queue) last() *Conn {
 	longest := q.turns.Front().Value.(*hostQueue)
@@ -81,3 +75,4 @@ func (q *queue) last() *Conn {
 func (c *Conn) waited() time.Duration { return time.Duration(c.listener.now() - c.lastCall.Load()) }
 
 func (h *hostQueue) oldest() *Conn { return h.conns.Front().Value.(*Conn) }
+func (h *hostQueue) newest() *Conn { return h.conns.Back().Value.(*Conn) }
