@@ -39,13 +39,23 @@ groups:
         annotations:
           summary: "slow calls wait {{ $value | humanizePercentage }} of the time"
           runbook: docs/runbooks/slow-member.md#calls-wait-or-fail
+      - alert: BallastOverloaded
+        expr: max by (job, instance) (ballast_condition{job="ballast", name="overloaded"}) == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} is overloaded, and a restart does not help; busiest hosts:
+            {{- range printf "sort(ballast_overload_host_rank{job=%q, instance=%q})" $labels.job $labels.instance | query }}
+            {{ .Labels.caller_host }}{{ end }}
+          runbook: docs/runbooks/overload.md#what-it-looks-like
       - alert: BallastRequestsRefused
         expr: rate(ballast_requests_refused_total{job="ballast"}[2m]) > 0
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} refuses requests because its queue is full"
-          runbook: docs/runbooks/slow-member.md#what-it-looks-like
+          summary: "{{ $labels.instance }} is overloaded, and keeps refusing requests"
+          runbook: docs/runbooks/overload.md#what-it-looks-like
       - alert: BallastConnectionsRefused
         expr: rate(ballast_connections_closed_total{job="ballast", reason="refused"}[2m]) > 0
         for: 5m
@@ -278,7 +288,7 @@ groups:
       - alert: BallastCallerFails
         # The members decide whether failures persist, and the counter names the caller.
         expr: >-
-          sum by (job, caller, cause) (rate(ballast_caller_failures_total{job="ballast", cause!="token_unchecked"}[2m])
+          sum by (job, caller, cause) (rate(ballast_caller_failures_total{job="ballast", cause!~"token_unchecked|overloaded"}[2m])
           and on (job, instance) ballast_condition{job="ballast", name="caller-fails"} == 1) > 0
         for: 5m
         labels: {severity: ticket}

@@ -58,6 +58,8 @@ var causes = map[Cause]struct {
 	TokenUnchecked: {},
 	Denied:         {longPause, "the caller lacks the role or the ledger for them", "read the caller's errors, which name what it lacks"},
 	BadRequest:     {shortPause, "the requests are malformed, too large or unknown", "read the caller's errors, which say what is wrong"},
+	// The member reports one condition for all callers.
+	Overloaded: {pause: shortPause},
 	Deadline: {
 		shortPause, "the caller stops waiting before the answer",
 		"raise the caller's timeout above request_seconds in the metrics, or find out what slows the cluster down",

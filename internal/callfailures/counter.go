@@ -58,6 +58,7 @@ type Counter struct {
 	mu sync.Mutex
 	// named has the series with a caller's name. Ports and causes bound the unnamed ones.
 	named, unnamed map[Key]*Series
+	shed           shedWork
 }
 
 // Add counts one failure of a call from host. An empty caller is Unknown.
@@ -65,8 +66,14 @@ func (c *Counter) Add(key Key, host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := time.Now()
-	s := c.series(key, now)
-	if s.Total == 0 || now.Sub(s.last) > causes[key.Cause].pause {
+	c.series(key, now).add(host, now)
+	if key.Cause == Overloaded {
+		c.shed.add(host, now)
+	}
+}
+
+func (s *Series) add(host string, now time.Time) {
+	if s.Total == 0 || now.Sub(s.last) > causes[s.Cause].pause {
 		s.Streak, s.Since = 0, now
 		s.seconds, s.second = 1, now
 	} else if now.Sub(s.second) >= time.Second {
@@ -76,6 +83,10 @@ func (c *Counter) Add(key Key, host string) {
 	s.Total++
 	s.Streak++
 	s.Host, s.last = host, now
+}
+
+func (s *Series) persists() bool {
+	return s.seconds >= persistentSeconds && time.Since(s.last) <= causes[s.Cause].pause
 }
 
 // series finds or makes the series that counts for a key.
@@ -110,7 +121,7 @@ func (c *Counter) Read() (all []Series) {
 	defer c.mu.Unlock()
 	for _, in := range []map[Key]*Series{c.named, c.unnamed} {
 		for _, s := range in {
-			s.Persistent = s.seconds >= persistentSeconds && time.Since(s.last) <= causes[s.Cause].pause
+			s.Persistent = s.persists()
 			all = append(all, *s)
 		}
 	}

@@ -65,6 +65,10 @@ var (
 	WritesBlocked = define("writes-blocked", Critical, "slow-member.md", "BallastCallsFail",
 		"the leader refuses writes, or one takes 3 s or more",
 		"remove that cause; writes then pass again by themselves", "do not restart all members: that does not remove the cause")
+	Overloaded = define("overloaded", Critical, "overload.md", "BallastOverloaded BallastRequestsRefused",
+		"a member keeps shedding calls or new connections, because it has no time for them",
+		"slow down the busiest hosts, make them reuse a limited number of connections, or give the members more CPUs",
+		"do not restart a member: the load would move to the next one, and every caller would connect again")
 	CallsWait = define("calls-wait", Warning, "slow-member.md", "BallastCallsWait",
 		"calls of 0.5 s or more were open for 10 s of the last minute",
 		"unless another finding names the cause, look for a bulk load, then check the members' processors, disks and network",
@@ -444,9 +448,6 @@ var (
 	_ = define("restarts", Warning, "bad-configuration.md", "BallastRestarts",
 		"a member has started more than twice in 30 minutes",
 		"read its log: journalctl -u ballastd", "do not wipe its data directory")
-	_ = define("overloaded", Critical, "slow-member.md", "BallastRequestsRefused",
-		"a member keeps refusing requests because its queue is full",
-		"send less, or find out what slows the leader down", "do not restart the leader: the load would move to the next one")
 	_ = define("snapshots-fail", Warning, "disk-full.md", "BallastSnapshotsFail",
 		"more than two snapshots have failed in 30 minutes",
 		"check the member's log and its free disk space", "do not delete anything in the data directory")

@@ -77,6 +77,7 @@ func everything() status.Facts {
 		Callers: status.CallerFacts{
 			AccessDigest: 1,
 			Failures:     []callfailures.Series{{Total: 1}},
+			Overload:     &callfailures.Overload{Busiest: []string{"10.0.0.9"}},
 			Ending:       map[tlsauth.Identity]time.Time{{Role: tlsauth.Writer, Name: "shop"}: time.Now()},
 		},
 	}

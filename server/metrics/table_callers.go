@@ -56,6 +56,15 @@ func callerTable() []scrapedMetric {
 				tell(ends.Sub(f.Now()).Seconds(), id.Path())
 			}
 		}, "identity"),
+		gauge("ballast_overload_host_rank", "Rank of the three hosts whose work is shed most often; 1 is the busiest. Only during an overload.",
+			func(f *status.Facts, tell emitFunc) {
+				if f.Callers.Overload == nil {
+					return
+				}
+				for i, host := range f.Callers.Overload.Busiest {
+					tell(float64(i+1), host)
+				}
+			}, "caller_host"),
 		counter("ballast_caller_failures_total", "Calls that failed on their way in, or whose callers stopped waiting. "+
 			"docs/runbooks/caller-fails.md lists the causes.", func(f *status.Facts, tell emitFunc) {
 			for _, s := range f.Callers.Failures {

@@ -12,7 +12,7 @@ import (
 
 // callerFacts returns what this member knows about callers that fail, or soon will.
 func (p *process) callerFacts() status.CallerFacts {
-	f := status.CallerFacts{Failures: p.security.Guard.Failures.Read()}
+	f := status.CallerFacts{Failures: p.security.Guard.Failures.Read(), Overload: p.security.Guard.Failures.Overload()}
 	if p.TLS != nil {
 		f.Ending = p.TLS.Ending()
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/callfailures"
@@ -17,6 +18,8 @@ type CallerFacts struct {
 	AccessDigest uint32
 	// Failures has the calls that failed on their way in, the worst series first.
 	Failures []callfailures.Series
+	// Overload is nil unless the member keeps shedding work.
+	Overload *callfailures.Overload
 	// Ending has the callers whose certificates end soon, each with that time.
 	Ending map[tlsauth.Identity]time.Time
 }
@@ -24,10 +27,15 @@ type CallerFacts struct {
 // maxCallersShown bounds the conditions of each kind about callers. The metrics have all callers.
 const maxCallersShown = 5
 
-// ofCallers names the callers that keep failing, or soon will.
+// ofCallers names the callers that overload the member, keep failing, or soon will fail.
 func ofCallers(f CallerFacts, now time.Time) (found []conditions.Condition) {
+	if o := f.Overload; o != nil {
+		found = append(found, conditions.Overloaded.New("it is overloaded, and has been shedding calls or connections for %s; busiest hosts: %s",
+			time.Since(o.Since).Round(time.Second), strings.Join(o.Busiest, ", ")))
+	}
 	for _, s := range f.Failures {
-		if s.Persistent && len(found) < maxCallersShown {
+		ofOverload := s.Cause == callfailures.Overloaded || s.Cause == callfailures.Deadline && f.Overload != nil
+		if s.Persistent && !ofOverload && len(found) < maxCallersShown {
 			found = append(found, conditions.CallerFails.New("%d calls of %s to its %s port have failed in %s, the last from %s: %s",
 				s.Streak, callerText(s.Caller), s.Port, time.Since(s.Since).Round(time.Second), s.Host, s.Cause.Text()).
 				Advise("%s", s.Cause.Remedy()))

@@ -23,7 +23,7 @@ func atLimits(f *Facts) (found []conditions.Condition) {
 		found = append(found, conditions.QuotaExceeded.New("its disk quota is used up, so its writes wait"))
 	}
 	for _, port := range f.Connections {
-		if port.Full {
+		if port.Full && f.Callers.Overload == nil { // more connections would not help an overloaded member
 			found = append(found, conditions.ConnectionsFull.New(
 				"its %s port has reached the limit of %d connections, and has closed %d idle and %d new ones since the start",
 				port.Name, port.Limit, port.ClosedIdle, port.Refused,

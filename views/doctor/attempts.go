@@ -18,6 +18,8 @@ type Attempt struct {
 	// Connected means that the address accepted the connection. Err says what failed.
 	Connected bool
 	Err       string
+	// Unanswered means that the attempt timed out, or that the connection was closed without a reason.
+	Unanswered bool
 }
 
 // Doors returns the attempts to make at the members' addresses for HTTP and the Redis protocol.
@@ -45,7 +47,7 @@ func Doors(e *Evidence) (list []Attempt) {
 // checkAttempts reports the addresses at which callers would fail.
 func checkAttempts(c *diagnosis) {
 	for _, a := range c.Attempts {
-		if a.Err == "" {
+		if a.Err == "" || a.Unanswered && c.overloaded(a.Member) {
 			continue
 		}
 		address := a.Address

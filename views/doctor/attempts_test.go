@@ -35,3 +35,26 @@ func TestWhichDoorsAreTriedFromOutside(t *testing.T) {
 		t.Errorf("found %+v", c.found)
 	}
 }
+
+func TestAnOverloadIsNotBlamedOnCertificatesOrTheNetwork(t *testing.T) {
+	busy := &Member{Name: "busy", Status: &ballastv1.StatusResponse{
+		Activity: "leads", Conditions: []*ballastv1.Condition{{Name: conditions.Overloaded.Name}},
+	}}
+	calm := &Member{Name: "calm", Status: &ballastv1.StatusResponse{}, Examination: &ballastv1.ExamineResponse{
+		Reaches: []*ballastv1.Reach{{Name: "busy", Way: ballastv1.Way_WAY_CLIENT, Error: "no answer within 2s"}},
+	}}
+	for attempt, want := range map[Attempt]int{
+		{Member: "busy", Err: "i/o timeout", Unanswered: true}:           0,
+		{Member: "busy", Err: "EOF", Connected: true, Unanswered: true}:  0,
+		{Address: "balancer:7431", Err: "i/o timeout", Unanswered: true}: 0,
+		{Member: "busy", Err: "x509: other names", Connected: true}:      1,
+		{Member: "calm", Err: "i/o timeout", Unanswered: true}:           1,
+	} {
+		c := &diagnosis{Evidence: &Evidence{Members: []*Member{busy, calm}, Attempts: []Attempt{attempt}}}
+		checkAttempts(c)
+		checkWays(c)
+		if len(c.found) != want {
+			t.Errorf("%+v: found %+v", attempt, c.found)
+		}
+	}
+}

@@ -42,10 +42,12 @@ func (c *diagnosis) tried(m *Member) (names []string) {
 // that is reported once, by silent.
 func (c *diagnosis) way(from *Member, to string) {
 	var lost []string
+	loaded := c.overloaded(from.Name) || c.overloaded(to)
 	member, slowest := false, time.Duration(0)
 	for _, r := range from.Examination.GetReaches() {
 		switch {
 		case r.GetName() != to:
+		case loaded && (r.GetTook() != nil || strings.HasPrefix(r.GetError(), "no answer within")): // the load explains delays
 		case r.GetTook() == nil:
 			why := r.GetError()
 			if misled := grpctext.Misled(r.GetAddress(), why); misled != "" {

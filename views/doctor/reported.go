@@ -64,6 +64,13 @@ func (c *diagnosis) leaderReports(kind *conditions.Kind) bool {
 	return leader != nil && slices.ContainsFunc(conditions.Of(leader.Status), kind.Is)
 }
 
+// overloaded reports whether the named member is overloaded. An empty name stands for any member.
+func (c *diagnosis) overloaded(name string) bool {
+	return slices.ContainsFunc(c.answering(), func(m *Member) bool {
+		return (name == "" || name == m.Name) && slices.ContainsFunc(conditions.Of(m.Status), conditions.Overloaded.Is)
+	})
+}
+
 // checkExaminations finds members that failed to examine themselves.
 func checkExaminations(c *diagnosis) {
 	for _, m := range c.Members {

@@ -194,6 +194,21 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="BallastResourceLow", severity="ticket"}', value: 1}
+  - name: an overload names the busiest hosts
+    interval: 15s
+    input_series:
+      - {series: 'ballast_condition{job="ballast", instance="a", name="overloaded"}', values: "1x8"}
+      - {series: 'ballast_overload_host_rank{job="ballast", instance="a", caller_host="10.0.0.7"}', values: "2x8"}
+      - {series: 'ballast_overload_host_rank{job="ballast", instance="a", caller_host="10.0.0.9"}', values: "1x8"}
+      - {series: 'ballast_overload_host_rank{job="ballast", instance="b", caller_host="10.0.0.8"}', values: "1x8"}
+    alert_rule_test:
+      - alertname: BallastOverloaded
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: ballast, instance: a, severity: page}
+            exp_annotations:
+              summary: "a is overloaded, and a restart does not help; busiest hosts: 10.0.0.9 10.0.0.7"
+              runbook: docs/runbooks/overload.md#what-it-looks-like
   - name: a port and a queue refuse callers
     interval: 15s
     input_series:

@@ -4,9 +4,13 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
+	"io"
 	"net"
+	"os"
 	"strconv"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
@@ -47,6 +51,7 @@ func tryAddresses(ctx context.Context, a *cli.App, e *doctor.Evidence, named []s
 		all.Go(func() {
 			if err := attempt(ctx, &attempts[i], roots); err != nil {
 				attempts[i].Err = err.Error()
+				attempts[i].Unanswered = os.IsTimeout(err) || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
 			}
 		})
 	}
