@@ -243,11 +243,11 @@ $(NODE_MODULES): sdk/typescript/package-lock.json
 	npm ci --prefix sdk/typescript
 
 .PHONY: sdk
-sdk: $(NODE_MODULES) ## The Python wheel, the npm tarball and the jar in dist/; needs hatchling, build, npm and Maven
+sdk: $(NODE_MODULES) ## The Python wheel, the npm tarball and the jars in dist/; needs hatchling, build, npm and Maven
 	$(PYTHON) -m build --no-isolation --wheel --outdir dist sdk/python
 	cd sdk/typescript && npm pack --pack-destination ../../dist
 	rm -rf sdk/java/target
-	$(MVN) --quiet -f sdk/java -Dmaven.test.skip package
+	$(MVN) --quiet -f sdk/java -Dmaven.test.skip javadoc:jar source:jar-no-fork package # Javadoc fails if the jar exists
 	cp sdk/java/target/ballastdb-*.jar dist/
 
 .PHONY: sdk-types

@@ -24,6 +24,8 @@
     <resources.version>3.3.0</resources.version>
     <surefire.version>2.22.2</surefire.version>
     <jar.version>3.3.0</jar.version>
+    <source.version>3.2.1</source.version>
+    <javadoc.version>3.4.1</javadoc.version>
   </properties>
 
   <dependencies>
@@ -60,6 +62,20 @@
             <arg>-Xlint:all,-serial,-path</arg>
           </compilerArgs>
         </configuration>
+        <executions>
+          <!-- The descriptor is compiled separately, so that the sources and the tests need only a class path. -->
+          <execution>
+            <id>module</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>compile</goal>
+            </goals>
+            <configuration>
+              <compileSourceRoots>${project.basedir}/src/main/module</compileSourceRoots>
+              <multiReleaseOutput>true</multiReleaseOutput>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
@@ -75,9 +91,22 @@
         <configuration>
           <archive>
             <manifestEntries>
-              <Automatic-Module-Name>io.github.ballastdb</Automatic-Module-Name>
+              <Multi-Release>true</Multi-Release>
             </manifestEntries>
           </archive>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>${source.version}</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <version>${javadoc.version}</version>
+        <configuration>
+          <doclint>all,-missing</doclint>
+          <detectJavaApiLink>false</detectJavaApiLink>
+          <notimestamp>true</notimestamp>
         </configuration>
       </plugin>
     </plugins>
