@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Money that is set aside for a try block. It is extended until it is charged or closed. */
-public final class Hold implements AutoCloseable {
+public class Hold implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.ballastdb");
 
   private final Ballast ballast;

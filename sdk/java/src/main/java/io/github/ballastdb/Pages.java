@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** A list that fetches its pages while you iterate. Each page is retried like any read. */
-public final class Pages<T, P> implements Iterable<T> {
+public class Pages<T, P> implements Iterable<T> {
   private final Supplier<Stream<P>> pages;
   private final Function<P, List<T>> items;
 

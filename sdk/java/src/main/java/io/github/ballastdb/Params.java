@@ -10,6 +10,8 @@ import java.util.TreeMap;
 
 /** The fields of a request. They are immutable, so you can send them again. */
 public abstract class Params implements Serializable {
+  private static final long serialVersionUID = 8581534945469519708L;
+
   private final Map<String, Object> fields;
 
   protected Params(Map<String, Object> fields) {
@@ -19,6 +21,24 @@ public abstract class Params implements Serializable {
   /** Returns a copy of the fields, by their names in the HTTP API. */
   public Map<String, Object> fields() {
     return new TreeMap<>(fields);
+  }
+
+  /** Compares the fields. As with BigDecimal, 1.0 differs from 1.00. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Params that
+        && getClass() == that.getClass()
+        && fields.equals(that.fields);
+  }
+
+  @Override
+  public int hashCode() {
+    return fields.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return getClass().getSimpleName() + fields();
   }
 
   @SuppressWarnings("unchecked")
