@@ -128,9 +128,27 @@ def operation(schema: Schema) -> str:
         f'{{ return new Operation("{kind}", params); }}'
         for kind in schema["properties"]
     ]
-    about = doc("One operation of a group or a preview. Only the group takes an id.")
+    about = doc("One operation of a batch, a group or a preview. It has an id of its own only in a batch.")
     classes[f"{ROOT}.param.Operation"] = block(about + "public final class Operation extends Params", members)
+    define_lookups(list(schema["properties"]))
     return "Operation"
+
+
+def define_lookups(kinds: list[str]) -> None:
+    """Defines what a batch must know about each kind of operation."""
+    paths = {route["operationId"]: path for path, verbs in API["paths"].items() for route in verbs.values()}
+    routes, copies = "", ""
+    for kind in kinds:
+        name = ROUTES_OF_KINDS.get(kind, variable(kind))
+        test = f"if (params instanceof {pascal(name)}Params"
+        routes += f'{test}) return new Route("{name}", Route.Kind.OPERATION, "{paths[name]}");\n'
+        copies += f"{test} p) return Operation.{variable(kind)}(p.toBuilder().setId(id).build());\n"
+    otherwise = "throw new AssertionError(params);"
+    members = [
+        block("static Route routeOf(Params params)", [routes + otherwise]),
+        block("static Operation withId(Params params, String id)", [copies + otherwise]),
+    ]
+    classes[f"{ROOT}.Operations"] = block("final class Operations", members)
 
 
 def methods(verb: str, path: str, route: Schema) -> str:

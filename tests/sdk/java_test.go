@@ -2,6 +2,9 @@ package sdk
 
 import (
 	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -99,4 +102,42 @@ func TestJavaNeedsClusterVersion10(t *testing.T) {
 	p.begin("job", "0.50", lasts, done)
 	p.finish("job", "0.30", done)
 	s.awaitBalance(t, p.account, "0.60")
+}
+
+func TestJavaCanBeMocked(t *testing.T) {
+	t.Parallel()
+	dependOn(t, "tests/sdk/testdata/Mocks.java")
+	jars := javaJar(t) + ":" + gsonJar
+	for _, name := range []string{"mockito-core", "byte-buddy", "byte-buddy-dep", "byte-buddy-agent", "asm-all", "objenesis"} {
+		jars += ":/usr/share/java/" + name + ".jar"
+	}
+	printed := newShell(t).run(".", "java", slices.Concat(quickJava[1:], []string{"-ea", "-cp", jars, "testdata/Mocks.java"})...)
+	if printed != "DebitParams{account=ann, amount=1} 9.60" {
+		t.Errorf("the program prints %q", printed)
+	}
+}
+
+// A debit that cannot reach a member is not done. The guide states the limit on a name's addresses.
+func TestJavaWithAWrongURL(t *testing.T) {
+	t.Parallel()
+	java := javaLibrary(t)
+	folder := t.TempDir()
+	write(t, folder, "hosts", "127.0.0.2 bank\n127.0.0.1 bank\n")
+	java.command = slices.Insert(java.command, 1, "-Djdk.net.hosts.file="+filepath.Join(folder, "hosts"))
+	plain, secure := httptest.NewServer(http.NotFoundHandler()), openShop(t, testcluster.Options{Members: 1, TLS: true})
+	defer plain.Close()
+	for url, says := range map[string]string{
+		"http://" + secure.cluster.Member(1).HTTPAddress:   "Use https://",
+		strings.Replace(plain.URL, "http", "https", 1):     "plaintext",
+		strings.Replace(plain.URL, "127.0.0.1", "bank", 1): "ConnectException",
+	} {
+		d := java.start(t, time.Second, "BALLAST_URL="+url)
+		must(t, until(t, "a debit at "+url+" is not done", func(context.Context) error { // a cold JVM times out
+			a := d.do(call{Call: "debit", Account: "ann", Amount: "1.00", Reference: "call"})
+			if !strings.Contains(a.Message, says) {
+				return errors.New(a.Message)
+			}
+			return a.is(notDone)
+		}))
+	}
 }

@@ -4,6 +4,7 @@ import static io.github.ballastdb.Route.require;
 import static io.github.ballastdb.Threads.now;
 import static java.lang.Math.min;
 
+import com.google.gson.JsonObject;
 import io.github.ballastdb.exception.BallastException;
 import io.github.ballastdb.exception.InvalidRequestException;
 import io.github.ballastdb.exception.NotDoneException;
@@ -13,18 +14,21 @@ import io.github.ballastdb.exception.UnknownOutcomeException;
 import io.github.ballastdb.model.AppliedCharge;
 import io.github.ballastdb.param.CreateChargeParams;
 import io.github.ballastdb.param.CreateHoldParams;
+import io.github.ballastdb.param.Operation;
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * A client of one cluster, which needs cluster version 10. Make one, and share it among threads.
  */
-public final class Ballast extends Routes {
+public class Ballast extends Routes {
   private static final int CLUSTER_VERSION = 10;
   private static final Duration HOLD_TIMEOUT = Duration.ofMinutes(1);
 
@@ -78,7 +82,7 @@ public final class Ballast extends Routes {
       try {
         Hold.extend(opening, params); // this is refused if the hold has ended since
       } catch (NotDoneException | UnknownOutcomeException e) {
-        throw Call.unknown(id, e); // the exception speaks only of the extension
+        throw Tries.unknown(id, e); // the exception speaks only of the extension
       }
     }
     return new Hold(this, params);
@@ -92,10 +96,33 @@ public final class Ballast extends Routes {
    */
   @Override
   public AppliedCharge createCharge(CreateChargeParams given) {
-    String job = given.getHold() != null ? given.getHold() : given.getId();
+    String job = jobOf(given);
     var charge = given.toBuilder().setId(job != null ? job : newId()).build();
+    return Json.GSON.fromJson(finishCharge(charge, () -> send(charge)), AppliedCharge.class);
+  }
+
+  /**
+   * Sends independent changes, which apply in any order. It returns an outcome for each change, in
+   * the list's order, even after a timeout or an interrupt. The timeout covers the whole list.
+   */
+  public List<Outcome> submitBatch(List<Operation> changes) {
+    long deadline = transport.deadline().getAsLong();
+    var batch = new Batch(until(() -> deadline), deadline);
+    return transport.inHook(Batch.ROUTE, null, null, () -> batch.run(changes));
+  }
+
+  static String jobOf(CreateChargeParams charge) {
+    return charge.getHold() != null ? charge.getHold() : charge.getId();
+  }
+
+  private JsonObject send(CreateChargeParams charge) {
+    return transport.call(Operations.routeOf(charge), charge.fields(), JsonObject.class);
+  }
+
+  /** Decides whether a charge stays pending if its first attempt throws. */
+  JsonObject finishCharge(CreateChargeParams charge, Supplier<JsonObject> first) {
     try {
-      return chargeWhenDue(charge);
+      return chargeWhenDue(charge, first);
     } catch (InvalidRequestException e) {
       if (e.getMessage().contains("issued_at: want at most")) { // it is over an hour too early
         throw pending(charge, e);
@@ -109,9 +136,9 @@ public final class Ballast extends Routes {
   }
 
   /** The refusal too_early is final, so this makes a new attempt once the id's time has come. */
-  private AppliedCharge chargeWhenDue(CreateChargeParams charge) {
+  private JsonObject chargeWhenDue(CreateChargeParams charge, Supplier<JsonObject> first) {
     try {
-      return super.createCharge(charge);
+      return first.get();
     } catch (TooEarlyException e) {
       if (!charge.getId().matches("\\p{XDigit}{8}-\\p{XDigit}{4}-7[-\\p{XDigit}]{21}")) {
         throw e;
@@ -120,7 +147,7 @@ public final class Ballast extends Routes {
       if (getClock().getTime().toEpochMilli() < millis) {
         throw e;
       }
-      return super.createCharge(charge.toBuilder().setRetryRefused(true).build());
+      return send(charge.toBuilder().setRetryRefused(true).build());
     }
   }
 

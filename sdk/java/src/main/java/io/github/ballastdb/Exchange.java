@@ -10,13 +10,23 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.net.ConnectException;
 import java.security.cert.CertificateException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** One request to one member, and its answer. */
 final class Exchange {
+  /** The answer to a request, or to one change of a batch. */
+  record Answer(int status, boolean replayed, JsonObject body) {
+    String text(String field) {
+      return body.has(field) ? body.get(field).getAsString() : "";
+    }
+  }
+
   final Member member;
   int status;
-  boolean replayed;
+  List<Answer> answers;
   long silentMembers;
   JsonObject body;
   private BufferedReader lines;
@@ -26,32 +36,37 @@ final class Exchange {
     this.member = member;
   }
 
+  Exchange send(Route.Request request) throws IOException, InterruptedException {
+    return send(request, 1);
+  }
+
   /**
    * Waits for the answer, or for the first part of the feed. It throws if that is not Ballast's.
    */
-  Exchange send(Route.Request request) throws IOException, InterruptedException {
+  Exchange send(Route.Request request, int count) throws IOException, InterruptedException {
     final long begun = now();
     var response = member.send(request);
     aborted.thenRun(() -> Threads.POOL.submit(() -> close(response.body())));
     status = response.statusCode();
-    replayed = response.headers().firstValue("Idempotent-Replayed").isPresent();
+    boolean replayed = response.headers().firstValue("Idempotent-Replayed").isPresent();
     silentMembers = response.headers().firstValueAsLong("Ballast-Silent-Members").orElse(0);
     String type = response.headers().firstValue("Content-Type").orElse("");
     if (status == 200 && request.target().startsWith("/v1/feed")) {
       lines = new BufferedReader(new InputStreamReader(response.body(), UTF_8));
-      return readPart();
+      answers = List.of(new Answer(status, false, readPart().body));
+      return this;
     }
     String text = new String(response.body().readAllBytes(), UTF_8);
     boolean isJson = type.startsWith(status == 200 ? "application/json" : "application/problem+");
     body = isJson ? Json.GSON.fromJson(text, JsonObject.class) : null;
-    if (body == null || status != 200 && !isProblem()) {
+    answers = Collections.nCopies(count, new Answer(status, replayed, body));
+    if (status == 400 && text.startsWith("Client sent an HTTP request to an HTTPS server")) {
+      throw new ConnectException("The member requires TLS. Use https:// in its URL.");
+    } else if (body == null || status != 200 && !isProblem()) {
       throw new IOException("status %d, not from Ballast: %.200s".formatted(status, text.strip()));
     }
     if (status == 200 && request.target().equals(Route.BATCH)) {
-      JsonObject only = body.getAsJsonArray("answers").get(0).getAsJsonObject();
-      status = only.get("status").getAsInt();
-      replayed = only.get("replayed").getAsBoolean();
-      body = only.getAsJsonObject("body");
+      readBatch(count);
     }
     if (status < 500) {
       member.noteAnswer(begun);
@@ -62,7 +77,7 @@ final class Exchange {
   /** A proxy's 503 does not say whether the member did the work. */
   private boolean isProblem() {
     boolean hasForm = body.has("code") && body.has("detail") && status != 408;
-    return hasForm && (status != 503 || text("code").equals("unavailable"));
+    return hasForm && (status != 503 || answers.get(0).text("code").equals("unavailable"));
   }
 
   Exchange readPart() throws IOException {
@@ -73,8 +88,20 @@ final class Exchange {
     return this;
   }
 
-  String text(String field) {
-    return body.has(field) ? body.get(field).getAsString() : "";
+  /** Takes the status and the body from the first change, as a sample of the member's state. */
+  private void readBatch(int count) throws IOException {
+    answers = new ArrayList<>();
+    for (var element : body.getAsJsonArray("answers")) {
+      JsonObject one = element.getAsJsonObject();
+      boolean replayed = one.get("replayed").getAsBoolean();
+      answers.add(
+          new Answer(one.get("status").getAsInt(), replayed, one.get("body").getAsJsonObject()));
+    }
+    if (answers.size() != count) {
+      throw new IOException(answers.size() + " answers to " + count + " changes");
+    }
+    status = answers.get(0).status();
+    body = answers.get(0).body();
   }
 
   /** Ends a read of the body, which ignores interrupts in Java 17. */
@@ -96,7 +123,9 @@ final class Exchange {
     boolean mayHaveArrived() {
       // With this property, the JDK sends a POST again by itself, and reports only the last try.
       boolean hidesTries = System.getProperty("jdk.httpclient.enableAllMethodRetry") != null;
-      return hidesTries || !(getCause() instanceof ConnectException || isUntrusted(getCause()));
+      boolean lacksTls = String.valueOf(getCause()).contains("plaintext connection?");
+      return hidesTries
+          || !(lacksTls || getCause() instanceof ConnectException || isUntrusted(getCause()));
     }
 
     private static boolean isUntrusted(Throwable e) {

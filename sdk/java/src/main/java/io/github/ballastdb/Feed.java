@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Yields each part of the feed once. It throws if no member can continue within the timeout. */
-public final class Feed implements Iterable<WatchAnswer>, AutoCloseable {
+public class Feed implements Iterable<WatchAnswer>, AutoCloseable {
   // Frequent heartbeats show silence soon. The caller gets only some of them.
   private static final Duration HEARTBEAT = Duration.ofMillis(250);
   private static final long CALLERS_HEARTBEAT_MS = 1000;
@@ -56,8 +56,8 @@ public final class Feed implements Iterable<WatchAnswer>, AutoCloseable {
     while (!closed) {
       if (connection == null) {
         token = transport.members().current().token.get();
-        var call = new Call(transport.members(), route, null, transport.deadline().getAsLong());
-        connection = call.run(query, false);
+        var call = new Call(transport.members(), route, transport.deadline().getAsLong());
+        connection = call.run(new Tries(route, null, query));
       } else if (!token.equals(connection.member.token.get()) || !readPart()) {
         connection.abort();
         connection = null;

@@ -12,6 +12,7 @@ record Members(
     Slots requests,
     Slots endings,
     Slots extensions,
+    Slots lists,
     HoldOrder holds) {
   private static final long BUSY_PAUSE_MS = 250;
   private static final JsonPrimitive BUSY = new JsonPrimitive("busy");
@@ -21,7 +22,9 @@ record Members(
     var endings = new Slots(() -> limit);
     var requests = new Slots(() -> endings.hasBacklog() ? limit - limit / 2 : limit);
     var extensions = new Slots(() -> limit);
-    return new Members(all, new AtomicInteger(), requests, endings, extensions, new HoldOrder());
+    var lists = new Slots(() -> Math.max(1, limit / (endings.hasBacklog() ? 32 : 16)));
+    return new Members(
+        all, new AtomicInteger(), requests, endings, extensions, lists, new HoldOrder());
   }
 
   /** Work that has begun has its own slots, so that it is not lost behind a queue of new work. */
@@ -29,6 +32,7 @@ record Members(
     return switch (route.name()) {
       case "createCharge", "captureHold", "voidHold" -> endings;
       case "extendHold" -> extensions;
+      case "submitBatch" -> lists; // few, because each carries hundreds of changes
       default -> requests;
     };
   }

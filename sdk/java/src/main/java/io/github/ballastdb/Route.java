@@ -27,7 +27,18 @@ record Route(String name, Kind kind, String template) {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{(\\w+)}");
   private static final int MAX_TARGET = 16 * 1024;
 
-  /** Puts an operation into a batch of one, because the JDK sends only ASCII in a header. */
+  boolean changes() {
+    return kind != Kind.READ && kind != Kind.PREVIEW;
+  }
+
+  /** Puts even a single operation into a batch, because the JDK sends only ASCII in a header. */
+  Request join(List<Request> requests) {
+    var body = new StringJoiner(",", "{\"requests\":[", "]}");
+    requests.forEach(one -> body.add(one.body()));
+    return kind == Kind.OPERATION ? new Request(BATCH, body.toString(), Map.of()) : requests.get(0);
+  }
+
+  /** For an operation, the body is an element of a batch. */
   Request request(Map<String, Object> given, String id, long attempt) {
     var fields = new TreeMap<>(given);
     var query = new StringJoiner("&", "?", "").setEmptyValue("");
@@ -43,7 +54,7 @@ record Route(String name, Kind kind, String template) {
     }
     if (kind == Kind.OPERATION) {
       var only = Map.of("path", path, "key", id, "attempt", attempt, "body", fields);
-      return new Request(BATCH, Json.GSON.toJson(Map.of("requests", List.of(only))), Map.of());
+      return new Request(BATCH, Json.GSON.toJson(only), Map.of());
     }
     if (kind == Kind.READ) {
       fields.forEach((field, value) -> query.add(parameter(field, value)));

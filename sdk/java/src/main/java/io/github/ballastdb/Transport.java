@@ -2,25 +2,32 @@ package io.github.ballastdb;
 
 import static io.github.ballastdb.Route.require;
 
-import com.google.gson.JsonObject;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** Makes the calls of the generated methods. It asks for a deadline when a call begins. */
 record Transport(Members members, LongSupplier deadline, AroundCall hook) {
   <T> T call(Route route, Map<String, Object> fields, Class<T> type) {
-    String id = takeId(route, fields);
-    boolean retryRefused = Boolean.TRUE.equals(fields.remove("retry_refused"));
-    var call = new Call(members, route, id, deadline.getAsLong());
-    var answer = new AtomicReference<JsonObject>();
+    boolean hasId = route.kind() != Route.Kind.READ && route.kind() != Route.Kind.REPEATABLE;
+    String id = hasId ? fixId((String) fields.remove("id")) : null;
+    var call = new Call(members, route, deadline.getAsLong());
+    String owner = route.name().equals("getAccount") ? "id" : "debit_account";
+    String account = (String) fields.getOrDefault("account", fields.get(owner));
+    var last = inHook(route, id, account, () -> call.run(new Tries(route, id, fields)));
+    return Json.GSON.fromJson(last.body, type);
+  }
+
+  <T> T inHook(Route route, String id, String account, Supplier<T> call) {
+    var answer = new AtomicReference<T>();
     var failure = new AtomicReference<RuntimeException>();
     Runnable once =
         () -> {
           try {
             if (answer.get() == null && failure.get() == null) {
-              answer.set(call.run(fields, retryRefused).body);
+              answer.set(call.get());
             }
           } catch (RuntimeException e) {
             failure.set(e);
@@ -29,17 +36,13 @@ record Transport(Members members, LongSupplier deadline, AroundCall hook) {
             throw failure.get();
           }
         };
-    String owner = route.name().equals("getAccount") ? "id" : "debit_account";
-    hook.around(route.name(), id, (String) fields.getOrDefault("account", fields.get(owner)), once);
+    hook.around(route.name(), id, account, once);
     once.run(); // a hook that swallows an exception must not make the call look done
-    return Json.GSON.fromJson(answer.get(), type);
+    return answer.get();
   }
 
-  private static String takeId(Route route, Map<String, Object> fields) {
-    if (route.kind() == Route.Kind.READ || route.kind() == Route.Kind.REPEATABLE) {
-      return null;
-    }
-    String id = Objects.requireNonNullElseGet((String) fields.remove("id"), Ballast::newId);
+  static String fixId(String given) {
+    String id = Objects.requireNonNullElseGet(given, Ballast::newId);
     // A member would remove the spaces, and so name another change.
     require(!id.isEmpty() && id.equals(id.trim()), "The id is empty, or has a space at an end.");
     return id;

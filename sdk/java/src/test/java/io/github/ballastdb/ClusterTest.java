@@ -15,6 +15,7 @@ import io.github.ballastdb.param.AdvanceClockParams;
 import io.github.ballastdb.param.CapParams;
 import io.github.ballastdb.param.CaptureHoldParams;
 import io.github.ballastdb.param.CreateAccountParams;
+import io.github.ballastdb.param.CreateChargeParams;
 import io.github.ballastdb.param.CreateHoldParams;
 import io.github.ballastdb.param.DebitParams;
 import io.github.ballastdb.param.FindParams;
@@ -32,6 +33,7 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -65,6 +67,47 @@ class ClusterTest {
 
   private DebitParams.Builder debit(String id) {
     return DebitParams.builder(account, ONE).setId(id);
+  }
+
+  @Test
+  void eachChangeOfAListHasItsOwnOutcome() {
+    String hold = ballast.createHold(account, ONE).getOperation();
+    var large = debit(account).setAmount(new BigDecimal("50"));
+    var outcomes =
+        ballast.submitBatch(
+            List.of(
+                Operation.debit(DebitParams.builder(account, ONE).build()),
+                Operation.debit(large.build()),
+                Operation.debit(DebitParams.builder(account, new BigDecimal("0.001")).build()),
+                Operation.charge(CreateChargeParams.builder(account, ONE).setHold(hold).build()),
+                Operation.setLabels(
+                    SetLabelsParams.builder(account).setLabels(Map.of("a", "b")).build())));
+    var codes = List.of("applied", "insufficient_funds", "invalid", "applied", "applied");
+    assertEquals(codes, BatchTest.codes(outcomes));
+    ballast.credit(account, new BigDecimal("50"));
+    assertEquals(
+        codes,
+        BatchTest.codes(ballast.submitBatch(outcomes.stream().map(Outcome::change).toList())));
+    assertAvailable("58.00");
+    var twice = Collections.nCopies(2, Operation.debit(large.setRetryRefused(true).build()));
+    assertEquals(List.of("applied", "applied"), BatchTest.codes(ballast.submitBatch(twice)));
+    assertAvailable("8.00");
+  }
+
+  @Test
+  void oversizedChangeFailsAlone() {
+    var small = Operation.debit(DebitParams.builder(account, ONE).build());
+    var huge = Operation.debit(debit(account).setReference("料".repeat(200_000)).build());
+    var outcomes = ballast.submitBatch(List.of(small, huge, huge, small));
+    assertEquals(InvalidRequestException.class, outcomes.get(1).error().getClass());
+    assertAvailable("8.00");
+  }
+
+  @Test
+  void idInsideAGroupIsExplained() {
+    var group = List.of(Operation.debit(debit("inner").build()));
+    var error = assertThrows(InvalidRequestException.class, () -> ballast.submitGroup(group));
+    assertTrue(error.getMessage().contains("only the group takes an id"), error.getMessage());
   }
 
   @Test

@@ -4,7 +4,7 @@ package io.github.ballastdb.param;
 import io.github.ballastdb.Params;
 import java.util.Map;
 
-/** One operation of a group or a preview. Only the group takes an id. */
+/** One operation of a batch, a group or a preview. It has an id of its own only in a batch. */
 public final class Operation extends Params {
   private Operation(String kind, Params params) { super(Map.of(kind, params)); }
 

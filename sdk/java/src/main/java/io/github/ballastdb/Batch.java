@@ -1,0 +1,69 @@
+package io.github.ballastdb;
+
+import io.github.ballastdb.exception.BallastException;
+import io.github.ballastdb.model.Applied;
+import io.github.ballastdb.param.CreateChargeParams;
+import io.github.ballastdb.param.Operation;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Sends a list of independent changes, one part after the other. */
+record Batch(Ballast ballast, long deadline) {
+  static final Route ROUTE = new Route("submitBatch", Route.Kind.OPERATION, Route.BATCH);
+  // A busy member must answer a part before the try times out.
+  private static final int MAX_CHANGES = 500;
+  // A request may have 1 MiB, and a character has up to three bytes.
+  private static final int MAX_CHARACTERS = 256 * 1024;
+
+  List<Outcome> run(List<Operation> given) {
+    List<Operation> changes = given.stream().map(Batch::withId).toList();
+    var call = new Call(ballast.transport.members(), ROUTE, deadline);
+    var outcomes = new ArrayList<Outcome>(changes.size());
+    while (outcomes.size() < changes.size()) {
+      List<Tries> part = firstPart(changes.subList(outcomes.size(), changes.size()));
+      if (Threads.now() <= call.lastTry()) {
+        call.settle(part);
+      }
+      part.forEach(tries -> outcomes.add(outcome(changes.get(outcomes.size()), tries)));
+    }
+    return outcomes;
+  }
+
+  static Params paramsOf(Operation change) {
+    return (Params) change.fields().values().iterator().next();
+  }
+
+  private static Operation withId(Operation change) {
+    Params params = paramsOf(change);
+    String given = params.get("id");
+    String id = Transport.fixId(params instanceof CreateChargeParams c ? Ballast.jobOf(c) : given);
+    return id.equals(given) ? change : Operations.withId(params, id);
+  }
+
+  private static List<Tries> firstPart(List<Operation> changes) {
+    var part = new ArrayList<Tries>();
+    for (int size = 0; part.size() < Math.min(changes.size(), MAX_CHANGES); ) {
+      Params params = paramsOf(changes.get(part.size()));
+      var fields = params.fields();
+      var tries = new Tries(Operations.routeOf(params), (String) fields.remove("id"), fields);
+      size += tries.request.body().length();
+      if (size > MAX_CHARACTERS && !part.isEmpty()) {
+        break;
+      }
+      part.add(tries);
+    }
+    return part;
+  }
+
+  private Outcome outcome(Operation change, Tries tries) {
+    try {
+      var answer =
+          paramsOf(change) instanceof CreateChargeParams charge
+              ? ballast.finishCharge(charge, tries::result)
+              : tries.result();
+      return new Outcome(change, Json.GSON.fromJson(answer, Applied.class), null);
+    } catch (BallastException e) {
+      return new Outcome(change, null, e);
+    }
+  }
+}

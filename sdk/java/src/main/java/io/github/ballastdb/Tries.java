@@ -1,0 +1,137 @@
+package io.github.ballastdb;
+
+import com.google.gson.JsonObject;
+import io.github.ballastdb.exception.AuthenticationException;
+import io.github.ballastdb.exception.BallastException;
+import io.github.ballastdb.exception.HistoryExpiredException;
+import io.github.ballastdb.exception.InvalidRequestException;
+import io.github.ballastdb.exception.NotDoneException;
+import io.github.ballastdb.exception.NotFoundException;
+import io.github.ballastdb.exception.PermissionDeniedException;
+import io.github.ballastdb.exception.RefusedException;
+import io.github.ballastdb.exception.UnavailableException;
+import io.github.ballastdb.exception.UnknownOutcomeException;
+import io.github.ballastdb.model.Problem;
+import java.util.Map;
+import java.util.Set;
+
+/** What the tries of one request have shown. It decides between refused, not done and unknown. */
+final class Tries {
+  private static final Set<String> FINAL = Set.of("invalid", "conflict", "superseded", "too_old");
+
+  final String id;
+  final Map<String, Object> fields;
+  Route.Request request;
+  // Why the request must be sent again. It is null before the first try of an attempt.
+  Exception failure;
+  private final Route route;
+  private boolean retryRefused;
+  private boolean inDoubt;
+  private JsonObject success;
+  private BallastException error;
+
+  Tries(Route route, String id, Map<String, Object> fields) {
+    this.route = route;
+    this.id = id;
+    this.fields = fields;
+    retryRefused = Boolean.TRUE.equals(fields.remove("retry_refused"));
+    request = route.request(fields, id, 1);
+  }
+
+  boolean hasEnded() {
+    return success != null || error != null;
+  }
+
+  /** Returns the body of the success, or else throws. */
+  JsonObject result() {
+    if (success != null) {
+      return success;
+    }
+    throw error != null ? error : inDoubt ? unknown(id, failure) : unavailable(failure);
+  }
+
+  /** Only a success or a recorded refusal ends a doubt. Other answers speak of their own try. */
+  void note(Exchange.Answer answer) {
+    int status = answer.status();
+    boolean isTemporary = status == 429 || (status >= 500 && status != 501);
+    if (status == 200) {
+      success = answer.body();
+    } else if (answer.body().has("attempt")) {
+      noteRefusal(answer);
+    } else if (!isTemporary || answer.text("reason").equals("read_too_long")) {
+      error = inDoubt ? unknown(id, exceptionOf(answer)) : exceptionOf(answer);
+    } else {
+      inDoubt |= route.changes() && status != 429 && status != 503;
+      failure = exceptionOf(answer);
+    }
+  }
+
+  void note(Exchange.NoAnswer e) {
+    inDoubt |= route.changes() && e.mayHaveArrived();
+    failure = failure instanceof BallastException ? failure : e; // a member's words say more
+  }
+
+  private void noteRefusal(Exchange.Answer answer) {
+    String code = answer.text("code");
+    long attempt = answer.body().get("attempt").getAsLong();
+    // The time in a charge's id blocks only one attempt. From the second on, a member renews it.
+    boolean isAboutTime =
+        route.name().equals("createCharge")
+            && (code.equals("too_old") && attempt == 1
+                || code.equals("too_early") && answer.replayed()
+                || code.equals("superseded"));
+    if (!retryRefused || !(isAboutTime || answer.replayed() && !FINAL.contains(code))) {
+      error = exceptionOf(answer);
+      return;
+    }
+    // With "next" in place of the number, a late copy would make yet another attempt.
+    request = route.request(fields, id, attempt + 1);
+    retryRefused = isAboutTime;
+    inDoubt = false;
+    failure = null;
+  }
+
+  private BallastException exceptionOf(Exchange.Answer answer) {
+    String detail = answer.text("detail");
+    detail = detail.replace("send it as the header Idempotency-Key", "only the group takes an id");
+    detail = detail.replace("Idempotency-Key", "id");
+    detail = detail.replaceAll("Idempotency-Attempt: \\d+", "setRetryRefused(true)");
+    answer.body().addProperty("detail", detail);
+    answer.body().addProperty("operation", id);
+    if (answer.text("reason").equals("unknown_account")) { // some reads say not_found
+      answer.body().addProperty("code", "unknown_account");
+    }
+    Problem problem = Json.GSON.fromJson(answer.body(), Problem.class);
+    if (problem.getAttempt() != null && !problem.getCode().equals("invalid")) {
+      return Refusals.of(problem, new RefusedException(problem, null));
+    }
+    return Refusals.of(
+        problem,
+        switch (answer.status()) {
+          case 400, 413 -> new InvalidRequestException(problem, null);
+          case 401 -> new AuthenticationException(problem, null);
+          case 403 -> new PermissionDeniedException(problem, null);
+          case 404 -> new NotFoundException(problem, null);
+          case 410 -> new HistoryExpiredException(problem, null);
+          case 429, 503 -> new UnavailableException(problem, null);
+          case 500, 504 -> new BallastException(problem, null);
+          default -> new NotDoneException(problem, null);
+        });
+  }
+
+  static UnknownOutcomeException unknown(String id, Exception cause) {
+    String advice = id == null ? "Call again." : "Call again with the same id, \"" + id + "\".";
+    String detail = "The change may have taken effect, or may yet. " + advice;
+    return new UnknownOutcomeException(Json.problem("outcome_unknown", id, detail), cause);
+  }
+
+  private UnavailableException unavailable(Exception cause) {
+    String code = cause instanceof UnavailableException e ? e.getCode() : "unavailable";
+    String detail =
+        cause == null
+            ? "Not done: the call was interrupted, or waited too long for others. See"
+                + " setMaxRequests."
+            : "Not done: no member could do it in time. The last try: " + cause.getMessage();
+    return new UnavailableException(Json.problem(code, id, detail), cause);
+  }
+}
