@@ -21,24 +21,40 @@ import (
 
 var javaGuideBlock = regexp.MustCompile("(?ms)^```(\\w+)\n(?:// (\\w+)\\.java\n)?(.*?)^```\n")
 
-// installJavaService compiles the guide's classes and a service outside the checkout, with copies
-// of the jars. A block without a name is saved as ".LANGUAGE".
-func installJavaService(t *testing.T) (folder string, service library) {
+// installJavaPage compiles a page's classes and more from testdata outside the checkout, with
+// copies of the jars. A block without a name is saved as ".LANGUAGE".
+func installJavaPage(t *testing.T, page string, more ...string) (folder string) {
 	folder = t.TempDir()
-	for name, source := range map[string]string{
-		"lib/ballastdb.jar": javaJar(t), "lib/gson.jar": gsonJar, "lib/h2.jar": "/usr/share/java/h2.jar",
-		"Service.java": "testdata/Service.java",
-	} {
+	files := map[string]string{"lib/ballastdb.jar": javaJar(t), "lib/com.google.gson.jar": gsonJar, "lib/h2.jar": "/usr/share/java/h2.jar"}
+	for _, name := range more {
+		files[name] = "testdata/" + name
+	}
+	for name, source := range files {
 		content, err := os.ReadFile(source)
 		must(t, err)
 		write(t, folder, name, string(content))
 	}
-	guide, err := os.ReadFile(inRepository(t, "docs/guides/java.md"))
+	guide, err := os.ReadFile(inRepository(t, page))
 	must(t, err)
 	for _, block := range javaGuideBlock.FindAllStringSubmatch(string(guide), -1) {
-		write(t, folder, block[2]+"."+block[1], strings.Replace(block[3], "CREATE TABLE", "CREATE TABLE IF NOT EXISTS", 1))
+		write(t, folder, block[2]+"."+block[1], strings.ReplaceAll(block[3], "CREATE TABLE", "CREATE TABLE IF NOT EXISTS"))
 	}
 	newShell(t).run(folder, "sh", "-c", "javac -J-XX:TieredStopAtLevel=1 -cp 'lib/*' *.java")
+	return folder
+}
+
+func printsWhatThePageShows(t *testing.T, folder, printed string) {
+	t.Helper()
+	shown, err := os.ReadFile(filepath.Join(folder, ".text"))
+	must(t, err)
+	if strings.TrimSpace(printed)+"\n" != string(shown) {
+		t.Errorf("the page shows\n%s\nbut the program prints\n%s", shown, printed)
+	}
+}
+
+// installJavaService compiles a service that is made of the guide's classes.
+func installJavaService(t *testing.T) (folder string, service library) {
+	folder = installJavaPage(t, "docs/guides/java.md", "Service.java")
 	return folder, library{
 		command: slices.Concat(quickJava, []string{"-cp", folder + ":" + folder + "/lib/*", "Service"}),
 		env:     []string{fmt.Sprintf("DATABASE=jdbc:h2:%[1]s/shop;WRITE_DELAY=0;INIT=RUNSCRIPT FROM '%[1]s/.sql'", folder)},
@@ -50,12 +66,8 @@ func TestJavaGuide(t *testing.T) {
 	folder, program := installJavaService(t)
 	s := openShop(t, testcluster.Options{Members: 1})
 	env := append([]string{"BALLAST_WEBHOOK_SECRET=whsec_" + strings.Repeat("k", 32)}, s.env...)
-	shown, err := os.ReadFile(filepath.Join(folder, ".text"))
-	must(t, err)
 	printed := newShell(t, env...).run(folder, "java", slices.Concat(quickJava[1:], []string{"-cp", ".:lib/*", "First"})...)
-	if printed+"\n" != string(shown) {
-		t.Errorf("the guide shows\n%s\nbut the program prints\n%s", shown, printed)
-	}
+	printsWhatThePageShows(t, folder, printed)
 
 	service := program.start(t, patience, env...)
 	listening := service.do(call{Call: "listen"})
@@ -146,4 +158,80 @@ func TestJavaService(t *testing.T) {
 		p.equal("the charge of "+job, int(p.entry(job+"/charge").GetAmount()), 40)
 	}
 	p.equal("voided holds", p.entries(ballastv1.EntryKind_ENTRY_KIND_HOLD_VOIDED), 0)
+}
+
+// The guide's code charges exactly at any scale, both at once and from its table. Its feed and an
+// early refund survive an outage that is longer than the client's timeout.
+func TestJavaGuideAtAnyScale(t *testing.T) {
+	t.Parallel()
+	_, program := installJavaService(t)
+	s := openShop(t, testcluster.Options{Members: 1})
+	service := program.start(t, chargeTimeout, s.env...)
+	must(t, service.do(call{Call: "listen"}).is(done))
+	ledgers := []struct {
+		name       string
+		scale      uint32
+		cost, left string
+	}{
+		{"whole", 0, "78.6", "842"},
+		{"texts", 4, "0.0079", "0.0842"},
+		{"finest", 18, "0.000000000000000079", "0.000000000000000842"},
+	}
+	for _, l := range ledgers {
+		_, err := s.operator.CreateLedger(t.Context(), l.name, "USD", l.scale)
+		must(t, err)
+		s.open(t, l.name, l.name, 1000, 0)
+		for _, job := range []string{"-now", "-later", "-failed"} {
+			must(t, until(t, "the job begins", func(context.Context) error {
+				return service.do(call{Call: "begin", Job: l.name + job, Account: l.name, Amount: l.cost}).is(done)
+			}))
+		}
+		must(t, service.do(call{Call: "finish", Job: l.name + "-now", Amount: l.cost}).is(done))
+		for range 2 {
+			must(t, service.do(call{Call: "refund", Job: l.name + "-failed"}).is(done))
+		}
+	}
+	must(t, service.do(call{Call: "settle"}).is(done))
+
+	s.killAll(t)
+	for _, job := range []string{"-later", "-failed"} {
+		var running sync.WaitGroup
+		for _, l := range ledgers {
+			running.Go(func() { service.do(call{Call: "finish", Job: l.name + job, Amount: l.cost}) })
+		}
+		running.Wait()
+	}
+	must(t, s.cluster.StartAll())
+	must(t, until(t, "all rows are paid", func(context.Context) error {
+		must(t, service.do(call{Call: "settle"}).is(done))
+		if unpaid := service.do(call{Call: "stats"}).Queued; unpaid > 0 {
+			return fmt.Errorf("%d are not", unpaid)
+		}
+		return nil
+	}))
+	for _, l := range ledgers {
+		s.awaitBalance(t, l.name, l.left)
+	}
+	last, err := s.operator.Credit(t.Context(), "whole", 1)
+	must(t, err)
+	must(t, until(t, "the feed has each entry once", func(context.Context) error {
+		if feed := service.do(call{Call: "feed"}).Sequences; slices.Index(feed, last.GetSequence())+1 != int(last.GetSequence()) {
+			return fmt.Errorf("it has %v", feed)
+		}
+		return nil
+	}))
+}
+
+func TestJavaOnTheModulePath(t *testing.T) {
+	t.Parallel()
+	folder := installJavaPage(t, "docs/guides/java.md")
+	first, err := os.ReadFile(filepath.Join(folder, "First.java"))
+	must(t, err)
+	write(t, folder, "shop/First.java", "package shop;\n"+string(first))
+	write(t, folder, "shop/module-info.java", "module shop { requires io.github.ballastdb; }")
+	const modules = "lib/ballastdb.jar:lib/com.google.gson.jar"
+	sh := newShell(t, openShop(t, testcluster.Options{Members: 1}).env...)
+	sh.run(folder, "javac", "-J-XX:TieredStopAtLevel=1", "-p", modules, "-d", "out", "shop/First.java", "shop/module-info.java")
+	printed := sh.run(folder, "java", slices.Concat(quickJava[1:], []string{"-p", modules + ":out", "-m", "shop/shop.First"})...)
+	printsWhatThePageShows(t, folder, printed)
 }

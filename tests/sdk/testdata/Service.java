@@ -48,6 +48,7 @@ final class Service {
           JOBS.get(line.job).cost.complete(line.amount);
           JOBS.get(line.job).ended.join();
         }
+        case "refund" -> billing.refund(line.job);
         case "settle" -> billing.settlePending();
         case "lose the table" -> dropTable();
         case "stats" -> answer.put("queued", unpaid());
@@ -94,11 +95,12 @@ final class Service {
   }
 
   private static int unpaid() throws Exception {
+    String states = "SELECT state FROM charges UNION ALL SELECT state FROM refunds";
     try (var connection = billing.database().getConnection()) {
       var rows =
           connection
               .createStatement()
-              .executeQuery("SELECT COUNT(*) FROM charges WHERE state <> 'paid'");
+              .executeQuery("SELECT COUNT(*) FROM (" + states + ") WHERE state <> 'paid'");
       rows.next();
       return rows.getInt(1);
     }
