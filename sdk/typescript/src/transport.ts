@@ -160,12 +160,22 @@ function jobOption(id: string, { hold }: Fields): string {
 /** Sends a request. With `retryRefused`, it makes a new attempt if the answer is an earlier refusal. */
 async function attempt<T>(call: Call, request: Request, send: Send, retryRefused = false, signal?: AbortSignal): Promise<T> {
   let answer = await call.run((thisTry) => send(request, thisTry), signal);
-  if (retryRefused && isRememberedRefusal(answer)) {
+  const nextAttempt = () => {
     // With "next" in place of the number, a late copy of the request would make yet another attempt.
     const next = { ...request, attempt: problemOf(answer).attempt! + 1 };
-    answer = await call.run((thisTry) => send(next, thisTry), signal);
-  }
+    return call.run((thisTry) => send(next, thisTry), signal);
+  };
+  while (retryRefused && request.path === "/v1/charges" && isAboutTime(answer)) answer = await nextAttempt();
+  if (retryRefused && isRememberedRefusal(answer)) answer = await nextAttempt();
   return bodyOf(call, answer);
+}
+
+/** Reports whether the time in a charge's id has blocked this attempt, but may not block the next attempt. */
+function isAboutTime(answer: Answer): boolean {
+  if (answer.status === 200) return false;
+  const { code, attempt } = problemOf(answer);
+  const isFirstTooOld = code === "too_old" && attempt === 1; // later attempts get the present time
+  return isFirstTooOld || code === "superseded" || (code === "too_early" && answer.replayed);
 }
 
 function bodyOf<T>(call: Call, answer: Answer): T {

@@ -138,6 +138,9 @@ class Session:
         self, request: Request, send: Callable[[Request], Awaitable[Reply]], retry_refused: bool
     ) -> Reply:
         reply = await self._retry(request, send)
+        while retry_refused and request.path == "/v1/charges" and _is_about_time(reply):
+            request.attempt = reply.body["attempt"] + 1
+            reply = await self._retry(request, send)
         if retry_refused and _is_remembered_refusal(reply):
             # With "next" in place of the number, a late copy of the request would make yet another attempt.
             request.attempt = reply.body["attempt"] + 1
@@ -197,6 +200,13 @@ class Session:
 def _detail(reply: Reply) -> tuple[bool, bool]:
     """Ranks failures. A member's own report says more than a failed connection, and that more than no try."""
     return "status" in reply.body, reply.member is not None
+
+
+def _is_about_time(reply: Reply) -> bool:
+    """Reports whether the time in a charge's id has blocked this attempt, but may not block the next attempt."""
+    code = reply.body.get("code")
+    is_first_too_old = code == "too_old" and reply.body["attempt"] == 1  # later attempts get the present time
+    return is_first_too_old or code == "superseded" or (code == "too_early" and reply.replayed)
 
 
 def _is_remembered_refusal(reply: Reply) -> bool:

@@ -119,6 +119,11 @@ final class Driver {
         var params = with(line, CreateChargeParams.builder(account, line.amount)).build();
         yield charge(line, () -> ballast.createCharge(params));
       }
+      case "retry" -> {
+        var params = CreateChargeParams.builder(account, line.amount).setId(line.id);
+        ballast.createCharge(params.setRetryRefused(true).build());
+        yield Map.of();
+      }
       case "stats" ->
           Map.of(
               "queued",
