@@ -1,8 +1,13 @@
 // Makes the calls of `ballastbench overload` with three clients. libraries.go describes its input and output.
 const { Ballast } = require("./sdk/typescript");
 
-const [account, timeout, ...urls] = process.argv.slice(1);
+const [debits, account, timeout, ...urls] = process.argv.slice(1);
 const clients = Array.from({ length: 3 }, () => new Ballast({ url: urls.join(), timeoutMs: Number(timeout) }));
+const amount = "0.000001";
+const group = Array(Number(debits)).fill({ debit: { account, amount } });
+
+/** @type {(client: Ballast) => Promise<unknown>} */
+const call = (client) => (group.length > 1 ? client.submitGroup(group) : client.debit(account, amount));
 
 /** @type {string[]} */
 const lines = [];
@@ -19,7 +24,7 @@ function print(line) {
 require("node:readline")
   .createInterface(process.stdin)
   .on("line", (number) =>
-    clients[Number(number) % clients.length].debit(account, "0.000001").then(
+    call(clients[Number(number) % clients.length]).then(
       () => print(number),
       (error) => print(`${number} ${error.code ?? error.name}`),
     ),

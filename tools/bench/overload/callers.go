@@ -38,12 +38,13 @@ type target struct {
 
 func callerKinds() []callerKind {
 	return []callerKind{
-		{"pool", "an HTTPS pool without a limit", 64, poolOptions{limit: math.MaxInt, reuse: true}.connect},
-		{"limited-pool", "an HTTPS pool of 128", 64, poolOptions{limit: 128, reuse: true}.connect},
-		{"no-pool", "a new connection for each call", 16, poolOptions{limit: math.MaxInt}.connect},
+		{"pool", "an HTTPS pool without a limit", 256, poolOptions{limit: math.MaxInt, reuse: true}.connect},
+		{"limited-pool", "an HTTPS pool of 128", 128, poolOptions{limit: 128, reuse: true}.connect},
+		{"no-pool", "a new connection for each call", 32, poolOptions{limit: math.MaxInt}.connect},
 		{"go", "Go, 100 debits in a call", 32, connectGo},
-		{"typescript", "TypeScript", 512, connectNode},
-		{backlog, "TypeScript with 10 s of work waiting", 512, connectNode},
-		{goRedis, "go-redis", 64, connectGoRedis},
+		{"typescript", "TypeScript", 2048, connectNode(1)},
+		{"groups", "TypeScript, groups of 10 debits", 512, connectNode(10)},
+		{backlog, "TypeScript with 10 s of work waiting", 2048, connectNode(1)},
+		{goRedis, "go-redis", 128, connectGoRedis},
 	}
 }

@@ -18,9 +18,9 @@ import (
 )
 
 // A library runs in a program of its own, so that it can come from another checkout. The program's
-// arguments are an account, a timeout in milliseconds, and the members' addresses. It prints a line
-// when it is ready. For each line of its input it starts a call, and later prints that line again.
-// If the call has failed, the line continues with a space and the reason.
+// last arguments are an account, a timeout in milliseconds, and the members' addresses. It prints a
+// line when it is ready. For each line of its input it starts a call, and later prints that line
+// again. If the call has failed, the line continues with a space and the reason.
 var (
 	//go:embed gocaller/main.go
 	goCaller []byte
@@ -41,9 +41,13 @@ func connectGo(ctx context.Context, t *driver.Turn, to target) (call, error) {
 	return startLibrary(t, to, exec.CommandContext(ctx, program), func(m *driver.Member) string { return m.ClientAddress })
 }
 
-func connectNode(ctx context.Context, t *driver.Turn, to target) (call, error) {
-	cmd := exec.CommandContext(ctx, "node", "--no-warnings", "-e", nodeCaller)
-	return startLibrary(t, to, cmd, func(m *driver.Member) string { return to.URL(m.HTTPAddress) })
+// connectNode makes calls with so many debits each. With single debits, a high load may overload
+// Node itself.
+func connectNode(debits int) func(context.Context, *driver.Turn, target) (call, error) {
+	return func(ctx context.Context, t *driver.Turn, to target) (call, error) {
+		cmd := exec.CommandContext(ctx, "node", "--no-warnings", "--max-semi-space-size=64", "-e", nodeCaller, strconv.Itoa(debits))
+		return startLibrary(t, to, cmd, func(m *driver.Member) string { return to.URL(m.HTTPAddress) })
+	}
 }
 
 func startLibrary(t *driver.Turn, to target, cmd *exec.Cmd, address func(*driver.Member) string) (call, error) {

@@ -30,7 +30,7 @@ type benchmark struct {
 	cpus                     float64
 	loads                    []float64
 	deadline, duration, stop time.Duration
-	recovery                 int
+	members, recovery        int
 	libraries                map[string]string
 	beside                   []string
 
@@ -49,6 +49,7 @@ func Command() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.Float64Var(&b.cpus, "cpus", 0.15, "each server's CPU quota, which needs root and cgroup v1; 0 for no quota")
+	f.IntVar(&b.members, "members", servers, "1 or 3; one member leaves more of a small machine to the load generator")
 	f.Float64SliceVar(&b.loads, "loads", []float64{1, 2, 5}, "the loads, as `multiples` of the capacity")
 	f.DurationVar(&b.deadline, "deadline", 2*time.Second, "time within which an answer counts")
 	f.DurationVar(&b.duration, "duration", 5*time.Second, "time of each measurement")
@@ -70,6 +71,7 @@ func (b *benchmark) run(ctx context.Context, r *driver.Run, names []string) erro
 		driver.AtLeast("cpus", b.cpus, 0), driver.AtLeast("loads", b.loads[0], 0.1), driver.AtLeast("recovery", b.recovery, 0),
 		driver.AtLeast("deadline", b.deadline, time.Millisecond), driver.AtLeast("duration", b.duration, time.Millisecond),
 		driver.AtLeast("stop", b.stop, 0), driver.Among("beside", b.beside, "redis"),
+		driver.Among("members", []string{fmt.Sprint(b.members)}, "1", "3"),
 		driver.Among("libraries", slices.Collect(maps.Keys(b.libraries)), programs...))
 	if err != nil {
 		return err

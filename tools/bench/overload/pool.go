@@ -35,11 +35,12 @@ type pool struct {
 	idle []net.Conn
 }
 
-// newDialer offers only X25519, as OpenSSL 3.0 and Java 17 do first. With Go's default, the load
-// generator would be overloaded before the servers.
+// newDialer offers only X25519, as OpenSSL 3.0 and Java 17 do first, and like wrk it checks no
+// certificate. With Go's defaults, the load generator would be overloaded before the servers.
 func newDialer(access driver.Access) *tls.Dialer {
 	config := access.TLS.Clone()
 	config.CurvePreferences = []tls.CurveID{tls.X25519}
+	config.InsecureSkipVerify = true
 	return &tls.Dialer{Config: config, NetDialer: &net.Dialer{KeepAlive: -1}}
 }
 

@@ -33,8 +33,8 @@ func newQuota(t *driver.Turn, cpus float64) (q quota, _ error) {
 }
 
 func (q quota) apply(pids []int) (err error) {
-	for i, group := range q {
-		err = errors.Join(err, set(group, "cgroup.procs", pids[i]))
+	for i := range min(len(q), len(pids)) {
+		err = errors.Join(err, set(q[i], "cgroup.procs", pids[i]))
 	}
 	return err
 }

@@ -29,7 +29,7 @@ type starter func(ctx context.Context, t *driver.Turn, deadline time.Duration) (
 
 func (b *benchmark) ballast(p driver.Program, kind callerKind) starter {
 	return func(ctx context.Context, t *driver.Turn, deadline time.Duration) (*system, error) {
-		shape := driver.Shape{Voters: servers, Doors: true, TLS: true}
+		shape := driver.Shape{Voters: b.members, Doors: true, TLS: true}
 		if b.cpus > 0 { // GOMAXPROCS follows the quota
 			shape.Sharing = max(1, runtime.NumCPU()/int(math.Ceil(b.cpus)))
 		}
