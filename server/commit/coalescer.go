@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -81,6 +82,10 @@ type Coalescer struct {
 	// closed when both goroutines have ended.
 	closing, abandoned, done chan struct{}
 	closeOnce, abandonOnce   sync.Once
+
+	sampler       sync.WaitGroup
+	isSampling    atomic.Bool
+	processorWait atomic.Int64
 }
 
 // proposed is a proposal that raft has received.
@@ -175,7 +180,7 @@ func (t *Ticket) giveUp(cause error) (Applied, error) {
 		if abandoned {
 			return Applied{}, outcome.Stopping()
 		}
-		return Applied{}, outcome.OfContext(cause, ballastv1.Outcome_OUTCOME_NOT_DONE)
+		return Applied{}, t.coalescer.queue.dropped(t.request)
 	}
 	select {
 	case a := <-t.request.answer:
@@ -198,6 +203,7 @@ func (a answer) get() (Applied, error) {
 // pack is the packer's loop: wait for a turn, take requests, propose them.
 func (c *Coalescer) pack() {
 	defer close(c.proposals)
+	defer c.sampler.Wait()
 	defer c.queue.close()
 	for c.flight.enter(c.closing, c.queue) {
 		batch := c.queue.take()
@@ -229,6 +235,9 @@ func (c *Coalescer) propose(batch []*pending) {
 		c.flight.leave(len(batch))
 		return
 	}
+	if count >= sampledOps {
+		c.startSampling()
+	}
 	c.cfg.Observer.Proposed(count, len(data))
 	begun, call := time.Now(), c.cfg.Calls.Start()
 	future := c.cfg.Raft.Apply(data, c.cfg.EnqueueTimeout)
@@ -248,6 +257,7 @@ func (c *Coalescer) complete() {
 			refuse(p.requests, outcome.OfRaft(err, p.future))
 		} else {
 			c.cfg.Observer.Committed(now.Sub(p.at))
+			c.queue.committed(p.at, now)
 			c.distribute(p, now)
 		}
 		c.flight.leave(len(p.requests))
@@ -271,6 +281,7 @@ func (c *Coalescer) distribute(p proposed, now time.Time) {
 	for _, r := range p.requests {
 		c.cfg.Observer.Answered(now.Sub(r.admitted))
 		applied.Results, applied.count = rest[:r.Count:r.Count], r.Count
+		applied.QueueDelay = r.delay
 		r.reply(answer{applied: applied})
 		rest = rest[r.Count:]
 	}

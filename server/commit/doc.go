@@ -21,7 +21,7 @@
 // packer calls raft.Apply, so a caller's requests are proposed in the order of their arrival.
 //
 // The queue is bounded by operations and bytes. At either bound, a request is refused with
-// RESOURCE_EXHAUSTED and a suggested delay.
+// RESOURCE_EXHAUSTED and a suggested delay. The queue is also bounded by time: shed.go.
 //
 // # Reading
 //

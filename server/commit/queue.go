@@ -3,10 +3,12 @@ package commit
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ballastdb/ballast/internal/overload"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -19,6 +21,8 @@ type pending struct {
 	answer chan answer
 	// admitted is when the request was queued.
 	admitted time.Time
+	// delay is set when the packer takes the request: see Applied.QueueDelay.
+	delay time.Duration
 
 	// Guarded by the queue's lock. lane is nil unless the request is in the queue.
 	lane       *lane
@@ -35,8 +39,10 @@ type answer struct {
 // takes as much again from callers that have little in it.
 type queue struct {
 	maxOps, maxBytes int
-	// proposalOps and proposalBytes bound one proposal.
-	proposalOps, proposalBytes int
+	// proposalOps and proposalBytes bound one proposal, and inFlight their number.
+	proposalOps, proposalBytes, inFlight int
+	// backlogAt is when a full proposal last left requests waiting, or nil.
+	backlogAt atomic.Pointer[time.Time]
 	// ready gets a token when the condition of await may be met.
 	ready chan struct{}
 
@@ -45,13 +51,14 @@ type queue struct {
 	lanes                lanes
 	requests, ops, bytes int
 	// enough is how many requests the packer waits for.
-	enough int
+	enough  int
+	latency overload.Latency
 }
 
 func newQueue(cfg *CoalescerConfig) *queue {
 	return &queue{
 		maxOps: cfg.QueueOps, maxBytes: cfg.QueueBytes, proposalOps: cfg.ProposalOps, proposalBytes: cfg.ProposalBytes,
-		ready: make(chan struct{}, 1), enough: 1, lanes: lanes{byCaller: map[string]*lane{}},
+		inFlight: cfg.InFlight, ready: make(chan struct{}, 1), enough: 1, lanes: lanes{byCaller: map[string]*lane{}},
 	}
 }
 
@@ -117,21 +124,34 @@ func (q *queue) remove(p *pending) bool {
 }
 
 // take removes the requests that fit into one proposal, at least one if any waits: caller by
-// caller, and the oldest of each first. Requests whose time is over are answered and dropped.
+// caller, and the oldest of each first. Requests whose time is over are answered and dropped, and
+// so are the late requests of a caller that is overloaded.
 func (q *queue) take() []*pending {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	var batch []*pending
 	ops, bytes := 0, 0
-	var served *lane
+	var served, examined *lane
+	isOverloaded := false // of examined
+	now := time.Now()
 	for l := q.lanes.first(); l != nil; l = q.lanes.first() {
 		p := l.head
-		if failure := overdue(p.ctx); failure != nil {
+		if overdue(p.ctx) != nil {
 			q.unlink(p)
-			p.reply(answer{failure: failure})
+			p.reply(answer{failure: q.dropped(p)})
+			continue
+		}
+		isLate := q.isLate(p, now)
+		if isLate && l != examined {
+			examined, isOverloaded = l, q.isOverloaded(l, now)
+		}
+		if isLate && isOverloaded {
+			q.unlink(p)
+			p.reply(answer{failure: outcome.Shed()})
 			continue
 		}
 		if len(batch) > 0 && (ops+p.Count > q.proposalOps || bytes+p.size() > q.proposalBytes) {
+			q.noteBacklog(batch, now)
 			break
 		}
 		q.unlink(p)

@@ -2,6 +2,7 @@ package commit
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
@@ -57,6 +58,8 @@ type Applied struct {
 	Results []format.Result
 	// LogTime is the log time at which the request was applied, Unix nanoseconds.
 	LogTime int64
+	// QueueDelay is how long the request was queued, if its proposal left a backlog. Otherwise 0.
+	QueueDelay time.Duration
 
 	// The request has count of the results of response, which may be nil.
 	response *fsm.Response

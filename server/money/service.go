@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"runtime"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -84,6 +85,8 @@ type Config struct {
 	Calls *stopwatch.Meter
 	// Abandoned is called for each such request whose caller has stopped waiting. May be nil.
 	Abandoned func(stream context.Context)
+	// Shed is called for each request that was shed, or whose caller has shed calls. May be nil.
+	Shed func(context.Context)
 	// Ready reports whether a leader's clock and state are up to date for its term. Before that,
 	// nothing is checked or proposed.
 	Ready func(term uint64) bool
@@ -142,6 +145,8 @@ type Service struct {
 	// searches gives listings their turns, and guards searching.
 	searches  *fair.Pool
 	searching pace.Slices
+	// yielding has a token for each request that yields in awaitDecoding.
+	yielding chan struct{}
 }
 
 const defaultTimeout = 10 * time.Second
@@ -161,6 +166,7 @@ func New(cfg Config) *Service {
 		cfg: cfg, watches: newPlaces(cfg.Watches), watchReads: newTurns(), naming: newTurns(),
 		pageReads: readPlaces{short: newReadPlaces(), long: newReadPlaces()},
 		searches:  newTurns(), searching: pace.Slices{Job: pace.Search},
+		yielding: make(chan struct{}, runtime.GOMAXPROCS(0)),
 	}
 }
 
@@ -169,6 +175,9 @@ func (m *Service) Submit(ctx context.Context, r *ballastv1.SubmitRequest) (*ball
 	ctx, cancel := m.withTimeout(ctx, 0)
 	defer cancel()
 	response, failure := m.submit(ctx, r.GetOperations())
+	if failure.IsShed() {
+		m.countShed(ctx)
+	}
 	if failure != nil {
 		return nil, failure
 	}
@@ -178,6 +187,9 @@ func (m *Service) Submit(ctx context.Context, r *ballastv1.SubmitRequest) (*ball
 // submit checks and proposes operations and returns their results.
 func (m *Service) submit(ctx context.Context, operations []*ballastv1.Operation) (*ballastv1.SubmitResponse, *outcome.Failure) {
 	if failure := m.mayWrite(ctx); failure != nil {
+		return nil, failure
+	}
+	if failure := m.awaitDecoding(ctx, len(operations)); failure != nil {
 		return nil, failure
 	}
 	a := m.admission(ctx)

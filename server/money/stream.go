@@ -79,6 +79,9 @@ func (s *submitStream) begin(request *streamRequest) error {
 	if !s.claim(tag) {
 		return invalidTag(tag)
 	}
+	if request.hasShed {
+		s.money.countShed(s.stream.Context())
+	}
 	weight := min(int64(operations.count()), s.money.cfg.StreamOperations)
 	if err := s.waitForPlace(weight); err != nil {
 		return err
@@ -90,6 +93,7 @@ func (s *submitStream) begin(request *streamRequest) error {
 	}
 	ctx, cancel := s.money.withTimeout(s.stream.Context(), time.Duration(request.timeout))
 	call := s.money.cfg.Calls.Start()
+	waited := s.money.cfg.Coalescer.ProcessorWait()
 	part, search, failure, err := s.check(ctx, operations)
 	if err != nil || failure != nil {
 		s.end(call, failure)
@@ -110,11 +114,12 @@ func (s *submitStream) begin(request *streamRequest) error {
 			applied, failure = s.money.settle(queued)
 		}
 		s.end(call, failure) // before sending, which may wait for the caller
+		applied.QueueDelay = max(applied.QueueDelay, s.money.cfg.Coalescer.ProcessorWait()-waited)
 		// If sending fails, the stream is over. RecvMsg then fails too and ends the handler.
-		if failure != nil {
-			_ = s.refuse(tag, failure)
-		} else {
+		if failure == nil {
 			_ = s.answer(ctx, tag, applied, operations)
+		} else if answer, err := failedAnswer(tag, failure); err == nil {
+			_ = s.reply(tag, answer.withDelay(applied.QueueDelay))
 		}
 	})
 	return nil
@@ -123,6 +128,9 @@ func (s *submitStream) begin(request *streamRequest) error {
 // end stops measuring a request. failure is nil after a success.
 func (s *submitStream) end(call *stopwatch.Call, failure *outcome.Failure) {
 	failure.End(call)
+	if failure.IsShed() {
+		s.money.countShed(s.stream.Context())
+	}
 	if count := s.money.cfg.Abandoned; count != nil && failure.IsAbandoned() {
 		count(s.stream.Context())
 	}
@@ -132,6 +140,7 @@ func (s *submitStream) end(call *stopwatch.Call, failure *outcome.Failure) {
 // wait for the caller.
 func (s *submitStream) answer(ctx context.Context, tag uint64, applied commit.Applied, operations *wireOperations) error {
 	answer, err := s.encodeAnswer(ctx, tag, applied, operations)
+	answer = answer.withDelay(applied.QueueDelay)
 	applied.Release()
 	operations.borrowed.giveBack()
 	if err != nil {
@@ -161,6 +170,9 @@ func (s *submitStream) encodeAnswer(
 // they cannot be decoded.
 func (s *submitStream) check(ctx context.Context, operations *wireOperations) (_ commit.Part, search bool, _ *outcome.Failure, _ error) {
 	if failure := s.money.mayWrite(ctx); failure != nil {
+		return commit.Part{}, false, failure, nil
+	}
+	if failure := s.money.awaitDecoding(ctx, operations.count()); failure != nil {
 		return commit.Part{}, false, failure, nil
 	}
 	a := s.money.admission(ctx)

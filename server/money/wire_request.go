@@ -75,6 +75,7 @@ func (c wireCodec) Unmarshal(data mem.BufferSlice, v any) error {
 type streamRequest struct {
 	tag        uint64
 	timeout    int64 // nanoseconds
+	hasShed    bool
 	operations wireOperations
 }
 
@@ -111,6 +112,9 @@ func readStreamRequest(data []byte) (r streamRequest, err error) {
 		case moneywire.RequestTimeout:
 			v, _ := protowire.ConsumeVarint(data[at:])
 			r.timeout = int64(v)
+		case moneywire.RequestHasShed:
+			v, _ := protowire.ConsumeVarint(data[at:])
+			r.hasShed = v != 0
 		case moneywire.RequestOperations:
 			_, head := protowire.ConsumeVarint(data[at:])
 			r.operations.add(span{uint32(at + head), uint32(at + n)})

@@ -63,7 +63,8 @@ func sameAsGenerated(t interface{ Fatalf(string, ...any) }, data []byte) {
 	if err != nil {
 		t.Fatalf("%v, but the generated code reads %v", err, &want)
 	}
-	if r.tag != want.GetTag() || r.timeout != want.GetTimeout() || r.operations.count() != len(want.GetOperations()) {
+	if r.tag != want.GetTag() || r.timeout != want.GetTimeout() || r.hasShed != want.GetHasShed() ||
+		r.operations.count() != len(want.GetOperations()) {
 		t.Fatalf("tag %d, timeout %d, %d operations; the generated code reads %v", r.tag, r.timeout, r.operations.count(), &want)
 	}
 	wantEncoded, wantFailure := encodeRequest(want.GetOperations(), wireAdmission())
@@ -277,7 +278,7 @@ func TestEveryFieldOfARequestIsRead(t *testing.T) {
 		fakes.Credit("c", "a", 1), fakes.Debit("d", "a", 1), fakes.Op("t", &ballastv1.Transfer{DebitAccount: "a", CreditAccount: "b", Amount: 1}),
 	} {
 		for field, m := range protofields.Each(&ballastv1.SubmitStreamRequest{Operations: []*ballastv1.Operation{usual}}) {
-			if name, _, _ := strings.Cut(field, "."); !slices.Contains([]string{"tag", "timeout", "operations"}, name) {
+			if name, _, _ := strings.Cut(field, "."); !slices.Contains([]string{"tag", "timeout", "has_shed", "operations"}, name) {
 				t.Fatalf("%s is new: read it in readStreamRequest, and compare it in sameAsGenerated", field)
 			}
 			data, err := proto.Marshal(m)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/callfailures"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/archiveservice"
@@ -54,6 +55,7 @@ func (sv *services) makeServices() error {
 		Joined:       sv.inRoster, Ready: sv.proposing.readyToLead,
 		Leader: cluster.LeaderHint(sv.raft, sv.machine), Logger: sv.Logger.Named("money"), Calls: &sv.calls,
 		Clock: sv.proposing.clock, Wake: sv.proposing.duties.Wake, Abandoned: sv.security.Guard.CountAbandoned,
+		Shed: func(ctx context.Context) { sv.security.Guard.Count(ctx, callfailures.Overloaded) },
 	})
 	sv.books = money.NewBooks(money.BooksConfig{
 		Raft: sv.raft, Store: sv.machine, Gate: sv.gate, Logger: sv.Logger.Named("books"), Pace: sv.transport.Wait,

@@ -3,6 +3,7 @@ package outcome
 import (
 	"google.golang.org/grpc/codes"
 
+	"github.com/ballastdb/ballast/internal/overload"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -25,3 +26,13 @@ func (f *Failure) End(call *stopwatch.Call) {
 func (f *Failure) IsAbandoned() bool {
 	return f != nil && (f.Code == codes.DeadlineExceeded || f.Code == codes.Canceled)
 }
+
+// Shed returns the failure of a request that an overloaded leader does not propose.
+func Shed() *Failure {
+	f := NotDone(codes.ResourceExhausted, overload.Message)
+	f.RetryAfter = RetrySoon
+	return f
+}
+
+// IsShed reports whether a call failed because of an overload. f may be nil.
+func (f *Failure) IsShed() bool { return f != nil && overload.Is(f.Code, f.Reason) }
