@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ballastdb/ballast/internal/overload"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -13,6 +14,7 @@ import (
 type call struct {
 	operations []byte // encoded by encodeOperations, never changed
 	count      int
+	priority
 	// alone: do not share the request with other callers.
 	alone bool
 	// skipped: the call was due, but its deadline did not suit the request. See lane.pack.
@@ -26,6 +28,15 @@ type call struct {
 	// state, and in, the request that the call was sent in, are guarded by the lane's mutex.
 	state callState
 	in    *request
+}
+
+// priority says how a call is treated in an overload.
+type priority struct {
+	// finishes: all operations end or continue work that has begun, so the call is shed last.
+	// urgent: it may also overtake waiting calls.
+	finishes, urgent bool
+	// door is the timeout of the caller for which a door makes the call, or nil.
+	door *overload.Timeout
 }
 
 type callState uint8
@@ -84,6 +95,8 @@ type request struct {
 	count   int
 	size    int  // of the operations, in bytes
 	left    int  // calls that were given up
+	load    int  // operations in flight when it was sent, with its own
+	urgent  bool // its calls are from lane.urgent
 	partial bool // the request was not full
 	// unloaded: the request no longer counts in the lane's load.
 	unloaded bool

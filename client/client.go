@@ -19,6 +19,8 @@ type Client struct {
 	links     *links
 	clock     *logClock
 	pending   *semaphore.Weighted
+	reserved  *semaphore.Weighted // replaces pending for urgent calls
+	holds     unansweredHolds
 	charges   *chargeQueue
 	closing   context.Context
 	close     context.CancelFunc
@@ -66,6 +68,7 @@ func newClient(cfg *config, endpoints []string, pool *connections) *Client {
 	c := &Client{
 		config: cfg, directory: members, links: newLinks(cfg, pool, members, clock), clock: clock,
 		pending: semaphore.NewWeighted(pendingBytes), closing: closing, close: cancel,
+		reserved: semaphore.NewWeighted(pendingBytes), holds: unansweredHolds{byID: map[string]int{}},
 	}
 	c.charges = newChargeQueue(c)
 	if file, is := cfg.caller.(*tokenFile); is {
@@ -108,7 +111,7 @@ func (c *Client) react(f *failure, way *retryState) time.Duration {
 		return 0 // the prober has chosen the next member
 	case f.ofOthers():
 		return 0 // the same member, in a request of its own
-	case f.code == codes.ResourceExhausted:
+	case f.code == codes.ResourceExhausted, f.busy && f.code == codes.DeadlineExceeded:
 		return way.pause(f.retryAfter) // this member leads but is busy
 	case f.notLeader() && c.links.startForwarding(f.endpoint, f.leader):
 		return way.pause(0) // the same member, which passes it on

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/internal/overload"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -28,6 +29,10 @@ type failure struct {
 	silent bool
 	// stalled: the try is still open, so this failure says nothing about its outcome.
 	stalled bool
+	// shed: an overload has used up so much of the call's time that another try would be late.
+	shed bool
+	// busy: the member has a backlog and still commits, so no other member would do better.
+	busy bool
 	// leader is the client address that the member named as the leader's, or empty.
 	leader string
 	// retryAfter is the pause that the member asked for.
@@ -105,6 +110,8 @@ func (f *failure) moved() bool { return errors.Is(f.cause, errMoved) }
 // may name itself.
 func (f *failure) notLeader() bool { return f.reason == ballastv1.Reason_REASON_NOT_LEADER }
 
+func (f *failure) isOverload() bool { return overload.Is(f.code, f.reason) }
+
 // faulty reports whether one caller's part may have caused this code for a shared request. The
 // other parts are then sent alone.
 func faulty(code codes.Code) bool {
@@ -132,7 +139,8 @@ func (f *failure) final() bool {
 // preferredError chooses the failure to report. A member's own report says more than a later
 // connection error, and that says more than a try that ran out of time or was moved.
 func preferredError(sofar, next *failure) *failure {
-	if sofar == nil || next.fromMember || next.final() || !sofar.fromMember && next.code != codes.DeadlineExceeded && !next.moved() {
+	if sofar == nil || next.fromMember || next.shed || next.final() ||
+		!sofar.fromMember && next.code != codes.DeadlineExceeded && !next.moved() {
 		return next
 	}
 	return sofar

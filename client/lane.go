@@ -10,6 +10,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/ballastdb/ballast/internal/overload"
 )
 
 // Bounds of what a lane packs and keeps in flight.
@@ -49,6 +51,9 @@ const (
 //   - A call is never split, so a group stays in one request.
 //   - The lane never retries. Client.submit does, with a new call and the same ids.
 //
+// In an overload, a window limits what is in flight (window.go), late calls are shed (shed.go), and
+// calls that finish work go first (finishing.go).
+//
 // An example. A submits, and its call goes out at once. B, C and D submit while that request is in
 // flight, and share the next one. C's context ends before the answer comes, so C gets an unknown
 // outcome. B and D get their results, and C's are dropped.
@@ -79,6 +84,13 @@ type lane struct {
 	progress      time.Time // when the member was last seen to commit
 	leads         bool      // according to the member's newest answer to a probe
 	alarm         alarm
+
+	window  window
+	latency overload.Latency
+	hasShed bool // since the last request
+	// urgent has the calls that overtake those in queue. urgentRequests counts theirs in flight.
+	urgent         []*call
+	urgentRequests int
 }
 
 func newLane(endpoint string, open func(context.Context) (submitStream, error), clock *logClock, log hclog.Logger) *lane {
@@ -98,13 +110,22 @@ func (l *lane) enqueue(c *call) {
 		c.done <- answer{failure: notSent(l.endpoint, codes.Unavailable, "the connection is closed", nil)}
 		return
 	}
-	l.queue = append(l.queue, c)
-	l.waiting += len(c.operations)
+	if l.window.isLimited() && l.window.used == 0 && time.Since(l.lastResponse) > silence {
+		l.window.size = 0 // the report of a backlog is out of date
+	}
+	if c.urgent && (l.window.isLimited() || !l.hasRoom()) {
+		l.urgent = append(l.urgent, c)
+	} else {
+		l.queue = append(l.queue, c)
+		l.waiting += len(c.operations)
+	}
 	l.alarm.by(l.endOf(c))
 	if l.due() {
 		l.wake.Broadcast()
 	}
 }
+
+func (l *lane) hasCalls() bool { return len(l.queue)+len(l.urgent) > 0 }
 
 // ask enqueues a call and waits for its answer. The lane always answers in time. The caller may
 // leave earlier.
@@ -146,6 +167,9 @@ func (l *lane) leave(c *call, cause error) *failure {
 // the request no longer delays others. The caller holds the lane's mutex.
 func (l *lane) giveUp(c *call, now time.Time, cause error) *failure {
 	f := notSent(l.endpoint, codes.DeadlineExceeded, "no answer in time", cause)
+	if c.state == callWaiting && l.isOverloaded(now) && !now.Before(c.expires) {
+		f = l.shed(cause)
+	}
 	f.maybe, f.silent = c.state == callSent, l.silent(now)
 	c.state = callLeft
 	if r := c.in; r != nil {
@@ -174,7 +198,7 @@ func (l *lane) openCalls(yield func(*call) bool) {
 	each := func(calls []*call) bool {
 		return !slices.ContainsFunc(calls, func(c *call) bool { return c.state < callLeft && !yield(c) })
 	}
-	if !each(l.queue) {
+	if !each(l.queue) || !each(l.urgent) {
 		return
 	}
 	for _, r := range l.inflight {

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/ballastdb/ballast/internal/moneywire"
 )
 
 // connectTimeout bounds the opening of a stream.
@@ -45,7 +48,7 @@ func (l *lane) run(ctx context.Context) {
 func (l *lane) waitForCalls() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for len(l.queue) == 0 && !l.closed {
+	for !l.hasCalls() && !l.closed {
 		l.wake.Wait()
 	}
 	return !l.closed
@@ -98,6 +101,7 @@ func (l *lane) begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.broken = false
+	l.window.size = 0
 	l.lastResponse = time.Now()
 }
 
@@ -142,11 +146,20 @@ func (l *lane) launch(r *request, size int) frame {
 	r.tag, r.size = l.tag, size
 	l.inflight[r.tag] = r
 	l.calls += len(r.calls)
-	r.partial = size < packBytes
+	l.window.used += r.count
+	r.load = l.window.used
+	if r.urgent {
+		l.urgentRequests++
+	}
+	r.partial = size < packBytes && !r.urgent
 	if r.partial {
 		l.partialRequests++
 	}
 	f := newFrame(r.tag, serverTimeout(r.expires.Sub(r.sent)), size)
+	if l.hasShed {
+		f = append(f, moneywire.RequestHasShed, 1)
+		l.hasShed = false
+	}
 	for _, c := range r.calls {
 		f = append(f, c.operations...)
 	}
@@ -190,6 +203,7 @@ func (l *lane) settle(got *response) {
 		if got.failure == nil {
 			l.lastTook = took
 		}
+		l.adjustWindow(r, got, now)
 		l.land(r)
 		l.lastBatchSize = len(r.calls)
 		r.settle()
@@ -197,18 +211,23 @@ func (l *lane) settle(got *response) {
 			l.wake.Broadcast()
 		}
 	}
+	busy := l.isOverloaded(now)
 	l.mu.Unlock()
 	if r == nil {
 		l.log.Debug("response without a request in flight", "endpoint", l.endpoint, "tag", got.tag)
 		return
 	}
 	l.heard(took)
-	l.deliver(r, got)
+	l.deliver(r, got, busy)
 }
 
 // land removes a request that has ended.
 func (l *lane) land(r *request) {
 	delete(l.inflight, r.tag)
+	l.window.used -= r.count
+	if r.urgent {
+		l.urgentRequests--
+	}
 	l.unload(r)
 }
 
@@ -225,7 +244,7 @@ func (l *lane) unload(r *request) {
 }
 
 // deliver gives each call of a request its part of the response.
-func (l *lane) deliver(r *request, got *response) {
+func (l *lane) deliver(r *request, got *response, busy bool) {
 	if got.failure == nil && got.results.count == r.count {
 		l.clock.observe(time.Since(r.sent), got.logTime)
 		for _, c := range r.calls {
@@ -240,6 +259,7 @@ func (l *lane) deliver(r *request, got *response) {
 		}
 	} else {
 		f = failureOfStream(l.endpoint, got.failure, r.shared())
+		f.busy = busy
 	}
 	for _, c := range r.calls {
 		c.answer(answer{failure: f})
@@ -263,11 +283,11 @@ func (l *lane) failFlight(f *failure) {
 func (l *lane) failQueue(f *failure) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, c := range l.queue {
+	for _, c := range slices.Concat(l.urgent, l.queue) {
 		if c.state == callWaiting {
 			c.state = callAnswered
 			c.done <- answer{failure: f}
 		}
 	}
-	l.queue, l.waiting = nil, 0
+	l.queue, l.urgent, l.waiting = nil, nil, 0
 }

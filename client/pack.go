@@ -11,14 +11,21 @@ import (
 // goes out after two answers at the latest. More and smaller requests would cost the members more
 // than they would save the callers. The caller holds the lane's mutex.
 func (l *lane) due() bool {
+	if l.urgentDue() {
+		return true
+	}
 	n := len(l.queue)
-	if n == 0 || len(l.inflight) >= maxRequests {
+	if n == 0 || !l.hasRoom() {
 		return false
 	}
 	if l.queue[0].skipped || l.lastTook > slowAnswer && time.Since(l.lastSent) > l.lastTook/slowRequests {
 		return true
 	}
 	return l.waiting >= packBytes || l.partialRequests < maxPartialRequests && n >= l.calls/2
+}
+
+func (l *lane) hasRoom() bool {
+	return len(l.inflight)-l.urgentRequests < maxRequests && l.window.room() > 0
 }
 
 // If a member's results take longer than slowAnswer, a call that waited for them would lose much of
@@ -61,11 +68,16 @@ func (l *lane) gather() {
 // caller's own calls change their order. pack returns nil if no call waits. The caller holds the
 // lane's mutex.
 func (l *lane) pack(now time.Time) (r *request, size int) {
-	for _, c := range l.queue {
+	queue, room, urgent := l.queue, l.window.room(), l.urgentDue()
+	if urgent {
+		queue, room = l.urgent, max(room, l.window.size/reservedRequests)
+	}
+	l.shedLate(queue, now)
+	for _, c := range queue {
 		if c.state != callWaiting {
 			continue
 		}
-		if r != nil && !r.hasRoom(c, size) {
+		if r != nil && (!r.hasRoom(c, size) || r.count >= room) {
 			break
 		}
 		if r != nil && !l.sharesTimeout(r, c, now) {
@@ -74,7 +86,7 @@ func (l *lane) pack(now time.Time) (r *request, size int) {
 		}
 		size += len(c.operations)
 		if r == nil {
-			r = &request{sent: now, expires: c.expires, latest: c.expires}
+			r = &request{sent: now, expires: c.expires, latest: c.expires, urgent: urgent}
 		}
 		c.state, c.in = callSent, r
 		r.calls = append(r.calls, c)
@@ -85,6 +97,9 @@ func (l *lane) pack(now time.Time) (r *request, size int) {
 		}
 	}
 	l.prune()
+	if !l.hasCalls() {
+		l.latency.Drained()
+	}
 	return r, size
 }
 
@@ -120,6 +135,7 @@ func later(a, b time.Time) time.Time {
 
 // prune removes the calls that were sent or given up from the queue, and keeps its memory.
 func (l *lane) prune() {
+	l.urgent = slices.DeleteFunc(l.urgent, func(c *call) bool { return c.state != callWaiting })
 	l.queue = slices.DeleteFunc(l.queue, func(c *call) bool {
 		if c.state == callWaiting {
 			return false

@@ -2,6 +2,7 @@ package client
 
 import (
 	"math"
+	"time"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
@@ -17,6 +18,8 @@ type response struct {
 	failure *ballastv1.StreamFailure // nil if the request was answered
 	logTime int64                    // Unix nanoseconds
 	results wireResults
+	// queueDelay is how long the request waited behind a backlog, or 0.
+	queueDelay time.Duration
 }
 
 // wireResults are encoded results, each with its tag and length.
@@ -35,6 +38,7 @@ func readResponse(data []byte) (r response, err error) {
 		return response{}, err
 	}
 	r = response{tag: m.GetTag(), failure: m.GetFailure(), logTime: m.GetResponse().GetLogTime()}
+	r.queueDelay = time.Duration(m.GetQueueDelay())
 	if m.GetResponse() == nil && r.failure == nil {
 		r.failure = &ballastv1.StreamFailure{} // a result kind of a later version: outcome unknown
 	}
@@ -53,6 +57,8 @@ func (r *response) readSimple(data []byte) bool {
 		switch m.Tag() {
 		case moneywire.AnswerTag:
 			r.tag = m.Varint()
+		case moneywire.AnswerQueueDelay:
+			r.queueDelay = time.Duration(m.Varint())
 		case moneywire.AnswerResponse:
 			body, answered = m.Bytes(), true
 		default:

@@ -104,7 +104,7 @@ func TestEveryFieldOfAnAnswerIsRead(t *testing.T) {
 		sameAsGenerated(t, data)
 		r, _ := readResponse(data)
 		results, _ := r.results.read()
-		read := &ballastv1.SubmitStreamResponse{Tag: r.tag, Outcome: m.GetOutcome()}
+		read := &ballastv1.SubmitStreamResponse{Tag: r.tag, Outcome: m.GetOutcome(), QueueDelay: int64(r.queueDelay)}
 		if m.GetResponse() != nil {
 			read.Outcome = &ballastv1.SubmitStreamResponse_Response{Response: &ballastv1.SubmitResponse{Results: results, LogTime: r.logTime}}
 		}

@@ -7,8 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc/codes"
 
+	"github.com/ballastdb/ballast/internal/overload"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -65,7 +67,13 @@ func (c *Client) submitOnce(ctx context.Context, ops []*ballastv1.Operation) ([]
 	if len(operations) > maxSubmitBytes-requestOverhead {
 		return nil, invalidf("operations", "%d bytes, expected at most %d", len(operations), maxSubmitBytes-requestOverhead)
 	}
-	results, track := c.submit(ctx, operations, len(ops))
+	p := priority{finishes: !slices.ContainsFunc(ops, startsWork), door: overload.OfDoor(ctx)}
+	if p.door == nil { // a door reorders nothing
+		p.urgent = p.finishes && !c.holds.precede(ops)
+		c.holds.add(ops, 1)
+		defer c.holds.add(ops, -1)
+	}
+	results, track := c.submit(ctx, operations, len(ops), p)
 	switch {
 	case track.last != nil:
 		return nil, track.asError(ops, c.explain(ctx, track.last.asError()))
@@ -86,25 +94,33 @@ func isLeftOpen(r *ballastv1.Result) bool {
 
 // submit tries until there are results, or until time runs out or another try would not help. If
 // there are results, track has no failure.
-func (c *Client) submit(ctx context.Context, operations []byte, count int) (results []*ballastv1.Result, track outcome) {
+func (c *Client) submit(ctx context.Context, operations []byte, count int, p priority) (results []*ballastv1.Result, track outcome) {
 	deadline := c.deadline(ctx)
-	if f := c.reserve(ctx, int64(len(operations)), deadline); f != nil {
+	pending := c.pending
+	if p.urgent {
+		pending = c.reserved
+	}
+	if f := c.reserve(ctx, pending, int64(len(operations)), deadline); f != nil {
 		track.note(f)
 		return nil, track
 	}
-	defer c.pending.Release(int64(len(operations)))
+	defer pending.Release(int64(len(operations)))
 
 	var way retryState
 	var stalled stalledTries
 	for alone := false; ; {
 		endpoint := c.directory.leader()
-		results, f := c.try(ctx, endpoint, operations, count, alone, deadline, &stalled)
+		results, f := c.try(ctx, endpoint, operations, count, p, alone, deadline, &stalled)
 		if f == nil {
 			stalled.end(track)
 			return results, outcome{}
 		}
 		track.note(f)
 		alone = alone || faulty(f.code) || f.ofOthers()
+		if f.shed {
+			c.delayOutage(ctx, deadline)
+			return stalled.end(track)
+		}
 		if f.final() || f.delaysOthers(ctx) || c.over(ctx, deadline) || !sleep(ctx, c.closing, c.react(f, &way), deadline) {
 			return stalled.end(track)
 		}
@@ -112,14 +128,14 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int) (resu
 }
 
 // reserve waits until the operations of all waiting callers leave enough of pendingBytes for these.
-func (c *Client) reserve(ctx context.Context, size int64, deadline time.Time) *failure {
-	if c.pending.TryAcquire(size) {
+func (c *Client) reserve(ctx context.Context, pending *semaphore.Weighted, size int64, deadline time.Time) *failure {
+	if pending.TryAcquire(size) {
 		return nil
 	}
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	defer context.AfterFunc(c.closing, cancel)()
-	if err := c.pending.Acquire(ctx, size); err != nil {
+	if err := pending.Acquire(ctx, size); err != nil {
 		return notSent("", codes.ResourceExhausted, "the deadline passed while too many other calls of this client were waiting", err)
 	}
 	return nil
@@ -128,7 +144,7 @@ func (c *Client) reserve(ctx context.Context, size int64, deadline time.Time) *f
 // try sends operations to one member and waits for the answer, while the member makes progress. If
 // the member has the operations from a stalled try, they are not sent again.
 func (c *Client) try(
-	ctx context.Context, endpoint string, operations []byte, count int, alone bool, deadline time.Time, stalled *stalledTries,
+	ctx context.Context, endpoint string, operations []byte, count int, p priority, alone bool, deadline time.Time, stalled *stalledTries,
 ) ([]*ballastv1.Result, *failure) {
 	link, err := c.links.get(endpoint)
 	if err != nil {
@@ -146,7 +162,7 @@ func (c *Client) try(
 		a = link.lane.resume(ctx, cl, stalls)
 	} else {
 		cl = newCall(operations, count, alone, deadline)
-		cl.began, cl.stalls = now, stalls
+		cl.began, cl.stalls, cl.priority = now, stalls, p
 		a = link.lane.ask(ctx, cl)
 	}
 	link.forLeader.end()
@@ -160,6 +176,11 @@ func (c *Client) try(
 	if a.failure.silent {
 		c.links.drop(link)
 		c.directory.leave(endpoint)
+	}
+	if a.failure.isOverload() && time.Since(now) > left/2 { // another try would wait as long
+		shed := *a.failure // other calls share it
+		shed.shed = true
+		return nil, &shed
 	}
 	return nil, a.failure
 }

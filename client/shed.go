@@ -1,0 +1,85 @@
+package client
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/ballastdb/ballast/internal/overload"
+	"github.com/ballastdb/ballast/internal/wait"
+)
+
+// shedLate sheds the late calls of a queue, if its other calls would fill the window. A call that
+// finishes work gives way only to other such calls. The caller holds the lane's mutex.
+func (l *lane) shedLate(queue []*call, now time.Time) {
+	if !l.window.isLimited() {
+		return
+	}
+	timely, finishing := 0, 0 // operations behind c
+	for _, c := range slices.Backward(queue) {
+		switch {
+		case c.state != callWaiting:
+		case !l.latency.IsLate(c.began, c.neededBy(), now):
+			timely += c.count
+			if c.finishes {
+				finishing += c.count
+			}
+		case finishing >= l.window.size, timely >= l.window.size && !c.finishes:
+			c.state = callLeft
+			c.done <- answer{failure: l.shed(nil)}
+		}
+	}
+}
+
+// neededBy returns when the answer must have arrived.
+func (c *call) neededBy() time.Time {
+	if c.door == nil {
+		return c.expires
+	}
+	return c.began.Add(c.door.Within(c.expires.Sub(c.began)))
+}
+
+// shed returns the failure of a call that an overload has kept in the lane. The caller holds the
+// lane's mutex.
+func (l *lane) shed(cause error) *failure {
+	l.hasShed = true
+	f := notSent(l.endpoint, codes.ResourceExhausted, overload.Message, cause)
+	f.shed = true
+	return f
+}
+
+// isOverloaded reports whether the member has a backlog, and still commits. The caller holds the
+// lane's mutex.
+func (l *lane) isOverloaded(now time.Time) bool {
+	return l.window.isLimited() && now.Sub(l.progress) < silence
+}
+
+// adjustWindow learns from the answer to a request. The caller holds the lane's mutex.
+func (l *lane) adjustWindow(r *request, got *response, now time.Time) {
+	if got.queueDelay > 0 && (codes.Code(got.failure.GetCode()) == codes.DeadlineExceeded || now.After(r.expires)) {
+		l.latency.Missed(now)
+	}
+	switch {
+	case got.failure == nil:
+		l.latency.Observe(r.sent, now)
+		l.window.answered(r.load, now.Sub(r.sent), got.queueDelay, l.hasCalls())
+	case got.queueDelay > 0:
+		l.window.answered(r.load, now.Sub(r.sent), got.queueDelay, true)
+	case failureOfStream(l.endpoint, got.failure, false).isOverload():
+		l.window.shed(r.load)
+	}
+}
+
+// delayOutage keeps a call that was shed until its deadline, if the client bills later. Its failure
+// counts as an outage, which must begin no sooner than after a call without an answer.
+func (c *Client) delayOutage(ctx context.Context, deadline time.Time) {
+	if c.config.charges.billLater == nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(c.closing, cancel)()
+	_ = wait.For(ctx, time.Until(deadline)) // the call fails in any case
+}

@@ -1,0 +1,269 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"io"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ballastdb/ballast/internal/overload"
+	"github.com/ballastdb/ballast/internal/wait"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// leaderRate is how many operations a modelLeader proposes in a second.
+const leaderRate = 400
+
+// modelLeader is a stream that serves requests in order, in the time of synctest.
+type modelLeader struct {
+	ctx     context.Context
+	answers chan response
+	// commit is how long a proposal takes. If sheds is set, each request is then shed.
+	commit time.Duration
+	sheds  bool
+
+	mu      sync.Mutex
+	free    time.Time
+	ids     []string // as they arrived
+	reports int      // of calls that the client has shed
+}
+
+func (m *modelLeader) SendMsg(message any) error {
+	var r ballastv1.SubmitStreamRequest
+	if err := proto.Unmarshal(message.(frame), &r); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if r.GetHasShed() {
+		m.reports++
+	}
+	results := &ballastv1.SubmitResponse{}
+	answer := &ballastv1.SubmitStreamResponse{Tag: r.GetTag(), Outcome: &ballastv1.SubmitStreamResponse_Response{Response: results}}
+	m.free = later(m.free, time.Now())
+	if delay := time.Until(m.free); delay > overload.TargetDelay {
+		answer.QueueDelay = int64(delay)
+	}
+	for _, op := range r.GetOperations() {
+		m.ids = append(m.ids, op.GetId())
+		m.free = m.free.Add(time.Second / leaderRate)
+		results.Results = append(results.Results, &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_APPLIED})
+	}
+	if m.sheds {
+		answer.Outcome = &ballastv1.SubmitStreamResponse_Failure{Failure: &ballastv1.StreamFailure{
+			Code: int32(codes.ResourceExhausted), Failure: &ballastv1.Failure{Outcome: ballastv1.Outcome_OUTCOME_NOT_DONE},
+		}}
+	}
+	data, marshalErr := proto.Marshal(answer)
+	got, err := readResponse(data)
+	time.AfterFunc(time.Until(m.free)+m.commit, func() { m.answers <- got })
+	return errors.Join(marshalErr, err)
+}
+
+func (m *modelLeader) Recv() (response, error) {
+	select {
+	case r := <-m.answers:
+		return r, nil
+	case <-m.ctx.Done():
+		return response{}, io.EOF
+	}
+}
+
+// emptyPools keeps the channels of reused calls from entering or leaving a synctest bubble.
+func emptyPools() {
+	runtime.GC()
+	runtime.GC()
+}
+
+// connect returns a client with one link, which leads to m.
+func (m *modelLeader) connect(t *testing.T, options ...Option) *Client {
+	emptyPools()
+	t.Cleanup(emptyPools)
+	const endpoint = "127.0.0.1:1" // never dialed
+	c, err := New([]string{endpoint}, options...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	m.ctx, m.answers = ctx, make(chan response, 100)
+	l := &link{route: route{endpoint: endpoint}, cancel: cancel, forLeader: &watchdog{}}
+	l.forLeader.running.Store(true)
+	l.lane = newLane(endpoint, func(context.Context) (submitStream, error) { return m, nil }, c.clock, c.config.logger)
+	c.links.byRoute[l.route] = l
+	c.links.wg.Go(func() { l.lane.run(ctx) })
+	c.links.wg.Go(func() {
+		for wait.For(ctx, slowProbes) == nil {
+			l.lane.noteProbe(true, true)
+		}
+	})
+	t.Cleanup(func() { _ = c.Close() })
+	return c
+}
+
+type outcomes struct{ done, shed, other int }
+
+// offer starts calls at a multiple of the leader's rate, and counts how they end.
+func offer(c *Client, load float64, length time.Duration, newContext func() (context.Context, func())) (counts func() outcomes) {
+	var all sync.WaitGroup
+	var mu sync.Mutex
+	var got outcomes
+	ops := []*ballastv1.Operation{{Reference: strings.Repeat("x", packBytes/64)}} // stands for a batch
+	for end := time.Now().Add(length); time.Now().Before(end); time.Sleep(time.Duration(float64(time.Second) / leaderRate / load)) {
+		all.Go(func() {
+			ctx, cancel := newContext()
+			defer cancel()
+			_, err := c.submitOnce(ctx, ops)
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case err == nil:
+				got.done++
+			case errors.Is(err, ErrNotDone) && hasCode(err, codes.ResourceExhausted):
+				got.shed++
+			default:
+				got.other++
+			}
+		})
+	}
+	return func() outcomes {
+		all.Wait()
+		return got
+	}
+}
+
+func ownCall() (context.Context, func()) { return context.Background(), func() {} }
+
+func TestAnOverloadedClientKeepsItsGoodputAndRecovers(t *testing.T) {
+	var timeout overload.Timeout
+	hangsUp := func() (context.Context, func()) {
+		ctx, cancel := context.WithTimeout(overload.ForDoor(context.Background(), &timeout), 10*time.Second)
+		began := time.Now()
+		timer := time.AfterFunc(3*time.Second, func() {
+			timeout.Left(began)
+			cancel()
+		})
+		return ctx, func() {
+			timer.Stop()
+			cancel()
+		}
+	}
+	for name, newContext := range map[string]func() (context.Context, func()){"deadline": ownCall, "door": hangsUp} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				leader := &modelLeader{commit: 20 * time.Millisecond}
+				c := leader.connect(t, WithTimeout(3*time.Second))
+				offer(c, 5, 5*time.Second, newContext)
+				during := offer(c, 5, 4*time.Second, newContext)
+				offer(c, 5, time.Second, newContext)
+				offer(c, 0.5, 3*time.Second, newContext)
+				after := offer(c, 0.5, 2*time.Second, newContext)
+				if got := during(); got.done < 4*leaderRate*8/10 || got.other > got.done/10 {
+					t.Errorf("in 4 s at five times %d calls a second: %+v", leaderRate, got)
+				}
+				if got := after(); got.shed+got.other > 0 {
+					t.Errorf("after the overload: %+v", got)
+				}
+				if leader.reports == 0 {
+					t.Error("the leader was not told about the calls that were shed")
+				}
+			})
+		})
+	}
+}
+
+func TestWorkThatFitsIsNotShed(t *testing.T) {
+	for name, s := range map[string]struct {
+		load           float64
+		length, commit time.Duration
+	}{
+		"a burst of 5 s of work": {10, 500 * time.Millisecond, 20 * time.Millisecond},
+		"a slow disk":            {0.3, 15 * time.Second, 2 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := (&modelLeader{commit: s.commit}).connect(t)
+				if got := offer(c, s.load, s.length, ownCall)(); got.shed+got.other > 0 {
+					t.Errorf("%+v", got)
+				}
+			})
+		})
+	}
+}
+
+func TestAVoidOvertakesOnlyTheHoldsOfOthers(t *testing.T) {
+	door := overload.ForDoor(context.Background(), &overload.Timeout{})
+	for name, s := range map[string]struct {
+		ctx        context.Context
+		hold, last string
+	}{
+		"another hold": {context.Background(), "older", "hold"},
+		"its own hold": {context.Background(), "hold", "void"},
+		"in a door":    {door, "older", "void"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				leader := &modelLeader{}
+				c := leader.connect(t, WithTimeout(time.Minute))
+				backlog := offer(c, 5, 2*time.Second, ownCall)
+				var calls sync.WaitGroup
+				for _, op := range []*ballastv1.Operation{
+					{Id: "hold", Kind: &ballastv1.Operation_Hold{Hold: &ballastv1.Hold{}}},
+					{Id: "void", Kind: &ballastv1.Operation_VoidHold{VoidHold: &ballastv1.VoidHold{Hold: s.hold}}},
+				} {
+					calls.Go(func() {
+						if _, err := c.submitOnce(s.ctx, []*ballastv1.Operation{op}); err != nil {
+							t.Error(err)
+						}
+					})
+					synctest.Wait()
+				}
+				calls.Wait()
+				backlog()
+				if last := leader.ids[len(leader.ids)-1]; last != s.last || len(c.holds.byID) > 0 {
+					t.Errorf("%q came last, want %q; unanswered holds: %v", last, s.last, c.holds.byID)
+				}
+			})
+		})
+	}
+}
+
+func TestCallsThatFinishWorkAreShedLast(t *testing.T) {
+	now := time.Now()
+	for _, s := range []struct{ late, timely, shed bool }{{false, false, true}, {true, false, false}, {true, true, true}} {
+		l := newLane("", nil, nil, nil)
+		l.window.size = 1
+		l.latency.Observe(now.Add(-2*time.Second), now.Add(-time.Second))
+		l.latency.Observe(now.Add(-time.Second), now)
+		late, timely := newCall(nil, 1, false, now.Add(time.Second)), newCall(nil, 1, false, now.Add(time.Hour))
+		late.began, late.finishes, timely.finishes = now.Add(-time.Second), s.late, s.timely
+		if l.shedLate([]*call{late, timely}, now); (late.state == callLeft) != s.shed {
+			t.Errorf("%+v: the late call has the state %d", s, late.state)
+		}
+	}
+}
+
+func TestAShedCallIsNotResentAndBeginsNoEarlyOutage(t *testing.T) {
+	for billsLater, want := range map[bool]time.Duration{false: 3 * time.Second, true: outagePatience} {
+		synctest.Test(t, func(t *testing.T) {
+			leader := &modelLeader{commit: 3 * time.Second, sheds: true}
+			c := leader.connect(t, func(c *config) {
+				if billsLater {
+					c.charges.billLater = func(string) int64 { return 100 }
+				}
+			})
+			began := time.Now()
+			_, err := c.Debit(t.Context(), "alice", 1)
+			if took := time.Since(began).Truncate(time.Second); !errors.Is(err, ErrNotDone) || took != want || len(leader.ids) != 1 {
+				t.Errorf("%d tries in %v, want one in %v: %v", len(leader.ids), took, want, err)
+			}
+		})
+	}
+}
