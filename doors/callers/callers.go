@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/overload"
 )
 
 const (
@@ -22,6 +23,12 @@ const (
 
 // ErrFull means that this member already serves as many callers as it can.
 var ErrFull = errors.New("this member has too many callers at the same time")
+
+// IsShed reports whether a call of a door's client failed because the cluster is overloaded.
+func IsShed(err error) bool {
+	said, is := errors.AsType[*client.StatusError](err)
+	return is && overload.Is(said.Code, said.Reason)
+}
 
 // Callers holds the callers of one door. All requests and connections of one caller share its
 // client.
@@ -36,8 +43,9 @@ type Callers struct {
 
 // Caller is one caller, identified by its token.
 type Caller struct {
-	Client *client.Client
-	Scales Scales // of accounts that it may see
+	Client  *client.Client
+	Scales  Scales // of accounts that it may see
+	Timeout overload.Timeout
 
 	token string
 	users int

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"net/http"
@@ -11,7 +12,9 @@ import (
 	"sync/atomic"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/callers"
 	"github.com/ballastdb/ballast/doors/issuetime"
+	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/unindexed"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -35,7 +38,15 @@ type item struct {
 
 // batch serves independent changes. Each gets the answer that it would get by itself.
 func (c *call) batch() (any, error) {
-	requests, err := c.readBatch()
+	body, err := c.body(maxBatchBody)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.awaitTurn(); err != nil {
+		return nil, err
+	}
+	defer c.endTurn()
+	requests, err := readBatch(body)
 	if err != nil {
 		return nil, err
 	}
@@ -45,19 +56,19 @@ func (c *call) batch() (any, error) {
 		items[i].call = *c
 		items[i].err = items[i].read(requests[i])
 	})
+	c.endTurn()
 	calls := callsFor(items)
 	forEach(len(calls), func(i int) { c.submitTogether(calls[i]) })
+	if slices.ContainsFunc(items, func(it item) bool { return callers.IsShed(it.err) }) {
+		c.config.failed(c.r, callfailures.Overloaded)
+	}
 	answers := make(batchAnswer, len(items))
 	forEach(len(items), func(i int) { answers[i] = items[i].answer() })
 	return answers, nil
 }
 
 // readBatch returns the requests of a batch. They are valid JSON.
-func (c *call) readBatch() (requests [][]byte, err error) {
-	body, err := c.body(maxBatchBody)
-	if err != nil {
-		return nil, err
-	}
+func readBatch(body []byte) (requests [][]byte, err error) {
 	all, err := properties(body, "")
 	if err != nil {
 		return nil, err
@@ -198,7 +209,8 @@ func callsFor(items []item) (calls [][]*item) {
 // submitTogether submits the operations of several items in one call.
 //
 // One item can make that call fail, for example if the caller may not use its account. Then each
-// item is submitted by itself. That is a retry, because it has the same ids.
+// item is submitted by itself. That is a retry, because it has the same ids. A call that was shed,
+// or whose caller has left, is not repeated.
 func (c *call) submitTogether(ready []*item) {
 	var failure error
 	if len(ready) > 1 {
@@ -215,10 +227,15 @@ func (c *call) submitTogether(ready []*item) {
 			return
 		}
 	}
+	isFinal := callers.IsShed(failure) || failure != nil && errors.Is(c.r.Context().Err(), context.Canceled)
 	forEach(len(ready), func(i int) {
 		it := ready[i]
+		it.err = failure
+		if !isFinal {
+			it.results, it.err = it.submit()
+		}
 		// A try that did nothing says nothing about the one before it.
-		if it.results, it.err = it.submit(); it.err != nil && errors.Is(failure, client.ErrUnknownOutcome) {
+		if it.err != nil && errors.Is(failure, client.ErrUnknownOutcome) {
 			it.err = &client.UnknownOutcomeError{IDs: []string{it.key}, Cause: failure}
 		}
 	})

@@ -22,6 +22,7 @@ import (
 	"github.com/ballastdb/ballast/doors/callers"
 	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/connlimit"
+	"github.com/ballastdb/ballast/internal/overload"
 )
 
 // Limits of a connection and of a request.
@@ -121,7 +122,11 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, route *route) {
 	if err := s.serve(w, r, route); err != nil {
 		p := s.config.answerTo(err)
 		s.config.Logger.Debug("a request failed", "path", route.path, "status", p.status, "code", p.code)
-		s.config.count(r, route, p)
+		if callers.IsShed(err) {
+			s.config.failed(r, callfailures.Overloaded)
+		} else {
+			s.config.count(r, route, p)
+		}
 		p.write(w)
 	}
 }
@@ -154,8 +159,13 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, route *route) err
 		if route.slow {
 			limit = reportTime
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), limit)
+		ctx, cancel := context.WithTimeout(overload.ForDoor(r.Context(), &is.Timeout), limit)
 		defer cancel()
+		defer func(began time.Time) {
+			if route.method == http.MethodPost && errors.Is(ctx.Err(), context.Canceled) {
+				is.Timeout.Left(began)
+			}
+		}(time.Now())
 		r = r.WithContext(ctx)
 	}
 	c := &call{w: w, r: r, route: route, config: &s.config, places: s.places, token: token, client: is.Client, scales: &is.Scales}

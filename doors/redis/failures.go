@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/callfailures"
+	"github.com/ballastdb/ballast/internal/overload"
 )
 
 // lateAnswer is the time from which a client may have stopped waiting for an answer.
@@ -17,7 +18,8 @@ func (c *session) failed(cause callfailures.Cause, token string) {
 	}
 }
 
-// countDenial counts an answer with which the cluster has refused the connection's token.
+// countDenial counts an answer with which the cluster has refused the connection's token, or has
+// shed the command.
 func (c *session) countDenial(r reply) {
 	switch {
 	case r.kind != errorReply || c.caller == nil:
@@ -25,6 +27,8 @@ func (c *session) countDenial(r reply) {
 		c.failed(callfailures.Denied, c.token)
 	case strings.HasPrefix(r.text, "NOAUTH "):
 		c.failed(callfailures.TokenRefused, c.token)
+	case strings.HasPrefix(r.text, "LOADING ") && strings.Contains(r.text, overload.Message):
+		c.failed(callfailures.Overloaded, c.token)
 	}
 }
 
@@ -37,6 +41,9 @@ func (c *session) lookForClient(p []byte) (n int) {
 	n, err := c.busy.ReadArrived(c.conn, p) // the next read repeats an error
 	if n == 0 && err != nil {
 		c.failed(callfailures.Deadline, c.token)
+		if c.caller != nil {
+			c.caller.Timeout.Left(c.turnBegan)
+		}
 	}
 	return n
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/doors/callers"
 	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/connlimit"
+	"github.com/ballastdb/ballast/internal/overload"
 )
 
 // Limits of a connection.
@@ -272,7 +273,11 @@ func (c *session) add(s step, err error) {
 // this time for all of them.
 func (c *session) callContext() context.Context {
 	if c.calls == nil {
-		c.calls, c.cancelCalls = context.WithDeadline(c.server.calls, c.turnBegan.Add(c.server.config.AnswerTime))
+		ctx := c.server.calls
+		if c.caller != nil {
+			ctx = overload.ForDoor(ctx, &c.caller.Timeout)
+		}
+		c.calls, c.cancelCalls = context.WithDeadline(ctx, c.turnBegan.Add(c.server.config.AnswerTime))
 	}
 	return c.calls
 }
