@@ -56,6 +56,7 @@ func asLabels(list string) (words []string) {
 func correctMixUps(a *cli.App, root *cobra.Command, args []string) []string {
 	cmd, _, _ := root.Find(args) // running the command reports an unknown one
 	given := flagsWithValues(cmd, args)
+	warnOfRepeats(a, given)
 	var corrected []string
 	copied := 0
 	for _, g := range given {
@@ -69,6 +70,20 @@ func correctMixUps(a *cli.App, root *cobra.Command, args []string) []string {
 		return args
 	}
 	return append(corrected, args[copied:]...)
+}
+
+// warnOfRepeats names the flags that lose a value. Scripts override --timeout and -o on purpose.
+func warnOfRepeats(a *cli.App, given []givenFlag) {
+	earlier := map[string]string{}
+	for _, g := range given {
+		_, isList := g.Value.(pflag.SliceValue)
+		_, isRefused := g.Value.(once)
+		if text, seen := earlier[g.Name]; seen && text != g.text && !isList && !isRefused && g.Name != "timeout" && g.Name != "output" {
+			advice := map[string]string{"endpoints": " To give several addresses, separate them with commas."}[g.Name]
+			a.Note("warning: --%s is repeated, and only its last value is used.%s", g.Name, advice)
+		}
+		earlier[g.Name] = g.text
+	}
 }
 
 // meant returns the words that replace the flag, or nil.

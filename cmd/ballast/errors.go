@@ -44,7 +44,8 @@ func flagError(cmd *cobra.Command, err error) error {
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() != "" &&
 		strings.Trim(unknown.GetSpecifiedShortnames(), "0123456789.,") == "" {
-		return cli.Usagef("-%s is not a flag; amounts are positive: debit lowers a balance, credit raises it", unknown.GetSpecifiedShortnames())
+		return cli.Usagef("-%s is not a flag; amounts are positive: debit lowers a balance, credit raises it.\n"+
+			"If -%[1]s is an account or an id, write all flags first, then --, then the arguments", unknown.GetSpecifiedShortnames())
 	}
 	if errors.As(err, &unknown) {
 		if near := spelling.Flags(unknown.GetSpecifiedName(), cmd.Flags()); near != nil {

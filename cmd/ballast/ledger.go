@@ -123,6 +123,7 @@ func (d denomination) format(units int64) string { return amount.Format(units, d
 
 // parse reads an amount that the user gave for what, a flag or an argument.
 func (d denomination) parse(what, text string) (int64, error) {
+	text = strings.TrimSpace(text) // a line of a Windows file ends in a carriage return
 	units, err := amount.Parse(text, d.scale)
 	if plain, ok := cells.Plain(text); ok && errors.Is(err, amount.ErrSyntax) { // 1,234.50 or 50,00
 		units, err = amount.Parse(plain, d.scale)

@@ -125,6 +125,8 @@ func sets(field string) condition {
 
 func namesMost(_ *ballastv1.Operation, r *ballastv1.Result) bool { return r.GetAvailable() != 0 }
 
+func namesNoAccount(_ *ballastv1.Operation, r *ballastv1.Result) bool { return r.GetAccount() == "" }
+
 func isAboveCap(_ *ballastv1.Operation, r *ballastv1.Result) bool {
 	return r.GetCap() != nil && r.GetCap().GetRoomAt() == 0
 }

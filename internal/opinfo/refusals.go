@@ -157,6 +157,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 				cause: "top-ups of {asked} could use up the ledger's range of 64 bits: the most is {available}",
 			},
 			{when: namesMost, cause: "account {account}: {asked} could use up the 64 bits of its ledger; give at most {available}"},
+			{
+				when: namesNoAccount, remedy: "Check the amount. If the amount is right, use a new ledger with a smaller scale",
+				cause: "the ledger's total of credits or debits would leave the range of 64 bits",
+			},
 		},
 	},
 	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP: {

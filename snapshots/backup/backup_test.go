@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bytes"
+	"compress/gzip"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -166,6 +167,16 @@ func TestNewerVersionIsNamed(t *testing.T) {
 	binary.LittleEndian.PutUint32(b[12:], crc32.Checksum(b[:12], castagnoli()))
 	if _, err := NewReader(bytes.NewReader(b)); !errors.Is(err, ErrNewerVersion) {
 		t.Errorf("a newer version is answered with %v", err)
+	}
+}
+
+func TestCompressedBackupIsNotCalledDamaged(t *testing.T) {
+	var file bytes.Buffer
+	compressor := gzip.NewWriter(&file)
+	_, err := compressor.Write(header())
+	check(t, errors.Join(err, compressor.Close()))
+	if _, err := NewReader(&file); !errors.Is(err, errCompressed) {
+		t.Errorf("a compressed backup is answered with %v", err)
 	}
 }
 

@@ -13,8 +13,10 @@ import (
 	"io"
 )
 
+var errCompressed = errors.New("the file is compressed with gzip, zstd or xz. Decompress the file, then run the command again")
+
 // Reader reads a backup, and checks that it is complete and undamaged. Its errors are a
-// *DamagedError, ErrNewerVersion, or the stream's. Use it from one goroutine.
+// *DamagedError, ErrNewerVersion, errCompressed, or the stream's. Use it from one goroutine.
 type Reader struct {
 	from   *bufio.Reader
 	about  About
@@ -136,6 +138,8 @@ func (r *Reader) readHeader() error {
 	}
 	want := header()
 	switch {
+	case bytes.HasPrefix(b, []byte("\x1f\x8b")), bytes.HasPrefix(b, []byte("\x28\xb5\x2f\xfd")), bytes.HasPrefix(b, []byte("\xfd7zXZ")):
+		return errCompressed
 	case !bytes.Equal(b[:8], want[:8]):
 		return &DamagedError{Part: "header", Reason: errMagic}
 	case binary.LittleEndian.Uint32(b[12:]) != crc32.Checksum(b[:12], castagnoli()):
