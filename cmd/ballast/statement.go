@@ -151,7 +151,7 @@ func newStatementCommand(a *cli.App) *cobra.Command {
 		return showStatement(a, view, &f)
 	})
 	flags := cmd.Flags()
-	flags.IntVar(&f.limit, "limit", 100, "at most this many entries; 0: all, as is the default for a month or a day")
+	flags.IntVar(&f.limit, "limit", 100, "at most this many entries; 0: all, as is the default for a period with both ends")
 	flags.Uint64Var(&f.stretch.Before, "before", 0, "only entries below this `sequence` number")
 	flags.Uint64Var(&f.stretch.After, "after", 0, "only entries above this `sequence` number")
 	flags.BoolVar(&f.stretch.Forward, "forward", false, "oldest first")
@@ -166,7 +166,7 @@ func (f *statementFlags) check(flags *pflag.FlagSet) (err error) {
 	if f.limit < 0 {
 		return cli.Usagef("--limit %d: it must be 0 (all) or more", f.limit)
 	}
-	if f.when.month+f.when.day != "" {
+	if f.when.month+f.when.day != "" || f.when.from != "" && f.when.until != "" {
 		f.limit = cli.GivenOr(flags, "limit", f.limit, 0)
 	}
 	// Members find entries by their booking. Event times are in no order, so all entries are read.
