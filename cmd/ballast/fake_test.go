@@ -40,6 +40,8 @@ type fakeCluster struct {
 	answerNothing  bool
 	settings       *ballastv1.Settings
 	backup         []byte
+	// ignored, if set, is called for each request that answerNothing leaves without an answer.
+	ignored func()
 	// failLookup ends GetOperation.
 	failLookup error
 	// awaited is called by whoever waits for a snapshot; nil: nobody waits.
@@ -162,6 +164,9 @@ func (f *fakeCluster) SubmitStream(stream grpc.BidiStreamingServer[ballastv1.Sub
 		f.mu.Lock()
 		silent := f.answerNothing
 		f.mu.Unlock()
+		if silent && f.ignored != nil {
+			f.ignored()
+		}
 		if silent {
 			continue
 		}

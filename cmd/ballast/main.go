@@ -15,8 +15,17 @@ import (
 )
 
 func main() {
+	interrupts := make(chan os.Signal, 1)
+	// A shell's background job and a container's first process cannot end by SIGINT.
+	if !signal.Ignored(os.Interrupt) && os.Getpid() != 1 {
+		signal.Notify(interrupts, os.Interrupt)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	code := run(ctx, os.Args[1:], cli.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr})
 	stop()
+	signal.Stop(interrupts)
+	if len(interrupts) > 0 && !runsUntilStopped(os.Args[1:]) {
+		endByInterrupt()
+	}
 	os.Exit(code)
 }

@@ -47,7 +47,7 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 	case errors.Is(err, client.ErrReadTooLong):
 		fmt.Fprintln(io.Err, "error:", cli.InWords(err))
 		fmt.Fprintln(io.Err, "A longer --timeout gives the read more time, up to 1m.")
-	case code == cli.ExitUnavailable:
+	case code == cli.ExitUnavailable && ctx.Err() == nil:
 		fmt.Fprintln(io.Err, "error: unavailable:", cli.InWords(err))
 		if advice := a.TimeoutAdvice(time.Since(began)); advice != "" {
 			fmt.Fprintln(io.Err, advice)
@@ -71,7 +71,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		Args:          cobra.ArbitraryArgs,
 		RunE:          cli.ChooseVerb,
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
-			return cmp.Or(a.CheckFlags(), checkMixUps(cmd))
+			return cmp.Or(a.CheckFlags(cmd.Flags()), checkMixUps(cmd))
 		},
 	}
 	root.CompletionOptions.HiddenDefaultCmd = false

@@ -54,6 +54,8 @@ type App struct {
 	Format render.Format
 	// DryRun means that the command has --dry-run. Its client then sends no operation.
 	DryRun bool
+	// unsent means that the command makes an operation, and has not passed it to the client yet.
+	unsent bool
 	client *client.Client
 }
 
@@ -77,7 +79,8 @@ func (a *App) NoAddresses() bool {
 }
 
 // CheckFlags checks the flags that all commands have, and chooses the format of the output.
-func (a *App) CheckFlags() (err error) {
+func (a *App) CheckFlags(ofCommand *pflag.FlagSet) (err error) {
+	a.flags = ofCommand
 	switch a.output {
 	case string(FormatWorkbook):
 		a.Format = FormatWorkbook
@@ -111,6 +114,8 @@ func (a *App) Connect() (*client.Client, error) {
 	}
 	if a.DryRun {
 		options = append(options, client.WithHook(refuseChanges))
+	} else if a.unsent {
+		options = append(options, client.WithHook(a.noteSending))
 	}
 	c, err := client.New([]string{a.endpoints}, append(options, client.WithTimeout(a.Timeout))...)
 	if err != nil {
@@ -130,6 +135,13 @@ func (a *App) Connect() (*client.Client, error) {
 func refuseChanges(ctx context.Context, call client.Call, next func(context.Context) error) error {
 	if len(call.Operations) > 0 {
 		return errors.New("--dry-run allows no change")
+	}
+	return next(ctx)
+}
+
+func (a *App) noteSending(ctx context.Context, call client.Call, next func(context.Context) error) error {
+	if len(call.Operations) > 0 {
+		a.unsent = false
 	}
 	return next(ctx)
 }
@@ -168,11 +180,20 @@ func (a *App) Connected(do Verb) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		a.warnOfEmptyID(cmd.Flags())
 		a.DryRun, _ = cmd.Flags().GetBool("dry-run") // false if the command has no such flag
+		a.unsent = cmd.Flag("retry-refused") != nil
 		c, err := a.Connect()
 		if err != nil {
 			return err
 		}
-		return do(cmd.Context(), c, args)
+		err = do(cmd.Context(), c, args)
+		if err != nil && cmd.Context().Err() != nil && a.unsent {
+			operation := "the operation"
+			if id := cmd.Flag("id").Value.String(); id != "" {
+				operation = "operation " + id
+			}
+			return fmt.Errorf("interrupted before %s was sent, so nothing was done by this call: %w", operation, err)
+		}
+		return err
 	}
 }
 
