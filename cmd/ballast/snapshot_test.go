@@ -63,7 +63,7 @@ func TestSnapshotsOnDiskAreLookedAtByBallastd(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	if r := s.run("snapshot", "verify", "--data-dir", "/x"); r.code != cli.ExitFailed || r.out != "snapshot verify --data-dir /x -o table\n" ||
-		r.err != "damaged\n" {
+		r.err != "warning: --endpoints is ignored with --data-dir\ndamaged\n" {
 		t.Errorf("%+v", r)
 	}
 }

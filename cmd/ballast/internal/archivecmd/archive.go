@@ -77,6 +77,7 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 		}
 		config.Client, config.Logger = c, hclog.New(&hclog.LoggerOptions{Name: "archive", Output: a.Err})
 		copier := archiver.New(config)
+		a.WarnIgnored(once, "with --once", "standby")
 		run := copier.Once
 		if !once {
 			worker := copier.Worker(args[0], standby)

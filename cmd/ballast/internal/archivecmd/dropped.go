@@ -73,6 +73,7 @@ func (f *droppedFlags) find(ctx context.Context, a *cli.App, c *client.Client, s
 	if err := f.source.open(ctx, a, c, source); err != nil {
 		return nil, err
 	}
+	f.source.warnOfArchiveFlags(a)
 	if info, err := os.Stat(source); err == nil && !info.IsDir() {
 		a.Note("warning: a backup cannot show later entries or revocations. If possible, name the archive or an old data directory.")
 	}

@@ -86,6 +86,11 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 	return nil
 }
 
+// warnOfArchiveFlags warns of the flags for archives, if the opened source is not an archive.
+func (s *oldSource) warnOfArchiveFlags(a *cli.App) {
+	a.WarnIgnored(!slices.Contains(s.args, "--history"), "for "+s.name+", which is not an archive", "history", "identity", "until")
+}
+
 // saveInput copies a backup from standard input to a temporary file, because it is read twice.
 func saveInput(in io.Reader) (path string, _ error) {
 	file, err := os.CreateTemp("", "ballast-*.backup")

@@ -37,6 +37,7 @@ func newHistoryFillCommand(a *cli.App) *cobra.Command {
 			if err := opened.openEntries(ctx, arg); err != nil {
 				return cli.CodeError{Code: cli.ExitFailed, Err: err}
 			}
+			opened.warnOfArchiveFlags(a)
 			sources = append(sources, opened.entries())
 		}
 		filler := historyfill.Filler{Cluster: c.Operator(), Timeout: a.Timeout, Note: a.Note}

@@ -32,6 +32,16 @@ func Excludes(flags *pflag.FlagSet, name string, others ...string) error {
 	return nil
 }
 
+// WarnIgnored warns of each named flag that the user gave, if ignored is true. when completes the
+// sentence "--flag is ignored".
+func (a *App) WarnIgnored(ignored bool, when string, names ...string) {
+	for _, name := range names {
+		if ignored && a.flags.Changed(name) {
+			a.Note("warning: --%s is ignored %s", name, when)
+		}
+	}
+}
+
 // CheckListed refuses a list flag that is given without an element, as by an unset variable. It
 // would select everything.
 func CheckListed(flags *pflag.FlagSet, name string, list []string) error {

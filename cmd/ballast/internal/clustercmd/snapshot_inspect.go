@@ -22,6 +22,7 @@ const dataDirHelp = "data `directory` of a stopped member on this machine"
 
 // inspectOffline lets ballastd examine the directory.
 func inspectOffline(ctx context.Context, a *cli.App, verb, dir string) error {
+	a.WarnIgnored(true, "with --data-dir", "endpoints")
 	return a.RunDaemon(ctx, "snapshot", verb, "--data-dir", dir)
 }
 
