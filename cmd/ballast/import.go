@@ -25,8 +25,8 @@ import (
 // progress. An election at full load, or the restart of a member, must fit easily.
 const importTimeout = 30 * time.Second
 
-const importHelp = `Import the rows of a table, each a credit, a debit or a grant: CSV in any common form, Excel, gzip; - is standard input.
-A summary comes first; --dry-run ends there. Flags name the columns, or --map: a file, or one of
+const importHelp = `Import a table of credits, debits or grants: CSV, Excel, gzip; - is standard input.
+A summary comes first. Flags name the columns, or --map: a file, or one of
 %s.
 
 Each row takes effect once, so run the command again after any interruption. It exits 1 if a row was skipped or refused, or
@@ -66,13 +66,14 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
 		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts",
-		"opening-balances", "label", "labels", "labels-only", "overwrite-labels")
+		"opening-balances", "label", "labels", "labels-only", "overwrite-labels", "minor-units", "major-units", "round")
 	return cmd
 }
 
 func connectedImport(a *cli.App, cmd *cobra.Command, options *importer.Options, files *importFiles) func(*cobra.Command, []string) error {
 	body := a.Connected(func(ctx context.Context, c *client.Client, args []string) error {
 		options.File = args[0]
+		warnOfIdleFlags(a, options)
 		return runImport(ctx, a, c, options, files.report)
 	})
 	return func(_ *cobra.Command, args []string) error {
@@ -91,6 +92,7 @@ func connectedImport(a *cli.App, cmd *cobra.Command, options *importer.Options, 
 
 // runImport imports what the options name.
 func runImport(ctx context.Context, a *cli.App, c *client.Client, options *importer.Options, reportFile string) error {
+	a.WarnIgnored(options.DryRun, "with --dry-run", "report")
 	options.Stdin = a.In
 	options.StallTimeout = a.Timeout
 	options.Classify = importer.ClassifyClientError

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/rediscmd"
 	"github.com/ballastdb/ballast/migrate/importer"
 	"github.com/ballastdb/ballast/migrate/table"
 )
@@ -64,6 +65,7 @@ func addMappingFlags(flags *pflag.FlagSet, m *importer.Mapping) {
 	flags.StringSliceVar(&m.Accept, "accept", nil, "go on although the file contradicts the flags in these `topics`: "+
 		"currency, kind, status, balance, fees, terms, debts")
 	flags.StringVar(&m.Duplicates, "duplicates", "", "`action` for rows that may have been imported under another id: skip or import")
+	rediscmd.AddUnitFlags(flags, &m.Units)
 	addNotationFlags(flags, &m.Decimal)
 	addTableFlags(flags, &m.Options)
 }
@@ -153,8 +155,22 @@ func (f *importFiles) mapping(flags *pflag.FlagSet, raw bool, m *importer.Mappin
 	return nil
 }
 
-// preferColumns ensures that a column named by a flag is read. It clears the settings of --map that
-// take the column's place, and refuses flags that do.
+// warnOfIdleFlags warns of the flags that other settings of an import leave without an effect.
+func warnOfIdleFlags(a *cli.App, o *importer.Options) {
+	a.WarnIgnored(o.Total, "with --total", "id", "reference")
+	a.WarnIgnored(o.LabelsOnly, "with --labels-only", "id", "amount", "kind", "kind-is", "signed", "credit", "debit", "minor-units",
+		"major-units", "round", "expect", "reference", "code", "code-is", "expires", "price", "total", "opening-balances")
+	a.WarnIgnored(o.Signed || o.KindIs+o.Credit+o.Debit != "", "with --signed, --kind-is, --credit or --debit",
+		"kind", "credit-is", "debit-is")
+	a.WarnIgnored(o.ToAccount != "", "with --to-account", "debit-account")
+	a.WarnIgnored(!o.IDFromRow && !o.Total, "without --id-from-row or --total", "id-without")
+	a.WarnIgnored(!o.CreateAccounts, "without --create-accounts", "floor")
+	a.WarnIgnored(o.Expect == "", "without --expect", "tolerance")
+	a.WarnIgnored(o.Time+o.Expires+o.Starts == "", "without --time, --expires or --starts", "timezone", "day-first", "month-first")
+}
+
+// preferColumns ensures that a column or a unit named by a flag is used. It clears the settings of
+// --map that take its place, and refuses flags that do.
 func preferColumns(flags *pflag.FlagSet, m *importer.Mapping) error {
 	for _, c := range []struct {
 		column, instead string
@@ -168,6 +184,8 @@ func preferColumns(flags *pflag.FlagSet, m *importer.Mapping) error {
 		{"kind", "signed", m.Signed, func() { m.Signed = false }},
 		{"amount", "credit", m.Credit != "", func() { m.Credit = "" }},
 		{"amount", "debit", m.Debit != "", func() { m.Debit = "" }},
+		{"minor-units", "major-units", m.MinorUnits && m.MajorUnits, func() { m.MajorUnits = false }},
+		{"major-units", "minor-units", m.MinorUnits && m.MajorUnits, func() { m.MinorUnits = false }},
 	} {
 		if !c.set || !flags.Changed(c.column) {
 			continue

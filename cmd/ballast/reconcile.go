@@ -36,6 +36,7 @@ type reconcileFlags struct {
 	options   reconcile.Options
 	tolerance string
 	balance   string
+	kindIs    string
 	when      periodFlags
 	// period is what when names; nil for the present, or for a sequence number.
 	period    *ballastv1.Period
@@ -69,6 +70,7 @@ func newReconcileCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return notCompared(err)
 		}
+		r.warnings = append(r.warnings, result.Warnings...)
 		if r.redisBook != nil {
 			r.warnings = append(r.warnings, r.redisBook.Warnings()...)
 		}
@@ -87,6 +89,8 @@ func newReconcileCommand(a *cli.App) *cobra.Command {
 		"compare with the ledger's balances at this `time`, or right after the entry with this sequence number")
 	flags.StringVar(&r.balance, "of", string(reconcile.Posted), "which of the ledger's balances: posted, held or available")
 	flags.StringVar(&r.tolerance, "tolerance", "0", "`amount` by which a balance may differ")
+	flags.StringVar(&r.kindIs, "kind-is", "credit", "`kind` of a balance without a minus: debit if the other system lists what customers owe")
+	flags.Bool("signed", false, "as in import; balances are always read with their sign")
 	flags.BoolVar(&r.options.Listed, "listed", false, "only accounts that the other system has")
 	flags.BoolVar(&r.options.SkipBad, "skip-bad", false, "leave out values that are not amounts, and name them")
 	flags.BoolVar(&r.options.Zero, "missing-as-zero", false, "treat a missing account as one with a balance of 0")
@@ -100,7 +104,7 @@ func newReconcileCommand(a *cli.App) *cobra.Command {
 	cli.MarkRare(flags, "docs/guides/reconcile.md", "at", "position", "of", "listed", "missing-as-zero", "from", "stale", "columns",
 		"decimal-comma", "database", "decimal-point", "delimiter", "depth", "encoding", "entries", "field", "keys",
 		"limit", "major-units", "minor-units", "password", "rdb", "round", "sheet", "skip-bad", "skip-lines")
-	cli.MarkRare(flags, "docs/guides/reconcile.md", "day", "timezone", "by", "exclude", "one-node", "member")
+	cli.MarkRare(flags, "docs/guides/reconcile.md", "day", "timezone", "by", "exclude", "one-node", "member", "kind-is", "signed")
 	return cmd
 }
 
@@ -149,7 +153,15 @@ func (r *reconcileFlags) theirs(a *cli.App, args []string) (reconcile.Theirs, er
 		return nil, cli.Usagef("--postgres and --query must be given together, and --position needs both")
 	case (r.options.Sequence > 0 || r.options.Time > 0) && r.postgres.AsOf != "":
 		return nil, cli.Usagef("--position cannot be used with --at, --month or --day")
+	case r.kindIs != "credit" && r.kindIs != "debit":
+		return nil, cli.Usagef("--kind-is %s: it must be credit or debit", r.kindIs)
+	case r.redis.MinorUnits && r.redis.MajorUnits:
+		return nil, cli.Usagef("give --minor-units or --major-units, not both")
 	}
+	a.WarnIgnored(len(args) == 0, "without a file", "account", "balance", "columns", "decimal-comma", "decimal-point", "delimiter",
+		"encoding", "sheet", "skip-lines")
+	a.WarnIgnored(!r.redis.Given(), "without --redis or --rdb", "database", "exclude", "field", "keys", "match", "one-node", "password")
+	r.options.Units, r.options.Reversed = r.redis.Units, r.kindIs == "debit"
 	switch r.options.Balance = reconcile.Balance(r.balance); r.options.Balance {
 	case reconcile.Posted, reconcile.Held, reconcile.Available:
 	default:
@@ -185,6 +197,7 @@ func runReconcile(
 		return nil, err
 	}
 	if r.redisBook != nil {
+		r.options.Units = cells.Units{MajorUnits: true} // the book converts each key by its rule
 		r.redisBook.Scale = denominated.scale
 		r.redisBook.Round = r.redisBook.Round || r.options.HasTolerance()
 	}

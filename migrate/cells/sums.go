@@ -8,7 +8,7 @@ import (
 // sumLabels are the words that people put beside the sums below a table.
 var sumLabels = []string{
 	"total", "totals", "grand total", "subtotal", "sum", "sums", "summe", "gesamt", "gesamtsumme", "endsumme", "zwischensumme",
-	"somme", "total général", "totale", "totaal", "suma", "razem", "totalt", "итого",
+	"somme", "total général", "totale", "totaal", "suma", "razem", "totalt", "итого", "gesamtbetrag", "gesamtergebnis",
 }
 
 // SumLabel reports whether a cell is the label of a sum, such as "Total:".
@@ -20,22 +20,51 @@ func SumLabel(text string) bool {
 	return slices.Contains(sumLabels, strings.ToLower(label))
 }
 
-// Sums recognises the row below a table that repeats the sums of its columns. Counting it as data
-// would double the file's total.
-type Sums struct{ above [3]int64 }
+// TotalLabel says how clearly a text names a total.
+type TotalLabel int
 
-// Repeats reports whether the amounts of a row are the sums of all rows above. An amount of 0 is an
-// empty cell. labelled must return true as well. Any other row is added to the sums.
-func (s *Sums) Repeats(amounts [3]int64, labelled func() bool) bool {
-	equal := amounts != [3]int64{}
-	for i, amount := range amounts {
-		equal = equal && (amount == 0 || amount == s.above[i])
+// Labels, from the weakest to the clearest.
+const (
+	NoTotal      TotalLabel = iota
+	TotalInName             // "Total Fitness" or "Europe Total"
+	TotalOrName             // "Total", which is also a chain of filling stations
+	ClearlyTotal            // "Total balance", "Total:" or "Subtotal Europe"
+)
+
+var (
+	// sumStems are parts of all labels. They spare nearly all cells the split into words.
+	sumStems = []string{"tota", "sum", "gesamt", "somme", "razem", "итого"}
+	// totalFillers may stand beside the label of a total, as in "Total for the month".
+	totalFillers = SetOf(`for, the, all, this, to, amount, net, period, month, monthly, year, q, statement, accounts, customers,
+		transactions, credits, debits, balance, balances, sub, due, für, monat, betrag, umsätze, januar, februar, märz, mai, juni, juli,
+		oktober, dezember`)
+	// DateWords may stand beside a label, as in "Balance as of 31 March".
+	DateWords = SetOf(`as, of, at, on, per, am, vom, zum, au, al, jan, feb, mar, apr, may, jun, jul, aug, sep, oct, nov, dec,
+		january, february, march, april, june, july, august, september, october, november, december`)
+)
+
+// ReadTotalLabel judges the text of a cell.
+func ReadTotalLabel(text string) TotalLabel {
+	text = strings.ToLower(Name(text))
+	if !slices.ContainsFunc(sumStems, func(stem string) bool { return strings.Contains(text, stem) }) {
+		return NoTotal
 	}
-	if equal && labelled() {
-		return true
+	words := Words(text)
+	rest := slices.DeleteFunc(slices.Clone(words), func(word string) bool {
+		return DateWords.Has(word) || totalFillers.Has(word) || Currency(word) != ""
+	})
+	first, last := words[0], words[len(words)-1]
+	isName := last == "sum" || last == "suma" // also of people
+	switch {
+	case !strings.Contains(text, " ") && strings.ContainsAny(text, "0123456789_@"): // an id
+	case len(words) == 1 && (first == "total" || isName) && !strings.HasSuffix(text, ":"):
+		return TotalOrName
+	case len(words) > 1 && isName:
+		return TotalInName
+	case SumLabel(strings.Join(rest, " ")), first == "subtotal", last == "subtotal", first == "zwischensumme":
+		return ClearlyTotal
+	case SumLabel(first), SumLabel(last):
+		return TotalInName
 	}
-	for i, amount := range amounts {
-		s.above[i] += amount // beyond 64 bits, only the last 64 are compared
-	}
-	return false
+	return NoTotal
 }

@@ -2,24 +2,17 @@ package cells
 
 import "testing"
 
-func TestSumsBelowATable(t *testing.T) {
-	var s Sums
-	yes, no := func() bool { return true }, func() bool { return false }
-	for i, c := range []struct {
-		amounts [3]int64
-		label   func() bool
-		want    bool
-	}{
-		{[3]int64{}, yes, false}, // no amounts, no sums
-		{[3]int64{10}, yes, false},
-		{[3]int64{10}, no, false}, // an ordinary row with the same amount
-		{[3]int64{0, 7}, yes, false},
-		{[3]int64{20, 8}, yes, false}, // one column has another sum, so it counts as a row
-		{[3]int64{40}, yes, true},
-		{[3]int64{40, 15}, yes, true}, // sums do not count
+func TestLabelsOfTotals(t *testing.T) {
+	for want, texts := range map[TotalLabel][]string{
+		NoTotal:      {"", "alice", "Consumer", "TotalEnergies", "total-42", "sum@example.com"},
+		TotalInName:  {"Total Fitness", "Europe Total", "May Sum"},
+		TotalOrName:  {"Total", "TOTAL 4711", "Suma"},
+		ClearlyTotal: {"Total:", "Total balance", "Grand  total", "Sub-total", "Subtotal Europe", "Total (USD)", "Summe Oktober 2026"},
 	} {
-		if got := s.Repeats(c.amounts, c.label); got != c.want {
-			t.Errorf("row %d: %v", i+1, got)
+		for _, text := range texts {
+			if got := ReadTotalLabel(text); got != want {
+				t.Errorf("%q: %d, want %d", text, got, want)
+			}
 		}
 	}
 	for text, want := range map[string]bool{

@@ -51,6 +51,9 @@ var errorValues = []string{
 // Null reports whether a cell holds what databases export for a missing value.
 func Null(text string) bool { return text == "NULL" || text == "null" || text == `\N` }
 
+// EmptyAmount reports whether a cell has no amount. Accounting formats write a dash for 0.
+func EmptyAmount(text string) bool { return text == "" || text == "-" || text == "–" || Null(text) }
+
 // ErrorValue reports whether a cell holds a spreadsheet's error, such as #N/A.
 func ErrorValue(text string) bool {
 	return strings.HasPrefix(text, "#") && slices.Contains(errorValues, text)

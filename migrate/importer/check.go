@@ -163,11 +163,19 @@ func (r *run) check(ctx context.Context, t *table.Table, m Mapping, ignored []in
 func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error {
 	sums := &totals{accounts: map[string]*total{}, samples: p.samples}
 	detectors := newDetectors(reader, p.summary)
+	uncharged := t.Column("uncharged") // in our own exports
+	if reader.isAmount(uncharged) {
+		uncharged = -1
+	}
+	var unitCheck cells.UnitCheck
 	for line, err := range t.Rows(ctx) {
 		if err != nil {
 			return err
 		}
 		p.summary.Rows++
+		if line.Problem == "" && !isZero(optionalCell(line.Cells, uncharged)) {
+			p.summary.warn(`the amounts in column "uncharged" are not imported`)
+		}
 		var next row
 		var labels map[string]string
 		decimal, err := reader.parse(line, &next)
@@ -191,6 +199,10 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 			p.seeZero(reader, line, &next)
 		}
 		if err == nil {
+			unitCheck.See(decimal)
+			if line.Line == reader.totals.Labelled {
+				p.summary.warn("line %d is labelled as a total, but is not the sum of other rows, so it is imported", line.Line)
+			}
 			for _, d := range detectors {
 				d.see(line.Cells, &next)
 			}
@@ -213,9 +225,13 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 		p.summary.Apostrophes = true
 	}
 	p.summary.Blank = t.Blank()
-	if doubt := t.Incomplete(reader.amount, reader.credit, reader.debit, reader.price); doubt != "" {
-		p.summary.warn("%s", doubt)
+	incomplete := t.Incomplete(reader.amount, reader.credit, reader.debit, reader.price)
+	for _, doubt := range []string{unitCheck.Warning(reader.Units, reader.scale), incomplete, t.IgnoredOption()} {
+		if doubt != "" {
+			p.summary.warn("%s", doubt)
+		}
 	}
+	p.checkTotals(reader)
 	p.reportEvidence(detectors, reader.Accept)
 	if err := sums.rows(reader, func(next *row, err error) error { return p.addRow(next, next.line, err) }); err != nil {
 		return err

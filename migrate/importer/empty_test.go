@@ -15,6 +15,9 @@ func TestEmptyWalletsAreOpened(t *testing.T) {
 	for _, total := range []bool{false, true} {
 		store, o := newFakeStore(), optionsFor(writeFile(t, file))
 		o.Mapping = Mapping{ID: "id", Account: "account", Amount: "amount", Currency: "currency", Signed: true, Total: total}
+		if total { // ids are not read, so the row "Total" is a total that does not add up
+			o.Accept = []string{aboutBalance}
+		}
 		var summary *Summary
 		o.OnSummary = func(s *Summary) { summary = s }
 		report, err := Run(t.Context(), store, o)

@@ -9,13 +9,11 @@ import (
 )
 
 var (
-	// balanceLabels name a balance, if nothing else stands beside them but dateWords and digits.
+	// balanceLabels name a balance, if nothing else stands beside them but DateWords and digits.
 	balanceLabels = cells.SetOf(`balance, closing balance, ending balance, end balance, final balance, new balance, current balance,
 		account balance, statement balance, available balance, balance carried forward, carried forward, balance c f, closing bal,
 		saldo, endsaldo, schlusssaldo, abschlusssaldo, neuer saldo, kontostand, neuer kontostand, endbestand,
 		solde, solde final, nouveau solde, saldo final, saldo finale, eindsaldo, utgående saldo`)
-	dateWords = cells.SetOf(`as, of, at, on, per, am, vom, zum, au, al, jan, feb, mar, apr, may, jun, jul, aug, sep, oct, nov, dec,
-		january, february, march, april, june, july, august, september, october, november, december`)
 )
 
 // balanceDetector finds a closing balance among the movements: as the last row, or as the first
@@ -38,7 +36,7 @@ type seenRow struct {
 func (d *balanceDetector) see(cells []string, parsed *row) {
 	d.net += d.last.signedUnits()
 	d.prev, d.last = d.last, seenRow{*parsed, append(d.prev.cells[:0], cells...)}
-	d.lastIsSum = d.equalsSums || d.net != 0 && parsed.signedUnits() == d.net
+	d.lastIsSum = parsed.line == d.totals.Suspect || d.net != 0 && parsed.signedUnits() == d.net
 	if d.lastIsSum && d.subtotal.line == 0 && totalColumn(cells) >= 0 {
 		d.subtotal = seenRow{*parsed, slices.Clone(cells)}
 	}
@@ -100,7 +98,7 @@ func (d *balanceDetector) labelled(r, neighbour seenRow) []evidence {
 // labelColumn returns the position of the cell that has one of the labels; -1 if there is none.
 func labelColumn(row []string, labels cells.WordSet) int {
 	return slices.IndexFunc(row, func(text string) bool {
-		words := slices.DeleteFunc(cells.Words(text), func(word string) bool { return dateWords.Has(word) || commonCurrencies.Has(word) })
+		words := slices.DeleteFunc(cells.Words(text), func(word string) bool { return cells.DateWords.Has(word) || commonCurrencies.Has(word) })
 		return labels.Has(strings.Join(words, " "))
 	})
 }

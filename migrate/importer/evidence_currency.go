@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/migrate/cells"
 )
 
@@ -127,16 +128,27 @@ func (d *currencyDetector) contradiction(finding string) evidence {
 func (d *currencyDetector) examineUnits() {
 	for _, column := range []int{d.amount, d.credit, d.debit} {
 		name := cell(d.table.Header(), column)
-		if unit := minorUnitIn(name); unit != "" && d.scale > 0 && cells.Currency(d.asset) != "" {
+		if unit := minorUnitIn(name); unit != "" && d.scale > 0 && cells.Currency(d.asset) != "" && !(d.MinorUnits && isUnitOf(unit, d.scale)) {
+			read, advice := "100", "Convert the amounts to "+d.asset
+			if d.MinorUnits {
+				read = amount.Format(100, d.scale)
+			} else if isUnitOf(unit, d.scale) {
+				advice = "Give --minor-units"
+			}
 			d.found = append(d.found, evidence{
 				topic:   aboutCurrency,
-				finding: fmt.Sprintf("the name of column %q says %s, but 100 is read as 100 %s", name, unit, d.asset),
-				advice:  "Convert the amounts to " + d.asset,
-				unless:  "they are in " + d.asset,
+				finding: fmt.Sprintf("the name of column %q says %s, but 100 is read as %s %s", name, unit, read, d.asset),
+				advice:  advice,
+				unless:  "that is right",
 			})
 			return
 		}
 	}
+}
+
+// isUnitOf reports whether one of minorUnits is the smallest unit at a scale.
+func isUnitOf(word string, scale uint32) bool {
+	return word == "minor" || word == "micros" && scale == 6 || word != "micros" && scale == 2
 }
 
 // minorUnitIn returns the word for minor units in the name of a column, or "".
@@ -254,7 +266,7 @@ func (d *currencyDetector) see(row []string, parsed *row) {
 	}
 	for _, c := range d.columns {
 		switch text := cell(row, c.position); {
-		case isEmptyAmount(text), d.isOfPrices(text):
+		case cells.EmptyAmount(text), d.isOfPrices(text):
 		case d.isOurs(text):
 			c.hasOurs = true
 		default:

@@ -29,10 +29,15 @@ func newPriceDetector(amounts *currencyDetector) *priceDetector {
 	}
 	name := r.table.Header()[r.price]
 	d.named = currenciesIn(name)
-	if unit := minorUnitIn(name); unit != "" && (r.priceCurrency >= 0 || activity.ScaleOf(d.read, r.scale) > 0) {
+	unit, scale := minorUnitIn(name), activity.ScaleOf(d.read, r.scale)
+	if unit != "" && (r.priceCurrency >= 0 || scale > 0) && !(r.MinorUnits && isUnitOf(unit, scale)) {
+		read := "100.00"
+		if r.MinorUnits {
+			read = "100 minor units"
+		}
 		d.found = append(d.found, evidence{
 			topic:   aboutCurrency,
-			finding: fmt.Sprintf("the name of column %q says %s, but a price of 100 is read as 100.00", name, unit),
+			finding: fmt.Sprintf("the name of column %q says %s, but a price of 100 is read as %s", name, unit, read),
 			advice:  "Convert the prices",
 			unless:  "that is right",
 		})
@@ -74,7 +79,7 @@ func (d *priceDetector) contradict(finding string) {
 
 func (d *priceDetector) see(row []string, parsed *row) {
 	text := optionalCell(row, d.column)
-	if isEmptyAmount(text) || parsed.price == 0 {
+	if cells.EmptyAmount(text) || parsed.price == 0 {
 		return
 	}
 	isRead := d.column == d.priceCurrency

@@ -190,17 +190,9 @@ func TestEvidenceStopsTheImport(t *testing.T) {
 			"id,account,amount\n1,a,5\n2,Ending Balance,5\n", signed, "line 3 says",
 			with(signed, leavingOut("account", "Ending Balance")), "a 500", "Ending Balance 500, a 500",
 		},
-		"balance: a total with a date": {
-			"date,text,amount\n2026-10-01,x,50\n2026-10-02,y,-5\n2026-10-31,Total for October 2026,45\n", statement,
-			"--leave-out 'text=Total for October 2026'", with(statement, leavingOut("text", "Total for October 2026")), "a 4500", "a 9000",
-		},
-		"balance: the total of a column, whatever the kinds": {
-			"id,account,kind,amount\n1,a,credit,50\n2,a,debit,5\nTOTAL,a,credit,55\n", with(),
-			"--leave-out 'id=TOTAL'", leavingOut("id", "TOTAL"), "a 4500", "a 10000",
-		},
-		"balance: a total among rows that are added up": {
-			"account,text,amount\na,x,0.5001\na,y,0.4999\na,Summe,1.00\n", with(allCredits, func(o *Options) { o.Total = true }),
-			"--leave-out 'text=Summe'", nil, "", "a 200",
+		"balance: a total or a shop, with an id of its own": {
+			"id,account,kind,text,amount\n1,a,credit,x,50\n2,a,debit,y,5\n3,a,credit,Total,55\n", with(),
+			"--leave-out 'text=Total'", leavingOut("text", "Total"), "a 4500", "a 10000",
 		},
 		"balance: in an unknown language": {
 			"date,text,amount\n2026-10-01,x,50\n2026-10-02,y,-5\n,Zůstatek,45\n", statement,
@@ -237,9 +229,9 @@ func TestPossibleTotalsCauseAWarning(t *testing.T) {
 		"1,a,x,5\n2,a,y,6\n3,a,Total,11\n4,a,z,1\n": `line 4, which says "Total", has the sum`,
 		"1,a,x,5\n2,a,y,5\n":                        "",
 		"1,a,x,5\n2,a,y,6\n3,a,Payout,-11\n":        "",
-		"1,a,x,5\n2,a,y,6\n3,Total,,11\n":           "", // it is skipped as a bad row
+		"1,a,x,5\n2,a,y,6\n3,Total,,11\n":           "", // it is a total
 	} {
-		_, report, err := balances(t, "id,account,text,amount\n"+rows, "EUR", 2, with(signed, func(o *Options) { o.SkipBad = true }))
+		_, report, err := balances(t, "id,account,text,amount\n"+rows, "EUR", 2, with(signed, inMajorUnits))
 		if err != nil {
 			t.Fatalf("%q: %v", rows, err)
 		}

@@ -1,19 +1,63 @@
 package importer
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/ballastdb/ballast/migrate/cells"
+	"github.com/ballastdb/ballast/migrate/table"
 )
 
-// A row of totals without an id, an account and a time is skipped when it is read. This file finds
-// one that looks like a movement.
+// A file's own totals are checked, and never booked. This file also finds the rows that are booked
+// as movements, but may be totals.
 
-// totalFillers may stand beside the label of a total, as in "Total for the month".
-var totalFillers = cells.SetOf(`for, the, all, this, to, amount, net, period, month, monthly, year, q, statement, accounts, customers,
-	transactions, credits, debits, für, monat, betrag, umsätze, januar, februar, märz, mai, juni, juli, oktober, dezember`)
+// readTotals finds the totals among all rows, before any row is left out.
+func (r *reading) readTotals(ctx context.Context, o *run) (err error) {
+	var lookupErr error
+	exists := map[string]bool{}
+	r.totals, err = r.table.FindTotals(ctx, table.TotalSearch{
+		ID: r.id, Account: r.account, Time: r.time, Kind: r.kind,
+		Amounts: [2]int{max(r.amount, r.credit), r.debit}, Places: r.Places(r.scale), Notation: r.notation, Asset: r.asset,
+		IsDebit: func(cells []string) bool {
+			var parsed row
+			_, err := r.parseAmount(cells, &parsed)
+			return err == nil && !parsed.credit
+		},
+		IsAccount: func(name string) bool {
+			if _, known := exists[name]; !known && lookupErr == nil && IsAccount(name) {
+				var ledgers map[string]string
+				ledgers, lookupErr = o.ledgersOf(ctx, []string{name})
+				exists[name] = ledgers[name] == o.Ledger
+			}
+			return exists[name]
+		},
+		Unchecked: func(column int, label string) bool {
+			return slices.ContainsFunc(r.leaveOut, func(l leaveOut) bool {
+				return l.column == column && slices.ContainsFunc(l.values, func(value string) bool { return strings.EqualFold(value, label) })
+			})
+		},
+	})
+	return cmp.Or(err, lookupErr)
+}
+
+// checkTotals stops the import if the rows do not add up to a total.
+func (p *plan) checkTotals(r *reading) {
+	const ifData = "If that row is a customer, open the account first. If it is a movement, change its label"
+	if line := r.totals.Unsure; line > 0 {
+		p.summary.warn("line %d is read as a total, and is not imported. If that row is a movement, change its label", line)
+	}
+	if w := r.totals.Wrong; w != nil {
+		p.report(evidence{
+			topic:   aboutBalance,
+			finding: fmt.Sprintf("line %d, which says %.80q, has a total of %s, but the rows add up to %s", w.Line, w.Label, w.Stated, w.Sum),
+			advice:  "Check that no row is missing or changed. " + ifData,
+			unless:  "only the total is wrong",
+		}, r.Accept)
+	}
+}
 
 // suspectedTotal is evidence that counts only if its row would be sent.
 type suspectedTotal struct {
@@ -23,12 +67,7 @@ type suspectedTotal struct {
 
 // totalColumn returns the position of the cell that labels a row as a total; -1 if there is none.
 func totalColumn(row []string) int {
-	return slices.IndexFunc(row, func(text string) bool {
-		words := slices.DeleteFunc(cells.Words(text), func(word string) bool {
-			return dateWords.Has(word) || commonCurrencies.Has(word) || totalFillers.Has(word)
-		})
-		return cells.SumLabel(strings.Join(words, " "))
-	})
+	return slices.IndexFunc(row, func(text string) bool { return cells.ReadTotalLabel(text) >= cells.TotalOrName })
 }
 
 // findTotals returns the rows that may be totals. Only the last row can stop the import, and only

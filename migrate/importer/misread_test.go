@@ -47,8 +47,8 @@ func TestAmountsAreNotMisread(t *testing.T) {
 		"total above a rounded sum": {"text,amount\nx,0.1041\ny,0.2041\nTotal,0.31\n", func(o *Options) {
 			shop(o)
 			total(o)
-		}, "line 4: the row looks like a total"},
-		"subtotals": {"text,amount\nx,1\nSubtotal,1\ny,2\nSubtotal,2\n", shop, "line 5: the row looks like a total"},
+		}, "shop 31"},
+		"subtotals": {"text,amount\nx,1\nSubtotal,1\ny,2\nSubtotal,2\n", shop, "shop 300"},
 		"subtotals left out": {"text,amount\nx,1\nSubtotal,1\ny,2\nSubtotal,2\n", func(o *Options) {
 			shop(o)
 			o.LeaveOut = map[string][]string{"text": {"Subtotal"}}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/views/activity"
 )
 
@@ -38,7 +37,7 @@ func (r *reading) parsePrice(row []string, free bool) (price int64, currency str
 	case number.Currency != "" && (currency == "" && !ledgerIsMoney || !number.Fits(cmp.Or(currency, r.asset))):
 		return 0, "", fmt.Errorf("price %.40q: it is not in %s (give --price-currency or --price-currency-is)", text, cmp.Or(currency, r.asset))
 	}
-	if price, err = amount.Parse(number.Decimal, activity.ScaleOf(currency, r.scale)); err != nil {
+	if price, err = r.Units.Parse(number.Decimal, activity.ScaleOf(currency, r.scale)); err != nil {
 		return 0, "", fmt.Errorf("price: %w", err)
 	}
 	return price, currency, nil

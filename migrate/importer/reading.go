@@ -48,9 +48,7 @@ type reading struct {
 
 	creditWords, debitWords []string
 	kinds                   map[string]bool // words that were seen; true: a credit
-	sums                    cells.Sums
-	hadText                 bool     // the last row had more than amounts
-	equalsSums              bool     // the present row has the sums of the columns above
+	totals                  table.Totals
 	unsignedDebit           int      // line of the first debit without a minus; 0: none
 	cells                   []string // reused
 }
@@ -96,7 +94,10 @@ func newReading(ctx context.Context, o *run, t *table.Table, m Mapping, ignored 
 	case m.MonthFirst:
 		r.order = cells.MonthFirst
 	}
-	if err = r.decideFormats(ctx); err == nil && r.IDFromRow {
+	if err = r.decideFormats(ctx); err == nil {
+		err = r.readTotals(ctx, o)
+	}
+	if err == nil && r.IDFromRow {
 		err = r.numberEqualRows(ctx)
 	}
 	if err != nil {

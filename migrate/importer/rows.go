@@ -9,7 +9,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/table"
 )
@@ -78,8 +77,11 @@ func (r *reading) parse(line table.Row, out *row) (decimal string, err error) {
 		return "", err
 	}
 	if !r.Total {
-		if out.units, err = amount.Parse(decimal, r.scale); err != nil {
+		if out.units, err = r.Units.Parse(decimal, r.scale); err != nil {
 			return "", fmt.Errorf("amount: %w", err)
+		}
+		if out.units == 0 { // after rounding
+			return "", errZero
 		}
 	}
 	return decimal, r.parseRest(line.Cells, out)
@@ -87,21 +89,16 @@ func (r *reading) parse(line table.Row, out *row) (decimal string, err error) {
 
 // checkRow returns why to skip or reject a row, or nil.
 func (r *reading) checkRow(line table.Row) error {
-	if line.Problem != "" {
-		return errors.New(line.Problem)
-	}
-	labelled, bare := r.looksLikeSums(line.Cells)
-	unreadable := r.table.CheckCells(line, r.inUse...)
 	switch {
-	case r.repeatsSums(line.Cells, labelled || bare), labelled && unreadable != nil:
+	case r.totals.Lines[line.Line]:
 		return errSums
+	case line.Problem != "":
+		return errors.New(line.Problem)
 	case r.leftOut(line.Cells):
 		return errLeftOut
-	case unreadable != nil:
-		return unreadable
-	case labelled && r.account < 0: // otherwise the check of accounts decides
-		return errors.New("the row looks like a total, but is not the sum of the rows above (skip the row with --leave-out COLUMN=VALUE; " +
-			"if the row is a real credit or debit, give it an id or a time)")
+	}
+	if err := r.table.CheckCells(line, r.inUse...); err != nil {
+		return err
 	}
 	return errors.Join(r.table.CheckSplit(line, r.amount), r.table.CheckSplit(line, r.credit), r.table.CheckSplit(line, r.debit),
 		r.table.CheckSplit(line, r.price))
@@ -119,47 +116,6 @@ func matches(rules []leaveOut, row []string) bool {
 		return slices.ContainsFunc(l.values, func(value string) bool {
 			return strings.EqualFold(value, text) || value == anyDate && cells.IsDate(text)
 		})
-	})
-}
-
-// looksLikeSums reports whether a row has a label such as "Total", or only amounts while the row
-// above had text. Call it once for each row, in order.
-func (r *reading) looksLikeSums(row []string) (labelled, bare bool) {
-	textAbove := r.hadText
-	r.hadText = true
-	for _, column := range [...]int{r.id, r.account, r.time} { // a real row has these
-		if text := cell(row, column); text != "" && !cells.SumLabel(text) {
-			return false, false
-		}
-	}
-	r.hadText = false
-	for i, text := range row {
-		if i != r.amount && i != r.credit && i != r.debit && strings.TrimSpace(text) != "" {
-			r.hadText, labelled = true, labelled || cells.SumLabel(text)
-		}
-	}
-	return labelled, textAbove && !r.hadText
-}
-
-// repeatsSums reports whether a row has the sums of the columns, as people add them below a table.
-func (r *reading) repeatsSums(row []string, likely bool) bool {
-	r.equalsSums = false
-	var amounts [3]int64
-	for i, column := range [...]int{r.amount, r.credit, r.debit} {
-		number, err := r.optional(cell(row, column))
-		decimal := number.Decimal
-		if err == nil && r.Total {
-			amounts[i], err = wrapped(decimal)
-		} else if err == nil && decimal != "0" {
-			amounts[i], err = amount.Parse(decimal, r.scale)
-		}
-		if err != nil {
-			return false
-		}
-	}
-	return r.sums.Repeats(amounts, func() bool {
-		r.equalsSums = true
-		return likely
 	})
 }
 
@@ -269,7 +225,7 @@ func (r *reading) written(row []string) (number cells.Number, credit bool, err e
 	if r.twoColumns() {
 		return r.either(cell(row, r.credit), cell(row, r.debit))
 	}
-	if r.isList && isEmptyAmount(cell(row, r.amount)) {
+	if r.isList && cells.EmptyAmount(cell(row, r.amount)) {
 		return number, false, r.checkEmptyBalance(row)
 	}
 	credit = r.KindIs != "debit"
@@ -337,14 +293,9 @@ func optionalCell(row []string, column int) string {
 	return ""
 }
 
-// isEmptyAmount reports whether a cell has no amount. Accounting formats write a dash for 0.
-func isEmptyAmount(text string) bool {
-	return text == "" || text == "-" || text == "–" || cells.Null(text)
-}
-
 // optional parses a number that may be missing.
 func (r *reading) optional(text string) (cells.Number, error) {
-	if isEmptyAmount(text) {
+	if cells.EmptyAmount(text) {
 		return cells.Number{Decimal: "0"}, nil
 	}
 	return r.number(text)
@@ -356,7 +307,7 @@ func (r *reading) units(text string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return amount.Parse(number.Decimal, r.scale)
+	return r.Units.Parse(number.Decimal, r.scale)
 }
 
 // number parses a number, and refuses one in another currency.

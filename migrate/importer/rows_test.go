@@ -93,7 +93,7 @@ func TestFilesAsPeopleWriteThem(t *testing.T) {
 		}, "shop 300"},
 		"a total of something else": {"account,amount\na,10\nb,20\nTotal,29\n", func(o *Options) {
 			o.IDFromRow, o.KindIs = true, "credit"
-		}, "line 4: account \"Total\" would be opened for what looks like a total"},
+		}, "has a total of 29.00, but the rows add up to 30.00"},
 		"an amount like all above it": {"day,text,amount\n2026-01-01,x,50\n2026-01-02,Total,50\n", func(o *Options) {
 			o.IDFromRow, o.ToAccount, o.KindIs, o.Time = true, "car", "debit", "day"
 		}, "car -10000"},

@@ -55,7 +55,7 @@ func TestSummaryHasTheSumOfEachStatus(t *testing.T) {
 		"a column of blank": {"id,account,amount,Status\n1,a,4,\n", signed, []string{`!Status "`}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, report, err := balances(t, c.content, "EUR", 2, c.flags)
+			_, report, err := balances(t, c.content, "EUR", 2, with(c.flags, inMajorUnits))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -134,24 +134,12 @@ func exact(decimal string) (*big.Int, error) {
 	return units, nil
 }
 
-// wrapped returns the last 64 bits of an exact amount. They are enough to recognise a sum.
-func wrapped(decimal string) (int64, error) {
-	if isZero(decimal) {
-		return 0, nil
-	}
-	units, err := exact(decimal)
-	if err != nil {
-		return 0, err
-	}
-	return int64(units.And(units, new(big.Int).SetUint64(math.MaxUint64)).Uint64()), nil
-}
-
 // rows passes on one movement for each account whose sum is not zero.
 func (t *totals) rows(r *reading, do func(*row, error) error) error {
 	if t.failed != nil {
 		return t.failed
 	}
-	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(totalPlaces-r.scale)), nil)
+	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(totalPlaces-r.Places(r.scale))), nil)
 	half := new(big.Int).Rsh(unit, 1)
 	start, legacyStart := r.totalIDStarts()
 	for _, account := range t.order {

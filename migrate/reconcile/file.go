@@ -53,30 +53,45 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 		if in.Guessed() {
 			f.note(in.Form())
 		}
-		var sums cells.Sums
-		for line, err := range in.Rows(ctx) {
-			row := Row{Place: fmt.Sprintf("line %d", line.Line)}
-			if err == nil && line.Problem != "" {
-				err = fmt.Errorf("line %d %s", line.Line, line.Problem)
+		totals, err := in.FindTotals(ctx, table.TotalSearch{
+			ID: -1, Account: account, Time: -1, Kind: -1, Amounts: [2]int{balance, -1}, Places: f.Scale, Notation: notation, Asset: f.Asset,
+			IsAccount: func(string) bool { return true }, // so a total that does not add up is compared, and differs
+		})
+		if err != nil {
+			yield(Row{}, err)
+			return
+		}
+		if w := totals.Wrong; w != nil {
+			delete(totals.Lines, w.Line)
+		}
+		for _, doubt := range []string{in.Incomplete(), in.IgnoredOption()} {
+			if doubt != "" {
+				f.note("warning: " + doubt)
 			}
-			if err == nil {
+		}
+		for line, err := range in.Rows(ctx) {
+			row := Row{Place: fmt.Sprintf("line %d", line.Line), Problem: line.Problem}
+			if totals.Lines[line.Line] {
+				f.note(row.Place + " has the total of those above and is not compared")
+				continue
+			}
+			if err == nil && line.Problem == "" {
 				row.Account = cells.Name(in.Text(line.Cells[account]))
-				row.Balance = line.Cells[balance]
-				number, failed := in.Number(row.Balance, notation)
+				row.Balance = strings.TrimSpace(line.Cells[balance])
+				row.Empty = cells.EmptyAmount(row.Balance)
+				number, failed := in.Number(cells.WithoutAsset(row.Balance, f.Asset), notation)
 				if failed == nil && !number.Fits(f.Asset) {
 					failed = fmt.Errorf("%.40q is in %s, but the ledger counts %s", row.Balance, number.Currency, f.Asset)
 				}
 				if failed == nil {
-					row.Balance = number.Decimal
-				} else if row.Account != "" {
+					row.Balance, row.Marked = number.Decimal, number.Mark != cells.Unmarked
+				} else if row.Account != "" && !row.Empty {
 					row.Problem = fmt.Sprintf("account %q: the balance: %v", row.Account, failed)
 				}
 				if failed := in.CheckCells(line, account, balance); failed != nil && !cells.SumLabel(row.Account) {
 					row.Problem = failed.Error()
 				}
-				parsed, failed := parseBalance(row.Balance, f.Scale)
-				if failed == nil && sums.Repeats([3]int64{parsed.units}, func() bool { return row.Account == "" || cells.SumLabel(row.Account) }) {
-					f.note(row.Place + " has the total of those above and is not compared")
+				if row.Empty && (row.Account == "" || cells.SumLabel(row.Account)) {
 					continue
 				}
 			}
@@ -117,7 +132,7 @@ func (f *File) understand(ctx context.Context, in *table.Table) (cells.Notation,
 			return 0, err
 		}
 		if line.Problem == "" {
-			numbers.See(line.Cells[balance], line.Line)
+			numbers.See(cells.WithoutAsset(strings.TrimSpace(line.Cells[balance]), f.Asset), line.Line)
 		}
 	}
 	return numbers.Notation()

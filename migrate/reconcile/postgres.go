@@ -52,7 +52,7 @@ func (p *Postgres) Rows(ctx context.Context) iter.Seq2[Row, error] {
 			return
 		}
 		for i, row := range rows {
-			if !yield(Row{Account: row.account, Balance: row.balance, Place: fmt.Sprintf("row %d", i+1)}, nil) {
+			if !yield(Row{Account: row.account, Balance: row.balance, Empty: row.balance == "", Place: fmt.Sprintf("row %d", i+1)}, nil) {
 				return
 			}
 		}
@@ -149,10 +149,8 @@ func nextResult(results *pgconn.MultiResultReader, columns int, yield func(n int
 		return fmt.Errorf("the query returns %d columns, expected %d", n, columns)
 	}
 	for n := 1; r.NextRow(); n++ {
-		for i, cell := range r.Values() {
-			if cell == nil {
-				return fmt.Errorf("row %d: column %d is null", n, i+1)
-			}
+		if r.Values()[0] == nil {
+			return fmt.Errorf("row %d: column 1 is null", n)
 		}
 		if err := yield(n, r.Values()); err != nil {
 			return err

@@ -17,8 +17,10 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/cells"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -34,6 +36,9 @@ type Row struct {
 	// Stray means that Account is a Redis key with a change that never reached its balance. Such a
 	// row is always a difference.
 	Stray bool
+	// Empty means that the row has no balance, which counts as 0. Marked means that a CR or DR has
+	// decided its sign.
+	Empty, Marked bool
 }
 
 // Theirs is the other book.
@@ -85,6 +90,9 @@ type Options struct {
 	Tolerance int64
 	// fineTolerance replaces Tolerance if it is not empty.
 	fineTolerance string
+	// Units say what the other book counts. Reversed means that it writes credit with a minus.
+	Units    cells.Units
+	Reversed bool
 	// Listed skips accounts that the other book does not have.
 	Listed bool
 	// SkipBad leaves out rows of the other book that cannot be compared, and reports them.
@@ -145,6 +153,8 @@ type balance struct {
 // read reads the other book.
 func (c *comparison) read(ctx context.Context, theirs Theirs) error {
 	c.theirs = map[string]balance{}
+	var unitCheck cells.UnitCheck
+	empty := 0
 	for row, err := range theirs.Rows(ctx) {
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrTheirs, err)
@@ -153,7 +163,11 @@ func (c *comparison) read(ctx context.Context, theirs Theirs) error {
 			c.recordStray(row)
 			continue
 		}
-		parsed, err := c.balanceOf(row)
+		if row.Empty {
+			row.Balance = "0"
+			empty++
+		}
+		parsed, err := c.balanceOf(c.converted(row))
 		if err != nil {
 			if !c.options.SkipBad {
 				return fmt.Errorf("%w: %w", ErrTheirs, err)
@@ -161,9 +175,32 @@ func (c *comparison) read(ctx context.Context, theirs Theirs) error {
 			c.report.Skipped = append(c.report.Skipped, err.Error())
 			continue
 		}
+		unitCheck.See(row.Balance)
 		c.theirs[row.Account] = parsed
 	}
+	if warning := unitCheck.Warning(c.options.Units, c.options.Scale); warning != "" {
+		c.report.Warnings = append(c.report.Warnings, warning)
+	}
+	if empty > 0 {
+		c.report.Warnings = append(c.report.Warnings, render.Count(empty, "empty balance is", "empty balances are")+" read as 0")
+	}
 	return nil
+}
+
+// converted returns a row with its balance in the ledger's unit and direction.
+func (c *comparison) converted(row Row) Row {
+	if u := c.options.Units; row.Problem == "" && (u.MinorUnits || u.Round) {
+		u.Round = u.Round || c.options.HasTolerance()
+		units, err := u.Parse(row.Balance, c.options.Scale)
+		if err != nil {
+			row.Problem = fmt.Sprintf("account %q: the balance: %v", row.Account, err)
+		}
+		row.Balance = amount.Format(units, c.options.Scale)
+	}
+	if c.options.Reversed && !row.Marked {
+		row.Balance = strings.TrimPrefix("-"+strings.TrimPrefix(row.Balance, "+"), "--")
+	}
+	return row
 }
 
 // balanceOf returns the balance of a row, or why it cannot be compared.

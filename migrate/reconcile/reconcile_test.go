@@ -349,7 +349,7 @@ func TestFile(t *testing.T) {
 		"like a mark": {"id,sum\n#a,2\n# whole: b,3\n", "#a=2 # whole: b=3 "},
 		"empty":       {"", "is empty"},
 		"no column":   {"id,total\na,2\n", `no column "sum"; line 1 has: id, total. Name the right column with --balance`},
-		"short row":   {"id,x,sum\na,1\n", "line 2 has 2 fields, the header has 3"},
+		"short row":   {"id,x,sum\na,1\n", "has 2 fields, the header has 3"},
 		"semicolons":  {"ID;Sum\na;1.234,50\nb;2.000\n", "a=1234.50 b=2000 "},
 		"ambiguous":   {"id,sum\na,2.000\n", "--decimal-comma"},
 		"bad quotes":  {"id,sum\na,\"2\n", "extraneous or missing"},
@@ -370,7 +370,7 @@ func TestFile(t *testing.T) {
 					got = err.Error()
 					break
 				}
-				got += row.Account + "=" + row.Balance + " "
+				got += row.Account + "=" + row.Balance + " " + row.Problem
 			}
 			if got != c.want && (c.want == "" || !strings.Contains(got, c.want)) {
 				t.Errorf("%q, want %q", got, c.want)

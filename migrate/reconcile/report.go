@@ -30,7 +30,9 @@ const (
 
 // Report is the result of a run.
 type Report struct {
-	Ledger string
+	// Warnings say how the other book was read, where that is in doubt.
+	Warnings []string
+	Ledger   string
 	// Index and LogTime (Unix nanoseconds) are the point of the log at which our accounts were
 	// read. Sequence is the entry as of which they were compared.
 	Index, Sequence uint64

@@ -14,6 +14,7 @@ import (
 	"io"
 	"iter"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -212,8 +213,25 @@ func (t *Table) Form() string {
 	return text
 }
 
-// Rows reads all rows after the header, without the line that ends an export of Ballast. Call
-// FindHeader first, or set Columns. It ends after an error.
+// SQL clients draw a rule below the header, and count the rows in a footer.
+var (
+	sqlRule   = regexp.MustCompile(`^[-+ ]*---[-+ ]*$`)
+	sqlFooter = regexp.MustCompile(`^\s*\(?(\d{1,9}) (?:rows?|row\(s\)|Zeilen?)(?:\)| affected\)| selected\.| in set.*)\s*$`)
+)
+
+// IgnoredOption returns a warning if an option does not apply to this kind of input, or "".
+func (t *Table) IgnoredOption() string {
+	switch {
+	case t.workbook == nil && t.options.Sheet != "":
+		return "--sheet is ignored, because the file is not a workbook"
+	case t.workbook != nil && t.options.Delimiter != "":
+		return "--delimiter is ignored, because the file is a workbook"
+	}
+	return ""
+}
+
+// Rows reads all rows after the header, without the lines that Ballast or an SQL client adds to an
+// export. Call FindHeader first, or set Columns. It ends after an error.
 func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		t.blank = 0
@@ -224,6 +242,12 @@ func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
 				continue
 			case err == nil && row.Problem == "" && isBlank(row.Cells) && len(row.typed) == 0:
 				t.blank++
+				continue
+			case err == nil && row.Problem == "" && rows == 0 && sqlRule.MatchString(strings.Join(row.Cells, "")):
+				continue
+			case err == nil && row.Problem == "" && isBlank(row.Cells[1:]) && sqlFooter.MatchString(row.Cells[0]):
+				counted, _ := strconv.Atoi(sqlFooter.FindStringSubmatch(row.Cells[0])[1]) // digits
+				t.lost = counted - rows
 				continue
 			case row.notCSV != "":
 				t.readStrayQuotes(&row)

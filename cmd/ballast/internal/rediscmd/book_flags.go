@@ -7,19 +7,21 @@ import (
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/redisbook"
 )
 
 // BookFlags say where a Redis has balances.
 type BookFlags struct {
-	server              string // name of the connect flag
-	connect, password   string
-	dump                string
-	database            int
-	match, field, keys  string
-	exclude             []string
-	minor, major, round bool
-	oneNode             bool
+	server             string // name of the connect flag
+	connect, password  string
+	dump               string
+	database           int
+	match, field, keys string
+	exclude            []string
+	oneNode            bool
+	// Units also apply to the other sources of a command.
+	cells.Units
 }
 
 // Given reports whether the flags name a server or a dump.
@@ -41,14 +43,20 @@ func (f *BookFlags) addServerFlags(flags *pflag.FlagSet, server string) {
 	flags.StringVar(&f.field, "field", "", "the keys are hashes, and this `field` has the balance")
 	flags.StringVar(&f.keys, "keys", "", "`rules` as in redis_keys in place of --match, such as 'balance:{account}, user:{account} quota'")
 	flags.StringArrayVar(&f.exclude, "exclude", nil, "`pattern` of keys that are not balances, such as 'balance:*:lock'; may be repeated")
-	flags.BoolVar(&f.minor, "minor-units", false, "whole numbers count minor units: 1250 is 12.50")
-	flags.BoolVar(&f.major, "major-units", false, "whole numbers are whole: 1250 is 1250.00")
-	flags.BoolVar(&f.round, "round", false, "round balances that have more decimals than the ledger")
+	AddUnitFlags(flags, &f.Units)
+}
+
+// AddUnitFlags defines the flags that say what the numbers of any source count.
+func AddUnitFlags(flags *pflag.FlagSet, u *cells.Units) {
+	flags.BoolVar(&u.MinorUnits, "minor-units", false, "whole numbers count minor units: 1250 is 12.50")
+	flags.BoolVar(&u.MajorUnits, "major-units", false, "whole numbers are whole: 1250 is 1250.00")
+	flags.BoolVar(&u.Round, "round", false, "round amounts that have more decimals than the ledger")
 }
 
 // Book returns the book that the flags describe. Its scale is set later.
 func (f *BookFlags) Book(a *cli.App) (*redisbook.Book, error) {
-	b := &redisbook.Book{Dump: f.dump, Database: f.database, Round: f.round}
+	b := &redisbook.Book{Dump: f.dump, Database: f.database, Round: f.Round}
+	a.WarnIgnored(f.dump != "", "with --rdb", "one-node")
 	switch {
 	case (f.connect == "") == (f.dump == ""):
 		return nil, cli.Usagef("give exactly one of --%s and --rdb", f.server)
@@ -59,14 +67,14 @@ func (f *BookFlags) Book(a *cli.App) (*redisbook.Book, error) {
 		return nil, cli.Usagef("say which keys have balances: give either --match 'balance:*' or --keys 'balance:{account}'")
 	case f.keys != "" && f.field != "":
 		return nil, cli.Usagef("--field works only with --match. In --keys, write the field after the key: 'user:{account} quota'")
-	case f.keys != "" && (f.minor || f.major):
+	case f.keys != "" && (f.MinorUnits || f.MajorUnits):
 		return nil, cli.Usagef("--minor-units and --major-units work only with --match. A rule in --keys counts minor units, unless it " +
 			"ends with \"as decimals\"")
-	case f.minor && f.major:
+	case f.MinorUnits && f.MajorUnits:
 		return nil, cli.Usagef("give --minor-units or --major-units, not both")
-	case f.minor:
+	case f.MinorUnits:
 		b.Unit = redisbook.Minor
-	case f.major:
+	case f.MajorUnits:
 		b.Unit = redisbook.Major
 	}
 	var fits bool

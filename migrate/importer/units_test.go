@@ -1,0 +1,61 @@
+package importer
+
+import (
+	"strings"
+	"testing"
+)
+
+func inMinorUnits(o *Options) { o.MinorUnits = true }
+func inMajorUnits(o *Options) { o.MajorUnits = true }
+func rounded(o *Options)      { o.Round = true }
+
+func TestUnitsOfAFile(t *testing.T) {
+	cents := func(o *Options) { o.Amount = "amount_cents" }
+	expecting := func(o *Options) { o.Expect = "after" }
+	for name, c := range map[string]struct {
+		content       string
+		scale         uint32
+		flags         func(*Options)
+		want, warning string
+	}{
+		"no flag":          {"amount\n1250\n99\n", 2, with(), "a 134900", "1250 is read as 1250.00. If it means 12.50, give --minor-units"},
+		"one has decimals": {"amount\n1250\n0.99\n", 2, with(), "a 125099", ""},
+		"a ledger without": {"amount\n1250\n", 0, with(), "a 1250", ""},
+		"major":            {"amount\n1250\n", 2, inMajorUnits, "a 125000", ""},
+		"minor":            {"amount,after\n1250,1250\n-99,1151\n", 2, with(inMinorUnits, expecting), "a 1151", ""},
+		"both":             {"amount\n1\n", 2, with(inMinorUnits, inMajorUnits), "not both", ""},
+		"a fraction":       {"amount\n12.50\n", 2, inMinorUnits, "not a whole number of minor units", ""},
+		"minor, rounded":   {"amount\n12.50\n", 2, with(inMinorUnits, rounded), "a 13", "reads 100.00 as 1.00"},
+		"major, rounded":   {"amount\n1.0050\n0.0049\n-0.0250\n", 2, rounded, "a 98", ""},
+		"rounded once":     {"amount\n100.4\n0.4\n", 2, with(inMinorUnits, totalled), "a 101", "has decimals"},
+		"named cents":      {"amount_cents\n1250\n", 2, cents, "Give --minor-units", ""},
+		"cents as advised": {"amount_cents\n1250\n", 2, with(cents, inMinorUnits), "a 1250", ""},
+		"a finer ledger":   {"amount_cents\n1250\n", 6, with(cents, inMinorUnits), "100 is read as 0.000100 EUR", ""},
+		"uncharged":        {"amount,uncharged\n1.00,0.50\n", 2, with(), "a 100", `"uncharged" are not imported`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, report, err := balances(t, c.content, "EUR", c.scale, with(untimed, c.flags))
+			checkOutcome(t, got, err, c.want)
+			if err != nil {
+				return
+			}
+			said := strings.Join(report.Summary.Warnings, "\n")
+			if !report.Clean() || !strings.Contains(said, c.warning) || c.warning == "" && said != "" {
+				t.Errorf("warnings %q, want %q: %+v", said, c.warning, report)
+			}
+		})
+	}
+}
+
+func TestAnotherUnitBooksNothingTwice(t *testing.T) {
+	const file = "id,account,date,amount\n1,a,2026-10-01,1250\n2,a,2026-10-02,99\n"
+	for name, flags := range map[string]func(*Options){"ids": signed, "content": statement, "untimed": untimed, "total": totalled} {
+		t.Run(name, func(t *testing.T) {
+			runSteps(t, newFakeStore(), flags, []step{
+				{content: file, flags: inMinorUnits, want: 1349},
+				{content: file, want: 1349, says: "conflict"},
+				{content: file, flags: inMinorUnits, want: 1349},
+			})
+		})
+	}
+}
