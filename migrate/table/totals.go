@@ -161,7 +161,11 @@ func (s *totalScan) read(t *Table, line Row) *summedRow {
 		if err != nil || t.CheckCells(line, column) != nil {
 			continue
 		}
-		amount, _ := row.columns[i].SetString(number.Decimal) // it is a plain decimal
+		amount, ok := new(big.Rat).SetString(number.Decimal)
+		if !ok {
+			continue
+		}
+		row.columns[i].Set(amount)
 		side := &row.in
 		if i == 1 || s.IsDebit == nil && amount.Sign() < 0 || s.IsDebit != nil && s.IsDebit(row.cells) {
 			side = &row.out
