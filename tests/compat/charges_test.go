@@ -19,6 +19,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
+func (r release) hasCharges() bool { return r.clusterVersion >= v0100.clusterVersion }
+
 // TestChargesBesideOlderSteps: a library of 0.9.0 and the charge operation bill the same jobs, and
 // each job is booked once. Customers pay in between, so a second booking would find money.
 func TestChargesBesideOlderSteps(t *testing.T) {

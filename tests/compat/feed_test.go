@@ -78,6 +78,10 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 		const progress = "SELECT schema_version, reread_after, callers_after, additions_after, codes_after, charges_after FROM ballast.position"
 		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"7     "})
 	}
+	if r.hasCharges() { // its tables are today's, so a user can go back to its sink
+		must(t, sink(old, fresh))
+		return
+	}
 	tables := min(r.clusterVersion, 5)
 	if r.clusterVersion >= v070.clusterVersion {
 		tables = 6

@@ -38,9 +38,13 @@ func (b book) repeatHTTP() {
 			before, err := strconv.ParseInt(want["posted_units"].(string), 10, 64)
 			must(b.t, err)
 			decimal, units := amount.Format(before+50, 2), strconv.FormatInt(before+50, 10)
+			transfer := b.release.backedUp - 1
+			if b.release.hasCharges() { // the Redis client has also made a charge
+				transfer--
+			}
 			maps.Copy(want, object{
 				"posted": decimal, "posted_units": units, "available": decimal, "available_units": units,
-				"version": want["version"].(float64) + 1, "last_sequence": float64(b.release.backedUp - 1),
+				"version": want["version"].(float64) + 1, "last_sequence": float64(transfer),
 			})
 		}
 		if b.release == v020 && e.Path == "/v1/operations/http-1" {

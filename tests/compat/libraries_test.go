@@ -6,8 +6,12 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
 // eachLibrary runs a test in two copies of the release's libraries, with their tests and examples.
@@ -26,7 +30,7 @@ func eachLibrary(t *testing.T, r release, files []string, test func(t *testing.T
 				must(t, os.RemoveAll(filepath.Join(root, file)))
 				command(t, "../..", "cp", "-r", file, filepath.Join(root, file))
 			}
-			if replaced != nil {
+			if replaced != nil && !r.hasCharges() {
 				expectCharges(t, root)
 				ignoreProbes(t, root)
 				expectWriteOffs(t, root)
@@ -137,5 +141,25 @@ func testTypeScriptPrograms(t *testing.T, r release) {
 		command(t, dir, "npm", "run", "build")
 		command(t, dir, "node", "node_modules/typescript/bin/tsc")
 		runReleasedTests(t, dir, env, "node", "--test", "test/all.test.mjs")
+	})
+}
+
+// TestJavaPrograms does the same with the library for Java.
+func TestJavaPrograms(t *testing.T) { eachLiveRelease(t, v0100, testJavaPrograms) }
+
+func testJavaPrograms(t *testing.T, r release) {
+	if _, err := try(t.Context(), "../..", nil, "sh", "-c", "dpkg -s $(.ci/mvn --packages)"); err != nil {
+		t.Skip("run `apt-get install $(.ci/mvn --packages)` to run this test")
+	}
+	allPassed := regexp.MustCompile(`Tests run: [1-9]\d*, Failures: 0, Errors: 0, Skipped: 0\n`)
+	eachLibrary(t, r, []string{"sdk/java/src/main", "sdk/java/pom.xml"}, func(t *testing.T, root string, _ []string) {
+		command(t, "../..", "cp", "-r", ".ci", root) // each copy of the script fills a Maven repository of its own
+		cluster := testcluster.Start(t, testcluster.Options{Members: 1, HTTP: true, Clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)})
+		b := book{t: t, ballast: newPrograms().ballast(), endpoints: cluster.Endpoints()[0]}
+		b.run("ledger", "create", "usd", "--asset", "USD", "--scale", "2")
+		url := "-Dballast.test.url=http://" + cluster.Member(1).HTTPAddress
+		if out := command(t, root, ".ci/mvn", "-f", "sdk/java", "-DforkCount=0", url, "test"); !allPassed.MatchString(out) {
+			t.Errorf("not all tests have run:\n%s", out)
+		}
 	})
 }

@@ -41,7 +41,9 @@ var (
 	v080 = release{commit: "295f951c", clusterVersion: 8, lastEntry: time.Date(2027, 1, 1, 4, 39, 26, 0, time.UTC), backedUp: 50}
 	v090 = release{commit: "3d9d08ca", clusterVersion: 9, lastEntry: time.Date(2027, 1, 2, 0, 47, 15, 0, time.UTC), backedUp: 54}
 
-	releases = []release{v010, v020, v030, v040, v050, v060, v070, v080, v090}
+	v0100 = release{commit: "c8dd5b57", clusterVersion: 10, lastEntry: time.Date(2027, 1, 2, 23, 12, 16, 0, time.UTC), backedUp: 65}
+
+	releases = []release{v010, v020, v030, v040, v050, v060, v070, v080, v090, v0100}
 )
 
 // parallel lets a test run beside others, unless it records: that changes the environment.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -28,11 +29,8 @@ func TestRollingUpgrade(t *testing.T) { eachLiveRelease(t, v010, testRollingUpgr
 
 func testRollingUpgrade(t *testing.T, r release) {
 	old, current := r.programs(t), newPrograms()
-	u := upgrade{t: t, cluster: testcluster.Start(t, testcluster.Options{Program: old.ballastd()})}
-	c, err := client.New(u.cluster.Endpoints())
-	must(t, err)
-	t.Cleanup(func() { must(t, c.Close()) })
-	u.client = c
+	u := startUpgrade(t, old)
+	c := u.client
 	if r.clusterVersion < v030.clusterVersion {
 		checkNoReports(t, c)
 	}
@@ -40,7 +38,7 @@ func testRollingUpgrade(t *testing.T, r release) {
 	check := u.load(old.ballast())
 	labels := map[string]string{"plan": "pro", "name": "Acme Ltd"}
 	if r.hasLabels() { // they must survive the snapshots that the two programs exchange
-		_, err = c.SetLabels(u.ctx(), "bulk", map[string]string{"plan": "free", "region": "eu"}, nil)
+		_, err := c.SetLabels(u.ctx(), "bulk", map[string]string{"plan": "free", "region": "eu"}, nil)
 		must(t, err)
 	}
 
@@ -50,7 +48,7 @@ func testRollingUpgrade(t *testing.T, r release) {
 	u.restart(two, current.ballastd())
 	u.lead(three)
 	if r.hasLabels() { // both programs apply an erasure
-		_, err = c.SetLabels(u.ctx(), "bulk", nil, []string{"plan"})
+		_, err := c.SetLabels(u.ctx(), "bulk", nil, []string{"plan"})
 		must(t, err)
 	}
 	u.restart(one, old.ballastd())
@@ -69,7 +67,7 @@ func testRollingUpgrade(t *testing.T, r release) {
 	if after := u.clusterVersion(); after != fsm.SupportedVersion {
 		t.Errorf("the cluster has version %d after it is raised, want %d", after, fsm.SupportedVersion)
 	}
-	_, err = c.SetLabels(u.ctx(), "bulk", labels, nil)
+	_, err := c.SetLabels(u.ctx(), "bulk", labels, nil)
 	must(t, err)
 	u.restart(one, current.ballastd()) // it fetches a snapshot in the newest format
 	u.lead(one)
@@ -84,6 +82,28 @@ func testRollingUpgrade(t *testing.T, r release) {
 	must(t, u.cluster.WaitEqual(u.ctx()))
 }
 
+// TestGoingBack: a cluster that this tree's program has formed goes back, under load, to each
+// release with the same cluster version. That release also accepts a backup of the cluster.
+func TestGoingBack(t *testing.T) { eachLiveRelease(t, v0100, testGoingBack) }
+
+func testGoingBack(t *testing.T, r release) {
+	old, current := r.programs(t), newPrograms()
+	u := startUpgrade(t, current)
+	u.keepLittleLog()
+	check := u.load(current.ballast())
+	u.work()
+	backup := filepath.Join(t.TempDir(), "cluster.backup")
+	book{t: t, ballast: current.ballast(), endpoints: strings.Join(u.cluster.Endpoints(), ",")}.run("backup", backup)
+	command(t, "", old.ballast(), "backup", "verify", backup)
+
+	for number := 1; number <= 3; number++ {
+		u.restart(u.cluster.Member(number), old.ballastd())
+		u.lead(u.cluster.Member(number))
+	}
+	check()
+	must(t, u.cluster.WaitEqual(u.ctx()))
+}
+
 // upgrade is a cluster under load.
 type upgrade struct {
 	t       *testing.T
@@ -91,6 +111,15 @@ type upgrade struct {
 	client  *client.Client
 	done    atomic.Int64 // credits of callers
 	bulk    int64        // credits of the account bulk
+}
+
+func startUpgrade(t *testing.T, from programs) *upgrade {
+	t.Helper()
+	cluster := testcluster.Start(t, testcluster.Options{Program: from.ballastd()})
+	c, err := client.New(cluster.Endpoints())
+	must(t, err)
+	t.Cleanup(func() { must(t, c.Close()) })
+	return &upgrade{t: t, cluster: cluster, client: c}
 }
 
 func (u *upgrade) ctx() context.Context {
