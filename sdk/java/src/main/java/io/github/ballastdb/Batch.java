@@ -6,8 +6,10 @@ import io.github.ballastdb.param.CreateChargeParams;
 import io.github.ballastdb.param.Operation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 
-/** Sends a list of independent changes, one part after the other. */
+/** Sends a list of independent changes in parts. */
 record Batch(Ballast ballast, long deadline) {
   static final Route ROUTE = new Route("submitBatch", Route.Kind.OPERATION, Route.BATCH);
   // A busy member must answer a part before the try times out.
@@ -17,6 +19,34 @@ record Batch(Ballast ballast, long deadline) {
 
   List<Outcome> run(List<Operation> given) {
     List<Operation> changes = given.stream().map(Batch::withId).toList();
+    return changes.size() < 4 * MAX_CHANGES ? send(changes) : sendHalves(changes);
+  }
+
+  /** Uses a second thread, so that the cluster works on one part while we read another. */
+  private List<Outcome> sendHalves(List<Operation> changes) {
+    int half = changes.size() / 2;
+    var second = new FutureTask<>(() -> send(changes.subList(half, changes.size())));
+    Thread thread = Threads.daemon(second);
+    thread.start();
+    List<Outcome> outcomes = send(changes.subList(0, half));
+    boolean interrupted = false;
+    while (outcomes.size() == half) {
+      try {
+        outcomes.addAll(second.get());
+      } catch (InterruptedException e) {
+        interrupted = true;
+        thread.interrupt(); // cancelling the task would lose its outcomes
+      } catch (ExecutionException e) {
+        throw new IllegalStateException(e.getCause());
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return outcomes;
+  }
+
+  private List<Outcome> send(List<Operation> changes) {
     var call = new Call(ballast.transport.members(), ROUTE, deadline);
     var outcomes = new ArrayList<Outcome>(changes.size());
     while (outcomes.size() < changes.size()) {

@@ -21,7 +21,7 @@ final class Threads {
 
   private Threads() {}
 
-  private static Thread daemon(Runnable work) {
+  static Thread daemon(Runnable work) {
     var thread = new Thread(work, "ballast");
     thread.setDaemon(true);
     return thread;

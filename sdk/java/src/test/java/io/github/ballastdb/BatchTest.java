@@ -104,6 +104,25 @@ class BatchTest {
   }
 
   @Test
+  void interruptEndsBothHalvesOfALongList() throws IOException {
+    Thread caller = Thread.currentThread();
+    Ballast ballast =
+        client(
+            ids -> {
+              if (sent.stream().distinct().count() == 2) {
+                caller.interrupt();
+              }
+              return null;
+            });
+    Ballast patient = ballast.withTimeout(Duration.ofDays(1));
+    var outcomes = patient.submitBatch(Collections.nCopies(2000, DEBIT));
+    assertTrue(Thread.interrupted());
+    var parts = Stream.of("outcome_unknown", "unavailable", "outcome_unknown", "unavailable");
+    assertEquals(
+        parts.flatMap(code -> Collections.nCopies(500, code).stream()).toList(), codes(outcomes));
+  }
+
+  @Test
   void timeoutKeepsKnownOutcomes() throws IOException {
     Ballast ballast =
         client(ids -> ids.equals(sent.get(0)) ? Collections.nCopies(500, DONE) : null);
