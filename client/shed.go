@@ -58,17 +58,18 @@ func (l *lane) isOverloaded(now time.Time) bool {
 
 // adjustWindow learns from the answer to a request. The caller holds the lane's mutex.
 func (l *lane) adjustWindow(r *request, got *response, now time.Time) {
-	if got.queueDelay > 0 && (codes.Code(got.failure.GetCode()) == codes.DeadlineExceeded || now.After(r.expires)) {
-		l.latency.Missed(now)
-	}
-	switch {
-	case got.failure == nil:
+	if got.failure == nil {
 		l.latency.Observe(r.sent, now)
+	}
+	if got.failure == nil || got.queueDelay > 0 {
 		l.window.answered(r.load, now.Sub(r.sent), got.queueDelay, l.hasCalls())
-	case got.queueDelay > 0:
-		l.window.answered(r.load, now.Sub(r.sent), got.queueDelay, true)
-	case failureOfStream(l.endpoint, got.failure, false).isOverload():
-		l.window.shed(r.load)
+	}
+	code := codes.Code(got.failure.GetCode())
+	// A very short deadline passes without any backlog.
+	timedOut := (code == codes.DeadlineExceeded || now.After(r.expires)) && now.Sub(r.sent) > overload.TargetDelay
+	if timedOut && l.window.isLimited() || overload.Is(code, got.failure.GetFailure().GetReason()) {
+		l.latency.Missed(now)
+		l.window.halve(r.load)
 	}
 }
 

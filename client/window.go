@@ -14,7 +14,7 @@ const minWindow = 32
 // window limits the operations that a lane has in flight while the leader has a backlog. The other
 // calls wait in the client, where they cost the leader nothing and have a certain outcome.
 //
-// Only the leader's reports shrink the window. Latency alone could be that of a disk or a network.
+// Only the leader's reports limit the window. Latency alone could be that of a disk or a network.
 type window struct {
 	size int // 0: no limit
 	used int
@@ -35,20 +35,26 @@ func (w *window) room() int {
 }
 
 // answered adjusts the window after an answer. load was in flight with the request, which waited
-// for delay in the leader's queue. The new size would have kept that delay at its target.
+// for delay at the leader. The new size would have kept that delay at its target. Without a delay,
+// the window grows until it is no limit.
 func (w *window) answered(load int, took, delay time.Duration, callsWait bool) {
-	service := max(took-delay, time.Millisecond)
-	target := max(overload.TargetDelay, service/2)
 	switch {
-	case delay == 0 && !callsWait:
+	case delay > 0:
+		share := float64(max(took-delay, 0)+overload.TargetDelay) / float64(max(took, delay))
+		w.size = minWindow + int(float64(load)*share)
+	case !w.isLimited():
+	case callsWait:
+		w.size = minWindow + max(w.size, load+load/2)
+	default:
+		w.size += w.size / 4
+	}
+	if w.size > maxRequests*packOperations {
 		w.size = 0
-	case delay > target || w.isLimited():
-		w.size = minWindow + int(float64(load)*min(2, float64(service+target)/float64(service+delay)))
 	}
 }
 
-// shed adjusts the window after the leader has shed a request that was sent at this load.
-func (w *window) shed(load int) {
+// halve adjusts the window after a request that was sent at this load was shed or timed out.
+func (w *window) halve(load int) {
 	if size := minWindow + load/2; !w.isLimited() || size < w.size {
 		w.size = size
 	}

@@ -43,6 +43,9 @@ func (l *Latency) Observe(sent, now time.Time) {
 	}
 }
 
+// RoundTrip returns the estimate.
+func (l *Latency) RoundTrip() time.Duration { return min(l.last, l.previous) }
+
 // Missed notes that a backlog has made a request time out after it left the queue.
 func (l *Latency) Missed(now time.Time) { l.missed = now }
 
@@ -56,5 +59,5 @@ func (l *Latency) IsLate(began, deadline, now time.Time) bool {
 	if now.Sub(l.missed) < wideMarginFor {
 		margin = wideMargin
 	}
-	return deadline.Sub(now) < margin*min(l.last, l.previous) && now.Sub(began) > deadline.Sub(began)/8
+	return deadline.Sub(now) < margin*l.RoundTrip() && now.Sub(began) > deadline.Sub(began)/8
 }

@@ -18,15 +18,15 @@ const (
 // ProcessorWait returns a total that grows while large proposals wait for a processor.
 func (c *Coalescer) ProcessorWait() time.Duration { return time.Duration(c.processorWait.Load()) }
 
-// startSampling measures the wait for a processor until no proposal is in flight. Only the packer
-// calls it.
+// startSampling measures the wait for a processor until that wait is short, and no proposal is in
+// flight. Only the packer calls it.
 func (c *Coalescer) startSampling() {
 	if c.isSampling.Swap(true) {
 		return
 	}
 	c.sampler.Go(func() {
 		defer c.isSampling.Store(false)
-		for c.Awaits() {
+		for waited := time.Duration(0); c.Awaits() || waited > sampleInterval; {
 			due := time.Now().Add(sampleInterval)
 			select {
 			case <-time.After(sampleInterval):
@@ -34,7 +34,8 @@ func (c *Coalescer) startSampling() {
 				return
 			}
 			runtime.Gosched() // a timer's goroutine skips the run queue
-			c.processorWait.Add(int64(time.Since(due)))
+			waited = time.Since(due)
+			c.processorWait.Add(int64(waited))
 		}
 	})
 }

@@ -58,7 +58,8 @@ type Applied struct {
 	Results []format.Result
 	// LogTime is the log time at which the request was applied, Unix nanoseconds.
 	LogTime int64
-	// QueueDelay is how long the request was queued, if its proposal left a backlog. Otherwise 0.
+	// QueueDelay is how long the request was queued beyond half the time of a commit. It is 0
+	// unless its proposal left a backlog.
 	QueueDelay time.Duration
 
 	// The request has count of the results of response, which may be nil.

@@ -41,7 +41,7 @@ func (q *queue) isOverloaded(l *lane, now time.Time) bool {
 func (q *queue) noteBacklog(proposal []*pending, now time.Time) {
 	q.backlogAt.Store(&now)
 	for _, p := range proposal {
-		p.delay = now.Sub(p.admitted)
+		p.delay = max(now.Sub(p.admitted)-q.latency.RoundTrip()/2, 0) // slow commits need a longer queue
 	}
 }
 
