@@ -20,8 +20,8 @@ export interface Entry<T> {
 /** Reports whether a status shows that the cluster has worked on a call. */
 export const wasServed = (status: number | undefined): boolean => status !== undefined && status < 500 && status !== 429;
 
-/** Returns the reason why a call was shed. */
-export const waitedTooLong = (): Error => new Error("it waited too long behind other calls, so the client or the cluster may be overloaded");
+/** The reason why a call was shed. */
+export const waitedTooLong = new Error("it waited too long behind other calls, so the client or the cluster may be overloaded");
 
 export class Backlog<T> {
   size = 0;

@@ -74,7 +74,7 @@ export class Batcher {
       const json = `{"path":"${path}","key":${JSON.stringify(key)},${attempt > 1 ? `"attempt":"${attempt}",` : ""}"body":${body}}`;
       const timeout = runtime.setTimeout(() => {
         if (waiting.entry) this.#queue.shed(waiting.entry);
-        settle(waiting.entry ? { error: waitedTooLong(), sent: false } : { error: new Error("no answer in time"), sent: true });
+        settle(waiting.entry ? { error: waitedTooLong, sent: false } : { error: new Error("no answer in time"), sent: true });
       }, thisTry.leftMs);
       const settle = (reply: Reply) => {
         runtime.clearTimer(timeout);
@@ -127,7 +127,8 @@ export class Batcher {
     };
     const begun = runtime.now();
     const waitMs = Math.max(...changes.map(({ thisTry }) => thisTry.waitMs));
-    const options = { waitMs: Math.max(waitMs, this.#window.leastWaitMs), onOvertaken: () => become("overtaken") };
+    const leastWaitMs = Math.min(this.#window.leastWaitMs, changes.at(-1)!.thisTry.leftMs);
+    const options = { waitMs: Math.max(waitMs, leastWaitMs), onOvertaken: () => become("overtaken") };
     const needsBatch = changes.length > 1 || changes.some(({ request }) => isFragile(request.path)); // its paths are in the body
     await (this.#takesBatches() && needsBatch ? this.#sendBatch(changes, options) : this.#sendSingly(changes, options.onOvertaken));
 

@@ -4,6 +4,11 @@ import type { PreviewedTopUp, Problem, RefusingCap } from "./generated/types.js"
 /** What an error is made from: a member's answer, or the library's own words in the same form. */
 export type Details = Pick<Problem, "code" | "detail"> & Partial<Problem>;
 
+/** The details that become properties of an error. */
+const toldFields = [
+  "status", "operation", "field", "account", "asked", "available", "attempt", "cap", "next_allowance_at", "oldest_sequence", "preview", "top_ups",
+] as const;
+
 /**
  * The base of all errors of calls. Each is a {@link RefusedError}, a {@link NotDoneError} or an
  * {@link UnknownOutcomeError}.
@@ -24,10 +29,9 @@ export class BallastError extends Error {
     super(details.detail, options);
     Object.defineProperty(this, "name", { value: new.target.name, writable: true, configurable: true });
     this.code = details.code;
-    const { status, operation: id, field, account, asked, available, attempt, cap, next_allowance_at, oldest_sequence } = details;
-    const told = { status, id, field, account, asked, available, attempt, cap, next_allowance_at, oldest_sequence };
-    for (const [name, value] of Object.entries({ ...told, preview: details.preview, top_ups: details.top_ups })) {
-      if (value !== undefined) Object.assign(this, { [name]: value });
+    const own = this as Record<string, unknown>;
+    for (const name of toldFields) {
+      if (details[name] !== undefined) own[name === "operation" ? "id" : name] = details[name];
     }
   }
 }

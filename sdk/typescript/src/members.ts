@@ -150,7 +150,10 @@ export class Members {
   }
 
   async #ask(member: string, request: Request, waitMs: number, read: Read, controller: AbortController): Promise<Answer> {
-    const timeout = runtime.setTimeout(() => controller.abort(new TimeoutError(`no answer within ${Math.round(waitMs)} ms`)), waitMs);
+    let hasEnded = false;
+    const giveUp = () => hasEnded || controller.abort(new TimeoutError(`no answer within ${Math.round(waitMs)} ms`));
+    // Node runs timers before it reads. So on a starved host, the answer may have arrived long ago.
+    const timeout = runtime.setTimeout(() => (runtime.setImmediate ?? queueMicrotask)(giveUp), waitMs);
     try {
       const response = await fetch(member + request.path, {
         method: request.body === undefined ? "GET" : "POST",
@@ -168,6 +171,7 @@ export class Members {
       controller.abort();
       throw reason;
     } finally {
+      hasEnded = true;
       runtime.clearTimer(timeout);
     }
   }

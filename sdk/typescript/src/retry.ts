@@ -1,4 +1,5 @@
 // Repeats a request until it is answered, and decides between refused, not done and unknown.
+import { waitedTooLong } from "./backlog.js";
 import * as errors from "./errors.js";
 import { refusals } from "./generated/refusals.js";
 import { type Answer, longestWaitMs, type Members, problemOf, type Reply, type SendOptions } from "./members.js";
@@ -111,7 +112,19 @@ export class Call {
   #unavailable(cause: Error): errors.UnavailableError {
     const code = cause instanceof errors.UnavailableError ? cause.code : "unavailable";
     const detail = `Not done: no member could do it in time. The last try: ${cause.message}`;
-    return new errors.UnavailableError({ code, detail, operation: this.#change?.id }, { cause });
+    const make = () => new errors.UnavailableError({ code, detail, operation: this.#change?.id }, { cause });
+    return cause === waitedTooLong ? withoutStack(make) : make();
+  }
+}
+
+/** An overloaded client sheds most of its calls, and their stack traces would take the CPU from the rest. */
+function withoutStack<T>(make: () => T): T {
+  const limit: unknown = Reflect.get(Error, "stackTraceLimit");
+  Reflect.set(Error, "stackTraceLimit", 0); // unlike an assignment, it does not throw if Error is frozen
+  try {
+    return make();
+  } finally {
+    Reflect.set(Error, "stackTraceLimit", limit);
   }
 }
 

@@ -15,7 +15,7 @@ export class Slots {
     if (!runtime.setImmediate) return send(thisTry);
     const deadline = runtime.now() + thisTry.leftMs;
     if (this.#inFlight < maxInFlight) this.#inFlight++;
-    else if (!(await this.#wait(thisTry.leftMs))) return { error: waitedTooLong(), sent: false };
+    else if (!(await this.#wait(thisTry.leftMs))) return { error: waitedTooLong, sent: false };
     try {
       const reply = await send({ ...thisTry, waitMs: Math.min(thisTry.waitMs, Math.max(Math.ceil(deadline - runtime.now()), 1)) });
       if (wasServed(reply.status)) this.#backlog.noteAnswers(1);

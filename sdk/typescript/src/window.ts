@@ -27,7 +27,7 @@ export class Window {
 
   /** How long a request should wait at least, so that a slow cluster does not get every request twice. */
   get leastWaitMs(): number {
-    return Math.min(2 * this.#lastMs, longestWaitMs);
+    return Math.min(4 * this.#lastMs, longestWaitMs);
   }
 
   noteAnswer({ tookMs, waitMs, inFlight, wasFirst }: Sample): void {

@@ -58,7 +58,7 @@ for (const latencyMs of [100, 1000]) {
     assert.equal(sum(sizes(sent)), 2000);
     await answerAfter(3900);
     assert.ok(sum(sizes(sent)) < 1100, String(sizes(sent)));
-    assert.equal(sent[0].waitMs, 7800);
+    assert.equal(sent[0].waitMs, 12_000);
   });
 }
 
@@ -94,6 +94,8 @@ test("a shed call is not done only if no try was sent", async (t) => {
   await pass(30_000);
   const names = (await Promise.all(calls)).map(({ name }) => name);
   assert.deepEqual(names, [...Array(1024).fill("UnknownOutcomeError"), ...Array(76).fill("UnavailableError")]);
+  assert.doesNotMatch((await calls.at(-1)).stack, /\n +at /);
+  assert.match(new Error().stack, /\n +at /);
 });
 
 for (const [name, { calls, stallMs = 0, seconds, next }] of Object.entries({
