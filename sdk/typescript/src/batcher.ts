@@ -10,7 +10,7 @@
 //
 // A change counts as sent from the moment it is packed. If its time ends before that, it is never
 // sent. The batcher does not retry: see Call.
-import { Backlog, type Entry, waitedTooLong, wasServed } from "./backlog.js";
+import { Backlog, type Entry, overloaded, wasServed } from "./backlog.js";
 import { isFragile } from "./encode.js";
 import type { Applied, BatchAnswer } from "./generated/types.js";
 import { type Members, problemOf, type Reply, type Request, type SendOptions } from "./members.js";
@@ -34,8 +34,8 @@ const busyPauseMs = 250;
 
 interface Waiting {
   request: Request;
-  /** The request as an element of a batch. */
-  json: string;
+  /** The request as an element of a batch. It is made late, because a shed change needs none. */
+  json: string | undefined;
   thisTry: Try;
   /** Its place in the queue, until it is sent. */
   entry: Entry<Waiting> | undefined;
@@ -67,20 +67,23 @@ export class Batcher {
     return this.#queue.size > this.#window.size;
   }
 
+  /** Reports whether the queue should take a new call. */
+  admit(): boolean {
+    return this.#queue.admit(this.#changesInFlight);
+  }
+
   /** Makes one try, which ends within its `leftMs`. After `signal`, it is not sent. */
   send(request: Request, thisTry: Try, signal?: AbortSignal): Promise<Reply> {
     return new Promise((resolve) => {
-      const { path, key, attempt = 1, body } = request;
-      const json = `{"path":"${path}","key":${JSON.stringify(key)},${attempt > 1 ? `"attempt":"${attempt}",` : ""}"body":${body}}`;
       const timeout = runtime.setTimeout(() => {
         if (waiting.entry) this.#queue.shed(waiting.entry);
-        settle(waiting.entry ? { error: waitedTooLong, sent: false } : { error: new Error("no answer in time"), sent: true });
+        settle(waiting.entry ? { error: overloaded, sent: false } : { error: new Error("no answer in time"), sent: true });
       }, thisTry.leftMs);
       const settle = (reply: Reply) => {
         runtime.clearTimer(timeout);
         resolve((waiting.reply = reply));
       };
-      const waiting: Waiting = { request, json, thisTry, entry: undefined, reply: undefined, settle, signal };
+      const waiting: Waiting = { request, json: undefined, thisTry, entry: undefined, reply: undefined, settle, signal };
       if (thisTry.alone) {
         void this.#send([waiting]);
       } else {
@@ -150,8 +153,8 @@ export class Batcher {
 
   #pack(most: number): Waiting[] {
     let characters = 0;
-    const changes = this.#queue.take(this.#changesInFlight, ({ json }, taken) => {
-      characters += json.length + 1;
+    const changes = this.#queue.take(this.#changesInFlight, (change, taken) => {
+      characters += jsonOf(change).length + 1;
       return taken === 0 || (taken < most && characters <= maxCharacters);
     });
     for (const change of changes) {
@@ -167,7 +170,7 @@ export class Batcher {
   }
 
   async #sendBatch(changes: Waiting[], options: SendOptions): Promise<void> {
-    const body = `{"requests":[${changes.map(({ json }) => json).join(",")}]}`;
+    const body = `{"requests":[${changes.map(jsonOf).join(",")}]}`;
     const resends = Math.max(...changes.map(({ thisTry }) => thisTry.resends));
     const read = (response: Response) => readAnswers(response, changes.length);
     const reply = await this.#members.send({ path: "/v1/batch", body }, { ...options, resends }, read);
@@ -182,6 +185,11 @@ export class Batcher {
       for (const { settle } of changes) settle(reply);
     }
   }
+}
+
+function jsonOf(change: Waiting): string {
+  const { path, key, attempt = 1, body } = change.request;
+  return (change.json ??= `{"path":"${path}","key":${JSON.stringify(key)},${attempt > 1 ? `"attempt":"${attempt}",` : ""}"body":${body}}`);
 }
 
 function isBusy(reply: Reply | undefined): boolean {

@@ -42,7 +42,7 @@ export class Ballast extends Routes {
     if (!(Number.isFinite(timeoutMs) && timeoutMs >= 1 && timeoutMs <= longestTimerMs)) {
       throw new TypeError(`timeoutMs: expected milliseconds from 1 to ${longestTimerMs}, found ${timeoutMs}.`);
     }
-    super(new Transport(new Members(url, tokenOf(token, tokenFile), timeoutMs), timeoutMs, aroundCall));
+    super(new Transport(new Members(url, tokenOf(token, tokenFile), timeoutMs), timeoutMs, aroundCall, options.billLater !== undefined));
     this.#queue = new Queue(this, options);
   }
 

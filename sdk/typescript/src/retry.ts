@@ -1,5 +1,5 @@
 // Repeats a request until it is answered, and decides between refused, not done and unknown.
-import { waitedTooLong } from "./backlog.js";
+import { overloaded } from "./backlog.js";
 import * as errors from "./errors.js";
 import { refusals } from "./generated/refusals.js";
 import { type Answer, longestWaitMs, type Members, problemOf, type Reply, type SendOptions } from "./members.js";
@@ -110,22 +110,20 @@ export class Call {
   }
 
   #unavailable(cause: Error): errors.UnavailableError {
+    if (cause === overloaded) return shedError(this.#change?.id);
     const code = cause instanceof errors.UnavailableError ? cause.code : "unavailable";
     const detail = `Not done: no member could do it in time. The last try: ${cause.message}`;
-    const make = () => new errors.UnavailableError({ code, detail, operation: this.#change?.id }, { cause });
-    return cause === waitedTooLong ? withoutStack(make) : make();
+    return new errors.UnavailableError({ code, detail, operation: this.#change?.id }, { cause });
   }
 }
 
-/** An overloaded client sheds most of its calls, and their stack traces would take the CPU from the rest. */
-function withoutStack<T>(make: () => T): T {
+/** Returns the error for a shed call. It has no stack trace, which would take the CPU from the calls that can be served. */
+export function shedError(id: string | undefined): errors.UnavailableError {
   const limit: unknown = Reflect.get(Error, "stackTraceLimit");
   Reflect.set(Error, "stackTraceLimit", 0); // unlike an assignment, it does not throw if Error is frozen
-  try {
-    return make();
-  } finally {
-    Reflect.set(Error, "stackTraceLimit", limit);
-  }
+  const error = new errors.UnavailableError({ code: "unavailable", detail: overloaded.message, operation: id });
+  Reflect.set(Error, "stackTraceLimit", limit);
+  return error;
 }
 
 /** Reports whether an answer repeats a refusal that a new attempt could change. */

@@ -1,5 +1,5 @@
 // Limits the requests that are not batched, such as reads. Each request in flight needs a connection.
-import { Backlog, waitedTooLong, wasServed } from "./backlog.js";
+import { Backlog, overloaded, wasServed } from "./backlog.js";
 import type { Reply } from "./members.js";
 import type { Try } from "./retry.js";
 import { runtime } from "./runtime.js";
@@ -15,7 +15,7 @@ export class Slots {
     if (!runtime.setImmediate) return send(thisTry);
     const deadline = runtime.now() + thisTry.leftMs;
     if (this.#inFlight < maxInFlight) this.#inFlight++;
-    else if (!(await this.#wait(thisTry.leftMs))) return { error: waitedTooLong, sent: false };
+    else if (!(await this.#wait(thisTry.leftMs))) return { error: overloaded, sent: false };
     try {
       const reply = await send({ ...thisTry, waitMs: Math.min(thisTry.waitMs, Math.max(Math.ceil(deadline - runtime.now()), 1)) });
       if (wasServed(reply.status)) this.#backlog.noteAnswers(1);

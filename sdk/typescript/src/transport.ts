@@ -6,7 +6,8 @@ import { watch } from "./feed.js";
 import type { Preview, WatchAnswer } from "./generated/types.js";
 import { HoldOrder } from "./hold-order.js";
 import { type Answer, type Members, problemOf, type Reply, type Request } from "./members.js";
-import { Call, isRememberedRefusal, type Try } from "./retry.js";
+import { Call, isRememberedRefusal, shedError, type Try } from "./retry.js";
+import { sleep } from "./runtime.js";
 import { Slots } from "./slots.js";
 
 /** The options of every change. */
@@ -48,15 +49,18 @@ export class Transport {
   readonly #members: Members;
   readonly #timeoutMs: number;
   readonly #aroundCall: AroundCall | undefined;
+  readonly #billsLater: boolean;
   /** Each kind has its own batches: a cluster that is low on memory delays holds, but not debits. */
   readonly #batchers = new Map<string, Batcher>();
   readonly #slots = new Slots();
   readonly #holds = new HoldOrder();
+  #nextTurn: Promise<void> | undefined;
 
-  constructor(members: Members, timeoutMs: number, aroundCall?: AroundCall) {
+  constructor(members: Members, timeoutMs: number, aroundCall?: AroundCall, billsLater = false) {
     this.#members = members;
     this.#timeoutMs = timeoutMs;
     this.#aroundCall = aroundCall;
+    this.#billsLater = billsLater;
   }
 
   async read<T>(about: CallInfo, path: string, fields: Fields): Promise<T> {
@@ -77,6 +81,7 @@ export class Transport {
     const { id: given, retry_refused, [giveUp]: signal, ...fields } = options;
     const id = (about.id = given === undefined ? newId() : checkId(given));
     const request: Request = { path: checkPath(path), key: id, body: encodeBody(fields) };
+    if (kind !== undefined && !this.#admits(kind)) return this.#around(about, () => this.#turnAway(id));
     const call = new Call(this.#members, this.#timeoutMs, { id, job: path === "/v1/charges" ? jobOption(id, fields) : undefined });
     if (kind === undefined) return this.#around(about, () => this.#send(call, request));
     const send = () => this.#sendBatched<T>(call, request, kind, retry_refused, signal);
@@ -106,6 +111,17 @@ export class Transport {
     let running: Promise<T> | undefined;
     const next = () => (running ??= run());
     return Promise.resolve(this.#aroundCall(about, next)).then(next); // a hook that swallows an error must not make the call look done
+  }
+
+  /** A client that bills later admits every change, because an early failure would begin an outage. */
+  #admits(kind: string): boolean {
+    return this.#billsLater || finishing.includes(kind) || this.#batcherFor(kind).admit();
+  }
+
+  /** Fails in a later turn, so that callers that call again at once cannot block the event loop. */
+  #turnAway(id: string): Promise<never> {
+    const turn = (this.#nextTurn ??= sleep(0).then(() => (this.#nextTurn = undefined)));
+    return new Promise((_, reject) => void turn.then(() => reject(shedError(id))));
   }
 
   #sendBatched<T>(call: Call, request: Request, kind: string, retryRefused = false, signal?: AbortSignal): Promise<T> {

@@ -113,6 +113,22 @@ for (const [name, { calls, stallMs = 0, seconds, next }] of Object.entries({
   });
 }
 
+for (const [method, options, failures] of [["debit", {}, 600], ["createCharge", {}, 0], ["createHold", { billLater: "5" }, 0]]) {
+  test(`once calls time out in the queue, ${failures} of 1,000 new calls of ${method} fail at once`, async (t) => {
+    const { client, pass, answerAfter } = connect(t, { timeoutMs: 2500, ...options });
+    const call = () => client[method]("ann", "1");
+    for (let i = 0; i < 3; i++) {
+      times(1600, call);
+      await answerAfter(1000);
+    }
+    const names = [];
+    times(1000, () => call().catch(({ name }) => names.push(name)));
+    await pass();
+    assert.ok(Math.abs(names.length - failures) <= failures / 100, `${names.length} failed`);
+    assert.ok(names.every((name) => name === "UnavailableError"));
+  });
+}
+
 test("finishing overtakes all but its own hold", async (t) => {
   const { client, sent, pass, answerAfter } = connect(t);
   times(513, (i) => client.createHold("ann", "1", { id: `job/${i}` }));
