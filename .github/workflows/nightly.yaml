@@ -23,7 +23,8 @@ jobs:
       matrix:
         make:
           - simulate SEED=${{ github.run_number }}0000 SEEDS=1000 # new seeds in each run
-          - simulate SEED=${{ github.run_number }}1000 SEEDS=1000
+          - simulate SEED=${{ github.run_number }}1000 SEEDS=3000 ARGS=-light
+          - simulate SEED=${{ github.run_number }}4000 SEEDS=300 OVERLAY=off # with preemption
           - simulate-planted
           - nemesis-planted
           - fuzz FUZZTIME=60s

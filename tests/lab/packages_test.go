@@ -19,7 +19,7 @@ import (
 const (
 	firstVersion  = "9.0.0~lab1"
 	secondVersion = "9.0.0~lab2"
-	// The release that TestApplyUpgrade starts from.
+	// The release that TestApplyUpgrade starts from: the last one with a lower cluster version.
 	releasedVersion, releasedCommit = "0.9.0", "3d9d08ca"
 	secondTags                      = "nextversion"
 )
