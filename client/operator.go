@@ -173,7 +173,7 @@ func (o *Operator) RemoveMember(ctx context.Context, name string, force bool) (u
 	return answer.GetIndex(), err
 }
 
-// TransferLeadership makes the named voter the leader, or the most up-to-date one if name is empty.
+// TransferLeadership makes the named voter the leader, or the most suitable one if name is empty.
 // It returns the new leader's name.
 func (o *Operator) TransferLeadership(ctx context.Context, name string) (string, error) {
 	var answer *ballastv1.TransferLeadershipResponse
