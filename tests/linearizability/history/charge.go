@@ -9,6 +9,7 @@ import (
 // provisional reports whether an answer leaves its attempt free to take effect later. That is so
 // for a charge of 0 that finds no hold to void. It is also so for a refused charge of a hold that
 // was sent over HTTP: such a call has no time, so it counts as new once its refusal is forgotten.
+// finalize takes that back if the store has forgotten nothing so recent.
 func (a *attempt) provisional(c *Call) bool {
 	if c.Applied() {
 		return c.Idle()
@@ -16,12 +17,34 @@ func (a *attempt) provisional(c *Call) bool {
 	return a.operations[0].GetCharge().GetHold() != "" && slices.ContainsFunc(a.calls, func(c *Call) bool { return c.Door == HTTP })
 }
 
+// finalize makes an attempt's provisional refusals final, unless the store can have forgotten them.
+// A refusal for a call's time does not bind a copy that has another time.
+func (t *Truth) finalize(a *attempt) {
+	if t.mayHaveForgotten(a) {
+		return
+	}
+	interim := a.interim
+	a.interim = nil
+	for _, c := range interim {
+		if c.Idle() || refusalOf(c).byTime() {
+			a.interim = append(a.interim, c)
+		} else {
+			a.refusals = append(a.refusals, c)
+		}
+	}
+}
+
+// mayHaveForgotten reports whether the store has evicted refusals as recent as the attempt.
+func (t *Truth) mayHaveForgotten(a *attempt) bool {
+	return a.operations[0].GetIssuedAt() < t.Operations[a.id].GetHorizon()
+}
+
 // startedOver reports whether the store may have forgotten a refusal, and then taken a provisional
 // attempt with a lower number for a new call.
 func (t *Truth) startedOver(refused *attempt, attempts []*attempt) bool {
 	op, now := refused.operations[0], t.Operations[refused.id]
 	booked := attemptKey{refused.id, now.GetResult().GetAttempt()}
-	if op.GetCharge().GetHold() == "" || op.GetIssuedAt() >= now.GetHorizon() || booked.number >= refused.number {
+	if op.GetCharge().GetHold() == "" || !t.mayHaveForgotten(refused) || booked.number >= refused.number {
 		return false
 	}
 	return slices.ContainsFunc(attempts, func(a *attempt) bool {

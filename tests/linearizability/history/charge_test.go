@@ -25,7 +25,9 @@ func TestOnlyAChargeOverHTTPStartsOverAfterAForgottenRefusal(t *testing.T) {
 		want    []Kind
 	}{
 		"forgotten":                 {[]*Call{call(HTTP, first), call(GRPC, second), call(HTTP, booked)}, later, nil},
-		"must be remembered":        {[]*Call{call(HTTP, first), call(GRPC, second), call(HTTP, booked)}, issuedAt, []Kind{Forgotten}},
+		"must be remembered":        {[]*Call{call(GRPC, second), call(HTTP, booked)}, issuedAt, []Kind{Forgotten}},
+		"same attempt, forgotten":   {[]*Call{call(HTTP, first), call(HTTP, booked)}, later, nil},
+		"same attempt, remembered":  {[]*Call{call(HTTP, first), call(HTTP, booked)}, issuedAt, []Kind{RefusedTookEffect}},
 		"has a time":                {[]*Call{call(GRPC, second), call(GRPC, booked)}, later, []Kind{Forgotten}},
 		"only repeated over HTTP":   {[]*Call{call(GRPC, second), call(GRPC, booked), call(HTTP, booked)}, later, []Kind{Forgotten}},
 		"only refused over HTTP":    {[]*Call{call(HTTP, first), call(GRPC, booked)}, later, []Kind{RefusedTookEffect}},

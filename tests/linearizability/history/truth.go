@@ -35,7 +35,7 @@ func NeedsOperation(calls []*Call) (ids []string) {
 	const sample = 8
 	attempts, _ := merge(calls)
 	for i, a := range attempts {
-		if len(a.acknowledgements) == 0 || a.number > 1 || i%sample == 0 {
+		if len(a.acknowledgements) == 0 || len(a.interim) > 0 || a.number > 1 || i%sample == 0 {
 			for _, op := range a.operations {
 				ids = append(ids, op.GetId())
 			}
@@ -81,6 +81,7 @@ func (t *Truth) cellEntries() []*ballastv1.Entry {
 func (t *Truth) settle(attempts []*attempt) []Violation {
 	entries, violations := t.entriesByID(attempts)
 	for _, a := range attempts {
+		t.finalize(a)
 		var found []*ballastv1.Entry
 		for _, op := range a.operations {
 			if e := entries[op.GetId()]; e != nil && t.tookEffectIn(a, op.GetId()) {
