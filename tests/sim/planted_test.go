@@ -19,6 +19,9 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"BALLAST_PLANT", "stale-as-linearizable", string(history.WentBack)},
 		{"BALLAST_PLANT", "forget-refusals", string(history.RefusedTookEffect)},
 		{"BALLAST_PLANT", "unknown-as-not-done", string(history.NotDoneTookEffect)},
+		{"BALLAST_PLANT", "charge-twice", string(history.AppliedTwice)},
+		{"BALLAST_PLANT", "forget-refused-charges", string(history.Forgotten)},
+		{"BALLAST_PLANT", "wrong-debt-limit", string(history.NotLinearizable)},
 		{"BALLAST_UNGUARD", "confirmed-members", "a member on untouched data is refused"},
 		{"BALLAST_UNGUARD", "keep-log", "an acknowledged payment is lost"},
 		{"BALLAST_UNGUARD", "await-history", "an acknowledged entry cannot be read"},
@@ -27,7 +30,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()
 			for seed := *firstSeed; seed < *firstSeed+most; seed++ {
-				broken := playSeed(t, seed, bug.variable+"="+bug.name).Broken
+				broken := playRepeatedly(t, *repeat, func() outcome { return playSeed(t, seed, bug.variable+"="+bug.name) }).Broken
 				if i := slices.IndexFunc(broken, func(b string) bool { return strings.HasPrefix(b, bug.evidence) }); i >= 0 {
 					t.Logf("seed %d finds it: %s", seed, broken[i])
 					return

@@ -47,6 +47,27 @@ var bugs = []bug{
 		code:  "o.maybe = f.maybe",
 	},
 	{
+		// A repeated charge books its job again. This bug and the next two are for tests/sim.
+		name:  "charge-twice",
+		file:  "fsm/ledger/internal/ids/check.go",
+		after: "m.priorExact, m.hasPriorExact = p.exactAt, p.exact != nil\n",
+		code:  "if op.Kind == format.KindCharge && p.done != nil { return }",
+	},
+	{
+		// The refusal of a hold's charge is not remembered.
+		name:  "forget-refused-charges",
+		file:  "fsm/ledger/internal/ids/remember.go",
+		after: "func (u *Unit) rememberRefusals(results []format.Result, exact bool) {\n",
+		code:  "if u.ops[0].Kind == format.KindCharge && len(u.ops[0].Hold) > 0 { return }",
+	},
+	{
+		// A charge stops one unit before the debt limit.
+		name:  "wrong-debt-limit",
+		file:  "fsm/ledger/charge.go",
+		after: "return rest - facts.Uncharged\n\t}\n",
+		code:  "return max(0, min(rest, u.fundsFor(mv, true)-1))",
+	},
+	{
 		// About one proposal in 10 leaves a goroutine behind. This bug is for tests/years.
 		name:  "leak",
 		file:  "server/commit/coalescer.go",
