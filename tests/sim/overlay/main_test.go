@@ -2,8 +2,11 @@ package main
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
 func TestEditsThatDoNotFitLeaveOnlyTheOtherOverlays(t *testing.T) {
@@ -24,5 +27,31 @@ func TestEditsThatDoNotFitLeaveOnlyTheOtherOverlays(t *testing.T) {
 		if got, err := os.ReadFile(filepath.Join(folder, "overlay.json")); string(got) != other {
 			t.Errorf("%s: the overlay is %s, %v", name, got, err)
 		}
+	}
+}
+
+func TestTheCollectorDoesNotChangeTheOrder(t *testing.T) {
+	slow.Test(t)
+	folder := t.TempDir()
+	path, program := filepath.Join(folder, "overlay.json"), filepath.Join(folder, "order")
+	if err := (overlay{map[string]string{}}).writeWith(edits, path); err != nil {
+		t.Fatal(err)
+	}
+	build := exec.Command("go", "test", "-c", "-vet=off", "-overlay", path, "-o", program, "./testdata")
+	if output, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, output)
+	}
+	orders := map[string]bool{}
+	for _, percent := range []string{"off", "10", "100"} {
+		child := exec.Command(program)
+		child.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC="+percent)
+		output, err := child.Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		orders[string(output)] = true
+	}
+	if len(orders) != 1 {
+		t.Errorf("three runs had %d orders", len(orders))
 	}
 }
