@@ -156,15 +156,12 @@ def test_only_an_outage_lets_trusted_customers_pay_later(proxy: Proxy) -> None:
 
 
 def test_a_refund_that_is_not_done_begins_no_outage(proxy: Proxy, alice: str) -> None:
-    def is_refused() -> bool:
-        with Ballast(proxy.url, timeout=1, bill_later="100.00") as through:
-            assert through.queue_refund(f"{alice}-job").pending
-            with suppress(ballast.InsufficientFundsError), through.hold(alice, "50.00"):
-                return False
-        return True
-
     proxy.then = lambda request: problem(503, "unavailable") if "refund" in request.path else request.forward()
-    until(is_refused)  # a hold that misses the short timeout begins an outage itself
+    with Ballast(proxy.url, timeout=2, bill_later="100.00") as through:
+        assert through.queue_refund(f"{alice}-job").pending
+        with suppress(ballast.InsufficientFundsError), through.hold(alice, "50.00"):
+            pass  # the refusal may miss the short timeout
+        until(lambda: any(request.path == "/v1/holds" for request in proxy.seen))  # an outage would send no hold
 
 
 def test_reads_with_short_deadlines_leave_a_silent_member(cluster: Cluster, alice: str) -> None:

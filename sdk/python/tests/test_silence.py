@@ -141,15 +141,14 @@ def test_a_distant_member_gets_no_probes(proxy: Proxy, alice: str) -> None:
         time.sleep(0.25)
         return request.forward()
 
-    def count_probes() -> int:
-        proxy.seen.clear()
-        with Ballast([proxy.url, "http://127.0.0.1:1"]) as client:
-            for _ in range(6):
-                client.debit(alice, "0.01")
-        return proxy.count(PROBE)
-
-    proxy.then = delay
-    until(lambda: count_probes() <= 3)  # the first call cannot know the distance, and the machine may stall
+    proxy.then, overdue_seconds = delay, 0
+    with Ballast([proxy.url, "http://127.0.0.1:1"]) as client:
+        for _ in range(6):
+            begun = time.monotonic()
+            client.debit(alice, "0.01")
+            overdue_seconds += int(time.monotonic() - begun)
+    # The first call cannot know the distance. A later one is overdue after a second, if the machine stalls.
+    assert proxy.count(PROBE) <= 2 + 2 * overdue_seconds
 
 
 def test_an_abandoned_try_is_in_doubt_if_it_was_sent(proxy: Proxy, other: Proxy, silence: Script) -> None:

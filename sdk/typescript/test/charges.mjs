@@ -82,14 +82,13 @@ test("only an outage lets trusted customers pay later", async (t) => {
 test("a refund that is not done begins no outage", async (t) => {
   warnings(t);
   const account = await funded();
-  const { url } = await proxy(t, (x) => (x.path.includes("refund") ? x.problem(503, "unavailable") : x.pass()));
-  await until(async () => { // a hold that misses the short timeout begins an outage itself
-    const through = new Ballast({ url, timeoutMs: 1000, billLater: "1000.00" });
-    assert.ok((await through.queueRefund(`${account}-job`)).pending);
-    const error = await through.hold(account, "500.00", () => {}).catch((thrown) => thrown);
-    await through.close();
-    return error instanceof InsufficientFundsError;
-  });
+  const { url, seen } = await proxy(t, (x) => (x.path.includes("refund") ? x.problem(503, "unavailable") : x.pass()));
+  const through = new Ballast({ url, timeoutMs: 2000, billLater: "1000.00" });
+  t.after(() => through.close());
+  assert.ok((await through.queueRefund(`${account}-job`)).pending);
+  // The refusal may miss the short timeout, but an outage would send no hold.
+  await through.hold(account, "500.00", () => {}).catch((error) => assert.ok(error instanceof InsufficientFundsError));
+  await until(() => seen.includes("/v1/holds"));
 });
 
 test("a refund outlasts an outage, and waits for its charge", async (t) => {

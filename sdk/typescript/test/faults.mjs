@@ -72,11 +72,12 @@ test("without any doubt, an error says not done", async (t) => {
   const dropping = await proxy(t, (x) => x.dropAnswer());
   await assert.rejects(new Ballast({ url: dropping.url, timeoutMs: 400 }).getAccount("a"), UnavailableError);
 
-  // If this process stalls until a try's time is over, fetch does not say whether it had connected.
-  await until(async () => {
-    const error = await new Ballast({ url: await deadUrl(), timeoutMs: 400 }).debit("a", "1").catch((thrown) => thrown);
-    return error instanceof UnavailableError && /ECONNREFUSED/.test(error.message);
-  });
+  // A try that times out leaves it open whether fetch had connected. So the call has much time, which ends with its first try.
+  const [url, now, { fetch }] = [await deadUrl(), performance.now.bind(performance), globalThis];
+  let skippedMs = 0;
+  t.mock.method(performance, "now", () => now() + skippedMs);
+  t.mock.method(globalThis, "fetch", (...args) => fetch(...args).finally(() => args[0].startsWith(url) && (skippedMs = 30_000)));
+  await assert.rejects(new Ballast({ url }).debit("a", "1"), { name: "UnavailableError", message: /ECONNREFUSED/ });
 });
 
 test("a read that is too long is not repeated", async (t) => {

@@ -55,12 +55,16 @@ test("a call pauses from its second abandonment on", async () => {
 });
 
 test("a distant member gets no probes", async (t) => {
-  await until(async () => {
-    const [account, distant] = [await funded(), await proxy(t, (x) => sleep(250).then(x.pass))];
-    const client = connect(distant, { url: await deadUrl() });
-    for (let i = 0; i < 6; i++) await client.debit(account, "1.00");
-    return count(distant, probe) <= 3; // the first call cannot know the distance, and the machine may stall
-  });
+  const [account, distant] = [await funded(), await proxy(t, (x) => sleep(250).then(x.pass))];
+  const client = connect(distant, { url: await deadUrl() });
+  let overdueSeconds = 0;
+  for (let i = 0; i < 6; i++) {
+    const begun = performance.now();
+    await client.debit(account, "1.00");
+    overdueSeconds += Math.floor((performance.now() - begun) / 1000);
+  }
+  // The first call cannot know the distance. A later one is overdue after a second, if the machine stalls.
+  assert.ok(count(distant, probe) <= 2 + 2 * overdueSeconds, String(distant.seen));
 });
 
 test("an abandoned try is in doubt", async (t) => {
