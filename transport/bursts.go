@@ -26,6 +26,10 @@ const (
 	burstGap = minSpacing / 2
 	// wideBurst is the size of a burst that a narrow link cannot carry in time.
 	wideBurst = 128 << 10
+	// narrowBursts in a row show that a link is narrow. After a mere stall, fewer reach wideBurst.
+	narrowBursts = 10
+	// narrowFor is how long that is remembered: as long as a complaint about a slow leader.
+	narrowFor = time.Minute
 )
 
 // peerState returns the time of a heartbeat, and whether the others commit without the peer.
@@ -43,6 +47,9 @@ type bursts struct {
 	small time.Duration
 	// narrow rules out distantStep, because a traffic shaper passes small bursts at full speed.
 	narrow bool
+	// limited counts the narrow bursts in a row, and limitedAt is when they were last narrowBursts.
+	limited   int
+	limitedAt time.Time
 	// growth is what the bursts must outrun.
 	growth *logGrowth
 	// These describe the current burst. logBytes is the count of growth when the burst began.
@@ -115,6 +122,12 @@ func (b *bursts) arrived() {
 	allowed := burstTime + min(heartbeat, b.small)*3/2
 	b.narrow = took > allowed || b.narrow && b.size < wideBurst
 	next := bytesWithin(allowed, b.size, took, 2*b.size)
+	b.limited++
+	if !b.narrow || next >= wideBurst {
+		b.limited, b.limitedAt = 0, time.Time{}
+	} else if b.limited >= narrowBursts {
+		b.limitedAt = time.Now()
+	}
 	if !b.narrow {
 		next = max(next, distantStep(b.size, took, heartbeat))
 	}
@@ -123,6 +136,13 @@ func (b *bursts) arrived() {
 	}
 	b.size = next
 	b.written = 0
+}
+
+// wasLimited reports whether the link's rate has recently held appends back.
+func (b *bursts) wasLimited() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return time.Since(b.limitedAt) < narrowFor
 }
 
 // inBursts paces the writes to the peer until end is called. Bursts outrun the log's growth only if

@@ -181,3 +181,29 @@ func TestBurstsGrowSlowlyAfterALateOne(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyALastingLimitMakesALinkNarrow(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		var b bursts
+		defer b.begin(func() (time.Duration, bool) { return time.Millisecond, false }, new(logGrowth))()
+		send := func(count int, rate time.Duration) (limited bool) {
+			for range count {
+				bytes, _ := b.take(defaultMaxAppendBytes, 0)
+				time.Sleep(time.Duration(bytes) * time.Second / rate)
+				b.arrived()
+				limited = limited || b.wasLimited()
+			}
+			return limited
+		}
+		if send(1, 1000) || send(2*narrowBursts, 100<<20) {
+			t.Error("one stall made a wide link narrow")
+		}
+		if !send(2*narrowBursts, 32_000) {
+			t.Error("256 kbit/s are not narrow")
+		}
+		time.Sleep(narrowFor)
+		if b.wasLimited() {
+			t.Error("an idle link stays narrow")
+		}
+	})
+}

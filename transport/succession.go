@@ -2,6 +2,7 @@ package transport
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -17,6 +18,23 @@ func (t *Transport) ByOperator(is bool) { t.succession.byOperator.Store(is) }
 
 // Chosen reports whether an operator has asked this member to lead in a term.
 func (t *Transport) Chosen(term uint64) bool { return t.succession.chosenTerm.Load() == term }
+
+// Link returns what this member has measured as leader: the round trip to a member, or 0 if that is
+// not known, and whether appends have recently waited for a narrow link.
+func (t *Transport) Link(id raft.ServerID) (roundTrip time.Duration, narrow bool) {
+	t.mu.Lock()
+	var newest *peer // a member that has moved has several
+	for _, p := range t.peers {
+		if p.id == id && (newest == nil || p.usedAt.After(newest.usedAt)) {
+			newest = p
+		}
+	}
+	t.mu.Unlock()
+	if newest == nil {
+		return 0, false
+	}
+	return newest.window.roundTrip(), newest.appends.socket.bursts.wasLimited()
+}
 
 // Appoint makes a voter start an election at once. Unlike raft's transfer, it does not wait for
 // this member's log.

@@ -28,7 +28,7 @@ func (j *judge) successor() (next raft.ServerID, cause unwell.Cause) {
 		if r.report.GetOffer() == "" || j.reign != (reign{raft.ServerID(r.report.GetLeader()), r.report.GetTerm()}) {
 			return "", ""
 		}
-		if r.stalls.few() && r.peak() <= j.grace()+slowFactor*r.distance {
+		if r.stalls.few() && r.peak() <= j.grace()+slowFactor*r.distance && j.nearer(id, next) {
 			next, cause = id, unwell.Cause(r.report.GetOffer())
 		}
 	}
@@ -40,9 +40,17 @@ func (j *judge) successor() (next raft.ServerID, cause unwell.Cause) {
 	return next, cause
 }
 
+// nearer reports whether a voter is nearer than the best one so far, which may be "".
+func (j *judge) nearer(id, best raft.ServerID) bool {
+	return best == "" || j.others[id].distance < j.others[best].distance
+}
+
 // giveWay hands the lead over, and then rests. It runs beside the rounds.
 func (m *Monitor) giveWay(ctx context.Context, member Member, next raft.ServerID, cause unwell.Cause) {
 	defer m.givingWay.Store(false)
+	if _, narrow := member.Link(next); narrow && (cause == unwell.Work || cause == unwell.Answers) {
+		return // the link explains the delay, and the successor would need that link too
+	}
 	m.logger.Warn("this leader is unwell, and too few voters run to depose it, so it hands over leadership",
 		"to", cluster.Name(next), "cause", cause.Text())
 	m.handOver(ctx, member, next, amnesty*m.period)
@@ -50,17 +58,17 @@ func (m *Monitor) giveWay(ctx context.Context, member Member, next raft.ServerID
 
 // wholeSuccessor returns a voter that should lead because it has history which this leader lacks,
 // or "". That voter must pass this member's checks.
-func (j *judge) wholeSuccessor() raft.ServerID {
+func (j *judge) wholeSuccessor() (next raft.ServerID) {
 	if j.reign.leader != j.self || len(j.standing.Holders) == 0 {
 		return ""
 	}
 	v := j.verdict()
 	for _, id := range j.standing.Holders {
-		if v.Passes(id) && v.Unwell[id] == "" {
-			return id
+		if v.Passes(id) && v.Unwell[id] == "" && j.nearer(id, next) {
+			next = id
 		}
 	}
-	return ""
+	return next
 }
 
 // giveWayToWhole is giveWay for a leader that lacks history. Its rest is short, because the

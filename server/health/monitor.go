@@ -51,6 +51,8 @@ type Member struct {
 	Calls, DiskReads *stopwatch.Meter
 	// Transfer hands leadership to the named voter.
 	Transfer func(ctx context.Context, name string) (string, error)
+	// Link returns the round trip to a follower, and whether appends wait for a narrow link.
+	Link func(id raft.ServerID) (roundTrip time.Duration, narrow bool)
 	// ProcessorTime returns how much processor time the member has used.
 	ProcessorTime func() time.Duration
 	// DialOptions are for connections to the other members' client addresses.

@@ -88,6 +88,9 @@ func TestRoom(t *testing.T) {
 // A low disk counts more than the length of the log, because a new leader must have the whole log
 // anyway.
 func TestLeadershipGoesWhereThereIsRoom(t *testing.T) {
+	better := func(a, b cluster.Progress) bool {
+		return compareCandidates(candidate{Answer: cluster.Answer{Progress: a}}, candidate{Answer: cluster.Answer{Progress: b}}) < 0
+	}
 	roomy, low := cluster.Progress{LastIndex: 7}, cluster.Progress{LastIndex: 9, LowDisk: true}
 	if !better(roomy, low) || better(low, roomy) || !better((cluster.Progress{LastIndex: 8}), roomy) {
 		t.Error("the wrong one is better")

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/fsm/upkeep"
 	"github.com/ballastdb/ballast/internal/guard"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -26,6 +27,7 @@ type Pauser interface {
 type Succession interface {
 	ByOperator(is bool)
 	Appoint(voter raft.Server) error
+	Link(id raft.ServerID) (roundTrip time.Duration, narrow bool)
 }
 
 // diskWait is how long a transfer waits for this member's own disk.
@@ -39,6 +41,8 @@ type TransfersConfig struct {
 	Peers   cluster.Peers
 	Pauser  Pauser
 	Logger  hclog.Logger
+	// Settings returns the replicated settings.
+	Settings func() upkeep.Settings
 	// Stored waits until this member's disk has its log up to index, or ctx ends. It and Succession
 	// may both be nil: then a transfer waits for the disk.
 	Stored     func(ctx context.Context, index uint64) error
@@ -71,7 +75,7 @@ func NewTransfers(cfg TransfersConfig) *Transfers {
 	return &Transfers{cfg: cfg}
 }
 
-// To hands leadership to the named voter, or to the most up-to-date one if name is empty. It
+// To hands leadership to the named voter, or to the most suitable one if name is empty. It
 // returns the voter's name once this member no longer leads. Errors are *outcome.Failure.
 func (t *Transfers) To(ctx context.Context, name string) (string, error) {
 	return t.transfer(ctx, name, false)
@@ -141,38 +145,7 @@ func (t *Transfers) pick(ctx context.Context, name string) (raft.Server, *outcom
 		}
 		return target, nil
 	}
-	return t.furthest(ctx, configuration)
-}
-
-// furthest finds the other voter with the longest log. It prefers voters that are well, and then
-// those whose disk has room.
-func (t *Transfers) furthest(ctx context.Context, configuration raft.Configuration) (raft.Server, *outcome.Failure) {
-	var best raft.Server
-	var chosen cluster.Progress
-	reason := "there is no other voter"
-	for _, a := range cluster.AskVoters(ctx, t.cfg.Peers, t.cfg.Roster, configuration, t.cfg.LocalID) {
-		switch {
-		case a.Err != nil:
-			reason = a.Err.Error()
-		case best.ID == "" || better(a.Progress, chosen):
-			best, chosen = a.Server, a.Progress
-		}
-	}
-	if best.ID == "" {
-		return best, outcome.Precondition("no other voter can lead: %s", reason)
-	}
-	return best, nil
-}
-
-// better reports whether a voter with progress p is a better leader than one with other.
-func better(p, other cluster.Progress) bool {
-	if p.Unwell != other.Unwell {
-		return other.Unwell
-	}
-	if p.LowDisk != other.LowDisk {
-		return other.LowDisk
-	}
-	return p.LastIndex > other.LastIndex
+	return t.best(ctx, configuration)
 }
 
 // diskIsSlow reports whether this member's disk still lacks a part of its log after diskWait.

@@ -39,7 +39,7 @@ func (ls *leadership) openTransfers() error {
 		return nil
 	})
 	ls.transfers = leader.NewTransfers(leader.TransfersConfig{
-		Raft: ls.raft, LocalID: ls.id, Roster: ls.machine, Peers: ls.peers,
+		Raft: ls.raft, LocalID: ls.id, Roster: ls.machine, Peers: ls.peers, Settings: ls.machine.Upkeep,
 		Pauser: ls.proposing.coalescer, Stored: ls.asyncLog.Stored, Succession: ls.transport, Logger: ls.Logger.Named("transfer"),
 	})
 	ls.preference = leader.NewPreference(leader.PreferenceConfig{

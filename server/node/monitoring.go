@@ -70,6 +70,7 @@ func (mo *monitoring) startFitness() error {
 		Raft: mo.raft, Roster: mo.machine, Reads: mo.proposing.reads, Disk: mo.disk, LogWrites: mo.log.Writes,
 		ProcessorTime: mo.Host.ProcessorTime, Calls: &mo.calls, DiskReads: &mo.diskReads, Transfer: mo.leadership.transfers.To,
 		DialOptions: mo.Host.dialOptions(grpc.WithTransportCredentials(mo.security.AnyPeer())),
+		Link:        mo.transport.Link,
 		DiskTimed:   mo.adaptElections,
 		Queued: func() bool {
 			operations, _, _ := mo.proposing.coalescer.Load()

@@ -119,7 +119,7 @@ func start(t *testing.T, dir string, segmentBytes uint64, change func(*money.Con
 	}
 	m.Pauser.Coalescer = m.Coalescer
 	transfers := leader.NewTransfers(leader.TransfersConfig{
-		Raft: m.Raft, LocalID: fakes.IDA, Roster: m.Fsm, Peers: m.Peers, Pauser: &m.Pauser, Logger: logger,
+		Raft: m.Raft, LocalID: fakes.IDA, Roster: m.Fsm, Peers: m.Peers, Settings: m.Fsm.Upkeep, Pauser: &m.Pauser, Logger: logger,
 	})
 	m.OperatorConfig = operator.Config{
 		Raft: m.Raft, Store: m.Fsm, Reads: reads, Commands: proposer, Transfers: transfers, Peers: m.Peers, Gate: m.Gate,

@@ -58,10 +58,13 @@ func TestANeededFollowerCatchesUpAsFastAsASpareOne(t *testing.T) {
 					}
 					return w.timeToApply(late, index, 50*time.Second)
 				}
+				leader := w.leader()
+				term := w.status(leader).GetTerm()
 				spare := catchUp(false)
 				needed := catchUp(true)
 				w.say("the follower took %v as a spare, and %v when it was needed", spare, needed)
 				w.want(needed < spare+spare/5, "the follower was slower when it was needed")
+				w.want(w.status(leader).GetTerm() == term, "the leader has handed over, or its heartbeats were crowded out")
 			})
 		})
 	}
@@ -79,8 +82,8 @@ func TestLargeBatchesOnANarrowLinkCauseNoStorm(t *testing.T) {
 		"1-mbit":        {rate: megabit, batches: 1},
 		"three-batches": {rate: megabit, batches: 3},
 		"distant":       {rate: megabit, batches: 1, roundTrip: 150 * time.Millisecond},
-		// The batch takes so long that the leader finds itself unwell, and hands over.
-		"256-kbit": {rate: 32_000, batches: 1, elections: 1},
+		// The batch takes so long that the leader seems unwell.
+		"256-kbit": {rate: 32_000, batches: 1},
 		// The first burst is too large. A hand-over may follow that election.
 		"was-wide": {rate: megabit, batches: 1, wasWide: true, elections: 2},
 	} {

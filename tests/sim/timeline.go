@@ -13,6 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
+const handedOver = "a leader hands over before it stops"
+
 // rarePaths names what a line in a member's log shows to have happened.
 var rarePaths = map[string]string{
 	"Installed remote snapshot":       "a snapshot installed",
@@ -22,6 +24,7 @@ var rarePaths = map[string]string{
 	"this member has stopped writing": "a member stops beside a later epoch",
 	"this member keeps its log":       "a member keeps its log from a rolled-back leader",
 	"too few voters run to depose it": "a leader gives way by itself",
+	"leadership is handed over":       handedOver,
 	"election won":                    "an election won",
 }
 
