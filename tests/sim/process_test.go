@@ -91,8 +91,8 @@ func inhabit(t *testing.T, seed uint64, s shape, play func(*world)) {
 	logstore.SegmentBytes = 1 << 20
 	var seconds atomic.Int64
 	go watch(&seconds)
-	dir := enter(t, os.Getenv(dirVariable))
-	removeChance(t, seed)
+	dir := enter(os.Getenv(dirVariable))
+	removeChance(seed)
 	synctest.Test(t, func(*testing.T) {
 		w := newWorld(seed, s, dir, os.Stdout)
 		go func() {

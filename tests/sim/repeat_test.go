@@ -25,19 +25,19 @@ func repeatable() bool {
 
 // enter returns a world's path for its folder. Paths appear in logs and messages, so they must not
 // differ between repeatable runs.
-func enter(t *testing.T, dir string) string {
+func enter(dir string) string {
 	if !repeatable() {
 		return dir
 	}
-	t.Chdir(dir)
+	check(os.Chdir(dir))
 	return ownFolder
 }
 
 // removeChance makes the caller's next bubble depend on the seed alone, if this build can do so.
-func removeChance(t *testing.T, seed uint64) {
+func removeChance(seed uint64) {
 	if repeatable() {
 		pace.ThreadTime = func() time.Duration { return 0 }
-		cryptotest.SetGlobalRandom(t, seed)
+		cryptotest.SetGlobalRandom(new(testing.T), seed) // it refuses a parallel test, even one that runs alone
 		seedRuntime(seed)
 	}
 }
