@@ -88,6 +88,7 @@ func (s *Progress) pollHolders(ctx context.Context) {
 		s.holders.unreadyAt = now
 	}
 	due := f.Raft.State == raft.Leader || f.Holding().Lacks() > 0 || now.Sub(s.holders.askedAt) >= countEvery
+	leader := s.polled
 	s.mu.Unlock()
 	if !due {
 		return
@@ -96,6 +97,11 @@ func (s *Progress) pollHolders(ctx context.Context) {
 	answers := make([]*ballastv1.StatusResponse, len(others))
 	var all sync.WaitGroup
 	for i, server := range others {
+		// On a narrow link, two statuses in a row could hold back the leader's heartbeat for too long.
+		if f.Raft.State != raft.Leader && leader.GetId() == string(server.ID) {
+			answers[i] = leader
+			continue
+		}
 		all.Go(func() { answers[i] = s.ask(ctx, cluster.KnownMember(s.cfg.Roster, server)) })
 	}
 	all.Wait()

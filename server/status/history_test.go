@@ -91,3 +91,18 @@ func TestAHolderWithALowDiskGetsNoLeadership(t *testing.T) {
 		t.Errorf("without room, the holders are %q", f.History.Holders)
 	}
 }
+
+func TestAFollowerDoesNotAskItsLeaderTwice(t *testing.T) {
+	b := newCopier()
+	b.own.Raft.State = raft.Follower
+	b.leader.answer = holding(new(true))
+	b.leader.answer.RaftState = ballastv1.RaftState_RAFT_STATE_LEADER
+	b.poll(t.Context())
+	if f := b.hears(t, 0, nil); b.leader.asked != 1 || f.History.Copies != 1 {
+		t.Errorf("after %d requests, there are %d copies", b.leader.asked, f.History.Copies)
+	}
+	b.poll(t.Context())
+	if f := b.hears(t, 0, nil); f.History.Copies != 0 {
+		t.Errorf("without an answer of the leader, there are %d copies", f.History.Copies)
+	}
+}

@@ -98,6 +98,8 @@ type Progress struct {
 	bytes   meter
 	journal meter
 	holders holders
+	// polled is the answer to the last poll of the leader, or nil if there was none.
+	polled *ballastv1.StatusResponse
 }
 
 // leaderView is the leader's last report.
@@ -147,6 +149,7 @@ func (s *Progress) poll(ctx context.Context) (told bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.cfg.Now()
+	s.polled = answer
 	s.applied.note(now, facts.Raft.Applied)
 	if facts.Install != nil {
 		s.bytes.note(now, facts.Install.Bytes())
