@@ -180,7 +180,7 @@ func (l *Listener) awaitStep() {
 		began := time.Now()
 		runtime.Gosched()
 		steps = stepsPerYield * runtime.GOMAXPROCS(0)
-		if time.Since(began) > slowYield || l.reads.waiting.Load() > readsPerYield {
+		if time.Since(began) > slowYield {
 			steps = 1
 		}
 	}

@@ -30,7 +30,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 		return 0, os.ErrDeadlineExceeded
 	}
 	n, err := c.Conn.Read(p)
-	if n > 0 && !c.nonblocking && c.listener.reads.pass(c.host) >= longWait {
+	if n > 0 && !c.nonblocking && c.listener.reads.pass(c.host) >= slowRead {
 		c.listener.holdBack(c.host)
 	}
 	return n, err

@@ -22,6 +22,8 @@ const (
 	overflowBacklog = 16
 	// floodGrowth is by how many connections the queue of a flooding host grows within longWait.
 	floodGrowth = 16
+	// floodAfter spares a short burst, because TCP repeats a dropped attempt only after a second.
+	floodAfter = time.Second
 	// At most maxDiverted hosts are diverted, each for at most divertFor at a time.
 	maxDiverted, divertFor = 256, 30 * time.Second
 	// calmChecks is how many checks in a row must find room in the backlog to end a flood.
@@ -109,7 +111,7 @@ func (l *Listener) floodingHosts() (hosts []string) {
 		for e := h.conns.Back(); e != nil && recent < floodGrowth && e.Value.(*Conn).waited() < longWait; e = e.Prev() {
 			recent++
 		}
-		if recent == floodGrowth && (h.oldest().waited() >= longWait || l.stats.Open >= l.stats.Limit && h.conns.Len() > l.stats.Limit/4) {
+		if recent == floodGrowth && (h.oldest().waited() >= floodAfter || l.stats.Open >= l.stats.Limit && h.conns.Len() > l.stats.Limit/4) {
 			hosts = append(hosts, host)
 		}
 	}

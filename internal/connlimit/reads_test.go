@@ -68,7 +68,7 @@ func TestAPoolDoesNotGrowWhileItsRequestsWait(t *testing.T) {
 		p := newBusyPort(t, 4096)
 		defer p.Close()
 		pool, quiet := p.open(1, 100), p.open(2, 1)
-		time.AfterFunc(longWait, p.stall())
+		time.AfterFunc(slowRead, p.stall())
 		go request(quiet[0])
 		request(pool[0])
 		began, more, other := time.Now(), p.connect(1, 1), p.connect(2, 1)
