@@ -94,6 +94,8 @@ func newAccountFreezeCommand(a *cli.App) *accountChange {
 	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "freeze ACCOUNT",
 		Short: "Refuse debits until you unfreeze the account",
+		Long: "Refuse debits, holds and charges until you unfreeze the account. The charges of running work are refused too. " +
+			"To stop only new work, set a cap of 0 instead.",
 		Example: "  ballast account freeze alice\n" +
 			"  ballast account freeze alice --credits-too",
 		Args: cli.Args("ACCOUNT"),

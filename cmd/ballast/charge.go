@@ -21,8 +21,8 @@ func newChargeCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "charge ACCOUNT AMOUNT",
 		Short: "Book the cost of delivered work",
-		Long: "Book the cost of delivered work, as far as the debt limit allows. The rest is recorded as uncharged. " +
-			"A hold's work is charged once, even if the hold has expired. An AMOUNT of 0 only voids the hold.",
+		Long: "Book the cost of delivered work, as far as the debt limit allows. The rest is written off as uncharged. " +
+			"A hold's work is charged once, even if the hold has expired or was voided. An AMOUNT of 0 only voids the hold.",
 		Example: "  ballast charge alice 45.50 --hold ride-4711\n  ballast charge alice 0.30 --id sms-17",
 		Args:    cli.Args("ACCOUNT", "AMOUNT"),
 	}

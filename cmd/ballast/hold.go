@@ -186,6 +186,7 @@ func newHoldVoidCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "void HOLD",
 		Short:   "Release a hold",
+		Long:    "Release a hold. If its work is still running, that work can still be charged.",
 		Example: "  ballast hold void ride-4711",
 		Args:    cli.Args("HOLD"),
 	}

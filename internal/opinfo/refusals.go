@@ -40,7 +40,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_TOO_OLD: {
 		OfID: true, Cause: "operation id {id} is too old to be tried, and the outcome of earlier calls with this id is no longer known",
 		Remedy:   "Check your books of record before you make this change again",
-		variants: []variant{{when: isFirstCharge, once: "you know that the job was not settled in another way"}},
+		variants: []variant{{when: isFirstCharge, remedy: "Check that the job was not settled in another way", once: "you are sure"}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_TOO_EARLY: {
 		Cause: "the operation is stamped more than a minute ahead of the cluster's time: check this machine's clock",
