@@ -31,6 +31,8 @@ const maxSingles = 32;
 const askAgainMs = 60_000;
 /** A busy member answers at once. Without a pause, it would get the whole backlog at once. */
 const busyPauseMs = 250;
+/** The usual length of an operation in a group. */
+const operationCharacters = 50;
 
 interface Waiting {
   request: Request;
@@ -55,6 +57,7 @@ export class Batcher {
   #requestsInFlight = 0;
   #overtaken = 0;
   #changesInFlight = 0;
+  #weightInFlight = 0;
 
   /** While `givesWay` is true, only one request is in flight. */
   constructor(members: Members, givesWay: () => boolean) {
@@ -106,7 +109,7 @@ export class Batcher {
   #isDue(): boolean {
     const queued = this.#queue.size;
     if (!runtime.setImmediate) return queued > 0;
-    const room = this.#window.size - this.#changesInFlight;
+    const room = this.#window.size - this.#weightInFlight;
     if (queued === 0 || room <= 0 || this.#requestsInFlight >= maxInFlight) return false;
     const awaited = this.#requestsInFlight - this.#overtaken;
     if (awaited > 0 && this.#givesWay()) return false;
@@ -120,7 +123,9 @@ export class Batcher {
   async #send(changes: Waiting[]): Promise<void> {
     if (changes.length === 0) return;
     const wasFirst = ++this.#requestsInFlight === 1;
-    const inFlight = (this.#changesInFlight += changes.length);
+    const weight = changes.reduce((sum, change) => sum + weightOf(change), 0);
+    const inFlight = (this.#weightInFlight += weight);
+    this.#changesInFlight += changes.length;
     let state: "awaited" | "overtaken" | "ended" = "awaited";
     const become = (next: typeof state) => {
       if (state === "ended") return;
@@ -142,20 +147,23 @@ export class Batcher {
     if (this.#queue.size >= smallestSplit && changes.every(({ reply }) => isBusy(reply))) await sleep(busyPauseMs);
     this.#requestsInFlight--;
     this.#changesInFlight -= changes.length;
+    this.#weightInFlight -= weight;
     become("ended");
   }
 
   /** Takes half of all changes, so that the cluster works on one half while we read the other. */
   #batchSize(): number {
-    const all = Math.min(this.#queue.size + this.#changesInFlight, runtime.setImmediate ? this.#window.size : Infinity);
-    return Math.min(Math.max(Math.ceil(all / usualInFlight), smallestSplit), maxChanges);
+    const half = Math.ceil((this.#queue.size + this.#changesInFlight) / usualInFlight);
+    return Math.min(Math.max(half, smallestSplit), maxChanges);
   }
 
   #pack(most: number): Waiting[] {
-    let characters = 0;
+    const mostWeight = runtime.setImmediate ? this.#window.size / usualInFlight : Infinity;
+    let [characters, weight] = [0, 0];
     const changes = this.#queue.take(this.#changesInFlight, (change, taken) => {
       characters += jsonOf(change).length + 1;
-      return taken === 0 || (taken < most && characters <= maxCharacters);
+      weight += weightOf(change);
+      return taken === 0 || (taken < most && weight <= mostWeight && characters <= maxCharacters);
     });
     for (const change of changes) {
       change.entry = undefined;
@@ -185,6 +193,11 @@ export class Batcher {
       for (const { settle } of changes) settle(reply);
     }
   }
+}
+
+/** Returns roughly how many operations a change has, and so how much of the window it takes. */
+function weightOf({ request: { path, body = "" } }: Waiting): number {
+  return path === "/v1/groups" ? Math.ceil(body.length / operationCharacters) : 1;
 }
 
 function jsonOf(change: Waiting): string {

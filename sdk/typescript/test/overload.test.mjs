@@ -62,6 +62,13 @@ for (const latencyMs of [100, 1000]) {
   });
 }
 
+test("a group counts as its operations", async (t) => {
+  const { client, sent, pass } = connect(t);
+  times(100, () => client.submitGroup(Array(10).fill({ debit: { account: "alice", amount: "1.00" } })));
+  await pass();
+  assert.deepEqual(sizes(sent), [25, 25]);
+});
+
 test("with one URL, overtaken requests are bounded too", async (t) => {
   for (const [atOnce, requests] of [[1, 8], [600, 2]]) {
     await t.test(`${atOnce} at once`, async (t) => {
