@@ -961,7 +961,7 @@ type SubmitStreamResponse struct {
 	//	*SubmitStreamResponse_Response
 	//	*SubmitStreamResponse_Failure
 	Outcome isSubmitStreamResponse_Outcome `protobuf_oneof:"outcome"`
-	// Nanoseconds that an answered request has waited behind the leader's backlog, if that was more
+	// Nanoseconds that the request has waited behind a backlog or for a processor, if that was more
 	// than 100 ms. The caller should then keep fewer operations in flight.
 	QueueDelay    int64 `protobuf:"varint,4,opt,name=queue_delay,json=queueDelay,proto3" json:"queue_delay,omitempty"`
 	unknownFields protoimpl.UnknownFields
