@@ -144,18 +144,15 @@ func TestUnknownStaysUnknown(t *testing.T) {
 
 func TestNotDoneWhenNothingWasProposed(t *testing.T) {
 	c, store, members := startTest(t, 2, 2)
-	for _, m := range members {
+	// The second member's pause outlasts the call, so the deadline cannot pass during a try.
+	for i, m := range members {
 		m.play(func(e *exchange) error {
-			e.notDone(codes.Unavailable, 0)
+			e.notDone(codes.Unavailable, time.Duration(i)*time.Hour)
 			return nil
 		})
 	}
 	id := c.NewID()
-	// If the deadline passes while a try is on its way, that outcome is rightly unknown.
-	err := client.ErrUnknownOutcome
-	for tries := 0; tries < 20 && errors.Is(err, client.ErrUnknownOutcome); tries++ {
-		_, err = c.Credit(within(t, 300*time.Millisecond), "alice", 1, client.WithID(id))
-	}
+	_, err := c.Credit(within(t, time.Minute), "alice", 1, client.WithID(id))
 	if !errors.Is(err, client.ErrNotDone) || !errors.Is(err, client.ErrUnavailable) || errors.Is(err, client.ErrUnknownOutcome) {
 		t.Fatalf("got %v, want not done, unavailable", err)
 	}

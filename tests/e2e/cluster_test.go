@@ -96,18 +96,15 @@ func TestLeaderStoppedInOrderHandsOver(t *testing.T) {
 	b.credit(4)
 	b.checkEqual()
 	leader := b.leader()
-	for tries := 1; ; tries++ { // a busy machine may elect another leader just before
-		must(t, leader.Stop(b.ctx()))
-		logged, err := os.ReadFile(leader.LogPath())
-		must(t, err)
-		if bytes.Contains(logged, []byte("leadership is handed over")) {
-			break
-		}
-		if tries == 5 {
-			t.Fatalf("%s never handed over", leader.Name)
-		}
-		must(t, leader.Start())
-		leader = b.leader()
+	before, err := os.ReadFile(leader.LogPath())
+	must(t, err)
+	must(t, leader.Stop(b.ctx()))
+	logged, err := os.ReadFile(leader.LogPath())
+	must(t, err)
+	// A busy machine may depose the leader first. tests/sim checks that the hand-over succeeds.
+	deposed := bytes.LastIndex(logged, []byte("entering follower state")) > bytes.LastIndex(logged, []byte("entering leader state"))
+	if !deposed && !bytes.Contains(logged[len(before):], []byte("handed over")) {
+		t.Fatalf("%s has stopped as the leader, and has not tried to hand over", leader.Name)
 	}
 	b.credit(4)
 	must(t, leader.Start())
