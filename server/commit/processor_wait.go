@@ -12,7 +12,7 @@ const (
 	// sampleInterval is the pause between two samples of that wait.
 	sampleInterval = 10 * time.Millisecond
 	// sampledOps is the size of a proposal that starts the sampling.
-	sampledOps = 128
+	sampledOps = 512
 )
 
 // ProcessorWait returns a total that grows while large proposals wait for a processor.
