@@ -32,7 +32,7 @@ storage: # to enlarge it later, follow the guide
   size: 20Gi
   className: "" # default: the cluster's default class
 
-# Of each member. For production, request as much memory as the limit: docs/operating/deployment.md#sizing.
+# Of each member. For production, request as much memory as the limit: docs/operating/sizing.md.
 resources:
   requests: {cpu: 250m, memory: 1Gi}
   limits: {memory: 4Gi}

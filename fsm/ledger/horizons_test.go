@@ -9,7 +9,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger/internal/ids"
 )
 
-// What docs/concepts/ids.md says about the budget for refusals, and about fast clocks.
+// What docs/reference/operations.md says about the budget for refusals, and about fast clocks.
 const (
 	minBucketRecords = 32
 	maxBorrowing     = 16

@@ -58,10 +58,10 @@ func TestTableHasEveryCall(t *testing.T) {
 
 var documentedRow = regexp.MustCompile("(?m)^\\| `([\\w.]+)` \\| ([\\w, ]+) \\| ([a-z, ]+) \\| (yes|no) \\|$")
 
-// documented returns the rules in docs/operating/security.md.
+// documented returns the rules in docs/reference/access.md.
 func documented(t *testing.T) map[string]map[string]bool {
 	t.Helper()
-	document, err := os.ReadFile("../../docs/operating/security.md")
+	document, err := os.ReadFile("../../docs/reference/access.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func documented(t *testing.T) map[string]map[string]bool {
 	return rows
 }
 
-// Every call by every role, over real connections, is answered as docs/operating/security.md says.
+// Every call by every role, over real connections, is answered as docs/reference/access.md says.
 func TestWhoMayCallWhat(t *testing.T) {
 	c := newCluster(t)
 	address := c.serve()
@@ -102,7 +102,7 @@ func TestWhoMayCallWhat(t *testing.T) {
 			t.Run(role.String()+method, func(t *testing.T) {
 				may, isDocumented := rows[method]
 				if !isDocumented {
-					t.Fatal("docs/operating/security.md does not say who may make this call")
+					t.Fatal("docs/reference/access.md does not say who may make this call")
 				}
 				err := call(t, conn, method)
 				s := status.Convert(err)
@@ -123,22 +123,22 @@ func TestWhoMayCallWhat(t *testing.T) {
 		}
 	}
 	if len(rows) != len(described()) {
-		t.Errorf("docs/operating/security.md has %d calls, there are %d", len(rows), len(described()))
+		t.Errorf("docs/reference/access.md has %d calls, there are %d", len(rows), len(described()))
 	}
 }
 
 var documentedPage = regexp.MustCompile("(?m)^\\| `GET (/[^`]+)`[^|]*\\| ([a-z]+) \\| (yes|no) \\|$")
 
-// Every page by every role is answered as docs/operating/security.md says.
+// Every page by every role is answered as docs/reference/access.md says.
 func TestWhoMayLookAtWhat(t *testing.T) {
-	document, err := os.ReadFile("../../docs/operating/security.md")
+	document, err := os.ReadFile("../../docs/reference/access.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	guard := access.NewGuard(hclog.NewNullLogger())
 	rows := documentedPage.FindAllStringSubmatch(string(document), -1)
 	if len(rows) != len(access.Pages()) {
-		t.Errorf("docs/operating/security.md has %d pages, there are %d", len(rows), len(access.Pages()))
+		t.Errorf("docs/reference/access.md has %d pages, there are %d", len(rows), len(access.Pages()))
 	}
 	for _, row := range rows {
 		public := row[2] == "anybody"

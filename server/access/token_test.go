@@ -26,7 +26,7 @@ func knownTokens(secret string) (access.Bearer, error) {
 	return access.Bearer{Identity: tlsauth.Identity{Role: role, Name: access.TokenName + "x"}}, nil
 }
 
-// Every call with every kind of token is answered as docs/operating/security.md says, and a refused
+// Every call with every kind of token is answered as docs/reference/access.md says, and a refused
 // token gives no access.
 func TestWhoMayCallWhatByToken(t *testing.T) {
 	c := newCluster(t)

@@ -44,7 +44,7 @@ func (c *crowd) GetAccounts(ctx context.Context, _ *ballastv1.GetAccountsRequest
 	}
 }
 
-// TestCallsOfAConnectionAreBounded: calls above the limit in docs/operating/security.md wait for
+// TestCallsOfAConnectionAreBounded: calls above the limit in docs/reference/access.md wait for
 // the others.
 func TestCallsOfAConnectionAreBounded(t *testing.T) {
 	const most, beyond = 1024, 76

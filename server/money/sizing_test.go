@@ -58,7 +58,7 @@ func businesses() []business {
 // TestSizing measures the manual's figures, as ballast_memory_state_bytes without the ids.
 func TestSizing(t *testing.T) {
 	slow.Test(t)
-	page, err := os.ReadFile("../../docs/operating/deployment.md")
+	page, err := os.ReadFile("../../docs/operating/sizing.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 func TestAPageFiresIfNoMemberIsSeenAndNoneIfAHostIsReplaced(t *testing.T) {
 	_, err := tool(t, "package prometheus", "promtool", "test", "rules", "testdata/target_alerts.yaml")
 	must(t, err)
-	_, steps, _ := strings.Cut(read(t, "../docs/operating/deployment.md"), "## Add or replace a host")
+	_, steps, _ := strings.Cut(read(t, "../docs/operating/plans.md"), "## Add or replace a host")
 	if scrape := strings.Index(steps, "Prometheus"); scrape < 0 || scrape > strings.Index(steps, "ballast cluster apply") {
 		t.Error("the guide must give Prometheus the new host before that host votes")
 	}

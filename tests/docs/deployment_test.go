@@ -18,26 +18,17 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 )
 
-// blocks are those of docs/operating/deployment.md, and the top of the source tree.
-func blocks(t *testing.T) (found []docblocks.Block, root string) {
+// blocks returns the commands of a page in docs/operating.
+func blocks(t *testing.T, page string) []docblocks.Block {
 	t.Helper()
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	page, err := os.ReadFile(filepath.Join(root, "docs/operating/deployment.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return docblocks.Of(string(page)), root
+	return docblocks.Of(text(t, "docs/operating/"+page))
 }
 
 // TestDeploymentPageNamesItsPlaces: tests/lab runs the blocks on hosts, where it can; that each can
 // be run somewhere, and is shell, is seen everywhere.
 func TestDeploymentPageNamesItsPlaces(t *testing.T) {
 	places := []string{docblocks.Workstation, docblocks.Trial, "node-1", "node-2", "node-3"}
-	found, root := blocks(t)
-	for _, b := range found {
+	for _, b := range append(blocks(t, "deployment.md"), blocks(t, "plans.md")...) {
 		if len(b.Places) == 0 {
 			t.Errorf("the page does not say where this is run:\n%s", b.Text)
 		}
@@ -46,15 +37,15 @@ func TestDeploymentPageNamesItsPlaces(t *testing.T) {
 				t.Errorf("a block is run on %q; places are %v", place, places)
 			}
 		}
-		run(t, root, nil, "bash", "-nc", b.Text)
+		run(t, ".", nil, "bash", "-nc", b.Text)
 	}
 }
 
 // TestDeploymentTrial runs the block for one machine as it stands, but for the addresses: another
-// loopback network, so that nothing else on the machine is met. Then money moves, and everybody
-// stops in order.
+// loopback network, so that nothing else on the machine is met. On that cluster, it then runs the
+// last commands of the first block, and all commands of the next start page, security.md.
 func TestDeploymentTrial(t *testing.T) {
-	found, _ := blocks(t)
+	found := blocks(t, "deployment.md")
 	trial := slices.IndexFunc(found, func(b docblocks.Block) bool { return slices.Contains(b.Places, docblocks.Trial) })
 	if trial < 0 {
 		t.Fatal("no block for one machine")
@@ -62,18 +53,27 @@ func TestDeploymentTrial(t *testing.T) {
 	bin, dir := testbuild.Programs(t, "ballast", "ballastd"), t.TempDir()
 	script := "set -eu\ntrap 'kill $(jobs -p); wait' EXIT\n"
 	script += found[trial].Text
-	script += "ballast credit ann 5\n" +
+	_, afterApply, ok := strings.Cut(found[0].Text, ". plan/operator/env")
+	if !ok {
+		t.Fatal("the first block does not load the operator's variables")
+	}
+	script += afterApply + "cp plan/operator/ca.crt .\n"
+	hosts := strings.NewReplacer("a.example", "127.0.0.11", "b.example", "127.0.0.12", "c.example", "127.0.0.13")
+	for _, b := range blocks(t, "security.md") {
+		script += "(\n" + hosts.Replace(b.Text) + ")\n" // the service's variables stay out of the operator's shell
+	}
+	script += "ballast account create ann --ledger usd\nballast credit ann 5\n" +
 		"kill $(jobs -p); wait; trap - EXIT\n"
 	network := fmt.Sprintf("127.%d.%d.1", 1+rand.IntN(250), rand.IntN(250))
 	script = strings.ReplaceAll(script, "127.0.0.1", network)
 	out := run(t, dir, []string{"PATH=" + bin + ":" + os.Getenv("PATH")}, "bash", "-c", script)
-	for _, want := range []string{"3 of 3 voters answer", `"result":"applied"`, "5.00"} {
+	for _, want := range []string{"3 of 3 voters answer", `"asset":"USD"`, "RenewToken", "5.00"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the output does not say %q:\n%s", want, out)
 		}
 	}
 	for i := 1; i <= 3; i++ {
-		log, err := os.ReadFile(filepath.Join(dir, fmt.Sprintf("host-%d/ballastd.log", i)))
+		log, err := os.ReadFile(filepath.Join(dir, fmt.Sprintf("host-%d.log", i)))
 		if err != nil || !strings.Contains(string(log), "stopped in order") {
 			t.Errorf("member %d did not stop in order: %v\n%s", i, err, log)
 		}

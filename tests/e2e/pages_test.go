@@ -38,7 +38,7 @@ var (
 	copiedFile     = regexp.MustCompile(`Copy \[([\w.]+)\]\(\.\./\.\./(\S+)\) into your folder`)
 	startsTestTime = regexp.MustCompile(`ballast dev (--temp )?--clock 2027-01-01`)
 	mustSucceed    = regexp.MustCompile(`^(python3|node|go|kill|hledger) `)
-	digits         = regexp.MustCompile(`\d+`)
+	digits         = regexp.MustCompile(` *\d+`) // with the padding of a column
 )
 
 // The commands of the manual print what the pages show.

@@ -36,7 +36,7 @@ const (
 func TestApplyThroughALife(t *testing.T) {
 	l := openWithSSH(t)
 	co := l.openCompany()
-	l.succeeds(l.blocks()[0].Text, examined)
+	l.succeeds(l.blockOf("operating/deployment.md"), examined)
 	c := l.planned()
 	l.prepareAccounts(c)
 	load := l.start(c)

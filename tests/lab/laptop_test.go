@@ -171,7 +171,7 @@ func TestApplyWithALostPlan(t *testing.T) {
 	co.worksGoOn(c)
 
 	// Each step for the members is followed by the same step for the caller.
-	steps := strings.Split(strings.ReplaceAll(l.blockOf("operating/security.md"), apply, apply+" --yes"), "# Step")
+	steps := strings.Split(strings.ReplaceAll(l.blockOf("operating/certificates.md"), apply, apply+" --yes"), "# Step")
 	l.work("cp plan/operator/ca.crt lost/operator")
 	for _, step := range []string{steps[2], steps[3], steps[1], steps[2], steps[3]} {
 		l.succeeds("#"+step+"cp plan/operator/{ca.crt,operator.*} lost/operator", examined)

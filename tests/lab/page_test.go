@@ -8,15 +8,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/testing/docblocks"
 )
 
-// page is what operators follow.
-const page = module + "/docs/operating/deployment.md"
+// page has the steps of an installation by hand.
+const page = module + "/docs/operating/plans.md"
 
 // home of root on a host, by Debian's /etc/passwd.
 const home = "/root"
@@ -31,7 +30,7 @@ path=${address#*:}
 cp "${@:1:$#-1}" "$LAB_ROOTS/${address%%:*}$path"
 `
 
-// follow runs the blocks of docs/operating/deployment.md in order, as they stand, on the hosts that
+// follow runs the blocks of docs/operating/plans.md in order, as they stand, on the hosts that
 // they name: three empty hosts become a cluster. It leaves out the workers of the first block.
 func (l *lab) follow() {
 	l.t.Helper()
@@ -58,14 +57,12 @@ func (l *lab) form() {
 	l.carryOut(blocks[len(blocks)-1:])
 }
 
-// page returns the steps by hand, which come after the first screen.
-func (l *lab) page() []docblocks.Block { return l.blocks()[1:] }
-
-func (l *lab) blocks() []docblocks.Block {
+// page returns the steps by hand.
+func (l *lab) page() []docblocks.Block {
 	l.t.Helper()
 	text, err := os.ReadFile(page)
 	must(l.t, err)
-	blocks := slices.DeleteFunc(docblocks.Of(string(text)), func(b docblocks.Block) bool { return slices.Contains(b.Places, docblocks.Trial) })
+	blocks := docblocks.Of(string(text))
 	if len(blocks) < 2 {
 		l.t.Fatalf("%s has %d blocks of commands", page, len(blocks))
 	}

@@ -4,7 +4,7 @@ package lab
 
 import "testing"
 
-// TestSmoke: three empty hosts, the package, docs/operating/deployment.md to the letter, and the
+// TestSmoke: three empty hosts, the package, docs/operating/plans.md to the letter, and the
 // leader killed under load. systemd starts it again, another leads meanwhile, and no call fails.
 func TestSmoke(t *testing.T) {
 	l := open(t)

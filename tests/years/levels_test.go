@@ -158,7 +158,7 @@ func mebibytesIn(path ...string) (sum float64) {
 // checkSizing sizes a member for the shop's customers, as the manual says. The table leaves out
 // the holds that have just ended. The first month's state stands in for those.
 func (s *shop) checkSizing(f, first figures) {
-	manual, err := os.ReadFile("../../docs/operating/deployment.md")
+	manual, err := os.ReadFile("../../docs/operating/sizing.md")
 	must(s.t, err)
 	size := func(pattern string) float64 {
 		match := regexp.MustCompile(pattern).FindSubmatch(manual)
