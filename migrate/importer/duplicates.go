@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,6 +39,7 @@ const (
 //     movement or a new one, so the import stops unless Mapping.Duplicates decides.
 //  6. The entry or the row has no time, and their dates do not tell them apart (see untimed.go).
 //     This too stops the import.
+//  7. The entry would match if the file were read in the other unit. The import stops.
 type duplicateSearch struct {
 	*run
 	table *table.Table
@@ -55,6 +57,8 @@ type duplicateSearch struct {
 
 	pairedRows, pairedEntries lines
 	grown                     lines // totals with a row that an earlier total included
+
+	toOtherUnit func(units int64) int64 // nil before step 7
 }
 
 // findDuplicates runs the search, if the file's rows may have had other ids.
@@ -88,7 +92,10 @@ func (r *run) findDuplicates(ctx context.Context, t *table.Table) error {
 	if err := s.refuseGrownTotals(); err != nil {
 		return err
 	}
-	return s.pairDoubtful()
+	if err := s.pairDoubtful(); err != nil {
+		return err
+	}
+	return s.refuseOtherUnit()
 }
 
 // collector returns the function that records the entries of one account, newest first.
@@ -189,6 +196,9 @@ func (s *duplicateSearch) pair(p *plan, entries *keys, keyOf func(*row) string, 
 	rows := newKeys(s.seed)
 	defer rows.close()
 	err := p.spool.each(false, func(next *row) error {
+		if s.toOtherUnit != nil {
+			next.units = s.toOtherUnit(next.units)
+		}
 		if key := keyOf(next); key != "" && !s.pairedRows.has(next.line) && !s.plan.badLines.has(next.line) {
 			return rows.add(key, next.line)
 		}
@@ -288,6 +298,40 @@ func (s *duplicateSearch) pairDoubtful() error {
 	s.decide(untimed, sameAmount)
 	s.decide(undated, sameDate)
 	s.decide(totals, samePeriod)
+	return err
+}
+
+// refuseOtherUnit does step 7. The store has never seen the id of a row that was skipped as a
+// duplicate, so the store would report no conflict.
+func (s *duplicateSearch) refuseOtherUnit() error {
+	skips := s.Duplicates == skipDuplicates
+	if s.scale == 0 || s.Duplicates == importDuplicates || !skips && len(s.amounts) == 0 {
+		return nil
+	}
+	factor, allWhole := int64(math.Pow10(int(s.scale))), true
+	s.toOtherUnit = func(units int64) int64 {
+		if s.MinorUnits {
+			return units * factor
+		}
+		allWhole = allWhole && units%factor == 0
+		return units / factor
+	}
+	var found, undated lines
+	err := s.pair(s.plan, s.values, valuesKey, found.add)
+	for _, tag := range slices.Sorted(maps.Keys(s.amounts)) {
+		err = errors.Join(err, s.pair(s.plan, s.amounts[tag], amountKey, found.add))
+	}
+	if skips && err == nil {
+		undated, _, err = s.pairUntimed()
+		err = errors.Join(err, s.pair(s.plan, s.movements, movementKey, found.add))
+	}
+	for line := range undated.all() {
+		found.add(line)
+	}
+	if allWhole && found.count() > s.plan.duplicates.count() { // otherwise the given unit fits better
+		s.plan.stop(possibleDuplicates(found, "the account of an entry, and its amount in another unit") +
+			". Check whether the file needs --minor-units. If they are new movements, --duplicates import sends them")
+	}
 	return err
 }
 

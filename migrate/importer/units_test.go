@@ -59,3 +59,36 @@ func TestAnotherUnitBooksNothingTwice(t *testing.T) {
 		})
 	}
 }
+
+// The store has never seen the ids of skipped duplicates, so the store cannot refuse them.
+func TestAnotherUnitBooksNoSkippedDuplicate(t *testing.T) {
+	const (
+		file    = "date,text,amount\n2026-10-01,x,1250\n"
+		renamed = "date,note,amount\n2026-10-01,x,1250\n"
+		edited  = "date,text,amount\n2026-10-01,y,1250\n"
+	)
+	skipping := duplicates(skipDuplicates)
+	for name, c := range map[string]struct {
+		again string
+		flags func(*Options)
+	}{
+		"other columns":           {renamed, statement},
+		"other columns, no time":  {renamed, with(untimed, skipping)},
+		"a changed cell":          {edited, with(statement, skipping)},
+		"a changed cell, no time": {edited, with(untimed, skipping)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runSteps(t, newFakeStore(), c.flags, []step{
+				{content: file, flags: inMinorUnits, want: 1250},
+				{content: c.again, flags: inMinorUnits, want: 1250},
+				{content: c.again, want: 1250, says: "another unit"},
+				{content: c.again + "2026-10-02,z,0.01\n", want: 126251}, // cannot be cents
+			})
+			runSteps(t, newFakeStore(), c.flags, []step{
+				{content: file, want: 125000},
+				{content: c.again, flags: inMinorUnits, want: 125000, says: "another unit"},
+				{content: c.again, flags: with(inMinorUnits, duplicates(importDuplicates)), want: 126250},
+			})
+		})
+	}
+}
