@@ -51,10 +51,11 @@ func (p *plan) checkTotals(r *reading) {
 	}
 	if w := r.totals.Wrong; w != nil {
 		p.report(evidence{
-			topic:   aboutBalance,
-			finding: fmt.Sprintf("line %d, which says %.80q, has a total of %s, but the rows add up to %s", w.Line, w.Label, w.Stated, w.Sum),
-			advice:  "Check that no row is missing or changed. " + ifData,
-			unless:  "only the total is wrong",
+			topic: aboutBalance,
+			finding: fmt.Sprintf("line %d, which says %.80q, has a total of %s, but the rows add up to %s. That line is not imported",
+				w.Line, w.Label, w.Stated, w.Sum),
+			advice: "Check that no row is missing or changed. " + ifData,
+			unless: "only the total is wrong",
 		}, r.Accept)
 	}
 }
@@ -71,8 +72,9 @@ func totalColumn(row []string) int {
 }
 
 // findTotals returns the rows that may be totals. Only the last row can stop the import, and only
-// below several rows, because two equal payments to a shop named Total are no sum.
-func (d *balanceDetector) findTotals() (found []suspectedTotal) {
+// below several rows, because two equal payments to a shop named Total are no sum. Bad rows may be
+// the reason why a total differs from the sum.
+func (d *balanceDetector) findTotals(hasBadRows bool) (found []suspectedTotal) {
 	if d.rows < 2 || len(d.evidence()) > 0 {
 		return nil
 	}
@@ -80,6 +82,8 @@ func (d *balanceDetector) findTotals() (found []suspectedTotal) {
 	switch {
 	case d.lastIsSum && (labelled || d.rows > 2):
 		found = append(found, d.suspect(d.last, "is the last row, and its amount is the sum of the rows above", labelled && d.rows > 2))
+	case labelled && hasBadRows:
+		found = append(found, d.suspect(d.last, "is the last row, and may be a total that includes the bad rows", true))
 	case labelled:
 		found = append(found, d.suspect(d.last, "is the last row", false))
 	}

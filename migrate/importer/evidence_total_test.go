@@ -96,3 +96,37 @@ func TestTotalsAndTheirLookalikes(t *testing.T) {
 		})
 	}
 }
+
+func TestRowThatMayBeATotalOrAMovement(t *testing.T) {
+	const (
+		invoices = "id,account,text,amount\n1,a,x,5\n2,a,y,6\n"
+		damaged  = datedRows + "2026-10-03,z,five\n2026-10-31,Total,50\n"
+	)
+	accepting := func(o *Options) { o.Accept = []string{aboutBalance} }
+	skipping := func(o *Options) { o.SkipBad = true }
+	_, report, err := balances(t, invoices+"3,a,Total for October,11\n", "EUR", 2, signed)
+	if err != nil || !strings.Contains(strings.Join(report.Summary.Warnings, "\n"), "line 4 is read as a total") {
+		t.Errorf("a row with an id was omitted without a warning: %+v, %v", report, err)
+	}
+	for name, c := range map[string]struct {
+		content string
+		flags   func(*Options)
+		want    string
+	}{
+		"an invoice":            {invoices + "3,a,Total for October,20\n", signed, "a 3100"},
+		"an invoice, accepted":  {invoices + "3,a,Total for October,20\n", with(signed, accepting), "a 3100"},
+		"the sum":               {invoices + "3,a,Total for October,11\n", signed, "a 1100"},
+		"a numbered total":      {invoices + "3,a,Grand total,20\n", signed, "add up to 11.00"},
+		"a numbered balance":    {invoices + "3,a,Total balance,20\n", signed, "add up to 11.00"},
+		"the sum, accepted":     {invoices + "3,a,Total for October,11\n", with(signed, accepting), "a 1100"},
+		"no account":            {invoices + "3,,Total for October,20\n", signed, "add up to 11.00"},
+		"no id":                 {datedRows + "2026-10-31,Total for October,20\n", statement, "That line is not imported"},
+		"below a bad row":       {damaged, with(statement, skipping), "--leave-out 'text=Total'"},
+		"left out as suggested": {damaged, with(statement, skipping, leavingOut("text", "Total")), "a 4500"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, _, err := balances(t, c.content, "EUR", 2, c.flags)
+			checkOutcome(t, got, err, c.want)
+		})
+	}
+}

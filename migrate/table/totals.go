@@ -190,9 +190,19 @@ func (s *totalScan) isIncomplete(r *summedRow) bool {
 	})
 }
 
+// mayBeInvoice reports whether a text such as "Total for October" may describe a movement. The row
+// needs its own id, and an account or a time.
+func (s *totalScan) mayBeInvoice(r *summedRow) bool {
+	label := r.cell(r.column)
+	if cells.SumLabel(label) || slices.Contains(cells.Words(label), "balance") || r.column == s.Time || r.column == s.Kind {
+		return false
+	}
+	return len(s.closed) == 0 && s.hasID(r) && (r.fills(s.Account) || s.Account < 0 && r.fills(s.Time))
+}
+
 // cannotBeData reports whether a row is a total, whatever its amount is.
 func (s *totalScan) cannotBeData(r *summedRow, last bool) bool {
-	if r.label < cells.TotalOrName || s.hasID(r) && r.net().Sign() == 0 {
+	if r.label < cells.TotalOrName || s.mayBeInvoice(r) && !s.closesGroups(r) || s.hasID(r) && r.net().Sign() == 0 {
 		return false
 	}
 	label := r.cell(r.column)
@@ -264,6 +274,9 @@ func (s *totalScan) see(r *summedRow, last bool) {
 		s.group.add(&r.sums)
 		s.above, s.dataLabel = r, max(s.dataLabel, r.label)
 		return
+	}
+	if s.mayBeInvoice(r) {
+		s.Unsure = cmp.Or(s.Unsure, r.line)
 	}
 	s.Lines[r.line] = true
 	s.closed = append(s.closed, s.group)
