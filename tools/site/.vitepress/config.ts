@@ -94,8 +94,14 @@ export default defineConfig({
       provider: "local",
       options: {
         detailedView: true,
-        // Most readers look for how to use a thing, not for its format.
-        miniSearch: { searchOptions: { boostDocument: (id: string): number => (id.includes("/internals/") ? 0.2 : 1) } },
+        miniSearch: {
+          searchOptions: {
+            boostDocument: (id: string, _term: string, section?: Record<string, unknown>): number => {
+              if (id.includes("/internals/")) return 0.2; // most readers look for how to use a thing, not for its format
+              return Array.isArray(section?.titles) && section.titles.length === 0 ? 2 : 1; // a page's top has no titles above it
+            },
+          },
+        },
       },
     },
     nav: [{ text: "Runbooks", link: "/runbooks/README" }, { text: "Source", link: repository }],
