@@ -82,7 +82,7 @@ func (r *Run) checkTrust(context.Context) error {
 		for peer, roots := range authorities {
 			if !trusts(roots, chain) {
 				return fmt.Errorf("%s would not trust the certificate of %s: replace an authority in three steps, and apply each "+
-					"(docs/operating/security.md)", peer, owner)
+					"(docs/operating/certificates.md)", peer, owner)
 			}
 		}
 	}

@@ -91,7 +91,7 @@ func (w *writer) renew(trusted, certificate, key string) error {
 	}
 	if foreign := old[0].CheckSignatureFrom(a.Certificate()) != nil; foreign {
 		w.note("warning: %s expires soon, and the plan's certificate authority did not issue it. Renew it with the authority that did, "+
-			"or finish replacing that authority (docs/operating/security.md)", certificate)
+			"or finish replacing that authority (docs/operating/certificates.md)", certificate)
 		return nil
 	}
 	pair, err := pki.Read(certificate, key)
@@ -138,7 +138,7 @@ func (w *writer) addNames(member string, hosts []string) error {
 	}
 	if old[0].CheckSignatureFrom(a.Certificate()) != nil {
 		return fmt.Errorf("%s lacks the name %s, and the plan's certificate authority did not issue it: add the name with the authority "+
-			"that did, or finish replacing that authority (docs/operating/security.md)", certificate, missing[0])
+			"that did, or finish replacing that authority (docs/operating/certificates.md)", certificate, missing[0])
 	}
 	pair, err := pki.Read(certificate, key)
 	if err != nil {

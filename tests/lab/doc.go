@@ -1,5 +1,5 @@
 // Package lab tests what an operator gets: the Debian package, the service unit and
-// docs/operating/deployment.md. It simulates three hosts on this machine, each with systemd as PID
+// docs/operating/plans.md. It simulates three hosts on this machine, each with systemd as PID
 // 1. README.md explains how it works, what it needs and what it leaves untouched.
 //
 // The tests need the build tag "lab". Run them with `make test-lab`.

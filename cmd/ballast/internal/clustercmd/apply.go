@@ -47,7 +47,7 @@ func newApplier(a *cli.App, cmd *cobra.Command) *applier {
 	flags.StringVar(&p.options.SSHConfig, "ssh-config", "", "`file` for ssh to read instead of ~/.ssh/config")
 	flags.StringSliceVar(&p.options.Overwrite, "overwrite", nil, "replace this `revision`, which another copy of the plan has installed")
 	flags.StringSliceVar(&p.options.Readmit, "readmit", nil, "`identity` whose withdrawal may be lifted, such as operator/anna")
-	cli.MarkRare(flags, "docs/operating/deployment.md", "ssh-config", "overwrite", "readmit")
+	cli.MarkRare(flags, "docs/operating/plans.md", "ssh-config", "overwrite", "readmit")
 	return p
 }
 
