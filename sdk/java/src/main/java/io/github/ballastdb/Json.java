@@ -20,7 +20,7 @@ final class Json {
           .registerTypeAdapter(BigDecimal.class, writer(BigDecimal::toPlainString))
           .registerTypeAdapter(Instant.class, writer(Instant::toString))
           .registerTypeAdapter(Instant.class, reader(Instant::parse))
-          .registerTypeAdapter(Duration.class, writer((Duration d) -> d.toNanos() + "ns"))
+          .registerTypeAdapter(Duration.class, writer(Json::formatDuration))
           .registerTypeAdapter(Duration.class, reader(Json::parseDuration))
           .registerTypeHierarchyAdapter(Params.class, writer(Params::fields))
           .create();
@@ -37,6 +37,12 @@ final class Json {
 
   private static <T> JsonDeserializer<T> reader(Function<String, T> read) {
     return (json, type, context) -> read.apply(json.getAsString());
+  }
+
+  /** Leaves the range to the member. An overflow here would lose the outcomes of a whole list. */
+  private static String formatDuration(Duration duration) {
+    BigDecimal nanos = BigDecimal.valueOf(duration.getSeconds()).movePointRight(9);
+    return nanos.add(BigDecimal.valueOf(duration.getNano())) + "ns";
   }
 
   private static Duration parseDuration(String text) {

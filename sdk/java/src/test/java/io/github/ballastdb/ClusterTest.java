@@ -104,6 +104,15 @@ class ClusterTest {
   }
 
   @Test
+  void endlessDurationFailsAlone() {
+    var small = Operation.debit(DebitParams.builder(account, ONE).build());
+    var endless = CreateHoldParams.builder(account, ONE).setTimeout(Duration.ofDays(365_000));
+    var outcomes = ballast.submitBatch(List.of(small, Operation.hold(endless.build())));
+    assertEquals(List.of("applied", "invalid"), BatchTest.codes(outcomes));
+    assertAvailable("9.00");
+  }
+
+  @Test
   void idInsideAGroupIsExplained() {
     var group = List.of(Operation.debit(debit("inner").build()));
     var error = assertThrows(InvalidRequestException.class, () -> ballast.submitGroup(group));
