@@ -49,10 +49,14 @@ record Batch(Ballast ballast, long deadline) {
   private List<Outcome> send(List<Operation> changes) {
     var call = new Call(ballast.transport.members(), ROUTE, deadline);
     var outcomes = new ArrayList<Outcome>(changes.size());
+    boolean allAnswered = true;
     while (outcomes.size() < changes.size()) {
       List<Tries> part = firstPart(changes.subList(outcomes.size(), changes.size()));
-      if (Threads.now() <= call.lastTry()) {
+      if (allAnswered && Threads.now() <= call.lastTry()) {
         call.settle(part);
+        allAnswered = part.stream().allMatch(Tries::hasEnded);
+      } else {
+        part.forEach(Tries::skip);
       }
       part.forEach(tries -> outcomes.add(outcome(changes.get(outcomes.size()), tries)));
     }

@@ -71,6 +71,12 @@ final class Tries {
     failure = failure instanceof BallastException ? failure : e; // a member's words say more
   }
 
+  /** Ends a change that its list has not reached in time. */
+  void skip() {
+    String detail = "Not done: the list timed out or was interrupted before this change was sent.";
+    error = new UnavailableException(Json.problem("unavailable", id, detail), null);
+  }
+
   private void noteRefusal(Exchange.Answer answer) {
     String code = answer.text("code");
     long attempt = answer.body().get("attempt").getAsLong();

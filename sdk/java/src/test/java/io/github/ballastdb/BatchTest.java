@@ -145,6 +145,8 @@ class BatchTest {
     assertEquals(
         parts.flatMap(code -> Collections.nCopies(500, code).stream()).toList(), codes(outcomes));
     assertFalse(sent.toString().contains(outcomes.get(1000).id()));
+    String message = outcomes.get(1000).error().getMessage();
+    assertTrue(message.contains("before this change was sent"), message);
   }
 
   @Test
