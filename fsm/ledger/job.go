@@ -10,9 +10,19 @@ import (
 	"github.com/ballastdb/ballast/internal/opid"
 )
 
-// This file lets only one operation charge a job, although a charge and the steps of older
-// libraries have different ids. docs/internals/charge.md has the terms, and the table of their
-// meetings.
+// This file serves libraries before 0.10.0. The rule for a charge is in charge.go.
+//
+// An older library books a job in steps: a capture or a debit, under ids such as JOB/late and
+// JOB/part1. A newer library sends one charge for the same job, under another id. Only the first
+// of these operations may move money, so each looks at the job's other ids, its rivals:
+//
+//  1. The leader looks up the entries of the rivals (RivalsToSearch).
+//  2. If a rival has charged the job, the operation becomes a repeat or a conflict (SetRival).
+//  3. The state checks that no rival has taken effect since that search (hasUnseenRival).
+//  4. An operation that takes effect leaves a note for rivals that would not find it (noteJobs).
+//
+// For example, a step has booked 3.00 under sms-1/part1. A charge of 5.00 for sms-1 then moves
+// nothing, and answers that 2.00 is uncharged. docs/internals/charge.md has all such meetings.
 
 // rivalsOf returns the rivals of an operation. With inMemory, it may leave out those that the state
 // does not remember.
@@ -30,23 +40,33 @@ func (s *State) rivalsOf(op *format.Operation, inMemory bool) []format.Rival {
 }
 
 // RivalsToSearch returns the rivals that the leader must look up in history, and notes in the
-// operation how far that search goes. isRecent says that the state remembers all of the job.
+// operation how far that search goes. isRecent says that the time in the job's id is recent.
 func (s *State) RivalsToSearch(op *format.Operation, isRecent bool) []format.Rival {
-	// A fast clock can make an old job's id look recent.
-	isRecent = isRecent && s.ids.RemembersID(bytes.TrimPrefix(op.Job(), []byte(opid.Meter)))
-	if isRecent && op.Kind == format.KindCharge && len(op.Hold) > 0 {
-		_, isRecent = s.findHold(op.Hold)
-	} else if isRecent {
-		isRecent = !s.followsRefusal(op)
-	}
-	return slices.DeleteFunc(s.rivalsOf(op, isRecent), func(rival format.Rival) bool {
-		kind, _ := s.ids.Applied(rival.ID)
-		if rival.Counts(kind) {
+	remembered := isRecent && s.remembersJob(op)
+	rivals := s.rivalsOf(op, remembered)
+	search := rivals[:0]
+	for _, rival := range rivals {
+		switch kind, _ := s.ids.Applied(rival.ID); {
+		case rival.Counts(kind): // only its entry says whether it is the same job
 			op.OwnFacts().RivalsThrough = s.Sequence()
-			return false
+			search = append(search, rival)
+		case kind == 0 && !remembered: // the state may have forgotten it
+			search = append(search, rival)
 		}
-		return kind != 0 || isRecent
-	})
+	}
+	return search
+}
+
+// remembersJob reports whether the state remembers every operation of a job whose id looks recent.
+func (s *State) remembersJob(op *format.Operation) bool {
+	if !s.ids.RemembersID(bytes.TrimPrefix(op.Job(), []byte(opid.Meter))) {
+		return false // a fast clock can make an old job's id look recent
+	}
+	if op.Kind == format.KindCharge && len(op.Hold) > 0 {
+		_, found := s.findHold(op.Hold)
+		return found
+	}
+	return !s.followsRefusal(op)
 }
 
 // followsRefusal reports whether a charge's id has a refusal, after which a part may be booked.
@@ -70,19 +90,13 @@ func (s *State) hasUnseenRival(op *format.Operation) bool {
 // SetRival makes an operation a repeat or a conflict if a rival has charged its job. entries has
 // the entry of each rival, or nil.
 func (s *State) SetRival(op *format.Operation, rivals []format.Rival, entries []*format.Entry) {
-	steps := 0
+	// A library books only one step. So several steps without a hold have ids that the caller chose.
+	ignoreSteps := len(op.Hold) == 0 && countSteps(rivals, entries) > 1
 	for i, e := range entries {
-		if e != nil && !rivals[i].Charge {
-			steps++
-		}
-	}
-	areCallersOwn := steps > 1 && len(op.Hold) == 0 // a library books only one step
-	for i, e := range entries {
-		if e == nil || areCallersOwn && !rivals[i].Charge {
+		if e == nil || ignoreSteps && !rivals[i].Charge {
 			continue
 		}
-		isOwnID := !e.ChargesHold() && bytes.HasSuffix(e.OperationID, []byte("/charge"))
-		charged := rivals[i].Charge && e.BeginsCharge() && costOf(e) > 0 && !isOwnID || rivals[i].Step && isOfStep(e)
+		charged := rivals[i].Charge && isOfCharge(e) || rivals[i].Step && isOfStep(e)
 		if charged && s.isSameJob(op, e) {
 			op.Found = s.foundFor(op, e)
 			op.Found.Same = repeats(op, e)
@@ -91,6 +105,24 @@ func (s *State) SetRival(op *format.Operation, rivals []format.Rival, entries []
 	}
 }
 
+// countSteps returns the number of entries under ids that only steps use.
+func countSteps(rivals []format.Rival, entries []*format.Entry) (steps int) {
+	for i, e := range entries {
+		if e != nil && !rivals[i].Charge {
+			steps++
+		}
+	}
+	return steps
+}
+
+// isOfCharge reports whether a charge with a cost has made the entry. If a charge without a hold
+// has an id that ends in /charge, its caller chose that id for other work.
+func isOfCharge(e *format.Entry) bool {
+	isOtherWork := !e.ChargesHold() && bytes.HasSuffix(e.OperationID, []byte("/charge"))
+	return e.BeginsCharge() && costOf(e) > 0 && !isOtherWork
+}
+
+// isOfStep reports whether a step may have made the entry.
 func isOfStep(e *format.Entry) bool {
 	return !e.BeginsCharge() && (e.Kind == format.EntryHoldCaptured || e.Kind == format.EntryDebit && e.More().Overrun)
 }
@@ -110,27 +142,49 @@ func (s *State) isSameJob(op *format.Operation, e *format.Entry) bool {
 }
 
 // repeats reports whether an operation gets the answer of the entry that has charged its job.
+// Otherwise the operation is a conflict.
 func repeats(op *format.Operation, e *format.Entry) bool {
-	sameID := format.SameOperationID(op.Text(), e.OperationID)
-	sameReference := bytes.Equal(op.Reference, e.Reference)
 	switch {
-	case op.Kind == format.KindHold:
+	case op.Kind == format.KindHold: // the work must not run again unpaid
 		return false
-	case op.Kind != format.KindCharge: // a step follows a charge
-		fits := op.Amount == booked(e)
-		if !sameID && isPart(op.ID) {
-			fits = op.Amount < booked(e)
-		}
-		return fits && e.More().Uncharged == 0 && (e.ChargesHold() || sameID && sameReference)
+	case op.Kind != format.KindCharge:
+		return stepRepeatsCharge(op, e)
 	case e.BeginsCharge():
 		return op.Amount == costOf(e) && !isPart(op.ID) && !isPart(e.OperationID)
-	case sameID && len(op.Hold) == 0:
-		return op.Amount == booked(e) && sameReference
 	}
-	// A charge follows a step. Without a hold, a step with another reference may be other work. A
-	// late step has its job as the default.
-	sameWork := len(op.Hold) > 0 || sameReference || len(op.Reference) == 0 && format.SameOperationID(e.Reference, op.Text())
-	return sameWork && (op.Amount > booked(e) || op.Amount == booked(e) && !isPart(e.OperationID))
+	return chargeRepeatsStep(op, e)
+}
+
+func stepRepeatsCharge(step *format.Operation, charge *format.Entry) bool {
+	sameID := format.SameOperationID(step.Text(), charge.OperationID)
+	sameWork := charge.ChargesHold() || sameID && bytes.Equal(step.Reference, charge.Reference)
+	switch {
+	case !sameWork:
+		return false
+	case charge.More().Uncharged != 0: // an older library takes every success for the whole amount
+		return false
+	case !sameID && isPart(step.ID): // a part asks for less than the cost
+		return step.Amount < booked(charge)
+	}
+	return step.Amount == booked(charge)
+}
+
+func chargeRepeatsStep(charge *format.Operation, step *format.Entry) bool {
+	if len(charge.Hold) == 0 { // a step with another reference may then be other work
+		sameReference := bytes.Equal(charge.Reference, step.Reference)
+		if format.SameOperationID(charge.Text(), step.OperationID) {
+			return sameReference && charge.Amount == booked(step)
+		}
+		// A late step has its job as the default reference.
+		defaultReference := len(charge.Reference) == 0 && format.SameOperationID(step.Reference, charge.Text())
+		if !sameReference && !defaultReference {
+			return false
+		}
+	}
+	if isPart(step.OperationID) { // a part books less than the cost
+		return charge.Amount > booked(step)
+	}
+	return charge.Amount >= booked(step)
 }
 
 func isPart(id []byte) bool {
