@@ -2,9 +2,10 @@
 // out the checks of err, and their amounts are cents.
 //
 // [New] connects. One client is enough for a process. It finds the leader, and retries until the
-// context's deadline, or for 5 s.
+// context's deadline, or for 5 s. For a cluster without TLS, leave out [WithToken].
 //
-//	money, err := client.New([]string{os.Getenv("BALLAST_ENDPOINTS")})
+//	money, err := client.New([]string{os.Getenv("BALLAST_ENDPOINTS")},
+//		client.WithToken(os.Getenv("BALLAST_CA"), client.Token(os.Getenv("BALLAST_TOKEN"))))
 //	defer money.Close()
 //
 // [Client.CreateAccount] opens an account in a ledger.
@@ -20,11 +21,18 @@
 //
 //	_, err := money.Debit(ctx, "alice", 2_50, client.ID("order-1"))
 //
-// [Client.OpenHold] sets money aside while work runs. Then you charge what it has cost.
+// [Client.OpenHold] sets money aside while work runs. Then you charge what it has cost. An outage
+// or a refusal is not an error there, so check the [Charge].
 //
 //	hold, err := money.OpenHold(ctx, "alice", 1_00, client.ID("sms-1"))
 //	defer hold.Close()
-//	_, err = hold.Charge(ctx, sendSMS())
+//	charge, err := hold.Charge(ctx, sendSMS())
+//	switch {
+//	case charge.Pending:
+//		log.Print("no answer yet, so the client keeps sending the charge: ", charge.Err)
+//	case charge.Uncharged > 0:
+//		log.Printf("%d cents were not charged: %v", charge.Uncharged, charge.Err)
+//	}
 //
 // [Client.OpenMeter] charges for a call or a stream as it goes, until the money runs out.
 //

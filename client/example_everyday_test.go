@@ -21,6 +21,15 @@ func ExampleNew() {
 	defer money.Close()
 }
 
+func ExampleNew_token() {
+	money, err := client.New([]string{os.Getenv("BALLAST_ENDPOINTS")},
+		client.WithToken(os.Getenv("BALLAST_CA"), client.Token(os.Getenv("BALLAST_TOKEN"))))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer money.Close()
+}
+
 func ExampleClient_CreateAccount() {
 	ctx := context.Background()
 	_, err := money.CreateAccount(ctx, "alice", "usd", client.Limits{})
@@ -52,9 +61,15 @@ func ExampleClient_OpenHold() {
 		log.Fatal(err)
 	}
 	defer hold.Close()
-	_, err = hold.Charge(ctx, sendSMS())
+	charge, err := hold.Charge(ctx, sendSMS())
 	if err != nil {
 		log.Fatal(err)
+	}
+	switch {
+	case charge.Pending:
+		log.Print("no answer yet, so the client keeps sending the charge: ", charge.Err)
+	case charge.Uncharged > 0:
+		log.Printf("%d cents were not charged: %v", charge.Uncharged, charge.Err)
 	}
 }
 
