@@ -191,6 +191,11 @@ func TestJavaGuideAtAnyScale(t *testing.T) {
 			must(t, service.do(call{Call: "refund", Job: l.name + "-failed"}).is(done))
 		}
 	}
+	must(t, until(t, "the job begins", func(context.Context) error {
+		return service.do(call{Call: "begin", Job: "free", Account: "whole", Amount: "1"}).is(done)
+	}))
+	must(t, service.do(call{Call: "finish", Job: "free", Amount: "0.4"}).is(done)) // it is rounded to 0
+	must(t, service.do(call{Call: "refund", Job: "free"}).is(done))
 	must(t, service.do(call{Call: "settle"}).is(done))
 
 	s.killAll(t)
