@@ -18,6 +18,8 @@ type story struct {
 	seed     uint64
 	shape    shape
 	chapters []chapter
+	// mixed is how many chapters come before those with a theme of their own.
+	mixed int
 }
 
 // shape is how the cluster begins.
@@ -107,6 +109,7 @@ func newStory(seed uint64) story {
 			count += (members+1)/2 + 2 // those that it hits at least, the recovery, and a kill
 		}
 	}
+	s.mixed = len(s.chapters)
 	if r := rand.New(rand.NewPCG(seed, 7)); r.IntN(2) == 0 {
 		s.chapters = append(s.chapters, drawIntermittent(r, members))
 	}
@@ -118,14 +121,13 @@ func newStory(seed uint64) story {
 	return s
 }
 
-// lightened returns the story with less load. The last two chapters take the most processor time,
-// so each stays in only one of eight stories.
+// lightened returns the story with less load. The chapters with a theme take the most processor
+// time, so each stays in only one of eight stories.
 func (s story) lightened() story {
 	r := rand.New(rand.NewPCG(s.seed, 41))
 	s.shape.Light = true
-	s.chapters = slices.DeleteFunc(slices.Clone(s.chapters), func(c chapter) bool {
-		return (c.has(stopSpares) || c.has(endless)) && r.IntN(8) > 0
-	})
+	themes := slices.DeleteFunc(slices.Clone(s.chapters[s.mixed:]), func(chapter) bool { return r.IntN(8) > 0 })
+	s.chapters = slices.Concat(s.chapters[:s.mixed], themes)
 	return s
 }
 
