@@ -27,6 +27,12 @@ func refuse(format string, args ...any) error {
 // explain converts an error to a reply. Clients decide by its first word. After LOADING they repeat
 // the command by themselves, so explain uses it only if nothing was done.
 func explain(err error) reply {
+	r := errorReplyOf(err)
+	r.isShed = callers.IsShed(err)
+	return r
+}
+
+func errorReplyOf(err error) reply {
 	var said errorLine
 	var unknown *client.UnknownOutcomeError
 	var wrong *client.InvalidError

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/callfailures"
-	"github.com/ballastdb/ballast/internal/overload"
 )
 
 // lateAnswer is the time from which a client may have stopped waiting for an answer.
@@ -27,7 +26,7 @@ func (c *session) countDenial(r reply) {
 		c.failed(callfailures.Denied, c.token)
 	case strings.HasPrefix(r.text, "NOAUTH "):
 		c.failed(callfailures.TokenRefused, c.token)
-	case strings.HasPrefix(r.text, "LOADING ") && strings.Contains(r.text, overload.Message):
+	case r.isShed:
 		c.failed(callfailures.Overloaded, c.token)
 	}
 }

@@ -9,6 +9,7 @@ import (
 // reply is one answer, independent of the protocol's version.
 type reply struct {
 	kind   replyKind
+	isShed bool // the error is due to an overload
 	text   string
 	number int64
 	parts  []reply

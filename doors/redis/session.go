@@ -290,8 +290,17 @@ func (c *session) endCalls() {
 	}
 }
 
+// stopIfShed makes the rest of a turn fail after a command was shed, as after a timeout. Later
+// commands would otherwise overtake that command, and run twice if the client repeats its pipeline.
+func (c *session) stopIfShed(r reply) {
+	if r.isShed && c.calls != nil {
+		c.cancelCalls()
+	}
+}
+
 // write adds an answer to the output.
 func (c *session) write(r reply) {
+	c.stopIfShed(r)
 	c.countDenial(r)
 	if c.writeErr != nil {
 		return

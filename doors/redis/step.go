@@ -128,6 +128,7 @@ func (c *session) runBatch(ctx context.Context, steps []step, do func(context.Co
 	for i := range steps {
 		replies = append(replies, explain(steps[i].ownError(err)))
 	}
+	c.stopIfShed(replies[0]) // before the other half of a batch runs
 	return replies
 }
 
