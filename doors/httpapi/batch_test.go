@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc"
@@ -21,6 +22,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/httpapi"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
+	"github.com/ballastdb/ballast/server/outcome"
 )
 
 // request is one request of a batch.
@@ -147,23 +149,10 @@ func testBatchWithLostResults(s *site) {
 		}
 		return stream, err
 	}
-	door := httpapi.New(httpapi.Config{
-		Connect: func(string) (*client.Client, error) {
-			return client.New([]string{testaddr.Of(s.host, 7401)}, client.WithDialOptions(grpc.WithChainStreamInterceptor(lose)))
-		},
-		AnyKey: func() bool { return true }, IDsInQuery: func() bool { return true }, Logger: hclog.NewNullLogger(),
-	})
-	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "tcp", "127.0.0.1:0")
-	must(s.t, err)
-	served := make(chan error, 1)
-	go func() { served <- door.Serve(listener) }()
-	defer func() { must(s.t, errors.Join(door.Close(s.t.Context()), <-served)) }()
-
 	debit := func(key, amount string) request {
 		return request{Path: "/v1/debits", Key: key, Body: json.RawMessage(`{"account": "lost", "amount": "` + amount + `"}`)}
 	}
-	through := *s
-	through.url = "http://" + listener.Addr().String()
+	through := s.intercepted(lose)
 	answers := slices.Concat(
 		through.batch(debit("lost-1", "1"), debit("lost/2", "2"), debit("lost-3", "wrong")),
 		through.batch(debit("lost-4", "4"), debit("lost-5", "5")),
@@ -209,4 +198,48 @@ func testWrongBatches(s *site) {
 	s.has(s.want(200, "GET", "/v1/accounts/wrong", ""), "posted=100.00")
 	s.batch(debits[:1000]...)
 	s.has(s.want(200, "GET", "/v1/accounts/wrong", ""), "posted=90.00")
+}
+
+// intercepted returns the site behind a new door, whose streams pass through intercept.
+func (s *site) intercepted(intercept grpc.StreamClientInterceptor) *site {
+	door := httpapi.New(httpapi.Config{
+		Connect: func(string) (*client.Client, error) {
+			return client.New([]string{testaddr.Of(s.host, 7401)}, client.WithDialOptions(grpc.WithChainStreamInterceptor(intercept)))
+		},
+		AnyKey: func() bool { return true }, IDsInQuery: func() bool { return true }, Logger: hclog.NewNullLogger(),
+	})
+	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "tcp", "127.0.0.1:0")
+	must(s.t, err)
+	served := make(chan error, 1)
+	go func() { served <- door.Serve(listener) }()
+	s.t.Cleanup(func() { must(s.t, errors.Join(door.Close(context.Background()), <-served)) })
+	through := *s
+	through.url = "http://" + listener.Addr().String()
+	return &through
+}
+
+func testShedBatch(s *site) {
+	s.funded("shed")
+	var hasShed atomic.Bool
+	through := s.intercepted(func(
+		ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, options ...grpc.CallOption,
+	) (grpc.ClientStream, error) {
+		if strings.HasSuffix(method, "/SubmitStream") && !hasShed.Swap(true) {
+			failure := outcome.Shed()
+			failure.RetryAfter = time.Hour // so the door's client gives up at once
+			return nil, failure
+		}
+		return open(ctx, desc, conn, method, options...)
+	})
+	debit := func(key string) request {
+		return request{Path: "/v1/debits", Key: key, Body: json.RawMessage(`{"account": "shed", "amount": "1"}`)}
+	}
+	for _, want := range []string{"429 ", "200 "} {
+		for _, answer := range through.batch(debit("shed-1"), debit("shed-2")) {
+			if !strings.HasPrefix(answer, want) {
+				s.t.Errorf("got %s, want %s", answer, want)
+			}
+		}
+	}
+	s.has(s.want(200, "GET", "/v1/accounts/shed", ""), "posted=98.00")
 }

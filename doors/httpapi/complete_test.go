@@ -22,6 +22,7 @@ func TestEverythingHasARoute(t *testing.T) {
 	t.Run("a batch answers as single requests do", s.sub(testBatchIsLikeSingleRequests))
 	t.Run("one key twice in a batch", s.sub(testBatchWithOneKeyTwice))
 	t.Run("a batch whose results are lost", s.sub(testBatchWithLostResults))
+	t.Run("a batch that was shed is not submitted again", s.sub(testShedBatch))
 	t.Run("wrong batches", s.sub(testWrongBatches))
 }
 
