@@ -131,7 +131,11 @@ func (l *lane) hasCalls() bool { return len(l.queue)+len(l.urgent) > 0 }
 // leave earlier.
 func (l *lane) ask(ctx context.Context, c *call) answer {
 	l.enqueue(c)
-	return l.await(ctx, c)
+	a := l.await(ctx, c)
+	if a.failure == nil && c.door != nil {
+		c.door.Answered()
+	}
+	return a
 }
 
 // await waits until a call is answered or stalls, or until ctx ends.

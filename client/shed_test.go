@@ -267,3 +267,18 @@ func TestAShedCallIsNotResentAndBeginsNoEarlyOutage(t *testing.T) {
 		})
 	}
 }
+
+func TestRareImpatientCallersMakeADoorShedNoBurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var timeout overload.Timeout
+		patient := func() (context.Context, func()) { return overload.ForDoor(context.Background(), &timeout), func() {} }
+		c := (&modelLeader{commit: 20 * time.Millisecond}).connect(t, WithTimeout(10*time.Second))
+		for range 10 {
+			offer(c, 0.5, 100*time.Millisecond, patient)()
+			timeout.Left(time.Now().Add(-300 * time.Millisecond))
+		}
+		if got := offer(c, 3, 2*time.Second, patient)(); got.shed+got.other > 0 {
+			t.Errorf("%+v", got)
+		}
+	})
+}

@@ -45,7 +45,9 @@ func TestABatchWaitsForItsTurnWhileItsCallerHasTime(t *testing.T) {
 			t.Errorf("counted as %v", causes)
 		}
 		post("quiet", time.Hour, decoded, 0)
-		post("busy", 4*time.Second, shed, 4*time.Second) // the door learns this timeout
+		for range 8 { // the door learns this timeout
+			post("busy", 4*time.Second, shed, 4*time.Second)
+		}
 		post("busy", 4*time.Second, shed, 2*time.Second)
 		time.Sleep(time.Minute) // and forgets it
 		time.AfterFunc(3*time.Second, func() { (&call{r: &http.Request{}, endTurn: endTurn}).leaderContext() })
