@@ -65,3 +65,25 @@ func (c *Client) resubmitTooOld(ctx context.Context, ops []*ballastv1.Operation,
 	}
 	return err
 }
+
+// passEarlyAttempts returns the answer that a charge with retry_refused has after its attempts that
+// were too early. The cluster repeats their refusals even if a later attempt has another answer.
+func (c *Client) passEarlyAttempts(ctx context.Context, op *ballastv1.Operation, result *ballastv1.Result) (*ballastv1.Result, error) {
+	const maxSteps = 100 // a caller may have skipped billions of attempts
+	if !op.GetRetryRefused() || op.GetCharge() == nil {
+		return result, nil
+	}
+	for range maxSteps {
+		wasEarly := result.GetCode() == ballastv1.ResultCode_RESULT_CODE_TOO_EARLY && result.GetReplayed()
+		if !wasEarly && result.GetCode() != ballastv1.ResultCode_RESULT_CODE_SUPERSEDED {
+			break
+		}
+		op.Attempt = result.GetAttempt() + 1
+		results, err := c.submitOnce(ctx, []*ballastv1.Operation{op})
+		if err != nil {
+			return nil, err
+		}
+		result = results[0]
+	}
+	return result, nil
+}

@@ -3,6 +3,7 @@ package client_test
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -98,5 +99,47 @@ func TestAChargeFromAFastClockStaysPending(t *testing.T) {
 		ahead.Store(0)
 		charge, err = c.RepeatCharge(t.Context(), charge.Request)
 		wantErr(t, errors.Join(err, charge.Err), nil)
+	}
+}
+
+// The HTTP door repeats each operation of a failed batch in this way.
+func TestAnOldChargeGetsThePresentTimeAfterAFailedCall(t *testing.T) {
+	m := memberWithMoney(t)
+	c := connectWithClock(t, m, func() time.Time { return m.Now })
+	for _, invalid := range []client.OpOption{client.ID(strings.Repeat("x", 999)), client.ID(idAt(m.Now.Add(2 * time.Hour)))} {
+		old := client.NewCharge("ann", 1, client.ID(idAt(m.Now.Add(-8*24*time.Hour))), client.WithRetryRefused())
+		_, err := c.Submit(t.Context(), old, client.NewCharge("ann", 1, invalid))
+		wantErr(t, err, client.ErrInvalid)
+		wantAnswer(t, c, old, "applied")
+	}
+}
+
+func TestRetryRefusedPassesAttemptsThatWereTooEarly(t *testing.T) {
+	for _, earlyAttempts := range []int{1, 3} {
+		m := memberWithMoney(t)
+		c := connectWithClock(t, m, func() time.Time { return m.Now })
+		id := client.ID(idAt(m.Now.Add(5 * time.Minute)))
+		charge := func() *ballastv1.Operation { return client.NewCharge("bob", 1, id, client.WithRetryRefused()) }
+		for range earlyAttempts {
+			wantAnswer(t, c, charge(), "too_early")
+		}
+		m.Pass(t, 5*time.Minute)
+		wantAnswer(t, c, charge(), "unknown_account")
+		_, err := c.CreateChildAccount(t.Context(), "bob", "ann")
+		wantErr(t, err, nil)
+		wantAnswer(t, c, charge(), "applied")
+		wantAnswer(t, c, charge(), "applied")
+		if ann, err := c.Account(t.Context(), "ann"); ann.GetPosted() != 9_99 {
+			t.Errorf("ann has %d, want 999: %v", ann.GetPosted(), err)
+		}
+	}
+}
+
+func wantAnswer(t *testing.T, c *client.Client, op *ballastv1.Operation, want string) {
+	t.Helper()
+	results, err := c.Submit(t.Context(), op)
+	wantErr(t, err, nil)
+	if got := opinfo.CodeName(results[0].GetCode()); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

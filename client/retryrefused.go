@@ -29,6 +29,12 @@ func (c *Client) retryRefused(ctx context.Context, ops []*ballastv1.Operation, r
 		for to < len(ops) && ops[to-1].GetLinked() {
 			to++
 		}
+		if to == from+1 {
+			var err error
+			if results[from], err = c.passEarlyAttempts(ctx, ops[from], results[from]); err != nil {
+				return nil, partlyAnswered(ops, err)
+			}
+		}
 		if to == from+1 && ops[from].GetRetryRefused() && results[from].GetCode() == ballastv1.ResultCode_RESULT_CODE_SUPERSEDED {
 			// An earlier call had the same issued_at, as on a test clock. The answer lacks its
 			// attempt.

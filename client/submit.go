@@ -29,6 +29,13 @@ import (
 // Errors: ErrInvalid, ErrNotDone (possibly with ErrUnavailable), ErrUnknownOutcome.
 func (c *Client) Submit(ctx context.Context, ops ...*ballastv1.Operation) (results []*ballastv1.Result, err error) {
 	places := renewable(ops)
+	defer func() {
+		for _, place := range places {
+			if err != nil { // a repeat of the call must not look as if the caller had given this time
+				ops[place].IssuedAt = 0
+			}
+		}
+	}()
 	if err := c.prepare(ops); err != nil {
 		return nil, err
 	}
