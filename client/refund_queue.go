@@ -26,7 +26,8 @@ const (
 // reference, the code and the event time.
 //
 // If the charge has not arrived, the refund stays pending. It ends with ErrUnknownEntry once the
-// charge can no longer arrive: its hold was voided, it was refused, or 7 days have passed.
+// charge was refused, its hold was voided, or 7 days have passed. A job can be charged after its
+// hold was voided, so do not void the hold of a job whose refund is queued.
 //
 // An outage or a refusal is not an error: the Charge reports it, and has RefundOf set. Errors:
 // ErrInvalid, ErrQueueFull, ErrClosed. The refund is then not kept. See also WithServerless.
@@ -104,7 +105,8 @@ func (q *chargeQueue) awaitsCharge(ctx context.Context, p *pendingCharge) bool {
 		w.queuedAt = known.GetState().GetLogTime() - int64(age)
 	}
 	w.nextTry = time.Now().Add(min(age/10, longestRefundPause))
-	isRefused := known.GetKnown() && !opinfo.Applied(known.GetResult())
+	isPending := known.GetResult().GetCode() == ballastv1.ResultCode_RESULT_CODE_TOO_EARLY
+	isRefused := known.GetKnown() && !opinfo.Applied(known.GetResult()) && !isPending
 	isLate := known.GetState().GetLogTime()-w.queuedAt > int64(longestRefundWait)
 	hasEnded := isRefused || isLate || hold.GetState() == ballastv1.HoldState_HOLD_STATE_VOIDED
 	if isRunning || !hasEnded {

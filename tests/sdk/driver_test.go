@@ -57,6 +57,7 @@ type call struct {
 	//   - charge: charges Amount under ID, or for a Hold. Like finish, it answers with Pending,
 	//     Uncharged and Error.
 	//   - retry: makes a new attempt of the charge ID with retry_refused.
+	//   - refund: queues a refund of the charge ID.
 	//   - loss, repeat: answers with the Request of the account's last loss, and with its hold, code
 	//     and day as the Message, and repeats such a Request. Java has neither call.
 	//   - stats: answers with the client's Queued charges, with the sum that was reported as

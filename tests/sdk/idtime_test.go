@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/faults"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
@@ -90,5 +92,65 @@ func TestANewAttemptBooksAnOldChargeOnce(t *testing.T) {
 		if said := sh.run(".", "sh", "-c", command+" "+step[0]+" || true"); !strings.Contains(said, step[1]) {
 			t.Errorf("with %q, want %q:\n%s", step[0], step[1], said)
 		}
+	}
+}
+
+func TestARepeatOfAnEarlyChargePassesOnlyRefusalsOfItsTime(t *testing.T) {
+	t.Parallel()
+	s := openShop(t, testcluster.Options{Members: 1, TLS: true})
+	charges := map[*play]call{}
+	for _, l := range withJava(t, libraries(t)) {
+		if !l.speaksHTTP() {
+			continue
+		}
+		p, charge := s.newPlay(t, l, 1_00), call{Call: "charge", ID: idAhead(20 * time.Minute), Amount: "0.10"}
+		p.expect(charge, pending)
+		_, err := s.operator.Submit(t.Context(), client.NewCharge(p.account, 10, client.ID(charge.ID), client.WithRetryRefused()))
+		must(t, err)
+		p.expect(charge, pending)
+		p.operate(s.operator.SetFrozen(t.Context(), p.account, client.DebitsFrozen))
+		charges[p] = charge
+	}
+	must(t, s.cluster.Member(1).SetFaults(faults.Faults{ClockOffset: 20 * time.Minute}))
+	for p, charge := range charges {
+		p.worker.awaitEmptyQueue(t)
+		p.blames(p.expect(charge, "0.10 uncharged"), "AccountFrozenError")
+		p.operate(s.operator.SetFrozen(t.Context(), p.account, client.Thawed))
+		p.blames(p.expect(charge, "0.10 uncharged"), "AccountFrozenError")
+		p.retry(charge.ID, done)
+		p.books(90, 0)
+	}
+}
+
+func TestAQueuedRefundWaitsForAnEarlyChargeOfAnotherProcess(t *testing.T) {
+	slow.Test(t) // it waits for a refund's grace period
+	t.Parallel()
+	s := openShop(t, testcluster.Options{Members: 1, TLS: true})
+	charge := func(account, id string) {
+		_, err := s.operator.Submit(t.Context(), client.NewCharge(account, 10, client.ID(id), client.WithRetryRefused()))
+		must(t, err)
+	}
+	charge("nobody", "refused")
+	jobs := map[*play]string{}
+	for _, l := range libraries(t) {
+		p := s.newPlay(t, l, 1_00)
+		jobs[p] = idAhead(20 * time.Minute)
+		charge(p.account, jobs[p])
+		p.expect(call{Call: "refund", ID: jobs[p]}, pending)
+		p.expect(call{Call: "refund", ID: "refused"}, pending)
+	}
+	for p := range jobs {
+		must(t, until(t, "the refund of the refused charge is given up", func(context.Context) error {
+			if queued := p.stats().Queued; queued > 1 {
+				return fmt.Errorf("%d refunds are queued", queued)
+			}
+			return nil
+		}))
+	}
+	must(t, s.cluster.Member(1).SetFaults(faults.Faults{ClockOffset: 20 * time.Minute}))
+	for p, job := range jobs {
+		charge(p.account, job)
+		p.worker.awaitEmptyQueue(t)
+		p.books(1_00, 0)
 	}
 }

@@ -69,6 +69,8 @@ async def make(call: str, account: str, job: str = "", **given: Any) -> dict[str
         case "loss":
             loss = [charge for charge in uncharged if charge.account == account][-1]
             return {"request": loss.request, "message": f"{loss.hold} {loss.code} {loss.event_time:.10}"}
+        case "refund":
+            return told(await client.queue_refund(given["id"]))
         case "repeat":
             return told(await client.repeat_charge(given["request"]))
         case "stats":

@@ -57,7 +57,7 @@ export class RefundWait {
     const { result, state } = first.result ? first : await routes.getOperation(derivedId(charge, "/charge"));
     const now = Date.parse(state.log_time ?? "");
     this.#queuedAt ??= now - ageMs;
-    const isRefused = result !== undefined && result.code !== "applied";
+    const isRefused = result !== undefined && result.code !== "applied" && result.code !== "too_early"; // an early charge is pending
     return hold?.state !== "open" && (hold?.state === "voided" || isRefused || now - this.#queuedAt > longestWaitMs);
   }
 }

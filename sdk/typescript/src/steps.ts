@@ -44,7 +44,7 @@ function ignoreReleased(error: unknown): void {
 }
 
 async function takeSteps(routes: Routes, bill: Bill): Promise<Booked> {
-  type Part = { id?: string; amount?: string; retry_refused?: true };
+  type Part = { id?: string; amount?: string };
   const debitWith = (options: DebitOptions) => (part?: Part) =>
     routes.debit(bill.account, part?.amount ?? bill.amount, { ...bill.details, ...options, ...part, overrun: true });
   const debit = debitWith({ id: bill.id });

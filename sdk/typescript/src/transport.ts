@@ -24,6 +24,17 @@ export interface ChangeOptions {
 /** The key of an option that only the library gives: a signal after which an operation is sent no more. */
 export const giveUp = Symbol();
 
+/** The key of another such option: make a new attempt only if all earlier attempts were too early. */
+export const retryEarly = Symbol();
+
+export interface OwnOptions {
+  [giveUp]?: AbortSignal;
+  [retryEarly]?: true;
+}
+
+/** The earlier refusals that lead to a new attempt: all, none, or only `too_early`. */
+type Retry = boolean | "early";
+
 export interface Abortable {
   /** Ends the iteration, without an error. */
   signal?: AbortSignal;
@@ -77,14 +88,14 @@ export class Transport {
   }
 
   /** Makes a change with an id. If it is an operation, it shares requests with those of its `kind`. */
-  async change<T>(about: CallInfo, path: string, options: ChangeOptions & Fields & { [giveUp]?: AbortSignal }, kind?: string): Promise<T> {
-    const { id: given, retry_refused, [giveUp]: signal, ...fields } = options;
+  async change<T>(about: CallInfo, path: string, options: ChangeOptions & Fields & OwnOptions, kind?: string): Promise<T> {
+    const { id: given, retry_refused, [giveUp]: signal, [retryEarly]: early, ...fields } = options;
     const id = (about.id = given === undefined ? newId() : checkId(given));
     const request: Request = { path: checkPath(path), key: id, body: encodeBody(fields) };
     if (kind !== undefined && !this.#admits(kind)) return this.#around(about, () => this.#turnAway(id));
     const call = new Call(this.#members, this.#timeoutMs, { id, job: path === "/v1/charges" ? jobOption(id, fields) : undefined });
     if (kind === undefined) return this.#around(about, () => this.#send(call, request));
-    const send = () => this.#sendBatched<T>(call, request, kind, retry_refused, signal);
+    const send = () => this.#sendBatched<T>(call, request, kind, early ? "early" : retry_refused, signal);
     if (kind === "createHold") return this.#around(about, () => this.#holds.create(id, send(), signal));
     return this.#around(about, finishing.includes(kind) ? () => this.#holds.after(holdOf(path, fields), send) : send);
   }
@@ -124,7 +135,7 @@ export class Transport {
     return new Promise((_, reject) => void turn.then(() => reject(shedError(id))));
   }
 
-  #sendBatched<T>(call: Call, request: Request, kind: string, retryRefused = false, signal?: AbortSignal): Promise<T> {
+  #sendBatched<T>(call: Call, request: Request, kind: string, retryRefused: Retry = false, signal?: AbortSignal): Promise<T> {
     const batcher = this.#batcherFor(kind);
     return attempt(call, request, (next, thisTry) => batcher.send(next, thisTry, signal), retryRefused, signal);
   }
@@ -174,15 +185,16 @@ function jobOption(id: string, { hold }: Fields): string {
 }
 
 /** Sends a request. With `retryRefused`, it makes a new attempt if the answer is an earlier refusal. */
-async function attempt<T>(call: Call, request: Request, send: Send, retryRefused = false, signal?: AbortSignal): Promise<T> {
+async function attempt<T>(call: Call, request: Request, send: Send, retryRefused: Retry = false, signal?: AbortSignal): Promise<T> {
   let answer = await call.run((thisTry) => send(request, thisTry), signal);
   const nextAttempt = () => {
     // With "next" in place of the number, a late copy of the request would make yet another attempt.
     const next = { ...request, attempt: problemOf(answer).attempt! + 1 };
     return call.run((thisTry) => send(next, thisTry), signal);
   };
-  while (retryRefused && request.path === "/v1/charges" && isAboutTime(answer)) answer = await nextAttempt();
-  if (retryRefused && isRememberedRefusal(answer)) answer = await nextAttempt();
+  const onlyEarly = retryRefused === "early";
+  while (retryRefused && (onlyEarly || request.path === "/v1/charges") && isAboutTime(answer)) answer = await nextAttempt();
+  if (retryRefused && !onlyEarly && isRememberedRefusal(answer)) answer = await nextAttempt();
   return bodyOf(call, answer);
 }
 

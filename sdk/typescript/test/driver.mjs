@@ -74,6 +74,7 @@ const calls = {
     const { request, hold, code, event_time } = uncharged.findLast((charge) => charge.account === account);
     return { request, message: `${hold} ${code} ${event_time.slice(0, 10)}` };
   },
+  refund: async ({ id }) => told(await ballast.queueRefund(id)),
   repeat: async ({ request }) => told(await ballast.repeatCharge(request)),
   async stats({ account }) {
     const own = (list) => list.filter((item) => item.account === account);

@@ -89,6 +89,8 @@ func (d *driver) do(ctx context.Context, c call, a answer) (err error) {
 		last, _ := d.losses.Load(c.Account)
 		loss := last.(client.Charge)
 		a["request"], a["message"] = loss.Request, fmt.Sprintf("%s %d %s", loss.Hold, loss.Code, loss.EventTime.Format(time.DateOnly))
+	case "refund":
+		return a.charged(d.client.QueueRefund(ctx, c.ID, 0))
 	case "repeat":
 		return a.charged(d.client.RepeatCharge(ctx, c.Request))
 	case "stats":

@@ -59,6 +59,6 @@ class RefundWait:
         if not known.result:  # the work began during an outage, and its hold never came
             known = await call(GET_OPERATION, {"id": derived_id(charge, "/charge")})
         self.queued_at = self.queued_at or known.state.log_time - timedelta(seconds=age)
-        is_refused = bool(known.result and known.result.code != "applied")
+        is_refused = bool(known.result and known.result.code not in ("applied", "too_early"))  # early: pending
         is_late = bool(known.state.log_time - self.queued_at > LONGEST_WAIT)
         return hold != "open" and (hold == "voided" or is_refused or is_late)

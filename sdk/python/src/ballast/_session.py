@@ -27,6 +27,8 @@ HEARTBEAT, CALLERS_HEARTBEAT = "250ms", 1.0
 MAX_ID_BYTES = 255
 # The name of an option that only the library gives: a Delivery.
 DELIVERY = "_delivery"
+# This option makes a new attempt only if all earlier attempts were too early.
+RETRY_EARLY = "_retry_early"
 # A report may take minutes, and another try would begin it again.
 REPORTS = ("{ledger}/report", "{ledger}/revenue")
 # Another attempt cannot change these refusals.
@@ -113,6 +115,7 @@ class Session:
 
     async def _call(self, route: Route, fields: Fields, id: str | None) -> Any:
         retry_refused = (route.batched or route.previews) and fields.pop("retry_refused", False)
+        retry_early = fields.pop(RETRY_EARLY, False)
         delivery = fields.pop(DELIVERY, None)
         hold = fields.get("hold")
         request = self._request(route, fields, id)
@@ -123,7 +126,7 @@ class Session:
         send = self._batcher.send if route.batched else self._send_singly
         if route.batched and isinstance(hold, str):
             await self._holds.wait_for(hold)
-        attempt = self._attempt(request, send, retry_refused)
+        attempt = self._attempt(request, send, retry_refused, retry_early)
         reply = await (self._holds.create(id, attempt) if id and route.name == "create_hold" else attempt)
         if route.previews and reply.body.get("code") == "no_such_path":
             raise NotDoneError(reply.body | NO_PREVIEWS, id)
@@ -135,10 +138,10 @@ class Session:
         return route.answer(reply.body)
 
     async def _attempt(
-        self, request: Request, send: Callable[[Request], Awaitable[Reply]], retry_refused: bool
+        self, request: Request, send: Callable[[Request], Awaitable[Reply]], retry_refused: bool, retry_early: bool
     ) -> Reply:
         reply = await self._retry(request, send)
-        while retry_refused and request.path == "/v1/charges" and _is_about_time(reply):
+        while (retry_early or (retry_refused and request.path == "/v1/charges")) and _is_about_time(reply):
             request.attempt = reply.body["attempt"] + 1
             reply = await self._retry(request, send)
         if retry_refused and _is_remembered_refusal(reply):

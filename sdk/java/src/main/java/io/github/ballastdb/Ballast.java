@@ -9,6 +9,7 @@ import io.github.ballastdb.exception.BallastException;
 import io.github.ballastdb.exception.InvalidRequestException;
 import io.github.ballastdb.exception.NotDoneException;
 import io.github.ballastdb.exception.PendingChargeException;
+import io.github.ballastdb.exception.SupersededException;
 import io.github.ballastdb.exception.TooEarlyException;
 import io.github.ballastdb.exception.UnknownOutcomeException;
 import io.github.ballastdb.model.AppliedCharge;
@@ -139,15 +140,20 @@ public class Ballast extends Routes {
   private JsonObject chargeWhenDue(CreateChargeParams charge, Supplier<JsonObject> first) {
     try {
       return first.get();
-    } catch (TooEarlyException e) {
+    } catch (TooEarlyException | SupersededException e) { // a later attempt can be early too
       if (!charge.getId().matches("\\p{XDigit}{8}-\\p{XDigit}{4}-7[-\\p{XDigit}]{21}")) {
         throw e;
       }
       long millis = Long.parseLong(charge.getId().replace("-", "").substring(0, 12), 16);
       if (getClock().getTime().toEpochMilli() < millis) {
-        throw e;
+        String detail = "The time in its id is ahead of the cluster's time.";
+        throw e instanceof TooEarlyException
+            ? e
+            : new NotDoneException(Json.problem("too_early", charge.getId(), detail), e);
       }
-      return send(charge.toBuilder().setRetryRefused(true).build());
+      var fields = charge.fields();
+      fields.put(Tries.RETRY_EARLY, true);
+      return transport.call(Operations.routeOf(charge), fields, JsonObject.class);
     }
   }
 

@@ -17,6 +17,9 @@ import java.util.Set;
 
 /** What the tries of one request have shown. It decides between refused, not done and unknown. */
 final class Tries {
+  /** This option makes a new attempt only if all earlier attempts were too early. */
+  static final String RETRY_EARLY = "retry_early";
+
   private static final Set<String> FINAL = Set.of("invalid", "conflict", "superseded", "too_old");
 
   final String id;
@@ -25,6 +28,7 @@ final class Tries {
   // Why the request must be sent again. It is null before the first try of an attempt.
   Exception failure;
   private final Route route;
+  private final boolean retryEarly;
   private boolean retryRefused;
   private boolean inDoubt;
   private JsonObject success;
@@ -34,6 +38,7 @@ final class Tries {
     this.route = route;
     this.id = id;
     this.fields = fields;
+    retryEarly = fields.remove(RETRY_EARLY) != null;
     retryRefused = Boolean.TRUE.equals(fields.remove("retry_refused"));
     request = route.request(fields, id, 1);
   }
@@ -86,13 +91,14 @@ final class Tries {
             && (code.equals("too_old") && attempt == 1
                 || code.equals("too_early") && answer.replayed()
                 || code.equals("superseded"));
-    if (!retryRefused || !(isAboutTime || answer.replayed() && !FINAL.contains(code))) {
+    boolean canChange = isAboutTime || answer.replayed() && !FINAL.contains(code);
+    if (!(retryRefused && canChange || retryEarly && isAboutTime)) {
       error = exceptionOf(answer);
       return;
     }
     // With "next" in place of the number, a late copy would make yet another attempt.
     request = route.request(fields, id, attempt + 1);
-    retryRefused = isAboutTime;
+    retryRefused &= isAboutTime;
     inDoubt = false;
     failure = null;
   }
