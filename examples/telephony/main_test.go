@@ -74,6 +74,19 @@ func TestACustomerPaysForWhatTheCarrierGot(t *testing.T) {
 	if got := ask("POST", "/undelivered/3", 0, outcome{http.StatusOK, 0, 9_95}); got != "1\n" {
 		t.Errorf("4 of 5 cents went back to an expired grant, but the answer is %q", got)
 	}
+
+	for _, job := range []string{"sms:part", "sms:none"} {
+		_, err = money.Charge(t.Context(), "acme", 20_00, client.WithHold(job))
+		must(t, err)
+	}
+	ask("POST", "/undelivered/none", 0, outcome{http.StatusConflict, 0, -5_00})
+	ask("POST", "/undelivered/part", 0, outcome{http.StatusOK, 0, 9_95})
+	running, err := money.OpenHold(t.Context(), "acme", perSMS, client.ID("sms:running"))
+	must(t, err)
+	service.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), "POST", "/undelivered/running", http.NoBody))
+	_, err = running.Charge(t.Context(), perSMS)
+	must(t, err)
+	ask("POST", "/undelivered/running", 0, outcome{http.StatusOK, 0, 9_95})
 }
 
 func TestItHasUnder100Lines(t *testing.T) {
