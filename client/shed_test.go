@@ -282,3 +282,13 @@ func TestRareImpatientCallersMakeADoorShedNoBurst(t *testing.T) {
 		}
 	})
 }
+
+func TestQuickSheddingBeginsNoEarlyOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := (&modelLeader{sheds: true}).connect(t, func(c *config) { c.charges.billLater = func(string) int64 { return 100 } })
+		began := time.Now()
+		if _, err := c.Debit(t.Context(), "alice", 1); err == nil || time.Since(began) < outagePatience {
+			t.Errorf("the call ended after %v: %v", time.Since(began), err)
+		}
+	})
+}

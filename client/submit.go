@@ -124,11 +124,10 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int, p pri
 		}
 		track.note(f)
 		alone = alone || faulty(f.code) || f.ofOthers()
-		if f.shed {
-			c.delayOutage(ctx, deadline)
-			return stalled.end(track)
-		}
-		if f.final() || f.delaysOthers(ctx) || c.over(ctx, deadline) || !sleep(ctx, c.closing, c.react(f, &way), deadline) {
+		if f.shed || f.final() || f.delaysOthers(ctx) || c.over(ctx, deadline) || !sleep(ctx, c.closing, c.react(f, &way), deadline) {
+			if f.isOverload() {
+				c.delayOutage(ctx, deadline)
+			}
 			return stalled.end(track)
 		}
 	}
