@@ -16,7 +16,8 @@ const (
 
 // Overload describes a member that keeps shedding work.
 type Overload struct {
-	Since time.Time
+	// Length is the time from the first work that was shed to the latest.
+	Length time.Duration
 	// Busiest has the hosts whose work was lately shed most often, the busiest first.
 	Busiest []string
 }
@@ -56,5 +57,5 @@ func (c *Counter) Overload() *Overload {
 	hosts := slices.SortedFunc(maps.Keys(c.shed.byHost), func(a, b string) int {
 		return cmp.Or(cmp.Compare(c.shed.byHost[b], c.shed.byHost[a]), cmp.Compare(a, b))
 	})
-	return &Overload{Since: c.shed.all.Since, Busiest: hosts[:min(len(hosts), maxBusiest)]}
+	return &Overload{Length: c.shed.all.last.Sub(c.shed.all.Since), Busiest: hosts[:min(len(hosts), maxBusiest)]}
 }

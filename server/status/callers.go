@@ -31,7 +31,7 @@ const maxCallersShown = 5
 func ofCallers(f CallerFacts, now time.Time) (found []conditions.Condition) {
 	if o := f.Overload; o != nil {
 		found = append(found, conditions.Overloaded.New("it is overloaded, and has been shedding calls or connections for %s; busiest hosts: %s",
-			time.Since(o.Since).Round(time.Second), strings.Join(o.Busiest, ", ")))
+			o.Length.Round(time.Second), strings.Join(o.Busiest, ", ")))
 	}
 	for _, s := range f.Failures {
 		ofOverload := s.Cause == callfailures.Overloaded || s.Cause == callfailures.Deadline && f.Overload != nil

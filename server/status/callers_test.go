@@ -40,7 +40,10 @@ func TestAnOverloadIsNamedWithItsBusiestHosts(t *testing.T) {
 		}
 		want(shed(60, rates), "b, d, c")
 		want(shed(50, map[string]int{"a": 20}), "a, b, d")
-		if found := shed(15, nil); found != nil {
+		if found := shed(5, nil); len(found) != 1 || !strings.Contains(found[0].What, "for 1m54s;") {
+			t.Errorf("the time after the last shed call must not count: %v", found)
+		}
+		if found := shed(10, nil); found != nil {
 			t.Errorf("after the overload: %v", found)
 		}
 	})
