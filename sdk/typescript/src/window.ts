@@ -8,6 +8,8 @@ const smallest = 512;
 const largest = 8000;
 /** The changes in flight should be answered within this time, or within twice the latency of an idle client. */
 const targetMs = 500;
+/** If even the smallest window takes longer, the disks may be slow. The window then grows until the latency doubles. */
+const slowMs = 1000;
 
 /** A request that has ended. */
 export interface Sample {
@@ -24,6 +26,8 @@ export class Window {
   size = smallest;
   #idleMs = 0;
   #lastMs = 0;
+  /** The lowest latency since the window was last at its smallest. */
+  #lowestMs = 0;
 
   /** How long a request should wait at least, so that a slow cluster does not get every request twice. */
   get leastWaitMs(): number {
@@ -33,7 +37,11 @@ export class Window {
   noteAnswer({ tookMs, waitMs, inFlight, wasFirst }: Sample): void {
     this.#lastMs = tookMs;
     this.#idleMs = wasFirst ? tookMs : Math.min(this.#idleMs, tookMs);
-    const allowedMs = Math.min(Math.max(targetMs, 2 * this.#idleMs), waitMs / 2);
+    this.#lowestMs = this.size === smallest && inFlight < 2 * smallest ? tookMs : Math.min(this.#lowestMs, tookMs);
+    const allowedMs =
+      this.#lowestMs > slowMs
+        ? 2 * Math.min(this.#lowestMs, waitMs, longestWaitMs / 3) // leastWaitMs gives the requests this time
+        : Math.min(Math.max(targetMs, 2 * this.#idleMs), waitMs / 2);
     const fitting = Math.floor(inFlight * Math.min(allowedMs / tookMs, 2));
     const size = tookMs < allowedMs ? Math.max(this.size, fitting) : Math.min(this.size, fitting);
     this.size = Math.min(Math.max(size, smallest), largest);
