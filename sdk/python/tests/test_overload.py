@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from types import SimpleNamespace
+from typing import Any
 
 import pytest
 
@@ -60,6 +61,26 @@ def test_finishing_overtakes_all_but_its_own_hold(sent: list[Sent]) -> None:
         sent[32].answer()
         await settle()
         assert sent[-1].paths == ["/v1/holds/job-0/void"]
+
+    asyncio.run(run())
+
+
+def test_a_group_keeps_its_place_between_holds_and_their_changes(sent: list[Sent]) -> None:
+    async def run() -> None:
+        client = AsyncBallast(URL)
+        hold = {"hold": {"account": "ann", "amount": "1"}}
+        group: list[Any] = [hold, hold, {"void_hold": {"hold": "first"}}, {"extend_hold": {"hold": "job"}}]
+        asyncio.gather(
+            client.create_hold("ann", "1", id="first"),
+            client.submit_group(group, id="job"),
+            client.void_hold("job"),
+            client.create_charge("ann", "1", hold="job/2"),
+            return_exceptions=True,
+        )
+        for paths in ["/v1/holds"], ["/v1/groups"], ["/v1/holds/job/void", "/v1/charges"]:
+            await settle()
+            assert [request.paths[0] for request in sent] == paths
+            sent.pop().answer()
 
     asyncio.run(run())
 

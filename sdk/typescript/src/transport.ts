@@ -4,7 +4,7 @@ import { checkId, checkPath, encodeBody, encodeQuery, type Fields, hasDotsAsId, 
 import { NotDoneError } from "./errors.js";
 import { watch } from "./feed.js";
 import type { Preview, WatchAnswer } from "./generated/types.js";
-import { HoldOrder } from "./hold-order.js";
+import { HoldOrder, type Holds, holdsOfGroup } from "./hold-order.js";
 import { type Answer, type Members, problemOf, type Reply, type Request } from "./members.js";
 import { Call, isRememberedRefusal, shedError, type Try } from "./retry.js";
 import { sleep } from "./runtime.js";
@@ -96,8 +96,8 @@ export class Transport {
     const call = new Call(this.#members, this.#timeoutMs, { id, job: path === "/v1/charges" ? jobOption(id, fields) : undefined });
     if (kind === undefined) return this.#around(about, () => this.#send(call, request));
     const send = () => this.#sendBatched<T>(call, request, kind, early ? "early" : retry_refused, signal);
-    if (kind === "createHold") return this.#around(about, () => this.#holds.create(id, send(), signal));
-    return this.#around(about, finishing.includes(kind) ? () => this.#holds.after(holdOf(path, fields), send) : send);
+    const holds = holdsOf(kind, id, path, fields);
+    return this.#around(about, holds ? () => this.#holds.run(holds, send, signal) : send);
   }
 
   /** Asks what a change would do. Like a read, it never has an unknown outcome. */
@@ -173,6 +173,12 @@ export class Transport {
 }
 
 type Send = (request: Request, thisTry: Try) => Promise<Reply>;
+
+function holdsOf(kind: string, id: string, path: string, fields: Fields): Holds | undefined {
+  if (kind === "submitGroup") return holdsOfGroup(id, fields);
+  if (kind === "createHold") return { created: [id], changed: [] };
+  return finishing.includes(kind) ? { created: [], changed: [holdOf(path, fields)] } : undefined;
+}
 
 /** Returns the hold that a charge names in its body, or another change in its path, /v1/holds/{hold}/... */
 function holdOf(path: string, { hold }: Fields): string {

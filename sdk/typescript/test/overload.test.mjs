@@ -62,6 +62,37 @@ for (const latencyMs of [100, 1000]) {
   });
 }
 
+test("a burst is served whole although slow disks take 3 seconds", async (t) => {
+  const { client, answerAfter } = connect(t);
+  let served = 0;
+  times(12_000, () => client.debit("ann", "1").then(() => served++));
+  for (let i = 0; i < 6; i++) await answerAfter(3000);
+  assert.equal(served, 12_000);
+});
+
+test("a slow cluster gets no more changes once its latency has doubled", async (t) => {
+  const { client, sent, pass, answerAfter } = connect(t);
+  times(9000, () => client.debit("ann", "1"));
+  await pass();
+  for (let i = 0; i < 4; i++) {
+    await answerAfter(5 * sum(sizes(sent)));
+    assert.ok(sum(sizes(sent)) <= 1024, String(sizes(sent)));
+  }
+});
+
+test("a group stays behind the holds that it changes, and ahead of changes to its own holds", async (t) => {
+  const { client, sent, pass, answerAfter } = connect(t);
+  const hold = { hold: { account: "ann", amount: "1" } };
+  void client.createHold("ann", "1", { id: "first" });
+  void client.submitGroup([hold, hold, { void_hold: { hold: "first" } }, { extend_hold: { hold: "job" } }], { id: "job" });
+  void [client.voidHold("job"), client.createCharge("ann", "1", { hold: "job/2" })];
+  await pass();
+  for (const paths of [["/v1/holds"], ["/v1/groups"], ["/v1/holds/job/void", "/v1/charges"]]) {
+    assert.deepEqual(sent.map(({ items }) => items[0].path), paths);
+    await answerAfter(1);
+  }
+});
+
 test("a group counts as its operations", async (t) => {
   const { client, sent, pass } = connect(t);
   times(100, () => client.submitGroup(Array(10).fill({ debit: { account: "alice", amount: "1.00" } })));

@@ -124,10 +124,9 @@ class Session:
             # Only its own answer names the leased top-ups, so a lease is not resent early.
             request.resends = MAX_RESENDS
         send = self._batcher.send if route.batched else self._send_singly
-        if route.batched and isinstance(hold, str):
-            await self._holds.wait_for(hold)
-        attempt = self._attempt(request, send, retry_refused, retry_early)
-        reply = await (self._holds.create(id, attempt) if id and route.name == "create_hold" else attempt)
+        reply = await self._holds.run(
+            route, id, fields, lambda: self._attempt(request, send, retry_refused, retry_early)
+        )
         if route.previews and reply.body.get("code") == "no_such_path":
             raise NotDoneError(reply.body | NO_PREVIEWS, id)
         if reply.status != 200 and route.name == "create_charge":

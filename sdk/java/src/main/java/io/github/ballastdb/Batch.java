@@ -3,11 +3,14 @@ package io.github.ballastdb;
 import io.github.ballastdb.exception.BallastException;
 import io.github.ballastdb.model.Applied;
 import io.github.ballastdb.param.CreateChargeParams;
+import io.github.ballastdb.param.CreateHoldParams;
 import io.github.ballastdb.param.Operation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
 
 /** Sends a list of independent changes in parts. */
 record Batch(Ballast ballast, long deadline) {
@@ -19,6 +22,35 @@ record Batch(Ballast ballast, long deadline) {
 
   List<Outcome> run(List<Operation> given) {
     List<Operation> changes = given.stream().map(Batch::withId).toList();
+    List<String> created =
+        changes.stream()
+            .map(Batch::paramsOf)
+            .filter(CreateHoldParams.class::isInstance)
+            .map(params -> params.<String>get("id"))
+            .toList();
+    // Changes to holds that are being created go last, when no other call waits for this list.
+    HoldOrder holds = ballast.transport.members().holds();
+    var creations = new ArrayList<CountDownLatch>();
+    var deferred = new ArrayList<Operation>();
+    Supplier<List<Outcome>> sendReady =
+        () -> {
+          var ready = new ArrayList<Operation>();
+          for (Operation change : changes) {
+            CountDownLatch creation = holds.creationOf(paramsOf(change).get("hold"));
+            creations.add(creation);
+            (creation == null ? ready : deferred).add(change);
+          }
+          return sendAll(ready);
+        };
+    var first = holds.create(created, sendReady).iterator();
+    HoldOrder.await(creations, deadline); // after the deadline or an interrupt, nothing is sent
+    var last = send(deferred).iterator();
+    var outcomes = new ArrayList<Outcome>(changes.size());
+    creations.forEach(creation -> outcomes.add((creation == null ? first : last).next()));
+    return outcomes;
+  }
+
+  private List<Outcome> sendAll(List<Operation> changes) {
     return changes.size() < 4 * MAX_CHANGES ? send(changes) : sendHalves(changes);
   }
 

@@ -30,10 +30,7 @@ record Call(Members members, Route route, long deadline, long timeout) {
 
   /** Returns the try that has succeeded, or else throws. */
   Exchange run(Tries only) {
-    Exchange last =
-        route.name().equals("createHold")
-            ? members.holds().create(only.id, () -> settle(List.of(only)))
-            : settle(List.of(only));
+    Exchange last = members.holds().run(route, only, deadline, () -> settle(List.of(only)));
     only.result();
     return last;
   }
@@ -41,10 +38,6 @@ record Call(Members members, Route route, long deadline, long timeout) {
   /** Sends requests together, and repeats those without an answer. It returns the last try. */
   Exchange settle(List<Tries> all) {
     var open = new ArrayList<>(all);
-    open.removeIf(
-        one ->
-            one.fields.get("hold") instanceof String hold
-                && !members.holds().awaitCreation(hold, deadline));
     long wait = REPORTS.contains(route.name()) ? timeout : min(timeout / 4, FIRST_WAIT_MS);
     // Only its own answer names the leased top-ups, so a lease is not resent early.
     int resends = route.name().equals("leaseTopUps") ? Watchdog.MOST_RESENDS : 0;

@@ -12,6 +12,9 @@ import com.google.gson.JsonObject;
 import com.sun.net.httpserver.HttpServer;
 import io.github.ballastdb.exception.UnavailableException;
 import io.github.ballastdb.param.CreateHoldParams;
+import io.github.ballastdb.param.Operation;
+import io.github.ballastdb.param.SubmitGroupParams;
+import io.github.ballastdb.param.VoidHoldParams;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -64,9 +67,11 @@ class OverloadTest {
     server.stop(0);
   }
 
-  /** Takes both slots, and starts a call that waits for one. */
+  /** Takes all slots, and starts a call that waits for one. */
   private static Future<?> enqueue(Slots slots, Callable<?> call) {
-    assertTrue(slots.tryAcquire() && slots.tryAcquire());
+    for (int taken = 1; slots.tryAcquire(); taken++) {
+      assertTrue(taken <= 2);
+    }
     Future<?> waiting = Threads.POOL.submit(call);
     while (!slots.hasBacklog()) {
       assertTrue(Threads.sleep(1));
@@ -87,6 +92,34 @@ class OverloadTest {
     members.requests().release(false);
     ballast.voidHold("new");
     waiting.get();
+  }
+
+  private void assertVoidWaits(Slots slots, String hold, Callable<?> creation) throws Exception {
+    final Future<?> waiting = enqueue(slots, creation);
+    Ballast hurried = ballast.withTimeout(Duration.ofMillis(200));
+    assertThrows(UnavailableException.class, () -> hurried.voidHold(hold));
+    assertEquals(List.of(), changes);
+    slots.release(false);
+    waiting.get();
+  }
+
+  @Test
+  void holdOfGroupIsNotOvertaken() throws Exception {
+    var hold = Operation.hold(CreateHoldParams.builder("ann", ONE).build());
+    var end = Operation.voidHold(VoidHoldParams.builder("job").build());
+    var group = SubmitGroupParams.builder(List.of(hold, hold, end)).setId("job").build();
+    assertVoidWaits(members.requests(), "job/2", () -> ballast.submitGroup(group));
+  }
+
+  @Test
+  void holdOfListIsNotOvertaken() throws Exception {
+    var hold = Operation.hold(CreateHoldParams.builder("ann", ONE).setId("job").build());
+    var end = Operation.voidHold(VoidHoldParams.builder("job").setId("end").build());
+    var outcomes = new CopyOnWriteArrayList<Outcome>();
+    assertVoidWaits(
+        members.lists(), "job", () -> outcomes.addAll(ballast.submitBatch(List.of(end, hold))));
+    assertEquals(List.of(false, true), changes.stream().map(c -> c.contains("/void")).toList());
+    assertEquals(List.of(end, hold), outcomes.stream().map(Outcome::change).toList());
   }
 
   @Test
