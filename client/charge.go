@@ -87,6 +87,11 @@ func (c *Client) Charge(ctx context.Context, account string, cost int64, options
 // RepeatCharge sends the Request of a loss that had no answer, from any Go program. The job is
 // booked once, however often you repeat it. The result and the errors are those of Client.Charge.
 func (c *Client) RepeatCharge(ctx context.Context, request string) (Charge, error) {
+	if request == "" {
+		return Charge{}, invalidf("request", "only a pending loss has a Request to repeat. "+
+			"If the charge was refused and the job is still unpaid, remove the cause, "+
+			"and submit NewCharge with the loss's hold or id and WithRetryRefused. See docs/reference/charges.md#refused-charges")
+	}
 	record, err := parseCharge([]byte(request))
 	if err != nil {
 		return Charge{}, invalidf("request", "expected the Request of a pending Charge: %v", err)

@@ -143,3 +143,14 @@ func wantAnswer(t *testing.T, c *client.Client, op *ballastv1.Operation, want st
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestRepeatingARefusedLossSaysWhatToDo(t *testing.T) {
+	m := memberWithMoney(t)
+	c := connectWithClock(t, m, func() time.Time { return m.Now })
+	loss, err := c.Charge(t.Context(), "nobody", 7)
+	wantErr(t, err, nil)
+	_, err = c.RepeatCharge(t.Context(), loss.Request)
+	if !errors.Is(err, client.ErrInvalid) || !strings.Contains(err.Error(), "WithRetryRefused") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -246,3 +246,9 @@ def test_a_refund_ends_when_its_charge_cannot_arrive(
     assert {(refund.pending, refund.uncharged, type(refund.error)) for refund in lost} == {
         (False, Decimal(0), ballast.UnknownEntryError)
     }
+
+
+def test_repeating_a_refused_loss_says_what_to_do(client: Ballast) -> None:
+    loss = client.charge("nobody", "1.00")
+    with pytest.raises(ValueError, match="retry_refused=True"):
+        client.repeat_charge(loss.request)

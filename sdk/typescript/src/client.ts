@@ -88,6 +88,12 @@ export class Ballast extends Routes {
 
   /** Sends the `request` of a loss that had no answer, as `charge` would. The job is booked only once. */
   async repeatCharge(request: string): Promise<Charge> {
+    if (!request) {
+      throw new TypeError(
+        "Only a pending loss has a request to repeat. If the charge was refused and the job is still unpaid, remove the cause, " +
+          "and call createCharge with the loss's hold or id and retry_refused: true. See docs/reference/charges.md#refused-charges.",
+      );
+    }
     let bill: Bill;
     try {
       bill = readBill(request);

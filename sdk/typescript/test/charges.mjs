@@ -193,3 +193,9 @@ test("the warning says how much was charged", async (t) => {
   await ballast.charge(await funded(), "104.00");
   assert.equal(count("(100.00 of 104.00 was charged)"), 1);
 });
+
+test("repeating a refused loss says what to do", async (t) => {
+  warnings(t);
+  const loss = await ballast.charge("nobody", "1.00");
+  await assert.rejects(ballast.repeatCharge(loss.request), /retry_refused: true/);
+});

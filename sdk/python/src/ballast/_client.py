@@ -116,6 +116,12 @@ def _bill(account: str, cost: Amount, options: ChargeOptions) -> Bill:
 
 
 def _repeat(request: str) -> Bill:
+    if not request:
+        raise ValueError(
+            "Only a pending loss has a request to repeat. If the charge was refused and the job is still unpaid, "
+            "remove the cause, and call create_charge with the loss's hold or id and retry_refused=True. "
+            "See docs/reference/charges.md#refused-charges."
+        )
     try:
         return read_bill(request)
     except (ValueError, TypeError) as error:
