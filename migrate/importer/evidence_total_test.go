@@ -40,6 +40,11 @@ func TestTotalIsCheckedAndNeverBooked(t *testing.T) {
 		"of two columns":       {"id,account,in,out\n1,a,50,\n2,a,,5\nTotal,,50,?\n", twoColumns, "5", "a 4500"},
 		"a subtotal":           {listedRows + "Subtotal EU,30\nc,5\nSubtotal US,?\nTotal,35\n", asList, "5", "a 1000, b 2000, c 500"},
 		"Excel's subtotals":    {listedRows + "EU Total,30\nc,5\nUS Total,5\nGrand Total,?\n", asList, "35", "a 1000, b 2000, c 500"},
+		"Excel's first group":  {listedRows + "EU Total,?\nc,5\nUS Total,5\nGrand Total,35\n", asList, "30", "a 1000, b 2000, c 500"},
+		"no grand total":       {listedRows + "EU Total,30\nc,5\nUS Total,?\n", asList, "5", "a 1000, b 2000, c 500"},
+		"beside the accounts": {
+			"region,account,amount\nEU,a,10\nEU,b,20\nEU Total,,?\nUS,c,5\n,Subtotal US,5\n", asList, "30", "a 1000, b 2000, c 500",
+		},
 		"nested subtotals": {
 			listedRows + "Total,30\nc,5\nSubtotal,5\nd,1\nSubtotal,1\nTotal,6\nGrand total,?\n", asList, "36", "a 1000, b 2000, c 500, d 100",
 		},
@@ -123,6 +128,27 @@ func TestRowThatMayBeATotalOrAMovement(t *testing.T) {
 		"no id":                 {datedRows + "2026-10-31,Total for October,20\n", statement, "That line is not imported"},
 		"below a bad row":       {damaged, with(statement, skipping), "--leave-out 'text=Total'"},
 		"left out as suggested": {damaged, with(statement, skipping, leavingOut("text", "Total")), "a 4500"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, _, err := balances(t, c.content, "EUR", 2, c.flags)
+			checkOutcome(t, got, err, c.want)
+		})
+	}
+}
+
+func TestWrongSubtotalOrCustomer(t *testing.T) {
+	const rounded = listedRows + "EU Total,30.01\nc,5\nUS Total,5\nGrand Total,35.01\n"
+	accepting := with(asList, func(o *Options) { o.Accept = []string{aboutBalance} })
+	for name, c := range map[string]struct {
+		content string
+		flags   func(*Options)
+		want    string
+	}{
+		"a cent off":            {rounded, asList, `"EU Total", has a total of 30.01`},
+		"a cent off, accepted":  {rounded, accepting, "a 1000, b 2000, c 500"},
+		"customers":             {listedRows + "A Total,7\nB Total,8\n", asList, "A Total 700, B Total 800, a 1000, b 2000"},
+		"above a correct total": {listedRows + "A Total,30.01\nTotal,60.01\n", asList, "A Total 3001, a 1000, b 2000"},
+		"above a wrong total":   {listedRows + "A Total,7\nTotal,99\n", accepting, "A Total 700, a 1000, b 2000"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, _, err := balances(t, c.content, "EUR", 2, c.flags)

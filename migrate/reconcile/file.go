@@ -91,6 +91,9 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 				if failed := in.CheckCells(line, account, balance); failed != nil && !cells.SumLabel(row.Account) {
 					row.Problem = failed.Error()
 				}
+				if w := totals.Wrong; w != nil && w.Line == line.Line && row.Account == "" {
+					row.Problem = fmt.Sprintf("%.80q has a total of %s, but the rows add up to %s", w.Label, w.Stated, w.Sum)
+				}
 				if row.Empty && (row.Account == "" || cells.SumLabel(row.Account)) {
 					continue
 				}

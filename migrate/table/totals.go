@@ -3,6 +3,7 @@ package table
 import (
 	"cmp"
 	"context"
+	"math"
 	"math/big"
 	"slices"
 	"strings"
@@ -50,16 +51,26 @@ type WrongTotal struct {
 //
 // A row such as "Total Fitness" may have the sum of the rows above by chance. But a subtotal never
 // comes alone, so such a row counts as a subtotal only if other totals confirm that reading.
+// Likewise, a "Europe Total" with another amount is a wrong subtotal only if the sums confirm that.
 func (t *Table) FindTotals(ctx context.Context, s TotalSearch) (Totals, error) {
-	found, err := t.scanTotals(ctx, s, true)
-	if err != nil || found.Unsure == 0 || found.Wrong == nil && len(found.Lines) > 1 {
-		return found, err
+	found, err := t.scanTotals(ctx, s, true, nil)
+	if err != nil {
+		return Totals{}, err
 	}
-	other, err := t.scanTotals(ctx, s, false)
+	if len(found.doubtful) > 0 {
+		pivot, err := t.scanTotals(ctx, s, true, found.doubtful)
+		if err != nil || pivot.confirmed && len(pivot.Lines) > 1 {
+			return pivot.Totals, err
+		}
+	}
+	if found.Unsure == 0 || found.Wrong == nil && len(found.Lines) > 1 {
+		return found.Totals, nil
+	}
+	other, err := t.scanTotals(ctx, s, false, nil)
 	if found.Wrong != nil && other.Wrong != nil {
-		return found, err
+		return found.Totals, err
 	}
-	return other, err
+	return other.Totals, err
 }
 
 // sums are the sums of some rows: of both columns as they are written, of credits and of debits.
@@ -114,15 +125,21 @@ type totalScan struct {
 	closed         []*sums // of the earlier groups
 	above, first   *summedRow
 	dataLabel      cells.TotalLabel // the clearest in a row of data
+
+	doubtful  []int // lines of data with an account such as "Europe Total" that no correct total includes
+	assumed   []int // lines that are read as subtotals, in ascending order
+	confirmed bool  // a row such as "Europe Total", or the last total, is near its sum
+	lastTotal int   // a line
 }
 
-func (t *Table) scanTotals(ctx context.Context, search TotalSearch, namedSubtotals bool) (Totals, error) {
+func (t *Table) scanTotals(ctx context.Context, search TotalSearch, namedSubtotals bool, assumed []int) (*totalScan, error) {
 	s := &totalScan{TotalSearch: search, Totals: Totals{Lines: map[int]bool{}}, namedSubtotals: namedSubtotals, all: &sums{}, group: &sums{}}
+	s.assumed = assumed
 	var pending *summedRow // until it is known whether another amount follows
 	next := t.headerLine + 1
 	for line, err := range t.Rows(ctx) {
 		if err != nil {
-			return Totals{}, err
+			return s, err
 		}
 		row := s.read(t, line)
 		row.gap = line.Line - next
@@ -142,7 +159,7 @@ func (t *Table) scanTotals(ctx context.Context, search TotalSearch, namedSubtota
 		s.see(pending, true)
 		s.judgeFirst()
 	}
-	return s.Totals, nil
+	return s, nil
 }
 
 func (s *totalScan) read(t *Table, line Row) *summedRow {
@@ -198,6 +215,21 @@ func (s *totalScan) mayBeInvoice(r *summedRow) bool {
 		return false
 	}
 	return len(s.closed) == 0 && s.hasID(r) && (r.fills(s.Account) || s.Account < 0 && r.fills(s.Time))
+}
+
+// mayBeSubtotal reports whether a row has a label such as "Europe Total" in place of an account.
+func (s *totalScan) mayBeSubtotal(r *summedRow) bool {
+	if r.label != cells.TotalInName || s.above == nil || s.Account < 0 || s.hasID(r) {
+		return false
+	}
+	words := cells.Words(r.cell(r.column))
+	return words[len(words)-1] == "total" && (r.column == s.Account || s.isAnonymous(r))
+}
+
+// isNearSum reports whether the rounding of several rows explains how a total differs from their sum.
+func (s *totalScan) isNearSum(r *summedRow, of *sums) bool {
+	difference, _ := new(big.Rat).Sub(r.net(), of.net()).Float64()
+	return of.rows > 1 && r.net().Sign() != 0 && math.Abs(difference)*math.Pow10(int(s.Places)) < float64(of.rows+1)/2
 }
 
 // cannotBeData reports whether a row is a total, whatever its amount is.
@@ -258,10 +290,11 @@ func (r *summedRow) hasColumnsOf(of *sums) bool {
 // see takes the next row that has an amount.
 func (s *totalScan) see(r *summedRow, last bool) {
 	s.first = cmp.Or(s.first, r)
+	_, isAssumed := slices.BinarySearch(s.assumed, r.line)
 	switch {
-	case s.cannotBeData(r, last):
+	case isAssumed, s.mayBeSubtotal(r) && s.isAnonymous(r), s.cannotBeData(r, last):
 		if s.above != nil && s.Wrong == nil && !s.closesGroups(r) {
-			s.noteWrong(r, last)
+			s.noteWrong(r, last && !s.mayBeSubtotal(r))
 		}
 	case s.above == nil || !s.repeatsSum(r, last):
 		if last && r.hasColumnsOf(s.all) {
@@ -269,6 +302,9 @@ func (s *totalScan) see(r *summedRow, last bool) {
 		}
 		if r.label == cells.ClearlyTotal {
 			s.Labelled = cmp.Or(s.Labelled, r.line)
+		}
+		if s.mayBeSubtotal(r) && !s.IsAccount(r.cell(s.Account)) {
+			s.doubtful = append(s.doubtful, r.line)
 		}
 		s.all.add(&r.sums)
 		s.group.add(&r.sums)
@@ -278,7 +314,11 @@ func (s *totalScan) see(r *summedRow, last bool) {
 	if s.mayBeInvoice(r) {
 		s.Unsure = cmp.Or(s.Unsure, r.line)
 	}
-	s.Lines[r.line] = true
+	if i, _ := slices.BinarySearch(s.doubtful, s.lastTotal); i < len(s.doubtful) && s.closesGroups(r) {
+		s.doubtful = s.doubtful[:i]
+	}
+	s.confirmed = s.confirmed || s.mayBeSubtotal(r) && s.isNearSum(r, s.group) || last && s.isNearSum(r, s.all)
+	s.Lines[r.line], s.lastTotal = true, r.line
 	s.closed = append(s.closed, s.group)
 	s.group = &sums{}
 }
