@@ -316,10 +316,15 @@ func (s *duplicateSearch) refuseOtherUnit() error {
 		allWhole = allWhole && units%factor == 0
 		return units / factor
 	}
-	var found, undated lines
+	var found, undated, byAmount lines
 	err := s.pair(s.plan, s.values, valuesKey, found.add)
 	for _, tag := range slices.Sorted(maps.Keys(s.amounts)) {
-		err = errors.Join(err, s.pair(s.plan, s.amounts[tag], amountKey, found.add))
+		err = errors.Join(err, s.pair(s.plan, s.amounts[tag], amountKey, byAmount.add))
+	}
+	if skips || 2*int64(byAmount.count()) > s.plan.summary.Rows { // a few amounts may match by chance
+		for line := range byAmount.all() {
+			found.add(line)
+		}
 	}
 	if skips && err == nil {
 		undated, _, err = s.pairUntimed()

@@ -92,3 +92,11 @@ func TestAnotherUnitBooksNoSkippedDuplicate(t *testing.T) {
 		})
 	}
 }
+
+func TestHundredfoldAmountIsNotAnotherUnit(t *testing.T) {
+	runSteps(t, newFakeStore(), untimed, []step{
+		{content: "date,text,amount\n2026-10-01,x,5\n", want: 500},
+		{content: "date,note,amount\n2026-10-01,x,500\n", want: 500, says: "another unit"},
+		{content: "date,note,amount\n2026-11-01,y,500\n2026-11-02,z,30\n", want: 53500},
+	})
+}
