@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -75,8 +76,14 @@ func InWords(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		text = strings.ReplaceAll(text, context.DeadlineExceeded.Error(), "no answer in time")
 	}
+	if errors.Is(err, context.Canceled) {
+		text = cancellation.ReplaceAllString(text, "the command was canceled")
+	}
 	return text
 }
+
+// cancellation matches the error of a canceled call, which the call's last try may repeat.
+var cancellation = regexp.MustCompile(`context canceled(: \S+: context canceled)?`)
 
 // statusInWords returns what a member answered, or what prevented the call. It omits the code's
 // name if the message is clear enough.
