@@ -21,6 +21,8 @@ const (
 	secondVersion = "9.0.0~lab2"
 	// The release that TestApplyUpgrade starts from: the last one with a lower cluster version.
 	releasedVersion, releasedCommit = "0.9.0", "3d9d08ca"
+	// The release that TestBalancerAndUpgrade starts from.
+	previousVersion, previousCommit = "0.10.0", "c8dd5b57"
 	secondTags                      = "nextversion"
 )
 
@@ -63,22 +65,25 @@ func prepare(ctx context.Context, run string) error {
 			return fmt.Errorf("deploy/package.sh %s: %w\n%s", version, err, tail(string(out)))
 		}
 	}
-	if err := packRelease(run, dir); err != nil {
+	if err := packRelease(run, dir, "TestApplyUpgrade", releasedVersion, releasedCommit); err != nil {
+		return err
+	}
+	if err := packRelease(run, dir, "TestBalancerAndUpgrade", previousVersion, previousCommit); err != nil {
 		return err
 	}
 	return unpack(ctx, dir, run)
 }
 
-// packRelease builds the released package, if its test will run.
-func packRelease(run, dir string) error {
+// packRelease builds a released package, if its test will run.
+func packRelease(run, dir, test, version, commit string) error {
 	flag.Parse()
 	pattern, _, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
-	if runs, err := regexp.MatchString(pattern, "TestApplyUpgrade"); err != nil || !runs {
+	if runs, err := regexp.MatchString(pattern, test); err != nil || !runs {
 		return err
 	}
 	return sh(`cd %s; git clone --quiet --shared . %[2]s; ln -s "$PWD/.cache" %[2]s/; cd %[2]s; git checkout --quiet %s
 PACKAGERS=deb DIST=%s deploy/package.sh %s %s`,
-		module, filepath.Join(run, "released"), releasedCommit, dir, releasedVersion, runtime.GOARCH)
+		module, filepath.Join(run, "released-"+version), commit, dir, version, runtime.GOARCH)
 }
 
 // unpack gives the workstation the programs of the first package.
