@@ -64,7 +64,8 @@ func (m *mover) writeBehindFence(ctx context.Context, writes []write) error {
 		return err
 	}
 	s.notes.Marker += markerSlack + 1
-	writes = append(writes, write{key: s.markerKey, text: strconv.FormatInt(s.notes.Marker, 10)})
+	mark := write{key: s.markerKey, text: strconv.FormatInt(s.notes.Marker, 10)}
+	writes = append(writes, mark, mark) // twice, for the same reason as in markerScript
 	err = m.writeAtOnce(ctx, writes)
 	if isCrossSlot(err) {
 		err = m.writeKeyByKey(ctx, writes)

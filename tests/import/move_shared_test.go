@@ -78,6 +78,21 @@ func TestMoveOfASharedRedisThatRestarts(t *testing.T) {
 			run(pay)
 			m.answers("GET balance:ann", "5900")
 		},
+		"while going back": func(m *move, run func(string), switchOver, _ string) {
+			run(switchOver)
+			m.says("debit ann 1.00", 0)
+			m.says("redis move back", 0)
+			m.primary.Restart(m.t)
+			if m.ask(m.primary, "GET balance:ann") != "5900" {
+				m.ends("append-only file")
+				run("acl SETUSER default resetkeys '~*' && save") // the advice
+				m.primary.Restart(m.t)
+				m.follow()
+			}
+			m.agrees()
+			m.answers("GET balance:ann", "5900")
+			m.has("ann", 5900)
+		},
 		"saved too early, before the switch": func(m *move, run func(string), _, _ string) {
 			run(restrictAndSave)
 			if m.losesPaymentInRestart() {
