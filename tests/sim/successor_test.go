@@ -55,3 +55,33 @@ func TestALeaderHandsOverBeforeItStops(t *testing.T) {
 		w.want(w.report().Counts[handedOver] == 1, "the leader has not handed over")
 	})
 }
+
+// The near voter still reports its progress, and lacks only a few entries.
+func TestAHandOverAvoidsANearVoterThatGetsNoEntries(t *testing.T) {
+	scene(t, shape{Members: 3, LogStore: "wal"}, func(w *world) {
+		near, far := w.followers()[0], w.followers()[1]
+		w.moveAway(far, 30*time.Millisecond)
+		time.Sleep(10 * time.Second) // until the leader has measured the distance
+		defer near.closePorts(memberPort)()
+		w.credit()
+		defer w.leader().down(terminate)()
+		w.want(w.report().Counts[handedOver] == 1, "the leader has not handed over")
+	})
+}
+
+// The batches take so long that the follower offers to take over.
+func TestANarrowLinkExcusesOnlyALeadersSlowness(t *testing.T) {
+	scene(t, three, func(w *world) {
+		leader, needed, other := w.leader(), w.followers()[0], w.followers()[1]
+		defer other.down(kill)()
+		defer w.network.impose(rule{from: ipsOf(w.hosts), to: []string{needed.ip}, rate: 64_000})()
+		w.keepsLeader(func() {
+			for range 2 {
+				w.fillLog(3, 1000)
+				time.Sleep(3 * time.Second)
+			}
+		})
+		defer leader.closePorts(clientPort)()
+		w.demandService(10 * time.Second)
+	})
+}
