@@ -90,7 +90,7 @@ func (b *bursts) active() bool {
 func (b *bursts) reset() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.size, b.written = 0, 0
+	b.size, b.written, b.limited = 0, 0, 0
 }
 
 // take returns how many of the wanted bytes may be written now. If they complete a burst, the

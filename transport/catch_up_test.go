@@ -207,3 +207,25 @@ func TestOnlyALastingLimitMakesALinkNarrow(t *testing.T) {
 		}
 	})
 }
+
+// The appends are too small for the bursts to reach wideBurst.
+func TestRestartedBurstsDoNotMakeAWideLinkNarrow(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		var b bursts
+		defer b.begin(func() (time.Duration, bool) { return time.Millisecond, false }, new(logGrowth))()
+		send := func(took time.Duration) {
+			b.take(defaultMaxAppendBytes, 0)
+			time.Sleep(took)
+			b.arrived()
+		}
+		send(time.Second)
+		for range narrowBursts {
+			b.reset()
+			send(time.Millisecond)
+			send(time.Millisecond)
+		}
+		if b.wasLimited() {
+			t.Error("one stall made a wide link narrow")
+		}
+	})
+}
