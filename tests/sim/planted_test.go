@@ -33,6 +33,9 @@ func TestPlantedBugsAreFound(t *testing.T) {
 				broken := playRepeatedly(t, *repeat, func() outcome { return playSeed(t, seed, bug.variable+"="+bug.name) }).Broken
 				if i := slices.IndexFunc(broken, func(b string) bool { return strings.HasPrefix(b, bug.evidence) }); i >= 0 {
 					t.Logf("seed %d finds it: %s", seed, broken[i])
+					if repeatable() {
+						t.Logf("to repeat it exactly: make simulate-planted BUG=%s SEED=%d ARGS=-light=%t", bug.name, seed, *light)
+					}
 					return
 				}
 			}
