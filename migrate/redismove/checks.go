@@ -177,7 +177,7 @@ func (m *mover) checkClients(ctx context.Context, l *checklist) error {
 	}
 	if m.bringsIDs() && !l.onlyScripts {
 		l.add(Warning, "a program that claims ids without a script must stop claiming, and send each id with its change: KEY?id=%s. "+
-			"If only scripts write ids, switch with --claim-time 0", cmp.Or(strings.Join(m.IDs.Forms(), " or KEY?id="), "ID"))
+			"If only declared scripts write ids, switch with --claim-time 0", cmp.Or(strings.Join(m.IDs.Forms(), " or KEY?id="), "ID"))
 	}
 	return nil
 }
