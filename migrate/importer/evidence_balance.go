@@ -8,13 +8,11 @@ import (
 	"github.com/ballastdb/ballast/migrate/cells"
 )
 
-var (
-	// balanceLabels name a balance, if nothing else stands beside them but DateWords and digits.
-	balanceLabels = cells.SetOf(`balance, closing balance, ending balance, end balance, final balance, new balance, current balance,
-		account balance, statement balance, available balance, balance carried forward, carried forward, balance c f, closing bal,
-		saldo, endsaldo, schlusssaldo, abschlusssaldo, neuer saldo, kontostand, neuer kontostand, endbestand,
-		solde, solde final, nouveau solde, saldo final, saldo finale, eindsaldo, utgående saldo`)
-)
+// balanceLabels name a balance, if nothing else stands beside them but DateWords and digits.
+var balanceLabels = cells.SetOf(`balance, closing balance, ending balance, end balance, final balance, new balance, current balance,
+	account balance, statement balance, available balance, balance carried forward, carried forward, balance c f, closing bal,
+	saldo, endsaldo, schlusssaldo, abschlusssaldo, neuer saldo, kontostand, neuer kontostand, endbestand,
+	solde, solde final, nouveau solde, saldo final, saldo finale, eindsaldo, utgående saldo`)
 
 // balanceDetector finds a closing balance among the movements: as the last row, or as the first
 // row of a file that starts with the newest. A file in which every row is the balance of another
