@@ -46,7 +46,7 @@ groups:
         annotations:
           summary: >-
             {{ $labels.instance }} is overloaded, and a restart does not help; busiest hosts:
-            {{- range printf "sort(ballast_overload_host_rank{job=%q, instance=%q})" $labels.job $labels.instance | query }}
+            {{- range printf `sort(ballast_overload_host_rank{job="ballast", instance=%q})` $labels.instance | query }}
             {{ .Labels.caller_host }}{{ end }}
           runbook: docs/runbooks/overload.md#what-it-looks-like
       - alert: BallastRequestsRefused
