@@ -33,6 +33,8 @@ func eachLibrary(t *testing.T, r release, files []string, test func(t *testing.T
 			if replaced != nil && !r.hasCharges() {
 				expectCharges(t, root)
 				ignoreProbes(t, root)
+			}
+			if replaced != nil {
 				expectWriteOffs(t, root)
 			}
 			test(t, root, env)
