@@ -90,7 +90,8 @@ func (s *State) hasUnseenRival(op *format.Operation) bool {
 // SetRival makes an operation a repeat or a conflict if a rival has charged its job. entries has
 // the entry of each rival, or nil.
 func (s *State) SetRival(op *format.Operation, rivals []format.Rival, entries []*format.Entry) {
-	// A library books only one step. So several steps without a hold have ids that the caller chose.
+	// A library books only one step. So several steps without a hold have ids that the caller
+	// chose.
 	ignoreSteps := len(op.Hold) == 0 && countSteps(rivals, entries) > 1
 	for i, e := range entries {
 		if e == nil || ignoreSteps && !rivals[i].Charge {

@@ -13,7 +13,8 @@ import (
 
 const (
 	// stepsPerYield is how many steps each processor takes for new connections before all other
-	// goroutines have run. Handing a connection to its server is one step, and its handshake another.
+	// goroutines have run. Handing a connection to its server is one step, and its handshake
+	// another.
 	stepsPerYield = 8
 	// slowYield is the wait for a processor from which only one step follows.
 	slowYield = 50 * time.Millisecond

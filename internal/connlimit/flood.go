@@ -82,8 +82,8 @@ func (l *Listener) divertFloods(ctx context.Context) error {
 	}
 }
 
-// fillOnDemand accepts connections only as fast as the server asks for them. The kernel does not say
-// whose connections it drops, so the accepted ones are counted as a sample of the dropped ones.
+// fillOnDemand accepts connections only as fast as the server asks for them. The kernel does not
+// say whose connections it drops, so the accepted ones are counted as a sample of the dropped ones.
 func (l *Listener) fillOnDemand(ctx context.Context, from net.Listener, dropping *atomic.Bool) {
 	for {
 		c, err := l.receive(from)

@@ -60,7 +60,8 @@ func (r reusePort) backlog() (n int) {
 }
 
 // chooseSocket returns a classic BPF program whose result is 1 for packets from these hosts, and 0
-// for others. It compares an IPv4 address as it is, and an IPv6 address by a hash of its four words.
+// for others. It compares an IPv4 address as it is, and an IPv6 address by a hash of its four
+// words.
 func chooseSocket(hosts []string) []unix.SockFilter {
 	const (
 		ipHeader           = 1<<32 - 0x100000 // SKF_NET_OFF

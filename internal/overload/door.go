@@ -11,7 +11,8 @@ const (
 	minTimeout = 250 * time.Millisecond
 	// timeoutLifetime is how long a door remembers a caller's timeout.
 	timeoutLifetime = 30 * time.Second
-	// A timeout is learned from minDepartures. Every answersPerDeparture answers cancel one of them.
+	// A timeout is learned from minDepartures. Every answersPerDeparture answers cancel one of
+	// them.
 	minDepartures, answersPerDeparture = 8, 16
 )
 

@@ -226,7 +226,8 @@ func (s *totalScan) mayBeSubtotal(r *summedRow) bool {
 	return words[len(words)-1] == "total" && (r.column == s.Account || s.isAnonymous(r))
 }
 
-// isNearSum reports whether the rounding of several rows explains how a total differs from their sum.
+// isNearSum reports whether the rounding of several rows explains how a total differs from their
+// sum.
 func (s *totalScan) isNearSum(r *summedRow, of *sums) bool {
 	difference, _ := new(big.Rat).Sub(r.net(), of.net()).Float64()
 	return of.rows > 1 && r.net().Sign() != 0 && math.Abs(difference)*math.Pow10(int(s.Places)) < float64(of.rows+1)/2

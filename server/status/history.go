@@ -97,7 +97,8 @@ func (s *Progress) pollHolders(ctx context.Context) {
 	answers := make([]*ballastv1.StatusResponse, len(others))
 	var all sync.WaitGroup
 	for i, server := range others {
-		// On a narrow link, two statuses in a row could hold back the leader's heartbeat for too long.
+		// On a narrow link, two statuses in a row could hold back the leader's heartbeat for too
+		// long.
 		if f.Raft.State != raft.Leader && leader.GetId() == string(server.ID) {
 			answers[i] = leader
 			continue

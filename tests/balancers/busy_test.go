@@ -82,7 +82,8 @@ func TestBusyMembersAreNotRemoved(t *testing.T) {
 			awaitCount(t, "each member is checked twice", &f.handshakes, 6)
 		}
 		for range f.members {
-			// 429 would promise that nothing was done, and nginx cannot know that after it has tried a member.
+			// 429 would promise that nothing was done, and nginx cannot know that after it has
+			// tried a member.
 			if err := b.ready(t.Context()); err == nil || strings.HasPrefix(err.Error(), "429") {
 				t.Fatalf("a call whose handshake was dropped: %v", err)
 			}

@@ -76,7 +76,8 @@ func openBank(t *testing.T) *bank {
 	return k
 }
 
-// behind starts a balancer, and waits until it serves a program that trusts only the cluster's authority.
+// behind starts a balancer, and waits until it serves a program that trusts only the cluster's
+// authority.
 func (k *bank) behind(t *testing.T, kind string) *balancer {
 	b := start(t, kind, k.Members)
 	b.token = string(k.token)

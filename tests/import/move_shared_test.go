@@ -57,7 +57,8 @@ func TestMoveOfASharedRedis(t *testing.T) {
 }
 
 // Redis 7.0 replays the transactions and scripts in its append-only file with the rights of the
-// user default. The recipe avoids that loss, and the mover notices the loss if the recipe is not followed.
+// user default. The recipe avoids that loss, and the mover notices the loss if the recipe is not
+// followed.
 func TestMoveOfASharedRedisThatRestarts(t *testing.T) {
 	t.Parallel()
 	const pay = `redis-cli -e -u $servers EVAL "if redis.call('SET', KEYS[2], 1, 'NX') then redis.call('INCRBY', KEYS[1], 5000) end" ` +

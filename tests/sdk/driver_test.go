@@ -58,10 +58,10 @@ type call struct {
 	//     Uncharged and Error.
 	//   - retry: makes a new attempt of the charge ID with retry_refused.
 	//   - refund: queues a refund of the charge ID.
-	//   - loss, repeat: answers with the Request of the account's last loss, and with its hold, code
-	//     and day as the Message, and repeats such a Request. Java has neither call.
-	//   - stats: answers with the client's Queued charges, with the sum that was reported as
-	//     Uncharged for the account, and with the calls for the account that the hook has Traced.
+	//   - loss, repeat: answers with the Request of the account's last loss, and with its hold,
+	// code     and day as the Message, and repeats such a Request. Java has neither call.   -
+	// stats: answers with the client's Queued charges, with the sum that was reported as
+	// Uncharged for the account, and with the calls for the account that the hook has Traced.
 	Call      string `json:"call"`
 	Account   string `json:"account"`
 	Amount    string `json:"amount,omitempty"`

@@ -18,7 +18,8 @@ type Attempt struct {
 	// Connected means that the address accepted the connection. Err says what failed.
 	Connected bool
 	Err       string
-	// Unanswered means that the attempt timed out, or that the connection was closed without a reason.
+	// Unanswered means that the attempt timed out, or that the connection was closed without a
+	// reason.
 	Unanswered bool
 }
 
