@@ -64,7 +64,14 @@ func TestFirstMemberLosesTheEntriesThatAddedAnother(t *testing.T) {
 		_, err := operator.PromoteMember(t.Context(), &ballastv1.PromoteMemberRequest{Name: other.Name, AtOnce: true})
 		return err == nil
 	})
-	recorded(t, first, second)
+	// A leader hands over as it stops, and its successor then writes entries that may not commit.
+	eventually(t, "the second member leads", func() bool {
+		_, _ = operator.TransferLeadership(t.Context(), &ballastv1.TransferLeadershipRequest{}) // the next line checks the result
+		return recorded(t, first, second) == second
+	})
+	second.do(t, &ballastv1.Operation{
+		Kind: &ballastv1.Operation_CreateLedger{CreateLedger: &ballastv1.CreateLedger{Name: "usd", Asset: "USD", Scale: 2}},
+	})
 	// The second member is no majority, so its snapshot can cover only what it has applied by now.
 	eventually(t, "the second member has applied the whole log", func() bool {
 		return second.status(t).GetAppliedIndex() >= first.status(t).GetLog().GetLastIndex()
