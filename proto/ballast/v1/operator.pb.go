@@ -3514,7 +3514,7 @@ func (x *RaiseClusterVersionResponse) GetVersion() uint32 {
 // TransferLeadershipRequest names the next leader.
 type TransferLeadershipRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Name of a voter. Empty: the voter with the newest log.
+	// Name of a voter. Empty: the leader chooses a healthy voter.
 	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
