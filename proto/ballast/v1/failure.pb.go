@@ -108,6 +108,9 @@ const (
 	Reason_REASON_WORKERS_WAIT Reason = 12
 	// A read of the history ran out of time. Ask for less, or allow more time.
 	Reason_REASON_READ_TOO_LONG Reason = 13
+	// The call met a bug in the member, which has logged it and keeps running. Every member would
+	// fail in the same way, so a retry does not help.
+	Reason_REASON_PANIC Reason = 14
 )
 
 // Enum value maps for Reason.
@@ -124,6 +127,7 @@ var (
 		8:  "REASON_UNKNOWN_ACCOUNT",
 		12: "REASON_WORKERS_WAIT",
 		13: "REASON_READ_TOO_LONG",
+		14: "REASON_PANIC",
 	}
 	Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED":     0,
@@ -137,6 +141,7 @@ var (
 		"REASON_UNKNOWN_ACCOUNT": 8,
 		"REASON_WORKERS_WAIT":    12,
 		"REASON_READ_TOO_LONG":   13,
+		"REASON_PANIC":           14,
 	}
 )
 
@@ -336,7 +341,7 @@ const file_ballast_v1_failure_proto_rawDesc = "" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10OUTCOME_NOT_DONE\x10\x01\x12\x13\n" +
-	"\x0fOUTCOME_UNKNOWN\x10\x02*\x9a\x02\n" +
+	"\x0fOUTCOME_UNKNOWN\x10\x02*\xac\x02\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fREASON_DISK_LOW\x10\x01\x12\x18\n" +
@@ -348,7 +353,8 @@ const file_ballast_v1_failure_proto_rawDesc = "" +
 	"\x13REASON_UNKNOWN_CODE\x10\a\x12\x1a\n" +
 	"\x16REASON_UNKNOWN_ACCOUNT\x10\b\x12\x17\n" +
 	"\x13REASON_WORKERS_WAIT\x10\f\x12\x18\n" +
-	"\x14REASON_READ_TOO_LONG\x10\rB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x14REASON_READ_TOO_LONG\x10\r\x12\x10\n" +
+	"\fREASON_PANIC\x10\x0eB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_failure_proto_rawDescOnce sync.Once
