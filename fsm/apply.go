@@ -74,17 +74,20 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 }
 
 // apply applies one entry. If it fails, it has changed nothing that a reader can see.
-func (f *FSM) apply(log *raft.Log) (*Response, error) {
-	var p proposal.Proposal
-	var undecodable error
-	if log.Type == raft.LogCommand {
-		p, undecodable = f.decoder.Decode(log.Data)
-	}
+func (f *FSM) apply(log *raft.Log) (_ *Response, err error) {
+	p, undecodable := decode(&f.decoder, log)
 	if p.Kind == proposal.KindSettings {
 		defer f.notifyUpkeepWatchers() // runs after mu is released
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			err = f.state.fatalEntry(log.Index, p.Kind, recovered)
+			f.stopped = err
+			f.endProcess(err) // with the lock held, so that no reader sees the half-changed state
+		}
+	}()
 	if err := f.halted(); err != nil {
 		return nil, err
 	}
@@ -97,7 +100,6 @@ func (f *FSM) apply(log *raft.Log) (*Response, error) {
 	f.overtake(log.Index)
 	var r *Response
 	if log.Type == raft.LogCommand {
-		var err error
 		if r, err = f.command(log, &p); err != nil {
 			return nil, err
 		}

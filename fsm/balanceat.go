@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -43,8 +42,8 @@ func (f *FSM) BalanceAfter(ctx context.Context, account []byte, sequence uint64)
 		return PastBalance{}, err
 	}
 	w := f.openWalk(ctx, &st.Account)
-	b, err := w.balanceAfter(&st, sequence, true)
-	return b, errors.Join(err, w.close())
+	defer w.close()
+	return w.balanceAfter(&st, sequence, true)
 }
 
 // BalanceAt returns an account's balance at a log time in Unix nanoseconds, after all entries that
@@ -63,23 +62,25 @@ func (f *FSM) BalanceAt(ctx context.Context, account []byte, time int64) (PastBa
 	after := newest
 	if time < st.LogTime {
 		c, beginning := f.journal.Cursor(), f.journal.Beginning()
+		defer c.Close()
 		var first uint64
 		if time < beginning.Time {
 			err = &journal.ExpiredError{Beginning: beginning}
 		} else {
 			first, err = sequenceAt(ctx, c, time+1, beginning.Sequence, newest)
 		}
-		if err = errors.Join(err, c.Close()); err != nil {
+		if err != nil {
 			return PastBalance{}, fmt.Errorf("balance of account %q: %w", account, err)
 		}
 		after = first - 1
 	}
 	w := f.openWalk(ctx, &st.Account)
+	defer w.close()
 	b, err := w.balanceAfter(&st, after, time < st.LogTime)
 	if err == nil && st.mayBeLate {
 		err = w.addLate(&b, time)
 	}
-	return b, errors.Join(err, w.close())
+	return b, err
 }
 
 // balanceAfter reads the account's next entry, which also holds the balance before it. So it needs

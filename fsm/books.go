@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/panics"
 )
 
 // errAccountsClosed ends a read of accounts that were closed without a reason.
@@ -47,14 +48,16 @@ func PinWith[T any](
 ) (a *Accounts, pinned T, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	see(f.state.books, f.index) // first, so that a panic leaves no pin
+	defer panics.KeepFatal()
 	if a, err = f.pinAccounts(most, labels); err != nil {
 		return nil, pinned, err
 	}
-	see(f.state.books, f.index)
 	return a, more(f.state.books, a.pinned, f.mu.RLocker()), nil
 }
 
 func (f *FSM) pinAccounts(most uint64, labels bool) (*Accounts, error) {
+	defer panics.KeepFatal() // every change of a page looks at the pins
 	if err := f.halted(); err != nil {
 		return nil, err
 	}
@@ -104,6 +107,7 @@ func (a *Accounts) may() error {
 func (a *Accounts) Close(reason error) {
 	a.f.mu.Lock()
 	defer a.f.mu.Unlock()
+	defer panics.KeepFatal()
 	if a.ended != nil {
 		return
 	}

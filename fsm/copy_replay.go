@@ -9,6 +9,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/fsm/tokens"
 )
@@ -48,15 +49,22 @@ type Applied struct {
 const AllOperations = format.MaxBatch
 
 // Apply applies the next log entry to a verified copy, as a member does, but only its first so many
-// operations. The caller must not cut an atomic group.
-func (c *Copy) Apply(log *raft.Log, operations int) (Applied, error) {
+// operations. The caller must not cut an atomic group. After a *FatalEntryError, the copy has no
+// state, and only Point may be called.
+func (c *Copy) Apply(log *raft.Log, operations int) (_ Applied, err error) {
 	if log.Index != c.header.index+1 {
 		return Applied{}, fmt.Errorf("%w: index %d follows %d", ErrOrder, log.Index, c.header.index)
 	}
 	c.out.Results, c.out.Entries, c.out.Hashes = c.out.Results[:0], c.out.Entries[:0], c.out.Hashes[:0]
 	applied := Applied{Output: &c.out}
 	if log.Type == raft.LogCommand {
-		p, err := c.decoder.Decode(log.Data)
+		var p proposal.Proposal
+		defer func() {
+			if recovered := recover(); recovered != nil {
+				err, c.state = c.state.fatalEntry(log.Index, p.Kind, recovered), nil
+			}
+		}()
+		p, err = decode(&c.decoder, log)
 		if err == nil {
 			err = c.state.check(&p)
 		}

@@ -45,7 +45,7 @@ func openIndex(c *Config, dir string, j *journal.Journal, holdEnds bool) idIndex
 		name, keys = "holds", format.HoldEndKeys
 	}
 	return idIndex{index.Open(index.Config{
-		Dir: filepath.Join(dir, name), FS: c.FS, Journal: j, Keys: keys, RoomFor: c.RoomFor, Logger: c.Logger.Named(name),
+		Dir: filepath.Join(dir, name), FS: c.FS, Journal: j, Keys: keys, RoomFor: c.RoomFor, Logger: c.Logger.Named(name), Panics: c.Panics,
 	}), holdEnds}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -37,6 +38,8 @@ type Config struct {
 	// Fatal must end the process: the state machine met something that it must not continue past.
 	// If Fatal returns, nothing more is applied.
 	Fatal func(error)
+	// Panics records the panics of work on the indexes.
+	Panics *panics.Recorder
 	// Others searches on other members, if this member lacks a part of history. nil: there are no
 	// other members to ask.
 	Others SearchFunc
@@ -67,6 +70,7 @@ var (
 type FSM struct {
 	logger  hclog.Logger
 	fatal   func(error)
+	panics  *panics.Recorder
 	awaited func() bool
 	running atomic.Bool // raft has started
 	journal *journal.Journal
@@ -134,6 +138,7 @@ func Open(c Config) (*FSM, error) {
 	derived := derivedDir(&c)
 	f := &FSM{
 		logger: c.Logger, fatal: c.Fatal, awaited: c.Awaited, state: newState(), marks: make(chan *Mark, 1), now: time.Now, others: c.Others,
+		panics: c.Panics,
 	}
 	j, err := journal.Open(journal.Config{
 		Dir: filepath.Join(c.Dir, "journal"), Marks: filepath.Join(derived, "marks"), FS: c.FS, Format: entryFormat{},
@@ -171,6 +176,12 @@ func (f *FSM) stop(err error) {
 // die stops the state machine and the process.
 func (f *FSM) die(err error) {
 	f.stop(err)
+	f.endProcess(err)
+}
+
+// endProcess is die for a caller that has set stopped.
+func (f *FSM) endProcess(err error) {
+	f.applied.stop(err)
 	f.logger.Error("the state machine failed and is stopping the process", "error", err)
 	f.fatal(err)
 }

@@ -200,7 +200,15 @@ type SearchFunc func(ctx context.Context, ids [][]byte, through uint64, holdEnds
 
 // EntriesOf is a SearchFunc. It serves a member that lacks a part of history, and fails with
 // ErrMissing if this member lacks it too.
-func (f *FSM) EntriesOf(ctx context.Context, ids [][]byte, through uint64, holdEnds bool) ([][]byte, error) {
+func (f *FSM) EntriesOf(ctx context.Context, ids [][]byte, through uint64, holdEnds bool) (entries [][]byte, err error) {
+	err = f.panics.Do("a search of the history for another member", func() (err error) {
+		entries, err = f.entriesOf(ctx, ids, through, holdEnds)
+		return err
+	})
+	return entries, err
+}
+
+func (f *FSM) entriesOf(ctx context.Context, ids [][]byte, through uint64, holdEnds bool) ([][]byte, error) {
 	if err := f.hasStarted(); err != nil {
 		return nil, err
 	}

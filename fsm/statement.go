@@ -104,8 +104,8 @@ func (f *FSM) Entry(sequence uint64) (format.Entry, error) {
 		return format.Entry{}, fmt.Errorf("%w: sequence %d is outside the range 1 to %d", ErrUnknownEntry, sequence, newest)
 	}
 	c := f.journal.Cursor()
-	e, err := readEntry(c, sequence)
-	return e, errors.Join(err, c.Close())
+	defer c.Close()
+	return readEntry(c, sequence)
 }
 
 // NamedEntry returns the same as Entry, with the ids of its accounts.
@@ -134,10 +134,12 @@ func (f *FSM) Statement(ctx context.Context, q StatementQuery) (Statement, error
 		return Statement{}, err
 	}
 	c, w := f.journal.Cursor(), f.openWalk(ctx, &st.Account)
+	defer c.Close()
+	defer w.close()
 	if err = q.narrow(c, w, &st, newest); err == nil {
 		err = st.fill(w, q)
 	}
-	if err = errors.Join(err, c.Close(), w.close()); err != nil {
+	if err != nil {
 		return Statement{}, fmt.Errorf("statement of account %q: %w", q.Account, err)
 	}
 	f.name(st.Entries)

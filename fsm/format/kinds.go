@@ -46,6 +46,8 @@ const maxKinds = 64
 
 // kindInfo describes the form of one kind of operation. Its rules are in package ledger.
 type kindInfo struct {
+	// name is that of its field on the wire.
+	name string
 	// since is the cluster version from which the kind exists.
 	since uint32
 	// entry is the kind of entry that an operation of this kind usually makes.
@@ -65,138 +67,138 @@ type kindInfo struct {
 // kinds is the table of kinds. A number without a kind has the zero value.
 var kinds = [256]kindInfo{
 	KindCredit: {
-		since: Version1, entry: EntryCredit, validate: validateCredit,
+		name: "credit", since: Version1, entry: EntryCredit, validate: validateCredit,
 		fields: fieldCredit | fieldAmount | fieldOpeningBalance | fieldIfVersion,
 	},
 	KindDebit: {
-		since: Version1, entry: EntryDebit, validate: validateDebit,
+		name: "debit", since: Version1, entry: EntryDebit, validate: validateDebit,
 		fields: fieldDebit | fieldAmount | fieldOverrun | fieldOpeningBalance | fieldIfVersion,
 	},
 	KindTransfer: {
-		since: Version1, entry: EntryTransfer, validate: validateTransfer,
+		name: "transfer", since: Version1, entry: EntryTransfer, validate: validateTransfer,
 		fields: fieldDebit | fieldCredit | fieldAmount | fieldSpendGrants | fieldIfVersion,
 	},
 	KindUpTo: {
-		since: Version1, entry: EntryUpTo, validate: validateTransfer, resultHasAmount: true,
+		name: "transfer_up_to", since: Version1, entry: EntryUpTo, validate: validateTransfer, resultHasAmount: true,
 		fields: fieldDebit | fieldCredit | fieldAmount | fieldSpendGrants | fieldIfVersion,
 	},
 	KindBoundedCredit: {
-		since: Version2, entry: EntryCredit, validate: validateBounded, resultHasAmount: true,
+		name: "bounded_change", since: Version2, entry: EntryCredit, validate: validateBounded, resultHasAmount: true,
 		fields: fieldCredit | fieldAmount | fieldCeiling | fieldParts | fieldIfVersion,
 	},
 	KindBoundedDebit: {
-		since: Version2, entry: EntryDebit, validate: validateBounded, resultHasAmount: true,
+		name: "bounded_change", since: Version2, entry: EntryDebit, validate: validateBounded, resultHasAmount: true,
 		fields: fieldDebit | fieldAmount | fieldCeiling | fieldParts | fieldIfVersion,
 	},
 	KindReverse: {
-		since: Version1, entry: EntryReversal, validate: validateReverse, resultHasAmount: true,
+		name: "reverse", since: Version1, entry: EntryReversal, validate: validateReverse, resultHasAmount: true,
 		fields: fieldEntry | fieldAmount | fieldInParts | fieldIfVersion,
 	},
 	KindRefund: {
-		since: Version5, entry: EntryReversal, validate: validateRefund, resultHasAmount: true,
+		name: "refund", since: Version5, entry: EntryReversal, validate: validateRefund, resultHasAmount: true,
 		fields: fieldPayment | fieldEntry | fieldAmount | fieldIfVersion,
 	},
 	KindCreateLedger: {
-		since: Version1, entry: EntryLedgerCreated, validate: validateCreateLedger,
+		name: "create_ledger", since: Version1, entry: EntryLedgerCreated, validate: validateCreateLedger,
 		fields: fieldLedger | fieldAsset,
 		grows:  always, makes: "ledgers",
 	},
 	KindCreateAccount: {
-		since: Version1, entry: EntryAccountCreated, validate: validateCreateAccount,
+		name: "create_account", since: Version1, entry: EntryAccountCreated, validate: validateCreateAccount,
 		fields: fieldCredit | fieldLedger | fieldFloor | fieldCeiling | fieldDebtLimit | fieldParent | fieldLabels,
 		grows:  always, makes: "accounts",
 	},
 	KindSetLimits: {
-		since: Version1, entry: EntryLimitsSet, validate: validateSetLimits,
+		name: "set_limits", since: Version1, entry: EntryLimitsSet, validate: validateSetLimits,
 		fields: fieldCredit | fieldFloor | fieldCeiling | fieldNoCeiling | fieldDebtLimit | fieldIfVersion,
 		grows:  func(op *Operation) bool { return op.GetTerms().DebtLimit > 0 }, makes: "debt limits",
 	},
 	KindSetFrozen: {
-		since: Version1, entry: EntryFrozenSet, validate: validateSetFrozen,
+		name: "set_frozen", since: Version1, entry: EntryFrozenSet, validate: validateSetFrozen,
 		fields: fieldCredit | fieldFrozen | fieldIfVersion,
 	},
 	KindCloseAccount: {
-		since: Version1, entry: EntryAccountClosed, validate: validateAccount,
+		name: "close_account", since: Version1, entry: EntryAccountClosed, validate: validateAccount,
 		fields: fieldCredit | fieldIfVersion,
 	},
 	KindSetVelocity: {
-		since: Version1, entry: EntryVelocitySet, validate: validateSetVelocity,
+		name: "set_velocity", since: Version1, entry: EntryVelocitySet, validate: validateSetVelocity,
 		fields: fieldCredit | fieldCaps | fieldCalendarCaps | fieldOnly | fieldKeep | fieldIfVersion,
 		grows:  func(op *Operation) bool { return op.fields()&(fieldCaps|fieldCalendarCaps) != 0 }, makes: "caps",
 	},
 	KindSetLowBalance: {
-		since: Version1, entry: EntryLowBalanceSet, validate: validateSetLowBalance,
+		name: "set_low_balance", since: Version1, entry: EntryLowBalanceSet, validate: validateSetLowBalance,
 		fields: fieldCredit | fieldAmount | fieldIgnoreHolds | fieldIfVersion,
 		grows:  func(op *Operation) bool { return op.Amount > 0 }, makes: "low-balance thresholds",
 	},
 	KindHold: {
-		since: Version1, entry: EntryHoldCreated, validate: validateHold, resultHasAmount: true,
+		name: "hold", since: Version1, entry: EntryHoldCreated, validate: validateHold, resultHasAmount: true,
 		fields: fieldDebit | fieldAmount | fieldTimeout | fieldParts | fieldNoGrants | fieldIfVersion,
 		grows:  always, makes: "holds",
 	},
 	KindCapture: {
-		since: Version1, entry: EntryHoldCaptured, validate: validateCapture, resultHasAmount: true,
+		name: "capture_hold", since: Version1, entry: EntryHoldCaptured, validate: validateCapture, resultHasAmount: true,
 		fields: fieldHold | fieldCredit | fieldAmount | fieldLast | fieldOverrun | fieldSpendGrants | fieldIfVersion,
 	},
 	KindCharge: {
-		since: Version10, entry: EntryDebit, validate: validateCharge, resultHasAmount: true,
+		name: "charge", since: Version10, entry: EntryDebit, validate: validateCharge, resultHasAmount: true,
 		fields: fieldDebit | fieldAmount | fieldHold | fieldIfVersion,
 	},
 	KindVoid: {
-		since: Version1, entry: EntryHoldVoided, validate: validateHoldID, resultHasAmount: true,
+		name: "void_hold", since: Version1, entry: EntryHoldVoided, validate: validateHoldID, resultHasAmount: true,
 		fields: fieldHold | fieldIfVersion,
 	},
 	KindExtend: {
-		since: Version1, entry: EntryHoldExtended, validate: validateExtend, resultHasAmount: true,
+		name: "extend_hold", since: Version1, entry: EntryHoldExtended, validate: validateExtend, resultHasAmount: true,
 		fields: fieldHold | fieldTimeout | fieldIfVersion,
 	},
 	KindSetTopUp: {
-		since: Version1, entry: EntryTopUpPolicySet, validate: validateTopUpPolicy,
+		name: "set_top_up_policy", since: Version1, entry: EntryTopUpPolicySet, validate: validateTopUpPolicy,
 		fields: fieldCredit | fieldTopUp | fieldResume | fieldIfVersion | policyFields,
 		grows:  func(op *Operation) bool { return !op.GetTopUp().Off }, makes: "top-up policies",
 	},
 	KindLeaseTopUp: {
-		since: Version1, entry: EntryTopUpLeased, validate: validateTopUp, resultHasAmount: true,
+		name: "lease_top_up", since: Version1, entry: EntryTopUpLeased, validate: validateTopUp, resultHasAmount: true,
 		fields: fieldTopUp | fieldTimeout | fieldIfVersion,
 	},
 	KindSettleTopUp: {
-		since: Version1, entry: EntryTopUpSucceeded, validate: validateTopUp, resultHasAmount: true,
+		name: "settle_top_up", since: Version1, entry: EntryTopUpSucceeded, validate: validateTopUp, resultHasAmount: true,
 		fields: fieldTopUp | fieldIfVersion,
 	},
 	KindGrant: {
-		since: Version3, entry: EntryGrantCreated, validate: validateGrant,
+		name: "create_grant", since: Version3, entry: EntryGrantCreated, validate: validateGrant,
 		fields: fieldCredit | fieldAmount | fieldExpires | fieldLifetime | fieldGrantOrder | fieldPrice | fieldCurrency |
 			fieldOnly | fieldStarts | fieldWarn | fieldIfVersion,
 		grows: always, makes: "grants",
 	},
 	KindExtendGrant: {
-		since: Version3, entry: EntryGrantExtended, validate: validateExtendGrant,
+		name: "extend_grant", since: Version3, entry: EntryGrantExtended, validate: validateExtendGrant,
 		fields: fieldGrant | fieldExpires | fieldLifetime | fieldIfVersion,
 	},
 	KindRevokeGrant: {
-		since: Version3, entry: EntryGrantRevoked, validate: validateRevokeGrant, resultHasAmount: true,
+		name: "revoke_grant", since: Version3, entry: EntryGrantRevoked, validate: validateRevokeGrant, resultHasAmount: true,
 		fields: fieldGrant | fieldAmount | fieldRefund | fieldCurrency | fieldIfVersion,
 	},
 	KindSetAllowance: {
-		since: Version3, entry: EntryAllowanceSet, validate: validateSetAllowance,
+		name: "set_allowance", since: Version3, entry: EntryAllowanceSet, validate: validateSetAllowance,
 		fields: fieldCredit | fieldAllowance | fieldGrantOrder | fieldPrice | fieldCurrency | fieldOnly | fieldKeep | fieldKeepOff |
 			fieldIfVersion,
 		grows: func(op *Operation) bool { return !op.GetTerms().Allowance.Off }, makes: "allowances",
 	},
 	KindPayout: {
-		since: Version4, entry: EntryPayout, validate: validatePayout, resultHasAmount: true,
+		name: "payout", since: Version4, entry: EntryPayout, validate: validatePayout, resultHasAmount: true,
 		fields: fieldDebit | fieldAmount | fieldIfVersion,
 	},
 	KindChargeback: {
-		since: Version4, entry: EntryChargeback, validate: validateChargeback, resultHasAmount: true,
+		name: "chargeback", since: Version4, entry: EntryChargeback, validate: validateChargeback, resultHasAmount: true,
 		fields: fieldPayment | fieldEntry | fieldAmount | fieldCurrency | fieldIfVersion,
 	},
 	KindAddExtra: {
-		since: Version4, entry: EntryCapExtraAdded, validate: validateAddExtra,
+		name: "add_extra", since: Version4, entry: EntryCapExtraAdded, validate: validateAddExtra,
 		fields: fieldCredit | fieldAmount | fieldPeriod | fieldOnly | fieldIfVersion,
 	},
 	KindSetLabels: {
-		since: Version7, entry: EntryLabelsSet, validate: validateSetLabels,
+		name: "set_labels", since: Version7, entry: EntryLabelsSet, validate: validateSetLabels,
 		fields: fieldCredit | fieldLabels | fieldRemovedLabels | fieldIfVersion,
 		grows:  func(op *Operation) bool { return len(op.GetTerms().Labels) > 0 }, makes: "labels",
 	},
@@ -250,3 +252,6 @@ func WhatGrows() string {
 	last := len(names) - 1
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
+
+// Name returns the name that callers know the kind by.
+func (k Kind) Name() string { return kinds[k].name }

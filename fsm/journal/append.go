@@ -86,7 +86,7 @@ func (j *Journal) appendAll(entries []byte, chain chainFunc) error {
 		}
 		entries = entries[n:]
 	}
-	j.listener.Appended(after, all)
+	j.listener.Appended(after, j.end.Sequence, all)
 	return nil
 }
 

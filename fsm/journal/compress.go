@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -110,6 +111,7 @@ func (j *Journal) compress(s *segment, pace func() error) error {
 
 // replace gives a compressed draft the name of its segment, unless that has changed meanwhile.
 func (j *Journal) replace(s *segment, cuts uint64, draft string, stored uint64) error {
+	defer panics.KeepFatal()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.cuts != cuts || !slices.Contains(j.segments, s) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -180,6 +181,7 @@ func (j *Journal) End() Position {
 
 // Sync makes everything appended so far durable. A failure is final: see Append.
 func (j *Journal) Sync() error {
+	defer panics.KeepFatal()
 	j.syncing.Lock()
 	defer j.syncing.Unlock()
 	type target struct {

@@ -5,9 +5,9 @@ package journal
 type Listener interface {
 	// Placed: the journal continues after an entry, and everything that followed it is gone.
 	Placed(after uint64)
-	// Appended: these entries follow the one numbered after, which was the newest. The slice
-	// belongs to the journal again when Appended returns.
-	Appended(after uint64, entries []byte)
+	// Appended: these entries follow the one numbered after, which was the newest, and end with the
+	// one numbered until. The slice belongs to the journal again when Appended returns.
+	Appended(after, until uint64, entries []byte)
 	// Changed: entries were filled in or set aside.
 	Changed()
 	// Expired: the journal's beginning has moved forward.
@@ -26,9 +26,9 @@ func (all listeners) Placed(after uint64) {
 	}
 }
 
-func (all listeners) Appended(after uint64, entries []byte) {
+func (all listeners) Appended(after, until uint64, entries []byte) {
 	for _, l := range all {
-		l.Appended(after, entries)
+		l.Appended(after, until, entries)
 	}
 }
 

@@ -43,6 +43,7 @@ func (s *State) Apply(index uint64, now int64, ops []Operation, out *Output) {
 	s.catchUpSome(len(ops) > 0, out)
 	s.expire(out)
 	s.wakePolicies(out)
+	s.task = task{}
 	s.ignoreCallersClocks(ops)
 	s.expect(ops)
 	for len(ops) > 0 {
@@ -51,6 +52,7 @@ func (s *State) Apply(index uint64, now int64, ops []Operation, out *Output) {
 			n++
 		}
 		done := len(out.Results) - len(ops)
+		s.task = task{first: done, current: done, end: done + n}
 		states, named := s.lookAhead(done, done+n)
 		if n == 1 && !s.noFastPath && s.applyFast(&ops[0], &states[0], &named[0], &out.Results[done], out) {
 			ops = ops[1:]
@@ -60,7 +62,9 @@ func (s *State) Apply(index uint64, now int64, ops []Operation, out *Output) {
 		s.noteStrayValues(ops[:n], out.Results[done:done+n])
 		ops = ops[n:]
 	}
+	s.task = task{}
 	s.repaySources(out)
+	s.task = task{}
 	if entries := len(out.Hashes); s.follows(forgettingKeepsUp) {
 		s.forget(entries, entries)
 	}
@@ -82,6 +86,7 @@ func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAc
 	}
 	u := s.newUnit()
 	for i := 0; i < len(ops); i++ {
+		s.task.current, s.task.due = s.task.first+i, 0
 		opened := len(u.accounts)
 		used := u.evaluate(&ops[i], &named[i], &results[i])
 		if s.anyDue(u.accounts[opened:]) {

@@ -65,6 +65,7 @@ func (s *State) longestDue() (slot uint32, since int64) {
 // first entry is for a later instant, the account stops before that and waits for its turn.
 func (s *State) catchUpFirst(out *Output) {
 	slot, since := s.longestDue()
+	s.task.due = slot + 1
 	u := s.newUnit()
 	u.passTime(u.open(slot), s.meta.logTime)
 	if len(u.entries) > 0 && u.entries[0].Extension.Due > since {
@@ -103,6 +104,7 @@ func (s *State) catchUpTouched(u *unit, ops []Operation, named []namedAccounts, 
 	// only once. Each is evaluated by itself, only to see which accounts it opens.
 	slots := u.appendSlots(nil)
 	for i := 0; i < len(ops) && len(ops) > 1; i++ {
+		s.task.current = s.task.first + i
 		u = s.newUnit()
 		u.evaluate(&ops[i], &named[i], &Result{})
 		slots = u.appendSlots(slots)
@@ -137,6 +139,7 @@ func (s *State) catchUpIfDue(slot uint32, out *Output) bool {
 // catchUp writes all that is due for one account, as one unit. So thresholds and top-ups look at
 // the account only after expiry and renewal are both done.
 func (s *State) catchUp(slot uint32, out *Output) {
+	s.task.due = slot + 1
 	u := s.newUnit()
 	u.passTime(u.open(slot), s.meta.logTime)
 	s.commit(u, out)

@@ -15,6 +15,7 @@ func (s *State) expire(out *Output) {
 			return
 		}
 		payer := decodeHold(s.holds.table.Get(uint64(k.slot))).account
+		s.task.due = payer + 1
 		if s.catchUpIfDue(payer, out) {
 			continue // that may have expired the hold
 		}

@@ -328,6 +328,7 @@ type repayment struct {
 func (s *State) repaySources(out *Output) {
 	for n := 0; n < len(s.repayments); n++ { // catching up a source may add more
 		r := s.repayments[n]
+		s.task.due = r.source + 1
 		s.catchUpIfDue(r.source, out)
 		u := s.newUnit()
 		source := u.open(r.source)

@@ -55,6 +55,7 @@ type State struct {
 	anyStandby    bool // a ledger has a standby account; otherwise applyFast need not look
 
 	index      uint64 // log index of the current call
+	task       task
 	ahead      ahead
 	unit       unit
 	repayments []repayment // empty between calls

@@ -307,6 +307,7 @@ func (s *State) wakePolicies(out *Output) {
 			return
 		}
 		account := le.Uint32(s.policies.table.Get(uint64(k.slot))[8:])
+		s.task.due = account + 1
 		if s.catchUpIfDue(account, out) {
 			continue // that may have changed the policy
 		}

@@ -107,14 +107,16 @@ func (v *View) Changed(want func(id ID, index uint64) bool, yield func(Page) err
 		for n := vs.head / vs.st.perPage; n*vs.st.perPage < vs.tail; n++ {
 			p := Page{ID: ID{vs.st.id, n}, RecordSize: int(vs.st.size)}
 			changed, old := false, pageVersions{}
-			v.lock.Lock()
-			if p.Index = vs.pinnedIndex(n, v.index); want(p.ID, p.Index) {
-				p.Data, changed, old = vs.copyPage(n, v.index, buf)
-			} else {
-				vs.kept.takeWhole(n) // not needed any more
-			}
-			vs.read = n + 1
-			v.lock.Unlock()
+			func() {
+				v.lock.Lock()
+				defer v.lock.Unlock()
+				if p.Index = vs.pinnedIndex(n, v.index); want(p.ID, p.Index) {
+					p.Data, changed, old = vs.copyPage(n, v.index, buf)
+				} else {
+					vs.kept.takeWhole(n) // not needed any more
+				}
+				vs.read = n + 1
+			}()
 			if changed { // nothing more will be kept of this page, so no lock is needed
 				vs.restore(n, v.index, &old, p.Data)
 			}

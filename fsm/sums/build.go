@@ -39,7 +39,9 @@ func (s *Store) write(ctx context.Context, of span, bytes uint64, fill func(*bui
 	if err != nil {
 		return err
 	}
+	defer file.Close() // after a panic
 	b := builder{view: s.openView(s.machine.OpenReader, summaryHolds)}
+	defer b.close()
 	s.machine.ReadIndexed(func(state *ledger.State, index uint64) { b.see(state, index, "") })
 	work := pace.Slices{Job: pace.Summaries}
 	b.goOn = func() error {
@@ -53,7 +55,7 @@ func (s *Store) write(ctx context.Context, of span, bytes uint64, fill func(*bui
 	if err == nil && s.catalog.outdated() {
 		err = fsm.ErrChanged
 	}
-	if err = errors.Join(err, b.close(), file.Close()); err == nil {
+	if err = errors.Join(err, file.Close()); err == nil {
 		err = os.Rename(path+".tmp", path)
 	}
 	if err != nil {

@@ -74,8 +74,13 @@ type Report struct {
 // OpenReport begins a report at the present state. It fails with fsm.ErrDue if entries about ended
 // grants are outstanding, with fsm.ErrUnknownAccount if a named account is not in the ledger, and
 // like a read of the journal if this member lacks entries that the report needs.
-func (s *Store) OpenReport(q Query) (r *Report, err error) {
-	r = &Report{view: s.openView(s.machine.OpenKeepingReader, scanHolds), query: q, tally: newTally(q.Period, false)}
+func (s *Store) OpenReport(q Query) (opened *Report, err error) {
+	r := &Report{view: s.openView(s.machine.OpenKeepingReader, scanHolds), query: q, tally: newTally(q.Period, false)}
+	defer func() {
+		if opened == nil {
+			err = errors.Join(err, r.Close())
+		}
+	}()
 	if len(q.Accounts) > 0 {
 		s.machine.ReadIndexed(func(state *ledger.State, index uint64) {
 			r.see(state, index, q.Ledger)
@@ -88,7 +93,7 @@ func (s *Store) OpenReport(q Query) (r *Report, err error) {
 		err = r.checkHoles(&q.Period)
 	}
 	if err != nil {
-		return nil, errors.Join(err, r.Close())
+		return nil, err
 	}
 	return r, nil
 }

@@ -81,8 +81,13 @@ type RevenueReport struct {
 
 // OpenRevenue begins the revenue report of a ledger, or of some of its accounts. Of the query, it
 // ignores System, Children and Totals. It fails like OpenReport.
-func (s *Store) OpenRevenue(q Query) (r *RevenueReport, err error) {
-	r = &RevenueReport{view: s.openView(s.machine.OpenKeepingReader, 0), period: q.Period, filter: q.Filter, rows: []*Revenue{{}}}
+func (s *Store) OpenRevenue(q Query) (opened *RevenueReport, err error) {
+	r := &RevenueReport{view: s.openView(s.machine.OpenKeepingReader, 0), period: q.Period, filter: q.Filter, rows: []*Revenue{{}}}
+	defer func() {
+		if opened == nil {
+			err = errors.Join(err, r.Close())
+		}
+	}()
 	var unknown error
 	see := func(state *ledger.State, index uint64) {
 		r.see(state, index, q.Ledger)
@@ -93,7 +98,7 @@ func (s *Store) OpenRevenue(q Query) (r *RevenueReport, err error) {
 		err = cmp.Or(r.checkKept(&q.Period), r.checkHoles(&q.Period))
 	}
 	if err != nil {
-		return nil, errors.Join(err, r.Close())
+		return nil, err
 	}
 	return r, nil
 }

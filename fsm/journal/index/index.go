@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -44,6 +45,9 @@ type Config struct {
 	RoomFor func(bytes uint64) error
 	// Logger is optional.
 	Logger hclog.Logger
+	// Panics records the panics of indexing and merging. The index stays right, because it covers
+	// entries only once it has all their keys.
+	Panics *panics.Recorder
 }
 
 // Index is an open index. The journal reports new entries as they are appended. So the index lags
@@ -55,6 +59,7 @@ type Index struct {
 	keys    Keys
 	roomFor func(bytes uint64) error
 	logger  hclog.Logger
+	panics  *panics.Recorder
 	seed    uint64
 
 	tailKeys int
@@ -85,12 +90,15 @@ type Index struct {
 
 const suffix = ".run"
 
+// indexing names the work for Config.Panics.
+const indexing = "indexing the history"
+
 // Open opens an index, or creates an empty one. It never fails: it rebuilds files that cannot be
 // used. If it cannot write files, it keeps the newest keys in memory until that is full: see Err.
 func Open(c Config) *Index {
 	x := &Index{
 		fs: c.FS, dir: c.Dir, journal: c.Journal, keys: c.Keys, logger: c.Logger, seed: rand.Uint64(), tailKeys: c.TailKeys,
-		wake: make(chan struct{}, 1), merge: make(chan struct{}, 1), grown: make(chan struct{}), roomFor: c.RoomFor,
+		wake: make(chan struct{}, 1), merge: make(chan struct{}, 1), grown: make(chan struct{}), roomFor: c.RoomFor, panics: c.Panics,
 	}
 	if x.fs == nil {
 		x.fs = vfs.OS{}
@@ -109,7 +117,7 @@ func Open(c Config) *Index {
 	ctx, stop := context.WithCancel(context.Background())
 	x.stop = stop
 	x.done.Go(func() { x.keepUp(ctx) })
-	x.done.Go(func() { x.keepMerged(ctx) })
+	x.done.Go(func() { x.panics.Loop("merging an index of the history", x.keepMerged)(ctx) })
 	return x
 }
 
@@ -128,7 +136,7 @@ func (x *Index) load() {
 		x.file = max(x.file, number)
 		var r *run
 		if err == nil {
-			r, err = openRun(x.fs, path)
+			err = x.panics.Do(indexing, func() (err error) { r, err = openRun(x.fs, path); return err })
 		}
 		if err == nil && len(x.runs) > 0 && r.seed != x.seed {
 			err = errors.Join(fmt.Errorf("%w: its hash seed differs from the seed of the other index files", errDamaged), r.unmap())
@@ -194,20 +202,30 @@ func (x *Index) place(after uint64) {
 	x.changed()
 }
 
-// Appended implements journal.Listener.
-func (x *Index) Appended(after uint64, entries []byte) {
+// Appended implements journal.Listener. After a panic, the background work reads the entries from
+// the journal.
+func (x *Index) Appended(after, until uint64, entries []byte) {
+	if x.panics.Do(indexing, func() error { x.add(after, entries); return nil }) != nil {
+		x.Placed(until)
+	}
+}
+
+// liveTail returns the tail for the entries that follow one, and its number of keys.
+func (x *Index) liveTail(after uint64) (t *tail, n int, live bool) {
 	x.mu.Lock()
+	defer x.mu.Unlock()
 	if !x.begun || x.end != after {
 		x.place(after)
 	}
-	live := x.live
-	var t *tail // without live, there may be none
-	n := 0
-	if live {
-		t = x.tails[len(x.tails)-1]
-		n = t.n
+	if !x.live {
+		return nil, 0, false
 	}
-	x.mu.Unlock()
+	t = x.tails[len(x.tails)-1]
+	return t, t.n, true
+}
+
+func (x *Index) add(after uint64, entries []byte) {
+	t, n, live := x.liveTail(after)
 	sequence := after
 	for len(entries) > 0 {
 		sequence++

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -98,6 +99,8 @@ type model struct {
 	beginning int
 	damaged   int // files, so far
 	roomFor   func(bytes uint64) error
+	keys      Keys
+	panics    *panics.Recorder
 }
 
 type tester interface {
@@ -121,7 +124,10 @@ func (m *model) open(t tester) {
 	var err error
 	m.j, err = journal.Open(journal.Config{Dir: "/journal", Marks: "/marks", FS: m.fsys, Format: format{}, SegmentBytes: 100 * entryLen})
 	must(t, err)
-	m.x = Open(Config{Dir: "/index", FS: m.fsys, Journal: m.j, Keys: keys, TailKeys: 40, RoomFor: m.roomFor})
+	if m.keys == nil {
+		m.keys = keys
+	}
+	m.x = Open(Config{Dir: "/index", FS: m.fsys, Journal: m.j, Keys: m.keys, TailKeys: 40, RoomFor: m.roomFor, Panics: m.panics})
 	m.j.Expire(journal.Beginning{Position: m.h.at(m.beginning)})
 	must(t, m.j.Place(m.h.at(len(m.h.entries))))
 }

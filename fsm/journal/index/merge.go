@@ -25,6 +25,7 @@ const (
 // keepMerged merges runs and deletes dropped ones, until ctx ends. Both take a time that grows with
 // history, so keepUp must not wait for them.
 func (x *Index) keepMerged(ctx context.Context) {
+	defer x.wakeMerger() // after a panic, the merge is still due
 	for {
 		select {
 		case <-ctx.Done():
@@ -43,18 +44,25 @@ func (x *Index) mergeBelow(ctx context.Context, size int) {
 		if runs == nil {
 			return
 		}
-		err := x.mergeRuns(ctx, runs)
-		x.mu.Lock()
-		for _, r := range runs {
-			r.merging = false
-		}
-		x.mu.Unlock()
-		x.release(runs)
-		if err != nil && ctx.Err() == nil {
+		if err := x.mergeChosen(ctx, runs); err != nil && ctx.Err() == nil {
 			x.logger.Warn("parts of an index of the history were not merged", "error", err)
 			return // tried again after the next run is written
 		}
 	}
+}
+
+// mergeChosen merges and releases what choose has returned.
+func (x *Index) mergeChosen(ctx context.Context, runs []*run) error {
+	defer x.release(runs)
+	defer func() {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		for _, r := range runs {
+			r.merging = false
+		}
+		x.awake() // a panic may have left a gap
+	}()
+	return x.mergeRuns(ctx, runs)
 }
 
 func (x *Index) wakeMerger() {
@@ -101,12 +109,11 @@ func (x *Index) choose(below int) []*run {
 	return nil
 }
 
-// mergeRuns replaces runs by one merged run, unless the journal was cut meanwhile. It fails as soon
-// as the disk has no room for the rest of that run.
-func (x *Index) mergeRuns(ctx context.Context, runs []*run) error {
+// measure returns what a merge needs to know about its runs.
+func (x *Index) measure(runs []*run) (limits []uint64, ends []journal.Position, count uint64, width uint) {
 	x.mu.Lock()
-	limits, count, width := make([]uint64, len(runs)), uint64(0), uint(64)
-	var ends []journal.Position
+	defer x.mu.Unlock()
+	limits, width = make([]uint64, len(runs)), 64
 	for i, r := range runs {
 		limits[i], count, width = r.limit, count+r.count, min(width, 64-r.shift)
 		for _, end := range r.ends {
@@ -115,7 +122,13 @@ func (x *Index) mergeRuns(ctx context.Context, runs []*run) error {
 			}
 		}
 	}
-	x.mu.Unlock()
+	return limits, ends, count, width
+}
+
+// mergeRuns replaces runs by one merged run, unless the journal was cut meanwhile. It fails as soon
+// as the disk has no room for the rest of that run.
+func (x *Index) mergeRuns(ctx context.Context, runs []*run) error {
+	limits, ends, count, width := x.measure(runs)
 	size := runBytes(1<<blocksFor(count), count)
 	if err := x.roomFor(size); err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/internal/pace"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
@@ -25,10 +26,12 @@ func (x *Index) keepUp(ctx context.Context) {
 		case <-x.wake:
 		}
 		for more := true; more && ctx.Err() == nil; {
-			var err error
-			more, err = x.step(ctx)
+			err := x.panics.Do(indexing, func() (err error) { more, err = x.step(ctx); return err })
 			x.setErr(err)
-			if err != nil && ctx.Err() == nil {
+			if _, panicked := errors.AsType[*panics.Error](err); panicked {
+				x.Changed() // it may have left a gap
+				more = wait.For(ctx, panics.Pause) == nil
+			} else if err != nil && ctx.Err() == nil {
 				x.logger.Warn("an index of the history is behind", "error", err)
 				more = wait.For(ctx, retryPause) == nil
 			}
@@ -36,24 +39,27 @@ func (x *Index) keepUp(ctx context.Context) {
 	}
 }
 
-// step does the next piece of work. more is false if there was none.
-func (x *Index) step(ctx context.Context) (more bool, err error) {
+// survey returns a run to check and a tail to write, if there are any.
+func (x *Index) survey() (changes uint64, begun bool, unsure *run, full *tail) {
 	x.mu.Lock()
-	changes, begun := x.changes, x.begun
-	var unsure *run
+	defer x.mu.Unlock()
 	for _, r := range x.runs {
 		if r.limit == 0 {
 			unsure = r
 		}
 	}
-	var full *tail
 	if len(x.tails) > 1 || len(x.tails) == 1 && !x.live {
 		full = x.tails[0]
 	}
-	if begun && !x.live && full == nil {
+	if x.begun && !x.live && full == nil {
 		x.live, x.tails = true, []*tail{x.newTail(x.end)}
 	}
-	x.mu.Unlock()
+	return x.changes, x.begun, unsure, full
+}
+
+// step does the next piece of work. more is false if there was none.
+func (x *Index) step(ctx context.Context) (more bool, err error) {
+	changes, begun, unsure, full := x.survey()
 	switch {
 	case !begun:
 		return false, nil
@@ -107,13 +113,13 @@ func (x *Index) checkRun(r *run) error {
 func (x *Index) missing() (gap Range, ok bool) {
 	holes, beginning := x.journal.Holes(), x.journal.Beginning().Sequence
 	x.mu.Lock()
+	defer x.mu.Unlock()
 	list := gaps(x.covered(), beginning, x.end)
 	for _, r := range x.runs {
 		if r.limit > 0 && r.limit <= beginning {
 			x.remove(r) // all its entries have expired
 		}
 	}
-	x.mu.Unlock()
 	for _, gap := range list {
 		for _, h := range holes {
 			if h.After.Sequence > gap.After {

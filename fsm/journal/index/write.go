@@ -69,11 +69,16 @@ func (s *stream) flush(least int) error {
 // other. sync makes the run durable.
 func write(
 	fsys vfs.FS, path string, seed, count uint64, from journal.Position, ends []journal.Position, width uint, items source, sync bool,
-) (*run, error) {
+) (written *run, err error) {
 	f, err := fsys.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
+	defer func() {
+		if written == nil && err == nil { // after a panic, each try would leave another file
+			_, _ = f.Close(), fsys.Remove(path)
+		}
+	}()
 	r := &run{path: path, seed: seed, from: from, ends: thin(ends), shift: 64 - blocksFor(count)}
 	r.tie()
 	w := &writer{run: r, file: f}
