@@ -54,6 +54,8 @@ type Damage struct {
 	// EndUnknown means that the log could not be applied to its end. The entries then end where the
 	// journal does, and the state at the history's end is not known.
 	EndUnknown bool
+	// Stopped says before which fatal entry of the log the replay has stopped, or is empty.
+	Stopped string
 }
 
 // Step is an entry, and the operation that asked for it. Operation is nil if there is none, or if

@@ -237,6 +237,9 @@ func (p *pass) applyLog(l archive.Log, o object) error {
 func (p *pass) apply(name string, r archive.Record, operations int, search *search) error {
 	before := p.state.Point()
 	applied, err := p.state.Apply(&raft.Log{Index: before.Index + 1, Term: r.Number, Type: raft.LogType(r.Tag), Data: r.Data}, operations)
+	if _, fatal := errors.AsType[*fsm.FatalEntryError](err); fatal && before.Index >= p.plan.Base.Point.Index {
+		return err // before the base's point, an older base is tried instead
+	}
 	if err != nil {
 		return p.blame(name, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/internal/panics"
 )
 
 // Journal receives the journal of the state.
@@ -33,6 +34,9 @@ type Options struct {
 	Journal Journal
 	// Progress gets the number of bytes read so far. May be nil.
 	Progress func(read uint64)
+	// Stopped lets Restore end before a fatal entry that is in the way, and is called with that
+	// entry. nil: Restore fails there.
+	Stopped func(*fsm.FatalEntryError)
 }
 
 // Restore returns the state at a moment. If an object is damaged, it takes another way if there is
@@ -44,6 +48,12 @@ func Restore(ctx context.Context, catalog *archive.Catalog, o Options) (*fsm.Cop
 	state, err := r.reach(ctx, until, o.Journal)
 	if errors.Is(err, archive.ErrUnreachable) {
 		return nil, r.refuse(ctx, until, err)
+	}
+	if err == nil && r.stopped {
+		if o.Stopped == nil {
+			return nil, fmt.Errorf("%w: see %s", r.fatal, panics.Runbook)
+		}
+		o.Stopped(r.fatal)
 	}
 	return state, err
 }
@@ -74,6 +84,10 @@ type restore struct {
 	read     uint64
 	// verified is the index of the newest point that a pass has reached with its whole journal.
 	verified uint64
+	// fatal is the log entry at which a pass has panicked, or nil. Later passes end before it.
+	// stopped means that the wanted moment may be later.
+	fatal   *fsm.FatalEntryError
+	stopped bool
 }
 
 // reach tries one plan after another, until one has no damaged object.
@@ -87,8 +101,11 @@ func (r *restore) reach(ctx context.Context, until archive.Until, to Journal) (*
 			return nil, err
 		}
 		state, err := r.follow(ctx, plan, until, to)
-		if !r.catalog.Exclude(err) {
-			return state, err
+		if fatal, ok := errors.AsType[*fsm.FatalEntryError](err); !r.catalog.Exclude(err) {
+			if !ok {
+				return state, err
+			}
+			r.fatal = fatal
 		}
 		runtime.GC() // the next state needs the memory
 	}
@@ -96,6 +113,10 @@ func (r *restore) reach(ctx context.Context, until archive.Until, to Journal) (*
 
 func (r *restore) follow(ctx context.Context, plan *archive.Plan, until archive.Until, to Journal) (*fsm.Copy, error) {
 	last := &pass{restore: r, plan: plan, journal: to, stop: whole(plan.End.Index)}
+	r.stopped = r.fatal != nil && plan.Base.Point.Index < r.fatal.Index && r.fatal.Index <= plan.End.Index
+	if r.stopped {
+		last.stop = whole(r.fatal.Index - 1)
+	}
 	if until.Compare(plan.End) == 0 {
 		err := last.run(ctx)
 		return last.state, err
@@ -103,6 +124,11 @@ func (r *restore) follow(ctx context.Context, plan *archive.Plan, until archive.
 	search := &search{until: until}
 	if err := (&pass{restore: r, plan: plan, stop: last.stop, search: search}).run(ctx); err != nil {
 		return nil, err
+	}
+	if r.stopped = r.stopped && search.found == nil; r.stopped {
+		runtime.GC() // as above
+		err := last.run(ctx)
+		return last.state, err
 	}
 	if search.found == nil || search.empty() { // a mistyped year must not give an empty cluster
 		return nil, fmt.Errorf("%w: the cluster had no entries yet", archive.ErrUnreachable)

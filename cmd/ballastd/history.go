@@ -64,7 +64,7 @@ func historyCommand(io stdio) *cobra.Command {
 		if err != nil {
 			return failed(err)
 		}
-		history := offline.ArchivedHistory{Catalog: catalog, Until: until}
+		history := &offline.ArchivedHistory{Catalog: catalog, Until: until}
 		if entries {
 			return failed(pieces.Archive(ctx, history))
 		}

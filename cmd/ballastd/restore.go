@@ -194,7 +194,9 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		o.Dir, id.Name, cluster, id.ClusterID, id.Incarnation, o.MemberAddress, r.Point.Index, r.Point.Digest,
 		render.Count(r.Accounts, "account", "accounts"), render.Count(r.Entries, "entry", "entries"))
 	say("It ends with entry %d, at %s.", r.Point.Journal.Sequence, timetext.Format(r.Point.LogTime))
-	if r.Point.Journal.Sequence < until.Sequence {
+	if r.Stopped != "" {
+		say("warning: %s", r.Stopped)
+	} else if r.Point.Journal.Sequence < until.Sequence {
 		say("Entry %d was written in one step with a later one, so the restore stops before that step.", until.Sequence)
 	}
 	if r.KeepsName {

@@ -20,15 +20,19 @@ type ArchivedHistory struct {
 	Catalog *archive.Catalog
 	// Until is its end. The zero value is the newest moment.
 	Until archive.Until
+
+	damage oldhistory.Damage
 }
 
 // Replay implements History.
-func (h ArchivedHistory) Replay(ctx context.Context, to replay.Journal) (*fsm.Copy, error) {
-	return replay.Restore(ctx, h.Catalog, replay.Options{Until: h.Until, Journal: to})
+func (h *ArchivedHistory) Replay(ctx context.Context, to replay.Journal) (*fsm.Copy, error) {
+	return replay.Restore(ctx, h.Catalog, replay.Options{Until: h.Until, Journal: to, Stopped: func(e *fsm.FatalEntryError) {
+		h.damage = oldhistory.Damage{Stopped: stoppedInArchive(e), EndUnknown: true}
+	}})
 }
 
 // Commands implements History.
-func (h ArchivedHistory) Commands(ctx context.Context, after uint64, yield func([]byte) error) error {
+func (h *ArchivedHistory) Commands(ctx context.Context, after uint64, yield func([]byte) error) error {
 	var names []string
 	for _, l := range h.Catalog.Logs {
 		if !l.HasPoint || l.End.Sequence > after {
@@ -59,7 +63,7 @@ func (h ArchivedHistory) Commands(ctx context.Context, after uint64, yield func(
 }
 
 // Damage implements History. Replay refuses a damaged archive.
-func (ArchivedHistory) Damage() oldhistory.Damage { return oldhistory.Damage{} }
+func (h *ArchivedHistory) Damage() oldhistory.Damage { return h.damage }
 
 // BackedUpHistory is the History in the backup file with this path. It has no log.
 type BackedUpHistory string

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"math"
+	"runtime"
 	"slices"
 
 	"github.com/hashicorp/raft"
@@ -41,7 +42,11 @@ type StoppedHistory struct {
 	snapshotDamage error
 	// applied is the last log entry that could be applied.
 	applied uint64
-	read    coverage
+	// fatal describes the log entry at which this program panics, or is nil. passed means that the
+	// journal goes on after it, so the member has applied it with another program.
+	fatal  *fsm.FatalEntryError
+	passed bool
+	read   coverage
 }
 
 // yieldFunc gets whole entries, and the position before them.
@@ -73,7 +78,7 @@ func (h *StoppedHistory) Replay(ctx context.Context, to replay.Journal) (*fsm.Co
 		return nil, err
 	}
 	keep := h.read.noting(func(_ journal.Position, entries []byte) error { return to.Import(entries, 0, journal.Hash{}) })
-	if err := h.applyNewerLog(ctx, state, keep); err != nil {
+	if state, err = h.applyNewerLog(ctx, state, keep); err != nil {
 		return nil, err
 	}
 	if err := h.readJournal(ctx, state, keep); err != nil {
@@ -92,6 +97,7 @@ func (h *StoppedHistory) readJournal(ctx context.Context, state *fsm.Copy, yield
 		if from.Bytes < end.Bytes {
 			known = int(min(end.Bytes-from.Bytes, uint64(len(entries))))
 		}
+		h.passed = h.passed || h.fatal != nil && known < len(entries)
 		if !h.endUnknown() {
 			entries = entries[:known]
 		}
@@ -153,11 +159,19 @@ func readSnapshot(dir string) (_ *fsm.Copy, err error) {
 	return state, state.Verify()
 }
 
-// applyNewerLog applies the log to the state from loadState, as far as it has no gap.
-func (h *StoppedHistory) applyNewerLog(ctx context.Context, state *fsm.Copy, yield yieldFunc) error {
-	err := h.apply(ctx, state, math.MaxUint64, yield)
+// applyNewerLog applies the log to the state from loadState, as far as it has no gap. A
+// fatal entry leaves that state half changed, so another one is replayed to the entry before.
+func (h *StoppedHistory) applyNewerLog(ctx context.Context, state *fsm.Copy, yield yieldFunc) (_ *fsm.Copy, err error) {
+	err = h.apply(ctx, state, math.MaxUint64, yield)
+	if errors.As(err, &h.fatal) {
+		runtime.GC() // the next state needs the memory
+		if state, err = h.loadState(); err != nil {
+			return nil, err
+		}
+		err = h.apply(ctx, state, h.fatal.Index-1, ignoreEntries)
+	}
 	h.applied = state.Point().Index
-	return err
+	return state, err
 }
 
 // applyOlderLog applies the log from its first entry up to the snapshot, if the journal lacks some
@@ -166,7 +180,11 @@ func (h *StoppedHistory) applyOlderLog(ctx context.Context, yield yieldFunc) err
 	if h.log.First != 1 || len(h.read.gaps(h.begin.Sequence, h.end.Sequence)) == 0 {
 		return nil
 	}
-	return h.apply(ctx, fsm.EmptyCopy(), h.snapshotIndex, yield)
+	err := h.apply(ctx, fsm.EmptyCopy(), h.snapshotIndex, yield)
+	if _, fatal := errors.AsType[*fsm.FatalEntryError](err); fatal {
+		return nil // Damage names the entries that are still missing
+	}
+	return err
 }
 
 // apply applies the log's entries to a state, up to an index or to the first gap.
@@ -190,7 +208,7 @@ func (h *StoppedHistory) apply(ctx context.Context, state *fsm.Copy, until uint6
 // Commands implements History.
 func (h *StoppedHistory) Commands(ctx context.Context, _ uint64, yield func([]byte) error) error {
 	for entry, err := range h.log.Entries(0) {
-		if err == nil && entry.Type == raft.LogCommand {
+		if err == nil && entry.Type == raft.LogCommand && (h.fatal == nil || entry.Index != h.fatal.Index) {
 			err = yield(entry.Data)
 		}
 		if err = errors.Join(err, ctx.Err()); err != nil {
@@ -201,6 +219,9 @@ func (h *StoppedHistory) Commands(ctx context.Context, _ uint64, yield func([]by
 }
 
 func (h *StoppedHistory) endUnknown() bool {
+	if h.fatal != nil { // no member has acknowledged that entry or a later one, unless it has passed
+		return h.passed
+	}
 	return h.applied < h.log.Last || h.log.EndLost || h.snapshotDamage != nil && h.log.First != 1
 }
 
@@ -208,6 +229,9 @@ func (h *StoppedHistory) endUnknown() bool {
 func (h *StoppedHistory) Damage() oldhistory.Damage {
 	d := oldhistory.Damage{EndUnknown: h.endUnknown()}
 	add := func(text string, args ...any) { d.Findings = append(d.Findings, fmt.Sprintf(text, args...)) }
+	if h.fatal != nil {
+		d.Stopped = stoppedBefore(h.fatal)
+	}
 	if h.snapshotDamage != nil {
 		add("the snapshot cannot be read: %v", h.snapshotDamage)
 	}

@@ -101,6 +101,9 @@ func (r *Recovery) Do(ctx context.Context, phrase string) (done Done, err error)
 	done.Step = r.Steps[i]
 	switch done.Step {
 	case Recover:
+		if err := refuseFatalEntry(ctx, d.Layout); err != nil {
+			return done, err
+		}
 		done.Epoch, err = r.recover(d)
 		done.Kept = d.Kept(done.Epoch)
 	case SetAside:

@@ -58,6 +58,8 @@ type Restored struct {
 	Accounts, Entries uint64
 	// Silent describes old members that did not answer, and may still have their data.
 	Silent []string
+	// Stopped says before which fatal entry of an archive the restore has stopped, or is empty.
+	Stopped string
 	Aftercare
 }
 

@@ -19,7 +19,8 @@ import (
 // RestoreArchive is RestoreBackup for a moment of an archive. If the catalog already shows that the
 // moment cannot be reached, nothing is created. Afterwards the catalog has the damage that was met.
 func RestoreArchive(ctx context.Context, catalog *archive.Catalog, until archive.Until, o RestoreOptions) (*Restored, error) {
-	options := replay.Options{Until: until, Progress: o.Progress}
+	var stopped string
+	options := replay.Options{Until: until, Progress: o.Progress, Stopped: func(e *fsm.FatalEntryError) { stopped = stoppedInArchive(e) }}
 	if err := replay.Reachable(ctx, catalog, options); err != nil {
 		return nil, err
 	}
@@ -46,7 +47,11 @@ func RestoreArchive(ctx context.Context, catalog *archive.Catalog, until archive
 		}
 		return state, writeSnapshot(state, place)
 	}
-	return o.restore(ctx, from)
+	restored, err := o.restore(ctx, from)
+	if err == nil {
+		restored.Stopped = stopped
+	}
+	return restored, err
 }
 
 // newJournal is the journal of the new member.

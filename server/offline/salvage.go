@@ -58,7 +58,7 @@ func (s *Salvager) Import(entries []byte, _ int, _ journal.Hash) (err error) {
 
 // Archive reads an archive as far as it is whole: after a gap, an archiver cannot make a new base
 // while no member has all of the history.
-func (s *Salvager) Archive(ctx context.Context, h ArchivedHistory) error {
+func (s *Salvager) Archive(ctx context.Context, h *ArchivedHistory) error {
 	_, err := h.Replay(ctx, s)
 	if refused, ok := errors.AsType[*replay.RefusedError](err); ok && refused.Whole.Index != 0 {
 		h.Until = archive.Until{Index: refused.Whole.Index}
@@ -171,6 +171,6 @@ func (s *Salvager) raftLog(ctx context.Context, path string, read coverage) (dam
 	if err := h.applyOlderLog(ctx, yield); err != nil {
 		return damage, err
 	}
-	err = h.applyNewerLog(ctx, state, yield)
+	_, err = h.applyNewerLog(ctx, state, yield)
 	return h.Damage(), err
 }

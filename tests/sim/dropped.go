@@ -50,7 +50,7 @@ func (w *world) applyDropped(old archive.History) {
 		if err != nil {
 			return err
 		}
-		loss, err := dropped.Find(ctx, w.client, oldHistory{offline.ArchivedHistory{Catalog: catalog}}, nil)
+		loss, err := dropped.Find(ctx, w.client, oldHistory{&offline.ArchivedHistory{Catalog: catalog}}, nil)
 		if err != nil {
 			return err
 		}

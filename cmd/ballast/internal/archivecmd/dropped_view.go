@@ -215,6 +215,9 @@ func isSkippedErasure(item *dropped.Item) bool {
 
 // noteDamage names every gap of a damaged source, and says what is missing because of the gaps.
 func noteDamage(a *cli.App, loss *dropped.Loss) {
+	if stopped := loss.Old.Damage.Stopped; stopped != "" {
+		a.Note("%s", stopped)
+	}
 	for _, finding := range loss.Old.Damage.Findings {
 		a.Note("The source is damaged: %s.", finding)
 	}
