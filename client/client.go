@@ -111,6 +111,8 @@ func (c *Client) react(f *failure, way *retryState) time.Duration {
 		return 0 // the prober has chosen the next member
 	case f.ofOthers():
 		return 0 // the same member, in a request of its own
+	case f.isPanic():
+		return way.pause(0) // another member has the same bug
 	case f.code == codes.ResourceExhausted, f.busy && f.code == codes.DeadlineExceeded:
 		return way.pause(f.retryAfter) // this member leads but is busy
 	case f.notLeader() && c.links.startForwarding(f.endpoint, f.leader):

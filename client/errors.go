@@ -34,6 +34,9 @@ var (
 	// ErrReadTooLong: a member was still reading the history when the time ran out. Ask for less,
 	// or allow more time. The error also matches ErrUnavailable and context.DeadlineExceeded.
 	ErrReadTooLong = errors.New("read too long")
+	// ErrPanic: the call met a bug in a member, which still serves other calls. A retry fails in
+	// the same way until the members are repaired. For a change, it is also ErrUnknownOutcome.
+	ErrPanic = errors.New("panic in a member")
 	// ErrNoTopUpPolicy: the account does not exist or never had a top-up policy.
 	ErrNoTopUpPolicy = errors.New("no top-up policy")
 	// ErrNoAllowance: the account does not exist or never had an allowance.
@@ -103,7 +106,7 @@ func (e *StatusError) Error() string {
 func (e *StatusError) Unwrap() error { return e.Cause }
 
 // Is makes errors.Is find ErrUnavailable and ErrInvalid by the code, and ErrDiskLow, ErrMemoryLow,
-// ErrExpired, ErrUnknownCode and ErrUnknownAccount by the reason.
+// ErrExpired, ErrPanic, ErrUnknownCode and ErrUnknownAccount by the reason.
 func (e *StatusError) Is(target error) bool {
 	switch target {
 	case ErrDiskLow:
@@ -114,6 +117,8 @@ func (e *StatusError) Is(target error) bool {
 		return e.Reason == ballastv1.Reason_REASON_HISTORY_EXPIRED
 	case ErrReadTooLong, context.DeadlineExceeded:
 		return e.Reason == ballastv1.Reason_REASON_READ_TOO_LONG
+	case ErrPanic:
+		return e.Reason == ballastv1.Reason_REASON_PANIC
 	case ErrUnknownCode:
 		return e.Reason == ballastv1.Reason_REASON_UNKNOWN_CODE
 	case ErrUnknownAccount:

@@ -112,16 +112,18 @@ func (f *failure) notLeader() bool { return f.reason == ballastv1.Reason_REASON_
 
 func (f *failure) isOverload() bool { return overload.Is(f.code, f.reason) }
 
-// faulty reports whether one caller's part may have caused this code for a shared request. The
+func (f *failure) isPanic() bool { return f.reason == ballastv1.Reason_REASON_PANIC }
+
+// faulty reports whether one caller's part may have caused this failure of a shared request. The
 // other parts are then sent alone.
-func faulty(code codes.Code) bool {
-	return code == codes.InvalidArgument || code == codes.PermissionDenied
+func (f *failure) faulty() bool {
+	return f.code == codes.InvalidArgument || f.code == codes.PermissionDenied || f.isPanic()
 }
 
 // ofOthers reports whether the failure may be due to other callers' operations in the same request.
 // If so, this call is sent alone.
 func (f *failure) ofOthers() bool {
-	return f.shared && (faulty(f.code) || f.reason == ballastv1.Reason_REASON_MEMORY_LOW)
+	return f.shared && (f.faulty() || f.reason == ballastv1.Reason_REASON_MEMORY_LOW)
 }
 
 // final reports whether another try would end in the same way at any member.
@@ -132,6 +134,8 @@ func (f *failure) final() bool {
 	case codes.Unauthenticated, codes.Unimplemented, codes.NotFound, codes.AlreadyExists,
 		codes.OutOfRange:
 		return true
+	case codes.Internal:
+		return f.isPanic() && !f.shared && !f.ofStream
 	}
 	return f.reason == ballastv1.Reason_REASON_WORKERS_WAIT || f.reason == ballastv1.Reason_REASON_READ_TOO_LONG
 }

@@ -96,7 +96,7 @@ func (l *readLane) accounts(
 	case got := <-read.done:
 		// If the request also carried other callers' reads, one of those may have caused the error.
 		// So this read is sent again in a request of its own.
-		if got.shared && faulty(status.Code(got.err)) {
+		if got.shared && got.err != nil && failureOf(ctx, "", got.err).faulty() {
 			return l.alone(ctx, read)
 		}
 		if got.err != nil {

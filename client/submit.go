@@ -123,7 +123,7 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int, p pri
 			return results, outcome{}
 		}
 		track.note(f)
-		alone = alone || faulty(f.code) || f.ofOthers()
+		alone = alone || f.faulty() || f.ofOthers()
 		if f.shed || f.final() || f.delaysOthers(ctx) || c.over(ctx, deadline) || !sleep(ctx, c.closing, c.react(f, &way), deadline) {
 			if f.isOverload() {
 				c.delayOutage(ctx, deadline)

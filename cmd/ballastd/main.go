@@ -51,7 +51,8 @@ runuser -u ballast -- ballastd ...
 
 Exit codes: 0 done, or stopped by SIGTERM or SIGINT; 1 failed: start it again;
 2 wrong usage; 78 the configuration, the data directory or the program's version
-is wrong: correct that first.`
+is wrong: correct that first. If members keep crashing, see
+docs/runbooks/every-member-crashes.md.`
 
 // run executes args and returns the exit code.
 func run(ctx context.Context, args []string, io stdio) int {

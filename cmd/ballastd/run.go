@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"os/signal"
 	"slices"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/ballastdb/ballast/cmd/ballastd/internal/logqueue"
 	"github.com/ballastdb/ballast/cmd/ballastd/internal/recentlog"
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/node"
 	"github.com/ballastdb/ballast/server/systemd"
@@ -46,24 +49,36 @@ func runCommand(io stdio, log *logqueue.Queue) *cobra.Command {
 		r := &reloader{logger: logger, load: load, running: slices.Clone(loaded.Values), certificates: certificates, http: loaded.HTTPCertificate}
 		defer r.onHangup()()
 		defer r.watchCertificates(cmd.Context())()
+		fatal := func(err error) {
+			logFatal(logger, err)
+			log.Flush()
+			os.Exit(exitCode(failed(err)))
+		}
 		err = node.Run(cmd.Context(), node.Options{
 			Config: loaded.Config, Values: loaded.Values, Planned: loaded.Planned, Configured: r.configured,
 			TLS: certificates, Logger: logger, RecentLog: recent.Lines, DroppedLines: log.Dropped,
 			Systemd: systemd.FromEnvironment(logger.Named("systemd")),
-			Fatal: func(err error) {
-				code := exitCode(failed(err))
-				if code == exitConfig {
-					logger.Error("fatal: this process ends now; starting it again does not help", "error", err)
-				} else {
-					logger.Error("fatal: this process ends now; starting it again is safe", "error", err)
-				}
-				log.Flush()
-				os.Exit(code)
-			},
+			Fatal:   fatal, Panics: panics.NewRecorder(logger, fatal),
 		})
 		return failed(startedWith(loaded, err))
 	}
 	return cmd
+}
+
+// logFatal logs the member's last message.
+func logFatal(logger hclog.Logger, err error) {
+	if bug, ok := errors.AsType[*panics.Error](err); ok {
+		logger.Error("a bug has caused a panic", "stack", bug.Stack)
+	}
+	_, isEntry := errors.AsType[*fsm.FatalEntryError](err)
+	switch {
+	case isEntry:
+		logger.Error("fatal: this process ends now, and the other members will meet the same bug: follow "+panics.Runbook, "error", err)
+	case exitCode(failed(err)) == exitConfig:
+		logger.Error("fatal: this process ends now; starting it again does not help", "error", err)
+	default:
+		logger.Error("fatal: this process ends now; starting it again is safe; if members keep crashing, see "+panics.Runbook, "error", err)
+	}
 }
 
 // logUnknownVariables logs the variables that look like settings and have no effect.

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/survey"
 )
@@ -44,7 +45,7 @@ func (c *certificates) put(address string, certificate *ballastv1.Certificate) {
 // certificatesOf returns the certificate that each answering member presents to new connections.
 func (c *console) certificatesOf(ctx context.Context, members []*survey.Member) []*ballastv1.Certificate {
 	all := make([]*ballastv1.Certificate, len(members))
-	var looking sync.WaitGroup
+	var looking panics.Group
 	for i, m := range members {
 		if m.Status == nil {
 			continue

@@ -58,6 +58,8 @@ func (c *console) failed(w http.ResponseWriter, r *http.Request, err error) {
 		c.notice(w, http.StatusServiceUnavailable, notice{
 			Title: "Too much history to read", Text: "The time for this page ran out. Go back, and choose fewer or more recent days.",
 		})
+	case errors.Is(err, client.ErrPanic) && errors.As(err, &said):
+		c.notice(w, http.StatusInternalServerError, notice{Title: "This page met a bug", Text: said.Message, Command: "ballast status"})
 	case errors.As(err, &said):
 		c.notice(w, http.StatusServiceUnavailable, notice{
 			Title: "No answer from the cluster", Text: "Reload the page in a moment. " + grpctext.Plain(said.Message), Command: "ballast status",

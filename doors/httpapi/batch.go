@@ -8,13 +8,13 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/callers"
 	"github.com/ballastdb/ballast/doors/issuetime"
 	"github.com/ballastdb/ballast/internal/callfailures"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/unindexed"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -54,7 +54,7 @@ func (c *call) batch() (any, error) {
 	items := make([]item, len(requests))
 	forEach(len(items), func(i int) {
 		items[i].call = *c
-		items[i].err = items[i].read(requests[i])
+		items[i].err = items[i].contain(func() error { return items[i].read(requests[i]) })
 	})
 	c.endTurn()
 	calls := callsFor(items)
@@ -232,7 +232,7 @@ func (c *call) submitTogether(ready []*item) {
 		it := ready[i]
 		it.err = failure
 		if !isFinal {
-			it.results, it.err = it.submit()
+			it.err = it.contain(func() (err error) { it.results, err = it.submit(); return err })
 		}
 		// A try that did nothing says nothing about the one before it.
 		if it.err != nil && errors.Is(failure, client.ErrUnknownOutcome) {
@@ -245,7 +245,7 @@ func (c *call) submitTogether(ready []*item) {
 func (it *item) answer() object {
 	var body any
 	if it.err == nil {
-		body, it.err = it.outcome(it.results)
+		it.err = it.contain(func() (err error) { body, err = it.outcome(it.results); return err })
 	}
 	status := http.StatusOK
 	if it.err != nil {
@@ -260,15 +260,9 @@ func (it *item) answer() object {
 // share a few goroutines, and calls that wait get one each.
 func forEach(n int, do func(i int)) {
 	var next atomic.Int64
-	var workers sync.WaitGroup
-	var panicked atomic.Pointer[any]
+	var workers panics.Group
 	var work func()
 	work = func() {
-		defer func() {
-			if cause := recover(); cause != nil {
-				panicked.Store(&cause)
-			}
-		}()
 		if next.Load() < int64(n-1) {
 			workers.Go(work)
 		}
@@ -276,9 +270,6 @@ func forEach(n int, do func(i int)) {
 			do(int(i))
 		}
 	}
-	work()
+	workers.Run(work)
 	workers.Wait()
-	if cause := panicked.Load(); cause != nil {
-		panic(*cause) // here net/http ends the request, and not the member
-	}
 }

@@ -143,7 +143,7 @@ var fixedSchemas = object{
 		{"detail", described(text, "For people: what happened, and what to do.")},
 		{"field", described(text, "What is wrong in the request.")},
 		{"reason", described(text, "unknown_account if a read is about an account that does not exist, whatever its code. "+
-			"read_too_long if a read of the history ran out of time.")},
+			"read_too_long if a read of the history ran out of time. panic if the request met a bug, so that a retry does not help.")},
 		{"operation", described(text, "The operation's id.")},
 		{"attempt", described(number, "The attempt that was refused.")},
 		{"account", described(text, "The account that a refusal is about. If an account with a parent spends, the level that refused.")},

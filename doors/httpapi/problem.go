@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/callers"
+	"github.com/ballastdb/ballast/internal/panics"
 )
 
 // problem is an error answer: application/problem+json (RFC 9457), with a code for programs.
@@ -76,12 +77,18 @@ func explain(err error) *problem {
 		errors.As(invalid(field, "%s", wrong.Problem), &p)
 		return p
 	case errors.As(err, &unknown):
-		return &problem{
+		p = &problem{
 			http.StatusGatewayTimeout, "outcome_unknown",
 			"It may have taken effect, or may still do so. Repeat the request with the same Idempotency-Key: it takes effect only once. " +
 				"Or GET the URL in the field ask.",
 			object{{"operation", unknown.IDs[0]}},
 		}
+		if errors.Is(err, client.ErrPanic) {
+			p.detail, p.more = p.detail+" The cause: "+panics.CallerMessage, append(p.more, panicReason)
+		}
+		return p
+	case errors.Is(err, client.ErrPanic):
+		return ofPanic()
 	case errors.Is(err, callers.ErrFull):
 		return &problem{
 			http.StatusTooManyRequests, "busy", "There are too many callers at the same time. Nothing was done: repeat the request " +

@@ -23,6 +23,7 @@ import (
 	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/overload"
+	"github.com/ballastdb/ballast/internal/panics"
 )
 
 // Limits of a connection and of a request.
@@ -55,6 +56,8 @@ type Config struct {
 	// Home is the path to which a browser at / is sent. It may be empty.
 	Home   string
 	Logger hclog.Logger
+	// Panics records the panics of requests, also of the handlers from Handle.
+	Panics *panics.Recorder
 }
 
 // Server serves one address.
@@ -80,7 +83,7 @@ func New(cfg Config) *Server {
 	})
 	mux.HandleFunc("/", s.unrouted)
 	s.http = &http.Server{
-		Handler:           connlimit.Handler(guardBrowsers(cfg.Caller == nil, keepIDs(mux))),
+		Handler:           connlimit.Handler(cfg.Panics.Handler(requestWork, guardBrowsers(cfg.Caller == nil, keepIDs(mux)), s.answerPanic)),
 		ReadHeaderTimeout: headerTime, ReadTimeout: requestTime, WriteTimeout: requestTime, IdleTimeout: cfg.IdleTimeout,
 		MaxHeaderBytes: maxHeaderBytes, ErrorLog: cfg.Logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
@@ -169,7 +172,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, route *route) err
 		r = r.WithContext(ctx)
 	}
 	c := &call{w: w, r: r, route: route, config: &s.config, places: s.places, token: token, client: is.Client, scales: &is.Scales}
-	answer, err := route.serve(c)
+	answer, err := c.serve()
 	if err != nil || answer == nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/callers"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	refusalview "github.com/ballastdb/ballast/views/refusal"
 )
@@ -48,6 +49,8 @@ func errorReplyOf(err error) reply {
 		id := unknown.IDs[0]
 		return failure("OUTCOME_UNKNOWN The change %s may have taken effect, or may still do so. Ask with BALLAST.OUTCOME %s, or send "+
 			"it again with this id. With another id it could take effect twice.", id, id)
+	case errors.Is(err, client.ErrPanic):
+		return failure("ERR Nothing was done: %s", panics.CallerMessage)
 	case errors.As(err, &wrong):
 		return failure("ERR %s: %s. Nothing was done.", wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:], wrong.Problem)
 	case errors.As(err, &answered):

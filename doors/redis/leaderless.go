@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"context"
 	"errors"
 	"time"
 
@@ -22,8 +23,8 @@ const (
 var errNoLeader = errors.New("this member has no leader")
 
 // watchLeader notes when the leader is lost, and wakes the connections that must act on that.
-func (s *Server) watchLeader() {
-	for wait.For(s.serving, wait.UntilTick(leaderCheckInterval)) == nil {
+func (s *Server) watchLeader(ctx context.Context) {
+	for wait.For(ctx, wait.UntilTick(leaderCheckInterval)) == nil {
 		if s.config.Leader() != "" {
 			s.leaderLost.Store(nil)
 			continue

@@ -7,13 +7,13 @@ import (
 	"hash/crc32"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/issuetime"
 	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -168,7 +168,7 @@ func tookEffect(known *ballastv1.GetOperationResponse) bool {
 // lookUp asks for the outcomes of several operations at the same time.
 func (c *session) lookUp(ctx context.Context, ids []string) ([]*ballastv1.GetOperationResponse, error) {
 	found, errs := make([]*ballastv1.GetOperationResponse, len(ids)), make([]error, len(ids))
-	var asking sync.WaitGroup
+	var asking panics.Group
 	for i, id := range ids {
 		asking.Go(func() { found[i], errs[i] = c.caller.Client.Operation(ctx, id) })
 	}

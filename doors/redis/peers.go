@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/loopback"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -42,6 +43,7 @@ type peers struct {
 	connect func() (*client.Client, error)
 	// polled is called after each round.
 	polled func()
+	panics *panics.Recorder
 
 	start     sync.Once
 	firstPoll chan struct{} // closed after the first round
@@ -54,7 +56,9 @@ type peers struct {
 func (p *peers) latest(ctx context.Context, firstWait time.Duration) []member {
 	p.start.Do(func() {
 		p.firstPoll = make(chan struct{})
-		p.polling.Go(func() { p.poll(ctx) })
+		endFirst := sync.OnceFunc(func() { close(p.firstPoll) })
+		poll := p.panics.Loop(sentinelWork, func(ctx context.Context) { p.poll(ctx, endFirst) })
+		p.polling.Go(func() { poll(ctx) })
 		select {
 		case <-p.firstPoll:
 		case <-time.After(firstWait):
@@ -66,8 +70,7 @@ func (p *peers) latest(ctx context.Context, firstWait time.Duration) []member {
 	return nil
 }
 
-func (p *peers) poll(ctx context.Context) {
-	endFirst := sync.OnceFunc(func() { close(p.firstPoll) })
+func (p *peers) poll(ctx context.Context, endFirst func()) {
 	defer endFirst()
 	c, err := p.connect()
 	if err != nil {

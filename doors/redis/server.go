@@ -20,6 +20,7 @@ import (
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/doors/redis/scripts"
 	"github.com/ballastdb/ballast/internal/callfailures"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/unindexed"
 )
 
@@ -81,6 +82,8 @@ type Config struct {
 	// Scripts are the declared scripts.
 	Scripts scripts.Scripts
 	Logger  hclog.Logger
+	// Panics records the panics of commands and of the door's background work.
+	Panics *panics.Recorder
 }
 
 // Server serves one address.
@@ -121,11 +124,11 @@ func New(cfg Config) *Server {
 		config: cfg, callers: callers.New(cfg.Connect), turns: newTurns(), open: map[*session]bool{},
 		refused: refusedScripts{byHash: map[string]*SeenScript{}},
 	}
-	s.peers.connect, s.peers.polled = cfg.ConnectAsMember, s.wakeSubscribers
+	s.peers.connect, s.peers.polled, s.peers.panics = cfg.ConnectAsMember, s.wakeSubscribers, cfg.Panics
 	s.calls, s.endCalls = context.WithCancel(unindexed.WithoutRetry(context.Background()))
 	s.serving, s.stop = context.WithCancel(s.calls)
 	if cfg.Leader != nil {
-		s.watching.Go(s.watchLeader)
+		s.watching.Go(func() { cfg.Panics.Loop(sentinelWork, s.watchLeader)(s.serving) })
 	}
 	return s
 }
@@ -158,7 +161,7 @@ func (s *Server) startSession(conn net.Conn) {
 	s.open[c] = true
 	s.sessions.Go(func() {
 		defer s.endSession(c)
-		if err := c.serve(); err != nil {
+		if err := c.serveContained(); err != nil {
 			s.config.Logger.Debug("a connection ended", "address", conn.RemoteAddr(), "error", err)
 		}
 	})

@@ -231,12 +231,14 @@ func (c *session) dispatch(name string, args []string) {
 	case len(args) < command.minArgs || command.maxArgs >= 0 && len(args) > command.maxArgs:
 		c.reject(failure("ERR wrong number of arguments for '%s': expected %s", strings.ToLower(name), command.usage))
 	case command.plan != nil:
-		c.add(command.plan(c, args))
+		var planned step
+		err := c.contain(func() (err error) { planned, err = command.plan(c, args); return err })
+		c.add(planned, err)
 	case c.queue != nil && !command.inMulti:
 		c.reject(failure("ERR %s cannot be used between MULTI and EXEC", name))
 	default:
 		c.runPending() // it may change the meaning of later commands
-		c.write(command.do(c, args))
+		c.write(c.doContained(name, func() reply { return command.do(c, args) }))
 	}
 }
 

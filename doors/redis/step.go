@@ -117,7 +117,8 @@ func refundsOneOf(op *ballastv1.Operation, steps []step) bool {
 // runBatch does steps in one call. If one of them makes the whole call fail, it does each half
 // by itself.
 func (c *session) runBatch(ctx context.Context, steps []step, do func(context.Context, []step) ([]reply, error)) []reply {
-	replies, err := do(ctx, steps)
+	var replies []reply
+	err := c.containSteps(steps, func() (err error) { replies, err = do(ctx, steps); return err })
 	if err == nil {
 		return replies
 	}
@@ -142,12 +143,13 @@ func (s *step) ownError(err error) error {
 }
 
 // isCommandError reports whether nothing was done because one of the commands is invalid, is not
-// allowed, or needs an index that is being built.
+// allowed, meets a bug, or needs an index that is being built.
 func isCommandError(err error) bool {
 	if errors.Is(err, client.ErrUnknownOutcome) {
 		return false
 	}
-	return errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrMemoryLow) || isDenied(err) || isUnindexed(err)
+	return errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrMemoryLow) || isDenied(err) || isUnindexed(err) ||
+		errors.Is(err, client.ErrPanic)
 }
 
 func isUnindexed(err error) bool {
@@ -205,15 +207,19 @@ func (c *session) change(ctx context.Context, steps []step) ([]reply, error) {
 	}
 	replies := make([]reply, len(steps))
 	for i, s := range steps {
-		own, err := c.retryAfterStandby(ctx, steps[i:i+1], s.ops, results[:len(s.ops)])
-		results = results[len(s.ops):]
-		switch {
-		case err != nil:
+		err := c.containSteps(steps[i:], func() error {
+			own, err := c.retryAfterStandby(ctx, steps[i:i+1], s.ops, results[:len(s.ops)])
+			switch {
+			case err != nil:
+			case refusedAt(own) < 0:
+				replies[i] = s.applied(own)
+			default:
+				replies[i] = c.refusalOf(ctx, &steps[i], own)
+			}
+			return err
+		})
+		if results = results[len(s.ops):]; err != nil {
 			replies[i] = explain(err)
-		case refusedAt(own) < 0:
-			replies[i] = s.applied(own)
-		default:
-			replies[i] = c.refusalOf(ctx, &steps[i], own)
 		}
 	}
 	return replies, nil

@@ -55,7 +55,11 @@ func measured(s *ballastv1.StatusResponse, known []Condition) (found []Condition
 		}
 	}
 	if problem, left := s.GetJournal().GetIndexProblem(), s.GetJournal().GetUnindexedEntries(); problem != "" {
-		found = append(found, IndexFailing.New("it cannot update its index of the history: %s", problem))
+		failing := IndexFailing.New("it cannot update its index of the history: %s", problem)
+		if strings.HasPrefix(problem, "panic") { // the disk is not at fault
+			failing.Do, failing.Page = Panicked.Do, Panicked.Runbook
+		}
+		found = append(found, failing)
 	} else if left > 0 {
 		found = append(found, IndexBehind.New("it is rebuilding its index of the history, with %s to go",
 			render.Count(left, "entry", "entries")))

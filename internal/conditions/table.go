@@ -1,15 +1,21 @@
 package conditions
 
-import "github.com/ballastdb/ballast/internal/runas"
+import (
+	"github.com/ballastdb/ballast/internal/panics"
+	"github.com/ballastdb/ballast/internal/runas"
+)
 
 // Each row has the name, the usual severity, the runbook and the alerts, then the cause, what to
 // do, and what not to do. UPDATE_GOLDEN=1 go test copies the rows to docs/operating/doctor.md.
+
+// ifCrashing ends the advice to start a member. A bug can end each member again after its start.
+const ifCrashing = "; if members keep crashing, see " + panics.Runbook
 
 // Reaching the cluster.
 var (
 	NobodyAnswers = define("nobody-answers", Critical, "quorum-lost.md", "BallastQuorumLost",
 		"no member answers",
-		"check the addresses and certificates that you gave, then start the members: systemctl start ballastd on each host",
+		"check the addresses and certificates that you gave, then start the members: systemctl start ballastd on each host"+ifCrashing,
 		"do not wipe or recover anything: once a majority runs again, all balances are there, but the history may need every disk")
 	AddressesMissing = define("addresses-missing", Warning, "", "",
 		"you gave no addresses, and the default ones do not answer",
@@ -34,7 +40,7 @@ var (
 		"do not bootstrap a second one: it would become a cluster of its own")
 	MemberSilent = define("member-silent", Warning, "member-lost.md", "BallastMemberLost",
 		"a member does not answer",
-		"check its host: systemctl status ballastd, journalctl -u ballastd; starting it again is always safe",
+		"check its host: systemctl status ballastd, journalctl -u ballastd; starting it again is always safe"+ifCrashing,
 		"do not wipe its data directory, and do not remove it before its replacement has joined, unless the replacement gets the same name")
 	NotAMember = define("not-a-member", Note, "", "",
 		"a running program does not belong to the cluster",
@@ -48,12 +54,12 @@ var (
 var (
 	NoMajority = define("no-majority", Critical, "quorum-lost.md", "BallastQuorumLost",
 		"less than a majority of the voters answers, and none of them has a leader",
-		"start the voters that do not answer: systemctl start ballastd on their hosts; wait for those that are still starting",
+		"start the voters that do not answer: systemctl start ballastd on their hosts; wait for those that are still starting"+ifCrashing,
 		"do not run ballast cluster recover while a majority may still start: acknowledged writes that only the others have would be lost")
 	NoLeader = define("no-leader", Critical, "leader-lost.md", "BallastQuorumLost",
 		"a majority answers, but there is no leader",
 		"check again in a few seconds: an election takes about one, or up to a minute if the disks are slow; "+
-			"if there is still no leader, find out which disks hang or which members cannot reach each other",
+			"if there is still no leader, find out which disks hang or which members cannot reach each other"+ifCrashing,
 		"do not restart all members at once: each would have to load its data and catch up again")
 	LeaderSilent = define("leader-silent", Critical, "leader-lost.md", "",
 		"the members follow a leader that does not answer you",
@@ -77,6 +83,10 @@ var (
 		"calls failed through the cluster's fault for 10 s of the last minute",
 		"unless another finding names the cause, read the callers' errors",
 		"do not repeat a failed write under a new id: it may have taken effect")
+	Panicked = define("panicked", Warning, "every-member-crashes.md", "BallastPanicked",
+		"a bug has failed a call or paused background work in the last 15 minutes",
+		"report the stack in its log; stop the caller that repeats the call, and install a repaired program",
+		"do not restart the member or move the lead: the other members have the same bug")
 	CallerFails = define("caller-fails", Warning, "caller-fails.md", "BallastCallerFails",
 		"a caller's calls keep failing on their way in, or the caller keeps giving up before the answer",
 		"repair that caller", "do not restart the member: that would not help the caller")
@@ -447,7 +457,7 @@ var (
 		"search the members' logs for the word unwell", "do not raise heartbeat_timeout to hide it")
 	_ = define("restarts", Warning, "bad-configuration.md", "BallastRestarts",
 		"a member has started more than twice in 30 minutes",
-		"read its log: journalctl -u ballastd", "do not wipe its data directory")
+		"read its log: journalctl -u ballastd"+ifCrashing, "do not wipe its data directory")
 	_ = define("snapshots-fail", Warning, "disk-full.md", "BallastSnapshotsFail",
 		"more than two snapshots have failed in 30 minutes",
 		"check the member's log and its free disk space", "do not delete anything in the data directory")

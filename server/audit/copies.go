@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+
+	"github.com/ballastdb/ballast/server/outcome"
 )
 
 // copyInterval is how long one line stands for further calls that copy data. An archiver asks every
@@ -65,12 +67,16 @@ func (s *copyStream) RecvMsg(m any) error {
 
 // SendMsg implements grpc.ServerStream.
 func (s *copyStream) SendMsg(m any) error {
+	s.start()
+	return s.ServerStream.SendMsg(m)
+}
+
+func (s *copyStream) start() {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.ended == nil {
 		s.ended = s.begin(s.Context(), s.request)
 	}
-	s.mu.Unlock()
-	return s.ServerStream.SendMsg(m)
 }
 
 func (s *copyStream) end(err error) {
@@ -89,6 +95,7 @@ func (r *Recorder) recordCopy(service any, stream grpc.ServerStream, call string
 		}
 		return r.Begin(ctx, call, requestText(request))
 	}}
+	err = outcome.Panicked() // unless the handler returns
 	defer func() { s.end(err) }()
 	return handler(service, s)
 }

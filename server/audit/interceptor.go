@@ -15,6 +15,7 @@ import (
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/outcome"
 )
 
 // Config configures a Recorder.
@@ -51,6 +52,7 @@ func (r *Recorder) unary(
 		return handler(ctx, request)
 	}
 	ended := r.Begin(ctx, info.FullMethod, requestText(request))
+	err = outcome.Panicked() // unless the handler returns
 	defer func() { ended(err) }()
 	return handler(ctx, request)
 }
@@ -64,6 +66,7 @@ func (r *Recorder) stream(service any, stream grpc.ServerStream, info *grpc.Stre
 		return handler(service, stream)
 	}
 	ended := r.Begin(stream.Context(), info.FullMethod, "")
+	err = outcome.Panicked() // unless the handler returns
 	defer func() { ended(err) }()
 	return handler(service, stream)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -130,6 +131,7 @@ func (c *Coalescer) Submit(ctx context.Context, request Part) (Applied, error) {
 // Admit queues a request without waiting for the answer, so that one goroutine can queue requests
 // in order. Call Wait on every Ticket. Errors are *outcome.Failure.
 func (c *Coalescer) Admit(ctx context.Context, request Part) (*Ticket, error) {
+	defer panics.KeepFatal()
 	if request.Count < 1 || request.Count > c.cfg.ProposalOps {
 		return nil, outcome.NotDone(codes.InvalidArgument, "a request must have 1 to 8,000 operations: split it")
 	}
@@ -162,6 +164,7 @@ type Ticket struct {
 // Wait returns the result of the request. It returns when the request's context ends, at the
 // latest.
 func (t *Ticket) Wait() (Applied, error) {
+	defer panics.KeepFatal()
 	select {
 	case a := <-t.request.answer:
 		return a.get()

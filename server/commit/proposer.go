@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/fsm/tokens"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -177,6 +178,7 @@ func (p *Proposer) RemoveToken(ctx context.Context, name string) error {
 }
 
 func (p *Proposer) propose(ctx context.Context, encode func(now int64, version uint32) ([]byte, error)) (uint64, error) {
+	defer panics.KeepFatal()
 	if err := p.mu.LockWithin(ctx); err != nil {
 		return 0, outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
 	}

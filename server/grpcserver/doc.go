@@ -2,6 +2,5 @@
 // keepalive, the health service, the answers of a member that is still starting, and passing calls
 // on to the leader.
 //
-// A panic in a handler ends the process: it may have left a lock held, and a restart is always
-// safe.
+// A panic in a handler fails only its call: see package panics.
 package grpcserver

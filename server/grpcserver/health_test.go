@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/health/grpc_health_v1"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/server/gate"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
@@ -45,9 +46,9 @@ func TestHealthFollowsTheLeaderAndTheGate(t *testing.T) {
 	fakes.Eventually(t, "all ends with Run", func() bool { return !serving(operator) })
 }
 
-func TestPanicIsFatalAndOfUnknownOutcome(t *testing.T) {
-	var fatal []error
-	w := &watch{cfg: Config{Logger: hclog.NewNullLogger(), Fatal: func(err error) { fatal = append(fatal, err) }}}
+func TestPanicFailsItsCallWithAnUnknownOutcome(t *testing.T) {
+	recorder := panics.NewRecorder(hclog.NewNullLogger(), func(err error) { t.Errorf("the member ends: %v", err) })
+	w := &watch{cfg: Config{Logger: hclog.NewNullLogger(), Panics: recorder}}
 	_, err := w.unary(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/x"}, func(context.Context, any) (any, error) {
 		panic("broken pledge")
 	})
@@ -56,7 +57,7 @@ func TestPanicIsFatalAndOfUnknownOutcome(t *testing.T) {
 	}
 	err = w.stream(nil, nil, &grpc.StreamServerInfo{FullMethod: "/y"}, func(any, grpc.ServerStream) error { panic("broken pledge") })
 	fakes.FailureOf(t, err, codes.Internal)
-	if len(fatal) != 2 || !strings.Contains(fatal[0].Error(), "broken pledge") {
-		t.Errorf("fatal got %v", fatal)
+	if got := recorder.Summary(); got.Count != 2 || !strings.Contains(got.Work, "y") {
+		t.Errorf("recorded %+v", got)
 	}
 }

@@ -32,13 +32,13 @@ func (m *Starting) Measure(calls *stopwatch.Meter) []grpc.ServerOption {
 		failure, _ := errors.AsType[*outcome.Failure](err) // the leader counts those that it sends
 		failure.End(call)
 	}
-	unary := func(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+	unary := func(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
 		if !prompt[info.FullMethod] || !m.Ended() {
 			return handle(ctx, request)
 		}
 		call := calls.Start()
-		answer, err := handle(ctx, request)
-		stop(call, err)
+		defer func() { stop(call, err) }()
+		answer, err = handle(ctx, request)
 		if m.Count != nil && timedOut(ctx, call) && !access.WasEnded(ctx) {
 			m.Count(ctx, callfailures.Deadline)
 		}

@@ -3,18 +3,17 @@ package grpcserver
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"runtime/debug"
+	"path"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	_ "google.golang.org/grpc/encoding/gzip" // callers may compress
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
 	"github.com/ballastdb/ballast/internal/connlimit"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/server/commit"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -22,9 +21,8 @@ import (
 // Config configures the gRPC servers for clients and operators. Zero limits mean the defaults.
 type Config struct {
 	Logger hclog.Logger
-	// Fatal ends the process. It is called when a handler panics, because the handler may have left
-	// a lock held, and a restart is always safe. Required.
-	Fatal func(error)
+	// Panics records the panics of handlers.
+	Panics *panics.Recorder
 	// Slow is the duration from which a call is logged. Default 1 s.
 	Slow time.Duration
 	// MaxReceive and MaxSend bound messages in bytes. Defaults 2 MiB (a request has at most 1 MiB
@@ -61,8 +59,8 @@ const (
 const keptHandlers = 256
 
 // Options returns the options of a gRPC server for cfg: limits of messages and calls, keepalive,
-// and interceptors. These end the process after a panic, and log slow and failed calls at debug
-// level.
+// and interceptors. These turn a panic into the failure of its call, and log slow and failed calls
+// at debug level.
 func Options(cfg Config) []grpc.ServerOption {
 	cfg.Slow = cmp.Or(cfg.Slow, time.Second)
 	cfg.MaxReceive = cmp.Or(cfg.MaxReceive, 2<<20)
@@ -117,16 +115,11 @@ func (w *watch) stream(
 	return handler(service, stream)
 }
 
-// recover ends the process after a panic. If Fatal returns, which happens only in tests, the call's
-// outcome is unknown.
 func (w *watch) recover(method string, err *error) {
-	what := recover()
-	if what == nil {
-		return
+	if recovered := recover(); recovered != nil {
+		_ = w.cfg.Panics.Record("the call "+path.Base(method), recovered) // callers do not learn the place
+		*err = outcome.Panicked()
 	}
-	w.cfg.Logger.Error("a handler panicked", "method", method, "panic", fmt.Sprint(what), "stack", string(debug.Stack()))
-	w.cfg.Fatal(fmt.Errorf("%s panicked: %v", method, what))
-	*err = outcome.Unknown(codes.Internal, "internal error: retry the same ids", nil)
 }
 
 func (w *watch) ended(method string, begun time.Time, err error) {

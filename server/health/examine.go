@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/grpctext"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -105,7 +105,7 @@ func (e *Examiner) examineNow(ctx context.Context) *ballastv1.ExamineResponse {
 	defer cancel()
 	answer := &ballastv1.ExamineResponse{}
 	e.self.Describe(answer)
-	var parts sync.WaitGroup
+	var parts panics.Group
 	parts.Go(func() { answer.Disk = e.self.TryDisk(ctx) })
 	places := make(chan struct{}, atOnce)
 	for _, m := range e.self.Others() {
@@ -118,8 +118,8 @@ func (e *Examiner) examineNow(ctx context.Context) *ballastv1.ExamineResponse {
 			parts.Go(func() {
 				select {
 				case places <- struct{}{}:
+					defer func() { <-places }()
 					e.reach(ctx, m, r)
-					<-places
 				case <-ctx.Done():
 					r.Error = fmt.Sprintf("not tried: the other connections took all of %s", limit)
 				}

@@ -3,6 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/server/status"
 )
 
@@ -20,13 +21,14 @@ type scrapedMetric struct {
 
 // collector reads the facts once for each scrape, so that all its values belong together.
 type collector struct {
-	facts func() status.Facts
-	rows  []scrapedMetric
-	descs []*prometheus.Desc
+	facts  func() status.Facts
+	panics *panics.Recorder
+	rows   []scrapedMetric
+	descs  []*prometheus.Desc
 }
 
-func newCollector(facts func() status.Facts) *collector {
-	c := &collector{facts: facts, rows: table()}
+func newCollector(facts func() status.Facts, recorder *panics.Recorder) *collector {
+	c := &collector{facts: facts, panics: recorder, rows: table()}
 	for _, p := range c.rows {
 		c.descs = append(c.descs, p.desc())
 	}
@@ -42,6 +44,12 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(to chan<- prometheus.Metric) {
+	if err := c.panics.Do("a scrape", func() error { c.collect(to); return nil }); err != nil {
+		to <- prometheus.NewInvalidMetric(c.descs[0], err)
+	}
+}
+
+func (c *collector) collect(to chan<- prometheus.Metric) {
 	facts := c.facts()
 	for i, p := range c.rows {
 		if p.Kind == Histogram {

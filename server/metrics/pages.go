@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/connlimit"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/access"
 )
@@ -38,12 +39,16 @@ type PagesConfig struct {
 	Guard  *access.Guard
 	Caller func(*tls.ConnectionState) (tlsauth.Identity, error)
 	Logger hclog.Logger
+	Panics *panics.Recorder
 }
 
 // PagesServer returns the HTTP server for the pages. The caller starts it and shuts it down.
 func PagesServer(cfg PagesConfig) *http.Server {
+	fail := func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, panics.CallerMessage, http.StatusInternalServerError)
+	}
 	return &http.Server{
-		Handler:           connlimit.Handler(PagesHandler(cfg)),
+		Handler:           connlimit.Handler(cfg.Panics.Handler("a page of the operator address", PagesHandler(cfg), fail)),
 		ReadHeaderTimeout: helloTimeout,
 		ReadTimeout:       helloTimeout,
 		// No WriteTimeout, because a profile takes as long as the caller wants.

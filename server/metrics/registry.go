@@ -11,11 +11,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/prometheus/common/expfmt"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/server/status"
 )
 
 // Metrics are the metrics of one member. Make them with New.
 type Metrics struct {
+	// Panics records the panics of scrapes. Set it before Collect.
+	Panics *panics.Recorder
 	*Instruments
 	registry *prometheus.Registry
 }
@@ -38,7 +41,9 @@ func New() *Metrics {
 }
 
 // Collect makes every scrape read facts. Call it once. facts may be called from many goroutines.
-func (m *Metrics) Collect(facts func() status.Facts) { m.registry.MustRegister(newCollector(facts)) }
+func (m *Metrics) Collect(facts func() status.Facts) {
+	m.registry.MustRegister(newCollector(facts, m.Panics))
+}
 
 // Handler answers scrapes, at most two at a time, because each reads everything that the status
 // reads.

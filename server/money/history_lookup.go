@@ -38,6 +38,7 @@ func (m *Service) queue(ctx context.Context, request commit.Part, search bool) (
 
 // prepare returns what is to be proposed for a request.
 func (m *Service) prepare(ctx context.Context, request commit.Part, search bool) (proposed commit.Part, failure *outcome.Failure) {
+	defer m.recover(&failure)
 	m.warnOfOutlived(request)
 	proposed = request
 	if search {
@@ -110,8 +111,9 @@ func notSearched(ctx context.Context, err error) *outcome.Failure {
 // settle waits for the results of a submission. Some operations may be undecided after that: they
 // did not fit into the proposal, or the state has meanwhile forgotten more ids or holds than the
 // search covered. These are searched for and proposed again, in their order.
-func (m *Service) settle(s *submission) (commit.Applied, *outcome.Failure) {
-	applied, failure := m.wait(s.ticket)
+func (m *Service) settle(s *submission) (applied commit.Applied, failure *outcome.Failure) {
+	defer m.recover(&failure)
+	applied, failure = m.wait(s.ticket)
 	if failure != nil {
 		return commit.Applied{}, failure
 	}

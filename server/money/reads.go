@@ -99,15 +99,14 @@ func (m *Service) searchInSteps(ctx context.Context, consistency ballastv1.Consi
 	if _, err := m.fresh(ctx, consistency); err != nil {
 		return err
 	}
-	caller := access.Caller(ctx)
+	step := func() (done bool, _ error) {
+		m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { done = s.Step(search) })
+		m.searching.Rest()
+		return done, nil
+	}
 	for done := false; !done; {
-		release, err := m.searches.Take(ctx, caller)
-		if err == nil {
-			m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { done = s.Step(search) })
-			m.searching.Rest()
-			release()
-		}
-		if err = ctx.Err(); err != nil {
+		done, _ = inTurn(ctx, m.searches, step) // it fails only if ctx has ended
+		if err := ctx.Err(); err != nil {
 			return outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
 		}
 	}

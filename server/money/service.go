@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/fair"
 	"github.com/ballastdb/ballast/internal/pace"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
@@ -81,6 +82,8 @@ type Config struct {
 	Store     Store
 	Gate      *gate.Gate
 	Logger    hclog.Logger
+	// Panics records the panics of single requests on streams.
+	Panics *panics.Recorder
 	// Calls measures the requests on streams. May be nil.
 	Calls *stopwatch.Meter
 	// Abandoned is called for each such request whose caller has stopped waiting. May be nil.
@@ -307,6 +310,15 @@ func (m *Service) withTimeout(ctx context.Context, wanted time.Duration) (contex
 		}
 	}
 	return context.WithTimeout(ctx, limit)
+}
+
+// recover makes a panic the failure of one request, so that the others on its stream go on. Call it
+// with defer.
+func (m *Service) recover(failure **outcome.Failure) {
+	if recovered := recover(); recovered != nil {
+		_ = m.cfg.Panics.Record("a request with operations", recovered) // callers do not learn the place
+		*failure = outcome.Panicked()
+	}
 }
 
 // hinted returns err as a Failure that names the leader.

@@ -139,7 +139,10 @@ func (s *submitStream) end(call *stopwatch.Call, failure *outcome.Failure) {
 // answer sends the results of a request. It frees the request's memory first, because sending may
 // wait for the caller.
 func (s *submitStream) answer(ctx context.Context, tag uint64, applied commit.Applied, operations *wireOperations) error {
-	answer, err := s.encodeAnswer(ctx, tag, applied, operations)
+	answer, failure, err := s.encodeAnswer(ctx, tag, applied, operations)
+	if failure != nil {
+		answer, err = failedAnswer(tag, failure)
+	}
 	answer = answer.withDelay(applied.QueueDelay)
 	applied.Release()
 	operations.borrowed.giveBack()
@@ -151,24 +154,28 @@ func (s *submitStream) answer(ctx context.Context, tag uint64, applied commit.Ap
 
 func (s *submitStream) encodeAnswer(
 	ctx context.Context, tag uint64, applied commit.Applied, operations *wireOperations,
-) (streamAnswer, error) {
+) (answer streamAnswer, failure *outcome.Failure, err error) {
+	defer s.money.recover(&failure)
 	if !operations.haveEffects && !slices.ContainsFunc(applied.Results, needsEntry) {
-		return appliedAnswer(tag, applied, accountNamer{operations.account, s.money.refuserOf}), nil
+		return appliedAnswer(tag, applied, accountNamer{operations.account, s.money.refuserOf}), nil, nil
 	}
 	decoded, err := operations.decode()
 	if err != nil {
-		return streamAnswer{}, err
+		return streamAnswer{}, nil, err
 	}
 	response, failure := s.money.respond(ctx, applied, decoded)
-	if failure != nil {
-		return failedAnswer(tag, failure)
+	if failure == nil {
+		answer, err = responseAnswer(tag, response)
 	}
-	return responseAnswer(tag, response)
+	return answer, failure, err
 }
 
 // check checks operations, encodes them, and reports whether they need a search of history. err:
 // they cannot be decoded.
-func (s *submitStream) check(ctx context.Context, operations *wireOperations) (_ commit.Part, search bool, _ *outcome.Failure, _ error) {
+func (s *submitStream) check(
+	ctx context.Context, operations *wireOperations,
+) (_ commit.Part, search bool, failure *outcome.Failure, _ error) {
+	defer s.money.recover(&failure)
 	if failure := s.money.mayWrite(ctx); failure != nil {
 		return commit.Part{}, false, failure, nil
 	}

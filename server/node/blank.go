@@ -134,7 +134,7 @@ func (fr *front) answerWithoutRaft(facts func() status.Facts, intercept ...grpc.
 	who := status.Identity{Self: fr.self(), ClusterID: fr.clusterID(), Epoch: fr.identity.Epoch, Version: version.String(), PID: os.Getpid()}
 	fr.starting = &grpcserver.Starting{Identity: who, Facts: facts}
 	fr.metrics.Collect(fr.facts)
-	options := grpcserver.Options(grpcserver.Config{Logger: fr.Logger.Named("calls"), Fatal: fr.Fatal, Observer: fr.metrics})
+	options := grpcserver.Options(grpcserver.Config{Logger: fr.Logger.Named("calls"), Panics: fr.Panics, Observer: fr.metrics})
 	fr.security.Guard.Bearers(func(string) (access.Bearer, error) {
 		return access.Bearer{}, outcome.Retryable("this member is %s, so it knows no tokens: ask another one", facts().Progress.Phase)
 	})

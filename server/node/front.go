@@ -118,7 +118,7 @@ func (fr *front) servePages(on net.Listener) {
 			}
 			return nil
 		},
-		Guard: fr.security.Guard, Logger: fr.Logger.Named("pages"),
+		Guard: fr.security.Guard, Logger: fr.Logger.Named("pages"), Panics: fr.Panics,
 	}
 	if fr.TLS != nil {
 		cfg.Caller = fr.TLS.Caller

@@ -25,7 +25,7 @@ import (
 // member's own client address, which names the leader.
 func (ds *doors) serveHTTP(on net.Listener) {
 	cfg := httpapi.Config{Logger: ds.Logger.Named("http"), Connect: ds.doorClients(), AnyKey: ds.monitoring.anyKey, Home: console.Path}
-	cfg.Failed, cfg.IdleTimeout = ds.countHTTP, ds.Config.HTTPIdleTimeout
+	cfg.Failed, cfg.IdleTimeout, cfg.Panics = ds.countHTTP, ds.Config.HTTPIdleTimeout, ds.Panics
 	cfg.UnquoteKeys = func() bool { return ds.starting.Ended() && ds.machine.ClusterVersion() >= proposal.Version3 }
 	cfg.IDsInQuery = func() bool { return ds.starting.Ended() && ds.machine.ClusterVersion() >= proposal.Version4 }
 	cfg.SilentMembers = func() int { return ds.monitoring.leadership.fitness.Verdict().Silent }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/diskpolicy"
@@ -47,6 +48,8 @@ type Options struct {
 	// Fatal must end the process. Any goroutine may call it if continuing would be wrong: the raft
 	// log cannot be written, or a committed command cannot be applied.
 	Fatal func(error)
+	// Panics records the panics that the member survives. nil: every panic ends the process.
+	Panics *panics.Recorder
 	// RedisAnswerTime limits how long a Redis command waits for the cluster. 0: the default.
 	RedisAnswerTime time.Duration
 	// Host has the member's network, clock and disk. The zero value is the real machine.

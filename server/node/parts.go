@@ -168,8 +168,8 @@ func (n *node) startHistory() error {
 	n.spawn("end writing the journal back", n.machine.WriteBackJournal)
 	n.spawn("end removing expired journal entries", n.machine.ReclaimJournal)
 	n.spawn("end the watch over expired journal entries", n.parts.history.ReclaimWhenLow)
-	n.spawn("end compressing the journal", n.parts.history.CompressJournal)
+	n.spawn("end compressing the journal", n.Panics.Loop("compressing the history", n.parts.history.CompressJournal))
 	n.spawn("end fetching missing journal entries", n.parts.backfill.Run)
-	n.spawn("end measuring the growth of history", n.parts.history.WatchGrowth)
+	n.spawn("end measuring the growth of history", n.Panics.Loop("measuring the history", n.parts.history.WatchGrowth))
 	return nil
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"runtime/debug"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/wait"
@@ -41,6 +42,7 @@ func (co *consensus) watchForPause(findings func() census.Findings) error {
 // take longer than they wait.
 func awaitResume(ctx context.Context, options Options) (err error) {
 	options.Logger.Warn("this member is paused for ballast cluster recover, and starts again when that command has ended")
+	debug.FreeOSMemory() // that command loads the state too, perhaps in the same container
 	fr := newFront(newProcess(options), nil)
 	defer func() {
 		stop, cancel := context.WithTimeout(context.Background(), fr.Config.ShutdownTimeout)

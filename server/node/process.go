@@ -56,8 +56,10 @@ type process struct {
 
 func newProcess(options Options) *process {
 	options.Host = options.Host.withFaults(options.Logger).complete(newResolver(options))
+	instruments := metrics.New()
+	instruments.Panics = options.Panics
 	return &process{
-		Options: options, gate: &gate.Gate{}, metrics: metrics.New(), started: time.Now(),
+		Options: options, gate: &gate.Gate{}, metrics: instruments, started: time.Now(),
 		security: access.NewSecurity(options.TLS, options.Logger.Named("access")),
 		undo:     stack{logger: options.Logger}, failed: make(chan error, 10),
 	}

@@ -41,7 +41,7 @@ func (ds *doors) serveRedis(on net.Listener) {
 		TTL: ds.Config.RedisTTL, Scripts: ds.Config.RedisScripts, AnswerTime: ds.RedisAnswerTime,
 		Name: cluster.Name(ds.id), Leader: ds.leaderName, ConnectAsMember: func() (*client.Client, error) { return connect("") },
 		LeaderIsMaster: ds.Config.RedisSentinelMaster == "leader", Now: ds.timeOfDay, Failed: ds.countRedis,
-		ElectionTime: ds.Config.HeartbeatTimeout + ds.Config.ElectionTimeout, Members: ds.memberCount,
+		ElectionTime: ds.Config.HeartbeatTimeout + ds.Config.ElectionTimeout, Members: ds.memberCount, Panics: ds.Panics,
 	}
 	if ds.TLS != nil {
 		cfg.Check = ds.parts.tokens.Check

@@ -53,7 +53,7 @@ func (sv *services) makeServices() error {
 		AwaitElection: sv.transport.AwaitElection, Marked: sv.proposing.duties.Marked,
 		LeaderCommit: func(ctx context.Context) uint64 { return sv.monitoring.progress.LeaderCommit(ctx) }, // progress is made later
 		Joined:       sv.inRoster, Ready: sv.proposing.readyToLead,
-		Leader: cluster.LeaderHint(sv.raft, sv.machine), Logger: sv.Logger.Named("money"), Calls: &sv.calls,
+		Leader: cluster.LeaderHint(sv.raft, sv.machine), Logger: sv.Logger.Named("money"), Calls: &sv.calls, Panics: sv.Panics,
 		Clock: sv.proposing.clock, Wake: sv.proposing.duties.Wake, Abandoned: sv.security.Guard.CountAbandoned,
 		Shed: func(ctx context.Context) { sv.security.Guard.Count(ctx, callfailures.Overloaded) },
 	})
@@ -134,7 +134,7 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 func (sv *services) startReports() error {
 	store := sums.New(sums.Config{Machine: sv.machine, Dir: sv.dir.Root(), Disk: sv.room.Space.State, Logger: sv.Logger.Named("sums")})
 	sv.reports = money.NewReports(sv.money, sv.books, store)
-	sv.spawn("stop writing summaries", store.Run)
+	sv.spawn("stop writing summaries", sv.Panics.Loop("writing summaries of the history", store.Run))
 	return nil
 }
 

@@ -24,6 +24,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 		}
 	}
 	f.Workers, f.EndingTokens = mo.workers.Known, mo.endingTokens
+	f.Panics = mo.Panics.Summary()
 	if mo.DroppedLines != nil {
 		f.DroppedLines = mo.DroppedLines()
 	}

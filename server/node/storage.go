@@ -73,7 +73,7 @@ func (st *stores) recorder() *audit.Recorder {
 func (st *stores) openStateMachine(awaited func() bool, others fsm.SearchFunc) (err error) {
 	st.machine, err = fsm.Open(fsm.Config{
 		Dir: st.dir.Root(), FS: vfs.WatchReads(st.Host.FS, &st.diskReads), Logger: st.Logger.Named("fsm"),
-		Fatal: st.room.Fatal, Room: st.room.FindRoom, RoomFor: st.room.RoomFor, Awaited: awaited, Others: others,
+		Fatal: st.room.Fatal, Room: st.room.FindRoom, RoomFor: st.room.RoomFor, Awaited: awaited, Others: others, Panics: st.Panics,
 	})
 	if err != nil {
 		return err

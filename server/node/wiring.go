@@ -178,7 +178,7 @@ func (n *node) openTransport() (err error) {
 func (n *node) answerCallers() error {
 	n.starting = &grpcserver.Starting{Identity: n.who(), Facts: n.parts.loader.StartingFacts, Count: n.security.Guard.Count}
 	n.metrics.Collect(n.front.facts)
-	options := grpcserver.Options(grpcserver.Config{Logger: n.Logger.Named("calls"), Fatal: n.Fatal, Observer: n.metrics})
+	options := grpcserver.Options(grpcserver.Config{Logger: n.Logger.Named("calls"), Panics: n.Panics, Observer: n.metrics})
 	options = append(options, n.starting.Measure(&n.calls)...)
 	options = append(options, money.Codec(), money.LimitUnsent(money.UnsentBytes))
 	options = append(options, n.security.ServerOptions()...)

@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -67,6 +68,7 @@ func (s *HistoryService) holes() *ballastv1.ListHistoryHolesResponse {
 
 // FillHistory implements ballastv1.HistoryServiceServer.
 func (s *HistoryService) FillHistory(stream ballastv1.HistoryService_FillHistoryServer) error {
+	defer panics.KeepFatal() // it changes the journal
 	err := s.cfg.Import(stream.Context(), func() (journal.Position, []byte, error) { return nextPiece(stream) })
 	switch {
 	case errors.Is(err, journal.ErrForeign):

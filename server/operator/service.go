@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/fsm/settingchanges"
 	"github.com/ballastdb/ballast/fsm/upkeep"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/audit"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -156,6 +157,7 @@ func (o *Service) change(ctx context.Context) (c change, failure *outcome.Failur
 		c.cancel()
 		return change{}, outcome.Retryable("another change of the membership is in progress: wait for it")
 	}
+	defer panics.KeepFatal() // the caller cannot end the change yet
 	c.end = func() { <-o.changing; c.cancel() }
 	var err error
 	index := uint64(0)

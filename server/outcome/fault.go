@@ -4,6 +4,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/internal/overload"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -36,3 +37,10 @@ func Shed() *Failure {
 
 // IsShed reports whether a call failed because of an overload. f may be nil.
 func (f *Failure) IsShed() bool { return f != nil && overload.Is(f.Code, f.Reason) }
+
+// Panicked returns the failure of a call whose handler has panicked.
+func Panicked() *Failure {
+	f := Unknown(codes.Internal, panics.CallerMessage, nil)
+	f.Reason = ballastv1.Reason_REASON_PANIC
+	return f
+}

@@ -21,7 +21,7 @@ func (m *Member) Listen(t *testing.T, options ...grpc.ServerOption) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg := grpcserver.Config{Logger: hclog.NewNullLogger(), Fatal: func(err error) { t.Error(err) }}
+	cfg := grpcserver.Config{Logger: hclog.NewNullLogger()}
 	s := grpc.NewServer(append(append(grpcserver.Options(cfg), money.Codec()), options...)...)
 	m.register(s)
 	var serving sync.WaitGroup

@@ -186,9 +186,7 @@ func (m *Member) Serve(t *testing.T, payments *money.Service, operators *operato
 func Serve(t *testing.T, logger hclog.Logger, register func(*grpc.Server)) *grpc.ClientConn {
 	t.Helper()
 	listener := bufconn.Listen(1 << 20)
-	s := grpc.NewServer(append(grpcserver.Options(grpcserver.Config{Logger: logger, Fatal: func(err error) {
-		t.Error(err)
-	}}), money.Codec())...)
+	s := grpc.NewServer(append(grpcserver.Options(grpcserver.Config{Logger: logger}), money.Codec())...)
 	register(s)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = s.Serve(listener) }) // ends with Stop

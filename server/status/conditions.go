@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/spare"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	"github.com/ballastdb/ballast/internal/unwell"
@@ -25,6 +26,9 @@ func shown(f *Facts) *ballastv1.StatusResponse {
 	Show(s, f)
 	return s
 }
+
+// panicNotice is for how long a panic is reported.
+const panicNotice = 15 * time.Minute
 
 // detect returns the conditions that follow from facts which the status has no fields for.
 func detect(f *Facts) (found []conditions.Condition) {
@@ -43,6 +47,10 @@ func detect(f *Facts) (found []conditions.Condition) {
 	}
 	if failing := f.Calls.Failing; suffers(failing) {
 		found = append(found, conditions.CallsFail.New("calls to it have failed for %.0f s of the last minute", failing.Recent.Seconds()))
+	}
+	if p := f.Panics; p.Count > 0 && time.Since(p.At) < panicNotice {
+		found = append(found, conditions.Panicked.New("it has survived %s, and the last one interrupted %s: %v",
+			render.Count(p.Count, "panic", "panics"), p.Work, p.Last))
 	}
 	if f.Fitness.CutOff {
 		found = append(found, conditions.CannotForward.New(cannotForward))

@@ -9,6 +9,7 @@ import (
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/copies"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -59,6 +60,8 @@ type Facts struct {
 	AwaitsVote bool
 	// DroppedLines counts the log lines that standard error did not take.
 	DroppedLines uint64
+	// Panics are those that the member has survived.
+	Panics panics.Summary
 	// Replaced is when this member took the place of one whose volume was lost, or zero.
 	Replaced time.Time
 	// AwaitsCopy means that a restored or recovered member is the only voter, and another one is

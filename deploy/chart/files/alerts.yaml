@@ -161,6 +161,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer, or is cut off from the leader"
           runbook: docs/runbooks/member-lost.md#what-it-looks-like
+      - alert: BallastPanicked
+        expr: max by (job, instance) (ballast_condition{job="ballast", name="panicked"}) == 1
+        for: 0m
+        labels: {severity: ticket}
+        annotations:
+          summary: "a bug fails calls or pauses background work on {{ $labels.instance }}; its log has the stack"
+          runbook: docs/runbooks/every-member-crashes.md#if-the-members-keep-running
       - alert: BallastRestarts
         expr: changes(process_start_time_seconds{job="ballast"}[30m]) > 2
         for: 0m

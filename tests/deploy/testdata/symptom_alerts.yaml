@@ -209,6 +209,15 @@ tests:
             exp_annotations:
               summary: "a is overloaded, and a restart does not help; busiest hosts: 10.0.0.9 10.0.0.7"
               runbook: docs/runbooks/overload.md#what-it-looks-like
+  - name: a member has survived a panic
+    interval: 15s
+    input_series:
+      - {series: 'ballast_condition{job="ballast", instance="a", name="panicked"}', values: "1x8"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="BallastPanicked", severity="ticket"}', value: 1}
   - name: a port and a queue refuse callers
     interval: 15s
     input_series:
