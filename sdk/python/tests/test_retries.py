@@ -231,6 +231,17 @@ def test_an_answer_that_trickles_does_not_outlast_the_timeout() -> None:
     asyncio.run(call())
 
 
+def test_a_call_that_meets_a_bug_is_not_repeated_and_is_no_outage(proxy: Proxy, alice: str) -> None:
+    with Ballast(proxy.url) as client:
+        proxy.script = [lambda _: problem(500, "internal", reason="panic")]
+        with pytest.raises(ballast.NotDoneError):
+            client.get_account(alice)
+        proxy.script = [lambda _: problem(504, "outcome_unknown", reason="panic")]
+        with pytest.raises(ballast.UnknownOutcomeError) as raised:
+            client.debit(alice, "1.00")
+    assert not isinstance(raised.value.__cause__, ballast.UnavailableError)
+
+
 def test_a_read_that_is_too_long_is_not_repeated(proxy: Proxy, alice: str) -> None:
     proxy.script = [lambda _: problem(503, "unavailable", reason="read_too_long", detail="Ask for less.")]
     with Ballast(proxy.url) as client, pytest.raises(ballast.UnavailableError, match="Ask for less"):

@@ -66,7 +66,7 @@ export class Call {
       if (reply.status !== undefined) {
         failure = this.errorOf(reply);
         if (problemOf(reply).reason === "read_too_long") throw failure; // another try would take just as long
-        if (!isTemporary(reply.status)) throw inDoubt ? this.#unknown(failure) : failure;
+        if (!isTemporary(reply.status) || metBug(reply)) throw inDoubt ? this.#unknown(failure) : failure;
         this.#members.leave(reply.member);
       } else if (reply.prerendering) {
         if (alone || !this.#change) throw inDoubt ? this.#unknown(reply.error) : reply.error;
@@ -90,7 +90,8 @@ export class Call {
   errorOf(answer: Answer): errors.BallastError {
     const problem = problemOf(answer);
     const isRefusal = problem.attempt !== undefined && problem.code !== "invalid";
-    const Class = refusals.get(problem.code) ?? (isRefusal ? errors.RefusedError : (byStatus[answer.status] ?? errors.NotDoneError));
+    const OfStatus = metBug(answer) ? undefined : byStatus[answer.status];
+    const Class = refusals.get(problem.code) ?? (isRefusal ? errors.RefusedError : (OfStatus ?? errors.NotDoneError));
     const job = this.#change?.job;
     const retry = job
       ? `send the same charge with createCharge(..., { ${job}, retry_refused: true })`
@@ -153,6 +154,11 @@ const byStatus: Record<number, typeof errors.BallastError> = {
 
 function isTemporary(status: number): boolean {
   return status === 429 || (status >= 500 && status !== 501);
+}
+
+/** Reports whether a request has met a bug, which another member has too. */
+function metBug(answer: Answer): boolean {
+  return problemOf(answer).reason === "panic";
 }
 
 function mayHaveEffect(reply: Reply): boolean {

@@ -87,6 +87,17 @@ test("a read that is too long is not repeated", async (t) => {
   await assert.rejects(new Ballast({ url }).getAccount("a"), { name: "UnavailableError", message: /Ask for less/ });
 });
 
+test("a call that meets a bug is not repeated, and is no outage", async (t) => {
+  const failing = async (status, code) => {
+    const body = JSON.stringify({ code, reason: "panic", detail: "A bug." });
+    const fail = (x) => x.outgoing.writeHead(status, { "Content-Type": "application/problem+json" }).end(body);
+    return new Ballast({ url: (await proxy(t, (x) => (x.number === 1 ? fail(x) : x.pass()))).url });
+  };
+  await assert.rejects((await failing(500, "internal")).getAccount("a"), { name: "NotDoneError", message: /A bug/ });
+  const error = await (await failing(504, "outcome_unknown")).debit("a", "1").catch((error) => error);
+  assert.deepEqual([error.name, error.cause.name], ["UnknownOutcomeError", "NotDoneError"]);
+});
+
 test("a proxy's 503 leaves the outcome unknown, and a member's 429 or 503 does not", async (t) => {
   const outcomeAfter = async (first) => {
     const { url } = await proxy(t, (x) => (x.number === 1 ? first(x) : x.problem(403, "permission_denied")));

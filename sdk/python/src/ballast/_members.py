@@ -97,8 +97,13 @@ class Reply:
     """The library has ended the try, because another member can serve."""
 
     @property
+    def met_bug(self) -> bool:
+        """Reports whether the request has met a bug, which another member has too."""
+        return self.body.get("reason") == "panic"
+
+    @property
     def retryable(self) -> bool:
-        return self.status == 429 or (self.status >= 500 and self.status != 501)
+        return self.status == 429 or (self.status >= 500 and self.status != 501 and not self.met_bug)
 
     @property
     def in_doubt(self) -> bool:

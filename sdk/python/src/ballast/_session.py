@@ -175,6 +175,7 @@ class Session:
                 raise unknown_outcome(error) if in_doubt else error
             await asyncio.sleep(random.uniform(pause / 2, pause))
             pause = min(2 * pause, LONGEST_PAUSE)
+        in_doubt |= reply.status != 200 and reply.met_bug and request.changes
         # Only the ledger's own refusals have an attempt. Other errors, such as that of a token
         # that was revoked meanwhile, say nothing about an earlier try.
         if in_doubt and reply.status != 200 and "attempt" not in reply.body:

@@ -2066,7 +2066,7 @@ class Problem(Record):
     """What is wrong in the request."""
     reason: str | None
     """unknown_account if a read is about an account that does not exist, whatever its code. read_too_long if a read of
-    the history ran out of time."""
+    the history ran out of time. panic if the request met a bug, so that a retry does not help."""
     operation: str | None
     """The operation's id."""
     attempt: int | None

@@ -63,6 +63,9 @@ final class Tries {
       success = answer.body();
     } else if (answer.body().has("attempt")) {
       noteRefusal(answer);
+    } else if (answer.text("reason").equals("panic")) { // another member has the same bug
+      var bug = new NotDoneException(Json.problem("internal", id, answer.text("detail")), null);
+      error = route.changes() ? unknown(id, bug) : bug;
     } else if (!isTemporary || answer.text("reason").equals("read_too_long")) {
       error = inDoubt ? unknown(id, exceptionOf(answer)) : exceptionOf(answer);
     } else {

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.net.httpserver.HttpServer;
 import io.github.ballastdb.exception.AuthenticationException;
 import io.github.ballastdb.exception.BallastException;
+import io.github.ballastdb.exception.NotDoneException;
 import io.github.ballastdb.exception.PendingChargeException;
 import io.github.ballastdb.exception.RefusedException;
 import io.github.ballastdb.exception.UnavailableException;
@@ -188,6 +189,24 @@ class FaultsTest {
     var error = assertThrows(UnavailableException.class, () -> ballast.getAccount("ann"));
     assertTrue(error.getMessage().contains("Ask for less."));
     assertFalse(error.getMessage().contains("no member"));
+  }
+
+  @Test
+  void callThatMeetsBugIsNotRepeated() throws IOException {
+    String body = "{'code': 'internal', 'reason': 'panic', 'detail': 'A bug.'}";
+    Ballast ballast = client(member(0, request -> DONE));
+    HttpServer server = servers.get(0);
+    server.createContext(
+        "/v1/accounts",
+        exchange -> {
+          exchange.getResponseHeaders().set("Content-Type", "application/problem+json");
+          exchange.sendResponseHeaders(500, 0);
+          exchange.getResponseBody().write(body.replace('\'', '"').getBytes(UTF_8));
+          exchange.close();
+        });
+    var error = assertThrows(NotDoneException.class, () -> ballast.getAccount("ann"));
+    assertFalse(error instanceof UnavailableException);
+    assertTrue(error.getMessage().contains("A bug."));
   }
 
   @Test

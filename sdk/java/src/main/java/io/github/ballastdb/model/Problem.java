@@ -46,7 +46,7 @@ public final class Problem extends Model {
   public String getField() { return field; }
 
   /** unknown_account if a read is about an account that does not exist, whatever its code. read_too_long if a read
-   * of the history ran out of time. */
+   * of the history ran out of time. panic if the request met a bug, so that a retry does not help. */
   public String getReason() { return reason; }
 
   /** The operation's id. */
