@@ -3,8 +3,13 @@
 package testcheck
 
 import (
+	"bytes"
+	"fmt"
+	"os"
 	"testing"
 	"time"
+
+	"github.com/ballastdb/ballast/internal/panics"
 )
 
 // Must ends the test if there is an error.
@@ -29,4 +34,13 @@ func (limit Within) Eventually(t testing.TB, what string, holds func() bool) {
 		}
 		time.Sleep(min(time.Millisecond+waited/20, 20*time.Millisecond))
 	}
+}
+
+// NoPanic returns an error if a member's log has a panic that the member has survived.
+func NoPanic(logPath string) error {
+	log, _ := os.ReadFile(logPath) // a member that has never run has no log
+	if _, rest, found := bytes.Cut(log, []byte(panics.Message)); found {
+		return fmt.Errorf("%s has a panic%s", logPath, rest[:min(len(rest), 4000)])
+	}
+	return nil
 }

@@ -51,6 +51,8 @@ type Options struct {
 	// Program is another ballastd for all members, for example of an older commit. It must be built
 	// with the tag "faults".
 	Program string
+	// Planted means that the test causes panics. Otherwise Close fails after any panic.
+	Planted bool
 	// Config has more keys for every member's configuration file; default: log_level debug.
 	Config map[string]string
 	// Env has more environment variables for every member, as "NAME=value".

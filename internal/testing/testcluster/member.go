@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/internal/faults"
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -299,6 +300,9 @@ func (m *Member) connect() (err error) {
 // close ends the process and the connection.
 func (m *Member) close() error {
 	err := m.Kill()
+	if !m.cluster.options.Planted {
+		err = errors.Join(err, testcheck.NoPanic(m.LogPath()))
+	}
 	if m.conn != nil {
 		err = errors.Join(err, m.conn.Close())
 	}
