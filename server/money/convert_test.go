@@ -161,6 +161,9 @@ func TestOperationConversionIsComplete(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			return
 		}
+		if m := p.ProtoReflect(); o.Kind.Name() != string(m.WhichOneof(m.Descriptor().Oneofs().ByName("kind")).Name()) {
+			t.Errorf("%s: its kind is called %q", name, o.Kind.Name())
+		}
 		if (o.Kind.Entry() == format.EntryReversal || o.Kind == format.KindChargeback) != (o.Original == moved) {
 			t.Errorf("%s: the original is %+v", name, o.Original)
 		}
