@@ -2312,7 +2312,12 @@ type DiskStatus struct {
 	GrowthBytesPerDay uint64 `protobuf:"varint,8,opt,name=growth_bytes_per_day,json=growthBytesPerDay,proto3" json:"growth_bytes_per_day,omitempty"`
 	// Time until that growth makes the level low; absent: not within ten years, or a retention ends
 	// the growth before.
-	TimeLeft      *durationpb.Duration `protobuf:"bytes,9,opt,name=time_left,json=timeLeft,proto3" json:"time_left,omitempty"`
+	TimeLeft *durationpb.Duration `protobuf:"bytes,9,opt,name=time_left,json=timeLeft,proto3" json:"time_left,omitempty"`
+	// If the data directory has several volumes: a folder on the one with the worst level, which
+	// free_bytes, size_bytes, room and low_bytes describe. Otherwise empty.
+	Volume string `protobuf:"bytes,10,opt,name=volume,proto3" json:"volume,omitempty"`
+	// Likewise, a folder on the volume that time_left describes.
+	FillingVolume string `protobuf:"bytes,11,opt,name=filling_volume,json=fillingVolume,proto3" json:"filling_volume,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2408,6 +2413,20 @@ func (x *DiskStatus) GetTimeLeft() *durationpb.Duration {
 		return x.TimeLeft
 	}
 	return nil
+}
+
+func (x *DiskStatus) GetVolume() string {
+	if x != nil {
+		return x.Volume
+	}
+	return ""
+}
+
+func (x *DiskStatus) GetFillingVolume() string {
+	if x != nil {
+		return x.FillingVolume
+	}
+	return ""
 }
 
 // MemoryStatus is a member's memory, which holds the whole state.
@@ -5859,7 +5878,7 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x06passes\x18\x03 \x01(\x04R\x06passes\x128\n" +
 	"\n" +
 	"since_last\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\tsinceLast\x12\x18\n" +
-	"\adamaged\x18\x05 \x01(\x04R\adamaged\"\xeb\x02\n" +
+	"\adamaged\x18\x05 \x01(\x04R\adamaged\"\xaa\x03\n" +
 	"\n" +
 	"DiskStatus\x12\x1d\n" +
 	"\n" +
@@ -5872,7 +5891,10 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\rreserve_bytes\x18\x06 \x01(\x04R\freserveBytes\x120\n" +
 	"\x14reserve_wanted_bytes\x18\a \x01(\x04R\x12reserveWantedBytes\x12/\n" +
 	"\x14growth_bytes_per_day\x18\b \x01(\x04R\x11growthBytesPerDay\x126\n" +
-	"\ttime_left\x18\t \x01(\v2\x19.google.protobuf.DurationR\btimeLeft\"\x80\x02\n" +
+	"\ttime_left\x18\t \x01(\v2\x19.google.protobuf.DurationR\btimeLeft\x12\x16\n" +
+	"\x06volume\x18\n" +
+	" \x01(\tR\x06volume\x12%\n" +
+	"\x0efilling_volume\x18\v \x01(\tR\rfillingVolume\"\x80\x02\n" +
 	"\fMemoryStatus\x12\x1f\n" +
 	"\vlimit_bytes\x18\x01 \x01(\x04R\n" +
 	"limitBytes\x12\x1d\n" +
