@@ -44,9 +44,11 @@ func openIndex(c *Config, dir string, j *journal.Journal, holdEnds bool) idIndex
 	if holdEnds {
 		name, keys = "holds", format.HoldEndKeys
 	}
-	return idIndex{index.Open(index.Config{
-		Dir: filepath.Join(dir, name), FS: c.FS, Journal: j, Keys: keys, RoomFor: c.RoomFor, Logger: c.Logger.Named(name), Panics: c.Panics,
-	}), holdEnds}
+	config := index.Config{Dir: filepath.Join(dir, name), FS: c.FS, Journal: j, Keys: keys, Logger: c.Logger.Named(name), Panics: c.Panics}
+	if c.RoomFor != nil {
+		config.RoomFor = c.RoomFor(config.Dir)
+	}
+	return idIndex{index.Open(config), holdEnds}
 }
 
 // idOf returns the id under which the index has an entry, or nil.

@@ -31,8 +31,8 @@ type Config struct {
 	SegmentBytes uint64
 	// Room is called when the journal finds no space on the disk: see journal.Config.
 	Room func(error) error
-	// RoomFor is asked before files of the index are merged: see index.Config.
-	RoomFor func(bytes uint64) error
+	// RoomFor returns what is asked before files of the index in dir are merged: see index.Config.
+	RoomFor func(dir string) func(bytes uint64) error
 	// Logger, nil: none.
 	Logger hclog.Logger
 	// Fatal must end the process: the state machine met something that it must not continue past.

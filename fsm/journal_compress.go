@@ -25,3 +25,6 @@ func (f *FSM) CompressJournal(ctx context.Context) (more bool, err error) {
 func (f *FSM) JournalSpace(bytes float64) float64 {
 	return bytes * (f.journal.StoredShare() + indexShare)
 }
+
+// IndexPart returns the part of JournalSpace that the indexes take.
+func (f *FSM) IndexPart() float64 { return indexShare / f.JournalSpace(1) }

@@ -24,7 +24,7 @@ type builder struct {
 // write writes a summary of about so many bytes, and adds it to the catalog. The file is not
 // synced, because readers check it.
 func (s *Store) write(ctx context.Context, of span, bytes uint64, fill func(*builder) error) error {
-	if disk := s.cfg.Disk(); disk.Low != 0 && disk.Free < 2*disk.Low+bytes {
+	if disk := s.cfg.Disk(s.catalog.dir); disk.Low != 0 && disk.Free < 2*disk.Low+bytes {
 		return errNoRoom
 	}
 	link, err := s.machine.LinkAt(of.last)
@@ -67,7 +67,7 @@ func (s *Store) write(ctx context.Context, of span, bytes uint64, fill func(*bui
 // writeThrough sends a part of a file to the device at once. Otherwise the kernel would write half
 // a minute of summaries in one go, and the raft log's fsyncs would have to wait for that.
 func (s *Store) writeThrough(file vfs.File, part []byte, offset int64) error {
-	if disk := s.cfg.Disk(); disk.Free < disk.Clear() {
+	if disk := s.cfg.Disk(s.catalog.dir); disk.Free < disk.Clear() {
 		return errNoRoom
 	}
 	if _, err := file.WriteAt(part, offset); err != nil {

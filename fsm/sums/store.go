@@ -20,8 +20,8 @@ type Config struct {
 	// Dir is the state machine's directory. Summaries are in Dir/derived/sums.
 	Dir    string
 	Logger hclog.Logger
-	// Disk returns how much room the disk has. nil: it is not watched.
-	Disk func() resources.DiskState
+	// Disk returns how much room the volume of a folder has. nil: it is not watched.
+	Disk func(dir string) resources.DiskState
 	// SummaryEntries is how many entries the smallest summary covers. Default 4,096.
 	SummaryEntries uint64
 	// MergeFiles is how many summaries make one of the next size, at least 2. Default 16.
@@ -45,7 +45,7 @@ func New(cfg Config) *Store {
 	cfg.MergeFiles = cmp.Or(cfg.MergeFiles, 16)
 	cfg.PassAccounts = cmp.Or(cfg.PassAccounts, 1<<20)
 	if cfg.Disk == nil {
-		cfg.Disk = func() resources.DiskState { return resources.DiskState{} }
+		cfg.Disk = func(string) resources.DiskState { return resources.DiskState{} }
 	}
 	least, n := cfg.SummaryEntries, cfg.MergeFiles
 	s := &Store{cfg: cfg, machine: cfg.Machine, catalog: catalog{

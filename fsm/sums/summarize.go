@@ -57,10 +57,13 @@ func (s *Store) Run(ctx context.Context) {
 	for before := s.kept(); wait.For(ctx, lookEvery) == nil; before = s.kept() {
 		lacks, kept := s.machine.JournalHoles(), s.kept()
 		busy, began := kept.last > before.last+s.cfg.SummaryEntries, time.Now()
-		switch disk, plan := s.cfg.Disk(), s.plan(kept); {
+		switch disk, plan := s.cfg.Disk(c.dir), s.plan(kept); {
 		case disk.Free < disk.Clear():
 			c.reset()
-			_ = os.RemoveAll(c.dir) // what stays is tried again at the next look
+			files, _ := os.ReadDir(c.dir) // the folder stays, because it may be a link to a volume
+			for _, file := range files {
+				_ = os.Remove(filepath.Join(c.dir, file.Name())) // what stays is tried again at the next look
+			}
 			c.incomplete.Store(true)
 		case time.Since(failed) < retryAfter, busy && began.Before(restEnds):
 		case c.incomplete.Swap(false) || c.outdated() || !slices.Equal(plan, done) || !slices.Equal(lacks, holes):

@@ -86,7 +86,8 @@ func diskSpace(d *ballastv1.DiskStatus) []Condition {
 		ballastv1.DiskRoom_DISK_ROOM_FULL:  "full, so it accepts no log entries",
 	}[d.GetRoom()]
 	if level != "" {
-		low := DiskLow.New("its disk is %s (%s free of %s)", level, render.Bytes(d.GetFreeBytes()), render.Bytes(d.GetSizeBytes()))
+		low := DiskLow.New("its disk is %s (%s free of %s%s)",
+			level, render.Bytes(d.GetFreeBytes()), render.Bytes(d.GetSizeBytes()), render.OnVolume(d.GetVolume()))
 		return []Condition{low.CriticalIf(d.GetRoom() != ballastv1.DiskRoom_DISK_ROOM_LOW)}
 	}
 	left, when := d.GetTimeLeft().AsDuration(), "within a day"
@@ -96,7 +97,11 @@ func diskSpace(d *ballastv1.DiskStatus) []Condition {
 	if left >= day {
 		when = "in " + render.Count(int(left/day), "day", "days")
 	}
-	return []Condition{DiskFillsUp.New("history will fill its disk %s, and grows by %s a day", when, render.Bytes(d.GetGrowthBytesPerDay()))}
+	if volume := d.GetFillingVolume(); volume != "" {
+		when = "(the volume of " + volume + ") " + when
+	}
+	return []Condition{DiskFillsUp.New("history will fill its disk %s, and grows by %s a day",
+		when, render.Bytes(d.GetGrowthBytesPerDay()))}
 }
 
 func memorySpace(m *ballastv1.MemoryStatus) []Condition {

@@ -19,6 +19,14 @@ func Bytes(n uint64) string {
 	return fmt.Sprintf("%.1f %s", value, names[0])
 }
 
+// OnVolume returns " on the volume of /data/journal", or nothing for an empty name.
+func OnVolume(name string) string {
+	if name == "" {
+		return ""
+	}
+	return " on the volume of " + name
+}
+
 // BytesCell makes a table show a number of bytes like Bytes. CSV keeps the number.
 func BytesCell(cell string) string {
 	n, err := strconv.ParseUint(cell, 10, 64)

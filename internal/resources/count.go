@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/metrics"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -38,14 +39,28 @@ func (c *Count) tighten(used, limit uint64, from string) {
 	}
 }
 
-// CountInodes counts the inodes of the file system that has dir.
+// low returns how much must be left for the level to be ample.
+func (c Count) low() uint64 { return min(c.Limit/autoLowPart, maxLowCount) }
+
+// CountInodes counts the inodes of each volume below dir, and returns the count that is nearest to
+// being low.
 func CountInodes(dir string) Count {
-	c := Count{Resource: Inodes}
-	var stat unix.Statfs_t
-	if unix.Statfs(dir, &stat) == nil {
-		c.tighten(stat.Files-min(stat.Ffree, stat.Files), stat.Files, "the file system")
+	volumes, _ := FindVolumes(dir) // the DiskMonitor logs the error
+	worst := Count{Resource: Inodes}
+	for _, name := range volumes.names() {
+		c, from := Count{Resource: Inodes}, "the file system"
+		if name != dir {
+			from += " of " + strings.ToValidUTF8(name, "?")
+		}
+		var stat unix.Statfs_t
+		if unix.Statfs(name, &stat) == nil {
+			c.tighten(stat.Files-min(stat.Ffree, stat.Files), stat.Files, from)
+		}
+		if worst.low() == 0 || float64(c.Free())*float64(worst.low()) < float64(worst.Free())*float64(c.low()) {
+			worst = c
+		}
 	}
-	return c
+	return worst
 }
 
 // softLimit returns one of this process's limits.

@@ -28,7 +28,7 @@ func (m *CountMonitor) Counts() []Count {
 	return nil
 }
 
-// CountAll counts the inodes of dir's file system, and this process's open files and threads.
+// CountAll counts the inodes of dir's volumes, and this process's open files and threads.
 func CountAll(dir string) []Count {
 	return []Count{CountInodes(dir), countOpenFiles("/"), countThreads("/")}
 }
@@ -50,7 +50,7 @@ func (m *CountMonitor) rate(logger hclog.Logger, measured ...Count) {
 	var counts []Count
 	for _, c := range measured {
 		was := max(before[c.Resource], Ample)
-		c.Level = Thresholds{Low: min(c.Limit/autoLowPart, maxLowCount)}.Next(was, c.Free(), false)
+		c.Level = Thresholds{Low: c.low()}.Next(was, c.Free(), false)
 		if c.Level == Unwatched {
 			continue
 		}

@@ -1,11 +1,14 @@
 package resources
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -15,59 +18,92 @@ import (
 // FileName is the name of the reserve file in the data directory.
 const FileName = "reserve"
 
-// DiskConfig configures a Monitor.
+// findEvery is how often a check looks for volumes, which lists all files of the history.
+const findEvery = 5 * time.Second
+
+// DiskConfig configures a DiskMonitor.
 type DiskConfig struct {
 	// FS and Dir are the location of the reserve.
 	FS  vfs.FS
 	Dir string
-	// Measure returns how many bytes are free for this process, and the size of the disk.
-	Measure func() (free, size uint64, err error)
+	// Find is usually FindVolumes. If it is nil, everything is on the volume of Dir.
+	Find func(dir string) (Volumes, error)
+	// Measure returns how many bytes are free for this process on a volume, and the volume's size.
+	Measure func(volume string) (free, size uint64, err error)
 	// Low and Reserve are the configured values, in bytes or Auto.
 	Low, Reserve int64
 	Logger       hclog.Logger
 }
 
-// DiskState is the result of the last check.
+// DiskState is the result of the last check of one volume.
 type DiskState struct {
-	Level Level
+	// Volume is the volume's name. It is empty if the data directory has only one volume.
+	Volume string
+	Level  Level
 	Thresholds
 	// Free is the free space, Size the size of the disk, and Reserved the size of the reserve file,
 	// all in bytes.
 	Free, Size, Reserved uint64
 }
 
-// DiskMonitor measures the free space, determines the level and maintains the reserve. Its methods
-// may be called from any goroutine. Checks run one at a time.
+// freePart returns the part of the volume that is free, or 1 if its size is not known.
+func (s DiskState) freePart() float64 {
+	if s.Size == 0 {
+		return 1
+	}
+	return float64(s.Free) / float64(s.Size)
+}
+
+// DiskMonitor measures the free space of all volumes, determines their levels and maintains the
+// reserve. Its methods may be called from any goroutine. Checks run one at a time.
 type DiskMonitor struct {
 	cfg DiskConfig
 
 	checking   sync.Mutex
-	failed     string // the last problem, so that it is logged only once
-	keepsStart bool   // space for the next start is wanted but not reserved yet
+	failed     string    // the last problem, so that it is logged only once
+	keepsStart bool      // space for the next start is wanted but not reserved yet
+	found      time.Time // when volumes was last renewed
 
-	mu    sync.Mutex
-	state DiskState
+	mu      sync.Mutex // a check writes these fields with both locks
+	volumes Volumes
+	states  map[string]DiskState // by the name of the volume
+	worst   DiskState
 }
 
-// NewDiskMonitor returns a Monitor that has not checked anything yet.
-func NewDiskMonitor(cfg DiskConfig) *DiskMonitor { return &DiskMonitor{cfg: cfg} }
+// NewDiskMonitor returns a DiskMonitor that has not checked anything yet.
+func NewDiskMonitor(cfg DiskConfig) *DiskMonitor {
+	return &DiskMonitor{cfg: cfg, volumes: Volumes{cfg.Dir: cfg.Dir}}
+}
 
-// State returns the result of the last check.
+// State returns the volume with the worst level. Among equals, it returns the fullest. Reserve and
+// Reserved describe the reserve, even if that is on another volume.
 func (k *DiskMonitor) State() DiskState {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.state
+	return k.worst
 }
 
-// Start checks the disk before anything is written. It releases as much of the reserve as must be
-// free. If the reserve is empty, it releases the space that is kept for this purpose.
+// StateOf returns the volume that has a path below the data directory.
+func (k *DiskMonitor) StateOf(path string) DiskState {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.states[cmp.Or(k.volumes.Of(path), k.cfg.Dir)]
+}
+
+// Start checks the disk before anything is written, and returns the reserve's volume. It releases
+// as much of the reserve as must be free. If the reserve is empty, it releases the space that is
+// kept for this purpose.
 func (k *DiskMonitor) Start() DiskState {
-	s := k.Check()
+	check := func() DiskState {
+		k.Check()
+		return k.StateOf(k.cfg.Dir)
+	}
+	s := check()
 	for range steps {
 		if s.Level == Unwatched || s.Reserved == 0 || s.Free >= s.Minimum() {
 			break
 		}
-		s = k.Check()
+		s = check()
 	}
 	if s.Free >= startBytes {
 		return s
@@ -77,34 +113,73 @@ func (k *DiskMonitor) Start() DiskState {
 		k.cfg.Logger.Warn("cannot free the space that is reserved for starting on a full disk", "error", err)
 	}
 	if spent {
-		s = k.Check()
+		s = check()
 	}
 	return s
 }
 
-// Check measures once, and changes the reserve by at most one step.
+// Check measures each volume once, changes the reserve by at most one step, and returns State.
 func (k *DiskMonitor) Check() DiskState {
 	k.checking.Lock()
 	defer k.checking.Unlock()
-	before := k.State()
-	after, err := k.check(before)
-	k.logOnce(err)
-	k.mu.Lock()
-	k.state = after
-	k.mu.Unlock()
-	if before.Level != after.Level {
-		k.reportChange(before.Level, after)
+	volumes, errs := k.find()
+	names := volumes.names()
+	states := map[string]DiskState{}
+	var worst DiskState
+	for i, name := range names {
+		s, err := k.check(name, k.states[name])
+		errs = errors.Join(errs, err)
+		s.Volume = ""
+		if len(names) > 1 {
+			s.Volume = name
+		}
+		states[name] = s
+		if i == 0 || s.Level > worst.Level || s.Level == worst.Level && s.freePart() < worst.freePart() {
+			worst = s
+		}
 	}
-	return after
+	worst.Reserve, worst.Reserved = states[k.cfg.Dir].Reserve, states[k.cfg.Dir].Reserved
+	before := k.states
+	k.mu.Lock()
+	k.volumes, k.states, k.worst = volumes, states, worst
+	k.mu.Unlock()
+	k.logOnce(errs)
+	for _, name := range names {
+		k.reportChange(name, before[name].Level, states[name])
+	}
+	return worst
 }
 
-// check does one check. If a part fails, the results of the others still apply.
-func (k *DiskMonitor) check(s DiskState) (DiskState, error) {
-	free, size, err := k.cfg.Measure()
+// find returns the volumes. If the search fails, the folders that were known stay.
+func (k *DiskMonitor) find() (Volumes, error) {
+	if k.cfg.Find == nil || time.Since(k.found) < findEvery {
+		return k.volumes, nil
+	}
+	k.found = time.Now()
+	volumes, err := k.cfg.Find(k.cfg.Dir)
+	if err != nil {
+		maps.Copy(volumes, k.volumes)
+	}
+	return volumes, err
+}
+
+// check checks one volume. If a part fails, the results of the others still apply.
+func (k *DiskMonitor) check(volume string, s DiskState) (DiskState, error) {
+	free, size, err := k.cfg.Measure(volume)
 	if err != nil {
 		return s, err
 	}
-	s.Free, s.Size, s.Thresholds = free, size, Resolve(k.cfg.Low, k.cfg.Reserve, size)
+	s.Free, s.Size = free, size
+	if volume != k.cfg.Dir {
+		low := k.cfg.Low
+		if low > int64(size/2) { // it is meant for a larger volume, and would stop writes for good
+			low = Auto
+		}
+		s.Thresholds = Resolve(low, 0, size)
+		s.Level = s.Next(s.Level, free, false)
+		return s, nil
+	}
+	s.Thresholds = Resolve(k.cfg.Low, k.cfg.Reserve, size)
 	if s.Low == 0 {
 		s.Level, s.Reserved = Unwatched, 0
 		return s, k.remove()
@@ -144,7 +219,7 @@ func (k *DiskMonitor) adjust(s DiskState) (DiskState, error) {
 		k.cfg.Logger.Warn("the disk is nearly full: released part of the reserve", "free", s.Free, "reserve_left", length)
 	}
 	s.Reserved = length
-	if free, _, measureErr := k.cfg.Measure(); measureErr == nil {
+	if free, _, measureErr := k.cfg.Measure(k.cfg.Dir); measureErr == nil {
 		s.Free = free
 	}
 	return s, err
@@ -207,9 +282,12 @@ func (k *DiskMonitor) logOnce(err error) {
 	k.failed = text
 }
 
-func (k *DiskMonitor) reportChange(before Level, s DiskState) {
-	log := k.cfg.Logger.With("was", before.String(), "is", s.Level.String(), "free", s.Free, "size", s.Size, "low",
-		s.Low, "reserve", s.Reserved)
+func (k *DiskMonitor) reportChange(volume string, before Level, s DiskState) {
+	if before == s.Level {
+		return
+	}
+	log := k.cfg.Logger.With("volume", volume, "was", before.String(), "is", s.Level.String(), "free", s.Free, "size", s.Size,
+		"low", s.Low, "reserve", s.Reserved)
 	switch {
 	case s.Level >= Tight:
 		log.Error("the disk is nearly full: free some space now, see docs/runbooks/disk-full.md")

@@ -28,3 +28,19 @@ func (g Growth) Left(s DiskState, pending uint64) (time.Duration, bool) {
 	}
 	return time.Duration(room / g.PerDay * float64(day)), true
 }
+
+// Soonest is Left for a history whose entries and indexes may be on different volumes. indexPart is
+// the indexes' part of the growth, between 0 and 1. It also returns the volume that is low first.
+func (g Growth) Soonest(entries, indexes DiskState, indexPart float64, pending uint64) (volume string, left time.Duration, fills bool) {
+	parts := map[DiskState]float64{entries: 1}
+	if indexes.Volume != entries.Volume {
+		parts = map[DiskState]float64{entries: 1 - indexPart, indexes: indexPart}
+	}
+	for s, part := range parts {
+		after, ok := Growth{g.PerDay * part, g.Most * part}.Left(s, uint64(float64(pending)*part))
+		if ok && (!fills || after < left || after == left && s == entries) {
+			volume, left, fills = s.Volume, after, true
+		}
+	}
+	return volume, left, fills
+}

@@ -30,3 +30,21 @@ func TestTimeLeft(t *testing.T) {
 		}
 	}
 }
+
+func TestEachVolumeGetsItsPartOfTheGrowth(t *testing.T) {
+	on := func(name string, free uint64) DiskState { return DiskState{Volume: name, Free: free, Size: 5000} }
+	for _, c := range []struct {
+		entries, indexes DiskState
+		volume           string
+		days             time.Duration
+	}{
+		{on("data", 1200), on("data", 1200), "data", 12},
+		{on("journal", 1200), on("data", 1200), "journal", 16},
+		{on("journal", 1200), on("data", 100), "data", 4},
+	} {
+		volume, left, fills := Growth{100, math.Inf(1)}.Soonest(c.entries, c.indexes, 0.25, 0)
+		if !fills || volume != c.volume || left != c.days*day {
+			t.Errorf("%s is low after %v (%v), want %s after %d days", volume, left, fills, c.volume, c.days)
+		}
+	}
+}

@@ -26,7 +26,7 @@ func newDisk(t *testing.T, size int64) *disk {
 	return d
 }
 
-func (d *disk) measure() (free, size uint64, err error) {
+func (d *disk) measure(string) (free, size uint64, err error) {
 	return uint64(d.size - d.Used()), uint64(d.size), nil
 }
 
@@ -168,7 +168,7 @@ func TestReserveFaults(t *testing.T) {
 				k.Check()
 			}
 			full := d.size
-			k.cfg.Measure = func() (uint64, uint64, error) { return 500, uint64(full), nil }
+			k.cfg.Measure = func(string) (uint64, uint64, error) { return 500, uint64(full), nil }
 			for range steps {
 				if s := k.Check(); s.Level < Tight {
 					t.Fatalf("fault %v at call %d: %v", fault, at, s.Level)
@@ -190,7 +190,7 @@ func TestMeasureThatFails(t *testing.T) {
 	k := d.keeper(8000, 4000)
 	d.fill(100)
 	before := k.Check().Level
-	k.cfg.Measure = func() (uint64, uint64, error) { return 0, 0, errors.New("stale file handle") }
+	k.cfg.Measure = func(string) (uint64, uint64, error) { return 0, 0, errors.New("stale file handle") }
 	if after := k.Check().Level; after != before {
 		t.Errorf("%v became %v", before, after)
 	}
@@ -201,7 +201,7 @@ func TestAllocateTakesBlocks(t *testing.T) {
 	dir := t.TempDir()
 	k := NewDiskMonitor(DiskConfig{
 		FS: vfs.OS{}, Dir: dir, Low: 1 << 20, Reserve: 4 << 20, Logger: hclog.NewNullLogger(),
-		Measure: func() (uint64, uint64, error) { return 1 << 30, 1 << 30, nil },
+		Measure: func(string) (uint64, uint64, error) { return 1 << 30, 1 << 30, nil },
 	})
 	for range steps {
 		k.Check()
@@ -210,7 +210,7 @@ func TestAllocateTakesBlocks(t *testing.T) {
 	if blocks := allocated(t, k.path()); blocks < 4<<20 {
 		t.Errorf("%d bytes are allocated", blocks)
 	}
-	k.cfg.Measure = func() (uint64, uint64, error) { return 1, 1 << 30, nil }
+	k.cfg.Measure = func(string) (uint64, uint64, error) { return 1, 1 << 30, nil }
 	k.Check()
 	if blocks := allocated(t, k.path()); blocks >= 4<<20 {
 		t.Errorf("%d bytes are still allocated", blocks)

@@ -46,6 +46,9 @@ func (l Layout) Root() string { return l.root }
 // Raft is the directory of the raft log and the votes.
 func (l Layout) Raft() string { return filepath.Join(l.root, raftName) }
 
+// WAL is the directory of the raft log, if the log is of that kind.
+func (l Layout) WAL() string { return filepath.Dir(l.logs()[0]) }
+
 // logs lists one file for each kind of raft log. One of them must exist and not be empty.
 func (l Layout) logs() []string {
 	return []string{filepath.Join(l.Raft(), walMetaName), filepath.Join(l.Raft(), boltName)}
@@ -56,6 +59,9 @@ func (l Layout) Snapshots() string { return filepath.Join(l.root, snapshotName) 
 
 // Journal is the directory of the journal of entries.
 func (l Layout) Journal() string { return filepath.Join(l.root, journalName) }
+
+// Index is the directory of the journal's index by id.
+func (l Layout) Index() string { return filepath.Join(l.root, derivedName, "index") }
 
 // Audit is the directory of the audit log. The first program that writes to the log makes it.
 func (l Layout) Audit() string { return filepath.Join(l.root, auditName) }

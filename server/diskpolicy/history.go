@@ -45,7 +45,7 @@ const compressRetry = time.Minute
 func (h *History) CompressJournal(ctx context.Context) {
 	for pause := spaceTick; wait.For(ctx, pause) == nil; {
 		pause = spaceTick
-		if disk := h.Room.Space.State(); disk.Size > 0 && disk.Free < journal.DefaultSegmentBytes {
+		if disk := h.Room.Space.StateOf(h.Room.dir.Journal()); disk.Size > 0 && disk.Free < journal.DefaultSegmentBytes {
 			continue
 		}
 		more, err := h.Machine.CompressJournal(ctx)
@@ -78,7 +78,8 @@ func (h *History) GrowthFacts() (f status.GrowthFacts) {
 	if growth := h.growth.Load(); growth != nil {
 		f.PerDay = uint64(growth.PerDay)
 		missing := h.Machine.JournalSpace(float64(h.Missing()))
-		f.Left, f.Fills = growth.Left(h.Room.Space.State(), uint64(missing))
+		entries, indexes := h.Room.Space.StateOf(h.Room.dir.Journal()), h.Room.Space.StateOf(h.Room.dir.Index())
+		f.Volume, f.Left, f.Fills = growth.Soonest(entries, indexes, h.Machine.IndexPart(), uint64(missing))
 	}
 	return f
 }

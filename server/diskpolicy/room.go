@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
 )
 
@@ -25,7 +26,8 @@ const spaceTick = time.Second
 // errNoRoom is why something that can wait is not written.
 var errNoRoom = errors.New("the disk is low")
 
-// Room watches the free disk space, and decides what may still be written.
+// Room watches the free disk space, and decides what may still be written. The worst volume decides
+// what the member accepts from others. Whether a file fits depends on that file's volume.
 type Room struct {
 	// Space is nil before Open.
 	Space *resources.DiskMonitor
@@ -35,6 +37,8 @@ type Room struct {
 	StopWaiting func()
 
 	cfg       RoomConfig
+	dir       datadir.Layout
+	waits     roomWaits
 	retention lowDiskRetention // the log's retention, by the settings and the free disk space
 	stopping  chan struct{}    // closed by StopWaiting
 	quotaMet  atomic.Pointer[time.Time]
@@ -45,7 +49,7 @@ type RoomConfig struct {
 	DataDir string // for messages
 	// DiskFree changes the free space that the member sees, in bytes. May be nil.
 	DiskFree func(free uint64) uint64
-	// DiskSize replaces the size of the disk, in bytes, unless it is 0.
+	// DiskSize replaces the size of the disk, in bytes, unless it is 0. It implies a single volume.
 	DiskSize uint64
 	// Fatal must end the process.
 	Fatal  func(error)
@@ -59,8 +63,11 @@ func NewRoom(cfg RoomConfig) *Room {
 }
 
 // Open frees some of the reserve if the disk is full, so that the start can continue.
-func (rm *Room) Open(disk resources.DiskConfig) {
-	disk.Measure = func() (free, size uint64, err error) { return rm.measureDisk(disk.Dir) }
+func (rm *Room) Open(dir datadir.Layout, disk resources.DiskConfig) {
+	rm.dir, disk.Dir, disk.Measure = dir, dir.Root(), rm.measureDisk
+	if rm.cfg.DiskSize == 0 {
+		disk.Find = resources.FindVolumes
+	}
 	rm.Space = resources.NewDiskMonitor(disk)
 	rm.Space.Start()
 }
@@ -85,7 +92,9 @@ func (rm *Room) WhenRoom(ctx context.Context, write func() error) error {
 			return err
 		}
 	}
-	rm.FullDiskStarts.Store(0)
+	if rm.FullDiskStarts.Swap(0) > 0 && err == nil {
+		rm.cfg.Logger.Info("the disk has room again, and the start continues")
+	}
 	return err
 }
 
@@ -98,22 +107,32 @@ const (
 	applyRoom = 1 << 20
 )
 
+// errNoJournalRoom is why AwaitRoom waits.
+var errNoJournalRoom = errors.New("the journal has no room for more entries")
+
 // errStopping ends a write that waits for room.
 var errStopping = errors.New("the member is stopping, and its disk had no room for this write")
 
-// FindRoom is called by a write that found the disk full. It releases some of the reserve or waits
-// a moment. This is needed because a disk can fill up between two checks.
-func (rm *Room) FindRoom(cause error) error {
+// FindRoom returns what a write in dir calls if it finds the disk full. That call releases some of
+// the reserve or waits a moment. This is needed because a disk can fill up between two checks.
+func (rm *Room) FindRoom(dir string) func(cause error) error {
+	return func(cause error) error { return rm.findRoom(dir, cause) }
+}
+
+func (rm *Room) findRoom(dir string, cause error) error {
 	if errors.Is(cause, unix.EDQUOT) {
 		if !rm.QuotaExceeded() {
 			rm.cfg.Logger.Error("the disk quota is used up: writes wait until it is raised, see docs/runbooks/limits.md", "error", cause)
 		}
 		rm.quotaMet.Store(new(time.Now()))
 	}
-	before := rm.Space.State().Reserved
-	if rm.Space.Check().Reserved < before {
+	before := rm.Space.StateOf(dir).Reserved
+	rm.Space.Check()
+	s := rm.Space.StateOf(dir)
+	if s.Reserved < before {
 		return nil
 	}
+	rm.waits.note(rm.cfg.Logger, cmp.Or(s.Volume, rm.dir.Root()), s.Free, cause)
 	select {
 	case <-rm.stopping:
 		return errStopping
@@ -132,8 +151,13 @@ func (rm *Room) QuotaExceeded() bool {
 // AwaitRoom waits until there is room to apply something. The journal would wait too, but while it
 // holds the state's lock, which would block all reads.
 func (rm *Room) AwaitRoom() {
-	for rm.Space.State().Level >= resources.Tight && rm.Space.Check().Free < applyRoom {
-		if rm.FindRoom(errNoRoom) != nil {
+	if rm.Space.State().Level < resources.Tight {
+		return
+	}
+	rm.Space.Check()
+	for dir := rm.dir.Journal(); ; {
+		s := rm.Space.StateOf(dir)
+		if s.Level < resources.Tight || s.Free >= applyRoom || rm.findRoom(dir, errNoJournalRoom) != nil {
 			return
 		}
 	}
@@ -164,7 +188,9 @@ func (rm *Room) Run(ctx context.Context) {
 	ticker := time.NewTicker(spaceTick)
 	defer ticker.Stop()
 	for {
-		rm.retention.setLow(rm.Space.Check().Level >= resources.Low)
+		rm.Space.Check()
+		rm.retention.setLow(rm.Space.StateOf(rm.dir.WAL()).Level >= resources.Low)
+		rm.waits.end(rm.cfg.Logger)
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
@@ -176,7 +202,8 @@ func (rm *Room) Run(ctx context.Context) {
 // RoomToTakeIn returns nil if data from other members may be written.
 func (rm *Room) RoomToTakeIn() error {
 	if s := rm.Space.State(); s.Level >= resources.Low {
-		return fmt.Errorf("%w: %s free, but %s needed: free some space", errNoRoom, render.Bytes(s.Free), render.Bytes(s.Clear()))
+		return fmt.Errorf("%w: %s free%s, but %s needed: free some space",
+			errNoRoom, render.Bytes(s.Free), render.OnVolume(s.Volume), render.Bytes(s.Clear()))
 	}
 	return nil
 }
@@ -184,7 +211,8 @@ func (rm *Room) RoomToTakeIn() error {
 // RoomForLog returns nil if this member accepts entries for its log.
 func (rm *Room) RoomForLog() error {
 	if s := rm.Space.State(); s.Level >= resources.Full {
-		return fmt.Errorf("this member's disk is full (%s free), so the member accepts no entries until there is room", render.Bytes(s.Free))
+		return fmt.Errorf("this member's disk is full (%s free%s), so the member accepts no entries until there is room",
+			render.Bytes(s.Free), render.OnVolume(s.Volume))
 	}
 	return nil
 }
@@ -231,22 +259,28 @@ func (t *lowDiskRetention) set() {
 	}
 }
 
-// RoomFor returns nil if work that can wait may write this many bytes, because the disk would not
-// become low. All members do such work at the same time, and low disks stop the cluster's writes.
-func (rm *Room) RoomFor(bytes uint64) error {
-	s := rm.Space.State()
-	return fits(s, bytes, min(s.Low+bytes, s.Clear())) // other files grow while a large one is written
+// RoomFor returns a check for work in dir that can wait. The check returns nil if the volume would
+// not become low by this many bytes. All members do such work at the same time, and low disks stop
+// the cluster's writes.
+func (rm *Room) RoomFor(dir string) func(bytes uint64) error {
+	return func(bytes uint64) error {
+		s := rm.Space.StateOf(dir)
+		return fits(s, bytes, min(s.Low+bytes, s.Clear())) // other files grow while a large one is written
+	}
 }
 
 // RoomForSnapshot returns nil if this member may write its own snapshot. The snapshot may make the
 // disk low, because the log can be trimmed afterwards.
 func (rm *Room) RoomForSnapshot(bytes uint64) error {
-	s := rm.Space.State()
+	s := rm.Space.StateOf(rm.dir.Snapshots())
 	return fits(s, bytes, s.Low/2)
 }
 
-// RoomToStart measures the disk, and returns nil if a write that the start depends on fits at all.
-func (rm *Room) RoomToStart(bytes uint64) error { return fits(rm.Space.Check(), bytes, 0) }
+// RoomToStart measures the disk, and returns nil if a new raft log of this size fits at all.
+func (rm *Room) RoomToStart(bytes uint64) error {
+	rm.Space.Check()
+	return fits(rm.Space.StateOf(rm.dir.Raft()), bytes, 0)
+}
 
 // fits returns nil if a margin stays free after bytes are written, or if the disk cannot be
 // measured.
@@ -254,6 +288,6 @@ func fits(s resources.DiskState, bytes, margin uint64) error {
 	if s.Size == 0 || s.Free >= bytes+margin {
 		return nil
 	}
-	return fmt.Errorf("the disk has too little room: free another %s. The member would write about %s, and %s must stay free (see disk_low)",
-		render.Bytes(bytes+margin-s.Free), render.Bytes(bytes), render.Bytes(margin))
+	return fmt.Errorf("the disk has too little room: free another %s%s. The member would write about %s, and %s must stay free (see disk_low)",
+		render.Bytes(bytes+margin-s.Free), render.OnVolume(s.Volume), render.Bytes(bytes), render.Bytes(margin))
 }

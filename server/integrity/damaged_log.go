@@ -108,7 +108,7 @@ func (ld *Loader) rebuildLog(ctx context.Context, plan *damagedLog) error {
 	room, from := ld.cfg.Room, plan.from
 	rebuild := func() error { return plan.Rebuild(ld.cfg.Dir.Raft(), from, plan.term, ld.cfg.Logger.Named("log")) }
 	room.Space.Check() // a snapshot may have been fetched
-	if room.RoomFor(plan.RebuiltSize(from)) == nil {
+	if room.RoomFor(ld.cfg.Dir.Raft())(plan.RebuiltSize(from)) == nil {
 		if err := rebuild(); !vfs.NoSpace(err) { // a quota does not show in the free space
 			return err
 		}
@@ -123,7 +123,7 @@ func (ld *Loader) rebuildLog(ctx context.Context, plan *damagedLog) error {
 	defer ld.stuck.Store(nil)
 	for size := plan.RebuiltSize(from); room.RoomToStart(size) != nil; ld.Steps.Add(1) {
 		ld.noteCondition("the raft log cannot be repaired yet",
-			conditions.DiskLow.New("the repair of its raft log needs %s of free disk space", render.Bytes(size)))
+			conditions.DiskLow.New("the repair of its raft log needs %s of free disk space in %s", render.Bytes(size), ld.cfg.Dir.Raft()))
 		if err := wait.For(ctx, askEvery); err != nil {
 			return err
 		}

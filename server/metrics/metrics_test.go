@@ -70,7 +70,7 @@ func everything() status.Facts {
 		Journal:         &status.JournalFacts{Entries: 4, Bytes: 400},
 		Verdict:         &leader.Verdict{Judgement: leader.Agreed, Index: 5},
 		Scrub:           []status.ScrubFacts{{Part: "memory", Last: time.Now()}},
-		Disk:            &status.DiskFacts{Free: 1, Size: 2, Writable: true, Took: time.Millisecond},
+		Disk:            &status.DiskFacts{Volume: "/data/journal", Free: 1, Size: 2, Writable: true, Took: time.Millisecond},
 		Memory:          &resources.MemoryUsage{Limit: resources.MemoryLimit{Bytes: 3}, Used: 2},
 		Counts:          []resources.Count{{Resource: resources.Inodes, Used: 1, Limit: 9, Level: resources.Ample}},
 		Connections:     []connlimit.Stats{{Name: "client", Open: 1, Limit: 9}},
@@ -166,7 +166,7 @@ func TestUnknownFiguresAreLeftOut(t *testing.T) {
 	text := scrape(m)
 	for _, unknown := range []string{
 		"ballast_disk_free_bytes", "ballast_disk_size_bytes", "ballast_disk_left_seconds", "ballast_disk_reserve_bytes",
-		"ballast_disk_room", "ballast_disk_probe_seconds", "ballast_memory_limit_bytes", "ballast_memory_room",
+		"ballast_disk_room", "ballast_disk_volume_info", "ballast_disk_probe_seconds", "ballast_memory_limit_bytes", "ballast_memory_room",
 	} {
 		if strings.Contains(text, "\n"+unknown) {
 			t.Errorf("%s is reported, although it is unknown", unknown)

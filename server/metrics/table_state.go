@@ -131,9 +131,9 @@ func integrityTable() []scrapedMetric {
 				}
 				return d.Growth.Left.Seconds()
 			})),
-		gauge("ballast_disk_free_bytes", "Free space in bytes on the file system of the data directory.",
+		gauge("ballast_disk_free_bytes", "Free space in bytes on the fullest volume of the data directory.",
 			space(func(d *status.DiskFacts) float64 { return float64(d.Free) })),
-		gauge("ballast_disk_size_bytes", "Size in bytes of the file system of the data directory.",
+		gauge("ballast_disk_size_bytes", "Size in bytes of the fullest volume of the data directory.",
 			space(func(d *status.DiskFacts) float64 { return float64(d.Size) })),
 		gauge("ballast_disk_room", "How much disk space is left: 1 for the current level, 0 for the others. Levels: ample, low, tight, full. "+
 			"All are 0 if disk_low is 0. See docs/runbooks/disk-full.md.", func(f *status.Facts, tell emitFunc) {
@@ -144,6 +144,12 @@ func integrityTable() []scrapedMetric {
 				tell(flag(f.Disk.Room == l), l.String())
 			}
 		}, "level"),
+		gauge("ballast_disk_volume_info", "Always 1. Names the fullest volume, which has the worst level, and the volume that history fills first. "+
+			"Missing if the data directory has only one volume.", func(f *status.Facts, tell emitFunc) {
+			if f.Disk != nil && f.Disk.Volume != "" {
+				tell(1, f.Disk.Volume, f.Disk.Growth.Volume)
+			}
+		}, "fullest", "filling"),
 		gauge("ballast_disk_low_bytes", "Free space in bytes below which the disk counts as low; 0 if free space is not watched.",
 			disk(func(d *status.DiskFacts) float64 { return float64(d.Low) })),
 		gauge("ballast_disk_reserve_bytes", "Size in bytes of the reserve file, which this member shrinks when the disk is nearly full.",

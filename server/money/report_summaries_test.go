@@ -258,7 +258,7 @@ func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
 	t.Parallel()
 	var free atomic.Uint64
 	var once sync.Once
-	r := newReporting(t, sums.Config{SummaryEntries: 20, Disk: func() resources.DiskState {
+	r := newReporting(t, sums.Config{SummaryEntries: 20, Disk: func(string) resources.DiskState {
 		defer once.Do(func() { free.Store(199) }) // the first summary takes the last spare byte
 		return resources.DiskState{Thresholds: resources.Thresholds{Low: 100}, Free: free.Load()}
 	}})
@@ -270,6 +270,7 @@ func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
 		t.Fatalf("there was room for one summary, and these were written: %v, %v", r.summaries(), err)
 	}
 
+	folder := filepath.Dir(r.summaries()[0])
 	free.Store(149)
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -277,6 +278,9 @@ func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
 	defer stop()
 	running.Go(func() { r.store.Run(ctx) })
 	fakes.Eventually(t, "the summaries are removed", func() bool { return len(r.summaries()) == 0 })
+	if _, err := os.Lstat(folder); err != nil {
+		t.Errorf("the folder may be a link to a volume, and must stay: %v", err)
+	}
 	q := &ballastv1.GetUsageRequest{Account: "alice"}
 	wantSame(t, q, r.mustUsage(t, q).GetSums(), &ballastv1.Sums{PaidIn: 1000, Used: 60, Closing: 940})
 	free.Store(200)

@@ -26,7 +26,7 @@ type Host struct {
 	// FS has the journal, its index and the snapshots. The rest of the data directory is always in
 	// real files.
 	FS vfs.FS
-	// DiskFree changes the free space that the member sees, in bytes.
+	// DiskFree changes the free space that the member sees on each volume, in bytes.
 	DiskFree func(free uint64) uint64
 	// DiskSize is the size of the disk that the member sees, in bytes. 0: the real size.
 	DiskSize uint64
@@ -39,7 +39,7 @@ type Host struct {
 	MemoryLimit func() resources.MemoryLimit
 	// MemoryInUse returns how much memory the member has, in bytes.
 	MemoryInUse func() uint64
-	// Counts counts the inodes at a folder, and the member's open files and threads.
+	// Counts counts the inodes below a folder, and the member's open files and threads.
 	Counts func(dir string) []resources.Count
 	// FirstVersion is the cluster version that a new cluster gets. 0: the newest.
 	FirstVersion uint32

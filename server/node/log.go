@@ -36,7 +36,8 @@ func (st *stores) openLog() error {
 	}
 	log, err := logstore.Open(logstore.Options{
 		Dir: st.dir.Raft(), Kind: logstore.Kind(st.Config.LogStore),
-		Logger: st.Logger.Named("log"), Fatal: st.room.Fatal, Room: st.room.FindRoom, Fits: st.room.RoomFor,
+		Logger: st.Logger.Named("log"), Fatal: st.room.Fatal,
+		Room: st.room.FindRoom(st.dir.WAL()), Fits: st.room.RoomFor(st.dir.WAL()),
 		WriteLimit: st.Config.LogWriteLimit, BeforeWrite: st.Host.BeforeLogWrite,
 	})
 	if err != nil {

@@ -132,7 +132,7 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 
 // startReports makes the report service, and starts writing the summaries that speed it up.
 func (sv *services) startReports() error {
-	store := sums.New(sums.Config{Machine: sv.machine, Dir: sv.dir.Root(), Disk: sv.room.Space.State, Logger: sv.Logger.Named("sums")})
+	store := sums.New(sums.Config{Machine: sv.machine, Dir: sv.dir.Root(), Disk: sv.room.Space.StateOf, Logger: sv.Logger.Named("sums")})
 	sv.reports = money.NewReports(sv.money, sv.books, store)
 	sv.spawn("stop writing summaries", sv.Panics.Loop("writing summaries of the history", store.Run))
 	return nil

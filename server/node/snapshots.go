@@ -78,8 +78,8 @@ func (sn *snapshotting) watchLatencies() error {
 // during its shutdown at the latest. A snapshot in progress ends with the state machine.
 func (sn *snapshotting) startSnapshots() {
 	sn.snapshotter = marks.NewSnapshotter(marks.SnapshotterConfig{
-		Machine: sn.machine, Store: sn.snapshots, Raft: sn.raft, Room: sn.beforeSnapshot, RoomForWhole: sn.room.RoomFor,
-		Logger: sn.Logger.Named("snapshots"),
+		Machine: sn.machine, Store: sn.snapshots, Raft: sn.raft, Room: sn.beforeSnapshot,
+		RoomForWhole: sn.room.RoomFor(sn.dir.Snapshots()), Logger: sn.Logger.Named("snapshots"),
 	})
 	sn.spawn("end taking snapshots", sn.snapshotter.Run)
 }

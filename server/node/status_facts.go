@@ -1,6 +1,7 @@
 package node
 
 import (
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/server/leader"
@@ -54,5 +55,7 @@ func (mo *monitoring) diskFacts() *status.DiskFacts {
 	f := &status.DiskFacts{Writable: trial.Writable, Problem: trial.Problem, Err: trial.Err, Took: trial.Took}
 	f.Free, f.Size, f.Room, f.Low, f.Reserved, f.ReserveWanted = s.Free, s.Size, s.Level, s.Low, s.Reserved, s.Reserve
 	f.Growth = mo.parts.history.GrowthFacts()
+	// The wire and the metrics refuse a name that is not UTF-8.
+	f.Volume, f.Growth.Volume = strings.ToValidUTF8(s.Volume, "?"), strings.ToValidUTF8(f.Growth.Volume, "?")
 	return f
 }

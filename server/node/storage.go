@@ -49,8 +49,8 @@ func (st *stores) openDataDir(ctx context.Context) (err error) {
 }
 
 func (st *stores) openRoom() error {
-	st.room.Open(resources.DiskConfig{
-		FS: vfs.OS{}, Dir: st.dir.Root(), Low: st.Config.DiskLow, Reserve: st.Config.DiskReserve, Logger: st.Logger.Named("disk"),
+	st.room.Open(st.dir.Layout, resources.DiskConfig{
+		FS: vfs.OS{}, Low: st.Config.DiskLow, Reserve: st.Config.DiskReserve, Logger: st.Logger.Named("disk"),
 	})
 	st.spawn("end the watch over the disk space", st.room.Run)
 	return nil
@@ -73,7 +73,8 @@ func (st *stores) recorder() *audit.Recorder {
 func (st *stores) openStateMachine(awaited func() bool, others fsm.SearchFunc) (err error) {
 	st.machine, err = fsm.Open(fsm.Config{
 		Dir: st.dir.Root(), FS: vfs.WatchReads(st.Host.FS, &st.diskReads), Logger: st.Logger.Named("fsm"),
-		Fatal: st.room.Fatal, Room: st.room.FindRoom, RoomFor: st.room.RoomFor, Awaited: awaited, Others: others, Panics: st.Panics,
+		Fatal: st.room.Fatal, Room: st.room.FindRoom(st.dir.Journal()), RoomFor: st.room.RoomFor, Awaited: awaited, Others: others,
+		Panics: st.Panics,
 	})
 	if err != nil {
 		return err

@@ -230,8 +230,10 @@ type ScrubFacts struct {
 	Damaged uint64
 }
 
-// DiskFacts describe the file system of the data directory.
+// DiskFacts describe the volume of the data directory that has the worst level.
 type DiskFacts struct {
+	// Volume is its name, or empty if there is only one volume.
+	Volume string
 	// Free is how many bytes are free for this process, out of Size.
 	Free, Size uint64
 	// Writable: the last trial write succeeded, and not too long ago. Otherwise, Problem says what
@@ -255,9 +257,10 @@ type DiskFacts struct {
 type GrowthFacts struct {
 	// PerDay is the growth in bytes.
 	PerDay uint64
-	// Fills means that the disk will be low after Left.
-	Fills bool
-	Left  time.Duration
+	// Fills means that the disk will be low after Left. If there are several, Volume names it.
+	Fills  bool
+	Left   time.Duration
+	Volume string
 }
 
 // ReadRaft returns raft's numbers, with the state machine's applied index.

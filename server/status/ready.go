@@ -8,6 +8,7 @@ import (
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/health"
@@ -92,7 +93,7 @@ func NotReady(f *Facts) (reasons []string) {
 		no("it cannot write to its disk: %s", f.Disk.Problem)
 	}
 	if f.Disk != nil && f.Disk.Room == resources.Full {
-		no("its disk is full: it accepts no log entries until there is free space")
+		no("its disk is full: it accepts no log entries until there is free space%s", render.OnVolume(f.Disk.Volume))
 	}
 	return reasons
 }

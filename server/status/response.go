@@ -67,7 +67,7 @@ func Show(s *ballastv1.StatusResponse, f *Facts) {
 	if d := f.Disk; d != nil {
 		s.Disk = &ballastv1.DiskStatus{
 			FreeBytes: d.Free, SizeBytes: d.Size, Problem: d.Problem, Room: roomProto(d.Room), LowBytes: d.Low, ReserveBytes: d.Reserved,
-			ReserveWantedBytes: d.ReserveWanted, GrowthBytesPerDay: d.Growth.PerDay,
+			ReserveWantedBytes: d.ReserveWanted, GrowthBytesPerDay: d.Growth.PerDay, Volume: d.Volume, FillingVolume: d.Growth.Volume,
 		}
 		if d.Growth.Fills {
 			s.Disk.TimeLeft = durationpb.New(d.Growth.Left)

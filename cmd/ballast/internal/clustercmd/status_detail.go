@@ -118,6 +118,10 @@ type diskView struct {
 	GrowthBytesPerDay  uint64  `json:"growth_bytes_per_day"`
 	// LeftSeconds is the time until the disk is low, or null if history does not fill it.
 	LeftSeconds *float64 `json:"left_seconds"`
+	// Volume has the worst level, and FillingVolume is the one of LeftSeconds. Both are empty if the
+	// data directory has only one volume.
+	Volume        string `json:"volume"`
+	FillingVolume string `json:"filling_volume"`
 }
 
 // viewDetail converts a member's answer.
@@ -155,6 +159,7 @@ func viewDetail(s *ballastv1.StatusResponse) memberDetail {
 		d.Disk = &diskView{
 			ifMeasured(k, k.GetFreeBytes()), ifMeasured(k, k.GetSizeBytes()), k.GetProblem(), words(k.GetRoom().String(), "DISK_ROOM_"),
 			k.GetLowBytes(), ifMeasured(k, k.GetReserveBytes()), k.GetReserveWantedBytes(), k.GetGrowthBytesPerDay(), secondsOf(k.GetTimeLeft()),
+			k.GetVolume(), k.GetFillingVolume(),
 		}
 	}
 	d.Memory = viewMemory(s.GetMemory())
