@@ -222,7 +222,10 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: "history will fill the disk of {{ $labels.instance }} in {{ $value | humanizeDuration }}"
+          summary: >-
+            history will fill the disk of {{ $labels.instance }} in {{ $value | humanizeDuration }}
+            {{- range printf "ballast_disk_volume_info{job=%q,instance=%q}" $labels.job $labels.instance | query }}
+            (the volume of {{ .Labels.filling }}){{ end }}
           runbook: docs/runbooks/disk-full.md#what-it-looks-like
       - alert: BallastDiskLow
         expr: >-
@@ -231,7 +234,10 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "less than a fifth of the disk of {{ $labels.instance }} is free, or less than disk_low"
+          summary: >-
+            less than a fifth of the disk of {{ $labels.instance }} is free, or less than disk_low
+            {{- range printf "ballast_disk_volume_info{job=%q,instance=%q}" $labels.job $labels.instance | query }}
+            (the volume of {{ .Labels.fullest }}){{ end }}
           runbook: docs/runbooks/disk-full.md#what-it-looks-like
       - alert: BallastSnapshotsFail
         expr: increase(ballast_snapshots_failed_total{job="ballast"}[30m]) > 2

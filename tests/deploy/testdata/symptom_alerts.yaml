@@ -258,3 +258,29 @@ tests:
     promql_expr_test:
       - {expr: *fired, eval_time: 10m, exp_samples: []}
       - {expr: *fired, eval_time: 20m, exp_samples: []}
+  - name: the disk alerts name the volume, if a member has several
+    interval: 1m
+    input_series:
+      - {series: 'ballast_disk_room{job="ballast", instance="a", level="ample"}', values: "0x40"}
+      - {series: 'ballast_disk_room{job="ballast", instance="b", level="ample"}', values: "0x40"}
+      - {series: 'ballast_disk_left_seconds{job="ballast", instance="b"}', values: "60x40"}
+      - {series: 'ballast_disk_volume_info{job="ballast", instance="b", fullest="/d/raft", filling="/d/journal"}', values: "1x40"}
+    alert_rule_test:
+      - alertname: BallastDiskLow
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: ballast, instance: a}
+            exp_annotations:
+              summary: less than a fifth of the disk of a is free, or less than disk_low
+              runbook: docs/runbooks/disk-full.md#what-it-looks-like
+          - exp_labels: {severity: ticket, job: ballast, instance: b}
+            exp_annotations:
+              summary: less than a fifth of the disk of b is free, or less than disk_low (the volume of /d/raft)
+              runbook: docs/runbooks/disk-full.md#what-it-looks-like
+      - alertname: BallastDiskFillsUp
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: ballast, instance: b}
+            exp_annotations:
+              summary: history will fill the disk of b in 1m 0s (the volume of /d/journal)
+              runbook: docs/runbooks/disk-full.md#what-it-looks-like
