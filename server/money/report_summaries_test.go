@@ -270,7 +270,10 @@ func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
 		t.Fatalf("there was room for one summary, and these were written: %v, %v", r.summaries(), err)
 	}
 
-	folder := filepath.Dir(r.summaries()[0])
+	folder, volume := filepath.Dir(r.summaries()[0]), filepath.Join(t.TempDir(), "sums")
+	if err := errors.Join(os.Rename(folder, volume), os.Symlink(volume, folder)); err != nil {
+		t.Fatal(err)
+	}
 	free.Store(149)
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -278,11 +281,11 @@ func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
 	defer stop()
 	running.Go(func() { r.store.Run(ctx) })
 	fakes.Eventually(t, "the summaries are removed", func() bool { return len(r.summaries()) == 0 })
-	if _, err := os.Lstat(folder); err != nil {
-		t.Errorf("the folder may be a link to a volume, and must stay: %v", err)
-	}
 	q := &ballastv1.GetUsageRequest{Account: "alice"}
 	wantSame(t, q, r.mustUsage(t, q).GetSums(), &ballastv1.Sums{PaidIn: 1000, Used: 60, Closing: 940})
 	free.Store(200)
 	fakes.Eventually(t, "they are written again", func() bool { return len(r.summaries()) == 3 })
+	if _, err := os.Readlink(folder); err != nil {
+		t.Errorf("the link to their volume is gone: %v", err)
+	}
 }
