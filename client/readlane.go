@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -56,7 +58,7 @@ type accountRead struct {
 type readOutcome struct {
 	answer readAnswer
 	err    error
-	shared bool // the request also carried reads of other callers
+	shared bool // a request has failed that also carried reads of other callers
 }
 
 // readRequest is a request in flight. It has the accounts of its reads, one read after the other.
@@ -96,8 +98,12 @@ func (l *readLane) accounts(
 	case got := <-read.done:
 		// If the request also carried other callers' reads, one of those may have caused the error.
 		// So this read is sent again in a request of its own.
-		if got.shared && got.err != nil && failureOf(ctx, "", got.err).faulty() {
+		bug, panicked := errors.AsType[*panics.Error](got.err)
+		if got.shared && got.err != nil && (panicked || failureOf(ctx, "", got.err).faulty()) {
 			return l.alone(ctx, read)
+		}
+		if panicked {
+			panic(bug) // in the caller's goroutine, where a door can contain it
 		}
 		if got.err != nil {
 			return nil, got.err
@@ -158,7 +164,8 @@ func (l *readLane) run() {
 		if request == nil {
 			return
 		}
-		answer, err := l.ask(request.ctx, request.ids)
+		var answer readAnswer
+		err := panics.Catch(func() (err error) { answer, err = l.ask(request.ctx, request.ids); return err })
 		request.cancel()
 		request.settle(answer, err)
 	}
@@ -230,11 +237,12 @@ func (l *readLane) close() {
 // settle gives each read its part of the answer.
 func (r *readRequest) settle(answer readAnswer, err error) {
 	var parts []readAnswer
+	shared := err != nil && len(r.reads) > 1
 	if err == nil {
-		parts, err = answer.split(r.reads, r.ids)
+		err = panics.Catch(func() (err error) { parts, err = answer.split(r.reads, r.ids); return err })
 	}
 	for i, read := range r.reads {
-		got := readOutcome{err: err, shared: len(r.reads) > 1}
+		got := readOutcome{err: err, shared: shared}
 		if err == nil {
 			got.answer = parts[i]
 		}

@@ -118,8 +118,7 @@ func (v *pageRequest) render(status int, name, title string, body any) error {
 func write(w http.ResponseWriter, status int, name string, v *view) {
 	var page bytes.Buffer
 	if err := templates[name].ExecuteTemplate(&page, "frame.html", v); err != nil {
-		http.Error(w, "This page could not be made: "+err.Error(), http.StatusInternalServerError)
-		return
+		panic(err) // only a bug causes it, and the template has recovered that bug's own panic
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)

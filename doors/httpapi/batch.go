@@ -236,7 +236,13 @@ func (c *call) submitTogether(ready []*item) {
 		}
 		// A try that did nothing says nothing about the one before it.
 		if it.err != nil && errors.Is(failure, client.ErrUnknownOutcome) {
-			it.err = &client.UnknownOutcomeError{IDs: []string{it.key}, Cause: failure}
+			cause := failure
+			if errors.Is(it.err, client.ErrPanic) {
+				cause = client.ErrPanic
+			} else if errors.Is(failure, client.ErrPanic) {
+				cause = client.ErrUnavailable // the bug was another item's
+			}
+			it.err = &client.UnknownOutcomeError{IDs: []string{it.key}, Cause: cause}
 		}
 	})
 }

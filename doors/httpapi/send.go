@@ -34,9 +34,8 @@ func newPlaces() *places {
 // send writes an answer in pieces, so it never needs memory for all of its JSON. If it returns an
 // error, it has written nothing.
 func (c *call) send(answer any) (refused error) {
-	c.w.Header().Set("Content-Type", "application/json")
 	var release func()
-	e := encoder{out: c.w, beforePiece: func() error {
+	e := encoder{out: jsonWriter{c.w}, beforePiece: func() error {
 		if release == nil && c.route.method == http.MethodGet { // a change was made, and must be answered
 			var ok bool
 			if release, ok = c.places.large.TryTake(c.token, 1); !ok {
@@ -53,4 +52,14 @@ func (c *call) send(answer any) (refused error) {
 	}()
 	e.line(answer)
 	return refused
+}
+
+// jsonWriter sets the content type only when it writes, so that a panic before that can still be
+// answered: see panics.Recorder.Handler.
+type jsonWriter struct{ to http.ResponseWriter }
+
+// Write implements io.Writer.
+func (w jsonWriter) Write(b []byte) (int, error) {
+	w.to.Header().Set("Content-Type", "application/json")
+	return w.to.Write(b)
 }

@@ -47,8 +47,12 @@ func errorReplyOf(err error) reply {
 		return failure("%s", said)
 	case errors.As(err, &unknown):
 		id := unknown.IDs[0]
-		return failure("OUTCOME_UNKNOWN The change %s may have taken effect, or may still do so. Ask with BALLAST.OUTCOME %s, or send "+
+		r := failure("OUTCOME_UNKNOWN The change %s may have taken effect, or may still do so. Ask with BALLAST.OUTCOME %s, or send "+
 			"it again with this id. With another id it could take effect twice.", id, id)
+		if errors.Is(err, client.ErrPanic) {
+			r.text += " The cause: " + panics.CallerMessage
+		}
+		return r
 	case errors.Is(err, client.ErrPanic):
 		return failure("ERR Nothing was done: %s", panics.CallerMessage)
 	case errors.As(err, &wrong):

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"context"
 	"errors"
 
 	"github.com/ballastdb/ballast/client"
@@ -56,6 +57,18 @@ func (c *session) containSteps(steps []step, do func() error) error {
 		return err
 	}
 	return &client.UnknownOutcomeError{IDs: []string{steps[0].ops[0].GetId()}, Cause: err}
+}
+
+// inDoubt returns do for changes that an earlier call may have proposed. They keep their ids, so
+// sending them again is a retry. A retry that does nothing leaves their outcome unknown.
+func inDoubt(do func(context.Context, []step) ([]reply, error)) func(context.Context, []step) ([]reply, error) {
+	return func(ctx context.Context, steps []step) ([]reply, error) {
+		replies, err := do(ctx, steps)
+		if err != nil && !errors.Is(err, client.ErrUnknownOutcome) {
+			err = &client.UnknownOutcomeError{Cause: err} // step.ownError adds the id
+		}
+		return replies, err
+	}
 }
 
 func unknownAfterPanic() reply {

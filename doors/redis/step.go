@@ -122,7 +122,10 @@ func (c *session) runBatch(ctx context.Context, steps []step, do func(context.Co
 	if err == nil {
 		return replies
 	}
-	if len(steps) > 1 && isCommandError(err) {
+	if len(steps) > 1 && (isCommandError(err) || errors.Is(err, client.ErrPanic)) {
+		if errors.Is(err, client.ErrUnknownOutcome) {
+			do = inDoubt(do)
+		}
 		half := len(steps) / 2
 		return append(c.runBatch(ctx, steps[:half], do), c.runBatch(ctx, steps[half:], do)...)
 	}
@@ -143,13 +146,12 @@ func (s *step) ownError(err error) error {
 }
 
 // isCommandError reports whether nothing was done because one of the commands is invalid, is not
-// allowed, meets a bug, or needs an index that is being built.
+// allowed, or needs an index that is being built.
 func isCommandError(err error) bool {
 	if errors.Is(err, client.ErrUnknownOutcome) {
 		return false
 	}
-	return errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrMemoryLow) || isDenied(err) || isUnindexed(err) ||
-		errors.Is(err, client.ErrPanic)
+	return errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrMemoryLow) || isDenied(err) || isUnindexed(err)
 }
 
 func isUnindexed(err error) bool {

@@ -184,20 +184,22 @@ func (j *Journal) draftCompressed(path string, from vfs.File, s *segment, check 
 }
 
 // writeDraft leaves a synced file, or none.
-func (j *Journal) writeDraft(path string, write func(vfs.File) error) error {
+func (j *Journal) writeDraft(path string, write func(vfs.File) error) (err error) {
 	file, err := j.fs.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	err = write(file)
-	if err == nil {
+	synced := false
+	defer func() {
+		if err = errors.Join(err, file.Close()); err != nil || !synced {
+			err = errors.Join(err, removeIfThere(j.fs, path))
+		}
+	}()
+	if err = write(file); err == nil {
 		err = file.Sync()
 	}
-	err = errors.Join(err, file.Close())
-	if err != nil {
-		return errors.Join(err, removeIfThere(j.fs, path))
-	}
-	return nil
+	synced = err == nil
+	return err
 }
 
 // removeDrafts removes the drafts that a crash has left.

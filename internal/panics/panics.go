@@ -7,6 +7,7 @@
 package panics
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"runtime"
@@ -45,7 +46,8 @@ func Of(recovered any) *Error {
 		return e
 	}
 	e := &Error{}
-	if cause, ok := recovered.(runtime.Error); ok {
+	err, _ := recovered.(error)
+	if cause, ok := errors.AsType[runtime.Error](err); ok {
 		e.cause = ": " + cause.Error()
 	}
 	var stack strings.Builder
@@ -65,6 +67,17 @@ func Of(recovered any) *Error {
 	}
 	e.Stack = stack.String()
 	return e
+}
+
+// Catch calls do, and returns its panic as an *Error. A goroutine that works for others uses it,
+// and they then panic with that error.
+func Catch(do func() error) (err error) {
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			err = Of(recovered)
+		}
+	}()
+	return do()
 }
 
 // KeepFatal makes a panic end the member, even under a Recorder. Call it with defer.

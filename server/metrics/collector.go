@@ -44,24 +44,28 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(to chan<- prometheus.Metric) {
-	if err := c.panics.Do("a scrape", func() error { c.collect(to); return nil }); err != nil {
+	var facts status.Facts
+	if err := c.panics.Do("a scrape", func() error { facts = c.facts(); return nil }); err != nil {
 		to <- prometheus.NewInvalidMetric(c.descs[0], err)
+		return
+	}
+	for i := range c.rows {
+		// After a panic, the other rows are still sent, because the alert needs them.
+		_ = c.panics.Do("a scrape", func() error { c.collectRow(i, &facts, to); return nil })
 	}
 }
 
-func (c *collector) collect(to chan<- prometheus.Metric) {
-	facts := c.facts()
-	for i, p := range c.rows {
-		if p.Kind == Histogram {
-			if d := p.distribution(&facts); d != nil {
-				to <- prometheus.MustNewConstHistogram(c.descs[i], d.Count, d.Sum.Seconds(), buckets(d))
-			}
-			continue
+func (c *collector) collectRow(i int, facts *status.Facts, to chan<- prometheus.Metric) {
+	p := &c.rows[i]
+	if p.Kind == Histogram {
+		if d := p.distribution(facts); d != nil {
+			to <- prometheus.MustNewConstHistogram(c.descs[i], d.Count, d.Sum.Seconds(), buckets(d))
 		}
-		p.read(&facts, func(value float64, labels ...string) {
-			to <- prometheus.MustNewConstMetric(c.descs[i], p.valueType(), value, labels...)
-		})
+		return
 	}
+	p.read(facts, func(value float64, labels ...string) {
+		to <- prometheus.MustNewConstMetric(c.descs[i], p.valueType(), value, labels...)
+	})
 }
 
 // flag returns 1 for true.
