@@ -236,6 +236,7 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		say("  ballast dropped apply %s --leave-out MISTAKE%s", next.source, next.processor)
 		say("MISTAKE selects the entries that must not come back, such as 'id=job-*'.")
 	}
+	say("If an old member's data directory is newer, give that directory as the source instead.")
 	if !next.forPlan {
 		say("URL is that of your top-up workers. If you have none, give no --processor.")
 	}

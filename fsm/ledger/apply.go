@@ -52,8 +52,9 @@ func (s *State) Apply(index uint64, now int64, ops []Operation, out *Output) {
 			n++
 		}
 		done := len(out.Results) - len(ops)
-		s.task = task{first: done, current: done, end: done + n}
+		s.task = task{first: done, current: done, end: done + n, looksAhead: true}
 		states, named := s.lookAhead(done, done+n)
+		s.task.looksAhead = false
 		if n == 1 && !s.noFastPath && s.applyFast(&ops[0], &states[0], &named[0], &out.Results[done], out) {
 			ops = ops[1:]
 			continue

@@ -7,6 +7,8 @@ type task struct {
 	// The unit is the call's operations from first to end-1. current is the one that was evaluated
 	// last.
 	first, current, end int
+	// looksAhead means that later operations are being read too.
+	looksAhead bool
 	// due is the slot + 1 of the account for which something has fallen due, or 0.
 	due uint32
 }
@@ -25,6 +27,9 @@ func (s *State) Interrupted(otherwise string) (text string) {
 	}
 	op := &s.ahead.call[t.current]
 	text = fmt.Sprintf("the operation %q, of the kind %s, from the caller %q", op.Text(), op.Kind.Name(), op.Caller)
+	if t.looksAhead {
+		return text + ", or a later operation in that entry"
+	}
 	if t.end-t.first > 1 {
 		text += fmt.Sprintf(", in the group that begins with %q", s.ahead.call[t.first].Text())
 	}

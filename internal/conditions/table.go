@@ -85,7 +85,7 @@ var (
 		"do not repeat a failed write under a new id: it may have taken effect")
 	Panicked = define("panicked", Warning, "every-member-crashes.md", "BallastPanicked",
 		"a bug has failed a call or paused background work in the last 15 minutes",
-		"report the stack in its log; stop the caller that repeats the call, and install a repaired program",
+		"report the stack in its log, and install a repaired program",
 		"do not restart the member or move the lead: the other members have the same bug")
 	CallerFails = define("caller-fails", Warning, "caller-fails.md", "BallastCallerFails",
 		"a caller's calls keep failing on their way in, or the caller keeps giving up before the answer",

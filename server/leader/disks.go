@@ -80,11 +80,11 @@ func (v voterDisks) refusal() string {
 	switch {
 	case len(v.low) > 0 && v.roomy <= v.voters/2:
 		return fmt.Sprintf("writes are refused, because the disk of %s is low and, of %d voters, only %d answer and have free space: "+
-			"make room there, or start the members that are down; nothing is lost, reads go on, and writes go on by themselves",
+			"make room there, or start the members that are down; nothing is lost, and writes resume once there is room",
 			strings.Join(v.low, ", "), v.voters, v.roomy)
 	case v.own >= resources.Tight:
 		return "writes are refused, because the disk of the leader is nearly full and leadership could not be handed over yet: " +
-			"make room there; nothing is lost, reads go on, and writes go on by themselves"
+			"make room there; nothing is lost, and writes resume once there is room"
 	}
 	return ""
 }

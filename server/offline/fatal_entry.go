@@ -18,6 +18,16 @@ func stoppedBefore(fatal *fsm.FatalEntryError) string {
 	return fmt.Sprintf("The replay stops after log entry %d, because %v. See %s.", fatal.Index-1, fatal, panics.Runbook)
 }
 
+// stoppedInDirectory is the same for a data directory. passed means that its member has applied the
+// entry. Otherwise the directory cannot show whether another member has.
+func stoppedInDirectory(fatal *fsm.FatalEntryError, passed bool) string {
+	if passed {
+		return stoppedBefore(fatal) + " This member has applied that entry: to get all later writes, use the program that this member ran."
+	}
+	return stoppedBefore(fatal) + " If a member ran another program, it may have acknowledged that entry and later ones: " +
+		"then use that member's data directory and program."
+}
+
 // stoppedInArchive is the same for an archive, which has only entries that the cluster has applied.
 func stoppedInArchive(fatal *fsm.FatalEntryError) string {
 	return stoppedBefore(fatal) + " The cluster has applied that entry, so acknowledged writes are left out: " +

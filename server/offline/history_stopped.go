@@ -219,7 +219,7 @@ func (h *StoppedHistory) Commands(ctx context.Context, _ uint64, yield func([]by
 }
 
 func (h *StoppedHistory) endUnknown() bool {
-	if h.fatal != nil { // no member has acknowledged that entry or a later one, unless it has passed
+	if h.fatal != nil { // this member's history ends before that entry, unless it has passed
 		return h.passed
 	}
 	return h.applied < h.log.Last || h.log.EndLost || h.snapshotDamage != nil && h.log.First != 1
@@ -230,7 +230,7 @@ func (h *StoppedHistory) Damage() oldhistory.Damage {
 	d := oldhistory.Damage{EndUnknown: h.endUnknown()}
 	add := func(text string, args ...any) { d.Findings = append(d.Findings, fmt.Sprintf(text, args...)) }
 	if h.fatal != nil {
-		d.Stopped = stoppedBefore(h.fatal)
+		d.Stopped = stoppedInDirectory(h.fatal, h.passed)
 	}
 	if h.snapshotDamage != nil {
 		add("the snapshot cannot be read: %v", h.snapshotDamage)

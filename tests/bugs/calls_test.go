@@ -174,6 +174,9 @@ func TestAPanicFailsOneHTTPRequest(t *testing.T) {
 	b.request(http.MethodGet, "/v1/accounts/bug-door", "", "", http.StatusInternalServerError, `"code":"internal"`, reason)
 	b.awaitFinding(b.cluster.Member(1), "an HTTP request")
 	b.request(http.MethodGet, "/v1/accounts/bug-get", "", "", http.StatusInternalServerError, `"code":"internal"`, reason)
+	b.request(http.MethodGet, "/v1/accounts/bug-lane", "", "", http.StatusInternalServerError, reason)
+	b.request(http.MethodGet, "/console/?q=ann", "", "", http.StatusInternalServerError, reason)
+	b.request(http.MethodPost, "/v1/credits", "bug-json", `{"account": "bug-read", "amount": "1.00"}`, http.StatusGatewayTimeout, reason)
 
 	b.request(http.MethodPost, "/v1/credits", "bug-http", credit, http.StatusGatewayTimeout, "outcome_unknown", reason, "/v1/operations/bug-http")
 	b.wantBalance("ann", 100)
@@ -197,7 +200,11 @@ func TestAPanicFailsOneRedisCommand(t *testing.T) {
 		{"INCRBY ann?id=b 100", "111"},
 		{"GET ann", "111"},
 		{"GET bug-get", "ERR Nothing was done"},
+		{"GET bug-lane", "ERR Nothing was done"},
 		{"GET ann", "111"},
+		{"INCRBY ann?id=c 1", "112"},
+		{"INCRBY ann?id=bug-check 10", "met a bug"},
+		{"INCRBY ann?id=d 1", "113"},
 	}
 	var commands string
 	for _, step := range pipeline {

@@ -152,7 +152,8 @@ func TestDroppedRescuesWhatCameBeforeAFatalOperation(t *testing.T) {
 	b.restore(backup)
 	b.wantBalance("ann", 10_000)
 	b.run(0, []string{"ballast", "dropped", "list", crashed.DataDir()}, "after-the-backup", entry)
-	b.run(0, []string{"ballast", "dropped", "apply", crashed.DataDir(), "--all"}, "The replay stops after log entry", entry, `"job-1"`)
+	b.run(0, []string{"ballast", "dropped", "apply", crashed.DataDir(), "--all"}, "The replay stops after log entry", entry, `"job-1"`,
+		"If a member ran another program")
 	b.wantBalance("ann", 12_300)
 }
 
@@ -175,7 +176,7 @@ func TestARestoreStopsBeforeAFatalEntryAndSaysSo(t *testing.T) {
 	b.restore(archive, "The replay stops after log entry", `"job-1"`, "acknowledged writes are left out")
 	b.wantBalance("ann", 12_300)
 	b.run(anyCode, []string{"ballast", "dropped", "list", archive}, "acknowledged writes are left out")
-	b.run(anyCode, []string{"ballast", "dropped", "list", old.DataDir()}, "The replay stops", "gift", "end is not known")
+	b.run(anyCode, []string{"ballast", "dropped", "list", old.DataDir()}, "The replay stops", "gift", "This member has applied that entry")
 }
 
 func TestAFatalTimerNamesItsAccount(t *testing.T) {
@@ -188,6 +189,15 @@ func TestAFatalTimerNamesItsAccount(t *testing.T) {
 	wantParts(t, message, "log entry ", `the account "bug-timer" was due`, "nil map", panics.Runbook)
 	b.repairAll()
 	b.wantBalance("bug-timer", 5)
+}
+
+func TestAPanicWhileLookingAheadBlamesNoSingleOperation(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1})
+	_, message := b.crash(func(ctx context.Context) error {
+		_, err := b.client.Submit(ctx, client.NewCredit("ann", 1, client.ID("first")), client.NewCredit("ann", 1, client.WithReference("bug-ahead")))
+		return err
+	})
+	wantParts(t, message, `operation "first"`, "or a later operation")
 }
 
 func TestAPanicOnTheCommitPathStaysFatal(t *testing.T) {

@@ -45,12 +45,16 @@ var bugs = []struct{ file, after, when, then string }{
 	{"doors/httpapi/call.go", "func (c *call) account(", `bugbytes.HasSuffix([]byte(c.r.URL.Path), []byte("/bug-door"))`, nilMap},
 	{"doors/redis/connect.go", "func ping(", `len(args) == 1 && args[0] == "bug"`, nilMap},
 	{"doors/redis/step.go", "own, err := c.retryAfterStandby(", `s.name == "bug-redis"`, nilMap},
+	{"doors/httpapi/json.go", "func (e *encoder) appendProperty(", `text, _ := p.value.(string); text == "bug-json"`, nilMap},
+	{"client/readanswer.go", "func readAccountsAnswer(", `bugbytes.Contains(data, []byte("bug-lane"))`, nilMap},
+	{"doors/console/customer.go", ") Marks(", "true", leak},
 	// Derived data.
 	{"fsm/sums/build.go", "b.codes.note(&e)", "e.Amount == 77777", nilMap},
 	{"fsm/format/keys.go", "func EntryKeys(", `bugbytes.Contains(b[:le.Uint16(b)], []byte("bug-key"))`, nilMap},
 	// What stays fatal.
 	{"fsm/ledger/evaluate.go", "func (u *unit) evaluate(", `string(op.Reference) == "bug-op"`, leak},
 	{"fsm/ledger/due.go", "func (u *unit) endAndRenew(", `string(d.owner.id) == "bug-timer"`, nilMap},
+	{"fsm/ledger/lookahead.go", "*m = namedAccounts{}", `string(op.Reference) == "bug-ahead"`, nilMap},
 	{"server/commit/queue.go", "func (q *queue) push(", `bugbytes.Contains(p.Encoded, []byte("bug-queue"))`, nilMap},
 }
 
