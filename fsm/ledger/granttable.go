@@ -139,9 +139,28 @@ func compareGrants(a, b *grant) int {
 	)
 }
 
+// withoutNegativeStart returns a grant that has started with -1 as if it had started with 0: see
+// startGrants. The -1 is left, or spent if the account owed for charges, and may expire later. The
+// rules write such a record, so a member must be able to load it.
+func (g *grant) withoutNegativeStart() *grant {
+	if min(g.left, g.spent, g.expired) != -1 || g.origin != OriginCaller {
+		return g
+	}
+	sound := *g
+	for _, part := range [...]*int64{&sound.left, &sound.spent, &sound.expired} {
+		if *part == -1 {
+			*part = 0
+			sound.revoked--
+			break
+		}
+	}
+	return &sound
+}
+
 // problem returns the rule that the record breaks, or "".
 func (g *grant) problem() string {
 	rest := g.amount
+	g = g.withoutNegativeStart()
 	for _, n := range [...]int64{g.left, g.held, g.spent, g.expired, g.revoked, g.carried, g.waiting} {
 		if n < 0 || n > rest {
 			return "its parts are more than its amount"

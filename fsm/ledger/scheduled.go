@@ -40,6 +40,9 @@ func (g *grantDraft) waitsAt(at int64) bool { return at < min(g.starts, g.expire
 
 // startGrants starts the grants that are scheduled for an instant. Like any new grant, they first
 // pay what the account owes.
+//
+// If the ledger's account of credits is at the lowest int64, the room is -1, and a grant starts
+// with that amount. This is a fault, and only a new cluster version can correct it.
 func (u *unit) startGrants(d *walletDraft, at int64) {
 	for _, g := range d.grants {
 		if g.waiting == 0 || g.waitsAt(at) {
