@@ -69,3 +69,13 @@ func TestRecallElsewhereIfTheEntryIsDamaged(t *testing.T) {
 		t.Errorf("found %+v, asked the others: %v, error: %v", ops[0].Found, asked, err)
 	}
 }
+
+// At cluster version 1 the state has no table of early ids, in which to look up the id's time.
+func TestHoldWithATimeInItsIDAtVersion1(t *testing.T) {
+	const id = "019f9a3c-6a00-7000-8000-000000000001"
+	s, f := newScript(1), openOn(t, vfs.NewMem())
+	f.ApplyBatch(s.logs)
+	if _, found, err := f.Hold(t.Context(), []byte(id)); found || err != nil {
+		t.Errorf("found %v, error %v; want neither", found, err)
+	}
+}

@@ -40,6 +40,9 @@ func (s *Store) SurelyUnused(id []byte) bool {
 }
 
 func (s *Store) remembers(k *key) bool {
+	if !s.lookups.on { // the table of early ids is still empty
+		return false
+	}
 	made, ok := k.made()
 	return ok && made >= s.RemembersSince() && made > i64(s.early.Get(earlyCell(made))[8:])
 }
