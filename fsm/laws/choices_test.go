@@ -91,10 +91,14 @@ func (g *generator) action(kind format.Kind) action {
 func (g *generator) follows(version uint32) bool { return g.pair.first.state.Version() >= version }
 
 func (g *generator) amount() int64 {
-	if g.oneIn(2) {
-		return pick[int64](g, 5, 10, 10, 20, 30)
+	unit := int64(1)
+	if g.extreme != nil && !g.uses("small amounts") {
+		unit = g.extreme.unit
 	}
-	return 1 + g.Int64N(20)
+	if g.oneIn(2) {
+		return unit * pick[int64](g, 5, 10, 10, 20, 30)
+	}
+	return unit * (1 + g.Int64N(20))
 }
 
 // term returns the amount of a grant, an allowance or a policy. For law 10 it may be huge.
@@ -228,7 +232,7 @@ func (g *generator) capture(a *action) bool {
 		return false
 	}
 	h, _ := g.pair.first.state.Hold(a.Hold)
-	a.Amount = g.Int64N(h.Remaining + 1)
+	a.Amount = g.Int64N(min(h.Remaining, math.MaxInt64-1) + 1)
 	a.Last = g.oneIn(4)
 	if a.Terms.Overrun = g.uses("overruns"); a.Terms.Overrun {
 		a.Amount += g.amount()

@@ -23,6 +23,8 @@ type generator struct {
 	// movements are the reversals that can be tried, and grants the ids of callers' grants.
 	movements []action
 	grants    [][]byte
+	// extreme is nil unless the history searches for panics.
+	extreme *extreme
 }
 
 // focus has the kinds that each law is about. Its histories always use them.
@@ -49,12 +51,7 @@ var disputing = []format.Kind{
 func generate(h history, seed, n uint64) (history, *pair) {
 	random := rand.New(rand.NewPCG(seed, n<<8|uint64(h.law)))
 	g := &generator{Rand: random, history: h, pair: newPair(h.law, h.version), odds: map[string]float64{}}
-	share := pick(g, 0.15, 0.4, 1)
-	for _, c := range choices {
-		if slices.Contains(focus[h.law], c.kind) || g.Float64() < share {
-			g.kinds = append(g.kinds, slices.Repeat([]format.Kind{c.kind}, c.weight)...)
-		}
-	}
+	g.chooseKinds(focus[h.law])
 	if (g.law == 2 || g.law == 3) && g.version == newest && g.oneIn(4) {
 		g.kinds = disputing
 	}
@@ -77,6 +74,16 @@ func generate(h history, seed, n uint64) (history, *pair) {
 		g.refundAll()
 	}
 	return g.history, g.pair
+}
+
+// chooseKinds chooses the kinds that the history uses, beside those that it must have.
+func (g *generator) chooseKinds(always []format.Kind) {
+	share := pick(g, 0.15, 0.4, 1)
+	for _, c := range choices {
+		if slices.Contains(always, c.kind) || g.Float64() < share {
+			g.kinds = append(g.kinds, slices.Repeat([]format.Kind{c.kind}, c.weight)...)
+		}
+	}
 }
 
 func pick[T any](g *generator, from ...T) T { return from[g.IntN(len(from))] }
@@ -187,6 +194,9 @@ func (g *generator) jump() time.Duration {
 
 // add plays a step, and notes what later steps can refer to.
 func (g *generator) add(s step) {
+	if g.extreme != nil {
+		s = g.exaggerate(s)
+	}
 	g.steps = append(g.steps, s)
 	results := g.pair.play(&s)
 	inTwoEntries := s.twin == split || s.twin == heldLess || s.twin == charged // which cannot be refunded as one

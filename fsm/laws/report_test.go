@@ -29,23 +29,24 @@ func (r *run) replay() *fsm.FSM {
 	machine, err := fsm.Open(fsm.Config{Dir: "/", FS: vfs.NewMem(), SegmentBytes: 1 << 16, Fatal: must})
 	must(err)
 	for i, c := range r.log {
-		version := machine.ClusterVersion()
-		var data []byte
-		switch {
-		case c.version != 0:
-			data = proposal.EncodeRaiseVersion(c.now, version, c.version)
-		case len(c.ops) == 0:
-			data = proposal.EncodeTick(c.now, version)
-		default:
-			b := proposal.NewBuilder(version)
-			for i := range c.ops {
-				must(b.Add(proposal.AppendOperation(nil, &c.ops[i]), 1))
-			}
-			data = b.Finish(c.now)
-		}
-		machine.Apply(&raft.Log{Index: uint64(i + 1), Term: 1, Type: raft.LogCommand, Data: data})
+		machine.Apply(&raft.Log{Index: uint64(i + 1), Term: 1, Type: raft.LogCommand, Data: c.encode(machine.ClusterVersion())})
 	}
 	return machine
+}
+
+// encode returns the call as a proposal at a cluster version.
+func (c *call) encode(version uint32) []byte {
+	switch {
+	case c.version != 0:
+		return proposal.EncodeRaiseVersion(c.now, version, c.version)
+	case len(c.ops) == 0:
+		return proposal.EncodeTick(c.now, version)
+	}
+	b := proposal.NewBuilder(version)
+	for i := range c.ops {
+		must(b.Add(proposal.AppendOperation(nil, &c.ops[i]), 1))
+	}
+	return b.Finish(c.now)
 }
 
 // rowsOf returns a report's sums by account. Without accounts it has all, which are added up in

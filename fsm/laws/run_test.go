@@ -39,6 +39,9 @@ type run struct {
 	// raisedAt is when the version was raised, or 0.
 	raisedAt int64
 	found    []Violation
+	// member is the whole state machine that state belongs to, or nil. A run with one has no judge,
+	// because the judge's own sums overflow with extreme amounts.
+	member *member
 }
 
 // call is a batch of operations, a tick if it has none, or the raise of the version.
@@ -58,6 +61,9 @@ func newRun(version uint32) *run {
 // call applies one log entry at the present time.
 func (r *run) call(c call) []format.Result {
 	c.now = r.now
+	if r.member != nil {
+		return r.member.apply(c)
+	}
 	r.log = append(r.log, c)
 	index := uint64(len(r.log))
 	if c.version != 0 {
@@ -66,7 +72,12 @@ func (r *run) call(c call) []format.Result {
 	}
 	var out ledger.Output
 	r.state.Apply(index, c.now, c.ops, &out)
-	for b := out.Entries; len(b) > 0; {
+	r.addEntries(out.Entries)
+	return out.Results
+}
+
+func (r *run) addEntries(b []byte) {
+	for len(b) > 0 {
 		e, n, err := format.DecodeEntry(b)
 		if err != nil {
 			panic(err)
@@ -74,7 +85,6 @@ func (r *run) call(c call) []format.Result {
 		r.entries = append(r.entries, e)
 		b = b[n:]
 	}
-	return out.Results
 }
 
 // observe lets the ledger write what is due, and passes all that is new to the judge.
@@ -83,6 +93,9 @@ func (r *run) observe(ops []format.Operation, results []format.Result) {
 		r.call(call{})
 	}
 	r.readings = Read(r.state)
+	if r.member != nil {
+		return
+	}
 	s := Step{Time: r.now, Operations: ops, Results: results, Entries: r.entries[r.seen:], Readings: r.readings}
 	r.found = append(r.found, r.judge.Observe(&s)...)
 	r.seen = len(r.entries)
@@ -127,7 +140,9 @@ func (r *run) do(actions ...action) []format.Result {
 			return nil
 		}
 	}
-	r.recallCharges(ops)
+	if r.member == nil {
+		r.recallCharges(ops)
+	}
 	results := r.call(call{ops: ops})
 	if results[0].Code == format.CodeNotSearched && r.readings == nil { // a charge waits for what is due
 		r.tick()
@@ -193,6 +208,9 @@ func (r *run) resolve(a *action) format.Operation {
 			op.Original = format.OriginalOf(e)
 			op.Facts = &format.Facts{Source: sourceOf(e)}
 		}
+	}
+	if r.member != nil {
+		r.member.admit(a, &op)
 	}
 	return op
 }
