@@ -99,6 +99,9 @@ func (m *member) apply(c call) []format.Result {
 		c.now = m.now
 	}
 	if len(c.ops) > 0 {
+		for i := range c.ops { // a request has one caller
+			c.ops[i].Caller = c.ops[0].Caller
+		}
 		if m.machine.RemembersSince() != 0 {
 			m.must(m.machine.Recall(m.t.Context(), c.ops))
 		}

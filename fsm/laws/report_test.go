@@ -43,6 +43,7 @@ func (c *call) encode(version uint32) []byte {
 		return proposal.EncodeTick(c.now, version)
 	}
 	b := proposal.NewBuilder(version)
+	b.SetCaller(string(c.ops[0].Caller))
 	for i := range c.ops {
 		must(b.Add(proposal.AppendOperation(nil, &c.ops[i]), 1))
 	}
