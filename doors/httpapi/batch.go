@@ -219,7 +219,10 @@ func (c *call) submitTogether(ready []*item) {
 			ops = append(ops, it.ops...)
 		}
 		var results []*ballastv1.Result
-		results, failure = issuetime.Submit(c.r.Context(), c.client, ops...)
+		failure = ready[0].contain(func() (err error) {
+			results, err = issuetime.Submit(c.r.Context(), c.client, ops...)
+			return err
+		})
 		if failure == nil {
 			for _, it := range ready {
 				it.results, results = results[:len(it.ops)], results[len(it.ops):]

@@ -185,7 +185,9 @@ func TestAPanicFailsOneHTTPRequest(t *testing.T) {
 	}
 	batch := `{"requests": [` + strings.Join([]string{item("a"), item("bug-http"), item("bug-check"), item("b")}, ",") + `]}`
 	b.request(http.MethodPost, "/v1/batch", "", batch, http.StatusOK, `"status":200`, `"status":504`, reason, `"status":504`, `"status":200`)
-	b.wantBalance("ann", 300)
+	batch = `{"requests": [` + item("c") + "," + item("bug-submit") + `]}`
+	b.request(http.MethodPost, "/v1/batch", "", batch, http.StatusOK, `"status":200`, `"status":504`, reason)
+	b.wantBalance("ann", 400)
 }
 
 func TestAPanicFailsOneRedisCommand(t *testing.T) {

@@ -45,6 +45,7 @@ var bugs = []struct{ file, after, when, then string }{
 	{"doors/httpapi/call.go", "func (c *call) account(", `bugbytes.HasSuffix([]byte(c.r.URL.Path), []byte("/bug-door"))`, nilMap},
 	{"doors/redis/connect.go", "func ping(", `len(args) == 1 && args[0] == "bug"`, nilMap},
 	{"doors/redis/step.go", "own, err := c.retryAfterStandby(", `s.name == "bug-redis"`, nilMap},
+	{"doors/issuetime/issuetime.go", "func Submit(", `ops[len(ops)-1].GetId() == "bug-submit"`, nilMap},
 	{"doors/httpapi/json.go", "func (e *encoder) appendProperty(", `text, _ := p.value.(string); text == "bug-json"`, nilMap},
 	{"client/readanswer.go", "func readAccountsAnswer(", `bugbytes.Contains(data, []byte("bug-lane"))`, nilMap},
 	{"doors/console/customer.go", ") Marks(", "true", leak},
