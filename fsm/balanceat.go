@@ -42,7 +42,7 @@ func (f *FSM) BalanceAfter(ctx context.Context, account []byte, sequence uint64)
 		return PastBalance{}, err
 	}
 	w := f.openWalk(ctx, &st.Account)
-	defer w.close()
+	defer func() { _ = w.close() }() // it only read
 	return w.balanceAfter(&st, sequence, true)
 }
 
@@ -75,7 +75,7 @@ func (f *FSM) BalanceAt(ctx context.Context, account []byte, time int64) (PastBa
 		after = first - 1
 	}
 	w := f.openWalk(ctx, &st.Account)
-	defer w.close()
+	defer func() { _ = w.close() }() // it only read
 	b, err := w.balanceAfter(&st, after, time < st.LogTime)
 	if err == nil && st.mayBeLate {
 		err = w.addLate(&b, time)

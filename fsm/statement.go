@@ -135,7 +135,7 @@ func (f *FSM) Statement(ctx context.Context, q StatementQuery) (Statement, error
 	}
 	c, w := f.journal.Cursor(), f.openWalk(ctx, &st.Account)
 	defer c.Close()
-	defer w.close()
+	defer func() { _ = w.close() }() // it only read
 	if err = q.narrow(c, w, &st, newest); err == nil {
 		err = st.fill(w, q)
 	}

@@ -41,7 +41,7 @@ func (s *Store) write(ctx context.Context, of span, bytes uint64, fill func(*bui
 	}
 	defer file.Close() // after a panic
 	b := builder{view: s.openView(s.machine.OpenReader, summaryHolds)}
-	defer b.close()
+	defer func() { _ = b.close() }() // it only read
 	s.machine.ReadIndexed(func(state *ledger.State, index uint64) { b.see(state, index, "") })
 	work := pace.Slices{Job: pace.Summaries}
 	b.goOn = func() error {

@@ -144,8 +144,8 @@ func integrityTable() []scrapedMetric {
 				tell(flag(f.Disk.Room == l), l.String())
 			}
 		}, "level"),
-		gauge("ballast_disk_volume_info", "Always 1. Names the fullest volume, which has the worst level, and the volume that history fills first. "+
-			"Missing if the data directory has only one volume.", func(f *status.Facts, tell emitFunc) {
+		gauge("ballast_disk_volume_info", "Always 1. Names the fullest volume, which has the worst level, and the volume that history "+
+			"fills first. Missing if the data directory has only one volume.", func(f *status.Facts, tell emitFunc) {
 			if f.Disk != nil && f.Disk.Volume != "" {
 				tell(1, f.Disk.Volume, f.Disk.Growth.Volume)
 			}

@@ -88,7 +88,8 @@ func TestARepeatedPanickingReadHarmsNoOtherCall(t *testing.T) {
 func TestAPanickingReadLeavesNothingBehind(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 1})
 	revenue := func(account string) error {
-		_, err := b.client.ExportRevenue(b.ctx, "", &ballastv1.ExportRevenueRequest{Ledger: "usd", Period: thisMonth(), Accounts: []string{account}})
+		request := &ballastv1.ExportRevenueRequest{Ledger: "usd", Period: thisMonth(), Accounts: []string{account}}
+		_, err := b.client.ExportRevenue(b.ctx, "", request)
 		return err
 	}
 	search := func(prefix string) error {
@@ -178,7 +179,8 @@ func TestAPanicFailsOneHTTPRequest(t *testing.T) {
 	b.request(http.MethodGet, "/console/?q=ann", "", "", http.StatusInternalServerError, reason)
 	b.request(http.MethodPost, "/v1/credits", "bug-json", `{"account": "bug-read", "amount": "1.00"}`, http.StatusGatewayTimeout, reason)
 
-	b.request(http.MethodPost, "/v1/credits", "bug-http", credit, http.StatusGatewayTimeout, "outcome_unknown", reason, "/v1/operations/bug-http")
+	b.request(http.MethodPost, "/v1/credits", "bug-http", credit, http.StatusGatewayTimeout,
+		"outcome_unknown", reason, "/v1/operations/bug-http")
 	b.wantBalance("ann", 100)
 	item := func(key string) string {
 		return `{"path": "/v1/credits", "key": "` + key + `", "body": ` + credit + `}`

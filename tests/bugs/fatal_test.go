@@ -99,7 +99,8 @@ func TestARepairedProgramKeepsEveryWrite(t *testing.T) {
 	b := openBank(t, testcluster.Options{TLS: true})
 	b.credit("ann", 12_300)
 	crashed, message := b.crash(b.submitFatalGroup)
-	wantParts(t, message, "log entry ", `operation "job-1"`, "kind hold", "olga", `group that begins with "gift"`, "evaluate.go", panics.Runbook)
+	wantParts(t, message, "log entry ", `operation "job-1"`, "kind hold", "olga", `group that begins with "gift"`,
+		"evaluate.go", panics.Runbook)
 	b.run(anyCode, []string{"ballast", "cluster", "doctor", "--timeout", "2s"}, panics.Runbook)
 
 	config := filepath.Join(crashed.Dir, "ballastd.toml")
@@ -194,7 +195,8 @@ func TestAFatalTimerNamesItsAccount(t *testing.T) {
 func TestAPanicWhileLookingAheadBlamesNoSingleOperation(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 1})
 	_, message := b.crash(func(ctx context.Context) error {
-		_, err := b.client.Submit(ctx, client.NewCredit("ann", 1, client.ID("first")), client.NewCredit("ann", 1, client.WithReference("bug-ahead")))
+		guilty := client.NewCredit("ann", 1, client.WithReference("bug-ahead"))
+		_, err := b.client.Submit(ctx, client.NewCredit("ann", 1, client.ID("first")), guilty)
 		return err
 	})
 	wantParts(t, message, `operation "first"`, "or a later operation")

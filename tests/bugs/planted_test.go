@@ -40,7 +40,10 @@ var bugs = []struct{ file, after, when, then string }{
 	{"fsm/sums/revenue.go", "r.see(state, index, q.Ledger)", `slices.Contains(q.Accounts, "bug-read")`, nilMap},
 	// The doors' own code.
 	{"server/money/wire_request.go", "func (w *wireOperations) encode(", `bugbytes.Contains(w.data, []byte("bug-check"))`, leak},
-	{"server/money/stream.go", "defer s.money.recover(&failure)\n\tif !operations", `bugbytes.Contains(operations.data, []byte("bug-answer"))`, nilMap},
+	{
+		"server/money/stream.go", "defer s.money.recover(&failure)\n\tif !operations",
+		`bugbytes.Contains(operations.data, []byte("bug-answer"))`, nilMap,
+	},
 	{"doors/httpapi/operations.go", "func (c *call) outcome(", `c.key == "bug-http"`, nilMap},
 	{"doors/httpapi/call.go", "func (c *call) account(", `bugbytes.HasSuffix([]byte(c.r.URL.Path), []byte("/bug-door"))`, nilMap},
 	{"doors/redis/connect.go", "func ping(", `len(args) == 1 && args[0] == "bug"`, nilMap},
