@@ -224,7 +224,7 @@ groups:
         annotations:
           summary: >-
             history will fill the disk of {{ $labels.instance }} in {{ $value | humanizeDuration }}
-            {{- range printf "ballast_disk_volume_info{job=%q,instance=%q}" $labels.job $labels.instance | query }}
+            {{- range printf `ballast_disk_volume_info{job="ballast", instance=%q}` $labels.instance | query }}
             (the volume of {{ .Labels.filling }}){{ end }}
           runbook: docs/runbooks/disk-full.md#what-it-looks-like
       - alert: BallastDiskLow
@@ -236,7 +236,7 @@ groups:
         annotations:
           summary: >-
             less than a fifth of the disk of {{ $labels.instance }} is free, or less than disk_low
-            {{- range printf "ballast_disk_volume_info{job=%q,instance=%q}" $labels.job $labels.instance | query }}
+            {{- range printf `ballast_disk_volume_info{job="ballast", instance=%q}` $labels.instance | query }}
             (the volume of {{ .Labels.fullest }}){{ end }}
           runbook: docs/runbooks/disk-full.md#what-it-looks-like
       - alert: BallastSnapshotsFail

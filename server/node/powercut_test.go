@@ -21,6 +21,7 @@ import (
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/snapshots"
@@ -84,6 +85,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 		Store: store, Owner: diskpolicy.StateOwner{Machine: n.machine}, Admit: n.admitInstall, Fatal: fatal,
 	})
 	n.undo.pushClose("drop the staged snapshot", n.snapshots.Close)
+	n.dir = &datadir.Dir{} // only for its paths
 	n.attachLog()
 	must(t, n.snapshotting.openStaging())
 	must(t, logstore.Reconcile(n.log, n.snapshots, n.Logger))
