@@ -27,7 +27,7 @@ func TestEndsThatNothingExplains(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			m := &Member{Name: "node-1", process: p}
+			m := &Member{cluster: &Cluster{}, Name: "node-1", process: p}
 			if row.ask != 0 {
 				if err := m.signal(row.ask); err != nil {
 					t.Fatal(err)

@@ -118,8 +118,8 @@ type diskView struct {
 	GrowthBytesPerDay  uint64  `json:"growth_bytes_per_day"`
 	// LeftSeconds is the time until the disk is low, or null if history does not fill it.
 	LeftSeconds *float64 `json:"left_seconds"`
-	// Volume has the worst level, and FillingVolume is the one of LeftSeconds. Both are empty if the
-	// data directory has only one volume.
+	// Volume has the worst level, and FillingVolume is the one of LeftSeconds. Both are empty if
+	// the data directory has only one volume.
 	Volume        string `json:"volume"`
 	FillingVolume string `json:"filling_volume"`
 }
