@@ -7,14 +7,17 @@ import (
 )
 
 // provisional reports whether an answer leaves its attempt free to take effect later. That is so
-// for a charge of 0 that finds no hold to void. It is also so for a refused charge of a hold that
-// was sent over HTTP: such a call has no time, so it counts as new once its refusal is forgotten.
+// for a charge of 0 that finds no hold to void. It is also so for a refused charge over HTTP that
+// has a hold, or is a new attempt by itself: the door gives such a call the present time, so it
+// counts as new once its refusal is forgotten.
 // finalize takes that back if the store has forgotten nothing so recent.
 func (a *attempt) provisional(c *Call) bool {
 	if c.Applied() {
 		return c.Idle()
 	}
-	return a.operations[0].GetCharge().GetHold() != "" && slices.ContainsFunc(a.calls, func(c *Call) bool { return c.Door == HTTP })
+	charge := a.operations[0].GetCharge()
+	timeless := charge.GetHold() != "" || charge != nil && a.number > 1 && len(a.operations) == 1
+	return timeless && slices.ContainsFunc(a.calls, func(c *Call) bool { return c.Door == HTTP })
 }
 
 // finalize makes an attempt's provisional refusals final, unless the store can have forgotten them.

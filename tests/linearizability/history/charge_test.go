@@ -19,6 +19,12 @@ func TestOnlyAChargeOverHTTPStartsOverAfterAForgottenRefusal(t *testing.T) {
 	second := &ballastv1.Result{Code: first.GetCode(), Attempt: 2}
 	tooOld := &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_TOO_OLD, Attempt: 1}
 	booked := &ballastv1.Result{Code: applied, Attempt: 1}
+	bookedSecond := &ballastv1.Result{Code: applied, Attempt: 2}
+	withoutHold := func(result *ballastv1.Result) *Call {
+		c := call(HTTP, result)
+		c.Operations[0].GetCharge().Hold = ""
+		return c
+	}
 	for name, row := range map[string]struct {
 		calls   []*Call // one after the other
 		horizon int64
@@ -28,6 +34,9 @@ func TestOnlyAChargeOverHTTPStartsOverAfterAForgottenRefusal(t *testing.T) {
 		"must be remembered":        {[]*Call{call(GRPC, second), call(HTTP, booked)}, issuedAt, []Kind{Forgotten}},
 		"same attempt, forgotten":   {[]*Call{call(HTTP, first), call(HTTP, booked)}, later, nil},
 		"same attempt, remembered":  {[]*Call{call(HTTP, first), call(HTTP, booked)}, issuedAt, []Kind{RefusedTookEffect}},
+		"no hold, forgotten":        {[]*Call{withoutHold(second), withoutHold(bookedSecond)}, later, nil},
+		"no hold, remembered":       {[]*Call{withoutHold(second), withoutHold(bookedSecond)}, issuedAt, []Kind{RefusedTookEffect}},
+		"no hold, first attempt":    {[]*Call{withoutHold(first), withoutHold(booked)}, later, []Kind{RefusedTookEffect}},
 		"has a time":                {[]*Call{call(GRPC, second), call(GRPC, booked)}, later, []Kind{Forgotten}},
 		"only repeated over HTTP":   {[]*Call{call(GRPC, second), call(GRPC, booked), call(HTTP, booked)}, later, []Kind{Forgotten}},
 		"only refused over HTTP":    {[]*Call{call(HTTP, first), call(GRPC, booked)}, later, []Kind{RefusedTookEffect}},
@@ -41,6 +50,9 @@ func TestOnlyAChargeOverHTTPStartsOverAfterAForgottenRefusal(t *testing.T) {
 		truth := Truth{
 			Entries:    []*ballastv1.Entry{{Kind: ballastv1.EntryKind_ENTRY_KIND_DEBIT, OperationId: id}},
 			Operations: map[string]*ballastv1.GetOperationResponse{id: {Known: true, Result: booked, Horizon: row.horizon}},
+		}
+		if row.calls[1].Results[0] == bookedSecond {
+			truth.Operations[id].Result = bookedSecond
 		}
 		violations := truth.settle(attempts)
 		if !slices.EqualFunc(violations, row.want, func(v Violation, kind Kind) bool { return v.Kind == kind }) {
