@@ -35,11 +35,7 @@ func (g *generator) readAll() {
 	if m.readings == nil {
 		m.propose(proposal.EncodeCheckpoint(m.now, m.machine.ClusterVersion()))
 	}
-	// A grant that starts with -1 may take its account below its floor: see ledger's startGrants.
-	isKnownFault := func(e format.Entry) bool { return e.Kind == format.EntryGrantStarted && e.Amount == -1 }
-	if err := m.state.CheckBooks(); !slices.ContainsFunc(m.entries, isKnownFault) {
-		m.must(err)
-	}
+	m.must(m.state.CheckBooks())
 	later := m.state.At(m.now + pick(g, 0, g.duration()))
 	g.readLists(later)
 	for slot := range uint32(m.state.AccountCount()) {

@@ -119,7 +119,7 @@ func (s *State) accountProblem(slot uint32, a *account) string {
 		return fmt.Sprintf("held is %d, below 0", a.held)
 	case a.floor > 0:
 		return fmt.Sprintf("floor is %d, above 0", a.floor)
-	case a.flags&(flagSystem|flagWallet) == 0 && a.available() < -s.disputedOf(slot):
+	case a.flags&(flagSystem|flagWallet) == 0 && a.available() < -s.disputedOf(slot) && !s.mayHaveLostUnits(slot, a):
 		return fmt.Sprintf("posted %d minus held %d is below the floor %d", a.posted, a.held, a.floor)
 	case a.flags&flagCeiling != 0 && a.posted > a.ceiling && !s.hasScheduled(slot):
 		return fmt.Sprintf("posted %d is above the ceiling %d", a.posted, a.ceiling)
@@ -134,6 +134,14 @@ func (s *State) accountProblem(slot uint32, a *account) string {
 func (s *State) hasScheduled(account uint32) bool {
 	v, _, _ := s.wallets.of(account)
 	return v.hasScheduled
+}
+
+// mayHaveLostUnits reports whether a grant of the account may have started with -1: see startGrants.
+// The rules then pass the floor, and backups of that state must stay usable. The grant's record may
+// be gone, and refunds may have made room, so half of the ledger's range counts as full.
+func (s *State) mayHaveLostUnits(slot uint32, a *account) bool {
+	credits := s.storedAccount(decodeLedger(s.ledgers.Get(uint64(a.ledger))).credits)
+	return s.hasScheduled(slot) && credits.posted < -never/2
 }
 
 // checkPins checks every grant, and that it holds what the pins of open holds say.
@@ -208,7 +216,7 @@ func (s *State) walletProblem(slot uint32, a *account) string {
 		return "the flags of one of its grants contradict that grant's codes"
 	case left != v.left || s.nextDue(d) < v.due || held > a.held:
 		return fmt.Sprintf("its wallet is %+v, but its grants have %d left and %d held", v, left, held)
-	case plain.available() < saturatingSub(-v.debtLimit, s.disputedOf(slot)):
+	case plain.available() < saturatingSub(-v.debtLimit, s.disputedOf(slot)) && !s.mayHaveLostUnits(slot, a):
 		return fmt.Sprintf("without its grants %d is available, and its debt limit is %d", plain.available(), v.debtLimit)
 	}
 	return s.debtProblem(slot, a, left)
