@@ -86,6 +86,28 @@ func TestOnlyALaterAttemptOfALoneChargeGetsThePresentTime(t *testing.T) {
 	}
 }
 
+// The checker of histories knows only the id's time, so it would accept that this refusal is forgotten.
+func TestTheRefusalOfARenewedAttemptLastsForTheIDWindow(t *testing.T) {
+	m := memberWithMoney(t)
+	id := client.ID(idAt(m.Now))
+	m.Pass(t, 8*24*time.Hour)
+	c := connectWithClock(t, m, func() time.Time { return m.Now })
+	submit := func(attempt uint32, want string) {
+		t.Helper()
+		results, err := c.Submit(t.Context(), client.NewCharge("bob", 1, id, client.WithAttempt(attempt)))
+		wantErr(t, err, nil)
+		if got := opinfo.CodeName(results[0].GetCode()); got != want {
+			t.Fatalf("attempt %d: got %s, want %s", attempt, got, want)
+		}
+	}
+	submit(2, "unknown_account")
+	m.Submit(t, "APPLIED", m.Stamped(client.NewCreateAccount("bob", "usd", client.Limits{}, client.ID("bob-joins"))))
+	m.Submit(t, "APPLIED", m.Stamped(fakes.Credit("bob-pays", "bob", 1)))
+	m.Pass(t, 6*24*time.Hour)
+	submit(2, "unknown_account")
+	submit(3, "applied")
+}
+
 func TestAChargeFromAFastClockStaysPending(t *testing.T) {
 	for by, reason := range map[time.Duration]error{5 * time.Minute: client.ErrTooEarly, 2 * time.Hour: client.ErrInvalid} {
 		m := memberWithMoney(t)
