@@ -38,7 +38,7 @@ func TestTLSNameOfASocket(t *testing.T) {
 		must(err)
 		listener, err := net.Listen("unix", host)
 		must(err)
-		server := grpc.NewServer(grpc.Creds(member.Server(func(net.Conn, error) {})))
+		server := grpc.NewServer(grpc.Creds(member.Server(nil, func(net.Conn, error) {})))
 		go server.Serve(listener) //nolint:errcheck // it ends with Stop
 		defer server.Stop()
 		for _, endpoint := range []string{"unix:" + host, "unix:" + filepath.Join(dir, host)} {

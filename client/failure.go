@@ -22,7 +22,7 @@ type failure struct {
 	maybe bool
 	// shared: the request also carried operations of other callers.
 	shared bool
-	// ofStream: the whole stream ended, with all requests on it.
+	// ofStream: the whole stream ended, with all requests on it: see failureOfEnd.
 	ofStream bool
 	// silent: the member's answers have been overdue for so long that its connection should be
 	// closed.
@@ -73,10 +73,11 @@ func failureOf(ctx context.Context, endpoint string, err error) *failure {
 }
 
 // failureOfEnd reads the status with which a stream ended. It describes the stream, not any request
-// on it. Each of those may have been proposed, and may be sent again on another stream.
+// on it. Each of those may have been proposed, and may be sent again on another stream. But if a
+// bug has kept the stream from opening, another stream would meet that bug too.
 func failureOfEnd(endpoint string, err error) *failure {
 	f := failureOf(context.Background(), endpoint, err)
-	f.ofStream = true
+	f.ofStream = f.maybe || !f.isPanic()
 	return f
 }
 

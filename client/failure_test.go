@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -36,5 +37,22 @@ func TestTryThatRanOutOfTimeHidesNoReason(t *testing.T) {
 	late := &failure{code: codes.DeadlineExceeded}
 	if preferredError(refused, late) != refused || preferredError(late, refused) != refused {
 		t.Error("the reason is lost")
+	}
+}
+
+// A panic on an open stream may be due to another caller's request.
+func TestAPanicIsFinalOnlyIfItHasKeptTheStreamFromOpening(t *testing.T) {
+	for outcome, final := range map[ballastv1.Outcome]bool{
+		ballastv1.Outcome_OUTCOME_NOT_DONE: true,
+		ballastv1.Outcome_OUTCOME_UNKNOWN:  false,
+	} {
+		detail := &ballastv1.Failure{Outcome: outcome, Reason: ballastv1.Reason_REASON_PANIC}
+		ended, err := status.New(codes.Internal, "a bug").WithDetails(detail)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := failureOfEnd("member", ended.Err()).final(); got != final {
+			t.Errorf("%v: final is %v", outcome, got)
+		}
 	}
 }

@@ -57,7 +57,7 @@ func TestClientShowsItsRenewedCertificate(t *testing.T) {
 	serve := func() string {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		must(err)
-		s := grpc.NewServer(grpc.UnknownServiceHandler(answer), grpc.Creds(member.Server(func(net.Conn, error) {})))
+		s := grpc.NewServer(grpc.UnknownServiceHandler(answer), grpc.Creds(member.Server(nil, func(net.Conn, error) {})))
 		ended := make(chan struct{})
 		go func() { defer close(ended); _ = s.Serve(l) }()
 		t.Cleanup(func() { s.Stop(); <-ended })

@@ -61,7 +61,7 @@ func startSecured(t *testing.T) (*session, func(tlsauth.Role, ...string) []strin
 		}
 		return access.Bearer{Identity: tlsauth.Identity{Role: tlsauth.Reader, Name: access.TokenName + "x"}}, nil
 	})
-	server := grpc.NewServer(append(guard.ServerOptions(), grpc.Creds(store.Server(guard.Refused)))...)
+	server := grpc.NewServer(append(guard.ServerOptions(), grpc.Creds(store.Server(nil, guard.Refused)))...)
 	ballastv1.RegisterMoneyServiceServer(server, f)
 	ballastv1.RegisterOperatorServiceServer(server, f)
 	ended := make(chan struct{})

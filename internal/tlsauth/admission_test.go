@@ -56,7 +56,7 @@ func connectToPort(t *testing.T) (caller, accepted net.Conn) {
 
 // failHandshake returns the reported cause, and the number of bytes that the server has sent.
 func failHandshake(t *testing.T, local net.Addr, received []byte) (cause callfailures.Cause, sent int) {
-	server := newIssuer(t).store(tlsauth.Member, "n1").Server(func(_ net.Conn, why error) { cause, _ = callfailures.Of(why, "") })
+	server := newIssuer(t).store(tlsauth.Member, "n1").Server(nil, func(_ net.Conn, why error) { cause, _ = callfailures.Of(why, "") })
 	conn := &recordedConn{in: bytes.NewReader(received), local: local}
 	_, _, _ = server.ServerHandshake(conn)
 	return cause, conn.out.Len()
@@ -92,7 +92,7 @@ func TestACongestedPortBlamesOnlyCallersThatObject(t *testing.T) {
 
 func TestOtherWorkRunsDuringABurstOfHandshakes(t *testing.T) {
 	const callers = 1000
-	server := newIssuer(t).store(tlsauth.Member, "n1").Server(func(net.Conn, error) {})
+	server := newIssuer(t).store(tlsauth.Member, "n1").Server(nil, func(net.Conn, error) {})
 	hello := clientHello(t)
 	_, accepted := connectToPort(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))

@@ -11,6 +11,8 @@ import (
 
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/peer"
+
+	"github.com/ballastdb/ballast/internal/panics"
 )
 
 // refusedFor is how long a connection with a refused certificate stays open, so that the caller
@@ -71,9 +73,9 @@ func FromContext(ctx context.Context) (Identity, error) {
 
 // Server returns the credentials of a gRPC server. A caller with a refused certificate still gets a
 // connection, but every call on it must be refused with the reason from FromContext. refused is
-// called for such connections, and for failed handshakes.
-func (s *Store) Server(refused func(net.Conn, error)) credentials.TransportCredentials {
-	return &serverSide{store: s, refused: refused}
+// called for such connections, and for failed handshakes. A panic fails only its handshake.
+func (s *Store) Server(recorder *panics.Recorder, refused func(net.Conn, error)) credentials.TransportCredentials {
+	return &serverSide{store: s, panics: recorder, refused: refused}
 }
 
 // Client returns the credentials for connections to members. The server must be a member of the
@@ -110,12 +112,25 @@ func authInfo(state tls.ConnectionState) AuthInfo {
 // certificates.
 type serverSide struct {
 	store   *Store
+	panics  *panics.Recorder
 	refused func(net.Conn, error)
 }
 
 // ServerHandshake implements credentials.TransportCredentials.
-func (s *serverSide) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (s *serverSide) ServerHandshake(raw net.Conn) (conn net.Conn, info credentials.AuthInfo, err error) {
 	c := s.store.wrap(raw)
+	err = s.panics.Do("a TLS handshake", func() (err error) {
+		conn, info, err = s.handshake(c)
+		return err
+	})
+	if err != nil { // gRPC closes only raw
+		s.store.connections.remove(c)
+	}
+	return conn, info, err
+}
+
+func (s *serverSide) handshake(c *connection) (net.Conn, credentials.AuthInfo, error) {
+	raw := c.Conn
 	// The certificate is verified below. The handshake could not give a reason for a refusal.
 	h := s.store.newServerHandshake(c, "h2", tls.RequestClientCert)
 	conn := h.conn

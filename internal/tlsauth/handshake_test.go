@@ -47,7 +47,7 @@ func serveAt(t *testing.T, store *tlsauth.Store, host string) *served {
 		}
 		return status.Error(codes.Aborted, id.String())
 	}
-	server := grpc.NewServer(grpc.UnknownServiceHandler(answer), grpc.Creds(store.Server(func(_ net.Conn, why error) {
+	server := grpc.NewServer(grpc.UnknownServiceHandler(answer), grpc.Creds(store.Server(nil, func(_ net.Conn, why error) {
 		select {
 		case s.refused <- why:
 		default: // a test looks at the first ones

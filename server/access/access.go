@@ -21,8 +21,10 @@ import (
 
 	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/callfailures"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/outcome"
 )
 
 // Rule says which callers may make a call.
@@ -101,6 +103,7 @@ type Guard struct {
 	Withdrawn func(tlsauth.Identity) error
 
 	logger hclog.Logger
+	panics *panics.Recorder
 	table  Table
 	calls  activeCalls
 
@@ -118,7 +121,7 @@ func NewGuard(logger hclog.Logger) *Guard { return &Guard{logger: logger, table:
 // a handler, and say why a call was ended meanwhile.
 func (g *Guard) ServerOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
-		g.check(),
+		grpc.InTapHandle(g.check),
 		grpc.ChainUnaryInterceptor(func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 			if err := checkForwarded(ctx, request); err != nil {
 				return nil, err
@@ -132,43 +135,52 @@ func (g *Guard) ServerOptions() []grpc.ServerOption {
 	}
 }
 
-func (g *Guard) check() grpc.ServerOption {
-	return grpc.InTapHandle(func(ctx context.Context, info *tap.Info) (context.Context, error) {
-		caller, refused := tlsauth.FromContext(ctx)
-		secret := secretOf(info.Header)
-		if secret != "" && g.calls.tokens != nil && tlsauth.Secured(ctx) && !isWithdrawn(refused) {
-			of, err := g.calls.tokens(secret)
-			of.NoteUse()
-			if err != nil {
-				g.countToken(ctx, err)
-				return ctx, refusedToken(err)
-			}
-			caller, refused = of.Identity, nil
-			ctx = g.calls.admit(ctx, secret, of)
+// contain turns a panic into the refusal of one call. Call it with defer. The checks run outside
+// the calls' handlers, so no interceptor would see that panic.
+func (g *Guard) contain(work string, err *error) {
+	if recovered := recover(); recovered != nil {
+		_ = g.panics.Record(work, recovered) // callers do not learn the place
+		refused := outcome.Panicked()
+		refused.Outcome = ballastv1.Outcome_OUTCOME_NOT_DONE
+		*err = refused
+	}
+}
+
+func (g *Guard) check(ctx context.Context, info *tap.Info) (_ context.Context, err error) {
+	defer g.contain("checking a caller", &err)
+	caller, refused := tlsauth.FromContext(ctx)
+	secret := secretOf(info.Header)
+	if secret != "" && g.calls.tokens != nil && tlsauth.Secured(ctx) && !isWithdrawn(refused) {
+		of, err := g.calls.tokens(secret)
+		of.NoteUse()
+		if err != nil {
+			g.countToken(ctx, err)
+			return ctx, refusedToken(err)
 		}
-		if named := info.Header.Get(callerHeader); len(named) > 0 && refused == nil {
-			var err error
-			if caller, err = g.table.realCaller(info.FullMethodName, caller, named[0]); err != nil {
-				g.Count(ctx, callfailures.Denied)
-				return ctx, err
-			}
-			if g.Withdrawn != nil { // the member that forwards the call may lack the list
-				refused = g.Withdrawn(caller)
-			}
-			ctx = tlsauth.As(ctx, caller)
+		caller, refused = of.Identity, nil
+		ctx = g.calls.admit(ctx, secret, of)
+	}
+	if named := info.Header.Get(callerHeader); len(named) > 0 && refused == nil {
+		if caller, err = g.table.realCaller(info.FullMethodName, caller, named[0]); err != nil {
+			g.Count(ctx, callfailures.Denied)
+			return ctx, err
 		}
-		err := g.table.Check(info.FullMethodName, caller, refused)
-		switch {
-		case err == nil:
-		case refused != nil: // the handshake has logged it
-			cause, name := callfailures.Of(refused, callfailures.Handshake)
-			g.count(ctx, cause, name)
-		default:
-			g.countDenied(ctx, info.FullMethodName, err)
-			g.say("a call was refused", fmt.Sprint(caller), peerHost(ctx), status.Convert(err).Message())
+		if g.Withdrawn != nil { // the member that forwards the call may lack the list
+			refused = g.Withdrawn(caller)
 		}
-		return ctx, err
-	})
+		ctx = tlsauth.As(ctx, caller)
+	}
+	err = g.table.Check(info.FullMethodName, caller, refused)
+	switch {
+	case err == nil:
+	case refused != nil: // the handshake has logged it
+		cause, name := callfailures.Of(refused, callfailures.Handshake)
+		g.count(ctx, cause, name)
+	default:
+		g.countDenied(ctx, info.FullMethodName, err)
+		g.say("a call was refused", fmt.Sprint(caller), peerHost(ctx), status.Convert(err).Message())
+	}
+	return ctx, err
 }
 
 // isWithdrawn reports whether a connection has a withdrawn certificate. No token makes up for that.

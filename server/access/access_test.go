@@ -264,7 +264,7 @@ func (c *cluster) serve() string {
 		return status.Error(codes.Aborted, "reached by "+id.String())
 	}
 	s := grpc.NewServer(append(guard.ServerOptions(), grpc.UnknownServiceHandler(reached),
-		grpc.Creds(c.store(tlsauth.Member).Server(guard.Refused)))...)
+		grpc.Creds(c.store(tlsauth.Member).Server(nil, guard.Refused)))...)
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = s.Serve(l) }()
 	c.t.Cleanup(func() { s.Stop(); <-ended })

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
@@ -18,8 +19,9 @@ type Security struct {
 }
 
 // NewSecurity returns the Security for a member's certificates. store is nil without TLS.
-func NewSecurity(store *tlsauth.Store, logger hclog.Logger) *Security {
+func NewSecurity(store *tlsauth.Store, logger hclog.Logger, recorder *panics.Recorder) *Security {
 	s := &Security{Store: store, Guard: NewGuard(logger)}
+	s.Guard.panics = recorder
 	if store != nil {
 		s.Guard.Withdrawn = store.CheckWithdrawn
 	}
@@ -31,7 +33,7 @@ func (s *Security) ServerOptions() []grpc.ServerOption {
 	if s.Store == nil {
 		return nil
 	}
-	return append(s.Guard.ServerOptions(), grpc.Creds(s.Store.Server(s.Guard.Refused)))
+	return append(s.Guard.ServerOptions(), grpc.Creds(s.Store.Server(s.Guard.panics, s.Guard.Refused)))
 }
 
 // Peer returns the credentials for connections to the member with this name, or to any member of

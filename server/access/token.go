@@ -82,11 +82,17 @@ func (g *Guard) Bearers(tokens Tokens) { g.calls.tokens = tokens }
 // Run ends the calls of revoked tokens, until ctx ends.
 func (g *Guard) Run(ctx context.Context) {
 	for wait.For(ctx, wait.UntilTick(recheck)) == nil {
-		g.calls.endRevoked()
+		g.calls.endRevoked(g.checkAgain)
 	}
 }
 
-func (b *activeCalls) endRevoked() {
+// checkAgain checks the secret of a current call. A panic counts as a refusal of that secret.
+func (g *Guard) checkAgain(secret string) (_ Bearer, err error) {
+	defer g.contain("checking a token", &err)
+	return g.calls.tokens(secret)
+}
+
+func (b *activeCalls) endRevoked(tokens Tokens) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	refused := map[string]error{}
@@ -94,7 +100,7 @@ func (b *activeCalls) endRevoked() {
 	for call := range b.calls {
 		err, known := refused[call.secret]
 		if !known {
-			owners[call.secret], err = b.tokens(call.secret)
+			owners[call.secret], err = tokens(call.secret)
 			refused[call.secret] = err
 		}
 		if call.used.Swap(false) {

@@ -54,7 +54,7 @@ func serve(t *testing.T, store *tlsauth.Store) *site {
 	var options []grpc.ServerOption
 	pagesOn := s.split.HTTP()
 	if store != nil {
-		options = append(guard.ServerOptions(), grpc.Creds(store.Server(guard.Refused)))
+		options = append(guard.ServerOptions(), grpc.Creds(store.Server(nil, guard.Refused)))
 		cfg.Caller = store.Caller
 		pagesOn = store.ListenForCertificates(pagesOn, guard.Refused)
 	}

@@ -60,7 +60,7 @@ func newProcess(options Options) *process {
 	instruments.Panics = options.Panics
 	return &process{
 		Options: options, gate: &gate.Gate{}, metrics: instruments, started: time.Now(),
-		security: access.NewSecurity(options.TLS, options.Logger.Named("access")),
+		security: access.NewSecurity(options.TLS, options.Logger.Named("access"), options.Panics),
 		undo:     stack{logger: options.Logger}, failed: make(chan error, 10),
 	}
 }

@@ -52,6 +52,10 @@ var bugs = []struct{ file, after, when, then string }{
 	{"doors/httpapi/json.go", "func (e *encoder) appendProperty(", `text, _ := p.value.(string); text == "bug-json"`, nilMap},
 	{"client/readanswer.go", "func readAccountsAnswer(", `bugbytes.Contains(data, []byte("bug-lane"))`, nilMap},
 	{"doors/console/customer.go", ") Marks(", "true", leak},
+	// Checks of credentials.
+	{"internal/tlsauth/connections.go", "s.ending.note(", `id.Name == "bug-handshake"`, nilMap},
+	{"server/access/access.go", "func (t Table) Check(", `caller.Name == "bug-rule"`, nilMap},
+	{"server/access/token_check.go", "t, known := tc.Token(", `t.Name == "bug-renewed" && t.Replaced`, nilMap},
 	// Derived data.
 	{"fsm/sums/build.go", "b.codes.note(&e)", "e.Amount == 77777", nilMap},
 	{"fsm/format/keys.go", "func EntryKeys(", `bugbytes.Contains(b[:le.Uint16(b)], []byte("bug-key"))`, nilMap},

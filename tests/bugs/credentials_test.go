@@ -1,0 +1,75 @@
+package bugs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/tests/internal/fixture"
+)
+
+func (b *bank) writer(name string) *client.Client {
+	b.t.Helper()
+	files, err := b.cluster.Issue(tlsauth.Writer, name)
+	must(b.t, err)
+	return fixture.Connect(b.t, b.cluster, client.WithTLS(files.CA, files.Certificate, files.Key))
+}
+
+func TestAPanicInAHandshakeFailsOneConnection(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1, TLS: true})
+	c := b.writer("bug-handshake")
+	ctx, giveUp := context.WithCancel(b.ctx)
+	defer giveUp()
+	ended := make(chan error, 1)
+	go func() {
+		_, err := c.Credit(ctx, "ann", 100)
+		ended <- err
+	}()
+	b.awaitFinding(b.cluster.Member(1), "a TLS handshake")
+	giveUp()
+	if <-ended == nil {
+		t.Error("the caller was let in")
+	}
+	b.credit("ann", 1)
+	b.wantBalance("ann", 1)
+}
+
+func TestAPanicInTheCheckOfACallRefusesThatCall(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1, TLS: true})
+	_, err := b.writer("bug-rule").Credit(b.ctx, "ann", 100)
+	if _, notDone := errors.AsType[*client.NotDoneError](err); !notDone || !errors.Is(err, client.ErrPanic) {
+		t.Errorf("the call with the bug: %v", err)
+	}
+	b.awaitFinding(b.cluster.Member(1), "checking a caller")
+	b.credit("ann", 1)
+	b.wantBalance("ann", 1)
+}
+
+// The member checks the tokens of open streams again and again.
+func TestAPanicInTheCheckOfATokenEndsItsStreams(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1, TLS: true})
+	ca, tomorrow := b.cluster.Member(1).TLS.CA, time.Now().Add(24*time.Hour)
+	old, _, err := b.client.Operator().CreateToken(b.ctx, client.TokenTerms{Name: "bug-renewed", Role: "writer", Expires: tomorrow})
+	must(t, err)
+	c := fixture.Connect(t, b.cluster, client.WithToken(ca, old))
+	_, err = c.Credit(b.ctx, "ann", 1)
+	must(t, err)
+
+	renewed, _, err := b.client.Operator().RenewToken(b.ctx, client.TokenRenewal{Name: "bug-renewed", Expires: tomorrow})
+	must(t, err)
+	b.awaitFinding(b.cluster.Member(1), "checking a token")
+	must(t, testcluster.Until(b.ctx, "the old secret is refused", func(ctx context.Context) error {
+		if _, err := c.Debit(ctx, "ann", 100); !errors.Is(err, client.ErrPanic) {
+			return fmt.Errorf("a debit above the balance: %w", err)
+		}
+		return nil
+	}))
+	_, err = fixture.Connect(t, b.cluster, client.WithToken(ca, renewed)).Credit(b.ctx, "ann", 10)
+	must(t, err)
+	b.wantBalance("ann", 11)
+}
