@@ -119,7 +119,7 @@ func (s *State) accountProblem(slot uint32, a *account) string {
 		return fmt.Sprintf("held is %d, below 0", a.held)
 	case a.floor > 0:
 		return fmt.Sprintf("floor is %d, above 0", a.floor)
-	case a.flags&(flagSystem|flagWallet) == 0 && a.available() < -s.disputedOf(slot) && !s.mayHaveLostUnits(slot, a):
+	case a.flags&(flagSystem|flagWallet) == 0 && a.available() < -s.mostBeyondLimits(slot, a):
 		return fmt.Sprintf("posted %d minus held %d is below the floor %d", a.posted, a.held, a.floor)
 	case a.flags&flagCeiling != 0 && a.posted > a.ceiling && !s.hasScheduled(slot):
 		return fmt.Sprintf("posted %d is above the ceiling %d", a.posted, a.ceiling)
@@ -136,12 +136,14 @@ func (s *State) hasScheduled(account uint32) bool {
 	return v.hasScheduled
 }
 
-// mayHaveLostUnits reports whether a grant of the account may have started with -1: see startGrants.
-// The rules then pass the floor, and backups of that state must stay usable. The grant's record may
-// be gone, and refunds may have made room, so half of the ledger's range counts as full.
-func (s *State) mayHaveLostUnits(slot uint32, a *account) bool {
-	credits := s.storedAccount(decodeLedger(s.ledgers.Get(uint64(a.ledger))).credits)
-	return s.hasScheduled(slot) && credits.posted < -never/2
+// mostBeyondLimits returns how far the rules may have taken an account beyond its floor and its
+// debt limit. Besides disputes, a scheduled grant can take one minor unit: see startGrants. No
+// record of that lasts, but each such start has raised the account's version.
+func (s *State) mostBeyondLimits(slot uint32, a *account) int64 {
+	if s.hasScheduled(slot) {
+		return saturatingAdd(s.disputedOf(slot), int64(a.version))
+	}
+	return s.disputedOf(slot)
 }
 
 // checkPins checks every grant, and that it holds what the pins of open holds say.
@@ -216,7 +218,7 @@ func (s *State) walletProblem(slot uint32, a *account) string {
 		return "the flags of one of its grants contradict that grant's codes"
 	case left != v.left || s.nextDue(d) < v.due || held > a.held:
 		return fmt.Sprintf("its wallet is %+v, but its grants have %d left and %d held", v, left, held)
-	case plain.available() < saturatingSub(-v.debtLimit, s.disputedOf(slot)) && !s.mayHaveLostUnits(slot, a):
+	case plain.available() < saturatingSub(-v.debtLimit, s.mostBeyondLimits(slot, a)):
 		return fmt.Sprintf("without its grants %d is available, and its debt limit is %d", plain.available(), v.debtLimit)
 	}
 	return s.debtProblem(slot, a, left)
