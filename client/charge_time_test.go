@@ -86,7 +86,7 @@ func TestOnlyALaterAttemptOfALoneChargeGetsThePresentTime(t *testing.T) {
 	}
 }
 
-// The checker of histories knows only the id's time, so it would accept that this refusal is forgotten.
+// The checker of histories knows only the id's time, so it would let this refusal be forgotten.
 func TestTheRefusalOfARenewedAttemptLastsForTheIDWindow(t *testing.T) {
 	m := memberWithMoney(t)
 	id := client.ID(idAt(m.Now))

@@ -119,7 +119,7 @@ type serverSide struct {
 // ServerHandshake implements credentials.TransportCredentials.
 func (s *serverSide) ServerHandshake(raw net.Conn) (conn net.Conn, info credentials.AuthInfo, err error) {
 	c := s.store.wrap(raw)
-	err = s.panics.Do("a TLS handshake", func() (err error) {
+	err = s.panics.Do(handshakeWork, func() (err error) {
 		conn, info, err = s.handshake(c)
 		return err
 	})

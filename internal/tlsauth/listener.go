@@ -9,6 +9,7 @@ import (
 	"net"
 
 	"github.com/ballastdb/ballast/internal/callfailures"
+	"github.com/ballastdb/ballast/internal/panics"
 )
 
 // Listen secures a listener for HTTP/1.1 or the Redis protocol. It asks for no certificate, so its
@@ -20,8 +21,8 @@ func (s *Store) Listen(on net.Listener, refused func(net.Conn, error)) net.Liste
 // ListenForCertificates is Listen for callers that may show a certificate. Like Server, it accepts
 // connections with a refused certificate, because the handshake could not give a reason. Call
 // Caller to check them.
-func (s *Store) ListenForCertificates(on net.Listener, refused func(net.Conn, error)) net.Listener {
-	return &listener{Listener: on, store: s, asks: tls.RequestClientCert, refused: refused}
+func (s *Store) ListenForCertificates(on net.Listener, recorder *panics.Recorder, refused func(net.Conn, error)) net.Listener {
+	return &listener{Listener: on, store: s, asks: tls.RequestClientCert, panics: recorder, refused: refused}
 }
 
 // Caller returns the identity of the other end of a connection from ListenForCertificates, or why
@@ -44,6 +45,7 @@ type listener struct {
 	net.Listener
 	store   *Store
 	asks    tls.ClientAuthType
+	panics  *panics.Recorder
 	refused func(net.Conn, error)
 	// own is the port's own certificate, or nil.
 	own *HTTPCertificate
@@ -63,8 +65,10 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 	if l.asks != tls.NoClientCert {
 		h.config.VerifyConnection = func(state tls.ConnectionState) error {
-			_, _ = l.store.admit(c, state.PeerCertificates, x509.ExtKeyUsageClientAuth) // Caller gives the reason
-			return nil
+			return l.panics.Do(handshakeWork, func() error {
+				_, _ = l.store.admit(c, state.PeerCertificates, x509.ExtKeyUsageClientAuth) // Caller gives the reason
+				return nil
+			})
 		}
 	}
 	c.closed = func() {
@@ -80,6 +84,9 @@ type admission interface {
 	AwaitHandshake() (callerWaits bool)
 	Congested() bool
 }
+
+// handshakeWork names a handshake in the report of a panic.
+const handshakeWork = "a TLS handshake"
 
 var errCallerLeft = errors.New("the caller closed the connection before the TLS handshake was answered")
 

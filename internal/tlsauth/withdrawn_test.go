@@ -65,7 +65,7 @@ func (i *issuer) echo() *echoing {
 	raw, err := net.Listen("tcp", "127.0.0.1:0")
 	i.must(err)
 	e.address = raw.Addr().String()
-	l := e.store.ListenForCertificates(raw, func(net.Conn, error) {})
+	l := e.store.ListenForCertificates(raw, nil, func(net.Conn, error) {})
 	var accepting sync.WaitGroup
 	accepting.Go(func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {

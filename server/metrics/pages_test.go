@@ -56,7 +56,7 @@ func serve(t *testing.T, store *tlsauth.Store) *site {
 	if store != nil {
 		options = append(guard.ServerOptions(), grpc.Creds(store.Server(nil, guard.Refused)))
 		cfg.Caller = store.Caller
-		pagesOn = store.ListenForCertificates(pagesOn, guard.Refused)
+		pagesOn = store.ListenForCertificates(pagesOn, nil, guard.Refused)
 	}
 	calls, pages := grpc.NewServer(options...), metrics.PagesServer(cfg)
 	grpc_health_v1.RegisterHealthServer(calls, health.NewServer())

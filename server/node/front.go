@@ -122,7 +122,7 @@ func (fr *front) servePages(on net.Listener) {
 	}
 	if fr.TLS != nil {
 		cfg.Caller = fr.TLS.Caller
-		on = fr.TLS.ListenForCertificates(on, fr.security.Guard.Refused)
+		on = fr.TLS.ListenForCertificates(on, fr.Panics, fr.security.Guard.Refused)
 	}
 	pages := metrics.PagesServer(cfg)
 	done := make(chan struct{})

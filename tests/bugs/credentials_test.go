@@ -2,8 +2,12 @@ package bugs
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/http"
+	"os"
 	"testing"
 	"time"
 
@@ -37,6 +41,26 @@ func TestAPanicInAHandshakeFailsOneConnection(t *testing.T) {
 	}
 	b.credit("ann", 1)
 	b.wantBalance("ann", 1)
+}
+
+// net/http survives such a panic by itself, but reports it to nobody.
+func TestAPanicInAHandshakeForMetricsIsReported(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1, TLS: true})
+	files, err := b.cluster.Issue(tlsauth.Reader, "bug-handshake")
+	must(t, err)
+	certificate, err := tls.LoadX509KeyPair(files.Certificate, files.Key)
+	must(t, err)
+	authority, err := os.ReadFile(files.CA)
+	must(t, err)
+	config := &tls.Config{Certificates: []tls.Certificate{certificate}, RootCAs: x509.NewCertPool(), NextProtos: []string{"http/1.1"}}
+	config.RootCAs.AppendCertsFromPEM(authority)
+	request, err := http.NewRequestWithContext(b.ctx, http.MethodGet, "https://"+b.cluster.Member(1).OperatorAddress+"/metrics", nil)
+	must(t, err)
+	if answer, err := (&http.Transport{TLSClientConfig: config}).RoundTrip(request); err == nil {
+		answer.Body.Close()
+		t.Fatal("the caller was answered:", answer.Status)
+	}
+	b.awaitFinding(b.cluster.Member(1), "a TLS handshake")
 }
 
 func TestAPanicInTheCheckOfACallRefusesThatCall(t *testing.T) {
