@@ -11,6 +11,8 @@ import (
 type entryCode struct {
 	number  uint32
 	unknown bool // the entry that has the code has expired
+	// inherited means that the code was found at the entry's hold, capture or charge.
+	inherited bool
 	// source is the oldest other entry that is needed to find the code. 0: none.
 	source uint64
 }
@@ -48,17 +50,12 @@ func CodesIn(reader *fsm.Reader, expired uint64) *Codes {
 	return &Codes{codeFinder{reader: reader, expired: expired, size: walkHolds}}
 }
 
-// Of returns the code under which an entry counts. known is false if the entry that has the code
-// has expired, and sums then count it under 0.
-func (c *Codes) Of(e *format.Entry) (code uint32, known bool, err error) {
+// Of returns the code under which an entry counts, and whether that code is inherited from an
+// earlier entry. If the earlier entry has expired, nothing is inherited, and the code is 0.
+func (c *Codes) Of(e *format.Entry) (code uint32, inherited bool, err error) {
 	c.finder.note(e)
 	found, err := c.finder.of(e)
-	return found.number, !found.unknown, err
-}
-
-// Inherits reports whether an entry can count under the code of an earlier one.
-func Inherits(e *format.Entry) bool {
-	return e.Code == 0 && (e.Kind == format.EntryHoldCaptured || e.Kind == format.EntryReversal || mayBeExcess(e))
+	return found.number, found.inherited, err
 }
 
 // mayBeExcess reports whether an entry is an overrun right after another entry of its account. A
@@ -93,6 +90,7 @@ func (f *codeFinder) ofEarlier(sequence uint64, applies func(*format.Entry) bool
 	}
 	code, err := f.of(&e)
 	code.source = cmp.Or(code.source, sequence)
+	code.inherited = !code.unknown
 	return code, err
 }
 
@@ -116,6 +114,7 @@ func (f *codeFinder) ofHold(capture *format.Entry) (entryCode, error) {
 	// The hold's next capture needs one of these, in either direction.
 	f.remember(capture.Sequence, code)
 	f.remember(capture.PrevHold, code)
+	code.inherited = !code.unknown
 	return code, nil
 }
 

@@ -285,3 +285,29 @@ func TestAFilteredStatementHasWhatUsageCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyACapturesOverrunInheritsACode(t *testing.T) {
+	n := openNamedCodes(t)
+	check := func(what string, sequence uint64, inherits bool, code uint32) {
+		t.Helper()
+		e, err := n.c.Entry(t.Context(), sequence)
+		if err != nil || (e.InheritedCode != nil) != inherits || e.GetInheritedCode() != code {
+			t.Errorf("%s: the entry is %v, %v; want inherits %t, code %d", what, e, err, inherits, code)
+		}
+	}
+	overrun := func() uint64 { return n.do(client.NewDebit("alice", 1, client.WithOverrun()))[0].GetSequence() }
+	reverse := func(sequence uint64) uint64 { return n.do(client.NewReverse(sequence, 0))[0].GetSequence() }
+
+	check("an overrun after another account's entry", overrun(), false, 0)
+	check("an overrun after its own account's entry", overrun(), false, 0)
+	check("the reversal of such an overrun", reverse(overrun()), true, 0)
+	for _, code := range []uint32{0, 101} {
+		hold := fmt.Sprint("hold-", code)
+		n.do(client.NewHold("alice", 5, client.HoldTerms{}, client.WithID(hold), client.WithCode(code)))
+		capture := n.do(client.NewCaptureHold(hold, client.Capture{Amount: 8}, client.WithOverrun()))[0].GetSequence()
+		check("a capture", capture, true, code)
+		check("the capture's excess", capture+1, true, code)
+		check("an overrun after the excess", overrun(), false, 0)
+		check("the reversal of the excess", reverse(capture+1), true, code)
+	}
+}

@@ -33,11 +33,11 @@ func entriesProto(store entryStore, entries []fsm.StatementEntry) (list []*balla
 	for i := range entries {
 		e := &entries[i]
 		p := EntryProto(e)
-		code, known, err := codes.Of(&e.Entry)
+		code, inherited, err := codes.Of(&e.Entry)
 		if err != nil && !errors.Is(err, fsm.ErrExpired) { // the earlier entry may have expired a moment ago
 			return nil, err
 		}
-		if err == nil && known && sums.Inherits(&e.Entry) {
+		if err == nil && inherited {
 			p.InheritedCode, p.InheritedCodeName = new(code), unlessZero(store.CodeName(e.LedgerName, code))
 		}
 		list = append(list, p)
