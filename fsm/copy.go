@@ -72,7 +72,7 @@ func (c *Copy) Verify() error {
 	if err := c.state.complete(&c.header, nil); err != nil {
 		return err
 	}
-	return c.state.books.CheckBooks()
+	return c.CheckBooks()
 }
 
 // Counts returns the number of ledgers and accounts. Call it after Verify.

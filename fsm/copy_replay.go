@@ -81,7 +81,7 @@ func (c *Copy) Apply(log *raft.Log, operations int) (_ Applied, err error) {
 }
 
 // CheckBooks returns an error unless the books of every ledger sum to zero.
-func (c *Copy) CheckBooks() error { return c.state.books.CheckBooks() }
+func (c *Copy) CheckBooks() error { return c.state.books.CheckRestoredBooks() }
 
 // Write passes every page to yield, in order, and returns the meta of their snapshot.
 func (c *Copy) Write(yield func(page.Page) error) (meta []byte, err error) {

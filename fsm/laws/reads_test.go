@@ -35,7 +35,11 @@ func (g *generator) readAll() {
 	if m.readings == nil {
 		m.propose(proposal.EncodeCheckpoint(m.now, m.machine.ClusterVersion()))
 	}
-	m.must(m.state.CheckBooks())
+	if slices.ContainsFunc(m.entries, func(e format.Entry) bool { return e.Kind == format.EntryGrantStarted && e.Amount == -1 }) {
+		m.must(m.state.CheckRestoredBooks())
+	} else {
+		m.must(m.state.CheckBooks())
+	}
 	later := m.state.At(m.now + pick(g, 0, g.duration()))
 	g.readLists(later)
 	for slot := range uint32(m.state.AccountCount()) {

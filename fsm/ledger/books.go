@@ -16,7 +16,22 @@ var ErrBooks = errors.New("the books are wrong")
 
 // CheckBooks reads all accounts. It checks that every ledger's balances sum to zero and that every
 // account's values are possible. It is for tests and scrubbing, and takes about 20 ns an account.
-func (s *State) CheckBooks() error {
+func (s *State) CheckBooks() error { return s.checkBooks(s.disputedOf) }
+
+// CheckRestoredBooks is CheckBooks for backups and archives. They must stay usable if a scheduled
+// grant has taken one minor unit from an account: see startGrants. No record of that lasts, but
+// each such start has raised the account's version.
+func (s *State) CheckRestoredBooks() error {
+	return s.checkBooks(func(account uint32) int64 {
+		if !s.hasScheduled(account) {
+			return s.disputedOf(account)
+		}
+		return saturatingAdd(s.disputedOf(account), int64(s.storedAccount(account).version))
+	})
+}
+
+// checkBooks lets each account pass its floor and its debt limit by the account's tolerance.
+func (s *State) checkBooks(toleranceOf func(account uint32) int64) error {
 	type sum struct{ lo, hi uint64 } // 128 bits, two's complement
 	sums := make([]sum, s.ledgers.Len())
 	held, err := s.heldByAccount()
@@ -32,7 +47,9 @@ func (s *State) CheckBooks() error {
 		if uint64(a.ledger) >= uint64(len(sums)) {
 			return fmt.Errorf("%w: account %q belongs to ledger %d, but there are only %d ledgers", ErrBooks, accountID(rec), a.ledger, len(sums))
 		}
-		problem := cmp.Or(s.accountProblem(uint32(slot), &a), s.walletProblem(uint32(slot), &a), s.familyProblem(uint32(slot), &a))
+		tolerance := toleranceOf(uint32(slot))
+		problem := cmp.Or(s.accountProblem(uint32(slot), &a, tolerance), s.walletProblem(uint32(slot), &a, tolerance),
+			s.familyProblem(uint32(slot), &a))
 		if problem != "" {
 			return fmt.Errorf("%w: account %q: %s", ErrBooks, accountID(rec), problem)
 		}
@@ -113,13 +130,13 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 // accountProblem returns the rule that the account breaks, or "". An account without a wallet is
 // never below its floor, and none is above its ceiling, because limits can only be set if the
 // balance is within them. Only a chargeback passes the floor, and only a grant's start the ceiling.
-func (s *State) accountProblem(slot uint32, a *account) string {
+func (s *State) accountProblem(slot uint32, a *account, tolerance int64) string {
 	switch {
 	case a.held < 0:
 		return fmt.Sprintf("held is %d, below 0", a.held)
 	case a.floor > 0:
 		return fmt.Sprintf("floor is %d, above 0", a.floor)
-	case a.flags&(flagSystem|flagWallet) == 0 && a.available() < -s.mostBeyondLimits(slot, a):
+	case a.flags&(flagSystem|flagWallet) == 0 && a.available() < -tolerance:
 		return fmt.Sprintf("posted %d minus held %d is below the floor %d", a.posted, a.held, a.floor)
 	case a.flags&flagCeiling != 0 && a.posted > a.ceiling && !s.hasScheduled(slot):
 		return fmt.Sprintf("posted %d is above the ceiling %d", a.posted, a.ceiling)
@@ -134,16 +151,6 @@ func (s *State) accountProblem(slot uint32, a *account) string {
 func (s *State) hasScheduled(account uint32) bool {
 	v, _, _ := s.wallets.of(account)
 	return v.hasScheduled
-}
-
-// mostBeyondLimits returns how far the rules may have taken an account beyond its floor and its
-// debt limit. Besides disputes, a scheduled grant can take one minor unit: see startGrants. No
-// record of that lasts, but each such start has raised the account's version.
-func (s *State) mostBeyondLimits(slot uint32, a *account) int64 {
-	if s.hasScheduled(slot) {
-		return saturatingAdd(s.disputedOf(slot), int64(a.version))
-	}
-	return s.disputedOf(slot)
 }
 
 // checkPins checks every grant, and that it holds what the pins of open holds say.
@@ -200,7 +207,7 @@ func (s *State) disputedOf(account uint32) (most int64) {
 }
 
 // walletProblem returns the rule about grants and debt that the account breaks, or "".
-func (s *State) walletProblem(slot uint32, a *account) string {
+func (s *State) walletProblem(slot uint32, a *account, tolerance int64) string {
 	v, _, ok := s.wallets.of(slot)
 	d := &walletDraft{}
 	if ok {
@@ -218,7 +225,7 @@ func (s *State) walletProblem(slot uint32, a *account) string {
 		return "the flags of one of its grants contradict that grant's codes"
 	case left != v.left || s.nextDue(d) < v.due || held > a.held:
 		return fmt.Sprintf("its wallet is %+v, but its grants have %d left and %d held", v, left, held)
-	case plain.available() < saturatingSub(-v.debtLimit, s.mostBeyondLimits(slot, a)):
+	case plain.available() < saturatingSub(-v.debtLimit, tolerance):
 		return fmt.Sprintf("without its grants %d is available, and its debt limit is %d", plain.available(), v.debtLimit)
 	}
 	return s.debtProblem(slot, a, left)
