@@ -23,7 +23,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"BALLAST_PLANT", "forget-refused-charges", string(history.Forgotten)},
 		{"BALLAST_PLANT", "wrong-debt-limit", string(history.NotLinearizable)},
 		{"BALLAST_UNGUARD", "confirmed-members", "a member on untouched data is refused"},
-		{"BALLAST_UNGUARD", "keep-log", "an acknowledged payment is lost"},
+		{"BALLAST_UNGUARD", "keep-log", "an intact volume cannot be recovered"}, // its log was overwritten
 		{"BALLAST_UNGUARD", "await-history", "an acknowledged entry cannot be read"},
 		{"BALLAST_UNGUARD", "superseded", "the old history takes money"},
 	} {
