@@ -16,7 +16,7 @@ var ErrBooks = errors.New("the books are wrong")
 
 // CheckBooks reads all accounts. It checks that every ledger's balances sum to zero and that every
 // account's values are possible. It is for tests and scrubbing, and takes about 20 ns an account.
-func (s *State) CheckBooks() error { return s.checkBooks(s.disputedOf) }
+func (s *State) CheckBooks() error { return s.checkBooks(func(uint32) int64 { return 0 }) }
 
 // CheckRestoredBooks is CheckBooks for backups and archives. They must stay usable if a scheduled
 // grant has taken one minor unit from an account: see startGrants. No record of that lasts, but
@@ -24,16 +24,18 @@ func (s *State) CheckBooks() error { return s.checkBooks(s.disputedOf) }
 func (s *State) CheckRestoredBooks() error {
 	return s.checkBooks(func(account uint32) int64 {
 		if !s.hasScheduled(account) {
-			return s.disputedOf(account)
+			return 0
 		}
-		return saturatingAdd(s.disputedOf(account), int64(s.storedAccount(account).version))
+		return int64(s.storedAccount(account).version)
 	})
 }
 
-// checkBooks lets each account pass its floor and its debt limit by the account's tolerance.
-func (s *State) checkBooks(toleranceOf func(account uint32) int64) error {
+// checkBooks lets an account's floor, wallet and debt be wrong by the units that it may have lost.
+// Refunding a lost unit can wrap the account of credits, so such a ledger is summed modulo 2^64.
+func (s *State) checkBooks(mostLostBy func(account uint32) int64) error {
 	type sum struct{ lo, hi uint64 } // 128 bits, two's complement
 	sums := make([]sum, s.ledgers.Len())
+	mayWrap := make([]bool, s.ledgers.Len())
 	held, err := s.heldByAccount()
 	if err == nil {
 		err = cmp.Or(s.checkPins(), s.checkPrices())
@@ -47,9 +49,9 @@ func (s *State) checkBooks(toleranceOf func(account uint32) int64) error {
 		if uint64(a.ledger) >= uint64(len(sums)) {
 			return fmt.Errorf("%w: account %q belongs to ledger %d, but there are only %d ledgers", ErrBooks, accountID(rec), a.ledger, len(sums))
 		}
-		tolerance := toleranceOf(uint32(slot))
-		problem := cmp.Or(s.accountProblem(uint32(slot), &a, tolerance), s.walletProblem(uint32(slot), &a, tolerance),
-			s.familyProblem(uint32(slot), &a))
+		lost := mostLostBy(uint32(slot))
+		mayWrap[a.ledger] = mayWrap[a.ledger] || lost > 0
+		problem := cmp.Or(s.accountProblem(uint32(slot), &a, lost), s.walletProblem(uint32(slot), &a, lost), s.familyProblem(uint32(slot), &a))
 		if problem != "" {
 			return fmt.Errorf("%w: account %q: %s", ErrBooks, accountID(rec), problem)
 		}
@@ -72,7 +74,7 @@ func (s *State) checkBooks(toleranceOf func(account uint32) int64) error {
 		t.hi, _ = bits.Add64(t.hi, uint64(a.posted>>63), carry)
 	}
 	for slot, t := range sums {
-		if t != (sum{}) {
+		if t.lo != 0 || t.hi != 0 && !mayWrap[slot] {
 			name := decodeLedger(s.ledgers.Get(uint64(slot))).name
 			return fmt.Errorf("%w: ledger %q sums to %d (upper 64 bits: %d), want 0", ErrBooks, name, int64(t.lo), int64(t.hi))
 		}
@@ -130,13 +132,13 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 // accountProblem returns the rule that the account breaks, or "". An account without a wallet is
 // never below its floor, and none is above its ceiling, because limits can only be set if the
 // balance is within them. Only a chargeback passes the floor, and only a grant's start the ceiling.
-func (s *State) accountProblem(slot uint32, a *account, tolerance int64) string {
+func (s *State) accountProblem(slot uint32, a *account, lost int64) string {
 	switch {
 	case a.held < 0:
 		return fmt.Sprintf("held is %d, below 0", a.held)
 	case a.floor > 0:
 		return fmt.Sprintf("floor is %d, above 0", a.floor)
-	case a.flags&(flagSystem|flagWallet) == 0 && a.available() < -tolerance:
+	case a.flags&(flagSystem|flagWallet) == 0 && a.available() < -saturatingAdd(s.disputedOf(slot), lost):
 		return fmt.Sprintf("posted %d minus held %d is below the floor %d", a.posted, a.held, a.floor)
 	case a.flags&flagCeiling != 0 && a.posted > a.ceiling && !s.hasScheduled(slot):
 		return fmt.Sprintf("posted %d is above the ceiling %d", a.posted, a.ceiling)
@@ -207,7 +209,7 @@ func (s *State) disputedOf(account uint32) (most int64) {
 }
 
 // walletProblem returns the rule about grants and debt that the account breaks, or "".
-func (s *State) walletProblem(slot uint32, a *account, tolerance int64) string {
+func (s *State) walletProblem(slot uint32, a *account, lost int64) string {
 	v, _, ok := s.wallets.of(slot)
 	d := &walletDraft{}
 	if ok {
@@ -223,17 +225,17 @@ func (s *State) walletProblem(slot uint32, a *account, tolerance int64) string {
 	case !ok:
 	case slices.ContainsFunc(d.grants, func(g *grantDraft) bool { return g.restricted == g.only.IsAll() }):
 		return "the flags of one of its grants contradict that grant's codes"
-	case left != v.left || s.nextDue(d) < v.due || held > a.held:
+	case v.left > left || v.left < saturatingSub(left, lost) || s.nextDue(d) < v.due || held > a.held:
 		return fmt.Sprintf("its wallet is %+v, but its grants have %d left and %d held", v, left, held)
-	case plain.available() < saturatingSub(-v.debtLimit, tolerance):
+	case plain.available() < saturatingSub(-v.debtLimit, saturatingAdd(s.disputedOf(slot), lost)):
 		return fmt.Sprintf("without its grants %d is available, and its debt limit is %d", plain.available(), v.debtLimit)
 	}
-	return s.debtProblem(slot, a, left)
+	return s.debtProblem(slot, a, left, lost)
 }
 
 // debtProblem returns the rule of debt.go that an account breaks, or "". left is what its grants
 // have left.
-func (s *State) debtProblem(slot uint32, a *account, left int64) string {
+func (s *State) debtProblem(slot uint32, a *account, left, lost int64) string {
 	var v debt
 	if at, ok := s.debts.byAccount[slot]; ok {
 		v.decode(s.debts.table.Get(uint64(at)))
@@ -248,7 +250,7 @@ func (s *State) debtProblem(slot uint32, a *account, left int64) string {
 	case owed != v.owed || (owed > 0) != (a.flags&flagDebt != 0):
 		return fmt.Sprintf("its debt is %+v, its debt records add up to %d, and its flags are %#x", v, owed, a.flags)
 	case owed == 0:
-	case left > s.storedRestricted(slot, a).left && !s.isDue(slot), saturatingAdd(saturatingSub(a.posted-left, a.held), owed) > 0:
+	case left > s.storedRestricted(slot, a).left && !s.isDue(slot), saturatingAdd(saturatingSub(a.posted-left, a.held), owed) > lost:
 		return fmt.Sprintf("it owes %d for charges although it has money available", owed)
 	}
 	return ""
