@@ -41,6 +41,7 @@ func testWebhooks(t *testing.T, r release) {
 	must(t, err)
 	entries := int(status.GetJournalLength())
 	want := u.receive(old, "before", entries)
+	u.correctInheritedCodes(want)
 
 	one := u.cluster.Member(1)
 	must(t, one.Stop(u.ctx()))
@@ -53,6 +54,22 @@ func testWebhooks(t *testing.T, r release) {
 			for _, difference := range differences(id, body, got[id]) {
 				t.Errorf("the %s sink: %s", name, difference)
 			}
+		}
+	}
+}
+
+// correctInheritedCodes removes a result that has been corrected: up to 0.10.0, a debit that was no
+// capture's excess could have an inherited code of 0.
+func (u *upgrade) correctInheritedCodes(events map[string]any) {
+	for _, body := range events {
+		data := body.(object)["data"].(object)
+		if data["kind"] != "debit" || data["inherited_code"] != 0.0 {
+			continue
+		}
+		previous, err := u.client.Entry(u.ctx(), uint64(data["sequence"].(float64))-1)
+		must(u.t, err)
+		if previous.GetExcess() == 0 {
+			delete(data, "inherited_code")
 		}
 	}
 }
