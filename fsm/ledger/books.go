@@ -15,7 +15,7 @@ import (
 var ErrBooks = errors.New("the books are wrong")
 
 // CheckBooks reads all accounts. It checks that every ledger's balances sum to zero and that every
-// account's values are possible. It is for tests and scrubbing, and takes about 20 ns an account.
+// account's values are possible. It is for tests and benchmarks.
 func (s *State) CheckBooks() error { return s.checkBooks(func(uint32) int64 { return 0 }) }
 
 // CheckRestoredBooks is CheckBooks for backups and archives. They must stay usable if a scheduled
@@ -131,7 +131,8 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 
 // accountProblem returns the rule that the account breaks, or "". An account without a wallet is
 // never below its floor, and none is above its ceiling, because limits can only be set if the
-// balance is within them. Only a chargeback passes the floor, and only a grant's start the ceiling.
+// balance is within them. Only a chargeback or a lost unit passes the floor: see
+// CheckRestoredBooks. Only a grant's start passes the ceiling.
 func (s *State) accountProblem(slot uint32, a *account, lost int64) string {
 	switch {
 	case a.held < 0:
