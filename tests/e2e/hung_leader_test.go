@@ -35,10 +35,7 @@ func TestDoorsLeaveALeaderThatHangs(t *testing.T) {
 	crediting.Wait()
 	must(t, leader.Resume())
 
-	must(t, testcluster.Until(ctx, "the former leader leads again", func(ctx context.Context) error {
-		_, err := w.operator.Operator().TransferLeadership(ctx, leader.Name)
-		return err
-	}))
+	must(t, w.cluster.MakeLeader(ctx, leader))
 	for _, m := range others {
 		credit(m)
 	}

@@ -71,13 +71,7 @@ func (b *bank) leaderWithout(folder string) (m *testcluster.Member, path string)
 	must(b.t, os.RemoveAll(path))
 	must(b.t, os.WriteFile(path, nil, 0o600))
 	must(b.t, m.Start())
-	must(b.t, testcluster.Until(b.ctx(), m.Name+" leads", func(ctx context.Context) error {
-		if b.leader() == m {
-			return nil
-		}
-		_, err := b.client.Operator().TransferLeadership(ctx, m.Name)
-		return errors.Join(err, errors.New("it does not"))
-	}))
+	must(b.t, b.cluster.MakeLeader(b.ctx(), m))
 	b.awaitIndex(m, "not a directory")
 	return m, path
 }

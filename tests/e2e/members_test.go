@@ -148,13 +148,7 @@ func TestReplacementGoesOn(t *testing.T) {
 	old.ExpectRemoval()
 	for _, step := range []string{"adding ", " is caught up; ", " votes", "removing ", " leads: handing", "the end"} {
 		if step == " leads: handing" { // on a busy machine another may lead by now
-			must(t, testcluster.Until(b.ctx(), old.Name+" leads", func(ctx context.Context) error {
-				if b.leader() == old {
-					return nil
-				}
-				_, err := b.client.Operator().TransferLeadership(ctx, old.Name)
-				return errors.Join(err, errors.New("it is being handed over"))
-			}))
+			must(t, b.cluster.MakeLeader(b.ctx(), old))
 		}
 		ctx, interrupt := context.WithCancel(b.ctx())
 		reached := false

@@ -2,6 +2,7 @@ package testcluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -102,6 +103,19 @@ func (c *Cluster) Join(ctx context.Context, m *Member, promote bool) error {
 	return c.askLeader(ctx, "promote "+m.Name, func(ctx context.Context, leader ballastv1.OperatorServiceClient) error {
 		_, err := leader.PromoteMember(ctx, &ballastv1.PromoteMemberRequest{Name: m.Name, AtOnce: true})
 		return err
+	})
+}
+
+// MakeLeader hands leadership to m until m leads. It judges by the members' statuses: m may lead
+// already, and a transfer that reports a failure may still take effect.
+func (c *Cluster) MakeLeader(ctx context.Context, m *Member) error {
+	return Until(ctx, m.Name+" leads", func(ctx context.Context) error {
+		leader, err := c.WaitLeader(ctx)
+		if err != nil || leader == m {
+			return err
+		}
+		_, err = leader.Operator().TransferLeadership(ctx, &ballastv1.TransferLeadershipRequest{Name: m.Name})
+		return errors.Join(fmt.Errorf("%s leads", leader.Name), err)
 	})
 }
 

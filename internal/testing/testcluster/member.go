@@ -213,8 +213,13 @@ func (m *Member) Kill() error {
 	return m.tell(m.process.kill())
 }
 
-// Pause stops the process with SIGSTOP. Resume continues it.
-func (m *Member) Pause() error { return m.signal(syscall.SIGSTOP) }
+// Pause stops the process with SIGSTOP, and waits until it has stopped. Resume continues it.
+func (m *Member) Pause() error {
+	if err := m.signal(syscall.SIGSTOP); err != nil || !m.Running() {
+		return err
+	}
+	return m.tell(awaitStop(m.PID()))
+}
 
 // Resume continues a paused process.
 func (m *Member) Resume() error { return m.signal(syscall.SIGCONT) }
