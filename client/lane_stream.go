@@ -259,7 +259,7 @@ func (l *lane) deliver(r *request, got *response, busy bool) {
 		}
 	} else {
 		f = failureOfStream(l.endpoint, got.failure, r.shared())
-		f.busy = busy
+		f.busy, f.cause = busy, got.bug
 	}
 	for _, c := range r.calls {
 		c.answer(answer{failure: f})

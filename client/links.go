@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ballastdb/ballast/internal/moneywire"
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/resolver"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -220,7 +222,11 @@ func (s rawStream) Recv() (response, error) {
 	if err := s.RecvMsg(&f); err != nil {
 		return response{}, err
 	}
-	r, err := readResponse(f.data)
+	var r response
+	err := panics.Catch(func() (err error) { r, err = readResponse(f.data); return err })
+	if bug, panicked := errors.AsType[*panics.Error](err); panicked {
+		return panickedResponse(f.data, bug), nil
+	}
 	if err != nil {
 		return response{}, status.Errorf(codes.Internal, "the member's answer cannot be decoded: %v", err)
 	}

@@ -5,9 +5,11 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/internal/moneywire"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -20,6 +22,8 @@ type response struct {
 	results wireResults
 	// queueDelay is how long the request waited behind a backlog, or 0.
 	queueDelay time.Duration
+	// bug is the panic that has kept the message from being read, or nil.
+	bug error
 }
 
 // wireResults are encoded results, each with its tag and length.
@@ -45,6 +49,17 @@ func readResponse(data []byte) (r response, err error) {
 	body, err := proto.Marshal(&ballastv1.SubmitResponse{Results: m.GetResponse().GetResults()})
 	r.results = wireResults{body, len(m.GetResponse().GetResults())}
 	return r, err
+}
+
+// panickedResponse fails only the request that a message answers. Members write its tag first.
+func panickedResponse(data []byte, bug error) response {
+	r := response{bug: bug, failure: &ballastv1.StreamFailure{
+		Code: int32(codes.Internal), Message: panics.CallerMessage, Failure: &ballastv1.Failure{Reason: ballastv1.Reason_REASON_PANIC},
+	}}
+	if m := moneywire.NewReader(data); m.More() && m.Tag() == moneywire.AnswerTag {
+		r.tag = m.Varint()
+	}
+	return r
 }
 
 // readSimple reads a message in the form that members write: the tag, then a response that ends

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/internal/overload"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -175,6 +176,9 @@ func (c *Client) try(
 	if a.failure == nil {
 		cl.reuse()
 		return a.open(endpoint)
+	}
+	if bug, panicked := errors.AsType[*panics.Error](a.failure.cause); panicked && !a.failure.shared {
+		panic(bug) // in the caller's goroutine, where a door can contain it
 	}
 	if a.failure.stalled {
 		*stalled = append(*stalled, stalledTry{link, cl})

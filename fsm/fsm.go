@@ -38,7 +38,7 @@ type Config struct {
 	// Fatal must end the process: the state machine met something that it must not continue past.
 	// If Fatal returns, nothing more is applied.
 	Fatal func(error)
-	// Panics records the panics of work on the indexes.
+	// Panics records the panics of work on the indexes and the index points.
 	Panics *panics.Recorder
 	// Others searches on other members, if this member lacks a part of history. nil: there are no
 	// other members to ask.
@@ -142,7 +142,7 @@ func Open(c Config) (*FSM, error) {
 	}
 	j, err := journal.Open(journal.Config{
 		Dir: filepath.Join(c.Dir, "journal"), Marks: filepath.Join(derived, "marks"), FS: c.FS, Format: entryFormat{},
-		SegmentBytes: c.SegmentBytes, Room: c.Room, Logger: c.Logger.Named("journal"),
+		SegmentBytes: c.SegmentBytes, Room: c.Room, Logger: c.Logger.Named("journal"), Panics: c.Panics,
 		MayCompress: func() bool { return compressesJournal(f.ClusterVersion()) },
 	})
 	if err != nil {

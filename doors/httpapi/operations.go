@@ -252,6 +252,8 @@ func (c *call) withHoldState(answer object, op *ballastv1.Operation, r *ballastv
 	switch {
 	case errors.Is(err, client.ErrUnknownHold): // an open hold is never forgotten
 		return append(answer, property{"state", "ended"}), nil
+	case errors.Is(err, client.ErrPanic):
+		return nil, &client.UnknownOutcomeError{IDs: []string{c.key}, Cause: client.ErrPanic}
 	case err != nil:
 		return nil, &client.UnknownOutcomeError{IDs: []string{c.key}, Cause: errors.New(err.Error())} // never "not done"
 	}

@@ -96,7 +96,7 @@ func (j *Journal) savePoints(s *segment) {
 	if j.pointsDir == "" || len(s.points) == 0 {
 		return
 	}
-	if err := j.writePoints(s); err != nil {
+	if err := j.panics.Do("saving index points", func() error { return j.writePoints(s) }); err != nil {
 		j.logger.Warn("cannot save the index points of a journal segment; the segment will be read again when the points are needed",
 			"segment", segmentName(s.first, suffix), "error", err)
 		j.dropPoints(s.first)
@@ -104,19 +104,20 @@ func (j *Journal) savePoints(s *segment) {
 }
 
 // writePoints writes over the old file, so that a crash leaves the points that have not changed.
-func (j *Journal) writePoints(s *segment) error {
+func (j *Journal) writePoints(s *segment) (err error) {
 	f, err := j.fs.OpenFile(j.pointsPath(s.first), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
+	defer func() { err = errors.Join(err, f.Close()) }()
 	w, seed, b := bufio.NewWriterSize(f, 64<<10), pointsSeed(s.from()), make([]byte, indexPointLen)
 	for _, m := range s.points {
 		encodeIndexPoint(b, seed, m)
 		if _, err := w.Write(b); err != nil {
-			return errors.Join(err, f.Close())
+			return err
 		}
 	}
-	return errors.Join(w.Flush(), f.Truncate(int64(len(s.points)*indexPointLen)), f.Close())
+	return errors.Join(w.Flush(), f.Truncate(int64(len(s.points)*indexPointLen)))
 }
 
 // dropPoints deletes the index points of a segment that changes or is removed.

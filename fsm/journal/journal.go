@@ -71,6 +71,8 @@ type Config struct {
 	MayCompress func() bool
 	// Logger is optional.
 	Logger hclog.Logger
+	// Panics records the panics of work on index points.
+	Panics *panics.Recorder
 }
 
 // Errors.
@@ -93,6 +95,7 @@ type Journal struct {
 	piece     uint64 // see WriteBack
 	room      func(error) error
 	logger    hclog.Logger
+	panics    *panics.Recorder
 	listener  listeners
 
 	mayCompress func() bool
@@ -151,7 +154,7 @@ func Open(c Config) (*Journal, error) {
 func scanned(c Config, whole bool) (*Journal, error) {
 	j := &Journal{
 		fs: c.FS, dir: filepath.Clean(c.Dir), pointsDir: c.Marks, format: c.Format, limit: c.SegmentBytes, piece: pieceBytes,
-		room: c.Room, logger: c.Logger, mayCompress: c.MayCompress,
+		room: c.Room, logger: c.Logger, panics: c.Panics, mayCompress: c.MayCompress,
 		missing: make(chan struct{}, 1), grown: make(chan struct{}, 1), spared: make(chan struct{}, 1),
 	}
 	if j.fs == nil {

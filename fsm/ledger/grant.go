@@ -320,6 +320,7 @@ func (a *account) takesBack(amount int64) bool {
 type repayment struct {
 	source uint32 // slot
 	amount int64
+	cause  task
 }
 
 // repaySources passes such money on from the ledger's account of credits, at the end of a call. It
@@ -328,8 +329,8 @@ type repayment struct {
 func (s *State) repaySources(out *Output) {
 	for n := 0; n < len(s.repayments); n++ { // catching up a source may add more
 		r := s.repayments[n]
-		s.task.due = r.source + 1
 		s.catchUpIfDue(r.source, out)
+		s.task = r.cause
 		u := s.newUnit()
 		source := u.open(r.source)
 		mv := u.fromCredits(source)

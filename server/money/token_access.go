@@ -2,6 +2,7 @@ package money
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/panics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -24,7 +26,7 @@ import (
 // A request passes if opinfo classifies all of it, and all that it names belongs to the caller's
 // ledgers. An answer passes if it is known to belong to them. A denial never contains a name that
 // the caller did not send.
-func Limits(of func(context.Context) []string, store func() Store) []grpc.ServerOption {
+func Limits(of func(context.Context) []string, store func() Store, recorder *panics.Recorder) []grpc.ServerOption {
 	checker := func(ctx context.Context) *ledgerCheck {
 		return &ledgerCheck{ctx: ctx, ledgers: of(ctx), store: store()}
 	}
@@ -50,7 +52,7 @@ func Limits(of func(context.Context) []string, store func() Store) []grpc.Server
 	}
 	streams := func(service any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
 		if ctx := stream.Context(); len(of(ctx)) > 0 {
-			stream = &limitedStream{stream, func() *ledgerCheck { return checker(ctx) }}
+			stream = &limitedStream{stream, func() *ledgerCheck { return checker(ctx) }, recorder}
 		}
 		return handle(service, stream)
 	}
@@ -62,6 +64,7 @@ func Limits(of func(context.Context) []string, store func() Store) []grpc.Server
 type limitedStream struct {
 	grpc.ServerStream
 	checker func() *ledgerCheck
+	panics  *panics.Recorder
 }
 
 // SendMsg implements grpc.ServerStream.
@@ -81,6 +84,16 @@ func (s *limitedStream) RecvMsg(m any) error {
 	if !isFrame {
 		return s.checker().request(m)
 	}
+	err := s.panics.Do("checking a token's ledgers", func() error { return s.checkFrame(frame) })
+	if _, panicked := errors.AsType[*panics.Error](err); panicked {
+		frame.refused = outcome.Panicked()
+		return nil
+	}
+	return err
+}
+
+// checkFrame notes in a frame whether its request is denied. An error ends the stream.
+func (s *limitedStream) checkFrame(frame *streamFrame) error {
 	if s.checker().ownsSimple(frame.data) {
 		return nil
 	}

@@ -150,7 +150,7 @@ func TestAReadDoesNotShowWhatAnotherLedgerMadeMeanwhile(t *testing.T) {
 	m := servertest.New(t, nil)
 	m.Submit(t, "APPLIED", fakes.Op("eur", &ballastv1.CreateLedger{Name: "eur", Asset: "EUR", Scale: 2}))
 	var open atomic.Bool
-	options := money.Limits(func(context.Context) []string { return []string{"usd"} }, func() money.Store { return m.Fsm })
+	options := money.Limits(func(context.Context) []string { return []string{"usd"} }, func() money.Store { return m.Fsm }, nil)
 	server := grpc.NewServer(options...)
 	ballastv1.RegisterMoneyServiceServer(server,
 		slowReads{read: func(r *ballastv1.GetAccountsRequest) (*ballastv1.GetAccountsResponse, error) {

@@ -54,7 +54,8 @@ func (mo *monitoring) diskFacts() *status.DiskFacts {
 	trial, s := mo.disk.Facts(), mo.room.Space.State()
 	f := &status.DiskFacts{Writable: trial.Writable, Problem: trial.Problem, Err: trial.Err, Took: trial.Took}
 	f.Free, f.Size, f.Room, f.Low, f.Reserved, f.ReserveWanted = s.Free, s.Size, s.Level, s.Low, s.Reserved, s.Reserve
-	f.Growth = mo.parts.history.GrowthFacts()
+	// Background work reads the facts too. After a panic, they lack only the forecast.
+	_ = mo.Panics.Do("forecasting the history's growth", func() error { f.Growth = mo.parts.history.GrowthFacts(); return nil })
 	// The wire and the metrics refuse a name that is not UTF-8.
 	f.Volume, f.Growth.Volume = strings.ToValidUTF8(s.Volume, "?"), strings.ToValidUTF8(f.Growth.Volume, "?")
 	return f

@@ -184,7 +184,7 @@ func (n *node) answerCallers() error {
 	options = append(options, n.security.ServerOptions()...)
 	options = append(options, n.startForwarding()...)
 	options = append(options, n.recorder().ServerOptions()...)
-	options = append(options, money.Limits(access.Ledgers, func() money.Store { return n.machine })...)
+	options = append(options, money.Limits(access.Ledgers, func() money.Store { return n.machine }, n.Panics)...)
 	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)
 	n.services.registerServices(n.starting, client, operator)
 	n.front.registerHealth(client, operator)

@@ -190,6 +190,21 @@ func TestAPanicFailsOneHTTPRequest(t *testing.T) {
 	batch = `{"requests": [` + item("c") + "," + item("bug-submit") + `]}`
 	b.request(http.MethodPost, "/v1/batch", "", batch, http.StatusOK, `"status":200`, `"status":504`, reason)
 	b.wantBalance("ann", 400)
+
+	const hold = `{"account": "ann", "amount": "1.00", "timeout": "1h"}` // a repeat reads the hold's state
+	b.request(http.MethodPost, "/v1/holds", "bug-state", hold, http.StatusOK)
+	b.request(http.MethodPost, "/v1/holds", "bug-state", hold, http.StatusGatewayTimeout, reason)
+}
+
+// The refusal names the account, so the door's client meets the bug when it reads the answer.
+func TestAPanicInADoorsReadingOfAnAnswerFailsOneRequest(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1, HTTP: true})
+	_, err := b.client.CreateAccount(b.ctx, "bug-reply", "usd", client.Limits{})
+	must(t, err)
+	b.request(http.MethodPost, "/v1/debits", "a", `{"account": "bug-reply", "amount": "1.00"}`, http.StatusGatewayTimeout, `"reason":"panic"`)
+	b.awaitFinding(b.cluster.Member(1), "an HTTP request")
+	b.request(http.MethodPost, "/v1/credits", "b", `{"account": "ann", "amount": "1.00"}`, http.StatusOK)
+	b.wantBalance("ann", 100)
 }
 
 func TestAPanicFailsOneRedisCommand(t *testing.T) {

@@ -97,3 +97,21 @@ func TestAPanicInTheCheckOfATokenEndsItsStreams(t *testing.T) {
 	must(t, err)
 	b.wantBalance("ann", 11)
 }
+
+func TestAPanicInTheCheckOfATokensLedgersSparesItsStream(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1, TLS: true})
+	m := b.cluster.Member(1)
+	terms := client.TokenTerms{Name: "shop", Role: "writer", Ledgers: []string{"usd"}, Expires: time.Now().Add(time.Hour)}
+	token, _, err := b.client.Operator().CreateToken(b.ctx, terms)
+	must(t, err)
+	c := fixture.Connect(t, b.cluster, client.WithToken(m.TLS.CA, token))
+	short, cancel := context.WithTimeout(b.ctx, 20*time.Second)
+	defer cancel()
+	if _, err := c.Credit(short, "ann", 100, client.WithReference("bug-ledger")); !errors.Is(err, client.ErrPanic) || short.Err() != nil {
+		t.Errorf("the call with the bug must fail before its deadline: %v", err)
+	}
+	b.awaitFinding(m, "checking a token's ledgers")
+	_, err = c.Credit(b.ctx, "ann", 1)
+	must(t, err)
+	b.wantBalance("ann", 1)
+}

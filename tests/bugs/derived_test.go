@@ -67,3 +67,27 @@ func TestAnIncompleteIndexLetsNoIDTakeEffectTwice(t *testing.T) {
 	}
 	b.wantBalance("ann", 120_001)
 }
+
+// Background work asks for the member's status, which has the forecast.
+func TestAPanicInTheDisksForecastOnlyLeavesItOut(t *testing.T) {
+	b := openBank(t, testcluster.Options{Env: []string{"BUG=forecast"}})
+	for _, m := range b.cluster.Members {
+		b.awaitFinding(m, "forecasting")
+	}
+	b.credit("ann", 1)
+	b.wantBalance("ann", 1)
+}
+
+// A snapshot syncs the journal, which saves the index points.
+func TestAPanicInIndexPointsOnlyLosesThem(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1, Env: []string{"BUG=points"}})
+	m := b.cluster.Member(1)
+	b.credit("ann", 1, client.WithReference("invoice-17"))
+	_, err := b.client.Operator().TakeSnapshot(b.ctx)
+	must(t, err)
+	b.awaitFinding(m, "saving index points")
+	must(t, m.Stop(b.ctx))
+	must(t, m.Start())
+	b.wantBalance("ann", 1)
+	b.run(0, []string{"ballast", "statement", "ann"}, "invoice-17")
+}

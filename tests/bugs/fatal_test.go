@@ -192,6 +192,37 @@ func TestAFatalTimerNamesItsAccount(t *testing.T) {
 	b.wantBalance("bug-timer", 5)
 }
 
+// The void returns money to a revoked grant. The top-up's source gets it after all operations of
+// the entry.
+func TestAFatalRepaymentNamesItsOperation(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1})
+	b.credit("bug-read", 5000)
+	policy := client.NewSetTopUpPolicy("ann", client.TopUpPolicy{Threshold: 1, Amount: 5000, Source: "bug-read"})
+	policy.GetSetTopUpPolicy().ExpiresIn = int64(24 * time.Hour)
+	_, err := b.client.Submit(b.ctx, policy)
+	must(t, err)
+	var topUp string
+	for open, err := range b.client.ListTopUps(b.ctx, false) {
+		must(t, err)
+		topUp = open.GetId()
+	}
+	for _, op := range []*ballastv1.Operation{
+		client.NewSettleTopUp(topUp, client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED}),
+		client.NewHold("ann", 4242, client.HoldTerms{Timeout: time.Hour}, client.ID("job-1")),
+		client.NewRevokeGrant(topUp),
+	} {
+		results, err := b.client.Submit(b.ctx, op)
+		if err != nil || results[0].GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+			t.Fatalf("%v: %v, %v", op, results, err)
+		}
+	}
+	_, message := b.crash(func(ctx context.Context) error {
+		_, err := b.client.Submit(ctx, client.NewVoidHold("job-1", client.ID("cancel")))
+		return err
+	})
+	wantParts(t, message, `the operation "cancel"`)
+}
+
 func TestAPanicWhileLookingAheadBlamesNoSingleOperation(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 1})
 	_, message := b.crash(func(ctx context.Context) error {

@@ -38,7 +38,9 @@ var bugs = []struct{ file, after, when, then string }{
 	{"server/money/reads.go", "accounts, response.Unknown = make(", `slices.Contains(r.GetIds(), "bug-get")`, nilMap},
 	{"fsm/ledger/search.go", "func (s *State) Step(", `c.query.Prefix == "bug-search"`, nilMap},
 	{"fsm/sums/revenue.go", "r.see(state, index, q.Ledger)", `slices.Contains(q.Accounts, "bug-read")`, nilMap},
+	{"server/money/holds.go", "func (m *Service) GetHold(", `r.GetId() == "bug-state"`, nilMap},
 	// The doors' own code.
+	{"client/response.go", "func readResponse(", `bugbytes.Contains(data, []byte("bug-reply"))`, nilMap},
 	{"server/money/wire_request.go", "func (w *wireOperations) encode(", `bugbytes.Contains(w.data, []byte("bug-check"))`, leak},
 	{
 		"server/money/stream.go", "defer s.money.recover(&failure)\n\tif !operations",
@@ -56,12 +58,16 @@ var bugs = []struct{ file, after, when, then string }{
 	{"internal/tlsauth/connections.go", "s.ending.note(", `id.Name == "bug-handshake"`, nilMap},
 	{"server/access/access.go", "func (t Table) Check(", `caller.Name == "bug-rule"`, nilMap},
 	{"server/access/token_check.go", "t, known := tc.Token(", `t.Name == "bug-renewed" && t.Replaced`, nilMap},
+	{"server/money/token_access.go", "func (c *ledgerCheck) ownsSimple(", `bugbytes.Contains(frame, []byte("bug-ledger"))`, nilMap},
 	// Derived data.
+	{"internal/resources/disk_growth.go", "func (g Growth) Left(", `bugos.Getenv("BUG") == "forecast"`, nilMap},
+	{"fsm/journal/indexpoints.go", "func (j *Journal) writePoints(", `bugos.Getenv("BUG") == "points"`, nilMap},
 	{"fsm/sums/build.go", "b.codes.note(&e)", "e.Amount == 77777", nilMap},
 	{"fsm/format/keys.go", "func EntryKeys(", `bugbytes.Contains(b[:le.Uint16(b)], []byte("bug-key"))`, nilMap},
 	// What stays fatal.
 	{"fsm/ledger/evaluate.go", "func (u *unit) evaluate(", `string(op.Reference) == "bug-op"`, leak},
 	{"fsm/ledger/due.go", "func (u *unit) endAndRenew(", `string(d.owner.id) == "bug-timer"`, nilMap},
+	{"fsm/ledger/grant.go", "mv := u.fromCredits(source)", "r.amount == 4242", nilMap},
 	{"fsm/ledger/lookahead.go", "*m = namedAccounts{}", `string(op.Reference) == "bug-ahead"`, nilMap},
 	{"server/commit/queue.go", "func (q *queue) push(", `bugbytes.Contains(p.Encoded, []byte("bug-queue"))`, nilMap},
 }
@@ -89,10 +95,12 @@ var overlay = sync.OnceValues(func() (string, error) {
 		at := strings.Index(text, bug.after)
 		at += strings.IndexByte(text[at:], '\n')
 		text = fmt.Sprintf("%s\nif %s { %s }%s", text[:at], bug.when, bug.then, text[at:])
-		if strings.Contains(bug.when, "bugbytes") {
-			at = strings.Index("\n"+text, "\npackage ")
-			at += strings.IndexByte(text[at:], '\n')
-			text = text[:at] + `; import bugbytes "bytes"` + text[at:]
+		for _, name := range []string{"bytes", "os"} {
+			if strings.Contains(bug.when, "bug"+name+".") {
+				at = strings.Index("\n"+text, "\npackage ")
+				at += strings.IndexByte(text[at:], '\n')
+				text = fmt.Sprintf("%s; import bug%s %q%s", text[:at], name, name, text[at:])
+			}
 		}
 		replace[original] = planted
 		if err := os.WriteFile(planted, []byte(text), 0o644); err != nil {
