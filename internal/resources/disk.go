@@ -171,11 +171,8 @@ func (k *DiskMonitor) check(volume string, s DiskState) (DiskState, error) {
 	}
 	s.Free, s.Size = free, size
 	if volume != k.cfg.Dir {
-		low := k.cfg.Low
-		if low > int64(size/2) { // it is meant for a larger volume, and would stop writes for good
-			low = Auto
-		}
-		s.Thresholds = Resolve(low, 0, size)
+		// The configured threshold may be meant for a larger volume, and stop writes too early.
+		s.Thresholds = Resolve(min(k.cfg.Low, int64(size/autoLowPart)), 0, size)
 		s.Level = s.Next(s.Level, free, false)
 		return s, nil
 	}

@@ -60,6 +60,14 @@ func TestTheWorstVolumeDecides(t *testing.T) {
 	}
 }
 
+func TestALowThresholdForALargerVolumeLeavesAHalfEmptyOneAmple(t *testing.T) {
+	free := uint64(7000)
+	k := twoVolumes(newDisk(t, 160_000), 8000, &free)
+	if s := k.Check(); s.Level != Ample || k.StateOf(journalVolume).Low != 2000 {
+		t.Errorf("got %+v", s)
+	}
+}
+
 func TestOnlyItsOwnVolumeReleasesTheReserve(t *testing.T) {
 	d, free := newDisk(t, 160_000), uint64(0)
 	k := twoVolumes(d, Auto, &free)
