@@ -1,5 +1,5 @@
 // Package callername makes the names by which entries tell their callers, and selects by them.
-// docs/operating/security.md describes the names for operators.
+// docs/reference/access.md describes the names for operators.
 package callername
 
 import (

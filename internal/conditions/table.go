@@ -24,7 +24,7 @@ var (
 		"do not restart or recover anything: the cluster may be fine")
 	CertificatesMissing = define("certificates-missing", Critical, "", "",
 		"members close your connection: they require TLS, or have too many connections",
-		"with a plan, run . plan/operator/env on the machine that has the plan (docs/operating/security.md); "+
+		"with a plan, run . plan/operator/env on the machine that has the plan (docs/operating/deployment.md); "+
 			"if the cluster has no TLS, see docs/runbooks/limits.md",
 		"do not restart or recover anything: there may be nothing wrong")
 	CertificateRejected = define("certificate-rejected", Warning, "", "",
@@ -86,7 +86,7 @@ var (
 	Panicked = define("panicked", Warning, "every-member-crashes.md", "BallastPanicked",
 		"a bug has failed a call or paused background work in the last 15 minutes",
 		"report the stack in its log, and install a repaired program",
-		"do not restart the member or move the lead: the other members have the same bug")
+		"do not expect help from a restart or another leader: the other members have the same bug")
 	CallerFails = define("caller-fails", Warning, "caller-fails.md", "BallastCallerFails",
 		"a caller's calls keep failing on their way in, or the caller keeps giving up before the answer",
 		"repair that caller", "do not restart the member: that would not help the caller")
@@ -252,7 +252,7 @@ var (
 		"do not wait until it is low: all members' disks grow alike, so writes stop then")
 	DiskLow = define("disk-low", Warning, "disk-full.md", "BallastDiskLow",
 		"the disk is low; critical if it is tight or full",
-		"free space outside the data directory (journalctl --vacuum-size, old packages and dumps), or enlarge the disk; "+
+		"enlarge that disk, or free space on it outside the data directory (journalctl --vacuum-size, old packages and dumps); "+
 			"the member then recovers by itself", "do not delete anything in the data directory, not even the reserve, and do not set disk_low to 0")
 	MemoryLow = define("memory-low", Warning, "memory-low.md", "BallastMemoryLow BallastMemoryShort",
 		"a member's memory has no room for a second copy of the state; critical if it is tight or full",
@@ -336,7 +336,7 @@ var (
 	AuthorityEnding = define("authority-ending", Warning, "certificate-ending.md", "",
 		"the authority's certificate expires within 90 days; critical within 30 days",
 		"create another authority for the same cluster UUID, let all members trust both, then renew every certificate with the new one: "+
-			"docs/operating/security.md; for an intermediate authority, have its issuer renew it instead",
+			"docs/operating/certificates.md; for an intermediate authority, have its issuer renew it instead",
 		"do not replace the authority in one step: members with the old one and members with the new one would refuse each other")
 	OwnCertificateEnding = define("own-certificate-ending", Warning, "certificate-ending.md", "",
 		"your own certificate expires within 14 days",

@@ -1,5 +1,5 @@
 // Package audit records what operators did on a member. It has a bounded log in its own directory,
-// and the interceptor that writes it. docs/operating/security.md describes it for operators.
+// and the interceptor that writes it. docs/reference/access.md describes it for operators.
 //
 //	audit.log, audit.log.1 (older) ... audit.log.4; each at most maxFileBytes
 //	a line: one JSON object, "\n"; the two lines of a call have the same id

@@ -183,7 +183,7 @@ func collect(ctx context.Context, a *cli.App, c *client.Client, to io.Writer, he
 
 func (b *bundle) readme() []byte {
 	text := fmt.Sprintf("Debug bundle of a Ballast cluster, made %s by ballast %s.\n", b.at.UTC().Format(time.RFC3339), version.String())
-	text += "docs/operating/doctor.md says what is in it, and what is not: no keys, and nothing of accounts.\n"
+	text += "docs/operating/debug-bundle.md says what is in it, and what is not: no keys, and nothing of accounts.\n"
 	if len(b.view.Missing) > 0 {
 		text += "\nMissing:\n  " + strings.Join(b.view.Missing, "\n  ") + "\n"
 	}

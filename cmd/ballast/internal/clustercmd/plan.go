@@ -28,7 +28,7 @@ func newClusterPlanCommand(a *cli.App) *cobra.Command {
 		Short: "Prepare members and workers for their hosts",
 		Long: "Write a folder for each host, with the settings and credentials of its member and workers. To change workers or hosts, " +
 			"repeat the command with only that flag. A new host in the place of an old one takes over its workers. " +
-			"See docs/operating/deployment.md.",
+			"See docs/operating/deployment.md and docs/operating/plans.md.",
 		Example: "  ballast cluster plan --name bank --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --out plan",
 		Args:    cli.Args(),
 	}
