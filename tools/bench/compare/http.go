@@ -20,8 +20,9 @@ import (
 //go:embed wrk.lua
 var wrkScript []byte
 
-// wrkHandshakes is the time that wrk gets to connect, before it sends the first request.
-const wrkHandshakes = 2 * time.Second
+// wrkHandshakes is the time that wrk gets to connect, before it sends the first request. wrk
+// itself needs about 10 ms for each TLS handshake.
+const wrkHandshakes = 6 * time.Second
 
 // wrk sends credits to an address. It counts in whole seconds, so times are rounded up. One run
 // covers the handshakes and the warm-up too. The latencies include the warm-up, but no request
