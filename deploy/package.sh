@@ -43,7 +43,7 @@ common() { # what is the same for all architectures: pages, completions, documen
 	"$host/ballast" completion fish >"$stage/completions/ballast.fish"
 	deploy/licenses.sh >"$stage/THIRD-PARTY"
 	install -m 0644 LICENSE "$stage/"
-	printf '%s\n' changelog/*.md | sort -rV | xargs cat CHANGELOG.md | gzip -9n >"$stage/CHANGELOG.md.gz"
+	printf '%s\n' docs/changelog/*.md | sort -rV | xargs cat CHANGELOG.md | gzip -9n >"$stage/CHANGELOG.md.gz"
 	printf 'ballast (%s) stable; urgency=medium\n\n  * What changed is in CHANGELOG.md.gz beside this file.\n\n -- Ballast <ballast@ballastdb.example>  %s\n' \
 		"$version" "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$stage/changelog.gz"
 	{
