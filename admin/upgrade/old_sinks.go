@@ -42,11 +42,13 @@ func OldSinks(list *ballastv1.ListWorkersResponse) (advice string, running bool)
 		feature.Recoveries, strings.Join(old, "; ")), running
 }
 
-// knowsRecoveries relies on the rule that release 0.N.0 brings cluster version N.
-func knowsRecoveries(version string) bool {
+// knowsRecoveries reports whether a program is of release 0.9.0 or newer. Sinks report their
+// release, which says nothing about cluster versions by itself.
+func knowsRecoveries(release string) bool {
+	const firstMinor = 9
 	var major, minor int
-	_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor) // the oldest sinks report no version
-	return major > 0 || minor >= feature.Recoveries
+	_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor) // the oldest sinks report no release
+	return major > 0 || minor >= firstMinor
 }
 
 // warnOfOldSinks names the sinks that the upgrade has not waited for. It is silent if they cannot

@@ -14,4 +14,5 @@ const (
 	Version8  = 8
 	Version9  = 9
 	Version10 = 10
+	Version11 = 11
 )

@@ -95,6 +95,10 @@ func (st *story) topUpCommand(words []string) bool {
 		st.index++
 		st.s.RaiseVersion(st.index, st.now, Version9)
 		st.twin.RaiseVersion(st.index, st.now, Version9)
+	case "version-11":
+		st.index++
+		st.s.RaiseVersion(st.index, st.now, Version11)
+		st.twin.RaiseVersion(st.index, st.now, Version11)
 	case "top-up":
 		if t, ok := st.s.TopUp(st.topUpID(words[1])); ok {
 			st.printf("%s %s", words[1], st.formatTopUp(&t))

@@ -54,6 +54,7 @@ var knownFields = [FormatVersion + 1]uint64{
 	7:  fieldTerms<<1 - 1,
 	8:  fieldHoldEnd<<1 - 1,
 	10: fieldHoldEnd<<1 - 1,
+	11: fieldHoldEnd<<1 - 1,
 }
 
 // searchedFlag is stored with the kind. It means that issued_at is followed by the log time up to

@@ -100,8 +100,8 @@ func (k Kind) String() string {
 // leader's search of history, and the rounding unit of top-ups. Version 3 adds the fields that
 // docs/internals/proposal.md marks with it. Version 4 names the callers of operations. Version 5
 // adds refunds, version 6 opening balances, version 7 merges and labels, version 8 the ends of
-// holds, and version 10 charges. Cluster version 9 writes version 8.
-const FormatVersion = 10
+// holds, version 10 charges, and version 11 suspensions. Cluster version 9 writes version 8.
+const FormatVersion = 11
 
 // Cluster versions. docs/older-versions.md says what each of them brings.
 const (
@@ -124,6 +124,8 @@ const (
 	Version9 = format.Version9
 	// Version10 brings the operation charge.
 	Version10 = format.Version10
+	// Version11 brings suspensions.
+	Version11 = format.Version11
 )
 
 // formatOf returns the format version for a cluster version.
