@@ -150,3 +150,26 @@ func TestAReadMayShowAnotherHoldUntilItsEntry(t *testing.T) {
 		}
 	}
 }
+
+// A grant is refused once its end has passed, although no entry tells of that instant.
+func TestInstantsHaveTheEndOfAnAskedGrant(t *testing.T) {
+	b := New("l")
+	b.Apply(parse(t, `create_account{account:"a" ledger:"l"}`), 1)
+	for _, text := range []string{
+		`create_grant{account:"a" amount:5 expires_at:10}`, `create_grant{account:"a" amount:5 starts_at:4 expires_in:6}`,
+	} {
+		op := parse(t, text)
+		ended := func(at int64) bool { return b.At(at).Apply(op, 0).Code == ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED }
+		if instants := b.Instants(20, op); !slices.ContainsFunc(instants, ended) {
+			t.Errorf("%s is refused at none of the instants %v", text, instants)
+		}
+	}
+}
+
+func parse(t *testing.T, text string) *ballastv1.Operation {
+	op := &ballastv1.Operation{}
+	if err := prototext.Unmarshal([]byte(text), op); err != nil {
+		t.Fatal(text, err)
+	}
+	return op
+}

@@ -83,7 +83,9 @@ func (b *Books) nextTimeout(a *account, grant int, awaits holdFilter) int64 {
 func (b *Books) Instants(until int64, asked ...*ballastv1.Operation) []int64 {
 	var all []int64
 	for _, op := range asked {
-		if g := op.GetCreateGrant(); g.GetStartsAt() != 0 {
+		g := op.GetCreateGrant()
+		all = append(all, g.GetExpiresAt())
+		if g.GetStartsAt() != 0 {
 			all = append(all, g.GetStartsAt(), g.GetStartsAt()+g.GetExpiresIn())
 		}
 	}
