@@ -394,6 +394,10 @@ func (g *generator) closeAccount(a *action) bool {
 	return true
 }
 
+// allButThreshold has the terms that a policy keeps if only its threshold is given.
+const allButThreshold = format.TermAmount | format.TermCountCap | format.TermSumCap | format.TermBackOff | format.TermKeyLifetime |
+	format.TermPayment | format.TermRoundTo | format.TermIgnoreHolds | format.TermExpiresIn | format.TermSource
+
 func (g *generator) policy(a *action) bool {
 	a.Credit = []byte(a.account)
 	if g.oneIn(8) {
@@ -404,6 +408,11 @@ func (g *generator) policy(a *action) bool {
 	a.Terms.Resume = policy.Paused && g.oneIn(2) || policy.On && g.isNewest() && g.oneIn(8)
 	if a.Terms.Resume && g.oneIn(2) {
 		a.TopUp = &format.TopUpFields{}
+		return true
+	}
+	if policy.On && g.follows(format.Version11) && g.uses("new thresholds") {
+		a.TopUp = &format.TopUpFields{Threshold: g.amount()}
+		a.Terms.Keep = allButThreshold
 		return true
 	}
 	unit := max(1, orZero[int64](g, "rounding", 5))

@@ -32,6 +32,12 @@ func cardPolicy(backOff time.Duration, card string) format.Operation {
 	return format.Operation{Kind: format.KindSetTopUp, Credit: customerID, Amount: 2000, TopUp: terms}
 }
 
+func withThreshold(threshold int64) format.Operation {
+	op := cardPolicy(time.Hour, "card-1")
+	op.TopUp.Threshold = threshold
+	return op
+}
+
 func settlement(outcome format.TopUpOutcome) format.Operation {
 	return format.Operation{Kind: format.KindSettleTopUp, TopUp: &format.TopUpFields{Outcome: outcome}}
 }
@@ -93,6 +99,9 @@ func TestTriesOfADeclinedCardIn90Days(t *testing.T) {
 		}
 		newCardholder(newest, time.Hour).live(90*day, smallCharge).wantTries(t, want...)
 	})
+	t.Run("a new threshold every hour", func(t *testing.T) {
+		newCardholder(newest, time.Hour).live(30*day, withThreshold(400), withThreshold(1100)).wantTries(t, firstEight...)
+	})
 	t.Run("a back-off above 7 days", func(t *testing.T) { newCardholder(newest, 20*day).live(70*day).wantTries(t, 0, 480, 960, 1440) })
 }
 
@@ -119,6 +128,8 @@ func TestWhatEndsTheWaitAfterADecline(t *testing.T) {
 	}{
 		"a charge":                  {[]format.Operation{smallCharge}, false, 8},
 		"the same terms":            {[]format.Operation{same}, false, 8},
+		"a new threshold":           {[]format.Operation{withThreshold(1100)}, false, 8},
+		"a threshold and resuming":  {[]format.Operation{withThreshold(1100), resumption}, true, 0},
 		"new terms":                 {[]format.Operation{other}, true, 0},
 		"resuming":                  {[]format.Operation{resumption}, true, 0},
 		"new ids for the same card": {[]format.Operation{noPolicy, same}, true, 8},
@@ -156,6 +167,9 @@ func TestOftenDeclinedCardsObeyTheLawsInBulk(t *testing.T) {
 				c.play(&step{jump: pick(g, time.Minute, 3*time.Hour, 2*day, 8*day), outage: g.oneIn(5)})
 			case roll < 80:
 				c.send(settlement(format.OutcomeDeclined))
+			case roll < 85:
+				terms := &format.TopUpFields{Threshold: pick[int64](g, 100, 1000, 1500)}
+				c.send(format.Operation{Kind: format.KindSetTopUp, Credit: customerID, TopUp: terms, Terms: &format.Terms{Keep: allButThreshold}})
 			case roll < 98:
 				grant := format.Operation{Kind: format.KindGrant, Credit: customerID, Amount: 900, Terms: &format.Terms{Lifetime: int64(3 * day)}}
 				c.send(pick(g, smallCharge, smallCharge, grant, format.Operation{Kind: format.KindDebit, Debit: customerID, Amount: 1500}))

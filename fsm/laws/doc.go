@@ -16,6 +16,7 @@
 //  11. A period costs what its plans cost, by whatever way the customer came there.
 //  12. Money is not credit.
 //  13. What was taken back was not used.
+//  14. No card is charged because of a refusal that no payment could have cured.
 //
 // A Judge follows one history, whoever made it. Laws 4 and 5, and a part of law 7, compare two
 // histories, and laws 11 to 13 need a price list, so they are in the tests. These generate

@@ -39,6 +39,10 @@ var focus = map[int][]format.Kind{
 	8:  {format.KindSetAllowance, format.KindSetVelocity, format.KindAddExtra, format.KindHold, format.KindCapture, format.KindDebit},
 	9:  {format.KindSetTopUp, format.KindSettleTopUp, format.KindDebit},
 	10: {format.KindSetAllowance, format.KindSetTopUp, format.KindSettleTopUp, format.KindCredit},
+	14: {
+		format.KindSetTopUp, format.KindSettleTopUp, format.KindDebit, format.KindHold, format.KindTransfer, format.KindSetVelocity,
+		format.KindSetFrozen,
+	},
 }
 
 // disputing has the kinds of histories in which chargebacks take the cash that paid for others.
@@ -61,6 +65,9 @@ func generate(h history, seed, n uint64) (history, *pair) {
 	g.open()
 	if g.law != 10 && g.oneIn(60) || g.law == 3 && g.oneIn(15) {
 		g.crowd()
+	}
+	if g.law == 14 {
+		g.leaveTopUpUnused()
 	}
 	length := 10 + g.IntN(50)
 	raiseAt := g.IntN(length)

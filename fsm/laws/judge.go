@@ -14,12 +14,14 @@ type Step struct {
 	// Operations are one operation, one atomic group, or none. Each has its result.
 	Operations []format.Operation
 	Results    []format.Result
+	// Cure is about the operation that was refused for a lack of money, if there is one.
+	Cure Cure
 	// Entries are all entries since the step before, in order. A step must not end among the
 	// entries of one operation or expiry. The judge keeps none of their bytes.
 	Entries []format.Entry
 	// Readings show the customers' accounts right after the last entry, with nothing left due.
-	// Either all steps have them, or none. Without them, the judge skips law 8 and parts of
-	// laws 7 and 9.
+	// Either all steps have them, or none. Without them, the judge skips laws 8 and 14, and
+	// parts of laws 7 and 9.
 	Readings []Reading
 }
 
@@ -46,7 +48,7 @@ type Judge struct {
 // Observe judges the next step.
 func (j *Judge) Observe(s *Step) []Violation {
 	j.found = nil
-	j.noteRefusedCharges(s)
+	j.judgeRefusalsEffect(s, j.noteRefusal(s))
 	for rest := s.Entries; len(rest) > 0; {
 		e, n := whole(rest)
 		j.follow(e)

@@ -97,6 +97,7 @@ func (r *run) observe(ops []format.Operation, results []format.Result) {
 		return
 	}
 	s := Step{Time: r.now, Operations: ops, Results: results, Entries: r.entries[r.seen:], Readings: r.readings}
+	s.Cure = r.cure(ops, results)
 	r.found = append(r.found, r.judge.Observe(&s)...)
 	r.seen = len(r.entries)
 	s.Readings = nil

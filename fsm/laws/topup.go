@@ -35,7 +35,8 @@ type card struct {
 	declined
 }
 
-// declined is what is known of a card's declines since its last success or new terms.
+// declined is what is known of a card's declines since its last success or new terms. A new
+// threshold alone does not count as new terms.
 type declined struct {
 	declines   int
 	restsUntil int64
@@ -46,6 +47,9 @@ type declined struct {
 	broken string
 }
 
+// declinesUntilCharge is the number of declines in a row from which a try needs a new charge.
+const declinesUntilCharge = 8
+
 func (c *card) followDecline(e *format.Entry) {
 	if !c.policy.On {
 		return
@@ -54,7 +58,7 @@ func (c *card) followDecline(e *format.Entry) {
 	doubled := min(math.Ldexp(float64(c.policy.BackOff), c.declines), week)
 	c.declines++
 	c.restsUntil = e.Time + max(c.policy.BackOff, int64(doubled))
-	c.needsCharge = c.declines >= 8
+	c.needsCharge = c.declines >= declinesUntilCharge
 	if e.TopUp.NeedsCharge {
 		c.must, c.charged = false, false
 	}
@@ -81,21 +85,6 @@ func (c *card) use() {
 	c.may = true
 	c.used = true
 	c.usedSinceOpen = true
-}
-
-// noteRefusedCharges counts attempts to spend as use.
-func (j *Judge) noteRefusedCharges(s *Step) {
-	for i := range s.Operations {
-		op := &s.Operations[i]
-		code := s.Results[i].Code
-		if code == format.CodeApplied || op.Kind == format.KindSetTopUp || op.Kind == format.KindPayout || op.GetTerms().OpeningBalance {
-			continue
-		}
-		if a := j.spenderOf(op); a != nil {
-			a.card.use()
-			a.card.must = a.card.must || op.Kind == format.KindDebit && code == format.CodeInsufficientFunds && len(s.Operations) == 1
-		}
-	}
 }
 
 // spenderOf returns the account whose money the operation asks for, or nil.
@@ -164,6 +153,8 @@ func (j *Judge) followCard(c *change) {
 		k.use()
 		k.must = true
 		k.charged = k.charged || c.amount < 0 && c.other.role == debits
+	case e.Kind == format.EntryDebit: // a charge of 0 in a group
+		k.use()
 	}
 	k.must = k.must && c.isLow()
 }
@@ -185,9 +176,14 @@ func (c *card) followPolicy(e *format.Entry) {
 	p := policy{*e.Policy, terms.IgnoreHolds, terms.Lifetime}
 	c.edited = c.edited || p != c.policy
 	c.may = true
-	c.must = c.must || p != c.policy || terms.Resume
-	if p != c.policy || terms.Resume {
+	moved := c.policy
+	moved.Threshold = p.Threshold
+	switch {
+	case p != moved || terms.Resume:
+		c.must = true
 		c.declined = declined{}
+	case p != c.policy:
+		c.must = c.must || c.declines < declinesUntilCharge
 	}
 	c.served = false
 	c.paused = c.paused && p.On && !terms.Resume

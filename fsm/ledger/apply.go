@@ -108,7 +108,7 @@ func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAc
 		if results[i].Code != CodeApplied {
 			answer.Refuse(i)
 			s.reportRefusal(&u.request, out)
-			s.considerRefused(&ops[i], &results[i], out)
+			s.considerRefused(ops[:i+1], named, &results[i], out)
 			return
 		}
 	}

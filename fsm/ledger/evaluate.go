@@ -23,14 +23,19 @@ type request struct {
 // evaluate decides one operation. It returns the slot + 1 of the account that the operation uses on
 // each Side, or 0 for none.
 func (u *unit) evaluate(op *Operation, named *namedAccounts, res *Result) (used [3]uint32) {
+	if u.state.hasUnseenRival(op) {
+		*res = Result{Code: CodeNotSearched, Attempt: op.Attempt}
+		return used
+	}
+	return u.applyRules(op, named, res)
+}
+
+// applyRules does the same as evaluate, without asking the memory of ids.
+func (u *unit) applyRules(op *Operation, named *namedAccounts, res *Result) (used [3]uint32) {
 	*res = Result{Attempt: op.Attempt}
 	r := &u.request
 	*r = request{op: op, named: named, res: res, code: op.Code}
 	before := len(u.entries)
-	if u.state.hasUnseenRival(op) {
-		r.refuse(CodeNotSearched, SideNone)
-		return used
-	}
 	kinds[op.Kind](u, r)
 	u.checkStandby(r, u.entries[before:])
 	u.checkDailyLimit(r)

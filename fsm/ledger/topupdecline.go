@@ -57,3 +57,11 @@ func (u *unit) keepsDeclines(p *policyDraft, removed topUpPolicy) bool {
 	changedFlags := u.state.storedAccount(p.account).flags ^ p.owner.flags
 	return p.topUpPolicy == removed && changedFlags&flagTopUpIgnoresHolds == 0
 }
+
+// movesOnlyThreshold reports whether new terms differ from the earlier ones in the threshold alone.
+// They ask the same card for the same money, so its wait and its count of declines stay.
+func (p *policyDraft) movesOnlyThreshold(before topUpPolicy, flagsBefore uint32) bool {
+	moved := before.threshold != p.threshold
+	before.threshold = p.threshold
+	return moved && p.topUpPolicy == before && p.owner.flags == flagsBefore
+}

@@ -9,9 +9,9 @@ import (
 // This file decides when a top-up opens. Only use charges a card: a low balance alone does not.
 //
 // A top-up becomes *due* when a unit leaves the account below its threshold, and the unit spent,
-// tried to spend, or changed the policy. An expiry does the same only if the account was charged
-// since its last top-up or payout. A top-up that is due opens as soon as no Obstacle stands in its
-// way.
+// tried to spend (topuprefusal.go), or changed the policy. An expiry does the same only if the
+// account was charged since its last top-up or payout. A top-up that is due opens as soon as no
+// Obstacle stands in its way.
 
 // topUpNeed says whether an account that is below its threshold gets a top-up. It means nothing
 // while the account is not below. The numbers are stored, so they never change.
@@ -68,27 +68,6 @@ func (u *unit) takesBackTopUp(op *Operation) bool {
 		return u.openGrant(op.GetTerms().Grant).origin == OriginTopUp
 	}
 	return op.Kind == KindReverse && op.Original.Kind == EntryTopUpSucceeded
-}
-
-// considerRefused lets a refused charge make a top-up due. Otherwise a customer whose credit has
-// expired could never spend again.
-func (s *State) considerRefused(op *Operation, res *Result, out *Output) {
-	if !s.follows(onlyUseChargesCards) || res.Account == 0 || !isRefusedCharge(op, res) {
-		return
-	}
-	u := s.newUnit()
-	if t := u.open(s.families.rootOf(res.Account - 1)); t.flags&flagTopUp != 0 && s.mayChangeTopUp(t) {
-		t.used = true
-		s.commit(u, out)
-	}
-}
-
-func isRefusedCharge(op *Operation, res *Result) bool {
-	switch res.Code {
-	case CodeInsufficientFunds, CodeVelocityExceeded, CodeBoundExceeded, CodeAccountFrozen:
-		return res.Side == SideDebit && op.Kind.Entry() != EntryReversal && op.Kind != KindPayout && !op.GetTerms().OpeningBalance
-	}
-	return false
 }
 
 // considerTopUps creates the top-ups that the unit makes necessary, and cancels those that are no

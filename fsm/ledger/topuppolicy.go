@@ -165,9 +165,12 @@ func (u *unit) setPolicy(r *request, t *accountDraft) {
 	if changed && u.follows(topUpsFitTheirLimits) && !u.checkCanTopUp(r, p) {
 		return
 	}
-	if u.keepsDeclines(p, before) {
+	switch {
+	case u.keepsDeclines(p, before):
 		t.used = true
-	} else if changed || !u.follows(sameTermsChangeNothing) {
+	case u.follows(thresholdsKeepDeclines) && p.movesOnlyThreshold(before, flagsBefore):
+		t.used = t.used || p.declines < declinesUntilCharge
+	case changed || !u.follows(sameTermsChangeNothing):
 		p.startAfresh(t)
 	}
 	u.acceptPolicy(r, p)

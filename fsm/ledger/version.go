@@ -144,6 +144,12 @@ const (
 	freeExcessLowersNoRate rule = Version10 // see bill.skipsFreeExcess
 )
 
+// What version 11 decides differently about cards.
+const (
+	incurableRefusalsAreNoUse rule = Version11 // see topuprefusal.go
+	thresholdsKeepDeclines    rule = Version11 // see movesOnlyThreshold
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

@@ -1,0 +1,90 @@
+package laws
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/fsm/format"
+)
+
+// cure asks a preview whether a refused operation would pass after a payment like the payer's
+// top-ups.
+func (r *run) cure(ops []format.Operation, results []format.Result) Cure {
+	at := refusedAt(results)
+	if at < 0 {
+		return CureUnknown
+	}
+	payer := r.judge.lackingMoney(&ops[at], &results[at])
+	if payer == nil || !payer.card.policy.On {
+		return CureUnknown
+	}
+	payment := format.Operation{ID: []byte("payment"), Kind: format.KindCredit, Credit: []byte(payer.id), Amount: 1 << 40}
+	if lifetime := payer.card.policy.lifetime; lifetime != 0 {
+		payment.Kind, payment.Terms = format.KindGrant, &format.Terms{Lifetime: lifetime}
+	}
+	answers := r.previewAsNew(slices.Concat(ops[:at], []format.Operation{payment, ops[at]}))
+	if paid := answers[at]; paid.Code == format.CodeCeilingExceeded {
+		if payment.Amount = paid.Available; payment.Amount <= 0 {
+			return Incurable
+		}
+		answers = r.previewAsNew(slices.Concat(ops[:at], []format.Operation{payment, ops[at]}))
+	}
+	switch refusedAt(answers) {
+	case -1:
+		return Curable
+	case at + 1:
+		return Incurable
+	}
+	return CureUnknown // the payment has limits that a top-up has not
+}
+
+// previewAsNew previews operations as one group, with new ids and without conditions on versions.
+func (r *run) previewAsNew(ops []format.Operation) []format.Result {
+	for i := range ops {
+		op := &ops[i]
+		op.ID = append([]byte("preview-"), op.ID...)
+		op.Attempt, op.IssuedAt, op.Searched = 1, r.now, r.now
+		op.IfVersion, op.Optimistic = 0, false
+		op.Linked = i < len(ops)-1
+	}
+	preview, ok := r.state.At(r.now).Preview(ops)
+	if !ok {
+		panic("something is due after a step")
+	}
+	return preview.Results
+}
+
+// leaveTopUpUnused lets the first account's top-up expire, so that only use opens the next.
+func (g *generator) leaveTopUpUnused() {
+	policy := cardPolicy(time.Hour, "visa")
+	policy.Credit, policy.Amount, policy.TopUp.Threshold = []byte("a"), 20, 10
+	policy.Terms = &format.Terms{Lifetime: int64(day)}
+	for _, op := range []format.Operation{policy, settlement(format.OutcomeSucceeded)} {
+		op.ID = g.id()
+		g.add(step{actions: []action{{Operation: op, account: "a"}}})
+	}
+	g.add(step{jump: day})
+}
+
+func TestNoCardIsChargedInVainInBulk(t *testing.T) {
+	search(t, history{law: 14, version: newest}, 2*histories, map[string]bool{})
+}
+
+// Cluster version 10 counts every refused charge as use, so it shows that the check can fail.
+func TestLaw14FindsTheFaultsOfVersion10(t *testing.T) {
+	missing := []format.Code{format.CodeAccountFrozen, format.CodeVelocityExceeded, format.CodeInsufficientFunds}
+	for n := uint64(0); len(missing) > 0; n++ {
+		if n == 4*histories {
+			t.Fatalf("no refusal with the codes %d breaks law 14", missing)
+		}
+		h, _ := generate(history{law: 14, version: format.Version10}, 1, n)
+		r := newRun(format.Version10)
+		for i := range h.steps {
+			r.found = nil
+			if results := r.play(&h.steps[i]); slices.ContainsFunc(r.found, func(v Violation) bool { return v.Law == 14 }) {
+				missing = slices.DeleteFunc(missing, func(c format.Code) bool { return c == results[refusedAt(results)].Code })
+			}
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package ledger
+
+import "github.com/ballastdb/ballast/fsm/format"
+
+// This file decides which refusals count as use. Some must, or a customer whose credit has expired
+// could never spend again. The others must not, or the card would pay for credit that the customer
+// cannot spend.
+
+// considerRefused lets a refused charge make a top-up due. ops has the operations of the dropped
+// unit, up to the refused one.
+func (s *State) considerRefused(ops []format.Operation, named []namedAccounts, res *format.Result, out *Output) {
+	if !s.follows(onlyUseChargesCards) || res.Account == 0 || !isRefusedCharge(&ops[len(ops)-1], res) {
+		return
+	}
+	payer := s.families.rootOf(res.Account - 1)
+	if t := s.newUnit().open(payer); t.flags&flagTopUp == 0 || !s.mayChangeTopUp(t) {
+		return
+	}
+	if s.follows(incurableRefusalsAreNoUse) && !s.paymentCures(ops, named, payer) {
+		return
+	}
+	u := s.newUnit()
+	u.open(payer).used = true
+	s.commit(u, out)
+}
+
+func isRefusedCharge(op *format.Operation, res *format.Result) bool {
+	switch res.Code {
+	case format.CodeInsufficientFunds, format.CodeVelocityExceeded, format.CodeBoundExceeded, format.CodeAccountFrozen:
+		isSpending := op.Kind.Entry() != format.EntryReversal && op.Kind != format.KindPayout && !op.GetTerms().OpeningBalance
+		return isSpending && res.Side == format.SideDebit
+	}
+	return false
+}
+
+// paymentCures reports whether the last operation would pass if the payer's top-ups had brought
+// enough credit. A refusal names only its first reason, so the operation is evaluated again, in a
+// unit that is never committed.
+func (s *State) paymentCures(ops []format.Operation, named []namedAccounts, payer uint32) bool {
+	u := s.newUnit()
+	grantLifetime := u.openPolicy(u.open(payer)).grantLifetime // the group may change the policy
+	var res format.Result
+	last := len(ops) - 1
+	for i := range last {
+		u.applyRules(&ops[i], &named[i], &res)
+	}
+	u.creditLargestTopUp(u.open(payer), grantLifetime)
+	u.applyRules(&ops[last], &named[last], &res)
+	return res.Code == format.CodeApplied
+}
+
+// creditLargestTopUp gives an account all the credit that it has room for, in the form in which its
+// top-ups bring credit. The account keeps its version, so that a caller's condition still holds.
+func (u *unit) creditLargestTopUp(t *accountDraft, grantLifetime int64) {
+	mv, version := u.fromCredits(t), t.version
+	amount := min(mv.rangeRoom(), t.ceilingRoom())
+	if amount <= 0 {
+		return
+	}
+	e := u.post(u.automatic(nil), format.EntryTopUpSucceeded, mv, amount)
+	if grantLifetime != 0 {
+		u.buyGrant(e, mv, &topUpDraft{topUp: topUp{amount: amount, grantLifetime: grantLifetime}})
+	}
+	u.settle()
+	t.version = version
+}
