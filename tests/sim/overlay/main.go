@@ -47,6 +47,10 @@ func run(folder string, others []string, edits []edit) error {
 		return err
 	}
 	path := filepath.Join(folder, "overlay.json")
+	if err := checkInstalledGo(); err != nil {
+		fmt.Fprintf(os.Stderr, "Runs will not repeat exactly: %v.\n", err)
+		return plain.write(path)
+	}
 	if err := (overlay{maps.Clone(plain.Replace)}).writeWith(edits, path); err != nil {
 		fmt.Fprintf(os.Stderr, "The overlay does not fit this Go, so runs will not repeat exactly. Update tests/sim/overlay. %v\n", err)
 		return plain.write(path)
@@ -56,11 +60,11 @@ func run(folder string, others []string, edits []edit) error {
 
 // writeWith adds the edited files to the overlay, writes it, and checks that the files compile.
 func (o overlay) writeWith(edits []edit, path string) error {
-	root, err := exec.Command("go", "env", "GOROOT").Output()
+	installed, err := installedGo()
 	if err != nil {
 		return err
 	}
-	source := filepath.Join(strings.TrimSpace(string(root)), "src")
+	source := filepath.Join(installed.Root, "src")
 	files := map[string]string{
 		filepath.Join(source, "runtime/sim.go"):               turnsFile,
 		filepath.Join(source, "internal/runtime/maps/sim.go"): hashFile,

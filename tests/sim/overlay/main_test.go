@@ -32,6 +32,9 @@ func TestEditsThatDoNotFitLeaveOnlyTheOtherOverlays(t *testing.T) {
 
 func TestTheCollectorDoesNotChangeTheOrder(t *testing.T) {
 	slow.Test(t)
+	if err := checkInstalledGo(); err != nil {
+		t.Skip(err)
+	}
 	folder := t.TempDir()
 	path, program := filepath.Join(folder, "overlay.json"), filepath.Join(folder, "order")
 	if err := (overlay{map[string]string{}}).writeWith(edits, path); err != nil {
