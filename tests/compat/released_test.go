@@ -42,8 +42,9 @@ var (
 	v090 = release{commit: "3d9d08ca", clusterVersion: 9, lastEntry: time.Date(2027, 1, 2, 0, 47, 15, 0, time.UTC), backedUp: 54}
 
 	v0100 = release{commit: "c8dd5b57", clusterVersion: 10, lastEntry: time.Date(2027, 1, 2, 23, 12, 16, 0, time.UTC), backedUp: 65}
+	v0110 = release{commit: "e5dd3642", clusterVersion: 10, lastEntry: time.Date(2027, 1, 4, 5, 18, 1, 0, time.UTC), backedUp: 65}
 
-	releases = []release{v010, v020, v030, v040, v050, v060, v070, v080, v090, v0100}
+	releases = []release{v010, v020, v030, v040, v050, v060, v070, v080, v090, v0100, v0110}
 )
 
 // parallel lets a test run beside others, unless it records: that changes the environment.

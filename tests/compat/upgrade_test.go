@@ -82,24 +82,24 @@ func testRollingUpgrade(t *testing.T, r release) {
 	must(t, u.cluster.WaitEqual(u.ctx()))
 }
 
-// TestGoingBack: a cluster that this tree's program has formed goes back, under load, to each
-// release with the same cluster version. That release also accepts a backup of the cluster.
+// TestGoingBack: under load, all members of a release's cluster are upgraded, go back, and are
+// upgraded again. Until the version is raised, the release also accepts a backup of the cluster.
 func TestGoingBack(t *testing.T) { eachLiveRelease(t, v0100, testGoingBack) }
 
 func testGoingBack(t *testing.T, r release) {
 	old, current := r.programs(t), newPrograms()
-	u := startUpgrade(t, current)
+	u := startUpgrade(t, old)
 	u.keepLittleLog()
-	check := u.load(current.ballast())
-	u.work()
+	check := u.load(old.ballast())
+	u.restartAll(current)
 	backup := filepath.Join(t.TempDir(), "cluster.backup")
 	book{t: t, ballast: current.ballast(), endpoints: strings.Join(u.cluster.Endpoints(), ",")}.run("backup", backup)
 	command(t, "", old.ballast(), "backup", "verify", backup)
 
-	for number := 1; number <= 3; number++ {
-		u.restart(u.cluster.Member(number), old.ballastd())
-		u.lead(u.cluster.Member(number))
-	}
+	u.restartAll(old)
+	u.restartAll(current)
+	u.raise()
+	u.work()
 	check()
 	must(t, u.cluster.WaitEqual(u.ctx()))
 }
@@ -240,6 +240,15 @@ func (u *upgrade) restart(m *testcluster.Member, program string) {
 		}
 		return err
 	}))
+}
+
+// restartAll restarts one member after another with other programs, and lets each of them lead.
+func (u *upgrade) restartAll(p programs) {
+	u.t.Helper()
+	for number := 1; number <= 3; number++ {
+		u.restart(u.cluster.Member(number), p.ballastd())
+		u.lead(u.cluster.Member(number))
+	}
 }
 
 // lead makes a member the leader, and waits until it does what leaders do.
