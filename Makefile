@@ -173,7 +173,7 @@ nemesis-planted: ## Plant each known bug and expect the nemesis to catch it
 	$(GO) test -count=1 -timeout 30m -v -vet=off -tags planted -overlay .cache/planted/overlay.json -run '^TestPlanted' \
 		./tests/linearizability -args -overlay .cache/planted/overlay.json
 
-# Whose programs `make compat` runs: newest, sample (the oldest release and the last two) or all.
+# Whose programs `make compat` runs: newest, sample (the oldest release and the last two) or all. newest leaves out their own tests.
 LIVE ?= sample
 
 .PHONY: compat
@@ -189,7 +189,7 @@ test-containers: ## The chart on a real kubelet, and the Compose file under podm
 	$(GO) test -count=1 -timeout 60m -v -tags lab $(if $(RUN),-run '$(RUN)') ./tests/lab/containers $(ARGS)
 
 .PHONY: rehearse
-rehearse: ## Run GitHub's jobs for a tag in fresh Debian roots, and upload nothing (root): make rehearse JOBS="ci/test publish"
+rehearse: ## Run GitHub's jobs for a tag in fresh Debian roots, and upload nothing (root): make rehearse JOBS="ci/lint publish"
 	@$(GO) build -o $(TOOLBIN)/ ./tests/rehearsal && $(TOOLBIN)/rehearsal -tag v$(VERSION) $(JOBS)
 
 # ---- checks ----

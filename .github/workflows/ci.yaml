@@ -7,7 +7,7 @@ on:
   workflow_call:
     inputs:
       slow:
-        description: Also run the slow tier, which includes test-all and compat
+        description: Also run the slow tier, which includes test, test-all and compat
         type: boolean
         default: false
 
@@ -16,20 +16,20 @@ permissions:
 
 jobs:
   test:
+    if: ${{ !inputs.slow }}
     uses: ./.github/workflows/steps.yaml
     with:
-      steps: build test simulate
+      steps: test test-all
+
+  simulate:
+    uses: ./.github/workflows/steps.yaml
+    with:
+      steps: build simulate
 
   lint:
     uses: ./.github/workflows/steps.yaml
     with:
-      steps: lint cross-check proto-check lint-sdk sdk lint-docs
-
-  test-all:
-    if: ${{ !inputs.slow }}
-    uses: ./.github/workflows/steps.yaml
-    with:
-      steps: test-all
+      steps: lint proto-check lint-sdk sdk lint-docs
 
   compat:
     if: ${{ !inputs.slow }}
@@ -53,7 +53,7 @@ jobs:
     if: ${{ inputs.slow }}
     uses: ./.github/workflows/steps.yaml
     with:
-      steps: power-cuts guards test-portable
+      steps: power-cuts guards cross-check test-portable
 
   tools:
     if: ${{ inputs.slow }}

@@ -19,8 +19,15 @@ const (
 // everywhere: nobody but the generated code implements it.
 var grownService = regexp.MustCompile(`^- \w+ServiceClient\.\w+: added$`)
 
-// TestGoAPI: a program that compiles against the packages for callers still does.
-func TestGoAPI(t *testing.T) { eachRelease(t, v010, testGoAPI) }
+// TestGoAPI: a program that compiles against the packages for callers still does. The newest
+// release has passed this test against the older ones, so the quick run compares only with it.
+func TestGoAPI(t *testing.T) {
+	first := v010
+	if quick() {
+		first = releases[len(releases)-1]
+	}
+	eachRelease(t, first, testGoAPI)
+}
 
 func testGoAPI(t *testing.T, r release) {
 	apidiff, err := filepath.Abs(filepath.Join(tools, "apidiff"))

@@ -16,7 +16,7 @@ var external = regexp.MustCompile(`(?m)^package \w+_test$`)
 // TestReleasedTestsOfTheClient runs the released commit's tests of the client library with this
 // tree's library. They are programs written against it that also say what it must do.
 func TestReleasedTestsOfTheClient(t *testing.T) {
-	eachLiveRelease(t, v010, testReleasedTestsOfTheClient)
+	eachReleasedSuite(t, v010, testReleasedTestsOfTheClient)
 }
 
 func testReleasedTestsOfTheClient(t *testing.T, r release) {

@@ -95,7 +95,7 @@ var notPrograms = []string{
 
 // TestPythonPrograms runs the released tests and examples of the library for Python. They are
 // programs written against it that also say what it must do.
-func TestPythonPrograms(t *testing.T) { eachLiveRelease(t, v030, testPythonPrograms) }
+func TestPythonPrograms(t *testing.T) { eachReleasedSuite(t, v030, testPythonPrograms) }
 
 func testPythonPrograms(t *testing.T, r release) {
 	python := cmp.Or(os.Getenv("PYTHON"), "python3")
@@ -122,7 +122,7 @@ func testPythonPrograms(t *testing.T, r release) {
 
 // TestTypeScriptPrograms does the same with the library for TypeScript. The released programs must
 // also pass the compiler's check of their types.
-func TestTypeScriptPrograms(t *testing.T) { eachLiveRelease(t, v030, testTypeScriptPrograms) }
+func TestTypeScriptPrograms(t *testing.T) { eachReleasedSuite(t, v030, testTypeScriptPrograms) }
 
 func testTypeScriptPrograms(t *testing.T, r release) {
 	modules, err := filepath.Abs("../../sdk/typescript/node_modules")
@@ -147,7 +147,7 @@ func testTypeScriptPrograms(t *testing.T, r release) {
 }
 
 // TestJavaPrograms does the same with the library for Java.
-func TestJavaPrograms(t *testing.T) { eachLiveRelease(t, v0100, testJavaPrograms) }
+func TestJavaPrograms(t *testing.T) { eachReleasedSuite(t, v0100, testJavaPrograms) }
 
 func testJavaPrograms(t *testing.T, r release) {
 	if _, err := try(t.Context(), "../..", nil, "sh", "-c", "dpkg -s $(.ci/mvn --packages)"); err != nil {

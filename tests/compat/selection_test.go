@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Every release's data, API and recorded calls are checked. A release is live if its programs and
-// its tests run too, which takes minutes.
+// Every release's data, wire and recorded calls are checked. A release is live if its programs run
+// too, which takes minutes.
 var live = flag.String("live", "sample", "whose programs run: newest, sample (the oldest release and the last two) or all")
 
 func (r release) isLive() bool {
@@ -33,6 +33,10 @@ func (r release) requireLive(t *testing.T) {
 	}
 }
 
+// quick reports whether this is the run that every change gets. It leaves out what other tests of
+// that run nearly repeat.
+func quick() bool { return *live == "newest" }
+
 // releasesFrom returns first and the later releases.
 func releasesFrom(first release) []release { return releases[slices.Index(releases, first):] }
 
@@ -50,6 +54,15 @@ func eachRelease(t *testing.T, first release, test func(t *testing.T, r release)
 func eachLiveRelease(t *testing.T, first release, test func(t *testing.T, r release)) {
 	t.Helper()
 	runSubtests(t, liveReleasesFrom(first), test)
+}
+
+// eachReleasedSuite is eachLiveRelease for a test that runs a release's own tests of a library.
+func eachReleasedSuite(t *testing.T, first release, test func(t *testing.T, r release)) {
+	t.Helper()
+	if quick() {
+		t.Skip("a release's own tests take minutes: run make compat, or make compat LIVE=all")
+	}
+	eachLiveRelease(t, first, test)
 }
 
 func runSubtests(t *testing.T, chosen []release, test func(t *testing.T, r release)) {

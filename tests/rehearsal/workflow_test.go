@@ -27,7 +27,7 @@ func TestTheReleaseCanBeRehearsed(t *testing.T) {
 			}
 		}
 	}
-	want := strings.Fields("ci/test ci/lint ci/test-slow ci/compat-all ci/faults ci/tools ci/macos ci/vulnerabilities publish")
+	want := strings.Fields("ci/simulate ci/lint ci/test-slow ci/compat-all ci/faults ci/tools ci/macos ci/vulnerabilities publish")
 	if !slices.Equal(names, want) {
 		t.Errorf("the jobs are %q, want %q", names, want)
 	}
@@ -42,7 +42,7 @@ func TestGitHubRunsEachStepOnce(t *testing.T) {
 	if lists == nil {
 		t.Fatal(".ci/run has no lists of steps")
 	}
-	includedInSlow := func(name string) bool { return name == "test-all" || name == "compat" }
+	includedInSlow := func(name string) bool { return slices.Contains([]string{"test", "test-all", "compat"}, name) }
 	for file, want := range map[string][]string{
 		"ci.yaml":      strings.Fields(lists[1]),
 		"release.yaml": slices.DeleteFunc(strings.Fields(lists[1]+" "+lists[2]), includedInSlow),
