@@ -41,19 +41,59 @@ func (s *side) in(currency string) *value {
 
 // setChanges sets what an entry changes for the account at slot, without any lines.
 func (s *side) setChanges(e *format.Entry, slot uint32) {
-	pays := e.HasDebit && e.DebitSlot == slot
 	*s = side{toPlain: e.ChangeOf(slot), values: append(s.values[:0], value{})}
 	if x := e.Extension; x != nil {
-		if pays == (e.Kind == format.EntryChargeback) {
+		ours := sideOfAccount(e, slot)
+		if ours == sideOfDispute(e) {
 			s.disputed = x.Disputed
 		}
-		if pays == partsAreDebited(e) {
+		if ours == sideOfParts(e) {
 			s.valueParts(e)
 		}
-		if x.Grant != nil && pays != fills(e) {
+		if x.Grant != nil && ours == sideOfGrant(e) {
 			s.valueGrant(e)
 		}
 	}
+}
+
+// entrySide names one of the two accounts of an entry.
+type entrySide uint8
+
+const (
+	debitSide entrySide = iota
+	creditSide
+)
+
+// sideOfAccount returns the side of the account at slot.
+func sideOfAccount(e *format.Entry, slot uint32) entrySide {
+	if e.HasDebit && e.DebitSlot == slot {
+		return debitSide
+	}
+	return creditSide
+}
+
+// sideOfDispute returns the side of the account whose disputed amount an entry changes.
+func sideOfDispute(e *format.Entry) entrySide {
+	if e.Kind == format.EntryChargeback {
+		return debitSide
+	}
+	return creditSide
+}
+
+// sideOfParts returns the side of the account that owns an entry's parts.
+func sideOfParts(e *format.Entry) entrySide {
+	if e.HasDebit && e.Kind != format.EntryReversal {
+		return debitSide
+	}
+	return creditSide
+}
+
+// sideOfGrant returns the side of the account that owns the grant that an entry is about.
+func sideOfGrant(e *format.Entry) entrySide {
+	if fills(e) {
+		return creditSide
+	}
+	return debitSide
 }
 
 // valueOf returns what an entry means for the account at slot. The changes in position are only
@@ -92,9 +132,6 @@ func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
 	}
 	return s
 }
-
-// partsAreDebited reports whether an entry's parts are the debited account's.
-func partsAreDebited(e *format.Entry) bool { return e.HasDebit && e.Kind != format.EntryReversal }
 
 // valueParts counts the grants that paid in an entry, or got money back.
 func (s *side) valueParts(e *format.Entry) {
@@ -215,12 +252,14 @@ func isAboutExpiry(e *format.Entry) bool {
 // nameTransfer names the lines of an entry between two customers. It moves face value. So what a
 // grant pays of it gains the difference to that first, and loses it again in a reversal.
 func (s *side) nameTransfer(e *format.Entry, pays bool) {
+	ours := creditSide
 	if pays {
+		ours = debitSide
 		s.in("").lines[LineTransferredOut] = e.Amount
 	} else {
 		s.in("").lines[LineTransferredIn] = e.Amount
 	}
-	if len(e.More().Parts) > 0 && pays == partsAreDebited(e) {
+	if len(e.More().Parts) > 0 && ours == sideOfParts(e) {
 		s.explainGrants(LineAdded, 1)
 		s.in("").lines[LineAdded] += s.toPlain - signed(e.Amount, !pays)
 	}
