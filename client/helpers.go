@@ -41,7 +41,7 @@ func (c *Client) SetLimits(ctx context.Context, account string, limits Limits, o
 	return c.do(ctx, NewSetLimits(account, limits, options...))
 }
 
-// SetFrozen freezes or thaws an account.
+// SetFrozen suspends, freezes or thaws an account.
 func (c *Client) SetFrozen(ctx context.Context, account string, freeze Freeze, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewSetFrozen(account, freeze, options...))
 }

@@ -117,12 +117,16 @@ const (
 	Thawed       Freeze = iota // refuses nothing
 	DebitsFrozen               // refuses debits
 	FullyFrozen                // refuses debits and credits
+	// Suspended refuses only new work: debits without overrun, holds, transfers out and payouts.
+	// Running work still pays, and no top-up opens. A frozen account stays frozen. It needs cluster
+	// version 11.
+	Suspended
 )
 
-// NewSetFrozen makes an operation that freezes or thaws an account.
+// NewSetFrozen makes an operation that suspends, freezes or thaws an account.
 func NewSetFrozen(account string, freeze Freeze, options ...OpOption) *ballastv1.Operation {
 	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_SetFrozen{SetFrozen: &ballastv1.SetFrozen{
-		Account: account, Frozen: freeze != Thawed, CreditsToo: freeze == FullyFrozen,
+		Account: account, Frozen: freeze != Thawed, CreditsToo: freeze == FullyFrozen, Suspended: freeze == Suspended,
 	}}}, options)
 }
 

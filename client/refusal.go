@@ -34,7 +34,7 @@ var (
 	ErrUnknownAccount = reason(ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT)
 	// ErrAccountExists: an account with this id exists.
 	ErrAccountExists = reason(ballastv1.ResultCode_RESULT_CODE_ACCOUNT_EXISTS)
-	// ErrAccountFrozen: the account is frozen.
+	// ErrAccountFrozen: the account is frozen, or it is suspended and this is new work.
 	ErrAccountFrozen = reason(ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN)
 	// ErrAccountClosed: the account is closed for good.
 	ErrAccountClosed = reason(ballastv1.ResultCode_RESULT_CODE_ACCOUNT_CLOSED)

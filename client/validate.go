@@ -184,6 +184,9 @@ func validate(op *ballastv1.Operation) error {
 		if kind.SetFrozen.GetCreditsToo() && !kind.SetFrozen.GetFrozen() {
 			return invalidf("set_frozen.credits_too", "true, but frozen is false: it applies only to a freeze")
 		}
+		if kind.SetFrozen.GetSuspended() {
+			return checkSuspension(kind.SetFrozen)
+		}
 		if ledger := limits.StandbyLedger(kind.SetFrozen.GetAccount()); ledger != "" {
 			return checkLedger("set_frozen.account", ledger)
 		}
@@ -434,4 +437,14 @@ func first(errs ...error) error {
 		}
 	}
 	return nil
+}
+
+func checkSuspension(set *ballastv1.SetFrozen) error {
+	switch {
+	case !set.GetFrozen():
+		return invalidf("set_frozen.suspended", "true, but frozen is false: to suspend an account, set both")
+	case set.GetCreditsToo():
+		return invalidf("set_frozen.suspended", "true together with credits_too: a suspended account accepts credits")
+	}
+	return checkAccount("set_frozen.account", set.GetAccount())
 }

@@ -49,3 +49,13 @@ func TestAppliedIDsAreNoSettings(t *testing.T) {
 		t.Errorf("%s: %s", item.Status, item.Note)
 	}
 }
+
+func TestASuspensionIsNotRebuiltAsAFreeze(t *testing.T) {
+	e := &ballastv1.Entry{
+		Kind: ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET, CreditAccount: "ann", Freeze: &ballastv1.FreezeAfter{Frozen: true, Suspended: new(true)},
+	}
+	want := client.NewSetFrozen("ann", client.Suspended)
+	if got := rebuild(e); !proto.Equal(got, &ballastv1.Operation{Kind: want.GetKind()}) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -108,6 +108,7 @@ func rebuildChange(op *ballastv1.Operation, e *ballastv1.Entry) bool {
 	case ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET:
 		op.Kind = &ballastv1.Operation_SetFrozen{SetFrozen: &ballastv1.SetFrozen{
 			Account: account, Frozen: e.GetFreeze().GetFrozen(), CreditsToo: e.GetFreeze().GetFrozenCredits(),
+			Suspended: e.GetFreeze().GetSuspended(),
 		}}
 	case ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CLOSED:
 		op.Kind = &ballastv1.Operation_CloseAccount{CloseAccount: &ballastv1.CloseAccount{Account: account}}

@@ -92,7 +92,11 @@ func budgetGrid(levels []*ballastv1.Account) *render.Grid {
 	var lines []line
 	for _, level := range levels {
 		d, v := of(level), viewAccount(level)
-		for _, flag := range []string{"closed", "frozen"} {
+		stop := "frozen"
+		if level.GetSuspended() {
+			stop = "suspended"
+		}
+		for _, flag := range []string{"closed", stop} {
 			if slices.Contains(v.Flags, flag) {
 				lines = append(lines, line{account: v.ID, limit: flag, room: d.format(0)})
 			}

@@ -89,13 +89,29 @@ func (f *limitFlags) limits(d denomination) (client.Limits, error) {
 	return limits, nil
 }
 
+func newAccountSuspendCommand(a *cli.App) *accountChange {
+	cmd := newAccountChange(a, &cobra.Command{
+		Use:   "suspend ACCOUNT",
+		Short: "Stop new work until you unfreeze the account",
+		Long: "Refuse debits, holds, transfers out and payouts of an account and its subaccounts, until you run account unfreeze. " +
+			"Running work still pays, even without a hold. Payments and refunds arrive, allowances renew, and caps stay as they are. " +
+			"The account's own card is not charged. A frozen account stays frozen.",
+		Example: "  ballast account suspend alice\n  ballast account unfreeze alice",
+		Args:    cli.Args("ACCOUNT"),
+	})
+	cmd.build = func(_ context.Context, _ *client.Client, t target) (*ballastv1.Operation, error) {
+		return client.NewSetFrozen(t.args[0], client.Suspended), nil
+	}
+	return cmd
+}
+
 func newAccountFreezeCommand(a *cli.App) *accountChange {
 	var creditsToo, thaw bool
 	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "freeze ACCOUNT",
 		Short: "Refuse debits until you unfreeze the account",
 		Long: "Refuse debits, holds and charges until you unfreeze the account. The charges of running work are refused too. " +
-			"To stop only new work, set a cap of 0 instead.",
+			"To stop only new work, use account suspend instead.",
 		Example: "  ballast account freeze alice\n" +
 			"  ballast account freeze alice --credits-too",
 		Args: cli.Args("ACCOUNT"),
@@ -124,7 +140,7 @@ func newAccountFreezeCommand(a *cli.App) *accountChange {
 func newAccountUnfreezeCommand(a *cli.App) *accountChange {
 	cmd := newAccountChange(a, &cobra.Command{
 		Use:     "unfreeze ACCOUNT",
-		Short:   "Accept debits and credits again",
+		Short:   "End a suspension or a freeze",
 		Example: "  ballast account unfreeze alice",
 		Args:    cli.Args("ACCOUNT"),
 	})

@@ -126,7 +126,7 @@ func accountGrid(accounts []*accountView) *render.Grid {
 		{Name: "ceiling_units", Wide: true},
 		{Name: "available_units", Wide: true},
 		{Name: "version", Right: true, Drop: 1},
-		{Name: "flags", Drop: 5},
+		{Name: "flags", Show: shortFlags, Drop: 5},
 		{Name: "caps", Show: shortWindows, Wide: !any(func(v *accountView) bool { return len(v.Caps)+len(v.CalendarCaps)+len(v.CodeCaps) > 0 })},
 		{Name: "low_balance", Right: true, Wide: !any(func(v *accountView) bool { return v.LowBalance != "" })},
 	}}
@@ -174,4 +174,9 @@ func addColumnIfUsed[T any](g *render.Grid, column render.Column, rows []T, cell
 // shortWindows shortens caps for tables: 100.00/1h0m0s becomes 100.00/1h.
 func shortWindows(caps string) string {
 	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(caps)
+}
+
+// shortFlags shows people only the suspension. Scripts also get the flag frozen, which they know.
+func shortFlags(flags string) string {
+	return strings.Replace(flags, "frozen,suspended", "suspended", 1)
 }

@@ -16,7 +16,7 @@ import (
 )
 
 const eachHelp = `Apply a command to every selected account. Write the command after --, without its ACCOUNT: allowance set,
-grant create, credit, or account cap, set, low, freeze, unfreeze or label. With --run, it is grant revoke.
+grant create, credit, or account cap, set, low, suspend, freeze, unfreeze or label. With --run, it is grant revoke.
 
 A preview comes first, and then a question. Each account gets the change once, so after any interruption, run the same command again.
 An allowance that is off stays off, unless you give it --keep-off=false. The exit code is 1 if an account was refused.`
@@ -113,7 +113,7 @@ func commandsForEach(a *cli.App, revoke func(account string) *ballastv1.Operatio
 		cli.Noun("allowance", "", listed(newAllowanceSetCommand(a))...),
 		cli.Noun("grant", "", listed(newGrantCreateCommand(a), revocation)...),
 		cli.Noun("account", "", listed(newAccountCapCommand(a), newAccountSetCommand(a), newAccountLowCommand(a),
-			newAccountFreezeCommand(a), newAccountUnfreezeCommand(a), newAccountLabelCommand(a))...))...)
+			newAccountSuspendCommand(a), newAccountFreezeCommand(a), newAccountUnfreezeCommand(a), newAccountLabelCommand(a))...))...)
 	addAliases(root)
 	return root, changes
 }
@@ -137,7 +137,7 @@ func (r *eachCall) parseCommand(words []string) error {
 	r.command = changes[cmd]
 	if r.command == nil {
 		return cli.Usagef("ballast each takes only these commands: allowance set, grant create, grant revoke, credit, and " +
-			"account cap, set, low, freeze, unfreeze and label")
+			"account cap, set, low, suspend, freeze, unfreeze and label")
 	}
 	if err := checkValuesGiven(root, words); err != nil {
 		return err

@@ -71,6 +71,10 @@ func (n *notes) tell(ctx context.Context) {
 			}
 			n.say("It expires at %s, unless you %s or void it.", timetext.Words(h.GetExpires()), verb)
 		}
+	case op.GetSetFrozen().GetSuspended():
+		if a := after(ctx, n, n.outcome.GetAfter().GetAccount(), n.c.Account, subject(op)); a.GetFrozen() && !a.GetSuspended() {
+			n.say("The account stays frozen, so its running work cannot pay. A suspension does not replace a freeze.")
+		}
 	case op.GetSetFrozen().GetFrozen():
 		n.tellRunningWork(ctx)
 	case op.GetChargeback() != nil:
@@ -92,7 +96,7 @@ func (n *notes) tell(ctx context.Context) {
 func (n *notes) tellRunningWork(ctx context.Context) {
 	for _, err := range n.c.ListHolds(ctx, subject(n.op)) {
 		if err == nil {
-			n.say("The account has open holds, whose charges will be refused. To stop only new work, set a cap of 0 instead of the freeze.")
+			n.say("The account has open holds, whose charges will be refused. To stop only new work, use account suspend instead of the freeze.")
 		}
 		break // one hold is enough
 	}

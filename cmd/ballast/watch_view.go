@@ -122,6 +122,7 @@ type feedLimits struct {
 type feedFreeze struct {
 	Frozen        bool `json:"frozen"`
 	FrozenCredits bool `json:"frozen_credits"`
+	Suspended     bool `json:"suspended,omitempty"`
 }
 
 type feedCap struct {
@@ -178,7 +179,7 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 		}
 	}
 	if f := e.GetFreeze(); f != nil {
-		v.Freeze = &feedFreeze{f.GetFrozen(), f.GetFrozenCredits()}
+		v.Freeze = &feedFreeze{f.GetFrozen(), f.GetFrozenCredits(), f.GetSuspended()}
 	}
 	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET {
 		caps := []feedCap{}
@@ -272,6 +273,8 @@ func changeInWords(e *ballastv1.Entry, d denomination) string {
 		switch f := e.GetFreeze(); {
 		case opinfo.AppliedElsewhere(e):
 			return "an id that was " + activity.KindInWords(e)
+		case f.GetSuspended():
+			return "account " + account + " is suspended"
 		case f.GetFrozenCredits():
 			return "account " + account + " is frozen, for credits too"
 		case f.GetFrozen():

@@ -38,7 +38,7 @@ var routes = []route{
 	read("/v1/balances", "MoneyService.GetAccounts", "getAccounts", "Reads several accounts at the same instant."),
 	change("/v1/accounts/{account}/labels", "set_labels", "setLabels", "Sets and removes labels of an account. Its other labels stay."),
 	change("/v1/accounts/{account}/limits", "set_limits", "setLimits", "Changes an account's floor, ceiling or debt limit."),
-	change("/v1/accounts/{account}/frozen", "set_frozen", "setFrozen", "Freezes or thaws an account."),
+	change("/v1/accounts/{account}/frozen", "set_frozen", "setFrozen", "Suspends, freezes or thaws an account."),
 	change("/v1/accounts/{account}/caps", "set_velocity", "setCaps",
 		"Replaces an account's caps for all charges, or for a set of codes. With merge, it keeps the others."),
 	change("/v1/accounts/{account}/caps/extra", "add_extra", "addExtra", "Adds room to a calendar cap until its present window ends."),

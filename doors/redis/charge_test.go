@@ -37,6 +37,20 @@ func TestChargeBooksWhatTheDebtLimitAllows(t *testing.T) {
 	c.want("-150", "BALLAST.REFUND call-2 ALL refund")
 }
 
+func TestOnlyRunningWorkPassesASuspension(t *testing.T) {
+	s := open(t, nil)
+	c := s.connect()
+	c.want("OK", "SET balance:ann 0 NX")
+	c.want("100", "BALLAST.CREDIT balance:ann 100 payment")
+	c.want("40", "BALLAST.HOLD balance:ann 60 job")
+	_, err := s.client.SetFrozen(t.Context(), "ann", client.Suspended)
+	must(t, err)
+	c.want("-ACCOUNT_FROZEN", "BALLAST.DEBIT balance:ann 1 new")
+	c.want("-ACCOUNT_FROZEN", "BALLAST.HOLD balance:ann 1 next")
+	c.want("[70 0 30]", "BALLAST.CHARGE balance:ann 70 job HOLD")
+	c.want("35", "BALLAST.CREDIT balance:ann 5 gift")
+}
+
 func TestChargeEndsItsHold(t *testing.T) {
 	c := openWithDebtLimit(t, nil)
 	c.want("40", "BALLAST.HOLD balance:ann 60 free")

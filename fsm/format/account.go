@@ -101,6 +101,11 @@ func validateSetFrozen(op *Operation) *FieldError {
 		return errAccount
 	case op.FrozenCredits && !op.Frozen:
 		return errCredits
+	case !op.GetTerms().Suspended:
+	case !isAccount(op.Credit):
+		return errAccount
+	case !op.Frozen || op.FrozenCredits:
+		return errSuspended
 	}
 	return nil
 }

@@ -96,10 +96,10 @@ type Entry struct {
 	Scale  uint8
 	Ledger uint32
 	// EntryAccountCreated and EntryLimitsSet have the limits after the entry. EntryFrozenSet has
-	// the flags after it.
-	Floor, Ceiling        int64
-	HasCeiling            bool
-	Frozen, FrozenCredits bool
+	// the flags after it. Suspended comes only together with Frozen.
+	Floor, Ceiling                   int64
+	HasCeiling                       bool
+	Frozen, FrozenCredits, Suspended bool
 
 	// Entries about a hold. Hold is the hold's id, and PrevHold the sequence number of its previous
 	// entry, 0 for the first. Remaining is the amount still held after the entry. Released is the
@@ -178,7 +178,8 @@ const (
 	detailCeiling       = 1 << 0
 	detailFrozen        = 1 << 1
 	detailFrozenCredits = 1 << 2
-	detailFlags         = 1<<3 - 1
+	detailSuspended     = 1 << 3
+	detailFlags         = 1<<4 - 1
 	// Flags in the details of hold entries.
 	detailParts     = 1 << 0
 	detailEnded     = 1 << 1

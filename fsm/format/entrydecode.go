@@ -200,6 +200,7 @@ func (e *Entry) decodeDetails(b []byte) error {
 		e.decodeLimits(b)
 	case EntryFrozenSet:
 		e.Frozen, e.FrozenCredits = b[0]&detailFrozen != 0, b[0]&detailFrozenCredits != 0
+		e.Suspended = b[0]&detailSuspended != 0
 	}
 	if len(b) != want {
 		return corrupt("kind %d has %d bytes of details, want %d", e.Kind, len(b), want)

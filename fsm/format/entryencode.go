@@ -35,6 +35,7 @@ type Details struct {
 	Ledger                            uint32
 	Floor, Ceiling                    int64
 	HasCeiling, Frozen, FrozenCredits bool
+	Suspended                         bool
 	// For EntryLowBalanceSet, EntryLowBalance and EntryBalanceRecovered.
 	Threshold, Available int64
 
@@ -147,7 +148,8 @@ func (d *Draft) appendDetails(dst []byte) []byte {
 
 func (d *Draft) appendAccountDetails(dst []byte) []byte {
 	a := d.Details
-	dst = append(dst, detailCeiling*bit(a.HasCeiling)|detailFrozen*bit(a.Frozen)|detailFrozenCredits*bit(a.FrozenCredits))
+	freeze := detailFrozen*bit(a.Frozen) | detailFrozenCredits*bit(a.FrozenCredits) | detailSuspended*bit(a.Suspended)
+	dst = append(dst, detailCeiling*bit(a.HasCeiling)|freeze)
 	if d.Kind == EntryFrozenSet {
 		return dst
 	}

@@ -49,6 +49,7 @@ const (
 	fieldKeepOff
 	fieldLabels
 	fieldRemovedLabels
+	fieldSuspended
 )
 
 // termNames has the names in ballast.v1 of the fields that cluster version 3 added to older kinds.
@@ -126,13 +127,16 @@ func (t *Terms) fields() fieldSet {
 		fieldKeep.only(t.Keep != 0) |
 		fieldKeepOff.only(t.KeepOff) |
 		fieldLabels.only(len(t.Labels) > 0) |
-		fieldRemovedLabels.only(len(t.RemovedLabels) > 0)
+		fieldRemovedLabels.only(len(t.RemovedLabels) > 0) |
+		fieldSuspended.only(t.Suspended)
 }
 
 // Since returns the lowest cluster version at which the operation may be proposed, and the field,
 // as ballast.v1 calls it, that needs this version.
 func (op *Operation) Since() (version uint32, field string) {
 	switch t := op.GetTerms(); {
+	case t.Suspended:
+		return Version11, "suspended"
 	case op.Kind == KindCharge:
 		return Version10, "kind"
 	case op.Kind == KindSetLabels:

@@ -115,7 +115,7 @@ var kinds = [256]kindInfo{
 	},
 	KindSetFrozen: {
 		name: "set_frozen", since: Version1, entry: EntryFrozenSet, validate: validateSetFrozen,
-		fields: fieldCredit | fieldFrozen | fieldIfVersion,
+		fields: fieldCredit | fieldFrozen | fieldSuspended | fieldIfVersion,
 	},
 	KindCloseAccount: {
 		name: "close_account", since: Version1, entry: EntryAccountClosed, validate: validateAccount,

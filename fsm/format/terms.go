@@ -83,6 +83,9 @@ type Terms struct {
 	// Labels are the labels to set (KindCreateAccount, KindSetLabels), and RemovedLabels the keys
 	// to remove (KindSetLabels). In an entry and in the content, Labels has only the keys.
 	Labels, RemovedLabels Labels
+
+	// Suspended makes a freeze refuse only new work. It needs cluster version 11 (KindSetFrozen).
+	Suspended bool
 }
 
 var noTerms Terms
@@ -106,7 +109,7 @@ func (t *Terms) code(c *coder) {
 	hasRemovedLabels := len(t.RemovedLabels) > 0
 	c.flags(&t.Overrun, &t.SpendGrants, &t.InParts, &t.IgnoreHolds, &t.Free, &t.HasDebtLimit, &hasGrant, &hasAllowance, &hasParent, &hasCaps,
 		&t.Resume, &t.NoGrants, &t.HasPrice, &hasCurrency, &hasPayment, &t.HasOnly, &hasStart, &hasWarning, &hasAlerts, &hasPeriod,
-		&t.HasRefund, &t.OpeningBalance, &hasKeep, &t.KeepOff, &hasLabels, &hasRemovedLabels)
+		&t.HasRefund, &t.OpeningBalance, &hasKeep, &t.KeepOff, &hasLabels, &hasRemovedLabels, &t.Suspended)
 	if t.HasDebtLimit {
 		c.ints(&t.DebtLimit)
 	}

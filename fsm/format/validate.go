@@ -39,6 +39,7 @@ var (
 	errCeiling   = &FieldError{"ceiling", "want at least 0 minor units, and not together with no_ceiling"}
 	errNoLimit   = &FieldError{"floor", "no limit to set: want floor, ceiling, no_ceiling or debt_limit"}
 	errCredits   = &FieldError{"credits_too", "only together with frozen"}
+	errSuspended = &FieldError{"suspended", "only together with frozen, and not with credits_too"}
 	errHold      = &FieldError{"hold", "want 1 to 255 bytes of UTF-8 without control characters: the id of the operation that made the hold"}
 	errTimeout   = &FieldError{"timeout", "want 1 ns to 400 days"}
 	errCapture   = &FieldError{"amount", "want 1 to 2^63-1 minor units, or 0 to capture the whole hold"}

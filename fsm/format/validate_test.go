@@ -25,6 +25,12 @@ func TestValidate(t *testing.T) {
 		return op
 	}
 	account := func(op *Operation) { op.Credit = []byte("alice") }
+	suspension := func(change func(op *Operation)) Operation {
+		return as(KindSetFrozen, func(op *Operation) {
+			op.Credit, op.Frozen, op.Terms = []byte("alice"), true, &Terms{Suspended: true}
+			change(op)
+		})
+	}
 	hold := func(change func(op *Operation)) Operation {
 		op := as(KindHold, func(op *Operation) { op.Debit, op.Amount, op.Timeout = []byte("alice"), 1, 1 })
 		change(&op)
@@ -172,6 +178,10 @@ func TestValidate(t *testing.T) {
 		{"floor not said to be there", "kind", as(KindSetLimits, func(op *Operation) { account(op); op.NoCeiling, op.Floor = true, -1 })},
 		{"thaw", "", as(KindSetFrozen, account)},
 		{"credits too without frozen", "credits_too", as(KindSetFrozen, func(op *Operation) { account(op); op.FrozenCredits = true })},
+		{"suspension", "", suspension(func(*Operation) {})},
+		{"suspension without frozen", "suspended", suspension(func(op *Operation) { op.Frozen = false })},
+		{"suspension of credits", "suspended", suspension(func(op *Operation) { op.FrozenCredits = true })},
+		{"suspension of a standby account", "account", suspension(func(op *Operation) { op.Credit = []byte("@usd/standby") })},
 		{"close", "", as(KindCloseAccount, account)},
 		{"hold", "", hold(func(*Operation) {})},
 		{"hold of nobody", "account", hold(func(op *Operation) { op.Debit = nil })},

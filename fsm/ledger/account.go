@@ -2,7 +2,7 @@ package ledger
 
 import . "github.com/ballastdb/ballast/fsm/format"
 
-// This file has the operations that open, limit, freeze and close an account.
+// This file has the operations that open, limit and close an account.
 
 func (u *unit) evaluateCreateAccount(r *request) {
 	op, a := r.op, account{floor: r.op.Floor}
@@ -103,16 +103,6 @@ func (u *unit) setLimits(r *request, t *accountDraft) bool {
 		t.setFlag(flagCeiling, op.HasCeiling)
 	}
 	return true
-}
-
-func (u *unit) evaluateSetFrozen(r *request) {
-	t := u.openToChange(r)
-	if t == nil {
-		return
-	}
-	t.setFlag(flagFrozen, r.op.Frozen)
-	t.setFlag(flagFrozenCredits, r.op.FrozenCredits)
-	u.acceptChange(r, EntryFrozenSet, t).describeAccount(t)
 }
 
 func (u *unit) evaluateCloseAccount(r *request) {

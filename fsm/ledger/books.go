@@ -121,8 +121,8 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 	switch d := decodeTopUp(s.topUps.table.Get(uint64(p.open - 1))); {
 	case d.account != slot || d.state != TopUpOpen:
 		return fmt.Sprintf("its open top-up belongs to account %d and is in state %d", d.account, d.state)
-	case d.lease == 0 && a.flags&(flagFrozen|flagClosed) != 0:
-		return "it is frozen, and a top-up waits to be leased"
+	case d.lease == 0 && a.flags&(flagsStopped|flagClosed) != 0:
+		return "it is frozen or suspended, and a top-up waits to be leased"
 	case d.problem() != "":
 		return "its open top-up: " + d.problem()
 	}

@@ -93,6 +93,7 @@ func (e *entryDraft) describe() *Details {
 func (e *entryDraft) describeAccount(t *accountDraft) {
 	*e.describe() = Details{
 		Ledger: t.ledger, Floor: t.floor, Ceiling: t.ceiling,
-		HasCeiling: t.flags&flagCeiling != 0, Frozen: t.flags&flagFrozen != 0, FrozenCredits: t.flags&flagFrozenCredits != 0,
+		HasCeiling: t.flags&flagCeiling != 0, Frozen: t.flags&flagsStopped != 0, FrozenCredits: t.flags&flagFrozenCredits != 0,
+		Suspended: t.flags&flagSuspended != 0,
 	}
 }

@@ -120,7 +120,7 @@ func (u *unit) spendable(t *accountDraft) int64 {
 	}
 	from := u.levelsOf(t)
 	amount := min(from.payer().available(), max(0, u.capRoom(from, 0)))
-	if from.lowestWith(flagFrozen|flagClosed) >= 0 {
+	if from.lowestWith(flagsStopped|flagClosed) >= 0 {
 		return min(amount, 0)
 	}
 	return amount

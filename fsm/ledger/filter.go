@@ -15,10 +15,11 @@ type Status uint8
 
 // Statuses.
 const (
-	StatusFrozen Status = 1
-	StatusInDebt Status = 2
-	StatusClosed Status = 3
-	StatusOpen   Status = 4
+	StatusFrozen    Status = 1
+	StatusInDebt    Status = 2
+	StatusClosed    Status = 3
+	StatusOpen      Status = 4
+	StatusSuspended Status = 5
 )
 
 // Filter selects accounts for lists, exports and reports: see ballast.v1.AccountFilter. The zero
@@ -90,7 +91,9 @@ func (f *Filter) selectsLabels(labels format.Labels) bool {
 }
 
 func (f *Filter) selectsRecord(a *Account) bool {
-	has := [...]bool{true, StatusFrozen: a.Frozen, StatusInDebt: a.Posted < 0, StatusClosed: a.Closed, StatusOpen: !a.Closed}
+	has := [...]bool{
+		true, StatusFrozen: a.Frozen, StatusInDebt: a.Posted < 0, StatusClosed: a.Closed, StatusOpen: !a.Closed, StatusSuspended: a.Suspended,
+	}
 	switch {
 	case a.System:
 		return !f.readsRecord()

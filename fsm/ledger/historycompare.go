@@ -34,7 +34,8 @@ func (s *State) matchesFields(op *Operation, e *Entry) bool {
 	case KindSetLimits:
 		return matchesSetLimits(s, op, e)
 	case KindSetFrozen:
-		return s.matchesAccounts(op, e) && op.Frozen == e.Frozen && op.FrozenCredits == e.FrozenCredits
+		sameFreeze := op.Frozen == e.Frozen && op.FrozenCredits == e.FrozenCredits && op.GetTerms().Suspended == e.Suspended
+		return s.matchesAccounts(op, e) && sameFreeze
 	case KindCloseAccount:
 		return s.matchesAccounts(op, e)
 	case KindSetVelocity:

@@ -165,6 +165,7 @@ const (
 	flagDebt              = 1 << 14 // the account owes for charges: see debt.go
 	flagRestricted        = 1 << 15 // the account has credit for certain codes: see restricted.go
 	flagCodeCaps          = 1 << 16 // the account has caps for certain codes: see codecaps.go
+	flagSuspended         = 1 << 17 // no new work: see freeze.go
 )
 
 // Places in an account's record: the fields that movements change, the ledger's slot, and the id.

@@ -159,13 +159,13 @@ func (r *request) checkOwnMoney(t *accountDraft, side Side) bool {
 	return true
 }
 
-// checkOpen checks that no account is closed or frozen for this movement.
+// checkOpen checks that no account is closed, frozen or suspended for this movement.
 func (r *request) checkOpen(mv movement) bool {
 	switch {
 	case r.refusedBy(mv.from, flagClosed, CodeAccountClosed):
 	case mv.to.flags&flagClosed != 0:
 		r.refuse(CodeAccountClosed, SideCredit)
-	case r.refusedBy(mv.from, flagFrozen, CodeAccountFrozen):
+	case r.refusedBy(mv.from, flagsThatStop(r.op), CodeAccountFrozen):
 	case mv.to.flags&flagFrozenCredits != 0:
 		r.refuse(CodeAccountFrozen, SideCredit)
 	default:

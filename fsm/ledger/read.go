@@ -14,6 +14,7 @@ type Account struct {
 	Version                                 uint64 // number of changes, those of its ancestors included
 	LastSequence                            uint64 // sequence number of its newest entry; 0: none
 	Frozen, FrozenCredits, Closed, System   bool
+	Suspended                               bool // Frozen, but only for new work
 	Slot                                    uint32
 	// Caps on the account's debits. A cap with a Window of 0 is not set.
 	Caps [MaxCaps]CapUse
@@ -153,7 +154,7 @@ func readAccount(id []byte, a *account, slot uint32, ledger string, scale uint8)
 		ID: string(id), Slot: slot, Ledger: ledger, Scale: scale,
 		Posted: a.posted, Held: a.held, Floor: a.floor, Ceiling: a.ceiling, Available: a.available(),
 		HasCeiling: a.flags&flagCeiling != 0, Version: a.version, LastSequence: a.last,
-		Frozen: a.flags&flagFrozen != 0, FrozenCredits: a.flags&flagFrozenCredits != 0,
+		Frozen: a.flags&flagsStopped != 0, FrozenCredits: a.flags&flagFrozenCredits != 0, Suspended: a.flags&flagSuspended != 0,
 		Closed: a.flags&flagClosed != 0, System: a.flags&flagSystem != 0,
 	}
 }

@@ -344,7 +344,14 @@ func formatAccount(a *Account) string {
 	for _, f := range []struct {
 		on   bool
 		name string
-	}{{a.Low, " LOW"}, {a.Frozen, " frozen"}, {a.FrozenCredits, " frozen-credits"}, {a.Closed, " closed"}, {a.System, " system"}} {
+	}{
+		{a.Low, " LOW"},
+		{a.Frozen, " frozen"},
+		{a.FrozenCredits, " frozen-credits"},
+		{a.Suspended, " suspended"},
+		{a.Closed, " closed"},
+		{a.System, " system"},
+	} {
 		if f.on {
 			s += f.name
 		}

@@ -123,8 +123,14 @@ func (st *story) kind(op *Operation, w []string) {
 		op.Kind, op.Credit, op.NoCeiling = KindSetLimits, []byte(w[1]), slices.Contains(w, "no-ceiling")
 	case "freeze":
 		op.Kind, op.Credit, op.Frozen, op.FrozenCredits = KindSetFrozen, []byte(w[1]), true, slices.Contains(w, "credits-too")
+	case "suspend":
+		op.Kind, op.Credit, op.Frozen, op.FrozenCredits = KindSetFrozen, []byte(w[1]), true, slices.Contains(w, "credits-too")
+		op.Terms = &Terms{Suspended: true}
 	case "thaw":
 		op.Kind, op.Credit = KindSetFrozen, []byte(w[1])
+	case "bounded-debit":
+		op.Kind, op.Debit, op.Amount = KindBoundedDebit, []byte(w[1]), st.number(w[2])
+		op.HasCeiling, op.Ceiling = true, st.number(w[3])
 	case "up-to":
 		op.Kind, op.Debit, op.Amount = KindUpTo, []byte(w[1]), st.number(w[len(w)-1])
 		if len(w) > 3 {

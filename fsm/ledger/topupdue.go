@@ -93,13 +93,13 @@ func (u *unit) considerTopUps() {
 func (s *State) mayChangeTopUp(t *accountDraft) bool {
 	rec := s.policies.table.Get(uint64(s.policies.byUser[t.slot]))
 	below := t.watched(flagTopUpIgnoresHolds) < i64(rec[offPolicyThreshold:])
-	mayCancel := t.flags&flagFrozen != 0 && le.Uint32(rec[offPolicyOpen:]) != 0
+	mayCancel := t.flags&flagsStopped != 0 && le.Uint32(rec[offPolicyOpen:]) != 0
 	return below || mayCancel
 }
 
 func (u *unit) considerTopUp(p *policyDraft) {
 	t := p.owner
-	frozen := t.flags&flagFrozen != 0
+	frozen := t.flags&flagsStopped != 0
 	u.state.updateNeed(t, p)
 	switch {
 	case p.open != 0:
@@ -154,7 +154,7 @@ func (u *unit) planTopUp(t *accountDraft, p *policyDraft) topUpPlan {
 		return topUpPlan{obstacle: ObstaclePaused}
 	case p.need == needAfterUse:
 		return topUpPlan{obstacle: ObstacleUnused}
-	case t.flags&flagFrozen != 0:
+	case t.flags&flagsStopped != 0:
 		return topUpPlan{obstacle: ObstacleFrozen}
 	case amount == 0 && p.mostAtOnce() < room:
 		return topUpPlan{obstacle: ObstacleSumCap}

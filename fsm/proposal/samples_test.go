@@ -186,6 +186,9 @@ func samples(t *testing.T) map[string][]byte {
 			ID: []byte("job/charge"), Attempt: 1, Kind: format.KindCharge, Debit: []byte("ann"), Amount: 5, Hold: []byte("job"),
 			Facts: &format.Facts{RivalsThrough: 7, HoldInParts: true, HoldCode: 3, HasUncharged: true, Uncharged: 2},
 		}}),
+		"operations-11": encodeAt(t, Version11, []format.Operation{{
+			ID: []byte("stop"), Attempt: 1, Kind: format.KindSetFrozen, Credit: []byte("ann"), Frozen: true, Terms: &format.Terms{Suspended: true},
+		}}),
 		"save-sink-8": must(EncodeSaveSink(sampleTime, 8, &sinks.Sink{
 			Name: "nats/events", Position: 2, Destination: sinks.Destination{Fingerprint: 3, Messages: 4, Lost: true},
 		})),

@@ -45,4 +45,6 @@ const (
 
 	Charges  = 10 // the operation charge
 	Incoming = 10 // the filter for the money that came into an account
+
+	Suspensions = 11
 )

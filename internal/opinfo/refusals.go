@@ -9,6 +9,7 @@ import (
 
 const (
 	neverOpens = "this policy could never open a top-up: its smallest charge is {asked}"
+	unfrozen   = "it is unfrozen ([set_frozen])"
 	seeCaps    = "To see its caps: [get_budget]"
 	seeGrants  = "To see the account's grants: [list_grants]"
 
@@ -66,11 +67,12 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_SAME_ACCOUNT:   {Cause: "account {account} is also the account that is debited"},
 	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_CLOSED: {Cause: "account {account} is closed"},
 	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN: {
-		Cause: "account {account} is frozen", Once: "it is unfrozen ([set_frozen])",
+		Cause: "account {account} is frozen", Once: unfrozen,
 		variants: []variant{
 			{when: isLateCopy, cause: "the reference " + limits.StandbyReference + " is only for copies into a ledger on standby"},
 			{when: wasByStandby, cause: "the ledger was on standby ({account}) when this attempt first arrived", once: "the move has switched"},
 			{when: byStandby, cause: "the ledger is on standby ({account}): another system has its balances", once: "the move has switched"},
+			{when: isNewWork, cause: "account {account} is frozen or suspended", once: unfrozen},
 		},
 	},
 	ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH: {
@@ -378,6 +380,23 @@ func isPlanWithoutCurrency(op *ballastv1.Operation, _ *ballastv1.Result) bool {
 
 func isFirstCharge(op *ballastv1.Operation, _ *ballastv1.Result) bool {
 	return op.GetCharge() != nil && !op.GetLinked() && IsFirstAttempt(op)
+}
+
+// isNewWork reports whether a suspension may be the reason. A result does not say whether it is.
+func isNewWork(op *ballastv1.Operation, r *ballastv1.Result) bool {
+	switch kind := op.GetKind().(type) {
+	case *ballastv1.Operation_Debit:
+		return !kind.Debit.GetOverrun() && !kind.Debit.GetOpeningBalance()
+	case *ballastv1.Operation_BoundedChange:
+		return kind.BoundedChange.GetAmount() < 0
+	case *ballastv1.Operation_Transfer:
+		return r.GetAccount() != kind.Transfer.GetCreditAccount()
+	case *ballastv1.Operation_TransferUpTo:
+		return r.GetAccount() != kind.TransferUpTo.GetCreditAccount()
+	case *ballastv1.Operation_Hold, *ballastv1.Operation_Payout, *ballastv1.Operation_SettleTopUp:
+		return true
+	}
+	return false
 }
 
 func byStandby(_ *ballastv1.Operation, r *ballastv1.Result) bool {

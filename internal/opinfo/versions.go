@@ -29,6 +29,7 @@ var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 	"CaptureHold":   {"overrun": feature.Overruns, "spend_grants": feature.Grants},
 	"CreateAccount": {"parent": feature.Budgets, "debt_limit": feature.Overruns, "labels": feature.Labels},
 	"SetLimits":     {"debt_limit": feature.Overruns},
+	"SetFrozen":     {"suspended": feature.Suspensions},
 	"SetVelocity":   {"calendar_caps": feature.Budgets, "only": feature.Plans, "merge": feature.MergedTerms},
 	"CalendarCap":   {"alerts": feature.Plans},
 	"SetLowBalance": {"ignore_holds": feature.IgnoreHolds},
@@ -52,6 +53,12 @@ var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 		"words": feature.CustomerFilters, "no_parent": feature.CustomerFilters, "without_label": feature.CustomerFilters,
 		"no_renewals": feature.CustomerFilters,
 	},
+}
+
+// statusNeeds has the values that were added to the field status of AccountFilter.
+var statusNeeds = map[ballastv1.AccountStatus]Need{
+	ballastv1.AccountStatus_ACCOUNT_STATUS_OPEN:      {feature.CustomerFilters, "status"},
+	ballastv1.AccountStatus_ACCOUNT_STATUS_SUSPENDED: {feature.Suspensions, "status"},
 }
 
 // Need is the cluster version that a request needs, and the path of the field that needs it. The
@@ -92,8 +99,8 @@ func NeedOfOperation(op *ballastv1.Operation) Need {
 
 // NeedOf returns what the fields of a request need, apart from the kind of an operation.
 func NeedOf(m protoreflect.Message) (need Need) {
-	if filter, is := m.Interface().(*ballastv1.AccountFilter); is && filter.GetStatus() == ballastv1.AccountStatus_ACCOUNT_STATUS_OPEN {
-		need = Need{feature.CustomerFilters, "status"} // a new value of an old field
+	if filter, is := m.Interface().(*ballastv1.AccountFilter); is {
+		need = statusNeeds[filter.GetStatus()]
 	}
 	for _, f := range compile(m.Descriptor()).versioned {
 		fd := f.descriptor

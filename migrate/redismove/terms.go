@@ -24,7 +24,9 @@ func (m *mover) termsOf(a *ballastv1.Account) string {
 	if a.GetParent() != "" {
 		terms = append(terms, "the parent "+a.GetParent())
 	}
-	if a.GetFrozen() {
+	if a.GetSuspended() {
+		terms = append(terms, "a suspension")
+	} else if a.GetFrozen() {
 		terms = append(terms, "a freeze")
 	}
 	if hasCaps(a) {

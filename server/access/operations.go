@@ -116,7 +116,7 @@ const LabelsDenial = "a charger may not read labels, select by them or test them
 func (s Scope) Denial() string {
 	if s == Actions {
 		return "a console session may only reverse a charge by its sequence number, give goodwill credit, release a hold, " +
-			"and freeze or unfreeze an account: use a token with the role writer (ballast token create)"
+			"and suspend, freeze or unfreeze an account: use a token with the role writer (ballast token create)"
 	}
 	return "this needs the role writer. A charger may only debit, hold, charge, capture, void and refund charges, " +
 		"and may not move money between customers or book opening balances: use another token or certificate"

@@ -92,6 +92,7 @@ var badFields = map[string][]any{
 	"SetLimits.account": badAccount, "SetLimits.floor": {int64(1), int64(math.MaxInt64)},
 	"SetLimits.ceiling": {int64(-1), int64(math.MinInt64)}, "SetLimits.no_ceiling": {true}, // together with one
 	"SetFrozen.account": badAccount, "SetFrozen.frozen": {false}, "SetFrozen.credits_too": Anything, // thawing, credits too
+	"SetFrozen.suspended":  {true}, // together with credits_too
 	"CloseAccount.account": badAccount,
 	"SetVelocity.account":  badAccount, "VelocityCap.window": badWindow, "VelocityCap.limit": badPart,
 	"TransferUpTo.debit_account":  append([]any{"credit-account"}, badAccount...),

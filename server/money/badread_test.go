@@ -50,7 +50,7 @@ var badReads = map[string][]any{
 
 	"AccountFilter.prefix": {strings.Repeat("x", 65)}, "AccountFilter.search": {strings.Repeat("x", 201)},
 	"AccountFilter.labels": {map[string]string{"Plan": "pro"}, map[string]string{"plan": ""}},
-	"AccountFilter.status": {protoreflect.EnumNumber(5), protoreflect.EnumNumber(257), protoreflect.EnumNumber(-1)},
+	"AccountFilter.status": {protoreflect.EnumNumber(6), protoreflect.EnumNumber(257), protoreflect.EnumNumber(-1)},
 	"AccountFilter.words":  {strings.Repeat("x", 201)}, "AccountFilter.no_parent": money.Anything, "AccountFilter.no_renewals": {true},
 	"AccountFilter.without_label":  {[]string{"Plan"}, []string{"plan="}, slices.Repeat([]string{"plan"}, 17)},
 	"AccountFilter.expires_before": {int64(-1)}, "AccountFilter.below": {int64(5)}, // without a ledger

@@ -128,6 +128,7 @@ func rareForms() map[protoreflect.Name][]*ballastv1.Operation {
 		},
 		"set_frozen": {
 			op("", &ballastv1.SetFrozen{Account: standby}),
+			op("", &ballastv1.SetFrozen{Account: "x", Frozen: true, Suspended: true}),
 			op(limits.AppliedReference, &ballastv1.SetFrozen{Account: "@usd/credits"}),
 		},
 		"set_top_up_policy": {

@@ -101,7 +101,9 @@ func fillAccountChange(p *ballastv1.Operation, o *format.Operation, t *format.Te
 			DebtLimit: limitIf(t.HasDebtLimit, t.DebtLimit),
 		}}
 	case format.KindSetFrozen:
-		p.Kind = &ballastv1.Operation_SetFrozen{SetFrozen: &ballastv1.SetFrozen{Account: account, Frozen: o.Frozen, CreditsToo: o.FrozenCredits}}
+		p.Kind = &ballastv1.Operation_SetFrozen{SetFrozen: &ballastv1.SetFrozen{
+			Account: account, Frozen: o.Frozen, CreditsToo: o.FrozenCredits, Suspended: t.Suspended,
+		}}
 	case format.KindCloseAccount:
 		p.Kind = &ballastv1.Operation_CloseAccount{CloseAccount: &ballastv1.CloseAccount{Account: account}}
 	case format.KindSetVelocity:

@@ -120,6 +120,7 @@ func (r *operationReader) kind(p *ballastv1.Operation) (err error) {
 		f := k.SetFrozen
 		op.Kind, op.Credit = format.KindSetFrozen, r.bytes(f.GetAccount())
 		op.Frozen, op.FrozenCredits = f.GetFrozen(), f.GetCreditsToo()
+		t.Suspended = f.GetSuspended()
 	case *ballastv1.Operation_CloseAccount:
 		op.Kind, op.Credit = format.KindCloseAccount, r.bytes(k.CloseAccount.GetAccount())
 	case *ballastv1.Operation_SetVelocity:

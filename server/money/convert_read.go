@@ -17,6 +17,7 @@ func accountProto(a *ledger.Account) *ballastv1.Account {
 		Available: a.Available, Version: a.Version, Frozen: a.Frozen, FrozenCredits: a.FrozenCredits, Closed: a.Closed,
 		System: a.System, LastSequence: a.LastSequence, LowBalance: a.LowBalance, Low: a.Low,
 		LowIgnoresHolds: a.LowIgnoresHolds, Granted: a.Granted, DebtLimit: a.DebtLimit, Parent: a.Parent, Restricted: unlessZero(a.Restricted),
+		Suspended: unlessZero(a.Suspended),
 	}
 	if a.HasCeiling {
 		p.Ceiling = &a.Ceiling
@@ -50,7 +51,7 @@ func EntryProto(e *fsm.StatementEntry) *ballastv1.Entry {
 			p.Limits.Ceiling = &e.Ceiling
 		}
 	case format.EntryFrozenSet:
-		p.Freeze = &ballastv1.FreezeAfter{Frozen: e.Frozen, FrozenCredits: e.FrozenCredits}
+		p.Freeze = &ballastv1.FreezeAfter{Frozen: e.Frozen, FrozenCredits: e.FrozenCredits, Suspended: unlessZero(e.Suspended)}
 	case format.EntryLowBalanceSet, format.EntryLowBalance, format.EntryBalanceRecovered:
 		p.LowBalance = &ballastv1.LowBalanceAfter{Threshold: e.Threshold, Available: e.Available}
 	}

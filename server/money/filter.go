@@ -41,7 +41,7 @@ func readFilter(ctx context.Context, p *ballastv1.AccountFilter, ledgerName stri
 	case len(p.GetSearch()) > limits.LabelValue:
 		return f, outcome.Invalid("search: want at most %d bytes, found %d", limits.LabelValue, len(p.GetSearch()))
 	case !known:
-		return f, outcome.Invalid("status: want open, frozen, in debt or closed, found %d", p.GetStatus())
+		return f, outcome.Invalid("status: want open, suspended, frozen, in debt or closed, found %d", p.GetStatus())
 	case f.ExpiresBefore < 0:
 		return f, outcome.Invalid("expires_before: want Unix nanoseconds above 0, found %d", f.ExpiresBefore)
 	case f.NoRenewals && f.ExpiresBefore == 0:

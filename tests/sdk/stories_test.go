@@ -298,6 +298,16 @@ var stories = []story{
 		},
 	},
 	{
+		name: "a suspended account pays for its running work", needsCharges: true, posted: "0.60",
+		before: func(p *play) {
+			p.begin("job", "0.50", lasts, done)
+			p.operate(p.shop.operator.SetFrozen(p.t.Context(), p.account, client.Suspended))
+			p.blames(p.begin("next", "0.10", lasts, refused), "AccountFrozenError")
+			p.finish("job", "0.30", done)
+			p.charge("sms", "0.10", done)
+		},
+	},
+	{
 		name: "an outage refuses new work", needsQueue: true, posted: "1.00",
 		during: func(p *play) { p.meter("0.10", lasts, notDone) },
 	},

@@ -18,10 +18,11 @@ import (
 
 // Statuses has the statuses by their names.
 var Statuses = map[string]ballastv1.AccountStatus{
-	"open":    ballastv1.AccountStatus_ACCOUNT_STATUS_OPEN,
-	"frozen":  ballastv1.AccountStatus_ACCOUNT_STATUS_FROZEN,
-	"in-debt": ballastv1.AccountStatus_ACCOUNT_STATUS_IN_DEBT,
-	"closed":  ballastv1.AccountStatus_ACCOUNT_STATUS_CLOSED,
+	"open":      ballastv1.AccountStatus_ACCOUNT_STATUS_OPEN,
+	"suspended": ballastv1.AccountStatus_ACCOUNT_STATUS_SUSPENDED,
+	"frozen":    ballastv1.AccountStatus_ACCOUNT_STATUS_FROZEN,
+	"in-debt":   ballastv1.AccountStatus_ACCOUNT_STATUS_IN_DEBT,
+	"closed":    ballastv1.AccountStatus_ACCOUNT_STATUS_CLOSED,
 }
 
 // Conditions are those of an AccountFilter. The caller reads the time and the amount, because it
@@ -43,7 +44,7 @@ func (c *Conditions) Filter() (f *ballastv1.AccountFilter, err error) {
 	f.Labels, err = limits.ParseLabels(c.Labels)
 	switch err = cmp.Or(err, limits.CheckExcludedLabels(c.WithoutLabels)); {
 	case c.Status != "" && f.GetStatus() == 0:
-		return nil, fmt.Errorf("there is no status %q: it must be open, frozen, in-debt or closed", c.Status)
+		return nil, fmt.Errorf("there is no status %q: it must be open, suspended, frozen, in-debt or closed", c.Status)
 	case c.NoRenewals && c.ExpiresBefore == 0:
 		return nil, errors.New("renewals can be left out only from expiring credit: also give the time before which it expires")
 	case err != nil || proto.Size(f) == 0:

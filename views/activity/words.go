@@ -20,6 +20,8 @@ func KindInWords(e *ballastv1.Entry) string {
 		return "partial transfer"
 	case opinfo.AppliedElsewhere(e):
 		return "applied in another system"
+	case e.GetFreeze().GetSuspended():
+		return "account suspended"
 	case kind == ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET && e.GetFreeze().GetFrozen():
 		return "account frozen"
 	case kind == ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET && e.GetLimits().GetDebtLimit() != 0:

@@ -207,6 +207,7 @@ func Flags(a *ballastv1.Account) (set []string) {
 	}{
 		{a.GetFrozen(), "frozen"},
 		{a.GetFrozenCredits(), "frozen_credits"},
+		{a.GetSuspended(), "suspended"},
 		{a.GetClosed(), "closed"},
 		{a.GetSystem(), "system"},
 		{a.GetLow(), "low"},

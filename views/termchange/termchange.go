@@ -88,6 +88,8 @@ func termsOf(op *ballastv1.Operation, of *ballastv1.PreviewedAccount) []term {
 		}
 	case op.GetSetLowBalance() != nil:
 		return []term{{"low balance", when(a.GetLowBalance(), money(a.GetLowBalance())+when(a.GetLowIgnoresHolds(), " ignoring holds"))}}
+	case op.GetSetFrozen() != nil && a.GetSuspended():
+		return []term{{"freeze", "suspended"}}
 	case op.GetSetFrozen() != nil:
 		return []term{{"freeze", when(a.GetFrozen(), "debits") + when(a.GetFrozenCredits(), " and credits")}}
 	}

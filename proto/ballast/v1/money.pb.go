@@ -81,7 +81,7 @@ type AccountStatus int32
 const (
 	// No condition.
 	AccountStatus_ACCOUNT_STATUS_UNSPECIFIED AccountStatus = 0
-	// The account itself is frozen.
+	// The account itself is frozen or suspended.
 	AccountStatus_ACCOUNT_STATUS_FROZEN AccountStatus = 1
 	// Its posted balance is below 0.
 	AccountStatus_ACCOUNT_STATUS_IN_DEBT AccountStatus = 2
@@ -89,6 +89,8 @@ const (
 	AccountStatus_ACCOUNT_STATUS_CLOSED AccountStatus = 3
 	// It is not closed. Needs cluster version 8.
 	AccountStatus_ACCOUNT_STATUS_OPEN AccountStatus = 4
+	// The account itself is suspended. Needs cluster version 11.
+	AccountStatus_ACCOUNT_STATUS_SUSPENDED AccountStatus = 5
 )
 
 // Enum value maps for AccountStatus.
@@ -99,6 +101,7 @@ var (
 		2: "ACCOUNT_STATUS_IN_DEBT",
 		3: "ACCOUNT_STATUS_CLOSED",
 		4: "ACCOUNT_STATUS_OPEN",
+		5: "ACCOUNT_STATUS_SUSPENDED",
 	}
 	AccountStatus_value = map[string]int32{
 		"ACCOUNT_STATUS_UNSPECIFIED": 0,
@@ -106,6 +109,7 @@ var (
 		"ACCOUNT_STATUS_IN_DEBT":     2,
 		"ACCOUNT_STATUS_CLOSED":      3,
 		"ACCOUNT_STATUS_OPEN":        4,
+		"ACCOUNT_STATUS_SUSPENDED":   5,
 	}
 )
 
@@ -154,7 +158,7 @@ const (
 	EntryKind_ENTRY_KIND_ACCOUNT_CREATED EntryKind = 5
 	// Limits changed.
 	EntryKind_ENTRY_KIND_LIMITS_SET EntryKind = 6
-	// Frozen or thawed.
+	// Suspended, frozen or thawed.
 	EntryKind_ENTRY_KIND_FROZEN_SET EntryKind = 7
 	// An account was closed.
 	EntryKind_ENTRY_KIND_ACCOUNT_CLOSED EntryKind = 8
@@ -564,7 +568,7 @@ const (
 	// The balance fell without use, such as by an expiry, or the card was declined 8 times in a row.
 	// The next charge creates a top-up, but not before `rests_until`.
 	TopUpObstacle_TOP_UP_OBSTACLE_UNUSED TopUpObstacle = 2
-	// The account is frozen.
+	// The account is frozen or suspended.
 	TopUpObstacle_TOP_UP_OBSTACLE_FROZEN TopUpObstacle = 3
 	// The amount does not fit below the account's ceiling.
 	TopUpObstacle_TOP_UP_OBSTACLE_CEILING TopUpObstacle = 4
@@ -1206,7 +1210,7 @@ type Account struct {
 	// Counts the account's changes, from 1. With a parent, from cluster version 4 on, it also counts
 	// those of all ancestors, because `available` depends on them.
 	Version uint64 `protobuf:"varint,9,opt,name=version,proto3" json:"version,omitempty"`
-	// No debits are accepted.
+	// No debits are accepted, except as `suspended` says.
 	Frozen bool `protobuf:"varint,10,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	// No credits either.
 	FrozenCredits bool `protobuf:"varint,11,opt,name=frozen_credits,json=frozenCredits,proto3" json:"frozen_credits,omitempty"`
@@ -1244,7 +1248,10 @@ type Account struct {
 	// Absent from a member before 0.8.0.
 	Expiring *int64 `protobuf:"varint,26,opt,name=expiring,proto3,oneof" json:"expiring,omitempty"`
 	// When the first part of `expiring` ends, Unix nanoseconds.
-	ExpiresAt     *int64 `protobuf:"varint,27,opt,name=expires_at,json=expiresAt,proto3,oneof" json:"expires_at,omitempty"`
+	ExpiresAt *int64 `protobuf:"varint,27,opt,name=expires_at,json=expiresAt,proto3,oneof" json:"expires_at,omitempty"`
+	// The freeze is a suspension: it refuses only new work, and running work still pays. `frozen` is
+	// then true too. Absent: false.
+	Suspended     *bool `protobuf:"varint,28,opt,name=suspended,proto3,oneof" json:"suspended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1466,6 +1473,13 @@ func (x *Account) GetExpiresAt() int64 {
 		return *x.ExpiresAt
 	}
 	return 0
+}
+
+func (x *Account) GetSuspended() bool {
+	if x != nil && x.Suspended != nil {
+		return *x.Suspended
+	}
+	return false
 }
 
 // CodeCaps is an account's list of caps for a set of codes.
@@ -2153,7 +2167,7 @@ type Entry struct {
 	Asset string `protobuf:"bytes,19,opt,name=asset,proto3" json:"asset,omitempty"`
 	// Account opened, limits set: the new limits.
 	Limits *LimitsAfter `protobuf:"bytes,20,opt,name=limits,proto3" json:"limits,omitempty"`
-	// Frozen or thawed: the new flags.
+	// Suspended, frozen or thawed: the new flags.
 	Freeze *FreezeAfter `protobuf:"bytes,21,opt,name=freeze,proto3" json:"freeze,omitempty"`
 	// Low-balance threshold set, or crossed in either direction.
 	LowBalance *LowBalanceAfter `protobuf:"bytes,22,opt,name=low_balance,json=lowBalance,proto3" json:"low_balance,omitempty"`
@@ -2944,10 +2958,13 @@ func (x *LimitsAfter) GetDebtLimit() int64 {
 // FreezeAfter is an account's freeze flags after an entry.
 type FreezeAfter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// No debits are accepted.
+	// No debits are accepted, except as `suspended` says.
 	Frozen bool `protobuf:"varint,1,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	// No credits either.
 	FrozenCredits bool `protobuf:"varint,2,opt,name=frozen_credits,json=frozenCredits,proto3" json:"frozen_credits,omitempty"`
+	// The freeze is a suspension: it refuses only new work, and running work still pays. `frozen` is
+	// then true too. Absent: false.
+	Suspended     *bool `protobuf:"varint,3,opt,name=suspended,proto3,oneof" json:"suspended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2992,6 +3009,13 @@ func (x *FreezeAfter) GetFrozen() bool {
 func (x *FreezeAfter) GetFrozenCredits() bool {
 	if x != nil {
 		return x.FrozenCredits
+	}
+	return false
+}
+
+func (x *FreezeAfter) GetSuspended() bool {
+	if x != nil && x.Suspended != nil {
+		return *x.Suspended
 	}
 	return false
 }
@@ -5941,7 +5965,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x06Ledger\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05asset\x18\x02 \x01(\tR\x05asset\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xd5\a\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x86\b\n" +
 	"\aAccount\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x14\n" +
@@ -5975,7 +5999,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x06labels\x18\x19 \x03(\v2\x1f.ballast.v1.Account.LabelsEntryR\x06labels\x12\x1f\n" +
 	"\bexpiring\x18\x1a \x01(\x03H\x02R\bexpiring\x88\x01\x01\x12\"\n" +
 	"\n" +
-	"expires_at\x18\x1b \x01(\x03H\x03R\texpiresAt\x88\x01\x01\x1a9\n" +
+	"expires_at\x18\x1b \x01(\x03H\x03R\texpiresAt\x88\x01\x01\x12!\n" +
+	"\tsuspended\x18\x1c \x01(\bH\x04R\tsuspended\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
@@ -5983,7 +6008,9 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\b_ceilingB\r\n" +
 	"\v_restrictedB\v\n" +
 	"\t_expiringB\r\n" +
-	"\v_expires_at\"\x87\x01\n" +
+	"\v_expires_atB\f\n" +
+	"\n" +
+	"_suspended\"\x87\x01\n" +
 	"\bCodeCaps\x12\x12\n" +
 	"\x04only\x18\x01 \x03(\tR\x04only\x12&\n" +
 	"\x04caps\x18\x02 \x03(\v2\x12.ballast.v1.CapUseR\x04caps\x12?\n" +
@@ -6136,10 +6163,13 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\n" +
 	"debt_limit\x18\x03 \x01(\x03R\tdebtLimitB\n" +
 	"\n" +
-	"\b_ceiling\"L\n" +
+	"\b_ceiling\"}\n" +
 	"\vFreezeAfter\x12\x16\n" +
 	"\x06frozen\x18\x01 \x01(\bR\x06frozen\x12%\n" +
-	"\x0efrozen_credits\x18\x02 \x01(\bR\rfrozenCredits\"p\n" +
+	"\x0efrozen_credits\x18\x02 \x01(\bR\rfrozenCredits\x12!\n" +
+	"\tsuspended\x18\x03 \x01(\bH\x00R\tsuspended\x88\x01\x01B\f\n" +
+	"\n" +
+	"_suspended\"p\n" +
 	"\x0fLowBalanceAfter\x12\x1c\n" +
 	"\tthreshold\x18\x01 \x01(\x03R\tthreshold\x12\x1c\n" +
 	"\tavailable\x18\x02 \x01(\x03R\tavailable\x12!\n" +
@@ -6401,13 +6431,14 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\vConsistency\x12\x1b\n" +
 	"\x17CONSISTENCY_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18CONSISTENCY_LINEARIZABLE\x10\x01\x12\x15\n" +
-	"\x11CONSISTENCY_STALE\x10\x02*\x9a\x01\n" +
+	"\x11CONSISTENCY_STALE\x10\x02*\xb8\x01\n" +
 	"\rAccountStatus\x12\x1e\n" +
 	"\x1aACCOUNT_STATUS_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15ACCOUNT_STATUS_FROZEN\x10\x01\x12\x1a\n" +
 	"\x16ACCOUNT_STATUS_IN_DEBT\x10\x02\x12\x19\n" +
 	"\x15ACCOUNT_STATUS_CLOSED\x10\x03\x12\x17\n" +
-	"\x13ACCOUNT_STATUS_OPEN\x10\x04*\xc9\n" +
+	"\x13ACCOUNT_STATUS_OPEN\x10\x04\x12\x1c\n" +
+	"\x18ACCOUNT_STATUS_SUSPENDED\x10\x05*\xc9\n" +
 	"\n" +
 	"\tEntryKind\x12\x1a\n" +
 	"\x16ENTRY_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -6733,6 +6764,7 @@ func file_ballast_v1_money_proto_init() {
 	file_ballast_v1_money_proto_msgTypes[14].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[16].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[20].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[21].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[23].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[27].OneofWrappers = []any{
 		(*GetPastBalanceRequest_Sequence)(nil),

@@ -116,7 +116,7 @@ const (
 	ResultCode_RESULT_CODE_LEDGER_MISMATCH ResultCode = 12
 	// The account is closed.
 	ResultCode_RESULT_CODE_ACCOUNT_CLOSED ResultCode = 13
-	// The account is frozen for this direction.
+	// The account is frozen for this direction, or it is suspended and this is new work.
 	ResultCode_RESULT_CODE_ACCOUNT_FROZEN ResultCode = 14
 	// `available` is less than the amount.
 	ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS ResultCode = 15
@@ -919,7 +919,7 @@ type Operation_SetLimits struct {
 }
 
 type Operation_SetFrozen struct {
-	// Freezes or thaws an account.
+	// Suspends, freezes or thaws an account.
 	SetFrozen *SetFrozen `protobuf:"bytes,23,opt,name=set_frozen,json=setFrozen,proto3,oneof"`
 }
 
@@ -1639,16 +1639,21 @@ func (x *SetLimits) GetDebtLimit() int64 {
 	return 0
 }
 
-// SetFrozen freezes or thaws an account. A frozen account accepts no debits; with `credits_too`
-// nothing at all.
+// SetFrozen suspends, freezes or thaws an account, and so its subaccounts. A suspended account
+// starts no new work. A frozen account accepts no debits; with `credits_too` nothing at all. A
+// freeze replaces a suspension, and a thaw ends both.
 type SetFrozen struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to change.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	// True freezes, false thaws.
+	// True freezes or suspends, false thaws.
 	Frozen bool `protobuf:"varint,2,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	// Also refuse credits. Only together with `frozen`.
-	CreditsToo    bool `protobuf:"varint,3,opt,name=credits_too,json=creditsToo,proto3" json:"credits_too,omitempty"`
+	CreditsToo bool `protobuf:"varint,3,opt,name=credits_too,json=creditsToo,proto3" json:"credits_too,omitempty"`
+	// Refuse only new work: debits without `overrun`, holds, transfers out and payouts. Running work
+	// still pays, and no top-up opens. A frozen account stays frozen. Only together with `frozen`,
+	// and not with `credits_too`. Needs cluster version 11.
+	Suspended     bool `protobuf:"varint,4,opt,name=suspended,proto3" json:"suspended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1700,6 +1705,13 @@ func (x *SetFrozen) GetFrozen() bool {
 func (x *SetFrozen) GetCreditsToo() bool {
 	if x != nil {
 		return x.CreditsToo
+	}
+	return false
+}
+
+func (x *SetFrozen) GetSuspended() bool {
+	if x != nil {
+		return x.Suspended
 	}
 	return false
 }
@@ -4576,12 +4588,13 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x06_floorB\n" +
 	"\n" +
 	"\b_ceilingB\r\n" +
-	"\v_debt_limit\"^\n" +
+	"\v_debt_limit\"|\n" +
 	"\tSetFrozen\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06frozen\x18\x02 \x01(\bR\x06frozen\x12\x1f\n" +
 	"\vcredits_too\x18\x03 \x01(\bR\n" +
-	"creditsToo\"(\n" +
+	"creditsToo\x12\x1c\n" +
+	"\tsuspended\x18\x04 \x01(\bR\tsuspended\"(\n" +
 	"\fCloseAccount\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\"\xcb\x01\n" +
 	"\vSetVelocity\x12\x18\n" +

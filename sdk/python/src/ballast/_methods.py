@@ -142,7 +142,7 @@ class Methods(Caller):
         return self._call(SET_LIMITS, {"account": account, **options})
 
     def set_frozen(self, account: str, frozen: bool, **options: Unpack[params.SetFrozenOptions]) -> types.AppliedSetting:
-        """Freezes or thaws an account."""
+        """Suspends, freezes or thaws an account."""
         return self._call(SET_FROZEN, {"account": account, "frozen": frozen, **options})
 
     def set_caps(self, account: str, **options: Unpack[params.SetCapsOptions]) -> types.AppliedSetting:
@@ -411,7 +411,7 @@ class AsyncMethods(AsyncCaller):
         return await self._call(SET_LIMITS, {"account": account, **options})
 
     async def set_frozen(self, account: str, frozen: bool, **options: Unpack[params.SetFrozenOptions]) -> types.AppliedSetting:
-        """Freezes or thaws an account."""
+        """Suspends, freezes or thaws an account."""
         return await self._call(SET_FROZEN, {"account": account, "frozen": frozen, **options})
 
     async def set_caps(self, account: str, **options: Unpack[params.SetCapsOptions]) -> types.AppliedSetting:

@@ -90,7 +90,7 @@ class GetReportOptions(TypedDict, total=False):
     search: str
     """The value of one of its labels contains this text, in any letter case. At most 200 bytes. A charger may not set
     it."""
-    status: Literal["frozen", "in-debt", "closed", "open"]
+    status: Literal["frozen", "in-debt", "closed", "open", "suspended"]
     """The account has this status. A system account has none."""
     expires_before: Time
     """The account has credit left in a grant that ends before this instant. The grants of allowances count too. If
@@ -135,7 +135,7 @@ class GetRevenueOptions(TypedDict, total=False):
     search: str
     """The value of one of its labels contains this text, in any letter case. At most 200 bytes. A charger may not set
     it."""
-    status: Literal["frozen", "in-debt", "closed", "open"]
+    status: Literal["frozen", "in-debt", "closed", "open", "suspended"]
     """The account has this status. A system account has none."""
     expires_before: Time
     """The account has credit left in a grant that ends before this instant. The grants of allowances count too. If
@@ -230,7 +230,7 @@ class ListAccountsOptions(TypedDict, total=False):
     search: str
     """The value of one of its labels contains this text, in any letter case. At most 200 bytes. A charger may not set
     it."""
-    status: Literal["frozen", "in-debt", "closed", "open"]
+    status: Literal["frozen", "in-debt", "closed", "open", "suspended"]
     """The account has this status. A system account has none."""
     expires_before: Time
     """The account has credit left in a grant that ends before this instant. The grants of allowances count too. If
@@ -268,7 +268,7 @@ class CountAccountsOptions(TypedDict, total=False):
     search: str
     """The value of one of its labels contains this text, in any letter case. At most 200 bytes. A charger may not set
     it."""
-    status: Literal["frozen", "in-debt", "closed", "open"]
+    status: Literal["frozen", "in-debt", "closed", "open", "suspended"]
     """The account has this status. A system account has none."""
     expires_before: Time
     """The account has credit left in a grant that ends before this instant. The grants of allowances count too. If
@@ -386,6 +386,10 @@ class SetFrozenOptions(TypedDict, total=False):
 
     credits_too: bool
     """Also refuse credits. Only together with `frozen`."""
+    suspended: bool
+    """Refuse only new work: debits without `overrun`, holds, transfers out and payouts. Running work still pays, and no
+    top-up opens. A frozen account stays frozen. Only together with `frozen`, and not with `credits_too`. Needs cluster
+    version 11."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1550,14 +1554,18 @@ class OperationSetLimits(TypedDict, total=False):
 
 
 class OperationSetFrozen(TypedDict, total=False):
-    """Freezes or thaws an account."""
+    """Suspends, freezes or thaws an account."""
 
     account: str
     """The account to change."""
     frozen: bool
-    """True freezes, false thaws."""
+    """True freezes or suspends, false thaws."""
     credits_too: bool
     """Also refuse credits. Only together with `frozen`."""
+    suspended: bool
+    """Refuse only new work: debits without `overrun`, holds, transfers out and payouts. Running work still pays, and no
+    top-up opens. A frozen account stays frozen. Only together with `frozen`, and not with `credits_too`. Needs cluster
+    version 11."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -2548,7 +2556,7 @@ class Operation(TypedDict, total=False):
     set_limits: OperationSetLimits
     """Changes an account's floor or ceiling."""
     set_frozen: OperationSetFrozen
-    """Freezes or thaws an account."""
+    """Suspends, freezes or thaws an account."""
     close_account: OperationCloseAccount
     """Closes an account whose balance is zero."""
     set_velocity: OperationSetVelocity

@@ -616,7 +616,7 @@ class Account(Record):
     """Counts the account's changes, from 1. With a parent, from cluster version 4 on, it also counts those of all
     ancestors, because `available` depends on them."""
     frozen: bool
-    """No debits are accepted."""
+    """No debits are accepted, except as `suspended` says."""
     frozen_credits: bool
     """No credits either."""
     closed: bool
@@ -664,6 +664,9 @@ class Account(Record):
     """`expiring` in minor units: a whole number."""
     expires_at: datetime | None
     """When the first part of `expiring` ends."""
+    suspended: bool | None
+    """The freeze is a suspension: it refuses only new work, and running work still pays. `frozen` is then true too.
+    Absent: false."""
 
 
 class TotalBalance(Record):
@@ -773,9 +776,12 @@ class FreezeAfter(Record):
     """FreezeAfter is an account's freeze flags after an entry."""
 
     frozen: bool
-    """No debits are accepted."""
+    """No debits are accepted, except as `suspended` says."""
     frozen_credits: bool
     """No credits either."""
+    suspended: bool | None
+    """The freeze is a suspension: it refuses only new work, and running work still pays. `frozen` is then true too.
+    Absent: false."""
 
 
 class LowBalanceAfter(Record):

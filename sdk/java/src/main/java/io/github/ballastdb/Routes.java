@@ -256,12 +256,12 @@ public abstract class Routes {
     return setLimits(SetLimitsParams.builder(account).build());
   }
 
-  /** Freezes or thaws an account. */
+  /** Suspends, freezes or thaws an account. */
   public AppliedSetting setFrozen(SetFrozenParams params) {
     return transport.call(new Route("setFrozen", Route.Kind.OPERATION, "/v1/accounts/{account}/frozen"), params.fields(), AppliedSetting.class);
   }
 
-  /** Freezes or thaws an account. */
+  /** Suspends, freezes or thaws an account. */
   public AppliedSetting setFrozen(String account, boolean frozen) {
     return setFrozen(SetFrozenParams.builder(account, frozen).build());
   }

@@ -48,6 +48,7 @@ public final class Account extends Model {
   @SerializedName("expiring") private BigDecimal expiring;
   @SerializedName("expiring_units") private BigInteger expiringUnits;
   @SerializedName("expires_at") private Instant expiresAt;
+  @SerializedName("suspended") private boolean suspended;
 
   /** Its id. */
   public String getId() { return id; }
@@ -94,7 +95,7 @@ public final class Account extends Model {
    * ancestors, because <code>available</code> depends on them. */
   public long getVersion() { return version; }
 
-  /** No debits are accepted. */
+  /** No debits are accepted, except as <code>suspended</code> says. */
   public boolean getFrozen() { return frozen; }
 
   /** No credits either. */
@@ -165,4 +166,8 @@ public final class Account extends Model {
 
   /** When the first part of <code>expiring</code> ends. */
   public Instant getExpiresAt() { return expiresAt; }
+
+  /** The freeze is a suspension: it refuses only new work, and running work still pays. <code>frozen</code> is then
+   * true too. Absent: false. */
+  public boolean getSuspended() { return suspended; }
 }

@@ -69,7 +69,8 @@ public final class GetRevenueParams extends Params {
      * set it. */
     public Builder setSearch(String value) { return set("search", value); }
 
-    /** The account has this status. A system account has none. Known values: frozen, in-debt, closed, open. */
+    /** The account has this status. A system account has none. Known values: frozen, in-debt, closed, open,
+     * suspended. */
     public Builder setStatus(String value) { return set("status", value); }
 
     /** The account has credit left in a grant that ends before this instant. The grants of allowances count too. If

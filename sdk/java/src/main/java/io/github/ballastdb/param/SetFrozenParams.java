@@ -16,6 +16,7 @@ public final class SetFrozenParams extends Params {
   public String getAccount() { return get("account"); }
   public Boolean getFrozen() { return get("frozen"); }
   public Boolean getCreditsToo() { return get("credits_too"); }
+  public Boolean getSuspended() { return get("suspended"); }
   public String getReference() { return get("reference"); }
   public String getCode() { return get("code"); }
   public Instant getEventTime() { return get("event_time"); }
@@ -31,11 +32,16 @@ public final class SetFrozenParams extends Params {
     /** The account to change. */
     public Builder setAccount(String value) { return set("account", value); }
 
-    /** True freezes, false thaws. */
+    /** True freezes or suspends, false thaws. */
     public Builder setFrozen(boolean value) { return set("frozen", value); }
 
     /** Also refuse credits. Only together with <code>frozen</code>. */
     public Builder setCreditsToo(boolean value) { return set("credits_too", value); }
+
+    /** Refuse only new work: debits without <code>overrun</code>, holds, transfers out and payouts. Running work
+     * still pays, and no top-up opens. A frozen account stays frozen. Only together with <code>frozen</code>, and
+     * not with <code>credits_too</code>. Needs cluster version 11. */
+    public Builder setSuspended(boolean value) { return set("suspended", value); }
 
     /** The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
      * characters. */
