@@ -17,6 +17,7 @@ import (
 
 // book is a ledger the obvious way, and its feed.
 type book struct {
+	suspends bool // half of its freezes are suspensions
 	mu       sync.Mutex
 	rng      *rand.Rand
 	entries  []*ballastv1.Entry
@@ -38,6 +39,7 @@ type state struct {
 	posted, held, floor int64
 	ceiling, low        *int64
 	frozen, closed      bool
+	suspended           bool
 	system              bool
 	opened, last        uint64
 }
@@ -146,6 +148,9 @@ func (b *book) grow(n int) *book {
 			e := b.entry(ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET, "", id, 0)
 			a.frozen = !a.frozen
 			e.Freeze = &ballastv1.FreezeAfter{Frozen: a.frozen}
+			if a.suspended = b.suspends && a.frozen && units%2 == 0; a.suspended {
+				e.Freeze.Suspended = new(true)
+			}
 		case 9:
 			e := b.entry(ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE_SET, "", id, 0)
 			if a.low = nil; units%3 > 0 {

@@ -43,11 +43,13 @@ var (
 	additionPass = pass{version: 5, since: 5, ddl: ddl5, column: "additions_after", complete: (*batch).completeAdditions}
 	codePass     = pass{version: 6, since: 1, ddl: ddl6, column: "codes_after", complete: (*batch).completeColumns}
 	chargePass   = pass{version: 7, since: feature.Charges, ddl: ddl7, column: "charges_after", complete: (*batch).completeCharge}
+
+	suspensionPass = pass{version: 8, since: feature.Suspensions, ddl: ddl8, column: "suspensions_after", complete: (*batch).completeFreeze}
 )
 
 // migrate does the first step, for tables of an older version.
 func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) error {
-	passes := []pass{creditPass, callerPass, additionPass, codePass, chargePass}[from-oldestSchemaVersion:]
+	passes := []pass{creditPass, callerPass, additionPass, codePass, chargePass, suspensionPass}[from-oldestSchemaVersion:]
 	for _, p := range passes {
 		_, err := tx.Exec(ctx, inSchema(p.ddl, d.schema))
 		if isCode(err, notPermitted) {
@@ -192,6 +194,21 @@ func (b *batch) completeCharge(e *ballastv1.Entry) error {
 		b.queue("UPDATE %s.entries SET uncharged = $2 WHERE sequence = $1", bigint(e.GetSequence()), uncharged(e))
 	}
 	return nil
+}
+
+// completeFreeze tells a suspension, which an old sink wrote as a freeze, from a real freeze.
+func (b *batch) completeFreeze(e *ballastv1.Entry) error {
+	if e.GetFreeze() == nil || activity.IsSystem(e.GetCreditAccount()) {
+		return nil
+	}
+	suspended := e.GetFreeze().GetSuspended()
+	b.queue("UPDATE %s.accounts SET suspended = $2 WHERE id = $1 AND suspended <> $2", e.GetCreditAccount(), suspended)
+	if !suspended {
+		return nil
+	}
+	details, err := exporter.Details(e)
+	b.queue("UPDATE %s.entries SET details = $2 WHERE sequence = $1", bigint(e.GetSequence()), details)
+	return err
 }
 
 // complete adds what the old sink left out of an entry that it wrote.

@@ -32,7 +32,9 @@ func (b *expiredBook) Watch(ctx context.Context, from client.Position) iter.Seq2
 	}
 }
 
-const dropVersion7 = "ALTER TABLE position DROP charges_after; ALTER TABLE entries DROP uncharged;"
+const dropVersion8 = "ALTER TABLE position DROP suspensions_after; ALTER TABLE accounts DROP suspended;"
+
+const dropVersion7 = dropVersion8 + "ALTER TABLE position DROP charges_after; ALTER TABLE entries DROP uncharged;"
 
 const dropVersion6 = dropVersion7 + `
 	DROP TABLE codes; ALTER TABLE position DROP codes_after; ALTER TABLE accounts DROP labels, DROP labels_sequence;
@@ -137,8 +139,8 @@ func TestMigrationAddsCallers(t *testing.T) {
 				t.Errorf("watches start after %v, although no entry of the tables has a caller", feed.starts)
 			}
 			b.withoutCallers(oldest-1).check(t, connect, schema)
-			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "7" {
-				t.Errorf("the version and the progress are %q, want 7 and none", got)
+			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "8" {
+				t.Errorf("the version and the progress are %q, want 8 and none", got)
 			}
 		})
 	}
@@ -201,5 +203,30 @@ func TestMigrationAddsWhatStayedUncharged(t *testing.T) {
 		if !slices.Equal(got, want.charges) {
 			t.Errorf("%s: the charges are %q, want %q", schema, got, want.charges)
 		}
+	}
+}
+
+func TestMigrationTellsSuspensionsFromFreezes(t *testing.T) {
+	connect := pgtest.Start(t).Database(t, "books")
+	c, b := configOf(connect, "ballast"), newBook(1)
+	b.suspends = true
+	if err := errors.Join(Create(t.Context(), &c), Run(t.Context(), b.grow(600), c)); err != nil {
+		t.Fatal(err)
+	}
+	b.check(t, connect, "ballast")
+	const query = `SELECT id FROM ballast.accounts WHERE suspended
+		UNION ALL SELECT sequence || ' ' || details::text FROM ballast.entries WHERE kind = 'frozen_set' ORDER BY 1`
+	want := rows(t, connect, query)
+	if len(rows(t, connect, "SELECT id FROM ballast.accounts WHERE suspended")) == 0 {
+		t.Fatal("no account is suspended")
+	}
+	pgtest.Do(t, connect, "SET search_path = ballast", dropVersion8, "UPDATE position SET schema_version = 7",
+		"UPDATE entries SET details = details #- '{freeze,suspended}' WHERE kind = 'frozen_set'")
+	c.ClusterVersion = func(context.Context) (uint32, error) { return 11, nil }
+	if err := Run(t.Context(), b, c); err != nil {
+		t.Fatal(err)
+	}
+	if got := rows(t, connect, query); !slices.Equal(got, want) {
+		t.Errorf("after the migration: %q, want %q", got, want)
 	}
 }

@@ -210,6 +210,9 @@ func (s *sink) session(ctx context.Context) (wrote bool, err error) {
 	if err := s.rereadKept(ctx, d, chargePass, "uncharged"); err != nil {
 		return false, err
 	}
+	if err := s.rereadKept(ctx, d, suspensionPass, "suspended"); err != nil {
+		return false, err
+	}
 	begun := d.at.Sequence
 	err = s.follow(ctx, d)
 	return d.at.Sequence > begun, err

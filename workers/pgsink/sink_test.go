@@ -97,12 +97,14 @@ func (b *book) check(t *testing.T, connect, schema string) {
 		if a.system {
 			floor = "-"
 		}
-		want = append(want, fmt.Sprintf("%s|%s|%s|%s|%s|%s|%v|%v|%v|%d|%d",
-			id, money(a.posted), money(a.held), floor, optional(a.ceiling), optional(a.low), a.frozen, a.closed, a.system, a.opened, a.last))
+		want = append(want, fmt.Sprintf("%s|%s|%s|%s|%s|%s|%v|%v|%v|%v|%d|%d",
+			id, money(a.posted), money(a.held), floor, optional(a.ceiling), optional(a.low), a.frozen, a.suspended, a.closed, a.system,
+			a.opened, a.last))
 	}
 	same("accounts",
 		`SELECT concat_ws('|', id, posted, held, coalesce(floor::text, '-'), coalesce(ceiling::text, '-'), coalesce(low_balance::text, '-'),
-		frozen::text, closed::text, system::text, opened_sequence, last_sequence) FROM %s.accounts ORDER BY opened_sequence, id`, want)
+		frozen::text, suspended::text, closed::text, system::text, opened_sequence, last_sequence)
+		FROM %s.accounts ORDER BY opened_sequence, id`, want)
 	want = nil
 	for _, h := range b.holds {
 		want = append(want, fmt.Sprintf("%d|%s|%s|%s|%s|%s|%s|%d", h.created, h.id, h.account, h.state, money(h.amount),
@@ -255,8 +257,8 @@ func TestRefusalsOfTheSink(t *testing.T) {
 	pgtest.Do(t, connect, "UPDATE ballast.position SET link = link + 1")
 	want("another history", Run(t.Context(), b, c), ErrOtherCluster, "create the tables again")
 	pgtest.Do(t, connect, "UPDATE ballast.position SET link = link - 1, schema_version = 1")
-	want("another version", Run(t.Context(), b, c), ErrOtherVersion, "expected 7")
-	pgtest.Do(t, connect, "UPDATE ballast.position SET schema_version = 7",
+	want("another version", Run(t.Context(), b, c), ErrOtherVersion, "expected 8")
+	pgtest.Do(t, connect, "UPDATE ballast.position SET schema_version = 8",
 		"DELETE FROM ballast.holds", "DELETE FROM ballast.top_ups", "DELETE FROM ballast.accounts WHERE NOT system")
 	b.grow(50)
 	want("somebody else's change", Run(t.Context(), b, c), ErrRows, "create the tables again")

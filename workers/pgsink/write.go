@@ -106,6 +106,7 @@ func (d *database) updateAccounts(ctx context.Context, tx pgx.Tx, b *batch) erro
 	closed := make([]bool, n)
 	frozen := make([]*bool, n)
 	frozenCredits := make([]*bool, n)
+	suspended := make([]*bool, n)
 	for i, c := range b.accounts {
 		ids[i] = c.id
 		last[i] = int64(c.last)
@@ -120,6 +121,7 @@ func (d *database) updateAccounts(ctx context.Context, tx pgx.Tx, b *batch) erro
 		if c.freeze != nil {
 			frozen[i] = &c.freeze.Frozen
 			frozenCredits[i] = &c.freeze.FrozenCredits
+			suspended[i] = new(c.freeze.GetSuspended())
 		}
 		if lowSet[i] = c.low != nil; lowSet[i] {
 			lows[i] = orNone(c.low.GetThreshold() != 0, c.low.GetThreshold(), c.scale)
@@ -132,11 +134,12 @@ func (d *database) updateAccounts(ctx context.Context, tx pgx.Tx, b *batch) erro
 			floor = CASE WHEN u.limited THEN u.floor ELSE a.floor END, ceiling = CASE WHEN u.limited THEN u.ceiling ELSE a.ceiling END,
 			low_balance = CASE WHEN u.low_set THEN u.low ELSE a.low_balance END,
 			frozen = coalesce(u.frozen, a.frozen), frozen_credits = coalesce(u.frozen_credits, a.frozen_credits),
-			closed = a.closed OR u.closed, last_sequence = u.last
+			suspended = coalesce(u.suspended, a.suspended), closed = a.closed OR u.closed, last_sequence = u.last
 		FROM unnest($1::text[], $2::numeric[], $3::numeric[], $4::numeric[], $5::numeric[], $6::numeric[], $7::bool[], $8::bool[],
-			$9::bool[], $10::bool[], $11::bool[], $12::bigint[], $13::numeric[])
-			AS u (id, posted, held, floor, ceiling, low, limited, low_set, closed, frozen, frozen_credits, last, restricted)
-		WHERE a.id = u.id`), ids, posted, held, floors, ceilings, lows, limited, lowSet, closed, frozen, frozenCredits, last, restricted)
+			$9::bool[], $10::bool[], $11::bool[], $12::bigint[], $13::numeric[], $14::bool[])
+			AS u (id, posted, held, floor, ceiling, low, limited, low_set, closed, frozen, frozen_credits, last, restricted, suspended)
+		WHERE a.id = u.id`),
+		ids, posted, held, floors, ceilings, lows, limited, lowSet, closed, frozen, frozenCredits, last, restricted, suspended)
 	if err != nil {
 		return err
 	}
