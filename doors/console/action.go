@@ -37,6 +37,7 @@ var actions = []action{
 	{Name: "refund", Title: "Refund a charge", HasAmount: true, plan: planRefund},
 	{Name: "goodwill", Title: "Give goodwill credit", HasAmount: true, plan: planGoodwill},
 	{Name: "release", Title: "Release a hold", plan: planRelease},
+	{Name: "suspend", Title: "Suspend the account", plan: planSuspend},
 	{Name: "freeze", Title: "Freeze the account", plan: planFreeze},
 	{Name: "unfreeze", Title: "Unfreeze the account", plan: planUnfreeze},
 }

@@ -133,8 +133,8 @@ func budgetsOf(account *ballastv1.Account) (all []budget) {
 // Blocks reports whether the cap is 0, so that waiting brings no room.
 func (b budget) Blocks() bool { return b.Allowed == 0 }
 
-// isSuspended reports whether an account has a cap of 0 for all codes.
-func isSuspended(account *ballastv1.Account) bool {
+// hasZeroCap reports whether an account has a cap of 0 for all codes.
+func hasZeroCap(account *ballastv1.Account) bool {
 	return slices.ContainsFunc(budgetsOf(account), func(b budget) bool { return b.Blocks() && len(b.Only) == 0 })
 }
 

@@ -97,6 +97,8 @@ func (v *pageRequest) readReceipt(page *customer) error {
 		page.Done.Text = "The hold of " + moved + " on " + account + " was released."
 	case e.GetGrant() != nil:
 		page.Done.Text = moved + " of goodwill credit was given to " + account + "."
+	case e.GetFreeze().GetSuspended():
+		page.Done.Text = account + " was suspended."
 	case e.GetFreeze().GetFrozen():
 		page.Done.Text = account + " was frozen."
 	default:

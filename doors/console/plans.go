@@ -84,15 +84,32 @@ func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	return one(client.NewVoidHold(hold.GetId())), nil
 }
 
+func planSuspend(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
+	if f.Account.GetSuspended() {
+		f.Obstacle = "This account is suspended already."
+	} else if f.Account.GetFrozen() {
+		f.Obstacle = "This account is frozen, which stops new work already."
+	}
+	f.Button, f.Danger = "Suspend "+f.Account.GetId(), true
+	f.Facts = []fact{{Name: "Available", Value: f.text(f.Account.GetAvailable())}}
+	f.Effects = []string{
+		"New work, transfers out and payouts are refused, also for the accounts below this one.",
+		"Work that is running still pays. A freeze would refuse those charges too, so that work would be free.",
+		"Money can still come in, but no automatic top-up starts for this account.",
+		"You can end the suspension at any time. The account's caps stay as they are.",
+	}
+	return one(client.NewSetFrozen(f.Account.GetId(), client.Suspended)), nil
+}
+
 func planFreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
-	if f.Account.GetFrozen() {
+	if f.Account.GetFrozen() && !f.Account.GetSuspended() {
 		f.Obstacle = "This account is frozen already."
 	}
 	f.Button, f.Danger = "Freeze "+f.Account.GetId(), true
 	f.Facts = []fact{{Name: "Available", Value: f.text(f.Account.GetAvailable())}}
 	f.Effects = []string{
 		"Charges, new holds and captures are refused, also for the accounts below this one.",
-		"Work that is running, such as a call, then cannot be charged. To stop only new work, ask for a cap of 0 instead.",
+		"Work that is running, such as a call, then cannot be charged. To stop only new work, suspend the account instead.",
 		"Money can still come in, but no automatic top-up starts.", "You can unfreeze the account at any time.",
 	}
 	return one(client.NewSetFrozen(f.Account.GetId(), client.DebitsFrozen)), nil
@@ -100,10 +117,13 @@ func planFreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 
 func planUnfreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	if !f.Account.GetFrozen() {
-		f.Obstacle = "This account is not frozen."
+		f.Obstacle = "This account is neither suspended nor frozen."
 	}
 	f.Button = "Unfreeze " + f.Account.GetId()
-	f.Effects = []string{"Charges, holds and captures are accepted again, unless an account above this one is frozen."}
+	f.Effects = []string{"Charges, holds and captures are accepted again, unless an account above this one is suspended or frozen."}
+	if f.Account.GetSuspended() {
+		f.Effects = []string{"The suspension ends. New work is accepted again, unless an account above this one is suspended or frozen."}
+	}
 	f.caveat = "If the account has automatic top-ups and is low on money, the customer's card is charged."
 	if f.Account.GetFrozenCredits() {
 		f.Effects = append(f.Effects, "Money can come in again. The current freeze refuses that too.")

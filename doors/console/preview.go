@@ -1,6 +1,7 @@
 package console
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
@@ -14,6 +15,10 @@ import (
 // preview asks the cluster what the form's operations would do, and writes that into the form.
 func (f *form) preview(v *pageRequest, ops []*ballastv1.Operation, clusterVersion uint32) error {
 	answer, err := issuetime.Preview(v.ctx, v.client, client.Group(ops...)...)
+	if wrong, is := errors.AsType[*client.InvalidError](err); is { // such as a cluster version that lacks the action
+		f.Obstacle = capitalized(wrong.Problem) + "."
+		return nil
+	}
 	if err != nil && !unimplemented(err) {
 		return err
 	}

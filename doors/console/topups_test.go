@@ -107,18 +107,18 @@ func TestARaceOfWorkersIsNoRefusalOfTheCustomer(t *testing.T) {
 	s.read("?q=ann", "Activity 2 refusals ", "pi_lost")
 }
 
-func TestACapOfZeroReadsAsSuspended(t *testing.T) {
+func TestACapOfZeroIsNoSuspension(t *testing.T) {
 	s := open(t)
 	s.customer("ann")
 	s.customer("bob")
 	zero := []client.CalendarCap{{Period: client.Day}}
 	s.do(client.NewCreateChildAccount("key", "ann"), client.NewSetCaps("bob", client.Caps{Only: []string{"7"}, Calendar: zero}))
-	s.read("?ledger=usd", "!Suspended")
-	s.read("?q=bob", "New charges with these codes are refused", "!usd Suspended", "!resets in")
+	s.read("?ledger=usd", "!Cap of 0")
+	s.read("?q=bob", "New charges with these codes are refused", "!usd Cap of 0", "!resets in")
 
 	s.do(client.NewSetCaps("ann", client.Caps{Calendar: zero}), client.NewSetVelocity("bob", []client.Cap{{Window: time.Hour}}))
-	s.read("?ledger=usd", "ann Suspended", "bob Suspended")
-	s.read("?q=ann", "Ledger usd Suspended", "refused until this cap is changed", "!resets in", "!Used up")
-	s.read("?q=bob", "Ledger usd Suspended", "!frees up")
-	s.read("?q=key", "ann is suspended", "!resets in")
+	s.read("?ledger=usd", "ann Cap of 0", "bob Cap of 0")
+	s.read("?q=ann", "Ledger usd Cap of 0", "!uspended", "refused until this cap is changed", "!resets in", "!Used up")
+	s.read("?q=bob", "Ledger usd Cap of 0", "!frees up")
+	s.read("?q=key", "ann has a cap of 0", "!resets in")
 }

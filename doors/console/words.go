@@ -14,18 +14,18 @@ import (
 
 // words are the functions with which templates format values.
 var words = template.FuncMap{
-	"money":     money,
-	"grouped":   grouped,
-	"amount":    amountText,
-	"url":       url.Parse,
-	"aligned":   aligned,
-	"short":     trimAmounts,
-	"capital":   capitalized,
-	"nameOf":    nameOf,
-	"suspended": isSuspended,
-	"labels":    labelsOf,
-	"inert":     inert,
-	"bytes":     render.Bytes,
+	"money":   money,
+	"grouped": grouped,
+	"amount":  amountText,
+	"url":     url.Parse,
+	"aligned": aligned,
+	"short":   trimAmounts,
+	"capital": capitalized,
+	"nameOf":  nameOf,
+	"zeroCap": hasZeroCap,
+	"labels":  labelsOf,
+	"inert":   inert,
+	"bytes":   render.Bytes,
 	"ends": func(nanoseconds, now int64) string {
 		if nanoseconds > now {
 			return "in " + left(time.Duration(nanoseconds-now))

@@ -1,0 +1,34 @@
+package console_test
+
+import (
+	"testing"
+
+	"github.com/ballastdb/ballast/client"
+)
+
+func TestSuspendComesFirst(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.do(client.NewCreateChildAccount("key", "ann"))
+	s.signInAs("eve")
+	s.read("?q=ann", "Suspend Freeze", "!Unfreeze")
+	form := s.read("suspend?account=ann", "Work that is running still pays. A freeze would refuse those charges too")
+	s.send("suspend", fieldsOf(form, "reason", "unpaid"), 200, "ann was suspended", "Suspended: no new work", "Unfreeze Freeze", "!Frozen")
+	s.do(client.NewCharge("key", 100))
+	s.read("?q=key", "ann is suspended")
+	s.read("?status=suspended", "1 account", "ann Suspended")
+	s.read("suspend?account=ann", "suspended already")
+	s.read("unfreeze?account=ann", "The suspension ends")
+
+	s.send("freeze", fieldsOf(s.read("freeze?account=ann"), "reason", "fraud"), 200, "Frozen: no charges", "!no new work")
+	s.read("suspend?account=ann", "This account is frozen", "!What will happen")
+}
+
+func TestSuspendBeforeTheRaise(t *testing.T) {
+	s := openAt(t, 10)
+	s.customer("ann")
+	s.signInAs("eve")
+	s.read("suspend?account=ann", "This needs cluster version 11", "!What will happen")
+	s.send("suspend", fieldsOf(s.read("freeze?account=ann"), "reason", "unpaid"), 422, "Nothing was done", "needs cluster version 11")
+	s.read("?q=ann", "!Frozen")
+}
