@@ -19,9 +19,11 @@ const (
 )
 
 type account struct {
-	id   string
-	role role
-	root *account // the account that pays for it: itself, unless it has a parent
+	id     string
+	role   role
+	root   *account // the account that pays for it: itself, unless it has a parent
+	parent *account // nil: it has none
+	stop   stop
 
 	posted, held int64
 	// left and pinned are the money of its grants that is free, and that holds have set aside.
@@ -131,6 +133,7 @@ func (j *Judge) follow(e *format.Entry) {
 		j.followFlows(c)
 		j.followAllowance(c)
 		j.followCaps(c)
+		j.followStop(c)
 		j.followCard(c)
 		j.followLow(c)
 	}
@@ -174,7 +177,8 @@ func (j *Judge) openAccounts(e *format.Entry) {
 		a := j.open(name, customer)
 		a.setLimits(e)
 		if t := e.More().Terms; t != nil && len(t.Parent) > 0 {
-			a.root = j.byID[string(t.Parent)].root
+			a.parent = j.byID[string(t.Parent)]
+			a.root = a.parent.root
 		}
 	case format.EntryLimitsSet:
 		j.accounts[e.CreditSlot].setLimits(e)

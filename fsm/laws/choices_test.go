@@ -378,7 +378,14 @@ func (g *generator) limits(a *action) bool {
 func (g *generator) freeze(a *action) bool {
 	a.Credit = g.level(a)
 	account, _ := g.pair.first.state.Account(a.Credit)
+	if g.follows(format.Version11) && !account.Suspended && g.uses("suspensions") {
+		a.Frozen, a.Terms.Suspended = true, true
+		return true
+	}
 	a.Frozen = !account.Frozen
+	if account.Suspended {
+		a.Frozen = g.oneIn(4)
+	}
 	a.FrozenCredits = a.Frozen && g.oneIn(3)
 	return true
 }

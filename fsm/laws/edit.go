@@ -30,7 +30,7 @@ func (r *Reading) Aspects() map[string]any {
 	return map[string]any{
 		"posted": r.Posted, "held": r.Held, "grants": grants,
 		"floor": r.Floor, "ceiling": [2]any{r.HasCeiling, r.Ceiling}, "debt limit": r.DebtLimit,
-		"freeze": [2]bool{r.Frozen, r.FrozenCredits}, "threshold": [2]any{r.LowBalance, r.LowIgnoresHolds},
+		"freeze": [3]bool{r.Frozen, r.FrozenCredits, r.Suspended}, "threshold": [2]any{r.LowBalance, r.LowIgnoresHolds},
 		"rolling caps": rolling, "calendar caps": calendar, "allowance": r.Allowances, "policy": policy, "top-up": topUp,
 		"labels": string(r.Labels),
 	}

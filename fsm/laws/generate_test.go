@@ -43,6 +43,10 @@ var focus = map[int][]format.Kind{
 		format.KindSetTopUp, format.KindSettleTopUp, format.KindDebit, format.KindHold, format.KindTransfer, format.KindSetVelocity,
 		format.KindSetFrozen,
 	},
+	15: {
+		format.KindSetFrozen, format.KindCredit, format.KindDebit, format.KindHold, format.KindCapture, format.KindCharge,
+		format.KindSetTopUp,
+	},
 }
 
 // disputing has the kinds of histories in which chargebacks take the cash that paid for others.

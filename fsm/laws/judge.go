@@ -67,6 +67,7 @@ func (j *Judge) Observe(s *Step) []Violation {
 	}
 	j.judgeRefusals(s)
 	j.judgeChargeAnswers(s)
+	j.judgeRunningWork(s)
 	for i := range s.Readings {
 		j.judgeReading(s, &s.Readings[i])
 	}
@@ -120,6 +121,9 @@ func (j *Judge) judgeReading(s *Step, r *Reading) {
 	}
 	if r.Restricted != a.restricted || a.told != a.restricted {
 		j.report(3, a, "restricted credit differs from its grants", "reads %d, is told %d and has %d", r.Restricted, a.told, a.restricted)
+	}
+	if read := stopOf(r.Frozen, r.Suspended); read != a.stop {
+		j.report(15, a, "a stop differs from its entry", "reads %d, but its entry gives %d", read, a.stop)
 	}
 	j.judgeWaiting(a, s.Time)
 	if a.reading != nil && s.Time == j.time && len(s.Operations) == 1 {

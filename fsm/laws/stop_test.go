@@ -1,0 +1,44 @@
+package laws
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/ballastdb/ballast/fsm/format"
+)
+
+func TestSuspensionsStopOnlyNewWorkInBulk(t *testing.T) {
+	search(t, history{law: 15, version: newest}, histories, map[string]bool{})
+}
+
+// The judge gets histories in which the entries tell of other stops than the ledger had.
+func TestLaw15FindsPlantedFaults(t *testing.T) {
+	for rule, fault := range map[string]func(e *format.Entry){
+		"a stopped account starts new work":        func(e *format.Entry) { e.Frozen, e.Suspended = true, true },
+		"a stopped customer's card is charged":     func(e *format.Entry) { e.Frozen, e.Suspended = true, true },
+		"running work cannot pay without a freeze": func(e *format.Entry) { e.Suspended = e.Frozen },
+		"a suspension ends a freeze":               func(e *format.Entry) { e.Frozen, e.Suspended = true, !e.Frozen },
+	} {
+		if !findsInStops(rule, fault) {
+			t.Errorf("no history breaks %q", rule)
+		}
+	}
+}
+
+func findsInStops(rule string, fault func(e *format.Entry)) bool {
+	for n := range uint64(histories) {
+		_, p := generate(history{law: 15, version: newest}, 1, n)
+		var j Judge
+		for _, s := range p.first.steps {
+			for i := range s.Entries {
+				if s.Entries[i].Kind == format.EntryFrozenSet {
+					fault(&s.Entries[i])
+				}
+			}
+			if slices.ContainsFunc(j.Observe(&s), func(v Violation) bool { return v.Rule == rule }) {
+				return true
+			}
+		}
+	}
+	return false
+}
