@@ -123,10 +123,13 @@ var kinds = []struct {
 		if d.chance(20) {
 			return &ballastv1.SetTopUpPolicy{Account: d.roots[2], Resume: true}
 		}
-		return &ballastv1.SetTopUpPolicy{
-			Account: d.roots[2], Threshold: 30 * d.amount(), Amount: d.amount(), BackOff: int64(time.Second), KeyLifetime: int64(time.Hour),
-			IgnoreHolds: d.chance(30), ExpiresIn: sometimes(d, 50, d.seconds()), Resume: d.chance(30),
+		p := &ballastv1.SetTopUpPolicy{
+			Account: d.roots[2], Threshold: 30 * d.amount(), Amount: 30, BackOff: int64(time.Second), KeyLifetime: int64(time.Hour),
 		}
+		if d.chance(60) { // the others differ only in their threshold
+			p.Amount, p.IgnoreHolds, p.ExpiresIn, p.Resume = d.amount(), d.chance(30), sometimes(d, 70, d.seconds()), d.chance(30)
+		}
+		return p
 	}},
 	{3, func(d *drawer) proto.Message {
 		return &ballastv1.LeaseTopUp{TopUp: d.topUp.GetId(), Timeout: int64(time.Second)}
@@ -160,7 +163,10 @@ var kinds = []struct {
 		})
 	}},
 	{3, func(d *drawer) proto.Message {
-		frozen := d.chance(12)
+		if d.chance(12) {
+			return &ballastv1.SetFrozen{Account: d.spender(), Frozen: true, Suspended: true}
+		}
+		frozen := d.chance(10)
 		return &ballastv1.SetFrozen{Account: d.spender(), Frozen: frozen, CreditsToo: frozen && d.chance(50)}
 	}},
 	{6, func(d *drawer) proto.Message {

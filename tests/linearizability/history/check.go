@@ -72,6 +72,7 @@ func (v *Verdict) checkCell(c *cell, attempts []*attempt, reads []*Call, truth *
 	for _, a := range attempts {
 		v.add(c.checkWatches(a, stepOf[a]))
 	}
+	v.add(c.checkTopUps(attempts))
 	events := c.events(attempts, reads)
 	if violations := c.unexplained(events); violations != nil {
 		v.add(violations)

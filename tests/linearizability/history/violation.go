@@ -35,6 +35,8 @@ const (
 	// Unbalanced: the books of a ledger do not sum to zero, or an account's entries do not sum to
 	// its balance.
 	Unbalanced Kind = "books do not balance"
+	// ChargedInVain: a refusal that no payment could cure has opened a top-up.
+	ChargedInVain Kind = "a card is charged in vain"
 	// ClockLeapt: log time followed one member's wrong clock.
 	ClockLeapt Kind = "log time leapt"
 	// DigestsDiffer: two members have different digests at one index.

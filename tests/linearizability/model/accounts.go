@@ -3,6 +3,7 @@ package model
 import (
 	"maps"
 	"math"
+	"slices"
 	"time"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -16,6 +17,7 @@ type account struct {
 	ceiling               int64 // math.MaxInt64: none
 	lowBalance            int64
 	frozen, frozenCredits bool
+	suspended             bool // never together with frozen
 	closed                bool
 	labels                map[string]string // clones share the map, so a change replaces it
 	caps
@@ -23,6 +25,7 @@ type account struct {
 	policy     *ballastv1.SetTopUpPolicy // nil: none
 	paused     bool                      // the policy is
 	openTopUp  string
+	declined   declined
 	// version and last follow the entries.
 	version, last uint64
 }
@@ -54,6 +57,11 @@ func (b *Books) root(id string) *account {
 	return levels[len(levels)-1]
 }
 
+// isSuspended reports whether an account or one of its ancestors is suspended.
+func (b *Books) isSuspended(id string) bool {
+	return slices.ContainsFunc(b.levels(id), func(a *account) bool { return a.suspended })
+}
+
 // versionOf returns the version that callers see. It includes those of the account's ancestors.
 func (b *Books) versionOf(id string) (version uint64) {
 	for _, a := range b.levels(id) {
@@ -72,7 +80,7 @@ func (b *Books) Available(id string) int64 {
 	switch {
 	case root.id == id:
 		return available
-	case b.blocked(id, "") != applied:
+	case b.blocked(id, "") != applied, b.isSuspended(id):
 		return min(available, 0)
 	}
 	return min(available, max(0, b.capRoom(id, 0)))
@@ -87,8 +95,11 @@ func (b *Books) Read(id string) *ballastv1.Account {
 	left, _ := b.inGrants(id)
 	read := &ballastv1.Account{
 		Id: id, Parent: a.parent, Posted: a.posted, Held: a.held, Available: b.Available(id), Granted: left - b.restricted(id),
-		Floor: a.floor, DebtLimit: a.debtLimit, LowBalance: a.lowBalance, Frozen: a.frozen, FrozenCredits: a.frozenCredits, Closed: a.closed,
-		Version: b.versionOf(id), LastSequence: a.last, Labels: a.labels,
+		Floor: a.floor, DebtLimit: a.debtLimit, LowBalance: a.lowBalance, Frozen: a.frozen || a.suspended, FrozenCredits: a.frozenCredits,
+		Closed: a.closed, Version: b.versionOf(id), LastSequence: a.last, Labels: a.labels,
+	}
+	if a.suspended {
+		read.Suspended = new(true)
 	}
 	if left := b.restricted(id); left != 0 {
 		read.Restricted = &left
@@ -176,7 +187,11 @@ func (b *Books) setFrozen(op *ballastv1.SetFrozen) Answer {
 	if a == nil {
 		return refuse(code)
 	}
-	a.frozen, a.frozenCredits = op.GetFrozen(), op.GetCreditsToo()
+	if op.GetSuspended() {
+		a.suspended = !a.frozen
+	} else {
+		a.frozen, a.frozenCredits, a.suspended = op.GetFrozen(), op.GetCreditsToo(), false
+	}
 	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET)
 }
 

@@ -44,6 +44,14 @@ func TestExamples(t *testing.T) {
 			},
 			after: []string{`charge{account:"a" amount:30 hold:"h"}`, `refund{charge:"h" amount:9}`}, posted: 4, available: 4,
 		},
+		"a suspension lets only running work pay": {
+			before: []string{
+				`credit{account:"a" amount:100}`, `create_account{account:"key" parent:"a"}`, `id:"h" hold{account:"key" amount:8 timeout:100}`,
+				`set_frozen{account:"a" frozen:true suspended:true}`,
+			},
+			after:   []string{`capture_hold{hold:"h"}`, `charge{account:"key" amount:2}`, `debit{account:"key" amount:1}`},
+			refusal: ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN, posted: 90, available: 90,
+		},
 		"a hold cannot follow its charge": {
 			before: []string{`credit{account:"a" amount:10}`, `charge{account:"a" amount:3 hold:"h"}`},
 			after:  []string{`id:"h" hold{account:"a" amount:5 timeout:100}`}, refusal: ballastv1.ResultCode_RESULT_CODE_CONFLICT,
@@ -162,6 +170,25 @@ func TestInstantsHaveTheEndOfAnAskedGrant(t *testing.T) {
 		ended := func(at int64) bool { return b.At(at).Apply(op, 0).Code == ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED }
 		if instants := b.Instants(20, op); !slices.ContainsFunc(instants, ended) {
 			t.Errorf("%s is refused at none of the instants %v", text, instants)
+		}
+	}
+}
+
+func TestOnlyANewThresholdKeepsADeclinedCardsWait(t *testing.T) {
+	open := func(b *Books, id string) error {
+		return b.followTopUp(&ballastv1.Entry{CreditAccount: "a", TopUp: &ballastv1.TopUpChange{Id: id, Amount: 50}})
+	}
+	for terms, rests := range map[string]bool{`threshold:11 back_off:5`: true, `threshold:11 back_off:6`: false} {
+		b := New("l")
+		b.Apply(parse(t, `create_account{account:"a" ledger:"l"}`), 1)
+		b.Apply(parse(t, `set_top_up_policy{account:"a" amount:50 threshold:10 back_off:5}`), 2)
+		if err := open(b, "first"); err != nil {
+			t.Fatal(err)
+		}
+		b.Apply(parse(t, `settle_top_up{top_up:"first" outcome:TOP_UP_OUTCOME_DECLINED}`), 4)
+		b.Apply(parse(t, `set_top_up_policy{account:"a" amount:50 `+terms+`}`), 5)
+		if early, due := open(b.At(4), "second"), open(b.At(5), "second"); (early != nil) != rests || due != nil {
+			t.Errorf("with %s, a try during the wait gives %v, and one after it %v", terms, early, due)
 		}
 	}
 }

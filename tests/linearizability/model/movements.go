@@ -31,6 +31,11 @@ func (m *movement) subject() string { return cmp.Or(m.from, m.to) }
 // spends reports whether caps count the movement.
 func (m *movement) spends() bool { return m.kind != ballastv1.EntryKind_ENTRY_KIND_REVERSAL }
 
+// startsWork reports whether a suspension refuses the movement.
+func (m *movement) startsWork() bool {
+	return !m.overrun && m.kind != ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED
+}
+
 // isCharge reports whether the movement uses money up.
 func (m *movement) isCharge() bool {
 	return m.to == "" && slices.Contains([]ballastv1.EntryKind{
@@ -111,7 +116,11 @@ func (b *Books) checkAccounts(m *movement, ifVersion uint64) ballastv1.ResultCod
 	case ifVersion != 0 && ifVersion != b.versionOf(m.subject()):
 		return ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH
 	}
-	return b.blocked(m.from, m.to)
+	code := b.blocked(m.from, m.to)
+	if code == applied && m.startsWork() && b.isSuspended(m.from) {
+		return ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN
+	}
+	return code
 }
 
 // blocked returns whether an account on either side is closed or frozen, or APPLIED.

@@ -12,7 +12,7 @@ func (b *Books) payout(op *ballastv1.Payout, sequence uint64) Answer {
 	if a == nil {
 		return refuse(code)
 	}
-	if code := b.blocked(a.id, ""); code != applied {
+	if code := b.checkAccounts(&movement{from: a.id}, 0); code != applied {
 		return refuse(code)
 	}
 	cash := max(0, b.plain(a)-b.heldPlain(a))

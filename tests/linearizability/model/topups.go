@@ -19,6 +19,26 @@ type topUp struct {
 	outdated bool
 }
 
+// declined is what follows from a card's declines in a row.
+type declined struct {
+	count int
+	// restsUntil is when the wait after the last decline ends; 0: a top-up has opened since.
+	restsUntil int64
+}
+
+func (d *declined) add(now, backOff int64) {
+	const week = 7 * day
+	d.restsUntil = now + min(backOff<<min(d.count, 20), week) // the load's back-off is a second
+	d.count++
+}
+
+// differsOnlyInThreshold reports whether new terms keep a declined card's wait.
+func differsOnlyInThreshold(terms, earlier *ballastv1.SetTopUpPolicy) bool {
+	moved := proto.CloneOf(terms)
+	moved.Threshold = earlier.GetThreshold()
+	return proto.Equal(moved, earlier)
+}
+
 func (b *Books) setTopUpPolicy(op *ballastv1.SetTopUpPolicy) Answer {
 	a, code := b.toChange(op.GetAccount(), true)
 	if a == nil {
@@ -28,20 +48,25 @@ func (b *Books) setTopUpPolicy(op *ballastv1.SetTopUpPolicy) Answer {
 	terms.Resume = false
 	switch room := a.ceiling - a.floor + a.debtLimit; {
 	case op.GetOff():
-		a.policy, a.paused = nil, false
+		a.policy, a.paused, a.declined = nil, false, declined{}
 	case op.GetThreshold() == 0 && a.policy == nil:
 		return refuse(ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP)
 	case op.GetThreshold() == 0, proto.Equal(terms, a.policy):
 	case a.ceiling != math.MaxInt64 && op.GetAmount() > room:
 		return Answer{Code: ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED, Available: room}
 	default:
+		if !differsOnlyInThreshold(terms, a.policy) {
+			a.declined = declined{}
+		}
 		a.policy = terms
 		if t, open := b.topUps[a.openTopUp]; open && t.lease == 0 {
 			t.outdated = true
 			b.topUps[a.openTopUp] = t
 		}
 	}
-	a.paused = a.paused && !op.GetResume()
+	if op.GetResume() {
+		a.paused, a.declined = false, declined{}
+	}
 	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET)
 }
 
@@ -58,11 +83,36 @@ func (b *Books) followTopUp(e *ballastv1.Entry) error {
 		a.openTopUp = ""
 		return nil
 	}
-	if _, again := b.topUps[id]; again || a.openTopUp != "" || a.frozen || a.paused || e.GetTopUp().GetAmount() != a.policy.GetAmount() {
+	if a.frozen || a.suspended || a.paused || a.declined.restsUntil > b.now {
+		return fmt.Errorf("a top-up is opened while the card must rest: %v", e)
+	}
+	if _, again := b.topUps[id]; again || a.openTopUp != "" || e.GetTopUp().GetAmount() != a.policy.GetAmount() {
 		return fmt.Errorf("with the open top-up %q and the policy %v, a top-up is opened: %v", a.openTopUp, a.policy, e)
 	}
 	a.openTopUp, b.topUps[id] = id, topUp{account: a.id, amount: a.policy.GetAmount(), grantLasts: a.policy.GetExpiresIn()}
+	a.declined.restsUntil = 0
 	return nil
+}
+
+// AwaitsRetry reports whether time alone may open an account's next top-up, because its last one
+// was declined.
+func (b *Books) AwaitsRetry(id string) bool { return b.accounts[id].declined.restsUntil != 0 }
+
+// PaymentCures reports whether a group is refused at an attempt to spend that would pass if the
+// account's top-ups had brought enough credit.
+func (b *Books) PaymentCures(id string, group []*ballastv1.Operation) bool {
+	unpaid := b.clone()
+	for _, op := range group {
+		paid := unpaid.clone()
+		if unpaid.Apply(op, 0).Code == applied {
+			continue
+		}
+		paid.creditTopUp(paid.accounts[id], max(0, min(1<<40, paid.ceilingRoom(id))), b.accounts[id].policy.GetExpiresIn(), 0)
+		paid.settle()
+		spends := op.GetPayout() == nil && op.GetReverse() == nil && op.GetRefund() == nil
+		return spends && paid.Apply(op, 0).Code == applied
+	}
+	return false
 }
 
 // openTopUp returns a top-up and APPLIED, or why it cannot be used.
@@ -94,26 +144,35 @@ func (b *Books) leaseTopUp(op *ballastv1.LeaseTopUp) Answer {
 
 func (b *Books) settleTopUp(op *ballastv1.SettleTopUp, sequence uint64) Answer {
 	t, code := b.openTopUp(op.GetTopUp())
-	a, declined := b.accounts[t.account], op.GetOutcome() == ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED
+	a, isDeclined := b.accounts[t.account], op.GetOutcome() == ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED
 	switch {
 	case code != applied:
 		return refuse(code)
-	case op.GetLease() != 0 && op.GetLease() != t.lease, declined && op.GetLease() == 0 && t.leasedUntil > b.now:
+	case op.GetLease() != 0 && op.GetLease() != t.lease, isDeclined && op.GetLease() == 0 && t.leasedUntil > b.now:
 		return refuse(ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED)
 	case op.GetOutcome() == ballastv1.TopUpOutcome_TOP_UP_OUTCOME_UNKNOWN:
 		return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN)
 	}
-	if a.openTopUp = ""; declined {
+	if a.openTopUp = ""; isDeclined {
+		if a.policy != nil {
+			a.declined.add(b.now, a.policy.GetBackOff())
+		}
 		return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED)
 	}
 	if code := b.blocked("", a.id); code != applied {
 		return refuse(code)
 	}
-	m := movement{kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED, to: a.id, amount: t.amount}
-	if t.grantLasts == 0 {
+	a.declined = declined{}
+	return b.creditTopUp(a, t.amount, t.grantLasts, sequence)
+}
+
+// creditTopUp books a payment. grantLasts is 0 unless it buys a grant.
+func (b *Books) creditTopUp(a *account, amount, grantLasts int64, sequence uint64) Answer {
+	m := movement{kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED, to: a.id, amount: amount}
+	if grantLasts == 0 {
 		return b.move(m, sequence)
 	}
 	answer := b.move(m, 0) // a grant cannot be reversed
-	b.addGrant(a, t.amount, grant{expires: b.now + t.grantLasts, priority: defaultPriority})
+	b.addGrant(a, amount, grant{expires: b.now + grantLasts, priority: defaultPriority})
 	return answer
 }
