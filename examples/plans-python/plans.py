@@ -53,6 +53,6 @@ def count(name, key):
 @app.errorhandler(ballast.BallastError)
 def explain(error):
     refused = isinstance(error, ballast.RefusedError)
-    room_at = refused and error.cap and error.cap.room_at  # a withdrawn key's cap of 0 never has room
+    room_at = refused and error.cap and error.cap.room_at
     headers = {"Retry-After": f"{room_at:%a, %d %b %Y %T} GMT"} if room_at else {}
     return {"error": error.code}, STATUS.get(error.code, 409 if refused else 503), headers

@@ -85,8 +85,8 @@ def test_the_last_request_is_paid_by_the_next_pack(alice):
 
 
 def test_a_withdrawn_key_is_refused(alice):
-    ballast.set_caps("alice/ci", calendar_caps=[{"period": "day", "limit": "0"}])
-    assert "Retry-After" not in alice.count("ci", 1, status=429).headers
+    ballast.set_frozen("alice/ci", True, suspended=True)
+    assert alice.count("ci", 1, status=409).json == {"error": "account_frozen"}
 
 
 def test_it_is_as_short_as_the_manual_says():

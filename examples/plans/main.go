@@ -90,6 +90,8 @@ func explain(w http.ResponseWriter, err error) {
 		http.Error(w, "This key has used its budget for today.", http.StatusTooManyRequests)
 	case errors.Is(err, client.ErrInsufficientFunds):
 		http.Error(w, "Your credit is used up. Choose a plan or buy a pack.", http.StatusPaymentRequired)
+	case errors.Is(err, client.ErrAccountFrozen):
+		http.Error(w, "This customer or key is suspended.", http.StatusConflict)
 	case errors.Is(err, client.ErrUnknownAccount):
 		http.Error(w, "There is no such customer or key.", http.StatusNotFound)
 	case refused != nil, errors.Is(err, client.ErrInvalid):

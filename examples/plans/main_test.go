@@ -132,6 +132,15 @@ func TestTheLastRequestIsPaidLater(t *testing.T) {
 	p.has("pack 4900 until 2028-01-01")
 }
 
+func TestASuspendedKeyIsRefused(t *testing.T) {
+	p := start(t)
+	p.put("")
+	p.put("/keys/ci")
+	_, err := p.money.SetFrozen(t.Context(), "alice/ci", client.Suspended)
+	must(t, err)
+	p.count(http.StatusConflict, "ci", 1)
+}
+
 func TestOverlappingRequestsWithOneKeyAreAllCharged(t *testing.T) {
 	p := start(t)
 	p.put("")

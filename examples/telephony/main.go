@@ -19,7 +19,7 @@ func routes(money *client.Client, carrier io.Writer) http.Handler {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			switch err := serve(w, r, r.PathValue("account"), r.PathValue("id")); {
 			case errors.Is(err, client.ErrInsufficientFunds):
-				http.Error(w, "The account is suspended until it is recharged.", http.StatusPaymentRequired)
+				http.Error(w, "The account has no credit left. Please recharge it.", http.StatusPaymentRequired)
 			case errors.Is(err, client.ErrRefused), errors.Is(err, client.ErrInvalid):
 				http.Error(w, err.Error(), http.StatusConflict)
 			case err != nil:
