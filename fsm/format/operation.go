@@ -38,8 +38,9 @@ type Operation struct {
 	Attempt uint32
 	Kind    Kind
 	// Linked joins this operation and the next into one atomic group.
-	Linked bool
-	simple bool // see SetSimple
+	Linked    bool
+	simple    bool // see SetSimple
+	continues bool // see ContinuesRequest
 	// IssuedAt is when the call was made, in Unix nanoseconds. Copies of the call keep it.
 	IssuedAt int64
 	// Searched is the log time, in Unix nanoseconds, up to which all history was searched for the
@@ -223,3 +224,10 @@ func (op *Operation) IsPlain() bool {
 	movement := op.Kind == KindCredit || op.Kind == KindDebit || op.Kind == KindTransfer
 	return movement && op.GetTerms().fields() == 0 && (op.IfVersion == 0 || op.Optimistic)
 }
+
+// ContinuesRequest reports whether the operation came in the same request as the one before it in
+// its proposal. Proposals tell that from cluster version 11 on.
+func (op *Operation) ContinuesRequest() bool { return op.continues }
+
+// SetContinuesRequest sets what ContinuesRequest reports.
+func (op *Operation) SetContinuesRequest(continues bool) { op.continues = continues }

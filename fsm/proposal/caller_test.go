@@ -98,3 +98,29 @@ func TestLargestRequestFitsWithTheLongestName(t *testing.T) {
 		t.Errorf("%v, %d bytes; want %d", err, b.Len(), HardMaxBytes)
 	}
 }
+
+func TestRequestsAreMarkedFromVersion11(t *testing.T) {
+	one := AppendOperation(nil, &operationsWithCallers()[0])
+	for version, want := range map[uint32]string{format.Version10: "|||||||||", format.Version11: "|||++|+||"} {
+		b := NewBuilder(version)
+		b.SetCaller("token:a")
+		for _, n := range []int{1, 1, 3, 2, 1, 1} {
+			if err := b.Add(bytes.Repeat(one, n), n); err != nil {
+				t.Fatal(err)
+			}
+		}
+		data := b.Finish(sampleTime)
+		p, err := new(Decoder).Decode(data)
+		got := ""
+		for i := range p.Operations {
+			got += map[bool]string{false: "|", true: "+"}[p.Operations[i].ContinuesRequest()]
+		}
+		if err != nil || got != want {
+			t.Errorf("version %d: requests %s, want %s: %v", version, got, want, err)
+		}
+		// The third run has the count 2, with its highest bit set.
+		if has := bytes.Contains(data, []byte("\x07token:a\x02\x80")); has != (version == format.Version11) {
+			t.Errorf("version %d: the proposal is %x", version, data)
+		}
+	}
+}

@@ -146,14 +146,15 @@ func (d *Decoder) decodeOperations(p *Proposal, count uint32, r *reader, inRuns 
 	if inRuns {
 		return r.runs(p.Operations)
 	}
-	return r.run(p.Operations, 0, nil)
+	return r.run(p.Operations, 0, nil, false)
 }
 
 // run reads the operations of one caller into ops, from a place on.
-func (r *reader) run(ops []format.Operation, from int, caller []byte) error {
+func (r *reader) run(ops []format.Operation, from int, caller []byte, isRequest bool) error {
 	for i := from; i < len(ops); i++ {
 		r.operation(&ops[i])
 		ops[i].Caller = caller
+		ops[i].SetContinuesRequest(isRequest && i > from)
 		switch {
 		case r.err == nil:
 		case errors.Is(r.err, errUnknownOperation):

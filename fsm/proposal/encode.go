@@ -48,9 +48,10 @@ type Builder struct {
 	count          int
 	expected       int // see Expect
 
-	caller     string // see SetCaller
-	runCaller  string // of the last run in buf
-	runCountAt int    // where in buf the count of that run is
+	caller       string // see SetCaller
+	runCaller    string // of the last run in buf
+	runIsRequest bool   // that run is marked with oneRequest
+	runCountAt   int    // where in buf the count of that run is
 }
 
 // NewBuilder starts a proposal of operations for a cluster at clusterVersion.
@@ -78,7 +79,7 @@ func (b *Builder) Add(encoded []byte, n int) error {
 	if len(b.caller) > format.MaxCallerLen {
 		return fmt.Errorf("the caller's name has %d bytes: want at most %d", len(b.caller), format.MaxCallerLen)
 	}
-	size := b.runBytes() + len(encoded)
+	size := b.runBytes(n) + len(encoded)
 	if have := max(b.Len(), Overhead); have+size > HardMaxBytes || b.count+n > format.MaxBatch {
 		return fmt.Errorf("%w: cannot add %d operations (%d bytes) to %d operations (%d bytes); the limit is %d operations and %d bytes",
 			ErrTooLarge, n, len(encoded), b.count, have, format.MaxBatch, HardMaxBytes)

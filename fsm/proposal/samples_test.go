@@ -206,9 +206,14 @@ func encodeAgain(t interface{ Fatal(...any) }, p Proposal) []byte {
 	switch p.Kind {
 	case KindOperations:
 		b := NewBuilder(p.ClusterVersion)
-		for i := range p.Operations {
-			b.SetCaller(string(p.Operations[i].Caller))
-			must(nil, b.Add(AppendOperation(nil, &p.Operations[i]), 1))
+		for ops := p.Operations; len(ops) > 0; {
+			request, n := AppendOperation(nil, &ops[0]), 1
+			for ; n < len(ops) && ops[n].ContinuesRequest(); n++ {
+				request = AppendOperation(request, &ops[n])
+			}
+			b.SetCaller(string(ops[0].Caller))
+			must(nil, b.Add(request, n))
+			ops = ops[n:]
 		}
 		return b.Finish(p.Time)
 	case KindMarker:
