@@ -117,6 +117,9 @@ func (f *FSM) apply(log *raft.Log) (_ *Response, err error) {
 	return r, nil
 }
 
+// keptEntryBytes is how much memory for entries stays between proposals. A full batch needs less.
+const keptEntryBytes = 8 << 20
+
 // command applies a proposal to the state and the journal. The caller holds mu.
 func (f *FSM) command(log *raft.Log, p *proposal.Proposal) (*Response, error) {
 	if err := f.state.check(p); err != nil {
@@ -143,6 +146,9 @@ func (f *FSM) command(log *raft.Log, p *proposal.Proposal) (*Response, error) {
 	}
 	if (p.Kind == proposal.KindExpire || p.Kind == proposal.KindAcceptLoss) && refused == nil {
 		f.expireJournal(f.state.beginning())
+	}
+	if cap(f.out.Entries) > keptEntryBytes {
+		f.out.Entries, f.out.Hashes = nil, nil
 	}
 	f.publish(f.state)
 	r := &Response{LogTime: f.state.books.LogTime(), Err: refused}

@@ -31,13 +31,13 @@ func TestOnlyACopyToleratesTheUnitThatAGrantsStartHasTaken(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScript(1)
-			s.command(proposal.EncodeRaiseVersion(s.now, 1, SupportedVersion))
+			s.command(proposal.EncodeRaiseVersion(s.now, 1, format.Version10))
 			s.now++
 			s.proposeEach(t,
 				format.Operation{Kind: format.KindGrant, ID: grant, Credit: customer, Amount: 10, Terms: &format.Terms{Starts: s.now + minute}},
 				format.Operation{Kind: format.KindCredit, Credit: rich, Amount: math.MaxInt64}, fill)
 			s.now += minute
-			s.command(proposal.EncodeTick(s.now, SupportedVersion))
+			s.command(proposal.EncodeTick(s.now, format.Version10))
 			s.proposeEach(t, afterwards...)
 			f := openOn(t, vfs.NewMem())
 			f.ApplyBatch(s.logs)
@@ -57,7 +57,7 @@ func TestOnlyACopyToleratesTheUnitThatAGrantsStartHasTaken(t *testing.T) {
 	}
 }
 
-// proposeEach adds a proposal of the newest cluster version for each operation.
+// proposeEach adds a proposal of cluster version 10 for each operation.
 func (s *script) proposeEach(t *testing.T, ops ...format.Operation) {
 	t.Helper()
 	for _, op := range ops {
@@ -65,7 +65,7 @@ func (s *script) proposeEach(t *testing.T, ops ...format.Operation) {
 			op.ID = fmt.Append(nil, "at-", s.index)
 		}
 		op.Attempt, op.IssuedAt, op.Searched = 1, s.now, s.now
-		builder := proposal.NewBuilder(SupportedVersion)
+		builder := proposal.NewBuilder(format.Version10)
 		must(t, builder.Add(proposal.AppendOperation(nil, &op), 1))
 		s.command(builder.Finish(s.now))
 	}

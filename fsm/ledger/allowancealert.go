@@ -13,11 +13,13 @@ import (
 // noticeAllowanceAlerts adds an entry for each level that the unit has reached.
 func (u *unit) noticeAllowanceAlerts() {
 	for _, a := range u.allowances {
+		mustCheck := a.edited || a.unchecked
+		a.unchecked = false
 		if a.alerts == (Alerts{}) || !a.running(u.now()) || u.state.onStandby(a.wallet.owner) {
 			continue
 		}
 		cause := u.lastChangeOf(a)
-		if cause == nil && !a.edited {
+		if cause == nil && !mustCheck {
 			continue
 		}
 		spent, credit := u.useOfPeriod(a)
@@ -78,13 +80,13 @@ func (u *unit) useOfPeriod(a *allowanceDraft) (spent, credit int64) {
 	if a.wallet.created {
 		return spent, credit
 	}
-	for _, slot := range slices.Backward(u.state.wallets.lists[a.wallet.slot].all) { // for those that are used up
-		g := grantDraft{grant: u.state.grants.at(slot)}
-		if g.grant.created < a.window.start {
+	grants, byEnd := &u.state.grants, u.state.wallets.lists[a.wallet.slot].byEnd
+	for _, slot := range byEnd[grants.placeByEnd(byEnd, a.window.end, 0):] { // for those that are used up
+		g := grantDraft{grant: grants.at(slot)}
+		if g.expires != a.window.end {
 			break
 		}
-		isOpened := func(opened *grantDraft) bool { return !opened.created && opened.slot == slot }
-		if g.expires == a.window.end && !slices.ContainsFunc(u.grants, isOpened) {
+		if !slices.ContainsFunc(u.grants, func(opened *grantDraft) bool { return !opened.created && opened.slot == slot }) {
 			u.state.readExtras(slot, &g.grantExtras)
 			count(&g)
 		}

@@ -21,7 +21,9 @@ type allowanceExtras struct {
 	only   CodeSet
 	alerts Alerts
 	// alerted is the highest level that has had its entry in the present period.
-	alerted   uint8
+	alerted uint8
+	// unchecked means that an earlier step of a catch-up may have reached a level.
+	unchecked bool
 	proration proration
 }
 
@@ -56,6 +58,7 @@ func (v *allowanceRecord) decode(rec []byte) {
 	v.only = CodeSetAt(rec[offAllowanceOnly:])
 	v.alerts = Alerts(rec[offAllowanceAlerts:])
 	v.alerted = rec[offAllowanceAlerted]
+	v.unchecked = rec[offWalletFlags]&flagAllowanceUnchecked != 0
 	v.proration.price.currency = getCurrency(rec[offAllowanceCurrency:])
 	v.proration.overpaid = i64(rec[offAllowanceOverpaid:])
 }
@@ -68,6 +71,7 @@ func (v *allowanceRecord) encode(rec []byte) {
 	v.only.Put(rec[offAllowanceOnly:])
 	copy(rec[offAllowanceAlerts:], v.alerts[:])
 	rec[offAllowanceAlerted] = v.alerted
+	rec[offWalletFlags] |= flagAllowanceUnchecked * bit(v.unchecked)
 	putCurrency(rec[offAllowanceCurrency:], v.proration.price.currency)
 	putI64(rec[offAllowanceOverpaid:], v.proration.overpaid)
 }

@@ -35,18 +35,24 @@ func (o *Output) reset(n int) {
 // reference to ops, and changes them only if there is a test clock: see testclock.go.
 //
 // Before the operations, Apply does what is due: it ends grants, renews allowances, expires holds,
-// and makes top-ups whose back-off is over. A call without operations does only that.
+// and makes top-ups whose back-off is over. A call without operations does only that. An operation
+// that must wait for more of that work gets CodeNotSearched, and so does the rest of its request.
 func (s *State) Apply(index uint64, now int64, ops []Operation, out *Output) {
 	s.begin(index, now)
 	out.reset(len(ops))
 	s.forget(freesPerCall, freesPerCall/4)
-	s.catchUpSome(len(ops) > 0, out)
-	s.expire(out)
-	s.wakePolicies(out)
+	s.work = 0
+	if s.catchUpSome(len(ops) > 0, out) {
+		s.expire(out)
+		s.wakePolicies(out)
+	} else {
+		postpone(ops, out.Results)
+		ops = nil
+	}
 	s.task = task{}
 	s.ignoreCallersClocks(ops)
 	s.expect(ops)
-	for len(ops) > 0 {
+	for waits := false; len(ops) > 0; {
 		n := 1
 		for n < len(ops) && ops[n-1].Linked {
 			n++
@@ -55,11 +61,16 @@ func (s *State) Apply(index uint64, now int64, ops []Operation, out *Output) {
 		s.task = task{first: done, current: done, end: done + n, looksAhead: true}
 		states, named := s.lookAhead(done, done+n)
 		s.task.looksAhead = false
+		if waits = waits && ops[0].ContinuesRequest(); waits {
+			postpone(ops[:n], out.Results[done:])
+			ops = ops[n:]
+			continue
+		}
 		if n == 1 && !s.noFastPath && s.applyFast(&ops[0], &states[0], &named[0], &out.Results[done], out) {
 			ops = ops[1:]
 			continue
 		}
-		s.applyUnit(ops[:n], states, named, out.Results[done:done+n], out)
+		waits = s.applyUnit(ops[:n], states, named, out.Results[done:done+n], out)
 		s.noteStrayValues(ops[:n], out.Results[done:done+n])
 		ops = ops[n:]
 	}
@@ -70,11 +81,20 @@ func (s *State) Apply(index uint64, now int64, ops []Operation, out *Output) {
 		s.forget(entries, entries)
 	}
 	s.expect(nil)
+	s.unit.shrink()
 	s.flush()
 }
 
-// applyUnit answers a single operation or an atomic group.
-func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAccounts, results []Result, out *Output) {
+// postpone makes the leader propose operations again.
+func postpone(ops []Operation, results []Result) {
+	for i := range ops {
+		results[i] = Result{Code: CodeNotSearched, Attempt: ops[i].Attempt}
+	}
+}
+
+// applyUnit answers a single operation or an atomic group. It reports whether the unit must wait,
+// because one of its accounts is still behind.
+func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAccounts, results []Result, out *Output) (waits bool) {
 	for i := range ops {
 		if !ops[i].Simple() && ops[i].Facts != nil {
 			s.learnZones(ops[i].Facts)
@@ -83,42 +103,46 @@ func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAc
 	defer tellUncharged(ops, results)
 	answer := s.ids.Begin(ops, states, results)
 	if answer == nil {
-		return
+		return false
 	}
 	u := s.newUnit()
 	for i := 0; i < len(ops); i++ {
 		s.task.current, s.task.due = s.task.first+i, 0
 		opened := len(u.accounts)
 		used := u.evaluate(&ops[i], &named[i], &results[i])
-		if s.anyDue(u.accounts[opened:]) {
+		if s.anyBehind(u.accounts[opened:]) {
 			if s.preview != nil {
 				s.preview.due = true
-				return
+				return false
 			}
-			s.catchUpTouched(u, ops, named, out)
+			if s.room(workPerCall) <= 0 || !s.catchUpTouched(u, ops, named, out) {
+				answer.Postpone()
+				return true
+			}
 			u = s.newUnit()
 			i = -1 // start again
 			continue
 		}
 		if results[i].Code == CodeNotSearched {
 			answer.Postpone()
-			return
+			return false
 		}
 		answer.Review(i, used)
 		if results[i].Code != CodeApplied {
 			answer.Refuse(i)
 			s.reportRefusal(&u.request, out)
 			s.considerRefused(ops[:i+1], named, &results[i], out)
-			return
+			return false
 		}
 	}
 	if u.chargesNothing(ops) {
 		results[0].Sequence = 0
 		answer.Dismiss()
-		return
+		return false
 	}
 	u.addFingerprints(ops, results, answer.Content)
 	s.commit(u, out)
 	answer.Accept()
 	s.noteJobs(ops)
+	return false
 }

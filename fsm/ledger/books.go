@@ -19,15 +19,19 @@ var ErrBooks = errors.New("the books are wrong")
 func (s *State) CheckBooks() error { return s.checkBooks(func(uint32) int64 { return 0 }) }
 
 // CheckRestoredBooks is CheckBooks for backups and archives. They must stay usable if a scheduled
-// grant has taken one minor unit from an account: see startGrants. No record of that lasts, but
-// each such start has raised the account's version.
-func (s *State) CheckRestoredBooks() error {
-	return s.checkBooks(func(account uint32) int64 {
-		if !s.hasScheduled(account) {
-			return 0
-		}
-		return int64(s.storedAccount(account).version)
-	})
+// grant has taken one minor unit from an account before cluster version 11: see startGrants.
+func (s *State) CheckRestoredBooks() error { return s.checkBooks(s.mostLostToStarts) }
+
+// mostLostToStarts returns how many of an account's grants can have started with -1. No record of
+// such a start lasts. But it needs two changes of the account, which schedule and start the grant.
+// It also needs two of the ledger's account of credits, which reaches the lowest int64 and leaves it.
+func (s *State) mostLostToStarts(slot uint32) int64 {
+	if v, _, _ := s.wallets.of(slot); !v.hasScheduled || v.startsAreSafe {
+		return 0
+	}
+	a := s.storedAccount(slot)
+	credits, _ := s.systemAccounts(a.ledger)
+	return (int64(min(a.version, s.storedAccount(credits).version)) - 1) / 2
 }
 
 // checkBooks lets an account's floor, wallet and debt be wrong by the units that it may have lost.
@@ -220,13 +224,16 @@ func (s *State) walletProblem(slot uint32, a *account, lost int64) string {
 	left, held := d.totals()
 	plain := *a
 	plain.posted -= left
+	isLate := ok && !v.backlog.begun && s.nextDue(d) < v.due
 	switch {
 	case d.flags() != a.flags&(flagWallet|flagRestricted):
 		return fmt.Sprintf("its wallet %+v contradicts its flags %#x", v, a.flags)
 	case !ok:
 	case slices.ContainsFunc(d.grants, func(g *grantDraft) bool { return g.restricted == g.only.IsAll() }):
 		return "the flags of one of its grants contradict that grant's codes"
-	case v.left > left || v.left < saturatingSub(left, lost) || s.nextDue(d) < v.due || held > a.held:
+	case v.backlog.begun && !s.isDue(slot):
+		return fmt.Sprintf("its wallet %+v is between two steps of a catch-up, but is not due", v)
+	case v.left > left || v.left < saturatingSub(left, lost) || isLate || held > a.held:
 		return fmt.Sprintf("its wallet is %+v, but its grants have %d left and %d held", v, left, held)
 	case plain.available() < saturatingSub(-v.debtLimit, saturatingAdd(s.disputedOf(slot), lost)):
 		return fmt.Sprintf("without its grants %d is available, and its debt limit is %d", plain.available(), v.debtLimit)
@@ -247,10 +254,11 @@ func (s *State) debtProblem(slot uint32, a *account, left, lost int64) string {
 			owed -= refunded.to - refunded.from
 		}
 	}
+	w, _, _ := s.wallets.of(slot)
 	switch {
 	case owed != v.owed || (owed > 0) != (a.flags&flagDebt != 0):
 		return fmt.Sprintf("its debt is %+v, its debt records add up to %d, and its flags are %#x", v, owed, a.flags)
-	case owed == 0:
+	case owed == 0, w.backlog.begun:
 	case left > s.storedRestricted(slot, a).left && !s.isDue(slot), saturatingAdd(saturatingSub(a.posted-left, a.held), owed) > lost:
 		return fmt.Sprintf("it owes %d for charges although it has money available", owed)
 	}

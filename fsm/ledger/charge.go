@@ -19,7 +19,7 @@ func (u *unit) evaluateCharge(r *request) {
 	switch {
 	case code != format.CodeNone:
 		r.refuse(code, format.SideNone)
-	case len(u.state.expiredHolds(mv.from.payer(), saturatingAdd(u.now(), 1))) > 0:
+	case u.state.hasExpiredHold(mv.from.payer().slot):
 		// Their money is about to come back, and can pay. The leader proposes the charge again.
 		r.refuse(format.CodeNotSearched, format.SideNone)
 	case h == nil, r.op.Amount > 0 && r.op.GetFacts().Uncharged == r.op.Amount:

@@ -331,7 +331,7 @@ func (c *claim) disputeOn(g *grantDraft) *disputeDraft {
 // cash that the account's holds keep.
 func (u *unit) postChargeback(r *request, p payment, to *accountDraft, backing int64) {
 	t, sequence := p.account, u.newestSequence()+1
-	sum := u.sumTaken(t, func(v *disputeDraft) bool { return v.sequence == sequence })
+	sum := sumTaken(t.disputes, func(v *disputeDraft) bool { return v.sequence == sequence })
 	mv := movement{from: u.levelsOf(t), to: to, side: SideDebit}
 	plain, held := u.plainBalance(t)
 	amount := sum.left + sum.debt
@@ -362,9 +362,15 @@ func (u *unit) postChargeback(r *request, p payment, to *accountDraft, backing i
 }
 
 // disputedOn returns how much of what an account owes is debt from chargebacks.
-func (u *unit) disputedOn(d *debtDraft) (owed int64) {
-	for _, v := range u.disputesOf(d.owner) {
-		owed += max(0, v.from+v.debt-max(v.from, d.paid)) * int64(bit(v.sequence != 0))
+func (u *unit) disputedOn(d *debtDraft) int64 { return u.disputedBeyond(d, d.paid) }
+
+// disputedBeyond returns how much debt from chargebacks lies beyond a position on the line.
+func (u *unit) disputedBeyond(d *debtDraft, at int64) int64 {
+	owed := u.state.disputes.debts[d.account].beyond(at)
+	for _, v := range u.disputes {
+		if v.account == d.account {
+			owed += v.owedBeyond(at) - v.before.owedBeyond(at)
+		}
 	}
 	return owed
 }

@@ -178,7 +178,7 @@ func (u *unit) collectUnpaid(d *walletDraft) {
 		e.addPart(g, amount, false)
 		e.lastPart().ChargedBack = true
 		f := &refund{entry: e, unrefusable: true}
-		for _, v := range slices.Backward(u.disputesOf(d.owner)) {
+		for _, v := range slices.Backward(u.disputesNaming(g)) {
 			if v.isOn(g) {
 				amount = u.collect(f, d.owner, v, amount)
 			}
@@ -203,11 +203,11 @@ func (u *unit) collect(f *refund, t *accountDraft, v *disputeDraft, amount int64
 // than the entry by which it left. The oldest is first, because cash that left after it can only go
 // to the later ones.
 func (u *unit) collectCash(f *refund, t *accountDraft, cash int64, leftBy uint64) {
-	for _, v := range u.disputesOf(t) {
-		if cash <= 0 {
-			return
-		}
-		if v.isOfCash() && v.sequence > leftBy {
+	if cash <= 0 {
+		return
+	}
+	for _, v := range u.cashDisputesAfter(t, leftBy) {
+		if cash > 0 && v.isOfCash() && v.sequence > leftBy {
 			cash = u.collect(f, t, v, cash)
 		}
 	}
@@ -217,7 +217,7 @@ func (u *unit) collectCash(f *refund, t *accountDraft, cash int64, leftBy uint64
 // account had before. Unless that is a refund, it first cancels other debt, which it may have made.
 func (u *unit) collectReversed(e *entryDraft, mv movement, without int64) {
 	t := mv.to
-	if len(u.disputesOf(t)) == 0 {
+	if !u.hasDisputes(t) {
 		return
 	}
 	cash, _ := u.cashBefore(t, 0)

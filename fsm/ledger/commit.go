@@ -4,10 +4,14 @@ import . "github.com/ballastdb/ballast/fsm/format"
 
 // finish adds what follows from the unit as a whole. What happened in between does not count.
 func (u *unit) finish() {
-	u.noticeAlerts()
-	u.noticeAllowanceAlerts()
-	u.noticeLows()
-	u.considerTopUps()
+	if u.paused != nil {
+		u.keepBacklog(u.paused)
+	} else {
+		u.noticeAlerts()
+		u.noticeAllowanceAlerts()
+		u.noticeLows()
+		u.considerTopUps()
+	}
 	u.updateWallets()
 	u.updateDebts()
 }

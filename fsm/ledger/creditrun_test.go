@@ -252,8 +252,10 @@ func (r *creditRun) note(e Entry) {
 			return strings.ReplaceAll(line, strings.Repeat("x", 70), "")
 		})
 	}
-	if err := r.replica.follow(&e); err != nil {
-		r.fail("entry %d: %v", e.Sequence, err)
+	if r.replica != nil {
+		if err := r.replica.follow(&e); err != nil {
+			r.fail("entry %d: %v", e.Sequence, err)
+		}
 	}
 	if Asked(e.Kind) && r.byID[string(e.OperationID)] == 0 {
 		r.byID[string(e.OperationID)] = e.Sequence

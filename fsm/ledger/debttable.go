@@ -55,11 +55,20 @@ type debtTable struct {
 	table, spans *page.Table
 	byAccount    map[uint32]uint32   // account's slot -> debt's slot
 	spansOf      map[uint32][]uint32 // account's slot -> slots of its spans, in their order on the line
+	paidBy       map[uint32][]uint32 // grant's slot + 1 -> slots of the spans that it has paid
 }
 
 func (t *debtTable) forgetDerived() {
 	t.byAccount = map[uint32]uint32{}
 	t.spansOf = map[uint32][]uint32{}
+	t.paidBy = map[uint32][]uint32{}
+}
+
+// indexPayer adds a stored span to paidBy.
+func (t *debtTable) indexPayer(slot uint32) {
+	if grant := t.spanAt(slot).grant; grant != 0 {
+		t.paidBy[grant] = append(t.paidBy[grant], slot)
+	}
 }
 
 func (t *debtTable) spanAt(slot uint32) span {
@@ -180,6 +189,7 @@ func (s *State) commitSpan(account uint32, v span) {
 	t.spans.End(slot, s.index)
 	list := t.spansOf[account]
 	t.spansOf[account] = slices.Insert(list, t.search(list, v.from), uint32(slot))
+	t.indexPayer(uint32(slot))
 }
 
 func (s *State) rebuildDebts(pause *yielder) error {
@@ -209,6 +219,7 @@ func (s *State) rebuildDebts(pause *yielder) error {
 			return stateError("span %d of account %d is empty, or names a debt or a grant that does not exist", slot, account)
 		}
 		t.spansOf[account] = append(t.spansOf[account], slot)
+		t.indexPayer(slot)
 	}
 	for slot := range t.table.Len() {
 		list := t.spansOf[le.Uint32(t.table.Get(slot)[8:])]

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"sort"
 
 	"github.com/ballastdb/ballast/fsm/page"
 )
@@ -67,10 +68,51 @@ func (v *dispute) encode(rec []byte) {
 // disputeTable is the table of disputes. Their records are never freed.
 type disputeTable struct {
 	table     *page.Table
-	byAccount map[uint32][]uint32 // account's slot -> slots of its disputes, oldest first
+	byAccount map[uint32][]uint32     // account's slot -> slots of its disputes, oldest first
+	byKey     map[disputeKey][]uint32 // oldest first
+	debts     map[uint32]stretches    // account's slot -> the debt that its chargebacks have made
 }
 
-func (t *disputeTable) forgetDerived() { t.byAccount = map[uint32][]uint32{} }
+// disputeKey names the disputes of an account that have the same value in a field.
+type disputeKey struct {
+	account uint32
+	field   disputeField
+	value   uint64
+}
+
+type disputeField uint8
+
+const (
+	disputeGrant disputeField = iota
+	disputeSequence
+	disputePayment
+)
+
+func (t *disputeTable) forgetDerived() {
+	t.byAccount, t.byKey, t.debts = map[uint32][]uint32{}, map[disputeKey][]uint32{}, map[uint32]stretches{}
+}
+
+// index adds a new record to the derived indexes.
+func (t *disputeTable) index(slot uint32, v *dispute) {
+	t.byAccount[v.account] = append(t.byAccount[v.account], slot)
+	for field, value := range [...]uint64{disputeGrant: uint64(v.grant), disputeSequence: v.sequence, disputePayment: v.payment} {
+		key := disputeKey{v.account, disputeField(field), value}
+		t.byKey[key] = append(t.byKey[key], slot)
+	}
+	t.countDebt(v, 1)
+}
+
+// countDebt adds a dispute's debt to debts, or takes it out if sign is -1.
+func (t *disputeTable) countDebt(v *dispute, sign int64) {
+	if v.sequence != 0 && v.debt > 0 {
+		t.debts[v.account] = t.debts[v.account].add(v.from, v.from+v.debt, sign)
+	}
+}
+
+// owedBeyond returns how much of a chargeback's debt lies beyond a position on the line.
+func (v *dispute) owedBeyond(paid int64) int64 {
+	return max(0, v.from+v.debt-max(v.from, paid)) * int64(bit(v.sequence != 0))
+}
 
 func (t *disputeTable) at(slot uint32) (v dispute) {
 	v.decode(t.table.Get(uint64(slot)))
@@ -93,34 +135,63 @@ func (v *disputeDraft) names(g *grantDraft) bool {
 	return v.draft == g || !g.created && v.grant == g.slot+1
 }
 
-// disputesOf opens all disputes of an account, oldest first.
-func (u *unit) disputesOf(t *accountDraft) []*disputeDraft {
-	if t.disputes == nil {
-		for _, slot := range u.state.disputes.byAccount[t.slot] {
+// openDisputes opens some of an account's stored disputes. It returns them, followed by all that the
+// unit has made for the account, so the caller must still select.
+func (u *unit) openDisputes(t *accountDraft, slots []uint32) (list []*disputeDraft) {
+	if len(slots) > 0 && u.disputeAt == nil {
+		u.disputeAt = map[uint32]*disputeDraft{}
+	}
+	for _, slot := range slots {
+		if u.disputeAt[slot] == nil {
 			stored, v := u.state.disputes.at(slot), reuse(&u.disputes)
 			*v = disputeDraft{dispute: stored, before: stored, slot: slot}
-			t.disputes = append(t.disputes, v)
+			u.disputeAt[slot] = v
 		}
+		list = append(list, u.disputeAt[slot])
 	}
-	return t.disputes
+	return append(list, t.disputes...)
+}
+
+// disputesWith is openDisputes for those with a value in a field, oldest first.
+func (u *unit) disputesWith(t *accountDraft, field disputeField, value uint64) []*disputeDraft {
+	return u.openDisputes(t, u.state.disputes.byKey[disputeKey{t.slot, field, value}])
+}
+
+// disputesNaming is openDisputes for those that name a grant, oldest first.
+func (u *unit) disputesNaming(g *grantDraft) []*disputeDraft {
+	if g.created {
+		return u.openDisputes(g.wallet.owner, nil)
+	}
+	return u.disputesWith(g.wallet.owner, disputeGrant, uint64(g.slot)+1)
+}
+
+// cashDisputesAfter is openDisputes for those of credits that are later than an entry, oldest first.
+func (u *unit) cashDisputesAfter(t *accountDraft, sequence uint64) []*disputeDraft {
+	slots := u.state.disputes.byKey[disputeKey{t.slot, disputeGrant, 0}]
+	first := sort.Search(len(slots), func(i int) bool { return u.state.disputes.at(slots[i]).sequence > sequence })
+	return u.openDisputes(t, slots[first:])
+}
+
+func (u *unit) hasDisputes(t *accountDraft) bool {
+	return len(t.disputes) > 0 || len(u.state.disputes.byAccount[t.slot]) > 0
 }
 
 // addDispute adds a dispute of the unit's next entry. g is nil for a credit.
 func (u *unit) addDispute(t *accountDraft, payment uint64, g *grantDraft) *disputeDraft {
-	earlier, v := u.disputesOf(t), reuse(&u.disputes)
+	v := reuse(&u.disputes)
 	*v = disputeDraft{dispute: dispute{account: t.slot, sequence: u.newestSequence() + 1, payment: payment}, created: true, draft: g}
-	t.disputes = append(earlier, v)
+	t.disputes = append(t.disputes, v)
 	return v
 }
 
 // disputesBy returns the disputes of the chargeback with this entry.
 func (u *unit) disputesBy(t *accountDraft, sequence uint64) []*disputeDraft {
-	return slices.DeleteFunc(slices.Clone(u.disputesOf(t)), func(v *disputeDraft) bool { return v.sequence != sequence })
+	return slices.DeleteFunc(u.disputesWith(t, disputeSequence, sequence), func(v *disputeDraft) bool { return v.sequence != sequence })
 }
 
-// sumTaken adds up some of an account's disputes.
-func (u *unit) sumTaken(t *accountDraft, chosen func(*disputeDraft) bool) (sum taken) {
-	for _, v := range u.disputesOf(t) {
+// sumTaken adds up the chosen disputes.
+func sumTaken(disputes []*disputeDraft, chosen func(*disputeDraft) bool) (sum taken) {
+	for _, v := range disputes {
 		if chosen(v) {
 			sum.money += v.money
 			sum.left += v.left
@@ -135,12 +206,12 @@ func (u *unit) sumTaken(t *accountDraft, chosen func(*disputeDraft) bool) (sum t
 
 // chargedBack returns what chargebacks have taken of the payment with this entry.
 func (u *unit) chargedBack(t *accountDraft, payment uint64) taken {
-	return u.sumTaken(t, func(v *disputeDraft) bool { return v.payment == payment })
+	return sumTaken(u.disputesWith(t, disputePayment, payment), func(v *disputeDraft) bool { return v.payment == payment })
 }
 
 // takenFrom returns what chargebacks have taken from a grant, whichever payment they were about.
 func (u *unit) takenFrom(g *grantDraft) taken {
-	return u.sumTaken(g.wallet.owner, func(v *disputeDraft) bool { return v.isOn(g) })
+	return sumTaken(u.disputesNaming(g), func(v *disputeDraft) bool { return v.isOn(g) })
 }
 
 // commitDisputes writes back the unit's disputes. The grants must have their slots.
@@ -155,10 +226,12 @@ func (s *State) commitDisputes(u *unit) {
 			slot, rec := t.table.Append(s.index)
 			v.encode(rec)
 			t.table.End(slot, s.index)
-			t.byAccount[v.account] = append(t.byAccount[v.account], uint32(slot))
+			t.index(uint32(slot), &v.dispute)
 		case v.dispute != v.before:
 			v.encode(t.table.Begin(uint64(v.slot)))
 			t.table.End(uint64(v.slot), s.index)
+			t.countDebt(&v.before, -1)
+			t.countDebt(&v.dispute, 1)
 		}
 	}
 }
@@ -175,7 +248,7 @@ func (s *State) rebuildDisputes(pause *yielder) error {
 		if uint64(v.account) >= s.accounts.Len() || v.grant != 0 && !hasPrice || least < 0 {
 			return stateError("dispute %d has an amount below 0, or names an account or a grant that does not exist: %+v", slot, v)
 		}
-		t.byAccount[v.account] = append(t.byAccount[v.account], slot)
+		t.index(slot, &v)
 	}
 	return nil
 }

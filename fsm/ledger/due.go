@@ -1,7 +1,7 @@
 package ledger
 
 import (
-	"cmp"
+	"math"
 	"slices"
 
 	. "github.com/ballastdb/ballast/fsm/format"
@@ -21,6 +21,8 @@ import (
 //   - A read of a due account catches it up in a private unit: see projected.
 //   - Every call catches up some more accounts, the longest due first: see catchUpSome.
 //
+// A long catch-up takes several steps: see work.go.
+//
 // The invariants:
 //
 //   - No operation and no read sees a due account, so none can tell when the entries are written.
@@ -39,19 +41,26 @@ const (
 // more, and a call then catches up fewer accounts.
 const entriesPerCatchUp = 4
 
-// catchUpSome catches up the accounts that have been due the longest.
-func (s *State) catchUpSome(hasOperations bool, out *Output) {
+// catchUpSome catches up the accounts that have been due the longest. It returns false if the budget
+// has ended before the earliest late entry. The call must then write nothing.
+func (s *State) catchUpSome(hasOperations bool, out *Output) bool {
 	limit := catchUpsPerTick
 	if hasOperations {
 		limit = catchUpsPerCall
 	}
+	entries := limit * entriesPerCatchUp
+	room := s.room(entries)
 	for s.HasDue() && len(out.Hashes) == 0 {
-		s.catchUpFirst(out)
+		if s.room(workPerCall) < room {
+			return false
+		}
+		s.catchUpFirst(room, out)
 	}
-	for n := 1; s.HasDue() && n < limit && len(out.Hashes) < limit*entriesPerCatchUp; n++ {
+	for n := 1; s.HasDue() && n < limit && len(out.Hashes) < entries && s.room(entries) > 0; n++ {
 		slot, _ := s.longestDue()
-		s.catchUp(slot, out)
+		s.catchUp(slot, s.room(entries), out)
 	}
+	return true
 }
 
 // longestDue returns the account that has been due the longest, and since when.
@@ -63,17 +72,17 @@ func (s *State) longestDue() (slot uint32, since int64) {
 // catchUpFirst catches up the account that has been due the longest, before the call has an entry.
 // An instant may need no entry, such as the end of an allowance's last period. If the account's
 // first entry is for a later instant, the account stops before that and waits for its turn.
-func (s *State) catchUpFirst(out *Output) {
+func (s *State) catchUpFirst(room int, out *Output) {
 	slot, since := s.longestDue()
 	s.task.due = slot + 1
 	u := s.newUnit()
-	u.passTime(u.open(slot), s.meta.logTime)
+	u.passTime(u.open(slot), s.meta.logTime, room)
 	if len(u.entries) > 0 && u.entries[0].Extension.Due > since {
 		next := u.entries[0].Extension.Due
 		u = s.newUnit()
-		u.passTime(u.open(slot), next-1)
+		u.passTime(u.open(slot), next-1, room)
 	}
-	s.commit(u, out)
+	s.commitDue(u, out)
 }
 
 // HasDue reports whether entries about ended grants or renewed allowances are still to be written.
@@ -95,11 +104,18 @@ func (s *State) isDue(slot uint32) bool {
 	return ok && s.wallets.due.keyOf(wallet) <= s.meta.logTime
 }
 
+// isBehind reports whether time has left something undone that an operation on the account at slot
+// must not miss.
+func (s *State) isBehind(slot uint32) bool {
+	holdsCount := s.follows(workHasABudget) && s.hasExpiredHold(slot)
+	return holdsCount || s.isDue(slot)
+}
+
 // catchUpTouched catches up the accounts that a unit of these operations has opened, as far as they
-// are due. That discards the unit, so it must be evaluated again. Only evaluation finds all
-// accounts, because an operation may refer to them by a hold, a grant, an entry, a top-up or a
-// child.
-func (s *State) catchUpTouched(u *unit, ops []Operation, named []namedAccounts, out *Output) {
+// are behind. It returns false if the budget ends first. It discards the unit, which must be
+// evaluated again. Only evaluation finds all accounts, because an operation may refer to them by a
+// hold, a grant, an entry, a top-up or a child.
+func (s *State) catchUpTouched(u *unit, ops []Operation, named []namedAccounts, out *Output) bool {
 	// The accounts of the group's other operations come along, so that a large group starts again
 	// only once. Each is evaluated by itself, only to see which accounts it opens.
 	slots := u.appendSlots(nil)
@@ -110,13 +126,20 @@ func (s *State) catchUpTouched(u *unit, ops []Operation, named []namedAccounts, 
 		slots = u.appendSlots(slots)
 	}
 	for _, slot := range slots {
-		s.catchUpIfDue(slot, out)
+		for s.isBehind(slot) {
+			if s.room(workPerCall) <= 0 {
+				return false
+			}
+			s.stepForward(slot, s.room(workPerCall), out)
+		}
 	}
+	return true
 }
 
-// anyDue reports whether one of these accounts is due.
-func (s *State) anyDue(accounts []*accountDraft) bool {
-	return s.HasDue() && slices.ContainsFunc(accounts, func(t *accountDraft) bool { return s.isDue(t.slot) })
+// anyBehind reports whether one of these accounts is behind.
+func (s *State) anyBehind(accounts []*accountDraft) bool {
+	mayBe := s.HasDue() || s.hasExpiredHolds()
+	return mayBe && slices.ContainsFunc(accounts, func(t *accountDraft) bool { return s.isBehind(t.slot) })
 }
 
 // appendSlots appends the slots of the accounts that the unit has opened.
@@ -127,22 +150,23 @@ func (u *unit) appendSlots(slots []uint32) []uint32 {
 	return slots
 }
 
-// catchUpIfDue catches up the account at slot if it is due, and reports whether it was.
-func (s *State) catchUpIfDue(slot uint32, out *Output) bool {
-	due := s.isDue(slot)
-	if due {
-		s.catchUp(slot, out)
+// stepForward commits the next unit for an account that is behind.
+func (s *State) stepForward(slot uint32, room int, out *Output) {
+	if s.isDue(slot) {
+		s.catchUp(slot, room, out)
+		return
 	}
-	return due
+	first, _ := s.holds.firstOf(slot)
+	s.expireHold(first, slot, room, out)
 }
 
-// catchUp writes all that is due for one account, as one unit. So thresholds and top-ups look at
-// the account only after expiry and renewal are both done.
-func (s *State) catchUp(slot uint32, out *Output) {
+// catchUp writes what is due for one account as one unit, as far as room reaches. Thresholds and
+// top-ups look at the account only after all expiries and renewals are done.
+func (s *State) catchUp(slot uint32, room int, out *Output) {
 	s.task.due = slot + 1
 	u := s.newUnit()
-	u.passTime(u.open(slot), s.meta.logTime)
-	s.commit(u, out)
+	u.passTime(u.open(slot), s.meta.logTime, room)
+	s.commitDue(u, out)
 }
 
 // projected catches up the account at slot to an instant, in a private unit that is never
@@ -150,38 +174,68 @@ func (s *State) catchUp(slot uint32, out *Output) {
 func (s *State) projected(slot uint32, until int64) (*unit, *accountDraft) {
 	u := &unit{state: s}
 	t := u.open(slot)
-	u.passTime(t, until)
+	if s.readRoom == nil {
+		u.passTime(t, until, math.MaxInt)
+		return u, t
+	}
+	u.passTime(t, until, *s.readRoom)
+	*s.readRoom -= u.work()
 	return u, t
 }
 
-// passTime does, instant by instant, what fell due for an account until a time. The
-// result is the same as if the cluster had been running all along.
-func (u *unit) passTime(t *accountDraft, until int64) {
+// passTime does, instant by instant, what fell due for an account until a time. The result is the
+// same as if the cluster had been running all along. It stops early once the unit's work has reached
+// room.
+func (u *unit) passTime(t *accountDraft, until int64, room int) {
 	d := u.openWallet(t)
+	at := d.due
+	if at > until {
+		return
+	}
+	u.resume(d)
 	// A hold that times out at an instant gives its pins back in time for that instant's rollover.
 	atInstant := int64(bit(u.follows(pinnedMoneyExpiresOnTime)))
-	holds := u.state.expiredHolds(t, saturatingAdd(until, atInstant))
-	for at := d.due; at <= until && at != never; at = u.state.nextDue(d) {
+	holds := u.state.holds.queueOf(t.slot)
+	for ; at <= until && at != never && u.work() < room; at = u.state.nextDue(d) {
 		u.due = at
-		for ; len(holds) > 0 && holds[0].key < at+atInstant; holds = holds[1:] {
-			u.endExpiredHold(holds[0].slot)
-			if len(holds) == 1 || holds[1].key > holds[0].key { // see expiringWith
-				u.payDebts()
-			}
+		if !u.expireHoldsBefore(at+atInstant, &holds, room) {
+			break
 		}
 		u.payDebt(t) // see traceOldDebts
 		u.endAndRenew(d, at)
 		d.grants = slices.DeleteFunc(d.grants, func(g *grantDraft) bool { return !g.active() })
 		d.passed = at
-		if len(holds) > 0 {
-			d.holdDue = holds[0].key
+		u.instants++
+		if holds.nextExpiry() < saturatingAdd(until, atInstant) {
+			d.holdDue = holds.nextExpiry()
 		} else if slices.ContainsFunc(d.grants, func(g *grantDraft) bool { return g.expires <= at || g.isClaimed() }) {
-			d.holdDue = u.state.nextHoldExpiry(d.account, at)
+			for holds.nextExpiry() <= at { // only before pinnedMoneyExpiresOnTime
+				holds.take()
+			}
+			d.holdDue = holds.nextExpiry()
 		}
+	}
+	if at <= u.now() && u.follows(workHasABudget) {
+		u.pause(d, at)
 	}
 	u.due = 0
 	u.returnedTo = nil
 	u.debtors = u.debtors[:0]
+}
+
+// expireHoldsBefore ends the holds that expire before a time. It returns false if the unit's work
+// reaches room first.
+func (u *unit) expireHoldsBefore(before int64, holds *holdQueue, room int) bool {
+	for at := holds.nextExpiry(); at < before; at = holds.nextExpiry() {
+		if u.work() >= room {
+			return false
+		}
+		u.endExpiredHold(holds.take())
+		if holds.nextExpiry() > at { // see expireHold
+			u.payDebts()
+		}
+	}
+	return true
 }
 
 // endAndRenew does what an instant brings for a wallet's grants and allowances. What ends goes
@@ -203,37 +257,12 @@ func (u *unit) endAndRenew(d *walletDraft, at int64) {
 		}
 	}
 	u.startGrants(d, at)
-	for _, g := range d.grants {
-		u.warnOfEnd(g, at)
-	}
-}
-
-// nextHoldExpiry returns the first instant after a time at which a hold of the account at slot
-// times out.
-func (s *State) nextHoldExpiry(slot uint32, after int64) int64 {
-	first := int64(never)
-	for at := s.holds.newest[slot]; at != 0; at = s.holds.places[at-1].older {
-		if k := s.holds.due.items[s.holds.places[at-1].due-1]; k.key > after {
-			first = min(first, k.key)
+	if !d.backlog.hasWarned {
+		for _, g := range d.grants {
+			u.warnOfEnd(g, at)
 		}
 	}
-	return first
-}
-
-// expiredHolds returns the account's open holds that expire before a time, earliest first.
-func (s *State) expiredHolds(t *accountDraft, before int64) (holds []heapItem) {
-	if k, ok := s.holds.due.first(); t.held == 0 || !ok || k.key >= before {
-		return nil
-	}
-	for at := s.holds.newest[t.slot]; at != 0; at = s.holds.places[at-1].older {
-		if k := s.holds.due.items[s.holds.places[at-1].due-1]; k.key < before {
-			holds = append(holds, k)
-		}
-	}
-	slices.SortFunc(holds, func(a, b heapItem) int {
-		return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.rank, b.rank), cmp.Compare(a.slot, b.slot))
-	})
-	return holds
+	d.backlog.hasWarned = false
 }
 
 // settle ends an operation or the expiry of a hold. Money that has become free pays debts. What

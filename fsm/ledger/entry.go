@@ -1,10 +1,6 @@
 package ledger
 
-import (
-	"cmp"
-
-	. "github.com/ballastdb/ballast/fsm/format"
-)
+import . "github.com/ballastdb/ballast/fsm/format"
 
 // entryDraft is an entry that the unit will write. Only accept, post and addNotice return one. So a
 // rule that adds to an entry, such as draw, cannot run before the entry exists.
@@ -66,7 +62,14 @@ func (u *unit) addNotice(t *accountDraft, kind EntryKind) *entryDraft {
 // addNoticeFor does the same for a rule that only some operations of a group concern. The entry
 // carries cause, unless that is nil.
 func (u *unit) addNoticeFor(t *accountDraft, kind EntryKind, cause *Operation) *entryDraft {
-	e := u.addEntry(cmp.Or(cause, u.entryAt(t.last).Op), kind, t)
+	switch {
+	case cause != nil:
+	case u.hasChanged(t):
+		cause = u.entryAt(t.last).Op
+	default: // an earlier step of a catch-up has made the change
+		cause = u.automatic(derivedID("notice", t.id, int64(u.newestSequence()))).op
+	}
+	e := u.addEntry(cause, kind, t)
 	t.last = e.sequence
 	return e
 }

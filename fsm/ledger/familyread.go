@@ -16,6 +16,12 @@ func (s *State) Levels(id []byte) (levels []Account) {
 	return levels
 }
 
+// NamesInFamily returns the ids of the account at slot, which must have a parent, and of that
+// parent. Unlike AccountBySlot, it reads no money.
+func (s *State) NamesInFamily(slot uint32) (id, parent string) {
+	return string(s.idAt(slot)), string(s.idAt(s.families.parents[slot]))
+}
+
 // Children lists the accounts directly below an account, oldest first. It returns up to limit of
 // them, beginning with the slot from. next is the value of from for the next page, or 0 at the end.
 // It returns false if the account does not exist.

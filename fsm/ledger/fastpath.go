@@ -26,6 +26,9 @@ func (s *State) applyFast(op *Operation, id *ids.OpState, m *namedAccounts, res 
 	if hasRules || d.ledger != c.ledger || isCharge && op.Amount > d.available() || !fits || !fitsToo {
 		return false
 	}
+	if d.held|c.held != 0 && s.hasExpiredHolds() { // an account may be behind
+		return false
+	}
 	if op.Kind == KindDebit && left < d.held { // it makes a debt
 		return false
 	}

@@ -329,7 +329,9 @@ type repayment struct {
 func (s *State) repaySources(out *Output) {
 	for n := 0; n < len(s.repayments); n++ { // catching up a source may add more
 		r := s.repayments[n]
-		s.catchUpIfDue(r.source, out)
+		if s.isDue(r.source) {
+			s.catchUp(r.source, math.MaxInt, out) // a repayment has no record, so it cannot wait
+		}
 		s.task = r.cause
 		u := s.newUnit()
 		source := u.open(r.source)

@@ -131,6 +131,16 @@ func (s *State) Grant(id []byte) (Grant, bool) {
 	return Grant{}, false
 }
 
+// GrantOrigin returns the ledger of a grant and the entry that made it, or false like Grant. It
+// catches up the grant's account only if that entry is not written yet.
+func (s *State) GrantOrigin(id []byte) (ledger string, first uint64, ok bool) {
+	g, ok := s.AsWritten().Grant(id)
+	if !ok {
+		g, ok = s.Grant(id)
+	}
+	return g.Ledger, g.FirstSequence, ok
+}
+
 // ActiveGrants returns the grants of an account that have money left, held or waiting, in the order
 // of spending. It returns false if the account does not exist.
 func (s *State) ActiveGrants(account []byte) (grants []Grant, ok bool) {

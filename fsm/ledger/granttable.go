@@ -194,6 +194,10 @@ func (t *grantTable) at(slot uint32) (g grant) {
 	return g
 }
 
+func (t *grantTable) endOf(slot uint32) int64 {
+	return i64(t.table.Get(uint64(slot))[offGrantExpires:])
+}
+
 // find returns the slot of the newest grant with this id. If first is not 0, it must be the grant
 // that this entry made, or its stand-in.
 func (t *grantTable) find(id []byte, first uint64) (slot uint32, ok bool) {
@@ -210,9 +214,56 @@ func (t *grantTable) find(id []byte, first uint64) (slot uint32, ok bool) {
 	return slot, ok
 }
 
+// placeByEnd returns the place of a grant in a list that is sorted by end, and then by slot.
+func (t *grantTable) placeByEnd(list []uint32, expires int64, slot uint32) int {
+	at, _ := slices.BinarySearchFunc(list, slot, func(other, slot uint32) int {
+		return cmp.Or(cmp.Compare(t.endOf(other), expires), cmp.Compare(other, slot))
+	})
+	return at
+}
+
+// isListedByEnd reports whether the grant belongs into grantLists.byEnd.
+func (g *grant) isListedByEnd() bool { return g.isOfAllowance() && !g.standIn }
+
+// listByEnd and unlistByEnd keep grantLists.byEnd up to date. The record at slot must have g.
+func (t *grantTable) listByEnd(list *grantLists, g *grant, slot uint32) {
+	if g.isListedByEnd() {
+		list.byEnd = slices.Insert(list.byEnd, t.placeByEnd(list.byEnd, g.expires, slot), slot)
+	}
+}
+
+func (t *grantTable) unlistByEnd(list *grantLists, g *grant, slot uint32) {
+	if g.isListedByEnd() {
+		list.byEnd = deleteAt(list.byEnd, t.placeByEnd(list.byEnd, g.expires, slot))
+	}
+}
+
+// grantsOfAllowances returns the slots of the grants that an account's allowances have made, oldest
+// first.
+func (s *State) grantsOfAllowances(account uint32) []uint32 {
+	wallet, ok := s.wallets.byAccount[account]
+	if !ok {
+		return nil
+	}
+	return slices.SortedFunc(slices.Values(s.wallets.lists[wallet].byEnd), s.grants.compareAges)
+}
+
+func (t *grantTable) compareAges(a, b uint32) int {
+	return cmp.Compare(le.Uint64(t.table.Get(uint64(a))[offFirst:]), le.Uint64(t.table.Get(uint64(b))[offFirst:]))
+}
+
+// deleteAt removes an element. It moves the shorter side of the list, because old grants go first.
+func deleteAt(list []uint32, at int) []uint32 {
+	if at >= len(list)/2 {
+		return slices.Delete(list, at, at+1)
+	}
+	copy(list[1:], list[:at])
+	return list[1:]
+}
+
 // commitGrant writes back a grant that the unit has made or changed.
 func (s *State) commitGrant(g *grantDraft) {
-	t := &s.grants
+	t, list := &s.grants, &s.wallets.lists[g.wallet.slot]
 	switch {
 	case g.standIn && !g.kept, !g.created && g.grant == g.before:
 		return
@@ -223,12 +274,20 @@ func (s *State) commitGrant(g *grantDraft) {
 		t.putID(rec, g.id, s.index)
 		t.made(g.slot, rec, s.index)
 		s.commitExtras(g)
-		if list := &s.wallets.lists[g.wallet.slot]; !g.standIn {
+		if !g.standIn {
 			list.all = append(list.all, g.slot)
 		}
+		t.listByEnd(list, &g.grant, g.slot)
 	default:
+		hasNewEnd := t.endOf(g.slot) != g.expires
+		if hasNewEnd {
+			t.unlistByEnd(list, new(t.at(g.slot)), g.slot)
+		}
 		g.grant.encode(t.table.Begin(uint64(g.slot)))
 		t.table.End(uint64(g.slot), s.index)
+		if hasNewEnd {
+			t.listByEnd(list, &g.grant, g.slot)
+		}
 	}
 	t.forgettable.set(g.slot, s.forgettableAt(&g.grant))
 }
@@ -242,15 +301,17 @@ func (s *State) forgetGrants(most int) {
 			return
 		}
 		t.forgettable.set(k.slot, never)
-		if g := t.at(k.slot); s.staysRevoked(&g) {
+		g := t.at(k.slot)
+		if s.staysRevoked(&g) {
 			g.kept = true
 			g.encode(t.table.Begin(uint64(k.slot)))
 			t.table.End(uint64(k.slot), s.index)
 			continue
 		}
-		list := &s.wallets.lists[s.wallets.byAccount[t.at(k.slot).account]]
-		at := slices.Index(list.all, k.slot)
-		list.all = slices.Delete(list.all, at, at+1)
+		list := &s.wallets.lists[s.wallets.byAccount[g.account]]
+		from, _ := slices.BinarySearchFunc(list.all, k.slot, t.compareAges)
+		list.all = deleteAt(list.all, from+slices.Index(list.all[from:], k.slot))
+		t.unlistByEnd(list, &g, k.slot)
 		s.prices.forgetGrant(k.slot, s.index)
 		s.extras.forgetGrant(k.slot, s.index)
 		s.bills.forgetGrant(k.slot, s.index)
@@ -284,6 +345,7 @@ func (s *State) rebuildGrants(pause *yielder) error {
 		if list.all = append(list.all, slot); g.active() {
 			list.active = append(list.active, slot)
 		}
+		t.listByEnd(list, &g, slot)
 		t.forgettable.set(slot, s.forgettableAt(&g))
 		return nil
 	})

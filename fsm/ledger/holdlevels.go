@@ -55,7 +55,7 @@ func (b *holdTable) newestOf(account uint32) uint32 {
 	if at, isChild := b.levels.newest[account]; isChild {
 		return at
 	}
-	return b.newest[account]
+	return b.lists[account].newest
 }
 
 // olderThan returns the place that follows at in the list that newestOf begins.

@@ -14,15 +14,20 @@ type holdTable struct {
 
 	due    slotHeap // open holds by expiry
 	places []holdPlace
-	newest map[uint32]uint32 // slot + 1 of each account's newest open hold, by the account's slot
-	levels levelHolds
-	byAge  bool // the state follows holdsExpireByAge
+	// lists and ownHeaps have the open holds of each account, by its slot: see holdexpiry.go.
+	lists    map[uint32]holdList
+	ownHeaps map[uint32]*slotHeap
+	levels   levelHolds
+	byAge    bool // the state follows holdsExpireByAge
 }
 
-// holdPlace is an open hold's place in the heap and in its account's list. Places are slot + 1; 0:
-// none.
+// holdList has the slot + 1 of an account's newest open hold, and the number of its open holds.
+type holdList struct{ newest, count uint32 }
+
+// holdPlace is an open hold's place in the heap of all holds, in its account's heap and in its
+// account's list. Places count from 1; 0: none.
 type holdPlace struct {
-	due          uint32
+	due, own     uint32
 	older, newer uint32
 }
 
@@ -31,7 +36,7 @@ func (b *holdTable) forgetDerived(families *familyTable) {
 	b.namedTable.forgetDerived()
 	b.byAge = false
 	b.lasts = isLongHold
-	b.newest = map[uint32]uint32{}
+	b.lists, b.ownHeaps = map[uint32]holdList{}, map[uint32]*slotHeap{}
 	b.due, b.places = slotHeap{}, nil
 	b.due.moved = func(slot uint32, at int) { b.places[slot].due = uint32(at + 1) }
 }
@@ -41,13 +46,14 @@ func (b *holdTable) opened(slot uint32, h *hold) {
 	for uint64(len(b.places)) < b.table.Len() {
 		b.places = append(b.places, holdPlace{})
 	}
-	before := b.newest[h.account]
-	b.places[slot] = holdPlace{older: before}
-	if before != 0 {
-		b.places[before-1].newer = slot + 1
+	list := b.lists[h.account]
+	b.places[slot] = holdPlace{older: list.newest}
+	if list.newest != 0 {
+		b.places[list.newest-1].newer = slot + 1
 	}
-	b.newest[h.account] = slot + 1
+	b.lists[h.account] = holdList{newest: slot + 1, count: list.count + 1}
 	b.due.push(b.dueItem(slot, h))
+	b.addToOwnHeap(h.account, slot)
 	if h.spender != 0 {
 		b.levels.opened(slot+1, h.maker())
 	}
@@ -71,9 +77,12 @@ func (b *holdTable) rankByAge() {
 	}
 }
 
-// moved updates the heap after an open hold's expiry has changed.
+// moved updates the heaps after an open hold's expiry has changed.
 func (b *holdTable) moved(slot uint32, h *hold) {
 	b.due.fix(int(b.places[slot].due-1), b.dueItem(slot, h))
+	if at := b.places[slot].own; at != 0 {
+		b.ownHeaps[h.account].fix(int(at-1), b.dueItem(slot, h))
+	}
 }
 
 // closed removes an ended hold from the indexes of open holds.
@@ -81,18 +90,24 @@ func (b *holdTable) closed(slot uint32, h *hold) {
 	if h.spender != 0 {
 		b.levels.closed(slot+1, h.maker())
 	}
-	p := b.places[slot]
+	p, list := b.places[slot], b.lists[h.account]
 	b.due.remove(int(p.due - 1))
+	if p.own != 0 {
+		b.ownHeaps[h.account].remove(int(p.own - 1))
+	}
 	if p.older != 0 {
 		b.places[p.older-1].newer = p.newer
 	}
-	switch {
-	case p.newer != 0:
+	if p.newer != 0 {
 		b.places[p.newer-1].older = p.older
-	case p.older != 0:
-		b.newest[h.account] = p.older
-	default:
-		delete(b.newest, h.account)
+	} else {
+		list.newest = p.older
+	}
+	if list.count--; list.count > 0 {
+		b.lists[h.account] = list
+	} else {
+		delete(b.lists, h.account)
+		delete(b.ownHeaps, h.account)
 	}
 	b.places[slot] = holdPlace{}
 	b.noteEnded(slot)

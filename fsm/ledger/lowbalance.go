@@ -102,7 +102,10 @@ func (u *unit) thresholdOf(t *accountDraft) int64 {
 // noticeLows checks every account that the unit has changed.
 func (u *unit) noticeLows() {
 	for _, t := range u.accounts {
-		if (t.flags&flagLowBalance != 0 || t.low != nil) && u.hasChanged(t) && !u.state.onStandby(t) {
+		if t.flags&flagLowBalance == 0 && t.low == nil {
+			continue
+		}
+		if changed := u.hasChanged(t) || t.backlog().begun; changed && !u.state.onStandby(t) {
 			u.noticeLow(t)
 		}
 	}
@@ -117,7 +120,7 @@ func (u *unit) noticeLow(t *accountDraft) {
 	if t.low != nil {
 		oldThreshold = u.state.low.threshold(t.slot)
 	}
-	wasLow := !t.created && new(u.state.storedGeneral(t.slot)).isLow(oldThreshold)
+	wasLow := u.state.wasLow(t, oldThreshold)
 	switch isLow := t.general().isLow(threshold); {
 	case isLow && (!wasLow || t.low != nil):
 		u.addNotice(t, EntryLowBalance).describeThreshold(t, threshold)

@@ -14,14 +14,34 @@ type payoffs struct{ undone, other int64 }
 
 func (v *payoffs) code(c *fieldCoder) { c.ints(&v.undone, &v.other) }
 
-// paidOfLine returns what a grant has paid of a stretch of its account's line.
-func (u *unit) paidOfLine(g *grantDraft, d *debtDraft, from, to int64) (paid int64) {
-	for v := u.state.debts.spanAfter(d, from); v.from < to; v = u.state.debts.spanAfter(d, v.to) {
-		if v.draft == g || !g.created && v.grant == g.slot+1 {
-			paid += min(to, v.to) - max(from, v.from)
+// spansPaidBy returns the stretches of its account's line that a grant has paid.
+func (u *unit) spansPaidBy(g *grantDraft, d *debtDraft) (spans []span) {
+	if !g.created {
+		for _, slot := range u.state.debts.paidBy[g.slot+1] {
+			spans = append(spans, u.state.debts.spanAt(slot))
 		}
 	}
-	return paid
+	for _, v := range d.spans {
+		if v.draft == g {
+			spans = append(spans, v)
+		}
+	}
+	return spans
+}
+
+// paidOfLine returns how much a grant still pays of its account's line, and how much of that is
+// debt from chargebacks. What an earlier refund has brought back is not paid any more.
+func (u *unit) paidOfLine(g *grantDraft, d *debtDraft) (paid, disputed int64) {
+	for _, v := range u.spansPaidBy(g, d) {
+		paid += v.to - v.from
+		disputed += u.disputedBeyond(d, v.from) - u.disputedBeyond(d, v.to)
+	}
+	for _, v := range u.disputesNaming(g) {
+		if v.sequence != 0 && v.payment == 0 && v.names(g) {
+			disputed -= v.debt
+		}
+	}
+	return paid - g.payoffs.undone, disputed
 }
 
 // bringDebtBack precedes a refund of a grant. The money that stays keeps paying for the debt, as
@@ -30,12 +50,7 @@ func (u *unit) bringDebtBack(r *request, g *grantDraft, refund int64) (back int6
 	t := g.wallet.owner
 	var charges, disputed int64
 	if u.hasOwed(t) {
-		charges = u.paidOfLine(g, u.openDebt(t), 0, never) - g.payoffs.undone
-		for _, v := range u.disputesOf(t) {
-			if v.sequence != 0 { // what an earlier refund has brought back is not paid any more
-				disputed += u.paidOfLine(g, t.debt, v.from, v.from+v.debt) - v.debt*int64(bit(v.payment == 0 && v.names(g)))
-			}
-		}
+		charges, disputed = u.paidOfLine(g, u.openDebt(t))
 	}
 	back = max(0, min(charges+g.payoffs.other, g.spent)-g.unpaid())
 	if stays, worth := u.returnable(g)-refund, g.worthOf(back); stays > 0 || refund == 0 {
@@ -86,7 +101,7 @@ func (u *unit) oweAgain(r *request, g *grantDraft, amount int64, isDisputed bool
 // refundOwedAgain refunds up to an amount of the debt that a grant's refund has brought back, and
 // returns how much that was.
 func (u *unit) refundOwedAgain(f *refund, g *grantDraft, amount int64, isDisputed bool) (refunded int64) {
-	for _, v := range slices.Backward(u.disputesOf(g.wallet.owner)) {
+	for _, v := range slices.Backward(u.disputesNaming(g)) {
 		if n := min(amount-refunded, v.debt); n > 0 && v.payment == 0 && v.names(g) && (v.sequence != 0) == isDisputed {
 			v.debt -= n
 			refunded += n

@@ -22,7 +22,7 @@ func (u *unit) periodsInForce(a *allowanceDraft, was *allowanceState) (periods [
 		open(was.window.start, was.window.end)
 		return periods
 	}
-	for _, slot := range u.state.grantsFrom(a.wallet.account, 0) {
+	for _, slot := range u.state.grantsOfAllowances(a.wallet.account) {
 		stored := u.state.returnsOf(slot)
 		open(stored.start, stored.end)
 	}

@@ -15,7 +15,7 @@ import (
 // first. There may be thousands, so those that the unit has not opened are only copies.
 func (u *unit) poolOf(g *grantDraft) (pool []*grantDraft) {
 	opened := u.openedBySlot()
-	for _, slot := range u.state.grantsFrom(g.account, 0) {
+	for _, slot := range u.state.grantsOfAllowances(g.account) {
 		v := opened[slot]
 		if v == nil {
 			v = &grantDraft{grant: u.state.grants.at(slot), wallet: g.wallet, slot: slot}
@@ -90,7 +90,8 @@ func (u *unit) goneWithRollovers(g *grantDraft, lacking int64) (gone int64) {
 
 // creditInPool returns what a grant has put into its pool, less what went back with its payment.
 func (u *unit) creditInPool(g *grantDraft) int64 {
-	disputed := u.sumTaken(g.wallet.owner, func(v *disputeDraft) bool { return v.payment == g.first && !v.isOn(g) })
+	ofPayment := u.disputesWith(g.wallet.owner, disputePayment, g.first)
+	disputed := sumTaken(ofPayment, func(v *disputeDraft) bool { return v.payment == g.first && !v.isOn(g) })
 	return max(0, g.carried-g.returns.fromPool-disputed.credit())
 }
 

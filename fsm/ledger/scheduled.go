@@ -16,7 +16,9 @@ func (u *unit) schedule(r *request, d *walletDraft, id []byte, terms *grantTerms
 		r.refuseAmount(CodeCeilingExceeded, SideCredit, terms.amount, room)
 		return
 	}
-	d.hasScheduled = true
+	if !d.hasScheduled {
+		d.hasScheduled, d.startsAreSafe = true, u.follows(startsTakeNothing)
+	}
 	e := u.acceptChange(r, EntryGrantScheduled, t)
 	g := u.newGrant(e, d, id, terms)
 	if !g.free {
@@ -41,8 +43,8 @@ func (g *grantDraft) waitsAt(at int64) bool { return at < min(g.starts, g.expire
 // startGrants starts the grants that are scheduled for an instant. Like any new grant, they first
 // pay what the account owes.
 //
-// If the ledger's account of credits is at the lowest int64, the room is -1, and a grant starts
-// with that amount. This is a fault, and only a new cluster version can correct it.
+// If the ledger's account of credits is at the lowest int64, the room is -1. Before
+// startsTakeNothing, a grant starts with that amount.
 func (u *unit) startGrants(d *walletDraft, at int64) {
 	for _, g := range d.grants {
 		if g.waiting == 0 || g.waitsAt(at) {
@@ -50,6 +52,9 @@ func (u *unit) startGrants(d *walletDraft, at int64) {
 		}
 		plain, mv := d.plain(), u.fromCredits(d.owner)
 		amount := min(g.waiting, mv.rangeRoom())
+		if u.follows(startsTakeNothing) {
+			amount = max(0, amount)
+		}
 		g.revoked += g.waiting - amount
 		g.waiting = 0
 		u.fillGrant(u.post(u.automatic(g.id), EntryGrantStarted, mv, amount), g, plain)

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"math"
 	"slices"
 	"sort"
 
@@ -39,6 +40,9 @@ type Search struct {
 	labels       format.Labels // the memory of passes
 	loaded       uint64        // keeps the compiler from dropping the loads of loadAhead
 
+	// IsBehind means that the last step has met an account that is too far behind for one read. Take
+	// the next step when HasDue is false.
+	IsBehind bool
 	// Total is the answer to AccountQuery.Count.
 	Total uint64
 	// posted is the sum of those accounts, and ledger the slot of their ledger, unless noSum is
@@ -54,9 +58,16 @@ func NewSearch(q AccountQuery) *Search { return &Search{query: q, signature: sig
 // slotsPerStep is how many accounts a step looks at. That takes up to a fifth of a millisecond.
 const slotsPerStep = 1024
 
+// workPerStep is after how much projected work a step ends: see work.go.
+const workPerStep = 1024
+
 // Step continues a search, and returns true once it is complete. It needs only shared access. The
 // state may change between two steps: an account is then found if it passes the filter throughout.
-func (s *State) Step(c *Search) (done bool) {
+func (s *State) Step(c *Search) (done bool) { return s.step(c, workPerRead) }
+
+// step takes a step whose projections do no more than some work.
+func (s *State) step(c *Search, most int) (done bool) {
+	c.IsBehind = false
 	if l := s.listingFor(c.query); c.listing != l { // also after a snapshot has replaced the state
 		if !s.PrepareListing(c.query) {
 			return false
@@ -73,23 +84,38 @@ func (s *State) Step(c *Search) (done bool) {
 		s.beginRun(c)
 	}
 	step := c.rest[:min(len(c.rest), slotsPerStep)]
-	c.rest = c.rest[len(step):]
 	if c.query.MayTakeLong() {
 		c.loaded = s.loadAhead(c, step)
 	}
+	room := most
+	s = s.withReadRoom(&room)
 	for i, slot := range step {
 		mayBeOnPage := i >= c.skip && i < c.skip+c.room && len(c.added) <= c.query.Limit
 		if !mayBeOnPage && !c.query.Count {
-			c.rest = nil
+			step = c.rest
 			break
 		}
-		if s.passes(c, slot) {
-			s.count(c, slot)
-			if mayBeOnPage {
-				c.added = append(c.added, slot)
-			}
+		passes := s.passes(c, slot)
+		var counted account
+		if passes && c.query.Count {
+			counted = s.currentAccount(slot)
+		}
+		if c.IsBehind = room <= 0; c.IsBehind {
+			step = step[:i]
+			break
+		}
+		if passes && c.query.Count {
+			c.count(&counted)
+		}
+		if passes && mayBeOnPage {
+			c.added = append(c.added, slot)
+		}
+		if most-room >= workPerStep {
+			step = step[:i+1]
+			break
 		}
 	}
+	c.rest = c.rest[len(step):]
 	c.skip -= len(step)
 	if len(c.rest) == 0 && len(c.added) > 0 {
 		c.found = s.joinRuns(&listing{}, c.found, c.added)
@@ -98,13 +124,17 @@ func (s *State) Step(c *Search) (done bool) {
 	return false
 }
 
-// count adds a selected account to the totals.
-func (s *State) count(c *Search, slot uint32) {
-	a := s.storedAccount(slot)
-	if s.isDue(slot) {
-		_, t := s.projected(slot, s.meta.logTime)
-		a = t.account
+// currentAccount returns the record that the account at slot has once it is caught up.
+func (s *State) currentAccount(slot uint32) account {
+	if !s.isDue(slot) {
+		return s.storedAccount(slot)
 	}
+	_, t := s.projected(slot, s.meta.logTime)
+	return t.account
+}
+
+// count adds a selected account to the totals.
+func (c *Search) count(a *account) {
 	c.noSum = c.noSum || c.Total > 0 && c.ledger != a.ledger || saturatingAdd(c.posted, a.posted) != c.posted+a.posted
 	c.ledger = a.ledger
 	c.posted += a.posted
@@ -208,7 +238,7 @@ func (s *State) passes(c *Search, slot uint32) bool {
 // Page completes a search, and returns its accounts sorted by the bytes of their ids. It leaves out
 // those that fail the filter by now. next is the After of the next page, or empty at the end.
 func (s *State) Page(c *Search) (accounts []Account, next string) {
-	for !s.Step(c) {
+	for !s.step(c, math.MaxInt) {
 	}
 	for i, slot := range c.found {
 		if i == c.query.Limit {

@@ -40,14 +40,12 @@ func (h *slotHeap) first() (heapItem, bool) {
 	return h.items[0], true
 }
 
-// firstIsTied reports whether another item has the lowest key.
-func (h *slotHeap) firstIsTied() bool {
-	for at := 1; at < min(3, len(h.items)); at++ {
-		if h.items[at].key == h.items[0].key {
-			return true
-		}
+// firstKey returns the lowest key, or never if the heap is empty.
+func (h *slotHeap) firstKey() int64 {
+	if len(h.items) == 0 {
+		return never
 	}
-	return false
+	return h.items[0].key
 }
 
 // remove removes the item at a place.

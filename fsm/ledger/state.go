@@ -56,11 +56,13 @@ type State struct {
 
 	index      uint64 // log index of the current call
 	task       task
+	work       int // of the current call: see work.go
 	ahead      ahead
 	unit       unit
 	repayments []repayment // empty between calls
 	noFastPath bool        // skips applyFast, so that tests can compare both paths
 	preview    *Preview    // set in the private copy that makes one
+	readRoom   *int        // set in the private copy of a read with a budget
 }
 
 // ErrState is wrapped by the errors of Rebuild. It means that the pages do not hold a ledger state

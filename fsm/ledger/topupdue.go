@@ -134,7 +134,7 @@ func (s *State) updateNeed(t *accountDraft, p *policyDraft) {
 		p.need = needAfterUse
 	case t.used, t.expired && t.flags&flagCharged != 0:
 		p.need = needNow
-	case t.expired && p.need == needMore, !p.isBelow(new(s.storedGeneral(t.slot))):
+	case t.expired && p.need == needMore, !s.wasBelow(t, p):
 		p.need = needAfterUse
 	}
 }
@@ -282,16 +282,17 @@ const wakesPerCall = 1000
 func (s *State) wakePolicies(out *Output) {
 	for range wakesPerCall {
 		k, ok := s.policies.looks.first()
-		if !ok || k.key > s.meta.logTime {
+		if !ok || k.key > s.meta.logTime || s.room(workWithPolicies) <= 0 {
 			return
 		}
 		account := le.Uint32(s.policies.table.Get(uint64(k.slot))[8:])
 		s.task.due = account + 1
-		if s.catchUpIfDue(account, out) {
+		if s.isBehind(account) {
+			s.stepForward(account, s.room(workWithPolicies), out)
 			continue // that may have changed the policy
 		}
 		u := s.newUnit()
 		u.openPolicy(u.open(account)).look = 0
-		s.commit(u, out)
+		s.commitDue(u, out)
 	}
 }

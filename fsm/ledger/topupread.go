@@ -43,9 +43,9 @@ func (s *State) TopUp(id []byte) (TopUp, bool) {
 func (s *State) topUpAt(slot uint32) TopUp {
 	rec := s.topUps.table.Get(uint64(slot))
 	d := decodeTopUp(rec)
-	a, _ := s.AccountBySlot(d.account)
+	account, ledger, scale, _ := s.AccountNames(d.account)
 	return TopUp{
-		ID: string(AppendUUID(nil, d.id[:])), Account: a.ID, Ledger: a.Ledger, Scale: a.Scale, State: d.state, Amount: d.amount,
+		ID: string(AppendUUID(nil, d.id[:])), Account: account, Ledger: ledger, Scale: scale, State: d.state, Amount: d.amount,
 		Payment: string(topUpPayment(rec)), Created: d.created, LeasedAt: d.leasedAt, Leased: d.leased, ChargeBy: d.chargeBy(),
 		Ended: d.ended, Lease: d.lease, Holder: string(topUpHolder(rec)),
 		LookupOnly: d.lease > 0 && !d.mayCharge(), Unknown: d.unknown, FirstSequence: d.first, LastSequence: d.last,

@@ -24,6 +24,11 @@ type unit struct {
 	due int64
 	// committed is set once the drafts are written.
 	committed bool
+	// instants is how many instants passTime has done. If it leaves a wallet due, that is paused,
+	// and continues at resumesAt.
+	instants  int
+	paused    *walletDraft
+	resumesAt int64
 
 	// What settle still has to do: debtors may be able to pay debt, and grants of returnedTo have
 	// got money back, or may have an excess.
@@ -45,6 +50,7 @@ type unit struct {
 	debts       []*debtDraft
 	prices      []*priceDraft
 	disputes    []*disputeDraft
+	disputeAt   map[uint32]*disputeDraft // the stored ones, by slot
 	velocities  []*velocityDraft
 	budgets     []*budgetDraft
 	lows        []*lowDraft
@@ -77,7 +83,7 @@ type accountDraft struct {
 	levels   levels
 	wallet   *walletDraft
 	debt     *debtDraft
-	disputes []*disputeDraft
+	disputes []*disputeDraft // only those that the unit creates
 	velocity *velocityDraft
 	budget   *budgetDraft
 	capLists []capList
@@ -103,6 +109,7 @@ func (s *State) newUnit() *unit {
 	}
 	u.state = s
 	u.committed = false
+	u.instants, u.paused = 0, nil
 	u.debtors = u.debtors[:0]
 	u.returnedTo = nil
 	u.accounts = u.accounts[:0]
@@ -116,7 +123,7 @@ func (s *State) newUnit() *unit {
 	u.pins = u.pins[:0]
 	u.debts = u.debts[:0]
 	u.prices = u.prices[:0]
-	u.disputes = u.disputes[:0]
+	u.disputes, u.disputeAt = u.disputes[:0], nil
 	u.velocities = u.velocities[:0]
 	u.budgets = u.budgets[:0]
 	u.lows = u.lows[:0]
@@ -128,6 +135,17 @@ func (s *State) newUnit() *unit {
 	u.automatics = u.automatics[:0]
 	u.texts = u.texts[:0]
 	return u
+}
+
+// keptDrafts is how many drafts the unit may keep between calls. The largest group of usual
+// operations needs fewer.
+const keptDrafts = 8 * MaxGroup
+
+// shrink gives back the memory that an unusually large unit has needed.
+func (u *unit) shrink() {
+	if max(cap(u.entries), cap(u.holds), cap(u.grants), cap(u.disputes)) > keptDrafts {
+		*u = unit{}
+	}
 }
 
 // reuse adds an element to a list of drafts and returns it. The element may still have the contents

@@ -150,6 +150,12 @@ const (
 	thresholdsKeepDeclines    rule = Version11 // see movesOnlyThreshold
 )
 
+// What version 11 decides differently about the passing of time.
+const (
+	workHasABudget    rule = Version11 // see work.go
+	startsTakeNothing rule = Version11 // see startGrants
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

@@ -29,6 +29,9 @@ type wallet struct {
 	// hasRecords means that some allowance has a record: see allowancetable.go. hasScheduled means
 	// that it has had a grant that starts later, which no ceiling stops.
 	hasRecords, hasScheduled bool
+	// startsAreSafe means that all such grants were made under startsTakeNothing.
+	startsAreSafe bool
+	backlog       backlog
 }
 
 // Flags of a wallet's record.
@@ -38,6 +41,8 @@ const (
 	flagAllowanceCut       = 1 << 2
 	flagWalletHasRecords   = 1 << 3
 	flagWalletHasScheduled = 1 << 4
+	flagWalletSafeStarts   = 1 << 5
+	flagAllowanceUnchecked = 1 << 6 // only in an allowance's own record
 )
 
 const offWalletFlags = 110
@@ -50,6 +55,8 @@ func (v *wallet) decode(rec []byte) {
 	v.debtLimit = i64(rec[32:])
 	v.hasRecords = rec[offWalletFlags]&flagWalletHasRecords != 0
 	v.hasScheduled = rec[offWalletFlags]&flagWalletHasScheduled != 0
+	v.startsAreSafe = rec[offWalletFlags]&flagWalletSafeStarts != 0
+	v.backlog = decodeBacklog(rec[offWalletBacklog])
 }
 
 func (v *wallet) encode(rec []byte) {
@@ -58,7 +65,9 @@ func (v *wallet) encode(rec []byte) {
 	putI64(rec[16:], v.due)
 	putI64(rec[24:], v.left)
 	putI64(rec[32:], v.debtLimit)
-	rec[offWalletFlags] |= flagWalletHasRecords*bit(v.hasRecords) | flagWalletHasScheduled*bit(v.hasScheduled)
+	rec[offWalletFlags] |= flagWalletHasRecords*bit(v.hasRecords) | flagWalletHasScheduled*bit(v.hasScheduled) |
+		flagWalletSafeStarts*bit(v.startsAreSafe)
+	rec[offWalletBacklog] = v.backlog.encode()
 }
 
 func (a *allowance) numbers() [16]*int64 {
@@ -97,6 +106,8 @@ type walletTable struct {
 type grantLists struct {
 	active []uint32 // in the order of spending
 	all    []uint32 // oldest first
+	// byEnd has those that allowances have made, in the order of their ends: see placeByEnd.
+	byEnd []uint32
 }
 
 func (t *walletTable) forgetDerived() {
@@ -312,7 +323,11 @@ func (s *State) nextDue(d *walletDraft) int64 {
 func (u *unit) updateWallets() {
 	for _, d := range u.wallets {
 		d.left, _ = d.totals()
-		d.due = u.state.nextDue(d)
+		if d == u.paused {
+			d.due = u.resumesAt
+		} else {
+			d.due, d.backlog = u.state.nextDue(d), backlog{}
+		}
 		d.hasRecords = slices.ContainsFunc(d.allowances, (*allowanceDraft).needsRecord)
 		d.owner.flags = d.owner.flags&^(flagWallet|flagRestricted) | d.flags()
 	}

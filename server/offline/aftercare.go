@@ -52,10 +52,23 @@ func (a *Aftercare) plan(
 	if o.HoldGrace > 0 {
 		due = state.HoldsDueBefore(a.HoldsUntil.UnixNano())
 	}
-	commands, err := extendHolds(due, self, then.LogTime, a.HoldsUntil.UnixNano(), version)
-	if err != nil {
-		return nil, err
+	apply := func(command []byte) (fsm.Applied, error) {
+		entry := &raft.Log{Index: state.Point().Index + 1, Term: then.Term, Type: raft.LogCommand, Data: command, AppendedAt: now}
+		entries = append(entries, entry)
+		return state.Apply(entry, fsm.AllOperations)
 	}
+	for rest := due; len(rest) > 0; {
+		command, err := extendHolds(rest[:min(len(rest), extendsPerEntry)], self, then.LogTime, a.HoldsUntil.UnixNano(), version)
+		if err != nil {
+			return nil, err
+		}
+		applied, err := apply(command)
+		if err != nil {
+			return nil, err
+		}
+		rest = rest[countDecided(applied.Results):]
+	}
+	var commands [][]byte
 	for _, token := range state.Tokens() {
 		if token.Cluster != self.ClusterID || !o.KeepTokens {
 			a.TokensOff++
@@ -74,12 +87,10 @@ func (a *Aftercare) plan(
 	if err != nil {
 		return nil, err
 	}
-	for i, command := range slices.Concat(commands, precautions) {
-		entry := &raft.Log{Index: then.Index + 1 + uint64(i), Term: then.Term, Type: raft.LogCommand, Data: command, AppendedAt: now}
-		if _, err := state.Apply(entry, fsm.AllOperations); err != nil {
+	for _, command := range slices.Concat(commands, precautions) {
+		if _, err := apply(command); err != nil {
 			return nil, err
 		}
-		entries = append(entries, entry)
 	}
 	a.WorkersWait = state.Precautions().WorkersWait
 	a.ExpirySuspended = state.Precautions().ExpirySuspended
@@ -104,26 +115,32 @@ func takePrecautions(after uint64, precautions roster.Precautions) (commands [][
 	return commands, nil
 }
 
-// extendHolds returns the commands that extend holds to a time, as far as a timeout can reach.
-func extendHolds(holds []ledger.Hold, self datadir.Identity, logTime, until int64, version uint32) (commands [][]byte, err error) {
-	for some := range slices.Chunk(holds, extendsPerEntry) {
-		var encoded []byte
-		for _, hold := range some {
-			op := format.Operation{
-				Kind: format.KindExtend, ID: fmt.Appendf(nil, "restore-%x-%d", self.Incarnation[:6], hold.FirstSequence), Attempt: 1,
-				IssuedAt: logTime, Hold: []byte(hold.ID), Timeout: min(until-logTime, format.MaxHoldTimeout),
-			}
-			if version >= proposal.HistoryLookupVersion { // the id is random, so history does not have it
-				op.Searched = logTime + 1
-			}
-			encoded = proposal.AppendOperation(encoded, &op)
-		}
-		builder := proposal.NewBuilder(version)
-		builder.SetCaller(callername.Restore)
-		if err := builder.Add(encoded, len(some)); err != nil {
-			return nil, err
-		}
-		commands = append(commands, builder.Finish(logTime))
+// countDecided returns how many operations of a request were decided. The others wait for an
+// account that is catching up, and must be proposed again.
+func countDecided(results []format.Result) int {
+	if i := slices.IndexFunc(results, func(r format.Result) bool { return r.Code == format.CodeNotSearched }); i >= 0 {
+		return i
 	}
-	return commands, nil
+	return len(results)
+}
+
+// extendHolds returns the command that extends holds to a time, as far as a timeout can reach.
+func extendHolds(holds []ledger.Hold, self datadir.Identity, logTime, until int64, version uint32) ([]byte, error) {
+	var encoded []byte
+	for _, hold := range holds {
+		op := format.Operation{
+			Kind: format.KindExtend, ID: fmt.Appendf(nil, "restore-%x-%d", self.Incarnation[:6], hold.FirstSequence), Attempt: 1,
+			IssuedAt: logTime, Hold: []byte(hold.ID), Timeout: min(until-logTime, format.MaxHoldTimeout),
+		}
+		if version >= proposal.HistoryLookupVersion { // the id is random, so history does not have it
+			op.Searched = logTime + 1
+		}
+		encoded = proposal.AppendOperation(encoded, &op)
+	}
+	builder := proposal.NewBuilder(version)
+	builder.SetCaller(callername.Restore)
+	if err := builder.Add(encoded, len(holds)); err != nil {
+		return nil, err
+	}
+	return builder.Finish(logTime), nil
 }

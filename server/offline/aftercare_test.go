@@ -78,6 +78,34 @@ func TestHoldsStayAsTheyAreWithATestClock(t *testing.T) {
 	}
 }
 
+func TestHoldIsExtendedWhileItsAccountCatchesUp(t *testing.T) {
+	state := stateWithHolds(t, format.Version11)
+	apply := func(at time.Time, ops ...format.Operation) {
+		builder := proposal.NewBuilder(format.Version11)
+		for _, op := range ops {
+			op.Attempt, op.IssuedAt, op.Searched = 1, at.UnixNano(), at.UnixNano()+1
+			if err := builder.Add(proposal.AppendOperation(nil, &op), 1); err != nil {
+				t.Fatal(err)
+			}
+		}
+		entry := &raft.Log{Index: state.Point().Index + 1, Term: 1, Data: builder.Finish(at.UnixNano())}
+		if applied, err := state.Apply(entry, fsm.AllOperations); err != nil || applied.Results[0].Code != format.CodeApplied {
+			t.Fatal(applied.Results, err)
+		}
+	}
+	const days = 24 * time.Hour
+	hourly := &format.AllowanceTerms{Amount: 5, Schedule: format.Schedule{Period: format.PeriodFixed, Length: int64(time.Hour)}}
+	apply(then,
+		format.Operation{Kind: format.KindSetAllowance, ID: []byte("plan"), Credit: []byte("ann"), Terms: &format.Terms{Allowance: hourly}},
+		format.Operation{Kind: format.KindHold, ID: []byte("longer"), Debit: []byte("ann"), Amount: 1, Timeout: int64(301 * days)})
+	back := then.Add(300 * days)
+	apply(back, format.Operation{Kind: format.KindCreateAccount, ID: []byte("other"), Ledger: []byte("usd"), Credit: []byte("bob")})
+	var a Aftercare
+	if _, err := a.plan(state, ours, self, RestoreOptions{HoldGrace: 2 * days}, back); err != nil || a.Extended != 1 {
+		t.Errorf("%+v, %v", a, err)
+	}
+}
+
 func TestHoldsAreExtendedAtEveryClusterVersion(t *testing.T) {
 	const day = 24 * time.Hour
 	for version := uint32(fsm.FirstVersion); version <= fsm.SupportedVersion; version++ {

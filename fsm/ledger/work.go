@@ -1,0 +1,77 @@
+package ledger
+
+import "math"
+
+// This file bounds what the passing of time may cost one call or one read. After an outage, an
+// account may have thousands of missed periods and expired holds.
+//
+// *Work* is counted in entries. An instant or a timer that needs no entry counts as one. When the
+// budget ends, a catch-up stops after a hold or an instant, and the account stays due. An operation
+// that needs the account is postponed with the rest of its request, and the leader proposes them
+// again. backlog.go keeps what the last step of a catch-up must know.
+//
+// All other loops of a call are bounded by a constant, by the call's operations, or as follows:
+//
+//	loop                               when                              steps
+//	repaySources                       a revoked top-up gets money back  all that is due for its source
+//	poolOf, periodsInForce             a payment goes back, a plan ends  the kept grants of the allowances
+//	openPeriod, useOfPeriod            a plan changes, alerts            the grants of one period
+//	spansPaidBy, disputesWith          a payment goes back               the spans and disputes of it
+//	cashDisputesAfter                  cash comes back after disputes    the disputes since the cash left
+//	debtTable.pay, refundDebt          debt is paid or refunded          the spans in that stretch
+//	stretches.add                      a dispute's debt changes          the account's later disputes
+//	payoffsFor, oldchargeback.go       rules of older cluster versions   the account's kept grants
+//	hasOpenChildren, hasOpenHolds      an account is closed              the children or holds below it
+//	slices.Insert, deleteAt            a derived list changes            4 bytes moved for each element
+//	traceOldDebts, rankByAge and so on the cluster version is raised     one table, once
+
+// These numbers decide the state's bytes, so only a new cluster version may change them. Each is
+// the work of a call at the end of one stage, so no stage can starve the later ones. catchUpSome
+// comes first, and has lower limits of its own.
+const (
+	workWithHolds    = 2048
+	workWithPolicies = 3072
+	workPerCall      = 4096 // with the accounts that operations need
+)
+
+// workPerRead is what a read may project while it holds the state's lock. That is enough for the
+// largest page of accounts that have just renewed.
+const workPerRead = 16384
+
+// room returns how much more work the call may do before it has done a given amount.
+func (s *State) room(most int) int {
+	if !s.follows(workHasABudget) {
+		return math.MaxInt
+	}
+	return most - s.work
+}
+
+func (u *unit) work() int { return max(len(u.entries), u.instants) }
+
+// commitDue commits a unit that no operation has asked for, and counts its work.
+func (s *State) commitDue(u *unit, out *Output) {
+	s.commit(u, out)
+	s.work += max(1, u.work())
+}
+
+// TryRead calls read, and returns false if the accounts that it has read are too far behind. What
+// read has seen is then wrong: discard it, and read again when HasDue is false.
+func (s *State) TryRead(read func(*State)) bool {
+	room := workPerRead
+	read(s.withReadRoom(&room))
+	return room > 0
+}
+
+// AsWritten returns a state that catches up no account for its reads. It is for what time does not
+// change, such as names and labels. It shares the pages of s, like At.
+func (s *State) AsWritten() *State { return s.withReadRoom(new(int)) }
+
+// withReadRoom returns a state for reading, whose projections take their work from room.
+func (s *State) withReadRoom(room *int) *State {
+	if !s.HasDue() {
+		return s
+	}
+	limited := *s
+	limited.readRoom = room
+	return &limited
+}
