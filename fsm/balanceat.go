@@ -34,7 +34,7 @@ type PastBalance struct {
 // account does not exist or did not exist then, and with ErrExpired or ErrMissing if the entries it
 // needs have expired or have not arrived here yet.
 func (f *FSM) BalanceAfter(ctx context.Context, account []byte, sequence uint64) (PastBalance, error) {
-	st, newest, err := f.statementHead(account, 0)
+	st, newest, err := f.statementHead(ctx, account, 0)
 	if err == nil && sequence > newest {
 		err = fmt.Errorf("%w: sequence %d is outside the range 1 to %d", ErrUnknownEntry, sequence, newest)
 	}
@@ -50,10 +50,10 @@ func (f *FSM) BalanceAfter(ctx context.Context, account []byte, sequence uint64)
 // count from that time or an earlier one. It fails like BalanceAfter, but never with
 // ErrUnknownEntry, because future entries do not count.
 func (f *FSM) BalanceAt(ctx context.Context, account []byte, time int64) (PastBalance, error) {
-	st, newest, err := f.statementHead(account, time)
+	st, newest, err := f.statementHead(ctx, account, time)
 	if err == nil && st.Account.System && st.mayBeLate {
 		if err = f.AwaitWritten(ctx, time); err == nil {
-			st, newest, err = f.statementHead(account, time)
+			st, newest, err = f.statementHead(ctx, account, time)
 		}
 	}
 	if err != nil {

@@ -133,7 +133,7 @@ func (d *Feed) indexed(accounts []string, kinds Kinds, after, until uint64) (lis
 	for _, id := range accounts {
 		var account ledger.Account
 		var exists bool
-		d.machine.Read(func(s *ledger.State) { account, exists = s.Account([]byte(id)) })
+		d.machine.Read(func(s *ledger.State) { account, exists = s.AsWritten().Account([]byte(id)) })
 		if !exists {
 			continue
 		}

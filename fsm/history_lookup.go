@@ -69,7 +69,9 @@ func (f *FSM) Recall(ctx context.Context, ops []format.Operation) error {
 	if err != nil || !slices.ContainsFunc(entries, isFound) {
 		return err
 	}
-	f.Read(func(s *ledger.State) { s.SetFound(ops, entries) })
+	if err := f.ReadMoney(ctx, func(s *ledger.State, _ uint64) { s.SetFound(ops, entries) }); err != nil {
+		return err
+	}
 	return f.refuseLegacyParts(ctx, ops, newest, legacy)
 }
 

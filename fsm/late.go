@@ -33,6 +33,24 @@ func (f *FSM) AwaitWritten(ctx context.Context, at int64) error {
 	}
 }
 
+// ReadMoney does the same as ReadIndexed for a function that reads balances or grants. If their
+// accounts are too far behind for one read, it waits for their entries and calls read again.
+func (f *FSM) ReadMoney(ctx context.Context, read func(state *ledger.State, index uint64)) error {
+	for {
+		var inBudget bool
+		var now int64
+		f.ReadIndexed(func(s *ledger.State, index uint64) {
+			inBudget, now = s.TryRead(func(s *ledger.State) { read(s, index) }), s.LogTime()
+		})
+		if inBudget {
+			return nil
+		}
+		if err := f.AwaitWritten(ctx, now); err != nil {
+			return err
+		}
+	}
+}
+
 // addLate adds the late entries that count by a time to a balance after the entries that were
 // written by then.
 func (w *walk) addLate(b *PastBalance, time int64) error {
@@ -69,8 +87,15 @@ func (w *walk) eachLate(system bool, after uint64, time int64, do func(*format.E
 }
 
 // mayPrecedeLate reports whether an entry may have been written while earlier instants were still
-// due. Before cluster version 4, catching up could open a top-up on its way.
-func mayPrecedeLate(e *format.Entry) bool { return e.Kind == format.EntryTopUpOpened }
+// due. Before cluster version 4, catching up could open a top-up on its way. The last step of a
+// catch-up may write only what follows from its earlier steps.
+func mayPrecedeLate(e *format.Entry) bool {
+	switch e.Kind {
+	case format.EntryTopUpOpened, format.EntryLowBalance, format.EntryBalanceRecovered, format.EntryAllowanceAlert:
+		return true
+	}
+	return false
+}
 
 // EachLate passes to do the entries of all accounts, above after and up to until, that count by a
 // time. after is the last entry that was written by then. It reads the journal on until a new log

@@ -123,11 +123,11 @@ func (f *FSM) NamedEntry(sequence uint64) (StatementEntry, error) {
 // expired or has not arrived here yet. If the page would then be empty, it fails with ErrExpired or
 // ErrMissing. It fails with ErrUnknownAccount if the account does not exist.
 func (f *FSM) Statement(ctx context.Context, q StatementQuery) (Statement, error) {
-	st, newest, err := f.statementHead(q.Account, math.MaxInt64)
+	st, newest, err := f.statementHead(ctx, q.Account, math.MaxInt64)
 	// A range that has ended must be complete. A customer's newest entries never wait.
 	if err == nil && st.mayBeLate && q.Until != 0 && (st.Account.System || q.Until <= st.LogTime) {
 		if err = f.AwaitWritten(ctx, q.Until-1); err == nil {
-			st, newest, err = f.statementHead(q.Account, math.MaxInt64)
+			st, newest, err = f.statementHead(ctx, q.Account, math.MaxInt64)
 		}
 	}
 	if err != nil {
@@ -148,8 +148,8 @@ func (f *FSM) Statement(ctx context.Context, q StatementQuery) (Statement, error
 
 // statementHead returns what a read of the journal starts with: the account, and the newest entry
 // of the whole journal. The account's Unwritten is only what counts from an instant up to until.
-func (f *FSM) statementHead(account []byte, until int64) (st Statement, newest uint64, err error) {
-	f.ReadIndexed(func(s *ledger.State, index uint64) {
+func (f *FSM) statementHead(ctx context.Context, account []byte, until int64) (st Statement, newest uint64, err error) {
+	late := f.ReadMoney(ctx, func(s *ledger.State, index uint64) {
 		found, ok := s.Account(account)
 		if !ok {
 			err = fmt.Errorf("%w: %q", ErrUnknownAccount, account)
@@ -160,7 +160,7 @@ func (f *FSM) statementHead(account []byte, until int64) (st Statement, newest u
 		found.Posted, found.Unwritten = found.Posted-found.Unwritten+unwritten, unwritten
 		st, newest = Statement{Account: found, Index: index, LogTime: s.LogTime(), mayBeLate: s.MayBeLate(&found)}, s.Sequence()
 	})
-	return st, newest, err
+	return st, newest, cmp.Or(late, err)
 }
 
 // narrow moves After and Before to the ends of the time range.

@@ -1,6 +1,7 @@
 package sums
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ var ErrSystemAccount = errors.New("the account is one of the ledger's own accoun
 func (s *Store) Usage(ctx context.Context, id string, p Period) (_ Head, _ Totals, err error) {
 	v := s.openView(s.machine.OpenReader, walkHolds)
 	defer func() { err = errors.Join(err, v.close()) }()
-	a, err := v.seeCustomer(id)
+	a, err := v.seeCustomer(ctx, id)
 	if err != nil {
 		return Head{}, Totals{}, err
 	}
@@ -34,8 +35,8 @@ func (s *Store) Usage(ctx context.Context, id string, p Period) (_ Head, _ Total
 }
 
 // seeCustomer begins a view with the present state, and returns a customer's account in it.
-func (v *view) seeCustomer(id string) (a account, err error) {
-	v.store.machine.ReadIndexed(func(state *ledger.State, index uint64) {
+func (v *view) seeCustomer(ctx context.Context, id string) (a account, err error) {
+	late := v.store.machine.ReadMoney(ctx, func(state *ledger.State, index uint64) {
 		if a, err = readAccount(state, id); err == nil {
 			v.see(state, index, a.Ledger)
 		}
@@ -43,7 +44,7 @@ func (v *view) seeCustomer(id string) (a account, err error) {
 	if err == nil && a.System {
 		err = ErrSystemAccount
 	}
-	return a, err
+	return a, cmp.Or(late, err)
 }
 
 // account is an account with what a walk starts from. Its closing balances are the present ones.

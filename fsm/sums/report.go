@@ -98,7 +98,15 @@ func (s *Store) OpenReport(q Query) (opened *Report, err error) {
 	return r, nil
 }
 
-func (r *Report) readNamed(state *ledger.State) error {
+// readNamed fails with fsm.ErrDue if the named accounts are too far behind for one read.
+func (r *Report) readNamed(state *ledger.State) (err error) {
+	if !state.TryRead(func(state *ledger.State) { err = r.readEach(state) }) {
+		return fsm.ErrDue
+	}
+	return err
+}
+
+func (r *Report) readEach(state *ledger.State) error {
 	for _, id := range r.query.Accounts {
 		a, err := readAccount(state, id)
 		switch {

@@ -109,7 +109,7 @@ func (r *RevenueReport) name(state *ledger.State, accounts []string) error {
 		r.named = map[uint32]bool{}
 	}
 	for _, id := range accounts {
-		a, ok := state.Account([]byte(id))
+		a, ok := state.AsWritten().Account([]byte(id))
 		if !ok || a.Ledger != r.Ledger.Name {
 			return fmt.Errorf("%w: %q", fsm.ErrUnknownAccount, id)
 		}

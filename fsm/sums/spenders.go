@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -37,38 +36,56 @@ type Page struct {
 }
 
 // Spenders ranks the accounts at any depth below one by what they spent in a period, the most first
-// and then the oldest. It returns up to limit of them, and the next page or the zero value. Each
-// call walks the account's entries once, as Usage does, and fails for the same reasons.
+// and then the oldest. It returns up to limit of them, and the next page or the zero value. The
+// first page walks the account's entries once, as Usage does, and fails for the same reasons.
 func (s *Store) Spenders(ctx context.Context, id string, p Period, page Page, limit int) (_ Head, _ []Spender, next Page, err error) {
 	v := s.openView(s.machine.OpenReader, walkHolds)
 	defer func() { err = errors.Join(err, v.close()) }()
-	a, err := v.seeCustomer(id)
+	cuts := s.machine.JournalCuts()
+	a, err := v.seeCustomer(ctx, id)
 	if err == nil && page.Newest != 0 {
 		err = v.goBack(&a, page.Newest)
 	}
 	if err != nil {
 		return Head{}, nil, Page{}, err
 	}
-	t := newTally(p, false)
-	t.spent = map[uint32]int64{}
-	v.goOn = ctx.Err
-	if _, err := v.walk(&a, t, true); err != nil {
-		return Head{}, nil, Page{}, err
+	key := rankingKey{
+		slot: a.slot, newest: a.newest, from: p.From, until: p.Until, byEvent: p.ByEvent, beginning: v.Beginning.Sequence, cuts: cuts,
 	}
-	slots := slices.SortedFunc(maps.Keys(t.spent), func(a, b uint32) int {
-		return cmp.Or(cmp.Compare(t.spent[b], t.spent[a]), cmp.Compare(a, b))
-	})
-	if slots = slots[min(page.Skip, len(slots)):]; len(slots) > limit {
-		slots, next = slots[:limit], Page{a.newest, page.Skip + limit}
+	all, isKept := s.rankings.take(key)
+	if !isKept {
+		v.goOn = ctx.Err
+		if all, err = v.rank(&a, p); err != nil {
+			return Head{}, nil, Page{}, err
+		}
 	}
-	spenders := make([]Spender, len(slots))
+	shown := all[min(page.Skip, len(all)):]
+	if len(shown) > limit {
+		shown, next = shown[:limit], Page{a.newest, page.Skip + limit}
+		s.rankings.keep(key, all)
+	}
+	spenders := make([]Spender, len(shown))
 	s.machine.Read(func(state *ledger.State) {
-		for i, slot := range slots {
-			found, _ := state.AccountBySlot(slot)
-			spenders[i] = Spender{found.ID, found.Parent, t.spent[slot]}
+		for i, one := range shown {
+			id, parent := state.NamesInFamily(one.slot)
+			spenders[i] = Spender{id, parent, one.spent}
 		}
 	})
 	return v.Head, spenders, next, nil
+}
+
+func (v *view) rank(a *account, p Period) ([]ranked, error) {
+	t := newTally(p, false)
+	t.spent = map[uint32]int64{}
+	if _, err := v.walk(a, t, true); err != nil {
+		return nil, err
+	}
+	all := make([]ranked, 0, len(t.spent))
+	for slot, spent := range t.spent {
+		all = append(all, ranked{slot, spent})
+	}
+	slices.SortFunc(all, func(a, b ranked) int { return cmp.Or(cmp.Compare(b.spent, a.spent), cmp.Compare(a.slot, b.slot)) })
+	return all, nil
 }
 
 // goBack makes a walk begin at an earlier entry of the account.

@@ -33,9 +33,10 @@ type Config struct {
 
 // Store answers questions about sums from one member's state and journal. Any goroutine may use it.
 type Store struct {
-	cfg     Config
-	machine *fsm.FSM
-	catalog catalog
+	cfg      Config
+	machine  *fsm.FSM
+	catalog  catalog
+	rankings rankings
 }
 
 // New returns a store, and makes it the machine's index by account. It works without Run, but all

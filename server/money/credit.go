@@ -18,10 +18,11 @@ func (m *Service) GetGrant(ctx context.Context, r *ballastv1.GetGrantRequest) (*
 	}
 	response := &ballastv1.GetGrantResponse{}
 	var err error
-	response.State, err = m.read(ctx, r.GetConsistency(), func(s *ledger.State) {
+	response.State, err = m.readMoney(ctx, r.GetConsistency(), func(s *ledger.State) bool {
 		if g, ok := s.Grant([]byte(r.GetId())); ok {
 			response.Grant = grantProto(&g)
 		}
+		return true
 	})
 	m.warnIfOutlived(func(s *ledger.State) string { return s.OutlivedGrant([]byte(r.GetId())) })
 	m.nameCodes(response.GetGrant().GetLedger(), response.GetGrant().GetOnly())
@@ -33,7 +34,7 @@ func (m *Service) GetGrant(ctx context.Context, r *ballastv1.GetGrantRequest) (*
 }
 
 // readOfAccount does the same as read for a request that names an account. fn returns false if
-// there is no such account.
+// there is no such account. It may be called again: see readMoney.
 func (m *Service) readOfAccount(
 	ctx context.Context, account string, consistency ballastv1.Consistency, fn func(s *ledger.State, id []byte) bool,
 ) (*ballastv1.ReadState, error) {
@@ -41,7 +42,10 @@ func (m *Service) readOfAccount(
 		return nil, failure
 	}
 	known := false
-	state, err := m.read(ctx, consistency, func(s *ledger.State) { known = fn(s, []byte(account)) })
+	state, err := m.readMoney(ctx, consistency, func(s *ledger.State) bool {
+		known = fn(s, []byte(account))
+		return true
+	})
 	if err == nil && !known {
 		return nil, outcome.UnknownAccount(account)
 	}

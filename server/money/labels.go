@@ -55,7 +55,7 @@ func (m *Service) labelColumns(account string, keys []string) (labels map[string
 		return nil
 	}
 	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) {
-		a, _ := s.Account([]byte(account))
+		a, _ := s.AsWritten().Account([]byte(account))
 		labels = a.Labels.Map()
 	})
 	maps.DeleteFunc(labels, func(key, _ string) bool { return !slices.Contains(keys, key) })

@@ -40,8 +40,7 @@ func ownerOf(ctx context.Context, store Store, name opinfo.Name) (owner string, 
 			h, _ := s.Hold(id)
 			owner = h.Ledger
 		case opinfo.Grant:
-			g, _ := s.Grant(id)
-			owner = g.Ledger
+			owner, _, _ = s.GrantOrigin(id)
 		case opinfo.TopUp:
 			t, _ := s.TopUp(id)
 			owner = t.Ledger

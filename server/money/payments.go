@@ -38,8 +38,8 @@ func (m *Service) payment(ctx context.Context, id []byte) (format.Original, form
 // of the operation with this id. The ledger is empty if there is none.
 func findPayment(ctx context.Context, store Store, id []byte) (sequence uint64, ledgerName string, err error) {
 	store.ReadIndexed(func(s *ledger.State, _ uint64) {
-		if g, ok := s.Grant(id); ok {
-			sequence, ledgerName = g.FirstSequence, g.Ledger
+		if name, first, ok := s.GrantOrigin(id); ok {
+			sequence, ledgerName = first, name
 		} else if t, ok := s.TopUp(id); ok && t.State == ledger.TopUpSucceeded {
 			sequence, ledgerName = t.LastSequence, t.Ledger
 		}

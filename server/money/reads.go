@@ -99,8 +99,9 @@ func (m *Service) searchInSteps(ctx context.Context, consistency ballastv1.Consi
 	if _, err := m.fresh(ctx, consistency); err != nil {
 		return err
 	}
+	var now int64
 	step := func() (done bool, _ error) {
-		m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { done = s.Step(search) })
+		m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { done, now = s.Step(search), s.LogTime() })
 		m.searching.Rest()
 		return done, nil
 	}
@@ -108,6 +109,11 @@ func (m *Service) searchInSteps(ctx context.Context, consistency ballastv1.Consi
 		done, _ = inTurn(ctx, m.searches, step) // it fails only if ctx has ended
 		if err := ctx.Err(); err != nil {
 			return outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
+		}
+		if search.IsBehind {
+			if err := m.awaitWritten(ctx, now); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -206,37 +212,54 @@ func (m *Service) read(
 	return seen, nil
 }
 
-// readAccounts does the same as read for a function that returns the accounts it has read. A
-// customer's account shows an ended grant at once, but a system account only when the entry is
+// readMoney does the same as read for a function that reads balances or grants. If their accounts
+// are too far behind for one read, it waits for the entries and calls fn again. fn returns false to
+// ask for that itself.
+func (m *Service) readMoney(
+	ctx context.Context, consistency ballastv1.Consistency, fn func(*ledger.State) (complete bool),
+) (*ballastv1.ReadState, error) {
+	for {
+		var complete, inBudget bool
+		seen, err := m.read(ctx, consistency, func(s *ledger.State) {
+			inBudget = s.TryRead(func(s *ledger.State) { complete = fn(s) })
+		})
+		if err != nil {
+			return nil, err
+		}
+		if complete && inBudget {
+			return seen, nil
+		}
+		if err := m.awaitWritten(ctx, seen.GetLogTime()); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// readAccounts does the same as readMoney for a function that returns the accounts it has read.
+// A customer's account shows an ended grant at once, but a system account only when the entry is
 // written. So if one of them is a system account and entries are outstanding, readAccounts waits
 // for those and reads again. The accounts of an answer then always add up.
 func (m *Service) readAccounts(
 	ctx context.Context, consistency ballastv1.Consistency, fn func(*ledger.State) []ledger.Account,
 ) ([]*ballastv1.Account, *ballastv1.ReadState, error) {
-	for {
-		var early bool
-		var accounts []ledger.Account
-		seen, err := m.read(ctx, consistency, func(s *ledger.State) {
-			accounts = fn(s)
-			early = s.HasDue() && slices.ContainsFunc(accounts, func(a ledger.Account) bool { return a.System })
-		})
-		if err != nil || !early {
-			shown := shownAccounts(ctx, accounts...)
-			nameCodesOf(m.cfg.Store, shown)
-			return shown, seen, err
-		}
-		if err := m.awaitWritten(ctx, seen.GetLogTime()); err != nil {
-			return nil, nil, err
-		}
+	var accounts []ledger.Account
+	seen, err := m.readMoney(ctx, consistency, func(s *ledger.State) bool {
+		accounts = fn(s)
+		return !s.HasDue() || !slices.ContainsFunc(accounts, func(a ledger.Account) bool { return a.System })
+	})
+	if err != nil {
+		return nil, nil, err
 	}
+	shown := shownAccounts(ctx, accounts...)
+	nameCodesOf(m.cfg.Store, shown)
+	return shown, seen, nil
 }
 
 func (m *Service) awaitWritten(ctx context.Context, at int64) error {
 	ctx, cancel := m.withTimeout(ctx, 0)
 	defer cancel()
 	if m.cfg.Store.AwaitWritten(ctx, at) != nil {
-		return outcome.Retryable("many grants have just ended, and their entries are not in the system accounts yet: try again in " +
-			"a few seconds")
+		return outcome.Retryable("many grants have just ended, and their entries are still being written: try again in a few seconds")
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func (m *Service) statementFilter(r *ballastv1.FilterStatementRequest, reader *f
 	var account ledger.Account
 	var known bool
 	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) {
-		account, known = s.Account([]byte(r.GetStatement().GetAccount()))
+		account, known = s.AsWritten().Account([]byte(r.GetStatement().GetAccount()))
 	})
 	if !known {
 		return nil, fsm.ErrUnknownAccount

@@ -28,7 +28,7 @@ func (m *Service) GetRefusals(ctx context.Context, r *ballastv1.GetRefusalsReque
 	response, known := &ballastv1.GetRefusalsResponse{}, false
 	var err error
 	response.State, err = m.read(ctx, r.GetConsistency(), func(s *ledger.State) {
-		if _, known = s.Account([]byte(r.GetAccount())); !known {
+		if _, known = s.AsWritten().Account([]byte(r.GetAccount())); !known {
 			return
 		}
 		found := s.Refusals([]byte(r.GetAccount()), page.below[0], page.refusals+1)

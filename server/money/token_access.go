@@ -263,7 +263,7 @@ func (c *ledgerCheck) name(name opinfo.Name) error {
 // A chargeback would then take that grant instead of the credit, in whatever ledger it is.
 func (c *ledgerCheck) mayBecomeGrant(id []byte) (may bool) {
 	c.store.ReadIndexed(func(s *ledger.State, _ uint64) {
-		_, isGrant := s.Grant(id)
+		_, _, isGrant := s.GrantOrigin(id)
 		t, _ := s.TopUp(id)
 		may = format.MayBeDerivedID(id) && !isGrant && t.State != ledger.TopUpSucceeded
 	})

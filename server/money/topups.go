@@ -138,11 +138,12 @@ func (m *Service) GetTopUpPolicy(ctx context.Context, r *ballastv1.GetTopUpPolic
 	}
 	var response *ballastv1.GetTopUpPolicyResponse
 	known := false
-	seen, err := m.read(ctx, r.GetConsistency(), func(s *ledger.State) {
+	seen, err := m.readMoney(ctx, r.GetConsistency(), func(s *ledger.State) bool {
 		p, found, ok := s.TopUpPolicy([]byte(r.GetAccount()))
 		if known = found; ok {
 			response = policyResponse(&p)
 		}
+		return true
 	})
 	switch {
 	case err != nil:
