@@ -21,6 +21,10 @@ const (
 	Year  Period = "year"
 )
 
+// Total is the period of a cap that never resets. Such a cap counts from when it is set, and has no
+// Timezone and no From. It needs cluster version 11. An allowance cannot have this period.
+const Total Period = "total"
+
 // FixedPeriod returns a period of a fixed length, from 1 hour to 400 days. Only allowances can have
 // one.
 func FixedPeriod(length time.Duration) Period { return Period(quantity.Duration(length)) }

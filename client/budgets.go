@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -17,9 +18,10 @@ func NewCreateChildAccount(account, parent string, options ...OpOption) *ballast
 }
 
 // DefaultFrom lets the windows of a cap begin at midnight, on Monday, on the 1st, or on 1 January.
-const DefaultFrom = "2001-01-01"
+const DefaultFrom = limits.DefaultFrom
 
-// CalendarCap limits what an account and those below it spend in a day, a week, a month or a year.
+// CalendarCap limits what an account and those below it spend in a day, a week, a month or a year,
+// or in total.
 type CalendarCap struct {
 	Period Period
 	// Limit is in minor units, at least 0.

@@ -243,7 +243,8 @@ func (e *RefusedError) describe() string {
 func (e *RefusedError) Cap() *ballastv1.RefusingCap { return e.Result.GetCap() }
 
 // RoomAt returns when the caps have room for the amount again, unless more is spent. It returns
-// false if Cap is nil, or if the amount is above the cap's limit, so that waiting does not help.
+// false if Cap is nil, or if waiting does not help: the cap is a total one, or the amount is above
+// its limit.
 func (e *RefusedError) RoomAt() (time.Time, bool) {
 	if at := e.Cap().GetRoomAt(); at != 0 {
 		return time.Unix(0, at).UTC(), true

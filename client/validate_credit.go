@@ -16,7 +16,10 @@ import (
 // This file checks grants, allowances and budgets. Only the leader checks time zones and dates,
 // because its zone files count.
 
-var calendarPeriods = []Period{Day, Week, Month, Year}
+var (
+	calendarPeriods = []Period{Day, Week, Month, Year}
+	capPeriods      = []Period{Day, Week, Month, Year, Total}
+)
 
 func validateCreateGrant(id string, k *ballastv1.CreateGrant) error {
 	if limits.IsReservedGrantID(id) {
@@ -161,8 +164,10 @@ func checkCalendarCaps(k *ballastv1.SetVelocity) error {
 	var seen []string
 	for _, c := range k.GetCalendarCaps() {
 		switch {
-		case !slices.Contains(calendarPeriods, Period(c.GetPeriod())):
-			return invalidf(field, "the period %.40q, expected day, week, month or year", c.GetPeriod())
+		case !slices.Contains(capPeriods, Period(c.GetPeriod())):
+			return invalidf(field, "the period %.40q, expected day, week, month, year or total", c.GetPeriod())
+		case c.GetPeriod() == limits.Total && limits.NamesCalendar(c.GetTimezone(), c.GetFrom()):
+			return invalidf(field, "a total cap with a timezone or from, expected neither: it counts from when it is set")
 		case slices.Contains(seen, c.GetPeriod()):
 			return invalidf(field, "two caps for a %s, expected one for each period", c.GetPeriod())
 		case c.GetLimit() < 0:
@@ -182,8 +187,8 @@ func checkCalendarCaps(k *ballastv1.SetVelocity) error {
 
 func validateAddExtra(k *ballastv1.AddExtra) error {
 	switch {
-	case !slices.Contains(calendarPeriods, Period(k.GetPeriod())):
-		return invalidf("add_extra.period", "%.40q, expected day, week, month or year: only a calendar cap can have extra room", k.GetPeriod())
+	case !slices.Contains(capPeriods, Period(k.GetPeriod())):
+		return invalidf("add_extra.period", "%.40q, expected day, week, month, year or total: a rolling cap has no extra room", k.GetPeriod())
 	case k.GetAmount() == 0:
 		return invalidf("add_extra.amount", "0, expected the room to add, or a negative amount to take it back")
 	}

@@ -106,6 +106,9 @@ func budgetGrid(levels []*ballastv1.Account) *render.Grid {
 			for _, use := range list.GetCalendarCaps() {
 				c, room := viewCalendarCap(use, d), d.format(max(0, activity.Allowed(use)-use.GetUsed()))
 				alert := limits.FormatAlerts(activity.AlertsOf(use.GetCap()))
+				if activity.ResetsAt(use) == 0 {
+					c.ResetsAt, c.Timezone = "", ""
+				}
 				lines = append(lines, line{v.ID, c.Limit + "/" + c.Period, c.Used, room, c.ResetsAt, c.Timezone, alert, c.Extra, only})
 			}
 			for _, use := range list.GetCaps() {

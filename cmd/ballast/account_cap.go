@@ -22,9 +22,10 @@ import (
 	"github.com/ballastdb/ballast/views/activity"
 )
 
-const accountCapHelp = `Limit how much an account and those below it can spend. /day, /week, /month and /year follow the calendar. A
-length such as /24h or /30d rolls, and /1m is a minute. A list has at most four caps, two of them rolling. An account has one
-list for all charges, one for each set of codes, and eight caps in all.
+const accountCapHelp = `Limit how much an account and those below it can spend. /day, /week, /month and /year follow the calendar.
+/total counts from when it is set, and never resets. A length such as /24h or /30d rolls, and /1m is a minute.
+A list has at most four caps, two of them rolling. An account has one list for all charges, one for each set of codes, and eight
+caps in all.
 
 The list keeps the caps and terms that you do not give, unless you add --replace. A cap keeps its count if its window stays.`
 
@@ -38,15 +39,16 @@ type capFlags struct {
 
 var calendarFlags = []string{"timezone", "from", "alert"}
 
-var calendarPeriods = []client.Period{client.Day, client.Week, client.Month, client.Year}
+var calendarPeriods = []client.Period{client.Day, client.Week, client.Month, client.Year, client.Total}
 
 func newAccountCapCommand(a *cli.App) *accountChange {
 	var terms capFlags
 	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "cap ACCOUNT AMOUNT/TIME... | --extra AMOUNT/TIME | --off",
-		Short: "Limit how much can be spent per hour, day or month",
+		Short: "Limit how much can be spent per day, per month or in total",
 		Long:  accountCapHelp,
 		Example: "  ballast account cap key-7 10.00/day 200.00/month --timezone Asia/Tokyo\n" +
+			"  ballast account cap key-7 200.00/total --alert 80%\n" +
 			"  ballast account cap key-7 5.00/1h --only gpt-4",
 		Args: cli.Args("ACCOUNT", "[AMOUNT/TIME...]"),
 	})
@@ -169,8 +171,8 @@ func (f *capFlags) operation(ctx context.Context, c *client.Client, flags *pflag
 func (f *capFlags) readExtra(only []string, d denomination) (extra client.Extra, err error) {
 	amount, per, _ := strings.Cut(f.extra, "/")
 	if extra.Period, extra.Only = client.Period(per), only; !slices.Contains(calendarPeriods, extra.Period) {
-		return extra, cli.Usagef("--extra %q: write an amount and the period of a calendar cap, such as 50.00/month (or /day, /week, /year)",
-			f.extra)
+		return extra, cli.Usagef("--extra %q: write an amount and the period of a calendar cap, such as 50.00/month "+
+			"(or /day, /week, /year, /total)", f.extra)
 	}
 	if extra.Amount, err = d.parse("--extra", amount); err == nil && extra.Amount == 0 {
 		err = cli.Usagef("--extra %q adds nothing. To undo an earlier --extra, give a negative amount.", f.extra)
@@ -205,7 +207,7 @@ func (f *capFlags) read(flags *pflag.FlagSet, t target, present client.Caps) (ca
 		window, notRolling := quantity.ParseDuration(per)
 		if notRolling != nil && !slices.Contains(calendarPeriods, period) {
 			return caps, cli.Usagef("cap %q: write an amount and a period, such as 100.00/1h, 500.00/7d or 10.00/day "+
-				"(or /week, /month, /year)", text)
+				"(or /week, /month, /year, /total)", text)
 		}
 		limit, err := of(t.account).parse("cap", amount)
 		if err != nil {
@@ -225,6 +227,10 @@ func (f *capFlags) read(flags *pflag.FlagSet, t target, present client.Caps) (ca
 	if i := slices.IndexFunc(calendarFlags, flags.Changed); i >= 0 && len(caps.Calendar) == 0 {
 		return caps, cli.Usagef("--%s is for caps by the calendar, such as 10.00/day, not for rolling caps such "+
 			"as 10.00/24h", calendarFlags[i])
+	}
+	hasWindows := slices.ContainsFunc(caps.Calendar, func(c client.CalendarCap) bool { return c.Period != client.Total })
+	if limits.NamesCalendar(f.timezone, f.from) && !hasWindows {
+		return caps, cli.Usagef("A total cap counts from when it is set, and never resets. Leave out --timezone and --from.")
 	}
 	return caps, nil
 }
@@ -266,6 +272,9 @@ func (f *capFlags) calendarCap(flags *pflag.FlagSet, period client.Period, t tar
 	one.Period = period
 	one.Timezone = cmp.Or(cli.GivenOr(flags, "timezone", f.timezone, one.Timezone), "UTC")
 	one.From = cmp.Or(cli.GivenOr(flags, "from", f.from, one.From), client.DefaultFrom)
+	if period == client.Total { // these flags are for the other caps on the command line
+		one.Timezone, one.From = "", ""
+	}
 	if !flags.Changed("alert") && !f.replace {
 		return one, nil
 	}

@@ -247,10 +247,13 @@ func creditEntryInWords(e *ballastv1.Entry, d denomination) string {
 		return "account " + account + " has an allowance of " + activity.AllowanceInWords(e.GetAllowance(), d.scale)
 	case ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT:
 		a := e.GetAlert()
-		return fmt.Sprintf("CAP ALERT: account %s has used %s of %s, which resets at %s", account, d.format(a.GetUsed()),
-			activity.CapOfEntry(e, d.scale), timetext.Words(a.GetResetsAt()))
+		text := fmt.Sprintf("CAP ALERT: account %s has used %s of %s", account, d.format(a.GetUsed()), activity.CapOfEntry(e, d.scale))
+		if at := activity.ResetsAt(a); at != 0 {
+			text += ", which resets at " + timetext.Words(at)
+		}
+		return text
 	case ballastv1.EntryKind_ENTRY_KIND_CAP_EXTRA_ADDED:
-		return fmt.Sprintf("account %s may spend %s until %s", account, activity.CapOfEntry(e, d.scale), timetext.Words(e.GetCap().GetResetsAt()))
+		return fmt.Sprintf("account %s may spend %s%s", account, activity.CapOfEntry(e, d.scale), activity.UntilReset(e.GetCap(), timetext.Words))
 	case ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:
 		return fmt.Sprintf("CAP REFUSED: account %s has no room for %s in %s", account, d.format(e.GetAsked()), activity.CapOfEntry(e, d.scale))
 	}

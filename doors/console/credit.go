@@ -42,8 +42,11 @@ type budget struct {
 	Alerts                      []uint32
 	// Only has the codes that it counts. Empty: all.
 	Only []string
-	// ResetsAt is when the count starts again, in Unix nanoseconds; 0 for a rolling cap.
+	// ResetsAt is when the count starts again, in Unix nanoseconds; 0 for a rolling cap
+	// and for a total cap.
 	ResetsAt int64
+	// TotalSince is when a total cap began to count; 0 for any other cap.
+	TotalSince int64
 }
 
 // readCredit reads what the account has of these things.
@@ -114,10 +117,14 @@ func budgetsOf(account *ballastv1.Account) (all []budget) {
 	for _, list := range activity.CapLists(account) {
 		for _, use := range list.GetCalendarCaps() {
 			c := use.GetCap()
-			all = append(all, budget{
-				Account: account.GetId(), Only: list.GetOnly(), Window: "a " + c.GetPeriod(), Zone: c.GetTimezone(), ResetsAt: use.GetResetsAt(),
+			one := budget{
+				Account: account.GetId(), Only: list.GetOnly(), Window: "a " + c.GetPeriod(), Zone: c.GetTimezone(), ResetsAt: activity.ResetsAt(use),
 				Used: use.GetUsed(), Limit: c.GetLimit(), Extra: use.GetExtra(), Allowed: activity.Allowed(use), Alerts: activity.AlertsOf(c),
-			})
+			}
+			if c.GetPeriod() == string(client.Total) {
+				one.Window, one.TotalSince = "in total", use.GetStartedAt()
+			}
+			all = append(all, one)
 		}
 		for _, use := range list.GetCaps() {
 			c := use.GetCap()

@@ -147,7 +147,8 @@ func (c *customer) Note(r *row) string {
 	case e.GetParent() != "":
 		return "below " + e.GetParent()
 	case e.GetCap() != nil:
-		return trimAmounts(activity.CapOfEntry(e, e.GetScale())) + " until " + c.text(e.GetCap().GetResetsAt(), minuteLayout)
+		until := activity.UntilReset(e.GetCap(), func(at int64) string { return c.text(at, minuteLayout) })
+		return trimAmounts(activity.CapOfEntry(e, e.GetScale())) + until
 	}
 	detail := strings.Replace(r.Detail, activity.EndInWords(e.GetGrant()), "", 1) // that end is in UTC
 	if detail != r.Detail {

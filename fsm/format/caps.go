@@ -32,7 +32,7 @@ func validateSetVelocity(op *Operation) *FieldError {
 
 func validateAddExtra(op *Operation) *FieldError {
 	switch t := op.GetTerms(); {
-	case t.Period < PeriodDay || t.Period > PeriodYear:
+	case !t.Period.IsForCaps():
 		return errExtraPeriod
 	case op.Amount == 0:
 		return errExtraAmount
@@ -58,8 +58,8 @@ const (
 	MaxAccountCaps = limits.AccountCaps
 )
 
-// CalendarCap limits what an account and those below it spend in a day, a week, a month or a year.
-// No job resets it: the first operation after the end of a window finds a new one.
+// CalendarCap limits what an account and those below it spend in a day, a week, a month or a year,
+// or in total. No job resets it: the first operation after the end of a window finds a new one.
 type CalendarCap struct {
 	// Schedule gives the windows. Without From they begin at midnight, on Monday, on the 1st, or on
 	// 1 January. But an operation without From keeps that of the cap with the same period.
@@ -107,7 +107,7 @@ func (v *RefusingCap) code(c *coder) {
 	c.ints(&v.Limit, &v.Window, &v.RoomAt)
 	codeUint(c, &v.Period)
 	c.text(&v.Zone)
-	c.require(v.Period <= PeriodYear)
+	c.require(v.Period == 0 || v.Period.IsForCaps())
 }
 
 func (v *CalendarCap) code(c *coder) {
@@ -130,9 +130,12 @@ func haveAlerts(caps []CalendarCap) bool {
 	return slices.ContainsFunc(caps, func(c CalendarCap) bool { return c.HasAlerts })
 }
 
+// ErrTotalWindow is the error for a total cap with a time zone or a start.
+var ErrTotalWindow = &FieldError{"calendar_caps", "want no timezone and no from for a total cap: it counts from when it is set"}
+
 var (
 	errCapAlerts    = &FieldError{"alerts", "want up to 4 percentages from 1 to 100, and not together with alert_percent"}
-	errExtraPeriod  = &FieldError{"period", "want day, week, month or year: a rolling cap has no window to add to"}
+	errExtraPeriod  = &FieldError{"period", "want day, week, month, year or total: a rolling cap has no window to add to"}
 	errExtraAmount  = &FieldError{"amount", "must not be 0"}
 	errCapCount     = &FieldError{"calendar_caps", "want at most 4 caps in all, rolling ones included, and at most one for each period"}
 	errCapLimit     = &FieldError{"calendar_caps", "want limits of at least 0 minor units"}
@@ -144,18 +147,33 @@ func (op *Operation) CapCount() int {
 	return len(op.GetTerms().Caps) + int(bit(op.Caps[0].Window != 0)+bit(op.Caps[1].Window != 0))
 }
 
+// namesTotalCap reports whether an operation sets a total cap, or adds room to one.
+func (t *Terms) namesTotalCap() bool {
+	return t.Period == PeriodTotal || slices.ContainsFunc(t.Caps, func(c CalendarCap) bool { return c.Period == PeriodTotal })
+}
+
+func (v *CalendarCap) validateWindows() *FieldError {
+	switch {
+	case v.Schedule == Schedule{Period: PeriodTotal}:
+		return nil
+	case v.Period == PeriodTotal:
+		return ErrTotalWindow
+	case v.Length != 0:
+		return cmp.Or(v.Validate(), errPeriod)
+	}
+	return v.Validate()
+}
+
 func validateCalendarCaps(op *Operation) *FieldError {
 	caps := op.GetTerms().Caps
 	if op.CapCount() > MaxAllCaps {
 		return errCapCount
 	}
-	var seen [PeriodFixed + 1]bool
+	var seen [len(PeriodNames)]bool
 	for i := range caps {
-		switch c, e := &caps[i], caps[i].Validate(); {
+		switch c, e := &caps[i], caps[i].validateWindows(); {
 		case e != nil:
 			return e
-		case c.Length != 0:
-			return errPeriod
 		case seen[c.Period]:
 			return errCapCount
 		case c.Limit < 0:

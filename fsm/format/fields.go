@@ -137,6 +137,8 @@ func (op *Operation) Since() (version uint32, field string) {
 	switch t := op.GetTerms(); {
 	case t.Suspended:
 		return Version11, "suspended"
+	case t.namesTotalCap():
+		return Version11, "period"
 	case op.Kind == KindCharge:
 		return Version10, "kind"
 	case op.Kind == KindSetLabels:

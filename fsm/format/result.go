@@ -141,11 +141,14 @@ func (r *Result) NextAllowance() int64 {
 }
 
 // CapID says which of an account's caps refused. A calendar cap has the number of its Period, and
-// the rolling caps follow. 0: none.
+// the rolling caps follow PeriodYear. 0: none.
 type CapID uint8
 
 // FirstRollingCap is the id of an account's first rolling cap.
 const FirstRollingCap = CapID(PeriodYear) + 1
+
+// IsRolling reports whether the id is that of a rolling cap.
+func (id CapID) IsRolling() bool { return id >= FirstRollingCap && id < FirstRollingCap+MaxCaps }
 
 // CapTerms is a cap as it was when it refused. The zero value means that this is not known.
 type CapTerms struct {

@@ -17,10 +17,16 @@ const (
 	PeriodYear  Period = 4
 	// PeriodFixed has a fixed length, whatever the calendar says.
 	PeriodFixed Period = 5
+	// PeriodTotal is only for a calendar cap, whose one window then never ends. It needs cluster
+	// version 11. The number 6 is skipped, because it is the CapID of a rolling cap.
+	PeriodTotal Period = 7
 )
 
 // PeriodNames has the names of the calendar's periods in ballast.v1.
-var PeriodNames = [...]string{PeriodDay: "day", PeriodWeek: "week", PeriodMonth: "month", PeriodYear: "year"}
+var PeriodNames = [...]string{PeriodDay: "day", PeriodWeek: "week", PeriodMonth: "month", PeriodYear: "year", PeriodTotal: limits.Total}
+
+// IsForCaps reports whether a calendar cap can have the period.
+func (p Period) IsForCaps() bool { return int(p) < len(PeriodNames) && PeriodNames[p] != "" }
 
 // Limits of schedules, in nanoseconds.
 const (

@@ -3,6 +3,7 @@ package laws
 import (
 	"cmp"
 	"iter"
+	"math"
 	"reflect"
 	"slices"
 
@@ -118,6 +119,9 @@ func (j *Judge) judgeCaps(a *account, s *Step, r *Reading) {
 			if use.Used > max(c.use.Used, use.Limit+use.Extra) && !mayExceedCaps(s) {
 				j.report(8, a, "a cap is exceeded without an overrun", "has used %d of the cap %v: %+v", use.Used, key, use)
 			}
+			if use.Period == format.PeriodTotal && use.End != math.MaxInt64 {
+				j.report(8, a, "a total cap resets", "has the cap %v until %d", key, use.End)
+			}
 			j.judgeNotices(a, key, c, &use, len(s.Operations) > 1)
 			c.use = use
 			a.calendar[key] = c
@@ -134,7 +138,7 @@ func (a *account) goOn(key capKey, was *followedCap, use *format.CalendarCapUse)
 	switch {
 	case len(sets) > 1: // the cap may have been another one in between
 		return &followedCap{notices: notices{unknown: true}}
-	case sameWindow:
+	case sameWindow, was != nil && key.period == format.PeriodTotal: // a total cap keeps its count
 		return was
 	case was == nil:
 		return &followedCap{since: sets[0].Sequence}
@@ -170,7 +174,7 @@ func (j *Judge) judgeCapRefusal(s *Step) {
 	}
 	for list := range listsOf(&a.reading.Account) {
 		for _, c := range list.Caps {
-			if list.Only.Covers(op.Code) && c.Window != 0 && c.Limit-c.Counted < op.Amount && res.Cap >= format.FirstRollingCap {
+			if list.Only.Covers(op.Code) && c.Window != 0 && c.Limit-c.Counted < op.Amount && res.Cap.IsRolling() {
 				return
 			}
 		}

@@ -143,7 +143,8 @@ func (s *State) rebuildBudgets(pause *yielder) error {
 				slot, v.account, s.accounts.Len())
 		}
 		for _, c := range v.set() {
-			if !s.zones.holds(&c.calendar) || c.limit < 0 || c.used < 0 || c.extra < 0 {
+			hasWindows := c.calendar == totalCalendar || s.zones.holds(&c.calendar)
+			if !hasWindows || c.limit < 0 || c.used < 0 || c.extra < 0 {
 				return stateError("budget %d has the cap %+v", slot, c)
 			}
 		}

@@ -10,6 +10,10 @@ import (
 // firstMonday is the anchor of caps without one: Monday, 1 January 2001.
 const firstMonday = 978_307_200 * int64(time.Second)
 
+// totalCalendar is the calendar of every total cap. Such a cap has one window, which begins when
+// the cap is set.
+var totalCalendar = calendar{period: PeriodTotal, anchor: firstMonday}
+
 // calendarCap is a cap with the amount that counts against it. Its period is 0 if it is not set.
 type calendarCap struct {
 	calendar    calendar
@@ -236,6 +240,9 @@ func (u *unit) evaluateAddExtra(r *request) {
 func (u *unit) onCalendar(v calendarCap, c calendar) calendarCap {
 	if c == v.calendar {
 		return v
+	}
+	if c == totalCalendar {
+		return calendarCap{calendar: c, window: window{start: u.now(), end: never}, since: u.newestSequence() + 1}
 	}
 	present := c.windowAt(u.now(), u.state.zones.at(&c))
 	stays := present.start == v.window.start && present.end == v.window.end

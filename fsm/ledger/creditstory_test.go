@@ -70,7 +70,7 @@ func (st *story) entries() (entries []Entry) {
 	return entries
 }
 
-var periods = map[string]Period{"day": PeriodDay, "week": PeriodWeek, "month": PeriodMonth, "year": PeriodYear}
+var periods = map[string]Period{"day": PeriodDay, "week": PeriodWeek, "month": PeriodMonth, "year": PeriodYear, "total": PeriodTotal}
 
 func (st *story) creditKind(op *Operation, w []string, opt map[string]string) bool {
 	t := &Terms{}

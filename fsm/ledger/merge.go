@@ -111,7 +111,9 @@ func (u *unit) mergeCaps(r *request, t *accountDraft, was *capTerms) bool {
 	for _, c := range op.Terms.Caps {
 		i := was.indexOf(c.Period)
 		if i < 0 {
-			c.Zone = cmp.Or(c.Zone, u.zoneOfCaps(t, was))
+			if c.Period != format.PeriodTotal {
+				c.Zone = cmp.Or(c.Zone, u.zoneOfCaps(t, was))
+			}
 			calendar = append(calendar, c)
 			continue
 		}
@@ -132,12 +134,19 @@ func (u *unit) mergeCaps(r *request, t *accountDraft, was *capTerms) bool {
 // zoneOfCaps returns the zone for a new period in a list: that of its other calendar caps, or else
 // of those for all charges.
 func (u *unit) zoneOfCaps(t *accountDraft, list *capTerms) string {
-	caps := list.calendar
-	if len(caps) == 0 {
-		caps = u.capTermsOf(t, format.CodeSet{}).calendar
+	zone, found := lastZone(list.calendar)
+	if !found {
+		zone, _ = lastZone(u.capTermsOf(t, format.CodeSet{}).calendar)
 	}
-	if len(caps) == 0 {
-		return ""
+	return zone
+}
+
+// lastZone returns the zone of the last cap that has one. A total cap has none.
+func lastZone(caps []format.CalendarCap) (zone string, found bool) {
+	for i := range slices.Backward(caps) {
+		if caps[i].Period != format.PeriodTotal {
+			return caps[i].Zone, true
+		}
 	}
-	return caps[len(caps)-1].Zone
+	return "", false
 }

@@ -148,7 +148,7 @@ func (s *State) RefuserOf(res *Result, at int64) (r Refuser) {
 
 func (s *State) refusingCap(id CapID, terms CapTerms) *RefusingCap {
 	c := &RefusingCap{Limit: terms.Limit, Window: terms.Window, RoomAt: zeroIfNever(terms.RoomAt)}
-	if id < FirstRollingCap {
+	if !id.IsRolling() {
 		c.Period = Period(id)
 		c.Zone = s.zones.scheduleOf(&calendar{period: c.Period, zone: terms.Zone}).Zone
 	}
@@ -158,7 +158,7 @@ func (s *State) refusingCap(id CapID, terms CapTerms) *RefusingCap {
 // presentTerms stands in for the terms that a refusal from before cluster version 4 lacks. It
 // returns the zero value if the cap has been removed since.
 func (s *State) presentTerms(account uint32, res *Result, at int64) (terms CapTerms) {
-	if record, ok := s.velocity.byUser[account]; ok && res.Cap >= FirstRollingCap && res.Cap < FirstRollingCap+MaxCaps {
+	if record, ok := s.velocity.byUser[account]; ok && res.Cap.IsRolling() {
 		v := decodeVelocity(s.velocity.table.Get(uint64(record)))
 		if c := &v.caps[res.Cap-FirstRollingCap]; c.Window != 0 {
 			terms = c.termsFor(res.Asked)

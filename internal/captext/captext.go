@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -24,7 +25,7 @@ func Name(c *ballastv1.RefusingCap, limit string) string {
 	return name
 }
 
-// Refusal names a cap and says when it has room again.
+// Refusal names a cap and says when it has room again, if it ever has.
 func Refusal(c *ballastv1.RefusingCap, limit string) string { return RefusalFor(c, limit, "this code") }
 
 // RefusalFor is like Refusal, with other words for the code if the cap is for certain codes.
@@ -32,6 +33,9 @@ func RefusalFor(c *ballastv1.RefusingCap, limit, code string) string {
 	name := Name(c, limit)
 	if c.GetCode() != 0 {
 		name += " for " + code
+	}
+	if c.GetPeriod() == limits.Total {
+		return fmt.Sprintf("the cap of %s never resets", name)
 	}
 	if c.GetRoomAt() == 0 {
 		return fmt.Sprintf("the amount is above the cap of %s, so waiting does not help", name)

@@ -47,4 +47,5 @@ const (
 	Incoming = 10 // the filter for the money that came into an account
 
 	Suspensions = 11
+	TotalCaps   = 11
 )

@@ -148,6 +148,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Cause: "account {account}: its caps allow less at the moment: asked {asked}, room {available}{in_ledger}{cap}",
 		variants: []variant{
 			{when: isKind[ballastv1.SetTopUpPolicy], cause: neverOpens + ", and [sum_cap] allows {available}", remedy: "Raise [sum_cap]"},
+			{
+				when: byTotalCap, once: "the cap is raised",
+				cause: "account {account}: its caps allow less: asked {asked}, room {available}{in_ledger}{cap}",
+			},
 			{when: isAboveCap, once: "the cap is raised"},
 		},
 	},
@@ -167,6 +171,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	},
 	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP: {
 		Fault: Missing, Cause: "account {account} has no cap for a {period}{for_codes}", Remedy: seeCaps, Once: "it has that cap",
+		variants: []variant{{when: addsToTotal, cause: "account {account} has no total cap{for_codes}", remedy: seeCaps, once: "it has that cap"}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_CAPS: {
 		Cause:  fmt.Sprintf("account {account} would have more than %d caps in all its lists", limits.AccountCaps),
@@ -397,6 +402,14 @@ func isNewWork(op *ballastv1.Operation, r *ballastv1.Result) bool {
 		return true
 	}
 	return false
+}
+
+func byTotalCap(_ *ballastv1.Operation, r *ballastv1.Result) bool {
+	return r.GetCap().GetPeriod() == limits.Total
+}
+
+func addsToTotal(op *ballastv1.Operation, _ *ballastv1.Result) bool {
+	return op.GetAddExtra().GetPeriod() == limits.Total
 }
 
 func byStandby(_ *ballastv1.Operation, r *ballastv1.Result) bool {

@@ -61,6 +61,9 @@ var statusNeeds = map[ballastv1.AccountStatus]Need{
 	ballastv1.AccountStatus_ACCOUNT_STATUS_SUSPENDED: {feature.Suspensions, "status"},
 }
 
+// periodNeeds has the values that were added to the period of a cap.
+var periodNeeds = map[string]Need{limits.Total: {feature.TotalCaps, "period"}}
+
 // Need is the cluster version that a request needs, and the path of the field that needs it. The
 // zero value means that every leader either understands the request or refuses it.
 type Need struct {
@@ -99,8 +102,13 @@ func NeedOfOperation(op *ballastv1.Operation) Need {
 
 // NeedOf returns what the fields of a request need, apart from the kind of an operation.
 func NeedOf(m protoreflect.Message) (need Need) {
-	if filter, is := m.Interface().(*ballastv1.AccountFilter); is {
-		need = statusNeeds[filter.GetStatus()]
+	switch known := m.Interface().(type) { // new values of old fields
+	case *ballastv1.AccountFilter:
+		need = statusNeeds[known.GetStatus()]
+	case *ballastv1.CalendarCap:
+		need = periodNeeds[known.GetPeriod()]
+	case *ballastv1.AddExtra:
+		need = periodNeeds[known.GetPeriod()]
 	}
 	for _, f := range compile(m.Descriptor()).versioned {
 		fd := f.descriptor

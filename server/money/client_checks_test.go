@@ -146,7 +146,11 @@ func rareForms() map[protoreflect.Name][]*ballastv1.Operation {
 			op("", &ballastv1.SetAllowance{Account: "x", Off: true, Amount: 1, Every: "day", From: "2027-01-01", Priority: new(uint32)}),
 			op("", &ballastv1.SetAllowance{Account: "x", Amount: 1, Every: "1h", Price: new(int64(1)), Currency: new("USD")}),
 		},
-		"set_velocity": {op("", &ballastv1.SetVelocity{Account: "x"})},
+		"set_velocity": {
+			op("", &ballastv1.SetVelocity{Account: "x"}),
+			op("", &ballastv1.SetVelocity{Account: "x", CalendarCaps: []*ballastv1.CalendarCap{{Period: "total", Limit: 1}}}),
+		},
+		"add_extra":    {op("", &ballastv1.AddExtra{Account: "x", Period: "total", Amount: 1})},
 		"create_grant": {op("", &ballastv1.CreateGrant{Account: "x", Amount: 1, ExpiresAt: 100, Price: new(int64(1)), Currency: "USD"})},
 		"revoke_grant": {op("", &ballastv1.RevokeGrant{Grant: "x", Refund: new(int64(1)), Currency: new("USD")})},
 		"payout":       {op("", &ballastv1.Payout{Account: "x", All: true})},

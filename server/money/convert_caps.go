@@ -8,6 +8,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -40,7 +41,7 @@ func (r *operationReader) setVelocity(v *ballastv1.SetVelocity) error {
 }
 
 func (r *operationReader) addCalendarCap(p *ballastv1.CalendarCap) error {
-	schedule, scheduleErr := r.schedule("period", p.GetPeriod(), p.GetFrom(), p.GetTimezone())
+	schedule, scheduleErr := r.windowsOf(p)
 	alerts, alertsErr := alertsOf(p.GetAlerts())
 	c := format.CalendarCap{Schedule: schedule, Limit: p.GetLimit(), HasAlerts: len(p.GetAlerts()) > 0, Alerts: alerts}
 	if percent := p.GetAlertPercent(); !slices.Contains(p.GetAlerts(), percent) { // an answer that is sent back has both
@@ -48,6 +49,18 @@ func (r *operationReader) addCalendarCap(p *ballastv1.CalendarCap) error {
 	}
 	r.terms.Caps = append(r.terms.Caps, c)
 	return cmp.Or(scheduleErr, alertsErr)
+}
+
+// windowsOf converts the schedule of a cap.
+func (r *operationReader) windowsOf(p *ballastv1.CalendarCap) (format.Schedule, error) {
+	if p.GetPeriod() != limits.Total {
+		return r.schedule("period", p.GetPeriod(), p.GetFrom(), p.GetTimezone())
+	}
+	total := format.Schedule{Period: format.PeriodTotal}
+	if limits.NamesCalendar(p.GetTimezone(), p.GetFrom()) {
+		return total, format.ErrTotalWindow
+	}
+	return total, nil
 }
 
 func (r *operationReader) addExtra(p *ballastv1.AddExtra) error {

@@ -71,9 +71,9 @@ func (r *operationReader) schedule(field, period, from, timezone string) (v form
 	v.Period = format.Period(max(0, slices.Index(format.PeriodNames[:], period)))
 	if months, ok := limits.ParseMonths(period); ok && field == "every" {
 		v.Period, v.Length = format.PeriodMonth, months
-	} else if v.Period == 0 {
+	} else if v.Period == 0 || v.Period == format.PeriodTotal {
 		if field != "every" {
-			return v, &format.FieldError{Field: field, Problem: "want day, week, month or year"}
+			return v, &format.FieldError{Field: field, Problem: "want day, week, month, year or total"}
 		}
 		length, err := quantity.ParseDuration(period)
 		if v.Period, v.Length = format.PeriodFixed, int64(length); err != nil || v.Length < format.MinFixedPeriod ||

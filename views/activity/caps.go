@@ -82,6 +82,24 @@ func CapLists(a *ballastv1.Account) []*ballastv1.CodeCaps {
 	return append([]*ballastv1.CodeCaps{{Caps: a.GetCaps(), CalendarCaps: a.GetCalendarCaps()}}, a.GetCodeCaps()...)
 }
 
+// ResetsAt returns when a calendar cap counts from 0 again, in Unix nanoseconds. It returns 0 for a
+// total cap.
+func ResetsAt(use *ballastv1.CalendarCapUse) int64 {
+	if use.GetCap().GetPeriod() == string(client.Total) {
+		return 0
+	}
+	return use.GetResetsAt()
+}
+
+// UntilReset returns " until" and the time at which a calendar cap resets, or nothing if it never
+// does.
+func UntilReset(use *ballastv1.CalendarCapUse, format func(int64) string) string {
+	if at := ResetsAt(use); at != 0 {
+		return " until " + format(at)
+	}
+	return ""
+}
+
 // Allowed returns the most that may count against a calendar cap in its present window.
 func Allowed(use *ballastv1.CalendarCapUse) int64 {
 	limit := use.GetCap().GetLimit()

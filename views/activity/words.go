@@ -85,7 +85,7 @@ func detailOf(e *ballastv1.Entry, scale uint32) string {
 		a := e.GetAlert()
 		return fmt.Sprintf(": %s used of %s, alert at %d%%", money(a.GetUsed()), CapOfEntry(e, scale), a.GetCap().GetAlertPercent())
 	case e.GetCap() != nil:
-		return " of " + money(e.GetAsked()) + ": " + CapOfEntry(e, scale) + " until " + timetext.Words(e.GetCap().GetResetsAt())
+		return " of " + money(e.GetAsked()) + ": " + CapOfEntry(e, scale) + UntilReset(e.GetCap(), timetext.Words)
 	case e.GetRefusingCap() != nil:
 		return ": " + CapOfEntry(e, scale)
 	case kind == ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET:

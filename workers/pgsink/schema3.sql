@@ -66,7 +66,7 @@ CREATE TABLE ballast.allowances (
 -- Caps by the calendar, as they are at the position. Rolling caps are in the details of entries.
 CREATE TABLE ballast.calendar_caps (
     account       text    COLLATE "C" NOT NULL REFERENCES ballast.accounts,
-    period        text    NOT NULL, -- day, week, month or year
+    period        text    NOT NULL, -- day, week, month, year or total
     amount        numeric NOT NULL, -- the most in one window
     starts        text,             -- one of the windows, by the clocks of the time zone; null: as the calendar's
     timezone      text    NOT NULL,

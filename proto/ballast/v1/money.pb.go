@@ -5446,7 +5446,8 @@ type CalendarCapUse struct {
 	Used int64 `protobuf:"varint,2,opt,name=used,proto3" json:"used,omitempty"`
 	// When the window began, Unix nanoseconds.
 	StartedAt int64 `protobuf:"varint,3,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
-	// When the window ends and the count starts again from 0, Unix nanoseconds.
+	// When the window ends and the count starts again from 0, Unix nanoseconds. A total cap never
+	// resets, and has the latest time that there is, in the year 2262.
 	ResetsAt int64 `protobuf:"varint,4,opt,name=resets_at,json=resetsAt,proto3" json:"resets_at,omitempty"`
 	// Room beyond the limit in this window, minor units. Absent: none.
 	Extra         *int64 `protobuf:"varint,5,opt,name=extra,proto3,oneof" json:"extra,omitempty"`

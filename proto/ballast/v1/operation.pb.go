@@ -1856,7 +1856,7 @@ type AddExtra struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account that has the cap.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	// The cap's period: "day", "week", "month" or "year".
+	// The cap's period: "day", "week", "month", "year" or "total".
 	Period string `protobuf:"bytes,2,opt,name=period,proto3" json:"period,omitempty"`
 	// Minor units, not 0. A negative amount takes extra room back, as far as there is any.
 	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
@@ -3110,12 +3110,13 @@ func (x *SettleTopUp) GetLease() uint32 {
 	return 0
 }
 
-// CalendarCap limits what an account and those below it spend in a day, a week, a month or a year.
-// A hold counts when it is made. What it releases, and a refund, give room back only in the window
-// in which they counted.
+// CalendarCap limits what an account and those below it spend in a day, a week, a month or a year,
+// or in total. A hold counts when it is made. What it releases, and a refund, give room back only
+// in the window in which they counted.
 type CalendarCap struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "day", "week", "month" or "year".
+	// "day", "week", "month", "year" or "total". A total cap has one window, which begins when the
+	// cap is set and never ends. It has no `timezone` and no `from`, and needs cluster version 11.
 	Period string `protobuf:"bytes,1,opt,name=period,proto3" json:"period,omitempty"`
 	// The highest sum in one window, minor units, at least 0.
 	Limit int64 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -4386,14 +4387,14 @@ type RefusingCap struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its limit, minor units.
 	Limit int64 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"`
-	// A calendar cap: "day", "week", "month" or "year".
+	// A calendar cap: "day", "week", "month", "year" or "total".
 	Period string `protobuf:"bytes,2,opt,name=period,proto3" json:"period,omitempty"`
 	// A calendar cap: its time zone. Empty: UTC.
 	Timezone string `protobuf:"bytes,3,opt,name=timezone,proto3" json:"timezone,omitempty"`
 	// A rolling cap: its window in nanoseconds.
 	Window int64 `protobuf:"varint,4,opt,name=window,proto3" json:"window,omitempty"`
-	// When there is room for the amount again, Unix nanoseconds, unless more is spent. 0: the amount
-	// is above the limit, so waiting does not help.
+	// When there is room for the amount again, Unix nanoseconds, unless more is spent. 0: waiting
+	// does not help, because the cap is a total one, or the amount is above the limit.
 	RoomAt int64 `protobuf:"varint,5,opt,name=room_at,json=roomAt,proto3" json:"room_at,omitempty"`
 	// If the cap is only for certain codes: the number of the one that was refused.
 	Code          *uint32 `protobuf:"varint,6,opt,name=code,proto3,oneof" json:"code,omitempty"`

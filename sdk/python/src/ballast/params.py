@@ -428,10 +428,11 @@ class SetCapsOptionsCap(TypedDict, total=False):
 
 
 class SetCapsOptionsCalendarCap(TypedDict, total=False):
-    """CalendarCap limits what an account and those below it spend in a day, a week, a month or a year."""
+    """CalendarCap limits what an account and those below it spend in a day, a week, a month or a year, or in total."""
 
     period: str
-    """"day", "week", "month" or "year"."""
+    """"day", "week", "month", "year" or "total". A total cap has one window, which begins when the cap is set and never
+    ends. It has no `timezone` and no `from`, and needs cluster version 11."""
     limit: Amount
     """The highest sum in one window, at least 0. A decimal of the ledger, such as "5.00"."""
     timezone: str
@@ -1629,10 +1630,11 @@ class OperationSetVelocityCap(TypedDict, total=False):
 
 
 class OperationSetVelocityCalendarCap(TypedDict, total=False):
-    """CalendarCap limits what an account and those below it spend in a day, a week, a month or a year."""
+    """CalendarCap limits what an account and those below it spend in a day, a week, a month or a year, or in total."""
 
     period: str
-    """"day", "week", "month" or "year"."""
+    """"day", "week", "month", "year" or "total". A total cap has one window, which begins when the cap is set and never
+    ends. It has no `timezone` and no `from`, and needs cluster version 11."""
     limit: Amount
     """The highest sum in one window, at least 0. A decimal of the ledger, such as "5.00"."""
     timezone: str
@@ -2409,7 +2411,7 @@ class OperationAddExtra(TypedDict, total=False):
     account: str
     """The account that has the cap."""
     period: str
-    """The cap's period: "day", "week", "month" or "year"."""
+    """The cap's period: "day", "week", "month", "year" or "total"."""
     amount: Amount
     """An amount, not 0. A negative amount takes extra room back, as far as there is any. A decimal of the ledger, such
     as "5.00"."""

@@ -529,10 +529,11 @@ class CapUse(Record):
 
 
 class CalendarCap(Record):
-    """CalendarCap limits what an account and those below it spend in a day, a week, a month or a year."""
+    """CalendarCap limits what an account and those below it spend in a day, a week, a month or a year, or in total."""
 
     period: str
-    """"day", "week", "month" or "year"."""
+    """"day", "week", "month", "year" or "total". A total cap has one window, which begins when the cap is set and never
+    ends. It has no `timezone` and no `from`, and needs cluster version 11."""
     limit: Decimal
     """The highest sum in one window, at least 0. A decimal of the ledger, such as "5.00"."""
     limit_units: int
@@ -564,7 +565,8 @@ class CalendarCapUse(Record):
     started_at: datetime
     """When the window began."""
     resets_at: datetime
-    """When the window ends and the count starts again from 0."""
+    """When the window ends and the count starts again from 0. A total cap never resets, and has the latest time that
+    there is, in the year 2262."""
     extra: Decimal | None
     """Room beyond the limit in this window. Absent: none. A decimal of the ledger, such as "5.00"."""
     extra_units: int | None
@@ -1109,14 +1111,14 @@ class RefusingCap(Record):
     limit_units: int
     """`limit` in minor units: a whole number."""
     period: str
-    """A calendar cap: "day", "week", "month" or "year"."""
+    """A calendar cap: "day", "week", "month", "year" or "total"."""
     timezone: str
     """A calendar cap: its time zone. Empty: UTC."""
     window: timedelta
     """A rolling cap: its window. "0s" for a calendar cap. Text with a unit, such as "15m"."""
     room_at: datetime | None
-    """When there is room for the amount again, unless more is spent. If absent: the amount is above the limit, so
-    waiting does not help."""
+    """When there is room for the amount again, unless more is spent. If absent: waiting does not help, because the cap
+    is a total one, or the amount is above the limit."""
     code: int | None
     """If the cap is only for certain codes: the number of the one that was refused."""
 

@@ -7,7 +7,7 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.List;
 
-/** CalendarCap limits what an account and those below it spend in a day, a week, a month or a year. */
+/** CalendarCap limits what an account and those below it spend in a day, a week, a month or a year, or in total. */
 public final class CalendarCap extends Model {
   @SerializedName("period") private String period;
   @SerializedName("limit") private BigDecimal limit;
@@ -17,7 +17,8 @@ public final class CalendarCap extends Model {
   @SerializedName("alert_percent") private long alertPercent;
   @SerializedName("alerts") private List<Long> alerts = List.of();
 
-  /** "day", "week", "month" or "year". */
+  /** "day", "week", "month", "year" or "total". A total cap has one window, which begins when the cap is set and
+   * never ends. It has no <code>timezone</code> and no <code>from</code>, and needs cluster version 11. */
   public String getPeriod() { return period; }
 
   /** The highest sum in one window, at least 0. A decimal of the ledger, such as "5.00". */

@@ -29,7 +29,8 @@ public final class CalendarCapUse extends Model {
   /** When the window began. */
   public Instant getStartedAt() { return startedAt; }
 
-  /** When the window ends and the count starts again from 0. */
+  /** When the window ends and the count starts again from 0. A total cap never resets, and has the latest time that
+   * there is, in the year 2262. */
   public Instant getResetsAt() { return resetsAt; }
 
   /** Room beyond the limit in this window. Absent: none. A decimal of the ledger, such as "5.00". */

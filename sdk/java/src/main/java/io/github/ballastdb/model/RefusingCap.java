@@ -24,7 +24,7 @@ public final class RefusingCap extends Model {
   /** <code>limit</code> in minor units: a whole number. */
   public BigInteger getLimitUnits() { return limitUnits; }
 
-  /** A calendar cap: "day", "week", "month" or "year". */
+  /** A calendar cap: "day", "week", "month", "year" or "total". */
   public String getPeriod() { return period; }
 
   /** A calendar cap: its time zone. Empty: UTC. */
@@ -33,8 +33,8 @@ public final class RefusingCap extends Model {
   /** A rolling cap: its window. "0s" for a calendar cap. Text with a unit, such as "15m". */
   public Duration getWindow() { return window; }
 
-  /** When there is room for the amount again, unless more is spent. If absent: the amount is above the limit, so
-   * waiting does not help. */
+  /** When there is room for the amount again, unless more is spent. If absent: waiting does not help, because the
+   * cap is a total one, or the amount is above the limit. */
   public Instant getRoomAt() { return roomAt; }
 
   /** If the cap is only for certain codes: the number of the one that was refused. */

@@ -34,7 +34,7 @@ public final class AddExtraParams extends Params {
     /** The account that has the cap. */
     public Builder setAccount(String value) { return set("account", value); }
 
-    /** The cap's period: "day", "week", "month" or "year". */
+    /** The cap's period: "day", "week", "month", "year" or "total". */
     public Builder setPeriod(String value) { return set("period", value); }
 
     /** An amount, not 0. A negative amount takes extra room back, as far as there is any. A decimal of the ledger,

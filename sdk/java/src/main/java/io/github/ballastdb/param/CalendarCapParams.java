@@ -24,7 +24,8 @@ public final class CalendarCapParams extends Params {
   public static final class Builder extends Params.Builder<Builder> {
     private Builder() {}
 
-    /** "day", "week", "month" or "year". */
+    /** "day", "week", "month", "year" or "total". A total cap has one window, which begins when the cap is set and
+     * never ends. It has no <code>timezone</code> and no <code>from</code>, and needs cluster version 11. */
     public Builder setPeriod(String value) { return set("period", value); }
 
     /** The highest sum in one window, at least 0. A decimal of the ledger, such as "5.00". */
