@@ -50,6 +50,9 @@ func (g *generator) caps(a *action) bool {
 	if g.oneIn(4) {
 		a.Caps[0], a.Caps[1] = a.Caps[1], a.Caps[0]
 	}
+	if g.follows(format.Version11) && g.uses("total caps") {
+		a.Terms.Caps = append(a.Terms.Caps, g.calendarCap(format.PeriodTotal))
+	}
 	for _, period := range capPeriods {
 		if g.uses(fmt.Sprint("caps of period ", period)) && len(a.Terms.Caps) < 2 {
 			a.Terms.Caps = append(a.Terms.Caps, g.calendarCap(period))
@@ -60,6 +63,9 @@ func (g *generator) caps(a *action) bool {
 
 func (g *generator) calendarCap(period format.Period) format.CalendarCap {
 	c := format.CalendarCap{Schedule: g.schedule(period), Limit: 3 * g.amount()}
+	if period == format.PeriodTotal {
+		c.Schedule = format.Schedule{Period: period}
+	}
 	share := func() uint8 { return pick[uint8](g, 0, 20, 50, 50, 80, 100) }
 	if c.HasAlerts = g.isNewest() && g.uses("several alerts"); c.HasAlerts {
 		c.Alerts = format.NewAlerts(share(), share(), share(), share())

@@ -180,11 +180,15 @@ var kinds = []struct {
 			}
 			caps.CalendarCaps[0].Alerts = sometimes(d, 30, []uint32{20, 50, 100})
 			caps.CalendarCaps[0].Limit /= int64(1 + 4*len(caps.Only)) // few charges have the code
+			if d.chance(30) {
+				caps.CalendarCaps[0].Period, caps.CalendarCaps[0].From = "total", ""
+			}
 		}
 		return caps
 	}},
 	{3, func(d *drawer) proto.Message {
-		return &ballastv1.AddExtra{Account: d.spender(), Period: "day", Amount: pick(d.Rand, []int64{40, 9, -20}), Only: d.cappedCodes()}
+		period := pick(d.Rand, []string{"day", "day", "total"})
+		return &ballastv1.AddExtra{Account: d.spender(), Period: period, Amount: pick(d.Rand, []int64{40, 9, -20}), Only: d.cappedCodes()}
 	}},
 	{2, func(d *drawer) proto.Message {
 		threshold := sometimes(d, 80, d.amount())

@@ -240,6 +240,9 @@ func seenAt(door Door, a *ballastv1.Account) *ballastv1.Account {
 func withoutTerms(uses []*ballastv1.CalendarCapUse) (seen []*ballastv1.CalendarCapUse) {
 	for _, use := range uses {
 		use = proto.CloneOf(use)
+		if use.GetCap().GetPeriod() == "total" {
+			use.StartedAt = 0 // the model does not know the exact time of an operation
+		}
 		use.Cap = &ballastv1.CalendarCap{Limit: use.GetCap().GetLimit()}
 		seen = append(seen, use)
 	}

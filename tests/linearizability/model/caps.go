@@ -10,8 +10,9 @@ import (
 // CappedCode is the one code that the load sets caps for.
 const CappedCode = 1
 
-// caps are an account's caps. coded is a daily one that counts only CappedCode.
-type caps struct{ rolling, daily, coded spendingCap }
+// caps are an account's caps. calendar and coded are daily or total caps, and coded counts only
+// CappedCode.
+type caps struct{ rolling, calendar, coded spendingCap }
 
 // spendingCap is a cap and what counts against it.
 type spendingCap struct {
@@ -20,6 +21,8 @@ type spendingCap struct {
 	limit, extra, used int64
 	// start is when the present window of a daily cap began.
 	start int64
+	// total is set for a cap that never resets. Its start is 0.
+	total bool
 }
 
 // counted says when an amount was counted against caps, and under which code.
@@ -43,7 +46,7 @@ func (c *spendingCap) counts(when counted) bool {
 // binding returns the caps of all levels that count a code.
 func (b *Books) binding(id string, code uint32, rollingToo bool) (all []*spendingCap) {
 	for _, a := range b.levels(id) {
-		if all = append(all, &a.daily); rollingToo {
+		if all = append(all, &a.calendar); rollingToo {
 			all = append(all, &a.rolling)
 		}
 		if code == CappedCode {
@@ -106,32 +109,36 @@ func (b *Books) setCaps(op *ballastv1.SetVelocity) Answer {
 	if a == nil {
 		return refuse(code)
 	}
-	keep := func(c spendingCap, limit, start int64) spendingCap {
-		if c.since == 0 {
-			c = spendingCap{since: b.nextSerial(), start: start}
+	keep := func(c spendingCap, limit, start int64, total bool) spendingCap {
+		if c.since == 0 || c.total != total {
+			c = spendingCap{since: b.nextSerial(), start: start, total: total}
 		}
 		c.limit = limit
 		return c
 	}
-	var rolling, daily spendingCap
+	var rolling, calendar spendingCap
 	for _, c := range op.GetCaps() {
-		rolling = keep(a.rolling, c.GetLimit(), 0)
+		rolling = keep(a.rolling, c.GetLimit(), 0, false)
 	}
 	for _, c := range op.GetCalendarCaps() {
-		daily = keep(*a.dailyFor(op.GetOnly()), c.GetLimit(), periodStart(c.GetFrom(), day, b.now))
+		start, total := int64(0), c.GetPeriod() == "total"
+		if !total {
+			start = periodStart(c.GetFrom(), day, b.now)
+		}
+		calendar = keep(*a.calendarFor(op.GetOnly()), c.GetLimit(), start, total)
 	}
-	if *a.dailyFor(op.GetOnly()) = daily; len(op.GetOnly()) > 0 {
+	if *a.calendarFor(op.GetOnly()) = calendar; len(op.GetOnly()) > 0 {
 		return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET)
 	}
 	a.rolling = rolling
 	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET)
 }
 
-func (c *caps) dailyFor(only []string) *spendingCap {
+func (c *caps) calendarFor(only []string) *spendingCap {
 	if len(only) > 0 {
 		return &c.coded
 	}
-	return &c.daily
+	return &c.calendar
 }
 
 func (b *Books) addExtra(op *ballastv1.AddExtra) Answer {
@@ -139,8 +146,8 @@ func (b *Books) addExtra(op *ballastv1.AddExtra) Answer {
 	if a == nil {
 		return refuse(code)
 	}
-	c := a.dailyFor(op.GetOnly())
-	if c.since == 0 {
+	c := a.calendarFor(op.GetOnly())
+	if c.since == 0 || c.total != (op.GetPeriod() == "total") {
 		return refuse(ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP)
 	}
 	c.extra = max(0, c.extra+op.GetAmount())
@@ -152,8 +159,8 @@ func (c *caps) describe(read *ballastv1.Account) {
 	if c.rolling.since != 0 {
 		read.Caps = []*ballastv1.CapUse{{Cap: &ballastv1.VelocityCap{Limit: c.rolling.limit}, Counted: c.rolling.used}}
 	}
-	if c.daily.since != 0 {
-		read.CalendarCaps = c.daily.asRead()
+	if c.calendar.since != 0 {
+		read.CalendarCaps = c.calendar.asRead()
 	}
 	if c.coded.since != 0 {
 		read.CodeCaps = []*ballastv1.CodeCaps{{Only: []string{fmt.Sprint(CappedCode)}, CalendarCaps: c.coded.asRead()}}
@@ -162,6 +169,9 @@ func (c *caps) describe(read *ballastv1.Account) {
 
 func (c *spendingCap) asRead() []*ballastv1.CalendarCapUse {
 	use := &ballastv1.CalendarCapUse{Cap: &ballastv1.CalendarCap{Limit: c.limit}, Used: c.used, StartedAt: c.start, ResetsAt: c.start + day}
+	if c.total {
+		use.ResetsAt = math.MaxInt64
+	}
 	if c.extra != 0 {
 		use.Extra = new(c.extra)
 	}

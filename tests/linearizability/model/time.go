@@ -33,8 +33,8 @@ func (b *Books) passTime(now int64, awaits holdFilter) {
 // startWindows moves the daily caps on to the windows that a time lies in.
 func (b *Books) startWindows(now int64) {
 	for _, a := range b.accounts {
-		for _, c := range []*spendingCap{&a.daily, &a.coded} {
-			for c.since != 0 && c.start+day <= now {
+		for _, c := range []*spendingCap{&a.calendar, &a.coded} {
+			for c.since != 0 && !c.total && c.start+day <= now {
 				c.start, c.used, c.extra = c.start+day, 0, 0
 			}
 		}
@@ -90,7 +90,7 @@ func (b *Books) Instants(until int64, asked ...*ballastv1.Operation) []int64 {
 		}
 	}
 	for _, a := range b.accounts {
-		all = append(all, a.daily.start+day, a.coded.start+day, a.allowances[0].end, a.allowances[1].end)
+		all = append(all, a.calendar.start+day, a.coded.start+day, a.allowances[0].end, a.allowances[1].end)
 	}
 	for i := range b.grants {
 		all = append(all, b.grants[i].expires, b.grants[i].starts, b.grants[i].warnsAt())
