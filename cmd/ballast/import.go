@@ -28,9 +28,8 @@ const importTimeout = 30 * time.Second
 const importHelp = `Import a table of credits, debits or grants: CSV, Excel, gzip; - is standard input.
 A summary comes first. Flags name the columns, or --map: a file, or one of
 %s.
-
-Each row takes effect once, so run the command again after any interruption. It exits 1 if a row was skipped or refused, or
-a balance differs.`
+Each row takes effect once, so just repeat an interrupted import.
+It exits 1 if a row was skipped or refused, or a balance differs.`
 
 func newImportCommand(a *cli.App) *cobra.Command {
 	options := importer.Options{Mapping: importer.DefaultMapping()}
@@ -66,7 +65,8 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
 		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts",
-		"opening-balances", "label", "labels", "labels-only", "overwrite-labels", "minor-units", "major-units", "round")
+		"opening-balances", "label", "labels", "labels-only", "overwrite-labels", "minor-units", "major-units", "round",
+		"unit")
 	return cmd
 }
 

@@ -159,7 +159,7 @@ func (f *importFiles) mapping(flags *pflag.FlagSet, raw bool, m *importer.Mappin
 func warnOfIdleFlags(a *cli.App, o *importer.Options) {
 	a.WarnIgnored(o.Total, "with --total", "id", "reference")
 	a.WarnIgnored(o.LabelsOnly, "with --labels-only", "id", "amount", "kind", "kind-is", "signed", "credit", "debit", "minor-units",
-		"major-units", "round", "expect", "reference", "code", "code-is", "expires", "price", "total", "opening-balances")
+		"major-units", "unit", "round", "expect", "reference", "code", "code-is", "expires", "price", "total", "opening-balances")
 	a.WarnIgnored(o.Signed || o.KindIs+o.Credit+o.Debit != "", "with --signed, --kind-is, --credit or --debit",
 		"kind", "credit-is", "debit-is")
 	a.WarnIgnored(o.ToAccount != "", "with --to-account", "debit-account")
@@ -186,6 +186,10 @@ func preferColumns(flags *pflag.FlagSet, m *importer.Mapping) error {
 		{"amount", "debit", m.Debit != "", func() { m.Debit = "" }},
 		{"minor-units", "major-units", m.MinorUnits && m.MajorUnits, func() { m.MajorUnits = false }},
 		{"major-units", "minor-units", m.MinorUnits && m.MajorUnits, func() { m.MinorUnits = false }},
+		{"unit", "minor-units", m.MinorUnits, func() { m.MinorUnits = false }},
+		{"unit", "major-units", m.MajorUnits, func() { m.MajorUnits = false }},
+		{"minor-units", "unit", m.MinorUnits && m.Unit != "", func() { m.Unit = "" }},
+		{"major-units", "unit", m.MajorUnits && m.Unit != "", func() { m.Unit = "" }},
 	} {
 		if !c.set || !flags.Changed(c.column) {
 			continue

@@ -48,7 +48,7 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		book.Scale = denominated.scale
+		book.SetLedger(denominated.scale, denominated.asset)
 		options.File, options.Balances = book.Name(), book
 		if options.AfterRows, err = idsBringer(ctx, a, c, &ids, book, options.Ledger); err != nil {
 			return err
@@ -81,7 +81,7 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&report, "report", "", "write a report to this `file`, JSON")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused balances again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `accounts` a second (default: no limit)")
-	cli.MarkRare(flags, "docs/guides/redis-move.md", "attempt", "database", "exclude", "ids", "keys", "major-units", "minor-units",
+	cli.MarkRare(flags, "docs/guides/redis-move.md", "attempt", "database", "exclude", "ids", "keys", "major-units", "minor-units", "unit",
 		"one-node", "rate", "report", "round", "scripts", "skip-bad")
 	return cmd
 }

@@ -104,7 +104,8 @@ func newReconcileCommand(a *cli.App) *cobra.Command {
 	cli.MarkRare(flags, "docs/guides/reconcile.md", "at", "position", "of", "listed", "missing-as-zero", "from", "stale", "columns",
 		"decimal-comma", "database", "decimal-point", "delimiter", "depth", "encoding", "entries", "field", "keys",
 		"limit", "major-units", "minor-units", "password", "rdb", "round", "sheet", "skip-bad", "skip-lines")
-	cli.MarkRare(flags, "docs/guides/reconcile.md", "day", "timezone", "by", "exclude", "one-node", "member", "kind-is", "signed")
+	cli.MarkRare(flags, "docs/guides/reconcile.md", "day", "timezone", "by", "exclude", "one-node", "member", "kind-is", "signed",
+		"unit")
 	return cmd
 }
 
@@ -155,8 +156,8 @@ func (r *reconcileFlags) theirs(a *cli.App, args []string) (reconcile.Theirs, er
 		return nil, cli.Usagef("--position cannot be used with --at, --month or --day")
 	case r.kindIs != "credit" && r.kindIs != "debit":
 		return nil, cli.Usagef("--kind-is %s: it must be credit or debit", r.kindIs)
-	case r.redis.MinorUnits && r.redis.MajorUnits:
-		return nil, cli.Usagef("give --minor-units or --major-units, not both")
+	case r.redis.Check() != nil:
+		return nil, cli.Usagef("%v", r.redis.Check())
 	}
 	a.WarnIgnored(len(args) == 0, "without a file", "account", "balance", "columns", "decimal-comma", "decimal-point", "delimiter",
 		"encoding", "sheet", "skip-lines")
@@ -192,13 +193,14 @@ func runReconcile(
 		return nil, err
 	}
 	r.options.Scale, r.file.Scale, r.file.Asset = denominated.scale, denominated.scale, denominated.asset
+	r.options.Asset = denominated.asset
 	r.options.Tolerance, err = denominated.parse("--tolerance", r.tolerance)
 	if err != nil && (cells.Thousands(r.tolerance) || !r.options.SetFineTolerance(r.tolerance)) {
 		return nil, err
 	}
 	if r.redisBook != nil {
 		r.options.Units = cells.Units{MajorUnits: true} // the book converts each key by its rule
-		r.redisBook.Scale = denominated.scale
+		r.redisBook.SetLedger(denominated.scale, denominated.asset)
 		r.redisBook.Round = r.redisBook.Round || r.options.HasTolerance()
 	}
 	if r.options.Tolerance < 0 {

@@ -226,7 +226,8 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 	}
 	p.summary.Blank = t.Blank()
 	incomplete := t.Incomplete(reader.amount, reader.credit, reader.debit, reader.price)
-	for _, doubt := range []string{unitCheck.Warning(reader.Units, reader.scale), incomplete, t.IgnoredOption()} {
+	unitWarning := unitCheck.Warning(reader.Units, reader.scale, reader.asset)
+	for _, doubt := range []string{unitWarning, reader.priceWarning, incomplete, t.IgnoredOption()} {
 		if doubt != "" {
 			p.summary.warn("%s", doubt)
 		}

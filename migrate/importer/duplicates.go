@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/table"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -305,12 +306,32 @@ func (s *duplicateSearch) pairDoubtful() error {
 // duplicate, so the store would report no conflict.
 func (s *duplicateSearch) refuseOtherUnit() error {
 	skips := s.Duplicates == skipDuplicates
-	if s.scale == 0 || s.Duplicates == importDuplicates || !skips && len(s.amounts) == 0 {
+	hasNothingToCompare := !skips && len(s.amounts) == 0
+	if s.Duplicates == importDuplicates || hasNothingToCompare {
 		return nil
 	}
-	factor, allWhole := int64(math.Pow10(int(s.scale))), true
+	others := []uint32{0}
+	if s.Decimals(s.scale) == 0 {
+		others = slices.Compact([]uint32{s.scale, cells.LikelyUnit(s.scale, s.asset).Decimals()})
+	}
+	for _, decimals := range others {
+		if err := s.refuseUnit(decimals); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// refuseUnit looks for the rows as they would be in a unit with so many decimal places.
+func (s *duplicateSearch) refuseUnit(decimals uint32) error {
+	shift := int(s.Decimals(s.scale)) - int(decimals)
+	if shift == 0 {
+		return nil
+	}
+	skips := s.Duplicates == skipDuplicates
+	factor, allWhole := int64(math.Pow10(max(shift, -shift))), true
 	s.toOtherUnit = func(units int64) int64 {
-		if s.MinorUnits {
+		if shift > 0 {
 			return units * factor
 		}
 		allWhole = allWhole && units%factor == 0
@@ -335,7 +356,7 @@ func (s *duplicateSearch) refuseOtherUnit() error {
 	}
 	if allWhole && found.count() > s.plan.duplicates.count() { // otherwise the given unit fits better
 		s.plan.stop(possibleDuplicates(found, "the account of an entry, and its amount in another unit") +
-			". Check whether the file needs --minor-units. If they are new movements, --duplicates import sends them")
+			". Check whether the file needs --unit. If they are new movements, --duplicates import sends them")
 	}
 	return err
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/migrate/cells"
 )
 
@@ -124,31 +123,40 @@ func (d *currencyDetector) contradiction(finding string) evidence {
 	}
 }
 
-// examineUnits finds amounts in minor units, which a ledger with decimals would read as whole ones.
+// examineUnits finds amounts whose column names another unit than they are read in.
 func (d *currencyDetector) examineUnits() {
+	if cells.Currency(d.asset) == "" {
+		return
+	}
+	read := cells.UnitOf(d.Decimals(d.scale))
 	for _, column := range []int{d.amount, d.credit, d.debit} {
 		name := cell(d.table.Header(), column)
-		if unit := minorUnitIn(name); unit != "" && d.scale > 0 && cells.Currency(d.asset) != "" && !(d.MinorUnits && isUnitOf(unit, d.scale)) {
-			read, advice := "100", "Convert the amounts to "+d.asset
-			if d.MinorUnits {
-				read = amount.Format(100, d.scale)
-			} else if isUnitOf(unit, d.scale) {
-				advice = "Give --minor-units"
-			}
-			d.found = append(d.found, evidence{
-				topic:   aboutCurrency,
-				finding: fmt.Sprintf("the name of column %q says %s, but 100 is read as %s %s", name, unit, read, d.asset),
-				advice:  advice,
-				unless:  "that is right",
-			})
-			return
+		word := minorUnitIn(name)
+		named := cells.UnitOf(decimalsOf(word, cells.LikelyUnit(d.scale, d.asset).Decimals()))
+		isLedgersMinor := word == "minor" && read.Decimals() == d.scale
+		countsWholeUnits := d.scale == 0 && d.Unit == ""
+		if word == "" || read == named || isLedgersMinor || countsWholeUnits {
+			continue
 		}
+		d.found = append(d.found, evidence{
+			topic:   aboutCurrency,
+			finding: fmt.Sprintf("the name of column %q says %s, but 100 is read as %s %s", name, word, read.ToWhole("100"), d.asset),
+			advice:  "Give --unit " + string(named),
+			unless:  "that is right",
+		})
+		return
 	}
 }
 
-// isUnitOf reports whether one of minorUnits is the smallest unit at a scale.
-func isUnitOf(word string, scale uint32) bool {
-	return word == "minor" || word == "micros" && scale == 6 || word != "micros" && scale == 2
+// decimalsOf returns the decimal places of one of minorUnits. minor has those of the word "minor".
+func decimalsOf(word string, minor uint32) uint32 {
+	switch word {
+	case "minor":
+		return minor
+	case "micros":
+		return 6
+	}
+	return 2
 }
 
 // minorUnitIn returns the word for minor units in the name of a column, or "".

@@ -30,7 +30,9 @@ func newPriceDetector(amounts *currencyDetector) *priceDetector {
 	name := r.table.Header()[r.price]
 	d.named = currenciesIn(name)
 	unit, scale := minorUnitIn(name), activity.ScaleOf(d.read, r.scale)
-	if unit != "" && (r.priceCurrency >= 0 || scale > 0) && !(r.MinorUnits && isUnitOf(unit, scale)) {
+	mayHaveDecimals := r.priceCurrency >= 0 || scale > 0
+	isRead := r.MinorUnits && decimalsOf(unit, scale) == scale
+	if unit != "" && mayHaveDecimals && !isRead {
 		read := "100.00"
 		if r.MinorUnits {
 			read = "100 minor units"

@@ -20,7 +20,8 @@ func (r *reading) readTotals(ctx context.Context, o *run) (err error) {
 	exists := map[string]bool{}
 	r.totals, err = r.table.FindTotals(ctx, table.TotalSearch{
 		ID: r.id, Account: r.account, Time: r.time, Kind: r.kind,
-		Amounts: [2]int{max(r.amount, r.credit), r.debit}, Places: r.Places(r.scale), Notation: r.notation, Asset: r.asset,
+		Amounts: [2]int{max(r.amount, r.credit), r.debit}, Places: uint32(max(0, r.Places(r.scale))), Notation: r.notation,
+		Asset: r.asset,
 		IsDebit: func(cells []string) bool {
 			var parsed row
 			_, err := r.parseAmount(cells, &parsed)

@@ -116,7 +116,7 @@ type Mapping struct {
 	MonthFirst bool   `toml:"month_first,omitempty"`
 	Timezone   string `toml:"timezone,omitempty"`
 
-	// Units say what the amounts, the expected balances and the prices count.
+	// Units say what the amounts and the expected balances count.
 	cells.Units
 
 	// Options describe the file's form. The importer finds out what they do not say.
@@ -245,8 +245,8 @@ func (m Mapping) check() error {
 		return &UsageError{Problem: fmt.Sprintf("--kind-is %s: it must be credit or debit", m.KindIs)}
 	case m.twoColumns() && (m.Signed || m.KindIs != ""):
 		return &UsageError{Problem: "--credit and --debit name two columns of amounts; they cannot be used with --signed or --kind-is"}
-	case m.MinorUnits && m.MajorUnits:
-		return &UsageError{Problem: "give --minor-units or --major-units, not both"}
+	case m.Units.Check() != nil:
+		return &UsageError{Problem: m.Units.Check().Error()}
 	case m.DayFirst && m.MonthFirst:
 		return &UsageError{Problem: "give --day-first or --month-first, not both"}
 	case m.Total && m.Expect != "":

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/views/activity"
 )
 
@@ -37,8 +39,14 @@ func (r *reading) parsePrice(row []string, free bool) (price int64, currency str
 	case number.Currency != "" && (currency == "" && !ledgerIsMoney || !number.Fits(cmp.Or(currency, r.asset))):
 		return 0, "", fmt.Errorf("price %.40q: it is not in %s (give --price-currency or --price-currency-is)", text, cmp.Or(currency, r.asset))
 	}
-	if price, err = r.Units.Parse(number.Decimal, activity.ScaleOf(currency, r.scale)); err != nil {
+	scale := activity.ScaleOf(currency, r.scale)
+	if price, err = r.Units.OfPrices().Parse(number.Decimal, scale); err != nil {
 		return 0, "", fmt.Errorf("price: %w", err)
+	}
+	if r.MinorUnits && r.priceWarning == "" && strings.Contains(number.Decimal, ".") && scale > 0 {
+		r.priceWarning = fmt.Sprintf("--minor-units applies to prices too, so the price %s is read as %s. "+
+			"If only the amounts are in minor units, give --unit %s",
+			number.Decimal, amount.Format(price, scale), cells.LikelyUnit(r.scale, r.asset))
 	}
 	return price, currency, nil
 }

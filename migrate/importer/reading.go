@@ -49,6 +49,7 @@ type reading struct {
 	creditWords, debitWords []string
 	kinds                   map[string]bool // words that were seen; true: a credit
 	totals                  table.Totals
+	priceWarning            string
 	unsignedDebit           int      // line of the first debit without a minus; 0: none
 	cells                   []string // reused
 }

@@ -103,7 +103,7 @@ func (s *StatusSum) describe(column string) string {
 func (r *run) addUp() error {
 	p, places := r.plan, r.scale
 	if r.Total {
-		places += totalPlaces - r.Places(r.scale)
+		places += uint32(totalPlaces - r.Places(r.scale))
 	}
 	err := p.spool.each(false, func(next *row) error {
 		if !p.badLines.has(next.line) {

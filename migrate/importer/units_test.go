@@ -3,11 +3,15 @@ package importer
 import (
 	"strings"
 	"testing"
+
+	"github.com/ballastdb/ballast/migrate/cells"
 )
 
 func inMinorUnits(o *Options) { o.MinorUnits = true }
 func inMajorUnits(o *Options) { o.MajorUnits = true }
 func rounded(o *Options)      { o.Round = true }
+
+func inUnit(unit cells.Unit) func(*Options) { return func(o *Options) { o.Unit = unit } }
 
 func TestUnitsOfAFile(t *testing.T) {
 	cents := func(o *Options) { o.Amount = "amount_cents" }
@@ -18,7 +22,7 @@ func TestUnitsOfAFile(t *testing.T) {
 		flags         func(*Options)
 		want, warning string
 	}{
-		"no flag":          {"amount\n1250\n99\n", 2, with(), "a 134900", "1250 is read as 1250.00. If it means 12.50, give --minor-units"},
+		"no flag":          {"amount\n1250\n99\n", 2, with(), "a 134900", "1250 is read as 1250.00. If it means 12.50, give --unit 0.01"},
 		"one has decimals": {"amount\n1250\n0.99\n", 2, with(), "a 125099", ""},
 		"a ledger without": {"amount\n1250\n", 0, with(), "a 1250", ""},
 		"major":            {"amount\n1250\n", 2, inMajorUnits, "a 125000", ""},
@@ -28,9 +32,22 @@ func TestUnitsOfAFile(t *testing.T) {
 		"minor, rounded":   {"amount\n12.50\n", 2, with(inMinorUnits, rounded), "a 13", "reads 100.00 as 1.00"},
 		"major, rounded":   {"amount\n1.0050\n0.0049\n-0.0250\n", 2, rounded, "a 98", ""},
 		"rounded once":     {"amount\n100.4\n0.4\n", 2, with(inMinorUnits, totalled), "a 101", "has decimals"},
-		"named cents":      {"amount_cents\n1250\n", 2, cents, "Give --minor-units", ""},
+		"named cents":      {"amount_cents\n1250\n", 2, cents, "Give --unit 0.01", ""},
 		"cents as advised": {"amount_cents\n1250\n", 2, with(cents, inMinorUnits), "a 1250", ""},
 		"a finer ledger":   {"amount_cents\n1250\n", 6, with(cents, inMinorUnits), "100 is read as 0.000100 EUR", ""},
+		"a named unit":     {"amount,after\n1250,1250\n-99,1151\n", 6, with(inUnit("0.01"), expecting), "a 11510000", ""},
+		"a part of a cent": {"amount\n12.5\n", 6, inUnit("0.01"), "a 125000", "12.5 has decimals, but --unit 0.01 reads it as 0.125"},
+		"a finer unit":     {"amount\n12500000\n", 2, inUnit("0.000001"), "a 1250", ""},
+		"too fine":         {"amount\n12505000\n", 2, inUnit("0.000001"), "--round rounds it", ""},
+		"finer, rounded":   {"amount\n12505000\n", 2, with(inUnit("0.000001"), rounded), "a 1251", ""},
+		"finer, added up":  {"amount\n4000\n4000\n", 2, with(inUnit("0.000001"), totalled), "a 1", ""},
+		"cents, added up":  {"amount\n1250\n99\n", 6, with(inUnit("0.01"), totalled), "a 13490000", ""},
+		"a unit of 1":      {"amount\n1250\n", 2, inUnit("1"), "a 125000", ""},
+		"unit and minor":   {"amount\n1\n", 2, with(inUnit("0.01"), inMinorUnits), "--unit or --minor-units, not both", ""},
+		"cents by name":    {"amount_cents\n1250\n", 6, with(cents, inUnit("0.01")), "a 12500000", ""},
+		"not cents":        {"amount_cents\n1250\n", 6, with(cents, inUnit("0.001")), "100 is read as 0.100 EUR. Give --unit 0.01", ""},
+		"minor is no cent": {"amount\n1250\n", 6, inMinorUnits, "a 1250", "reads 1250 as 0.001250. If it means 12.50, give --unit 0.01"},
+		"whole, scale 6":   {"amount\n1250\n", 6, with(), "a 1250000000", "If it means 12.50, give --unit 0.01"},
 		"uncharged":        {"amount,uncharged\n1.00,0.50\n", 2, with(), "a 100", `"uncharged" are not imported`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -91,6 +108,13 @@ func TestAnotherUnitBooksNoSkippedDuplicate(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestNamedUnitBooksNoSkippedDuplicate(t *testing.T) {
+	runSteps(t, newFakeStore(), statement, []step{
+		{content: "date,text,amount\n2026-10-01,x,1250\n", want: 125000},
+		{content: "date,note,amount\n2026-10-01,x,1250\n", flags: inUnit("0.1"), want: 125000, says: "another unit"},
+	})
 }
 
 func TestHundredfoldAmountIsNotAnotherUnit(t *testing.T) {

@@ -72,9 +72,10 @@ const (
 
 // Options configure a run.
 type Options struct {
-	// Ledger is the ledger to compare. Scale is the scale of its amounts.
+	// Ledger is the ledger to compare. Scale and Asset are the ledger's.
 	Ledger string
 	Scale  uint32
+	Asset  string
 	// Balance selects the amount to compare; empty means Posted.
 	Balance Balance
 	// Sequence is the entry as of which to compare. 0 means the one that the other book names, or
@@ -178,7 +179,7 @@ func (c *comparison) read(ctx context.Context, theirs Theirs) error {
 		unitCheck.See(row.Balance)
 		c.theirs[row.Account] = parsed
 	}
-	if warning := unitCheck.Warning(c.options.Units, c.options.Scale); warning != "" {
+	if warning := unitCheck.Warning(c.options.Units, c.options.Scale, c.options.Asset); warning != "" {
 		c.report.Warnings = append(c.report.Warnings, warning)
 	}
 	if empty > 0 {
@@ -189,7 +190,7 @@ func (c *comparison) read(ctx context.Context, theirs Theirs) error {
 
 // converted returns a row with its balance in the ledger's unit and direction.
 func (c *comparison) converted(row Row) Row {
-	if u := c.options.Units; row.Problem == "" && (u.MinorUnits || u.Round) {
+	if u := c.options.Units; row.Problem == "" && u.Converts() {
 		u.Round = u.Round || c.options.HasTolerance()
 		units, err := u.Parse(row.Balance, c.options.Scale)
 		if err != nil {

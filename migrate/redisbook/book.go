@@ -10,12 +10,14 @@ import (
 	"iter"
 	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/doors/redis/decimals"
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/importer"
 	"github.com/ballastdb/ballast/migrate/reconcile"
 )
@@ -32,9 +34,12 @@ type Book struct {
 	Rules keys.Rules
 	// Exclude takes keys out of the rules.
 	Exclude Exclusions
-	// Unit is the unit of the numbers. Scale is the scale of the ledger.
-	Unit  Unit
+	// Unit is the unit of the numbers, and Size its size if it is Named.
+	Unit Unit
+	Size cells.Unit
+	// Scale and Asset are the ledger's.
 	Scale uint32
+	Asset string
 	// Round rounds balances that have more decimals than the ledger, as floating-point arithmetic
 	// leaves them.
 	Round bool
@@ -60,6 +65,7 @@ type findings struct {
 	// counts 0.00 too.
 	whole, decimal numbers
 	hasPoint       bool
+	minorUnits     cells.UnitCheck
 }
 
 // numbers counts balances, and keeps the first.
@@ -89,7 +95,22 @@ const (
 	Major
 	// ByRule: Major if the rule says "as decimals", otherwise Minor.
 	ByRule
+	// Named: Book.Size says what 1 is.
+	Named
 )
+
+// SetLedger says for which ledger the balances are. A named unit may turn out to be its minor or
+// its major unit.
+func (b *Book) SetLedger(scale uint32, asset string) {
+	b.Scale, b.Asset = scale, asset
+	switch {
+	case b.Unit != Named:
+	case b.Size.Decimals() == 0:
+		b.Unit = Major
+	case b.Size.Decimals() == scale:
+		b.Unit = Minor
+	}
+}
 
 // value is a balance as Redis stores it.
 type value struct {
@@ -246,8 +267,11 @@ func (b *Book) isMinor(asDecimals bool) bool {
 
 // decimals converts a number to a decimal of the ledger.
 func (b *Book) decimals(text, place string, minor bool) (decimal, problem string) {
-	if minor {
+	switch {
+	case minor:
 		return b.ofMinorUnits(text)
+	case b.Unit == Named:
+		return b.ofNamedUnit(text)
 	}
 	// Programs store doubles as their clients print them, such as 19.989999999999998 or 1.5e-05.
 	units, err := decimals.Parse(text, b.Scale)
@@ -288,6 +312,20 @@ func (b *Book) ofMinorUnits(text string) (decimal, problem string) {
 	if err != nil {
 		return "", err.Error() + ", of minor units; if it is in major units, end its rule with \"as decimals\""
 	}
+	b.minorUnits.See(strconv.FormatInt(units, 10))
+	return amount.Format(units, b.Scale), ""
+}
+
+// ofNamedUnit converts a number of Size.
+func (b *Book) ofNamedUnit(text string) (decimal, problem string) {
+	units, err := cells.Units{Unit: b.Size}.Parse(text, b.Scale)
+	if errors.Is(err, amount.ErrTooManyDecimals) && b.Round {
+		b.rounded++
+		units, err = cells.Units{Unit: b.Size, Round: true}.Parse(text, b.Scale)
+	}
+	if err != nil {
+		return "", err.Error()
+	}
 	return amount.Format(units, b.Scale), ""
 }
 
@@ -312,14 +350,17 @@ const (
 // checkUnit returns an error if the user did not name the unit and the balances do not show it.
 func (b *Book) checkUnit() error {
 	if b.Unit == Minor && b.rounded > b.found/2 {
-		b.warn("most balances have a fraction of a minor unit. If 12.50 means 12.50, give --major-units instead of --minor-units")
+		b.warn("most balances have a fraction of a minor unit. If 12.50 means 12.50, give --major-units instead")
+	}
+	if warning := b.minorUnits.Warning(cells.Units{MinorUnits: true}, b.Scale, b.Asset); b.Unit == Minor && warning != "" {
+		b.warn(warning)
 	}
 	if b.Unit != Undecided || b.Scale == 0 || b.whole.count <= b.decimal.count {
 		return nil
 	}
-	units, _ := decimals.Parse(b.whole.text, 0) // it was read as a number before
-	advice := fmt.Sprintf("give --minor-units if that is %s, or --major-units if it is %s.%s",
-		amount.Format(units, b.Scale), b.whole.text, strings.Repeat("0", int(b.Scale)))
+	likely := cells.LikelyUnit(b.Scale, b.Asset)
+	advice := fmt.Sprintf("give --unit %s if that is %s, or --major-units if it is %s.%s",
+		likely, likely.ToWhole(b.whole.text), b.whole.text, strings.Repeat("0", int(b.Scale)))
 	others := "no balance has a decimal point"
 	switch {
 	case b.decimal.count >= minDecimals && b.decimal.count*wholePerDecimal >= b.whole.count:

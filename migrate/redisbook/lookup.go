@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/importer"
 	"github.com/ballastdb/ballast/migrate/reconcile"
 )
@@ -54,14 +55,15 @@ type Balance struct {
 	// Stray means that Account is a stray key that exists. It always has a Problem.
 	Stray bool
 
-	scale uint32 // of the text
-	whole bool   // the text has no decimal point
+	scale uint32     // of the text, if it has no named unit
+	size  cells.Unit // the named unit
+	whole bool       // the text has no decimal point
 }
 
 // Format returns the text for another balance, in the form that this one has. A whole number stays
 // whole if it can, because INCRBY takes nothing else.
 func (v Balance) Format(units int64) string {
-	text := amount.Format(units, v.scale)
+	text := v.size.FromWhole(amount.Format(units, v.scale))
 	if whole, fraction, _ := strings.Cut(text, "."); v.whole && strings.Trim(fraction, "0") == "" {
 		return whole
 	}
@@ -75,7 +77,8 @@ func (b *Book) DecideUnit() error {
 		return nil
 	}
 	if b.Scale > 0 && !b.hasPoint {
-		return &importer.UsageError{Problem: "no balance has a decimal point: give --minor-units or --major-units"}
+		return &importer.UsageError{Problem: fmt.Sprintf("no balance has a decimal point: give --unit %s or --major-units",
+			cells.LikelyUnit(b.Scale, b.Asset))}
 	}
 	b.Unit = Major
 	return nil
@@ -132,6 +135,9 @@ func (b *Book) locate(balance *Balance, at keys.Location) {
 	balance.whole = !b.hasPoint
 	if b.isMinor(at.Decimals) {
 		balance.scale = 0
+	}
+	if b.Unit == Named {
+		balance.size = b.Size
 	}
 }
 

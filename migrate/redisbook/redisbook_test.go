@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	redigo "github.com/gomodule/redigo/redis"
 	"go.uber.org/goleak"
 
 	"github.com/ballastdb/ballast/doors/redis/keys"
@@ -127,6 +128,24 @@ func TestEachOnce(t *testing.T) {
 	}
 }
 
+// The way back from a move writes balances in the unit in which they were read.
+func TestNamedUnitIsReadAndWrittenBack(t *testing.T) {
+	redis := redistest.Start(t)
+	redis.Do(t, "SET a 1250")
+	b := bookOf(t, "{account}")
+	b.Server, b.Unit, b.Size = server(t, "redis://"+redis.Address), Named, "0.01"
+	b.SetLedger(6, "USD")
+	conn, err := redigo.DialContext(t.Context(), "tcp", redis.Address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	found, err := b.Lookup(t.Context(), conn, []string{"a"})
+	if err != nil || found[0].Units != 12_500_000 || found[0].Format(990_000) != "99" || found[0].Format(-5_000) != "-0.5000" {
+		t.Errorf("%+v, %v", found, err)
+	}
+}
+
 // TestUnits: whole numbers are never guessed at.
 func TestUnits(t *testing.T) {
 	redis := redistest.Start(t)
@@ -140,7 +159,7 @@ func TestUnits(t *testing.T) {
 	_, err := read(0, func(*Book) {})
 	var usage *importer.UsageError
 	if !errors.As(err, &usage) || !strings.Contains(err.Error(),
-		"key a has 1250, and no balance has a decimal point: give --minor-units if that is 12.50, or --major-units if it is 1250.00") {
+		"key a has 1250, and no balance has a decimal point: give --unit 0.01 if that is 12.50, or --major-units if it is 1250.00") {
 		t.Errorf("undecided: %v", err)
 	}
 	if got, err := read(0, func(b *Book) { b.Unit = Minor }); err != nil || got["a"] != "12.50" || got["b"] != "0.00" {
@@ -171,7 +190,7 @@ func TestOddValuesDoNotSettleTheUnit(t *testing.T) {
 	b := bookOf(t, "{account}")
 	b.Server = server(t, "redis://"+redis.Address)
 	for odd, want := range map[string]string{
-		" odd 1249.5":                "only 1 balance has a decimal point (key odd has 1249.5): give --minor-units",
+		" odd 1249.5":                "only 1 balance has a decimal point (key odd has 1249.5): give --unit 0.01",
 		each(0, 20, " odd%d 1249.5"): "only 20 balances have a decimal point",
 		each(0, 300, " odd%d v1.2"):  "no balance has a decimal point",
 		each(0, 300, " odd%d 0.0"):   "only balances of 0 have a decimal point",

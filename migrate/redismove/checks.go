@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/redisbook"
 )
 
@@ -190,6 +191,11 @@ const sampleAccount = "ACCOUNT"
 
 // checkMembers checks that the members read the keys as the mover does.
 func (m *mover) checkMembers(ctx context.Context, l *checklist) {
+	if m.Book.Unit == redisbook.Named {
+		l.add(Warning, "Redis counts in units of %s, but Ballast reads a Redis client's 1 as %s, or as 1 if the rule says \"as decimals\". "+
+			"If Redis clients are to use Ballast, convert their amounts at the switch", m.Book.Size, cells.UnitOf(m.Book.Scale))
+		return
+	}
 	limited, cancel := context.WithTimeout(ctx, membersPatience)
 	defer cancel()
 	var agreeing []string

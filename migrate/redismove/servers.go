@@ -61,6 +61,9 @@ func openServers(o Options, begun bool) (*servers, error) {
 	}
 	err := load(s.path, &s.notes)
 	keys := fmt.Sprint(o.Book.Rules, cmp.Or(o.Book.Unit, redisbook.Major))
+	if o.Book.Unit == redisbook.Named {
+		keys += " " + string(o.Book.Size)
+	}
 	if begun && cmp.Or(s.notes.Keys, keys) != keys && !slices.Contains(o.Accept, riskKeys) {
 		return nil, fmt.Errorf("this move began with other flags for keys or units, and continuing with the new flags could change "+
 			"every balance. Give the same flags as before, or --accept %s", riskKeys)

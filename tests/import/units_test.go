@@ -18,7 +18,7 @@ func TestUnitsMeanTheSameForAllSources(t *testing.T) {
 	t.Parallel()
 	s := openLabelShop(t)
 	list, saved := s.file("customer,balance\nann,1250\n"), filepath.Join(t.TempDir(), "map.toml")
-	s.load(0, list, byCustomer+"--dry-run", "1250 is read as 1250.00", "--minor-units")
+	s.load(0, list, byCustomer+"--dry-run", "1250 is read as 1250.00", "--unit 0.01")
 	s.load(0, list, byCustomer+"--minor-units --save-map "+saved)
 	s.load(0, list, "--opening-balances --map "+saved)
 	s.load(2, list, "--opening-balances --major-units --map "+saved, "12.50 before, 1250.00 in this file")
@@ -28,12 +28,18 @@ func TestUnitsMeanTheSameForAllSources(t *testing.T) {
 		"12.50 USD as a paid grant for 9.99")
 
 	compare := func(t *testing.T, withoutFlag int, source func(balance string) string) {
-		s.says(t, withoutFlag, reconciling+source("1250"), "--minor-units")
+		s.says(t, withoutFlag, reconciling+source("1250"), "--unit 0.01")
 		for _, c := range []struct {
 			balance, flags string
 			code           int
 		}{
 			{"1250", "--minor-units", 0},
+			{"1250", "--unit 0.01", 0},
+			{"12500", "--unit 0.001", 0},
+			{"12504", "--unit 0.001", 6},
+			{"12504", "--unit 0.001 --round", 0},
+			{"1250", "--unit 0.01 --minor-units", 2},
+			{"1250", "--unit 0.05", 2},
 			{"1250", "--major-units", 5},
 			{"1250", "--minor-units --major-units", 2},
 			{"1249.5", "--minor-units", 6},
@@ -65,6 +71,36 @@ func TestUnitsMeanTheSameForAllSources(t *testing.T) {
 		compare(t, 5, source)
 		s.says(t, 5, reconciling+source("null")+" --balance cents", "ann differs 12.50 0.00", "--balance is ignored without a file")
 	})
+}
+
+func TestCentsInALedgerOfScale6(t *testing.T) {
+	t.Parallel()
+	s := labelShop{devCluster: startDev(t, oneNode)}
+	s.must("ledger", "create", "usd", "--asset", "USD", "--scale", "6")
+	const (
+		asInGuide = "--create-accounts --opening-balances --account id --amount balance --kind-is debit --signed "
+		comparing = reconciling + "--listed --account id --kind-is debit "
+		warning   = "reads 1250 as 0.001250. If it means 12.50, give --unit 0.01"
+	)
+	list, saved := s.file("id,balance\ncus_a,-1250\ncus_b,-99\n"), filepath.Join(t.TempDir(), "map.toml")
+	s.load(0, list, asInGuide+"--minor-units --dry-run --save-map "+saved, warning)
+	s.load(0, list, "--map "+saved+" --unit 0.01 --create-accounts --dry-run --save-map "+saved, "cus_a gets 12.500000")
+	said := s.load(0, list, "--create-accounts --opening-balances --map "+saved, "cus_a gets 12.500000")
+	if strings.Contains(said, "warning") {
+		t.Error(said)
+	}
+	s.says(t, 0, comparing+list+" --unit 0.01", "all agree")
+	s.says(t, 5, comparing+list+" --minor-units", "-1250 as -0.001250")
+
+	grant := s.file("id,account,amount,price\npack,cus_a,1250,12.00\n")
+	s.load(0, grant, "--signed --price price --dry-run --unit 0.01", "12.500000 USD as a paid grant for 12.000000")
+	s.load(0, grant, "--signed --price price --dry-run --minor-units", "the price 12.00 is read as 0.000012")
+
+	redis := redistest.Start(t)
+	redis.Do(t, "SET b:ann 1250")
+	fromRedis := "import redis --timeout 2m --ledger usd --match b:* --connect redis://" + redis.Address
+	s.says(t, 0, fromRedis+" --minor-units --dry-run", warning)
+	s.says(t, 0, fromRedis+" --unit 0.01", "ann gets 12.500000")
 }
 
 func TestWhatIsImportedReconciles(t *testing.T) {

@@ -48,15 +48,17 @@ func (f *BookFlags) addServerFlags(flags *pflag.FlagSet, server string) {
 
 // AddUnitFlags defines the flags that say what the numbers of any source count.
 func AddUnitFlags(flags *pflag.FlagSet, u *cells.Units) {
-	flags.BoolVar(&u.MinorUnits, "minor-units", false, "whole numbers count minor units: 1250 is 12.50")
+	flags.Var(&u.Unit, "unit", "what 1 is in the source, an `amount` such as 0.01 for cents: 1250 is then 12.50")
+	flags.BoolVar(&u.MinorUnits, "minor-units", false, "numbers count the ledger's smallest unit: 1250 is 12.50 only at scale 2")
 	flags.BoolVar(&u.MajorUnits, "major-units", false, "whole numbers are whole: 1250 is 1250.00")
 	flags.BoolVar(&u.Round, "round", false, "round amounts that have more decimals than the ledger")
 }
 
-// Book returns the book that the flags describe. Its scale is set later.
+// Book returns the book that the flags describe. Call SetLedger before it is read.
 func (f *BookFlags) Book(a *cli.App) (*redisbook.Book, error) {
 	b := &redisbook.Book{Dump: f.dump, Database: f.database, Round: f.Round}
 	a.WarnIgnored(f.dump != "", "with --rdb", "one-node")
+	namesUnit := f.Unit != "" || f.MinorUnits || f.MajorUnits
 	switch {
 	case (f.connect == "") == (f.dump == ""):
 		return nil, cli.Usagef("give exactly one of --%s and --rdb", f.server)
@@ -67,11 +69,13 @@ func (f *BookFlags) Book(a *cli.App) (*redisbook.Book, error) {
 		return nil, cli.Usagef("say which keys have balances: give either --match 'balance:*' or --keys 'balance:{account}'")
 	case f.keys != "" && f.field != "":
 		return nil, cli.Usagef("--field works only with --match. In --keys, write the field after the key: 'user:{account} quota'")
-	case f.keys != "" && (f.MinorUnits || f.MajorUnits):
-		return nil, cli.Usagef("--minor-units and --major-units work only with --match. A rule in --keys counts minor units, unless it " +
-			"ends with \"as decimals\"")
-	case f.MinorUnits && f.MajorUnits:
-		return nil, cli.Usagef("give --minor-units or --major-units, not both")
+	case f.keys != "" && namesUnit:
+		return nil, cli.Usagef("--unit, --minor-units and --major-units work only with --match. A rule in --keys counts minor units, " +
+			"unless it ends with \"as decimals\"")
+	case f.Check() != nil:
+		return nil, cli.Usagef("%v", f.Check())
+	case f.Unit != "":
+		b.Unit, b.Size = redisbook.Named, f.Unit
 	case f.MinorUnits:
 		b.Unit = redisbook.Minor
 	case f.MajorUnits:

@@ -81,7 +81,7 @@ func newRunCommand(a *cli.App) *cobra.Command {
 			return fmt.Errorf("the move needs cluster version %d, but this cluster has version %d: "+
 				"finish the cluster's upgrade first", feature.Standby, version)
 		}
-		o.Book.Scale = ledger.GetScale()
+		o.Book.SetLedger(ledger.GetScale(), ledger.GetAsset())
 		o.Timeout = a.Timeout
 		o.Note = a.Note
 		o.Version = version
@@ -97,7 +97,8 @@ func newRunCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&o.MissingAsZero, "missing-as-zero", false, "take a key that was deleted for a balance of 0")
 	addDirFlag(cmd, &o.Dir)
 	addAcceptFlag(cmd, &o.Accept, redismove.StartRisks)
-	cli.MarkRare(flags, "docs/guides/redis-move.md", "accept", "keys", "major-units", "minor-units", "missing-as-zero", "round", "skip-bad")
+	cli.MarkRare(flags, "docs/guides/redis-move.md", "accept", "keys", "major-units", "minor-units", "missing-as-zero", "round", "skip-bad",
+		"unit")
 	return cmd
 }
 
