@@ -51,6 +51,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&options.CreateAccounts, "create-accounts", false, "open accounts that do not exist")
 	flags.BoolVar(&options.OverwriteLabels, "overwrite-labels", false, "also set labels that have another value, or were removed")
 	addOpeningBalancesFlag(flags, &options)
+	addTotalsFlags(flags, &options.Declared)
 	flags.StringVar(&options.IDPrefix, "id-prefix", "", "`text` before each id; ids are unique over the whole store")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused rows again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `rows` a second (default: no limit)")
@@ -66,7 +67,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
 		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts",
 		"opening-balances", "label", "labels", "labels-only", "overwrite-labels", "minor-units", "major-units", "round",
-		"unit")
+		"unit", "total-line", "movement-line")
 	return cmd
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/rediscmd"
 	"github.com/ballastdb/ballast/migrate/importer"
 	"github.com/ballastdb/ballast/migrate/table"
+	"github.com/ballastdb/ballast/migrate/totals"
 )
 
 // addTableFlags adds the flags for the form of a file. Every command that reads tables has them.
@@ -72,6 +73,13 @@ func addMappingFlags(flags *pflag.FlagSet, m *importer.Mapping) {
 
 func addOpeningBalancesFlag(flags *pflag.FlagSet, o *importer.Options) {
 	flags.BoolVar(&o.OpeningBalances, "opening-balances", false, "book as opening balances, not as sales or usage")
+}
+
+// addTotalsFlags adds the flags that settle a doubt about a line. They are about one file, so a
+// mapping does not store them.
+func addTotalsFlags(flags *pflag.FlagSet, d *totals.Declared) {
+	flags.IntSliceVar(&d.TotalLines, "total-line", nil, "`lines` that are totals: they are checked, and then skipped")
+	flags.IntSliceVar(&d.MovementLines, "movement-line", nil, "`lines` that are not totals, although they look like totals")
 }
 
 // addNotationFlags adds two flags for one setting.

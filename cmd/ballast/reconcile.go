@@ -100,12 +100,13 @@ func newReconcileCommand(a *cli.App) *cobra.Command {
 	r.when.addFlags(flags, "compare at the end of")
 	addNotationFlags(flags, &r.decimal)
 	addTableFlags(flags, &r.file.Options)
+	addTotalsFlags(flags, &r.file.Declared)
 	r.source.addFlags(flags)
 	cli.MarkRare(flags, "docs/guides/reconcile.md", "at", "position", "of", "listed", "missing-as-zero", "from", "stale", "columns",
 		"decimal-comma", "database", "decimal-point", "delimiter", "depth", "encoding", "entries", "field", "keys",
 		"limit", "major-units", "minor-units", "password", "rdb", "round", "sheet", "skip-bad", "skip-lines")
 	cli.MarkRare(flags, "docs/guides/reconcile.md", "day", "timezone", "by", "exclude", "one-node", "member", "kind-is", "signed",
-		"unit")
+		"unit", "total-line", "movement-line")
 	return cmd
 }
 
@@ -160,7 +161,7 @@ func (r *reconcileFlags) theirs(a *cli.App, args []string) (reconcile.Theirs, er
 		return nil, cli.Usagef("%v", r.redis.Check())
 	}
 	a.WarnIgnored(len(args) == 0, "without a file", "account", "balance", "columns", "decimal-comma", "decimal-point", "delimiter",
-		"encoding", "sheet", "skip-lines")
+		"encoding", "sheet", "skip-lines", "total-line", "movement-line")
 	a.WarnIgnored(!r.redis.Given(), "without --redis or --rdb", "database", "exclude", "field", "keys", "match", "one-node", "password")
 	r.options.Units, r.options.Reversed = r.redis.Units, r.kindIs == "debit"
 	switch r.options.Balance = reconcile.Balance(r.balance); r.options.Balance {
@@ -179,7 +180,7 @@ func (r *reconcileFlags) theirs(a *cli.App, args []string) (reconcile.Theirs, er
 		return r.redisBook, err
 	}
 	r.file.Name, r.file.Stdin, r.file.AsOf = args[0], a.In, r.options.Sequence
-	r.file.Raw = a.Raw
+	r.file.Raw, r.file.Units = a.Raw, r.redis.Units
 	r.file.Note = func(text string) { a.Note("%s: %s", args[0], text) }
 	r.file.Notation = map[string]cells.Notation{"point": cells.Point, "comma": cells.Comma}[r.decimal]
 	return &r.file, nil
@@ -192,8 +193,9 @@ func runReconcile(
 	if err != nil {
 		return nil, err
 	}
-	r.options.Scale, r.file.Scale, r.file.Asset = denominated.scale, denominated.scale, denominated.asset
-	r.options.Asset = denominated.asset
+	ours := &ourBooks{a, c, r}
+	r.options.Scale, r.options.Asset = denominated.scale, denominated.asset
+	r.file.Scale, r.file.Asset, r.file.IsAccount = denominated.scale, denominated.asset, ours.hasAccount
 	r.options.Tolerance, err = denominated.parse("--tolerance", r.tolerance)
 	if err != nil && (cells.Thousands(r.tolerance) || !r.options.SetFineTolerance(r.tolerance)) {
 		return nil, err
@@ -211,7 +213,7 @@ func runReconcile(
 			return nil, err
 		}
 	}
-	return reconcile.Run(ctx, &ourBooks{a, c, r}, theirs, r.options)
+	return reconcile.Run(ctx, ours, theirs, r.options)
 }
 
 // notCompared chooses the exit code for an error that prevented the comparison.

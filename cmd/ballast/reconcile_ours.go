@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/migrate/importer"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/report"
 )
@@ -33,6 +35,20 @@ func (b *ourBooks) Accounts(ctx context.Context, ledger string) (*ballastv1.Book
 		return nil, nil, err
 	}
 	return books.Head, books.Rows(), nil
+}
+
+// hasAccount reports whether the ledger has an account.
+func (b *ourBooks) hasAccount(ctx context.Context, name string) (bool, error) {
+	if !importer.IsAccount(name) {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, b.a.Timeout)
+	defer cancel()
+	account, err := b.c.Account(ctx, name)
+	if errors.Is(err, client.ErrUnknownAccount) {
+		return false, nil
+	}
+	return account.GetLedger() == b.flags.options.Ledger, err
 }
 
 // accountsByEventTime returns the accounts with the balances that the member has added up.

@@ -43,8 +43,26 @@ var (
 		january, february, march, april, june, july, august, september, october, november, december`)
 )
 
+// mayHaveStem reports whether a text has two letters that all of sumStems have: "ta", "um", "am",
+// "mm", "em" or a Cyrillic one. It spares ids, dates and most names any allocation.
+func mayHaveStem(text string) bool {
+	const lowerCase, cyrillic = 0x20, 0xD0
+	for i := 1; i < len(text); i++ {
+		first, second := text[i-1]|lowerCase, text[i]|lowerCase
+		endsInM := second == 'm' && strings.IndexByte("uame", first) >= 0
+		isTA := first == 't' && second == 'a'
+		if endsInM || isTA || text[i-1] == cyrillic {
+			return true
+		}
+	}
+	return false
+}
+
 // ReadTotalLabel judges the text of a cell.
 func ReadTotalLabel(text string) TotalLabel {
+	if !mayHaveStem(text) {
+		return NoTotal
+	}
 	text = strings.ToLower(Name(text))
 	if !slices.ContainsFunc(sumStems, func(stem string) bool { return strings.Contains(text, stem) }) {
 		return NoTotal
@@ -55,9 +73,10 @@ func ReadTotalLabel(text string) TotalLabel {
 	})
 	first, last := words[0], words[len(words)-1]
 	isName := last == "sum" || last == "suma" // also of people
+	mayBeName := first == "total" || isName
 	switch {
 	case !strings.Contains(text, " ") && strings.ContainsAny(text, "0123456789_@"): // an id
-	case len(words) == 1 && (first == "total" || isName) && !strings.HasSuffix(text, ":"):
+	case len(words) == 1 && mayBeName && !strings.HasSuffix(text, ":"):
 		return TotalOrName
 	case len(words) > 1 && isName:
 		return TotalInName

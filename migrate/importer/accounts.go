@@ -141,9 +141,9 @@ func (r *run) readAccounts(ctx context.Context) error {
 			case !exists && cells.Null(a.name):
 				problem = fmt.Sprintf("account %q would be opened for what looks like a missing value. "+
 					"Remove the row, or open the account first (ballast account create)", a.name)
-			case !exists && cells.SumLabel(a.name):
+			case !exists && cells.SumLabel(a.name) && !slices.Contains(r.MovementLines, a.line):
 				problem = fmt.Sprintf("account %q would be opened for what looks like a total. "+
-					"Remove the row, or open the account first (ballast account create)", a.name)
+					"Remove the row, or give --movement-line %d", a.name, a.line)
 			case !exists:
 				r.plan.accounts.opens.add(a.place)
 				r.plan.summary.opens(a.name)

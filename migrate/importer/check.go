@@ -44,8 +44,6 @@ type plan struct {
 	newestFirst bool
 	opening     *openingBalance // nil: the file has none
 
-	suspectedTotals []suspectedTotal
-
 	ids            *keys
 	movements      *keys // of rows that have ids of their own; see movementKey
 	samples        *keys // of the rows of totals; see sampleKey
@@ -161,7 +159,7 @@ func (r *run) check(ctx context.Context, t *table.Table, m Mapping, ignored []in
 }
 
 func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error {
-	sums := &totals{accounts: map[string]*total{}, samples: p.samples}
+	sums := &accountTotals{accounts: map[string]*total{}, samples: p.samples}
 	detectors := newDetectors(reader, p.summary)
 	uncharged := t.Column("uncharged") // in our own exports
 	if reader.isAmount(uncharged) {
@@ -200,9 +198,6 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 		}
 		if err == nil {
 			unitCheck.See(decimal)
-			if line.Line == reader.totals.Labelled {
-				p.summary.warn("line %d is labelled as a total, but is not the sum of other rows, so it is imported", line.Line)
-			}
 			for _, d := range detectors {
 				d.see(line.Cells, &next)
 			}
@@ -232,7 +227,7 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 			p.summary.warn("%s", doubt)
 		}
 	}
-	p.checkTotals(reader)
+	p.reportTotals(reader)
 	p.reportEvidence(detectors, reader.Accept)
 	if err := sums.rows(reader, func(next *row, err error) error { return p.addRow(next, next.line, err) }); err != nil {
 		return err
@@ -255,8 +250,11 @@ func (p *plan) addRow(next *row, line int, problem error) error {
 	case errors.Is(problem, errLeftOut):
 		p.summary.LeftOut++
 		return nil
-	case errors.Is(problem, errSums):
+	case errors.Is(problem, errTotal):
 		p.summary.Sums++
+		p.summary.TotalLines = append(p.summary.TotalLines, line)
+		return nil
+	case errors.Is(problem, errInDoubt): // reportTotals stops the import
 		return nil
 	case problem != nil:
 		p.badCount++

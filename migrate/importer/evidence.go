@@ -62,7 +62,6 @@ func (p *plan) reportEvidence(detectors []detector, accepted []string) {
 		}
 		if balances, ok := d.(*balanceDetector); ok {
 			p.opening = balances.findOpening()
-			p.suspectedTotals = balances.findTotals(p.badCount > 0)
 		}
 	}
 }

@@ -21,9 +21,6 @@ type balanceDetector struct {
 	*reading
 	rows                      int
 	first, second, prev, last seenRow
-	net                       int64 // of all rows before the last
-	lastIsSum                 bool
-	subtotal                  seenRow // the first labelled row that has the sum of the rows above
 }
 
 type seenRow struct {
@@ -32,12 +29,7 @@ type seenRow struct {
 }
 
 func (d *balanceDetector) see(cells []string, parsed *row) {
-	d.net += d.last.signedUnits()
 	d.prev, d.last = d.last, seenRow{*parsed, append(d.prev.cells[:0], cells...)}
-	d.lastIsSum = parsed.line == d.totals.Suspect || d.net != 0 && parsed.signedUnits() == d.net
-	if d.lastIsSum && d.subtotal.line == 0 && totalColumn(cells) >= 0 {
-		d.subtotal = seenRow{*parsed, slices.Clone(cells)}
-	}
 	switch d.rows++; d.rows {
 	case 1:
 		d.first = seenRow{*parsed, slices.Clone(cells)}
@@ -54,16 +46,6 @@ func (d *balanceDetector) evidence() []evidence {
 	if d.firstIsClosing() {
 		found = append(found, d.labelled(d.first, d.second)...)
 	}
-	undated := d.last.eventTime == 0 && d.prev.eventTime != 0
-	isSum := d.rows > 2 && d.net != 0 && d.last.signedUnits() == d.net
-	if len(found) == 0 && undated && isSum {
-		found = append(found, evidence{
-			topic:   aboutBalance,
-			finding: fmt.Sprintf("line %d, the last row, has no time, and its amount is the sum of the rows above", d.last.line),
-			advice:  "If it is a closing balance, leave it out with --leave-out " + shellQuoted(d.table.Header()[d.time]+"="),
-			unless:  "it is a movement",
-		})
-	}
 	return found
 }
 
@@ -75,13 +57,16 @@ var closingWords = cells.SetOf(`closing, ending, end, final, finale,
 // the newest or says so. Otherwise it is the opening one: see checkOpeningBalance.
 func (d *balanceDetector) firstIsClosing() bool {
 	newestFirst, column := d.first.eventTime > d.last.eventTime, labelColumn(d.first.cells, balanceLabels)
-	return newestFirst || column >= 0 && slices.ContainsFunc(cells.Words(d.first.cells[column]), closingWords.Has)
+	saysClosing := column >= 0 && slices.ContainsFunc(cells.Words(d.first.cells[column]), closingWords.Has)
+	return newestFirst || saysClosing
 }
 
 // labelled returns evidence if a row is labelled as a balance, unlike the row next to it.
 func (d *balanceDetector) labelled(r, neighbour seenRow) []evidence {
 	column := labelColumn(r.cells, balanceLabels)
-	if column < 0 || labelColumn(neighbour.cells, balanceLabels) >= 0 || r.account != neighbour.account && column != d.account {
+	isOfAnotherAccount := r.account != neighbour.account && column != d.account
+	isDeclared := slices.Contains(d.movementLines, r.line)
+	if column < 0 || labelColumn(neighbour.cells, balanceLabels) >= 0 || isOfAnotherAccount || isDeclared {
 		return nil
 	}
 	label := cell(r.cells, column)

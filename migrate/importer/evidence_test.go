@@ -190,14 +190,6 @@ func TestEvidenceStopsTheImport(t *testing.T) {
 			"id,account,amount\n1,a,5\n2,Ending Balance,5\n", signed, "line 3 says",
 			with(signed, leavingOut("account", "Ending Balance")), "a 500", "Ending Balance 500, a 500",
 		},
-		"balance: a total or a shop, with an id of its own": {
-			"id,account,kind,text,amount\n1,a,credit,x,50\n2,a,debit,y,5\n3,a,credit,Total,55\n", with(),
-			"--leave-out 'text=Total'", leavingOut("text", "Total"), "a 4500", "a 10000",
-		},
-		"balance: in an unknown language": {
-			"date,text,amount\n2026-10-01,x,50\n2026-10-02,y,-5\n,Zůstatek,45\n", statement,
-			"--leave-out 'date='", with(statement, leavingOut("date", "")), "a 4500", "a 9000",
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			topic, _, _ := strings.Cut(name, ":")
@@ -216,28 +208,6 @@ func TestEvidenceStopsTheImport(t *testing.T) {
 			got, _, err = balances(t, c.content, "EUR", 2, with(c.flags, func(o *Options) { o.Accept = []string{topic} }))
 			checkOutcome(t, got, err, c.regardless)
 		})
-	}
-}
-
-func TestPossibleTotalsCauseAWarning(t *testing.T) {
-	for rows, want := range map[string]string{
-		"1,a,x,5\n2,a,y,6\n3,a,Celkem,11\n":         "line 4 is the last row, and its amount is the sum",
-		"1,a,x,5\n2,a,y,6\n3,a,Total Fitness,11\n":  "line 4 is the last row, and its amount is the sum",
-		"1,a,x,5\n2,a,Total,5\n":                    `line 3, which says "Total", is the last row, and`,
-		"1,a,x,5\n2,b,y,6\n3,b,Total,6\n":           `line 4, which says "Total", is the last row.`,
-		"1,a,Total,11\n2,a,x,5\n3,a,y,6\n":          `line 2, which says "Total", is the first row`,
-		"1,a,x,5\n2,a,y,6\n3,a,Total,11\n4,a,z,1\n": `line 4, which says "Total", has the sum`,
-		"1,a,x,5\n2,a,y,5\n":                        "",
-		"1,a,x,5\n2,a,y,6\n3,a,Payout,-11\n":        "",
-		"1,a,x,5\n2,a,y,6\n3,Total,,11\n":           "", // it is a total
-	} {
-		_, report, err := balances(t, "id,account,text,amount\n"+rows, "EUR", 2, with(signed, inMajorUnits))
-		if err != nil {
-			t.Fatalf("%q: %v", rows, err)
-		}
-		if got := strings.Join(report.Summary.Warnings, "\n"); !strings.Contains(got, want) || want == "" && got != "" {
-			t.Errorf("%q: %q, want %q", rows, got, want)
-		}
 	}
 }
 

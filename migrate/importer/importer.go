@@ -33,6 +33,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/table"
+	"github.com/ballastdb/ballast/migrate/totals"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -91,6 +92,8 @@ type Options struct {
 	// ".import", or for Stdin a name derived from its content.
 	StateFile string
 	Mapping
+	// Declared are the lines that the user has declared to be totals or movements.
+	totals.Declared
 	// DryRun ends after the check. It sends nothing and creates no file.
 	DryRun bool
 	// OnSummary, if set, gets the summary before anything is sent.
@@ -386,7 +389,6 @@ func (r *run) checkFile(ctx context.Context, in *table.Table) (err error) {
 	if err := r.readAccounts(ctx); err != nil {
 		return err
 	}
-	r.reportTotals()
 	if err := r.readEmptyAccounts(ctx); err != nil {
 		return err
 	}

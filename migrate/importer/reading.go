@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/table"
+	"github.com/ballastdb/ballast/migrate/totals"
 )
 
 // reading says how to interpret the cells of a file. It is decided once, for all rows.
@@ -48,7 +49,9 @@ type reading struct {
 
 	creditWords, debitWords []string
 	kinds                   map[string]bool // words that were seen; true: a credit
-	totals                  table.Totals
+	findings                []totals.Finding
+	verdicts                map[int]totals.Verdict // by line, of the rows that are no movements
+	movementLines           []int                  // as the user has declared
 	priceWarning            string
 	unsignedDebit           int      // line of the first debit without a minus; 0: none
 	cells                   []string // reused
@@ -96,7 +99,7 @@ func newReading(ctx context.Context, o *run, t *table.Table, m Mapping, ignored 
 		r.order = cells.MonthFirst
 	}
 	if err = r.decideFormats(ctx); err == nil {
-		err = r.readTotals(ctx, o)
+		err = r.findTotals(ctx, o)
 	}
 	if err == nil && r.IDFromRow {
 		err = r.numberEqualRows(ctx)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/table"
+	"github.com/ballastdb/ballast/migrate/totals"
 )
 
 // Limits of the store, in bytes.
@@ -51,10 +52,11 @@ func (r *row) signedUnits() int64 {
 var (
 	errZero    = errors.New("moves nothing")
 	errLeftOut = errors.New("is left out by --leave-out")
-	errSums    = errors.New("repeats the sums of the rows above")
+	errTotal   = errors.New("is a total")
+	errInDoubt = errors.New("may be a total")
 )
 
-// parse interprets one row. It returns errZero, errLeftOut, errSums, or what is wrong with the row.
+// parse interprets one row. It returns one of the errors above, or what is wrong with the row.
 // The amount is returned as a decimal without a sign. With Total it is not converted to units,
 // because it may be finer than the ledger.
 func (r *reading) parse(line table.Row, out *row) (decimal string, err error) {
@@ -89,9 +91,13 @@ func (r *reading) parse(line table.Row, out *row) (decimal string, err error) {
 
 // checkRow returns why to skip or reject a row, or nil.
 func (r *reading) checkRow(line table.Row) error {
-	switch {
-	case r.totals.Lines[line.Line]:
-		return errSums
+	switch verdict := r.verdicts[line.Line]; {
+	case verdict == totals.Total:
+		return errTotal
+	case verdict != totals.Movement:
+		return errInDoubt
+	case line.Problem != "" && r.isLeftOutTotal(line):
+		return errLeftOut
 	case line.Problem != "":
 		return errors.New(line.Problem)
 	case r.leftOut(line.Cells):
@@ -179,17 +185,12 @@ func (r *reading) parseAmount(row []string, out *row) (decimal string, err error
 		return "", err
 	}
 	decimal, negative := strings.CutPrefix(number.Decimal, "-")
-	if r.Marks && number.Mark == cells.Unmarked && r.amount >= 0 && r.amount+1 < len(row) {
-		number.Mark = cells.ReadMark(row[r.amount+1]) // some statements give the mark a column
-	}
+	number.Mark = r.markOf(row, number)
+	credit = r.direction(number, credit)
 	switch {
 	case r.Marks && number.Mark == cells.Credit && negative && !r.Signed:
 		err = fmt.Errorf("amount %.40q has both a minus sign and \"CR\" (credit): use only one", number.Decimal)
-	case r.Marks && number.Mark != cells.Unmarked:
-		credit = number.Mark == cells.Credit
-	case !negative:
-	case r.Signed:
-		credit = !credit
+	case r.Marks && number.Mark != cells.Unmarked, !negative, r.Signed:
 	case credit || r.KindIs != "":
 		err = fmt.Errorf("amount %.40q: it must be positive. %s", number.Decimal, r.minusAdvice(number))
 	case r.unsignedDebit > 0: // a debit of -5.00 means 5.00 only if all debits are written so
@@ -200,6 +201,25 @@ func (r *reading) parseAmount(row []string, out *row) (decimal string, err error
 	out.credit, out.mark = credit, number.Mark
 	out.writtenIn = number.Currency
 	return decimal, err
+}
+
+// markOf returns the CR or DR of an amount. Some statements give the mark a column.
+func (r *reading) markOf(row []string, number cells.Number) cells.Mark {
+	if r.Marks && number.Mark == cells.Unmarked && r.amount >= 0 && r.amount+1 < len(row) {
+		return cells.ReadMark(row[r.amount+1])
+	}
+	return number.Mark
+}
+
+// direction reports whether an amount is a credit. credit is what its kind or column says.
+func (r *reading) direction(number cells.Number, credit bool) bool {
+	switch {
+	case r.Marks && number.Mark != cells.Unmarked:
+		return number.Mark == cells.Credit
+	case r.Signed && strings.HasPrefix(number.Decimal, "-"):
+		return !credit
+	}
+	return credit
 }
 
 // minusAdvice says what to do about a minus that the mapping does not expect. The importer cannot

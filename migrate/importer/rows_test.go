@@ -96,6 +96,7 @@ func TestFilesAsPeopleWriteThem(t *testing.T) {
 		}, "has a total of 29.00, but the rows add up to 30.00"},
 		"an amount like all above it": {"day,text,amount\n2026-01-01,x,50\n2026-01-02,Total,50\n", func(o *Options) {
 			o.IDFromRow, o.ToAccount, o.KindIs, o.Time = true, "car", "debit", "day"
+			o.MovementLines = []int{3}
 		}, "car -10000"},
 		"a reference on two lines": {"id,account,kind,amount,text\n1,a,credit,1,\"Invoice 17\nsecond\tline\"\n", func(o *Options) {
 			o.Reference = "text"

@@ -26,13 +26,14 @@ type Summary struct {
 	// Form describes the kind of file.
 	Form string `json:"form"`
 	// Rows is the number of rows in the file. Zero counts those that move nothing, LeftOut those
-	// omitted on request, Sums those that repeat the sums of the rows above, and Blank those
-	// without text.
+	// omitted on request, Sums the file's totals, and Blank those without text.
 	Rows    int64 `json:"rows"`
 	Zero    int64 `json:"zero"`
 	LeftOut int64 `json:"left_out"`
 	Sums    int64 `json:"sums"`
 	Blank   int   `json:"blank"`
+	// TotalLines are the lines of all totals.
+	TotalLines []int `json:"total_lines,omitempty"`
 	// Empty is how many of the rows of 0 have no amount at all.
 	Empty int64 `json:"empty,omitempty"`
 	// Apostrophes means that accounts are read without the apostrophe before their number.
@@ -270,7 +271,7 @@ func (s *Summary) Text() string {
 		{s.Zero - s.Empty, zero},
 		{s.Empty, "with an empty balance, read as 0"},
 		{s.LeftOut, "left out, as --leave-out or the mapping says"},
-		{s.Sums, "with the total of those above, not imported"},
+		{s.Sums, "with a total, not imported: " + lineList(s.TotalLines)},
 		{int64(s.Blank), "without text"},
 		{s.Hidden, "hidden in the workbook, imported like the others"},
 	} {

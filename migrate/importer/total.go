@@ -17,9 +17,10 @@ import (
 // totalPlaces is the number of decimal places of sums.
 const totalPlaces = 24
 
-// totals adds up the rows of each account. Usage is often priced in fractions of the smallest unit.
-// Rounding each row would add up to a large error; rounding once is wrong by at most half a unit.
-type totals struct {
+// accountTotals adds up the rows of each account. Usage is often priced in fractions of the
+// smallest unit. Rounding each row would add up to a large error; rounding once is wrong by at most
+// half a unit.
+type accountTotals struct {
 	accounts map[string]*total
 	order    []string
 	// samples gets the keys of each row, to find the rows that an earlier total included.
@@ -71,7 +72,7 @@ func (d *rowsDigest) id(start string, hexDigits int) string {
 }
 
 // add adds a parsed row with its exact amount.
-func (t *totals) add(r *reading, line table.Row, parsed *row, decimal string) error {
+func (t *accountTotals) add(r *reading, line table.Row, parsed *row, decimal string) error {
 	units, err := exact(decimal)
 	if err != nil {
 		return err
@@ -135,7 +136,7 @@ func exact(decimal string) (*big.Int, error) {
 }
 
 // rows passes on one movement for each account whose sum is not zero.
-func (t *totals) rows(r *reading, do func(*row, error) error) error {
+func (t *accountTotals) rows(r *reading, do func(*row, error) error) error {
 	if t.failed != nil {
 		return t.failed
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/table"
+	"github.com/ballastdb/ballast/migrate/totals"
 )
 
 // File is another book in a table. If the table is an export, its last line is not a row.
@@ -28,6 +29,12 @@ type File struct {
 	// Scale and Asset are the ledger's.
 	Scale uint32
 	Asset string
+	// Units say what the balances count.
+	Units cells.Units
+	// IsAccount, if set, reports whether the ledger has an account with a name such as "Total".
+	IsAccount func(ctx context.Context, name string) (bool, error)
+	// Declared are the lines that the user has declared to be totals or balances.
+	totals.Declared
 	// Note, if set, gets what the user should know about how the file was read.
 	Note func(string)
 }
@@ -53,16 +60,10 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 		if in.Guessed() {
 			f.note(in.Form())
 		}
-		totals, err := in.FindTotals(ctx, table.TotalSearch{
-			ID: -1, Account: account, Time: -1, Kind: -1, Amounts: [2]int{balance, -1}, Places: f.Scale, Notation: notation, Asset: f.Asset,
-			IsAccount: func(string) bool { return true }, // so a total that does not add up is compared, and differs
-		})
+		findings, err := f.findTotals(ctx, in, notation)
 		if err != nil {
 			yield(Row{}, err)
 			return
-		}
-		if w := totals.Wrong; w != nil {
-			delete(totals.Lines, w.Line)
 		}
 		for _, doubt := range []string{in.Incomplete(), in.IgnoredOption()} {
 			if doubt != "" {
@@ -71,9 +72,16 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 		}
 		for line, err := range in.Rows(ctx) {
 			row := Row{Place: fmt.Sprintf("line %d", line.Line), Problem: line.Problem}
-			if totals.Lines[line.Line] {
-				f.note(row.Place + " has the total of those above and is not compared")
+			finding := findings[line.Line]
+			switch finding.Verdict {
+			case totals.Total:
+				f.note(finding.Text + ", and is not compared")
 				continue
+			case totals.Wrong:
+				f.note("warning: " + finding.Text)
+			case totals.Doubtful:
+				f.note(fmt.Sprintf("warning: %s. It is compared like any other row. If it is a total, give --total-line %d",
+					finding.Text, line.Line))
 			}
 			if err == nil && line.Problem == "" {
 				row.Account = cells.Name(in.Text(line.Cells[account]))
@@ -88,13 +96,13 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 				} else if row.Account != "" && !row.Empty {
 					row.Problem = fmt.Sprintf("account %q: the balance: %v", row.Account, failed)
 				}
-				if failed := in.CheckCells(line, account, balance); failed != nil && !cells.SumLabel(row.Account) {
+				if failed := in.CheckCells(line, account, balance); failed != nil {
 					row.Problem = failed.Error()
 				}
-				if w := totals.Wrong; w != nil && w.Line == line.Line && row.Account == "" {
-					row.Problem = fmt.Sprintf("%.80q has a total of %s, but the rows add up to %s", w.Label, w.Stated, w.Sum)
+				if finding.Verdict == totals.Wrong && row.Account == "" {
+					row.Problem = finding.Text
 				}
-				if row.Empty && (row.Account == "" || cells.SumLabel(row.Account)) {
+				if row.Empty && row.Account == "" {
 					continue
 				}
 			}
@@ -103,6 +111,19 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 			}
 		}
 	}
+}
+
+// findTotals returns the findings by their line.
+func (f *File) findTotals(ctx context.Context, in *table.Table, notation cells.Notation) (map[int]totals.Finding, error) {
+	findings, err := totals.Find(ctx, in, totals.Search{
+		ID: -1, Time: -1, Kind: -1, Accounts: [2]int{in.Column(f.Account), -1}, Amounts: [2]int{in.Column(f.Balance), -1},
+		Places: max(0, f.Units.Places(f.Scale)), Notation: notation, Asset: f.Asset, IsAccount: f.IsAccount, Declared: f.Declared,
+	})
+	byLine := map[int]totals.Finding{}
+	for _, finding := range findings {
+		byLine[finding.Line] = finding
+	}
+	return byLine, err
 }
 
 func (f *File) note(text string) {

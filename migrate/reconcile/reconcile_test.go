@@ -359,7 +359,8 @@ func TestFile(t *testing.T) {
 		},
 		"columns only":              {"id,sum\n", ""},
 		"a total below":             {"id,sum\na,2.00\nb,-0.50\nTotal,1.50\n", "a=2.00 b=-0.50 "},
-		"a wrong subtotal":          {"region,id,sum\nEU,a,2\nEU Total,,3\n", `"EU Total" has a total of 3`},
+		"a wrong subtotal":          {"region,id,sum\nEU,a,2\nEU Total,,3\n", `"EU Total", has a total of 3`},
+		"a doubtful row":            {"id,name,sum\na,Alder,49\nb,Total Fitness,49\nc,Birch,49\nd,Dim Sum,49\n", "a=49 b=49 c=49 d=49 "},
 		"credits and debits":        {"id,sum\na,\"1,250.00 CR\"\nb,12.50 Dr\n", "a=1250.00 b=-12.50 "},
 		"names as people save them": {"id,sum\n alice\u00a0,1.50\nzoe\u0308,2.50\n", "alice=1.50 zoë=2.50 "},
 	} {

@@ -1,0 +1,315 @@
+package importer
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const (
+	datedRows  = "date,text,amount\n2026-10-01,x,50\n2026-10-02,y,-5\n"
+	listedRows = "account,amount\na,10\nb,20\n"
+)
+
+func asList(o *Options) { o.ID, o.Signed = "account", true }
+
+func accepting(o *Options) { o.Accept = []string{aboutBalance} }
+func skipping(o *Options)  { o.SkipBad = true }
+
+// checkDoubt checks that the import stops at these lines, and gives the balances if they are
+// totals.
+func checkDoubt(t *testing.T, content string, flags func(*Options), lines []int, want string) {
+	t.Helper()
+	got, _, err := balances(t, content, "EUR", 2, with(flags, skipping))
+	advice := fmt.Sprintf("give --total-line %s. For a movement, give --movement-line %[1]s", joinLines(lines, ","))
+	if usage, stopped := errors.AsType[*UsageError](err); !stopped || got != "" || !strings.HasSuffix(usage.Problem, advice) {
+		t.Errorf("%q, %v, want a stop at lines %v", got, err, lines)
+	}
+	got, report, err := balances(t, content, "EUR", 2, with(flags, func(o *Options) { o.TotalLines = lines }))
+	if err != nil || got != want || !slices.Contains(report.Summary.TotalLines, lines[0]) {
+		t.Errorf("as totals: %q, %v, want %q", got, err, want)
+	}
+}
+
+// Each file is tried with the right total in place of the question mark, and with a wrong total.
+func TestTotalIsCheckedAndNeverBooked(t *testing.T) {
+	twoColumns := func(o *Options) { o.Credit, o.Debit = "in", "out" }
+	doubtful := map[string][]int{ // these totals could be movements too
+		"with a date": {4}, "of a month": {4}, "below an empty line": {5}, "as an id": {4}, "no grand total": {4, 6}, "dated subtotals": {4, 6},
+		"with --total": {4},
+	}
+	for name, c := range map[string]struct {
+		content   string
+		flags     func(*Options)
+		sum, want string
+	}{
+		"with a date":          {datedRows + "2026-10-31,Total balance,?\n", statement, "45", "a 4500"},
+		"of a month":           {datedRows + "2026-10-31,Total for October 2026,?\n", statement, "45", "a 4500"},
+		"below an empty line":  {datedRows + "\n2026-10-31,Total,?\n", statement, "45", "a 4500"},
+		"without a date":       {datedRows + ",Total,?\n", statement, "45", "a 4500"},
+		"in place of the date": {datedRows + "Total,,?\n", statement, "45", "a 4500"},
+		"of each direction":    {datedRows + ",Total credits,50\n,Total debits,5\n,Total,?\n", statement, "45", "a 4500"},
+		"before filters":       {datedRows + ",Total,?\n", with(statement, leavingOut("text", "y")), "45", "a 5000"},
+		"after filters":        {datedRows + ",Total,?\n", with(statement, leavingOut("text", "y")), "50", "a 5000"},
+		"with --total":         {datedRows + "2026-10-31,Summe,?\n", totalled, "45", "a 4500"},
+		"in cents":             {listedRows + "Total,?\n", with(asList, inMinorUnits), "30", "a 10, b 20"},
+		"as an account":        {listedRows + "Total,?\n", asList, "30", "a 1000, b 2000"},
+		"above the rows":       {"account,amount\nTotal,?\na,10\nb,20\n", asList, "30", "a 1000, b 2000"},
+		"in a short row":       {"account,amount,note\na,10,x\nb,20,y\nTotal,?\n", asList, "30", "a 1000, b 2000"},
+		"as an id":             {"id,account,kind,amount\n1,a,credit,50\n2,a,debit,5\nTOTAL,a,credit,?\n", with(), "55", "a 4500"},
+		"as a kind":            {"id,account,kind,amount\n1,a,credit,50\n2,a,credit,5\n,,Total,?\n", with(), "55", "a 5500"},
+		"with a row number":    {"id,account,amount\n1,a,5\n2,a,6\n3,Total,?\n", signed, "11", "a 1100"},
+		"of two columns":       {"id,account,in,out\n1,a,50,\n2,a,,5\nTotal,,50,?\n", twoColumns, "5", "a 4500"},
+		"a subtotal":           {listedRows + "Subtotal EU,30\nc,5\nSubtotal US,?\nTotal,35\n", asList, "5", "a 1000, b 2000, c 500"},
+		"Excel's subtotals":    {listedRows + "EU Total,30\nc,5\nUS Total,5\nGrand Total,?\n", asList, "35", "a 1000, b 2000, c 500"},
+		"Excel's first group":  {listedRows + "EU Total,?\nc,5\nUS Total,5\nGrand Total,35\n", asList, "30", "a 1000, b 2000, c 500"},
+		"no grand total":       {listedRows + "EU Total,30\nc,5\nUS Total,?\n", asList, "5", "a 1000, b 2000, c 500"},
+		"beside the accounts": {
+			"region,account,amount\nEU,a,10\nEU,b,20\nEU Total,,?\nUS,c,5\n,Subtotal US,5\n", asList, "30", "a 1000, b 2000, c 500",
+		},
+		"nested subtotals": {
+			listedRows + "Total,30\nc,5\nSubtotal,5\nd,1\nSubtotal,1\nTotal,6\nGrand total,?\n", asList, "36", "a 1000, b 2000, c 500, d 100",
+		},
+		"dated subtotals": {
+			datedRows + "2026-10-31,Subtotal,45\n2026-11-01,z,7\n2026-11-30,Subtotal,?\n2026-12-01,z,1\n", statement, "7", "a 5300",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			imports := func(total string, accept ...string) {
+				t.Helper()
+				flags := with(c.flags, func(o *Options) { o.Accept = accept })
+				if got, _, err := balances(t, strings.Replace(c.content, "?", total, 1), "EUR", 2, flags); err != nil || got != c.want {
+					t.Errorf("total %s, accepting %q: %q, %v, want %q", total, accept, got, err, c.want)
+				}
+			}
+			if lines := doubtful[name]; lines == nil {
+				imports(c.sum)
+			} else {
+				checkDoubt(t, strings.Replace(c.content, "?", c.sum, 1), c.flags, lines, c.want)
+			}
+			imports(c.sum, aboutBalance)
+			imports("99", aboutBalance)
+			got, _, err := balances(t, strings.Replace(c.content, "?", "99", 1), "EUR", 2, with(c.flags, func(o *Options) { o.SkipBad = true }))
+			if _, stopped := errors.AsType[*UsageError](err); !stopped {
+				t.Fatalf("a wrong total: %q, %v", got, err)
+			}
+			checkOutcome(t, got, err, "has a total of 99")
+			checkOutcome(t, got, err, " to "+c.sum)
+		})
+	}
+}
+
+const (
+	invoices = "id,account,text,amount\n1,a,x,5\n2,a,y,6\n"
+	wallet   = "id,account,kind,date,memo,amount\nt1,a,credit,2026-10-03,Sale,120.40\nt2,a,credit,2026-10-11,Sale,30.10\n"
+	plans    = "account,plan,amount\na,Basic,10\nb,Basic,20\n"
+)
+
+func dated(o *Options) { o.Time = "date" }
+
+// These files need no flag. The import names every line that it skips.
+func TestTotalsAndTheirLookalikes(t *testing.T) {
+	for name, c := range map[string]struct {
+		content string
+		flags   func(*Options)
+		want    string
+		skipped []int
+	}{
+		"a shop in the last row": {datedRows + "2026-10-03,Total,-20\n", statement, "a 2500", nil},
+		"a shop takes the rest":  {datedRows + "2026-10-03,Total,-45\n", statement, "a 0", nil},
+		"a shop and a total":     {datedRows + "2026-10-03,TOTAL 4711,-20\n,Total,25\n", statement, "a 2500", []int{5}},
+		"a shop, double spaced":  {strings.ReplaceAll(datedRows, "\n", "\n\n") + "2026-10-03,Total,-20\n", statement, "a 2500", nil},
+		"always the same shop":   {"date,text,amount\n" + strings.Repeat("2026-10-03,Total,-20\n", 4), statement, "a -8000", nil},
+		"monthly charges": {
+			"account,text,amount\na,Monthly total,5\nb,Monthly total,5\nc,Monthly total,10\n", asList, "a 500, b 500, c 1000", nil,
+		},
+		"a wallet is emptied":   {wallet + "t3,a,debit,2026-10-20,Fee,7.50\nt4,a,debit,2026-11-02,Total balance,143.00\n", dated, "a 0", nil},
+		"emptied at once":       {wallet + "t3,a,debit,2026-11-02,Total balance,150.50\n", dated, "a 0", nil},
+		"emptied, without time": {wallet + "t3,a,debit,2026-11-02,Total balance,150.50\n", with(), "a 0", nil},
+		"a plan":                {plans + "c,Total Monthly,7\n", asList, "a 1000, b 2000, c 700", nil},
+		"a region":              {plans + "c,Somme,7\n", asList, "a 1000, b 2000, c 700", nil},
+		"a mark":                {wallet + "t3,a,credit,2026-11-02,Totale,1.00\n", dated, "a 15150", nil},
+		"an invoice":            {invoices + "3,a,Total for October,20\n", signed, "a 3100", nil},
+		"invoices below a subtotal": {
+			invoices + ",,Subtotal,11\n3,a,Total for October,20\n4,a,Total for November,30\n", with(signed, accepting), "a 6100", []int{4},
+		},
+		"a total of floats":    {listedRows + "Total,30.000000000000004\n", asList, "a 1000, b 2000", []int{4}},
+		"subtotals":            {listedRows + "Subtotal,30\nc,5\nSubtotal,5\nTotal,35\n", asList, "a 1000, b 2000, c 500", []int{4, 6, 7}},
+		"subtotals come first": {"account,amount\nSubtotal A,30\na,10\nb,20\nSubtotal B,5\nc,5\n", asList, "a 1000, b 2000, c 500", []int{2, 5}},
+		"no account, no label": {plans + ",Celkem,30\n", asList, "a 1000, b 2000", []int{4}},
+		"an optional column": {
+			"account,phone,amount\na,0151,10\nb,,10\nc,0152,10\nd,,10\n", asList, "a 1000, b 1000, c 1000, d 1000", nil,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, report, err := balances(t, c.content, "EUR", 2, c.flags)
+			if err != nil || got != c.want {
+				t.Fatalf("%q, %v, want %q", got, err, c.want)
+			}
+			isNamed := c.skipped == nil || strings.Contains(report.Summary.Text(), "not imported: "+lineList(c.skipped))
+			if !slices.Equal(report.Summary.TotalLines, c.skipped) || !isNamed {
+				t.Errorf("want lines %v skipped:\n%s", c.skipped, report.Summary.Text())
+			}
+		})
+	}
+}
+
+// The import stops at such a row. Either flag settles the doubt, and --accept balance may.
+func TestRowThatMayBeATotalOrAMovement(t *testing.T) {
+	const (
+		stops     = "may be a total or a movement"
+		customers = "account,name,amount\nc1,Alder,49\nc2,Total Fitness,49\nc3,Birch,49\nc4,Golden Dim Sum,49\nc5,Cedar,49\n"
+		groups    = "ref,text,amount\nr1,x,1\nr2,y,2\n,合計,3\nr3,x,4\nr4,y,5\n,合計,9\n"
+	)
+	for name, c := range map[string]struct {
+		content                       string
+		flags                         func(*Options)
+		lines                         []int
+		totals, movements, ifAccepted string
+	}{
+		"a dated total": {datedRows + "2026-10-31,Total,45\n", statement, []int{4}, "a 4500", "a 9000", "a 4500"},
+		"a total twice": {
+			datedRows + "2026-10-31,Total,45\n2026-10-31,Total,45\n", statement, []int{4, 5}, "a 4500", "a 13500", "a 4500",
+		},
+		"an unread date": {datedRows + "2026-10-03,Total,45\n", untimed, []int{4}, "a 4500", "a 9000", "a 4500"},
+		"a shop":         {datedRows + "2026-10-03,Total,45\n2026-10-04,z,1\n", statement, []int{4}, "a 4600", "a 9100", "a 9100"},
+		"an invoice":     {invoices + "3,a,Total for October,11\n", signed, []int{4}, "a 1100", "a 2200", "a 1100"},
+		"a numbered row": {invoices + "3,a,Total,11\n", signed, []int{4}, "a 1100", "a 2200", "a 2200"},
+		"a plan":         {plans + "c,Total Monthly,30\n", asList, []int{4}, "a 1000, b 2000", "a 1000, b 2000, c 3000", stops},
+		"a column's sum": {
+			"id,account,kind,text,amount\n1,a,credit,x,50\n2,a,debit,y,5\n3,a,credit,Total,55\n", with(), []int{4}, "a 4500", "a 10000", "a 10000",
+		},
+		"some rows above": {
+			invoices + "3,b,x,7\n4,b,y,8\n5,b,Subtotal,15\n", signed, []int{6}, "a 1100, b 1500", "a 1100, b 3000", "a 1100, b 1500",
+		},
+		"the newest row": {
+			"date,text,amount\n2026-10-31,Total balance,45\n2026-10-02,y,-5\n2026-10-01,x,50\n", statement, []int{2}, "a 4500", "a 9000", "a 4500",
+		},
+		"customers": {
+			customers, asList, []int{3, 5}, "c1 4900, c3 4900, c5 4900", "c1 4900, c2 4900, c3 4900, c4 4900, c5 4900", stops,
+		},
+		"no label, no time":  {datedRows + ",Zůstatek,45\n", statement, []int{4}, "a 4500", "a 9000", "a 9000"},
+		"no label, no date":  {datedRows + ",Celkem,45\n", untimed, []int{4}, "a 4500", "a 9000", "a 9000"},
+		"in place of a date": {datedRows + "Celkem 2026,,45\n", untimed, []int{4}, "a 4500", "a 9000", "a 9000"},
+		"no label, first": {
+			"date,text,amount\n,Celkem,45\n2026-10-01,x,50\n2026-10-02,y,-5\n", untimed, []int{2}, "a 4500", "a 9000", "a 9000",
+		},
+		"no label, between": {
+			"date,text,amount\n2026-10-01,x,50\n,Celkem,45\n2026-10-02,y,-5\n", untimed, []int{3}, "a 4500", "a 9000", "a 9000",
+		},
+		"groups above": {groups, untimed, []int{4, 7}, "a 1200", "a 2400", "a 2400"},
+		"groups below": {
+			"ref,text,amount\n,合計,3\nr1,x,1\nr2,y,2\n,合計,9\nr3,x,4\nr4,y,5\n", untimed, []int{2, 5}, "a 1200", "a 2400", "a 2400",
+		},
+		"a foreign account": {
+			"account,since,amount\na,\"May 1, 2026\",10\nb,\"June 2, 2026\",20\nYhteensä,,30\n", asList,
+			[]int{4},
+			"a 1000, b 2000", "Yhteensä 3000, a 1000, b 2000", "Yhteensä 3000, a 1000, b 2000",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			checkDoubt(t, c.content, c.flags, c.lines, c.totals)
+			got, _, err := balances(t, c.content, "EUR", 2, with(c.flags, func(o *Options) { o.MovementLines = c.lines }))
+			checkOutcome(t, got, err, c.movements)
+			got, report, err := balances(t, c.content, "EUR", 2, with(c.flags, accepting))
+			checkOutcome(t, got, err, c.ifAccepted)
+			if err == nil && !strings.Contains(strings.Join(report.Summary.Warnings, "\n"), fmt.Sprint("line ", c.lines[0])) {
+				t.Errorf("the accepted row is not named: %q", report.Summary.Warnings)
+			}
+		})
+	}
+}
+
+func TestTotalsAndTheUsersInstructions(t *testing.T) {
+	const (
+		damaged    = datedRows + "2026-10-03,z,five\n2026-10-31,Total,50\n"
+		currencies = "account,currency,amount\na,EUR,10\nb,USD,20\nc,EUR,5\nTotal,EUR,15\nTotal,USD,20\n"
+		bill       = "account,type,text,amount\n,PayerLineItem,Compute,42.50\n1001,LinkedLineItem,Compute,30.00\n" +
+			"1002,LinkedLineItem,Compute,12.50\n1001,AccountTotal,Total for account 1001,30.00\n" +
+			"1002,AccountTotal,Total for account 1002,12.50\n,StatementTotal,Total amount for the period,42.50\n"
+		rounding = ",Rounding,Rounding of the line items that make up the total,0.01\n"
+	)
+	ofBill := func(types ...string) func(*Options) {
+		return with(allDebits, leavingOut("type", types...), func(o *Options) { o.Total = true })
+	}
+	declaring := func(totals, movements []int) func(*Options) {
+		return func(o *Options) { o.TotalLines, o.MovementLines = totals, movements }
+	}
+	for name, c := range map[string]struct {
+		content string
+		flags   func(*Options)
+		want    string
+	}{
+		"left out by its label":   {listedRows + "Total,99\n", with(asList, leavingOut("account", "total")), "a 1000, b 2000"},
+		"left out by a date":      {datedRows + ",Total,99\n", with(statement, leavingOut("date", "")), "a 4500"},
+		"left out, and short":     {"account,amount,note\na,10,x\nTotal,99\n", with(asList, leavingOut("account", "Total")), "a 1000"},
+		"a total of a currency":   {currencies, with(asList, leavingOut("currency", "USD")), "a 1000, c 500"},
+		"a cloud bill":            {bill, ofBill("PayerLineItem", "AccountTotal", "StatementTotal"), "1001 -3000, 1002 -1250"},
+		"the bill's total stays":  {bill, ofBill("PayerLineItem", "AccountTotal"), "1001 -3000, 1002 -1250"},
+		"a note is no total":      {bill + rounding, ofBill("PayerLineItem", "AccountTotal"), "line 8: it has no account"},
+		"a fee is no total":       {plans + ",Fee,7\n", asList, "line 4: it has no account"},
+		"a bad row is skipped":    {listedRows + "c,five\nTotal,35\n", with(asList, skipping), "add up to 30.00"},
+		"below a bad row":         {damaged, with(statement, skipping), "may be a total that includes the bad rows"},
+		"below a bad row, gone":   {damaged, with(statement, skipping, leavingOut("text", "Total")), "a 4500"},
+		"a numbered total":        {invoices + "3,a,Grand total,20\n", signed, "add up to 11.00"},
+		"a numbered balance":      {invoices + "3,a,Total balance,20\n", signed, "add up to 11.00"},
+		"no account":              {invoices + "3,,Total for October,20\n", signed, "add up to 11.00"},
+		"no id":                   {datedRows + "2026-10-31,Total for October,20\n", statement, "give --movement-line 4"},
+		"no id, declared":         {datedRows + "2026-10-31,Total for October,20\n", with(statement, declaring(nil, []int{4})), "a 6500"},
+		"emptied, accepted":       {datedRows + "2026-10-31,Total balance,-45\n", with(statement, accepting), "give --movement-line 4"},
+		"a customer named Total":  {listedRows + "Total,30\n", with(asList, declaring(nil, []int{4})), "Total 3000, a 1000, b 2000"},
+		"any line can be a total": {listedRows + "Celkem,30\n", with(asList, declaring([]int{4}, nil)), "a 1000, b 2000"},
+		"which is checked":        {listedRows + "Celkem,31\n", with(asList, declaring([]int{4}, nil)), "line 4 has a total of 31.00"},
+		"unless it is accepted":   {listedRows + "Celkem,31\n", with(asList, accepting, declaring([]int{4}, nil)), "a 1000, b 2000"},
+		"the header is declared":  {listedRows, with(asList, declaring([]int{1}, nil)), "names line 1, but no row starts there"},
+		"both are declared":       {listedRows, with(asList, declaring([]int{3}, []int{3})), "line 3 is in both"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, _, err := balances(t, c.content, "EUR", 2, c.flags)
+			checkOutcome(t, got, err, c.want)
+		})
+	}
+}
+
+func TestMovementsThatResembleTotalsCauseAWarning(t *testing.T) {
+	for rows, want := range map[string]string{
+		"1,a,x,5\n2,a,y,6\n3,a,Celkem,11\n":                 "line 4 is the last row, and has the sum",
+		"1,a,x,5\n2,b,y,6\n3,b,Total,6\n":                   `line 4, which says "Total", is labelled as a total`,
+		"1,a,x,5\n2,a,Subtotal,6\n3,a,y,7\n":                `line 3, which says "Subtotal", is labelled as a total`,
+		"1,a,2026-10-01,5\n2,a,Celkem,5\n3,a,z,1\n":         `line 3 has the amount of the row above, and no id or date in column "text"`,
+		"1,a,x,5\n2,a,y,5\n":                                "",
+		"1,a,x,5\n2,a,y,6\n3,a,Payout,-11\n":                "",
+		"1,a,Order 1,5\n2,a,Order 2,6\n3,a,z,11\n4,a,z,1\n": "",
+		"1,a,x,5\n2,a,y,6\n3,Total,,11\n":                   "", // it is a total
+	} {
+		_, report, err := balances(t, "id,account,text,amount\n"+rows, "EUR", 2, with(signed, inMajorUnits))
+		if err != nil {
+			t.Fatalf("%q: %v", rows, err)
+		}
+		if got := strings.Join(report.Summary.Warnings, "\n"); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%q: %q, want %q", rows, got, want)
+		}
+	}
+}
+
+func TestWrongSubtotalOrCustomer(t *testing.T) {
+	const rounded = listedRows + "EU Total,30.01\nc,5\nUS Total,5\nGrand Total,35.01\n"
+	for name, c := range map[string]struct {
+		content string
+		flags   func(*Options)
+		want    string
+	}{
+		"a cent off":            {rounded, asList, `"EU Total", has a total of 30.01`},
+		"a cent off, accepted":  {rounded, with(asList, accepting), "a 1000, b 2000, c 500"},
+		"customers":             {listedRows + "A Total,7\nB Total,8\n", asList, "A Total 700, B Total 800, a 1000, b 2000"},
+		"above a correct total": {listedRows + "A Total,30.01\nTotal,60.01\n", asList, "A Total 3001, a 1000, b 2000"},
+		"above a wrong total":   {listedRows + "A Total,7\nTotal,99\n", with(asList, accepting), "A Total 700, a 1000, b 2000"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, _, err := balances(t, c.content, "EUR", 2, c.flags)
+			checkOutcome(t, got, err, c.want)
+		})
+	}
+}

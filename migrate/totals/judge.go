@@ -1,0 +1,196 @@
+package totals
+
+import (
+	"math"
+	"slices"
+
+	"github.com/ballastdb/ballast/migrate/cells"
+)
+
+// judge decides about the candidates, from the first to the last.
+type judge struct {
+	*scanner
+	step int64 // to which totals are rounded
+	// hasSubtotals means that accounts such as "Europe Total" are taken for subtotals.
+	hasSubtotals bool
+
+	sum    group   // of the rows above the present candidate, without the totals
+	starts []group // sum at each earlier total, where a new group starts
+	// whole has all rows that could be movements, and upTo those down to the present candidate.
+	whole, upTo group
+	ordinary    map[mark]bool // the marks of earlier movements
+	rulings     []ruling
+}
+
+// ruling is the verdict about a candidate, and its grounds.
+type ruling struct {
+	*candidate
+	verdict     Verdict
+	match       match
+	claimsTotal bool
+	// isFirstOfMark means that no movement above is marked in the same way.
+	isFirstOfMark bool
+	// emptiesAccount means that the row takes out exactly what the rows above have added.
+	emptiesAccount bool
+	// difference compares a wrong total with the rows.
+	difference string
+}
+
+// judgeAll takes accounts such as "Europe Total" for subtotals if the sums confirm that reading.
+// Otherwise they are new customers.
+func judgeAll(s *scanner) *judge {
+	if slices.ContainsFunc(s.candidates, (*candidate).hasGroupAsAccount) {
+		if j := newJudge(s, true); j.confirmsSubtotals() {
+			return j
+		}
+	}
+	return newJudge(s, false)
+}
+
+// confirmsSubtotals reports whether the grand total is right without the subtotals, or whether one
+// of several subtotals is right. A grand total leaves no doubt about the right ones.
+func (j *judge) confirmsSubtotals() bool {
+	hasGrandTotal := j.hasGrandTotal()
+	subtotals, right := 0, 0
+	for i, r := range j.rulings {
+		if !r.hasGroupAsAccount() || r.verdict == Movement {
+			continue
+		}
+		subtotals++
+		if r.match.rows > 0 {
+			right++
+		}
+		if hasGrandTotal && r.verdict == Doubtful {
+			j.rulings[i].verdict = Total
+		}
+	}
+	oneOfSeveralIsRight := subtotals > 1 && right > 0
+	return hasGrandTotal || oneOfSeveralIsRight
+}
+
+// hasGrandTotal reports whether the table ends with a total that is right without doubtful rows.
+func (j *judge) hasGrandTotal() bool {
+	last := j.rulings[len(j.rulings)-1]
+	return last.verdict == Total && last.match.isAll
+}
+
+func newJudge(s *scanner, hasSubtotals bool) *judge {
+	j := &judge{scanner: s, step: int64(math.Pow10(fractionDigits - s.Places)), hasSubtotals: hasSubtotals, ordinary: map[mark]bool{}}
+	for _, c := range s.candidates {
+		j.whole.addPossibleMovements(c)
+	}
+	j.whole.add(&s.tail)
+	for i, c := range s.candidates {
+		j.sum.add(&c.above)
+		j.upTo.addPossibleMovements(c)
+		j.record(j.rule(i))
+	}
+	return j
+}
+
+// addPossibleMovements adds the rows above a candidate, and the candidate unless it is a total.
+func (g *group) addPossibleMovements(c *candidate) {
+	g.add(&c.above)
+	if !c.cannotBeMovement() {
+		g[kept].add(&c.amount)
+	}
+}
+
+func (j *judge) isLast(c *candidate) bool { return c == j.candidates[len(j.candidates)-1] }
+
+// rule decides about the candidate at index i, as the table in the package's comment says.
+func (j *judge) rule(i int) ruling {
+	c := j.candidates[i]
+	r := ruling{candidate: c, isFirstOfMark: !j.ordinary[c.mark()] && !c.repeatsWord}
+	isEmptyMovement := !c.isDeclared && c.hasID && c.amount.isZero()
+	isDeclaredMovement := c.isDeclared && c.declaration == Movement
+	if isEmptyMovement || isDeclaredMovement {
+		return r
+	}
+	r.emptiesAccount = !c.amount.isZero() && j.same(c.amount.net().negated(), j.sum[kept].net())
+	r.match, r.claimsTotal = j.findMatch(i), j.claimsTotal(r)
+	isSum := j.isTelling(r)
+	switch {
+	case isSum && c.cannotBeMovement() && !c.resemblesNeighbours():
+		r.verdict = Total
+	case isSum, j.mayIncludeUnreadable(c) && !r.claimsTotal:
+		r.verdict = Doubtful
+	case r.claimsTotal:
+		r.verdict, r.difference = Wrong, j.describeDifference(c)
+	}
+	return r
+}
+
+// claimsTotal reports whether a row says that it is a total, whatever its amount is.
+func (j *judge) claimsTotal(r ruling) bool {
+	c := r.candidate
+	switch {
+	case c.isDeclared, j.hasSubtotals && c.hasGroupAsAccount():
+		return true
+	case c.hasLabelAsAccount():
+		mayBeShop := c.word == cells.TotalOrName && c.hasIDOrTime()
+		return !mayBeShop || j.isLast(c)
+	case c.isAnonymous():
+		return c.hasLabel() || c.endsInTotal()
+	case c.hasID && c.hasTime, c.isCustomer, !c.hasLabel():
+		return false
+	case c.isIncomplete:
+		return true
+	case c.word == cells.TotalOrName:
+		return j.isLast(c) && c.isApart && !c.hasID
+	case c.hasID, c.changesAccount && !c.isApart:
+		return j.isLast(c) && c.namesWholeTable() && !r.emptiesAccount
+	}
+	isWhereTotalsStand := j.isLast(c) || c.isApart || len(j.starts) > 0
+	return isWhereTotalsStand && j.sum[kept].rows > 0 && r.isFirstOfMark
+}
+
+// isTelling reports whether a match is more than the chance of two equal amounts.
+func (j *judge) isTelling(r ruling) bool {
+	m := r.match
+	switch {
+	case m.rows == 0:
+		return false
+	case r.claimsTotal:
+		return true
+	case m.isRun && !r.isFirstOfMark, m.rows == 1 && m.isBelow:
+		return false
+	case r.hasWord():
+		return true
+	case r.isAnonymous() && r.isBare:
+		return true
+	case !r.isAnonymous() && r.missingKeys() == 0:
+		return false
+	}
+	return m.rows > 1 || len(j.starts) > 0
+}
+
+// missingKeys returns the ids and dates that the matching rows have, and the candidate lacks.
+func (r ruling) missingKeys() keySet {
+	if r.match.isBelow {
+		return r.lacksBelow
+	}
+	return r.lacksAbove
+}
+
+// mayIncludeUnreadable reports whether a last row named "Total" may differ from the sum only
+// because other amounts cannot be read.
+func (j *judge) mayIncludeUnreadable(c *candidate) bool {
+	return j.unreadable > 0 && j.isLast(c) && c.hasLabel() && !c.hasID && !c.isCustomer && !c.repeatsWord
+}
+
+// record adds a candidate to the sums that its verdict calls for.
+func (j *judge) record(r ruling) {
+	j.rulings = append(j.rulings, r)
+	switch r.verdict {
+	case Movement:
+		j.sum[kept].add(&r.amount)
+		if r.isMarked() && r.match.rows != 1 {
+			j.ordinary[r.mark()] = true
+		}
+		return
+	case Doubtful:
+		j.sum[unclear].add(&r.amount)
+	}
+	j.starts = append(j.starts, j.sum)
+}

@@ -1,0 +1,259 @@
+package totals
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/ballastdb/ballast/migrate/cells"
+	"github.com/ballastdb/ballast/migrate/table"
+)
+
+const (
+	// maxRun is how many rows above a candidate are searched for a run that adds up to it.
+	maxRun = 100
+	// maxNesting is how many totals without a key may follow each other.
+	maxNesting = 4
+)
+
+// scanner collects the candidates. Of the rows between them it keeps only the sums.
+type scanner struct {
+	Search
+	table    *table.Table
+	keys     *keyColumns
+	declared map[int]Verdict // those that were not seen yet
+
+	candidates []*candidate
+	amountless []*candidate // they have a total's word or a declaration
+	tail       group        // the rows below the last candidate
+	unreadable int          // rows whose amount is no number
+
+	row, rowAbove []string  // as wide as the header; rowAbove is the previous row with an amount
+	previous      candidate // of rowAbove
+	expected      keySet    // the keys that all rows of the latest group have
+	nesting       int       // candidates since that group
+	recent        [maxRun]recentRow
+	count         int // of the rows that were added to recent
+	nextLine, gap int // where the next row starts without empty lines, and those above the last row
+}
+
+type recentRow struct {
+	net  decimal
+	keys keySet
+}
+
+func scan(ctx context.Context, t *table.Table, search Search, declared map[int]Verdict) (*scanner, error) {
+	width := len(t.Header())
+	s := &scanner{
+		Search: search, table: t, keys: newKeyColumns(search, width), declared: declared,
+		row: make([]string, width), rowAbove: make([]string, width),
+	}
+	for line, err := range t.Rows(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		s.see(line)
+	}
+	if len(declared) > 0 {
+		return nil, &DeclarationError{fmt.Sprintf("--total-line or --movement-line names line %d, but no row starts there. "+
+			"The file's first line is line 1", slices.Min(slices.Collect(maps.Keys(declared))))}
+	}
+	if s.tail[kept].rows > 0 {
+		s.tail[kept].subtract(&s.previous.amount)
+		s.keep(s.previous)
+	}
+	return s, nil
+}
+
+// see takes the next row.
+func (s *scanner) see(line table.Row) {
+	clear(s.row[copy(s.row, line.Cells):]) // a total may lack the last cells
+	c := candidate{line: line.Line, hasAccountField: s.Accounts[0] >= 0}
+	c.isApart = s.seeGap(line)
+	if len(s.declared) > 0 {
+		c.declaration, c.isDeclared = s.declared[c.line]
+		delete(s.declared, c.line)
+	}
+	isReadable := s.readAmount(line, &c)
+	s.readCells(&c)
+	isLeftOut := s.IsLeftOut != nil && s.IsLeftOut(s.row)
+	switch {
+	case isLeftOut && c.word != cells.NoTotal:
+		s.tail[unclear].add(&c.amount)
+	case isLeftOut:
+		s.tail[leftOut].add(&c.amount)
+	case c.amount.rows > 0:
+		s.seeAmount(&c)
+	case c.isDeclared, c.hasLabel() && line.Problem == "":
+		s.amountless = append(s.amountless, new(c))
+	case !isReadable:
+		s.unreadable++
+	}
+}
+
+// seeGap reports whether more empty lines are above a row than above the previous row.
+func (s *scanner) seeGap(line table.Row) (isApart bool) {
+	gap := line.Line - cmp.Or(s.nextLine, line.Line)
+	isApart = gap > s.gap && s.count > 1
+	s.gap, s.nextLine = gap, line.Line+1
+	for _, text := range line.Cells {
+		s.nextLine += strings.Count(text, "\n")
+	}
+	return isApart
+}
+
+// readAmount reports whether the row's amounts are numbers or empty.
+func (s *scanner) readAmount(line table.Row, c *candidate) (isReadable bool) {
+	isReadable = true
+	for i, column := range s.Amounts {
+		text := textOf(s.row, column)
+		if cells.EmptyAmount(text) {
+			continue
+		}
+		number, err := s.table.Number(cells.WithoutAsset(text, s.Asset), s.Notation)
+		amount, fits := parseDecimal(number.Decimal)
+		if err != nil || !fits || s.table.CheckCells(line, column) != nil {
+			isReadable = false
+			continue
+		}
+		c.amount.columns[i], c.amount.rows = amount, 1
+		if i == 0 && s.IsDebit != nil {
+			c.isDebit = s.IsDebit(s.row, number)
+		} else {
+			c.isDebit = i == 1 || amount.whole < 0
+		}
+		if c.isDebit {
+			c.amount.out = c.amount.out.plus(amount.abs())
+		} else {
+			c.amount.in = amount.abs()
+		}
+	}
+	return isReadable
+}
+
+// readCells describes the row by its other cells.
+func (s *scanner) readCells(c *candidate) {
+	wordColumn, labelColumn := -1, -1
+	for column, text := range s.row {
+		if column == s.Amounts[0] || column == s.Amounts[1] {
+			continue
+		}
+		word := cells.ReadTotalLabel(text)
+		winsTie := word != cells.NoTotal && word == c.word && column == s.Accounts[0]
+		if word > c.word || winsTie {
+			c.word, wordColumn = word, column
+		}
+	}
+	if c.hasLabel() {
+		labelColumn = wordColumn
+	}
+	has := func(column int) bool { return column != labelColumn && textOf(s.row, column) != "" }
+	lacks := func(column int) bool {
+		isExpected := s.count == 0 || textOf(s.rowAbove, column) != ""
+		return column >= 0 && isExpected && !has(column)
+	}
+	idColumn := s.ID
+	if slices.Contains(s.Accounts[:], idColumn) {
+		idColumn = -1
+	}
+	c.account = cmp.Or(textOf(s.row, s.Accounts[0]), textOf(s.row, s.Accounts[1]))
+	c.hasID, c.hasTime, c.keys = has(idColumn), has(s.Time), s.keys.of(s.row, labelColumn)
+	c.changesAccount = s.count > 0 && c.account != s.previous.account
+	c.isBare = !s.hasText(s.row) && s.hasText(s.rowAbove)
+	if c.word != cells.NoTotal {
+		c.text = textOf(s.row, wordColumn)
+		isBelowSum := s.previous.runAbove > 0 || s.previous.declaration == Total
+		c.inAccount, c.repeatsWord = c.text == c.account, c.text == s.previous.text && !isBelowSum
+		c.isIncomplete = !c.hasID && slices.ContainsFunc([]int{idColumn, s.Time, s.Kind}, lacks)
+	}
+}
+
+func (s *scanner) hasText(row []string) bool {
+	for column := range row {
+		if column != s.Amounts[0] && column != s.Amounts[1] && textOf(row, column) != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// seeAmount takes a row that has an amount, and that the user has not left out.
+func (s *scanner) seeAmount(c *candidate) {
+	c.lacksAbove = s.keys.missing(s.expected, c.keys)
+	if s.count == 0 || c.isDeclared || c.isMarked() {
+		c.runAbove = s.findRun(c)
+		s.keep(*c)
+		if s.nesting++; s.nesting > maxNesting {
+			s.expected = 0
+		}
+	} else {
+		s.joinGroup(c)
+	}
+	if s.count == 0 {
+		s.expected = c.keys
+	}
+	s.recent[s.count%maxRun] = recentRow{c.amount.net(), c.keys}
+	s.count++
+	s.previous = *c
+	s.row, s.rowAbove = s.rowAbove, s.row
+}
+
+// joinGroup adds an ordinary row to the group below the last candidate.
+func (s *scanner) joinGroup(c *candidate) {
+	last := s.candidates[len(s.candidates)-1]
+	if s.tail[kept].rows == 0 {
+		s.expected, last.lacksBelow = c.keys, ^last.keys
+	}
+	s.expected &= c.keys
+	last.lacksBelow &= c.keys
+	s.nesting = 0
+	s.tail[kept].add(&c.amount)
+}
+
+func (s *scanner) keep(c candidate) {
+	c.above, s.tail = s.tail, group{}
+	s.candidates = append(s.candidates, &c)
+}
+
+// findRun returns how many of the rows directly above add up to a candidate; 0 unless they are
+// several. Without a word, the candidate must lack a key that they all have.
+func (s *scanner) findRun(c *candidate) int {
+	var sum decimal
+	lacks := ^c.keys
+	for rows := 1; rows <= min(s.count, maxRun); rows++ {
+		row := s.recent[(s.count-rows)%maxRun]
+		sum, lacks = sum.plus(row.net), lacks&row.keys
+		if c.word == cells.NoTotal && lacks == 0 {
+			break
+		}
+		if rows > 1 && !sum.isZero() && sum == c.amount.net() {
+			return rows
+		}
+	}
+	return 0
+}
+
+// withoutAmount returns the totals that have no amount to check, such as a formula that was never
+// calculated.
+func (s *scanner) withoutAmount() (found []Finding) {
+	for _, c := range s.amountless {
+		if c.cannotBeMovement() {
+			found = append(found, Finding{c.line, Total, Total, c.subject() + " is a total without an amount"})
+		}
+	}
+	return found
+}
+
+// textOf returns a cell without its blanks; "" for a database's NULL, or if column is -1.
+func textOf(row []string, column int) string {
+	if column < 0 {
+		return ""
+	}
+	if text := cells.Name(row[column]); !cells.Null(text) {
+		return text
+	}
+	return ""
+}

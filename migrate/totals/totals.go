@@ -1,0 +1,112 @@
+// Package totals finds the rows in which a table adds up its other rows.
+//
+// One pass over the table (scan.go) collects the candidates: rows with a total's word, and rows
+// that lack an id or a date that their neighbours have. Two questions then decide about each
+// candidate (judge.go). Is its amount the sum of adjacent rows (match.go)? Could it be a movement,
+// because it names an account or has an id and a time of its own (candidate.go)?
+//
+//	                     could be a movement   could not
+//	is a sum             Doubtful              Total
+//	is no sum            Movement              Movement, which is then a bad row
+//	is no sum, but says  Wrong                 Wrong
+//	that it is a total
+package totals
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/ballastdb/ballast/migrate/cells"
+	"github.com/ballastdb/ballast/migrate/table"
+)
+
+// Search describes a table. The position of a column that is not read is -1.
+type Search struct {
+	// ID, Time and Kind are columns that a movement fills. It fills one of Accounts too.
+	ID, Time, Kind int
+	Accounts       [2]int
+	// Amounts are the column of amounts and -1, or the columns of credits and debits. A total may
+	// be rounded to Places decimals.
+	Amounts  [2]int
+	Places   int
+	Notation cells.Notation
+	Asset    string
+	// IsDebit, if set, replaces the sign as the direction of an amount in the first column.
+	IsDebit func(row []string, amount cells.Number) bool
+	// IsLeftOut, if set, reports whether the user has removed a row.
+	IsLeftOut func(row []string) bool
+	// IsAccount, if set, reports whether a name such as "Total" is an existing account.
+	IsAccount func(ctx context.Context, name string) (bool, error)
+	Declared
+}
+
+// Declared are the lines that the user has declared to be totals or movements.
+type Declared struct{ TotalLines, MovementLines []int }
+
+// DeclarationError means that a declared line cannot be what it is declared to be.
+type DeclarationError struct{ Problem string }
+
+// Error returns the problem.
+func (e *DeclarationError) Error() string { return e.Problem }
+
+// Verdict says what a row is.
+type Verdict int
+
+// Verdicts.
+const (
+	// Movement is an ordinary row.
+	Movement Verdict = iota
+	// Total is a total that the other rows add up to.
+	Total
+	// Wrong says that it is a total, but the other rows do not add up to it.
+	Wrong
+	// Doubtful could be a total or a movement.
+	Doubtful
+)
+
+// Finding is a row that is no movement, or that the user should look at.
+type Finding struct {
+	Line    int
+	Verdict Verdict
+	// Accepted is the verdict for a user who has accepted the file's balance. It stays Wrong or
+	// Doubtful if neither reading is safe.
+	Accepted Verdict
+	// Text names the line, and says why it was found.
+	Text string
+}
+
+// Find returns the findings in the order of their lines. All other rows are movements or left out.
+// The error is a *DeclarationError, or comes from reading the table or from Search.IsAccount.
+func Find(ctx context.Context, t *table.Table, search Search) ([]Finding, error) {
+	declared, err := search.verdicts()
+	if err != nil {
+		return nil, err
+	}
+	scanned, err := scan(ctx, t, search, declared)
+	if err != nil {
+		return nil, err
+	}
+	if err := scanned.findAccounts(ctx); err != nil {
+		return nil, err
+	}
+	findings := append(judgeAll(scanned).findings(), scanned.withoutAmount()...)
+	slices.SortFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Line, b.Line) })
+	return findings, nil
+}
+
+// verdicts returns the verdict of each declared line.
+func (d Declared) verdicts() (map[int]Verdict, error) {
+	verdicts := map[int]Verdict{}
+	for _, line := range d.TotalLines {
+		verdicts[line] = Total
+	}
+	for _, line := range d.MovementLines {
+		if verdicts[line] == Total {
+			return nil, &DeclarationError{fmt.Sprintf("line %d is in both --total-line and --movement-line. Give it in only one", line)}
+		}
+		verdicts[line] = Movement
+	}
+	return verdicts, nil
+}

@@ -1,0 +1,49 @@
+package importtest
+
+import "testing"
+
+func TestRowsWithATotalsWordAreNotDropped(t *testing.T) {
+	t.Parallel()
+	s := openLabelShop(t)
+	s.load(0, s.file(`id,account,kind,date,memo,amount
+t1,ann,credit,2026-10-03,Sale,120.40
+t2,ann,credit,2026-10-11,Sale,30.10
+t3,ann,debit,2026-10-20,Fee,7.50
+t4,ann,debit,2026-11-02,Total balance,143.00
+`), "--create-accounts --time date")
+	s.holds("ann 0")
+
+	const flags = "--create-accounts --opening-balances --id account --amount balance --signed"
+	list := s.file("account,name,balance\nc1,Alder Ltd,49.00\nc2,Total Fitness,49.00\nc3,Birch Ltd,49.00\nc4,Golden Dim Sum,49.00\n" +
+		"c5,Cedar Ltd,49.00\n,Total,245.00\n")
+	s.load(2, list, flags, "nothing was sent", `line 3, which says "Total Fitness"`, "--movement-line 3,5")
+	s.says(t, 5, reconciling+list+" --listed", "5 differ", `line 5, which says "Golden Dim Sum"`)
+	s.load(0, list, flags+" --movement-line 3,5", "1 row with a total, not imported: line 7")
+	s.holds("c2 4900", "c4 4900")
+	s.says(t, 0, reconciling+list+" --listed", "5 accounts of usd", "all agree", "line 7")
+}
+
+func TestLeftOutTotalsDoNotStopABill(t *testing.T) {
+	t.Parallel()
+	s := openLabelShop(t)
+	s.load(0, s.file("id,account,kind,amount\n1,1001,credit,100.00\n2,1002,credit,100.00\n"), "--create-accounts")
+	s.load(0, s.file(`Account,RecordType,Description,Cost
+,PayerLineItem,Compute,42.50
+1001,LinkedLineItem,Compute,30.00
+1002,LinkedLineItem,Compute,12.50
+1001,AccountTotal,Total for account 1001,30.00
+1002,AccountTotal,Total for account 1002,12.50
+,StatementTotal,Total amount for the period,42.50
+`), "--account Account --amount Cost --kind-is debit --total --leave-out RecordType=PayerLineItem,AccountTotal,StatementTotal")
+	s.holds("1001 7000", "1002 8750")
+}
+
+func TestReconcileComparesWhatMayBeABalance(t *testing.T) {
+	t.Parallel()
+	s := openLabelShop(t)
+	list := s.file("customer,balance\nann,1.00\nbob,2.00\nTotal,3.00\n")
+	s.load(0, list, byCustomer+"--movement-line 4")
+	comparing := reconciling + "--account customer --listed "
+	s.says(t, 0, comparing+list, "3 accounts of usd", "give --total-line 4")
+	s.says(t, 0, comparing+list+" --total-line 4", "2 accounts of usd")
+}
