@@ -341,6 +341,19 @@ func TestSkipsBadRows(t *testing.T) {
 	}
 }
 
+// mysqlBox is the result of a query WITH ROLLUP.
+const mysqlBox = `mysql> select id, sum(balance) as sum from accounts group by id with rollup;
++------+-------+
+| id   | sum   |
++------+-------+
+| a    |  2.00 |
+| b, c | -0.50 |
+| NULL |  1.50 |
++------+-------+
+3 rows in set, 1 warning (0.00 sec)
+
+`
+
 func TestFile(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"plain":       {"id,x,sum\na,1,2\n\"b,c\",3,-4.50\n", "a=2 b,c=-4.50 "},
@@ -361,6 +374,7 @@ func TestFile(t *testing.T) {
 		"a total below":             {"id,sum\na,2.00\nb,-0.50\nTotal,1.50\n", "a=2.00 b=-0.50 "},
 		"a wrong subtotal":          {"region,id,sum\nEU,a,2\nEU Total,,3\n", `"EU Total", has a total of 3`},
 		"a doubtful row":            {"id,name,sum\na,Alder,49\nb,Total Fitness,49\nc,Birch,49\nd,Dim Sum,49\n", "a=49 b=49 c=49 d=49 "},
+		"MySQL's box":               {mysqlBox, "a=2.00 b, c=-0.50 "},
 		"credits and debits":        {"id,sum\na,\"1,250.00 CR\"\nb,12.50 Dr\n", "a=1250.00 b=-12.50 "},
 		"names as people save them": {"id,sum\n alice\u00a0,1.50\nzoe\u0308,2.50\n", "alice=1.50 zoë=2.50 "},
 	} {

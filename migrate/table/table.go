@@ -213,8 +213,10 @@ func (t *Table) Form() string {
 	return text
 }
 
-// SQL clients draw a rule below the header, and count the rows in a footer.
+// SQL clients draw a rule below the header, and count the rows in a footer. MySQL's client draws a
+// box, whose edge is below the rows too.
 var (
+	sqlBox    = regexp.MustCompile(`^\+(-+\+)+\s*$`)
 	sqlRule   = regexp.MustCompile(`^[-+ ]*---[-+ ]*$`)
 	sqlFooter = regexp.MustCompile(`^\s*\(?(\d{1,9}) (?:rows?|row\(s\)|Zeilen?)(?:\)| affected\)| selected\.| in set.*)\s*$`)
 )
@@ -244,6 +246,8 @@ func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
 				t.blank++
 				continue
 			case err == nil && row.Problem == "" && rows == 0 && sqlRule.MatchString(strings.Join(row.Cells, "")):
+				continue
+			case err == nil && len(row.Cells) == 1 && sqlBox.MatchString(row.Cells[0]):
 				continue
 			case err == nil && row.Problem == "" && isBlank(row.Cells[1:]) && sqlFooter.MatchString(row.Cells[0]):
 				counted, _ := strconv.Atoi(sqlFooter.FindStringSubmatch(row.Cells[0])[1]) // digits

@@ -46,4 +46,12 @@ func TestReconcileComparesWhatMayBeABalance(t *testing.T) {
 	comparing := reconciling + "--account customer --listed "
 	s.says(t, 0, comparing+list, "3 accounts of usd", "give --total-line 4")
 	s.says(t, 0, comparing+list+" --total-line 4", "2 accounts of usd")
+	s.says(t, 5, comparing+s.file(`+----------+---------+
+| customer | balance |
++----------+---------+
+| ann      |    1.00 |
+| bob      |    2.50 |
++----------+---------+
+2 rows in set (0.00 sec)
+`), "bob differs 2.00 2.50", "2 accounts of usd")
 }
