@@ -87,7 +87,7 @@ func configShowCommand(io stdio) *cobra.Command {
 }
 
 // check does everything that run does before it writes to the data directory. It also checks that
-// the certificate belongs to that directory's member.
+// the certificate belongs to that directory's member, and lists the hosts of its addresses.
 func check(load func() (*config.Loaded, error)) (*config.Loaded, *tlsauth.Store, error) {
 	loaded, err := load()
 	if err != nil {
@@ -99,9 +99,11 @@ func check(load func() (*config.Loaded, error)) (*config.Loaded, *tlsauth.Store,
 	}
 	// If the identity is unreadable or does not exist yet, run reports that.
 	if member, err := datadir.ReadIdentity(loaded.DataDir); err == nil {
-		return loaded, store, node.CheckIdentity(store, member)
+		if err := node.CheckIdentity(store, member); err != nil {
+			return nil, nil, err
+		}
 	}
-	return loaded, store, nil
+	return loaded, store, node.CheckHosts(store, loaded.Config)
 }
 
 // showDrift shows what differs from the last good run, if there was one.

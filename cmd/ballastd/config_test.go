@@ -71,7 +71,8 @@ func TestConfigCheck(t *testing.T) {
 		says       string
 	}{
 		{"without TLS", "data_dir = '/d'\n", exitDone, "only loopback addresses are served"},
-		{"with TLS", public + good, exitDone, "ballast://" + clusterID + "/member/node-1"},
+		{"with TLS", strings.ReplaceAll(public, "10.0.0.1", network+"2") + good, exitDone, "ballast://" + clusterID + "/member/node-1"},
+		{"certificate for another host", public + good, exitConfig, "issue the certificate again with --host 10.0.0.1"},
 		{"public without TLS", public, exitConfig, "only loopback addresses"},
 		{"certificate expired", public + expired, exitConfig, "expired on"},
 		{"certificate missing", public + "tls_ca = '/nonexistent'\ntls_certificate = '/c'\ntls_key = '/k'\n", exitConfig, "no such file"},

@@ -342,10 +342,14 @@ var (
 		"your own certificate expires within 14 days",
 		"renew it on the machine with the certificate authority: ballast certs renew --ca-dir ca FILE"+OrItsAuthority,
 		"do not use somebody else's")
-	CertificateFiles = define("certificate-files", Warning, "certificate-ending.md", "",
-		"the next start would refuse the certificate files as they are",
+	CertificateFiles = define("certificate-files", Warning, "certificate-ending.md", "BallastCondition",
+		"a member refuses its certificate files, or its next start would",
 		"put the right files in place, then check them: "+runas.Remote("ballastd config check --config /etc/ballast/ballastd.toml"),
 		"do not restart it before that")
+	CertificateNames = define("certificate-names", Warning, "certificate-ending.md", "BallastCondition",
+		"a certificate lacks a member's host, or has lost a name within the last day",
+		"if callers use that name, issue the certificate again with a --host for each name; otherwise the warning ends after a day or a restart",
+		"do not wait until calls fail: open connections go on, and the next failover shuts those callers out")
 	CertificatesNotLoaded = define("certificates-not-loaded", Note, "certificate-ending.md", "",
 		"the files are newer than what the member uses",
 		"wait 5 seconds; a member of 0.2.0 or older needs systemctl reload ballastd",

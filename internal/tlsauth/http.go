@@ -15,6 +15,7 @@ import (
 type HTTPCertificate struct {
 	files   Files
 	current atomic.Pointer[tls.Certificate]
+	lost    lostNames
 }
 
 // OpenHTTP reads a certificate with its chain, and its key.
@@ -31,7 +32,17 @@ func (h *HTTPCertificate) Reload() (changed bool, err error) {
 		return false, err
 	}
 	old := h.current.Swap(&b.own)
-	return old == nil || !slices.EqualFunc(old.Certificate, b.own.Certificate, bytes.Equal), nil
+	if old == nil {
+		return true, nil
+	}
+	h.lost.note(old.Leaf, b.own.Leaf)
+	return !slices.EqualFunc(old.Certificate, b.own.Certificate, bytes.Equal), nil
+}
+
+// MissingNames returns the names that a renewal has dropped within the last day, unless the
+// member's certificate has them.
+func (h *HTTPCertificate) MissingNames(member *Store) []string {
+	return unlisted(member.Certificate(), h.lost.list())
 }
 
 // FirstToEnd returns the certificate of the chain that expires first.

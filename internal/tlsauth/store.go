@@ -17,6 +17,10 @@ type Store struct {
 
 	reloading sync.Mutex
 	current   atomic.Pointer[bundle]
+	refusal   atomic.Pointer[error] // see Refusal
+
+	hosts []string // see RequireHosts
+	lost  lostNames
 
 	withdrawn   atomic.Pointer[Withdrawn]
 	connections connections
@@ -78,7 +82,9 @@ func (s *Store) Reload() (changed bool, err error) {
 		return false, fmt.Errorf("the new certificates could not be loaded, so the certificates in use stay in use: %w", err)
 	}
 	changed = !b.same(s.current.Load())
+	s.lost.note(s.Certificate(), b.own.Leaf)
 	s.current.Store(b)
+	s.refusal.Store(nil)
 	return changed, nil
 }
 
@@ -92,5 +98,5 @@ func (s *Store) next() (*bundle, error) {
 		return nil, fmt.Errorf("%s: expected %s (the identity that this process started with), "+
 			"found %s", s.files.Certificate, is.URI(), b.identity.URI())
 	}
-	return b, nil
+	return b, s.checkKeptHosts(b.own.Leaf)
 }

@@ -31,9 +31,18 @@ func (s *Store) Watch(ctx context.Context, ticks <-chan time.Time, report func(r
 			refused, refusals = now, 0
 		}
 		if refusals++; refusals == 2 {
+			s.refusal.Store(&err)
 			report(err)
 		}
 	}
+}
+
+// Refusal returns the error that Watch has last reported, or nil if the files were accepted since.
+func (s *Store) Refusal() error {
+	if err := s.refusal.Load(); err != nil {
+		return *err
+	}
+	return nil
 }
 
 // digest identifies the contents of the files. An unreadable file counts as empty.

@@ -35,13 +35,16 @@ func TestWatchReportsEachChangeOnce(t *testing.T) {
 		tick(2, 0)
 		i.must(os.Rename(renewed.Certificate, files.Certificate))
 		tick(1, 0) // the key may follow
+		if err := s.Refusal(); err != nil {
+			t.Errorf("after one tick: %v", err)
+		}
 		tick(5, 1)
-		if err := <-reports; err == nil || !strings.Contains(err.Error(), "its key") || !s.Certificate().Equal(first) {
+		if err := <-reports; err == nil || s.Refusal() != err || !strings.Contains(err.Error(), "its key") || !s.Certificate().Equal(first) {
 			t.Fatalf("a certificate without its key: %v", err)
 		}
 		i.must(os.Rename(renewed.Key, files.Key))
 		tick(3, 1)
-		if err := <-reports; err != nil || s.Certificate().Equal(first) {
+		if err := <-reports; err != nil || s.Refusal() != nil || s.Certificate().Equal(first) {
 			t.Fatalf("a renewed certificate: %v", err)
 		}
 	})

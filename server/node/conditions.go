@@ -12,6 +12,7 @@ func (mo *monitoring) conditions() []conditions.Condition {
 	return slices.Concat(
 		mo.progress.Conditions(),
 		mo.reachability.Conditions(),
+		mo.certificateConditions(),
 		mo.httpCertificateConditions(),
 		mo.parts.member.Conditions(),
 		mo.parts.census.Conditions(),

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"io"
 	"runtime"
 	"runtime/pprof"
@@ -81,18 +82,28 @@ func (l selfExaminer) certificates(answer *ballastv1.ExamineResponse, next *conf
 		}
 	}
 	var err error
-	switch {
-	case next != nil && tlsFiles(next.Config) != tlsFiles(l.Config):
-		var other *tlsauth.Store
-		if other, err = OpenTLS(next.Config); other != nil {
-			err = CheckIdentity(other, l.dir.Identity())
-		}
-	case store != nil:
+	restart := l.Config
+	if next != nil {
+		restart = next.Config
+	}
+	if store != nil && tlsFiles(restart) == tlsFiles(l.Config) {
 		answer.CertificatesChanged, err = store.OnDisk()
+	}
+	if err == nil || errors.Is(err, tlsauth.ErrMissingHost) { // the next start may have other addresses
+		err = l.checkRestart(restart)
 	}
 	if err != nil {
 		answer.CertificatesProblem = shown(err.Error())
 	}
+}
+
+// checkRestart returns why a start with this configuration would refuse its certificates.
+func (l selfExaminer) checkRestart(c config.Config) error {
+	store, err := OpenTLS(c)
+	if store == nil {
+		return err
+	}
+	return checkStart(store, c, l.dir)
 }
 
 // chainProto describes a member's certificate, with the dates of the link that ends first.

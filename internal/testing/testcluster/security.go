@@ -89,6 +89,18 @@ func (c *Cluster) RenewFor(m *Member, left time.Duration) error {
 	return c.renew(m.TLS, pki.DefaultLife, left)
 }
 
+// Reissue replaces a member's certificate and key with those for other hosts.
+func (c *Cluster) Reissue(m *Member, hosts ...string) error {
+	files, err := c.security.issue(tlsauth.Identity{Cluster: c.ID, Role: tlsauth.Member, Name: m.Name}, hosts)
+	if err != nil {
+		return err
+	}
+	if err := os.Rename(files.Key, m.TLS.Key); err != nil {
+		return err
+	}
+	return os.Rename(files.Certificate, m.TLS.Certificate)
+}
+
 // RenewFiles replaces anybody's certificate with one that has the age of Options.CertificateAge,
 // and is valid for the given time more.
 func (c *Cluster) RenewFiles(files tlsauth.Files, left time.Duration) error {
