@@ -15,11 +15,16 @@ import (
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/outcome"
 	"github.com/ballastdb/ballast/snapshots/backup"
 )
 
-// Backup gives what the fake has, in pieces, and then fails where it should.
+// Backup gives what the fake has, in pieces, and then fails where it should. Without a backup, it
+// is busy.
 func (f *fakeCluster) Backup(_ *ballastv1.BackupRequest, stream grpc.ServerStreamingServer[ballastv1.BackupResponse]) error {
+	if f.backup == nil {
+		return outcome.Retryable("this member is busy with another backup")
+	}
 	if err := stream.Send(&ballastv1.BackupResponse{Index: 9, ExpectedBytes: uint64(len(f.backup))}); err != nil {
 		return err
 	}
@@ -89,4 +94,21 @@ func TestBackupFile(t *testing.T) {
 		t.Fatalf("the file is not kept where its replacement broke off: %v", err)
 	}
 	try(cli.ExitFailed, "create a temporary file next to", filepath.Join(dir, "none", "x"))
+}
+
+func TestBackupPassesABusyMember(t *testing.T) {
+	var addresses []string
+	for i, name := range []string{"node-1", "node-2"} {
+		f, address := startFake(t)
+		f.status = &ballastv1.StatusResponse{Id: name, Name: name, Snapshot: &ballastv1.SnapshotStatus{Index: 9}}
+		if i == 1 {
+			f.backup = smallBackup(t)
+		}
+		addresses = append(addresses, address)
+	}
+	var out, errs bytes.Buffer
+	args := []string{"backup", "-", "--newest", "--endpoints", strings.Join(addresses, ",")}
+	if code := run(t.Context(), args, cli.Streams{Out: &out, Err: &errs}); code != cli.ExitDone || !strings.Contains(errs.String(), "from node-2") {
+		t.Errorf("exit code %d: %s", code, &errs)
+	}
 }

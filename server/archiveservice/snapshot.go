@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/archive/replay"
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/stall"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -59,14 +60,11 @@ func (s timedStream) Send(answer *ballastv1.ReadSnapshotResponse) error {
 }
 
 func unlessStalled(step func() error) error {
-	done := make(chan error, 1)
-	go func() { done <- step() }()
-	select {
-	case err := <-done:
-		return err
-	case <-time.After(stallTimeout):
+	err := stall.Limit(stallTimeout, step)
+	if errors.Is(err, stall.ErrStalled) {
 		return fmt.Errorf("the archiver has stalled for %v: check the storage that it writes to", stallTimeout)
 	}
+	return err
 }
 
 func (s *Service) readSnapshot(stream snapshotStream) error {

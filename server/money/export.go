@@ -225,8 +225,9 @@ func (b *Books) ExportEntries(
 		return failure
 	}
 	defer d.end()
-	feed := b.cfg.Store.OpenKeepingFeed()
-	defer feed.Close()
+	feed := &keptFeed{feed: b.cfg.Store.OpenKeepingFeed()}
+	defer feed.close()
+	d.onIdle(feed.close)
 	head := &ballastv1.BooksHead{}
 	var beginning format.Beginning
 	b.cfg.Store.ReadIndexed(func(s *ledger.State, index uint64) {
@@ -249,7 +250,7 @@ func (b *Books) ExportEntries(
 	period := fsm.PeriodEnd{Until: r.GetUntilTime()}
 	for at, ended := after, false; err == nil && at < until && !ended; {
 		var entries []fsm.StatementEntry
-		if entries, err = feed.Read(at, until, pieceBytes); err != nil || len(entries) == 0 {
+		if entries, err = feed.read(at, until); err != nil || len(entries) == 0 {
 			break
 		}
 		at = entries[len(entries)-1].Sequence

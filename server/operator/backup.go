@@ -25,7 +25,7 @@ type Backups interface {
 var ErrNoBackup = errors.New("this member cannot make that backup")
 
 // Backup implements ballastv1.OperatorServiceServer.
-func (o *Service) Backup(r *ballastv1.BackupRequest, stream grpc.ServerStreamingServer[ballastv1.BackupResponse]) error {
+func (o *Service) Backup(r *ballastv1.BackupRequest, caller grpc.ServerStreamingServer[ballastv1.BackupResponse]) error {
 	if failure := gate.PassBulk(o.cfg.Gate, o.cfg.Raft, r.GetFromLeader()); failure != nil {
 		return failure
 	}
@@ -35,6 +35,7 @@ func (o *Service) Backup(r *ballastv1.BackupRequest, stream grpc.ServerStreaming
 		return outcome.Retryable("this member is busy with another backup: ask another one, or wait")
 	}
 	defer func() { <-o.backing }()
+	stream := timed(caller, o.cfg.Idle)
 	ctx := stream.Context()
 	by := access.Caller(ctx)
 	o.cfg.Logger.Info("a backup begins", "by", by, "least_index", r.GetLeastIndex())
@@ -52,6 +53,8 @@ func (o *Service) Backup(r *ballastv1.BackupRequest, stream grpc.ServerStreaming
 	}
 	o.cfg.Logger.Warn("a backup failed", "by", by, "index", index, "bytes", sent, "error", err)
 	switch {
+	case stream.stalled != nil:
+		return stream.stalled
 	case errors.Is(err, ErrNoBackup):
 		return outcome.Precondition("%v", err)
 	case ctx.Err() != nil:

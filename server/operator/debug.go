@@ -44,7 +44,7 @@ func (o *Service) CollectDebug(r *ballastv1.CollectDebugRequest, stream grpc.Ser
 		if err := stream.Context().Err(); err != nil {
 			return outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
 		}
-		if err := sendPart(stream, part); err != nil {
+		if err := sendPart(timed(stream, o.cfg.Idle), part); err != nil {
 			return err
 		}
 	}

@@ -19,7 +19,7 @@ type Inspector interface {
 
 // InspectSnapshot implements ballastv1.OperatorServiceServer.
 func (o *Service) InspectSnapshot(
-	r *ballastv1.InspectSnapshotRequest, stream grpc.ServerStreamingServer[ballastv1.InspectSnapshotResponse],
+	r *ballastv1.InspectSnapshotRequest, caller grpc.ServerStreamingServer[ballastv1.InspectSnapshotResponse],
 ) error {
 	select {
 	case o.inspecting <- struct{}{}:
@@ -27,11 +27,14 @@ func (o *Service) InspectSnapshot(
 		return outcome.Retryable("this member is inspecting its snapshot for another operator: wait, or ask another member")
 	}
 	defer func() { <-o.inspecting }()
+	stream := timed(caller, o.cfg.Idle)
 	ctx := stream.Context()
 	report, err := o.cfg.Inspector.Inspect(ctx, r.GetVerify(), func(read, of uint64) error {
 		return stream.Send(&ballastv1.InspectSnapshotResponse{ReadBytes: read, OfBytes: of})
 	})
 	switch {
+	case stream.stalled != nil:
+		return stream.stalled
 	case err == nil:
 		return stream.Send(&ballastv1.InspectSnapshotResponse{Report: report})
 	case ctx.Err() != nil:

@@ -107,6 +107,8 @@ type Config struct {
 	RedisScripts func() []*ballastv1.RedisScript
 	// Timeout bounds each change, in addition to the caller's deadline. Default 10 s.
 	Timeout time.Duration
+	// Idle is how long the caller of a stream may not read. Default 1 min.
+	Idle time.Duration
 }
 
 // Service is the operator service.
@@ -125,6 +127,7 @@ type Service struct {
 // New returns the operator service. It has no goroutines between calls.
 func New(cfg Config) *Service {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 10*time.Second)
+	cfg.Idle = cmp.Or(cfg.Idle, time.Minute)
 	return &Service{
 		cfg: cfg, leader: cluster.LeaderHint(cfg.Raft, cfg.Store),
 		changing: make(chan struct{}, 1), backing: make(chan struct{}, 1), inspecting: make(chan struct{}, 1), collecting: make(chan struct{}, 1),

@@ -2,6 +2,7 @@ package archivecmd
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -116,7 +117,8 @@ func copyBackup(a *cli.App, b *client.Backup, to *cli.WholeFile) (*backupView, e
 	return &backupView{About: about, File: to.Path, Bytes: bytes}, err
 }
 
-// openBackup finds a member that can send the backup, and requests it.
+// openBackup finds a member that can send the backup, and requests it. If that member is busy or
+// does not answer, it tries the next one.
 func openBackup(ctx context.Context, a *cli.App, c *client.Client, from string, newest bool) (*client.Backup, string, error) {
 	wait, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
@@ -128,19 +130,26 @@ func openBackup(ctx context.Context, a *cli.App, c *client.Client, from string, 
 			return nil, "", err
 		}
 	}
+	refused := map[string]error{} // in this round, by member name
+	ready := func(s *ballastv1.StatusResponse) error { return cmp.Or(refused[s.GetName()], backsUp(least)(s)) }
 	for said := time.Now(); ; {
 		answers := cli.LookForSource(wait, c, from)
 		if err := cli.CheckMember(answers, from); err != nil {
 			return nil, "", err
 		}
-		status, endpoint, err := cli.ChooseSource(answers, from, backsUp(least))
+		status, endpoint, err := cli.ChooseSource(answers, from, ready)
 		if err == nil {
 			b, err := c.Operator().Backup(ctx, endpoint, least, from != "" || cli.Leads(status))
-			return b, status.GetName(), err
+			if !errors.Is(err, client.ErrUnavailable) || wait.Err() != nil {
+				return b, status.GetName(), err
+			}
+			refused[status.GetName()] = err
+			continue
 		}
-		if errors.Is(err, errNoSnapshot) && newest { // waiting would not make one
+		if errors.Is(err, errNoSnapshot) && newest && len(refused) == 0 { // waiting would not make one
 			return nil, "", cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("%w: leave out --newest to take a new snapshot", err)}
 		}
+		clear(refused)
 		if time.Since(said) >= sayWaiting {
 			said = time.Now()
 			a.Note("waiting: %v", err)
