@@ -7,9 +7,11 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/spare"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/doctor"
 )
 
 // view is the cluster at one moment.
@@ -140,6 +142,8 @@ func (m *member) healthProblem() string {
 	case m.status.GetDigestVerdict() == ballastv1.DigestVerdict_DIGEST_VERDICT_OUTVOTED,
 		m.status.GetDigestVerdict() == ballastv1.DigestVerdict_DIGEST_VERDICT_NO_MAJORITY:
 		return "has a different state than the others: " + m.status.GetDigestVerdictText()
+	case conditions.IsStarting(m.status) && !doctor.Starts(m.status): // otherwise its state shows the progress
+		return "is starting"
 	}
 	switch m.status.GetPhase() {
 	case ballastv1.Phase_PHASE_SERVING, ballastv1.Phase_PHASE_BACKFILLING_JOURNAL:

@@ -167,7 +167,7 @@ var (
 		"if it had data, look for its volume first; otherwise do what it says, and it goes on by itself",
 		"do not give a new permit to a cluster that has existed: it would start empty")
 	Starting = define("starting", Note, "slow-member.md", "",
-		"a member loads its newest snapshot, or repairs it from the others",
+		"a member loads or repairs its newest snapshot, or awaits its first trial write or leader",
 		"wait: ballast status --watch shows the progress", "do not restart it, and do not stop another voter until it has finished")
 	CatchingUp = define("catching-up", Note, "slow-member.md", "BallastLagging",
 		"a member is behind",

@@ -19,6 +19,9 @@ func Report(s *ballastv1.StatusResponse, found []Condition) {
 	if !slices.ContainsFunc(found, SnapshotIncomplete.Is) && !slices.ContainsFunc(found, LogIncomplete.Is) {
 		found = append(ofActivity(s), found...)
 	}
+	if s.GetPhase() == ballastv1.Phase_PHASE_NO_LEADER && slices.ContainsFunc(found, Starting.Is) { // it is too early to tell
+		found = slices.DeleteFunc(found, FollowsNobody.Is)
+	}
 	for _, c := range found {
 		s.Conditions = append(s.Conditions, &ballastv1.Condition{
 			Name: c.Check, Severity: ballastv1.Severity(c.Severity), Member: c.Member, What: c.What, Do: c.Do, DoNot: c.DoNot, Runbook: c.Page,
@@ -38,6 +41,7 @@ func Of(s *ballastv1.StatusResponse) (list []Condition) {
 	if s.GetActivity() == "" {
 		list = append(ofActivity(s), measured(s, nil)...)
 	}
+	excuseUntriedDisk(s, list)
 	for i := range list {
 		list[i].Member = cmp.Or(list[i].Member, s.GetName())
 	}

@@ -58,6 +58,8 @@ func problemOf(s *ballastv1.StatusResponse) string {
 	switch {
 	case s == nil:
 		return "does not answer"
+	case conditions.IsStarting(s):
+		return "is starting"
 	case s.GetDisk().GetProblem() != "":
 		return "cannot write to its disk"
 	case conditions.Halted(s):

@@ -44,9 +44,10 @@ func (d *DiskProbe) Trial(ctx context.Context) *ballastv1.DiskTrial {
 		}
 	case <-ctx.Done():
 	}
-	t := &ballastv1.DiskTrial{Writes: uint32(len(took)), Problem: d.Facts().Problem}
+	facts := d.Facts()
+	t := &ballastv1.DiskTrial{Writes: uint32(len(took)), Problem: facts.Problem}
 	if len(took) == 0 {
-		if t.Problem == "" {
+		if facts.Writable {
 			t.Problem = fmt.Sprintf("a trial write has been hanging for %s", d.Writes().Running.Round(100*time.Millisecond))
 		}
 		return t

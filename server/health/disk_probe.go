@@ -106,10 +106,10 @@ func writeProbe(path string) error {
 
 // DiskFacts is what the trial writes have shown.
 type DiskFacts struct {
-	// Writable: the last trial write succeeded, and not too long ago. Otherwise, Problem says what
-	// is wrong.
-	Writable bool
-	Problem  string
+	// Writable: the last trial write succeeded, and not too long ago. Untried: the first one still
+	// has time. Otherwise, Problem says what is wrong.
+	Writable, Untried bool
+	Problem           string
 	// Err is the error behind Problem, or nil if there is none, as when a write hangs.
 	Err error
 	// Took is how long the last trial write took.
@@ -129,8 +129,6 @@ func (d *DiskProbe) Facts() DiskFacts {
 		f.Problem, f.Err = d.failure.Error(), d.failure
 	}
 	f.Writable = d.tried && f.Problem == ""
-	if !d.tried && f.Problem == "" {
-		f.Problem = "no trial write has finished yet"
-	}
+	f.Untried = !d.tried && f.Problem == ""
 	return f
 }

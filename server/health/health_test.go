@@ -17,8 +17,19 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestDiskProbeTellsWhatIsWrong(t *testing.T) {
 	d := NewDiskProbe(t.TempDir())
-	if f := d.Facts(); f.Writable {
+	if f := d.Facts(); f.Writable || !f.Untried || f.Problem != "" {
 		t.Errorf("before the first trial: %+v", f)
+	}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if trial := d.Trial(ended); trial.GetProblem() != "" {
+		t.Errorf("the doctor's trial before the first one: %v", trial)
+	}
+	hung := NewDiskProbe(t.TempDir())
+	hung.limit = -1
+	hung.writes.Start()
+	if f := hung.Facts(); f.Untried || !strings.Contains(f.Problem, "hanging") {
+		t.Errorf("a first trial that hangs: %+v", f)
 	}
 	d.try()
 	if f := d.Facts(); !f.Writable || f.Problem != "" {
@@ -64,6 +75,7 @@ func TestLivenessNeedsTime(t *testing.T) {
 // A disk that hangs does not block the caller, and one that is missing is reported.
 func TestDiskTrial(t *testing.T) {
 	d := NewDiskProbe(t.TempDir())
+	d.try() // the first trial write would have more time
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if trial := d.Trial(ctx); trial.GetWrites() != 0 || trial.GetProblem() == "" { // no goroutine runs it

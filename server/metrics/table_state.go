@@ -154,8 +154,12 @@ func integrityTable() []scrapedMetric {
 			disk(func(d *status.DiskFacts) float64 { return float64(d.Low) })),
 		gauge("ballast_disk_reserve_bytes", "Size in bytes of the reserve file, which this member shrinks when the disk is nearly full.",
 			space(func(d *status.DiskFacts) float64 { return float64(d.Reserved) })),
-		gauge("ballast_disk_writable", "1 if the last trial write to the data directory succeeded in time, 0 if not.",
-			disk(func(d *status.DiskFacts) float64 { return flag(d.Writable) })),
+		gauge("ballast_disk_writable", "1 if the last trial write to the data directory succeeded in time, 0 if not. "+
+			"Missing during the first one.", func(f *status.Facts, tell emitFunc) {
+			if f.Disk != nil && !f.Disk.Untried {
+				tell(flag(f.Disk.Writable))
+			}
+		}),
 		gauge("ballast_disk_probe_seconds", "Seconds that the last trial write to the data directory took, including the fsync.",
 			func(f *status.Facts, tell emitFunc) {
 				if f.Disk != nil && f.Disk.Took > 0 {

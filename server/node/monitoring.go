@@ -26,6 +26,7 @@ type monitoring struct {
 	snapshotting *snapshotting
 	parts        *parts
 
+	up       time.Time // when the monitoring started, which is among the last parts
 	progress *status.Progress
 	alive    *health.Liveness
 	disk     *health.DiskProbe
@@ -39,6 +40,7 @@ type monitoring struct {
 // startMonitoring starts the member's monitoring: its lag behind the leader, its liveness, and
 // whether its disk can be written.
 func (mo *monitoring) startMonitoring() error {
+	mo.up = time.Now()
 	mo.disk = health.NewDiskProbe(mo.dir.Root())
 	mo.disk.BeforeWrite = mo.Host.BeforeLogWrite
 	mo.spawn("end the trial writes", mo.disk.Run)

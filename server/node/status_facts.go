@@ -16,6 +16,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	if v := mo.parts.checker.Verdict(); v.Judgement != leader.Undecided {
 		f.Verdict = &v
 	}
+	f.Up = mo.up
 	f.ClockAhead = time.Since(mo.timeOfDay())
 	if mo.TLS != nil {
 		c := mo.TLS.Chain().FirstToEnd()
@@ -52,7 +53,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 
 func (mo *monitoring) diskFacts() *status.DiskFacts {
 	trial, s := mo.disk.Facts(), mo.room.Space.State()
-	f := &status.DiskFacts{Writable: trial.Writable, Problem: trial.Problem, Err: trial.Err, Took: trial.Took}
+	f := &status.DiskFacts{Writable: trial.Writable, Untried: trial.Untried, Problem: trial.Problem, Err: trial.Err, Took: trial.Took}
 	f.Free, f.Size, f.Room, f.Low, f.Reserved, f.ReserveWanted = s.Free, s.Size, s.Level, s.Low, s.Reserved, s.Reserve
 	// Background work reads the facts too. After a panic, they lack only the forecast.
 	_ = mo.Panics.Do("forecasting the history's growth", func() error { f.Growth = mo.parts.history.GrowthFacts(); return nil })

@@ -41,7 +41,7 @@ func detect(f *Facts) (found []conditions.Condition) {
 	if f.Disk != nil && f.Disk.Err != nil {
 		found = append(found, conditions.OfDiskError(f.Disk.Err))
 	}
-	found = slices.Concat(found, atLimits(f), ofIndex(f.Journal), ofCallers(f.Callers, f.Now()))
+	found = slices.Concat(found, ofFirstSeconds(f), atLimits(f), ofIndex(f.Journal), ofCallers(f.Callers, f.Now()))
 	if waiting := f.Calls.Waiting; suffers(waiting) {
 		found = append(found, conditions.CallsWait.New("its callers have waited for %.0f s of the last minute", waiting.Recent.Seconds()))
 	}
@@ -82,13 +82,30 @@ func detect(f *Facts) (found []conditions.Condition) {
 	return found
 }
 
+// firstContact is how long a member that has just started may wait for a leader before that is a
+// fault. The leader retries a member that was down only after a pause, and an election takes time.
+const firstContact = 10 * time.Second
+
+// ofFirstSeconds returns the condition of a member that does not know yet whether all is well.
+func ofFirstSeconds(f *Facts) []conditions.Condition {
+	switch {
+	case f.Dispute.Halts(): // waiting would not help
+	case f.Progress.Phase == PhaseNoLeader && !f.Progress.Told && time.Since(f.Up) < firstContact:
+		return []conditions.Condition{conditions.Starting.New("it is starting, and has not heard from a leader yet")}
+	case f.Disk != nil && f.Disk.Untried:
+		return []conditions.Condition{conditions.Starting.New(conditions.AwaitsTrialWrite)}
+	}
+	return nil
+}
+
 // suffers reports whether callers have suffered for longer than a failover takes, and still do.
 func suffers(t stopwatch.Tally) bool {
 	return t.Recent >= 10*time.Second && time.Since(t.Ended) <= 15*time.Second
 }
 
 // Conditions names, on a leader, the voters that do not replicate. A voter must answer, and have
-// the entries that the leader had applied rateWindow ago.
+// the entries that the leader had applied rateWindow ago. A new leader first gives the voters time
+// to answer.
 func (s *Progress) Conditions() (found []conditions.Condition) {
 	term, leads := cluster.Leads(s.cfg.Raft)
 	if !leads {
@@ -99,7 +116,11 @@ func (s *Progress) Conditions() (found []conditions.Condition) {
 	if len(s.applied.samples) > 0 {
 		due = s.applied.samples[0].value
 	}
+	isNew := s.ledTerm != term || s.cfg.Now().Sub(s.ledSince) < firstAnswer
 	s.mu.Unlock()
+	if isNew {
+		return nil
+	}
 	for _, server := range s.others() {
 		if server.Suffrage == raft.Voter && !s.cfg.Follows(server.ID, term, due) {
 			found = append(found, conditions.NotReplicating.New("it does not keep up with the leader's log").About(cluster.Name(server.ID)))

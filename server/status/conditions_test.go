@@ -1,12 +1,15 @@
 package status
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/unwell"
+	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
 
 func TestALeaderReportsUnwellMembers(t *testing.T) {
@@ -14,5 +17,42 @@ func TestALeaderReportsUnwellMembers(t *testing.T) {
 	f.Fitness.Unwell = map[raft.ServerID]unwell.Cause{"b/1": unwell.Disk, "c/1": unwell.Unreachable}
 	if got := Conditions(f); len(got) != 1 || !conditions.Unwell.Is(got[0]) || got[0].Member != "b" {
 		t.Errorf("got %v, want only that b is unwell", got)
+	}
+}
+
+func TestWhatIsNotKnownYetIsNoFault(t *testing.T) {
+	leaderless := ProgressFacts{Phase: PhaseNoLeader}
+	for name, test := range map[string]struct {
+		facts Facts
+		want  *conditions.Kind
+	}{
+		"first trial write": {Facts{Progress: ProgressFacts{Phase: PhaseServing}, Disk: &DiskFacts{Untried: true}}, conditions.Starting},
+		"no leader yet":     {Facts{Progress: leaderless, Up: time.Now()}, conditions.Starting},
+		"still no leader":   {Facts{Progress: leaderless, Up: time.Now().Add(-firstContact)}, conditions.FollowsNobody},
+		"lost its leader":   {Facts{Progress: ProgressFacts{Phase: PhaseNoLeader, Told: true}, Up: time.Now()}, conditions.FollowsNobody},
+	} {
+		if got := Conditions(&test.facts); len(got) != 1 || !test.want.Is(got[0]) {
+			t.Errorf("%s: got %v, want %s", name, got, test.want.Name)
+		}
+		if reasons := strings.Join(NotReady(&test.facts), "; "); reasons == "" || strings.Contains(reasons, "cannot write") {
+			t.Errorf("%s: it is not ready because of %q", name, reasons)
+		}
+	}
+}
+
+func TestANewLeaderGivesTheVotersTimeToAnswer(t *testing.T) {
+	b := newBehind()
+	b.raft.Role, b.raft.Leader = raft.Leader, fakes.Voter(fakes.IDA)
+	b.raft.Configuration.Servers = []raft.Server{fakes.Voter(fakes.IDA), fakes.Voter(fakes.IDB)}
+	b.own.Raft = RaftFacts{State: raft.Leader, Term: b.raft.CurrentTerm()}
+	b.cfg.Follows = func(raft.ServerID, uint64, uint64) bool { return false }
+	b.poll(fakes.Context(t))
+	if got := b.Conditions(); len(got) > 0 {
+		t.Errorf("at once: %v", got)
+	}
+	b.now = b.now.Add(firstAnswer)
+	b.poll(fakes.Context(t))
+	if got := b.Conditions(); len(got) != 1 || !conditions.NotReplicating.Is(got[0]) {
+		t.Errorf("later: %v", got)
 	}
 }

@@ -24,6 +24,8 @@ import (
 type Facts struct {
 	Raft RaftFacts
 	Load LoadFacts
+	// Up is when the member had started all its parts, or zero.
+	Up time.Time
 	// Workers and EndingTokens are functions, because they are not always needed. They are nil
 	// while the member starts. Tokens end at Unix nanoseconds.
 	Workers      func() []*ballastv1.Worker
@@ -236,10 +238,10 @@ type DiskFacts struct {
 	Volume string
 	// Free is how many bytes are free for this process, out of Size.
 	Free, Size uint64
-	// Writable: the last trial write succeeded, and not too long ago. Otherwise, Problem says what
-	// is wrong.
-	Writable bool
-	Problem  string
+	// Writable: the last trial write succeeded, and not too long ago. Untried: the first one still
+	// has time. Otherwise, Problem says what is wrong.
+	Writable, Untried bool
+	Problem           string
 	// Err is the error behind Problem, or nil if there is none, as when a write hangs.
 	Err error
 	// Took is how long the last trial write took.

@@ -23,6 +23,9 @@ const (
 	progressStale = 5 * time.Second
 	// rateWindow is the time over which rates are measured.
 	rateWindow = 10 * time.Second
+	// firstAnswer is how long a new leader waits for a voter's first answer. The leader notices its
+	// term up to a progressTick late, so the voter gets about the 3 s that it has later too.
+	firstAnswer = 2 * time.Second
 )
 
 // ProgressFacts describe how far a member is behind its leader, and how fast this changes.
@@ -98,6 +101,9 @@ type Progress struct {
 	bytes   meter
 	journal meter
 	holders holders
+	// ledSince is when a poll first found this member leading in ledTerm.
+	ledSince time.Time
+	ledTerm  uint64
 	// polled is the answer to the last poll of the leader, or nil if there was none.
 	polled *ballastv1.StatusResponse
 }
@@ -162,6 +168,9 @@ func (s *Progress) poll(ctx context.Context) (told bool) {
 	switch {
 	case facts.Raft.State == raft.Leader:
 		s.leader, s.told, s.toldAt = leaderView{}, true, now
+		if s.ledTerm != facts.Raft.Term {
+			s.ledTerm, s.ledSince = facts.Raft.Term, now
+		}
 	case answer.GetCommitIndex() > 0: // a leader that has just started does not know it yet
 		s.leader.take(now, answer, cluster.Name(s.cfg.LocalID))
 		s.reached = s.reached && now.Sub(s.toldAt) < progressStale

@@ -89,7 +89,9 @@ func NotReady(f *Facts) (reasons []string) {
 	if f.Fitness.CutOff {
 		no("%s", conditions.CannotForward.New(cannotForward))
 	}
-	if f.Disk != nil && !f.Disk.Writable {
+	if f.Disk != nil && f.Disk.Untried {
+		no("%s", conditions.AwaitsTrialWrite)
+	} else if f.Disk != nil && !f.Disk.Writable {
 		no("it cannot write to its disk: %s", f.Disk.Problem)
 	}
 	if f.Disk != nil && f.Disk.Room == resources.Full {

@@ -259,7 +259,7 @@ func beginning(f *Facts) string {
 	const leave = "; let it continue and do not restart it, because it would begin again"
 	i, left := f.Install, leftText(f.Progress.Left)
 	switch {
-	case f.Disk != nil && !f.Disk.Writable:
+	case f.Disk != nil && !f.Disk.Writable && !f.Disk.Untried:
 		return "cannot start until its data directory can be written"
 	case slices.ContainsFunc(f.Conditions, conditions.SnapshotIncomplete.Is):
 		return "cannot repair its snapshot"

@@ -11,7 +11,9 @@ import (
 
 // The conditions that the test causes, by their cause.
 var (
-	ofFailover = []string{"not-replicating", "no-spare", "unreachable", "follows-nobody", "catching-up", "history-copies", "index-behind"}
+	ofFailover = []string{
+		"not-replicating", "no-spare", "unreachable", "follows-nobody", "starting", "catching-up", "history-copies", "index-behind",
+	}
 	// The doctor has real time, by which the certificates end within two minutes.
 	ofRealTime = []string{"caller-clock", "certificate-ending", "worker-certificate-ending", "certificates-not-loaded"}
 	// These have a cause only if the machine is short of processor time.

@@ -41,7 +41,7 @@ func (c *diagnosis) explained(reporter *Member, f Finding) bool {
 		return c.Leader == "" || causeOf(f.Member, c.statuses()) == unwell.Disk
 	case conditions.NotReplicating.Name:
 		m := c.named(f.Member)
-		return m != nil && (m.Status == nil || Starts(m.Status) || m.Status.GetCatchUp() != nil)
+		return m != nil && (m.Status == nil || Starts(m.Status) || conditions.IsStarting(m.Status) || m.Status.GetCatchUp() != nil)
 	case conditions.Unreachable.Name: // checkWays knows more
 		m := c.named(f.Member)
 		return reporter.Examination != nil || m == nil || m.Status == nil || !takesPart(m.Status) || !takesPart(reporter.Status) ||
@@ -55,7 +55,7 @@ func (c *diagnosis) explained(reporter *Member, f Finding) bool {
 
 // takesPart reports whether a member is expected to answer the others at its listed address.
 func takesPart(s *ballastv1.StatusResponse) bool {
-	return !Starts(s) && !conditions.Halted(s) && OldAddress(s) == ""
+	return !Starts(s) && !conditions.IsStarting(s) && !conditions.Halted(s) && OldAddress(s) == ""
 }
 
 // leaderReports reports whether the leader has a condition of this kind.
