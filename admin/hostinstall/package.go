@@ -42,7 +42,8 @@ func (a *Agent) newPackage() (string, error) {
 	_, has, _ := strings.Cut(installed, " ")
 	_, version, _ := strings.Cut(offered, " ")
 	if _, err := a.run("sh", "-c", `printf '%s\n' "$@" | sort --version-sort --check=quiet`, "sh", has, version); err != nil {
-		return "", fmt.Errorf("the host has Ballast %s, and the package has the older version %s: give the newer package", has, version)
+		return "", fmt.Errorf("the host has Ballast %s, and the package has the older version %s: give the newer package. "+
+			"To go back a release, run ballast cluster upgrade --to %[2]s", has, version)
 	}
 	return version, nil
 }

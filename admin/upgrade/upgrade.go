@@ -9,7 +9,8 @@
 //  3. Say what to run on that member's host, wait until it answers with the new version, and start
 //     again.
 //  4. When no member is left, do the same for each process of a worker.
-//  5. Raise the cluster version as far as every member's program supports.
+//  5. Raise the cluster version as far as every member's program supports, unless the upgrade
+//     goes back to an older release.
 package upgrade
 
 import (
@@ -100,6 +101,7 @@ type rollout struct {
 	told       string // the member that the last instruction was about
 	toldWorker string // the same for workers
 	warned     bool   // of workers that do not report
+	goesBack   bool   // a member or a worker has run a later release than To
 	// unknownSinks are the sinks of unknown kinds that the operator was warned of.
 	unknownSinks []string
 }
@@ -111,6 +113,9 @@ func (w *rollout) step(ctx context.Context) (wait *string, err error) {
 	if err != nil {
 		text := err.Error()
 		return &text, nil
+	}
+	if err := w.checkWayBack(v); err != nil {
+		return nil, err
 	}
 	w.warnOfSilentWorkers(v)
 	next := v.next(w.To)
@@ -165,7 +170,7 @@ func (w *rollout) raise(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	if w.KeepClusterVersion {
+	if w.KeepClusterVersion || w.goesBack {
 		return Result{v.clusterVersion, v.clusterVersion}, nil
 	}
 	w.warnOfOldSinks(ctx, v)

@@ -42,7 +42,7 @@ func (w *rollout) workerStep(ctx context.Context) (wait *string, err error) {
 		}
 		if at >= 0 {
 			old := worker.GetProcesses()[at]
-			w.toldWorker = name
+			w.toldWorker, w.goesBack = name, w.goesBack || isOlder(w.To, old.GetVersion())
 			return new(fmt.Sprintf("the worker %s still runs %s; on %s, install %s and run: systemctl restart %s",
 				name, doctor.WorkerVersion(old), old.GetHost(), w.To, kind.Unit())), nil
 		}

@@ -218,7 +218,8 @@ func newClusterUpgradeCommand(a *cli.App) *cobra.Command {
 		Short: "Guide an upgrade, one member at a time",
 		Long: "Guide an upgrade. It says what to run on which host, waits until that member is back and the cluster is healthy, and " +
 			"continues with the next. The leader comes last, then the workers. At the end it raises the cluster version, after " +
-			"which the old program no longer starts. You can interrupt it and repeat the command.",
+			"which the old program no longer starts. You can interrupt it and repeat the command. With an older VERSION it goes back: " +
+			"it refuses a release that cannot open this cluster, and raises nothing.",
 		Example: "  ballast cluster upgrade --to 0.2.0",
 		Args:    cli.Args(),
 	}
@@ -238,7 +239,7 @@ func newClusterUpgradeCommand(a *cli.App) *cobra.Command {
 		return a.Write(view.grid(), view)
 	})
 	flags := cmd.Flags()
-	flags.StringVar(&o.To, "to", "", "`version` of the new package")
+	flags.StringVar(&o.To, "to", "", "`version` of the package to install")
 	flags.StringVar(&o.Command, "command", "", "`command` to show for each host (default: dpkg and a restart)")
 	flags.BoolVar(&o.SkipWorkers, "skip-workers", false, "do not wait until the workers have the version")
 	flags.BoolVar(&o.KeepClusterVersion, "keep-cluster-version", false, "do not raise the cluster version, so that you can go back")
