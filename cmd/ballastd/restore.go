@@ -35,6 +35,9 @@ import (
 // defaultHoldGrace leaves time to finish the restore, and for callers to send their captures again.
 const defaultHoldGrace = 24 * time.Hour
 
+// mountTable lists the volumes that a reboot mounts.
+const mountTable = "/etc/fstab"
+
 // highestHelp explains the argument of ballast dropped numbers.
 const highestHelp = "HIGHEST is at least the last sequence number that a caller got. Until you give it, " +
 	"new entries cannot be reversed by their number alone."
@@ -90,6 +93,9 @@ func (f *restoreFlags) restore(cmd *cobra.Command, io stdio, source string) erro
 	loaded, options, err := f.options(io)
 	if err != nil {
 		return err
+	}
+	if err := datadir.CheckMountTable(mountTable, options.Dir); err != nil {
+		return failed(err)
 	}
 	var restored *offline.Restored
 	if fromArchive {

@@ -24,7 +24,7 @@ type Identity struct {
 	Incarnation uuid.UUID `json:"incarnation"`
 	// RecoveryEpoch counts recoveries from a lost majority.
 	RecoveryEpoch uint64 `json:"recovery_epoch"`
-	// CreatedAt is when Init ran, by the host's clock. It is only for people.
+	// CreatedAt is when Init ran, by the host's clock.
 	CreatedAt time.Time `json:"created_at"`
 }
 

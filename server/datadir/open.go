@@ -50,6 +50,7 @@ func (d *Dir) Count() error {
 		return fmt.Errorf("data directory %s: cannot increase the boot counter: %w", d.root, err)
 	}
 	d.boots++
+	d.markStores()
 	return nil
 }
 
@@ -93,6 +94,9 @@ func lockAndCheck(dir string, forRepair bool) (_ *Dir, err error) {
 		return nil, err
 	}
 	if err := checkComplete(layout); err != nil {
+		return nil, err
+	}
+	if err := checkOwnStores(layout, identity); err != nil {
 		return nil, err
 	}
 	d := &Dir{Layout: layout, identity: identity, boots: boot.Boots, lock: held, format: format}
