@@ -56,6 +56,17 @@ type Damage struct {
 	EndUnknown bool
 	// Stopped says before which fatal entry of the log the replay has stopped, or is empty.
 	Stopped string
+	// Doubt is nil unless some entries may come from a fatal operation.
+	Doubt *Doubt
+}
+
+// Doubt describes the entries at the end of a history that may come from a fatal operation: the
+// member has never applied them, or it has applied a log entry at which the replay stopped.
+type Doubt struct {
+	// After is the last entry before them.
+	After uint64
+	// SafeFor is the version of a program that can apply them, or empty if none is known.
+	SafeFor string
 }
 
 // Step is an entry, and the operation that asked for it. Operation is nil if there is none, or if

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -14,7 +13,7 @@ import (
 func historyCommand(io stdio) *cobra.Command {
 	var source archiveFlags
 	var after uint64
-	var entries bool
+	var entries, sendFatal bool
 	cmd := &cobra.Command{Use: "old-history SOURCE", Hidden: true, Args: cobra.ExactArgs(1)}
 	write := func(ctx context.Context, history offline.History) error {
 		if !cmd.Flags().Changed("after") {
@@ -54,7 +53,13 @@ func historyCommand(io stdio) *cobra.Command {
 			if err != nil {
 				return failed(err)
 			}
-			return failed(errors.Join(write(ctx, history), history.Close()))
+			defer history.Close()
+			if !sendFatal {
+				if err := history.StopAtCrash(); err != nil {
+					return failed(err)
+				}
+			}
+			return failed(write(ctx, history))
 		}
 		until, err := source.until(cmd.Flags())
 		if err != nil {
@@ -73,5 +78,6 @@ func historyCommand(io stdio) *cobra.Command {
 	source.register(cmd.Flags())
 	cmd.Flags().Uint64Var(&after, "after", 0, "write the entries after this `number`, and not the outline")
 	cmd.Flags().BoolVar(&entries, "entries", false, "write all entries for ballast history fill, which sends the holes to standard input")
+	cmd.Flags().BoolVar(&sendFatal, "send-fatal", false, "go on past the log entry at which the member has crashed")
 	return cmd
 }

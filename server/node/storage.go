@@ -73,13 +73,14 @@ func (st *stores) recorder() *audit.Recorder {
 func (st *stores) openStateMachine(awaited func() bool, others fsm.SearchFunc) (err error) {
 	st.machine, err = fsm.Open(fsm.Config{
 		Dir: st.dir.Root(), FS: vfs.WatchReads(st.Host.FS, &st.diskReads), Logger: st.Logger.Named("fsm"),
-		Fatal: st.room.Fatal, Room: st.room.FindRoom(st.dir.Journal()), RoomFor: st.room.RoomFor, Awaited: awaited, Others: others,
+		Fatal: st.fatalInMachine, Room: st.room.FindRoom(st.dir.Journal()), RoomFor: st.room.RoomFor, Awaited: awaited, Others: others,
 		Panics: st.Panics,
 	})
 	if err != nil {
 		return err
 	}
 	st.undo.pushClose("close the state machine", st.machine.Close)
+	st.spawn("stop waiting for the entry of an earlier crash", st.forgetCrash)
 	return nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"runtime"
 	"slices"
 
@@ -47,6 +46,14 @@ type StoppedHistory struct {
 	fatal  *fsm.FatalEntryError
 	passed bool
 	read   coverage
+
+	// stopsAtCrash and crash are set by StopAtCrash. onlyRecorded means that fatal comes from crash.
+	stopsAtCrash, onlyRecorded bool
+	crash                      *datadir.Crash
+	// fatalEnd is the journal's length in bytes after the fatal entry, or 0 if that is not known.
+	// The member may have written so far before it crashed.
+	fatalEnd uint64
+	doubted  *oldhistory.Doubt
 }
 
 // yieldFunc gets whole entries, and the position before them.
@@ -81,9 +88,12 @@ func (h *StoppedHistory) Replay(ctx context.Context, to replay.Journal) (*fsm.Co
 	if state, err = h.applyNewerLog(ctx, state, keep); err != nil {
 		return nil, err
 	}
-	if err := h.readJournal(ctx, state, keep); err != nil {
+	var journaled coverage
+	end := state.Journal().Sequence
+	if err := h.readJournal(ctx, state, journaled.noting(keep)); err != nil {
 		return nil, fmt.Errorf("read the journal: %w", err)
 	}
+	h.doubted = h.doubt(end, max(journaled.last(), h.end.Sequence))
 	return state, h.applyOlderLog(ctx, keep)
 }
 
@@ -97,7 +107,9 @@ func (h *StoppedHistory) readJournal(ctx context.Context, state *fsm.Copy, yield
 		if from.Bytes < end.Bytes {
 			known = int(min(end.Bytes-from.Bytes, uint64(len(entries))))
 		}
-		h.passed = h.passed || h.fatal != nil && known < len(entries)
+		if h.fatal != nil && from.Bytes+uint64(len(entries)) > max(end.Bytes, h.fatalEnd) {
+			h.passed = true
+		}
 		if !h.endUnknown() {
 			entries = entries[:known]
 		}
@@ -162,13 +174,13 @@ func readSnapshot(dir string) (_ *fsm.Copy, err error) {
 // applyNewerLog applies the log to the state from loadState, as far as it has no gap. A
 // fatal entry leaves that state half changed, so another one is replayed to the entry before.
 func (h *StoppedHistory) applyNewerLog(ctx context.Context, state *fsm.Copy, yield yieldFunc) (_ *fsm.Copy, err error) {
-	err = h.apply(ctx, state, math.MaxUint64, yield)
+	err = h.applyToEnd(ctx, state, yield)
 	if errors.As(err, &h.fatal) {
 		runtime.GC() // the next state needs the memory
 		if state, err = h.loadState(); err != nil {
 			return nil, err
 		}
-		err = h.apply(ctx, state, h.fatal.Index-1, ignoreEntries)
+		err = h.apply(ctx, state, h.fatal.Index-1, nil, ignoreEntries)
 	}
 	h.applied = state.Point().Index
 	return state, err
@@ -180,21 +192,27 @@ func (h *StoppedHistory) applyOlderLog(ctx context.Context, yield yieldFunc) err
 	if h.log.First != 1 || len(h.read.gaps(h.begin.Sequence, h.end.Sequence)) == 0 {
 		return nil
 	}
-	err := h.apply(ctx, fsm.EmptyCopy(), h.snapshotIndex, yield)
+	err := h.apply(ctx, fsm.EmptyCopy(), h.snapshotIndex, nil, yield)
 	if _, fatal := errors.AsType[*fsm.FatalEntryError](err); fatal {
 		return nil // Damage names the entries that are still missing
 	}
 	return err
 }
 
-// apply applies the log's entries to a state, up to an index or to the first gap.
-func (h *StoppedHistory) apply(ctx context.Context, state *fsm.Copy, until uint64, yield yieldFunc) error {
+// apply applies the log's entries to a state, up to an index or to the first gap. check may refuse
+// each log entry before its entries are passed on, and may be nil.
+func (h *StoppedHistory) apply(
+	ctx context.Context, state *fsm.Copy, until uint64, check func(index uint64, applied fsm.Applied) error, yield yieldFunc,
+) error {
 	for entry, err := range h.log.Entries(state.Point().Index + 1) {
 		if err != nil || entry.Index != state.Point().Index+1 || entry.Index > until {
 			return err
 		}
 		from := state.Journal()
 		applied, err := state.Apply(entry, fsm.AllOperations)
+		if err == nil && check != nil {
+			err = check(entry.Index, applied)
+		}
 		if err == nil && len(applied.Entries) > 0 {
 			err = yield(from, applied.Entries)
 		}
@@ -227,10 +245,13 @@ func (h *StoppedHistory) endUnknown() bool {
 
 // Damage implements History.
 func (h *StoppedHistory) Damage() oldhistory.Damage {
-	d := oldhistory.Damage{EndUnknown: h.endUnknown()}
+	d := oldhistory.Damage{EndUnknown: h.endUnknown(), Doubt: h.doubted}
 	add := func(text string, args ...any) { d.Findings = append(d.Findings, fmt.Sprintf(text, args...)) }
 	if h.fatal != nil {
 		d.Stopped = stoppedInDirectory(h.fatal, h.passed)
+	}
+	if h.onlyRecorded {
+		d.Stopped += ifRepaired
 	}
 	if h.snapshotDamage != nil {
 		add("the snapshot cannot be read: %v", h.snapshotDamage)

@@ -95,6 +95,23 @@ func wantParts(t *testing.T, message string, parts ...string) {
 	}
 }
 
+// recovery returns the command that makes a stopped member the only one.
+func (b *bank) recovery(m *testcluster.Member) []string {
+	b.t.Helper()
+	line := []string{"ballastd", "recover", "--config", configOf(m)}
+	plan := b.run(anyCode, line)
+	phrase := regexp.MustCompile(`give up every member but \S+ and every change after index \d+`).FindString(plan)
+	if phrase == "" {
+		b.t.Fatalf("no recovery is offered:\n%s", plan)
+	}
+	return append(line, "--phrase", phrase)
+}
+
+func configOf(m *testcluster.Member) string { return filepath.Join(m.Dir, "ballastd.toml") }
+
+// crashRecord returns the path of the file in which a member names its fatal entry.
+func crashRecord(m *testcluster.Member) string { return filepath.Join(m.DataDir(), "crash") }
+
 func TestARepairedProgramKeepsEveryWrite(t *testing.T) {
 	b := openBank(t, testcluster.Options{TLS: true})
 	b.credit("ann", 12_300)
@@ -103,13 +120,7 @@ func TestARepairedProgramKeepsEveryWrite(t *testing.T) {
 		"evaluate.go", panics.Runbook)
 	b.run(anyCode, []string{"ballast", "cluster", "doctor", "--timeout", "2s"}, panics.Runbook)
 
-	config := filepath.Join(crashed.Dir, "ballastd.toml")
-	plan := b.run(anyCode, []string{"ballastd", "recover", "--config", config})
-	phrase := regexp.MustCompile(`give up every member but \S+ and every change after index \d+`).FindString(plan)
-	if phrase == "" {
-		t.Fatalf("no recovery is offered:\n%s", plan)
-	}
-	b.run(1, []string{"ballastd", "recover", "--config", config, "--phrase", phrase}, "would crash too", `"job-1"`, panics.Runbook)
+	b.run(1, b.recovery(crashed), "would crash too", `"job-1"`, panics.Runbook)
 
 	b.repairAll()
 	results, err := b.client.Submit(b.ctx, fatalGroup()...)
@@ -120,6 +131,31 @@ func TestARepairedProgramKeepsEveryWrite(t *testing.T) {
 	if err != nil || account.GetPosted() != 1_012_300 || account.GetHeld() != 100 {
 		t.Errorf("after the repair: %v, %v", account, err)
 	}
+	must(t, testcluster.Until(b.ctx, "the member forgets its crash", func(context.Context) error {
+		if _, err := os.Stat(crashRecord(crashed)); err == nil {
+			return errors.New("the record is still there")
+		}
+		return nil
+	}))
+}
+
+func TestAPanicInTheJournalIsAFatalEntryToo(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1})
+	backup := filepath.Join(t.TempDir(), "bank.backup")
+	b.run(0, []string{"ballast", "backup", backup})
+	b.credit("ann", 500)
+	crashed, _ := b.crash(func(ctx context.Context) error {
+		_, err := b.client.Credit(ctx, "ann", 1, client.WithReference("bug-journal"))
+		return err
+	})
+	// The record is enough, as for a bug that strikes only the member's own files.
+	b.runRepaired(1, b.recovery(crashed), "would crash too", "append.go", "first delete "+crashRecord(crashed))
+
+	must(t, os.Remove(crashRecord(crashed)))
+	b.run(1, b.recovery(crashed), "would crash too", "writing its entries to the journal")
+	b.restore(backup)
+	b.run(0, []string{"ballast", "dropped", "apply", crashed.DataDir(), "--all"}, "The replay stops")
+	b.wantBalance("ann", 500)
 }
 
 // restore starts a cluster of one member from a backup or an archive, and connects to it.
@@ -156,6 +192,15 @@ func TestDroppedRescuesWhatCameBeforeAFatalOperation(t *testing.T) {
 	b.run(0, []string{"ballast", "dropped", "apply", crashed.DataDir(), "--all"}, "The replay stops after log entry", entry, `"job-1"`,
 		"If a member ran another program")
 	b.wantBalance("ann", 12_300)
+
+	apply := []string{"ballast", "dropped", "apply", crashed.DataDir(), "--all"}
+	b.runRepaired(0, apply, "The replay stops after log entry", `"job-1"`, "--send-fatal")
+	b.wantBalance("ann", 12_300)
+	b.repairAll()
+	b.runRepaired(0, append(apply, "--send-fatal"))
+	if account, err := b.client.Account(b.ctx, "ann"); err != nil || account.GetPosted() != 1_012_307 {
+		t.Errorf("with the fatal entry: %v, %v", account, err)
+	}
 }
 
 // The cluster ran a program without the bug, so its archive has the entry, and later ones.
@@ -178,6 +223,8 @@ func TestARestoreStopsBeforeAFatalEntryAndSaysSo(t *testing.T) {
 	b.wantBalance("ann", 12_300)
 	b.run(anyCode, []string{"ballast", "dropped", "list", archive}, "acknowledged writes are left out")
 	b.run(anyCode, []string{"ballast", "dropped", "list", old.DataDir()}, "The replay stops", "gift", "This member has applied that entry")
+	b.run(1, []string{"ballast", "dropped", "apply", old.DataDir(), "--all"}, "nothing was sent", "--send-fatal")
+	b.wantBalance("ann", 12_300)
 }
 
 func TestAFatalTimerNamesItsAccount(t *testing.T) {

@@ -69,6 +69,7 @@ var bugs = []struct{ file, after, when, then string }{
 	{"fsm/ledger/due.go", "func (u *unit) endAndRenew(", `string(d.owner.id) == "bug-timer"`, nilMap},
 	{"fsm/ledger/grant.go", "mv := u.fromCredits(source)", "r.amount == 4242", nilMap},
 	{"fsm/ledger/lookahead.go", "*m = namedAccounts{}", `string(op.Reference) == "bug-ahead"`, nilMap},
+	{"fsm/journal/append.go", "func (j *Journal) Append(", `bugbytes.Contains(entries, []byte("bug-journal"))`, nilMap},
 	{"server/commit/queue.go", "func (q *queue) push(", `bugbytes.Contains(p.Encoded, []byte("bug-queue"))`, nilMap},
 }
 
@@ -134,7 +135,8 @@ type bank struct {
 func openBank(t *testing.T, options testcluster.Options) *bank {
 	t.Helper()
 	t.Parallel()
-	b := &bank{t: t, planted: testbuild.Programs(t, "ballast"), repaired: filepath.Join(testbuild.Programs(t, "ballastd"), "ballastd")}
+	b := &bank{t: t, planted: testbuild.Programs(t, "ballast")}
+	b.repaired = filepath.Join(testbuild.Programs(t, "ballast", "ballastd"), "ballastd")
 	list, err := overlay()
 	must(t, err)
 	must(t, testbuild.Program(t.Context(), filepath.Join(b.planted, "ballastd"), "ballastd", "-overlay", list))
@@ -171,7 +173,18 @@ func (b *bank) connect(cluster *testcluster.Cluster, secure bool) {
 // run runs a program with the bugs, which must end with a code and say some texts.
 func (b *bank) run(code int, line []string, says ...string) string {
 	b.t.Helper()
-	cmd := exec.CommandContext(b.ctx, filepath.Join(b.planted, line[0]), line[1:]...)
+	return b.runFrom(b.planted, code, line, says...)
+}
+
+// runRepaired is run with the programs that have no bugs.
+func (b *bank) runRepaired(code int, line []string, says ...string) string {
+	b.t.Helper()
+	return b.runFrom(filepath.Dir(b.repaired), code, line, says...)
+}
+
+func (b *bank) runFrom(dir string, code int, line []string, says ...string) string {
+	b.t.Helper()
+	cmd := exec.CommandContext(b.ctx, filepath.Join(dir, line[0]), line[1:]...)
 	cmd.Env = b.env
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {

@@ -48,7 +48,8 @@ func (f *droppedFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.source.history, "history", "", "`name` from ballast archive list (default: the restored one)")
 	flags.StringVar(&f.source.until, "until", "", "read an archive only up to this `time`")
 	flags.Uint64Var(&f.checked, "checked", 0, "you have checked the cluster's reversals and chargebacks up to this `entry`")
-	cli.MarkRare(flags, droppedPage, "until", "checked")
+	flags.BoolVar(&f.source.sendFatal, "send-fatal", false, "all members are repaired, so include an operation that has crashed a member")
+	cli.MarkRare(flags, droppedPage, "until", "checked", "send-fatal")
 }
 
 func (f *droppedFlags) find(ctx context.Context, a *cli.App, c *client.Client, source string) (*dropped.Loss, error) {
@@ -154,6 +155,11 @@ func newDroppedApplyCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.Co
 		loss, err := f.find(ctx, a, c, args[0])
 		if err != nil {
 			return err
+		}
+		if loss.Old.Damage.Doubt != nil && !f.source.sendFatal {
+			if err := refuseDoubtful(loss, cli.LookAround(ctx, c)); err != nil {
+				return cli.CodeError{Code: cli.ExitFailed, Err: err}
+			}
 		}
 		if err := lookups.apply(ctx, a, c, loss, processor); err != nil {
 			a.Note("It stopped before the end. Run the same command again: nothing takes effect twice.")

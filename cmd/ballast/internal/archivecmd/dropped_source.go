@@ -23,6 +23,7 @@ import (
 type oldSource struct {
 	history, until string
 	identities     []string
+	sendFatal      bool
 
 	// name is the source as the operator gave it. ballastd gets args, and input as standard input.
 	name  string
@@ -34,6 +35,9 @@ type oldSource struct {
 // restored or recovered from.
 func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, source string) error {
 	s.name, s.args = source, []string{"old-history", source}
+	if s.sendFatal {
+		s.args = append(s.args, "--send-fatal")
+	}
 	if info, err := os.Stat(source); err == nil && !info.IsDir() {
 		return nil
 	}
