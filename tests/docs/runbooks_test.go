@@ -170,7 +170,7 @@ func wrongCommand(program, line string, help func(words ...string) string) strin
 		return "there is no such verb"
 	}
 	for _, flag := range flagWord.FindAllString(line, -1) {
-		if !strings.Contains(text, flag+" ") && !strings.Contains(text, flag+"\n") && !strings.Contains(text, flag+"[") {
+		if !regexp.MustCompile(flag + `[ \n[,]`).MatchString(text) { // commas separate the rare flags
 			return "it has no flag " + flag
 		}
 	}
