@@ -43,8 +43,8 @@ func newAccountActivityCommand(a *cli.App) *cobra.Command {
 		Use:   "activity ACCOUNT",
 		Short: "Show what happened on an account, including refusals",
 		Long: "Show what happened on an account, newest first: movements, holds, top-ups and refusals, " +
-			"each with the command for the next step. Charges with the same reference and amount within 10 minutes are marked as " +
-			"likely duplicates, if their ids are UUIDs.",
+			"each with the command for the next step. Charges with the same reference, amount and event time within 10 minutes are " +
+			"marked as likely duplicates, if their ids are UUIDs.",
 		Example: "  ballast account activity alice",
 		Args:    cli.Args("ACCOUNT"),
 	}
@@ -130,6 +130,9 @@ func (v *activityView) text(a *cli.App) {
 		}
 		if e.Reference != "" {
 			parts = append(parts, "reference "+e.Reference)
+		}
+		if e.EventTime != "" {
+			parts = append(parts, "event time "+inSeconds(e.Entry.GetEventTime()))
 		}
 		if caller := callername.Shown(e.Caller); caller != "" {
 			parts = append(parts, "by "+caller)
@@ -229,6 +232,7 @@ func (v *activityView) grid() *render.Grid {
 			number(uint64(e.InheritedCode)), e.InheritedCodeName)
 	}
 	addColumnIfUsed(g, render.Column{Name: "uncharged", Right: true}, v.Events, (*activity.Event).IfAny)
+	addColumnIfUsed(g, render.Column{Name: "event_time"}, v.Events, func(e *activity.Event) string { return e.EventTime })
 	return g
 }
 

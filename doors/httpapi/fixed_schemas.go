@@ -97,6 +97,7 @@ var fixedSchemas = object{
 	{"Event", objectOf("An entry or a refusal on an account.", []string{"time", "what", "amount", "amount_units", "next"}, object{
 		{"time", described(instant, "The instant from which the event counts.")},
 		{"log_time", described(instant, "When its entry was written, if that was later.")},
+		{"event_time", described(instant, "The caller's event time, if it differs from `time`.")},
 		{"what", described(text, `The kind of the entry, or "refused".`)},
 		{"sequence", described(number, "Sequence number of the entry.")},
 		{"amount", decimal("What the entry added to the account. For an open hold, what it holds. For a refusal, what was asked for.")},

@@ -182,15 +182,15 @@ func hasUUID(e *ballastv1.Entry) bool {
 // markTwice marks charges that are likely duplicates. The entries are sorted newest first.
 func markTwice(entries []*Event) {
 	type charge struct {
-		reference, what string
-		units           int64
+		reference, what  string
+		units, eventTime int64
 	}
 	newest := map[charge]*Event{}
 	for _, e := range slices.Backward(entries) {
 		if e.Reference == "" || e.units == 0 || !hasUUID(e.Entry) {
 			continue
 		}
-		like := charge{e.Reference, e.What, e.units}
+		like := charge{e.Reference, e.What, e.units, e.Entry.GetEventTime()}
 		isRefund := e.Entry.GetReversedSequence() != 0 // refunds of two charges often look the same
 		if earlier := newest[like]; earlier != nil && !isRefund && e.At-earlier.At <= int64(twiceWithin) {
 			e.TwiceOf = earlier.Sequence

@@ -20,6 +20,8 @@ type Event struct {
 	// Time is the instant from which it counts. LogTime is set if its entry was written later.
 	Time    string `json:"time"`
 	LogTime string `json:"log_time,omitempty"`
+	// EventTime is the caller's time of an entry, if that differs from Time.
+	EventTime string `json:"event_time,omitempty"`
 	// What is the kind of the entry, or "refused".
 	What     string `json:"what"`
 	Sequence uint64 `json:"sequence,omitempty"`
@@ -100,6 +102,9 @@ func ofEntry(e *ballastv1.Entry, account *ballastv1.Account) *Event {
 	}
 	if event.Time = timeText(event.At); event.At != e.GetLogTime() {
 		event.LogTime = timeText(e.GetLogTime())
+	}
+	if at := e.GetEventTime(); at != 0 && at != event.At {
+		event.EventTime = timeText(at)
 	}
 	if account.GetParent() == "" {
 		event.Balance, event.BalanceUnits = amount.Format(side.Posted, scale), digits(side.Posted)

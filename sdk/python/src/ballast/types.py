@@ -1383,6 +1383,8 @@ class Event(Record):
     """The instant from which the event counts."""
     log_time: datetime | None
     """When its entry was written, if that was later."""
+    event_time: datetime | None
+    """The caller's event time, if it differs from `time`."""
     what: str
     """The kind of the entry, or "refused"."""
     sequence: int | None

@@ -12,6 +12,7 @@ import java.util.List;
 public final class Event extends Model {
   @SerializedName("time") private Instant time;
   @SerializedName("log_time") private Instant logTime;
+  @SerializedName("event_time") private Instant eventTime;
   @SerializedName("what") private String what;
   @SerializedName("sequence") private Long sequence;
   @SerializedName("amount") private BigDecimal amount;
@@ -47,6 +48,9 @@ public final class Event extends Model {
 
   /** When its entry was written, if that was later. */
   public Instant getLogTime() { return logTime; }
+
+  /** The caller's event time, if it differs from <code>time</code>. */
+  public Instant getEventTime() { return eventTime; }
 
   /** The kind of the entry, or "refused". */
   public String getWhat() { return what; }
