@@ -40,6 +40,9 @@ type accountView struct {
 	GrantedUnits   string `json:"granted_units,omitempty"`
 	DebtLimit      string `json:"debt_limit,omitempty"`
 	DebtLimitUnits string `json:"debt_limit_units,omitempty"`
+	// Debt is how far its balance is below 0 without the credit in its grants.
+	Debt      string `json:"debt,omitempty"`
+	DebtUnits string `json:"debt_units,omitempty"`
 	// Restricted is what is left of credit for certain codes. It is in Available only if Code is
 	// set, as far as it pays for that code.
 	Restricted      string `json:"restricted,omitempty"`
@@ -99,6 +102,7 @@ func viewAccount(account *ballastv1.Account) *accountView {
 	v.Expiring, v.ExpiringUnits = d.unlessZero(account.GetExpiring())
 	v.ExpiresAt = timetext.Format(account.GetExpiresAt())
 	v.DebtLimit, v.DebtLimitUnits = d.unlessZero(account.GetDebtLimit())
+	v.Debt, v.DebtUnits = d.unlessZero(account.GetDebt())
 	v.Restricted, v.RestrictedUnits = d.unlessZero(account.GetRestricted())
 	for _, list := range activity.CapLists(account) {
 		v.CodeCaps = append(v.CodeCaps, viewCapList(list, d))

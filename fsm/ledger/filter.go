@@ -92,7 +92,7 @@ func (f *Filter) selectsLabels(labels format.Labels) bool {
 
 func (f *Filter) selectsRecord(a *Account) bool {
 	has := [...]bool{
-		true, StatusFrozen: a.Frozen, StatusInDebt: a.Posted < 0, StatusClosed: a.Closed, StatusOpen: !a.Closed, StatusSuspended: a.Suspended,
+		true, StatusFrozen: a.Frozen, StatusInDebt: a.Debt() > 0, StatusClosed: a.Closed, StatusOpen: !a.Closed, StatusSuspended: a.Suspended,
 	}
 	switch {
 	case a.System:

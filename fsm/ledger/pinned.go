@@ -24,6 +24,7 @@ type Pinned struct {
 	lowOf          map[uint32]int64
 	walletOf       map[uint32]pinnedWallet
 	restrictedOf   map[uint32]restricted
+	heldOfGrants   map[uint32]int64
 	parentOf       map[uint32]uint32
 	expiries       pinnedExpiries
 	// labelRecords has a copy of the table of labels in pieces, and labelsOf the first record of
@@ -58,7 +59,7 @@ func (s *State) PinAccounts(lock sync.Locker) *Pinned {
 		ledgers: s.Ledgers(), count: s.accounts.Len(), logTime: s.meta.logTime, inheritsVersions: s.follows(versionsIncludeAncestors),
 		capsOf: map[uint32][MaxCaps]CapUse{}, calendarCapsOf: map[uint32][]CalendarCapUse{}, lowOf: map[uint32]int64{},
 		walletOf: map[uint32]pinnedWallet{}, parentOf: map[uint32]uint32{}, parents: map[uint32]*Account{},
-		codeCapsOf: map[uint32][]CodeCaps{}, restrictedOf: map[uint32]restricted{},
+		codeCapsOf: map[uint32][]CodeCaps{}, restrictedOf: map[uint32]restricted{}, heldOfGrants: map[uint32]int64{},
 	}
 	p.sides = []sideView{
 		{s.space.ViewOf(lock, tableVelocity), velocityBytes, p.noteCaps},
@@ -138,9 +139,11 @@ func (p *Pinned) noteWallet(rec []byte) {
 
 func (p *Pinned) noteGrant(rec []byte) {
 	p.expiries.noteGrant(rec)
-	if rec[offGrantFlags]&flagGrantRestricted != 0 {
-		var g grant
-		g.decode(rec)
+	var g grant
+	if g.decode(rec); g.held != 0 {
+		p.heldOfGrants[g.account] += g.held
+	}
+	if g.restricted {
 		credit := p.restrictedOf[g.account]
 		credit.add(&g)
 		p.restrictedOf[g.account] = credit
@@ -233,7 +236,7 @@ func (p *Pinned) read(rec []byte, slot uint32) (Account, error) {
 	a := readAccount(accountID(rec), &stored, slot, l.Name, l.Scale)
 	a.Caps, a.CalendarCaps = p.capsOf[slot], p.calendarCapsOf[slot]
 	a.CodeCaps = p.codeCapsOf[slot]
-	a.setWallet(&stored, p.walletOf[slot].granted, p.walletOf[slot].debtLimit, p.restrictedOf[slot])
+	a.setWallet(&stored, p.walletOf[slot].granted, p.heldOfGrants[slot], p.walletOf[slot].debtLimit, p.restrictedOf[slot])
 	a.setLow(&stored, p.lowOf[slot])
 	a.Expiring = p.expiries.of[slot]
 	if first, ok := p.labelsOf[slot]; ok {

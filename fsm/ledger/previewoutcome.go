@@ -104,8 +104,8 @@ func (u *unit) viewAccount(t *accountDraft) Account {
 	a := readAccount(t.id, &record, t.slot, string(l.name), l.scale)
 	a.Version, a.LastSequence = 0, 0
 	if d := u.walletOf(t); d != nil {
-		left, _ := d.totals()
-		a.setWallet(&record, left, d.debtLimit, t.restricted())
+		left, pinned := d.totals()
+		a.setWallet(&record, left, pinned, d.debtLimit, t.restricted())
 	}
 	if t.flags&flagLowBalance != 0 {
 		a.setLow(&record, u.thresholdOf(t))

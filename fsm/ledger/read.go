@@ -33,6 +33,8 @@ type Account struct {
 	Granted, DebtLimit int64
 	// Restricted is what is left of its credit for certain codes.
 	Restricted int64
+	// InGrants is how much of Posted is in grants of any kind, held or not.
+	InGrants int64
 	// Parent is the id of its parent, if it has one. Its amounts are then 0, except that Available
 	// is what it could spend now.
 	Parent     string
@@ -44,6 +46,14 @@ type Account struct {
 	// Expiring is set only by a selection: see State.Selects and Pinned.Prepare.
 	Expiring Expiring
 	Labels   Labels
+}
+
+// Debt returns what a customer owes, in minor units: how far the plain balance is below 0.
+func (a *Account) Debt() int64 {
+	if a.System {
+		return 0
+	}
+	return max(0, saturatingSub(a.InGrants, a.Posted))
 }
 
 // At returns the state as readers see it at a later time, if nothing is applied until then. Caps
@@ -92,12 +102,13 @@ func (s *State) AccountBySlot(slot uint32) (Account, bool) {
 	credit := s.storedRestricted(slot, &a)
 	written, writtenRestricted := a.posted, credit.left
 	var w wallet
+	var pinned int64
 	if a.flags&flagWallet != 0 {
-		w = s.currentWallet(slot, &a, &credit)
+		w, pinned = s.currentWallet(slot, &a, &credit)
 	}
 	found := readAccount(accountID(rec), &a, slot, string(l.name), l.scale)
 	found.Unwritten, found.UnwrittenRestricted = a.posted-written, credit.left-writtenRestricted
-	found.setWallet(&a, w.left, w.debtLimit, credit)
+	found.setWallet(&a, w.left, pinned, w.debtLimit, credit)
 	found.Caps = s.capsOf(slot)
 	found.Labels = s.labels.appendOf(nil, slot)
 	if a.flags&flagLowBalance != 0 {
@@ -118,28 +129,35 @@ func (s *State) AccountBySlot(slot uint32) (Account, bool) {
 	return found, true
 }
 
-// currentWallet returns an account's wallet at log time. If the account is due, it also brings a
-// and its restricted credit up to date, except for its newest entry.
-func (s *State) currentWallet(slot uint32, a *account, credit *restricted) wallet {
+// currentWallet returns an account's wallet at log time, and what holds pin of its grants. If the
+// account is due, it also brings a and its restricted credit up to date, except for its newest entry.
+func (s *State) currentWallet(slot uint32, a *account, credit *restricted) (w wallet, pinned int64) {
 	if !s.isDue(slot) {
-		w, _, _ := s.wallets.of(slot)
-		return w
+		w, _, _ = s.wallets.of(slot)
+		if a.held != 0 {
+			for _, at := range s.wallets.lists[s.wallets.byAccount[slot]].active {
+				pinned += s.grants.at(at).held
+			}
+		}
+		return w, pinned
 	}
 	u, t := s.projected(slot, s.meta.logTime)
 	u.updateWallets()
 	t.last = a.last
 	*a = t.account
 	*credit = t.restricted()
-	return t.wallet.wallet
+	_, pinned = t.wallet.totals()
+	return t.wallet.wallet, pinned
 }
 
 // setWallet adds what an account's wallet says, and takes the restricted credit out of a. left is
-// what all its grants have left.
-func (v *Account) setWallet(a *account, left, debtLimit int64, credit restricted) {
+// what all its grants have left, and pinned what holds pin of them.
+func (v *Account) setWallet(a *account, left, pinned, debtLimit int64, credit restricted) {
 	credit.takeFrom(a)
 	v.Available = a.available()
 	v.Granted = left - credit.left
 	v.Restricted = credit.left
+	v.InGrants = left + pinned
 	v.DebtLimit = debtLimit
 }
 

@@ -224,7 +224,7 @@ func (s *State) passes(c *Search, slot uint32) bool {
 		return !isSystem || c.query.IncludeSystem && !f.readsRecord()
 	case stored.flags&flagChild != 0 && f.NoParent:
 		return false
-	case stored.flags&(flagChild|flagRestricted) != 0 && f.HasBelow, s.isDue(slot):
+	case stored.flags&(flagChild|flagRestricted) != 0 && f.HasBelow, stored.flags&flagWallet != 0 && f.Status == StatusInDebt, s.isDue(slot):
 		a, _ := s.AccountBySlot(slot)
 		return s.Selects(f, &a)
 	}

@@ -85,7 +85,7 @@ func TestSelections(t *testing.T) {
 		"open customers": {Filter{Status: StatusOpen, NoParent: true}, isCustomer(func(a *Account) bool { return !a.Closed && a.Parent == "" })},
 		"without a plan": {Filter{Without: []string{"plan"}}, func(a *Account) bool { return a.Labels.Map()["plan"] == "" }},
 		"not on a plan":  {Filter{Without: []string{"plan=pro"}}, func(a *Account) bool { return a.Labels.Map()["plan"] != "pro" }},
-		"in debt":        {Filter{Status: StatusInDebt}, isCustomer(func(a *Account) bool { return a.Posted < 0 })},
+		"in debt":        {Filter{Status: StatusInDebt}, isCustomer(func(a *Account) bool { return a.Debt() > 0 })},
 		"expiring":       {Filter{ExpiresBefore: start + 50*second}, expiring},
 		"below": {Filter{HasBelow: true, Below: 8}, isCustomer(func(a *Account) bool {
 			return a.Available < 8 && !a.Closed && a.Parent == ""

@@ -49,7 +49,8 @@ func (s *State) FreeCredit(account []byte) (free int64) {
 }
 
 // Unwritten returns the entries that are still to be written for the account at slot, oldest first.
-// They have only their kind, accounts, amount and extension.
+// They have only their kind, accounts, amount and extension, and the sequence numbers that they
+// would get if they were written next.
 func (s *State) Unwritten(slot uint32) (entries []Entry) {
 	if !s.isDue(slot) {
 		return nil
@@ -58,7 +59,7 @@ func (s *State) Unwritten(slot uint32) (entries []Entry) {
 	for _, e := range u.entries {
 		entries = append(entries, Entry{
 			Kind: e.Kind, Time: s.meta.logTime, HasDebit: e.HasDebit, HasCredit: e.HasCredit, DebitSlot: e.DebitSlot, CreditSlot: e.CreditSlot,
-			Amount: e.Amount, Extension: e.Extension,
+			Amount: e.Amount, Extension: e.Extension, Sequence: e.sequence,
 		})
 	}
 	return entries

@@ -53,6 +53,7 @@ type account struct {
 	slot      uint32
 	newest    uint64 // its newest entry
 	unwritten []format.Entry
+	inGrants  inGrants
 }
 
 func readAccount(state *ledger.State, id string) (account, error) {
@@ -70,6 +71,7 @@ func accountOf(state *ledger.State, found *ledger.Account) account {
 	}
 	a.All.Closing, a.Free.Closing = found.Posted, state.FreeCredit([]byte(found.ID))
 	a.Restricted = found.Restricted
+	a.inGrants = inGrants{found.InGrants, found.InGrants}
 	return a
 }
 
@@ -129,7 +131,7 @@ func (v *view) walk(a *account, t *tally, breakDown bool) (existed bool, err err
 	if err != nil {
 		return false, err
 	}
-	t.open(&a.Row)
+	t.open(&a.Row, a.inGrants)
 	return a.System || w.existed(), t.err
 }
 
@@ -174,6 +176,7 @@ func (w *walker) post(r *record) {
 	if isLater := w.note(&t.period, r); isLater {
 		w.account.Restricted -= r.restricted
 	}
+	t.undo(&w.account.inGrants, r)
 	if r.column != noColumn && t.post(&w.account.All, &w.account.Free, &r.posting) && w.breakDown {
 		t.breakDown(&r.posting)
 	}

@@ -25,6 +25,7 @@ type pass struct {
 type passRow struct {
 	all      Columns
 	free     *Columns // nil: none so far
+	inGrants inGrants
 	slot     uint32
 	inTotals bool
 	leftOut  bool
@@ -60,6 +61,7 @@ func (r *Report) scanAll(emit func(*Row) error) error {
 
 func (p *pass) add(a *ledger.Account, leftOut bool) {
 	row := passRow{all: Columns{Closing: a.Posted}, slot: a.Slot, inTotals: p.query.Totals && !a.System && a.Parent == "", leftOut: leftOut}
+	row.inGrants = inGrants{a.InGrants, a.InGrants}
 	if free := p.free[a.Slot]; free != 0 {
 		row.free = &Columns{Closing: free}
 	}
@@ -144,6 +146,7 @@ func (p *pass) count(slot uint32, r *record) {
 	if isLater := row.note(&t.period, r); isLater && r.restricted != 0 {
 		p.restricted[slot] -= r.restricted
 	}
+	t.undo(&row.inGrants, r)
 	if r.free != 0 && row.free == nil {
 		row.free = &Columns{}
 	}
@@ -166,7 +169,7 @@ func (p *pass) appendRows(rows []Row, from []passRow) []Row {
 			if r.free != nil {
 				row.Free = *r.free
 			}
-			p.tally.open(&row)
+			p.tally.open(&row, r.inGrants)
 			rows = append(rows, row)
 		}
 	})

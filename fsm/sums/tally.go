@@ -36,6 +36,8 @@ type Sums struct {
 	// OpeningOwed and ClosingOwed add up the customers' balances that are below 0, without their
 	// sign. Sums by code, child or day lack them.
 	OpeningOwed, ClosingOwed int64
+	// OpeningDebt and ClosingDebt do the same for the plain balances, which leave out grants.
+	OpeningDebt, ClosingDebt int64
 }
 
 // Totals are sums with their breakdown.
@@ -180,14 +182,39 @@ func sumsIn[K comparable](m map[K]*Sums, key K) *Sums {
 	return s
 }
 
-// open sets a row's opening balances from the closing ones.
-func (t *tally) open(r *Row) {
+// inGrants is how much of an account's balance is in grants at both ends of a period. Both start
+// as the present amount.
+type inGrants struct{ opening, closing int64 }
+
+// undo takes a record out of the ends of the period that lie before it.
+func (t *tally) undo(g *inGrants, r *record) {
+	at := t.period.timeOf(r.booked, r.event)
+	if !t.period.beginsAfter(at) {
+		t.subtract(&g.opening, r.inGrants)
+	}
+	if t.period.endsBy(at) {
+		t.subtract(&g.closing, r.inGrants)
+	}
+}
+
+// open sets a row's opening balances from the closing ones, and its debts.
+func (t *tally) open(r *Row, g inGrants) {
 	r.All.Opening, r.Free.Opening = t.apply(r.All.Closing, &r.All, -1), t.apply(r.Free.Closing, &r.Free, -1)
 	t.checkParts(&r.All)
 	if !r.System {
 		t.subtract(&r.OpeningOwed, min(0, r.All.Opening))
 		t.subtract(&r.ClosingOwed, min(0, r.All.Closing))
+		r.OpeningDebt, r.ClosingDebt = t.debt(r.All.Opening, g.opening), t.debt(r.All.Closing, g.closing)
 	}
+}
+
+// debt returns how far a balance is below 0 without the part that is in grants.
+func (t *tally) debt(balance, granted int64) int64 {
+	if balance >= granted {
+		return 0
+	}
+	t.subtract(&granted, balance)
+	return granted
 }
 
 // apply returns a balance after the movements, or with a sign of -1 before them. Only the result
@@ -212,6 +239,8 @@ func (t *tally) merge(sum, s *Sums) {
 	t.mergeColumns(&sum.Free, &s.Free)
 	t.add(&sum.OpeningOwed, s.OpeningOwed)
 	t.add(&sum.ClosingOwed, s.ClosingOwed)
+	t.add(&sum.OpeningDebt, s.OpeningDebt)
+	t.add(&sum.ClosingDebt, s.ClosingDebt)
 }
 
 func (t *tally) mergeColumns(sum, c *Columns) {

@@ -225,7 +225,7 @@ var answers = map[protoreflect.Name]fields{
 
 	"Account": {
 		"posted": Money, "held": Money, "floor": Money, "ceiling": Money, "available": Money, "low_balance": Money,
-		"granted": Money, "debt_limit": Money, "restricted": Money, "expiring": Money, "expires_at": Instant,
+		"granted": Money, "debt_limit": Money, "restricted": Money, "expiring": Money, "expires_at": Instant, "debt": Money,
 	},
 	"CapUse":                 {"counted": Money},
 	"GetPastBalanceResponse": {"posted": Money, "restricted": Money},
@@ -270,6 +270,7 @@ var answers = map[protoreflect.Name]fields{
 		"opening": Money, "paid_in": Money, "granted": Money, "transferred_in": Money, "transferred_out": Money, "used": Money,
 		"refunded": Money, "expired": Money, "revoked": Money, "closing": Money, "paid_out": Money, "charged_back": Money,
 		"opening_owed": Money, "closing_owed": Money, "opening_balances": Money, "uncharged": Money,
+		"opening_debt": Money, "closing_debt": Money,
 	},
 	"Revenue": {
 		"opening": Money, "sold": Money, "earned": Money, "breakage": Money, "returned": Money, "revoked": Money, "paid_out": Money,

@@ -26,7 +26,7 @@ func TestEveryFieldOfAReportIsCarried(t *testing.T) {
 
 	protofields.CheckConverter(t, filled[sums.Row](), func(row sums.Row) *ballastv1.AccountSums {
 		return accountSumsProto(&row, map[string]string{"plan": "pro"})
-	}, "free.opening_owed", "free.closing_owed", // free credit is never owed
+	}, "free.opening_owed", "free.closing_owed", "free.opening_debt", "free.closing_debt", // free credit is never owed
 		"Ledger", "Scale", "Restricted") // the head has the first two
 
 	type totals struct {
@@ -40,7 +40,8 @@ func TestEveryFieldOfAReportIsCarried(t *testing.T) {
 			proto.Merge(all, piece.GetTotals())
 		}
 		return all
-	}, "free.opening_owed", "free.closing_owed", "Totals.Children") // only one account's report has children
+	}, "free.opening_owed", "free.closing_owed", "free.opening_debt", "free.closing_debt",
+		"Totals.Children") // only one account's report has children
 }
 
 func TestEveryFieldOfRevenueIsCarried(t *testing.T) {

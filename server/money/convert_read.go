@@ -17,7 +17,7 @@ func accountProto(a *ledger.Account) *ballastv1.Account {
 		Available: a.Available, Version: a.Version, Frozen: a.Frozen, FrozenCredits: a.FrozenCredits, Closed: a.Closed,
 		System: a.System, LastSequence: a.LastSequence, LowBalance: a.LowBalance, Low: a.Low,
 		LowIgnoresHolds: a.LowIgnoresHolds, Granted: a.Granted, DebtLimit: a.DebtLimit, Parent: a.Parent, Restricted: unlessZero(a.Restricted),
-		Suspended: unlessZero(a.Suspended),
+		Suspended: unlessZero(a.Suspended), Debt: unlessZero(a.Debt()),
 	}
 	if a.HasCeiling {
 		p.Ceiling = &a.Ceiling

@@ -72,6 +72,13 @@ func sumsProto(s *sums.Sums) (all, free *ballastv1.Sums) {
 	}
 	all = columnsProto(&s.All)
 	all.OpeningOwed, all.ClosingOwed = unlessZero(s.OpeningOwed), unlessZero(s.ClosingOwed)
+	// Readers take an absent debt for an older member's answer, and then show what is owed instead.
+	if s.OpeningDebt != 0 || s.OpeningOwed != 0 {
+		all.OpeningDebt = new(s.OpeningDebt)
+	}
+	if s.ClosingDebt != 0 || s.ClosingOwed != 0 {
+		all.ClosingDebt = new(s.ClosingDebt)
+	}
 	return all, free
 }
 

@@ -289,9 +289,11 @@ func TestAnswersAreFilledCompletely(t *testing.T) {
 	entries.Allowance.AllCodes = new(true)            // only operations have it
 	answer.Results[0].NextAllowanceAt = new(int64(1)) // only one refusal has it
 	answer.Results[0].Effect = effectOf(&entry.Entry)
+	accounts := shownAccounts(t.Context(), account)[0]
+	proto.Merge(accounts, accountProto(&ledger.Account{Posted: -1})) // a system account has no debt
 	for _, m := range []proto.Message{
 		entries.GetAllowanceAlert(),
-		answer, answer.GetResults()[0], shownAccounts(t.Context(), account)[0], ledgerProto(&info),
+		answer, answer.GetResults()[0], accounts, ledgerProto(&info),
 		entries, entries.GetHold(), entries.GetLimits(),
 		entries.GetFreeze(), entries.GetLowBalance(), entries.GetChargeback(), entries.GetGrant().GetValue(),
 		grantProto(&grant), entries.GetGrant(), entries.GetParts()[0], entries.GetAllowance(), entries.GetAlert(), entries.GetAlert().GetCap(),

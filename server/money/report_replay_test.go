@@ -24,6 +24,11 @@ type replay struct {
 	codes     map[uint64]uint32
 	holdCodes map[string]uint32
 	free      map[string]map[uint64]int64 // by account and grant
+
+	holdReferences map[string]string
+	// inGrants has what each grant has, and toGrants what each entry added to its account's grants.
+	inGrants map[uint64]int64
+	toGrants []line
 }
 
 type replayedAccount struct {
@@ -56,6 +61,7 @@ func after(t int64, p *ballastv1.Period) bool  { return p.GetUntil() != 0 && t >
 func replayFeed(entries []*ballastv1.Entry) *replay {
 	r := &replay{
 		entries: map[uint64]*ballastv1.Entry{}, codes: map[uint64]uint32{}, holdCodes: map[string]uint32{}, free: map[string]map[uint64]int64{},
+		holdReferences: map[string]string{}, inGrants: map[uint64]int64{},
 	}
 	for _, e := range entries {
 		r.entries[e.GetSequence()], r.codes[e.GetSequence()] = e, cmp.Or(e.GetCode(), r.inherited(e))
@@ -68,6 +74,7 @@ func replayFeed(entries []*ballastv1.Entry) *replay {
 			r.accounts = append(r.accounts, replayedAccount{e.GetCreditAccount(), e.GetLedger(), e.GetParent(), e.GetLogTime()})
 		case ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED:
 			r.holdCodes[e.GetHold().GetId()] = e.GetCode()
+			r.holdReferences[e.GetHold().GetId()] = e.GetReference()
 		}
 		r.book(e)
 	}
@@ -119,6 +126,8 @@ func (r *replay) changeFree(account string, e *ballastv1.Entry) (change int64) {
 		r.free[account] = map[uint64]int64{}
 	}
 	set := func(grant uint64, free bool, amount int64) {
+		r.toGrants = append(r.toGrants, line{entry: e, account: account, column: "granted", amount: amount - r.inGrants[grant]})
+		r.inGrants[grant] = amount
 		if free {
 			change, r.free[account][grant] = change+amount-r.free[account][grant], amount
 		}
@@ -258,13 +267,20 @@ func (r *replay) usage(account string, p *ballastv1.Period, zone *time.Location)
 	lines := r.linesOf(account)
 	u := &ballastv1.GetUsageResponse{Account: account, Codes: byCode(lines, p), Children: byChild(lines, p), Days: byDay(lines, p, zone, true)}
 	if u.Sums, u.Free = addUp(lines, p, true); !strings.HasPrefix(account, "@") {
-		addOwed(u.Sums, u.Sums)
+		r.addOwed(u.Sums, u.Sums, account, p)
 	}
 	return u
 }
 
 // addOwed adds to sums what a customer's account owes, given its own.
-func addOwed(sums, of *ballastv1.Sums) {
+func (r *replay) addOwed(sums, of *ballastv1.Sums, account string, p *ballastv1.Period) {
+	grants, _ := addUp(slices.DeleteFunc(slices.Clone(r.toGrants), func(l line) bool { return l.account != account }), p, true)
+	if debt := max(0, grants.GetOpening()-of.GetOpening()); debt > 0 || of.GetOpening() < 0 {
+		sums.OpeningDebt = new(sums.GetOpeningDebt() + debt)
+	}
+	if debt := max(0, grants.GetClosing()-of.GetClosing()); debt > 0 || of.GetClosing() < 0 {
+		sums.ClosingDebt = new(sums.GetClosingDebt() + debt)
+	}
 	if of.GetOpening() < 0 {
 		sums.OpeningOwed = new(sums.GetOpeningOwed() - of.GetOpening())
 	}
@@ -292,8 +308,8 @@ func (r *replay) report(q *ballastv1.ExportReportRequest, zone *time.Location) *
 		}
 		if !a.system() && a.parent == "" {
 			customers = append(customers, a.id)
-			addOwed(all, all)
-			addOwed(owed, all)
+			r.addOwed(all, all, a.id, p)
+			r.addOwed(owed, all, a.id, p)
 		}
 	}
 	lines := r.linesOf(customers...)

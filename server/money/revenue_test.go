@@ -94,6 +94,7 @@ func TestMoneyThatGoesBackIsNoUsage(t *testing.T) {
 	q := &ballastv1.GetUsageRequest{Account: "alice"}
 	wantSame(t, q, r.mustUsage(t, q).GetSums(), &ballastv1.Sums{
 		Granted: 10000, Used: 3000, Revoked: 10000, ChargedBack: new(int64(10000)), Closing: -3000, ClosingOwed: new(int64(3000)),
+		ClosingDebt: new(int64(3000)),
 	})
 
 	r.Submit(t, "APPLIED APPLIED", fakes.Credit("cash", "alice", 11500), fakes.Op("out", &ballastv1.Payout{Account: "alice", All: true}))

@@ -83,7 +83,7 @@ const (
 	AccountStatus_ACCOUNT_STATUS_UNSPECIFIED AccountStatus = 0
 	// The account itself is frozen or suspended.
 	AccountStatus_ACCOUNT_STATUS_FROZEN AccountStatus = 1
-	// Its posted balance is below 0.
+	// It has debt: its balance is below 0 without the credit in its grants.
 	AccountStatus_ACCOUNT_STATUS_IN_DEBT AccountStatus = 2
 	// It is closed.
 	AccountStatus_ACCOUNT_STATUS_CLOSED AccountStatus = 3
@@ -1251,7 +1251,10 @@ type Account struct {
 	ExpiresAt *int64 `protobuf:"varint,27,opt,name=expires_at,json=expiresAt,proto3,oneof" json:"expires_at,omitempty"`
 	// The freeze is a suspension: it refuses only new work, and running work still pays. `frozen` is
 	// then true too. Absent: false.
-	Suspended     *bool `protobuf:"varint,28,opt,name=suspended,proto3,oneof" json:"suspended,omitempty"`
+	Suspended *bool `protobuf:"varint,28,opt,name=suspended,proto3,oneof" json:"suspended,omitempty"`
+	// What it owes, minor units: how far its balance is below 0 without the credit in its grants.
+	// Absent: nothing, or the member is older than 0.12.0.
+	Debt          *int64 `protobuf:"varint,29,opt,name=debt,proto3,oneof" json:"debt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1480,6 +1483,13 @@ func (x *Account) GetSuspended() bool {
 		return *x.Suspended
 	}
 	return false
+}
+
+func (x *Account) GetDebt() int64 {
+	if x != nil && x.Debt != nil {
+		return *x.Debt
+	}
+	return 0
 }
 
 // CodeCaps is an account's list of caps for a set of codes.
@@ -5966,7 +5976,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x06Ledger\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05asset\x18\x02 \x01(\tR\x05asset\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x86\b\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xa8\b\n" +
 	"\aAccount\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x14\n" +
@@ -6001,7 +6011,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\bexpiring\x18\x1a \x01(\x03H\x02R\bexpiring\x88\x01\x01\x12\"\n" +
 	"\n" +
 	"expires_at\x18\x1b \x01(\x03H\x03R\texpiresAt\x88\x01\x01\x12!\n" +
-	"\tsuspended\x18\x1c \x01(\bH\x04R\tsuspended\x88\x01\x01\x1a9\n" +
+	"\tsuspended\x18\x1c \x01(\bH\x04R\tsuspended\x88\x01\x01\x12\x17\n" +
+	"\x04debt\x18\x1d \x01(\x03H\x05R\x04debt\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
@@ -6011,7 +6022,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\t_expiringB\r\n" +
 	"\v_expires_atB\f\n" +
 	"\n" +
-	"_suspended\"\x87\x01\n" +
+	"_suspendedB\a\n" +
+	"\x05_debt\"\x87\x01\n" +
 	"\bCodeCaps\x12\x12\n" +
 	"\x04only\x18\x01 \x03(\tR\x04only\x12&\n" +
 	"\x04caps\x18\x02 \x03(\v2\x12.ballast.v1.CapUseR\x04caps\x12?\n" +

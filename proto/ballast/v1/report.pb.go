@@ -197,17 +197,23 @@ type Sums struct {
 	PaidOut *int64 `protobuf:"varint,11,opt,name=paid_out,json=paidOut,proto3,oneof" json:"paid_out,omitempty"`
 	// How much of `revoked` was charged back, less reversed chargebacks. Absent: 0.
 	ChargedBack *int64 `protobuf:"varint,12,opt,name=charged_back,json=chargedBack,proto3,oneof" json:"charged_back,omitempty"`
-	// What customers owed before the period: the sum of their balances below 0, without its sign.
-	// Absent: 0, or these are sums by code, child or day.
+	// The sum of the customers' posted balances below 0 before the period, without its sign. Credit in
+	// grants lowers it, unlike `opening_debt`. Absent: 0, or these are sums by code, child or day.
 	OpeningOwed *int64 `protobuf:"varint,13,opt,name=opening_owed,json=openingOwed,proto3,oneof" json:"opening_owed,omitempty"`
-	// The same at the end of the period. What customers have is `closing` plus this.
+	// The same at the end of the period.
 	ClosingOwed *int64 `protobuf:"varint,14,opt,name=closing_owed,json=closingOwed,proto3,oneof" json:"closing_owed,omitempty"`
 	// How much of `transferred_in` were balances from another system, less their corrections and the
 	// debts from there. It can be below 0. Absent: 0.
 	OpeningBalances *int64 `protobuf:"varint,15,opt,name=opening_balances,json=openingBalances,proto3,oneof" json:"opening_balances,omitempty"`
 	// What charges could not book because the debt limit was reached. It is in no other column and in
 	// no balance, and a refund does not lower it. Absent: 0.
-	Uncharged     *int64 `protobuf:"varint,16,opt,name=uncharged,proto3,oneof" json:"uncharged,omitempty"`
+	Uncharged *int64 `protobuf:"varint,16,opt,name=uncharged,proto3,oneof" json:"uncharged,omitempty"`
+	// What customers owed before the period: the sum of their balances that are below 0 without the
+	// credit in their grants. Absent: 0, or these are sums by code, child or day, or the member is
+	// older than 0.12.0.
+	OpeningDebt *int64 `protobuf:"varint,17,opt,name=opening_debt,json=openingDebt,proto3,oneof" json:"opening_debt,omitempty"`
+	// The same at the end of the period. What customers have is `closing` plus this.
+	ClosingDebt   *int64 `protobuf:"varint,18,opt,name=closing_debt,json=closingDebt,proto3,oneof" json:"closing_debt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -350,6 +356,20 @@ func (x *Sums) GetOpeningBalances() int64 {
 func (x *Sums) GetUncharged() int64 {
 	if x != nil && x.Uncharged != nil {
 		return *x.Uncharged
+	}
+	return 0
+}
+
+func (x *Sums) GetOpeningDebt() int64 {
+	if x != nil && x.OpeningDebt != nil {
+		return *x.OpeningDebt
+	}
+	return 0
+}
+
+func (x *Sums) GetClosingDebt() int64 {
+	if x != nil && x.ClosingDebt != nil {
+		return *x.ClosingDebt
 	}
 	return 0
 }
@@ -1654,7 +1674,7 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\btimezone\x18\x03 \x01(\tR\btimezone\x12%\n" +
 	"\x02by\x18\x04 \x01(\x0e2\x15.ballast.v1.TimeBasisR\x02by\x12\x14\n" +
 	"\x05month\x18\x05 \x01(\tR\x05month\x12\x10\n" +
-	"\x03day\x18\x06 \x01(\tR\x03day\"\xef\x04\n" +
+	"\x03day\x18\x06 \x01(\tR\x03day\"\xe1\x05\n" +
 	"\x04Sums\x12\x18\n" +
 	"\aopening\x18\x01 \x01(\x03R\aopening\x12\x17\n" +
 	"\apaid_in\x18\x02 \x01(\x03R\x06paidIn\x12\x18\n" +
@@ -1672,14 +1692,18 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\fopening_owed\x18\r \x01(\x03H\x02R\vopeningOwed\x88\x01\x01\x12&\n" +
 	"\fclosing_owed\x18\x0e \x01(\x03H\x03R\vclosingOwed\x88\x01\x01\x12.\n" +
 	"\x10opening_balances\x18\x0f \x01(\x03H\x04R\x0fopeningBalances\x88\x01\x01\x12!\n" +
-	"\tuncharged\x18\x10 \x01(\x03H\x05R\tuncharged\x88\x01\x01B\v\n" +
+	"\tuncharged\x18\x10 \x01(\x03H\x05R\tuncharged\x88\x01\x01\x12&\n" +
+	"\fopening_debt\x18\x11 \x01(\x03H\x06R\vopeningDebt\x88\x01\x01\x12&\n" +
+	"\fclosing_debt\x18\x12 \x01(\x03H\aR\vclosingDebt\x88\x01\x01B\v\n" +
 	"\t_paid_outB\x0f\n" +
 	"\r_charged_backB\x0f\n" +
 	"\r_opening_owedB\x0f\n" +
 	"\r_closing_owedB\x13\n" +
 	"\x11_opening_balancesB\f\n" +
 	"\n" +
-	"_uncharged\"\x9b\x02\n" +
+	"_unchargedB\x0f\n" +
+	"\r_opening_debtB\x0f\n" +
+	"\r_closing_debt\"\x9b\x02\n" +
 	"\vAccountSums\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06parent\x18\x02 \x01(\tR\x06parent\x12\x16\n" +

@@ -286,13 +286,13 @@ class Sums(Record):
     charged_back_units: int | None
     """`charged_back` in minor units: a whole number."""
     opening_owed: Decimal | None
-    """What customers owed before the period: the sum of their balances below 0, without its sign. Absent: 0, or these
-    are sums by code, child or day. A decimal of the ledger, such as "5.00"."""
+    """The sum of the customers' posted balances below 0 before the period, without its sign. Credit in grants lowers
+    it, unlike `opening_debt`. Absent: 0, or these are sums by code, child or day. A decimal of the ledger, such as
+    "5.00"."""
     opening_owed_units: int | None
     """`opening_owed` in minor units: a whole number."""
     closing_owed: Decimal | None
-    """The same at the end of the period. What customers have is `closing` plus this. A decimal of the ledger, such as
-    "5.00"."""
+    """The same at the end of the period. A decimal of the ledger, such as "5.00"."""
     closing_owed_units: int | None
     """`closing_owed` in minor units: a whole number."""
     opening_balances: Decimal | None
@@ -305,6 +305,17 @@ class Sums(Record):
     refund does not lower it. Absent: 0. A decimal of the ledger, such as "5.00"."""
     uncharged_units: int | None
     """`uncharged` in minor units: a whole number."""
+    opening_debt: Decimal | None
+    """What customers owed before the period: the sum of their balances that are below 0 without the credit in their
+    grants. Absent: 0, or these are sums by code, child or day, or the member is older than 0.12.0. A decimal of the
+    ledger, such as "5.00"."""
+    opening_debt_units: int | None
+    """`opening_debt` in minor units: a whole number."""
+    closing_debt: Decimal | None
+    """The same at the end of the period. What customers have is `closing` plus this. A decimal of the ledger, such as
+    "5.00"."""
+    closing_debt_units: int | None
+    """`closing_debt` in minor units: a whole number."""
 
 
 class AccountSums(Record):
@@ -669,6 +680,11 @@ class Account(Record):
     suspended: bool | None
     """The freeze is a suspension: it refuses only new work, and running work still pays. `frozen` is then true too.
     Absent: false."""
+    debt: Decimal | None
+    """What it owes: how far its balance is below 0 without the credit in its grants. Absent: nothing, or the member is
+    older than 0.12.0. A decimal of the ledger, such as "5.00"."""
+    debt_units: int | None
+    """`debt` in minor units: a whole number."""
 
 
 class TotalBalance(Record):

@@ -49,6 +49,8 @@ public final class Account extends Model {
   @SerializedName("expiring_units") private BigInteger expiringUnits;
   @SerializedName("expires_at") private Instant expiresAt;
   @SerializedName("suspended") private boolean suspended;
+  @SerializedName("debt") private BigDecimal debt;
+  @SerializedName("debt_units") private BigInteger debtUnits;
 
   /** Its id. */
   public String getId() { return id; }
@@ -170,4 +172,11 @@ public final class Account extends Model {
   /** The freeze is a suspension: it refuses only new work, and running work still pays. <code>frozen</code> is then
    * true too. Absent: false. */
   public boolean getSuspended() { return suspended; }
+
+  /** What it owes: how far its balance is below 0 without the credit in its grants. Absent: nothing, or the member
+   * is older than 0.12.0. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getDebt() { return debt; }
+
+  /** <code>debt</code> in minor units: a whole number. */
+  public BigInteger getDebtUnits() { return debtUnits; }
 }

@@ -40,6 +40,10 @@ public final class Sums extends Model {
   @SerializedName("opening_balances_units") private BigInteger openingBalancesUnits;
   @SerializedName("uncharged") private BigDecimal uncharged;
   @SerializedName("uncharged_units") private BigInteger unchargedUnits;
+  @SerializedName("opening_debt") private BigDecimal openingDebt;
+  @SerializedName("opening_debt_units") private BigInteger openingDebtUnits;
+  @SerializedName("closing_debt") private BigDecimal closingDebt;
+  @SerializedName("closing_debt_units") private BigInteger closingDebtUnits;
 
   /** The posted balance before the period. A decimal of the ledger, such as "5.00". */
   public BigDecimal getOpening() { return opening; }
@@ -116,15 +120,15 @@ public final class Sums extends Model {
   /** <code>charged_back</code> in minor units: a whole number. */
   public BigInteger getChargedBackUnits() { return chargedBackUnits; }
 
-  /** What customers owed before the period: the sum of their balances below 0, without its sign. Absent: 0, or
-   * these are sums by code, child or day. A decimal of the ledger, such as "5.00". */
+  /** The sum of the customers' posted balances below 0 before the period, without its sign. Credit in grants lowers
+   * it, unlike <code>opening_debt</code>. Absent: 0, or these are sums by code, child or day. A decimal of the
+   * ledger, such as "5.00". */
   public BigDecimal getOpeningOwed() { return openingOwed; }
 
   /** <code>opening_owed</code> in minor units: a whole number. */
   public BigInteger getOpeningOwedUnits() { return openingOwedUnits; }
 
-  /** The same at the end of the period. What customers have is <code>closing</code> plus this. A decimal of the
-   * ledger, such as "5.00". */
+  /** The same at the end of the period. A decimal of the ledger, such as "5.00". */
   public BigDecimal getClosingOwed() { return closingOwed; }
 
   /** <code>closing_owed</code> in minor units: a whole number. */
@@ -143,4 +147,19 @@ public final class Sums extends Model {
 
   /** <code>uncharged</code> in minor units: a whole number. */
   public BigInteger getUnchargedUnits() { return unchargedUnits; }
+
+  /** What customers owed before the period: the sum of their balances that are below 0 without the credit in their
+   * grants. Absent: 0, or these are sums by code, child or day, or the member is older than 0.12.0. A decimal
+   * of the ledger, such as "5.00". */
+  public BigDecimal getOpeningDebt() { return openingDebt; }
+
+  /** <code>opening_debt</code> in minor units: a whole number. */
+  public BigInteger getOpeningDebtUnits() { return openingDebtUnits; }
+
+  /** The same at the end of the period. What customers have is <code>closing</code> plus this. A decimal of the
+   * ledger, such as "5.00". */
+  public BigDecimal getClosingDebt() { return closingDebt; }
+
+  /** <code>closing_debt</code> in minor units: a whole number. */
+  public BigInteger getClosingDebtUnits() { return closingDebtUnits; }
 }
