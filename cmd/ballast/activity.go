@@ -336,8 +336,12 @@ func newFindCommand(a *cli.App) *cobra.Command {
 			}
 			a.Note("%s was refused on account %s at %s UTC: %s", subject, f.Account, inSeconds(r.GetTime()), f.Reason)
 		}
+		totals, notes := foundTotals(ctx, c, args[0], what.Entries, read.choice())
 		if len(found) > 0 || a.Format == render.JSON {
 			view := map[string]any{"entries": found, "refusals": refused, "accounts": accounts, "whole": what.Whole}
+			if len(totals) > 0 {
+				view["totals"] = totals
+			}
 			if !what.HistoryBegins.IsZero() {
 				view["history_begins"] = timetext.Format(what.HistoryBegins.UnixNano())
 			}
@@ -345,6 +349,7 @@ func newFindCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
+		printWarnings(a, notes)
 		if !what.Whole {
 			a.Note("There may be more: this member could not search all of its history, or is older than 0.7.0. " +
 				"Try again, or ask another member.")

@@ -19,21 +19,33 @@ import (
 )
 
 const usageHelp = `Show what an account and those below it used in a period. Net is what was used, less refunds. Paid and free say
-which credit that came from.`
+which credit that came from. The total of a reference needs no period.`
 
 func newUsageCommand(a *cli.App) *cobra.Command {
 	var read readFlags
 	var when periodFlags
 	var per []string
+	var reference string
 	cmd := &cobra.Command{
 		Use:   "usage ACCOUNT --month MONTH",
-		Short: "Show what an account used, by day, code and child account",
+		Short: "Show what an account used, by day, code, child or reference",
 		Long:  usageHelp,
 		Example: "  ballast usage acme --month 2026-11 --timezone Europe/Berlin\n" +
-			"  ballast usage acme --month 2026-11 --per child,code -o csv",
+			"  ballast usage acme --month 2026-11 --per child,code -o csv\n" +
+			"  ballast usage acme --reference machine-7",
 		Args: cli.Args("ACCOUNT"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+		if reference != "" || slices.Contains(per, perReference) {
+			if cmd.Flags().Changed("per") && !slices.Equal(per, []string{perReference}) {
+				return cli.Usagef("References cannot be divided by day, code or child. Use --per reference alone, or --reference without --per.")
+			}
+			p, err := when.period()
+			if err != nil {
+				return err
+			}
+			return referenceUsage{account: args[0], reference: reference, period: p, read: &read}.show(ctx, a, c)
+		}
 		p, err := when.required()
 		if err != nil {
 			return err
@@ -59,7 +71,8 @@ func newUsageCommand(a *cli.App) *cobra.Command {
 	flags := cmd.Flags()
 	when.addFlags(flags, "the usage of")
 	when.addBounds(flags)
-	flags.StringSliceVar(&per, "per", []string{"day", "code"}, "a row for each day, code or child; a `list` combines them")
+	flags.StringSliceVar(&per, "per", []string{"day", "code"}, "a row for each day, code or child, a `list` of them, or for each reference")
+	flags.Var(cli.NotEmpty(&reference), "reference", "only the total of the charges with this `text` as their reference")
 	read.addFlags(flags)
 	return cmd
 }
@@ -71,7 +84,7 @@ func parseUsageGroup(per []string) (g usageGroup, err error) {
 	chosen := map[string]*bool{"day": &g.day, "child": &g.child, "account": &g.child, "code": &g.code}
 	for _, name := range per {
 		if chosen[name] == nil {
-			return g, cli.Usagef("--per %q: it must be day, code or child, or several of them with commas", name)
+			return g, cli.Usagef("--per %q: it must be day, code or child, or several of them with commas, or else reference", name)
 		}
 		*chosen[name] = true
 	}

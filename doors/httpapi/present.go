@@ -39,6 +39,9 @@ var alwaysSet = map[protoreflect.Name][]protoreflect.Name{
 	"RenameCodeResponse":    {"code"},
 	"ReportHead":            {"period", "log_time"},
 	"TopUpRecord":           {"created", "charge_by"},
+
+	"GetReferenceTotalResponse":   {"head", "total"},
+	"ListReferenceTotalsResponse": {"head"},
 }
 
 // isAlwaysPresent reports whether writer writes a field in every answer.

@@ -49,6 +49,7 @@ func (c *call) statementPage(filter *ballastv1.FilterStatementRequest) (*ballast
 	stretch := client.Stretch{
 		After: r.GetAfterSequence(), Before: r.GetBeforeSequence(), From: time.Unix(0, r.GetFromTime()), Until: time.Unix(0, r.GetUntilTime()),
 		Forward: r.GetForward(), Code: filter.GetCode(), Reference: filter.GetReference(), Incoming: filter.GetIncoming(),
+		InheritedReference: filter.GetInheritedReference(),
 	}
 	if len(filter.GetKinds()) > 0 {
 		stretch.Kinds = new(client.Kinds(filter.GetKinds()))

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/callers"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -55,4 +56,34 @@ func (c *call) spenders() (any, error) {
 		return nil, err
 	}
 	return render(answer.ProtoReflect()), nil
+}
+
+func (c *call) referenceTotal() (any, error) {
+	request, period := &ballastv1.GetReferenceTotalRequest{}, &ballastv1.Period{}
+	release, err := c.readWithPeriod(request, period)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	options := freshness(request.GetConsistency())
+	answer, err := c.client.ReferenceTotal(c.r.Context(), request.GetAccount(), request.GetReference(), period, options...)
+	if err != nil {
+		return nil, err
+	}
+	return c.writer().message(answer.ProtoReflect(), &answer.GetHead().Scale), nil
+}
+
+func (c *call) referenceTotals() (any, error) {
+	request, period := &ballastv1.ListReferenceTotalsRequest{}, &ballastv1.Period{}
+	release, err := c.readWithPeriod(request, period)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	options := append(freshness(request.GetConsistency()), client.WithPageSize(request.GetPageSize()))
+	answer, err := c.client.ReferenceTotalsPage(c.r.Context(), request.GetAccount(), period, request.GetPageToken(), options...)
+	if err != nil {
+		return nil, err
+	}
+	return c.writer().message(answer.ProtoReflect(), &answer.GetHead().Scale), nil
 }

@@ -113,7 +113,7 @@ func (v *view) walk(a *account, t *tally, breakDown bool) (existed bool, err err
 	w.openedLater = false // an unwritten entry may lack its link
 	summaries := cursor{catalog: &v.store.catalog}
 	defer summaries.Close()
-	for next := a.newest; next != 0 && err == nil && t.err == nil; {
+	for next := a.newest; next > t.floor && err == nil && t.err == nil; {
 		if next <= v.Beginning.Sequence {
 			err = v.checkKept(&t.period)
 			break
@@ -178,7 +178,7 @@ func (w *walker) post(r *record) {
 	}
 	t.undo(&w.account.inGrants, r)
 	if r.column != noColumn && t.post(&w.account.All, &w.account.Free, &r.posting) && w.breakDown {
-		t.breakDown(&r.posting)
+		t.breakDown(r)
 	}
 }
 

@@ -151,7 +151,7 @@ func (p *pass) count(slot uint32, r *record) {
 		row.free = &Columns{}
 	}
 	if r.column != noColumn && t.post(&row.all, row.free, &r.posting) && row.inTotals {
-		t.breakDown(&r.posting)
+		t.breakDown(r)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // MaxSpenders is the most accounts in a ranking.
 const MaxSpenders = 1 << 20
 
-// Errors of Spenders.
+// Errors of rankings.
 var (
 	// ErrPage: the page does not belong to this account, or this member lacks its entries.
 	ErrPage = errors.New("the requested page belongs to another list, or this member lacks the journal entries for that page")

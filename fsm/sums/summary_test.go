@@ -138,7 +138,7 @@ func TestClocksSetBackOverMidnight(t *testing.T) {
 func TestATallyHasALimitedNumberOfCells(t *testing.T) {
 	tally := newTally(Period{}, false)
 	for code := range uint32(2 * MaxCells) {
-		if tally.breakDown(&posting{code: code, amount: 1}); (tally.err != nil) != (code >= MaxCells) {
+		if tally.breakDown(&record{posting: posting{code: code, amount: 1}}); (tally.err != nil) != (code >= MaxCells) {
 			t.Fatalf("after %d codes: %v", code+1, tally.err)
 		}
 	}

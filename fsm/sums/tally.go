@@ -80,6 +80,10 @@ type tally struct {
 	byChild  bool
 	// If spent is set, it gets what each account below has spent, and there are no cells.
 	spent map[uint32]int64
+	// If references is set, it gets the records, and there are no cells.
+	references *referenceTally
+	// floor is the newest entry that a walk need not count. A walk that ends there has no balances.
+	floor uint64
 
 	cells        map[cell]*Sums
 	lastCell     cell
@@ -147,13 +151,17 @@ func (t *tally) move(all, free *Columns, p *posting) {
 	}
 }
 
-// breakDown counts a posting of the period in its cell.
-func (t *tally) breakDown(p *posting) {
-	if t.err != nil {
+// breakDown counts a record of the period in its cell.
+func (t *tally) breakDown(r *record) {
+	p := &r.posting
+	switch {
+	case t.err != nil:
 		return
-	}
-	if t.spent != nil {
+	case t.spent != nil:
 		t.addSpent(p)
+		return
+	case t.references != nil:
+		t.err = t.references.add(r, t.period.timeOf(p.booked, p.event))
 		return
 	}
 	c := cell{code: p.code}

@@ -48,4 +48,6 @@ const (
 
 	Suspensions = 11
 	TotalCaps   = 11
+
+	InheritedReferences = 11 // a statement's filter follows a reference to captures and refunds
 )

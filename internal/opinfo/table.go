@@ -174,6 +174,9 @@ var requests = table{
 		"ledger": Ledger, "until": Instant, "accounts": Account, "least_index": Plain, "label_column": Plain,
 	}},
 
+	"GetReferenceTotalRequest":   {fields: fields{"account": Account | Required, "reference": Plain | Required}},
+	"ListReferenceTotalsRequest": {fields: fields{"account": Account | Required, "page_token": Plain}},
+
 	"GetClockRequest":     {},
 	"AdvanceClockRequest": {Scope: AllLedgers, fields: fields{"id": Plain, "by": Duration, "to": Instant}},
 
@@ -264,6 +267,7 @@ var answers = map[protoreflect.Name]fields{
 	"ReportHead":     {"log_time": Instant},
 	"ReportTotals":   {"spent_left_out": Money},
 	"Spender":        {"spent": Money},
+	"ReferenceTotal": {"charges": Plain, "used": Money, "refunded": Money, "uncharged": Money, "first_time": Instant, "last_time": Instant},
 	"DaySums":        {"start": Instant},
 	"AccountBalance": {"posted": Money, "free": Money, "restricted": Money},
 	"Sums": {

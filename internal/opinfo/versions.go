@@ -48,7 +48,7 @@ var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 	"ExportReportRequest":    {"filter": feature.Filters, "top": feature.Filters, "label_column": feature.LabelColumns},
 	"ExportBalancesRequest":  {"filter": feature.Filters, "label_column": feature.LabelColumns},
 	"ExportRevenueRequest":   {"filter": feature.Filters},
-	"FilterStatementRequest": {"kinds": feature.Filters, "incoming": feature.Incoming},
+	"FilterStatementRequest": {"kinds": feature.Filters, "incoming": feature.Incoming, "inherited_reference": feature.InheritedReferences},
 	"AccountFilter": {
 		"words": feature.CustomerFilters, "no_parent": feature.CustomerFilters, "without_label": feature.CustomerFilters,
 		"no_renewals": feature.CustomerFilters,

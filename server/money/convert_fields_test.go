@@ -90,3 +90,9 @@ func TestEveryFieldOfAPreviewIsCarried(t *testing.T) {
 	}, "Account.*", "Allowances.*", "Policy.*", "Grant.*", "account.*", "allowances.*", "policy.*", "grant.*", "chargeback.*",
 		"Credited")
 }
+
+func TestEveryFieldOfAReferenceTotalIsCarried(t *testing.T) {
+	protofields.CheckConverter(t, filled[sums.ReferenceTotal](), func(total sums.ReferenceTotal) *ballastv1.ReferenceTotal {
+		return referenceTotalProto(&total)
+	})
+}

@@ -33,12 +33,13 @@ const (
 	reportHeartbeat = 10 * time.Second
 )
 
-// Reports is the services of reports, revenue and spenders. Their streams are exports, and their
-// other calls are ordinary reads.
+// Reports is the services of reports, revenue, spenders and references. Their streams are exports,
+// and their other calls are ordinary reads.
 type Reports struct {
 	ballastv1.UnimplementedReportServiceServer
 	ballastv1.UnimplementedRevenueServiceServer
 	ballastv1.UnimplementedSpenderServiceServer
+	ballastv1.UnimplementedReferenceServiceServer
 	money *Service
 	books *Books
 	store *sums.Store
@@ -88,6 +89,8 @@ func (s *Reports) walk(
 		return nil, nil, outcome.UnknownAccount(r.GetAccount())
 	case errors.Is(err, sums.ErrSystemAccount):
 		return nil, nil, outcome.Invalid("account: %q is one of the ledger's own accounts, and has no usage: ask for a report", r.GetAccount())
+	case errors.Is(err, sums.ErrTooManyReferences):
+		return nil, nil, outcome.Invalid("period: %v: ask for a shorter period, or for one reference", err)
 	case errors.Is(err, sums.ErrPage):
 		return nil, nil, outcome.Invalid("page_token: %v: begin again with the first page", err)
 	case err != nil:

@@ -56,6 +56,9 @@ func (h *history) submit(kind any) (id string) {
 	if h.oneIn(2) {
 		op.Code = pick(h.Rand, []uint32{1, 2, 1<<32 - 1})
 	}
+	if h.ids%3 != 0 {
+		op.Reference = fmt.Sprint("machine-", h.ids%5)
+	}
 	if h.oneIn(3) { // mostly late usage, but also before the account was opened, and in the future
 		op.EventTime = h.Now.Add(time.Duration(h.Int64N(int64(12*24*time.Hour))) - 10*24*time.Hour).UnixNano()
 	}
@@ -233,6 +236,7 @@ func (h *history) compare(r *replay, rounds int) {
 		for _, account := range []string{"first-usd", pick(h.Rand, h.all)} {
 			u := &ballastv1.GetUsageRequest{Account: account, Period: p}
 			wantSame(t, u, h.mustUsage(t, u), r.usage(account, p, zone))
+			h.compareReferences(r, account, p)
 		}
 	}
 }
@@ -264,8 +268,8 @@ func (h *history) damage() {
 	}
 }
 
-// Reports, balances and usage equal a naive replay of the feed: without summaries, with them, and
-// after they were damaged. BALLAST_REPORT_SEEDS=200 tries more histories.
+// Reports, balances, usage and the totals of references equal a naive replay of the feed: without
+// summaries, with them, and after they were damaged. BALLAST_REPORT_SEEDS=200 tries more histories.
 func TestReportsEqualAReplayOfTheFeedInBulk(t *testing.T) {
 	seeds := uint64(4)
 	_, _ = fmt.Sscan(os.Getenv("BALLAST_REPORT_SEEDS"), &seeds)

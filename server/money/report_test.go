@@ -30,6 +30,7 @@ type reporting struct {
 	reports  ballastv1.ReportServiceClient
 	revenue  ballastv1.RevenueServiceClient
 	spenders ballastv1.SpenderServiceClient
+	totals   ballastv1.ReferenceServiceClient
 }
 
 func newReporting(t *testing.T, cfg sums.Config) *reporting {
@@ -49,9 +50,10 @@ func reportingOf(t *testing.T, m *servertest.Member, cfg sums.Config) *reporting
 		ballastv1.RegisterReportServiceServer(s, reports)
 		ballastv1.RegisterRevenueServiceServer(s, reports)
 		ballastv1.RegisterSpenderServiceServer(s, reports)
+		ballastv1.RegisterReferenceServiceServer(s, reports)
 	})
 	r.reports, r.revenue = ballastv1.NewReportServiceClient(conn), ballastv1.NewRevenueServiceClient(conn)
-	r.spenders = ballastv1.NewSpenderServiceClient(conn)
+	r.spenders, r.totals = ballastv1.NewSpenderServiceClient(conn), ballastv1.NewReferenceServiceClient(conn)
 	return r
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/fsm/sums"
 	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -39,7 +40,7 @@ func (m *Service) FilterStatement(
 			q.Kinds |= fsm.Incoming
 		}
 		var err error
-		if q.Match, err = m.statementFilter(r, reader); err != nil {
+		if q.Match, err = m.statementFilter(ctx, r, reader); err != nil {
 			return fsm.Statement{}, err
 		}
 		read, began := 0, time.Now()
@@ -57,10 +58,10 @@ type entryFilter func(*format.Entry) (bool, error)
 
 // statementFilter returns the filter for a request's reference and code. A capture matches the code
 // of its hold, and a refund that of its charge, as in usage. The filter looks those up with reader.
-func (m *Service) statementFilter(r *ballastv1.FilterStatementRequest, reader *fsm.Reader) (entryFilter, error) {
-	passes := func(e *format.Entry) bool { return r.GetReference() == "" || string(e.Reference) == r.GetReference() }
+func (m *Service) statementFilter(ctx context.Context, r *ballastv1.FilterStatementRequest, reader *fsm.Reader) (entryFilter, error) {
+	hasReference := m.referenceFilter(ctx, r, reader)
 	if r.GetCode() == "" {
-		return func(e *format.Entry) (bool, error) { return passes(e), nil }, nil
+		return hasReference, nil
 	}
 	var account ledger.Account
 	var known bool
@@ -76,10 +77,24 @@ func (m *Service) statementFilter(r *ballastv1.FilterStatementRequest, reader *f
 	}
 	codes := codesIn(m.cfg.Store, reader)
 	return func(e *format.Entry) (bool, error) {
-		if !passes(e) {
-			return false, nil
+		if passes, err := hasReference(e); !passes {
+			return false, err
 		}
 		code, _, err := codes.Of(e)
 		return code == wanted, err
 	}, nil
+}
+
+func (m *Service) referenceFilter(ctx context.Context, r *ballastv1.FilterStatementRequest, reader *fsm.Reader) entryFilter {
+	var expired uint64
+	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { expired = s.Beginning().Sequence })
+	references := sums.ReferencesIn(reader, expired, ctx.Err)
+	return func(e *format.Entry) (bool, error) {
+		passes := r.GetReference() == "" || string(e.Reference) == r.GetReference()
+		if passes || !r.GetInheritedReference() {
+			return passes, nil
+		}
+		reference, err := references.Of(e)
+		return reference == r.GetReference(), err
+	}
 }

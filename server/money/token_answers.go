@@ -48,6 +48,9 @@ var answerScopes = map[protoreflect.Name]answerScope{
 	"NameCodeResponse":       ofRequest,
 	"RenameCodeResponse":     ofRequest,
 
+	"GetReferenceTotalResponse":   ofRequest,
+	"ListReferenceTotalsResponse": ofRequest,
+
 	"ListLedgersResponse":     ofParts,
 	"GetAccountsResponse":     ofParts,
 	"ListAccountsResponse":    ofParts,

@@ -62,6 +62,8 @@ func TestAnswersOfOtherOrUnknownLedgersAreDenied(t *testing.T) {
 			&ballastv1.FilterStatementResponse{Page: &ballastv1.GetStatementResponse{Entries: entries(of)}},
 			&ballastv1.ListLedgersResponse{Ledgers: []*ballastv1.Ledger{{Name: of}}},
 			&ballastv1.GetUsageResponse{Head: &ballastv1.ReportHead{Ledger: of}},
+			&ballastv1.GetReferenceTotalResponse{Head: &ballastv1.ReportHead{Ledger: of}},
+			&ballastv1.ListReferenceTotalsResponse{Head: &ballastv1.ReportHead{Ledger: of}},
 			&ballastv1.ExportReportResponse{Head: &ballastv1.ReportHead{Ledger: of}},
 			&ballastv1.FindEntriesResponse{Refusals: []*ballastv1.Refusal{{Result: &ballastv1.Result{Account: account}}}},
 		} {

@@ -175,6 +175,7 @@ func (m *Member) Serve(t *testing.T, payments *money.Service, operators *operato
 		ballastv1.RegisterReportServiceServer(s, reports)
 		ballastv1.RegisterRevenueServiceServer(s, reports)
 		ballastv1.RegisterSpenderServiceServer(s, reports)
+		ballastv1.RegisterReferenceServiceServer(s, reports)
 		ballastv1.RegisterOperatorServiceServer(s, operators)
 		ballastv1.RegisterRestoreServiceServer(s, operators.RestoreService())
 	}

@@ -68,6 +68,8 @@ var narrowestUses = []struct{ tokens, request, body, says string }{
 	{"reader charger", "GET /v1/accounts/ann/past-balance?time=2200-01-01T00:00:00Z", "", `"posted":"90.00"`},
 	{"reader charger", "GET /v1/accounts/ann/usage", "", `"used":"12.00"`},
 	{"reader charger", "GET /v1/accounts/ann/spenders", "", `"spent":"3.00"`},
+	{"reader charger", "GET /v1/accounts/ann/reference-total?reference=vm-7", "", `"used":"0.00"`},
+	{"reader charger", "GET /v1/accounts/ann/reference-totals", "", `"charges":`},
 	{"reader charger", "GET /v1/accounts/ann/activity", "", `"too-much"`},
 	{"reader charger", "GET /v1/accounts/ann/refusals", "", `"too-much"`},
 	{"reader charger", "GET /v1/operations/sale", "", `"available":"95.00"`},

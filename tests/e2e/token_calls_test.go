@@ -73,6 +73,9 @@ func limitedCalls(hold, grant, topUp string, entry uint64) map[protoreflect.Full
 		"RevenueService.ExportRevenue": {&ballastv1.ExportRevenueRequest{Ledger: "usd", FromLeader: true}, may, not, "USD"},
 		"SpenderService.ListSpenders":  {&ballastv1.ListSpendersRequest{Account: "in-usd"}, may, not, "below-usd"},
 
+		"ReferenceService.GetReferenceTotal":   {&ballastv1.GetReferenceTotalRequest{Account: "in-usd", Reference: "vm-7"}, may, not, "vm-7"},
+		"ReferenceService.ListReferenceTotals": {&ballastv1.ListReferenceTotalsRequest{Account: "in-usd"}, may, not, "charges:"},
+
 		"PreviewService.Preview": {&ballastv1.PreviewRequest{Operations: debit()}, may, not, "APPLIED"},
 
 		"AllowanceService.ListAllowances": {&ballastv1.ListAllowancesRequest{Account: "in-usd"}, may, not, "amount:100"},

@@ -70,6 +70,9 @@ var jobs = map[string]job{
 	"POST /v1/accounts/{account}/top-up-policy": {id: "ACCOUNT", text: `{"threshold": "1", "amount": "5"}`},
 	"GET /v1/accounts/{account}/top-up-policy":  {id: "eva"},
 
+	"GET /v1/accounts/{account}/reference-total":  {id: "quiet", text: "?reference=HOLD"},
+	"GET /v1/accounts/{account}/reference-totals": {id: "quiet", text: "?month=MONTH"},
+
 	"POST /v1/credits":         {text: `{"account": "org", "amount": "1"}`},
 	"POST /v1/debits":          {text: debit},
 	"POST /v1/charges":         {text: debit},
@@ -140,6 +143,9 @@ var jobs = map[string]job{
 	"PreviewService.Preview":          {text: ops},
 	"AllowanceService.ListAllowances": {text: `{"account": "eva"}`},
 	"SpenderService.ListSpenders":     {text: `{"account": "quiet", ` + month + `}`},
+
+	"ReferenceService.GetReferenceTotal":   {text: `{"account": "quiet", "reference": "HOLD"}`},
+	"ReferenceService.ListReferenceTotals": {text: `{"account": "quiet", ` + month + `}`},
 
 	"BooksService.ExportAccounts":  {text: `{"ledger": "eur"}`},
 	"BooksService.ExportEntries":   {text: `{"ledger": "eur", "untilSequence": 100}`},

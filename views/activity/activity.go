@@ -48,6 +48,8 @@ type Page struct {
 	NoRefusals bool
 	// Expired means that the account has older entries that are no longer kept.
 	Expired bool
+	// Unfiltered means that the cluster is too old to select by Reference, and has sent all entries.
+	Unfiltered bool
 }
 
 // NextToken returns Older as a text for Range.StartAt. It is empty on the last page.
@@ -71,8 +73,9 @@ func (r *Range) StartAt(token string) bool {
 // Read reads the entries and refusals of an account and merges them.
 func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r Range, options ...client.ReadOption) (*Page, error) {
 	from := source{client: c, account: account.GetId(), options: options}
-	entries, rest, err := from.entries(ctx, r)
-	page := &Page{Expired: errors.Is(err, client.ErrExpired)}
+	stretch := r.stretch()
+	entries, rest, err := from.entries(ctx, r, &stretch)
+	page := &Page{Expired: errors.Is(err, client.ErrExpired), Unfiltered: stretch.Reference != r.Reference}
 	if err != nil && !page.Expired {
 		return nil, err
 	}

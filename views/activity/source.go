@@ -25,6 +25,8 @@ type Filter struct {
 	Incoming bool
 	Code     string
 	From     time.Time
+	// Reference also selects the entries that inherit it.
+	Reference string
 }
 
 // source reads the entries of one account.
@@ -43,21 +45,30 @@ func (s source) page(ctx context.Context, of *client.Stretch, size int) (*ballas
 		of.Kinds = nil
 		of.Incoming = false
 		of.Code = ""
+		of.Reference, of.InheritedReference = "", false
 		return s.client.StatementPage(ctx, s.account, *of, sized...)
 	}
 	return page, err
 }
 
-// entries reads the entries of a range, and some before them to find duplicates. If a search stops
-// before it has enough, rest says where it goes on. With ErrExpired, it returns those it has read.
-func (s source) entries(ctx context.Context, r Range) (list []*ballastv1.Entry, rest *Range, _ error) {
-	stretch := client.Stretch{Before: r.Before, Kinds: r.Kinds, Incoming: r.Incoming, Code: r.Code, From: r.From}
+// stretch returns the part of the statement that a range begins with.
+func (r Range) stretch() client.Stretch {
+	stretch := client.Stretch{
+		Before: r.Before, Kinds: r.Kinds, Incoming: r.Incoming, Code: r.Code, From: r.From,
+		Reference: r.Reference, InheritedReference: r.Reference != "",
+	}
 	if r.Before == 0 && r.Until != 0 {
 		stretch.Until = time.Unix(0, r.Until)
 	}
+	return stretch
+}
+
+// entries reads the entries of a range, and some before them to find duplicates. If a search stops
+// before it has enough, rest says where it goes on. With ErrExpired, it returns those it has read.
+func (s source) entries(ctx context.Context, r Range, stretch *client.Stretch) (list []*ballastv1.Entry, rest *Range, _ error) {
 	wanted := r.Limit + lookBack
 	for pages := 0; r.Filter == (Filter{}) || pages < wanted/largestPage+searchPages; pages++ {
-		page, err := s.page(ctx, &stretch, wanted-len(list))
+		page, err := s.page(ctx, stretch, wanted-len(list))
 		list = append(list, page.GetEntries()...)
 		stretch.Before = page.GetNextBeforeSequence()
 		if stretch.Before == 0 || len(list) >= wanted {

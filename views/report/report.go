@@ -145,6 +145,24 @@ func hasEnded(head *ballastv1.ReportHead) bool {
 	return head.GetFinal() || until != 0 && until <= head.GetLogTime() && !IsByEventTime(head.GetPeriod())
 }
 
+// ReferenceWarnings returns why the totals of references may change later, or may lack something.
+func ReferenceWarnings(head *ballastv1.ReportHead) []string {
+	warnings := []string{}
+	if head.GetPeriod().GetUntil() != 0 { // otherwise the reader expects no final figures
+		warnings = Warnings(head, 0)
+	}
+	return append(warnings, ExpiredReferences(head)...)
+}
+
+// ExpiredReferences returns the warning for totals of references, if history has expired.
+func ExpiredReferences(head *ballastv1.ReportHead) []string {
+	if head.GetOldestSequence() <= 1 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Entries up to %d have expired, and are not counted. Their later captures and refunds lack their reference.",
+		head.GetOldestSequence()-1)}
+}
+
 // Warnings returns why sums may change later, or may lack something.
 func Warnings(head *ballastv1.ReportHead, unknownCodes uint64) []string {
 	warnings := []string{}

@@ -34,9 +34,12 @@ type FilterStatementRequest struct {
 	// Only entries of these kinds. It needs cluster version 7, because older members ignore it.
 	Kinds []EntryKind `protobuf:"varint,4,rep,packed,name=kinds,proto3,enum=ballast.v1.EntryKind" json:"kinds,omitempty"`
 	// Only entries that bring money into the account. It needs cluster version 10.
-	Incoming      *bool `protobuf:"varint,5,opt,name=incoming,proto3,oneof" json:"incoming,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Incoming *bool `protobuf:"varint,5,opt,name=incoming,proto3,oneof" json:"incoming,omitempty"`
+	// With `reference`: also the later entries of a hold that has it, if they have none, and the
+	// refunds of charges that have it. It needs cluster version 11.
+	InheritedReference *bool `protobuf:"varint,6,opt,name=inherited_reference,json=inheritedReference,proto3,oneof" json:"inherited_reference,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *FilterStatementRequest) Reset() {
@@ -104,6 +107,13 @@ func (x *FilterStatementRequest) GetIncoming() bool {
 	return false
 }
 
+func (x *FilterStatementRequest) GetInheritedReference() bool {
+	if x != nil && x.InheritedReference != nil {
+		return *x.InheritedReference
+	}
+	return false
+}
+
 // FilterStatementResponse answers a FilterStatementRequest.
 type FilterStatementResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -155,14 +165,16 @@ var File_ballast_v1_statement_proto protoreflect.FileDescriptor
 const file_ballast_v1_statement_proto_rawDesc = "" +
 	"\n" +
 	"\x1aballast/v1/statement.proto\x12\n" +
-	"ballast.v1\x1a\x16ballast/v1/money.proto\"\xe4\x01\n" +
+	"ballast.v1\x1a\x16ballast/v1/money.proto\"\xb2\x02\n" +
 	"\x16FilterStatementRequest\x12=\n" +
 	"\tstatement\x18\x01 \x01(\v2\x1f.ballast.v1.GetStatementRequestR\tstatement\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x1c\n" +
 	"\treference\x18\x03 \x01(\tR\treference\x12+\n" +
 	"\x05kinds\x18\x04 \x03(\x0e2\x15.ballast.v1.EntryKindR\x05kinds\x12\x1f\n" +
-	"\bincoming\x18\x05 \x01(\bH\x00R\bincoming\x88\x01\x01B\v\n" +
-	"\t_incoming\"O\n" +
+	"\bincoming\x18\x05 \x01(\bH\x00R\bincoming\x88\x01\x01\x124\n" +
+	"\x13inherited_reference\x18\x06 \x01(\bH\x01R\x12inheritedReference\x88\x01\x01B\v\n" +
+	"\t_incomingB\x16\n" +
+	"\x14_inherited_reference\"O\n" +
 	"\x17FilterStatementResponse\x124\n" +
 	"\x04page\x18\x01 \x01(\v2 .ballast.v1.GetStatementResponseR\x04page2n\n" +
 	"\x10StatementService\x12Z\n" +

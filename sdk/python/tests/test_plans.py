@@ -66,6 +66,14 @@ def test_the_questions_of_a_dashboard(client: Ballast, alice: str) -> None:
     assert not list(client.list_accounts(ledger="usd", prefix=alice, below="4.00"))
 
 
+def test_the_total_of_a_reference(client: Ballast, alice: str) -> None:
+    for reference in "vm-1", "vm-2", "vm-2":
+        client.debit(alice, "2.00", reference=reference)
+    total = client.get_reference_total(alice, "vm-2").total
+    assert (total.charges, str(total.used)) == (2, "4.00")
+    assert [one.reference for one in client.list_reference_totals(alice, page_size=1)] == ["vm-2", "vm-1"]
+
+
 def test_a_charge_and_a_queued_refund_name_the_money_that_goes_back(client: Ballast, alice: str) -> None:
     client.set_allowance(alice, amount="100.00", every="30d", price="20.00")
     client.debit(alice, "60.00", id=f"job-{alice}")

@@ -210,6 +210,15 @@ test("codes have names, and usage is summed by them", async () => {
   await assert.rejects(ballast.debit(account, "1.00", { code: "none" }), { name: "NotFoundError", code: "unknown_code" });
 });
 
+test("a reference has a total", async () => {
+  const account = await funded();
+  await Promise.all(["vm-1", "vm-2", "vm-2"].map((reference) => ballast.debit(account, "1.00", { reference })));
+  const { total } = await ballast.getReferenceTotal(account, "vm-2");
+  assert.deepEqual([Number(total.charges), total.used], [2, "2.00"]);
+  const totals = await ballast.listReferenceTotals(account, { page_size: 1 }).toArray();
+  assert.deepEqual(totals.map(({ reference }) => reference), ["vm-2", "vm-1"]);
+});
+
 test("a cluster that cannot start says why", async () => {
   await assert.rejects(startCluster({ program: "/no/such/ballast" }), /put them on PATH/);
   await assert.rejects(startCluster({ clock: "never" }), /did not start: .*clock/s);

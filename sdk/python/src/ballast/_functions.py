@@ -37,6 +37,7 @@ __all__ = [
     "get_hold",
     "get_operation",
     "get_past_balance",
+    "get_reference_total",
     "get_refusals",
     "get_report",
     "get_revenue",
@@ -53,6 +54,7 @@ __all__ = [
     "list_grants",
     "list_holds",
     "list_ledgers",
+    "list_reference_totals",
     "list_refusals",
     "list_spenders",
     "list_top_ups",
@@ -113,6 +115,8 @@ get_statement = default.get_statement
 get_past_balance = default.get_past_balance
 get_usage = default.get_usage
 list_spenders = default.list_spenders
+get_reference_total = default.get_reference_total
+list_reference_totals = default.list_reference_totals
 get_activity = default.get_activity
 get_refusals = default.get_refusals
 list_refusals = default.list_refusals

@@ -40,6 +40,8 @@ GET_STATEMENT = Route("get_statement", "GET", "/v1/accounts/{account}/statement"
 GET_PAST_BALANCE = Route("get_past_balance", "GET", "/v1/accounts/{account}/past-balance", types.GetPastBalanceAnswer)
 GET_USAGE = Route("get_usage", "GET", "/v1/accounts/{account}/usage", types.GetUsageAnswer)
 LIST_SPENDERS = Route("list_spenders", "GET", "/v1/accounts/{account}/spenders", types.ListSpendersAnswer, field="spenders")
+GET_REFERENCE_TOTAL = Route("get_reference_total", "GET", "/v1/accounts/{account}/reference-total", types.GetReferenceTotalAnswer)
+LIST_REFERENCE_TOTALS = Route("list_reference_totals", "GET", "/v1/accounts/{account}/reference-totals", types.ListReferenceTotalsAnswer, field="totals")
 GET_ACTIVITY = Route("get_activity", "GET", "/v1/accounts/{account}/activity", types.Activity, field="events")
 GET_REFUSALS = Route("get_refusals", "GET", "/v1/accounts/{account}/refusals", types.GetRefusalsAnswer, field="refusals")
 LIST_REFUSALS = Route("list_refusals", "GET", "/v1/accounts/{account}/refusals", types.GetRefusalsAnswer, field="refusals")
@@ -185,6 +187,14 @@ class Methods(Caller):
     def list_spenders(self, account: str, **options: Unpack[params.ListSpendersOptions]) -> Pages[types.Spender, types.ListSpendersAnswer]:
         """Lists the accounts at any depth below an account by what they spent, a page at a time."""
         return self._pages(LIST_SPENDERS, {"account": account, **options})
+
+    def get_reference_total(self, account: str, reference: str, **options: Unpack[params.GetReferenceTotalOptions]) -> types.GetReferenceTotalAnswer:
+        """Adds up an account's charges with one reference, and their refunds."""
+        return self._call(GET_REFERENCE_TOTAL, {"account": account, "reference": reference, **options})
+
+    def list_reference_totals(self, account: str, **options: Unpack[params.ListReferenceTotalsOptions]) -> Pages[types.ReferenceTotal, types.ListReferenceTotalsAnswer]:
+        """Adds up an account's charges by reference, the largest total first, a page at a time."""
+        return self._pages(LIST_REFERENCE_TOTALS, {"account": account, **options})
 
     def get_activity(self, account: str, **options: Unpack[params.GetActivityOptions]) -> Pages[types.Event, types.Activity]:
         """Lists what happened on an account, refusals too, newest first, a page at a time."""
@@ -454,6 +464,14 @@ class AsyncMethods(AsyncCaller):
     def list_spenders(self, account: str, **options: Unpack[params.ListSpendersOptions]) -> AsyncPages[types.Spender, types.ListSpendersAnswer]:
         """Lists the accounts at any depth below an account by what they spent, a page at a time."""
         return self._pages(LIST_SPENDERS, {"account": account, **options})
+
+    async def get_reference_total(self, account: str, reference: str, **options: Unpack[params.GetReferenceTotalOptions]) -> types.GetReferenceTotalAnswer:
+        """Adds up an account's charges with one reference, and their refunds."""
+        return await self._call(GET_REFERENCE_TOTAL, {"account": account, "reference": reference, **options})
+
+    def list_reference_totals(self, account: str, **options: Unpack[params.ListReferenceTotalsOptions]) -> AsyncPages[types.ReferenceTotal, types.ListReferenceTotalsAnswer]:
+        """Adds up an account's charges by reference, the largest total first, a page at a time."""
+        return self._pages(LIST_REFERENCE_TOTALS, {"account": account, **options})
 
     def get_activity(self, account: str, **options: Unpack[params.GetActivityOptions]) -> AsyncPages[types.Event, types.Activity]:
         """Lists what happened on an account, refusals too, newest first, a page at a time."""

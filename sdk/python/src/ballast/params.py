@@ -639,6 +639,9 @@ class GetStatementOptions(TypedDict, total=False):
     """Only entries of these kinds. It needs cluster version 7, because older members ignore it."""
     incoming: bool
     """Only entries that bring money into the account. It needs cluster version 10."""
+    inherited_reference: bool
+    """With `reference`: also the later entries of a hold that has it, if they have none, and the refunds of charges
+    that have it. It needs cluster version 11."""
 
 
 class GetPastBalanceOptions(TypedDict, total=False):
@@ -674,6 +677,48 @@ class GetUsageOptions(TypedDict, total=False):
 
 class ListSpendersOptions(TypedDict, total=False):
     """The options of list_spenders."""
+
+    from_: Time
+    """The first instant. If absent: since the first entry."""
+    until: Time
+    """The first instant after the period. If absent: no end."""
+    timezone: str
+    """The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC."""
+    by: Literal["booking", "event_time"]
+    """Whether entries count by their booking, which is the default, or by the caller's event time."""
+    month: str
+    """A month of the time zone, such as 2026-11, in place of `from` and `until`."""
+    day: str
+    """A day of the time zone, such as 2026-11-30, in place of `from` and `until`."""
+    page_size: int
+    """1 to 1,000; 0: 100."""
+    page_token: str
+    """From the previous page. Empty: the first."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class GetReferenceTotalOptions(TypedDict, total=False):
+    """The options of get_reference_total."""
+
+    from_: Time
+    """The first instant. If absent: since the first entry."""
+    until: Time
+    """The first instant after the period. If absent: no end."""
+    timezone: str
+    """The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC."""
+    by: Literal["booking", "event_time"]
+    """Whether entries count by their booking, which is the default, or by the caller's event time."""
+    month: str
+    """A month of the time zone, such as 2026-11, in place of `from` and `until`."""
+    day: str
+    """A day of the time zone, such as 2026-11-30, in place of `from` and `until`."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class ListReferenceTotalsOptions(TypedDict, total=False):
+    """The options of list_reference_totals."""
 
     from_: Time
     """The first instant. If absent: since the first entry."""

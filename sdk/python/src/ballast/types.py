@@ -1373,6 +1373,50 @@ class ListSpendersAnswer(Record):
     state: ReadState
 
 
+class ReferenceTotal(Record):
+    """ReferenceTotal adds up the charges with one reference, of an account and of those below it."""
+
+    reference: str
+    """The reference. Empty: the charges that have none."""
+    charges: int
+    """Number of charges. A charge above its hold counts once."""
+    used: Decimal
+    """Their sum. As in reports, transfers to other accounts do not count. A decimal of the ledger, such as "5.00"."""
+    used_units: int
+    """`used` in minor units: a whole number."""
+    refunded: Decimal
+    """The sum of the refunds. A decimal of the ledger, such as "5.00"."""
+    refunded_units: int
+    """`refunded` in minor units: a whole number."""
+    uncharged: Decimal | None
+    """What the charges could not book. Absent: 0. A decimal of the ledger, such as "5.00"."""
+    uncharged_units: int | None
+    """`uncharged` in minor units: a whole number."""
+    first_time: datetime | None
+    """When the first charge counts, by the period's basis. If absent: there is no charge."""
+    last_time: datetime | None
+    """When the last charge counts, likewise."""
+
+
+class GetReferenceTotalAnswer(Record):
+    """GetReferenceTotalResponse has the total of one reference."""
+
+    head: ReportHead
+    total: ReferenceTotal
+    state: ReadState
+
+
+class ListReferenceTotalsAnswer(Record):
+    """ListReferenceTotalsResponse is a page of totals."""
+
+    head: ReportHead
+    totals: list[ReferenceTotal]
+    """In order of `used` less `refunded`, the largest first, and then in order of reference."""
+    next_page_token: str
+    """For the next page. Empty: this was the last."""
+    state: ReadState
+
+
 class EventPart(Record):
     """A grant's share in an event."""
 

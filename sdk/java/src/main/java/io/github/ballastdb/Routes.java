@@ -25,6 +25,7 @@ import io.github.ballastdb.model.GetGrantAnswer;
 import io.github.ballastdb.model.GetHoldAnswer;
 import io.github.ballastdb.model.GetOperationAnswer;
 import io.github.ballastdb.model.GetPastBalanceAnswer;
+import io.github.ballastdb.model.GetReferenceTotalAnswer;
 import io.github.ballastdb.model.GetRefusalsAnswer;
 import io.github.ballastdb.model.GetStatementAnswer;
 import io.github.ballastdb.model.GetTopUpAnswer;
@@ -41,11 +42,13 @@ import io.github.ballastdb.model.ListCodesAnswer;
 import io.github.ballastdb.model.ListGrantsAnswer;
 import io.github.ballastdb.model.ListHoldsAnswer;
 import io.github.ballastdb.model.ListLedgersAnswer;
+import io.github.ballastdb.model.ListReferenceTotalsAnswer;
 import io.github.ballastdb.model.ListSpendersAnswer;
 import io.github.ballastdb.model.ListTopUpsAnswer;
 import io.github.ballastdb.model.NameCodeAnswer;
 import io.github.ballastdb.model.NamedCode;
 import io.github.ballastdb.model.Preview;
+import io.github.ballastdb.model.ReferenceTotal;
 import io.github.ballastdb.model.Refusal;
 import io.github.ballastdb.model.RenameCodeAnswer;
 import io.github.ballastdb.model.Spender;
@@ -77,6 +80,7 @@ import io.github.ballastdb.param.GetGrantParams;
 import io.github.ballastdb.param.GetHoldParams;
 import io.github.ballastdb.param.GetOperationParams;
 import io.github.ballastdb.param.GetPastBalanceParams;
+import io.github.ballastdb.param.GetReferenceTotalParams;
 import io.github.ballastdb.param.GetRefusalsParams;
 import io.github.ballastdb.param.GetReportParams;
 import io.github.ballastdb.param.GetRevenueParams;
@@ -92,6 +96,7 @@ import io.github.ballastdb.param.ListCodesParams;
 import io.github.ballastdb.param.ListGrantsParams;
 import io.github.ballastdb.param.ListHoldsParams;
 import io.github.ballastdb.param.ListLedgersParams;
+import io.github.ballastdb.param.ListReferenceTotalsParams;
 import io.github.ballastdb.param.ListSpendersParams;
 import io.github.ballastdb.param.ListTopUpsParams;
 import io.github.ballastdb.param.NameCodeParams;
@@ -364,6 +369,26 @@ public abstract class Routes {
   /** Lists the accounts at any depth below an account by what they spent, a page at a time. */
   public Pages<Spender, ListSpendersAnswer> listSpenders(String account) {
     return listSpenders(ListSpendersParams.builder(account).build());
+  }
+
+  /** Adds up an account's charges with one reference, and their refunds. */
+  public GetReferenceTotalAnswer getReferenceTotal(GetReferenceTotalParams params) {
+    return transport.call(new Route("getReferenceTotal", Route.Kind.READ, "/v1/accounts/{account}/reference-total"), params.fields(), GetReferenceTotalAnswer.class);
+  }
+
+  /** Adds up an account's charges with one reference, and their refunds. */
+  public GetReferenceTotalAnswer getReferenceTotal(String account, String reference) {
+    return getReferenceTotal(GetReferenceTotalParams.builder(account, reference).build());
+  }
+
+  /** Adds up an account's charges by reference, the largest total first, a page at a time. */
+  public Pages<ReferenceTotal, ListReferenceTotalsAnswer> listReferenceTotals(ListReferenceTotalsParams params) {
+    return new Pages<>(transport, new Route("listReferenceTotals", Route.Kind.READ, "/v1/accounts/{account}/reference-totals"), params.fields(), ListReferenceTotalsAnswer.class, ListReferenceTotalsAnswer::getTotals);
+  }
+
+  /** Adds up an account's charges by reference, the largest total first, a page at a time. */
+  public Pages<ReferenceTotal, ListReferenceTotalsAnswer> listReferenceTotals(String account) {
+    return listReferenceTotals(ListReferenceTotalsParams.builder(account).build());
   }
 
   /** Lists what happened on an account, refusals too, newest first, a page at a time. */

@@ -26,6 +26,7 @@ public final class GetStatementParams extends Params {
   public String getReference() { return get("reference"); }
   public List<String> getKinds() { return get("kinds"); }
   public Boolean getIncoming() { return get("incoming"); }
+  public Boolean getInheritedReference() { return get("inherited_reference"); }
 
   public static final class Builder extends Params.Builder<Builder> {
     private Builder() {}
@@ -75,6 +76,10 @@ public final class GetStatementParams extends Params {
 
     /** Only entries that bring money into the account. It needs cluster version 10. */
     public Builder setIncoming(boolean value) { return set("incoming", value); }
+
+    /** With <code>reference</code>: also the later entries of a hold that has it, if they have none, and the refunds
+     * of charges that have it. It needs cluster version 11. */
+    public Builder setInheritedReference(boolean value) { return set("inherited_reference", value); }
 
     public GetStatementParams build() { return new GetStatementParams(fields()); }
   }

@@ -1,0 +1,63 @@
+package activity
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// MaxTotals is for how many customers a search adds up a reference. Each total may read all of its
+// customer's history.
+const MaxTotals = 10
+
+// Total is what a reference has cost one customer, with the accounts below it.
+type Total struct {
+	Account string
+	Head    *ballastv1.ReportHead
+	*ballastv1.ReferenceTotal
+}
+
+// PayersOf returns the customers for which a search should add up a reference: those with several
+// charges or several holds among the entries that were found. more means that the search has
+// further entries, so one is enough.
+func PayersOf(reference string, found []*ballastv1.Entry, more bool) (payers []string) {
+	type use struct {
+		payer  string
+		isHold bool
+	}
+	seen := map[use]bool{}
+	listed := map[string]bool{}
+	for i, e := range found {
+		isHold := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED
+		isCharge := opinfo.OfEntry(e.GetKind()).Charge && IsSystem(e.GetCreditAccount())
+		isExcess := i > 0 && found[i-1].GetExcess() != 0
+		if counts := isHold || isCharge; !counts || isExcess || e.GetReference() != reference {
+			continue
+		}
+		u := use{cmp.Or(e.GetPayer(), AccountOf(e)), isHold}
+		if repeats := seen[u] || more; repeats && !listed[u.payer] {
+			payers, listed[u.payer] = append(payers, u.payer), true
+		}
+		seen[u] = true
+	}
+	return payers
+}
+
+// Totals reads a reference's totals over all history that is kept, for the first MaxTotals payers.
+// It leaves out payers that were not charged. With an error, it returns the totals that it has read.
+func Totals(ctx context.Context, c *client.Client, reference string, payers []string, options ...client.ReadOption) ([]Total, error) {
+	var totals []Total
+	for _, payer := range payers[:min(len(payers), MaxTotals)] {
+		answer, err := c.ReferenceTotal(ctx, payer, reference, nil, options...)
+		if err != nil {
+			return totals, err
+		}
+		if answer.GetTotal().GetCharges() > 0 {
+			totals = append(totals, Total{payer, answer.GetHead(), answer.GetTotal()})
+		}
+	}
+	return totals, nil
+}
