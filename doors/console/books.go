@@ -198,11 +198,17 @@ func (b *books) Running() bool { return b.Period.Contains(b.Now) }
 // choice is an entry of the list of periods.
 type choice struct{ Value, Name string }
 
-// Periods returns the last months, and the period of the page.
-func (b *books) Periods() (list []choice) {
-	for month := period.MonthOf(b.Now); len(list) < monthsOffered; month = period.MonthOf(month.From.Add(-1)) {
+// lastMonths returns the months to choose from, the present one first.
+func lastMonths(now time.Time) (list []choice) {
+	for month := period.MonthOf(now); len(list) < monthsOffered; month = period.MonthOf(month.From.Add(-1)) {
 		list = append(list, choice{month.From.Format(period.MonthOnly), month.Name()})
 	}
+	return list
+}
+
+// Periods returns the last months, and the period of the page.
+func (b *books) Periods() []choice {
+	list := lastMonths(b.Now)
 	if shown := (choice{b.At(), b.Period.Name()}); !slices.Contains(list, shown) {
 		list = slices.Insert(list, 0, shown)
 	}

@@ -62,15 +62,24 @@ func (v *pageRequest) customer(account *ballastv1.Account, found *matches) (err 
 	if page.credit, err = v.readCredit(account); err != nil {
 		return err
 	}
-	for _, read := range []func(*customer) error{v.readReceipt, v.readHolds, v.readHistory} {
+	for _, read := range []func(*customer) error{v.readReceipt, v.readHolds} {
 		if err := read(page); err != nil {
 			return err
 		}
 	}
 	if !account.GetSystem() {
 		v.omit("The top-ups", v.readTopUps(page))
+	}
+	if page.Filter = v.readFilter(page); page.Filter.Narrowed() || page.Filter.Kind != "" || v.r.Form.Has("per") {
+		defer v.allowSearch()()
+	}
+	if err := v.readHistory(page); err != nil {
+		return err
+	}
+	if !account.GetSystem() {
 		page.Usage = v.readUsage(page)
 	}
+	v.readFoundTotals(found)
 	return v.render(http.StatusOK, "customer", cmp.Or(nameOf(account), account.GetId()), page)
 }
 
@@ -152,6 +161,15 @@ func (c *customer) Payer() *ballastv1.Account {
 		return c.Root()
 	}
 	return c.Account
+}
+
+// debtOf returns what an account owes, in minor units. A member before 0.12.0 tells only the posted
+// balance.
+func debtOf(a *ballastv1.Account) int64 {
+	if a.GetSystem() {
+		return 0
+	}
+	return max(a.GetDebt(), -a.GetPosted())
 }
 
 // Overdraft returns how far below zero the account may go, in minor units.

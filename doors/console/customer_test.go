@@ -190,8 +190,7 @@ func TestFiltersInBulk(t *testing.T) {
 		must(t, err)
 	}
 	s.await("?q=ann&kind=charges", "Job-1", "!Older")
-	searched := s.read("?q=ann&text=job", "Nothing on this page", "This page looked back to")
-	s.read(s.link(searched, "Older"), "Job-1", "!Older")
+	s.await("?q=ann&text=job", "Job-1", "!Older")
 }
 
 // The buttons of a page act on its account, so a link must not lead to one that looks the same.

@@ -97,10 +97,11 @@ func (v *pageRequest) readFigures(page *books) (*figures, error) {
 	return f, nil
 }
 
-// Have returns the sum of the closing balances above 0, in minor units.
-func (f *figures) Have() int64 {
-	return f.Totals.GetSums().GetClosing() + f.Totals.GetSums().GetClosingOwed()
-}
+// Have returns the sum of the customers' cash and grants at the close, in minor units.
+func (f *figures) Have() int64 { return f.Totals.GetSums().GetClosing() + f.Debt() }
+
+// Debt returns what customers owe at the close, in minor units.
+func (f *figures) Debt() int64 { return report.ClosingDebt(f.Totals.GetSums()) }
 
 // text writes an amount, and keeps track of the longest.
 func (f *figures) text(units int64) string {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
-	"github.com/ballastdb/ballast/internal/period"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -54,53 +53,45 @@ func chargesAndHolds() activity.Filter {
 	})
 }
 
-// filter selects rows of the activity. The member selects the entries by kind, code and day. The
-// text is compared with rows, so that a capture matches the reference of its hold.
+// filter selects rows of the activity. The member selects the entries by kind, code, day of booking
+// and whole reference. Any other text is compared with rows, so that a capture matches the
+// reference of its hold.
 type filter struct {
+	days
 	account string
-	// These are the fields as the user sent them. From and To are days, and both are included.
-	Kind, Code, Text, From, To string
+	// These are the fields as the user sent them.
+	Kind, Code, Text string
 	// Zone is set if the address names one.
 	Zone string
-	// Problem says what is wrong with a field.
+	// Problem says what is wrong with a field, and BadDays whether that field is about the days.
 	Problem string
+	BadDays bool
 
-	kind        rowKind
-	code        uint32
-	from, until int64 // Unix nanoseconds; 0: no bound
+	kind rowKind
+	code uint32
+	// whole is nil if the text may be a part of an id or a reference.
+	whole *wholeText
 }
 
 func (v *pageRequest) readFilter(page *customer) filter {
 	field := func(name string) string { return strings.TrimSpace(v.r.FormValue(name)) }
 	f := filter{
-		account: page.Account.GetId(), Code: field("code"), Text: field("text"), From: field("from"), To: field("to"), Zone: field("zone"),
+		account: page.Account.GetId(), Code: field("code"), Text: field("text"), Zone: field("zone"),
 		kind: rowKinds[max(0, slices.IndexFunc(rowKinds, func(k rowKind) bool { return k.Name == field("kind") }))],
 	}
 	f.Kind = f.kind.Name
-	if f.Code != "" {
+	f.days, f.Problem = v.readDays()
+	if f.BadDays = f.Problem != ""; f.Code != "" && !f.BadDays {
 		var err error
 		if f.code, err = page.Codes.Number(f.Code); err != nil {
 			f.Problem = "This ledger has no code " + strconv.Quote(f.Code) + "."
 		}
 	}
-	day := func(text string) period.Period {
-		day, err := period.ParseDay(text, v.Now.Location())
-		if err != nil {
-			f.Problem = strconv.Quote(text) + " is not a day. Write it like 2026-11-30."
-		}
-		return day
-	}
-	if f.From != "" {
-		f.from = day(f.From).From.UnixNano()
-	}
-	if f.To != "" {
-		f.until = day(f.To).Until.UnixNano()
-	}
 	return f
 }
 
-// Narrowed reports whether a field of the filter's form is set.
-func (f filter) Narrowed() bool { return f.Code+f.Text+f.From+f.To != "" }
+// Narrowed reports whether the activity is limited by more than its kind.
+func (f filter) Narrowed() bool { return f.Code+f.Text != "" || f.Dated() }
 
 // forMember returns the part of the filter that the member applies to every page.
 func (f filter) forMember() activity.Range {
@@ -109,18 +100,52 @@ func (f filter) forMember() activity.Range {
 	if f.Code != "" && f.Kind != "holds" { // the entry that releases a hold lacks the hold's code
 		r.Code = strconv.FormatUint(uint64(f.code), 10)
 	}
-	if f.from > 0 && r.Filter != (activity.Filter{}) {
-		r.From = time.Unix(0, f.from)
+	if f.whole != nil && f.whole.isReference {
+		r.Reference = f.Text
+	}
+	if f.oldest() > 0 && r.Filter != (activity.Filter{}) {
+		r.From = time.Unix(0, f.oldest())
 	}
 	return r
 }
 
-// endsAt reports whether an event is older than the first day.
-func (f filter) endsAt(e *activity.Event) bool { return e.At < f.from }
+// oldest returns an instant before which no event matches, in Unix nanoseconds.
+func (f filter) oldest() int64 {
+	from, _ := f.booked()
+	if f.whole != nil {
+		return max(from, f.whole.from)
+	}
+	return from
+}
 
-func (f filter) matches(r *row) bool {
+// newest returns where the first page begins, as Before and Until of a range.
+func (f filter) newest() (before uint64, until int64) {
+	_, until = f.booked()
+	if f.whole == nil || f.whole.until == 0 {
+		return 0, until
+	}
+	if until != 0 && until < f.whole.until {
+		return 0, until
+	}
+	return f.whole.before, f.whole.until
+}
+
+// endsAt reports whether an event is older than all that match.
+func (f filter) endsAt(e *activity.Event) bool { return e.At < f.oldest() }
+
+// matches reports whether a row passes. hasText means that the member has selected the entries by
+// the text.
+func (f filter) matches(r *row, hasText bool) bool {
 	if code, _ := activity.EffectiveCode(r.coded); !f.kind.matches(r) || f.Code != "" && (r.Refused() || code != f.code) {
 		return false
+	}
+	switch {
+	case !f.contains(r):
+		return false
+	case hasText && !r.Refused():
+		return true
+	case f.whole != nil:
+		return isWholeIn(r, f.Text)
 	}
 	texts := []string{r.Reference, r.Operation, r.Hold.GetReference(), r.Hold.GetOperationId()}
 	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(strings.ToLower(text), strings.ToLower(f.Text)) })
@@ -128,8 +153,19 @@ func (f filter) matches(r *row) bool {
 
 // address returns the address of the activity with this filter, and more fields.
 func (f filter) address(more ...string) string {
-	fields := []string{"q", f.account, "kind", f.Kind, "code", f.Code, "text", f.Text, "from", f.From, "to", f.To, "zone", f.Zone}
-	return address(customerPath, append(fields, more...)...) + "#activity"
+	fields := []string{"q", f.account, "kind", f.Kind, "code", f.Code, "text", f.Text, "zone", f.Zone}
+	return address(customerPath, slices.Concat(fields, f.fields(), more)...) + "#activity"
+}
+
+// Of returns the address of another account's page with the same days.
+func (f filter) Of(account string) string {
+	return address(customerPath, append(f.fields(), "q", account, "zone", f.Zone)...)
+}
+
+// Last returns the address of the page with the sums of so many recent days.
+func (f filter) Last(n int) string {
+	f.days = days{Recent: n, ByEventTime: f.ByEventTime}
+	return f.Of(f.account)
 }
 
 // Kinds returns the kinds to choose from.

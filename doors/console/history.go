@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -18,6 +19,9 @@ const (
 	eventsRead = 150
 	// eventsSearched is how many are read if those do not fill the page.
 	eventsSearched = 5000
+	// searchTime is how long one request searches for a first row. Then the browser asks for the next
+	// page by itself.
+	searchTime = 20 * time.Second
 )
 
 // history is the part of the customer's page with the activity.
@@ -31,17 +35,35 @@ type history struct {
 	SearchedTo int64
 	// Expired means that the activity ends here only because older entries are no longer kept.
 	Expired bool
+	// Total is set if the filter's text is a reference with charges or refunds.
+	Total *referenceTotal
+
+	// searchedOn means that newer events were searched for this page, and none matched.
+	searchedOn bool
 }
 
 func (v *pageRequest) readHistory(page *customer) error {
-	if page.Filter = v.readFilter(page); page.Filter.Problem != "" {
+	if page.Filter.Problem != "" {
 		return nil
 	}
-	r := v.rangeOf(page)
-	err := v.readRows(page, r)
+	if page.Filter.Text != "" {
+		if err := v.lookUp(page); err != nil {
+			return err
+		}
+	}
+	r, began := v.rangeOf(page), v.Clock()
+	older, err := v.readRows(page, r)
 	if err == nil && page.SearchedTo != 0 {
 		r.Limit = eventsSearched
-		err = v.readRows(page, r)
+		older, err = v.readRows(page, r)
+	}
+	for err == nil && older != nil && len(page.Rows) == 0 {
+		if v.Clock().Sub(began) > searchTime {
+			v.w.Header().Set("Refresh", "0; url="+page.Older)
+			break
+		}
+		r.Before, r.Until, page.searchedOn = older.Before, older.Until, true
+		older, err = v.readRows(page, r)
 	}
 	var shown []*activity.Event
 	for _, row := range page.Rows {
@@ -51,24 +73,26 @@ func (v *pageRequest) readHistory(page *customer) error {
 	return err
 }
 
-// readRows fills the page from the events that a range selects.
-func (v *pageRequest) readRows(page *customer, r activity.Range) error {
+// readRows fills the page from the events that a range selects. It returns where the next page
+// begins, or nil.
+func (v *pageRequest) readRows(page *customer, r activity.Range) (older *activity.Range, _ error) {
 	page.Rows, page.Older, page.SearchedTo = nil, "", 0
 	read, err := activity.Read(v.ctx, v.client, page.Account, r, v.read()...)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	hasText := r.Reference != "" && !read.Unfiltered
 	events, older, expired := read.Events, read.Older, read.Expired
 	if end := slices.IndexFunc(events, page.Filter.endsAt); end >= 0 {
 		events, older, expired = events[:end], nil, false
 	}
 	// Events after the end of the page are read only for their holds and codes.
 	for _, candidate := range rowsOf(read.Events, page.Account.GetId()) {
-		if candidate.position >= len(events) || !page.Filter.matches(candidate) {
+		if candidate.position >= len(events) || !page.Filter.matches(candidate, hasText) {
 			continue
 		}
 		if shown, err := v.complete(candidate, page); err != nil {
-			return err
+			return nil, err
 		} else if !shown {
 			continue
 		}
@@ -85,7 +109,7 @@ func (v *pageRequest) readRows(page *customer, r activity.Range) error {
 			page.SearchedTo = older.Until
 		}
 	}
-	return nil
+	return older, nil
 }
 
 // rangeOf returns which events to read for a page.
@@ -103,7 +127,7 @@ func (v *pageRequest) rangeOf(page *customer) activity.Range {
 		}
 	}
 	if !page.Later {
-		r.Until = page.Filter.until
+		r.Before, r.Until = page.Filter.newest()
 	}
 	return r
 }
@@ -120,11 +144,16 @@ func (v *pageRequest) complete(r *row, page *customer) (shown bool, _ error) {
 		r.Event, r.excess = r.WithExcess(next.Events[0]), next.Events[0]
 	}
 	change, byCode := r.Entry.GetHold(), page.Filter.Code != ""
+	_, until := page.Filter.newest()
+	mayLackItsEnd := page.Later || page.searchedOn || until != 0 || byCode
 	switch {
-	case r.onlyHolds() && (page.Later || page.Filter.until != 0 || byCode):
+	case r.onlyHolds() && mayLackItsEnd:
 		hold, err := v.client.GetHold(v.ctx, change.GetId(), v.read()...)
 		if errors.Is(err, client.ErrUnknownHold) || err == nil && hold.GetState() != ballastv1.HoldState_HOLD_STATE_OPEN {
-			return r.position == 0 && !byCode, nil // a link may lead to it
+			// A link may lead to it. Or its end did not match a text that only the hold has.
+			isOnlyMatch := page.searchedOn && page.Filter.Text != "" && len(page.Rows) == 0
+			isWanted := r.position == 0 || isOnlyMatch
+			return isWanted && !byCode, nil
 		}
 		return true, err
 	case change.GetPreviousSequence() != 0 && r.Hold == nil:

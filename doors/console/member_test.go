@@ -31,6 +31,8 @@ type site struct {
 	host    string
 	url     string
 	browser *http.Client
+	// clock is that of the console which failCalls makes.
+	clock func() time.Time
 }
 
 func open(t *testing.T) *site {
@@ -44,7 +46,7 @@ func openAt(t *testing.T, version uint32) *site {
 	t.Parallel() // most of a test is the wait for the first election
 	host := testmember.Host()
 	member := testmember.StartWithTLS(t, version, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
-	s := &site{t: t, client: member.Operator, member: member, host: host, url: "https://" + testaddr.Of(host, 7431)}
+	s := &site{t: t, client: member.Operator, member: member, host: host, url: "https://" + testaddr.Of(host, 7431), clock: time.Now}
 	s.browser = &http.Client{Transport: &http.Transport{TLSClientConfig: member.Trust.Clone()}, Timeout: 30 * time.Second}
 	s.browser.Jar, _ = cookiejar.New(nil) // never fails
 	t.Cleanup(s.browser.CloseIdleConnections)

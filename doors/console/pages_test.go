@@ -53,6 +53,8 @@ var readersPages = map[string][]string{
 	"?q=bob":                  {"It waits for a worker"},
 	"?q=key":                  {"Available to ann, which pays 101.50", "Top-ups of ann"},
 	"?q=invoice-1":            {"Found invoice-1"},
+	"?q=ann&per=reference":    {"1 7.00 0.00 7.00 No reference"},
+	"?q=ann&text=invoice-1":   {"Total of invoice-1"},
 	"?q=ller+007":             {"c-007"},
 	"?top=5":                  {"customers spent 10.00 USD"},
 	"accounts.csv?ledger=usd": {"ann,usd,104.00", "# whole:"},

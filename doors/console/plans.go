@@ -46,7 +46,7 @@ func planGoodwill(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 		"The customer gets a grant of " + f.text(units) + ", which is spent before the plain balance.", ending,
 		"The books show it as free credit, not as money paid in.",
 	}
-	if account.GetPosted() < 0 {
+	if debtOf(account) > 0 {
 		f.Effects = append(f.Effects, "It first pays off what the customer owes.")
 	}
 	// Until there is an amount, the preview of the smallest one finds what is in the way.

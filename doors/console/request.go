@@ -60,6 +60,13 @@ func (c *console) serve(limit time.Duration, answer func(*pageRequest) error) ht
 	}
 }
 
+// allowSearch gives the following reads searchPageTime. Call the result when they are done.
+func (v *pageRequest) allowSearch() (done func()) {
+	_ = http.NewResponseController(v.w).SetWriteDeadline(time.Now().Add(2 * searchPageTime)) // see serve
+	v.ctx, done = context.WithTimeout(v.r.Context(), searchPageTime)
+	return done
+}
+
 // read lets any member answer from its own state, so that the console costs callers little.
 func (v *pageRequest) read(more ...client.ReadOption) []client.ReadOption {
 	options := append([]client.ReadOption{client.OnState(func(s *ballastv1.ReadState) { v.state = s })}, more...)

@@ -34,7 +34,12 @@ type matches struct {
 	// Entries and Refusals have that id, reference or number.
 	Entries  []*ballastv1.Entry
 	Refusals []*ballastv1.Refusal
-	// Total adds up the charges among Entries, if there are several and this is the only page.
+	// Totals are what the reference has cost the customers who have it several times, on all pages.
+	// MoreTotals means that some customers are left out.
+	Totals     []referenceTotal
+	MoreTotals bool
+	// Total adds up the charges and transfers among Entries, if there are several and this is the only
+	// page.
 	Total string
 	// Job sums up Entries, if they have one charge and this is the only page.
 	Job string
@@ -94,6 +99,7 @@ func (v *pageRequest) search() error {
 	case err != nil:
 		return err
 	case account == nil:
+		v.readFoundTotals(found)
 		return v.render(http.StatusOK, "search", v.query, found)
 	}
 	return v.customer(account, found)

@@ -40,7 +40,10 @@ func TestChargesThatAreFoundHaveATotal(t *testing.T) {
 		s.customer(id)
 		s.do(client.NewDebit(id, 50, client.WithReference("call-7")), client.NewDebit(id, 20, client.WithReference("call-7")))
 	}
-	s.read("?q=call-7", "Charged in all, before refunds:", "0.70 USD to ann", "0.70 USD to bob", "!Refund")
+	s.read("?q=call-7", "for ann all time Charges 2 Used 0.70", "for bob all time Charges 2 Used 0.70", "!Charge Refund")
+	s.do(client.NewTransfer("ann", "bob", 5, client.WithReference("rent")), client.NewTransfer("ann", "bob", 6, client.WithReference("rent")),
+		client.NewTransfer("bob", "ann", 1, client.WithReference("rent")))
+	s.read("?q=rent", "Charged in all, before refunds: 0.11 USD to ann, 0.01 USD to bob")
 	s.signInAs("anna")
 	s.read(s.link(s.read("?q=call-7"), "Refund"), "Charge 0.")
 }

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -72,7 +71,7 @@ func (s *site) failAfter(messages int, fail func(method string) error) {
 	must(s.t, err)
 	server := httptest.NewServer(console.New(console.Config{
 		Links: &console.Links{},
-		Clock: time.Now, Client: func(string) (*client.Client, func(), error) { return through, func() {}, nil },
+		Clock: s.clock, Client: func(string) (*client.Client, func(), error) { return through, func() {}, nil },
 	}))
 	s.url = server.URL
 	s.t.Cleanup(func() {

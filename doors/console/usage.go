@@ -4,75 +4,94 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/period"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/report"
 )
 
-// usageTime limits the wait for the charts, so that the rest of the page comes without them.
-const usageTime = 4 * time.Second
+const (
+	// usageTime limits the wait for the recent days, so that the rest of the page comes without them.
+	usageTime = 4 * time.Second
+	// longestChart is the longest period that has charts, which draw every day.
+	longestChart = 400 * 24 * time.Hour
+)
 
-// chartLengths are the numbers of days that the charts can show. The second is the default.
-var chartLengths = []int{7, 30, 90}
-
-// usage is the part of the customer's page with the charts.
+// usage is the part of the customer's page with the sums and the charts.
 type usage struct {
-	Days int
 	Sums *ballastv1.Sums
-	// Balance is nil for an account with a parent.
+	// Balance is nil for an account with a parent. Both are nil if the period is too long.
 	Balance, Used *chart
 	// Children has what each account below has used, in minor units.
 	Children map[string]int64
 	// Spenders are the accounts at any depth below that spent the most. It is empty if Children
 	// tell the same.
 	Spenders []*ballastv1.Spender
-	// Problem says why there are no charts.
+	// Breakdown is nil unless the user has asked for one, or has chosen dates.
+	Breakdown *breakdown
+	Warnings  []string
+	// Problem says why there are no sums.
 	Problem string
 }
 
-// Lengths returns the numbers of days to choose from.
-func (*usage) Lengths() []int { return chartLengths }
-
 func (v *pageRequest) readUsage(page *customer) *usage {
-	u := &usage{Days: chartLengths[1], Children: map[string]int64{}}
-	if days, _ := strconv.Atoi(v.r.FormValue("days")); slices.Contains(chartLengths, days) {
-		u.Days = days
+	u, f := &usage{Children: map[string]int64{}}, page.Filter
+	if f.BadDays {
+		u.Problem = f.Problem
+		return u
 	}
-	year, month, day := v.Now.Date()
-	firstNoon := time.Date(year, month, day+1-u.Days, 12, 0, 0, 0, v.Now.Location())
-	shown := period.Period{From: period.DayOf(firstNoon).From, Until: period.DayOf(v.Now).Until}
-	ctx, cancel := context.WithTimeout(v.ctx, usageTime)
+	limit := usageTime
+	if f.Dated() {
+		limit = searchTime
+	}
+	ctx, cancel := context.WithTimeout(v.ctx, limit)
 	defer cancel()
-	answer, err := v.client.Usage(ctx, page.Account.GetId(), wirePeriod(shown), v.read()...)
+	summed := f.summed()
+	answer, err := v.client.Usage(ctx, f.account, summed.wirePeriod(), v.read()...)
 	if err != nil {
 		u.Problem = whyNoSums(err)
 		return u
 	}
-	data := chartData{days: daysOf(shown, answer.GetDays()), scale: page.Account.GetScale(), link: func(date string) string {
-		return filter{account: page.Account.GetId(), From: date, To: date, Zone: page.Filter.Zone}.address()
-	}}
-	u.Sums, u.Used = answer.GetSums(), data.usageChart(answer.GetCodes())
-	if page.Account.GetParent() == "" {
-		u.Balance = data.balanceChart(u.Sums.GetOpening())
+	u.Sums = answer.GetSums()
+	if f.ByEventTime || answer.GetUnknownCodes() > 0 {
+		u.Warnings = report.Warnings(answer.GetHead(), answer.GetUnknownCodes())
+	}
+	if charted := summed.charted(answer.GetDays()); charted.Until.Sub(charted.From) <= longestChart {
+		u.draw(page, charted, answer)
 	}
 	for _, child := range answer.GetChildren() {
 		u.Children[child.GetAccount()] = child.GetSums().GetUsed()
 	}
 	if len(u.Children) > 0 {
-		u.Spenders = v.topSpenders(ctx, page, shown)
+		u.Spenders = v.topSpenders(ctx, page, summed.wirePeriod())
 	}
+	u.Breakdown = v.readBreakdown(f, answer)
 	return u
+}
+
+func (u *usage) draw(page *customer, charted period.Period, answer *ballastv1.GetUsageResponse) {
+	f := page.Filter
+	data := chartData{days: daysOf(charted, answer.GetDays()), scale: page.Account.GetScale(), link: func(date string) string {
+		return filter{account: f.account, Zone: f.Zone, days: days{From: date, To: date, ByEventTime: f.ByEventTime}}.address()
+	}}
+	u.Used = data.usageChart(answer.GetCodes())
+	if page.Account.GetParent() == "" {
+		data.days = slices.DeleteFunc(data.days, func(day chartDay) bool {
+			return day.sums == nil && day.From.After(page.Now) && day.From.After(charted.From)
+		})
+		u.Balance = data.balanceChart(u.Sums.GetOpening())
+	}
 }
 
 // spendersShown limits the ranking of the accounts below one.
 const spendersShown = 10
 
-func (v *pageRequest) topSpenders(ctx context.Context, page *customer, shown period.Period) (top []*ballastv1.Spender) {
+func (v *pageRequest) topSpenders(ctx context.Context, page *customer, shown *ballastv1.Period) (top []*ballastv1.Spender) {
 	id := page.Account.GetId()
-	for spender, err := range v.client.ListSpenders(ctx, id, wirePeriod(shown), v.read(client.WithPageSize(spendersShown))...) {
+	for spender, err := range v.client.ListSpenders(ctx, id, shown, v.read(client.WithPageSize(spendersShown))...) {
 		if err != nil {
 			v.omit("The accounts that spent the most", err)
 			return nil
@@ -98,6 +117,10 @@ func whyNoSums(err error) string {
 		return "Entries of this period have expired, so it cannot be added up. Choose a later or a shorter period."
 	case errors.Is(err, errors.ErrUnsupported):
 		return "The member that answered is too old to add up periods. Finish the upgrade of the cluster."
+	case errors.Is(err, client.ErrReadTooLong):
+		return "This period could not be added up in time. Choose a shorter or a more recent period."
+	case whyInvalid(err) != "":
+		return "This period could not be added up: " + strings.TrimPrefix(whyInvalid(err), "period: ") + "."
 	}
 	return "This period could not be added up: " + why(err) + ". Reload the page in a moment."
 }

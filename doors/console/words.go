@@ -23,6 +23,7 @@ var words = template.FuncMap{
 	"capital": capitalized,
 	"nameOf":  nameOf,
 	"zeroCap": hasZeroCap,
+	"debt":    debtOf,
 	"labels":  labelsOf,
 	"inert":   inert,
 	"bytes":   render.Bytes,

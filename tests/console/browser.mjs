@@ -96,6 +96,15 @@ const cases = {
     assert.equal(await row("deposit-acme-gmbh").count(), 0);
   },
 
+  async "a month is divided by reference"() {
+    await search("acme-gmbh");
+    await page.getByLabel("Month", { exact: true }).selectOption({ index: 1 });
+    await page.waitForURL((url) => url.searchParams.has("at"));
+    await choose("By reference");
+    await follow(link("invoice-1107"));
+    await see("Total of invoice-1107");
+  },
+
   async "the books of a month add up"() {
     await choose("Books");
     await Promise.all([page.waitForEvent("load"), page.getByLabel("Period", { exact: true }).selectOption(given.at)]);
