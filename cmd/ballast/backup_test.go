@@ -108,7 +108,8 @@ func TestBackupPassesABusyMember(t *testing.T) {
 	}
 	var out, errs bytes.Buffer
 	args := []string{"backup", "-", "--newest", "--endpoints", strings.Join(addresses, ",")}
-	if code := run(t.Context(), args, cli.Streams{Out: &out, Err: &errs}); code != cli.ExitDone || !strings.Contains(errs.String(), "from node-2") {
+	code := run(t.Context(), args, cli.Streams{Out: &out, Err: &errs})
+	if code != cli.ExitDone || !strings.Contains(errs.String(), "from node-2") {
 		t.Errorf("exit code %d: %s", code, &errs)
 	}
 }

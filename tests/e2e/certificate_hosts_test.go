@@ -18,7 +18,9 @@ import (
 )
 
 // awaitReport waits until a member reports a condition with a text, and returns all that it reports.
-func awaitReport(ctx context.Context, t *testing.T, m *testcluster.Member, kind *conditions.Kind, text string) (found []conditions.Condition) {
+func awaitReport(
+	ctx context.Context, t *testing.T, m *testcluster.Member, kind *conditions.Kind, text string,
+) (found []conditions.Condition) {
 	t.Helper()
 	must(t, testcluster.Until(ctx, m.Name+" reports "+kind.Name, func(ctx context.Context) error {
 		status, err := m.Status(ctx)
