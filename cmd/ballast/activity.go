@@ -143,7 +143,7 @@ func (v *activityView) text(a *cli.App) {
 		}
 		fmt.Fprintln(a.Out, line)
 		if refund := e.RefundInWords(); refund != "" {
-			fmt.Fprintf(a.Out, "    %s\n", refund)
+			fmt.Fprintf(a.Out, "    %s\n", cli.Inert(refund))
 		}
 		switch {
 		case e.UndoneBy != 0:
@@ -151,7 +151,7 @@ func (v *activityView) text(a *cli.App) {
 		case e.TwiceOf != 0:
 			fmt.Fprintf(a.Out, "    %s the same as entry %d. To undo it:\n", cli.Paint(a.Out, conditions.Critical, "LIKELY DUPLICATE:"), e.TwiceOf)
 		}
-		fmt.Fprintf(a.Out, "    %s\n", e.Next)
+		fmt.Fprintf(a.Out, "    %s\n", cli.Inert(e.Next))
 	}
 }
 
@@ -189,7 +189,7 @@ func listed(heading string, parts []string) string {
 		text += ",\n" + strings.Repeat(" ", len(heading)) + part
 		width = len(heading) + n
 	}
-	return render.Wrap(text, len(heading))
+	return render.Wrap(cli.Inert(text), len(heading))
 }
 
 // inSeconds returns a time as tables show it, in UTC.

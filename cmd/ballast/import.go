@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
@@ -119,13 +118,13 @@ func showSummary(a *cli.App, s *importer.Summary, answer bool) {
 	case a.Format == render.JSON:
 		_ = render.WriteJSON(a.Out, s)
 	default:
-		fmt.Fprintln(a.Out, s.Text())
+		fmt.Fprintln(a.Out, cli.Inert(s.Text()))
 	}
 }
 
 // importProgress returns a progress bar for a terminal, and plain lines for anything else.
 func importProgress(a *cli.App) importer.Progress {
-	if file, ok := a.Err.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
+	if cli.IsTerminal(a.Err) {
 		return importer.NewBar(a.Err)
 	}
 	return importer.NewLines(a.Err)

@@ -304,7 +304,7 @@ func printEntries(a *cli.App, v *reconcile.View, zone *time.Location) {
 	for _, d := range v.Differences {
 		if len(d.Entries) == 0 {
 			if d.Expired {
-				fmt.Fprintf(a.Out, "\n%s: its entries have expired\n", d.Account)
+				fmt.Fprintf(a.Out, "\n%s: its entries have expired\n", cli.Inert(d.Account))
 			}
 			continue
 		}
@@ -315,7 +315,7 @@ func printEntries(a *cli.App, v *reconcile.View, zone *time.Location) {
 		if d.Expired {
 			why = "its newest entries; older ones have expired"
 		}
-		fmt.Fprintf(a.Out, "\n%s: %s\n", d.Account, why)
+		fmt.Fprintf(a.Out, "\n%s: %s\n", cli.Inert(d.Account), cli.Inert(why))
 		g := &render.Grid{Columns: []render.Column{
 			{Name: "sequence", Right: true},
 			{Name: "time", Time: true},

@@ -24,6 +24,7 @@ import (
 
 // run executes one command line and returns its exit code.
 func run(ctx context.Context, args []string, io cli.Streams) int {
+	io = io.Guarded()
 	a := &cli.App{Streams: io}
 	defer a.Close()
 	root := newRoot(a)
@@ -54,7 +55,7 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 		}
 		fmt.Fprintln(io.Err, "Run ballast status to see which members answer and what to do. Reads with --stale need only one member.")
 	default:
-		fmt.Fprintln(io.Err, "error:", cli.InWords(err))
+		fmt.Fprintln(io.Err, "error:", cli.Inert(cli.InWords(err)))
 	}
 	return code
 }

@@ -70,3 +70,26 @@ func TestOutputFitsTheTerminal(t *testing.T) {
 		}
 	}
 }
+
+// A reference cannot reverse what follows it. Only a program that reads CSV or JSON gets the mark.
+func TestMarksOfDirectionReachNoTerminal(t *testing.T) {
+	const mark = "\u202e"
+	const reference = "call" + mark + "-1"
+	f, s := start(t)
+	f.open("alice", 5000, 0)
+	s.must("debit", "alice", "12", "--reference", reference)
+	s.run("debit", "alice", "100", "--id", "job"+mark)
+	for _, args := range [][]string{{"activity", "alice"}, {"find", reference}, {"find", "call-9"}, {"statement", "alice"}} {
+		if r := s.run(args...); strings.Contains(r.out+r.err, mark) || !strings.Contains(r.out+r.err, "\ufffd") {
+			t.Errorf("%q in a pipe: %q", args, r.out+r.err)
+		}
+	}
+	for _, format := range []string{"table", "json", "csv"} {
+		if got := s.onTerminal("statement", "alice", "-o", format); strings.Contains(got, mark) || !strings.Contains(got, "call\ufffd-1") {
+			t.Errorf("%s on a terminal: %q", format, got)
+		}
+		if got := s.must("statement", "alice", "-o", format); format != "table" && !strings.Contains(got, reference) {
+			t.Errorf("%s in a pipe: %q", format, got)
+		}
+	}
+}

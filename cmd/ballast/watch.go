@@ -236,7 +236,7 @@ func printEntry(a *cli.App, e *ballastv1.Entry) error {
 	if a.Wide {
 		at = timetext.FormatFixed(e.GetLogTime())
 	}
-	_, err := fmt.Fprintf(a.Out, "%s  #%d %s\n", at, e.GetSequence(), entryInWords(e))
+	_, err := fmt.Fprintf(a.Out, "%s  #%d %s\n", at, e.GetSequence(), cli.Inert(entryInWords(e)))
 	return err
 }
 

@@ -1,20 +1,35 @@
 // Package csvtext keeps users' text from running as a formula when a spreadsheet opens a CSV file.
-// Such a cell gets an apostrophe before it. Everything that Ballast writes as CSV goes through
-// Writer, and its readers call Unescape.
+// Such a text gets an apostrophe wherever a cell may begin. Everything that Ballast writes as CSV
+// goes through Writer, and its readers call Unescape.
 package csvtext
 
 import (
 	"encoding/csv"
 	"io"
+	"regexp"
 	"strings"
 )
 
 // LastLine is the start of the line that ends an export and proves it complete.
 const LastLine = "# whole: "
 
-// Escape puts an apostrophe before a formula. It does so too if the formula already has apostrophes
-// before it, so that Unescape returns every text as it was.
+// separators begin a new cell inside a text if a spreadsheet does not split the file at commas. It
+// then ignores the quotes around the text too.
+const separators = ";\t\r\n"
+
+// A cell that begins after a separator runs on into the next columns, which may complete a formula.
+// So every sign counts there. A spreadsheet may drop quotes before the sign.
+var (
+	innerFormula        = regexp.MustCompile(`([` + separators + `])(['"]*[-+=@])`)
+	escapedInnerFormula = regexp.MustCompile(`([` + separators + `])'(['"]*[-+=@])`)
+)
+
+// Escape puts an apostrophe before a formula, at the start and after each separator. It does so too
+// if the formula already has apostrophes before it, so that Unescape returns every text as it was.
 func Escape(text string) string {
+	if strings.ContainsAny(text, separators) {
+		text = innerFormula.ReplaceAllString(text, "$1'$2")
+	}
 	if isFormula(text) {
 		return "'" + text
 	}
@@ -23,6 +38,9 @@ func Escape(text string) string {
 
 // Unescape undoes Escape. Any other apostrophe stays.
 func Unescape(cell string) string {
+	if strings.ContainsAny(cell, separators) {
+		cell = escapedInnerFormula.ReplaceAllString(cell, "$1$2")
+	}
 	if isFormula(cell) {
 		return strings.TrimPrefix(cell, "'")
 	}

@@ -7,7 +7,12 @@ import (
 
 var (
 	formulas = []string{"=1+1", "=", "=A1", "+SUM(A1)", "-2+3+cmd|' /C calc'!A0", "@SUM(1)", "-Sheet2!A1", "+49 (30) 1234", "'=1", "''@x!"}
-	texts    = []string{"", "'", "-", "-12.50", "+49 30 1234", "@usd/credits", "a=b", "f(x)", "'quoted'", "'-5", "l'=x"}
+	texts    = []string{"", "'", "-", "-12.50", "+49 30 1234", "@usd/credits", "a=b", "f(x)", "'quoted'", "'-5", "l'=x", "a; b;'c"}
+	// inner has texts with formulas after separators, and their cells.
+	inner = map[string]string{
+		"Ann;=SUM(1+1);": "Ann;'=SUM(1+1);", "=1;=2;;@x": "'=1;'=2;;'@x", "a;'=1": "a;''=1", `a;"=1"`: `a;'"=1"`,
+		"a;+1": "a;'+1", "a\t=1\n-2": "a\t'=1\n'-2",
+	}
 )
 
 func TestOnlyFormulasAreEscaped(t *testing.T) {
@@ -19,6 +24,14 @@ func TestOnlyFormulasAreEscaped(t *testing.T) {
 	for _, text := range texts {
 		if Escape(text) != text || Unescape(text) != text {
 			t.Errorf("%q is written as %q and read as %q", text, Escape(text), Unescape(text))
+		}
+	}
+}
+
+func TestFormulasAfterSeparatorsAreEscaped(t *testing.T) {
+	for text, want := range inner {
+		if got := Escape(text); got != want || Unescape(got) != text {
+			t.Errorf("%q is written as %q and read as %q, want %q", text, got, Unescape(got), want)
 		}
 	}
 }
@@ -41,8 +54,12 @@ func FuzzEscape(f *testing.F) {
 	for _, text := range append(formulas, texts...) {
 		f.Add(text)
 	}
+	for text := range inner {
+		f.Add(text)
+	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if cell := Escape(text); Unescape(cell) != text || strings.HasPrefix(cell, "=") {
+		cell := Escape(text)
+		if Unescape(cell) != text || strings.HasPrefix(cell, "=") || strings.Contains(strings.ReplaceAll(cell, `"`, ""), ";=") {
 			t.Errorf("%q is written as %q and read as %q", text, cell, Unescape(cell))
 		}
 	})

@@ -75,6 +75,26 @@ func (s labelShop) want(rows ...string) {
 	}
 }
 
+// A spreadsheet that splits an export at semicolons finds no formula, and an import into another
+// cluster gets the texts as they were.
+func TestSemicolonsStartNoFormula(t *testing.T) {
+	t.Parallel()
+	const account, name = "ann;=1", `Ann;=SUM(1+1);"=2";'=3;`
+	from, to := openLabelShop(t), openLabelShop(t)
+	from.submit(client.NewCreateAccount(account, "usd", client.Limits{}, client.WithLabels(map[string]string{"name": name})),
+		client.NewCredit(account, 100))
+	exported := from.must("export", "accounts", "-", "--label-column", "name")
+	for cell := range strings.SplitSeq(exported, ";") {
+		if strings.HasPrefix(strings.TrimLeft(cell, `"`), "=") {
+			t.Errorf("a cell is a formula: %s", cell)
+		}
+	}
+	to.load(0, to.file(exported), "--kind-is credit --id account --amount posted --create-accounts --label name=label_name")
+	if got, err := to.client.Account(t.Context(), account); err != nil || got.Labels["name"] != name {
+		t.Errorf("the import has made %v, %v", got, err)
+	}
+}
+
 func TestImportGivesLabels(t *testing.T) {
 	t.Parallel()
 	s := openLabelShop(t)

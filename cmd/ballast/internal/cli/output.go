@@ -26,11 +26,11 @@ func Paint(to io.Writer, severity conditions.Severity, text string) string {
 
 // screenWidth returns the columns of a terminal, at least render.Width; 0 for a file or pipe.
 func screenWidth(to io.Writer) int {
-	file, ok := to.(*os.File)
+	screen, ok := to.(*terminal)
 	if !ok {
 		return 0
 	}
-	width, _, err := term.GetSize(int(file.Fd()))
+	width, _, err := term.GetSize(int(screen.file.Fd()))
 	if err != nil {
 		return 0
 	}
@@ -40,7 +40,7 @@ func screenWidth(to io.Writer) int {
 // Sayf writes a line of prose. On a terminal it is wrapped, and continues after indent spaces.
 // Files and pipes get one line, so that grep finds a whole message.
 func Sayf(to io.Writer, indent int, format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
+	text := Inert(fmt.Sprintf(format, args...))
 	if screenWidth(to) > 0 {
 		text = render.Wrap(text, indent)
 	}
@@ -98,16 +98,6 @@ func (a *App) writeWorkbook(grid *render.Grid) error {
 // has such a name.
 func holdsTime(column string) bool {
 	return strings.HasSuffix(column, "_time") || strings.HasSuffix(column, "_at") || strings.HasSuffix(column, "expires")
-}
-
-// IsTerminal reports whether w is a terminal, which should get no binary output.
-func IsTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
 // InBrackets returns " (text)", or nothing for an empty text.
