@@ -4,6 +4,7 @@ import { latin1, utf8 } from "./bytes.js";
 import { endsPrerendering, noStore } from "./cache.js";
 import type { Problem } from "./generated/types.js";
 import { runtime, type Token } from "./runtime.js";
+import { warn } from "./warn.js";
 import { Latency, type Peers, SilenceError, type WaitOptions, Watchdog } from "./watchdog.js";
 import { isWorker } from "./workers.js";
 
@@ -78,6 +79,8 @@ export class Members {
   constructor(urls: string | readonly string[], token: Token, timeoutMs: number) {
     this.#urls = (typeof urls === "string" ? urls.split(",") : urls).map(checkUrl);
     if (this.#urls.length === 0) throw new TypeError("url: the list is empty.");
+    const exposed = this.#urls.map((url) => new URL(url)).find(isUnprotected);
+    if (exposed && token()) warn(`The token is sent to ${exposed.hostname} without TLS, so others can read it. Use https://.`);
     this.token = token;
     this.#peers = {
       urls: this.#urls,
@@ -189,6 +192,11 @@ export class Members {
 }
 
 class TimeoutError extends Error {}
+
+/** Reports whether requests leave this machine without TLS. */
+function isUnprotected(url: URL): boolean {
+  return url.protocol === "http:" && !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(url.hostname);
+}
 
 function checkUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;

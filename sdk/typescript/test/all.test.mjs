@@ -9,6 +9,7 @@ import "./charges.mjs";
 import "./directory.mjs";
 import "./dropped.mjs";
 import "./everyday.mjs";
+import "./exposed-token.mjs";
 import "./faults.mjs";
 import "./holds.mjs";
 import "./labels.mjs";

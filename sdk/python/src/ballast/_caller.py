@@ -68,6 +68,7 @@ class Client:
         if ca and not os.path.isfile(ca):
             raise FileNotFoundError(f"The CA certificate {ca} does not exist.")
         self._settings = Settings(urls, Token(token, token_file), os.fspath(ca) or None, timeout, around_call)
+        self._settings.token.warn_if_exposed(urls)
         self._connections = Connections(self._settings)
         self._sessions = self._connections.sessions
 

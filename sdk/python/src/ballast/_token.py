@@ -1,10 +1,14 @@
 """A client's token, which may be in a file that is replaced while the client runs."""
 
+import ipaddress
 import os
 import re
 import time
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
+
+from ._background import log
 
 READ_EVERY = 1.0
 
@@ -28,6 +32,20 @@ class Token:
                 self._secret = _read(self._file)
             self._read_at = time.monotonic()
         return {b"Authorization": f"Bearer {self._secret}".encode()} if self._secret else {}
+
+    def warn_if_exposed(self, urls: Sequence[str]) -> None:
+        """Warns if the token would travel to another host without TLS."""
+        hosts = [found[1] for url in urls if (found := re.match(r"http://(?:[^/]*@)?(\[.*?\]|[^:/]*)", url))]
+        exposed = [host for host in hosts if not _is_loopback(host)]
+        if self._secret and exposed:
+            log.warning("The token is sent to %s without TLS, so others can read it. Use https://.", exposed[0])
+
+
+def _is_loopback(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host.strip("[]")).is_loopback
+    except ValueError:
+        return host.lower() == "localhost"
 
 
 def _read(file: Path) -> str:

@@ -1,6 +1,7 @@
 package io.github.ballastdb;
 
 import static io.github.ballastdb.Route.require;
+import static java.lang.System.Logger.Level.WARNING;
 
 import java.io.IOException;
 import java.net.http.HttpClient;
@@ -18,6 +19,10 @@ import javax.net.ssl.TrustManagerFactory;
 
 /** The options of a client. */
 public final class BallastBuilder {
+  private static final System.Logger LOG = System.getLogger("io.github.ballastdb");
+  private static final String EXPOSED_TOKEN =
+      "The token is sent to {0} without TLS, so others can read it. Use https://.";
+
   private String url =
       variable("BALLAST_URL", "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433");
   private String ca = variable("BALLAST_CA", "");
@@ -86,6 +91,12 @@ public final class BallastBuilder {
     var http = (ca.isEmpty() ? options : options.sslContext(trusting(ca))).build();
     var all = Stream.of(url.split(",", -1)).map(one -> new Member(one.strip(), http, tokens));
     var members = Members.of(all.toList(), maxRequests);
+    if (!tokens.get().isEmpty()) {
+      members.all().stream()
+          .filter(Member::isUnprotected)
+          .findFirst()
+          .ifPresent(member -> LOG.log(WARNING, EXPOSED_TOKEN, member.host()));
+    }
     return new Ballast(new Transport(members, Ballast.after(timeout), hook), new AtomicBoolean());
   }
 

@@ -51,6 +51,15 @@ final class Member {
     this.token = token;
   }
 
+  String host() {
+    return URI.create(url).getHost();
+  }
+
+  /** Returns whether requests leave this machine without TLS. */
+  boolean isUnprotected() {
+    return url.startsWith("http:") && !host().matches("(?i)localhost|127(\\.\\d+){3}|\\[::1]");
+  }
+
   HttpResponse<InputStream> send(Route.Request request) throws IOException, InterruptedException {
     var builder = HttpRequest.newBuilder(URI.create(url + request.target()));
     request.headers().forEach(builder::header);
