@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -109,10 +110,11 @@ func memorySpace(m *ballastv1.MemoryStatus) []Condition {
 		ballastv1.MemoryRoom_MEMORY_ROOM_LOW: "low", ballastv1.MemoryRoom_MEMORY_ROOM_TIGHT: "tight",
 		ballastv1.MemoryRoom_MEMORY_ROOM_FULL: "full",
 	}[m.GetRoom()]
-	if level == "" {
+	if level == "" && (resources.MemoryNeed{Install: m.GetInstallBytes()}).AccountsFit(m.GetLimitBytes()) {
 		return nil
 	}
-	c := MemoryLow.New("its memory is %s: its limit is %s (%s), a restart needs %s, and receiving a snapshot %s", level,
+	c := MemoryLow.New("its memory is %s: its limit is %s (%s), a restart needs %s, and receiving a snapshot %s",
+		cmp.Or(level, "too short for new accounts and labels"),
 		render.Bytes(m.GetLimitBytes()), cmp.Or(m.GetLimitFrom(), "its control group"), render.Bytes(m.GetStartBytes()),
 		render.Bytes(m.GetInstallBytes()))
 	switch m.GetLimitFrom() { // as resources.MemoryLimit names it
@@ -121,7 +123,7 @@ func memorySpace(m *ballastv1.MemoryStatus) []Condition {
 	case "the machine":
 		c.Do = "add memory to the machine, or replace the member with one on a larger machine"
 	}
-	return []Condition{c.CriticalIf(level != "low")}
+	return []Condition{c.CriticalIf(level == "tight" || level == "full")}
 }
 
 // ofDamage returns the condition for places that the scrub has found in a part of a member's data.

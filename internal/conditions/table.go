@@ -255,7 +255,7 @@ var (
 		"enlarge that disk, or free space on it outside the data directory (journalctl --vacuum-size, old packages and dumps); "+
 			"the member then recovers by itself", "do not delete anything in the data directory, not even the reserve, and do not set disk_low to 0")
 	MemoryLow = define("memory-low", Warning, "memory-low.md", "BallastMemoryLow BallastMemoryShort",
-		"a member's memory has no room for a second copy of the state; critical if it is tight or full",
+		"a member's memory has no room for new accounts; critical if it is tight or full",
 		"raise MemoryMax and MemoryHigh of its unit, or the container's limit; it then recovers by itself",
 		"do not restart the other members in the meantime, and do not delete anything in the data directory")
 	InodesLow = define("inodes-low", Warning, "limits.md", "BallastResourceLow",

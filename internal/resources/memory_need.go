@@ -14,6 +14,9 @@ const (
 	// marginPart: memory is low while there is still room for 1/marginPart of a third state. That
 	// is for the operations that are under way when growth is stopped.
 	marginPart = 8
+	// businessPart: new accounts and labels leave 1/businessPart of the memory unused, so that
+	// existing customers still get their holds, grants and allowances.
+	businessPart = 8
 )
 
 // Footprint is how much memory a state takes, in bytes.
@@ -33,6 +36,12 @@ type MemoryNeed struct {
 	// Start is what a member needs to run with this state, also after a restart. Install is what it
 	// needs while it installs a snapshot.
 	Start, Install uint64
+}
+
+// AccountsFit reports whether limit bytes of memory have room for new accounts and labels. That
+// room ends before the level becomes low. A limit of 0 is unknown.
+func (n MemoryNeed) AccountsFit(limit uint64) bool {
+	return limit == 0 || n.Install <= limit-limit/businessPart
 }
 
 // apart returns what a member needs besides its state.

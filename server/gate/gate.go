@@ -34,7 +34,7 @@ type Gate struct {
 	ended     atomic.Pointer[outcome.Failure]
 	noWrites  atomic.Pointer[outcome.Failure]
 	noRoom    atomic.Pointer[outcome.Failure]
-	noGrowth  atomic.Pointer[func() string]
+	noGrowth  atomic.Pointer[func(Growth) string]
 }
 
 // Close refuses all calls from now on with NOT_DONE. Current calls continue, except those that
@@ -110,20 +110,30 @@ func (g *Gate) StopForRoom(message string) {
 // AllowForRoom ends StopForRoom.
 func (g *Gate) AllowForRoom() { g.noRoom.Store(nil) }
 
+// Growth says what an operation adds to the state.
+type Growth int
+
+const (
+	// RunningBusiness is what existing accounts need, such as holds, grants and allowances.
+	RunningBusiness Growth = iota
+	// NewAccounts are accounts and labels. If memory gets short, they are refused first.
+	NewAccounts
+)
+
 // LimitGrowth refuses operations that make the state grow whenever memoryLow returns a message,
 // until AllowGrowth. All others continue. Any goroutine may call memoryLow.
-func (g *Gate) LimitGrowth(memoryLow func() string) { g.noGrowth.Store(&memoryLow) }
+func (g *Gate) LimitGrowth(memoryLow func(Growth) string) { g.noGrowth.Store(&memoryLow) }
 
 // AllowGrowth ends LimitGrowth.
 func (g *Gate) AllowGrowth() { g.noGrowth.Store(nil) }
 
-// PassGrowth returns nil if the state may grow. Ask PassWrite as well.
-func (g *Gate) PassGrowth() *outcome.Failure {
+// PassGrowth returns nil if the state may grow in this way. Ask PassWrite as well.
+func (g *Gate) PassGrowth(growth Growth) *outcome.Failure {
 	memoryLow := g.noGrowth.Load()
 	if memoryLow == nil {
 		return nil
 	}
-	message := (*memoryLow)()
+	message := (*memoryLow)(growth)
 	if message == "" {
 		return nil
 	}

@@ -32,8 +32,9 @@ type MemoryConfig struct {
 }
 
 // Memory keeps the state small enough for the smallest voter. It first reduces the memory for
-// operation ids, then refuses operations that make the state grow. docs/internals/resources.md has
-// the rules. Only Room's goroutine uses it. A nil Memory does nothing.
+// operation ids, then refuses new accounts and labels, and at last all operations that make the
+// state grow. docs/internals/resources.md has the rules. Only Room's goroutine uses it. A nil
+// Memory does nothing.
 type Memory struct {
 	cfg MemoryConfig
 	// limits has the voters' last answers, because a voter that is down must be able to start
@@ -75,14 +76,21 @@ func (m *Memory) check(ctx context.Context, answers []cluster.Answer) {
 	}
 	m.level = level
 	// Each request looks at the state itself, because an import adds tens of megabytes a second.
-	m.cfg.Gate.LimitGrowth(func() string {
+	m.cfg.Gate.LimitGrowth(func(growth gate.Growth) string {
 		now := m.cfg.State()
-		if now.Next(level, limit) < resources.Low {
+		need := now.Needs(limit)
+		var refused, allowed string
+		switch {
+		case now.Next(level, limit) >= resources.Low:
+			refused, allowed = format.WhatGrows(), "credits and debits"
+		case growth == gate.NewAccounts && !need.AccountsFit(limit):
+			refused, allowed = "accounts and labels", "all other operations"
+		default:
 			return ""
 		}
 		return fmt.Sprintf("new %s are refused: the memory of %s is %s, and with this state a member may need %s; "+
-			"give it more memory (docs/runbooks/memory-low.md); credits and debits go on, and the rest resumes by itself once there is room",
-			format.WhatGrows(), cluster.Name(smallest), render.Bytes(limit), render.Bytes(now.Needs(limit).Install))
+			"give it more memory (docs/runbooks/memory-low.md); %s go on, and the rest resumes by itself once there is room",
+			refused, cluster.Name(smallest), render.Bytes(limit), render.Bytes(need.Install), allowed)
 	})
 	m.fitIDs(ctx, limit, state)
 }
@@ -132,14 +140,13 @@ func (m *Memory) fitIDs(ctx context.Context, limit uint64, state resources.Footp
 // vote. A member as large as the smallest voter may always replace another. A limit of 0 is
 // unknown.
 func (m *Memory) Unfit(limit uint64, votes bool) error {
-	state := m.cfg.State()
-	least, need := m.least.Load(), state.Needs(limit)
+	least, need := m.least.Load(), m.cfg.State().Needs(limit)
 	switch {
 	case limit == 0 || least == 0 || limit >= least:
 	case need.Start > limit:
 		return fmt.Errorf("the member's memory limit is %s, but it needs %s to start with this state: give it more memory",
 			render.Bytes(limit), render.Bytes(need.Start))
-	case votes && state.Next(resources.Ample, limit) >= resources.Low:
+	case votes && !need.AccountsFit(limit):
 		return fmt.Errorf("the member's memory limit is %s (the lowest of all voters), but a voter with this state may need %s: "+
 			"accounts could no longer be created if the member became a voter; "+
 			"give it more memory", render.Bytes(limit), render.Bytes(need.Install))

@@ -65,7 +65,7 @@ func TestStateGrowsWithTheSmallestVoter(t *testing.T) {
 		{"it is of an older version, or has no limit", 1 << 50, false},
 	} {
 		c.told(step.limit)
-		failure := c.gate.PassGrowth()
+		failure := c.gate.PassGrowth(gate.RunningBusiness)
 		if (failure != nil) != step.refused {
 			t.Errorf("%s: %v", step.what, failure)
 		}
@@ -79,7 +79,7 @@ func TestStateGrowsWithTheSmallestVoter(t *testing.T) {
 		}
 	}
 	c.told(small)
-	if c.rest(); c.gate.PassGrowth() != nil {
+	if c.rest(); c.gate.PassGrowth(gate.RunningBusiness) != nil {
 		t.Error("a follower refuses for what it saw as leader")
 	}
 }
@@ -88,11 +88,33 @@ func TestStateGrowsWithTheSmallestVoter(t *testing.T) {
 func TestGrowthStopsInTime(t *testing.T) {
 	const limit = 400 << 20
 	c := newMemoryCase(t, limit)
-	for c.told(limit); c.gate.PassGrowth() == nil && c.state.Lasting < limit; {
+	for c.told(limit); c.gate.PassGrowth(gate.RunningBusiness) == nil && c.state.Lasting < limit; {
 		c.state.Lasting += 4 << 20
 	}
 	if need := c.state.Needs(limit).Install; need > limit || need < limit*9/10 {
 		t.Errorf("it stops when an install needs %d of %d", need, limit)
+	}
+}
+
+// A tenant opens accounts until that is refused. The other tenants' holds still have room.
+func TestAccountsLeaveRoomForHolds(t *testing.T) {
+	for _, limit := range []uint64{200 << 20, 1 << 30, 64 << 30} {
+		c := newMemoryCase(t, limit)
+		grow := func(growth gate.Growth) (added uint64) {
+			for c.told(limit); c.gate.PassGrowth(growth) == nil && c.state.Lasting < limit; c.told(limit) {
+				c.state.Lasting += limit / 1000
+				added += limit / 1000
+			}
+			return added
+		}
+		accounts := grow(gate.NewAccounts)
+		failure := c.gate.PassGrowth(gate.NewAccounts)
+		if failure == nil || !strings.HasPrefix(failure.Message, "new accounts and labels are refused") {
+			t.Errorf("with %d MiB, an account gets %+v", limit>>20, failure)
+		}
+		if holds := grow(gate.RunningBusiness); holds < accounts/16 || holds > accounts/3 {
+			t.Errorf("with %d MiB, accounts take %d MiB, and leave %d MiB for holds", limit>>20, accounts>>20, holds>>20)
+		}
 	}
 }
 

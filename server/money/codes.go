@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/gate"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -102,7 +103,7 @@ func (m *Service) changeName(ctx context.Context, c codenames.Change) (*ballastv
 	ctx, cancel := m.withTimeout(ctx, 0)
 	defer cancel()
 	if _, known := m.cfg.Store.CodeNumber(c.Ledger, c.Name); !known {
-		if failure := m.cfg.Gate.PassGrowth(); failure != nil {
+		if failure := m.cfg.Gate.PassGrowth(gate.RunningBusiness); failure != nil {
 			return nil, failure
 		}
 	}

@@ -7,8 +7,10 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/fsm/format"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/gate"
 	"github.com/ballastdb/ballast/server/outcome"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
@@ -24,7 +26,7 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 		}
 		now := admission{
 			latest: math.MaxInt64, version: format.Version10, since: 1, payment: noPayment, charge: noPayment,
-			noGrowth:   func() *outcome.Failure { return low },
+			noGrowth:   func(gate.Growth) *outcome.Failure { return low },
 			tookEffect: func([]byte) bool { return false },
 			original: func(uint64, string) (format.Original, *format.Extension, error) {
 				return format.Original{Kind: format.EntryCredit, Amount: 5}, nil, nil
@@ -50,8 +52,37 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 		t.Errorf("refused are %q, want %q", refused, want)
 	}
 	erase := fakes.Op("erase", &ballastv1.SetLabels{Account: "alice", Remove: []string{"name"}})
-	now := admission{latest: math.MaxInt64, version: format.Version10, noGrowth: func() *outcome.Failure { return low }}
+	now := admission{latest: math.MaxInt64, version: format.Version10, noGrowth: func(gate.Growth) *outcome.Failure { return low }}
 	if _, failure := encodeRequest([]*ballastv1.Operation{erase}, &now); failure != nil {
 		t.Errorf("the removal of a label: %v", failure)
+	}
+}
+
+// When memory gets short, only accounts and labels are refused, also behind a hold in one request.
+func TestAccountsAndLabelsAreRefusedFirst(t *testing.T) {
+	short := outcome.NotDone(codes.ResourceExhausted, "memory is short")
+	var refused []string
+	eachOperation(t, func(kind string, o *ballastv1.Operation) {
+		now := admission{
+			latest: math.MaxInt64, version: format.Version10, since: 1, payment: noPayment, charge: noPayment,
+			noGrowth: func(growth gate.Growth) *outcome.Failure {
+				return map[gate.Growth]*outcome.Failure{gate.NewAccounts: short}[growth]
+			},
+			tookEffect: func([]byte) bool { return false },
+			original: func(uint64, string) (format.Original, *format.Extension, error) {
+				return format.Original{Kind: format.EntryCredit, Amount: 5}, nil, nil
+			},
+		}
+		hold := client.NewHold("alice", 5, client.HoldTerms{}, client.WithID("first"))
+		hold.IssuedAt = o.GetIssuedAt()
+		if _, failure := encodeRequest([]*ballastv1.Operation{hold, o}, &now); failure == short {
+			refused = append(refused, kind)
+		} else if failure != nil {
+			t.Errorf("%s: %v", kind, failure)
+		}
+	})
+	slices.Sort(refused)
+	if want := []string{"create_account", "set_labels"}; !slices.Equal(refused, want) {
+		t.Errorf("refused are %q, want %q", refused, want)
 	}
 }

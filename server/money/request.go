@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/gate"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -55,7 +56,9 @@ type admission struct {
 	// resolveCodes replaces the names of codes by their numbers.
 	resolveCodes func([]*ballastv1.Operation) *outcome.Failure
 	// noGrowth returns why the state may not grow, or nil. If it is nil itself, the state may grow.
-	noGrowth func() *outcome.Failure
+	noGrowth func(gate.Growth) *outcome.Failure
+	// hasRoom remembers what noGrowth has allowed, because one look is enough for a request.
+	hasRoom [gate.NewAccounts + 1]bool
 	// tookEffect reports whether an id is known to have taken effect.
 	tookEffect func(id []byte) bool
 	// store has the precautions of a restore. nil: there are none.
@@ -180,13 +183,24 @@ func (a *admission) noRoom(op *format.Operation) *outcome.Failure {
 	if a.noGrowth == nil || !op.Grows() {
 		return nil
 	}
-	failure := a.noGrowth()
-	if failure == nil {
-		a.noGrowth = nil // one look is enough for a request
-	} else if a.tookEffect(op.ID) {
+	growth := growthOf(op)
+	if a.hasRoom[growth] {
+		return nil
+	}
+	failure := a.noGrowth(growth)
+	a.hasRoom[growth] = failure == nil
+	if failure != nil && a.tookEffect(op.ID) {
 		return nil
 	}
 	return failure
+}
+
+// growthOf classifies an operation that makes the state grow.
+func growthOf(op *format.Operation) gate.Growth {
+	if op.Kind == format.KindCreateAccount || op.Kind == format.KindSetLabels {
+		return gate.NewAccounts
+	}
+	return gate.RunningBusiness
 }
 
 // notYet refuses what needs a higher cluster version.

@@ -60,6 +60,7 @@ func (l selfExaminer) Describe(answer *ballastv1.ExamineResponse) {
 		}
 	}
 	l.machine.Read(func(s *ledger.State) { answer.FullestLedger, answer.FullestLedgerShare = s.FullestLedger() })
+	answer.LargestLedgers = l.memory.largestLedgers()
 	l.certificates(answer, next)
 	l.configuration(answer, running, next)
 }

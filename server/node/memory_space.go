@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/settingchanges"
 	"github.com/ballastdb/ballast/internal/garbage"
 	"github.com/ballastdb/ballast/internal/resources"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/leader"
 )
 
@@ -64,6 +65,31 @@ func (mw *memoryWatch) footprint() (s resources.Footprint) {
 		s.MostIDs = mw.mostIDs.Load()
 	}
 	return s
+}
+
+const (
+	// namedLedgers is how many ledgers largestLedgers returns at most.
+	namedLedgers = 5
+	// accountsPerStep is how many accounts largestLedgers counts while writes wait.
+	accountsPerStep = 1 << 14
+)
+
+// largestLedgers returns the ledgers with the most accounts. It reads every account, so it returns
+// none while there is enough memory.
+func (mw *memoryWatch) largestLedgers() (largest []*ballastv1.LedgerSize) {
+	if usage := mw.monitor.Usage(); usage.Level < resources.Low && usage.AccountsFit(usage.Limit.Bytes) {
+		return nil
+	}
+	var count ledger.AccountCount
+	for done := false; !done; {
+		mw.machine.Read(func(s *ledger.State) { done = s.CountAccounts(&count, accountsPerStep) })
+	}
+	mw.machine.Read(func(s *ledger.State) {
+		for _, size := range s.LargestLedgers(&count, namedLedgers) {
+			largest = append(largest, &ballastv1.LedgerSize{Ledger: size.Ledger, Accounts: size.Accounts})
+		}
+	})
+	return largest
 }
 
 // idBudget returns the settings, and the value of id_budget_bytes that operators chose.

@@ -1,6 +1,11 @@
 package doctor
 
-import "github.com/ballastdb/ballast/internal/conditions"
+import (
+	"fmt"
+	"strings"
+
+	"github.com/ballastdb/ballast/internal/conditions"
+)
 
 // Shares of the range of a ledger's own accounts from which doctor warns. An allowance may take a
 // sixteenth in 100 years, so many large ones can still use up the rest.
@@ -22,4 +27,17 @@ func checkLedgers(c *diagnosis) {
 			m.Examination.GetFullestLedger(), 100*share).CriticalIf(share >= ledgerFillingCritical))
 		return
 	}
+}
+
+// largestLedgers returns the end of a finding about a member's memory, or "" if the member has
+// named no ledgers. Only an examination names them, because tenants can read the status.
+func largestLedgers(m *Member) string {
+	var sizes []string
+	for _, l := range m.Examination.GetLargestLedgers() {
+		sizes = append(sizes, fmt.Sprintf("%s (%d)", l.GetLedger(), l.GetAccounts()))
+	}
+	if sizes == nil {
+		return ""
+	}
+	return "; the ledgers with the most accounts are " + strings.Join(sizes, ", ")
 }

@@ -26,6 +26,8 @@ func checkReported(c *diagnosis) {
 				continue
 			case conditions.Blank.Name:
 				f = f.CriticalIf(c.Leader == "")
+			case conditions.MemoryLow.Name:
+				f.What += largestLedgers(m)
 			}
 			if !c.explained(m, f) && !slices.ContainsFunc(known, func(k Finding) bool { return k.Check == f.Check && k.Member == f.Member }) {
 				c.add(f)

@@ -64,7 +64,9 @@ groups:
           summary: "{{ $labels.instance }} refuses connections to its {{ $labels.listener }} port"
           runbook: docs/runbooks/limits.md#connections
       - alert: BallastMemoryShort
-        expr: max by (instance) (ballast_memory_room{job="ballast", level=~"low|tight|full"}) == 1
+        expr: >-
+          max by (instance) (ballast_memory_room{job="ballast", level=~"low|tight|full"}) == 1
+          or max by (instance) (ballast_memory_install_bytes{job="ballast"} / ballast_memory_limit_bytes{job="ballast"}) > 7 / 8
         for: 1m
         labels: {severity: page}
         annotations:

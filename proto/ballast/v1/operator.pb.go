@@ -4903,8 +4903,11 @@ type ExamineResponse struct {
 	FullestLedger string `protobuf:"bytes,14,opt,name=fullest_ledger,json=fullestLedger,proto3" json:"fullest_ledger,omitempty"`
 	// The share of that range which it has used, from 0 to 1.
 	FullestLedgerShare float64 `protobuf:"fixed64,15,opt,name=fullest_ledger_share,json=fullestLedgerShare,proto3" json:"fullest_ledger_share,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Up to five ledgers with the most accounts, the largest first. Empty unless the member's memory
+	// is too short for new accounts.
+	LargestLedgers []*LedgerSize `protobuf:"bytes,16,rep,name=largest_ledgers,json=largestLedgers,proto3" json:"largest_ledgers,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ExamineResponse) Reset() {
@@ -5042,6 +5045,68 @@ func (x *ExamineResponse) GetFullestLedgerShare() float64 {
 	return 0
 }
 
+func (x *ExamineResponse) GetLargestLedgers() []*LedgerSize {
+	if x != nil {
+		return x.LargestLedgers
+	}
+	return nil
+}
+
+// LedgerSize says how many accounts a ledger has.
+type LedgerSize struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ledger's name.
+	Ledger string `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	// Its accounts, including closed accounts, but without system accounts.
+	Accounts      uint64 `protobuf:"varint,2,opt,name=accounts,proto3" json:"accounts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LedgerSize) Reset() {
+	*x = LedgerSize{}
+	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LedgerSize) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LedgerSize) ProtoMessage() {}
+
+func (x *LedgerSize) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LedgerSize.ProtoReflect.Descriptor instead.
+func (*LedgerSize) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *LedgerSize) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *LedgerSize) GetAccounts() uint64 {
+	if x != nil {
+		return x.Accounts
+	}
+	return 0
+}
+
 // DiskTrial is the result of some trial writes of one block each, with fsync.
 type DiskTrial struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5059,7 +5124,7 @@ type DiskTrial struct {
 
 func (x *DiskTrial) Reset() {
 	*x = DiskTrial{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	mi := &file_ballast_v1_operator_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5071,7 +5136,7 @@ func (x *DiskTrial) String() string {
 func (*DiskTrial) ProtoMessage() {}
 
 func (x *DiskTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	mi := &file_ballast_v1_operator_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5084,7 +5149,7 @@ func (x *DiskTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskTrial.ProtoReflect.Descriptor instead.
 func (*DiskTrial) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{57}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *DiskTrial) GetWrites() uint32 {
@@ -5134,7 +5199,7 @@ type Certificate struct {
 
 func (x *Certificate) Reset() {
 	*x = Certificate{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[58]
+	mi := &file_ballast_v1_operator_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5146,7 +5211,7 @@ func (x *Certificate) String() string {
 func (*Certificate) ProtoMessage() {}
 
 func (x *Certificate) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[58]
+	mi := &file_ballast_v1_operator_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5159,7 +5224,7 @@ func (x *Certificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Certificate.ProtoReflect.Descriptor instead.
 func (*Certificate) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{58}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Certificate) GetIdentity() string {
@@ -5220,7 +5285,7 @@ type ConfigurationValue struct {
 
 func (x *ConfigurationValue) Reset() {
 	*x = ConfigurationValue{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[59]
+	mi := &file_ballast_v1_operator_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5232,7 +5297,7 @@ func (x *ConfigurationValue) String() string {
 func (*ConfigurationValue) ProtoMessage() {}
 
 func (x *ConfigurationValue) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[59]
+	mi := &file_ballast_v1_operator_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5245,7 +5310,7 @@ func (x *ConfigurationValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigurationValue.ProtoReflect.Descriptor instead.
 func (*ConfigurationValue) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{59}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ConfigurationValue) GetKey() string {
@@ -5319,7 +5384,7 @@ type Reach struct {
 
 func (x *Reach) Reset() {
 	*x = Reach{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[60]
+	mi := &file_ballast_v1_operator_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5331,7 +5396,7 @@ func (x *Reach) String() string {
 func (*Reach) ProtoMessage() {}
 
 func (x *Reach) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[60]
+	mi := &file_ballast_v1_operator_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5344,7 +5409,7 @@ func (x *Reach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reach.ProtoReflect.Descriptor instead.
 func (*Reach) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{60}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Reach) GetName() string {
@@ -5402,7 +5467,7 @@ type Format struct {
 
 func (x *Format) Reset() {
 	*x = Format{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[61]
+	mi := &file_ballast_v1_operator_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5414,7 +5479,7 @@ func (x *Format) String() string {
 func (*Format) ProtoMessage() {}
 
 func (x *Format) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[61]
+	mi := &file_ballast_v1_operator_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5427,7 +5492,7 @@ func (x *Format) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Format.ProtoReflect.Descriptor instead.
 func (*Format) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{61}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Format) GetName() string {
@@ -5455,7 +5520,7 @@ type CollectDebugRequest struct {
 
 func (x *CollectDebugRequest) Reset() {
 	*x = CollectDebugRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[62]
+	mi := &file_ballast_v1_operator_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5467,7 +5532,7 @@ func (x *CollectDebugRequest) String() string {
 func (*CollectDebugRequest) ProtoMessage() {}
 
 func (x *CollectDebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[62]
+	mi := &file_ballast_v1_operator_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5480,7 +5545,7 @@ func (x *CollectDebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDebugRequest.ProtoReflect.Descriptor instead.
 func (*CollectDebugRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{62}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CollectDebugRequest) GetHeap() bool {
@@ -5505,7 +5570,7 @@ type CollectDebugResponse struct {
 
 func (x *CollectDebugResponse) Reset() {
 	*x = CollectDebugResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[63]
+	mi := &file_ballast_v1_operator_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5517,7 +5582,7 @@ func (x *CollectDebugResponse) String() string {
 func (*CollectDebugResponse) ProtoMessage() {}
 
 func (x *CollectDebugResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[63]
+	mi := &file_ballast_v1_operator_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5530,7 +5595,7 @@ func (x *CollectDebugResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDebugResponse.ProtoReflect.Descriptor instead.
 func (*CollectDebugResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{63}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CollectDebugResponse) GetName() string {
@@ -5563,7 +5628,7 @@ type GetRedisScriptsRequest struct {
 
 func (x *GetRedisScriptsRequest) Reset() {
 	*x = GetRedisScriptsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[64]
+	mi := &file_ballast_v1_operator_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5575,7 +5640,7 @@ func (x *GetRedisScriptsRequest) String() string {
 func (*GetRedisScriptsRequest) ProtoMessage() {}
 
 func (x *GetRedisScriptsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[64]
+	mi := &file_ballast_v1_operator_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5588,7 +5653,7 @@ func (x *GetRedisScriptsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRedisScriptsRequest.ProtoReflect.Descriptor instead.
 func (*GetRedisScriptsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{64}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{65}
 }
 
 // GetRedisScriptsResponse lists them.
@@ -5602,7 +5667,7 @@ type GetRedisScriptsResponse struct {
 
 func (x *GetRedisScriptsResponse) Reset() {
 	*x = GetRedisScriptsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[65]
+	mi := &file_ballast_v1_operator_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5614,7 +5679,7 @@ func (x *GetRedisScriptsResponse) String() string {
 func (*GetRedisScriptsResponse) ProtoMessage() {}
 
 func (x *GetRedisScriptsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[65]
+	mi := &file_ballast_v1_operator_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5627,7 +5692,7 @@ func (x *GetRedisScriptsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRedisScriptsResponse.ProtoReflect.Descriptor instead.
 func (*GetRedisScriptsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{65}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *GetRedisScriptsResponse) GetScripts() []*RedisScript {
@@ -5654,7 +5719,7 @@ type RedisScript struct {
 
 func (x *RedisScript) Reset() {
 	*x = RedisScript{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[66]
+	mi := &file_ballast_v1_operator_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5666,7 +5731,7 @@ func (x *RedisScript) String() string {
 func (*RedisScript) ProtoMessage() {}
 
 func (x *RedisScript) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[66]
+	mi := &file_ballast_v1_operator_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5679,7 +5744,7 @@ func (x *RedisScript) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedisScript.ProtoReflect.Descriptor instead.
 func (*RedisScript) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{66}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RedisScript) GetSha1() string {
@@ -6069,7 +6134,7 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x06before\x18\x04 \x01(\tR\x06before\x12\x14\n" +
 	"\x05after\x18\x05 \x01(\tR\x05after\x12\x0e\n" +
 	"\x02by\x18\x06 \x01(\tR\x02by\"\x10\n" +
-	"\x0eExamineRequest\"\xa4\x05\n" +
+	"\x0eExamineRequest\"\xe5\x05\n" +
 	"\x0fExamineResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x03age\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03age\x12\x18\n" +
@@ -6087,7 +6152,12 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"go_version\x18\f \x01(\tR\tgoVersion\x12\x1a\n" +
 	"\bplatform\x18\r \x01(\tR\bplatform\x12%\n" +
 	"\x0efullest_ledger\x18\x0e \x01(\tR\rfullestLedger\x120\n" +
-	"\x14fullest_ledger_share\x18\x0f \x01(\x01R\x12fullestLedgerShare\"\xa5\x01\n" +
+	"\x14fullest_ledger_share\x18\x0f \x01(\x01R\x12fullestLedgerShare\x12?\n" +
+	"\x0flargest_ledgers\x18\x10 \x03(\v2\x16.ballast.v1.LedgerSizeR\x0elargestLedgers\"@\n" +
+	"\n" +
+	"LedgerSize\x12\x16\n" +
+	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x1a\n" +
+	"\baccounts\x18\x02 \x01(\x04R\baccounts\"\xa5\x01\n" +
 	"\tDiskTrial\x12\x16\n" +
 	"\x06writes\x18\x01 \x01(\rR\x06writes\x121\n" +
 	"\x06median\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06median\x123\n" +
@@ -6221,7 +6291,7 @@ func file_ballast_v1_operator_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_ballast_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
+var file_ballast_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_ballast_v1_operator_proto_goTypes = []any{
 	(Role)(0),                           // 0: ballast.v1.Role
 	(RaftState)(0),                      // 1: ballast.v1.RaftState
@@ -6288,25 +6358,26 @@ var file_ballast_v1_operator_proto_goTypes = []any{
 	(*SettingChange)(nil),               // 62: ballast.v1.SettingChange
 	(*ExamineRequest)(nil),              // 63: ballast.v1.ExamineRequest
 	(*ExamineResponse)(nil),             // 64: ballast.v1.ExamineResponse
-	(*DiskTrial)(nil),                   // 65: ballast.v1.DiskTrial
-	(*Certificate)(nil),                 // 66: ballast.v1.Certificate
-	(*ConfigurationValue)(nil),          // 67: ballast.v1.ConfigurationValue
-	(*Reach)(nil),                       // 68: ballast.v1.Reach
-	(*Format)(nil),                      // 69: ballast.v1.Format
-	(*CollectDebugRequest)(nil),         // 70: ballast.v1.CollectDebugRequest
-	(*CollectDebugResponse)(nil),        // 71: ballast.v1.CollectDebugResponse
-	(*GetRedisScriptsRequest)(nil),      // 72: ballast.v1.GetRedisScriptsRequest
-	(*GetRedisScriptsResponse)(nil),     // 73: ballast.v1.GetRedisScriptsResponse
-	(*RedisScript)(nil),                 // 74: ballast.v1.RedisScript
-	(*durationpb.Duration)(nil),         // 75: google.protobuf.Duration
+	(*LedgerSize)(nil),                  // 65: ballast.v1.LedgerSize
+	(*DiskTrial)(nil),                   // 66: ballast.v1.DiskTrial
+	(*Certificate)(nil),                 // 67: ballast.v1.Certificate
+	(*ConfigurationValue)(nil),          // 68: ballast.v1.ConfigurationValue
+	(*Reach)(nil),                       // 69: ballast.v1.Reach
+	(*Format)(nil),                      // 70: ballast.v1.Format
+	(*CollectDebugRequest)(nil),         // 71: ballast.v1.CollectDebugRequest
+	(*CollectDebugResponse)(nil),        // 72: ballast.v1.CollectDebugResponse
+	(*GetRedisScriptsRequest)(nil),      // 73: ballast.v1.GetRedisScriptsRequest
+	(*GetRedisScriptsResponse)(nil),     // 74: ballast.v1.GetRedisScriptsResponse
+	(*RedisScript)(nil),                 // 75: ballast.v1.RedisScript
+	(*durationpb.Duration)(nil),         // 76: google.protobuf.Duration
 }
 var file_ballast_v1_operator_proto_depIdxs = []int32{
 	0,  // 0: ballast.v1.Member.role:type_name -> ballast.v1.Role
 	1,  // 1: ballast.v1.StatusResponse.raft_state:type_name -> ballast.v1.RaftState
-	75, // 2: ballast.v1.StatusResponse.last_contact:type_name -> google.protobuf.Duration
+	76, // 2: ballast.v1.StatusResponse.last_contact:type_name -> google.protobuf.Duration
 	9,  // 3: ballast.v1.StatusResponse.checkpoints:type_name -> ballast.v1.Checkpoint
 	10, // 4: ballast.v1.StatusResponse.members:type_name -> ballast.v1.Member
-	75, // 5: ballast.v1.StatusResponse.effective_window:type_name -> google.protobuf.Duration
+	76, // 5: ballast.v1.StatusResponse.effective_window:type_name -> google.protobuf.Duration
 	3,  // 6: ballast.v1.StatusResponse.phase:type_name -> ballast.v1.Phase
 	14, // 7: ballast.v1.StatusResponse.lag:type_name -> ballast.v1.Lag
 	15, // 8: ballast.v1.StatusResponse.catch_up:type_name -> ballast.v1.CatchUp
@@ -6323,27 +6394,27 @@ var file_ballast_v1_operator_proto_depIdxs = []int32{
 	13, // 19: ballast.v1.StatusResponse.unwell:type_name -> ballast.v1.UnwellMember
 	12, // 20: ballast.v1.StatusResponse.conditions:type_name -> ballast.v1.Condition
 	2,  // 21: ballast.v1.Condition.severity:type_name -> ballast.v1.Severity
-	75, // 22: ballast.v1.Lag.time:type_name -> google.protobuf.Duration
-	75, // 23: ballast.v1.CatchUp.left:type_name -> google.protobuf.Duration
+	76, // 22: ballast.v1.Lag.time:type_name -> google.protobuf.Duration
+	76, // 23: ballast.v1.CatchUp.left:type_name -> google.protobuf.Duration
 	16, // 24: ballast.v1.CatchUp.pages:type_name -> ballast.v1.Pages
-	75, // 25: ballast.v1.LogStatus.age:type_name -> google.protobuf.Duration
-	75, // 26: ballast.v1.SnapshotStatus.age:type_name -> google.protobuf.Duration
+	76, // 25: ballast.v1.LogStatus.age:type_name -> google.protobuf.Duration
+	76, // 26: ballast.v1.SnapshotStatus.age:type_name -> google.protobuf.Duration
 	19, // 27: ballast.v1.JournalStatus.missing:type_name -> ballast.v1.EntryRange
-	75, // 28: ballast.v1.JournalStatus.left:type_name -> google.protobuf.Duration
+	76, // 28: ballast.v1.JournalStatus.left:type_name -> google.protobuf.Duration
 	16, // 29: ballast.v1.SnapshotTransfer.pages:type_name -> ballast.v1.Pages
-	75, // 30: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
+	76, // 30: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
 	5,  // 31: ballast.v1.DiskStatus.room:type_name -> ballast.v1.DiskRoom
-	75, // 32: ballast.v1.DiskStatus.time_left:type_name -> google.protobuf.Duration
+	76, // 32: ballast.v1.DiskStatus.time_left:type_name -> google.protobuf.Duration
 	6,  // 33: ballast.v1.MemoryStatus.room:type_name -> ballast.v1.MemoryRoom
 	27, // 34: ballast.v1.ClockStatus.members:type_name -> ballast.v1.MemberClock
-	75, // 35: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
-	75, // 36: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
-	75, // 37: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
+	76, // 35: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
+	76, // 36: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
+	76, // 37: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
 	32, // 38: ballast.v1.GetAuditResponse.entries:type_name -> ballast.v1.AuditEntry
-	75, // 39: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
-	75, // 40: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
-	75, // 41: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
-	75, // 42: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
+	76, // 39: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
+	76, // 40: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
+	76, // 41: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
+	76, // 42: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
 	50, // 43: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
 	18, // 44: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
 	51, // 45: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
@@ -6353,59 +6424,60 @@ var file_ballast_v1_operator_proto_depIdxs = []int32{
 	45, // 49: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
 	45, // 50: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
 	62, // 51: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
-	75, // 52: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
-	65, // 53: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
-	66, // 54: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
-	67, // 55: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
-	68, // 56: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
-	69, // 57: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
-	75, // 58: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
-	75, // 59: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
-	7,  // 60: ballast.v1.Reach.way:type_name -> ballast.v1.Way
-	75, // 61: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
-	75, // 62: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
-	74, // 63: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
-	8,  // 64: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
-	33, // 65: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
-	35, // 66: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
-	37, // 67: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
-	39, // 68: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
-	41, // 69: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
-	43, // 70: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
-	56, // 71: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
-	58, // 72: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
-	60, // 73: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
-	46, // 74: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
-	48, // 75: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
-	28, // 76: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
-	30, // 77: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
-	54, // 78: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
-	63, // 79: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
-	70, // 80: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
-	72, // 81: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
-	11, // 82: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
-	34, // 83: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
-	36, // 84: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
-	38, // 85: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
-	40, // 86: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
-	42, // 87: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
-	44, // 88: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
-	57, // 89: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
-	59, // 90: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
-	61, // 91: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
-	47, // 92: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
-	49, // 93: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
-	29, // 94: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
-	31, // 95: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
-	55, // 96: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
-	64, // 97: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
-	71, // 98: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
-	73, // 99: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
-	82, // [82:100] is the sub-list for method output_type
-	64, // [64:82] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	76, // 52: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
+	66, // 53: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
+	67, // 54: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
+	68, // 55: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
+	69, // 56: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
+	70, // 57: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
+	65, // 58: ballast.v1.ExamineResponse.largest_ledgers:type_name -> ballast.v1.LedgerSize
+	76, // 59: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
+	76, // 60: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
+	7,  // 61: ballast.v1.Reach.way:type_name -> ballast.v1.Way
+	76, // 62: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
+	76, // 63: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
+	75, // 64: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
+	8,  // 65: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
+	33, // 66: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
+	35, // 67: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
+	37, // 68: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
+	39, // 69: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
+	41, // 70: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
+	43, // 71: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
+	56, // 72: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
+	58, // 73: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
+	60, // 74: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
+	46, // 75: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
+	48, // 76: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
+	28, // 77: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
+	30, // 78: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
+	54, // 79: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
+	63, // 80: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
+	71, // 81: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
+	73, // 82: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
+	11, // 83: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
+	34, // 84: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
+	36, // 85: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
+	38, // 86: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
+	40, // 87: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
+	42, // 88: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
+	44, // 89: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
+	57, // 90: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
+	59, // 91: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
+	61, // 92: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
+	47, // 93: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
+	49, // 94: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
+	29, // 95: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
+	31, // 96: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
+	55, // 97: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
+	64, // 98: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
+	72, // 99: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
+	74, // 100: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
+	83, // [83:101] is the sub-list for method output_type
+	65, // [65:83] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operator_proto_init() }
@@ -6422,7 +6494,7 @@ func file_ballast_v1_operator_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operator_proto_rawDesc), len(file_ballast_v1_operator_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   67,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
