@@ -13,9 +13,24 @@ var begin = regexp.MustCompile(`-----BEGIN (?:[A-Z0-9]+ )*PRIVATE KEY-----`)
 
 var end = regexp.MustCompile(`-----END (?:[A-Z0-9]+ )*PRIVATE KEY-----`)
 
-// PrivateKeys removes all PEM private keys, including those that are truncated or whose newlines
+// recognisable matches the secrets of tokens, and signing secrets. The name of a metric can be as
+// long as a token's secret, but has no capital letter.
+var recognisable = regexp.MustCompile(`ballast_[\w-]{43,}|whsec_[A-Za-z0-9+/]{32,}=*`)
+
+// Secrets removes every secret that can be recognised by its form: private keys, the secrets of
+// tokens, and signing secrets.
+func Secrets(text []byte) []byte {
+	return recognisable.ReplaceAllFunc(privateKeys(text), func(found []byte) []byte {
+		if bytes.Equal(found, bytes.ToLower(found)) {
+			return found
+		}
+		return []byte("[a secret was here]")
+	})
+}
+
+// privateKeys removes all PEM private keys, including those that are truncated or whose newlines
 // are escaped as in JSON. It returns a text without keys unchanged.
-func PrivateKeys(text []byte) []byte {
+func privateKeys(text []byte) []byte {
 	var out []byte
 	for {
 		at := begin.FindIndex(text)

@@ -25,7 +25,7 @@ func TestPrivateKeysAreTakenOut(t *testing.T) {
 		"cut off": "before " + key[:50], "two": "before " + key + key + "after", "plain PKCS 8": "before " +
 			strings.ReplaceAll(key, "EC ", "") + "after",
 	} {
-		got := string(PrivateKeys([]byte(text)))
+		got := string(Secrets([]byte(text)))
 		if strings.Contains(got, "c2Vj") || !strings.HasPrefix(got, "before") || !strings.Contains(got, removed) {
 			t.Errorf("%s: %q", name, got)
 		}
@@ -33,7 +33,7 @@ func TestPrivateKeysAreTakenOut(t *testing.T) {
 			t.Errorf("%s: too much is gone: %q", name, got)
 		}
 	}
-	if text := []byte("-----BEGIN CERTIFICATE-----\nMII=\n-----END CERTIFICATE-----"); !bytes.Equal(PrivateKeys(text), text) {
+	if text := []byte("-----BEGIN CERTIFICATE-----\nMII=\n-----END CERTIFICATE-----"); !bytes.Equal(Secrets(text), text) {
 		t.Error("a certificate is no secret")
 	}
 }
@@ -45,9 +45,22 @@ func TestNoLineOfAKeySurvives(t *testing.T) {
 		text := rapid.String().Draw(t, "before") + pem(body) + rapid.String().Draw(t, "after")
 		cut := rapid.IntRange(0, len(text)).Draw(t, "cut")
 		for _, text := range []string{text, text[:cut]} {
-			if got := PrivateKeys([]byte(text)); bytes.Contains(got, []byte(body[:20])) {
+			if got := Secrets([]byte(text)); bytes.Contains(got, []byte(body[:20])) {
 				t.Fatalf("%q has the key in it", got)
 			}
 		}
 	})
+}
+
+func TestTokensAndSigningSecretsAreTakenOut(t *testing.T) {
+	key := []byte("\xfb\xff thirty-two bytes, as in a token")[:32]
+	for _, secret := range []string{"ballast_" + base64.RawURLEncoding.EncodeToString(key), "whsec_" + base64.StdEncoding.EncodeToString(key)} {
+		if got := string(Secrets([]byte(`{\"name\":\"` + secret + `\"}`))); got != `{\"name\":\"[a secret was here]\"}` {
+			t.Errorf("%s becomes %s", secret, got)
+		}
+	}
+	metric := []byte("ballast_caller_credential_expiry_timestamp_seconds_bucket 1")
+	if got := Secrets(metric); !bytes.Equal(got, metric) {
+		t.Errorf("a metric becomes %s", got)
+	}
 }

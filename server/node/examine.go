@@ -142,9 +142,9 @@ func (l selfExaminer) configuration(answer *ballastv1.ExamineResponse, running [
 	}
 }
 
-// shown returns a value without private keys, because an operator may have put a key where a path
+// shown returns a value without secrets, because an operator may have put a key where a path
 // belongs.
-func shown(value string) string { return string(redact.PrivateKeys([]byte(value))) }
+func shown(value string) string { return string(redact.Secrets([]byte(value))) }
 
 // TryDisk implements health.Self.
 func (l selfExaminer) TryDisk(ctx context.Context) *ballastv1.DiskTrial { return l.disk.Trial(ctx) }

@@ -65,7 +65,7 @@ func sendPart(stream grpc.ServerStreamingServer[ballastv1.CollectDebugResponse],
 	}
 	// No part should contain a key, but somebody may have put one in the wrong place, such as a
 	// configuration value.
-	text := redact.PrivateKeys(kept.text.Bytes())
+	text := redact.Secrets(kept.text.Bytes())
 	for {
 		piece.Data = text[:min(len(text), debugPiece)]
 		text = text[len(piece.Data):]

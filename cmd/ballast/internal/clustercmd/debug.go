@@ -18,6 +18,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/redact"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/version"
@@ -117,7 +118,7 @@ func newBundle(to io.Writer, at time.Time) *bundle {
 func (b *bundle) add(name string, data []byte) error {
 	// Members redact their files before they send them. But this command's own files were not
 	// checked by anyone else.
-	data = redact.PrivateKeys(data)
+	data = redact.Secrets(data)
 	header := &tar.Header{Name: b.top + "/" + name, Mode: 0o600, Size: int64(len(data)), ModTime: b.at, Typeflag: tar.TypeReg}
 	if err := b.tar.WriteHeader(header); err != nil {
 		return err
@@ -152,6 +153,7 @@ func collect(ctx context.Context, a *cli.App, c *client.Client, to io.Writer, he
 	if err != nil {
 		return nil, err
 	}
+	omitProblems(evidence.Callers.Workers)
 	for _, part := range []func() error{
 		func() error { return b.addJSON("status.json", view) },
 		func() error { return addDoctor(a, b, viewDoctor(evidence)) },
@@ -179,6 +181,18 @@ func collect(ctx context.Context, a *cli.App, c *client.Client, to io.Writer, he
 		a.Note("missing: %s", what)
 	}
 	return b.view, b.close()
+}
+
+// omitProblems removes the texts of the workers' problems. Such a text may quote an account's id, a
+// database's row or a payment processor's answer.
+func omitProblems(workers *ballastv1.ListWorkersResponse) {
+	for _, w := range workers.GetWorkers() {
+		for _, p := range w.GetProcesses() {
+			if p.GetProblem() != "" && !conditions.IsPredecessorProblem(p.GetProblem()) {
+				p.Problem = "a bundle omits its text, which ballast status shows"
+			}
+		}
+	}
 }
 
 func (b *bundle) readme() []byte {
