@@ -341,8 +341,11 @@ func (r *reading) number(text string) (cells.Number, error) {
 
 func (r *reading) checkCurrency(row []string) error {
 	currency := optionalCell(row, r.currency)
+	if currency == "" || strings.EqualFold(currency, r.asset) {
+		return nil
+	}
 	isOneOfMany := cells.IsShared(r.asset) && !cells.IsShared(currency) // the next row may name another one
-	if currency == "" || cells.SameAsset(currency, r.asset) && !isOneOfMany {
+	if cells.SameAsset(currency, r.asset) && !isOneOfMany {
 		return nil
 	}
 	advice := ""
