@@ -55,6 +55,7 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 	credittest.PlayCaps(t, c, check)
 	credittest.PlayChanges(t, c, check)
 	credittest.PlayCharges(t, c, check)
+	credittest.PlayTotals(t, c, check)
 	if r.hasLabels() { // older sinks stop at a change of labels
 		playLabels(t, c, check)
 	}
@@ -75,18 +76,18 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 			query := "SELECT * FROM ballast." + table
 			credittest.Same(t, table+" in "+connect, credittest.Rows(t, connect, query), credittest.Rows(t, fresh, query))
 		}
-		const progress = "SELECT schema_version, reread_after, callers_after, additions_after, codes_after, charges_after FROM ballast.position"
-		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"7     "})
-	}
-	if r.hasCharges() { // its tables are today's, so a user can go back to its sink
-		must(t, sink(old, fresh))
-		return
+		const progress = `SELECT schema_version, reread_after, callers_after, additions_after, codes_after, charges_after, suspensions_after
+			FROM ballast.position`
+		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"8      "})
 	}
 	tables := min(r.clusterVersion, 5)
 	if r.clusterVersion >= v070.clusterVersion {
 		tables = 6
 	}
-	refusal := regexp.MustCompile(fmt.Sprintf("expected %d, (but )?schema ballast has 7", tables))
+	if r.hasCharges() {
+		tables = 7
+	}
+	refusal := regexp.MustCompile(fmt.Sprintf("expected %d, (but )?schema ballast has 8", tables))
 	if err := sink(old, migrated); err == nil || !refusal.MatchString(err.Error()) {
 		t.Errorf("the old sink on migrated tables: %v", err)
 	}
@@ -122,7 +123,7 @@ func TestSinkWithoutCallers(t *testing.T) {
 		credittest.Same(t, table, credittest.Rows(t, migrated, query), credittest.Rows(t, fresh, query))
 	}
 	credittest.Same(t, "callers", credittest.Rows(t, migrated, "SELECT DISTINCT caller FROM ballast.entries"), []string{"anonymous", "system"})
-	if err := sink(old, migrated); err == nil || !strings.Contains(err.Error(), "expected 3, schema ballast has 7") {
+	if err := sink(old, migrated); err == nil || !strings.Contains(err.Error(), "expected 3, schema ballast has 8") {
 		t.Errorf("the old sink on migrated tables: %v", err)
 	}
 }

@@ -59,3 +59,19 @@ func TestCommandsForCapsForCodes(t *testing.T) {
 		t.Error("bob has 7, and is listed below it")
 	}
 }
+
+func TestAKeyHasABudgetInTotal(t *testing.T) {
+	t.Parallel()
+	dev, _ := startWithClock(t)
+	for _, command := range []string{
+		"ledger create eur --asset EUR --scale 2", "account create ann --ledger eur", "credit ann 1000.00", "account create key --parent ann",
+		"account cap key 200.00/total --alert 80%", "charge key 150.00 --id job-1", "clock advance 500d",
+	} {
+		dev.says(t, 0, command)
+	}
+	dev.says(t, 1, "debit key 50.01", "200.00/total never resets")
+	dev.says(t, 0, "refund job-1 --id refund-1")
+	dev.says(t, 0, "debit key 200.00")
+	dev.says(t, 0, "clock advance 500d")
+	dev.says(t, 1, "debit key 0.01", "200.00/total never resets")
+}

@@ -96,6 +96,7 @@ func TestSinkOfGrantsAndBudgets(t *testing.T) {
 	credittest.PlayCaps(t, c, check)
 	credittest.PlayChanges(t, c, check)
 	credittest.PlayCharges(t, c, check)
+	credittest.PlayTotals(t, c, check)
 	dev.must("sink", "postgres", "--connect", atOnce, "--once")
 	credittest.CheckTables(t, c, atOnce)
 	credittest.Same(t, "what stayed uncharged", documentedAnswers(t, atOnce)[3:4], []string{"uma 6.50"})

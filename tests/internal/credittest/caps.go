@@ -37,3 +37,22 @@ func PlayCaps(t testing.TB, c *client.Client, check func()) {
 	)
 	h.advanceTo(time.Date(2027, time.June, 22, 0, 0, 0, 0, time.UTC))
 }
+
+// PlayTotals needs the ledger usd, and cluster version 11.
+//
+// tia's key may spend 2.00 in total, and 1.00 with the code 21. The key uses that up, is refused,
+// and gets 0.50 more.
+func PlayTotals(t testing.TB, c *client.Client, check func()) {
+	t.Helper()
+	h := history{t, c, check}
+	h.do(
+		client.NewCreateAccount("tia", "usd", client.Limits{}), client.NewCreateChildAccount("tia-key", "tia"), client.NewCredit("tia", 900),
+		client.NewSetCaps("tia-key", client.Caps{Calendar: []client.CalendarCap{{Period: client.Total, Limit: 200, AlertPercent: 80}}}),
+		client.NewSetCaps("tia-key", client.Caps{Only: []string{"21"}, Calendar: []client.CalendarCap{{Period: client.Total, Limit: 100}}}),
+		client.NewDebit("tia-key", 200),
+	)
+	if _, err := c.Debit(t.Context(), "tia-key", 1); !errors.Is(err, client.ErrVelocityExceeded) {
+		t.Fatalf("a debit beyond the total cap: %v", err)
+	}
+	h.do(client.NewAddExtra("tia-key", client.Extra{Period: client.Total, Amount: 50}))
+}
