@@ -46,6 +46,26 @@ def test_a_cap_counts_only_its_codes_and_gets_extra_room(client: Ballast, alice:
     assert (use.used, use.extra, use.cap.alerts) == (Decimal("3.00"), Decimal("1.00"), [50, 100])
 
 
+def test_a_total_cap_names_no_time(client: Ballast, alice: str) -> None:
+    client.set_caps(alice, calendar_caps=[{"period": "total", "limit": "2.00"}])
+    client.add_extra(alice, "total", "1.00")
+    client.debit(alice, "3.00")
+    with pytest.raises(ballast.VelocityExceededError) as refusal:
+        client.debit(alice, "0.01")
+    assert refusal.value.cap is not None
+    assert (refusal.value.cap.period, refusal.value.cap.room_at) == ("total", None)
+    [use] = client.get_account(alice).calendar_caps
+    assert (use.used, use.resets_at.year) == (Decimal("3.00"), 2262)
+
+
+def test_a_suspension_stops_only_new_work(client: Ballast, alice: str) -> None:
+    client.set_frozen(alice, True, suspended=True)
+    with pytest.raises(ballast.AccountFrozenError):
+        client.debit(alice, "1.00")
+    client.debit(alice, "1.00", overrun=True)
+    assert client.get_account(alice).suspended
+
+
 def test_caps_can_be_sent_back_as_they_were_read(client: Ballast, alice: str) -> None:
     client.set_caps(alice, calendar_caps=[{"period": "year", "limit": "5.00", "alerts": [50, 80]}])
     client.set_caps(alice, caps=[{"window": "1h", "limit": "3.00"}], merge=True)

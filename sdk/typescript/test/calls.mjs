@@ -197,6 +197,24 @@ test("a cap counts only its codes, and gets extra room", async () => {
   for await (const spender of ballast.listSpenders(account)) assert.fail(spender.account);
 });
 
+test("a total cap names no time", async () => {
+  const account = await funded();
+  await ballast.setCaps(account, { calendar_caps: [{ period: "total", limit: "2.00" }] });
+  await ballast.addExtra(account, "total", "1.00");
+  await ballast.debit(account, "3.00");
+  await assert.rejects(ballast.debit(account, "0.01"), ({ cap }) => cap.period === "total" && cap.room_at === undefined);
+  const [use] = (await ballast.getAccount(account)).calendar_caps;
+  assert.deepEqual([use.used, new Date(use.resets_at).getUTCFullYear()], ["3.00", 2262]);
+});
+
+test("a suspension stops only new work", async () => {
+  const account = await funded();
+  await ballast.setFrozen(account, true, { suspended: true });
+  await assert.rejects(ballast.debit(account, "1.00"), library.AccountFrozenError);
+  await ballast.debit(account, "1.00", { overrun: true });
+  assert.equal((await ballast.getAccount(account)).suspended, true);
+});
+
 test("codes have names, and usage is summed by them", async () => {
   const account = await funded();
   assert.deepEqual(await ballast.nameCode("usd", 101, "chat"), { code: 101, name: "chat", former_names: [] });

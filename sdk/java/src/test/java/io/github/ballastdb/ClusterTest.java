@@ -5,13 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.github.ballastdb.exception.AccountFrozenException;
 import io.github.ballastdb.exception.InsufficientFundsException;
 import io.github.ballastdb.exception.InvalidRequestException;
 import io.github.ballastdb.exception.NotDoneException;
 import io.github.ballastdb.exception.UnknownAccountException;
+import io.github.ballastdb.exception.VelocityExceededException;
 import io.github.ballastdb.model.Account;
 import io.github.ballastdb.model.WatchAnswer;
 import io.github.ballastdb.param.AdvanceClockParams;
+import io.github.ballastdb.param.CalendarCapParams;
 import io.github.ballastdb.param.CapParams;
 import io.github.ballastdb.param.CaptureHoldParams;
 import io.github.ballastdb.param.CreateAccountParams;
@@ -27,6 +30,7 @@ import io.github.ballastdb.param.Operation;
 import io.github.ballastdb.param.PreviewParams;
 import io.github.ballastdb.param.SetAllowanceParams;
 import io.github.ballastdb.param.SetCapsParams;
+import io.github.ballastdb.param.SetFrozenParams;
 import io.github.ballastdb.param.SetLabelsParams;
 import io.github.ballastdb.param.WatchParams;
 import java.math.BigDecimal;
@@ -180,6 +184,26 @@ class ClusterTest {
     assertEquals(
         Duration.ofMinutes(1501),
         ballast.getAccount(account).getCaps().get(0).getCap().getWindow());
+  }
+
+  @Test
+  void totalCapNamesNoTime() {
+    var caps = List.of(CalendarCapParams.builder("total", ONE).build());
+    ballast.setCaps(SetCapsParams.builder(account).setCalendarCaps(caps).build());
+    ballast.debit(account, ONE);
+    var refusal = assertThrows(VelocityExceededException.class, () -> ballast.debit(account, ONE));
+    assertTrue(refusal.getMessage().contains("1.00/total never resets"), refusal.getMessage());
+    var use = ballast.getAccount(account).getCalendarCaps().get(0);
+    assertEquals(ONE, use.getUsed());
+    assertTrue(use.getResetsAt().isAfter(Instant.parse("2262-01-01T00:00:00Z")));
+  }
+
+  @Test
+  void suspensionStopsOnlyNewWork() {
+    ballast.setFrozen(SetFrozenParams.builder(account, true).setSuspended(true).build());
+    assertThrows(AccountFrozenException.class, () -> ballast.debit(account, ONE));
+    ballast.debit(DebitParams.builder(account, ONE).setOverrun(true).build());
+    assertTrue(ballast.getAccount(account).getSuspended());
   }
 
   @Test
