@@ -102,7 +102,7 @@ type crowdCall struct {
 	result     *ballastv1.Result
 }
 
-// spend makes one debit after the other until ctx ends. It repeats each until it has an answer.
+// spend makes one debit after the other until ctx ends.
 func (c *budgetCrowd) spend(ctx context.Context, number int) {
 	r := rand.New(rand.NewPCG(1, uint64(number)))
 	for ctx.Err() == nil {
@@ -113,24 +113,32 @@ func (c *budgetCrowd) spend(ctx context.Context, number int) {
 				return
 			}
 		}
-		call := crowdCall{key: min(r.IntN(crowdKeys), r.IntN(crowdKeys)), amount: 1 + r.Int64N(10), start: c.ticks.Add(1)}
-		op := client.NewDebit(crowdKey(call.key), call.amount)
-		results, err := c.client.Submit(c.t.Context(), op)
-		for end := time.Now().Add(patience); unavailable(err) && time.Now().Before(end); {
-			results, err = c.client.Submit(c.t.Context(), op)
-		}
-		if err != nil {
-			c.t.Error(err)
+		if _, answered := c.debit(min(r.IntN(crowdKeys), r.IntN(crowdKeys)), 1+r.Int64N(10)); !answered {
 			return
 		}
-		call.id, call.result, call.end = op.GetId(), results[0], c.ticks.Add(1)
-		if call.result.GetSequence() != 0 {
-			c.spent.Add(call.amount)
-		}
-		c.mu.Lock()
-		c.calls = append(c.calls, call)
-		c.mu.Unlock()
 	}
+}
+
+// debit repeats one debit until it has an answer, and records the call.
+func (c *budgetCrowd) debit(key int, amount int64) (call crowdCall, answered bool) {
+	call = crowdCall{key: key, amount: amount, start: c.ticks.Add(1)}
+	op := client.NewDebit(crowdKey(call.key), call.amount)
+	results, err := c.client.Submit(c.t.Context(), op)
+	for end := time.Now().Add(patience); unavailable(err) && time.Now().Before(end); {
+		results, err = c.client.Submit(c.t.Context(), op)
+	}
+	if err != nil {
+		c.t.Error(err)
+		return call, false
+	}
+	call.id, call.result, call.end = op.GetId(), results[0], c.ticks.Add(1)
+	if call.result.GetSequence() != 0 {
+		c.spent.Add(call.amount)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.calls = append(c.calls, call)
+	return call, true
 }
 
 func (c *budgetCrowd) waitUntilSpent(amount int64) {
