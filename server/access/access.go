@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
-	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc"
@@ -22,6 +22,7 @@ import (
 	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/panics"
+	"github.com/ballastdb/ballast/internal/throttle"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -94,43 +95,48 @@ func refusal(code codes.Code, message string) error {
 	return detailed.Err()
 }
 
-// Guard checks every call on servers with TLS. It logs each refusal with its reason, and counts it.
+// Guard checks every call on servers with TLS. It counts each refusal, and logs some with their
+// reasons.
 type Guard struct {
 	// Failures counts the calls that fail on their way in, at all ports, also without TLS.
 	Failures callfailures.Counter
 	// Withdrawn returns an error if an identity is withdrawn. It is asked about the callers of
 	// forwarded calls. Set it before the guard is used. May be nil.
 	Withdrawn func(tlsauth.Identity) error
+	// Audit is told of each call that a caller's role does not allow. It must not block. Set it
+	// before the guard is used. May be nil.
+	Audit func(ctx context.Context, method string, why error)
 
 	logger hclog.Logger
 	panics *panics.Recorder
 	table  Table
 	calls  activeCalls
-
-	mu     sync.Mutex
-	logged map[string]struct{}
+	logged throttle.Throttle
 }
 
-// maxLogged bounds how many refusals a Guard remembers as logged.
-const maxLogged = 256
-
 // NewGuard returns a Guard.
-func NewGuard(logger hclog.Logger) *Guard { return &Guard{logger: logger, table: Rules()} }
+func NewGuard(logger hclog.Logger) *Guard {
+	return &Guard{logger: logger, table: Rules(), logged: throttle.Throttle{Window: 10 * time.Minute, PerCaller: 16, Total: 256}}
+}
 
 // ServerOptions make gRPC check every call, including streams, before it reads a message or starts
 // a handler, and say why a call was ended meanwhile.
 func (g *Guard) ServerOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.InTapHandle(g.check),
-		grpc.ChainUnaryInterceptor(func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+		grpc.ChainUnaryInterceptor(func(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 			if err := checkForwarded(ctx, request); err != nil {
+				g.denyRole(ctx, info.FullMethod, err)
 				return nil, err
 			}
 			answer, err := handle(ctx, request)
+			g.noteDenial(ctx, info.FullMethod, err)
 			return answer, instead(ctx, err)
 		}),
-		grpc.ChainStreamInterceptor(func(service any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
-			return instead(stream.Context(), handle(service, watchUse(stream)))
+		grpc.ChainStreamInterceptor(func(service any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
+			err := handle(service, watchUse(stream))
+			g.noteDenial(stream.Context(), info.FullMethod, err)
+			return instead(stream.Context(), err)
 		}),
 	}
 }
@@ -162,7 +168,7 @@ func (g *Guard) check(ctx context.Context, info *tap.Info) (_ context.Context, e
 	}
 	if named := info.Header.Get(callerHeader); len(named) > 0 && refused == nil {
 		if caller, err = g.table.realCaller(info.FullMethodName, caller, named[0]); err != nil {
-			g.Count(ctx, callfailures.Denied)
+			g.denyRole(ctx, info.FullMethodName, err)
 			return ctx, err
 		}
 		if g.Withdrawn != nil { // the member that forwards the call may lack the list
@@ -177,8 +183,7 @@ func (g *Guard) check(ctx context.Context, info *tap.Info) (_ context.Context, e
 		cause, name := callfailures.Of(refused, callfailures.Handshake)
 		g.count(ctx, cause, name)
 	default:
-		g.countDenied(ctx, info.FullMethodName, err)
-		g.say("a call was refused", fmt.Sprint(caller), peerHost(ctx), status.Convert(err).Message())
+		g.denyRole(ctx, info.FullMethodName, err)
 	}
 	return ctx, err
 }
@@ -203,19 +208,12 @@ func (g *Guard) Refused(conn net.Conn, why error) {
 	}
 }
 
-// say logs each refusal once for each host, because refused callers keep trying.
+// say logs a refusal, unless that caller has had the same one lately, or too many lines were
+// logged. Refused callers keep trying.
 func (g *Guard) say(what, caller, from, why string) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	key := caller + "\x00" + from + "\x00" + why
-	if _, said := g.logged[key]; said {
-		return
+	if g.logged.Allow(caller+" "+from, why, time.Now()) {
+		g.logger.Warn(what, "caller", caller, "from", from, "reason", why)
 	}
-	if g.logged == nil || len(g.logged) >= maxLogged {
-		g.logged = map[string]struct{}{}
-	}
-	g.logged[key] = struct{}{}
-	g.logger.Warn(what, "caller", caller, "from", from, "reason", why)
 }
 
 func peerHost(ctx context.Context) string {

@@ -15,6 +15,15 @@ import (
 // member passes its call on to the leader. Only a member may send it.
 const callerHeader = "ballast-caller"
 
+// forwardedHeader marks a call with a token that a member passes on, as opposed to a door's call.
+const forwardedHeader = "ballast-forwarded"
+
+// isForwarded reports whether a relayed call was passed on from a member's gRPC port.
+func isForwarded(ctx context.Context) bool {
+	header, _ := metadata.FromIncomingContext(ctx)
+	return len(header.Get(forwardedHeader)) > 0 || len(header.Get(callerHeader)) > 0
+}
+
 // MayForward reports whether a member may make a call in a caller's name. It may not change or copy
 // the cluster itself that way, so an operator must reach the members for that.
 func (t Table) MayForward(method string) bool {
@@ -50,7 +59,7 @@ func checkForwarded(ctx context.Context, request any) error {
 func OnBehalf(ctx context.Context) metadata.MD {
 	header, _ := metadata.FromIncomingContext(ctx)
 	if secret := secretOf(header); secret != "" {
-		return metadata.Pairs("authorization", "Bearer "+secret)
+		return metadata.Pairs("authorization", "Bearer "+secret, forwardedHeader, "true")
 	}
 	if caller, err := tlsauth.FromContext(ctx); err == nil {
 		return metadata.Pairs(callerHeader, caller.String())

@@ -17,7 +17,7 @@ func FuzzLog(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, limit uint16) {
 		disk := vfs.NewMem()
 		l := open(t, disk)
-		file, err := disk.OpenFile(l.path(0), os.O_RDWR|os.O_CREATE, 0o600)
+		file, err := disk.OpenFile(l.actions.path(0), os.O_RDWR|os.O_CREATE, 0o600)
 		must(t, err)
 		_, err = file.Write(data)
 		must(t, err)

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ballastdb/ballast/internal/throttle"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -35,10 +36,13 @@ type Recorder struct {
 	cfg     Config
 	rules   access.Table
 	copiers copiers
+	denials throttle.Throttle
 }
 
 // NewRecorder returns a Recorder.
-func NewRecorder(cfg Config) *Recorder { return &Recorder{cfg: cfg, rules: access.Rules()} }
+func NewRecorder(cfg Config) *Recorder {
+	return &Recorder{cfg: cfg, rules: access.Rules(), denials: throttle.Throttle{Window: time.Hour, PerCaller: maxDenials, Total: maxDenials}}
+}
 
 // ServerOptions make a gRPC server record its calls.
 func (r *Recorder) ServerOptions() []grpc.ServerOption {
@@ -51,7 +55,8 @@ func (r *Recorder) unary(
 	if !r.rules[info.FullMethod].Audited() {
 		return handler(ctx, request)
 	}
-	ended := r.Begin(ctx, info.FullMethod, requestText(request))
+	e := r.entry(ctx, info.FullMethod, requestText(request))
+	ended := r.begin(&e)
 	err = outcome.Panicked() // unless the handler returns
 	defer func() { ended(err) }()
 	return handler(ctx, request)
@@ -82,21 +87,29 @@ func requestText(request any) string {
 // Begin writes the first line of a call, and ended the second. A handler calls it if it decides by
 // itself which of its calls are worth a line.
 func (r *Recorder) Begin(ctx context.Context, call, request string) (ended func(error)) {
-	at := time.Now()
-	e := Entry{
+	return r.begin(new(r.entry(ctx, call, request)))
+}
+
+func (r *Recorder) entry(ctx context.Context, call, request string) Entry {
+	return Entry{
 		ID: uuid.NewString(), Time: r.cfg.Clock().UTC(), By: r.cfg.By(ctx), From: host(ctx), Call: call, Request: request, Outcome: begun,
 	}
+}
+
+// begin is Begin for an entry that may change until the call has ended.
+func (r *Recorder) begin(e *Entry) (ended func(error)) {
+	at := time.Now()
 	write := r.write
-	if call == ballastv1.OperatorService_TransferLeadership_FullMethodName {
+	if e.Call == ballastv1.OperatorService_TransferLeadership_FullMethodName {
 		write = r.writeBehind()
 	}
-	write(e)
+	write(*e)
 	return func(err error) {
 		e.Outcome, e.TookMS = status.Code(err).String(), float64(time.Since(at).Microseconds())/1000
 		if err != nil {
 			e.Error = status.Convert(err).Message()
 		}
-		write(e)
+		write(*e)
 		r.cfg.Logger.Info("an operator's call", "by", e.By, "from", e.From, "call", e.Call, "request", clip(e.Request),
 			"outcome", e.Outcome, "error", clip(e.Error))
 	}
@@ -105,7 +118,11 @@ func (r *Recorder) Begin(ctx context.Context, call, request string) (ended func(
 // write only logs a failure. It must not stop operators from acting, because they are the ones who
 // free a full disk.
 func (r *Recorder) write(e Entry) {
-	if err := r.cfg.Log.Append(e); err != nil {
+	r.report(e, r.cfg.Log.Append(e))
+}
+
+func (r *Recorder) report(e Entry, err error) {
+	if err != nil {
 		r.cfg.Logger.Error("an operator's call could not be written to the audit log",
 			"by", e.By, "from", e.From, "call", e.Call, "outcome", e.Outcome, "error", err)
 	}

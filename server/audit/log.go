@@ -2,6 +2,7 @@
 // and the interceptor that writes it. docs/reference/access.md describes it for operators.
 //
 //	audit.log, audit.log.1 (older) ... audit.log.4; each at most maxFileBytes
+//	denied.log ... denied.log.4: the same for denied calls, so that they push no action out
 //	a line: one JSON object, "\n"; the two lines of a call have the same id
 //
 // Recovery: after a crash, the last line may be incomplete. The next write ends it, and readers
@@ -10,22 +11,22 @@ package audit
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/tokensecret"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 const (
-	fileName = "audit.log"
+	fileName    = "audit.log"
+	denialsName = "denied.log"
 	// maxFileBytes bounds the current file. olderFiles older ones are kept.
 	maxFileBytes = 1 << 20
 	olderFiles   = 4
@@ -61,15 +62,11 @@ type Entry struct {
 
 // Log is the audit log in one directory. It is safe for concurrent use.
 type Log struct {
-	fs  vfs.FS
-	dir string
+	actions, denials files
 	// behind counts the lines that no call waits for.
 	behind sync.WaitGroup
-	// lastBackup is not guarded by mu, because a status must not wait for the disk.
+	// lastBackup is not guarded by a lock, because a status must not wait for the disk.
 	lastBackup atomic.Pointer[int64]
-
-	mu   sync.Mutex
-	torn bool // the last write failed
 }
 
 // Open opens the audit log in dir and creates the directory if necessary.
@@ -80,7 +77,7 @@ func Open(fsys vfs.FS, dir string) (*Log, error) {
 	if err := fsys.SyncDir(filepath.Dir(dir)); err != nil {
 		return nil, fmt.Errorf("audit log: %w", err)
 	}
-	l := &Log{fs: fsys, dir: dir}
+	l := &Log{actions: files{fs: fsys, dir: dir, name: fileName}, denials: files{fs: fsys, dir: dir, name: denialsName}}
 	l.findBackup()
 	return l, nil
 }
@@ -91,119 +88,53 @@ func (l *Log) Close() error {
 	return nil
 }
 
-func (l *Log) path(age int) string {
-	if age == 0 {
-		return filepath.Join(l.dir, fileName)
-	}
-	return filepath.Join(l.dir, fmt.Sprintf("%s.%d", fileName, age))
-}
-
 // Append writes a line and waits until it is on disk.
 func (l *Log) Append(e Entry) error {
 	l.noteBackup(e)
-	e.Request, e.Error = clip(e.Request), clip(e.Error)
-	line, err := json.Marshal(e)
-	if err != nil {
-		return err
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	line = append(line, '\n')
-	if l.torn { // the disk may have a part of the last line: end it here
-		line = append([]byte{'\n'}, line...)
-	}
-	err = l.append(line)
-	if l.torn = err != nil; err != nil {
-		return fmt.Errorf("audit log: %w", err)
-	}
-	return nil
+	return l.actions.append(e)
 }
 
-func (l *Log) append(line []byte) (err error) {
-	f, err := l.fs.OpenFile(l.path(0), os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
-	}
-	size, err := f.Size()
-	if err == nil && size > 0 && size+int64(len(line)) > maxFileBytes {
-		if err = errors.Join(f.Close(), l.rotate()); err != nil {
-			return err
-		}
-		if f, err = l.fs.OpenFile(l.path(0), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-			return err
-		}
-		size, err = f.Size()
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	if err != nil {
-		return err
-	}
-	if size > 0 { // end a line that a crash left incomplete
-		last := make([]byte, 1)
-		if _, err := f.ReadAt(last, size-1); err == nil && last[0] != '\n' {
-			line = append([]byte{'\n'}, line...)
-		}
-	}
-	if _, err := f.WriteAt(line, size); err != nil {
-		return err
-	}
-	if err := f.Sync(); err != nil {
-		return err
-	}
-	if size == 0 {
-		return l.fs.SyncDir(l.dir)
-	}
-	return nil
-}
-
-// rotate renames each file to the next older name. The oldest is replaced.
-func (l *Log) rotate() error {
-	for age := olderFiles - 1; age >= 0; age-- {
-		if err := l.fs.Rename(l.path(age), l.path(age+1)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	return l.fs.SyncDir(l.dir)
-}
-
-// Newest returns up to limit actions, newest first, each as in its last line. Unless before is
-// zero, the list begins after the action with exactly that time.
+// Newest returns up to limit actions and denials, newest first, each as in its last line. Unless
+// before is zero, the list begins after the entry with exactly that time.
 func (l *Log) Newest(limit int, before time.Time) ([]Entry, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	var list []Entry
-	over := map[string]bool{}
-	for age := range olderFiles + 1 {
-		data, err := vfs.ReadFile(l.fs, l.path(age), 2*maxFileBytes)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
+	actions, err := l.actions.read()
+	if err != nil {
+		return nil, err
+	}
+	denials, err := l.denials.read()
+	if err != nil {
+		return nil, err
+	}
+	list := merge(actions, denials)
+	if !before.IsZero() {
+		at := slices.IndexFunc(list, func(e Entry) bool { return e.Time.Equal(before) })
+		if at < 0 {
+			return nil, nil
 		}
-		if err != nil {
-			return nil, fmt.Errorf("audit log: %w", err)
-		}
-		for _, line := range slices.Backward(bytes.Split(data, []byte{'\n'})) {
-			var e Entry
-			if len(line) == 0 || json.Unmarshal(line, &e) != nil || over[e.ID] {
-				continue
-			}
-			over[e.ID] = e.ID != ""
-			if !before.IsZero() {
-				if e.Time.Equal(before) {
-					before = time.Time{}
-				}
-				continue
-			}
-			list = append(list, e)
-			if len(list) >= limit {
-				return list, nil
-			}
-		}
+		list = list[at+1:]
+	}
+	list = list[:min(len(list), limit)]
+	for i, e := range list { // older members have written secrets that were given as names
+		list[i].Request, list[i].Error = tokensecret.Redact(e.Request), tokensecret.Redact(e.Error)
 	}
 	return list, nil
 }
 
-// clip shortens a text without splitting a character.
+// merge keeps the order of both lists, even where a clock has gone back.
+func merge(a, b []Entry) (list []Entry) {
+	for len(a) > 0 && len(b) > 0 {
+		if a[0].Time.Before(b[0].Time) {
+			list, b = append(list, b[0]), b[1:]
+		} else {
+			list, a = append(list, a[0]), a[1:]
+		}
+	}
+	return slices.Concat(list, a, b)
+}
+
+// clip removes the secrets of tokens from a text, and shortens it without splitting a character.
 func clip(text string) string {
+	text = tokensecret.Redact(text)
 	if len(text) <= maxText {
 		return text
 	}

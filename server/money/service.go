@@ -88,6 +88,8 @@ type Config struct {
 	Calls *stopwatch.Meter
 	// Abandoned is called for each such request whose caller has stopped waiting. May be nil.
 	Abandoned func(stream context.Context)
+	// Denied is called for each such request that the caller may not make. May be nil.
+	Denied func(stream context.Context)
 	// Shed is called for each request that was shed, or whose caller has shed calls. May be nil.
 	Shed func(context.Context)
 	// Ready reports whether a leader's clock and state are up to date for its term. Before that,

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -238,6 +239,9 @@ func (s *submitStream) claim(tag uint64) bool {
 
 // refuse answers a request that failed.
 func (s *submitStream) refuse(tag uint64, failure *outcome.Failure) error {
+	if count := s.money.cfg.Denied; count != nil && failure.Code == codes.PermissionDenied {
+		count(s.stream.Context())
+	}
 	answer, err := failedAnswer(tag, failure)
 	if err != nil {
 		return err

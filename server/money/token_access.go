@@ -223,7 +223,9 @@ func (c *ledgerCheck) name(name opinfo.Name) error {
 		return c.deny("the request names another ledger") // a door may have added the name, so it is not repeated
 	}
 	if name.Class() == opinfo.Hold && c.op.GetCharge() != nil {
-		return nil // it need not exist, and the state refuses the hold of any other account
+		// It need not exist, and the state refuses the hold of any other account. That refusal is
+		// final, whereas the libraries would keep a denied charge in their queues.
+		return nil
 	}
 	mayChange := name.Class() == opinfo.Payment && c.mayBecomeGrant([]byte(name.ID)) // before its owner is read
 	owner, err := ownerOf(c.ctx, c.store, name)

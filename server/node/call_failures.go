@@ -28,12 +28,12 @@ func (p *process) countShed(port, host string) {
 func (ds *doors) countHTTP(r *http.Request, cause callfailures.Cause) {
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	secret, _ := access.BearerSecret(r.Header.Get("Authorization"))
-	ds.security.Guard.CountAt(local, r.RemoteAddr, cause, ds.callerOf(secret))
+	ds.security.Guard.CountAtDoor(local, r.RemoteAddr, cause, ds.callerOf(secret))
 }
 
 // countRedis implements redis.Config.Failed.
 func (ds *doors) countRedis(conn net.Conn, cause callfailures.Cause, secret string) {
-	ds.security.Guard.CountAt(conn.LocalAddr(), conn.RemoteAddr().String(), cause, ds.callerOf(secret))
+	ds.security.Guard.CountAtDoor(conn.LocalAddr(), conn.RemoteAddr().String(), cause, ds.callerOf(secret))
 }
 
 // callerOf returns the name of the caller with a token's secret, or "" if the token is unknown.

@@ -55,7 +55,8 @@ func (sv *services) makeServices() error {
 		Joined:       sv.inRoster, Ready: sv.proposing.readyToLead,
 		Leader: cluster.LeaderHint(sv.raft, sv.machine), Logger: sv.Logger.Named("money"), Calls: &sv.calls, Panics: sv.Panics,
 		Clock: sv.proposing.clock, Wake: sv.proposing.duties.Wake, Abandoned: sv.security.Guard.CountAbandoned,
-		Shed: func(ctx context.Context) { sv.security.Guard.Count(ctx, callfailures.Overloaded) },
+		Denied: sv.security.Guard.CountDeniedRequest,
+		Shed:   func(ctx context.Context) { sv.security.Guard.Count(ctx, callfailures.Overloaded) },
 	})
 	sv.books = money.NewBooks(money.BooksConfig{
 		Raft: sv.raft, Store: sv.machine, Gate: sv.gate, Logger: sv.Logger.Named("books"), Pace: sv.transport.Wait,

@@ -62,6 +62,7 @@ func (st *stores) openAudit() (err error) {
 		return err
 	}
 	st.undo.pushClose("close the audit log", st.audit.Close)
+	st.security.Guard.Audit = st.recorder().Denied
 	return nil
 }
 

@@ -59,6 +59,7 @@ func (w *web) tenantsLearnNoNames(ctx context.Context) {
 	expect(usd, 200, "GET /v1/accounts/in-usd/activity", "", "", "eur")
 	expect(usd, 403, "GET /v1/holds/held", "", "", "eur")
 	expect(usd, 403, "POST /v1/holds/held/capture", "", "", "eur")
+	expect(usd, 422, "POST /v1/charges", `{"account": "in-usd", "amount": "1", "hold": "held"}`, "", "eur")
 	expect(usd, 404, "GET /v1/entries/"+sequence, "", "", "eur")
 	expect(usd, 404, "POST /v1/reversals", `{"sequence": `+sequence+`}`, "", "eur")
 
