@@ -7,12 +7,15 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"os"
 	"time"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/ballastdb/ballast/internal/tokensecret"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -64,6 +67,9 @@ type TokenTerms struct {
 // CreateToken makes a token. The secret is made here, and the cluster does not keep it: store it
 // safely.
 func (o *Operator) CreateToken(ctx context.Context, terms TokenTerms) (Token, *ballastv1.Token, error) {
+	if err := checkTokenName(terms.Name); err != nil {
+		return "", nil, err
+	}
 	secret, hash := newSecret()
 	var answer *ballastv1.CreateTokenResponse
 	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
@@ -78,10 +84,18 @@ func (o *Operator) CreateToken(ctx context.Context, terms TokenTerms) (Token, *b
 	return secret, answer.GetToken(), nil
 }
 
+// checkTokenName keeps a secret from being sent as a name, which older members would log.
+func checkTokenName(name string) error {
+	if tokensecret.Contains(name) {
+		return invalidf("name", "want a token's name, found a secret, which was not sent")
+	}
+	return nil
+}
+
 func newSecret() (Token, [sha256.Size]byte) {
 	random := make([]byte, 32)
 	_, _ = rand.Read(random) // never fails
-	secret := Token("ballast_" + base64.RawURLEncoding.EncodeToString(random))
+	secret := Token(tokensecret.Prefix + base64.RawURLEncoding.EncodeToString(random))
 	return secret, sha256.Sum256([]byte(secret))
 }
 
@@ -101,6 +115,9 @@ const tokenSpread = time.Second
 // RenewToken gives a token a new secret, and then waits a second so that all members accept it. The
 // old secrets stay valid until they expire. It needs cluster version 5.
 func (o *Operator) RenewToken(ctx context.Context, terms TokenRenewal) (Token, *ballastv1.Token, error) {
+	if err := checkTokenName(terms.Name); err != nil {
+		return "", nil, err
+	}
 	secret, hash := newSecret()
 	request := &ballastv1.RenewTokenRequest{Name: terms.Name, Expires: terms.Expires.UnixNano(), Hash: hash[:]}
 	if !terms.OldExpires.IsZero() {
@@ -120,6 +137,9 @@ func (o *Operator) RenewToken(ctx context.Context, terms TokenRenewal) (Token, *
 
 // ConfirmToken makes a token valid again after the cluster was restored from a backup.
 func (o *Operator) ConfirmToken(ctx context.Context, name string) error {
+	if err := checkTokenName(name); err != nil {
+		return err
+	}
 	return o.c.repeat(ctx, func(ctx context.Context, l *link) error {
 		_, err := ballastv1.NewTokenServiceClient(l.conn).ConfirmToken(ctx, &ballastv1.ConfirmTokenRequest{Name: name})
 		return err
@@ -128,10 +148,38 @@ func (o *Operator) ConfirmToken(ctx context.Context, name string) error {
 
 // RevokeToken removes a token. Members refuse it within a second.
 func (o *Operator) RevokeToken(ctx context.Context, name string) error {
-	return o.c.change(ctx, func(ctx context.Context, l *link) error {
-		_, err := ballastv1.NewTokenServiceClient(l.conn).RevokeToken(ctx, &ballastv1.RevokeTokenRequest{Name: name})
+	_, err := o.RevokeByName(ctx, name)
+	return err
+}
+
+// RevokeByName is RevokeToken with its answer, which names the tokens that the revoked one has
+// made. These stay valid. The answer of a leader before 0.12.0 is empty.
+func (o *Operator) RevokeByName(ctx context.Context, name string) (*ballastv1.RevokeTokenResponse, error) {
+	if err := checkTokenName(name); err != nil {
+		return nil, err
+	}
+	return o.revoke(ctx, &ballastv1.RevokeTokenRequest{Name: name})
+}
+
+// RevokeBySecret removes the token that has a secret, with all its other secrets. It sends only a
+// hash. If the leader is older than 0.12.0, it fails with errors.ErrUnsupported.
+func (o *Operator) RevokeBySecret(ctx context.Context, secret Token) (*ballastv1.RevokeTokenResponse, error) {
+	hash := sha256.Sum256([]byte(secret))
+	answer, err := o.revoke(ctx, &ballastv1.RevokeTokenRequest{Hash: hash[:]})
+	// Such a leader looks for the empty name. Its answer must not be taken for "the secret is dead".
+	if said, is := errors.AsType[*StatusError](err); is && said.Code == codes.NotFound && said.Message == `there is no token ""` {
+		return nil, fmt.Errorf("%w: nothing was revoked, because the leader is older than 0.12.0 and cannot find a token by its "+
+			"secret: give the token's name", errors.ErrUnsupported)
+	}
+	return answer, err
+}
+
+func (o *Operator) revoke(ctx context.Context, r *ballastv1.RevokeTokenRequest) (answer *ballastv1.RevokeTokenResponse, err error) {
+	err = o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
+		answer, err = ballastv1.NewTokenServiceClient(l.conn).RevokeToken(ctx, r)
 		return err
 	})
+	return answer, err
 }
 
 // Tokens lists all tokens in order of name.

@@ -33,7 +33,7 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 	root.SetOut(io.Out)
 	root.SetErr(io.Err)
 	began := time.Now()
-	err := checkValuesGiven(root, args)
+	err := cmp.Or(checkNoSecret(root, args), checkValuesGiven(root, args))
 	if err == nil {
 		root.SetArgs(correctMixUps(a, root, args))
 		err = root.ExecuteContext(ctx)

@@ -5,12 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// fakeTokens makes every token that is asked for.
+// fakeTokens makes every token that is asked for. It ignores the fields that 0.11.0 lacks.
 type fakeTokens struct {
 	ballastv1.UnimplementedTokenServiceServer
 }
@@ -19,6 +22,66 @@ func (fakeTokens) CreateToken(_ context.Context, r *ballastv1.CreateTokenRequest
 	return &ballastv1.CreateTokenResponse{
 		Token: &ballastv1.Token{Name: r.GetName(), Role: r.GetRole(), Ledgers: r.GetLedgers(), Expires: r.GetExpires()},
 	}, nil
+}
+
+func (fakeTokens) RevokeToken(_ context.Context, r *ballastv1.RevokeTokenRequest) (*ballastv1.RevokeTokenResponse, error) {
+	if r.GetName() != "shop" {
+		return nil, status.Errorf(codes.NotFound, "there is no token %q", r.GetName())
+	}
+	return &ballastv1.RevokeTokenResponse{}, nil
+}
+
+func (fakeTokens) ListTokens(context.Context, *ballastv1.ListTokensRequest) (*ballastv1.ListTokensResponse, error) {
+	return &ballastv1.ListTokensResponse{Tokens: []*ballastv1.Token{{Name: "shop"}}}, nil
+}
+
+const leakedSecret = "ballast_Zk3vQ9xLw2RtB7nYc5MhJ8dPa1UeG4sKo6ViF0qXyTA"
+
+func TestTokensAtAnOlderLeader(t *testing.T) {
+	_, address := startFake(t)
+	s := &session{t: t, endpoint: address}
+	for line, want := range map[string]ran{
+		"token revoke " + leakedSecret: {code: cli.ExitFailed, err: "nothing was revoked"},
+		"token revoke shop":            {err: "does not name the tokens"},
+		"token list":                   {err: "lacks the old secrets"},
+	} {
+		if r := s.run(strings.Fields(line)...); r.code != want.code || !strings.Contains(r.err, want.err) {
+			t.Errorf("%s: %+v", line, r)
+		}
+	}
+}
+
+// The company's login gives a session a name that token create would refuse.
+func TestASessionIsRevokedByItsName(t *testing.T) {
+	_, address := startFake(t)
+	const name = "console-abcd2345.anna+support@example.com"
+	if r := (&session{t: t, endpoint: address}).run("token", "revoke", name); !strings.Contains(r.err, `there is no token "`+name) {
+		t.Errorf("the name was not sent: %+v", r)
+	}
+}
+
+// No member listens, so a command that sent something would end as unavailable.
+func TestASecretInPlaceOfANameIsNeitherSentNorPrinted(t *testing.T) {
+	s := &session{t: t, endpoint: "127.0.0.1:1"}
+	for _, line := range []string{
+		"token create SECRET", "token renew SECRET", "token confirm SECRET", "token revoke shop SECRET", "token SECRET", "SECRET",
+		"balance SECRET", "find SECRET", "sink delete SECRET", "export entries - --caller=token:SECRET", "debit alice 1 --reference SECRET",
+	} {
+		r := s.run(strings.Fields(strings.ReplaceAll(line, "SECRET", leakedSecret))...)
+		if r.code != cli.ExitUsage || strings.Contains(r.out+r.err, leakedSecret[8:20]) {
+			t.Errorf("%s: %+v", line, r)
+		}
+	}
+	for _, s.in = range []string{"", leakedSecret + "\n" + leakedSecret} {
+		if r := s.run("token", "revoke", "-"); r.code != cli.ExitUsage || strings.Contains(r.err, leakedSecret[8:20]) {
+			t.Errorf("input %q: %+v", s.in, r)
+		}
+	}
+	for _, line := range []string{"import redis --password SECRET", "import redis --connect rediss://default:SECRET@ballast.example"} {
+		if err := checkNoSecret(newRoot(&cli.App{}), strings.Fields(strings.ReplaceAll(line, "SECRET", leakedSecret))); err != nil {
+			t.Errorf("%s: %v", line, err)
+		}
+	}
 }
 
 // A token for a misspelt ledger is refused everywhere, so its maker hears of it.

@@ -59,7 +59,11 @@ func (r *Recorder) unary(
 	ended := r.begin(&e)
 	err = outcome.Panicked() // unless the handler returns
 	defer func() { ended(err) }()
-	return handler(ctx, request)
+	response, err = handler(ctx, request)
+	if revoked, _ := response.(*ballastv1.RevokeTokenResponse); revoked != nil { // the request may have only a hash
+		e.Request = requestText(revoked)
+	}
+	return response, err
 }
 
 func (r *Recorder) stream(service any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {

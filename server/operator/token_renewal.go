@@ -26,7 +26,7 @@ func (t *Tokens) RenewToken(ctx context.Context, r *ballastv1.RenewTokenRequest)
 		token, exists := t.store.TokenNamed(r.GetName())
 		switch {
 		case !exists:
-			return outcome.NotFound("there is no token %q", outcome.Clip(r.GetName()))
+			return unknownToken(r.GetName())
 		case access.IsSession(token):
 			return outcome.Invalid("%s is a session of the console, which cannot be renewed: sign in again", token.Name)
 		case token.Hash == [32]byte(r.GetHash()): // a retry

@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/tokens"
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/internal/tokensecret"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -30,6 +31,7 @@ type TokenCommands interface {
 // TokenStore has the tokens. *fsm.FSM implements it.
 type TokenStore interface {
 	Tokens() []tokens.Token
+	TokenSecrets() []tokens.Token
 	TokenCount() int
 	Token(hash [32]byte) (tokens.Token, bool)
 	TokenNamed(name string) (tokens.Token, bool)
@@ -66,7 +68,7 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 		return nil, outcome.Invalid("role: want reader, charger, writer or operator, found %q", outcome.Clip(r.GetRole()))
 	}
 	if err := tlsauth.CheckName(r.GetName()); err != nil {
-		return nil, outcome.Invalid("name: %v", err)
+		return nil, outcome.Invalid("name: %s", tokensecret.Redact(err.Error()))
 	}
 	if err := t.checkSecret(r.GetHash(), r.GetExpires()); err != nil {
 		return nil, err
@@ -102,6 +104,11 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 	return &ballastv1.CreateTokenResponse{Token: t.proto(made)}, nil
 }
 
+// unknownToken does not repeat a secret that was given in place of a name.
+func unknownToken(name string) error {
+	return outcome.NotFound("there is no token %q", outcome.Clip(tokensecret.Redact(name)))
+}
+
 // now returns the time by which tokens expire.
 func (t *Tokens) now() time.Time {
 	if clock := t.operator.cfg.Clock; clock != nil {
@@ -125,7 +132,7 @@ func (t *Tokens) checkSecret(hash []byte, expires int64) error {
 func (t *Tokens) ConfirmToken(ctx context.Context, r *ballastv1.ConfirmTokenRequest) (*ballastv1.ConfirmTokenResponse, error) {
 	err := t.change(ctx, func(ctx context.Context) error {
 		if _, exists := t.store.TokenNamed(r.GetName()); !exists {
-			return outcome.NotFound("there is no token %q", outcome.Clip(r.GetName()))
+			return unknownToken(r.GetName())
 		}
 		return t.commands.ConfirmToken(ctx, r.GetName(), t.cluster)
 	})
@@ -134,20 +141,6 @@ func (t *Tokens) ConfirmToken(ctx context.Context, r *ballastv1.ConfirmTokenRequ
 	}
 	found, _ := t.store.TokenNamed(r.GetName())
 	return &ballastv1.ConfirmTokenResponse{Token: t.proto(found)}, nil
-}
-
-// RevokeToken implements ballastv1.TokenServiceServer.
-func (t *Tokens) RevokeToken(ctx context.Context, r *ballastv1.RevokeTokenRequest) (*ballastv1.RevokeTokenResponse, error) {
-	err := t.change(ctx, func(ctx context.Context) error {
-		if _, exists := t.store.TokenNamed(r.GetName()); !exists {
-			return outcome.NotFound("there is no token %q", outcome.Clip(r.GetName()))
-		}
-		return t.commands.RemoveToken(ctx, r.GetName())
-	})
-	if err != nil {
-		return nil, err
-	}
-	return &ballastv1.RevokeTokenResponse{}, nil
 }
 
 // ListTokens implements ballastv1.TokenServiceServer.
@@ -160,13 +153,31 @@ func (t *Tokens) ListTokens(ctx context.Context, _ *ballastv1.ListTokensRequest)
 	if t.Ending != nil {
 		ending = t.Ending()
 	}
-	for _, found := range t.store.Tokens() {
+	all := t.store.TokenSecrets()
+	old := t.oldSecrets(all)
+	for _, found := range all {
+		if found.Replaced {
+			continue
+		}
 		token := t.proto(found)
 		token.EndsSoon = ending[found.Name]
+		token.Secrets = append([]*ballastv1.TokenSecret{t.secretProto(found)}, old[found.Name]...)
 		answer.Tokens = append(answer.Tokens, token)
 	}
 	slices.SortFunc(answer.Tokens, func(a, b *ballastv1.Token) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	return answer, nil
+}
+
+// oldSecrets returns the replaced secrets that have not expired, by their token's name, newest first.
+func (t *Tokens) oldSecrets(all []tokens.Token) map[string][]*ballastv1.TokenSecret {
+	old, now := map[string][]*ballastv1.TokenSecret{}, t.now().UnixNano()
+	newestFirst := func(a, b tokens.Token) int { return cmp.Compare(b.Created, a.Created) }
+	for _, secret := range slices.SortedFunc(slices.Values(all), newestFirst) {
+		if secret.Replaced && secret.Expires > now {
+			old[secret.Name] = append(old[secret.Name], t.secretProto(secret))
+		}
+	}
+	return old
 }
 
 // change changes tokens on the leader. It requires a cluster version at which all members know
@@ -182,10 +193,28 @@ func (t *Tokens) change(ctx context.Context, do func(context.Context) error) err
 			"then run ballast cluster raise-version",
 			proposal.TokensVersion, v)
 	}
+	if err := t.checkCaller(ctx); err != nil {
+		return err
+	}
 	if err := do(c.ctx); err != nil {
 		return outcome.WithLeader(err, t.operator.leader)
 	}
 	return nil
+}
+
+// checkCaller refuses a token that was revoked while its call waited. That call could otherwise
+// make a token that the revocation has not named.
+func (t *Tokens) checkCaller(ctx context.Context) error {
+	caller, _ := tlsauth.FromContext(ctx) // without TLS it has no name
+	name, hasToken := strings.CutPrefix(caller.Name, access.TokenName)
+	if _, exists := t.store.TokenNamed(name); hasToken && !exists {
+		return outcome.NotDone(codes.Unauthenticated, "the token "+name+" was revoked")
+	}
+	return nil
+}
+
+func (t *Tokens) secretProto(s tokens.Token) *ballastv1.TokenSecret {
+	return &ballastv1.TokenSecret{Created: s.Created, Expires: s.Expires, By: s.By, Unconfirmed: s.Cluster != t.cluster}
 }
 
 func (t *Tokens) proto(found tokens.Token) *ballastv1.Token {

@@ -30,6 +30,7 @@ type secured struct {
 	cluster *testcluster.Cluster
 	program string
 	files   tlsauth.Files
+	input   string // standard input
 }
 
 // ballast runs a command line and returns what it printed, errors apart, and its exit code.
@@ -39,7 +40,7 @@ func (s *secured) ballast(args ...string) (string, string, int) {
 	cmd.Env = append(cmd.Environ(), "BALLAST_ENDPOINTS="+strings.Join(s.cluster.Endpoints(), ","),
 		"BALLAST_CA="+s.files.CA, "BALLAST_CERT="+s.files.Certificate, "BALLAST_KEY="+s.files.Key)
 	var out, errs bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &errs
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(s.input), &out, &errs
 	var exit *exec.ExitError
 	if err := cmd.Run(); err != nil && !errors.As(err, &exit) {
 		s.t.Fatal(err)
@@ -92,7 +93,7 @@ func TestDoctorAndDebugBundle(t *testing.T) {
 	cluster := testcluster.Start(t, testcluster.Options{TLS: true})
 	files, err := cluster.Issue(tlsauth.Operator, "me")
 	must(t, err)
-	s := &secured{t, cluster, ballastProgram(t), files}
+	s := &secured{t: t, cluster: cluster, program: ballastProgram(t), files: files}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
 	defer cancel()
 	planted := plant(ctx, t, dialWith(t, cluster, client.WithTLS(files.CA, files.Certificate, files.Key)))

@@ -27,6 +27,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/tokensecret"
 )
 
 // providerTime limits one request to the provider.
@@ -122,7 +123,7 @@ func (l *Login) Finish(ctx context.Context, back, secret string, answer url.Valu
 		l.logger.Warn("a sign-in was refused", "subject", said["sub"], "user", user, "groups", said.groups(l.cfg), "reason", err)
 		return "", err
 	}
-	token := "ballast_" + rand.Text() + rand.Text()
+	token := tokensecret.Prefix + rand.Text() + rand.Text()
 	return token, l.Open(ctx, token, user, writes)
 }
 

@@ -41,7 +41,10 @@ type Token struct {
 	Unconfirmed bool `protobuf:"varint,7,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
 	// When its callers are refused, Unix nanoseconds, if that is soon. Otherwise 0. If it differs
 	// from expires, a caller still sends an old secret to this member. Only ListTokens sets it.
-	EndsSoon      int64 `protobuf:"varint,12,opt,name=ends_soon,json=endsSoon,proto3" json:"ends_soon,omitempty"`
+	EndsSoon int64 `protobuf:"varint,12,opt,name=ends_soon,json=endsSoon,proto3" json:"ends_soon,omitempty"`
+	// Its newest secret, and then the old secrets that have not expired, newest first. Only
+	// ListTokens sets it, and members before 0.12.0 leave it empty.
+	Secrets       []*TokenSecret `protobuf:"bytes,13,rep,name=secrets,proto3" json:"secrets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -132,6 +135,86 @@ func (x *Token) GetEndsSoon() int64 {
 	return 0
 }
 
+func (x *Token) GetSecrets() []*TokenSecret {
+	if x != nil {
+		return x.Secrets
+	}
+	return nil
+}
+
+// TokenSecret describes one secret of a token.
+type TokenSecret struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When it was made, Unix nanoseconds.
+	Created int64 `protobuf:"varint,1,opt,name=created,proto3" json:"created,omitempty"`
+	// When it expires, Unix nanoseconds.
+	Expires int64 `protobuf:"varint,2,opt,name=expires,proto3" json:"expires,omitempty"`
+	// The caller that made it, and so has seen it.
+	By string `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
+	// It is refused until ConfirmToken is called.
+	Unconfirmed   bool `protobuf:"varint,4,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TokenSecret) Reset() {
+	*x = TokenSecret{}
+	mi := &file_ballast_v1_token_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TokenSecret) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TokenSecret) ProtoMessage() {}
+
+func (x *TokenSecret) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_token_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TokenSecret.ProtoReflect.Descriptor instead.
+func (*TokenSecret) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *TokenSecret) GetCreated() int64 {
+	if x != nil {
+		return x.Created
+	}
+	return 0
+}
+
+func (x *TokenSecret) GetExpires() int64 {
+	if x != nil {
+		return x.Expires
+	}
+	return 0
+}
+
+func (x *TokenSecret) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *TokenSecret) GetUnconfirmed() bool {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return false
+}
+
 // CreateTokenRequest says what a token is for.
 type CreateTokenRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -151,7 +234,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_ballast_v1_token_proto_msgTypes[1]
+	mi := &file_ballast_v1_token_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -163,7 +246,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_token_proto_msgTypes[1]
+	mi := &file_ballast_v1_token_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -176,7 +259,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_token_proto_rawDescGZIP(), []int{1}
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -225,7 +308,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_ballast_v1_token_proto_msgTypes[2]
+	mi := &file_ballast_v1_token_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -237,7 +320,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_token_proto_msgTypes[2]
+	mi := &file_ballast_v1_token_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -250,7 +333,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_token_proto_rawDescGZIP(), []int{2}
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateTokenResponse) GetToken() *Token {
@@ -271,7 +354,7 @@ type ConfirmTokenRequest struct {
 
 func (x *ConfirmTokenRequest) Reset() {
 	*x = ConfirmTokenRequest{}
-	mi := &file_ballast_v1_token_proto_msgTypes[3]
+	mi := &file_ballast_v1_token_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -283,7 +366,7 @@ func (x *ConfirmTokenRequest) String() string {
 func (*ConfirmTokenRequest) ProtoMessage() {}
 
 func (x *ConfirmTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_token_proto_msgTypes[3]
+	mi := &file_ballast_v1_token_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -296,7 +379,7 @@ func (x *ConfirmTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTokenRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmTokenRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_token_proto_rawDescGZIP(), []int{3}
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ConfirmTokenRequest) GetName() string {
@@ -317,7 +400,7 @@ type ConfirmTokenResponse struct {
 
 func (x *ConfirmTokenResponse) Reset() {
 	*x = ConfirmTokenResponse{}
-	mi := &file_ballast_v1_token_proto_msgTypes[4]
+	mi := &file_ballast_v1_token_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -329,7 +412,7 @@ func (x *ConfirmTokenResponse) String() string {
 func (*ConfirmTokenResponse) ProtoMessage() {}
 
 func (x *ConfirmTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_token_proto_msgTypes[4]
+	mi := &file_ballast_v1_token_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -342,7 +425,7 @@ func (x *ConfirmTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTokenResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmTokenResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_token_proto_rawDescGZIP(), []int{4}
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ConfirmTokenResponse) GetToken() *Token {
@@ -352,18 +435,21 @@ func (x *ConfirmTokenResponse) GetToken() *Token {
 	return nil
 }
 
-// RevokeTokenRequest names a token.
+// RevokeTokenRequest names a token. Exactly one field must be set.
 type RevokeTokenRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its name.
-	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// SHA-256 of one of its secrets, 32 bytes. FAILED_PRECONDITION: the secret was replaced and has
+	// expired. A leader before 0.12.0 revokes nothing, and answers NOT_FOUND.
+	Hash          []byte `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_ballast_v1_token_proto_msgTypes[5]
+	mi := &file_ballast_v1_token_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -375,7 +461,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_token_proto_msgTypes[5]
+	mi := &file_ballast_v1_token_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +474,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_token_proto_rawDescGZIP(), []int{5}
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RevokeTokenRequest) GetName() string {
@@ -398,16 +484,28 @@ func (x *RevokeTokenRequest) GetName() string {
 	return ""
 }
 
-// RevokeTokenResponse answers a RevokeTokenRequest.
+func (x *RevokeTokenRequest) GetHash() []byte {
+	if x != nil {
+		return x.Hash
+	}
+	return nil
+}
+
+// RevokeTokenResponse answers a RevokeTokenRequest. A leader before 0.12.0 leaves it empty.
 type RevokeTokenResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the revoked token.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The names of the tokens with an unexpired secret that the revoked token has made, in order.
+	// These tokens stay valid.
+	Made          []string `protobuf:"bytes,2,rep,name=made,proto3" json:"made,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_ballast_v1_token_proto_msgTypes[6]
+	mi := &file_ballast_v1_token_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -419,7 +517,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_token_proto_msgTypes[6]
+	mi := &file_ballast_v1_token_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -432,7 +530,21 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_token_proto_rawDescGZIP(), []int{6}
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *RevokeTokenResponse) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RevokeTokenResponse) GetMade() []string {
+	if x != nil {
+		return x.Made
+	}
+	return nil
 }
 
 // ListTokensRequest asks for all tokens.
@@ -444,7 +556,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_ballast_v1_token_proto_msgTypes[7]
+	mi := &file_ballast_v1_token_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -456,7 +568,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_token_proto_msgTypes[7]
+	mi := &file_ballast_v1_token_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -469,7 +581,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_token_proto_rawDescGZIP(), []int{7}
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{8}
 }
 
 // ListTokensResponse lists them.
@@ -483,7 +595,7 @@ type ListTokensResponse struct {
 
 func (x *ListTokensResponse) Reset() {
 	*x = ListTokensResponse{}
-	mi := &file_ballast_v1_token_proto_msgTypes[8]
+	mi := &file_ballast_v1_token_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -495,7 +607,7 @@ func (x *ListTokensResponse) String() string {
 func (*ListTokensResponse) ProtoMessage() {}
 
 func (x *ListTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_token_proto_msgTypes[8]
+	mi := &file_ballast_v1_token_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -508,7 +620,7 @@ func (x *ListTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensResponse.ProtoReflect.Descriptor instead.
 func (*ListTokensResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_token_proto_rawDescGZIP(), []int{8}
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListTokensResponse) GetTokens() []*Token {
@@ -535,7 +647,7 @@ type RenewTokenRequest struct {
 
 func (x *RenewTokenRequest) Reset() {
 	*x = RenewTokenRequest{}
-	mi := &file_ballast_v1_token_proto_msgTypes[9]
+	mi := &file_ballast_v1_token_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -547,7 +659,7 @@ func (x *RenewTokenRequest) String() string {
 func (*RenewTokenRequest) ProtoMessage() {}
 
 func (x *RenewTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_token_proto_msgTypes[9]
+	mi := &file_ballast_v1_token_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -560,7 +672,7 @@ func (x *RenewTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewTokenRequest.ProtoReflect.Descriptor instead.
 func (*RenewTokenRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_token_proto_rawDescGZIP(), []int{9}
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RenewTokenRequest) GetName() string {
@@ -602,7 +714,7 @@ type RenewTokenResponse struct {
 
 func (x *RenewTokenResponse) Reset() {
 	*x = RenewTokenResponse{}
-	mi := &file_ballast_v1_token_proto_msgTypes[10]
+	mi := &file_ballast_v1_token_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -614,7 +726,7 @@ func (x *RenewTokenResponse) String() string {
 func (*RenewTokenResponse) ProtoMessage() {}
 
 func (x *RenewTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_token_proto_msgTypes[10]
+	mi := &file_ballast_v1_token_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -627,7 +739,7 @@ func (x *RenewTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewTokenResponse.ProtoReflect.Descriptor instead.
 func (*RenewTokenResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_token_proto_rawDescGZIP(), []int{10}
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RenewTokenResponse) GetToken() *Token {
@@ -642,7 +754,7 @@ var File_ballast_v1_token_proto protoreflect.FileDescriptor
 const file_ballast_v1_token_proto_rawDesc = "" +
 	"\n" +
 	"\x16ballast/v1/token.proto\x12\n" +
-	"ballast.v1\"\xcc\x01\n" +
+	"ballast.v1\"\xff\x01\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x18\n" +
@@ -651,7 +763,13 @@ const file_ballast_v1_token_proto_rawDesc = "" +
 	"\aexpires\x18\x05 \x01(\x03R\aexpires\x12\x0e\n" +
 	"\x02by\x18\x06 \x01(\tR\x02by\x12 \n" +
 	"\vunconfirmed\x18\a \x01(\bR\vunconfirmed\x12\x1b\n" +
-	"\tends_soon\x18\f \x01(\x03R\bendsSoon\"\x84\x01\n" +
+	"\tends_soon\x18\f \x01(\x03R\bendsSoon\x121\n" +
+	"\asecrets\x18\r \x03(\v2\x17.ballast.v1.TokenSecretR\asecrets\"s\n" +
+	"\vTokenSecret\x12\x18\n" +
+	"\acreated\x18\x01 \x01(\x03R\acreated\x12\x18\n" +
+	"\aexpires\x18\x02 \x01(\x03R\aexpires\x12\x0e\n" +
+	"\x02by\x18\x03 \x01(\tR\x02by\x12 \n" +
+	"\vunconfirmed\x18\x04 \x01(\bR\vunconfirmed\"\x84\x01\n" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x18\n" +
@@ -663,10 +781,13 @@ const file_ballast_v1_token_proto_rawDesc = "" +
 	"\x13ConfirmTokenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"?\n" +
 	"\x14ConfirmTokenResponse\x12'\n" +
-	"\x05token\x18\x01 \x01(\v2\x11.ballast.v1.TokenR\x05token\"(\n" +
+	"\x05token\x18\x01 \x01(\v2\x11.ballast.v1.TokenR\x05token\"<\n" +
 	"\x12RevokeTokenRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x15\n" +
-	"\x13RevokeTokenResponse\"\x13\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04hash\x18\x02 \x01(\fR\x04hash\"=\n" +
+	"\x13RevokeTokenResponse\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04made\x18\x02 \x03(\tR\x04made\"\x13\n" +
 	"\x11ListTokensRequest\"?\n" +
 	"\x12ListTokensResponse\x12)\n" +
 	"\x06tokens\x18\x01 \x03(\v2\x11.ballast.v1.TokenR\x06tokens\"v\n" +
@@ -700,40 +821,42 @@ func file_ballast_v1_token_proto_rawDescGZIP() []byte {
 	return file_ballast_v1_token_proto_rawDescData
 }
 
-var file_ballast_v1_token_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_ballast_v1_token_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_ballast_v1_token_proto_goTypes = []any{
 	(*Token)(nil),                // 0: ballast.v1.Token
-	(*CreateTokenRequest)(nil),   // 1: ballast.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),  // 2: ballast.v1.CreateTokenResponse
-	(*ConfirmTokenRequest)(nil),  // 3: ballast.v1.ConfirmTokenRequest
-	(*ConfirmTokenResponse)(nil), // 4: ballast.v1.ConfirmTokenResponse
-	(*RevokeTokenRequest)(nil),   // 5: ballast.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),  // 6: ballast.v1.RevokeTokenResponse
-	(*ListTokensRequest)(nil),    // 7: ballast.v1.ListTokensRequest
-	(*ListTokensResponse)(nil),   // 8: ballast.v1.ListTokensResponse
-	(*RenewTokenRequest)(nil),    // 9: ballast.v1.RenewTokenRequest
-	(*RenewTokenResponse)(nil),   // 10: ballast.v1.RenewTokenResponse
+	(*TokenSecret)(nil),          // 1: ballast.v1.TokenSecret
+	(*CreateTokenRequest)(nil),   // 2: ballast.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),  // 3: ballast.v1.CreateTokenResponse
+	(*ConfirmTokenRequest)(nil),  // 4: ballast.v1.ConfirmTokenRequest
+	(*ConfirmTokenResponse)(nil), // 5: ballast.v1.ConfirmTokenResponse
+	(*RevokeTokenRequest)(nil),   // 6: ballast.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),  // 7: ballast.v1.RevokeTokenResponse
+	(*ListTokensRequest)(nil),    // 8: ballast.v1.ListTokensRequest
+	(*ListTokensResponse)(nil),   // 9: ballast.v1.ListTokensResponse
+	(*RenewTokenRequest)(nil),    // 10: ballast.v1.RenewTokenRequest
+	(*RenewTokenResponse)(nil),   // 11: ballast.v1.RenewTokenResponse
 }
 var file_ballast_v1_token_proto_depIdxs = []int32{
-	0,  // 0: ballast.v1.CreateTokenResponse.token:type_name -> ballast.v1.Token
-	0,  // 1: ballast.v1.ConfirmTokenResponse.token:type_name -> ballast.v1.Token
-	0,  // 2: ballast.v1.ListTokensResponse.tokens:type_name -> ballast.v1.Token
-	0,  // 3: ballast.v1.RenewTokenResponse.token:type_name -> ballast.v1.Token
-	1,  // 4: ballast.v1.TokenService.CreateToken:input_type -> ballast.v1.CreateTokenRequest
-	3,  // 5: ballast.v1.TokenService.ConfirmToken:input_type -> ballast.v1.ConfirmTokenRequest
-	5,  // 6: ballast.v1.TokenService.RevokeToken:input_type -> ballast.v1.RevokeTokenRequest
-	7,  // 7: ballast.v1.TokenService.ListTokens:input_type -> ballast.v1.ListTokensRequest
-	9,  // 8: ballast.v1.TokenRenewalService.RenewToken:input_type -> ballast.v1.RenewTokenRequest
-	2,  // 9: ballast.v1.TokenService.CreateToken:output_type -> ballast.v1.CreateTokenResponse
-	4,  // 10: ballast.v1.TokenService.ConfirmToken:output_type -> ballast.v1.ConfirmTokenResponse
-	6,  // 11: ballast.v1.TokenService.RevokeToken:output_type -> ballast.v1.RevokeTokenResponse
-	8,  // 12: ballast.v1.TokenService.ListTokens:output_type -> ballast.v1.ListTokensResponse
-	10, // 13: ballast.v1.TokenRenewalService.RenewToken:output_type -> ballast.v1.RenewTokenResponse
-	9,  // [9:14] is the sub-list for method output_type
-	4,  // [4:9] is the sub-list for method input_type
-	4,  // [4:4] is the sub-list for extension type_name
-	4,  // [4:4] is the sub-list for extension extendee
-	0,  // [0:4] is the sub-list for field type_name
+	1,  // 0: ballast.v1.Token.secrets:type_name -> ballast.v1.TokenSecret
+	0,  // 1: ballast.v1.CreateTokenResponse.token:type_name -> ballast.v1.Token
+	0,  // 2: ballast.v1.ConfirmTokenResponse.token:type_name -> ballast.v1.Token
+	0,  // 3: ballast.v1.ListTokensResponse.tokens:type_name -> ballast.v1.Token
+	0,  // 4: ballast.v1.RenewTokenResponse.token:type_name -> ballast.v1.Token
+	2,  // 5: ballast.v1.TokenService.CreateToken:input_type -> ballast.v1.CreateTokenRequest
+	4,  // 6: ballast.v1.TokenService.ConfirmToken:input_type -> ballast.v1.ConfirmTokenRequest
+	6,  // 7: ballast.v1.TokenService.RevokeToken:input_type -> ballast.v1.RevokeTokenRequest
+	8,  // 8: ballast.v1.TokenService.ListTokens:input_type -> ballast.v1.ListTokensRequest
+	10, // 9: ballast.v1.TokenRenewalService.RenewToken:input_type -> ballast.v1.RenewTokenRequest
+	3,  // 10: ballast.v1.TokenService.CreateToken:output_type -> ballast.v1.CreateTokenResponse
+	5,  // 11: ballast.v1.TokenService.ConfirmToken:output_type -> ballast.v1.ConfirmTokenResponse
+	7,  // 12: ballast.v1.TokenService.RevokeToken:output_type -> ballast.v1.RevokeTokenResponse
+	9,  // 13: ballast.v1.TokenService.ListTokens:output_type -> ballast.v1.ListTokensResponse
+	11, // 14: ballast.v1.TokenRenewalService.RenewToken:output_type -> ballast.v1.RenewTokenResponse
+	10, // [10:15] is the sub-list for method output_type
+	5,  // [5:10] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_token_proto_init() }
@@ -747,7 +870,7 @@ func file_ballast_v1_token_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_token_proto_rawDesc), len(file_ballast_v1_token_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -39,7 +39,8 @@ type TokenServiceClient interface {
 	// ConfirmToken reactivates a token after the cluster was restored from a backup. NOT_FOUND: no
 	// such token.
 	ConfirmToken(ctx context.Context, in *ConfirmTokenRequest, opts ...grpc.CallOption) (*ConfirmTokenResponse, error)
-	// RevokeToken removes a token. Members refuse it within a second. NOT_FOUND: no such token.
+	// RevokeToken removes a token with all its secrets. Members refuse it within a second. NOT_FOUND:
+	// no such token.
 	RevokeToken(ctx context.Context, in *RevokeTokenRequest, opts ...grpc.CallOption) (*RevokeTokenResponse, error)
 	// ListTokens lists all tokens, in order of name.
 	ListTokens(ctx context.Context, in *ListTokensRequest, opts ...grpc.CallOption) (*ListTokensResponse, error)
@@ -107,7 +108,8 @@ type TokenServiceServer interface {
 	// ConfirmToken reactivates a token after the cluster was restored from a backup. NOT_FOUND: no
 	// such token.
 	ConfirmToken(context.Context, *ConfirmTokenRequest) (*ConfirmTokenResponse, error)
-	// RevokeToken removes a token. Members refuse it within a second. NOT_FOUND: no such token.
+	// RevokeToken removes a token with all its secrets. Members refuse it within a second. NOT_FOUND:
+	// no such token.
 	RevokeToken(context.Context, *RevokeTokenRequest) (*RevokeTokenResponse, error)
 	// ListTokens lists all tokens, in order of name.
 	ListTokens(context.Context, *ListTokensRequest) (*ListTokensResponse, error)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/grpctext"
+	"github.com/ballastdb/ballast/internal/tokensecret"
 )
 
 // Exit codes, documented in docs/reference/cli.md.
@@ -66,7 +67,8 @@ func NeedsTLS(err error) bool {
 const noSuchService = "this is not a member's client address (or, to form a cluster, its operator address): it may be the address " +
 	"for other members, or that of another program"
 
-// InWords returns an error's text for people, without gRPC's own terms for connections and codes.
+// InWords returns an error's text for people, without gRPC's own terms for connections and codes,
+// and without the secrets of tokens.
 func InWords(err error) string {
 	text := err.Error()
 	var status *client.StatusError
@@ -79,7 +81,7 @@ func InWords(err error) string {
 	if errors.Is(err, context.Canceled) {
 		text = cancellation.ReplaceAllString(text, "the command was canceled")
 	}
-	return text
+	return tokensecret.Redact(text)
 }
 
 // cancellation matches the error of a canceled call, which the call's last try may repeat.

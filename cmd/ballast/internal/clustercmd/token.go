@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,22 +25,48 @@ type tokenView struct {
 	Created string   `json:"created"`
 	Expires string   `json:"expires"`
 	By      string   `json:"by"`
+	// OldSecrets are those that have not expired. Only the list has them.
+	OldSecrets []secretView `json:"old_secrets,omitempty"`
 	// Token is the secret. It is set only for a new token.
 	Token string `json:"token,omitempty"`
 }
 
+// secretView is a replaced secret of a token in JSON.
+type secretView struct {
+	State   string `json:"state"`
+	Created string `json:"created"`
+	Expires string `json:"expires"`
+	By      string `json:"by"`
+}
+
 func viewToken(t *ballastv1.Token) *tokenView {
-	state := "in force"
-	switch {
-	case t.GetExpires() <= time.Now().UnixNano():
-		state = "expired"
-	case t.GetUnconfirmed():
-		state = "unconfirmed"
-	}
-	return &tokenView{
-		Name: t.GetName(), Role: t.GetRole(), Ledgers: append([]string{}, t.GetLedgers()...), State: state,
+	v := &tokenView{
+		Name: t.GetName(), Role: t.GetRole(), Ledgers: append([]string{}, t.GetLedgers()...), State: stateOf(t),
 		Created: timetext.Format(t.GetCreated()), Expires: timetext.Format(t.GetExpires()), By: t.GetBy(),
 	}
+	for i, s := range t.GetSecrets() {
+		if i > 0 {
+			v.OldSecrets = append(v.OldSecrets,
+				secretView{State: stateOf(s), Created: timetext.Format(s.GetCreated()), Expires: timetext.Format(s.GetExpires()), By: s.GetBy()})
+		}
+	}
+	return v
+}
+
+// expiring is a token, or one of its secrets.
+type expiring interface {
+	GetExpires() int64
+	GetUnconfirmed() bool
+}
+
+func stateOf(secret expiring) string {
+	switch {
+	case secret.GetExpires() <= time.Now().UnixNano():
+		return "expired"
+	case secret.GetUnconfirmed():
+		return "unconfirmed"
+	}
+	return "in force"
 }
 
 // longestDays is how long a token may be valid: ten years.
@@ -114,64 +139,22 @@ func writeSecret(a *cli.App, secret client.Token, made *ballastv1.Token) error {
 	return a.Write(g, view)
 }
 
-func newTokenListCommand(a *cli.App) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:     "list",
-		Short:   "List tokens",
-		Example: "  ballast token list",
-		Args:    cli.Args(),
-	}
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, _ []string) error {
-		all, err := c.Operator().Tokens(ctx)
-		if err != nil {
-			return cli.OperatorError(err)
-		}
-		g := &render.Grid{
-			Columns: []render.Column{
-				{Name: "name"},
-				{Name: "role"},
-				{Name: "ledgers"},
-				{Name: "state"},
-				{Name: "expires", Time: true},
-				{Name: "created", Wide: true},
-				{Name: "by"},
-			},
-		}
-		list := []*tokenView{}
-		for _, t := range all {
-			v := viewToken(t)
-			list = append(list, v)
-			g.Add(v.Name, v.Role, strings.Join(v.Ledgers, ","), v.State, v.Expires, v.Created, v.By)
-		}
-		return a.Write(g, map[string]any{"tokens": list})
-	})
-	return cmd
-}
-
-func newTokenRevokeCommand(a *cli.App) *cobra.Command {
-	return tokenCommand(a, &cobra.Command{
-		Use:     "revoke NAME",
-		Short:   "Revoke a token: members refuse it within a second",
-		Example: "  ballast token revoke shop",
-	}, "revoked", func(ctx context.Context, c *client.Client, name string) error {
-		if err := findLeader(ctx, c); err != nil {
-			return err
-		}
-		return c.Operator().RevokeToken(ctx, name)
-	})
-}
-
 func newTokenConfirmCommand(a *cli.App) *cobra.Command {
-	cmd := tokenCommand(a, &cobra.Command{
+	cmd := &cobra.Command{
 		Use:     "confirm [NAME]",
 		Short:   "Accept a token again after a restore, or allow the workers",
 		Example: "  ballast token confirm shop\n  ballast token confirm --allow-workers",
-	}, "in force", func(ctx context.Context, c *client.Client, name string) error {
-		return c.Operator().ConfirmToken(ctx, name)
-	})
+		Args:    cli.Args("[NAME]"),
+	}
 	allow := cmd.Flags().Bool("allow-workers", false, "let a cluster with a new id charge cards and send webhooks")
-	confirm := cmd.RunE
-	cmd.Args = cli.Args("[NAME]")
+	confirm := a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+		if err := c.Operator().ConfirmToken(ctx, args[0]); err != nil {
+			return cli.OperatorError(err)
+		}
+		g := &render.Grid{Columns: []render.Column{{Name: "name"}, {Name: "state"}}}
+		g.Add(args[0], "in force")
+		return a.Write(g, map[string]string{"name": args[0], "state": "in force"})
+	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 && !*allow {
 			return cli.Usagef("NAME is missing: give the name of a token, --allow-workers, or both")
@@ -201,18 +184,4 @@ func confirmWorkers(ctx context.Context, a *cli.App, c *client.Client, allow boo
 	}
 	a.Note("Top-ups and webhooks are allowed.")
 	return nil
-}
-
-// tokenCommand completes a command that changes one token.
-func tokenCommand(a *cli.App, cmd *cobra.Command, state string, do func(context.Context, *client.Client, string) error) *cobra.Command {
-	cmd.Args = cli.Args("NAME")
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		if err := do(ctx, c, args[0]); err != nil {
-			return cli.OperatorError(err)
-		}
-		g := &render.Grid{Columns: []render.Column{{Name: "name"}, {Name: "state"}}}
-		g.Add(args[0], state)
-		return a.Write(g, map[string]string{"name": args[0], "state": state})
-	})
-	return cmd
 }
