@@ -3,8 +3,10 @@ package dropped
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/ballastdb/ballast/archive/oldhistory"
+	"github.com/ballastdb/ballast/internal/callername"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -13,8 +15,9 @@ type Tokens struct {
 	// Revoked are back in the cluster, although the old history had revoked them, or had cut their
 	// secret short.
 	Revoked []string
-	// Valid are off in the cluster, and were valid at the end of the old history.
-	Valid []string
+	// Off wait for a confirmation or a new secret. The source shows no revocation of them. Tokens
+	// that have expired, and the console's sessions, are left out.
+	Off []string
 	// Lost were made after the restored moment.
 	Lost []string
 	// Renewed got a further secret after the restored moment, which the cluster does not know.
@@ -22,11 +25,8 @@ type Tokens struct {
 }
 
 // Tokens compares the tokens, which have no entries. It needs the role operator. If the state at
-// the old history's end is not known, it finds no difference.
+// the old history's end is not known, it finds only those that are off.
 func (l *Loss) Tokens(ctx context.Context) (t Tokens, err error) {
-	if l.Old.Damage.EndUnknown {
-		return t, nil
-	}
 	live, err := l.client.Operator().Tokens(ctx)
 	if err != nil {
 		return t, err
@@ -37,18 +37,19 @@ func (l *Loss) Tokens(ctx context.Context) (t Tokens, err error) {
 		parted = l.Old.Steps[i].Entry.GetLogTime()
 	}
 	for _, token := range live {
-		at := slices.IndexFunc(l.Old.Tokens, func(old oldhistory.Token) bool {
-			return old.Name == token.GetName() && old.Created == token.GetCreated() && old.Expires == token.GetExpires()
-		})
-		kept := at >= 0
-		if kept && l.Old.Tokens[at].Replaced {
+		newest, kept := l.oldSecret(token.GetName(), token.GetCreated(), token.GetExpires())
+		for _, secret := range token.GetSecrets() { // a confirmation would switch all of them on
+			_, found := l.oldSecret(token.GetName(), secret.GetCreated(), secret.GetExpires())
+			kept = kept && found
+		}
+		if kept && newest.Replaced {
 			t.Renewed = append(t.Renewed, token.GetName())
 		}
 		switch {
-		case !kept && token.GetCreated() <= parted:
+		case !kept && token.GetCreated() <= parted && !l.Old.Damage.EndUnknown:
 			t.Revoked = append(t.Revoked, token.GetName())
-		case kept && token.GetUnconfirmed():
-			t.Valid = append(t.Valid, token.GetName())
+		case token.GetUnconfirmed() && isInUse(token):
+			t.Off = append(t.Off, token.GetName())
 		}
 	}
 	for _, old := range l.Old.Tokens {
@@ -59,4 +60,19 @@ func (l *Loss) Tokens(ctx context.Context) (t Tokens, err error) {
 	}
 	slices.Sort(t.Lost)
 	return t, nil
+}
+
+// oldSecret finds a secret of a token at the old history's end, with the same life.
+func (l *Loss) oldSecret(name string, created, expires int64) (oldhistory.Token, bool) {
+	for _, old := range l.Old.Tokens {
+		if old.Name == name && old.Created == created && old.Expires == expires {
+			return old, true
+		}
+	}
+	return oldhistory.Token{}, false
+}
+
+func isInUse(token *ballastv1.Token) bool {
+	isSession := callername.UserOfToken(token.GetName()) != token.GetName()
+	return !isSession && token.GetExpires() > time.Now().UnixNano()
 }

@@ -44,7 +44,9 @@ type Rest struct {
 	// Labels has the final labels of the accounts whose labels the steps change. It is empty if
 	// Damage.EndUnknown. The steps' operations may have erased values, or those of a refused try.
 	Labels map[string]map[string]string
-	Damage Damage
+	// StaffLimits has a row for each ledger. It is empty if Damage.EndUnknown.
+	StaffLimits []StaffLimit
+	Damage      Damage
 }
 
 // Damage describes what cannot be read of a history.
@@ -109,6 +111,17 @@ type Token struct {
 	Replaced bool
 }
 
+// StaffLimit is a ledger's daily limit for staff.
+type StaffLimit struct {
+	Ledger string
+	Scale  uint32
+	// Amount is in minor units, or NoLimit.
+	Amount int64
+}
+
+// NoLimit is the Amount of a ledger without a limit for staff.
+const NoLimit = -1
+
 // stepsAtOnce keeps each message far below gob's limit.
 const stepsAtOnce = 1000
 
@@ -139,7 +152,7 @@ func (r *Rest) Write(w io.Writer) error {
 		}
 		if len(part) == 0 {
 			return errors.Join(encoder.Encode(r.Time), encoder.Encode(r.Cards), encoder.Encode(r.Tokens), encoder.Encode(r.Damage),
-				encoder.Encode(r.Labels))
+				encoder.Encode(r.Labels), encoder.Encode(r.StaffLimits))
 		}
 		steps = steps[len(part):]
 	}
@@ -155,7 +168,7 @@ func (r *Rest) Read(from io.Reader) error {
 		}
 		if len(part) == 0 {
 			return errors.Join(decoder.Decode(&r.Time), decoder.Decode(&r.Cards), decoder.Decode(&r.Tokens), decoder.Decode(&r.Damage),
-				decoder.Decode(&r.Labels))
+				decoder.Decode(&r.Labels), decoder.Decode(&r.StaffLimits))
 		}
 		for _, encoded := range part {
 			step := Step{Entry: &ballastv1.Entry{}}

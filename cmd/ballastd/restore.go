@@ -226,7 +226,7 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		say("  hold %q of %s on account %q", h.ID, amount.Format(h.Remaining, uint32(h.Scale)), h.Account)
 	}
 	if r.TokensOff > 0 {
-		say("%s off, because one may have been revoked since: ballast token list, then ballast token confirm NAME.",
+		say("%s off, because one may have been revoked since. ballast dropped apply says what to do with each token.",
 			render.Count(r.TokensOff, "token is", "tokens are"))
 	}
 	when := "Start this member. Then, before callers and workers use it"

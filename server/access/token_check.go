@@ -49,8 +49,8 @@ func (tc *TokenCheck) Bearer(secret string) (Bearer, error) {
 	case !known:
 		return Bearer{}, errors.New("unknown token: it is mistyped, was revoked, or belongs to another cluster (ballast token list)")
 	case t.Cluster != tc.Cluster:
-		return Bearer{}, tokenError(t.Name, fmt.Errorf("the token %s was created before this cluster was restored from a backup: "+
-			"an operator must confirm it (ballast token confirm %s)", t.Name, t.Name))
+		return Bearer{}, tokenError(t.Name, fmt.Errorf("the token %s was created before this cluster was restored from a backup, "+
+			"and may have been revoked since: an operator must replace its secret (ballast token renew %s --overlap 0)", t.Name, t.Name))
 	case t.Replaced && !tc.Clock().Before(ends):
 		return Bearer{Used: used}, tokenError(t.Name, fmt.Errorf("the token %s was renewed, and this old secret expired on %s: use the new one",
 			t.Name, ends.UTC().Format(time.RFC3339)))

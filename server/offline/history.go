@@ -87,6 +87,7 @@ func RestOf(ctx context.Context, h History, after uint64) (*oldhistory.Rest, err
 	if !rest.Damage.EndUnknown { // an earlier state would have top-ups that have ended, and lack tokens
 		rest.Cards, rest.Tokens = cardsOf(state.Books()), tokensOf(state)
 		rest.Labels = labelsOf(state.Books(), rest.Steps)
+		rest.StaffLimits = staffLimitsOf(state.Books())
 	}
 	return rest, h.Commands(ctx, after, operationFinder(state, entries, rest.Steps))
 }
@@ -101,6 +102,17 @@ func labelsOf(books *ledger.State, steps []oldhistory.Step) map[string]map[strin
 		}
 	}
 	return labels
+}
+
+func staffLimitsOf(books *ledger.State) (limits []oldhistory.StaffLimit) {
+	for _, l := range books.Ledgers() {
+		limit := oldhistory.StaffLimit{Ledger: l.Name, Scale: uint32(l.Scale), Amount: oldhistory.NoLimit}
+		if amount, _ := books.DailyLimit(l.Name); amount != format.NoDailyLimit {
+			limit.Amount = amount
+		}
+		limits = append(limits, limit)
+	}
+	return limits
 }
 
 func tokensOf(state *fsm.Copy) (tokens []oldhistory.Token) {

@@ -2,6 +2,8 @@ package archive_test
 
 import (
 	"fmt"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,14 +26,41 @@ func TestDroppedRenewalsOfTokens(t *testing.T) {
 		_, _, err := b.client.Operator().RenewToken(b.ctx, client.TokenRenewal{Name: name, Expires: ends, OldExpires: old})
 		must(t, err)
 	}
+	must(t, b.client.Operator().SetDailyLimit(b.ctx, "usd", new(int64(5000))))
 	b.submit(client.NewCredit(account(0), 1))
 	b.run(0, archiveLine("run", target))
 	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
 
 	b.run(0, droppedLine("apply", target, "--all"), "had revoked: leaked, shortened.", "make them again: leaked, shortened.",
-		"ballast token confirm routine", "ballast token renew routine")
+		"ballast token confirm routine", "ballast token renew routine", "ballast ledger staff-limit usd --daily 50.00")
 	tokens, err := b.client.Operator().Tokens(b.ctx)
 	if err != nil || len(tokens) != 1 || tokens[0].GetName() != "routine" {
+		t.Errorf("the tokens are %v, %v", tokens, err)
+	}
+}
+
+// The archive stops before a revocation, so nothing shows that the token has leaked.
+func TestASourceWithoutLaterRevocationsAdvisesNewSecrets(t *testing.T) {
+	b, target, backup := alone(t), t.TempDir(), filepath.Join(t.TempDir(), "backup")
+	_, _, err := b.client.Operator().CreateToken(b.ctx, client.TokenTerms{Name: "leaked", Role: "writer", Expires: time.Now().Add(time.Hour)})
+	must(t, err)
+	b.credit(accounts)
+	b.run(0, archiveLine("run", target))
+	b.run(0, []string{"ballast", "--timeout", "2m", "backup", backup})
+	must(t, b.client.Operator().RevokeToken(b.ctx, "leaked"))
+	if said, _ := b.restoreAgain(target); strings.Contains(said, "token confirm") {
+		t.Errorf("the restore says: %s", said)
+	}
+	for _, source := range []string{target, backup} {
+		_, said := b.dropped(0, "apply", source, "--all")
+		advises := strings.Contains(said, "token renew leaked --overlap 0") && strings.Contains(said, "limits for staff")
+		if !advises || strings.Contains(said, "confirm") || strings.Contains(said, "valid") {
+			t.Errorf("%s: %s", source, said)
+		}
+	}
+	b.run(0, []string{"ballast", "token", "renew", "leaked", "--overlap", "0"})
+	tokens, err := b.client.Operator().Tokens(b.ctx)
+	if err != nil || len(tokens) != 1 || tokens[0].GetUnconfirmed() || len(tokens[0].GetSecrets()) != 1 {
 		t.Errorf("the tokens are %v, %v", tokens, err)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
@@ -75,7 +74,7 @@ func (f *droppedFlags) find(ctx context.Context, a *cli.App, c *client.Client, s
 		return nil, err
 	}
 	f.source.warnOfArchiveFlags(a)
-	if info, err := os.Stat(source); err == nil && !info.IsDir() {
+	if f.source.isBackup {
 		a.Note("warning: a backup cannot show later entries or revocations. If possible, name the archive or an old data directory.")
 	}
 	loss, err := dropped.Find(ctx, c, &f.source, patterns)
@@ -113,7 +112,7 @@ func newDroppedListCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return summarize(ctx, a, c, loss, misdirected, false)
+		return f.summarize(ctx, a, c, loss, misdirected, false)
 	})
 	f.register(cmd)
 	cmd.Flags().BoolVar(&sums, "sums", false, "one row for each account")
@@ -165,13 +164,13 @@ func newDroppedApplyCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.Co
 			a.Note("It stopped before the end. Run the same command again: nothing takes effect twice.")
 			return cli.CodeError{Code: cli.ExitFailed, Err: err}
 		}
-		return reportApplied(ctx, a, c, loss, f.checked, processor != nil)
+		return f.reportApplied(ctx, a, c, loss, processor != nil)
 	})
 	return cmd
 }
 
-func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.Loss, checked uint64, lookedUp bool) error {
-	misdirected := loss.Misdirected(checked)
+func (f *droppedFlags) reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.Loss, lookedUp bool) error {
+	misdirected := loss.Misdirected(f.checked)
 	var open []*dropped.Item
 	for _, item := range slices.Concat(loss.Items, misdirected) {
 		if item.Status.NeedsOperator() {
@@ -181,7 +180,7 @@ func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *drop
 	if err := writeOpen(a, open); err != nil {
 		return err
 	}
-	if err := summarize(ctx, a, c, loss, misdirected, true); err != nil {
+	if err := f.summarize(ctx, a, c, loss, misdirected, true); err != nil {
 		return err
 	}
 	a.Note("If the old cluster ran after %s, callers must send what came later again. Then check ballast dropped list SOURCE --expired.",
@@ -201,9 +200,11 @@ func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *drop
 	return nil
 }
 
-// summarize counts the items and says how the tokens differ. It may revoke those that the old
-// history had revoked.
-func summarize(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.Loss, misdirected []*dropped.Item, revoke bool) error {
+// summarize counts the items and says how the tokens and the limits for staff differ. It may revoke
+// the tokens that the old history had revoked.
+func (f *droppedFlags) summarize(
+	ctx context.Context, a *cli.App, c *client.Client, loss *dropped.Loss, misdirected []*dropped.Item, revoke bool,
+) error {
 	tokens, err := loss.Tokens(ctx)
 	if err != nil {
 		return cli.OperatorError(err)
@@ -216,26 +217,14 @@ func summarize(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.
 		a.Note("CHECK %s by a number that both histories have. Once you have repaired the wrong ones, add --checked %d.",
 			render.Count(n, "reversal or chargeback", "reversals or chargebacks"), misdirected[n-1].NewSequence)
 	}
-	if len(tokens.Revoked) > 0 {
-		a.Note("REVOCATION of tokens that the old history had revoked: %s.", strings.Join(tokens.Revoked, ", "))
-	}
-	if len(tokens.Lost) > 0 {
-		a.Note("These tokens were made after the restored moment, so make them again: %s.", strings.Join(tokens.Lost, ", "))
-	}
-	for _, name := range tokens.Renewed {
-		a.Note("This token's newest secret is lost, so give its callers a new secret: ballast token renew %s", cli.ShellWord(name))
-	}
-	if !revoke {
-		return nil
-	}
-	for _, name := range tokens.Revoked {
-		if err := c.Operator().RevokeToken(ctx, name); err != nil {
-			return cli.OperatorError(err)
+	noteTokens(a, tokens)
+	if revoke {
+		for _, name := range tokens.Revoked {
+			if err := c.Operator().RevokeToken(ctx, name); err != nil {
+				return cli.OperatorError(err)
+			}
 		}
+		noteTokensOff(a, tokens.Off, loss, f.source.showsRevocations(loss))
 	}
-	for _, name := range tokens.Valid {
-		a.Note("This token was still valid, but the restore has switched it off. To switch it on: ballast "+
-			"token confirm %s", cli.ShellWord(name))
-	}
-	return nil
+	return noteStaffLimits(ctx, a, loss, f.source.showsRevocations(loss))
 }

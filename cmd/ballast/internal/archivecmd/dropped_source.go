@@ -29,6 +29,8 @@ type oldSource struct {
 	name  string
 	args  []string
 	input []byte
+	// isBackup is set by open.
+	isBackup bool
 }
 
 // open decides what ballastd is to read. Of an archive, that is the history that the cluster was
@@ -39,6 +41,7 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 		s.args = append(s.args, "--send-fatal")
 	}
 	if info, err := os.Stat(source); err == nil && !info.IsDir() {
+		s.isBackup = true
 		return nil
 	}
 	objects, err := openArchive(source)
@@ -153,5 +156,8 @@ func (s *oldSource) read(ctx context.Context, decode func(io.Reader) error, more
 	if err := cmd.Wait(); err != nil {
 		return fmt.Errorf("%s cannot be read completely (%w): %s", s.name, err, strings.TrimSpace(said.String()))
 	}
-	return decoded
+	if decoded != nil {
+		return fmt.Errorf("the output of %s cannot be read: check that it is the same release as ballast: %w", daemon, decoded)
+	}
+	return nil
 }
