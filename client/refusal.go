@@ -95,6 +95,8 @@ var (
 	ErrTooManyCaps = reason(ballastv1.ResultCode_RESULT_CODE_TOO_MANY_CAPS)
 	// ErrDailyLimitExceeded: a person in the console would give more today than the ledger allows.
 	ErrDailyLimitExceeded = reason(ballastv1.ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED)
+	// ErrRefundTooLate: the charge is older than the token may refund: see TokenTerms.RefundWithin.
+	ErrRefundTooLate = reason(ballastv1.ResultCode_RESULT_CODE_REFUND_TOO_LATE)
 	// ErrHoldReserved: a charger or a charge named a hold that a writer made with WithNoGrants.
 	ErrHoldReserved = reason(ballastv1.ResultCode_RESULT_CODE_HOLD_RESERVED)
 	// ErrHoldMismatch: a charge named a hold that another account has made.

@@ -15,6 +15,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/ballastdb/ballast/internal/feature"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/tokensecret"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -62,6 +64,9 @@ type TokenTerms struct {
 	Ledgers []string
 	// Expires is when the token expires.
 	Expires time.Time
+	// RefundWithin limits a charger to refunds of charges that are at most this old. Older ones are
+	// refused with ErrRefundTooLate. Zero: no limit. It needs cluster version 11.
+	RefundWithin time.Duration
 }
 
 // CreateToken makes a token. The secret is made here, and the cluster does not keep it: store it
@@ -70,16 +75,26 @@ func (o *Operator) CreateToken(ctx context.Context, terms TokenTerms) (Token, *b
 	if err := checkTokenName(terms.Name); err != nil {
 		return "", nil, err
 	}
+	if terms.RefundWithin != 0 { // an older leader would ignore the limit
+		if err := o.c.requireVersion(ctx, opinfo.Need{Version: feature.RecentRefunds, Field: "refund_within"}); err != nil {
+			return "", nil, err
+		}
+	}
 	secret, hash := newSecret()
 	var answer *ballastv1.CreateTokenResponse
 	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
 		answer, err = ballastv1.NewTokenServiceClient(l.conn).CreateToken(ctx, &ballastv1.CreateTokenRequest{
 			Name: terms.Name, Role: terms.Role, Ledgers: terms.Ledgers, Expires: terms.Expires.UnixNano(), Hash: hash[:],
+			RefundWithin: int64(terms.RefundWithin),
 		})
 		return err
 	})
 	if err != nil {
 		return "", nil, err
+	}
+	if answer.GetToken().GetRefundWithin() != int64(terms.RefundWithin) { // a restore has lowered the version
+		return "", nil, fmt.Errorf("%w: the leader is older than 0.12.0, and has made the token %s without its limit on refunds. "+
+			"Its secret was discarded: revoke the token, and upgrade all members", errors.ErrUnsupported, terms.Name)
 	}
 	return secret, answer.GetToken(), nil
 }

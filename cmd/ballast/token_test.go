@@ -49,6 +49,9 @@ func TestTokensAtAnOlderLeader(t *testing.T) {
 			t.Errorf("%s: %+v", line, r)
 		}
 	}
+	if r := s.run("token", "create", "shop", "--role", "charger", "--refund-within", "1h"); r.code == 0 || r.out != "" {
+		t.Errorf("a token without its limit is handed out: %+v", r)
+	}
 }
 
 // The company's login gives a session a name that token create would refuse.
@@ -91,6 +94,11 @@ func TestTokenCreate(t *testing.T) {
 	for _, days := range []string{"0", "3651", "1000000", "x"} {
 		if r := s.run("token", "create", "shop", "--days", days); r.code != cli.ExitUsage || r.out != "" {
 			t.Errorf("--days %s: %+v", days, r)
+		}
+	}
+	for _, flags := range []string{"--role charger --refund-within 0s", "--role charger --refund-within -1h", "--refund-within 1h"} {
+		if r := s.run(strings.Fields("token create shop " + flags)...); r.code != cli.ExitUsage || r.out != "" {
+			t.Errorf("%s: %+v", flags, r)
 		}
 	}
 	for ledgers, hint := range map[string]bool{"usd": false, "usd,usdd": true} {

@@ -71,11 +71,12 @@ const (
 	CodeTooManyLabels      Code = 62
 	CodeHoldMismatch       Code = 63
 	CodeHoldInParts        Code = 64
+	CodeRefundTooLate      Code = 65
 	// CodeNotSearched is for the leader only, which then searches history and proposes the
 	// operation again. It is never recorded.
 	CodeNotSearched Code = 0x7fff
 	// CodeNewest is the highest code that this version returns.
-	CodeNewest = CodeHoldInParts
+	CodeNewest = CodeRefundTooLate
 )
 
 // Side names one of an operation's two accounts.

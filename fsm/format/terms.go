@@ -211,6 +211,10 @@ type Facts struct {
 	// only if HasUncharged is set.
 	HasUncharged bool
 	Uncharged    int64
+
+	// RefundTooLate says that the entry to be reversed is older than the caller's token may refund.
+	// It needs cluster version 11.
+	RefundTooLate bool
 }
 
 var noFacts Facts
@@ -270,7 +274,8 @@ func (op *Operation) codeTerms(c *coder) {
 	hasOverrun := f.Overrun != nil
 	hasRivals := f.RivalsThrough != 0
 	hasHoldCode := f.HoldCode != 0
-	c.flags(&hasSource, &hasPayment, &hasOverrun, &f.ByCharger, &hasRivals, &f.HoldInParts, &f.HasUncharged, &hasHoldCode)
+	c.flags(&hasSource, &hasPayment, &hasOverrun, &f.ByCharger, &hasRivals, &f.HoldInParts, &f.HasUncharged, &hasHoldCode,
+		&f.RefundTooLate)
 	if present(c, hasSource, &f.Source) {
 		f.Source.code(c)
 	}

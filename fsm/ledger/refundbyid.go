@@ -30,7 +30,7 @@ func asReversal(refund *format.Operation, entry uint64, moved int64, source *for
 	op.Entry = entry
 	op.Original.Amount = moved
 	op.Terms = &format.Terms{InParts: true}
-	op.Facts = &format.Facts{Source: source}
+	op.Facts = &format.Facts{Source: source, RefundTooLate: refund.GetFacts().RefundTooLate}
 	return &op
 }
 

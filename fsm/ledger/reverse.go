@@ -120,6 +120,8 @@ func (u *unit) checkOriginal(op *Operation, before int64) Code {
 		return CodeNotReversible
 	case before >= max(1, of.Amount), before > 0 && !op.GetTerms().InParts:
 		return CodeAlreadyReversed
+	case op.GetFacts().RefundTooLate:
+		return CodeRefundTooLate
 	case s.reversals.table.Len()+uint64(len(u.reversals)) >= maxReversals:
 		return CodeLimitReached
 	}

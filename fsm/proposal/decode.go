@@ -98,12 +98,12 @@ func (d *Decoder) decodeBody(p *Proposal, count uint32, r *reader) error {
 			Time: int64(r.fixed64("time")),
 		}
 	case KindAddToken, KindConfirmToken, KindRemoveToken:
-		p.Token = r.token(p.Kind)
+		p.Token = r.token(p.Kind, p.ClusterVersion)
 		if r.err == nil && p.Kind == KindAddToken && p.Token.Validate() != nil {
 			return corrupt("%v: %v", p.Kind, p.Token.Validate())
 		}
 	case KindRenewToken:
-		p.Token = r.token(KindAddToken)
+		p.Token = r.token(KindAddToken, p.ClusterVersion)
 		p.OldExpires = int64(r.fixed64("end of the old secrets"))
 		if p.Token.Validate() != nil {
 			r.fail("token")

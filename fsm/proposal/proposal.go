@@ -124,7 +124,7 @@ const (
 	Version9 = format.Version9
 	// Version10 brings the operation charge.
 	Version10 = format.Version10
-	// Version11 brings suspensions.
+	// Version11 brings suspensions, and tokens that refund only recent charges.
 	Version11 = format.Version11
 )
 

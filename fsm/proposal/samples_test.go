@@ -137,7 +137,14 @@ func samples(t *testing.T) map[string][]byte {
 		Name: "shop", Role: 2, Ledgers: "usd eur", Hash: [32]byte{1, 31: 32}, Cluster: [16]byte{2, 15: 16}, Created: sampleTime,
 		Expires: sampleTime + 1, By: "operator anna",
 	}
+	gateway := token
+	gateway.Role, gateway.RefundWithin = 6, 86_400e9
 	return map[string][]byte{
+		"add-token-11":   must(EncodeAddToken(sampleTime, Version11, gateway)),
+		"renew-token-11": must(EncodeRenewToken(sampleTime, Version11, gateway, sampleTime+1)),
+		"operations-11-refund": encodeAt(t, Version11, []format.Operation{
+			{ID: []byte("a"), Attempt: 1, Kind: format.KindReverse, Entry: 7, Facts: &format.Facts{RefundTooLate: true}},
+		}),
 		"add-token":             must(EncodeAddToken(sampleTime, 1, token)),
 		"renew-token-5":         must(EncodeRenewToken(sampleTime, Version5, token, sampleTime+1)),
 		"confirm-token":         must(EncodeConfirmToken(sampleTime, 1, token.Name, token.Cluster)),

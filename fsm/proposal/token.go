@@ -24,27 +24,38 @@ const TokensVersion = 2
 
 // EncodeAddToken encodes a command that records a token.
 func EncodeAddToken(now int64, clusterVersion uint32, t tokens.Token) ([]byte, error) {
-	if err := t.Validate(); err != nil {
+	if err := checkToken(t, clusterVersion); err != nil {
 		return nil, err
 	}
-	return finish(appendToken(begin(nil, KindAddToken, clusterVersion), t), now, 1), nil
+	return finish(appendToken(begin(nil, KindAddToken, clusterVersion), t, clusterVersion), now, 1), nil
 }
 
 // EncodeRenewToken encodes a command that replaces a token. Its old secrets end by oldExpires.
 func EncodeRenewToken(now int64, clusterVersion uint32, t tokens.Token, oldExpires int64) ([]byte, error) {
-	if err := t.Validate(); err != nil {
+	if err := checkToken(t, clusterVersion); err != nil {
 		return nil, err
 	}
-	b := appendToken(begin(nil, KindRenewToken, clusterVersion), t)
+	b := appendToken(begin(nil, KindRenewToken, clusterVersion), t, clusterVersion)
 	return finish(binary.LittleEndian.AppendUint64(b, uint64(oldExpires)), now, 1), nil
 }
 
-func appendToken(b []byte, t tokens.Token) []byte {
+// checkToken keeps a token from losing a limit that the cluster version cannot store.
+func checkToken(t tokens.Token, clusterVersion uint32) error {
+	if t.RefundWithin != 0 && clusterVersion < Version11 {
+		return fmt.Errorf("%w: a time for refunds needs cluster version %d", tokens.ErrInvalid, Version11)
+	}
+	return t.Validate()
+}
+
+func appendToken(b []byte, t tokens.Token, clusterVersion uint32) []byte {
 	b = append(append(append(b, t.Role), t.Hash[:]...), t.Cluster[:]...)
 	b = binary.LittleEndian.AppendUint64(b, uint64(t.Created))
 	b = binary.LittleEndian.AppendUint64(b, uint64(t.Expires))
 	for _, s := range []string{t.Name, t.By, t.Ledgers} {
 		b = appendLong(b, s)
+	}
+	if clusterVersion >= Version11 {
+		b = binary.LittleEndian.AppendUint64(b, uint64(t.RefundWithin))
 	}
 	return b
 }
@@ -73,7 +84,7 @@ func checkTokenName(name string) error {
 }
 
 // token reads a proposal's token. Only KindAddToken has all fields.
-func (r *reader) token(kind Kind) (t tokens.Token) {
+func (r *reader) token(kind Kind, clusterVersion uint32) (t tokens.Token) {
 	if kind != KindAddToken {
 		t.Name = r.long("name of a token", 1, tokens.MaxName)
 		if kind == KindConfirmToken {
@@ -88,5 +99,8 @@ func (r *reader) token(kind Kind) (t tokens.Token) {
 	t.Name = r.long("name of a token", 1, tokens.MaxName)
 	t.By = r.long("maker of a token", 0, tokens.MaxBy)
 	t.Ledgers = r.long("ledgers of a token", 0, tokens.MaxLedgers)
+	if clusterVersion >= Version11 {
+		t.RefundWithin = int64(r.fixed64("time for refunds"))
+	}
 	return t
 }

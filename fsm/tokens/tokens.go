@@ -2,7 +2,8 @@
 // replicated state, which has only a hash of each secret.
 //
 //	record | index 8 | hash 32 | cluster 16 | created 8 | expires 8 | role 1 | lengths 1, 1 |
-//	       | replaced 1 | ledgers length 2 | zero 2 | name 64 | by 80 | ledgers 264 | zero 24 |
+//	       | replaced 1 | ledgers length 2 | zero 2 | name 64 | by 80 | ledgers 264 |
+//	       | refund within 8 | zero 16 |
 //
 // The two lengths are those of the name and of by, which names the token's creator. The ledgers are
 // one text, separated by spaces. A free record has an empty name. The lowest free record is reused
@@ -47,6 +48,7 @@ const (
 	offName     = offRole + 8
 	offBy       = offName + 64
 	offText     = offBy + MaxBy // text of the ledgers
+	offRefunds  = offText + MaxLedgers
 )
 
 // Errors.
@@ -68,6 +70,9 @@ type Token struct {
 	Role uint8
 	// Ledgers are the only ledgers that the token may use, separated by spaces. Empty: all ledgers.
 	Ledgers string
+	// RefundWithin is the age of the oldest charge that the token may refund, in nanoseconds. 0: any
+	// age. It needs cluster version 11.
+	RefundWithin int64
 	// Hash is the SHA-256 of the secret.
 	Hash [32]byte
 	// Cluster is the UUID of the cluster in which the token is valid. A restored cluster has
@@ -88,6 +93,8 @@ func (t Token) Validate() error {
 		return fmt.Errorf("%w: the name has %d bytes, want 1 to %d", ErrInvalid, len(t.Name), MaxName)
 	case t.Role < 1 || t.Role > 3 && t.Role != 6:
 		return fmt.Errorf("%w: role %d, want 1 to 3, or 6", ErrInvalid, t.Role)
+	case t.RefundWithin < 0:
+		return fmt.Errorf("%w: the time for refunds is negative", ErrInvalid)
 	case len(t.By) > MaxBy || len(t.Ledgers) > MaxLedgers:
 		return fmt.Errorf("%w: the list of ledgers has %d bytes and the creator's name has %d, want at most %d and %d",
 			ErrInvalid, len(t.Ledgers), len(t.By), MaxLedgers, MaxBy)
@@ -282,6 +289,7 @@ func encode(rec []byte, t Token) {
 	copy(rec[offName:], t.Name)
 	copy(rec[offBy:], t.By)
 	copy(rec[offText:], t.Ledgers)
+	binary.LittleEndian.PutUint64(rec[offRefunds:], uint64(t.RefundWithin))
 }
 
 func decode(rec []byte) Token {
@@ -291,6 +299,7 @@ func decode(rec []byte) Token {
 		Ledgers: string(rec[offText : offText+int(binary.LittleEndian.Uint16(rec[offLedgers:]))]),
 		Hash:    [32]byte(rec[offHash:]), Cluster: [16]byte(rec[offCluster:]),
 		Created: int64(binary.LittleEndian.Uint64(rec[offCreated:])), Expires: int64(binary.LittleEndian.Uint64(rec[offExpires:])),
+		RefundWithin: int64(binary.LittleEndian.Uint64(rec[offRefunds:])),
 	}
 }
 

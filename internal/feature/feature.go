@@ -50,4 +50,5 @@ const (
 	TotalCaps   = 11
 
 	InheritedReferences = 11 // a statement's filter follows a reference to captures and refunds
+	RecentRefunds       = 11 // a token that refunds only recent charges
 )

@@ -296,6 +296,9 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 			{when: isKind[ballastv1.Refund], cause: "nothing is left to refund of {charge}", remedy: "To give more back: [credit]"},
 		},
 	},
+	ballastv1.ResultCode_RESULT_CODE_REFUND_TOO_LATE: {
+		Cause: "{subject} is older than this token may refund", Once: "a writer sends it",
+	},
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY: {
 		Available: "left", Cause: "{subject} has less left to refund: {amounts}{in_ledger}",
 		StaffCause: "Less than that is left to refund. Check the customer's page first.",

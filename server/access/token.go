@@ -23,6 +23,8 @@ const TokenName = "token:"
 type Bearer struct {
 	tlsauth.Identity
 	Ledgers []string
+	// RefundWithin is the age of the oldest charge that the token may refund. 0: any age.
+	RefundWithin time.Duration
 	// Used, if set, is called when the caller uses the secret, even if that is refused.
 	Used func()
 }
@@ -136,11 +138,22 @@ func Ledgers(ctx context.Context) []string {
 	return ledgers
 }
 
+type refundWithinKey struct{}
+
+// RefundWithin returns the age of the oldest charge that the caller may refund. 0: any age.
+func RefundWithin(ctx context.Context) time.Duration {
+	within, _ := ctx.Value(refundWithinKey{}).(time.Duration)
+	return within
+}
+
 // admit continues a call in the name of the token's owner, and ends it when the token is revoked.
 func (b *activeCalls) admit(ctx context.Context, secret string, of Bearer) context.Context {
 	ctx, end := context.WithCancelCause(tlsauth.As(ctx, of.Identity))
 	if len(of.Ledgers) > 0 {
 		ctx = context.WithValue(ctx, ledgersKey{}, of.Ledgers)
+	}
+	if of.RefundWithin > 0 {
+		ctx = context.WithValue(ctx, refundWithinKey{}, of.RefundWithin)
 	}
 	call := &bearerCall{secret: secret, end: end}
 	ctx = context.WithValue(ctx, bearerCallKey{}, call)

@@ -31,6 +31,8 @@ type admission struct {
 	// scope is what the caller may submit.
 	scope access.Scope
 	books access.Books
+	// isTooLate reports whether an entry is older than the caller may refund. nil: no entry is.
+	isTooLate func(sequence uint64) (bool, *outcome.Failure)
 	// since is the time from which ids need no search of history, or 0 if the cluster version does
 	// not search it. search is set when an operation needs a search.
 	since  int64

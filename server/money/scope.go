@@ -1,7 +1,9 @@
 package money
 
 import (
+	"context"
 	"fmt"
+	"time"
 
 	"google.golang.org/grpc/codes"
 
@@ -26,7 +28,37 @@ func (a *admission) checkScope(i int, op *format.Operation) *outcome.Failure {
 	if a.scope == access.Charges && a.version >= format.Version5 && (len(op.Hold) > 0 || op.GetTerms().NoGrants) {
 		op.Facts = byCharger
 	}
-	return nil
+	return a.markLateRefund(op)
+}
+
+// markLateRefund tells the state that a charge is older than the caller's token may refund. The
+// state then refuses the refund, unless it has answered it before. A denial could not give a repeat
+// its first answer, and the libraries would keep a denied refund in their queues.
+func (a *admission) markLateRefund(op *format.Operation) *outcome.Failure {
+	if a.isTooLate == nil || !op.Original.Kind.IsCharge() {
+		return nil
+	}
+	late, failure := a.isTooLate(op.PaymentEntry())
+	if late {
+		op.OwnFacts().RefundTooLate = true
+	}
+	return failure
+}
+
+// refundDeadline returns admission.isTooLate for a caller. The age of a hold's charge counts from
+// its capture.
+func (m *Service) refundDeadline(ctx context.Context) func(sequence uint64) (bool, *outcome.Failure) {
+	within := access.RefundWithin(ctx)
+	if within == 0 {
+		return nil
+	}
+	return func(sequence uint64) (bool, *outcome.Failure) {
+		charge, err := m.cfg.Store.Entry(sequence)
+		if err != nil {
+			return false, journalFailure(ctx, err)
+		}
+		return time.Duration(m.cfg.Coalescer.Stamp()-charge.Time) > within, nil
+	}
 }
 
 // IsCustomer implements access.Books.

@@ -221,6 +221,7 @@ func (m *Service) admission(ctx context.Context) *admission {
 		version: m.cfg.Store.ClusterVersion(), // first: if it is raised meanwhile, since is the newer of the two
 		since:   m.cfg.Store.RemembersSince(), now: latest - int64(format.MaxIssuedAhead),
 		latest: latest, later: m.latestIssueByLog, store: m.cfg.Store, scope: access.ScopeOf(ctx), books: m,
+		isTooLate: m.refundDeadline(ctx),
 		compareClocks: func() (int64, *outcome.Failure) {
 			failure := m.checkClock(ctx, true)
 			return m.cfg.Coalescer.Stamp(), failure

@@ -64,3 +64,24 @@ func TestRevocationBySecret(t *testing.T) {
 	_, err = service.CreateToken(waited, &ballastv1.CreateTokenRequest{Name: "unnamed", Role: "operator", Hash: hashOf(8), Expires: future})
 	servertest.WantFailure(t, err, codes.Unauthenticated, "revoked")
 }
+
+func TestALimitOnRefundsNeedsAChargerAndVersion11(t *testing.T) {
+	m, ctx := servertest.New(t, nil), fakes.Context(t)
+	proposer := m.OperatorConfig.Commands.(*commit.Proposer)
+	service := operator.New(m.OperatorConfig).Tokens(proposer, m.Fsm, uuid.MustParse(servertest.ClusterID))
+	create := func(role string, within int64) error {
+		_, err := service.CreateToken(ctx, &ballastv1.CreateTokenRequest{
+			Name: "gateway", Role: role, Hash: hashOf(1), Expires: time.Now().Add(time.Hour).UnixNano(), RefundWithin: within,
+		})
+		return err
+	}
+	testcheck.Must(t, proposer.RaiseVersion(ctx, proposal.Version10))
+	servertest.WantFailure(t, create("charger", 5), codes.FailedPrecondition, "version 11")
+	if proposer.AddToken(ctx, tokens.Token{Name: "past-the-check", Role: 6, RefundWithin: 5}) == nil {
+		t.Error("a token was stored without its limit")
+	}
+	testcheck.Must(t, proposer.RaiseVersion(ctx, proposal.Version11))
+	servertest.WantFailure(t, create("writer", 5), codes.InvalidArgument, "charger")
+	servertest.WantFailure(t, create("charger", -5), codes.InvalidArgument, "0 or more")
+	testcheck.Must(t, create("charger", 5))
+}

@@ -81,12 +81,18 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 			return nil, outcome.Invalid("ledgers: %q is not the name of a ledger", outcome.Clip(ledger))
 		}
 	}
+	if err := checkRefundWithin(time.Duration(r.GetRefundWithin()), role); err != nil {
+		return nil, err
+	}
 	made := tokens.Token{
 		Name: r.GetName(), Role: uint8(role), Ledgers: strings.Join(r.GetLedgers(), " "), Hash: [32]byte(r.GetHash()), Cluster: t.cluster,
-		Expires: r.GetExpires(), By: access.Caller(ctx),
+		Expires: r.GetExpires(), By: access.Caller(ctx), RefundWithin: r.GetRefundWithin(),
 	}
 	err = t.change(ctx, func(ctx context.Context) error {
 		if err := t.operator.requireVersion("a charger's token", proposal.Version5); err != nil && role == tlsauth.Charger {
+			return err
+		}
+		if err := t.operator.requireVersion("a limit on refunds", proposal.Version11); err != nil && made.RefundWithin != 0 {
 			return err
 		}
 		if _, exists := t.store.TokenNamed(made.Name); exists {
@@ -102,6 +108,17 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 	}
 	made, _ = t.store.TokenNamed(made.Name)
 	return &ballastv1.CreateTokenResponse{Token: t.proto(made)}, nil
+}
+
+// checkRefundWithin allows the limit only for a charger, because a writer could credit instead.
+func checkRefundWithin(within time.Duration, role tlsauth.Role) error {
+	switch {
+	case within < 0:
+		return outcome.Invalid("refund_within: want 0 or more, found %s", within)
+	case within > 0 && role != tlsauth.Charger:
+		return outcome.Invalid("refund_within: only the role charger can be limited to recent refunds, found the role %s", role)
+	}
+	return nil
 }
 
 // unknownToken does not repeat a secret that was given in place of a name.
@@ -220,6 +237,6 @@ func (t *Tokens) secretProto(s tokens.Token) *ballastv1.TokenSecret {
 func (t *Tokens) proto(found tokens.Token) *ballastv1.Token {
 	return &ballastv1.Token{
 		Name: found.Name, Role: tlsauth.Role(found.Role).String(), Ledgers: found.Limits(), Created: found.Created, Expires: found.Expires,
-		By: found.By, Unconfirmed: found.Cluster != t.cluster,
+		By: found.By, Unconfirmed: found.Cluster != t.cluster, RefundWithin: found.RefundWithin,
 	}
 }

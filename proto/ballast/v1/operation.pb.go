@@ -223,6 +223,8 @@ const (
 	ResultCode_RESULT_CODE_HOLD_MISMATCH ResultCode = 63
 	// A charge named a hold that was made `in_parts`.
 	ResultCode_RESULT_CODE_HOLD_IN_PARTS ResultCode = 64
+	// The caller's token may refund only recent charges, and this charge is older.
+	ResultCode_RESULT_CODE_REFUND_TOO_LATE ResultCode = 65
 )
 
 // Enum value maps for ResultCode.
@@ -293,6 +295,7 @@ var (
 		62: "RESULT_CODE_TOO_MANY_LABELS",
 		63: "RESULT_CODE_HOLD_MISMATCH",
 		64: "RESULT_CODE_HOLD_IN_PARTS",
+		65: "RESULT_CODE_REFUND_TOO_LATE",
 	}
 	ResultCode_value = map[string]int32{
 		"RESULT_CODE_UNSPECIFIED":          0,
@@ -360,6 +363,7 @@ var (
 		"RESULT_CODE_TOO_MANY_LABELS":      62,
 		"RESULT_CODE_HOLD_MISMATCH":        63,
 		"RESULT_CODE_HOLD_IN_PARTS":        64,
+		"RESULT_CODE_REFUND_TOO_LATE":      65,
 	}
 )
 
@@ -4850,7 +4854,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x1aTOP_UP_OUTCOME_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18TOP_UP_OUTCOME_SUCCEEDED\x10\x01\x12\x1b\n" +
 	"\x17TOP_UP_OUTCOME_DECLINED\x10\x02\x12\x1a\n" +
-	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xef\x0f\n" +
+	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\x90\x10\n" +
 	"\n" +
 	"ResultCode\x12\x1b\n" +
 	"\x17RESULT_CODE_UNSPECIFIED\x10\x00\x12\x17\n" +
@@ -4918,7 +4922,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x1aRESULT_CODE_LABEL_MISMATCH\x10=\x12\x1f\n" +
 	"\x1bRESULT_CODE_TOO_MANY_LABELS\x10>\x12\x1d\n" +
 	"\x19RESULT_CODE_HOLD_MISMATCH\x10?\x12\x1d\n" +
-	"\x19RESULT_CODE_HOLD_IN_PARTS\x10@B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x19RESULT_CODE_HOLD_IN_PARTS\x10@\x12\x1f\n" +
+	"\x1bRESULT_CODE_REFUND_TOO_LATE\x10AB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_operation_proto_rawDescOnce sync.Once

@@ -44,7 +44,9 @@ type Token struct {
 	EndsSoon int64 `protobuf:"varint,12,opt,name=ends_soon,json=endsSoon,proto3" json:"ends_soon,omitempty"`
 	// Its newest secret, and then the old secrets that have not expired, newest first. Only
 	// ListTokens sets it, and members before 0.12.0 leave it empty.
-	Secrets       []*TokenSecret `protobuf:"bytes,13,rep,name=secrets,proto3" json:"secrets,omitempty"`
+	Secrets []*TokenSecret `protobuf:"bytes,13,rep,name=secrets,proto3" json:"secrets,omitempty"`
+	// The age of the oldest charge that it may refund, in nanoseconds. 0: any age.
+	RefundWithin  int64 `protobuf:"varint,14,opt,name=refund_within,json=refundWithin,proto3" json:"refund_within,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -142,6 +144,13 @@ func (x *Token) GetSecrets() []*TokenSecret {
 	return nil
 }
 
+func (x *Token) GetRefundWithin() int64 {
+	if x != nil {
+		return x.RefundWithin
+	}
+	return 0
+}
+
 // TokenSecret describes one secret of a token.
 type TokenSecret struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -227,7 +236,11 @@ type CreateTokenRequest struct {
 	// When it expires, Unix nanoseconds.
 	Expires int64 `protobuf:"varint,4,opt,name=expires,proto3" json:"expires,omitempty"`
 	// SHA-256 of the secret, 32 bytes.
-	Hash          []byte `protobuf:"bytes,5,opt,name=hash,proto3" json:"hash,omitempty"`
+	Hash []byte `protobuf:"bytes,5,opt,name=hash,proto3" json:"hash,omitempty"`
+	// The age of the oldest charge that a charger's token may refund, in nanoseconds. 0: any age. It
+	// needs cluster version 11. A leader before 0.12.0 ignores it, so hand the secret out only if the
+	// answer's token has the same value.
+	RefundWithin  int64 `protobuf:"varint,6,opt,name=refund_within,json=refundWithin,proto3" json:"refund_within,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -295,6 +308,13 @@ func (x *CreateTokenRequest) GetHash() []byte {
 		return x.Hash
 	}
 	return nil
+}
+
+func (x *CreateTokenRequest) GetRefundWithin() int64 {
+	if x != nil {
+		return x.RefundWithin
+	}
+	return 0
 }
 
 // CreateTokenResponse answers a CreateTokenRequest.
@@ -754,7 +774,7 @@ var File_ballast_v1_token_proto protoreflect.FileDescriptor
 const file_ballast_v1_token_proto_rawDesc = "" +
 	"\n" +
 	"\x16ballast/v1/token.proto\x12\n" +
-	"ballast.v1\"\xff\x01\n" +
+	"ballast.v1\"\xa4\x02\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x18\n" +
@@ -764,18 +784,20 @@ const file_ballast_v1_token_proto_rawDesc = "" +
 	"\x02by\x18\x06 \x01(\tR\x02by\x12 \n" +
 	"\vunconfirmed\x18\a \x01(\bR\vunconfirmed\x12\x1b\n" +
 	"\tends_soon\x18\f \x01(\x03R\bendsSoon\x121\n" +
-	"\asecrets\x18\r \x03(\v2\x17.ballast.v1.TokenSecretR\asecrets\"s\n" +
+	"\asecrets\x18\r \x03(\v2\x17.ballast.v1.TokenSecretR\asecrets\x12#\n" +
+	"\rrefund_within\x18\x0e \x01(\x03R\frefundWithin\"s\n" +
 	"\vTokenSecret\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\x03R\acreated\x12\x18\n" +
 	"\aexpires\x18\x02 \x01(\x03R\aexpires\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12 \n" +
-	"\vunconfirmed\x18\x04 \x01(\bR\vunconfirmed\"\x84\x01\n" +
+	"\vunconfirmed\x18\x04 \x01(\bR\vunconfirmed\"\xa9\x01\n" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x18\n" +
 	"\aledgers\x18\x03 \x03(\tR\aledgers\x12\x18\n" +
 	"\aexpires\x18\x04 \x01(\x03R\aexpires\x12\x12\n" +
-	"\x04hash\x18\x05 \x01(\fR\x04hash\">\n" +
+	"\x04hash\x18\x05 \x01(\fR\x04hash\x12#\n" +
+	"\rrefund_within\x18\x06 \x01(\x03R\frefundWithin\">\n" +
 	"\x13CreateTokenResponse\x12'\n" +
 	"\x05token\x18\x01 \x01(\v2\x11.ballast.v1.TokenR\x05token\")\n" +
 	"\x13ConfirmTokenRequest\x12\x12\n" +

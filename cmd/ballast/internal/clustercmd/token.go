@@ -11,6 +11,8 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/cmd/internal/durationflag"
+	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -25,6 +27,8 @@ type tokenView struct {
 	Created string   `json:"created"`
 	Expires string   `json:"expires"`
 	By      string   `json:"by"`
+	// RefundWithin is empty if the token has no such limit.
+	RefundWithin string `json:"refund_within,omitempty"`
 	// OldSecrets are those that have not expired. Only the list has them.
 	OldSecrets []secretView `json:"old_secrets,omitempty"`
 	// Token is the secret. It is set only for a new token.
@@ -43,6 +47,9 @@ func viewToken(t *ballastv1.Token) *tokenView {
 	v := &tokenView{
 		Name: t.GetName(), Role: t.GetRole(), Ledgers: append([]string{}, t.GetLedgers()...), State: stateOf(t),
 		Created: timetext.Format(t.GetCreated()), Expires: timetext.Format(t.GetExpires()), By: t.GetBy(),
+	}
+	if within := t.GetRefundWithin(); within != 0 {
+		v.RefundWithin = quantity.Duration(time.Duration(within))
 	}
 	for i, s := range t.GetSecrets() {
 		if i > 0 {
@@ -90,18 +97,25 @@ func newTokenCreateCommand(a *cli.App) *cobra.Command {
 	var role string
 	var ledgers []string
 	var days int
+	var refundWithin time.Duration
 	cmd := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a token and print it",
 		Long: "Create a token for a person or a program without a certificate, and print it. It cannot be shown again: the\n" +
 			"cluster keeps only a hash. Programs send it as \"Authorization: Bearer TOKEN\", over TLS. " +
 			"The ballast command takes it from BALLAST_TOKEN, with BALLAST_CA.",
-		Example: "  ballast token create shop --role writer --ledger usd --days 90",
+		Example: "  ballast token create shop --role charger --ledger usd --refund-within 24h",
 		Args:    cli.Args("NAME"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		if days < 1 || days > longestDays {
 			return cli.Usagef("--days %d: it must be 1 to %d", days, longestDays)
+		}
+		if cmd.Flags().Changed("refund-within") && refundWithin <= 0 { // 0 would mean no limit
+			return cli.Usagef("--refund-within %s: it must be positive, such as 24h", refundWithin)
+		}
+		if refundWithin > 0 && role != "charger" {
+			return cli.Usagef("--refund-within needs --role charger. A reader cannot refund, and a writer could credit instead.")
 		}
 		if err := cli.CheckListed(cmd.Flags(), "ledger", ledgers); err != nil {
 			return err
@@ -110,7 +124,7 @@ func newTokenCreateCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		secret, made, err := c.Operator().CreateToken(ctx, client.TokenTerms{
-			Name: args[0], Role: role, Ledgers: ledgers, Expires: time.Now().AddDate(0, 0, days),
+			Name: args[0], Role: role, Ledgers: ledgers, Expires: time.Now().AddDate(0, 0, days), RefundWithin: refundWithin,
 		})
 		if err != nil {
 			return cli.OperatorError(err)
@@ -123,6 +137,7 @@ func newTokenCreateCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&role, "role", "reader", "what it may do, a `role`: reader, charger, writer or operator")
 	cmd.Flags().StringSliceVar(&ledgers, "ledger", nil, "limit it to this `ledger`; can be repeated")
 	cmd.Flags().IntVar(&days, "days", 90, "how many days it is valid")
+	durationflag.Var(cmd.Flags(), &refundWithin, "refund-within", 0, "let a charger refund only charges up to this age")
 	return cmd
 }
 

@@ -34,15 +34,16 @@ func newTokenListCommand(a *cli.App) *cobra.Command {
 			{Name: "expires", Time: true},
 			{Name: "created", Wide: true},
 			{Name: "by"},
+			{Name: "refund_within", Wide: true},
 		}}
 		list := []*tokenView{}
 		for _, t := range all {
 			v := viewToken(t)
 			list = append(list, v)
 			ledgers := strings.Join(v.Ledgers, ",")
-			g.Add(v.Name, v.Role, ledgers, v.State, v.Expires, v.Created, v.By)
+			g.Add(v.Name, v.Role, ledgers, v.State, v.Expires, v.Created, v.By, v.RefundWithin)
 			for _, old := range v.OldSecrets {
-				g.Add(v.Name, v.Role, ledgers, "old secret, "+old.State, old.Expires, old.Created, old.By)
+				g.Add(v.Name, v.Role, ledgers, "old secret, "+old.State, old.Expires, old.Created, old.By, v.RefundWithin)
 			}
 		}
 		return a.Write(g, map[string]any{"tokens": list})

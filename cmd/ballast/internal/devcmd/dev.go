@@ -218,7 +218,7 @@ func welcome(ctx context.Context, a *cli.App, cluster *devcluster.Cluster) strin
 	if operatorEnv, programEnv := variables(cluster); operatorEnv != nil {
 		text.WriteString("\nfor your program, with a writer's token:\n" + exports(programEnv))
 		text.WriteString("\ntry as an operator, in a separate terminal:\n" + exports(operatorEnv))
-		commands = append(commands, "token create shop --role charger")
+		commands = append(commands, "token create shop --role charger --refund-within 24h")
 	} else {
 		text.WriteString("\ntry, in another terminal:\n")
 		if endpoints != cli.DefaultEndpoints || os.Getenv("BALLAST_ENDPOINTS") != "" {

@@ -46,6 +46,7 @@ __all__ = [
     "NotEmptyError",
     "NotReversibleError",
     "PriceNeededError",
+    "RefundTooLateError",
     "RestrictedCreditError",
     "SameAccountError",
     "SpendsGrantsError",
@@ -318,3 +319,7 @@ class HoldMismatchError(RefusedError):
 
 class HoldInPartsError(RefusedError):
     code = "hold_in_parts"
+
+
+class RefundTooLateError(RefusedError):
+    code = "refund_too_late"

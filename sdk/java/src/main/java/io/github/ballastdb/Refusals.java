@@ -41,6 +41,7 @@ import io.github.ballastdb.exception.NotAPaymentException;
 import io.github.ballastdb.exception.NotEmptyException;
 import io.github.ballastdb.exception.NotReversibleException;
 import io.github.ballastdb.exception.PriceNeededException;
+import io.github.ballastdb.exception.RefundTooLateException;
 import io.github.ballastdb.exception.RestrictedCreditException;
 import io.github.ballastdb.exception.SameAccountException;
 import io.github.ballastdb.exception.SpendsGrantsException;
@@ -131,6 +132,7 @@ final class Refusals {
       case "too_many_labels" -> new TooManyLabelsException(problem, null);
       case "hold_mismatch" -> new HoldMismatchException(problem, null);
       case "hold_in_parts" -> new HoldInPartsException(problem, null);
+      case "refund_too_late" -> new RefundTooLateException(problem, null);
       default -> otherwise;
     };
   }

@@ -44,7 +44,7 @@ public final class Result extends Model {
    * grant_ended, too_many_grants, spends_grants, has_parent, has_children, too_many_levels, exceeds_grant,
    * not_a_payment, exceeds_payment, currency_mismatch, price_needed, restricted_credit, too_many_allowances,
    * unknown_cap, too_many_caps, daily_limit_exceeded, hold_reserved, allowance_off, incomplete_terms,
-   * conflicting_terms, label_mismatch, too_many_labels, hold_mismatch, hold_in_parts. */
+   * conflicting_terms, label_mismatch, too_many_labels, hold_mismatch, hold_in_parts, refund_too_late. */
   public String getCode() { return code; }
 
   /** True if the operation was answered before this request, and this repeats that answer. */
