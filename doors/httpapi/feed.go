@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/grpc/codes"
+
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -51,15 +53,16 @@ func (c *call) feed() (any, error) {
 	defer giveUp()
 	late := time.AfterFunc(answerTime, giveUp)
 	defer late.Stop()
-	why := "no member has answered"
+	why := &client.StatusError{Message: "no member has answered"}
+	begun := false
 	options = append(options, client.OnInterruption(func(err error) {
 		if said, is := errors.AsType[*client.StatusError](err); is {
-			if why = said.Message; said.Reason == ballastv1.Reason_REASON_NOT_LEADER {
+			why = said
+			if isFull := !begun && said.Code == codes.ResourceExhausted; isFull || said.Reason == ballastv1.Reason_REASON_NOT_LEADER {
 				giveUp()
 			}
 		}
 	}))
-	begun := false
 	for part, err := range c.client.Watch(ctx, options...) {
 		switch {
 		case err != nil && !begun && ctx.Err() != nil:
@@ -79,9 +82,9 @@ func (c *call) feed() (any, error) {
 		if c.r.Method == http.MethodHead { // the caller will use the connection for its next request
 			return nil, nil
 		}
-		line, err := json.Marshal(render(part.ProtoReflect()))
+		line, err := c.renderPart(ctx, part)
 		if err != nil {
-			return nil, err
+			panic(http.ErrAbortHandler)
 		}
 		if form == events {
 			line = fmt.Appendf(nil, "id: %d-%d\ndata: %s\n", part.GetSequence(), part.GetLink(), line)
@@ -99,11 +102,28 @@ func (c *call) feed() (any, error) {
 	return nil, nil
 }
 
+// renderPart returns a part of the feed as JSON. Entries wait for the watches' turn, because
+// rendering is most of what a watcher costs.
+func (c *call) renderPart(ctx context.Context, part *ballastv1.WatchResponse) ([]byte, error) {
+	if len(part.GetEntries()) > 0 {
+		release, err := c.config.WatchTurns.Take(ctx, c.token)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	}
+	return json.Marshal(render(part.ProtoReflect()))
+}
+
 // noFeed answers a feed that could not begin. A browser never asks again after an error, so it gets
 // a stream without events.
-func (c *call) noFeed(form, why string) error {
-	detail := "The feed cannot begin. Ask another member, or repeat the request after a pause. The last reason was: " + why
-	if form != events {
+func (c *call) noFeed(form string, why *client.StatusError) error {
+	detail := "The feed cannot begin. Ask another member, or repeat the request after a pause. The last reason was: " + why.Message
+	switch {
+	case form == events:
+	case why.Code == codes.ResourceExhausted:
+		return why
+	default:
 		return &problem{http.StatusServiceUnavailable, "unavailable", detail, nil}
 	}
 	c.w.Header().Set("Content-Type", events)

@@ -239,5 +239,8 @@ func testReversalBesideFeeds(s *site) {
 			s.t.Fatalf("a feed got %d", response.StatusCode)
 		}
 	}
+	if one := s.ask("GET", "/v1/feed?from_now=true", ""); one.status != 429 || one.header.Get("Retry-After") == "" {
+		s.t.Errorf("a feed above the limit got %+v", one)
+	}
 	s.has(s.want(200, "POST", "/v1/reversals", `{"sequence": `+sequence+`, "amount": "4"}`), "amount=4.00", "available=94.00")
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/ballastdb/ballast/doors/callers"
 	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/connlimit"
+	"github.com/ballastdb/ballast/internal/fair"
 	"github.com/ballastdb/ballast/internal/overload"
 	"github.com/ballastdb/ballast/internal/panics"
 )
@@ -49,6 +50,8 @@ type Config struct {
 	IDsInQuery func() bool
 	// SilentMembers returns how many members do not answer this member. May be nil.
 	SilentMembers func() int
+	// WatchTurns is the pool in which the member's watches take turns. nil: the door has its own.
+	WatchTurns *fair.Pool
 	// Failed is called for each request that fails on its way in. May be nil.
 	Failed func(*http.Request, callfailures.Cause)
 	// IdleTimeout is how long a connection without a request stays open. 0 means 30 s.
@@ -71,6 +74,9 @@ type Server struct {
 
 // New makes a server. It answers nothing before Serve.
 func New(cfg Config) *Server {
+	if cfg.WatchTurns == nil {
+		cfg.WatchTurns = fair.New(fair.Limits{Size: 1})
+	}
 	s := &Server{config: cfg, callers: callers.New(cfg.Connect), places: newPlaces()}
 	mux := http.NewServeMux()
 	s.mux = mux

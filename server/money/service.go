@@ -123,6 +123,9 @@ type Config struct {
 	// new entries in one watch. Defaults 64, 10 ms.
 	Watches   int64
 	WatchPace time.Duration
+	// WatchTurns is the pool in which watches take turns, with the doors that do more work for their
+	// watchers. nil: the service has its own.
+	WatchTurns *fair.Pool
 	// WatchIdle is how long a watch's caller may pause reading before the watch loses its place.
 	// Default 1 min. WatchCatch is how long a follower waits for the position where a watch begins,
 	// and for a leader during a watch. Default 3 s.
@@ -140,7 +143,7 @@ type Service struct {
 	ballastv1.UnimplementedAllowanceServiceServer
 	ballastv1.UnimplementedPreviewServiceServer
 	cfg Config
-	// watches bounds the number of watches, watchReads how many read at the same time. Together
+	// watches bounds the number of watches. watchReads lets one of them work at a time, so together
 	// they use one core at most.
 	watches, watchReads *fair.Pool
 	// naming lets one name at a time wait for the proposer, which the leader's duties need too.
@@ -168,7 +171,7 @@ func New(cfg Config) *Service {
 	cfg.WatchCatch = cmp.Or(cfg.WatchCatch, 3*time.Second)
 	cfg.Store = limitedStore{Store: cfg.Store, places: newReadPlaces()}
 	return &Service{
-		cfg: cfg, watches: newPlaces(cfg.Watches), watchReads: newTurns(), naming: newTurns(),
+		cfg: cfg, watches: newPlaces(cfg.Watches), watchReads: cmp.Or(cfg.WatchTurns, newTurns()), naming: newTurns(),
 		pageReads: readPlaces{short: newReadPlaces(), long: newReadPlaces()},
 		searches:  newTurns(), searching: pace.Slices{Job: pace.Search},
 		yielding: make(chan struct{}, runtime.GOMAXPROCS(0)),

@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
 	"github.com/ballastdb/ballast/doors/redis"
+	"github.com/ballastdb/ballast/internal/fair"
 )
 
 // doorBuffer is how many bytes a door's connection to its own member holds in each direction.
@@ -31,9 +32,9 @@ type doors struct {
 }
 
 // openDoors serves the doors that have an address.
-func (ds *doors) openDoors() {
+func (ds *doors) openDoors(watchTurns *fair.Pool) {
 	if ds.front.listeners.http != nil {
-		ds.serveHTTP(ds.front.listeners.http)
+		ds.serveHTTP(ds.front.listeners.http, watchTurns)
 	}
 	if ds.front.listeners.redis != nil {
 		ds.serveRedis(ds.front.listeners.redis)

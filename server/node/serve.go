@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/fsm/sums"
 	"github.com/ballastdb/ballast/internal/callfailures"
+	"github.com/ballastdb/ballast/internal/fair"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/archiveservice"
@@ -37,6 +38,9 @@ type services struct {
 	front        *front
 	doors        *doors
 
+	// watchTurns is made before the services, because the doors open first.
+	watchTurns *fair.Pool
+
 	money     *money.Service
 	books     *money.Books
 	reports   *money.Reports
@@ -49,7 +53,7 @@ type services struct {
 func (sv *services) makeServices() error {
 	sv.money = money.New(money.Config{
 		Raft: sv.raft, Coalescer: sv.proposing.coalescer, Reads: sv.proposing.reads,
-		Store: sv.machine, Gate: sv.gate, NameCode: sv.proposing.proposer.NameCode,
+		Store: sv.machine, Gate: sv.gate, NameCode: sv.proposing.proposer.NameCode, WatchTurns: sv.watchTurns,
 		AwaitElection: sv.transport.AwaitElection, Marked: sv.proposing.duties.Marked,
 		LeaderCommit: func(ctx context.Context) uint64 { return sv.monitoring.progress.LeaderCommit(ctx) }, // progress is made later
 		Joined:       sv.inRoster, Ready: sv.proposing.readyToLead,

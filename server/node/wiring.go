@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/test/bufconn"
 
+	"github.com/ballastdb/ballast/internal/fair"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/grpcserver"
@@ -189,6 +190,7 @@ func (n *node) answerCallers() error {
 	n.services.registerServices(n.starting, client, operator)
 	n.front.registerHealth(client, operator)
 	n.front.answer(client, operator, n.doors.ownDoors)
-	n.doors.openDoors()
+	n.services.watchTurns = fair.New(fair.Limits{Size: 1})
+	n.doors.openDoors(n.services.watchTurns)
 	return nil
 }
