@@ -3,7 +3,6 @@ package fsm
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -94,39 +93,4 @@ func (f *FSM) recallCodes(ctx context.Context, charges []*format.Operation, newe
 		}
 	}
 	return err
-}
-
-// entriesOfHold returns the entries that follow the one that made a hold, with the overruns of its
-// captures, in no order. They include the first limit of those above the sequence number after.
-// whole is false if some could not be found.
-func (f *FSM) entriesOfHold(
-	ctx context.Context, made *format.Entry, after uint64, limit int,
-) (entries []StatementEntry, whole bool, err error) {
-	c := f.journal.Cursor()
-	defer func() { err = errors.Join(err, c.Close()) }()
-	last, err := f.LastOfHold(ctx, made)
-	sequence := last.Sequence
-	// The entry at after is read too, because its overrun lies above it.
-	for err == nil && sequence > made.Sequence && sequence >= after {
-		var e format.Entry
-		if e, err = readEntry(c, sequence); err != nil {
-			break
-		}
-		if e.More().Excess > 0 {
-			var overrun format.Entry
-			if overrun, err = readEntry(c, sequence+1); err != nil {
-				break
-			}
-			entries = append(entries, StatementEntry{Entry: overrun})
-		}
-		if sequence > after {
-			entries = append(entries, StatementEntry{Entry: e})
-		}
-		entries = entries[max(0, len(entries)-limit):]
-		sequence, err = e.PrevHold, ctx.Err()
-	}
-	if errors.Is(err, ErrMissing) || errors.Is(err, ErrExpired) {
-		return entries, false, nil
-	}
-	return entries, true, err
 }

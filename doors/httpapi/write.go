@@ -48,7 +48,7 @@ func (o *object) addMoney(name string, units int64, scale *uint32) {
 // has only one group, so its top-ups need no position.
 func isGRPCOnly(fd protoreflect.FieldDescriptor) bool {
 	switch fd.Name() {
-	case "previews", "rows", "merge", "remove", "keep_off":
+	case "previews", "last_reversal", "rows", "merge", "remove", "keep_off":
 		return true
 	}
 	return fd.FullName() == "ballast.v1.GetEntryResponse.reversed" || fd.FullName() == "ballast.v1.PreviewedTopUp.operation"

@@ -222,7 +222,7 @@ var answers = map[protoreflect.Name]fields{
 	"Refusal":              {"time": Instant},
 	"WatchResponse":        {"log_time": Instant},
 	"GetClockResponse":     {"time": Instant},
-	"GetEntryResponse":     {"reversed": Money},
+	"GetEntryResponse":     {"reversed": Money, "last_reversal": Entry},
 	"AdvanceClockResponse": {"time": Instant},
 	"BooksHead":            {"log_time": Instant},
 

@@ -20,8 +20,9 @@ func (m *Service) GetEntry(ctx context.Context, r *ballastv1.GetEntryRequest) (*
 	if r.GetSequence() == 0 {
 		return nil, outcome.Invalid("sequence: want the sequence number of an entry (1 or more), found 0")
 	}
+	var last uint64
 	var reversed int64
-	state, err := m.read(ctx, r.GetConsistency(), func(s *ledger.State) { _, reversed = s.Reversal(r.GetSequence()) })
+	state, err := m.read(ctx, r.GetConsistency(), func(s *ledger.State) { last, reversed = s.Reversal(r.GetSequence()) })
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +38,7 @@ func (m *Service) GetEntry(ctx context.Context, r *ballastv1.GetEntryRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	return &ballastv1.GetEntryResponse{Entry: shown[0], State: state, Reversed: reversed, Previews: previews}, nil
+	return &ballastv1.GetEntryResponse{Entry: shown[0], State: state, Reversed: reversed, LastReversal: last, Previews: previews}, nil
 }
 
 // visibleEntry reads an entry, if the caller may see its ledger.

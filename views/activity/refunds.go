@@ -3,7 +3,6 @@ package activity
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/ballastdb/ballast/client"
@@ -12,9 +11,6 @@ import (
 	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
-
-// lookUpsPerPage is about how many requests for one entry take as long as the largest page.
-const lookUpsPerPage = 100
 
 // refunds has the reversals that were seen, by the entry that they reverse.
 type refunds map[uint64]refund
@@ -63,51 +59,6 @@ func Refunded(
 		sums[sequence] = of.units
 	}
 	return sums, err
-}
-
-// findRefunds adds the reversals of entries that come after a sequence number. One page usually has
-// all later reversals of the account. If not, it reads on only while some refunds are missing.
-func (s source) findRefunds(ctx context.Context, found refunds, entries []*ballastv1.Entry, after uint64) error {
-	later := client.Stretch{After: after, Forward: true, Kinds: &client.Kinds{ballastv1.EntryKind_ENTRY_KIND_REVERSAL}}
-	var missing map[uint64]int64
-	for pages := 1; ; pages++ {
-		page, err := s.page(ctx, &later, largestPage)
-		for _, e := range page.GetEntries() {
-			found.see(e)
-		}
-		later.After = page.GetNextAfterSequence()
-		if later.After == 0 {
-			return err
-		}
-		if pages < len(entries)/lookUpsPerPage {
-			continue
-		}
-		if missing == nil {
-			if missing, err = s.refundedSums(ctx, entries); err != nil {
-				return err
-			}
-		}
-		maps.DeleteFunc(missing, func(sequence uint64, units int64) bool { return found[sequence].units >= units })
-		if len(missing) == 0 {
-			return nil
-		}
-	}
-}
-
-// refundedSums asks how much of each entry has been reversed.
-func (s source) refundedSums(ctx context.Context, entries []*ballastv1.Entry) (map[uint64]int64, error) {
-	sums := map[uint64]int64{}
-	for _, e := range entries {
-		if !reversible(e) {
-			continue
-		}
-		units, err := s.client.Reversed(ctx, e.GetSequence(), s.options...)
-		if err != nil {
-			return nil, err
-		}
-		sums[e.GetSequence()] = units
-	}
-	return sums, nil
 }
 
 // addTo adds the refunds of an entry to its event. A plain reversal would then be refused, so that

@@ -97,7 +97,9 @@ type GetEntryResponse struct {
 	Reversed int64 `protobuf:"varint,3,opt,name=reversed,proto3" json:"reversed,omitempty"`
 	// One for each reversal in `preview`. Empty if the group would be refused, while a renewal or an
 	// expiry is being written, and from members before 0.6.0.
-	Previews      []*ReversalPreview `protobuf:"bytes,4,rep,name=previews,proto3" json:"previews,omitempty"`
+	Previews []*ReversalPreview `protobuf:"bytes,4,rep,name=previews,proto3" json:"previews,omitempty"`
+	// The sequence number of the entry's newest reversal, or 0. Members before 0.12.0 send 0.
+	LastReversal  uint64 `protobuf:"varint,5,opt,name=last_reversal,json=lastReversal,proto3" json:"last_reversal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -158,6 +160,13 @@ func (x *GetEntryResponse) GetPreviews() []*ReversalPreview {
 		return x.Previews
 	}
 	return nil
+}
+
+func (x *GetEntryResponse) GetLastReversal() uint64 {
+	if x != nil {
+		return x.LastReversal
+	}
+	return 0
 }
 
 // ReversalPreview is what a reversal would do at present.
@@ -225,12 +234,13 @@ const file_ballast_v1_entry_proto_rawDesc = "" +
 	"\x0fGetEntryRequest\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x129\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\x12-\n" +
-	"\apreview\x18\x03 \x03(\v2\x13.ballast.v1.ReverseR\apreview\"\xbd\x01\n" +
+	"\apreview\x18\x03 \x03(\v2\x13.ballast.v1.ReverseR\apreview\"\xe2\x01\n" +
 	"\x10GetEntryResponse\x12'\n" +
 	"\x05entry\x18\x01 \x01(\v2\x11.ballast.v1.EntryR\x05entry\x12+\n" +
 	"\x05state\x18\x02 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\x12\x1a\n" +
 	"\breversed\x18\x03 \x01(\x03R\breversed\x127\n" +
-	"\bpreviews\x18\x04 \x03(\v2\x1b.ballast.v1.ReversalPreviewR\bpreviews\"U\n" +
+	"\bpreviews\x18\x04 \x03(\v2\x1b.ballast.v1.ReversalPreviewR\bpreviews\x12#\n" +
+	"\rlast_reversal\x18\x05 \x01(\x04R\flastReversal\"U\n" +
 	"\x0fReversalPreview\x12\x16\n" +
 	"\x06change\x18\x01 \x01(\x03R\x06change\x12*\n" +
 	"\x06effect\x18\x02 \x01(\v2\x12.ballast.v1.EffectR\x06effect2U\n" +

@@ -29,8 +29,8 @@ const (
 // SpenderService ranks accounts by what they spent. It changes nothing.
 type SpenderServiceClient interface {
 	// ListSpenders lists the accounts at any depth below one that have spent in a period, the most
-	// first. A page costs as much as ReportService.GetUsage, and fails for the same reasons. All pages
-	// count the same entries as the first.
+	// first. The first page costs as much as ReportService.GetUsage, and fails for the same reasons.
+	// All pages count the same entries as the first.
 	ListSpenders(ctx context.Context, in *ListSpendersRequest, opts ...grpc.CallOption) (*ListSpendersResponse, error)
 }
 
@@ -59,8 +59,8 @@ func (c *spenderServiceClient) ListSpenders(ctx context.Context, in *ListSpender
 // SpenderService ranks accounts by what they spent. It changes nothing.
 type SpenderServiceServer interface {
 	// ListSpenders lists the accounts at any depth below one that have spent in a period, the most
-	// first. A page costs as much as ReportService.GetUsage, and fails for the same reasons. All pages
-	// count the same entries as the first.
+	// first. The first page costs as much as ReportService.GetUsage, and fails for the same reasons.
+	// All pages count the same entries as the first.
 	ListSpenders(context.Context, *ListSpendersRequest) (*ListSpendersResponse, error)
 	mustEmbedUnimplementedSpenderServiceServer()
 }
