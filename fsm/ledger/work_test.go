@@ -69,7 +69,8 @@ func (c *cluster) openHourly(accounts ...string) {
 }
 
 func (c *cluster) hold(account string, n int, timeout int64) {
-	for ops := range slices.Chunk(slices.Repeat([]Operation{{Kind: KindHold, Debit: []byte(account), Amount: 1, Timeout: timeout}}, n), MaxBatch) {
+	one := Operation{Kind: KindHold, Debit: []byte(account), Amount: 1, Timeout: timeout}
+	for ops := range slices.Chunk(slices.Repeat([]Operation{one}, n), MaxBatch) {
 		if results := c.propose(ops); results[len(ops)-1].Code != CodeApplied {
 			c.Fatalf("%+v", results[len(ops)-1])
 		}
@@ -81,7 +82,8 @@ func TestRequestWaitsInOrderForItsAccount(t *testing.T) {
 	c.openHourly("x")
 	c.advance(365 * day)
 	// The last debit passes only after the transfer, which needs the present period's grant.
-	move := Operation{ID: []byte("move"), Kind: KindTransfer, Debit: []byte("x"), Credit: []byte("a"), Amount: 20, Terms: &Terms{SpendGrants: true}}
+	move := Operation{ID: []byte("move"), Kind: KindTransfer, Debit: []byte("x"), Credit: []byte("a"), Amount: 20}
+	move.Terms = &Terms{SpendGrants: true}
 	results, calls := c.settle(debit("first", "a", 1000), move, debit("last", "a", 20))
 	if calls < 4 || slices.ContainsFunc(results, func(r Result) bool { return r.Code != CodeApplied || r.Replayed }) {
 		t.Errorf("after %d calls: %+v", calls, results)

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -52,8 +53,22 @@ type site struct {
 	made   int
 }
 
+var program = flag.String("ballastd", "", "measure this ballastd, such as that of a release")
+
 func newSite(t *testing.T, times int) *site {
-	cluster := testcluster.Start(t, testcluster.Options{Members: 1, TLS: true, HTTP: true, Config: map[string]string{"log_level": "warn"}})
+	s := newEmptySite(t, time.Time{})
+	s.fill(times)
+	s.tokens = map[sender]client.Token{tenant: s.token("tenant", "writer", "usd", "eur"), operator: s.token("operator", "operator")}
+	s.other = s.admin.As(s.token("other", "writer", "chf"))
+	t.Cleanup(func() { must(t, s.other.Close()) })
+	return s
+}
+
+// newEmptySite starts a site. It has a test clock unless clock is zero.
+func newEmptySite(t *testing.T, clock time.Time) *site {
+	cluster := testcluster.Start(t, testcluster.Options{
+		Members: 1, TLS: true, HTTP: true, Config: map[string]string{"log_level": "warn"}, Clock: clock, Program: *program,
+	})
 	files, err := cluster.Issue(tlsauth.Operator, "admin")
 	must(t, err)
 	s := &site{t: t, member: cluster.Member(1)}
@@ -67,12 +82,9 @@ func newSite(t *testing.T, times int) *site {
 		_, _, err := s.admin.Operator().RaiseClusterVersion(ctx, 0)
 		return err
 	}))
-	s.fill(times)
-	s.tokens = map[sender]client.Token{tenant: s.token("tenant", "writer", "usd", "eur"), operator: s.token("operator", "operator")}
-	s.other = s.admin.As(s.token("other", "writer", "chf"))
 	t.Cleanup(func() {
 		s.http.CloseIdleConnections()
-		must(t, errors.Join(s.other.Close(), s.admin.Close(), s.conn.Close()))
+		must(t, errors.Join(s.admin.Close(), s.conn.Close()))
 	})
 	return s
 }

@@ -66,12 +66,19 @@ func TestEveryRouteAndCallHasAJob(t *testing.T) {
 }
 
 // TestCostFollowsTheJob compares two clusters, one with ten times the ledgers, keys, grants and
-// holds of the other. With -v it prints the figures.
+// holds of the other. It does the same for two customers, and for jumps of the clock. With -v it
+// prints the figures.
 func TestCostFollowsTheJob(t *testing.T) {
 	slow.Test(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("it reads processor time from /proc")
 	}
+	t.Run("requests", testRequests)
+	t.Run("large customers", testLargeCustomers)
+	t.Run("outages", testOutages)
+}
+
+func testRequests(t *testing.T) {
 	small, large := newSite(t, 1), newSite(t, 10)
 	table := tabwriter.NewWriter(t.Output(), 0, 0, 2, ' ', 0)
 	defer table.Flush()
@@ -83,8 +90,8 @@ func TestCostFollowsTheJob(t *testing.T) {
 		}
 		smallTime, smallP99 := small.besideAnother(name) // it also fills the caches
 		largeTime, largeP99 := large.besideAnother(name)
-		a := small.measure(name)
-		b, err := large.measureUntilNear(name, a)
+		a := small.measure(small.prepare(name))
+		b, err := large.measureUntilNear(name, a, func() []func() error { return large.prepare(name) })
 		if err != nil {
 			t.Error(err)
 		}
@@ -95,12 +102,12 @@ func TestCostFollowsTheJob(t *testing.T) {
 }
 
 // measureUntilNear returns a job's lowest cost, as soon as that is near the smaller cluster's.
-func (s *site) measureUntilNear(name string, small cost) (cost, error) {
+func (s *site) measureUntilNear(name string, small cost, prepare func() []func() error) (cost, error) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
 	defer cancel()
 	lowest := cost{math.MaxInt64, math.MaxInt64}
-	err := testcluster.Until(ctx, name+" costs no more in the larger cluster", func(context.Context) error {
-		now := s.measure(name)
+	err := testcluster.Until(ctx, name+" costs no more at ten times the size", func(context.Context) error {
+		now := s.measure(prepare())
 		if lowest = (cost{min(lowest.bytes, now.bytes), min(lowest.cpu, now.cpu)}); lowest.grows(small) {
 			return fmt.Errorf("it grows from %d bytes and %s to %d bytes and %s", small.bytes, small.cpu, lowest.bytes, lowest.cpu)
 		}
@@ -109,16 +116,15 @@ func (s *site) measureUntilNear(name string, small cost) (cost, error) {
 	return lowest, err
 }
 
-// measure returns the mean cost of a job.
-func (s *site) measure(name string) cost {
-	requests := s.prepare(name)
+// measure returns the mean cost of a job's requests.
+func (s *site) measure(requests []func() error) cost {
 	bytes := s.allocated()
 	cpu := s.processorTime()
 	for _, request := range requests {
 		must(s.t, request())
 	}
 	cpu = s.processorTime() - cpu
-	return cost{(s.allocated() - bytes) / repeats, cpu / repeats}
+	return cost{(s.allocated() - bytes) / int64(len(requests)), cpu / time.Duration(len(requests))}
 }
 
 // besideAnother does a job while another caller debits. It returns the median time of the job, and
