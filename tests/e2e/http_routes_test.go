@@ -55,6 +55,8 @@ var requests = map[string]string{
 	"POST /v1/grants/{grant}/extend":            `{"expires_in": "30d"}`,
 	"POST /v1/accounts/{account}/allowance":     `{"amount": "1", "every": "month"}`,
 	"GET /v1/feed":                              "?ledger=usd&heartbeat=nonsense", // which is looked at first
+
+	"GET /v1/accounts/{account}/reference-total": "?reference=anything",
 }
 
 // hidden are the routes that tell a token of another ledger that there is no such ledger or entry.
