@@ -21,7 +21,8 @@ func TestTotalCap(t *testing.T) {
 	if read := fmt.Sprint(s.want(200, "GET", "/v1/accounts/ann", "")); !strings.Contains(read, "resets_at:2262-") {
 		t.Errorf("released libraries need resets_at, and the account is %s", read)
 	}
-	s.want(200, "POST", "/v1/accounts/ann/caps", `{"calendar_caps": [{"period": "total", "limit": "2", "timezone": "UTC", "from": "2001-01-01"}]}`)
+	s.want(200, "POST", "/v1/accounts/ann/caps",
+		`{"calendar_caps": [{"period": "total", "limit": "2", "timezone": "UTC", "from": "2001-01-01"}]}`)
 	refusal := s.want(422, "POST", "/v1/debits", `{"account": "ann", "amount": "0.51"}`)
 	s.says(refusal, "the cap of 2.00/total never resets")
 	if text := fmt.Sprint(refusal); strings.Contains(text, "room_at") {

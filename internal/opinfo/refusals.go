@@ -171,7 +171,9 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	},
 	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP: {
 		Fault: Missing, Cause: "account {account} has no cap for a {period}{for_codes}", Remedy: seeCaps, Once: "it has that cap",
-		variants: []variant{{when: addsToTotal, cause: "account {account} has no total cap{for_codes}", remedy: seeCaps, once: "it has that cap"}},
+		variants: []variant{{
+			when: addsToTotal, cause: "account {account} has no total cap{for_codes}", remedy: seeCaps, once: "it has that cap",
+		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_CAPS: {
 		Cause:  fmt.Sprintf("account {account} would have more than %d caps in all its lists", limits.AccountCaps),
