@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
@@ -68,7 +69,7 @@ func tokenToRevoke(in io.Reader, args []string) (name string, _ client.Token, _ 
 	file, isFile := in.(*os.File)
 	var given string
 	switch {
-	case len(args) == 0 && isFile && cli.IsTerminal(file):
+	case len(args) == 0 && isFile && term.IsTerminal(int(file.Fd())):
 	case len(args) == 0, args[0] == "-":
 		input, err := io.ReadAll(io.LimitReader(in, maxSecretInput))
 		if err != nil {
