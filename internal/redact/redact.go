@@ -4,6 +4,8 @@ package redact
 import (
 	"bytes"
 	"regexp"
+
+	"github.com/ballastdb/ballast/internal/tokensecret"
 )
 
 // removed is the text that is written in place of a private key.
@@ -13,19 +15,13 @@ var begin = regexp.MustCompile(`-----BEGIN (?:[A-Z0-9]+ )*PRIVATE KEY-----`)
 
 var end = regexp.MustCompile(`-----END (?:[A-Z0-9]+ )*PRIVATE KEY-----`)
 
-// recognisable matches the secrets of tokens, and signing secrets. The name of a metric can be as
-// long as a token's secret, but has no capital letter.
-var recognisable = regexp.MustCompile(`ballast_[\w-]{43,}|whsec_[A-Za-z0-9+/]{32,}=*`)
+var signingSecret = regexp.MustCompile(`whsec_[A-Za-z0-9+/]{32,}=*`)
 
 // Secrets removes every secret that can be recognised by its form: private keys, the secrets of
 // tokens, and signing secrets.
 func Secrets(text []byte) []byte {
-	return recognisable.ReplaceAllFunc(privateKeys(text), func(found []byte) []byte {
-		if bytes.Equal(found, bytes.ToLower(found)) {
-			return found
-		}
-		return []byte("[a secret was here]")
-	})
+	text = signingSecret.ReplaceAll(privateKeys(text), []byte("whsec_[secret]"))
+	return []byte(tokensecret.Redact(string(text)))
 }
 
 // privateKeys removes all PEM private keys, including those that are truncated or whose newlines

@@ -54,9 +54,10 @@ func TestNoLineOfAKeySurvives(t *testing.T) {
 
 func TestTokensAndSigningSecretsAreTakenOut(t *testing.T) {
 	key := []byte("\xfb\xff thirty-two bytes, as in a token")[:32]
-	for _, secret := range []string{"ballast_" + base64.RawURLEncoding.EncodeToString(key), "whsec_" + base64.StdEncoding.EncodeToString(key)} {
-		if got := string(Secrets([]byte(`{\"name\":\"` + secret + `\"}`))); got != `{\"name\":\"[a secret was here]\"}` {
-			t.Errorf("%s becomes %s", secret, got)
+	for prefix, encoding := range map[string]*base64.Encoding{"ballast_": base64.RawURLEncoding, "whsec_": base64.StdEncoding} {
+		text := `{\"name\":\"` + prefix + encoding.EncodeToString(key) + `\"}`
+		if got := string(Secrets([]byte(text))); got != `{\"name\":\"`+prefix+`[secret]\"}` {
+			t.Errorf("%s becomes %s", text, got)
 		}
 	}
 	metric := []byte("ballast_caller_credential_expiry_timestamp_seconds_bucket 1")
