@@ -32,7 +32,7 @@ func TestBundleHasNoSecretOrCustomersText(t *testing.T) {
 	}})
 	must(t, err)
 
-	s := &secured{t, cluster, ballastProgram(t), files}
+	s := &secured{t: t, cluster: cluster, program: ballastProgram(t), files: files}
 	file := filepath.Join(t.TempDir(), "bundle.tar.gz")
 	if out, errs, code := s.ballast("debug", "bundle", file); code != 0 {
 		t.Fatalf("exit %d, %s%s", code, out, errs)

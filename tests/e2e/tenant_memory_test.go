@@ -44,7 +44,7 @@ func TestOneTenantsAccountsStopNoHolds(t *testing.T) {
 	if !errors.Is(err, client.ErrMemoryLow) || strings.Contains(err.Error(), "acme") {
 		t.Errorf("the other tenant's new account: %v", err)
 	}
-	s := &secured{t, cluster, ballastProgram(t), files}
+	s := &secured{t: t, cluster: cluster, program: ballastProgram(t), files: files}
 	s.finds(ctx, map[string]string{
 		"warning memory-low node-1": fmt.Sprintf("the ledgers with the most accounts are acme (%d), zeta (1)", opened),
 	})
