@@ -22,6 +22,9 @@ func CurrencyScale(currency string) (scale uint32, ok bool) {
 // WithPrice says what the customer paid for a grant, or pays for each period of an allowance. The
 // price is in minor units of the currency, such as cents of "USD", or of the ledger if currency is
 // empty. An allowance keeps its price if this option is missing, and a price of 0 removes it.
+//
+// For a top-up policy, it is what the card is charged for the policy's amount, and needs cluster
+// version 11. The policy keeps its price until WithRemove("price") removes it.
 func WithPrice(price int64, currency string) OpOption {
 	return func(op *ballastv1.Operation) {
 		withField("WithPrice", "price", price)(op)

@@ -19,7 +19,7 @@ type TopUpPolicy struct {
 	// Threshold is in minor units, at least 1. A top-up is made when less than this is available.
 	Threshold int64
 	// Set either Amount or Target, in minor units. Amount is charged each time. With Target, the
-	// charge brings the available balance up to it.
+	// charge brings the available balance up to it. WithPrice charges a price for Amount instead.
 	Amount, Target int64
 	// Source is the account to debit. Empty: the ledger's system account for credits.
 	Source string
@@ -83,6 +83,10 @@ func NewLeaseTopUp(id string, lease time.Duration, options ...OpOption) *ballast
 	}}, options)
 }
 
+// WithPriced lets NewLeaseTopUp lease a top-up with a price, as LeasePricedTopUps does. It needs
+// cluster version 11.
+func WithPriced() OpOption { return withField("WithPriced", "priced", true) }
+
 // Settlement is the result of charging for a top-up.
 type Settlement struct {
 	Outcome ballastv1.TopUpOutcome
@@ -123,9 +127,21 @@ func (c *Client) SettleTopUp(ctx context.Context, id string, s Settlement, optio
 
 // LeaseTopUps leases up to limit due top-ups, 1 to 100, for 1 second to 1 hour. worker is a name
 // for people. If the answer is lost, the leased top-ups are due again when the lease has ended.
-// Package topup has a worker that does all of this.
+// Package topup has a worker that does all of this. Top-ups with a price are skipped: see
+// LeasePricedTopUps.
 func (c *Client) LeaseTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error) {
-	request := &ballastv1.LeaseTopUpsRequest{Worker: worker, Limit: limit, Timeout: int64(lease)}
+	return c.leaseTopUps(ctx, &ballastv1.LeaseTopUpsRequest{Worker: worker, Limit: limit, Timeout: int64(lease)})
+}
+
+// LeasePricedTopUps does the same as LeaseTopUps, and also leases top-ups with a price. For those,
+// charge the card their Price in their Currency, and never their Amount.
+func (c *Client) LeasePricedTopUps(
+	ctx context.Context, worker string, limit uint32, lease time.Duration,
+) ([]*ballastv1.TopUpRecord, error) {
+	return c.leaseTopUps(ctx, &ballastv1.LeaseTopUpsRequest{Worker: worker, Limit: limit, Timeout: int64(lease), Priced: true})
+}
+
+func (c *Client) leaseTopUps(ctx context.Context, request *ballastv1.LeaseTopUpsRequest) ([]*ballastv1.TopUpRecord, error) {
 	answer := &ballastv1.LeaseTopUpsResponse{}
 	asked := time.Now()
 	err := c.Read(ctx, ballastv1.MoneyService_LeaseTopUps_FullMethodName, request, answer)

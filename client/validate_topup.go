@@ -17,13 +17,17 @@ func validateTopUpPolicy(k *ballastv1.SetTopUpPolicy) error {
 	if err != nil {
 		return err
 	}
+	withoutTerms := &ballastv1.SetTopUpPolicy{Account: k.GetAccount(), Off: k.GetOff(), Resume: !k.GetOff(), Merge: k.Merge}
+	if k.GetCurrency() == "" {
+		withoutTerms.Currency = k.Currency
+	}
 	if k.GetOff() {
-		if k.GetMerge() || !proto.Equal(k, &ballastv1.SetTopUpPolicy{Account: k.GetAccount(), Off: true, Merge: k.Merge}) {
+		if k.GetMerge() || !proto.Equal(k, withoutTerms) {
 			return invalidf("set_top_up_policy.off", "together with other fields, expected the account alone")
 		}
 		return nil
 	}
-	if proto.Equal(k, &ballastv1.SetTopUpPolicy{Account: k.GetAccount(), Resume: true, Merge: k.Merge}) {
+	if proto.Equal(k, withoutTerms) {
 		return nil
 	}
 	if source := k.GetSourceAccount(); source != "" {
@@ -44,7 +48,8 @@ func validateTopUpPolicy(k *ballastv1.SetTopUpPolicy) error {
 		backOff, keyLifetime = cmp.Or(backOff, int64(opinfo.DefaultBackOff)), cmp.Or(keyLifetime, int64(opinfo.DefaultKeyLifetime))
 	}
 	return first(unlessKept(k, "threshold", checkAmount("set_top_up_policy.threshold", k.GetThreshold())),
-		checkTopUpAmount(k), checkTopUpCaps(k), checkRoundTo(k), checkGrantLifetime("set_top_up_policy.expires_in", k.GetExpiresIn()),
+		checkTopUpAmount(k), checkTopUpCaps(k), checkRoundTo(k), checkTopUpPrice(k),
+		checkGrantLifetime("set_top_up_policy.expires_in", k.GetExpiresIn()),
 		checkSpan("set_top_up_policy.back_off", backOff, limits.MinBackOff, limits.MaxBackOff),
 		checkSpan("set_top_up_policy.key_lifetime", keyLifetime, limits.MinKeyLifetime, limits.MaxKeyLifetime))
 }
@@ -60,6 +65,18 @@ func checkTopUpAmount(k *ballastv1.SetTopUpPolicy) error {
 		return invalidf("set_top_up_policy.target", "%d, expected at least the threshold, %d", k.GetTarget(), k.GetThreshold())
 	}
 	return nil
+}
+
+func checkTopUpPrice(k *ballastv1.SetTopUpPolicy) error {
+	const field = "set_top_up_policy.price"
+	switch {
+	case k.Price == nil:
+	case k.GetPrice() < 1:
+		return invalidf(field, "%d, expected 1 or more minor units: to remove the price, name it in remove", k.GetPrice())
+	case k.GetTarget() != 0, k.GetSourceAccount() != "":
+		return invalidf(field, "together with a target or a source account, expected a fixed amount that the ledger sells")
+	}
+	return checkPrice("set_top_up_policy", k.Price, 1, k.GetCurrency(), false)
 }
 
 func checkTopUpCaps(k *ballastv1.SetTopUpPolicy) error {

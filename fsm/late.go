@@ -91,7 +91,7 @@ func (w *walk) eachLate(system bool, after uint64, time int64, do func(*format.E
 // catch-up may write only what follows from its earlier steps.
 func mayPrecedeLate(e *format.Entry) bool {
 	switch e.Kind {
-	case format.EntryTopUpOpened, format.EntryLowBalance, format.EntryBalanceRecovered, format.EntryAllowanceAlert:
+	case format.EntryTopUpOpened, format.EntryTopUpHeldBack, format.EntryLowBalance, format.EntryBalanceRecovered, format.EntryAllowanceAlert:
 		return true
 	}
 	return false

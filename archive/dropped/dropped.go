@@ -257,7 +257,10 @@ func (l *Loss) compare(item *Item, status Status) {
 		item.set(Check, "entry %d has its id, but is about another account or entry: reverse that by hand, and enter this one", now.GetSequence())
 	case isPayment(now) && isAnotherCharge(old, now):
 		item.set(Check, "the processor has two charges for this top-up, %s and %s, and only the second is credited. If both were paid: %s",
-			old.GetReference(), now.GetReference(), creditByHand(old.GetTopUp().GetId()))
+			old.GetReference(), now.GetReference(), creditByHand(old))
+	case hasAnotherPrice(old, now):
+		item.set(Check, "entry %d has credited this top-up with another price, but the processor was paid for %s: correct that by hand",
+			now.GetSequence(), activity.TopUpInWords(old.GetTopUp(), old.GetScale()))
 	case old.GetAllowance().GetProrate() && l.live.prorated[now.GetSequence()].String() != l.prorated(old).String():
 		item.set(Check, "entry %d is prorated from its own time, and changed the credit by %s, not by %s: correct the difference by hand",
 			now.GetSequence(), l.live.prorated[now.GetSequence()], l.prorated(old))

@@ -79,17 +79,20 @@ func (a *applier) lookUp(ctx context.Context, card oldhistory.Card, currency str
 			Kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN, OperationId: charge.ID, CreditAccount: card.Account, Ledger: card.Ledger,
 			Scale: card.Scale, TopUp: &ballastv1.TopUpChange{Id: charge.ID, Amount: charge.Amount},
 		}
+		if charge.Price != 0 {
+			e.TopUp.Price, e.TopUp.Currency = &charge.Price, &charge.Currency
+		}
 		item := &Item{Step: oldhistory.Step{Entry: e}}
-		byHand := creditByHand(charge.ID)
+		byHand := creditByHand(e)
 		if a.processor == nil {
 			item.set(Check, "this top-up was open, and may have been paid: add --processor. Or look it up, and if it was paid: %s", byHand)
 			return append(items, item), nil
 		}
 		limited, cancel := context.WithTimeout(ctx, lookupTimeout)
-		outcome, err := a.processor.Lookup(limited, topup.Charge{
-			ID: charge.ID, Account: card.Account, Ledger: card.Ledger, Amount: charge.Amount, Scale: card.Scale, Payment: charge.Payment,
-			Currency: currency,
-		})
+		outcome, err := a.processor.Lookup(limited, topup.ChargeFor(&ballastv1.TopUpRecord{
+			Id: charge.ID, Account: card.Account, Ledger: card.Ledger, Amount: charge.Amount, Scale: card.Scale,
+			PaymentReference: charge.Payment, Price: e.GetTopUp().Price, Currency: e.GetTopUp().Currency,
+		}, currency))
 		cancel()
 		switch {
 		case err != nil:

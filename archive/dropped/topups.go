@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -19,7 +20,7 @@ import (
 // This file brings back the top-ups of the old history.
 //
 // A restored policy makes the same ids again. If the cluster has a dropped top-up open with its old
-// amount, it is the same charge, and is settled. Otherwise its payment becomes a credit of its own.
+// amount and price, it is the same charge, and is settled. Otherwise its payment becomes a credit of its own.
 // The policy is then removed and set again in the same request, which gives it other ids, and
 // cancels a top-up that it has opened for the same use.
 
@@ -39,11 +40,11 @@ func (a *applier) endTopUp(ctx context.Context, item *Item) error {
 	// A worker may have settled it since the entries were read.
 	credited := a.live.credit(old.GetId()) != nil || now.GetState() == ballastv1.TopUpState_TOP_UP_STATE_SUCCEEDED
 	switch {
-	case open && now.GetAmount() == old.GetAmount() && !credited:
+	case open && now.GetAmount() == old.GetAmount() && samePrice(now, old) && !credited:
 		return a.settle(ctx, item, now)
 	case open && now.GetLease() > 0:
 		item.set(Check, "a worker has leased this top-up again, for %s: see docs/guides/topup-worker.md#after-a-restore",
-			money(now.GetAmount(), item.Entry))
+			activity.TopUpInWords(now, now.GetScale()))
 		return nil
 	case ended && (credited || !isPayment(item.Entry)): // its id is used up
 		return nil
@@ -64,7 +65,7 @@ func (a *applier) settle(ctx context.Context, item *Item, now *ballastv1.TopUpRe
 			return nil
 		}
 		// A worker looks a charge up first if its top-up was leased before.
-		lease := &ballastv1.LeaseTopUp{TopUp: now.GetId(), Timeout: int64(time.Second)}
+		lease := &ballastv1.LeaseTopUp{TopUp: now.GetId(), Timeout: int64(time.Second), Priced: now.GetPrice() != 0}
 		op := &ballastv1.Operation{Id: ownPrefix + "lease-" + now.GetId(), Kind: &ballastv1.Operation_LeaseTopUp{LeaseTopUp: lease}}
 		return a.send(ctx, []*Item{item}, op)
 	}
@@ -201,11 +202,15 @@ func creditFor(e *ballastv1.Entry, terms *ballastv1.SetTopUpPolicy) (group []*ba
 	if e.GetSequence() == 0 {
 		source = terms.GetSourceAccount()
 		lifetime = terms.GetExpiresIn()
-	} else if grant := e.GetGrant(); grant != nil {
-		lifetime = grant.GetExpiresAt() - e.GetLogTime()
+	} else if end := e.GetGrant().GetExpiresAt(); end != 0 {
+		lifetime = end - e.GetLogTime()
 	}
 	op := client.NewCredit(account, e.GetAmount())
-	switch hasSource := source != "" && !activity.IsSystem(source); {
+	switch paid, hasSource := e.GetTopUp(), source != "" && !activity.IsSystem(source); {
+	case paid.GetPrice() != 0:
+		op.Kind = &ballastv1.Operation_CreateGrant{CreateGrant: &ballastv1.CreateGrant{
+			Account: account, Amount: e.GetAmount(), ExpiresIn: lifetime, Price: paid.Price, Currency: paid.GetCurrency(),
+		}}
 	case lifetime > 0:
 		if hasSource { // a grant comes from the ledger's own account
 			debit := client.NewDebit(source, e.GetAmount(), client.WithID(ownPrefix+"source-"+e.GetTopUp().GetId()))
@@ -270,7 +275,23 @@ func isAnotherCharge(old, now *ballastv1.Entry) bool {
 	return old.GetReference() != "" && now.GetReference() != "" && old.GetReference() != now.GetReference()
 }
 
-// creditByHand returns the command that credits a payment so that Apply recognises it.
-func creditByHand(topUp string) string {
-	return fmt.Sprintf("ballast credit ACCOUNT AMOUNT --id %s%s", ownPrefix, topUp)
+func samePrice(a, b activity.TopUp) bool {
+	return a.GetPrice() == b.GetPrice() && a.GetCurrency() == b.GetCurrency()
+}
+
+// creditByHand returns the command that credits a top-up's payment so that Apply recognises it.
+func creditByHand(e *ballastv1.Entry) string {
+	t := e.GetTopUp()
+	if t.GetPrice() == 0 {
+		return fmt.Sprintf("ballast credit ACCOUNT AMOUNT --id %s%s", ownPrefix, t.GetId())
+	}
+	price := strings.Replace(activity.MoneyInWords(t.GetPrice(), t.GetCurrency(), e.GetScale()), " ", " --currency ", 1)
+	return fmt.Sprintf("ballast grant create ACCOUNT %s --price %s --id %s%s", money(t.GetAmount(), e), price, ownPrefix, t.GetId())
+}
+
+// hasAnotherPrice reports whether the entry that has credited a dropped payment has booked another
+// price than the card was charged.
+func hasAnotherPrice(old, now *ballastv1.Entry) bool {
+	price, currency := activity.SoldFor(now)
+	return isPayment(old) && (price != old.GetTopUp().GetPrice() || currency != old.GetTopUp().GetCurrency())
 }

@@ -100,6 +100,9 @@ type Charge struct {
 	// amount.
 	Amount        int64
 	Open, Guessed bool
+	// Price is what the card is charged for Amount, or 0. Currency is empty for the ledger's asset.
+	Price    int64
+	Currency string
 }
 
 // Token identifies one secret of a caller's token. Times are in Unix nanoseconds.

@@ -3,6 +3,9 @@ package topup
 import (
 	"context"
 	"errors"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // Processor charges cards. It wraps the client of a payment service provider. Both methods must
@@ -38,14 +41,36 @@ type Charge struct {
 	ID string
 	// Account is the account to top up, and Ledger is its ledger.
 	Account, Ledger string
-	// Amount is in minor units, with Scale decimal places.
+	// Amount is what the card is charged, in minor units with Scale decimal places. If the top-up has
+	// a price, it is that price.
 	Amount int64
 	Scale  uint32
 	// Payment is the processor's reference to the customer's card.
 	Payment string
-	// Currency is the asset that the ledger counts, such as USD. It is empty if the Store has no
-	// Ledgers method.
+	// Currency is that of Amount, such as USD. Unless a price names another, it is the asset that the
+	// ledger counts, which is empty if the Store has no Ledgers method.
 	Currency string
+	// Credit is what a price buys, in minor units of the ledger, which has CreditScale decimal places.
+	// Both are 0 if the top-up has no price.
+	Credit      int64
+	CreditScale uint32
+}
+
+// ChargeFor returns the charge for a top-up. asset is what its ledger counts.
+func ChargeFor(t *ballastv1.TopUpRecord, asset string) Charge {
+	c := Charge{
+		ID: t.GetId(), Account: t.GetAccount(), Ledger: t.GetLedger(), Amount: t.GetAmount(), Scale: t.GetScale(),
+		Payment: t.GetPaymentReference(), Currency: asset,
+	}
+	if t.GetPrice() == 0 {
+		return c
+	}
+	c.Amount, c.Credit, c.CreditScale = t.GetPrice(), t.GetAmount(), t.GetScale()
+	if t.GetCurrency() != "" {
+		c.Currency = t.GetCurrency()
+		c.Scale, _ = client.CurrencyScale(c.Currency) // the cluster accepts only known currencies
+	}
+	return c
 }
 
 // Repeated reports whether this charge may have been requested before. Call it from

@@ -25,7 +25,13 @@ type Store interface {
 	SettleTopUp(ctx context.Context, id string, s client.Settlement, options ...client.OpOption) (*ballastv1.Result, error)
 }
 
-var _ Store = (*client.Client)(nil)
+// PricedStore is a Store that can also lease top-ups with a price. *client.Client implements it.
+type PricedStore interface {
+	Store
+	LeasePricedTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error)
+}
+
+var _ PricedStore = (*client.Client)(nil)
 
 // Config configures a Worker. Store and Processor are required. For the other fields, zero means
 // the default.
@@ -46,6 +52,10 @@ type Config struct {
 	// Logger and Slog are optional. If both are set, Slog is used.
 	Logger hclog.Logger
 	Slog   *slog.Logger
+	// Priced makes the worker take top-ups with a price too. Set it only if the Processor charges
+	// Charge.Amount with Charge.Scale in Charge.Currency, and assumes nothing from the ledger. The
+	// Store must then be a PricedStore.
+	Priced bool
 }
 
 // settleTime is the minimum time allowed for settling, even while the worker is stopping, so that
@@ -80,7 +90,9 @@ func New(cfg Config) (*Worker, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	switch {
+	switch _, leasesPriced := cfg.Store.(PricedStore); {
+	case cfg.Priced && !leasesPriced:
+		return nil, errors.New("top-up worker: Priced needs a Store with the method LeasePricedTopUps")
 	case cfg.Lease < time.Second || cfg.Lease > time.Hour:
 		return nil, fmt.Errorf("top-up worker: want a lease of 1s to 1h, found %s", cfg.Lease)
 	case cfg.Concurrency < 1 || cfg.Concurrency > 100:
@@ -107,10 +119,14 @@ func (w *Worker) Run(ctx context.Context) {
 	defer charges.Wait()
 	var logged string
 	var loggedAt time.Time
+	lease := w.cfg.Store.LeaseTopUps
+	if w.cfg.Priced {
+		lease = w.cfg.Store.(PricedStore).LeasePricedTopUps
+	}
 	for w.slots.take(ctx) {
 		free := 1 + w.slots.takeFree()
 		begun := time.Now() // taken first, so that the lease ends here before it does in the store
-		leased, err := w.cfg.Store.LeaseTopUps(ctx, w.cfg.Name, uint32(free), w.cfg.Lease)
+		leased, err := lease(ctx, w.cfg.Name, uint32(free), w.cfg.Lease)
 		w.slots.release(free - len(leased))
 		for _, t := range leased {
 			charges.Go(func() { w.charge(ctx, t, begun) })
@@ -142,11 +158,7 @@ func (w *Worker) charge(ctx context.Context, t *ballastv1.TopUpRecord, begun tim
 		w.slots.release(1)
 		return
 	}
-	outcome := w.find(limited, t, Charge{
-		ID: t.GetId(), Account: t.GetAccount(), Ledger: t.GetLedger(), Amount: t.GetAmount(), Scale: t.GetScale(),
-		Payment:  t.GetPaymentReference(),
-		Currency: currency,
-	}, begun.Add(time.Duration(t.GetChargeBy()-t.GetLeasedAt())+arrival), logger)
+	outcome := w.find(limited, t, ChargeFor(t, currency), begun.Add(time.Duration(t.GetChargeBy()-t.GetLeasedAt())+arrival), logger)
 	w.settle(ctx, t, outcome, begun.Add(lease), logger)
 }
 

@@ -94,8 +94,11 @@ func (v priceView) fields() []string {
 	if v.Price == "" {
 		return nil
 	}
-	return []string{"price", strings.TrimSpace(v.Price + " " + v.Currency)}
+	return []string{"price", v.inWords()}
 }
+
+// inWords returns the price with its currency, or "" if there is none.
+func (v priceView) inWords() string { return strings.TrimSpace(v.Price + " " + v.Currency) }
 
 func newPayoutCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags

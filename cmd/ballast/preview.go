@@ -90,13 +90,15 @@ type previewTopUp struct {
 	Ledger      string `json:"ledger"`
 	Amount      string `json:"amount"`
 	AmountUnits string `json:"amount_units"`
+	priceView
 }
 
 func (r reply) view() previewView {
 	v := previewView{Preview: r.preview}
 	for _, t := range r.topUps {
-		decimal, digits := denomination{scale: t.GetScale()}.withUnits(t.GetAmount())
-		v.TopUps = append(v.TopUps, previewTopUp{t.GetAccount(), t.GetLedger(), decimal, digits})
+		d := denomination{scale: t.GetScale()}
+		decimal, digits := d.withUnits(t.GetAmount())
+		v.TopUps = append(v.TopUps, previewTopUp{t.GetAccount(), t.GetLedger(), decimal, digits, viewPrice(t.GetPrice(), t.GetCurrency(), d)})
 	}
 	return v
 }
@@ -107,7 +109,8 @@ func (v previewView) announce(a *cli.App) {
 		return
 	}
 	for _, t := range v.TopUps {
-		a.Note("The card of %q would be charged: this opens a top-up of %s (ledger %s).", t.Account, t.Amount, t.Ledger)
+		charged := strings.TrimSpace("charged " + t.inWords())
+		a.Note("The card of %q would be %s: this opens a top-up of %s (ledger %s).", t.Account, charged, t.Amount, t.Ledger)
 	}
 	a.Note("This is a preview, and nothing was changed. The real command would answer:")
 }

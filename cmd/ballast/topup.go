@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -101,6 +102,7 @@ func newTopUpLeaseCommand(a *cli.App) *cobra.Command {
 	var limit uint32
 	var lease time.Duration
 	var worker string
+	var priced bool
 	cmd := &cobra.Command{
 		Use:     "lease",
 		Short:   "Lease top-ups that are due",
@@ -115,7 +117,11 @@ func newTopUpLeaseCommand(a *cli.App) *cobra.Command {
 		if lease < time.Second || lease > time.Hour {
 			return cli.Usagef("--for %s: it must be 1s to 1h", lease)
 		}
-		leased, err := c.LeaseTopUps(ctx, worker, limit, lease)
+		leaseTopUps := c.LeaseTopUps
+		if priced {
+			leaseTopUps = c.LeasePricedTopUps
+		}
+		leased, err := leaseTopUps(ctx, worker, limit, lease)
 		if err != nil {
 			return err
 		}
@@ -128,6 +134,7 @@ func newTopUpLeaseCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().Uint32Var(&limit, "limit", opinfo.DefaultLeaseLimit, "at most this many, 1 to 100")
 	durationflag.Var(cmd.Flags(), &lease, "for", opinfo.DefaultLeaseTimeout, "how long no other worker gets them, 1s to 1h")
 	cmd.Flags().StringVar(&worker, "worker", "", "your `name`, for people")
+	cmd.Flags().BoolVar(&priced, "priced", false, "also lease top-ups with a price; charge that price instead of the amount")
 	return cmd
 }
 
@@ -180,6 +187,7 @@ type topUpView struct {
 	State       string `json:"state"`
 	Amount      string `json:"amount"`
 	AmountUnits string `json:"amount_units"`
+	priceView
 	Payment     string `json:"payment"`
 	Lease       uint32 `json:"lease"`
 	Holder      string `json:"holder,omitempty"`
@@ -220,7 +228,7 @@ func viewTopUp(t *ballastv1.TopUpRecord) *topUpView {
 		Amount: d.format(t.GetAmount()), AmountUnits: strconv.FormatInt(t.GetAmount(), 10), Payment: t.GetPaymentReference(),
 		Lease: t.GetLease(), Holder: t.GetHolder(), LeasedUntil: leasedUntil, ChargeBy: timetext.Format(t.GetChargeBy()),
 		LookupOnly: t.GetLookupOnly(), Unknown: t.GetUnknown(), Created: timetext.Format(t.GetCreated()), Ended: timetext.Format(t.GetEnded()),
-		FirstSequence: t.GetFirstSequence(), LastSequence: t.GetLastSequence(),
+		FirstSequence: t.GetFirstSequence(), LastSequence: t.GetLastSequence(), priceView: viewPrice(t.GetPrice(), t.GetCurrency(), d),
 	}
 }
 
@@ -243,10 +251,17 @@ func topUpGrid(topUps []*topUpView) *render.Grid {
 		{Name: "ended", Drop: 3, Time: true},
 		{Name: "last_sequence", Wide: true},
 	}}
+	hasPrices := slices.ContainsFunc(topUps, func(v *topUpView) bool { return v.Price != "" })
+	if hasPrices {
+		g.Columns = append(g.Columns, render.Column{Name: "price", Right: true}, render.Column{Name: "currency"})
+	}
 	for _, v := range topUps {
-		g.Add(v.ID, v.Account, v.Ledger, v.State, v.Amount, v.AmountUnits, v.Payment, strconv.FormatUint(uint64(v.Lease), 10), v.Holder,
+		cells := []string{
+			v.ID, v.Account, v.Ledger, v.State, v.Amount, v.AmountUnits, v.Payment, strconv.FormatUint(uint64(v.Lease), 10), v.Holder,
 			v.LeasedUntil, v.ChargeBy, strconv.FormatBool(v.LookupOnly), strconv.FormatBool(v.Unknown), v.Created, v.Ended,
-			strconv.FormatUint(v.LastSequence, 10))
+			strconv.FormatUint(v.LastSequence, 10), v.Price, v.Currency,
+		}
+		g.Add(cells[:len(g.Columns)]...)
 	}
 	return g
 }
@@ -285,6 +300,7 @@ type policyView struct {
 	DeclinedInARow uint32 `json:"declined_in_a_row"`
 	RestsUntil     string `json:"rests_until,omitempty"`
 	LooksAt        string `json:"looks_at,omitempty"`
+	priceView
 
 	Read *readView `json:"read,omitempty"`
 }
@@ -297,6 +313,7 @@ func viewPolicy(r *ballastv1.GetTopUpPolicyResponse) *policyView {
 		Payment: p.GetPaymentReference(), Paused: r.GetPaused(), HeldBack: obstacleName(r.GetHeldBack()),
 		OpenTopUp: r.GetOpenTopUp(), Made: r.GetMade(), DeclinedInARow: r.GetDeclines(),
 		RestsUntil: timetext.Format(r.GetRestsUntil()), LooksAt: timetext.Format(r.GetLooksAt()),
+		priceView: viewPrice(p.GetPrice(), p.GetCurrency(), d),
 	}
 	show := func(units int64, text, digits *string) {
 		*text, *digits = d.format(units), strconv.FormatInt(units, 10)
@@ -351,6 +368,9 @@ func (v *policyView) grid() *render.Grid {
 		{"held_back", v.HeldBack},
 	} {
 		g.Add(f.name, f.value)
+	}
+	if v.Price != "" {
+		g.Add(v.fields()...)
 	}
 	return g
 }

@@ -22,7 +22,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-const topUpPolicyHelp = `Show the rule for topping up an account, set it with --below and --charge or --up-to, or remove it with --off.
+const topUpPolicyHelp = `Show the rule for topping up an account, or set it with --below and --charge or --up-to.
 A rule keeps the terms that you do not give.
 
 When spending leaves less than --below available, the cluster opens a top-up. A worker then charges the customer and reports the
@@ -35,26 +35,29 @@ type policyFlags struct {
 	policy                                   client.TopUpPolicy
 	expires                                  time.Duration
 	ignoreHolds, off, resume, replace        bool
+	paid                                     priceFlags
 	// kept is set by operation: see keptOfWhole.
 	kept []string
 }
 
 func (f *policyFlags) addFlags(flags *pflag.FlagSet) {
-	flags.StringVar(&f.below, "below", "", "open a top-up when less than this `amount` is available")
-	flags.StringVar(&f.charge, "charge", "", "`amount` to charge each time")
+	flags.StringVar(&f.below, "below", "", "top up when less than this `amount` is left")
+	flags.StringVar(&f.charge, "charge", "", "`amount` to credit, and to charge by default")
+	flags.StringVar(&f.paid.price, "price", "", "`amount` to charge for the credit, or off")
+	flags.StringVar(&f.paid.currency, "currency", "", "`currency` of --price, such as USD")
 	flags.StringVar(&f.upTo, "up-to", "", "charge what is missing to this `amount`")
 	flags.StringVar(&f.roundTo, "round-to", "", "charge multiples of this `amount`, or off (default: what the currency has, such as 0.01)")
 	flags.StringVar(&f.policy.Source, "source", "", "`account` to debit after a successful charge (default: the ledger's own)")
-	flags.StringVar(&f.count, "count", "", "at most this many top-ups in a period, as `N/TIME`, such as 3/24h; or off")
-	flags.StringVar(&f.sum, "sum", "", "charge at most this much in a period, as `AMOUNT/TIME`, such as 200.00/30d; or off")
+	flags.StringVar(&f.count, "count", "", "at most `N/TIME` top-ups, such as 3/24h; or off")
+	flags.StringVar(&f.sum, "sum", "", "at most `AMOUNT/TIME`, such as 200/30d; or off")
 	durationflag.Var(flags, &f.policy.BackOff, "back-off", opinfo.DefaultBackOff, "first wait after a decline; it doubles, up to 7 days")
 	durationflag.Var(flags, &f.policy.KeyLifetime, "key-lifetime", opinfo.DefaultKeyLifetime,
 		"how long the payment processor remembers an idempotency key")
-	flags.StringVar(&f.policy.Payment, "payment", "", "`text` by which the processor knows the card; never a card number")
+	flags.StringVar(&f.policy.Payment, "payment", "", "`text` that names the card; never its number")
 	durationflag.Var(flags, &f.expires, "expires", 0, "buy a grant that lasts this long, such as 365d")
 	flags.BoolVar(&f.ignoreHolds, "ignore-holds", false, ignoreHoldsHelp)
 	flags.BoolVar(&f.resume, "resume", false, "end a pause or a back-off")
-	flags.BoolVar(&f.replace, "replace", false, "remove the terms that you do not give")
+	flags.BoolVar(&f.replace, "replace", false, "remove the terms that you do not give, except the price")
 	flags.BoolVar(&f.off, "off", false, "remove the rule")
 }
 
@@ -62,7 +65,7 @@ func (f *policyFlags) addFlags(flags *pflag.FlagSet) {
 func (f *policyFlags) given(flags *pflag.FlagSet) bool {
 	return slices.ContainsFunc([]string{
 		"below", "charge", "up-to", "round-to", "source", "count", "sum", "back-off", "key-lifetime", "payment", "expires", "ignore-holds",
-		"replace",
+		"replace", "price", "currency",
 	}, flags.Changed)
 }
 
@@ -146,8 +149,36 @@ func (f *policyFlags) operation(
 		f.kept = keptOfWhole(flags, present)
 	}
 	p, err := f.read(d)
-	return client.NewSetTopUpPolicy(account, p,
-		client.WithGrantLifetime(f.expires), optionIf(f.ignoreHolds, client.WithIgnoreHolds()), optionIf(f.resume, client.WithResume())), err
+	if err != nil {
+		return nil, err
+	}
+	op := client.NewSetTopUpPolicy(account, p,
+		client.WithGrantLifetime(f.expires), optionIf(f.ignoreHolds, client.WithIgnoreHolds()), optionIf(f.resume, client.WithResume()))
+	return op, f.addPrice(flags, op, present.GetCurrency(), d)
+}
+
+// addPrice adds the price that the user gave, or its removal. Otherwise the cluster keeps the price,
+// even with --replace. currency is that of a price that names none.
+func (f *policyFlags) addPrice(flags *pflag.FlagSet, op *ballastv1.Operation, currency string, d denomination) error {
+	p := op.GetSetTopUpPolicy()
+	if f.paid.price == "off" && !flags.Changed("currency") {
+		p.Remove = []string{"price"}
+		return nil
+	}
+	price, err := f.paid.option(flags, d, currency)
+	if err != nil {
+		return err
+	}
+	switch price(op); {
+	case p.Price == nil:
+	case p.GetPrice() == 0:
+		return cli.Usagef("--price must be more than 0. To remove the price, so that the card is charged the amount, give --price off")
+	case p.GetTarget() != 0:
+		return cli.Usagef("--price needs --charge instead of --up-to, because a price buys a fixed amount")
+	case p.GetSourceAccount() != "":
+		return cli.Usagef("--price cannot be used with a --source, because the ledger itself sells the credit. Give --source ''")
+	}
+	return nil
 }
 
 // read parses the amounts.
@@ -239,6 +270,7 @@ func newTopUpPolicyCommand(a *cli.App) *cobra.Command {
 		Short: "Show, set or remove the rule for topping up an account",
 		Long:  topUpPolicyHelp,
 		Example: "  ballast topup policy alice --below 10.00 --charge 50.00 --count 3/24h\n" +
+			"  ballast topup policy bob --below 50 --charge 900 --price 9.00 --currency USD\n" +
 			"  ballast topup policy alice --payment card-8 --resume\n  ballast topup policy alice",
 		Args: cli.Args("ACCOUNT"),
 	}

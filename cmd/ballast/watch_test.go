@@ -118,6 +118,11 @@ func TestWatchTellsEveryKindInWords(t *testing.T) {
 		Scale: 2, OperationId: "op", CreditAccount: "alice", LowBalance: &ballastv1.LowBalanceAfter{Threshold: 2000, Available: 2500},
 	})
 	words = append(words, "account alice has 25.00 available, and is no longer low")
+	f.entries = append(f.entries, &ballastv1.Entry{
+		Kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_HELD_BACK, Sequence: last.GetSequence() + 3, LogTime: last.GetLogTime(), Ledger: "usd",
+		OperationId: "op", CreditAccount: "alice", HeldBack: &ballastv1.TopUpHeldBack{Obstacle: ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_CEILING},
+	})
+	words = append(words, "the top-up for alice waits for room below the ceiling")
 	lines := strings.Split(strings.TrimSpace(s.must("watch", "--after", "0", "--to-newest")), "\n")
 	if len(lines) != len(words) {
 		t.Fatalf("%d lines, want %d", len(lines), len(words))

@@ -54,6 +54,7 @@ type feedView struct {
 	LowBalance *feedLowBalance      `json:"low_balance,omitempty"`
 	TopUp      *feedTopUp           `json:"top_up,omitempty"`
 	Policy     *feedPolicy          `json:"top_up_policy,omitempty"`
+	HeldBack   *feedHeldBack        `json:"held_back,omitempty"`
 	LabelKeys  *ballastv1.LabelKeys `json:"label_keys,omitempty"`
 
 	feedCredit
@@ -69,6 +70,12 @@ type feedTopUp struct {
 	LookupOnly  bool   `json:"lookup_only"`
 	Ended       bool   `json:"ended"`
 	NeedsCharge bool   `json:"needs_charge,omitempty"`
+	priceView
+}
+
+type feedHeldBack struct {
+	Obstacle string `json:"obstacle"`
+	Until    string `json:"until,omitempty"`
 }
 
 type feedPolicy struct {
@@ -91,6 +98,7 @@ type feedPolicy struct {
 	SumCap      *feedCap   `json:"sum_cap,omitempty"`
 	BackOff     string     `json:"back_off,omitempty"`
 	KeyLifetime string     `json:"key_lifetime,omitempty"`
+	priceView
 }
 
 type feedCount struct {
@@ -197,8 +205,12 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 		v.TopUp = &feedTopUp{
 			ID: u.GetId(), Previous: u.GetPreviousSequence(), Lease: u.GetLease(), Until: timetext.Format(u.GetUntil()),
 			LookupOnly: u.GetLookupOnly(), Ended: u.GetEnded(), NeedsCharge: u.GetNeedsCharge(),
+			priceView: viewPrice(u.GetPrice(), u.GetCurrency(), d),
 		}
 		v.TopUp.Amount, v.TopUp.AmountUnits = amount(u.GetAmount())
+	}
+	if h := e.GetHeldBack(); h != nil {
+		v.HeldBack = &feedHeldBack{Obstacle: obstacleName(h.GetObstacle()), Until: timetext.Format(h.GetUntil())}
 	}
 	if p := e.GetTopUpPolicy(); p != nil {
 		v.Policy = viewFeedPolicy(p, d)
@@ -225,6 +237,7 @@ func viewFeedPolicy(p *ballastv1.SetTopUpPolicy, d denomination) *feedPolicy {
 	v.Threshold, v.ThresholdUnits = d.withUnits(p.GetThreshold())
 	v.Amount, v.AmountUnits = d.withUnits(p.GetAmount())
 	v.Target, v.TargetUnits = d.withUnits(p.GetTarget())
+	v.priceView = viewPrice(p.GetPrice(), p.GetCurrency(), d)
 	v.RoundTo, v.RoundToUnits = d.unlessZero(p.GetRoundTo())
 	v.BackOff, v.KeyLifetime = time.Duration(p.GetBackOff()).String(), time.Duration(p.GetKeyLifetime()).String()
 	if c := p.GetCountCap(); c != nil {
@@ -296,6 +309,8 @@ func changeInWords(e *ballastv1.Entry, d denomination) string {
 	case ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE:
 		return fmt.Sprintf("LOW BALANCE: account %s has %s available, below %s", account,
 			d.format(e.GetLowBalance().GetAvailable()), d.format(e.GetLowBalance().GetThreshold()))
+	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_HELD_BACK:
+		return "the top-up for " + cli.ShellWord(e.GetCreditAccount()) + " " + activity.HeldBackInWords(e.GetHeldBack())
 	case ballastv1.EntryKind_ENTRY_KIND_BALANCE_RECOVERED:
 		return fmt.Sprintf("account %s has %s available, and is no longer low", account, d.format(e.GetLowBalance().GetAvailable()))
 	}
@@ -382,13 +397,13 @@ func topUpInWords(e *ballastv1.Entry, d denomination) string {
 	if p := e.GetTopUpPolicy(); p.GetOff() {
 		return "account " + account + " is not topped up"
 	} else if p != nil {
-		much := "by " + d.format(p.GetAmount())
+		much := "by " + activity.TopUpInWords(p, d.scale)
 		if p.GetTarget() != 0 {
 			much = "up to " + d.format(p.GetTarget())
 		}
 		return fmt.Sprintf("account %s is topped up %s below %s", account, much, d.format(p.GetThreshold()))
 	}
-	topUp := "top-up " + u.GetId() + " of " + d.format(u.GetAmount()) + " for " + account
+	topUp := "top-up " + u.GetId() + " of " + activity.TopUpInWords(u, d.scale) + " for " + account
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED:
 		return topUp + " is due"

@@ -28,7 +28,7 @@ var rowKinds = []rowKind{
 	}},
 	{"refunds", "Refunds", kindsNamed("reversal"), func(r *row) bool { return r.Entry.GetReversedSequence() != 0 }},
 	{"holds", "Holds", kindsNamed("hold_"), func(r *row) bool { return r.Entry.GetHold() != nil }},
-	{"top-ups", "Top-ups", kindsNamed("top_up_"), func(r *row) bool { return r.Entry.GetTopUp() != nil || r.Entry.GetTopUpPolicy() != nil }},
+	{"top-ups", "Top-ups", kindsNamed("top_up_"), isAboutTopUps},
 	{"refused", "Refused", kindsNamed("top_up_declined"), func(r *row) bool { return r.Refused() || r.Entry.GetKind() == declinedTopUp }},
 	{"console", "By staff", activity.Filter{}, func(r *row) bool { return r.Signature() != nil }},
 }

@@ -35,8 +35,12 @@ func (f *form) preview(v *pageRequest, ops []*ballastv1.Operation, clusterVersio
 		f.describe(answer)
 	}
 	for _, t := range answer.GetTopUps() {
+		charged := "charged"
+		if t.GetPrice() != 0 {
+			charged += " " + activity.MoneyInWords(t.GetPrice(), t.GetCurrency(), t.GetScale())
+		}
 		f.Effects = append(f.Effects, "An automatic top-up of "+amountText(t.GetAmount(), t.GetScale())+" "+v.assetOf(t.GetLedger())+
-			" starts for "+t.GetAccount()+", so the customer's card is charged.")
+			" starts for "+t.GetAccount()+", so the customer's card is "+charged+".")
 	}
 	return nil
 }

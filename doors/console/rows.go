@@ -154,7 +154,7 @@ func (c *customer) Note(r *row) string {
 	if detail != r.Detail {
 		detail += " until " + c.text(e.GetGrant().GetExpiresAt(), minuteLayout)
 	}
-	if at := cmp.Or(e.GetGrant().GetStartsAt(), e.GetTopUp().GetUntil()); at != 0 {
+	if at := cmp.Or(e.GetGrant().GetStartsAt(), e.GetTopUp().GetUntil(), e.GetHeldBack().GetUntil()); at != 0 {
 		detail = strings.Replace(detail, timetext.Words(at), c.text(at, minuteLayout), 1)
 	}
 	return trimAmounts(strings.TrimLeft(detail, ":, "))

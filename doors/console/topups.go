@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
@@ -67,7 +68,9 @@ func (t *topUps) Terms() string {
 		return "Automatic top-ups are switched off."
 	}
 	text := "Charges the card " + t.amount(p.GetAmount())
-	if p.GetTarget() != 0 {
+	if p.GetPrice() != 0 {
+		text = "Charges the card " + t.Charge(p) + " for " + t.amount(p.GetAmount()) + " of credit"
+	} else if p.GetTarget() != 0 {
 		text = "Tops up to " + t.amount(p.GetTarget())
 	}
 	text += " when less than " + t.amount(p.GetThreshold()) + " is available"
@@ -108,6 +111,12 @@ func periodInWords(window int64) string {
 
 func (t *topUps) amount(units int64) string { return amountText(units, t.GetScale()) }
 
+// Charge returns what the card is charged for a top-up.
+func (t *topUps) Charge(topUp activity.TopUp) string {
+	units, currency := activity.CardCharge(topUp)
+	return strings.TrimSpace(amountText(units, activity.ScaleOf(currency, t.GetScale())) + " " + currency)
+}
+
 // Progress says how far the open top-up has come.
 func (t *topUps) Progress() string {
 	switch {
@@ -127,6 +136,7 @@ var nextTries = map[ballastv1.TopUpObstacle]string{
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED:      "when the customer spends again",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN:      "when the account is unfrozen",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_CEILING:     "when the amount fits below the account's ceiling",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_GRANTS:      "when the account has room for another grant",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP:   "when an earlier try no longer counts against the limit",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP:     "when an earlier top-up no longer counts against the limit",
 }
@@ -163,4 +173,9 @@ func (t *topUps) Resume() string {
 // DeclineLink returns the address of the last decline's row.
 func (t *topUps) DeclineLink() string {
 	return entryAddress(t.Decline.GetCreditAccount(), t.Decline.GetSequence())
+}
+
+// isAboutTopUps reports whether a row is about a top-up or its policy.
+func isAboutTopUps(r *row) bool {
+	return r.Entry.GetTopUp() != nil || r.Entry.GetTopUpPolicy() != nil || r.Entry.GetHeldBack() != nil
 }

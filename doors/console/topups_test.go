@@ -122,3 +122,13 @@ func TestACapOfZeroIsNoSuspension(t *testing.T) {
 	s.read("?q=bob", "Ledger usd Cap of 0", "!frees up")
 	s.read("?q=key", "ann has a cap of 0", "!resets in")
 }
+
+func TestThePageShowsAPriceAndAHeldBackTopUp(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	policy := client.TopUpPolicy{Threshold: 900_00, Amount: 20_00, CountWindow: time.Hour, MaxCount: 1}
+	s.do(client.NewSetTopUpPolicy("ann", policy, client.WithPrice(15_00, "EUR")))
+	s.read("?q=ann", "Charges the card 15.00 EUR for 20.00 of credit", "15.00 EUR It waits for a worker")
+	s.do(client.NewSettleTopUp(s.openTopUp("ann"), client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED}))
+	s.read("?q=ann", "Top-up held back", "waits for the limit on the number of top-ups until")
+}

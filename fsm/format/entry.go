@@ -60,8 +60,10 @@ const (
 	EntryLabelsSet EntryKind = 44
 	// An EntryBalanceRecovered needs cluster version 9. It ends what an EntryLowBalance began.
 	EntryBalanceRecovered EntryKind = 45
+	// An EntryTopUpHeldBack needs cluster version 11.
+	EntryTopUpHeldBack EntryKind = 46
 	// EntryNewest is the highest kind that this version writes.
-	EntryNewest = EntryBalanceRecovered
+	EntryNewest = EntryTopUpHeldBack
 )
 
 // Entry is the immutable record of an operation that took effect. Its byte slices alias the buffer
@@ -121,10 +123,11 @@ type Entry struct {
 	// and the available balance after the entry.
 	Threshold, Available int64
 
-	// TopUp has the details of a top-up, and Policy those of an EntryTopUpPolicySet. They are nil
-	// for other kinds.
-	TopUp  *TopUpChange
-	Policy *TopUpTerms
+	// TopUp has the details of a top-up, Policy those of an EntryTopUpPolicySet, and HeldBack those
+	// of an EntryTopUpHeldBack. They are nil for other kinds. A price is in the Extension's Terms.
+	TopUp    *TopUpChange
+	Policy   *TopUpTerms
+	HeldBack *HeldBack
 
 	// Extension has what cluster version 3 added. It is nil for many entries: see More.
 	Extension *Extension

@@ -172,6 +172,8 @@ func (e *Entry) decodeDetails(b []byte) error {
 		return cmp.Or(e.decodeNumbers(b), e.requireExtension(nil, e.More().Alert != nil))
 	case EntryCapRefused:
 		return cmp.Or(e.decodeNumbers(b), e.requireExtension(nil, e.More().Refusing != nil))
+	case EntryTopUpHeldBack:
+		return e.decodeHeldBack(b)
 	case EntryTopUpPolicySet:
 		return e.decodePolicy(b)
 	case EntryTopUpOpened, EntryTopUpLeased, EntryTopUpSucceeded, EntryTopUpDeclined, EntryTopUpUnknown, EntryTopUpCancelled:

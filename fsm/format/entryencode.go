@@ -42,6 +42,8 @@ type Details struct {
 	Hold   HoldDetails  // for entries about a hold
 	TopUp  TopUpDetails // for entries about a top-up
 	Policy *TopUpTerms  // for EntryTopUpPolicySet
+
+	HeldBack HeldBack // for EntryTopUpHeldBack
 }
 
 // HoldDetails describes a hold after an entry: see Entry.Hold.
@@ -132,6 +134,8 @@ func (d *Draft) appendDetails(dst []byte) []byte {
 		return appendPolicyDetails(dst, d.Details.Policy)
 	case EntryTopUpOpened, EntryTopUpLeased, EntryTopUpSucceeded, EntryTopUpDeclined, EntryTopUpUnknown, EntryTopUpCancelled:
 		return appendTopUpDetails(dst, &d.Details.TopUp)
+	case EntryTopUpHeldBack:
+		return le.AppendUint64(append(dst, d.Details.HeldBack.Obstacle), uint64(d.Details.HeldBack.Until))
 	case EntryUpTo, EntryCapExtraAdded, EntryCapRefused:
 		return le.AppendUint64(dst, uint64(op.Amount))
 	case EntryReversal:

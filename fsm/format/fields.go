@@ -139,6 +139,10 @@ func (op *Operation) Since() (version uint32, field string) {
 		return Version11, "suspended"
 	case t.namesTotalCap():
 		return Version11, "period"
+	case t.HasPrice && op.Kind == KindSetTopUp:
+		return Version11, "price"
+	case t.HasPrice && op.Kind == KindLeaseTopUp:
+		return Version11, "priced"
 	case op.Kind == KindCharge:
 		return Version10, "kind"
 	case op.Kind == KindSetLabels:

@@ -68,7 +68,7 @@ func Asked(kind EntryKind) bool {
 	switch kind {
 	case EntryHoldExpired, EntryLowBalance, EntryTopUpOpened, EntryTopUpCancelled,
 		EntryGrantExpired, EntryAllowanceGranted, EntryGrantCarried, EntryCapAlert, EntryDebtPaid,
-		EntryGrantStarted, EntryGrantEnding, EntryAllowanceAlert, EntryCapRefused, EntryBalanceRecovered:
+		EntryGrantStarted, EntryGrantEnding, EntryAllowanceAlert, EntryCapRefused, EntryBalanceRecovered, EntryTopUpHeldBack:
 		return false
 	}
 	return true

@@ -159,7 +159,7 @@ var kinds = [256]kindInfo{
 	},
 	KindLeaseTopUp: {
 		name: "lease_top_up", since: Version1, entry: EntryTopUpLeased, validate: validateTopUp, resultHasAmount: true,
-		fields: fieldTopUp | fieldTimeout | fieldIfVersion,
+		fields: fieldTopUp | fieldTimeout | fieldPrice | fieldIfVersion,
 	},
 	KindSettleTopUp: {
 		name: "settle_top_up", since: Version1, entry: EntryTopUpSucceeded, validate: validateTopUp, resultHasAmount: true,
@@ -221,7 +221,7 @@ func Kinds() (all []Kind) {
 func (k Kind) Bounded() bool { return k == KindBoundedCredit || k == KindBoundedDebit }
 
 // policyFields are the terms of a policy that lie outside TopUpFields.
-const policyFields = fieldDebit | fieldAmount | fieldCaps | fieldIgnoreHolds | fieldLifetime | fieldKeep
+const policyFields = fieldDebit | fieldAmount | fieldCaps | fieldIgnoreHolds | fieldLifetime | fieldKeep | fieldPrice | fieldCurrency
 
 // Since returns the cluster version from which the kind exists, or 0 if this program does not know
 // it.

@@ -2,6 +2,7 @@ package format
 
 import (
 	"bytes"
+	"cmp"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/limits"
@@ -101,6 +102,7 @@ var (
 	errCount        = &FieldError{"count_cap", "want a window of 1 second to 400 days and a count of at least 1"}
 	errSum          = &FieldError{"sum_cap", "want a window of 1 second to 400 days and a limit that is positive and at least the amount"}
 	errWholeSeconds = &FieldError{"expires_in", "want whole seconds, up to 100 years"}
+	errPricedTerms  = &FieldError{"price", "want a fixed amount, and neither a target nor a source_account"}
 	errOutcome      = &FieldError{"outcome", "want succeeded, declined or unknown"}
 	errLease        = &FieldError{"timeout", "want 1 second to 1 hour"}
 )
@@ -137,9 +139,15 @@ func validateTopUpPolicy(op *Operation) *FieldError {
 		return errUnit
 	case op.GetTerms().Lifetime%int64(time.Second) != 0:
 		return errWholeSeconds
+	case op.GetTerms().Price > 0 && !op.FitsPrice():
+		return errPricedTerms
 	}
-	return validateEnd(op.GetTerms())
+	return cmp.Or(validatePrice(op.GetTerms()), validateEnd(op.GetTerms()))
 }
+
+// FitsPrice reports whether a policy's terms allow a price. A price buys a fixed amount, and the
+// ledger itself sells it.
+func (op *Operation) FitsPrice() bool { return op.GetTopUp().Target == 0 && len(op.Debit) == 0 }
 
 // roundsWell reports whether the policy's charges can be multiples of the unit. A fixed amount must
 // already be one. With a target, it must be possible to round up the missing amount within the cap
@@ -169,7 +177,7 @@ func validateTopUp(op *Operation) *FieldError {
 		return errLease
 	case !lease && (f.Outcome < OutcomeSucceeded || f.Outcome > OutcomeUnknown):
 		return errOutcome
-	case lease && (f.Outcome != 0 || f.Lease != 0), f.Off, f.hasTerms():
+	case lease && (f.Outcome != 0 || f.Lease != 0), f.Off, f.hasTerms(), op.GetTerms().Price != 0:
 		return errForeign
 	}
 	return nil

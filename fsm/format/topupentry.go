@@ -37,6 +37,14 @@ type TopUpTerms struct {
 	Payment                                         string
 }
 
+// HeldBack says what a top-up that is due waits for.
+type HeldBack struct {
+	// Obstacle has the numbers of ballast.v1.TopUpObstacle.
+	Obstacle uint8
+	// Until is the log time from which the policy's caps have room; 0: waiting does not help.
+	Until int64
+}
+
 // Flags in the details of top-up entries.
 const (
 	detailLookupOnly  = 1 << 0
@@ -49,8 +57,9 @@ const (
 )
 
 const (
-	topUpDetails  = 45
-	policyDetails = 78 // without the payment reference and the rounding unit
+	heldBackDetails = 9
+	topUpDetails    = 45
+	policyDetails   = 78 // without the payment reference and the rounding unit
 )
 
 func appendTopUpDetails(dst []byte, t *TopUpDetails) []byte {
@@ -85,6 +94,14 @@ func (e *Entry) decodeTopUp(b []byte) error {
 		ID: string(AppendUUID(nil, b[1:17])), Previous: le.Uint64(b[17:]), Amount: i64(b[25:]), Lease: le.Uint32(b[33:]), Until: i64(b[37:]),
 		LookupOnly: b[0]&detailLookupOnly != 0, Ended: b[0]&detailTopUpEnded != 0, NeedsCharge: b[0]&detailNeedsCharge != 0,
 	}
+	return nil
+}
+
+func (e *Entry) decodeHeldBack(b []byte) error {
+	if len(b) != heldBackDetails {
+		return corrupt("kind %d has %d bytes of details, want %d", e.Kind, len(b), heldBackDetails)
+	}
+	e.HeldBack = &HeldBack{Obstacle: b[0], Until: i64(b[1:])}
 	return nil
 }
 

@@ -135,6 +135,8 @@ func (j *Judge) follow(e *format.Entry) {
 		j.followCaps(c)
 		j.followStop(c)
 		j.followCard(c)
+		j.followTopUpPrice(c)
+		j.followHeldBack(c)
 		j.followLow(c)
 	}
 }

@@ -439,6 +439,7 @@ func (g *generator) policy(a *action) bool {
 	if a.account == "a" && g.oneIn(8) {
 		a.Debit = []byte("b")
 	}
+	g.priceTopUps(a, &policy)
 	if policy.On && g.follows(format.Version7) && g.uses("merges") {
 		a.Terms.Keep = format.TermBackOff
 		a.TopUp.BackOff = policy.BackOff
@@ -454,6 +455,7 @@ func (g *generator) hasTopUp(a *action) bool {
 func (g *generator) lease(a *action) bool {
 	a.TopUp = &format.TopUpFields{}
 	a.Timeout = int64(time.Hour)
+	a.Terms.HasPrice = g.follows(format.Version11) && !g.oneIn(4)
 	return g.hasTopUp(a)
 }
 

@@ -18,6 +18,7 @@
 //  13. What was taken back was not used.
 //  14. No card is charged because of a refusal that no payment could have cured.
 //  15. A suspension stops new work, and nothing else.
+//  16. A top-up's price is charged and booked, and never lost in silence.
 //
 // A Judge follows one history, whoever made it. Laws 4 and 5, and a part of law 7, compare two
 // histories, and laws 11 to 13 need a price list, so they are in the tests. These generate

@@ -75,6 +75,7 @@ func (j *Judge) judgeEdit(a *account, op *format.Operation, before, after *Readi
 	}
 	j.judgeCapsEdit(a, op, before, after)
 	j.judgeRoomOfTopUps(a, before, after)
+	j.judgePriceEdit(a, op, &before.Policy, &after.Policy)
 	if op.Kind == format.KindSetAllowance {
 		j.judgeAllowanceEdit(a, op.Terms.Allowance, before, after)
 		j.judgeOtherTerms(a, op.Terms, before, after)

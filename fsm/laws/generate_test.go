@@ -47,6 +47,10 @@ var focus = map[int][]format.Kind{
 		format.KindSetFrozen, format.KindCredit, format.KindDebit, format.KindHold, format.KindCapture, format.KindCharge,
 		format.KindSetTopUp,
 	},
+	16: {
+		format.KindSetTopUp, format.KindLeaseTopUp, format.KindSettleTopUp, format.KindDebit, format.KindSetLimits, format.KindSetFrozen,
+		format.KindChargeback,
+	},
 }
 
 // disputing has the kinds of histories in which chargebacks take the cash that paid for others.

@@ -11,6 +11,8 @@ import (
 type Step struct {
 	// Time is the log time at its end, in Unix nanoseconds.
 	Time int64
+	// Version is the cluster version at its end, or 0 if that is not known.
+	Version uint32
 	// Operations are one operation, one atomic group, or none. Each has its result.
 	Operations []format.Operation
 	Results    []format.Result
@@ -68,6 +70,7 @@ func (j *Judge) Observe(s *Step) []Violation {
 	j.judgeRefusals(s)
 	j.judgeChargeAnswers(s)
 	j.judgeRunningWork(s)
+	j.judgePricedSettlement(s)
 	for i := range s.Readings {
 		j.judgeReading(s, &s.Readings[i])
 	}
@@ -134,6 +137,9 @@ func (j *Judge) judgeReading(s *Step, r *Reading) {
 	}
 	j.judgeCaps(a, s, r)
 	j.judgeTopUps(a, r)
+	if s.Version >= format.Version11 {
+		j.judgeToldObstacle(a, r)
+	}
 	j.judgeLow(a, r)
 	a.reading = r
 }

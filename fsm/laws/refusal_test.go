@@ -20,8 +20,8 @@ func (r *run) cure(ops []format.Operation, results []format.Result) Cure {
 		return CureUnknown
 	}
 	payment := format.Operation{ID: []byte("payment"), Kind: format.KindCredit, Credit: []byte(payer.id), Amount: 1 << 40}
-	if lifetime := payer.card.policy.lifetime; lifetime != 0 {
-		payment.Kind, payment.Terms = format.KindGrant, &format.Terms{Lifetime: lifetime}
+	if p := payer.card.policy; p.lifetime != 0 || p.price.amount != 0 {
+		payment.Kind, payment.Terms = format.KindGrant, &format.Terms{Lifetime: p.lifetime}
 	}
 	answers := r.previewAsNew(slices.Concat(ops[:at], []format.Operation{payment, ops[at]}))
 	if paid := answers[at]; paid.Code == format.CodeCeilingExceeded {

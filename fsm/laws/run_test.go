@@ -96,7 +96,7 @@ func (r *run) observe(ops []format.Operation, results []format.Result) {
 	if r.member != nil {
 		return
 	}
-	s := Step{Time: r.now, Operations: ops, Results: results, Entries: r.entries[r.seen:], Readings: r.readings}
+	s := Step{Time: r.now, Version: r.state.Version(), Operations: ops, Results: results, Entries: r.entries[r.seen:], Readings: r.readings}
 	s.Cure = r.cure(ops, results)
 	r.found = append(r.found, r.judge.Observe(&s)...)
 	r.seen = len(r.entries)

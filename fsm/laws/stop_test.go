@@ -19,21 +19,25 @@ func TestLaw15FindsPlantedFaults(t *testing.T) {
 		"running work cannot pay without a freeze": func(e *format.Entry) { e.Suspended = e.Frozen },
 		"a suspension ends a freeze":               func(e *format.Entry) { e.Frozen, e.Suspended = true, !e.Frozen },
 	} {
-		if !findsInStops(rule, fault) {
+		inStops := func(e *format.Entry) {
+			if e.Kind == format.EntryFrozenSet {
+				fault(e)
+			}
+		}
+		if !findsPlanted(15, rule, inStops) {
 			t.Errorf("no history breaks %q", rule)
 		}
 	}
 }
 
-func findsInStops(rule string, fault func(e *format.Entry)) bool {
+// findsPlanted reports whether a history for a law breaks a rule once a fault has changed its entries.
+func findsPlanted(law int, rule string, fault func(e *format.Entry)) bool {
 	for n := range uint64(histories) {
-		_, p := generate(history{law: 15, version: newest}, 1, n)
+		_, p := generate(history{law: law, version: newest}, 1, n)
 		var j Judge
 		for _, s := range p.first.steps {
 			for i := range s.Entries {
-				if s.Entries[i].Kind == format.EntryFrozenSet {
-					fault(&s.Entries[i])
-				}
+				fault(&s.Entries[i])
 			}
 			if slices.ContainsFunc(j.Observe(&s), func(v Violation) bool { return v.Rule == rule }) {
 				return true

@@ -30,6 +30,12 @@ type card struct {
 	// open is the id of its newest top-up, and source the slot of the account that pays for that.
 	open   string
 	source uint32
+	// openPrice is the price of that top-up.
+	openPrice cardPrice
+	// toldObstacle is that of the newest entry about a held-back top-up, until a top-up opens.
+	// stillWaits is set if the account has stayed below its threshold since that entry.
+	toldObstacle ledger.Obstacle
+	stillWaits   bool
 	// bought has the entries of the top-ups that succeeded.
 	bought map[uint64]bool
 	declined
@@ -68,6 +74,7 @@ type policy struct {
 	format.TopUpTerms
 	ignoreHolds bool
 	lifetime    int64
+	price       cardPrice
 }
 
 // raise follows a raise of the version. Until then, a low balance alone made a top-up due.
@@ -173,7 +180,7 @@ func (a *account) isLow() bool { return a.card.policy.On && a.level() < a.card.p
 // so they need not make a top-up due.
 func (c *card) followPolicy(e *format.Entry) {
 	terms := cmp.Or(e.More().Terms, &format.Terms{})
-	p := policy{*e.Policy, terms.IgnoreHolds, terms.Lifetime}
+	p := policy{*e.Policy, terms.IgnoreHolds, terms.Lifetime, cardPriceOf(e)}
 	c.edited = c.edited || p != c.policy
 	c.may = true
 	moved := c.policy
@@ -238,6 +245,8 @@ func isTrue(o ledger.Obstacle, k *card, r *Reading) bool {
 		return r.Frozen
 	case ledger.ObstacleCeiling:
 		return r.HasCeiling
+	case ledger.ObstacleGrants:
+		return p.Price != 0 && len(r.Grants) >= format.MaxActiveGrants
 	case ledger.ObstacleBackOff:
 		return p.RestsUntil != 0
 	case ledger.ObstacleCountCap:
@@ -270,6 +279,7 @@ func (j *Judge) judgeHeldBack(a *account, r *Reading, missing int64) {
 	unit := max(1, p.RoundTo)
 	amount := (max(p.Amount, missing) + unit - 1) / unit * unit
 	switch {
+	case p.HeldBack == ledger.ObstacleGrants: // isTrue checks that
 	case r.Frozen, p.RestsUntil != 0, r.HasCeiling && r.Posted+amount > r.Ceiling:
 	case p.CountCap.Window != 0 && p.CountCap.Counted >= p.CountCap.Limit:
 	case p.SumCap.Window == 0 || p.SumCap.Counted+amount <= p.SumCap.Limit:

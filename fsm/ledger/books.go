@@ -116,6 +116,10 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 	if p.on != (a.flags&flagTopUp != 0) || p.on && a.flags&flagClosed != 0 {
 		return fmt.Sprintf("its top-up policy (enabled: %v) contradicts its flags %#x", p.on, a.flags)
 	}
+	awaitsGrant := p.open != 0 && s.prices.topUpPrice(priceOfTopUp, p.open-1).isPrice()
+	if awaitsGrant != (a.flags&flagAwaitsGrant != 0) {
+		return fmt.Sprintf("its flags %#x contradict the price of its open top-up", a.flags)
+	}
 	if p.open == 0 {
 		return ""
 	}
@@ -127,6 +131,8 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 		return fmt.Sprintf("its open top-up belongs to account %d and is in state %d", d.account, d.state)
 	case d.lease == 0 && a.flags&(flagsStopped|flagClosed) != 0:
 		return "it is frozen or suspended, and a top-up waits to be leased"
+	case d.priced != awaitsGrant:
+		return "its open top-up contradicts the table of prices"
 	case d.problem() != "":
 		return "its open top-up: " + d.problem()
 	}
@@ -195,7 +201,7 @@ func (s *State) checkPrices() error {
 		case p.of == 0:
 		case s.priceProblem(&p) != "":
 			return fmt.Errorf("%w: price %d is %+v: %s", ErrBooks, slot, p, s.priceProblem(&p))
-		case p.of != priceOfAllowance && p.unpaid != unpaid[p.grantSlot+1]:
+		case p.of < priceOfAllowance && p.unpaid != unpaid[p.grantSlot+1]:
 			return fmt.Errorf("%w: price record %d (%+v) does not match its disputes, which leave %d unpaid",
 				ErrBooks, slot, p, unpaid[p.grantSlot+1])
 		}

@@ -302,6 +302,7 @@ var entryNames = map[EntryKind]string{
 	EntryAllowanceSet: "allowance set", EntryAllowanceGranted: "allowance", EntryGrantCarried: "carried", EntryCapAlert: "alert",
 	EntryDebtPaid: "debt paid", EntryPayout: "payout", EntryChargeback: "chargeback",
 	EntryCodeCapsSet: "caps set", EntryCapExtraAdded: "extra", EntryCapRefused: "refusal", EntryBalanceRecovered: "recovered",
+	EntryTopUpHeldBack: "held back",
 }
 
 func (st *story) formatEntry(e *Entry) string {
@@ -324,6 +325,9 @@ func (st *story) formatEntry(e *Entry) string {
 	}
 	if b := x.Chargeback; b != nil {
 		line += fmt.Sprintf(", %d%s of #%d, expired %d worth %d", b.Amount, b.Currency, b.Payment, b.Expired, b.Breakage)
+	}
+	if h := e.HeldBack; h != nil {
+		line += fmt.Sprintf(", by the %s until %s", obstacleNames[h.Obstacle], instant(h.Until))
 	}
 	line += formatPlanEntry(e)
 	if x.Disputed != 0 {

@@ -10,6 +10,9 @@ import (
 // currency returns the ledger's asset in the form of a currency's code.
 func (l *ledger) currency() string { return string(bytes.ToUpper(l.asset)) }
 
+// countsCurrency reports whether the ledger's asset is a currency.
+func (l *ledger) countsCurrency() bool { return limits.IsCurrency(l.currency()) }
+
 // coin returns the smallest amount that can be charged in the ledger's currency, in the ledger's
 // minor units. In USD with six decimals, a cent is 10,000. It is 1 if the asset is not a currency.
 func (l *ledger) coin() int64 {

@@ -166,6 +166,7 @@ const (
 	flagRestricted        = 1 << 15 // the account has credit for certain codes: see restricted.go
 	flagCodeCaps          = 1 << 16 // the account has caps for certain codes: see codecaps.go
 	flagSuspended         = 1 << 17 // no new work: see freeze.go
+	flagAwaitsGrant       = 1 << 18 // a top-up with a price is open: see topupprice.go
 )
 
 // Places in an account's record: the fields that movements change, the ledger's slot, and the id.

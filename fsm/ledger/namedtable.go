@@ -54,8 +54,8 @@ func (b *namedTable) putID(rec, id []byte, index uint64) {
 }
 
 // dropRest frees the separate record with the rest of an id.
-func (b *namedTable) dropRest(rec []byte, index uint64) {
-	if at := le.Uint32(rec[offIDRest:]); at != 0 {
+func (b *namedTable) dropRest(slot uint32, index uint64) {
+	if at := le.Uint32(b.table.Get(uint64(slot))[offIDRest:]); at != 0 {
 		b.rests.release(at-1, index)
 	}
 }

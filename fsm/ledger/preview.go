@@ -36,6 +36,9 @@ type PreviewedTopUp struct {
 	Account, Ledger string
 	Scale           uint8
 	Amount          int64
+	// Price and Currency are as in a TopUp.
+	Price    int64
+	Currency string
 }
 
 // Preview decides each operation or group as if it were the next one, and changes nothing. It needs
@@ -89,9 +92,9 @@ func (p *Preview) note(u *unit) {
 	}
 }
 
-func (p *Preview) noteTopUp(t *accountDraft, amount int64) {
+func (p *Preview) noteTopUp(t *accountDraft, amount int64, price money) {
 	l := p.state.unit.ledgerAt(t.ledger)
-	p.TopUps = append(p.TopUps, PreviewedTopUp{p.first, string(t.id), string(l.name), l.scale, amount})
+	p.TopUps = append(p.TopUps, PreviewedTopUp{p.first, string(t.id), string(l.name), l.scale, amount, price.amount, price.currency})
 }
 
 // RefuserOf does the same as State.RefuserOf. It also knows the time zones that the operations have

@@ -5,7 +5,8 @@ package ledger
 type price struct {
 	money
 	of priceOwner
-	// account is the owner's account. grantSlot is the slot of its grant, or its allowance's place.
+	// account is the owner's account. grantSlot is the slot of its grant or its top-up, its
+	// allowance's place, or its policy's account.
 	account, grantSlot uint32
 	// value is the grant's deferred value. expired and revoked are the value that it has lost in
 	// these ways, less what chargebacks have taken of the expired.
@@ -25,6 +26,8 @@ const (
 	// priceAtFace is that of a grant which was made without a price: see unit.priceAtFace.
 	priceAtFace      priceOwner = 2
 	priceOfAllowance priceOwner = 3
+	priceOfPolicy    priceOwner = 4
+	priceOfTopUp     priceOwner = 5
 )
 
 // Places in a price's record.
@@ -81,6 +84,7 @@ func (p *price) shown() int64 {
 type priceTable struct {
 	grantSideTable
 	ofAllowance map[allowancePlace]uint32 // the price's slot
+	ofTopUps    map[topUpPriceKey]uint32  // likewise
 }
 
 type allowancePlace struct{ account, place uint32 }
@@ -88,6 +92,7 @@ type allowancePlace struct{ account, place uint32 }
 func (t *priceTable) forgetDerived() {
 	t.grantSideTable.forgetDerived()
 	t.ofAllowance = map[allowancePlace]uint32{}
+	t.ofTopUps = map[topUpPriceKey]uint32{}
 }
 
 func (t *priceTable) at(slot uint32) (p price) {
@@ -96,11 +101,21 @@ func (t *priceTable) at(slot uint32) (p price) {
 }
 
 func (t *priceTable) index(slot uint32, p *price) {
-	if p.of == priceOfAllowance {
+	switch p.of {
+	case priceOfAllowance:
 		t.ofAllowance[allowancePlace{p.account, p.grantSlot}] = slot
-	} else {
+	case priceOfPolicy, priceOfTopUp:
+		t.ofTopUps[topUpPriceKey{p.of, p.grantSlot}] = slot
+	default:
 		t.link(p.grantSlot, slot)
 	}
+}
+
+func (t *priceTable) add(p *price, index uint64) {
+	slot, rec := t.next(index)
+	p.encode(rec)
+	t.table.End(uint64(slot), index)
+	t.index(slot, p)
 }
 
 // priceDraft is the unit's working copy of a price.
@@ -134,10 +149,7 @@ func (s *State) commitPrices(u *unit) {
 			if g != nil {
 				d.grantSlot = g.slot
 			}
-			slot, rec := t.next(s.index)
-			d.encode(rec)
-			t.table.End(uint64(slot), s.index)
-			t.index(slot, &d.price)
+			t.add(&d.price, s.index)
 		case d.price != d.before:
 			d.encode(t.table.Begin(uint64(d.slot)))
 			t.table.End(uint64(d.slot), s.index)
@@ -176,11 +188,11 @@ func (s *State) rebuildPrices(pause *yielder) error {
 // priceProblem returns the rule that a price breaks, or "".
 func (s *State) priceProblem(p *price) string {
 	switch {
-	case p.of > priceOfAllowance || uint64(p.account) >= s.accounts.Len():
+	case p.of > priceOfTopUp || uint64(p.account) >= s.accounts.Len():
 		return "its owner is not known"
 	case min(p.amount, p.value, p.expired, p.revoked, p.unpaid, p.kept, p.keptCredit) < 0:
 		return "an amount is below 0"
-	case p.of == priceOfAllowance:
+	case p.of >= priceOfAllowance:
 		return ""
 	case uint64(p.grantSlot) >= s.grants.table.Len():
 		return "its grant does not exist"

@@ -26,8 +26,8 @@ const (
 type recordTable struct {
 	slotTable
 	idOf func(rec []byte) []byte
-	// freed is called with a record before it is freed. nil: no call.
-	freed func(rec []byte, index uint64)
+	// freed is called with a record's slot before it is freed. nil: no call.
+	freed func(slot uint32, index uint64)
 	// lasts reports whether an ended record is of the sort that stays for longer.
 	lasts func(rec []byte) bool
 
@@ -153,7 +153,7 @@ func (b *recordTable) remove(slot uint32, index uint64) {
 	rec := b.table.Get(uint64(slot))
 	b.byID.Delete(b.hash(b.idOf(rec)), uint64(slot))
 	if b.freed != nil {
-		b.freed(rec, index)
+		b.freed(slot, index)
 	}
 	b.release(slot, index)
 }

@@ -41,7 +41,7 @@ func (s *State) declareTables() *ids.Tables {
 			id: tableReversal, recordBytes: reversalBytes, field: &s.reversals.table, forget: s.reversals.forgetDerived, rebuild: s.rebuildReversals,
 		},
 		{id: tableLow, recordBytes: lowBytes, field: &s.low.table, forget: s.low.forgetDerived, rebuild: s.rebuildLows},
-		{id: tableTopUps, recordBytes: topUpBytes, field: &s.topUps.table, forget: s.topUps.forgetDerived, rebuild: s.rebuildTopUps, stage: 1},
+		{id: tableTopUps, recordBytes: topUpBytes, field: &s.topUps.table, forget: s.forgetTopUps, rebuild: s.rebuildTopUps, stage: 1},
 		{id: tablePolicies, recordBytes: policyBytes, field: &s.policies.table, forget: s.policies.forgetDerived, rebuild: s.rebuildPolicies},
 		{id: tableHistoryLookup, recordBytes: ids.LookupBytes, field: &t.Lookup},
 		{id: tableEarly, recordBytes: ids.CellBytes, field: &t.Early},
@@ -103,6 +103,8 @@ func (s *State) forgetAccounts() {
 	s.listing = &listing{}
 	s.ledgerListing = &listing{byLedger: true}
 }
+
+func (s *State) forgetTopUps() { s.topUps.forgetDerived(&s.prices) }
 
 func (s *State) forgetHolds() { s.holds.forgetDerived(&s.families) }
 

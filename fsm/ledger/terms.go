@@ -48,6 +48,7 @@ type policyTerms struct {
 	format.TopUpTerms
 	grantLifetime int64
 	ignoresHolds  bool
+	hasPrice      bool
 	// hasSource means that the source is not the ledger's own account.
 	hasSource bool
 }
@@ -66,6 +67,7 @@ func (u *unit) policyTermsOf(t *accountDraft) policyTerms {
 			Payment: string(p.payment[:p.paymentLen]),
 		},
 		grantLifetime: p.grantLifetime, ignoresHolds: t.flags&flagTopUpIgnoresHolds != 0, hasSource: p.source != credits,
+		hasPrice: p.price.isPrice(),
 	}
 }
 
@@ -82,6 +84,7 @@ func (was *policyTerms) removedIn(is *policyTerms) (removed removedTerms) {
 	removed.note("round_to", was.RoundTo != 0, is.RoundTo != 0)
 	removed.note("ignore_holds", was.ignoresHolds, is.ignoresHolds)
 	removed.note("expires_in", was.grantLifetime != 0, is.grantLifetime != 0)
+	removed.note("price", was.hasPrice, is.hasPrice)
 	return removed
 }
 

@@ -14,6 +14,7 @@ type topUpDraft struct {
 	slot   uint32
 	holder []byte // holder of the newest lease, if this unit leased it
 	before topUp  // value in the record
+	price  money  // the policy's value at creation
 }
 
 // describeTopUp records the top-up, as it is now, and makes the entry the top-up's newest.
@@ -21,6 +22,10 @@ func (e *entryDraft) describeTopUp(d *topUpDraft, until int64) {
 	e.describe().TopUp = TopUpDetails{
 		ID: d.id, Previous: d.last, Amount: d.amount, Lease: d.lease, Until: until,
 		LookupOnly: d.lease > 0 && !d.mayCharge(), Ended: d.state != TopUpOpen,
+	}
+	if d.priced {
+		e.extend().Terms = &Terms{}
+		d.price.addTo(e.Extension.Terms)
 	}
 	d.first = cmp.Or(d.first, e.sequence)
 	d.last = e.sequence
@@ -101,7 +106,7 @@ func (u *unit) openTopUpAt(slot uint32) *topUpDraft {
 		}
 	}
 	stored, d := decodeTopUp(u.state.topUps.table.Get(uint64(slot))), reuse(&u.topUps)
-	*d = topUpDraft{topUp: stored, before: stored, slot: slot}
+	*d = topUpDraft{topUp: stored, before: stored, slot: slot, price: u.state.prices.topUpPrice(priceOfTopUp, slot)}
 	return d
 }
 
@@ -120,6 +125,8 @@ func (u *unit) evaluateTopUp(r *request) {
 	case d.state != TopUpOpen:
 		r.refuse(CodeTopUpEnded, SideNone)
 	case !u.checkConditions(r, t, SideCredit):
+	case r.op.Kind == KindLeaseTopUp && d.priced && !r.op.GetTerms().HasPrice:
+		r.refuse(CodePriceNeeded, SideNone) // this worker would charge the amount
 	case r.op.Kind == KindLeaseTopUp && isLeased, f.Lease != 0 && f.Lease != d.lease:
 		r.refuse(CodeTopUpLeased, SideNone)
 	case f.Outcome == OutcomeDeclined && f.Lease == 0 && isLeased:
@@ -149,22 +156,33 @@ func (u *unit) leaseTopUp(r *request, t *accountDraft, d *topUpDraft) {
 	r.res.Amount = d.amount
 }
 
-// creditTopUp credits the account with the charged amount. This is a normal movement, so the
-// account must have room for it. If it has not, the top-up stays open.
+// payTopUp moves the amount of a top-up without a price. This is a normal movement, so the account
+// must have room for it. If it has not, the top-up stays open.
+func (u *unit) payTopUp(r *request, mv movement, d *topUpDraft) *entryDraft {
+	r.sides[SideDebit] = mv.from.payer()
+	if !r.checkOpen(mv) || d.grantLifetime != 0 && !u.prepareForGrants(r, mv.to) {
+		return nil
+	}
+	return u.move(r, EntryTopUpSucceeded, mv, d.amount)
+}
+
+// creditTopUp credits the account with what its card has paid for.
 func (u *unit) creditTopUp(r *request, t *accountDraft, d *topUpDraft) {
 	p := u.openPolicy(t)
-	source := u.open(p.source)
-	r.sides[SideDebit] = source
-	mv := movement{from: u.levelsOf(source), to: t, side: SideCredit}
-	if !r.checkOpen(mv) || d.grantLifetime != 0 && !u.prepareForGrants(r, t) {
-		return
+	var mv movement
+	var e *entryDraft
+	if d.priced {
+		mv = u.fromCredits(t)
+		e = u.payPricedTopUp(r, mv, d.amount)
+	} else {
+		mv = movement{from: u.levelsOf(u.open(p.source)), to: t, side: SideCredit}
+		e = u.payTopUp(r, mv, d)
 	}
-	e := u.move(r, EntryTopUpSucceeded, mv, d.amount)
 	if e == nil {
 		return
 	}
 	p.recount(&d.topUp, u.now())
-	p.open = 0
+	p.closeTopUp()
 	p.declines = 0
 	if u.follows(onlyUseChargesCards) {
 		p.need = max(p.need, needMore)
@@ -176,23 +194,34 @@ func (u *unit) creditTopUp(r *request, t *accountDraft, d *topUpDraft) {
 	d.end(TopUpSucceeded, u.now())
 	e.describeTopUp(d, 0)
 	r.tellAmount(d.amount)
-	if d.grantLifetime != 0 {
-		u.buyGrant(e, mv, d)
-	}
+	u.buyGrant(e, mv, d)
 }
 
-// buyGrant turns the amount that a top-up's entry has credited into a grant with the top-up's id.
-// The card is charged already, so if there is no room for another grant, the amount stays plain
-// balance.
+// buyGrant turns the amount that a top-up's entry has credited into a grant with the top-up's id, if
+// the top-up has a lifetime for it or a price. The card is charged already, so if a top-up without a
+// price finds no room for another grant, the amount stays plain balance.
 func (u *unit) buyGrant(e *entryDraft, mv movement, d *topUpDraft) {
-	wallet := u.openWallet(mv.to)
-	if active, _ := wallet.activeGrants(0); active < MaxActiveGrants {
-		terms := grant{amount: d.amount, expires: u.state.expiry(d.grantLifetime), origin: OriginTopUp, priority: limits.DefaultPriority}
-		if u.follows(revokedStaysRevoked) {
-			terms.source = mv.from.payer().slot + 1
-		}
-		u.addCredited(e, wallet, AppendUUID(nil, d.id[:]), &grantTerms{grant: terms})
+	if !d.priced && d.grantLifetime == 0 {
+		return
 	}
+	wallet := u.openWallet(mv.to)
+	if !d.priced && !u.hasRoomForGrant(mv.to) {
+		return
+	}
+	terms := grant{amount: d.amount, expires: never, origin: OriginTopUp, priority: limits.DefaultPriority}
+	if d.grantLifetime != 0 {
+		terms.expires = u.state.expiry(d.grantLifetime)
+	}
+	if u.follows(revokedStaysRevoked) {
+		terms.source = mv.from.payer().slot + 1
+	}
+	u.addCredited(e, wallet, AppendUUID(nil, d.id[:]), &grantTerms{grant: terms, paid: optionalPrice{d.price, d.priced}})
+}
+
+// closeTopUp lets go of the policy's open top-up, and of the room for its grant.
+func (p *policyDraft) closeTopUp() {
+	p.open = 0
+	p.owner.flags &^= flagAwaitsGrant
 }
 
 func (d *topUp) end(state TopUpState, now int64) { d.state, d.ended = state, now }
@@ -205,7 +234,7 @@ func (u *unit) cancelTopUp(p *policyDraft) {
 	}
 	p.uncount(&d.topUp, CapCount, 1, u.now())
 	p.uncount(&d.topUp, CapSum, d.amount, u.now())
-	p.open = 0
+	p.closeTopUp()
 	d.end(TopUpCancelled, u.now())
 	u.acceptTopUp(u.caused(d), EntryTopUpCancelled, p.owner, d, 0)
 }

@@ -20,7 +20,7 @@ const (
 func (u *unit) declineTopUp(r *request, t *accountDraft, d *topUpDraft) {
 	p := u.openPolicy(t)
 	p.uncount(&d.topUp, format.CapSum, d.amount, u.now())
-	p.open = 0
+	p.closeTopUp()
 	p.declines++
 	if p.on {
 		p.rest = u.state.expiry(u.waitAfterDecline(p))

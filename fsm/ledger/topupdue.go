@@ -39,6 +39,8 @@ const (
 	ObstacleBackOff  Obstacle = 5
 	ObstacleCountCap Obstacle = 6
 	ObstacleSumCap   Obstacle = 7
+	// ObstacleGrants counts right after ObstacleCeiling.
+	ObstacleGrants Obstacle = 8
 )
 
 // noteOutflow records what an amount that leaves an account means for its top-ups.
@@ -94,7 +96,8 @@ func (s *State) mayChangeTopUp(t *accountDraft) bool {
 	rec := s.policies.table.Get(uint64(s.policies.byUser[t.slot]))
 	below := t.watched(flagTopUpIgnoresHolds) < i64(rec[offPolicyThreshold:])
 	mayCancel := t.flags&flagsStopped != 0 && le.Uint32(rec[offPolicyOpen:]) != 0
-	return below || mayCancel
+	mayEndWait := rec[offPolicyNeed]>>policyWaitShift != 0 && s.endsWait(t)
+	return below || mayCancel || mayEndWait
 }
 
 func (u *unit) considerTopUp(p *policyDraft) {
@@ -106,9 +109,14 @@ func (u *unit) considerTopUp(p *policyDraft) {
 		if frozen || p.paused {
 			u.cancelTopUp(p)
 		}
-	case p.isBelow(t.general()) && !u.state.leavesToTimer(p, frozen):
+	case !p.isBelow(t.general()):
+		if p.wait != waitsNot && (p.threshold != p.before.threshold || u.state.endsWait(t)) {
+			p.wait = waitsNot
+		}
+	case !u.state.leavesToTimer(p, frozen):
 		plan := u.planTopUp(t, p)
 		p.look = plan.retry
+		u.noticeHeldBack(p, plan)
 		if plan.obstacle == ObstacleNone && !u.state.topUps.full() {
 			u.makeTopUp(p, plan.amount)
 		}
@@ -144,6 +152,7 @@ type topUpPlan struct {
 	amount   int64
 	obstacle Obstacle
 	retry    int64 // log time at which the obstacle may have ended; 0: waiting does not help
+	roomAt   int64 // log time from which both caps have room, if they are the obstacle
 }
 
 func (u *unit) planTopUp(t *accountDraft, p *policyDraft) topUpPlan {
@@ -160,6 +169,8 @@ func (u *unit) planTopUp(t *accountDraft, p *policyDraft) topUpPlan {
 		return topUpPlan{obstacle: ObstacleSumCap}
 	case amount == 0 || amount > room:
 		return topUpPlan{obstacle: ObstacleCeiling}
+	case p.price.isPrice() && !u.hasRoomForGrant(t):
+		return topUpPlan{obstacle: ObstacleGrants}
 	case p.rest > u.now():
 		return topUpPlan{obstacle: ObstacleBackOff, retry: p.rest}
 	}
@@ -190,6 +201,7 @@ func (p *topUpPolicy) planWithinCaps(amount, now int64) topUpPlan {
 		if c.pass(now); want > c.room() {
 			plan.obstacle = cmp.Or(plan.obstacle, ObstacleCountCap+Obstacle(i))
 			plan.retry = max(plan.retry, c.next())
+			plan.roomAt = max(plan.roomAt, zeroIfNever(c.roomAt(want)))
 		}
 	}
 	return plan
@@ -212,7 +224,7 @@ func (u *unit) checkCanTopUp(r *request, p *policyDraft) bool {
 		r.refuseAmount(CodeVelocityExceeded, SideCredit, least, p.mostAtOnce())
 	default:
 		credits, _ := u.systemAccounts(t.ledger)
-		most := max(p.amount, min(p.target, p.mostAtOnce()), unit, u.leasedAmount(p))
+		most := max(p.amount, p.price.amount, min(p.target, p.mostAtOnce()), unit, u.leasedAmount(p))
 		return p.source != credits || u.checkLedgerRoom(r, t, most, 1)
 	}
 	return false
@@ -235,22 +247,25 @@ func (u *unit) leasedAmount(p *policyDraft) int64 {
 func (u *unit) makeTopUp(p *policyDraft, amount int64) {
 	t, now := p.owner, u.now()
 	if preview := u.state.preview; preview != nil {
-		preview.noteTopUp(t, amount)
+		preview.noteTopUp(t, amount, p.price)
 		return
 	}
 	p.count(amount)
 	p.made++
+	p.wait = waitsNot
 	slot, rec := u.state.topUps.next(u.state.index)
-	d := topUpDraft{slot: slot, topUp: topUp{
+	d := topUpDraft{slot: slot, price: p.price, topUp: topUp{
 		amount: amount, created: now, leased: now, keyLifetime: p.keyLifetime, account: t.slot, state: TopUpOpen,
-		grantLifetime: p.grantLifetime, id: topUpID(t.id, p.since, p.made),
+		grantLifetime: p.grantLifetime, priced: p.price.isPrice(), id: topUpID(t.id, p.since, p.made),
 	}}
 	p.open = slot + 1
+	t.setFlag(flagAwaitsGrant, d.priced)
 	u.acceptTopUp(u.caused(&d), EntryTopUpOpened, t, &d, 0)
 	d.encode(rec)
 	putTopUpPayment(rec, p.payment[:p.paymentLen])
 	u.state.topUps.made(slot, rec, u.state.index)
 	u.state.topUps.opened(slot, now)
+	u.state.prices.addTopUpPrice(&price{money: d.price, of: priceOfTopUp, account: t.slot, grantSlot: slot}, u.state.index)
 }
 
 // unitOf returns the unit, in minor units, of which the policy's charges are multiples.
@@ -258,6 +273,8 @@ func (u *unit) unitOf(p *policyDraft, ledger uint32) int64 {
 	switch {
 	case p.unit != 0:
 		return p.unit
+	case p.price.isPrice(): // the card is not charged the amount
+		return 1
 	case u.state.HistoryLookupEnabled():
 		return u.ledgerAt(ledger).coin()
 	}

@@ -25,13 +25,16 @@ type topUpPolicy struct {
 	on         bool   // the policy is active
 	paused     bool   // a payment was taken back, and the policy was not resumed since
 	need       topUpNeed
+	wait       topUpWait
 	caps       [MaxCaps]capState
 	unit       int64 // every charge is a multiple of it; 0: the currency's usual unit
 	payment    [MaxPaymentLen]byte
 	paymentLen uint8
 	// grantLifetime is how long the grant lasts that a top-up buys, in whole seconds as
-	// nanoseconds. 0: a top-up credits the plain balance.
+	// nanoseconds. 0: a top-up credits the plain balance, or with a price a grant that never ends.
 	grantLifetime int64
+	// price is in the table of prices, so only openPolicy sets it.
+	price money
 }
 
 // Places in a policy's record. The first ones are read at every change of the account.
@@ -47,6 +50,9 @@ const (
 	offPolicyUnit      = policyBytes - 8
 )
 
+// policyWaitShift is the place of the wait in the byte at offPolicyNeed.
+const policyWaitShift = 4
+
 func decodePolicy(rec []byte) (p topUpPolicy) {
 	_ = rec[policyBytes-1]
 	p = topUpPolicy{
@@ -56,7 +62,8 @@ func decodePolicy(rec []byte) (p topUpPolicy) {
 		since:       i64(rec[56:]), made: le.Uint64(rec[64:]), rest: i64(rec[72:]), look: i64(rec[offPolicyLook:]),
 		open: le.Uint32(rec[offPolicyOpen:]), declines: le.Uint32(rec[92:]), on: rec[offPolicyOn] != 0, unit: i64(rec[offPolicyUnit:]),
 		paymentLen: rec[97], grantLifetime: int64(le.Uint32(rec[100:])) * int64(time.Second),
-		paused: rec[offPolicyPaused] != 0, need: topUpNeed(rec[offPolicyNeed]),
+		paused: rec[offPolicyPaused] != 0, need: topUpNeed(rec[offPolicyNeed] % (1 << policyWaitShift)),
+		wait: topUpWait(rec[offPolicyNeed] >> policyWaitShift),
 	}
 	copy(p.payment[:], rec[offPolicyPayment:])
 	decodeCaps(rec[offPolicyCaps:], &p.caps)
@@ -79,7 +86,7 @@ func (p *topUpPolicy) encode(rec []byte) {
 	le.PutUint32(rec[offPolicyOpen:], p.open)
 	le.PutUint32(rec[92:], p.declines)
 	rec[offPolicyOn], rec[97] = bit(p.on), p.paymentLen
-	rec[offPolicyPaused], rec[offPolicyNeed] = bit(p.paused), byte(p.need)
+	rec[offPolicyPaused], rec[offPolicyNeed] = bit(p.paused), byte(p.need)|byte(p.wait)<<policyWaitShift
 	le.PutUint32(rec[100:], uint32(p.grantLifetime/int64(time.Second)))
 	copy(rec[offPolicyPayment:], p.payment[:])
 	encodeCaps(rec[offPolicyCaps:], &p.caps)
@@ -118,6 +125,7 @@ func (u *unit) openPolicy(t *accountDraft) *policyDraft {
 	}
 	if slot, ok := u.state.policies.byUser[t.slot]; ok {
 		stored := decodePolicy(u.state.policies.table.Get(uint64(slot)))
+		stored.price = u.state.prices.topUpPrice(priceOfPolicy, t.slot)
 		t.policy = reuse(&u.policies)
 		*t.policy = policyDraft{topUpPolicy: stored, before: stored, slot: slot, owner: t}
 	}
@@ -158,6 +166,9 @@ func (u *unit) setPolicy(r *request, t *accountDraft) {
 		p.beginSeries(u.now())
 	}
 	before, flagsBefore := p.topUpPolicy, t.flags
+	if !u.takeTopUpPrice(r, p) {
+		return
+	}
 	u.takeTerms(p, r.op, source)
 	t.flags |= flagTopUp
 	t.setFlag(flagTopUpIgnoresHolds, r.op.GetTerms().IgnoreHolds)
@@ -212,6 +223,8 @@ func (p *topUpPolicy) startAfresh(t *accountDraft) {
 func (u *unit) acceptPolicy(r *request, p *policyDraft) {
 	t := p.owner
 	more := Terms{IgnoreHolds: t.flags&flagTopUpIgnoresHolds != 0, Lifetime: p.grantLifetime, Resume: r.op.GetTerms().Resume}
+	p.price.addTo(&more)
+	more.HasPrice = more.HasPrice || r.op.GetTerms().HasPrice // a restore must be able to repeat a removal
 	if more.Resume {
 		if p.paused {
 			p.beginSeries(u.now())
@@ -253,6 +266,7 @@ func (u *unit) dropPolicy(t *accountDraft) {
 		p.paused = false
 		p.look = 0
 		p.rest = 0
+		p.wait = waitsNot
 	}
 }
 
@@ -277,6 +291,10 @@ func (s *State) commitPolicies(u *unit) {
 			b.table.End(uint64(d.slot), s.index)
 		default:
 			continue
+		}
+		if d.price != d.before.price {
+			s.prices.forgetTopUpPrice(priceOfPolicy, d.account, s.index)
+			s.prices.addTopUpPrice(&price{money: d.price, of: priceOfPolicy, account: d.account, grantSlot: d.account}, s.index)
 		}
 		if d.look != d.before.look {
 			b.lookAt(d.slot, d.look)

@@ -1,6 +1,11 @@
 package ledger
 
-import . "github.com/ballastdb/ballast/fsm/format"
+import (
+	"cmp"
+	"slices"
+
+	. "github.com/ballastdb/ballast/fsm/format"
+)
 
 // TopUp is a top-up as returned to readers.
 type TopUp struct {
@@ -10,6 +15,10 @@ type TopUp struct {
 	State       TopUpState
 	// Amount in minor units.
 	Amount int64
+	// Price is what the card is charged for Amount, or 0 if it is charged Amount itself. It is in
+	// minor units of Currency, or of the ledger if that is empty.
+	Price    int64
+	Currency string
 	// Payment is the payment processor's reference for the customer's card.
 	Payment string
 	// Log times in Unix nanoseconds. LeasedAt is the start of the newest lease, or 0 if there was
@@ -44,21 +53,48 @@ func (s *State) topUpAt(slot uint32) TopUp {
 	rec := s.topUps.table.Get(uint64(slot))
 	d := decodeTopUp(rec)
 	account, ledger, scale, _ := s.AccountNames(d.account)
+	price := s.prices.topUpPrice(priceOfTopUp, slot)
 	return TopUp{
 		ID: string(AppendUUID(nil, d.id[:])), Account: account, Ledger: ledger, Scale: scale, State: d.state, Amount: d.amount,
 		Payment: string(topUpPayment(rec)), Created: d.created, LeasedAt: d.leasedAt, Leased: d.leased, ChargeBy: d.chargeBy(),
 		Ended: d.ended, Lease: d.lease, Holder: string(topUpHolder(rec)),
 		LookupOnly: d.lease > 0 && !d.mayCharge(), Unknown: d.unknown, FirstSequence: d.first, LastSequence: d.last,
+		Price: price.amount, Currency: price.currency,
 	}
 }
 
 // OpenTopUps returns the number of open top-ups.
-func (s *State) OpenTopUps() int { return len(s.topUps.due.items) }
+func (s *State) OpenTopUps() int { return len(s.topUps.due.items) + len(s.topUps.duePriced.items) }
 
 // DueTopUps returns the ids of top-ups that may be leased at a time in Unix nanoseconds. It returns
 // at most limit, those that have waited longest first.
-func (s *State) DueTopUps(now int64, limit int) (ids []string) {
-	items := s.topUps.due.items
+func (s *State) DueTopUps(now int64, limit int) []string {
+	due := append(firstDue(&s.topUps.due, now, limit), firstDue(&s.topUps.duePriced, now, limit)...)
+	slices.SortStableFunc(due, func(a, b heapItem) int { return cmp.Compare(a.key, b.key) })
+	return s.topUpIDs(due[:min(limit, len(due))])
+}
+
+// DueTopUpsWithoutPrice does the same as DueTopUps, but skips the top-ups that have a price.
+func (s *State) DueTopUpsWithoutPrice(now int64, limit int) []string {
+	return s.topUpIDs(firstDue(&s.topUps.due, now, limit))
+}
+
+// HasDuePricedTopUp reports whether a top-up with a price may be leased at a time.
+func (s *State) HasDuePricedTopUp(now int64) bool {
+	k, ok := s.topUps.duePriced.first()
+	return ok && k.key <= now
+}
+
+func (s *State) topUpIDs(items []heapItem) (ids []string) {
+	for _, item := range items {
+		ids = append(ids, string(AppendUUID(nil, topUpIDOf(s.topUps.table.Get(uint64(item.slot))))))
+	}
+	return ids
+}
+
+// firstDue returns the first items of a heap in order, at most limit, and none after a time.
+func firstDue(due *slotHeap, now int64, limit int) (first []heapItem) {
+	items := due.items
 	// Places in due, ordered by their keys. In a heap, the next item is always a child of one that
 	// was taken already.
 	var next slotHeap
@@ -68,18 +104,18 @@ func (s *State) DueTopUps(now int64, limit int) (ids []string) {
 		}
 	}
 	push(0)
-	for len(ids) < limit {
+	for len(first) < limit {
 		k, ok := next.first()
 		if !ok {
 			break
 		}
 		next.remove(0)
 		place := int(k.slot)
-		ids = append(ids, string(AppendUUID(nil, topUpIDOf(s.topUps.table.Get(uint64(items[place].slot))))))
+		first = append(first, items[place])
 		push(2*place + 1)
 		push(2*place + 2)
 	}
-	return ids
+	return first
 }
 
 // TopUps lists top-ups in the order of their slots, starting at from, up to limit, which is at
@@ -108,6 +144,9 @@ type TopUpPolicy struct {
 	On              bool  // false: it was removed
 	// Amounts in minor units. Either Amount or Target is 0.
 	Threshold, Amount, Target int64
+	// Price and Currency are as in a TopUp.
+	Price    int64
+	Currency string
 	// Durations in nanoseconds.
 	BackOff, KeyLifetime int64
 	// RoundTo is the unit of which every charge is a multiple, in minor units. 0: the currency's
@@ -163,6 +202,7 @@ func (u *unit) readPolicy(t *accountDraft, p *policyDraft) TopUpPolicy {
 		Threshold: p.threshold, Amount: p.amount, Target: p.target, BackOff: p.backOff, KeyLifetime: p.keyLifetime, RoundTo: p.unit,
 		CountCap: use[CapCount], SumCap: use[CapSum], Payment: string(p.payment[:p.paymentLen]), Made: p.made,
 		Declines: p.declines, LooksAt: p.look, IgnoreHolds: t.flags&flagTopUpIgnoresHolds != 0, GrantLifetime: p.grantLifetime,
+		Price: p.price.amount, Currency: p.price.currency,
 	}
 	if p.rest > u.now() {
 		v.RestsUntil = p.rest

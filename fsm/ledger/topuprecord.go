@@ -18,13 +18,17 @@ const (
 // Layout of a top-up's record, which is topUpBytes long. docs/internals/state.md has the table. A
 // free record is zero except for its index.
 const (
+	offTopUpFlags   = 77
 	offTopUpID      = 96
 	offTopUpHolder  = 112
 	offTopUpPayment = 176
 )
 
-// flagUnknown is set if a lease's holder reported that the outcome of the charge is unknown.
-const flagUnknown = 1 << 0
+// Flags of a top-up's record.
+const (
+	flagUnknown     = 1 << 0 // a lease's holder reported that the outcome of the charge is unknown
+	flagTopUpPriced = 1 << 1 // the table of prices has a record for it
+)
 
 // topUp is a decoded top-up record, without its texts.
 type topUp struct {
@@ -41,6 +45,7 @@ type topUp struct {
 	source        uint32 // slot + 1 of the account that its success has debited; 0: not known
 	state         TopUpState
 	unknown       bool
+	priced        bool
 	lease         uint32 // number of the newest lease; 0: none
 	id            [topUpIDBytes]byte
 }
@@ -58,7 +63,8 @@ func decodeTopUp(rec []byte) topUp {
 		last:        le.Uint64(rec[offLast:]),
 		account:     le.Uint32(rec[offAccount:]),
 		state:       TopUpState(rec[offLifeState]),
-		unknown:     rec[77]&flagUnknown != 0,
+		unknown:     rec[offTopUpFlags]&flagUnknown != 0,
+		priced:      rec[offTopUpFlags]&flagTopUpPriced != 0,
 		lease:       le.Uint32(rec[80:]),
 		source:      le.Uint32(rec[84:]),
 
@@ -79,10 +85,8 @@ func (t *topUp) encode(rec []byte) {
 	le.PutUint64(rec[offFirst:], t.first)
 	le.PutUint64(rec[offLast:], t.last)
 	le.PutUint32(rec[offAccount:], t.account)
-	rec[offLifeState], rec[77] = byte(t.state), 0
-	if t.unknown {
-		rec[77] = flagUnknown
-	}
+	rec[offLifeState] = byte(t.state)
+	rec[offTopUpFlags] = flagUnknown*bit(t.unknown) | flagTopUpPriced*bit(t.priced)
 	le.PutUint32(rec[80:], t.lease)
 	le.PutUint32(rec[84:], t.source)
 	putI64(rec[88:], t.grantLifetime)

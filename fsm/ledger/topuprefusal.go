@@ -38,29 +38,27 @@ func isRefusedCharge(op *format.Operation, res *format.Result) bool {
 // unit that is never committed.
 func (s *State) paymentCures(ops []format.Operation, named []namedAccounts, payer uint32) bool {
 	u := s.newUnit()
-	grantLifetime := u.openPolicy(u.open(payer)).grantLifetime // the group may change the policy
+	policy := u.openPolicy(u.open(payer)).topUpPolicy // the group may change the policy
 	var res format.Result
 	last := len(ops) - 1
 	for i := range last {
 		u.applyRules(&ops[i], &named[i], &res)
 	}
-	u.creditLargestTopUp(u.open(payer), grantLifetime)
+	u.creditLargestTopUp(u.open(payer), &policy)
 	u.applyRules(&ops[last], &named[last], &res)
 	return res.Code == format.CodeApplied
 }
 
 // creditLargestTopUp gives an account all the credit that it has room for, in the form in which its
 // top-ups bring credit. The account keeps its version, so that a caller's condition still holds.
-func (u *unit) creditLargestTopUp(t *accountDraft, grantLifetime int64) {
+func (u *unit) creditLargestTopUp(t *accountDraft, p *topUpPolicy) {
 	mv, version := u.fromCredits(t), t.version
 	amount := min(mv.rangeRoom(), t.ceilingRoom())
 	if amount <= 0 {
 		return
 	}
 	e := u.post(u.automatic(nil), format.EntryTopUpSucceeded, mv, amount)
-	if grantLifetime != 0 {
-		u.buyGrant(e, mv, &topUpDraft{topUp: topUp{amount: amount, grantLifetime: grantLifetime}})
-	}
+	u.buyGrant(e, mv, &topUpDraft{topUp: topUp{amount: amount, grantLifetime: p.grantLifetime, priced: p.price.isPrice()}, price: p.price})
 	u.settle()
 	t.version = version
 }

@@ -15,7 +15,9 @@ import (
 //	no-policy alice id=p2; resume alice id=p3; revoke alice/1 id=r1
 //	lease alice/1 30s by=worker id=l1
 //	settle alice/1 succeeded lease=1 id=s1
-//	top-up alice/1, policy-of alice, due
+//	top-up alice/1, policy-of alice, due, due-without-price
+//
+// A policy takes price= and currency=. A lease with price=0 asks for top-ups with a price.
 
 // topUpKind reads the operations; false: it is none of them.
 func (st *story) topUpKind(op *Operation, w []string, opt map[string]string) bool {
@@ -111,9 +113,13 @@ func (st *story) topUpCommand(words []string) bool {
 		} else {
 			st.printf("no policy")
 		}
-	case "due":
+	case "due", "due-without-price":
+		due := st.s.DueTopUps
+		if words[0] != "due" {
+			due = st.s.DueTopUpsWithoutPrice
+		}
 		var names []string
-		for _, id := range st.s.DueTopUps(st.s.LogTime(), 10) {
+		for _, id := range due(st.s.LogTime(), 10) {
 			t, _ := st.s.TopUp([]byte(id))
 			names = append(names, t.Account)
 		}
@@ -138,6 +144,7 @@ func (st *story) formatTopUp(t *TopUp) string {
 		{t.Unknown, ", was unknown"},
 		{t.Ended != 0, ", ended " + st.since(t.Ended)},
 		{t.Payment != "", ", " + t.Payment},
+		{t.Price != 0, fmt.Sprintf(", price %d%s", t.Price, t.Currency)},
 	} {
 		if f.on {
 			s += f.name
@@ -146,7 +153,7 @@ func (st *story) formatTopUp(t *TopUp) string {
 	return s + fmt.Sprintf(", entries %d to %d", t.FirstSequence, t.LastSequence)
 }
 
-var obstacleNames = [...]string{"none", "paused", "unused", "frozen", "ceiling", "back-off", "count cap", "sum cap"}
+var obstacleNames = [...]string{"none", "paused", "unused", "frozen", "ceiling", "back-off", "count cap", "sum cap", "grants"}
 
 func (st *story) formatPolicy(p *TopUpPolicy) string {
 	s := fmt.Sprintf("%s below %d, amount %d, target %d, from %s, made %d", p.Account, p.Threshold, p.Amount, p.Target, p.Source, p.Made)
@@ -168,6 +175,7 @@ func (st *story) formatPolicy(p *TopUpPolicy) string {
 		on   bool
 		text string
 	}{
+		{p.Price != 0, fmt.Sprintf(", price %d%s", p.Price, p.Currency)},
 		{p.Open != "", ", one open"},
 		{p.RestsUntil != 0, ", rests until " + st.since(p.RestsUntil)},
 		{p.LooksAt != 0, ", looks at " + st.since(p.LooksAt)},

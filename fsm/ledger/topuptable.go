@@ -5,22 +5,34 @@ import . "github.com/ballastdb/ballast/fsm/format"
 // topUpTable is the table of top-ups with its derived indexes.
 type topUpTable struct {
 	recordTable
-	due    slotHeap // open top-ups, by the time from which they may be leased
-	places []uint32 // place in due + 1; 0: not in due
+	// due and duePriced have the open top-ups without and with a price, by the time from which they
+	// may be leased. They are apart, so that top-ups which a worker must skip cost it nothing.
+	due, duePriced slotHeap
+	places         []uint32 // place in its heap + 1; 0: in none
 }
 
-func (b *topUpTable) forgetDerived() {
+func (b *topUpTable) forgetDerived(prices *priceTable) {
 	b.recordTable.forgetDerived()
-	b.idOf, b.places, b.due = topUpIDOf, nil, slotHeap{}
+	b.idOf, b.places = topUpIDOf, nil
 	b.lasts = hasSucceeded
-	b.due.moved = func(slot uint32, at int) { b.places[slot] = uint32(at + 1) }
+	b.freed = func(slot uint32, index uint64) { prices.forgetTopUpPrice(priceOfTopUp, slot, index) }
+	b.due = slotHeap{moved: func(slot uint32, at int) { b.places[slot] = uint32(at + 1) }}
+	b.duePriced = b.due
+}
+
+// dueOf returns the heap for the open top-up at slot.
+func (b *topUpTable) dueOf(slot uint32) *slotHeap {
+	if b.table.Get(uint64(slot))[offTopUpFlags]&flagTopUpPriced != 0 {
+		return &b.duePriced
+	}
+	return &b.due
 }
 
 func (b *topUpTable) opened(slot uint32, due int64) {
 	for uint64(len(b.places)) < b.table.Len() {
 		b.places = append(b.places, 0)
 	}
-	b.due.push(heapItem{key: due, slot: slot})
+	b.dueOf(slot).push(heapItem{key: due, slot: slot})
 }
 
 func (b *topUpTable) full() bool { return b.table.Len() >= maxTopUps && len(b.free.items) == 0 }
@@ -40,10 +52,10 @@ func (s *State) commitTopUps(u *unit) {
 		b.table.End(uint64(d.slot), s.index)
 		switch place := int(b.places[d.slot]) - 1; {
 		case d.state != TopUpOpen:
-			b.due.remove(place)
+			b.dueOf(d.slot).remove(place)
 			b.noteEnded(d.slot)
 		case d.leased != d.before.leased:
-			b.due.fix(place, heapItem{key: d.leased, slot: d.slot})
+			b.dueOf(d.slot).fix(place, heapItem{key: d.leased, slot: d.slot})
 		}
 	}
 	b.sortEnded(firstEnded)

@@ -148,6 +148,7 @@ const (
 const (
 	incurableRefusalsAreNoUse rule = Version11 // see topuprefusal.go
 	thresholdsKeepDeclines    rule = Version11 // see movesOnlyThreshold
+	heldBackTopUpsAreReported rule = Version11 // see topupheldback.go
 )
 
 // What version 11 decides differently about the passing of time.

@@ -27,7 +27,7 @@ type wallet struct {
 	left, due int64
 	allowance allowance // the one without a name
 	// hasRecords means that some allowance has a record: see allowancetable.go. hasScheduled means
-	// that it has had a grant that starts later, which no ceiling stops.
+	// that it has had a grant which no ceiling stops: one that starts later, or a top-up with a price.
 	hasRecords, hasScheduled bool
 	// startsAreSafe means that all such grants were made under startsTakeNothing.
 	startsAreSafe bool
@@ -276,8 +276,12 @@ func (d *walletDraft) plain() int64 {
 	return d.owner.posted - left - held
 }
 
-// activeGrants returns how many grants are active, and how many of those have not ended.
+// activeGrants returns how many grants are active, and how many of those have not ended. The grant
+// that an open top-up with a price will buy counts too.
 func (d *walletDraft) activeGrants(now int64) (active, open int) {
+	if d.owner.flags&flagAwaitsGrant != 0 {
+		active, open = 1, 1
+	}
 	for _, g := range d.grants {
 		if g.active() {
 			active++

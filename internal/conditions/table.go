@@ -202,6 +202,10 @@ var (
 		"top-ups and webhooks wait, because the cluster was restored under another id",
 		"if it replaces production, run ballast token confirm --allow-workers",
 		"do not allow them in a copy whose workers reach real cards or receivers")
+	PricedTopUpsWait = define("priced-top-ups-wait", Warning, "", "BallastCondition",
+		"a top-up with a price is due, and no worker has asked for such top-ups in the last minute",
+		"run ballast topup worker of release 0.12.0 or newer, or let your own worker charge the price and lease with priced",
+		"do not set priced in a worker that charges the amount: the card would be charged the credits")
 	ExpirySuspended = define("expiry-suspended", Note, "", "",
 		"journal_retention_time is suspended, because the cluster was restored under another id",
 		"to let old entries expire, set journal_retention_time again",

@@ -51,4 +51,7 @@ const (
 
 	InheritedReferences = 11 // a statement's filter follows a reference to captures and refunds
 	RecentRefunds       = 11 // a token that refunds only recent charges
+
+	PricedTopUps   = 11
+	HeldBackTopUps = 11 // the entry top_up_held_back
 )

@@ -72,6 +72,7 @@ var entryKinds = map[ballastv1.EntryKind]EntryKind{
 	ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED:   {},
 	ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN:    {},
 	ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED:  {Automatic: true},
+	ballastv1.EntryKind_ENTRY_KIND_TOP_UP_HELD_BACK:  {Automatic: true},
 
 	ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED:   {Payment: true, Words: "grant", Asked: "grant"},
 	ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED: {Payment: true},

@@ -23,7 +23,9 @@ type Terms interface {
 
 // CheckRemove returns what is wrong with the field `remove`, or nil.
 func CheckRemove(terms Terms) error {
-	if len(terms.GetRemove()) > 0 && !terms.GetMerge() {
+	_, isPolicy := terms.(*ballastv1.SetTopUpPolicy)
+	namesOnlyPrice := isPolicy && slices.Equal(terms.GetRemove(), []string{"price"}) // which stays even without a merge
+	if len(terms.GetRemove()) > 0 && !terms.GetMerge() && !namesOnlyPrice {
 		return errors.New("can be sent only together with merge")
 	}
 	m := terms.ProtoReflect()
@@ -37,6 +39,9 @@ func CheckRemove(terms Terms) error {
 	}
 	return nil
 }
+
+// RemovesPrice reports whether a request removes the price of a top-up policy.
+func RemovesPrice(p *ballastv1.SetTopUpPolicy) bool { return slices.Contains(p.GetRemove(), "price") }
 
 func removable(d protoreflect.MessageDescriptor) (names []string) {
 	for i := range d.Fields().Len() {

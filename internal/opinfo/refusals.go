@@ -196,7 +196,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Remedy: "A free allowance has no price, so remove the term free when you give one", Once: "it has other terms",
 		variants: []variant{{
 			when: isKind[ballastv1.SetTopUpPolicy], once: "it has other terms",
-			remedy: "A target must be at least the threshold. The amount must fit the cap on the sum, and be a multiple of the rounding unit",
+			remedy: "If the policy has a price, give [price] with a new amount, and remove the price before you set a target or a source. " +
+				"A target must be at least the threshold. The amount must fit the cap on the sum, and be a multiple of the rounding unit",
 		}, {
 			when: isKind[ballastv1.SetVelocity], remedy: seeCaps, once: "it has fewer",
 			cause: fmt.Sprintf("with those that it keeps, account {account} would have more than %d caps in this list, or more than %d "+
@@ -327,6 +328,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 				when: isPlanWithoutCurrency, remedy: "Give [currency] with [price]",
 				cause: "the price names no currency, and the allowance is paid in {plan_currency}",
 			},
+			{
+				when: isKind[ballastv1.SetTopUpPolicy], remedy: "Give [currency] with [price], in whole coins",
+				cause: "the price needs a currency, or is no amount that a card can be charged and the ledger can hold",
+			},
 			{when: isKind[ballastv1.SetAllowance], cause: "the price is in a fifth currency for one period, or does not fit the ledger's scale"},
 		},
 	},
@@ -363,6 +368,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED: {
 		Cause:  "the allowance has a price, so a change of the present period needs a price too",
 		Remedy: "Add [price] with what the whole period costs",
+		variants: []variant{{
+			when: isKind[ballastv1.LeaseTopUp], cause: "top-up {top_up} has a price, which its card must be charged instead of the amount",
+			remedy: "If your worker charges the price, add [priced]",
+		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_ALLOWANCES: {
 		Cause: fmt.Sprintf("account {account} has %d other allowances", limits.Allowances),

@@ -78,6 +78,7 @@ var kinds = table{
 			"source_account": Account | Debited | Removable, "payment_reference": Plain | Removable, "round_to": Money | Removable,
 			"back_off": Duration | Removable, "key_lifetime": Duration | Removable, "expires_in": Duration | Removable,
 			"count_cap": Plain | Removable, "sum_cap": Plain | Removable, "ignore_holds": Plain | Removable,
+			"price": Money | InCurrency | Removable, "currency": Plain,
 		},
 		defaults: defaults{"back_off": int64(DefaultBackOff), "key_lifetime": int64(DefaultKeyLifetime)},
 	},
@@ -213,7 +214,7 @@ var answers = map[protoreflect.Name]fields{
 	},
 	"SubmitResponse":       {"log_time": Instant},
 	"PreviewResponse":      {"log_time": Instant},
-	"PreviewedTopUp":       {"amount": Money},
+	"PreviewedTopUp":       {"amount": Money, "price": Money | InCurrency},
 	"PreviewedOutcome":     {"hold_expires_at": Instant},
 	"TotalBalance":         {"posted": Money},
 	"ReadState":            {"log_time": Instant, "age": Duration, "ended_since": Instant},
@@ -283,9 +284,11 @@ var answers = map[protoreflect.Name]fields{
 		"closing_ending": Money, "opening_balances": Money,
 	},
 
-	"TopUpChange": {"amount": Money, "until": Instant},
+	"TopUpChange":   {"amount": Money, "until": Instant, "price": Money | InCurrency},
+	"TopUpHeldBack": {"until": Instant},
 	"TopUpRecord": {
 		"amount": Money, "leased_at": Instant, "leased_until": Instant, "charge_by": Instant, "created": Instant, "ended": Instant,
+		"price": Money | InCurrency,
 	},
 	"GetTopUpPolicyResponse": {"rests_until": Instant, "looks_at": Instant, "counted": Plain, "summed": Money},
 }

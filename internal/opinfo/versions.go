@@ -35,7 +35,9 @@ var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 	"SetLowBalance": {"ignore_holds": feature.IgnoreHolds},
 	"SetTopUpPolicy": {
 		"ignore_holds": feature.IgnoreHolds, "expires_in": feature.Grants, "resume": feature.Prices, "merge": feature.MergedTerms,
+		"price": feature.PricedTopUps,
 	},
+	"LeaseTopUp":  {"priced": feature.PricedTopUps},
 	"CreateGrant": {"price": feature.Prices, "only": feature.Plans, "starts_at": feature.Plans, "warn": feature.Plans},
 	"RevokeGrant": {"amount": feature.Prices, "refund": feature.Refunds},
 	"SetAllowance": {
@@ -96,6 +98,9 @@ func NeedOfOperation(op *ballastv1.Operation) Need {
 		if allowance.GetOff() && allowance.GetProrate() {
 			need.raise(row.field, Need{feature.Bills, "prorate"})
 		}
+	}
+	if RemovesPrice(op.GetSetTopUpPolicy()) {
+		need.raise(row.field, Need{feature.PricedTopUps, "price"})
 	}
 	return need
 }

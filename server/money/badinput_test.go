@@ -129,6 +129,8 @@ var badFields = map[string][]any{
 	"Reverse.made_by": Anything, "Chargeback.made_by": {"beside a payment's id"},
 	"Transfer.spend_grants": Anything, "TransferUpTo.spend_grants": Anything, "CaptureHold.spend_grants": Anything,
 	"SetLowBalance.ignore_holds": Anything, "SetTopUpPolicy.ignore_holds": Anything, "SetTopUpPolicy.resume": Anything,
+	"SetTopUpPolicy.price":    {int64(0), int64(-1), int64(4)},        // together with a source
+	"SetTopUpPolicy.currency": {"USD"}, "LeaseTopUp.priced": Anything, // a currency needs a price
 	"SetTopUpPolicy.expires_in": append([]any{int64(1)}, badLifetime...),
 	"CreateAccount.debt_limit":  badPart, "SetLimits.debt_limit": badPart, "CreateAccount.parent": optional(badAccount),
 	"CreateGrant.account": badAccount, "CreateGrant.amount": badAmount, "CreateGrant.expires_in": badLifetime,
@@ -181,7 +183,8 @@ var goodFields = map[string]any{
 	"Chargeback.currency": "EUR", "CreateGrant.only": []string{"7"}, "SetAllowance.only": []string{"7"},
 	"SetVelocity.only": []string{"7"}, "AddExtra.period": "day", "AddExtra.only": []string{"7"}, "RevokeGrant.currency": "",
 	"Chargeback.made_by": "", "SetAllowance.remove": []string{}, "SetTopUpPolicy.remove": []string{}, "SetTopUpPolicy.resume": true,
-	"SetLabels.labels": map[string]string{"plan": "pro"}, "SetLabels.remove": []string{"trial"},
+	"SetTopUpPolicy.currency": "",
+	"SetLabels.labels":        map[string]string{"plan": "pro"}, "SetLabels.remove": []string{"trial"},
 }
 
 func KeyOf(fd protoreflect.FieldDescriptor) string {

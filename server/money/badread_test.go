@@ -80,6 +80,7 @@ var badReads = map[string][]any{
 	"LeaseTopUpsRequest.worker":  append([]any{strings.Repeat("x", format.MaxHolderLen+1)}, badControl...),
 	"LeaseTopUpsRequest.limit":   {uint32(0), uint32(money.MaxLeases + 1), uint32(math.MaxUint32)},
 	"LeaseTopUpsRequest.timeout": money.BadLease,
+	"LeaseTopUpsRequest.priced":  money.Anything,
 	"GetTopUpRequest.id":         badLookup, "GetTopUpRequest.consistency": badConsistency,
 	"ListTopUpsRequest.include_ended": money.Anything, "ListTopUpsRequest.page_size": badPageSize,
 	"ListTopUpsRequest.page_token": badPageToken, "ListTopUpsRequest.consistency": badConsistency,

@@ -135,6 +135,8 @@ func rareForms() map[protoreflect.Name][]*ballastv1.Operation {
 			op("", &ballastv1.SetTopUpPolicy{Account: "x", Off: true}),
 			op("", &ballastv1.SetTopUpPolicy{Account: "x", Resume: true}),
 			op("", &ballastv1.SetTopUpPolicy{Account: "x", Merge: new(true), Remove: []string{"sum_cap"}}),
+			op("", &ballastv1.SetTopUpPolicy{Account: "x", Merge: new(true), Remove: []string{"price"}}),
+			op("", &ballastv1.SetTopUpPolicy{Account: "x", Merge: new(true), Amount: 5, Price: new(int64(3)), Currency: new("EUR")}),
 			op("", &ballastv1.SetTopUpPolicy{Account: "x", Off: true, Threshold: 1, Amount: 1, SourceAccount: "@usd/credits"}),
 			op("", &ballastv1.SetTopUpPolicy{
 				Account: "x", Threshold: 2, Target: 100, BackOff: limits.MinBackOff, KeyLifetime: limits.MinKeyLifetime,

@@ -159,9 +159,10 @@ func fillCredit(p *ballastv1.Operation, o *format.Operation, t *format.Terms) {
 		policy.ExpiresIn = t.Lifetime
 		policy.Resume = t.Resume
 		policy.Merge, policy.Remove = mergeProto(policy, t.Keep)
+		fillPolicyPrice(policy, t)
 		p.Kind = &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: policy}
 	case format.KindLeaseTopUp:
-		p.Kind = &ballastv1.Operation_LeaseTopUp{LeaseTopUp: &ballastv1.LeaseTopUp{TopUp: string(f.ID), Timeout: o.Timeout}}
+		p.Kind = &ballastv1.Operation_LeaseTopUp{LeaseTopUp: &ballastv1.LeaseTopUp{TopUp: string(f.ID), Timeout: o.Timeout, Priced: t.HasPrice}}
 	case format.KindSettleTopUp:
 		p.Kind = &ballastv1.Operation_SettleTopUp{SettleTopUp: &ballastv1.SettleTopUp{
 			TopUp: string(f.ID), Outcome: ballastv1.TopUpOutcome(f.Outcome), Lease: f.Lease,

@@ -199,5 +199,9 @@ func fillExtension(p *ballastv1.Entry, e *fsm.StatementEntry) {
 	if p.TopUpPolicy != nil {
 		p.TopUpPolicy.IgnoreHolds, p.TopUpPolicy.ExpiresIn = t.IgnoreHolds, t.Lifetime
 		p.TopUpPolicy.Resume = t.Resume
+		fillPolicyPrice(p.TopUpPolicy, t)
+	}
+	if p.TopUp != nil {
+		p.TopUp.Price, p.TopUp.Currency = unlessZero(t.Price), unlessZero(t.Currency)
 	}
 }

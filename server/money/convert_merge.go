@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // This file converts the fields `merge` and `remove`, in both directions. The wire says what a
@@ -61,6 +62,7 @@ func mergeProto(p opinfo.Terms, keep format.TermSet) (merge *bool, remove []stri
 	m := p.ProtoReflect()
 	for i := range m.Descriptor().Fields().Len() {
 		switch fd := m.Descriptor().Fields().Get(i); {
+		case fd.Name() == "price": // it stays unless the operation names it
 		case keep&termFields[fd.Name()] != 0:
 			m.Clear(fd)
 		case opinfo.OfField(fd).Has(opinfo.Removable) && !m.Has(fd):
@@ -68,4 +70,12 @@ func mergeProto(p opinfo.Terms, keep format.TermSet) (merge *bool, remove []stri
 		}
 	}
 	return new(true), remove
+}
+
+// fillPolicyPrice adds the price that terms give a policy, or its removal.
+func fillPolicyPrice(p *ballastv1.SetTopUpPolicy, t *format.Terms) {
+	p.Price, p.Currency = unlessZero(t.Price), unlessZero(t.Currency)
+	if t.HasPrice && t.Price == 0 {
+		p.Remove = append(p.Remove, "price")
+	}
 }

@@ -159,6 +159,7 @@ func (r *operationReader) kind(p *ballastv1.Operation) (err error) {
 	case *ballastv1.Operation_LeaseTopUp:
 		op.Kind, op.Timeout = format.KindLeaseTopUp, k.LeaseTopUp.GetTimeout()
 		op.TopUp = &format.TopUpFields{ID: r.bytes(k.LeaseTopUp.GetTopUp())}
+		t.HasPrice = k.LeaseTopUp.GetPriced()
 	case *ballastv1.Operation_SettleTopUp:
 		return r.settleTopUp(k.SettleTopUp)
 	case *ballastv1.Operation_CreateGrant:
@@ -214,6 +215,12 @@ func (r *operationReader) setTopUpPolicy(p *ballastv1.SetTopUpPolicy) error {
 	}
 	r.terms.IgnoreHolds, r.terms.Lifetime = p.GetIgnoreHolds(), p.GetExpiresIn()
 	r.terms.Resume = p.GetResume()
+	hasPrice := p != nil && p.Price != nil
+	if hasPrice && p.GetPrice() <= 0 { // a price that came out as 0 must not charge the card the amount
+		return &format.FieldError{Field: "price", Problem: "want more than 0. To remove the price, name it in remove"}
+	}
+	r.terms.HasPrice, r.terms.Price = hasPrice || opinfo.RemovesPrice(p), p.GetPrice()
+	r.currency(p.GetCurrency())
 	if c := p.GetCountCap(); c != nil {
 		if c.GetWindow() == 0 { // it would mean "no cap"
 			return &format.FieldError{Field: "count_cap", Problem: "want a window of 1 second to 400 days"}

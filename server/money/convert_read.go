@@ -69,6 +69,9 @@ func EntryProto(e *fsm.StatementEntry) *ballastv1.Entry {
 			p.TopUp.NeedsCharge = new(true)
 		}
 	}
+	if h := e.HeldBack; h != nil {
+		p.HeldBack = &ballastv1.TopUpHeldBack{Obstacle: ballastv1.TopUpObstacle(h.Obstacle), Until: h.Until}
+	}
 	if e.Policy != nil {
 		p.TopUpPolicy = policyProto(e.Policy, e.CreditAccount, e.SourceAccount)
 	}
@@ -134,6 +137,7 @@ func topUpProto(t *ledger.TopUp) *ballastv1.TopUpRecord {
 		PaymentReference: t.Payment, Lease: t.Lease, Holder: t.Holder, LeasedAt: t.LeasedAt, LeasedUntil: t.Leased,
 		ChargeBy: t.ChargeBy, LookupOnly: t.LookupOnly,
 		Unknown: t.Unknown, Created: t.Created, Ended: t.Ended, FirstSequence: t.FirstSequence, LastSequence: t.LastSequence,
+		Price: unlessZero(t.Price), Currency: unlessZero(t.Currency),
 	}
 }
 
@@ -158,6 +162,7 @@ func policyResponse(p *ledger.TopUpPolicy) *ballastv1.GetTopUpPolicyResponse {
 	}
 	policy := policyProto(&terms, p.Account, p.Source)
 	policy.IgnoreHolds, policy.ExpiresIn = p.IgnoreHolds, p.GrantLifetime
+	policy.Price, policy.Currency = unlessZero(p.Price), unlessZero(p.Currency)
 	r := &ballastv1.GetTopUpPolicyResponse{
 		Policy: policy, Ledger: p.Ledger, Scale: uint32(p.Scale), OpenTopUp: p.Open, Made: p.Made,
 		Declines: p.Declines, RestsUntil: p.RestsUntil, LooksAt: max(p.LooksAt, p.CappedUntil),

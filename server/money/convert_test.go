@@ -140,6 +140,8 @@ func TestOperationConversionIsComplete(t *testing.T) {
 			p.GetExtendGrant().ExpiresIn = 0
 		case "create_grant.currency":
 			p.GetCreateGrant().Price = new(int64(3))
+		case "set_top_up_policy.currency":
+			p.GetSetTopUpPolicy().Price = new(int64(3))
 		case "set_allowance.currency":
 			p.GetSetAllowance().Price = new(int64(3))
 		case "revoke_grant.currency":
@@ -148,7 +150,7 @@ func TestOperationConversionIsComplete(t *testing.T) {
 			p.GetCreateGrant().ExpiresIn = 3
 		case "set_top_up_policy.remove":
 			k := p.GetSetTopUpPolicy()
-			k.Merge, k.Remove = new(true), []string{"round_to", "expires_in"}
+			k.Merge, k.Remove = new(true), []string{"round_to", "expires_in", "price"}
 		case "set_allowance.remove":
 			k := p.GetSetAllowance()
 			k.Merge, k.Remove = new(true), []string{"rollover", "free"}

@@ -109,6 +109,7 @@ func previewProto(p *ledger.Preview, operations []*ballastv1.Operation, now int6
 	for _, t := range p.TopUps {
 		response.TopUps = append(response.TopUps, &ballastv1.PreviewedTopUp{
 			Operation: uint32(t.Operation), Account: t.Account, Ledger: t.Ledger, Scale: uint32(t.Scale), Amount: t.Amount,
+			Price: unlessZero(t.Price), Currency: unlessZero(t.Currency),
 		})
 	}
 	return response

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"runtime"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -155,6 +156,8 @@ type Service struct {
 	searching pace.Slices
 	// yielding has a token for each request that yields in awaitDecoding.
 	yielding chan struct{}
+	// askedForPriced is when a worker last asked this leader for top-ups with a price, or nil.
+	askedForPriced atomic.Pointer[time.Time]
 }
 
 const defaultTimeout = 10 * time.Second

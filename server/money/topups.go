@@ -39,8 +39,7 @@ func (m *Service) LeaseTopUps(ctx context.Context, r *ballastv1.LeaseTopUpsReque
 	ctx, cancel := m.withTimeout(ctx, 0)
 	defer cancel()
 	now := m.cfg.Coalescer.Stamp()
-	var due []string
-	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { due = s.DueTopUps(max(now, s.LogTime()), int(r.GetLimit())) })
+	due, priced := m.dueTopUps(r, now)
 	if len(due) > 0 { // only a leader that is ready knows the precautions for certain
 		if failure := m.mayWrite(ctx); failure != nil {
 			return nil, failure
@@ -56,7 +55,7 @@ func (m *Service) LeaseTopUps(ctx context.Context, r *ballastv1.LeaseTopUpsReque
 	for i, id := range due {
 		operations[i] = &ballastv1.Operation{
 			Id: uuid.NewString(), IssuedAt: now, Reference: r.GetWorker(),
-			Kind: &ballastv1.Operation_LeaseTopUp{LeaseTopUp: &ballastv1.LeaseTopUp{TopUp: id, Timeout: r.GetTimeout()}},
+			Kind: &ballastv1.Operation_LeaseTopUp{LeaseTopUp: &ballastv1.LeaseTopUp{TopUp: id, Timeout: r.GetTimeout(), Priced: priced}},
 		}
 	}
 	answer, failure := m.submit(ctx, operations)
@@ -64,6 +63,37 @@ func (m *Service) LeaseTopUps(ctx context.Context, r *ballastv1.LeaseTopUpsReque
 		return nil, failure
 	}
 	return &ballastv1.LeaseTopUpsResponse{TopUps: m.leased(due, answer.GetResults())}, nil
+}
+
+// dueTopUps returns the ids of the top-ups that a request may lease. priced is false unless one of
+// them may have a price, because older cluster versions refuse a lease that asks for prices.
+func (m *Service) dueTopUps(r *ballastv1.LeaseTopUpsRequest, now int64) (due []string, priced bool) {
+	if r.GetPriced() {
+		m.askedForPriced.Store(new(time.Now()))
+	}
+	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) {
+		at, limit := max(now, s.LogTime()), int(r.GetLimit())
+		if priced = r.GetPriced() && s.HasDuePricedTopUp(at); priced {
+			due = s.DueTopUps(at, limit)
+		} else {
+			due = s.DueTopUpsWithoutPrice(at, limit)
+		}
+	})
+	return due, priced
+}
+
+// pricedLeaseGap is how long a worker that takes prices may go without asking for a lease. A busy
+// worker asks only when one of its charges has ended.
+const pricedLeaseGap = time.Minute
+
+// PricedTopUpsWait reports, on a leader, whether a top-up with a price is due that no worker asks for.
+func (m *Service) PricedTopUpsWait() (waits bool) {
+	if asked := m.askedForPriced.Load(); asked != nil && time.Since(*asked) < pricedLeaseGap {
+		return false
+	}
+	now := m.cfg.Coalescer.Stamp()
+	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { waits = s.HasDuePricedTopUp(max(now, s.LogTime())) })
+	return waits
 }
 
 // leased returns the records of the top-ups that were leased, unless something has happened to them

@@ -33,6 +33,8 @@ type monitoring struct {
 	counts   resources.CountMonitor
 	workers  *operator.Workers
 	tokens   access.TokenWatch
+	// pricedTopUpsWait is that of the money service.
+	pricedTopUpsWait func() bool
 
 	reachability *status.Reachability
 }

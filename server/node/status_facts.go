@@ -44,6 +44,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	f.QuotaExceeded = mo.room.QuotaExceeded()
 	f.Precautions = mo.machine.Precautions()
 	f.NumbersInDoubt = f.Precautions.HighestLost() > mo.machine.Head().Sequence
+	f.PricedTopUpsWait = mo.pricedTopUpsWait()
 	f.Dispute = mo.parts.census.DisputeFacts()
 	f.Fitness = mo.leadership.verdict()
 	f.WriteProblem = mo.leadership.writeProblem()

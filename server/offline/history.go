@@ -194,11 +194,14 @@ func cardsOf(books *ledger.State) (cards []oldhistory.Card) {
 		}
 		card := oldhistory.Card{Account: account, Ledger: policy.Ledger, Scale: uint32(policy.Scale)}
 		if open, ok := books.TopUp([]byte(policy.Open)); ok {
-			card.Charges = append(card.Charges, oldhistory.Charge{ID: open.ID, Payment: open.Payment, Amount: open.Amount, Open: true})
+			card.Charges = append(card.Charges, oldhistory.Charge{
+				ID: open.ID, Payment: open.Payment, Amount: open.Amount, Open: true, Price: open.Price, Currency: open.Currency,
+			})
 		}
 		for _, id := range books.NextTopUpIDs([]byte(account), nextTopUps) {
 			card.Charges = append(card.Charges, oldhistory.Charge{
 				ID: id, Payment: policy.Payment, Amount: max(policy.Amount, policy.Target), Guessed: policy.Amount == 0,
+				Price: policy.Price, Currency: policy.Currency,
 			})
 		}
 		cards = append(cards, card)

@@ -68,6 +68,8 @@ func detect(f *Facts) (found []conditions.Condition) {
 	}
 	if f.Precautions.WorkersWait {
 		found = append(found, conditions.WorkersWait.New("%s", conditions.WorkersWait.Cause))
+	} else if f.PricedTopUpsWait {
+		found = append(found, conditions.PricedTopUpsWait.New("%s", conditions.PricedTopUpsWait.Cause))
 	}
 	if f.Precautions.ExpirySuspended {
 		found = append(found, conditions.ExpirySuspended.New("%s", conditions.ExpirySuspended.Cause))

@@ -128,11 +128,16 @@ var kinds = []struct {
 		}
 		if d.chance(60) { // the others differ only in their threshold
 			p.Amount, p.IgnoreHolds, p.ExpiresIn, p.Resume = d.amount(), d.chance(30), sometimes(d, 70, d.seconds()), d.chance(30)
+			if d.chance(40) {
+				p.Price, p.Currency = new(d.amount()), new("EUR")
+			} else if d.chance(70) {
+				p.Remove = []string{"price"}
+			}
 		}
 		return p
 	}},
 	{3, func(d *drawer) proto.Message {
-		return &ballastv1.LeaseTopUp{TopUp: d.topUp.GetId(), Timeout: int64(time.Second)}
+		return &ballastv1.LeaseTopUp{TopUp: d.topUp.GetId(), Timeout: int64(time.Second), Priced: d.chance(70)}
 	}},
 	{4, func(d *drawer) proto.Message {
 		outcome := ballastv1.TopUpOutcome(1 + d.IntN(len(ballastv1.TopUpOutcome_name)-1))

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/laws"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 	"github.com/ballastdb/ballast/workers"
 )
 
@@ -72,7 +74,8 @@ func (w *world) checkCards() {
 		var credited int64
 		for _, e := range w.statement(customer) {
 			if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED || strings.HasPrefix(e.GetOperationId(), "restored-") {
-				credited += e.GetAmount()
+				price, _ := activity.SoldFor(e)
+				credited += cmp.Or(price, e.GetAmount())
 			}
 		}
 		charged, twice := w.services.cards.Settle()
@@ -80,7 +83,7 @@ func (w *world) checkCards() {
 			w.abort("a card is charged twice", "for %d top-ups", twice)
 		}
 		if credited != charged[customer] {
-			return fmt.Errorf("the card has paid %d, and the account got %d", charged[customer], credited)
+			return fmt.Errorf("the card has paid %d, and the books have %d", charged[customer], credited)
 		}
 		return nil
 	})
@@ -97,6 +100,9 @@ func (w *world) awaitCards() {
 			return fmt.Errorf("the outcomes are %v", seen)
 		}
 		w.count("cards charged", seen[topup.Succeeded])
+		if w.sellsCredit() {
+			w.count("prices charged", seen[topup.Succeeded])
+		}
 		w.count("cards declined", seen[topup.Declined])
 		return nil
 	})

@@ -59,7 +59,11 @@ func (w *world) openShop() {
 	}
 	if w.shape.Cards {
 		policy := client.TopUpPolicy{Threshold: 30, Amount: 50, BackOff: time.Second, KeyLifetime: time.Hour}
-		ops = append(ops, client.NewSetTopUpPolicy(customer, policy))
+		op := client.NewSetTopUpPolicy(customer, policy)
+		if w.sellsCredit() {
+			client.WithPrice(40, "EUR")(op)
+		}
+		ops = append(ops, op)
 	}
 	w.await("the accounts cannot be opened", commandLimit, func(ctx context.Context) error {
 		_, err := w.client.Submit(ctx, ops...)
@@ -77,6 +81,9 @@ func (w *world) openShop() {
 	go w.observer.run()
 	s.start()
 }
+
+// sellsCredit reports whether the card's top-ups have a price.
+func (w *world) sellsCredit() bool { return w.shape.FirstVersion == 0 && w.seed%2 == 0 }
 
 // start starts the programs. Each is started again if it fails.
 func (s *services) start() {
@@ -215,7 +222,7 @@ func (s *services) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *services) chargeCards(ctx context.Context, c *client.Client, logger hclog.Logger) error {
-	worker, err := topup.New(topup.Config{Store: c, Processor: s.cards, Name: "worker", Lease: 5 * time.Second, Logger: logger})
+	worker, err := topup.New(topup.Config{Store: c, Processor: s.cards, Name: "worker", Lease: 5 * time.Second, Logger: logger, Priced: true})
 	if err == nil {
 		worker.Run(ctx)
 	}

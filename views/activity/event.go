@@ -134,6 +134,8 @@ func nextStep(e *ballastv1.Entry, account *ballastv1.Account) string {
 		return "ballast hold void " + ShellWord(hold.GetId())
 	case e.GetTopUp() != nil:
 		return "ballast topup get " + ShellWord(e.GetTopUp().GetId())
+	case e.GetHeldBack() != nil:
+		return "ballast topup policy " + ShellWord(AccountOf(e))
 	case e.GetGrant() != nil || e.GetAllowance() != nil:
 		return "ballast grant list " + ShellWord(AccountOf(e))
 	}

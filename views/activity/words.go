@@ -58,9 +58,11 @@ func detailOf(e *ballastv1.Entry, scale uint32) string {
 	case e.GetChargeback() != nil:
 		return ": " + ChargebackInWords(e)
 	case kind == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED:
-		return " for " + money(e.GetTopUp().GetAmount()) + NextTryInWords(e.GetTopUp())
+		return " for " + TopUpInWords(e.GetTopUp(), scale) + NextTryInWords(e.GetTopUp())
 	case e.GetTopUp().GetAmount() != 0 && e.GetAmount() == 0:
-		return " for " + money(e.GetTopUp().GetAmount())
+		return " for " + TopUpInWords(e.GetTopUp(), scale)
+	case e.GetHeldBack() != nil:
+		return ": " + HeldBackInWords(e.GetHeldBack())
 	case e.GetExcess() != 0:
 		return ", and " + money(e.GetExcess()) + " above the hold in the next entry"
 	case kind == ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID:

@@ -143,6 +143,7 @@ func ofPolicy(r *ballastv1.GetTopUpPolicyResponse, money func(int64) string) []t
 	return []term{
 		{"threshold", when(p, money(p.GetThreshold())+when(p.GetIgnoreHolds(), " ignoring holds"))},
 		{"top-up", when(p, when(p.GetTarget(), "up to ")+money(cmp.Or(p.GetTarget(), p.GetAmount()))+when(r.GetPaused(), " (paused)"))},
+		{"price", when(p.GetPrice(), activity.MoneyInWords(p.GetPrice(), p.GetCurrency(), r.GetScale()))},
 		{"rounding", when(p.GetRoundTo(), money(p.GetRoundTo()))},
 		{"count", when(count, fmt.Sprint(count.GetLimit(), "/", duration(count.GetWindow())))},
 		{"sum", when(sum, money(sum.GetLimit())+"/"+duration(sum.GetWindow()))},

@@ -17,7 +17,7 @@ import (
 
 // book is a ledger the obvious way, and its feed.
 type book struct {
-	suspends bool // half of its freezes are suspensions
+	suspends bool // half of its freezes are suspensions, and half of its top-ups have a price
 	mu       sync.Mutex
 	rng      *rand.Rand
 	entries  []*ballastv1.Entry
@@ -258,6 +258,9 @@ func (b *book) tellTopUp(u *toppedUp, kind ballastv1.EntryKind, units int64) *ba
 	}
 	e := b.entry(kind, debit, u.account, units)
 	e.TopUp = &ballastv1.TopUpChange{Id: u.id, PreviousSequence: u.last, Amount: u.amount, Lease: u.lease, Ended: u.state != "open"}
+	if b.suspends && u.amount%2 == 0 {
+		e.TopUp.Price, e.TopUp.Currency = new(u.amount+1), new("JPY")
+	}
 	u.last = e.Sequence
 	return e
 }

@@ -44,7 +44,7 @@ var (
 	codePass     = pass{version: 6, since: 1, ddl: ddl6, column: "codes_after", complete: (*batch).completeColumns}
 	chargePass   = pass{version: 7, since: feature.Charges, ddl: ddl7, column: "charges_after", complete: (*batch).completeCharge}
 
-	suspensionPass = pass{version: 8, since: feature.Suspensions, ddl: ddl8, column: "suspensions_after", complete: (*batch).completeFreeze}
+	suspensionPass = pass{version: 8, since: feature.Suspensions, ddl: ddl8, column: "suspensions_after", complete: (*batch).completeVersion11}
 )
 
 // migrate does the first step, for tables of an older version.
@@ -194,6 +194,11 @@ func (b *batch) completeCharge(e *ballastv1.Entry) error {
 		b.queue("UPDATE %s.entries SET uncharged = $2 WHERE sequence = $1", bigint(e.GetSequence()), uncharged(e))
 	}
 	return nil
+}
+
+// completeVersion11 adds what an old sink left out of an entry of cluster version 11.
+func (b *batch) completeVersion11(e *ballastv1.Entry) error {
+	return errors.Join(b.completeFreeze(e), b.completeTopUp(e))
 }
 
 // completeFreeze tells a suspension, which an old sink wrote as a freeze, from a real freeze.

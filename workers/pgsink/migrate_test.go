@@ -32,7 +32,8 @@ func (b *expiredBook) Watch(ctx context.Context, from client.Position) iter.Seq2
 	}
 }
 
-const dropVersion8 = "ALTER TABLE position DROP suspensions_after; ALTER TABLE accounts DROP suspended;"
+const dropVersion8 = "ALTER TABLE position DROP suspensions_after; ALTER TABLE accounts DROP suspended;" +
+	"ALTER TABLE top_ups DROP price, DROP currency;"
 
 const dropVersion7 = dropVersion8 + "ALTER TABLE position DROP charges_after; ALTER TABLE entries DROP uncharged;"
 
@@ -222,6 +223,30 @@ func TestMigrationTellsSuspensionsFromFreezes(t *testing.T) {
 	}
 	pgtest.Do(t, connect, "SET search_path = ballast", dropVersion8, "UPDATE position SET schema_version = 7",
 		"UPDATE entries SET details = details #- '{freeze,suspended}' WHERE kind = 'frozen_set'")
+	c.ClusterVersion = func(context.Context) (uint32, error) { return 11, nil }
+	if err := Run(t.Context(), b, c); err != nil {
+		t.Fatal(err)
+	}
+	if got := rows(t, connect, query); !slices.Equal(got, want) {
+		t.Errorf("after the migration: %q, want %q", got, want)
+	}
+}
+
+func TestMigrationAddsThePricesOfTopUps(t *testing.T) {
+	connect := pgtest.Start(t).Database(t, "books")
+	c, b := configOf(connect, "ballast"), newBook(1)
+	b.suspends = true
+	if err := errors.Join(Create(t.Context(), &c), Run(t.Context(), b.grow(600), c)); err != nil {
+		t.Fatal(err)
+	}
+	if len(rows(t, connect, "SELECT account FROM ballast.top_ups WHERE price = amount * 100 + 1 AND currency = 'JPY'")) == 0 {
+		t.Fatal("no top-up has its price")
+	}
+	const query = `SELECT concat_ws(' ', id, price, currency) FROM ballast.top_ups
+		UNION ALL SELECT sequence || ' ' || details::text FROM ballast.entries WHERE details ? 'top_up' ORDER BY 1`
+	want := rows(t, connect, query)
+	pgtest.Do(t, connect, "SET search_path = ballast", dropVersion8, "UPDATE position SET schema_version = 7",
+		"UPDATE entries SET details = details #- '{top_up,price}' #- '{top_up,currency}'")
 	c.ClusterVersion = func(context.Context) (uint32, error) { return 11, nil }
 	if err := Run(t.Context(), b, c); err != nil {
 		t.Fatal(err)

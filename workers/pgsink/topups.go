@@ -9,13 +9,15 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/exporter"
 )
 
 // topUpChange is what a batch changes in a top-up. Fields that are nil stay as they are.
 type topUpChange struct {
 	id             pgtype.UUID
 	account, state string
-	amount         pgtype.Numeric
+	amount, price  pgtype.Numeric
+	currency       string
 	lease          uint32
 	unknown        bool
 	reference      *string
@@ -39,6 +41,7 @@ func (b *batch) topUp(e *ballastv1.Entry) error {
 	t := b.byTopUp[said.GetId()]
 	if t == nil {
 		t = &topUpChange{account: e.GetCreditAccount(), state: "open", amount: numeric(said.GetAmount(), e.GetScale())}
+		t.price, t.currency = topUpPrice(e), said.GetCurrency()
 		if err := t.id.Scan(said.GetId()); err != nil {
 			return fmt.Errorf("entry %d: the id of the top-up is not valid: %w", e.GetSequence(), err)
 		}
@@ -62,6 +65,26 @@ func (b *batch) topUp(e *ballastv1.Entry) error {
 	return nil
 }
 
+func topUpPrice(e *ballastv1.Entry) pgtype.Numeric {
+	t := e.GetTopUp()
+	return moneyOrNull(t.GetPrice() != 0, t.GetPrice(), t.GetCurrency(), e.GetScale())
+}
+
+// completeTopUp adds the price that an old sink left out of a top-up or a policy.
+func (b *batch) completeTopUp(e *ballastv1.Entry) error {
+	t, policy := e.GetTopUp(), e.GetTopUpPolicy()
+	if t.GetPrice() == 0 && policy.GetPrice() == 0 {
+		return nil
+	}
+	sequence := bigint(e.GetSequence())
+	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED {
+		b.queue("UPDATE %s.top_ups SET price = $2, currency = $3 WHERE id = $1::text::uuid", t.GetId(), topUpPrice(e), orNull(t.GetCurrency()))
+	}
+	details, err := exporter.Details(e)
+	b.queue("UPDATE %s.entries SET details = $2 WHERE sequence = $1", sequence, details)
+	return err
+}
+
 func (d *database) insertTopUps(ctx context.Context, tx pgx.Tx, b *batch) error {
 	var rows [][]any
 	for _, t := range b.topUps {
@@ -69,6 +92,7 @@ func (d *database) insertTopUps(ctx context.Context, tx pgx.Tx, b *batch) error 
 			rows = append(rows, []any{
 				t.id, t.account, t.state, t.amount, int64(t.lease), t.unknown, t.reference, t.made, t.ended, int64(t.created),
 				int64(t.last), // sequences are far below 2^63
+				t.price, orNull(t.currency),
 			})
 		}
 	}
@@ -77,6 +101,7 @@ func (d *database) insertTopUps(ctx context.Context, tx pgx.Tx, b *batch) error 
 	}
 	_, err := tx.CopyFrom(ctx, pgx.Identifier{d.schema, "top_ups"}, []string{
 		"id", "account", "state", "amount", "lease", "unknown", "reference", "created", "ended", "created_sequence", "last_sequence",
+		"price", "currency",
 	}, pgx.CopyFromRows(rows))
 	return err
 }

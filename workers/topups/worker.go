@@ -22,10 +22,11 @@ type Worker struct {
 	worker *topup.Worker
 }
 
-// New returns a worker that leases its top-ups from a cluster, whatever config.Store is.
+// New returns a worker that leases its top-ups from a cluster, whatever config.Store is. It takes
+// top-ups with a price too, because each request to the handlers has the scale and the currency.
 func New(c *client.Client, config topup.Config) (w *Worker, err error) {
 	w = &Worker{config: config, store: &store{Client: c}}
-	config.Store = w.store
+	config.Store, config.Priced = w.store, true
 	if handlers, is := config.Processor.(interface{ AllowPauses(time.Duration) }); is {
 		handlers.AllowPauses(config.Lease * 3 / 4) // the time that a handler has
 	}
@@ -58,9 +59,9 @@ type store struct {
 	stop context.CancelCauseFunc
 }
 
-// LeaseTopUps implements topup.Store.
-func (s store) LeaseTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error) {
-	leased, err := s.Client.LeaseTopUps(ctx, worker, limit, lease)
+// LeasePricedTopUps implements topup.PricedStore.
+func (s store) LeasePricedTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error) {
+	leased, err := s.Client.LeasePricedTopUps(ctx, worker, limit, lease)
 	status, said := errors.AsType[*client.StatusError](err)
 	denied := said && (status.Code == codes.PermissionDenied || status.Code == codes.Unauthenticated)
 	if denied || errors.Is(err, client.ErrInvalid) {

@@ -188,7 +188,7 @@ func TestRequestsAreAsDescribed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for schema, value := range map[string]any{
-		"ProcessorRequest": processorRequest{}, "ProcessorCharge": processorCharge{}, "ProcessorAnswer": processorAnswer{},
+		"ProcessorRequest": processorRequest{}, "ProcessorCharge": chargeData(topup.Charge{Credit: 1}), "ProcessorAnswer": processorAnswer{},
 	} {
 		var fields map[string]any
 		text, _ := json.Marshal(value)

@@ -43,6 +43,19 @@ type processorCharge struct {
 	AmountUnits string `json:"amount_units"`
 	Scale       uint32 `json:"scale"`
 	Payment     string `json:"payment"`
+	Credit      string `json:"credit,omitempty"`
+	CreditUnits string `json:"credit_units,omitempty"`
+}
+
+func chargeData(c topup.Charge) processorCharge {
+	data := processorCharge{
+		ID: c.ID, Account: c.Account, Ledger: c.Ledger, Currency: c.Currency, Payment: c.Payment,
+		Amount: amount.Format(c.Amount, c.Scale), AmountUnits: strconv.FormatInt(c.Amount, 10), Scale: c.Scale,
+	}
+	if c.Credit != 0 {
+		data.Credit, data.CreditUnits = amount.Format(c.Credit, c.CreditScale), strconv.FormatInt(c.Credit, 10)
+	}
+	return data
 }
 
 // processorAnswer is the schema ProcessorAnswer.
@@ -102,11 +115,7 @@ func (a *processorAnswer) undecided() error {
 func (p Processor) call(ctx context.Context, handler string, c topup.Charge, repeated bool) (*processorAnswer, error) {
 	deadline, _ := ctx.Deadline()
 	body, err := json.Marshal(processorRequest{
-		Type: "top_up." + handler, Timestamp: time.Now().UTC(), Deadline: deadline.UTC(), Repeated: repeated,
-		Data: processorCharge{
-			ID: c.ID, Account: c.Account, Ledger: c.Ledger, Currency: c.Currency, Payment: c.Payment,
-			Amount: amount.Format(c.Amount, c.Scale), AmountUnits: strconv.FormatInt(c.Amount, 10), Scale: c.Scale,
-		},
+		Type: "top_up." + handler, Timestamp: time.Now().UTC(), Deadline: deadline.UTC(), Repeated: repeated, Data: chargeData(c),
 	})
 	if err != nil {
 		return nil, err

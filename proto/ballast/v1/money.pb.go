@@ -249,6 +249,9 @@ const (
 	// The account was below its low-balance threshold, and is not any more. This is automatic: the
 	// operation id, code, reference and event time are those of the entry that caused it.
 	EntryKind_ENTRY_KIND_BALANCE_RECOVERED EntryKind = 45
+	// A top-up is due, and has begun to wait for a cap of its policy, the ceiling or room for its
+	// grant. This is automatic: the operation id is "top-up-held-back".
+	EntryKind_ENTRY_KIND_TOP_UP_HELD_BACK EntryKind = 46
 )
 
 // Enum value maps for EntryKind.
@@ -300,6 +303,7 @@ var (
 		43: "ENTRY_KIND_CAP_REFUSED",
 		44: "ENTRY_KIND_LABELS_SET",
 		45: "ENTRY_KIND_BALANCE_RECOVERED",
+		46: "ENTRY_KIND_TOP_UP_HELD_BACK",
 	}
 	EntryKind_value = map[string]int32{
 		"ENTRY_KIND_UNSPECIFIED":       0,
@@ -348,6 +352,7 @@ var (
 		"ENTRY_KIND_CAP_REFUSED":       43,
 		"ENTRY_KIND_LABELS_SET":        44,
 		"ENTRY_KIND_BALANCE_RECOVERED": 45,
+		"ENTRY_KIND_TOP_UP_HELD_BACK":  46,
 	}
 )
 
@@ -578,6 +583,8 @@ const (
 	TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP TopUpObstacle = 6
 	// sum_cap has no room: see `looks_at`.
 	TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP TopUpObstacle = 7
+	// The policy has a price, and the account has no room for another grant.
+	TopUpObstacle_TOP_UP_OBSTACLE_GRANTS TopUpObstacle = 8
 )
 
 // Enum value maps for TopUpObstacle.
@@ -591,6 +598,7 @@ var (
 		5: "TOP_UP_OBSTACLE_BACK_OFF",
 		6: "TOP_UP_OBSTACLE_COUNT_CAP",
 		7: "TOP_UP_OBSTACLE_SUM_CAP",
+		8: "TOP_UP_OBSTACLE_GRANTS",
 	}
 	TopUpObstacle_value = map[string]int32{
 		"TOP_UP_OBSTACLE_UNSPECIFIED": 0,
@@ -601,6 +609,7 @@ var (
 		"TOP_UP_OBSTACLE_BACK_OFF":    5,
 		"TOP_UP_OBSTACLE_COUNT_CAP":   6,
 		"TOP_UP_OBSTACLE_SUM_CAP":     7,
+		"TOP_UP_OBSTACLE_GRANTS":      8,
 	}
 )
 
@@ -2260,7 +2269,9 @@ type Entry struct {
 	// The part of a charge's cost that the debt limit did not cover, minor units. It is present, even
 	// as 0, on the capture or debit with which a charge begins. The cost is the sum of `amount`,
 	// `excess` and `uncharged`.
-	Uncharged     *int64 `protobuf:"varint,80,opt,name=uncharged,proto3,oneof" json:"uncharged,omitempty"`
+	Uncharged *int64 `protobuf:"varint,80,opt,name=uncharged,proto3,oneof" json:"uncharged,omitempty"`
+	// Top-up held back: what it waits for.
+	HeldBack      *TopUpHeldBack `protobuf:"bytes,81,opt,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2671,6 +2682,13 @@ func (x *Entry) GetUncharged() int64 {
 		return *x.Uncharged
 	}
 	return 0
+}
+
+func (x *Entry) GetHeldBack() *TopUpHeldBack {
+	if x != nil {
+		return x.HeldBack
+	}
+	return nil
 }
 
 // LabelKeys says which labels an operation has changed. Read the account for their values.
@@ -3101,7 +3119,7 @@ type TopUpChange struct {
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Sequence number of the top-up's previous entry; 0: this is its first.
 	PreviousSequence uint64 `protobuf:"varint,2,opt,name=previous_sequence,json=previousSequence,proto3" json:"previous_sequence,omitempty"`
-	// What is to be charged, minor units.
+	// What is credited, minor units. The card is charged the same, unless there is a `price`.
 	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
 	// Number of its newest lease; 0: none yet.
 	Lease uint32 `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"`
@@ -3113,7 +3131,11 @@ type TopUpChange struct {
 	Ended bool `protobuf:"varint,7,opt,name=ended,proto3" json:"ended,omitempty"`
 	// It was declined so often in a row that the next top-up waits for a new charge, as well as for
 	// `until`.
-	NeedsCharge   *bool `protobuf:"varint,8,opt,name=needs_charge,json=needsCharge,proto3,oneof" json:"needs_charge,omitempty"`
+	NeedsCharge *bool `protobuf:"varint,8,opt,name=needs_charge,json=needsCharge,proto3,oneof" json:"needs_charge,omitempty"`
+	// What the card is charged instead of `amount`. Absent: there is no price.
+	Price *int64 `protobuf:"varint,9,opt,name=price,proto3,oneof" json:"price,omitempty"`
+	// The currency of `price`, which has its decimals. Absent: the ledger's asset.
+	Currency      *string `protobuf:"bytes,10,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3204,6 +3226,75 @@ func (x *TopUpChange) GetNeedsCharge() bool {
 	return false
 }
 
+func (x *TopUpChange) GetPrice() int64 {
+	if x != nil && x.Price != nil {
+		return *x.Price
+	}
+	return 0
+}
+
+func (x *TopUpChange) GetCurrency() string {
+	if x != nil && x.Currency != nil {
+		return *x.Currency
+	}
+	return ""
+}
+
+// TopUpHeldBack says what a top-up that is due waits for.
+type TopUpHeldBack struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The cap on the count or on the sum, the ceiling, or room for its grant.
+	Obstacle TopUpObstacle `protobuf:"varint,1,opt,name=obstacle,proto3,enum=ballast.v1.TopUpObstacle" json:"obstacle,omitempty"`
+	// When both caps have room for it: log time, Unix nanoseconds. 0: the obstacle has no fixed end.
+	Until         int64 `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopUpHeldBack) Reset() {
+	*x = TopUpHeldBack{}
+	mi := &file_ballast_v1_money_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopUpHeldBack) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopUpHeldBack) ProtoMessage() {}
+
+func (x *TopUpHeldBack) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_money_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopUpHeldBack.ProtoReflect.Descriptor instead.
+func (*TopUpHeldBack) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *TopUpHeldBack) GetObstacle() TopUpObstacle {
+	if x != nil {
+		return x.Obstacle
+	}
+	return TopUpObstacle_TOP_UP_OBSTACLE_UNSPECIFIED
+}
+
+func (x *TopUpHeldBack) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
 // HoldChange describes how an entry changed a hold.
 type HoldChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3227,7 +3318,7 @@ type HoldChange struct {
 
 func (x *HoldChange) Reset() {
 	*x = HoldChange{}
-	mi := &file_ballast_v1_money_proto_msgTypes[24]
+	mi := &file_ballast_v1_money_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3239,7 +3330,7 @@ func (x *HoldChange) String() string {
 func (*HoldChange) ProtoMessage() {}
 
 func (x *HoldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[24]
+	mi := &file_ballast_v1_money_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3252,7 +3343,7 @@ func (x *HoldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldChange.ProtoReflect.Descriptor instead.
 func (*HoldChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HoldChange) GetId() string {
@@ -3334,7 +3425,7 @@ type GetStatementRequest struct {
 
 func (x *GetStatementRequest) Reset() {
 	*x = GetStatementRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[25]
+	mi := &file_ballast_v1_money_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3346,7 +3437,7 @@ func (x *GetStatementRequest) String() string {
 func (*GetStatementRequest) ProtoMessage() {}
 
 func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[25]
+	mi := &file_ballast_v1_money_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3359,7 +3450,7 @@ func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementRequest.ProtoReflect.Descriptor instead.
 func (*GetStatementRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetStatementRequest) GetAccount() string {
@@ -3445,7 +3536,7 @@ type GetStatementResponse struct {
 
 func (x *GetStatementResponse) Reset() {
 	*x = GetStatementResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[26]
+	mi := &file_ballast_v1_money_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3457,7 +3548,7 @@ func (x *GetStatementResponse) String() string {
 func (*GetStatementResponse) ProtoMessage() {}
 
 func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[26]
+	mi := &file_ballast_v1_money_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3470,7 +3561,7 @@ func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementResponse.ProtoReflect.Descriptor instead.
 func (*GetStatementResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GetStatementResponse) GetEntries() []*Entry {
@@ -3528,7 +3619,7 @@ type GetPastBalanceRequest struct {
 
 func (x *GetPastBalanceRequest) Reset() {
 	*x = GetPastBalanceRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[27]
+	mi := &file_ballast_v1_money_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3631,7 @@ func (x *GetPastBalanceRequest) String() string {
 func (*GetPastBalanceRequest) ProtoMessage() {}
 
 func (x *GetPastBalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[27]
+	mi := &file_ballast_v1_money_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3644,7 @@ func (x *GetPastBalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPastBalanceRequest.ProtoReflect.Descriptor instead.
 func (*GetPastBalanceRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetPastBalanceRequest) GetAccount() string {
@@ -3640,7 +3731,7 @@ type GetPastBalanceResponse struct {
 
 func (x *GetPastBalanceResponse) Reset() {
 	*x = GetPastBalanceResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[28]
+	mi := &file_ballast_v1_money_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3652,7 +3743,7 @@ func (x *GetPastBalanceResponse) String() string {
 func (*GetPastBalanceResponse) ProtoMessage() {}
 
 func (x *GetPastBalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[28]
+	mi := &file_ballast_v1_money_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3665,7 +3756,7 @@ func (x *GetPastBalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPastBalanceResponse.ProtoReflect.Descriptor instead.
 func (*GetPastBalanceResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetPastBalanceResponse) GetPosted() int64 {
@@ -3737,7 +3828,7 @@ type GetOperationRequest struct {
 
 func (x *GetOperationRequest) Reset() {
 	*x = GetOperationRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[29]
+	mi := &file_ballast_v1_money_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3749,7 +3840,7 @@ func (x *GetOperationRequest) String() string {
 func (*GetOperationRequest) ProtoMessage() {}
 
 func (x *GetOperationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[29]
+	mi := &file_ballast_v1_money_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3762,7 +3853,7 @@ func (x *GetOperationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOperationRequest.ProtoReflect.Descriptor instead.
 func (*GetOperationRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetOperationRequest) GetId() string {
@@ -3807,7 +3898,7 @@ type GetOperationResponse struct {
 
 func (x *GetOperationResponse) Reset() {
 	*x = GetOperationResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[30]
+	mi := &file_ballast_v1_money_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3819,7 +3910,7 @@ func (x *GetOperationResponse) String() string {
 func (*GetOperationResponse) ProtoMessage() {}
 
 func (x *GetOperationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[30]
+	mi := &file_ballast_v1_money_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3832,7 +3923,7 @@ func (x *GetOperationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOperationResponse.ProtoReflect.Descriptor instead.
 func (*GetOperationResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{30}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetOperationResponse) GetKnown() bool {
@@ -3932,7 +4023,7 @@ type HoldRecord struct {
 
 func (x *HoldRecord) Reset() {
 	*x = HoldRecord{}
-	mi := &file_ballast_v1_money_proto_msgTypes[31]
+	mi := &file_ballast_v1_money_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3944,7 +4035,7 @@ func (x *HoldRecord) String() string {
 func (*HoldRecord) ProtoMessage() {}
 
 func (x *HoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[31]
+	mi := &file_ballast_v1_money_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3957,7 +4048,7 @@ func (x *HoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRecord.ProtoReflect.Descriptor instead.
 func (*HoldRecord) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{31}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HoldRecord) GetId() string {
@@ -4078,7 +4169,7 @@ type GetHoldRequest struct {
 
 func (x *GetHoldRequest) Reset() {
 	*x = GetHoldRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[32]
+	mi := &file_ballast_v1_money_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4090,7 +4181,7 @@ func (x *GetHoldRequest) String() string {
 func (*GetHoldRequest) ProtoMessage() {}
 
 func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[32]
+	mi := &file_ballast_v1_money_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4103,7 +4194,7 @@ func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldRequest.ProtoReflect.Descriptor instead.
 func (*GetHoldRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{32}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetHoldRequest) GetId() string {
@@ -4133,7 +4224,7 @@ type GetHoldResponse struct {
 
 func (x *GetHoldResponse) Reset() {
 	*x = GetHoldResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[33]
+	mi := &file_ballast_v1_money_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4145,7 +4236,7 @@ func (x *GetHoldResponse) String() string {
 func (*GetHoldResponse) ProtoMessage() {}
 
 func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[33]
+	mi := &file_ballast_v1_money_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4158,7 +4249,7 @@ func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldResponse.ProtoReflect.Descriptor instead.
 func (*GetHoldResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{33}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetHoldResponse) GetHold() *HoldRecord {
@@ -4192,7 +4283,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[34]
+	mi := &file_ballast_v1_money_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4204,7 +4295,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[34]
+	mi := &file_ballast_v1_money_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4217,7 +4308,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{34}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListHoldsRequest) GetAccount() string {
@@ -4263,7 +4354,7 @@ type ListHoldsResponse struct {
 
 func (x *ListHoldsResponse) Reset() {
 	*x = ListHoldsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[35]
+	mi := &file_ballast_v1_money_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4275,7 +4366,7 @@ func (x *ListHoldsResponse) String() string {
 func (*ListHoldsResponse) ProtoMessage() {}
 
 func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[35]
+	mi := &file_ballast_v1_money_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4288,7 +4379,7 @@ func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
 func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListHoldsResponse) GetHolds() []*HoldRecord {
@@ -4326,7 +4417,7 @@ type TopUpRecord struct {
 	Scale uint32 `protobuf:"varint,4,opt,name=scale,proto3" json:"scale,omitempty"`
 	// Its state.
 	State TopUpState `protobuf:"varint,5,opt,name=state,proto3,enum=ballast.v1.TopUpState" json:"state,omitempty"`
-	// What is to be charged, minor units.
+	// What is credited, minor units. The card is charged the same, unless there is a `price`.
 	Amount int64 `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`
 	// The processor's reference for the customer's card, as it was when the top-up was created.
 	PaymentReference string `protobuf:"bytes,7,opt,name=payment_reference,json=paymentReference,proto3" json:"payment_reference,omitempty"`
@@ -4355,14 +4446,18 @@ type TopUpRecord struct {
 	// Sequence number of its newest entry, which names the one before.
 	LastSequence uint64 `protobuf:"varint,17,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
 	// Log time at which the newest lease began, Unix nanoseconds; 0: there was none.
-	LeasedAt      int64 `protobuf:"varint,18,opt,name=leased_at,json=leasedAt,proto3" json:"leased_at,omitempty"`
+	LeasedAt int64 `protobuf:"varint,18,opt,name=leased_at,json=leasedAt,proto3" json:"leased_at,omitempty"`
+	// What the card is charged instead of `amount`. Absent: there is no price.
+	Price *int64 `protobuf:"varint,19,opt,name=price,proto3,oneof" json:"price,omitempty"`
+	// The currency of `price`, which has its decimals. Absent: the ledger's asset.
+	Currency      *string `protobuf:"bytes,20,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TopUpRecord) Reset() {
 	*x = TopUpRecord{}
-	mi := &file_ballast_v1_money_proto_msgTypes[36]
+	mi := &file_ballast_v1_money_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4374,7 +4469,7 @@ func (x *TopUpRecord) String() string {
 func (*TopUpRecord) ProtoMessage() {}
 
 func (x *TopUpRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[36]
+	mi := &file_ballast_v1_money_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4387,7 +4482,7 @@ func (x *TopUpRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpRecord.ProtoReflect.Descriptor instead.
 func (*TopUpRecord) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{36}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *TopUpRecord) GetId() string {
@@ -4516,6 +4611,20 @@ func (x *TopUpRecord) GetLeasedAt() int64 {
 	return 0
 }
 
+func (x *TopUpRecord) GetPrice() int64 {
+	if x != nil && x.Price != nil {
+		return *x.Price
+	}
+	return 0
+}
+
+func (x *TopUpRecord) GetCurrency() string {
+	if x != nil && x.Currency != nil {
+		return *x.Currency
+	}
+	return ""
+}
+
 // LeaseTopUpsRequest asks for top-ups to charge.
 type LeaseTopUpsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4524,14 +4633,16 @@ type LeaseTopUpsRequest struct {
 	// 1 to 100.
 	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Nanoseconds of log time until they may be leased again, 1 second to 1 hour.
-	Timeout       int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	Timeout int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// Also lease top-ups with a price. Set it only if you charge their `price` instead of `amount`.
+	Priced        bool `protobuf:"varint,4,opt,name=priced,proto3" json:"priced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LeaseTopUpsRequest) Reset() {
 	*x = LeaseTopUpsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[37]
+	mi := &file_ballast_v1_money_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4543,7 +4654,7 @@ func (x *LeaseTopUpsRequest) String() string {
 func (*LeaseTopUpsRequest) ProtoMessage() {}
 
 func (x *LeaseTopUpsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[37]
+	mi := &file_ballast_v1_money_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4556,7 +4667,7 @@ func (x *LeaseTopUpsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUpsRequest.ProtoReflect.Descriptor instead.
 func (*LeaseTopUpsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{37}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LeaseTopUpsRequest) GetWorker() string {
@@ -4580,6 +4691,13 @@ func (x *LeaseTopUpsRequest) GetTimeout() int64 {
 	return 0
 }
 
+func (x *LeaseTopUpsRequest) GetPriced() bool {
+	if x != nil {
+		return x.Priced
+	}
+	return false
+}
+
 // LeaseTopUpsResponse is what was leased.
 type LeaseTopUpsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4591,7 +4709,7 @@ type LeaseTopUpsResponse struct {
 
 func (x *LeaseTopUpsResponse) Reset() {
 	*x = LeaseTopUpsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[38]
+	mi := &file_ballast_v1_money_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4603,7 +4721,7 @@ func (x *LeaseTopUpsResponse) String() string {
 func (*LeaseTopUpsResponse) ProtoMessage() {}
 
 func (x *LeaseTopUpsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[38]
+	mi := &file_ballast_v1_money_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4616,7 +4734,7 @@ func (x *LeaseTopUpsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUpsResponse.ProtoReflect.Descriptor instead.
 func (*LeaseTopUpsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{38}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LeaseTopUpsResponse) GetTopUps() []*TopUpRecord {
@@ -4639,7 +4757,7 @@ type GetTopUpRequest struct {
 
 func (x *GetTopUpRequest) Reset() {
 	*x = GetTopUpRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[39]
+	mi := &file_ballast_v1_money_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4651,7 +4769,7 @@ func (x *GetTopUpRequest) String() string {
 func (*GetTopUpRequest) ProtoMessage() {}
 
 func (x *GetTopUpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[39]
+	mi := &file_ballast_v1_money_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4664,7 +4782,7 @@ func (x *GetTopUpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpRequest.ProtoReflect.Descriptor instead.
 func (*GetTopUpRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{39}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetTopUpRequest) GetId() string {
@@ -4694,7 +4812,7 @@ type GetTopUpResponse struct {
 
 func (x *GetTopUpResponse) Reset() {
 	*x = GetTopUpResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[40]
+	mi := &file_ballast_v1_money_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4706,7 +4824,7 @@ func (x *GetTopUpResponse) String() string {
 func (*GetTopUpResponse) ProtoMessage() {}
 
 func (x *GetTopUpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[40]
+	mi := &file_ballast_v1_money_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4719,7 +4837,7 @@ func (x *GetTopUpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpResponse.ProtoReflect.Descriptor instead.
 func (*GetTopUpResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{40}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *GetTopUpResponse) GetTopUp() *TopUpRecord {
@@ -4753,7 +4871,7 @@ type ListTopUpsRequest struct {
 
 func (x *ListTopUpsRequest) Reset() {
 	*x = ListTopUpsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[41]
+	mi := &file_ballast_v1_money_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4765,7 +4883,7 @@ func (x *ListTopUpsRequest) String() string {
 func (*ListTopUpsRequest) ProtoMessage() {}
 
 func (x *ListTopUpsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[41]
+	mi := &file_ballast_v1_money_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4778,7 +4896,7 @@ func (x *ListTopUpsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopUpsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopUpsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{41}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListTopUpsRequest) GetIncludeEnded() bool {
@@ -4824,7 +4942,7 @@ type ListTopUpsResponse struct {
 
 func (x *ListTopUpsResponse) Reset() {
 	*x = ListTopUpsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[42]
+	mi := &file_ballast_v1_money_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4836,7 +4954,7 @@ func (x *ListTopUpsResponse) String() string {
 func (*ListTopUpsResponse) ProtoMessage() {}
 
 func (x *ListTopUpsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[42]
+	mi := &file_ballast_v1_money_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4849,7 +4967,7 @@ func (x *ListTopUpsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopUpsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopUpsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{42}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListTopUpsResponse) GetTopUps() []*TopUpRecord {
@@ -4886,7 +5004,7 @@ type GetTopUpPolicyRequest struct {
 
 func (x *GetTopUpPolicyRequest) Reset() {
 	*x = GetTopUpPolicyRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[43]
+	mi := &file_ballast_v1_money_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4898,7 +5016,7 @@ func (x *GetTopUpPolicyRequest) String() string {
 func (*GetTopUpPolicyRequest) ProtoMessage() {}
 
 func (x *GetTopUpPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[43]
+	mi := &file_ballast_v1_money_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4911,7 +5029,7 @@ func (x *GetTopUpPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetTopUpPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{43}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetTopUpPolicyRequest) GetAccount() string {
@@ -4965,7 +5083,7 @@ type GetTopUpPolicyResponse struct {
 
 func (x *GetTopUpPolicyResponse) Reset() {
 	*x = GetTopUpPolicyResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[44]
+	mi := &file_ballast_v1_money_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4977,7 +5095,7 @@ func (x *GetTopUpPolicyResponse) String() string {
 func (*GetTopUpPolicyResponse) ProtoMessage() {}
 
 func (x *GetTopUpPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[44]
+	mi := &file_ballast_v1_money_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4990,7 +5108,7 @@ func (x *GetTopUpPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpPolicyResponse.ProtoReflect.Descriptor instead.
 func (*GetTopUpPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{44}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GetTopUpPolicyResponse) GetPolicy() *SetTopUpPolicy {
@@ -5097,7 +5215,7 @@ type ListLedgersRequest struct {
 
 func (x *ListLedgersRequest) Reset() {
 	*x = ListLedgersRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[45]
+	mi := &file_ballast_v1_money_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5109,7 +5227,7 @@ func (x *ListLedgersRequest) String() string {
 func (*ListLedgersRequest) ProtoMessage() {}
 
 func (x *ListLedgersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[45]
+	mi := &file_ballast_v1_money_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5122,7 +5240,7 @@ func (x *ListLedgersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLedgersRequest.ProtoReflect.Descriptor instead.
 func (*ListLedgersRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{45}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListLedgersRequest) GetConsistency() Consistency {
@@ -5152,7 +5270,7 @@ type ListLedgersResponse struct {
 
 func (x *ListLedgersResponse) Reset() {
 	*x = ListLedgersResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[46]
+	mi := &file_ballast_v1_money_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5164,7 +5282,7 @@ func (x *ListLedgersResponse) String() string {
 func (*ListLedgersResponse) ProtoMessage() {}
 
 func (x *ListLedgersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[46]
+	mi := &file_ballast_v1_money_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5177,7 +5295,7 @@ func (x *ListLedgersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLedgersResponse.ProtoReflect.Descriptor instead.
 func (*ListLedgersResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{46}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListLedgersResponse) GetLedgers() []*Ledger {
@@ -5216,7 +5334,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[47]
+	mi := &file_ballast_v1_money_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5228,7 +5346,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[47]
+	mi := &file_ballast_v1_money_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5241,7 +5359,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{47}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *WatchRequest) GetAfterSequence() uint64 {
@@ -5298,7 +5416,7 @@ type WatchFilter struct {
 
 func (x *WatchFilter) Reset() {
 	*x = WatchFilter{}
-	mi := &file_ballast_v1_money_proto_msgTypes[48]
+	mi := &file_ballast_v1_money_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5310,7 +5428,7 @@ func (x *WatchFilter) String() string {
 func (*WatchFilter) ProtoMessage() {}
 
 func (x *WatchFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[48]
+	mi := &file_ballast_v1_money_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5323,7 +5441,7 @@ func (x *WatchFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchFilter.ProtoReflect.Descriptor instead.
 func (*WatchFilter) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{48}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *WatchFilter) GetLedger() string {
@@ -5377,7 +5495,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[49]
+	mi := &file_ballast_v1_money_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5389,7 +5507,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[49]
+	mi := &file_ballast_v1_money_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5402,7 +5520,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{49}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *WatchResponse) GetEntries() []*Entry {
@@ -5467,7 +5585,7 @@ type CalendarCapUse struct {
 
 func (x *CalendarCapUse) Reset() {
 	*x = CalendarCapUse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[50]
+	mi := &file_ballast_v1_money_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5479,7 +5597,7 @@ func (x *CalendarCapUse) String() string {
 func (*CalendarCapUse) ProtoMessage() {}
 
 func (x *CalendarCapUse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[50]
+	mi := &file_ballast_v1_money_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5492,7 +5610,7 @@ func (x *CalendarCapUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarCapUse.ProtoReflect.Descriptor instead.
 func (*CalendarCapUse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{50}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CalendarCapUse) GetCap() *CalendarCap {
@@ -5562,7 +5680,7 @@ type GrantPart struct {
 
 func (x *GrantPart) Reset() {
 	*x = GrantPart{}
-	mi := &file_ballast_v1_money_proto_msgTypes[51]
+	mi := &file_ballast_v1_money_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5574,7 +5692,7 @@ func (x *GrantPart) String() string {
 func (*GrantPart) ProtoMessage() {}
 
 func (x *GrantPart) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[51]
+	mi := &file_ballast_v1_money_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5587,7 +5705,7 @@ func (x *GrantPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantPart.ProtoReflect.Descriptor instead.
 func (*GrantPart) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{51}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GrantPart) GetGrant() string {
@@ -5691,7 +5809,7 @@ type GrantValue struct {
 
 func (x *GrantValue) Reset() {
 	*x = GrantValue{}
-	mi := &file_ballast_v1_money_proto_msgTypes[52]
+	mi := &file_ballast_v1_money_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5703,7 +5821,7 @@ func (x *GrantValue) String() string {
 func (*GrantValue) ProtoMessage() {}
 
 func (x *GrantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[52]
+	mi := &file_ballast_v1_money_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5716,7 +5834,7 @@ func (x *GrantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
 func (*GrantValue) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{52}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GrantValue) GetCurrency() string {
@@ -5801,7 +5919,7 @@ type GrantChange struct {
 
 func (x *GrantChange) Reset() {
 	*x = GrantChange{}
-	mi := &file_ballast_v1_money_proto_msgTypes[53]
+	mi := &file_ballast_v1_money_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5813,7 +5931,7 @@ func (x *GrantChange) String() string {
 func (*GrantChange) ProtoMessage() {}
 
 func (x *GrantChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[53]
+	mi := &file_ballast_v1_money_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5826,7 +5944,7 @@ func (x *GrantChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantChange.ProtoReflect.Descriptor instead.
 func (*GrantChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{53}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GrantChange) GetId() string {
@@ -6078,7 +6196,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\fTotalBalance\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x14\n" +
 	"\x05scale\x18\x02 \x01(\rR\x05scale\x12\x16\n" +
-	"\x06posted\x18\x03 \x01(\x03R\x06posted\"\xa0\x12\n" +
+	"\x06posted\x18\x03 \x01(\x03R\x06posted\"\xd8\x12\n" +
 	"\x05Entry\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x19\n" +
 	"\blog_time\x18\x02 \x01(\x03R\alogTime\x12)\n" +
@@ -6141,7 +6259,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"other_debt\x18N \x01(\x03H\bR\totherDebt\x88\x01\x01\x124\n" +
 	"\n" +
 	"label_keys\x18O \x01(\v2\x15.ballast.v1.LabelKeysR\tlabelKeys\x12!\n" +
-	"\tuncharged\x18P \x01(\x03H\tR\tuncharged\x88\x01\x01B\v\n" +
+	"\tuncharged\x18P \x01(\x03H\tR\tuncharged\x88\x01\x01\x126\n" +
+	"\theld_back\x18Q \x01(\v2\x19.ballast.v1.TopUpHeldBackR\bheldBackB\v\n" +
 	"\t_disputedB\x12\n" +
 	"\x10_reverses_payoutB\x13\n" +
 	"\x11_debit_restrictedB\x14\n" +
@@ -6186,7 +6305,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x0fLowBalanceAfter\x12\x1c\n" +
 	"\tthreshold\x18\x01 \x01(\x03R\tthreshold\x12\x1c\n" +
 	"\tavailable\x18\x02 \x01(\x03R\tavailable\x12!\n" +
-	"\fignore_holds\x18\x03 \x01(\bR\vignoreHolds\"\xfe\x01\n" +
+	"\fignore_holds\x18\x03 \x01(\bR\vignoreHolds\"\xd1\x02\n" +
 	"\vTopUpChange\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12+\n" +
 	"\x11previous_sequence\x18\x02 \x01(\x04R\x10previousSequence\x12\x16\n" +
@@ -6196,8 +6315,16 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\vlookup_only\x18\x06 \x01(\bR\n" +
 	"lookupOnly\x12\x14\n" +
 	"\x05ended\x18\a \x01(\bR\x05ended\x12&\n" +
-	"\fneeds_charge\x18\b \x01(\bH\x00R\vneedsCharge\x88\x01\x01B\x0f\n" +
-	"\r_needs_charge\"\xce\x01\n" +
+	"\fneeds_charge\x18\b \x01(\bH\x00R\vneedsCharge\x88\x01\x01\x12\x19\n" +
+	"\x05price\x18\t \x01(\x03H\x01R\x05price\x88\x01\x01\x12\x1f\n" +
+	"\bcurrency\x18\n" +
+	" \x01(\tH\x02R\bcurrency\x88\x01\x01B\x0f\n" +
+	"\r_needs_chargeB\b\n" +
+	"\x06_priceB\v\n" +
+	"\t_currency\"\\\n" +
+	"\rTopUpHeldBack\x125\n" +
+	"\bobstacle\x18\x01 \x01(\x0e2\x19.ballast.v1.TopUpObstacleR\bobstacle\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\"\xce\x01\n" +
 	"\n" +
 	"HoldChange\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12+\n" +
@@ -6287,7 +6414,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x11ListHoldsResponse\x12,\n" +
 	"\x05holds\x18\x01 \x03(\v2\x16.ballast.v1.HoldRecordR\x05holds\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\x9a\x04\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xed\x04\n" +
 	"\vTopUpRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x16\n" +
@@ -6308,11 +6435,16 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x05ended\x18\x0f \x01(\x03R\x05ended\x12%\n" +
 	"\x0efirst_sequence\x18\x10 \x01(\x04R\rfirstSequence\x12#\n" +
 	"\rlast_sequence\x18\x11 \x01(\x04R\flastSequence\x12\x1b\n" +
-	"\tleased_at\x18\x12 \x01(\x03R\bleasedAt\"\\\n" +
+	"\tleased_at\x18\x12 \x01(\x03R\bleasedAt\x12\x19\n" +
+	"\x05price\x18\x13 \x01(\x03H\x00R\x05price\x88\x01\x01\x12\x1f\n" +
+	"\bcurrency\x18\x14 \x01(\tH\x01R\bcurrency\x88\x01\x01B\b\n" +
+	"\x06_priceB\v\n" +
+	"\t_currency\"t\n" +
 	"\x12LeaseTopUpsRequest\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x18\n" +
-	"\atimeout\x18\x03 \x01(\x03R\atimeout\"G\n" +
+	"\atimeout\x18\x03 \x01(\x03R\atimeout\x12\x16\n" +
+	"\x06priced\x18\x04 \x01(\bR\x06priced\"G\n" +
 	"\x13LeaseTopUpsResponse\x120\n" +
 	"\atop_ups\x18\x01 \x03(\v2\x17.ballast.v1.TopUpRecordR\x06topUps\"\\\n" +
 	"\x0fGetTopUpRequest\x12\x0e\n" +
@@ -6451,7 +6583,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x16ACCOUNT_STATUS_IN_DEBT\x10\x02\x12\x19\n" +
 	"\x15ACCOUNT_STATUS_CLOSED\x10\x03\x12\x17\n" +
 	"\x13ACCOUNT_STATUS_OPEN\x10\x04\x12\x1c\n" +
-	"\x18ACCOUNT_STATUS_SUSPENDED\x10\x05*\xc9\n" +
+	"\x18ACCOUNT_STATUS_SUSPENDED\x10\x05*\xea\n" +
 	"\n" +
 	"\tEntryKind\x12\x1a\n" +
 	"\x16ENTRY_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -6500,7 +6632,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x1aENTRY_KIND_CAP_EXTRA_ADDED\x10*\x12\x1a\n" +
 	"\x16ENTRY_KIND_CAP_REFUSED\x10+\x12\x19\n" +
 	"\x15ENTRY_KIND_LABELS_SET\x10,\x12 \n" +
-	"\x1cENTRY_KIND_BALANCE_RECOVERED\x10-*n\n" +
+	"\x1cENTRY_KIND_BALANCE_RECOVERED\x10-\x12\x1f\n" +
+	"\x1bENTRY_KIND_TOP_UP_HELD_BACK\x10.*n\n" +
 	"\n" +
 	"GroupPlace\x12\x1b\n" +
 	"\x17GROUP_PLACE_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -6519,7 +6652,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x11TOP_UP_STATE_OPEN\x10\x01\x12\x1a\n" +
 	"\x16TOP_UP_STATE_SUCCEEDED\x10\x02\x12\x19\n" +
 	"\x15TOP_UP_STATE_DECLINED\x10\x03\x12\x1a\n" +
-	"\x16TOP_UP_STATE_CANCELLED\x10\x04*\xfb\x01\n" +
+	"\x16TOP_UP_STATE_CANCELLED\x10\x04*\x97\x02\n" +
 	"\rTopUpObstacle\x12\x1f\n" +
 	"\x1bTOP_UP_OBSTACLE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16TOP_UP_OBSTACLE_PAUSED\x10\x01\x12\x1a\n" +
@@ -6528,7 +6661,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x17TOP_UP_OBSTACLE_CEILING\x10\x04\x12\x1c\n" +
 	"\x18TOP_UP_OBSTACLE_BACK_OFF\x10\x05\x12\x1d\n" +
 	"\x19TOP_UP_OBSTACLE_COUNT_CAP\x10\x06\x12\x1b\n" +
-	"\x17TOP_UP_OBSTACLE_SUM_CAP\x10\a*\x94\x01\n" +
+	"\x17TOP_UP_OBSTACLE_SUM_CAP\x10\a\x12\x1a\n" +
+	"\x16TOP_UP_OBSTACLE_GRANTS\x10\b*\x94\x01\n" +
 	"\vGrantOrigin\x12\x1c\n" +
 	"\x18GRANT_ORIGIN_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13GRANT_ORIGIN_CALLER\x10\x01\x12\x1a\n" +
@@ -6566,7 +6700,7 @@ func file_ballast_v1_money_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_money_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_ballast_v1_money_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_ballast_v1_money_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_ballast_v1_money_proto_goTypes = []any{
 	(Consistency)(0),               // 0: ballast.v1.Consistency
 	(AccountStatus)(0),             // 1: ballast.v1.AccountStatus
@@ -6600,163 +6734,166 @@ var file_ballast_v1_money_proto_goTypes = []any{
 	(*FreezeAfter)(nil),            // 29: ballast.v1.FreezeAfter
 	(*LowBalanceAfter)(nil),        // 30: ballast.v1.LowBalanceAfter
 	(*TopUpChange)(nil),            // 31: ballast.v1.TopUpChange
-	(*HoldChange)(nil),             // 32: ballast.v1.HoldChange
-	(*GetStatementRequest)(nil),    // 33: ballast.v1.GetStatementRequest
-	(*GetStatementResponse)(nil),   // 34: ballast.v1.GetStatementResponse
-	(*GetPastBalanceRequest)(nil),  // 35: ballast.v1.GetPastBalanceRequest
-	(*GetPastBalanceResponse)(nil), // 36: ballast.v1.GetPastBalanceResponse
-	(*GetOperationRequest)(nil),    // 37: ballast.v1.GetOperationRequest
-	(*GetOperationResponse)(nil),   // 38: ballast.v1.GetOperationResponse
-	(*HoldRecord)(nil),             // 39: ballast.v1.HoldRecord
-	(*GetHoldRequest)(nil),         // 40: ballast.v1.GetHoldRequest
-	(*GetHoldResponse)(nil),        // 41: ballast.v1.GetHoldResponse
-	(*ListHoldsRequest)(nil),       // 42: ballast.v1.ListHoldsRequest
-	(*ListHoldsResponse)(nil),      // 43: ballast.v1.ListHoldsResponse
-	(*TopUpRecord)(nil),            // 44: ballast.v1.TopUpRecord
-	(*LeaseTopUpsRequest)(nil),     // 45: ballast.v1.LeaseTopUpsRequest
-	(*LeaseTopUpsResponse)(nil),    // 46: ballast.v1.LeaseTopUpsResponse
-	(*GetTopUpRequest)(nil),        // 47: ballast.v1.GetTopUpRequest
-	(*GetTopUpResponse)(nil),       // 48: ballast.v1.GetTopUpResponse
-	(*ListTopUpsRequest)(nil),      // 49: ballast.v1.ListTopUpsRequest
-	(*ListTopUpsResponse)(nil),     // 50: ballast.v1.ListTopUpsResponse
-	(*GetTopUpPolicyRequest)(nil),  // 51: ballast.v1.GetTopUpPolicyRequest
-	(*GetTopUpPolicyResponse)(nil), // 52: ballast.v1.GetTopUpPolicyResponse
-	(*ListLedgersRequest)(nil),     // 53: ballast.v1.ListLedgersRequest
-	(*ListLedgersResponse)(nil),    // 54: ballast.v1.ListLedgersResponse
-	(*WatchRequest)(nil),           // 55: ballast.v1.WatchRequest
-	(*WatchFilter)(nil),            // 56: ballast.v1.WatchFilter
-	(*WatchResponse)(nil),          // 57: ballast.v1.WatchResponse
-	(*CalendarCapUse)(nil),         // 58: ballast.v1.CalendarCapUse
-	(*GrantPart)(nil),              // 59: ballast.v1.GrantPart
-	(*GrantValue)(nil),             // 60: ballast.v1.GrantValue
-	(*GrantChange)(nil),            // 61: ballast.v1.GrantChange
-	nil,                            // 62: ballast.v1.Account.LabelsEntry
-	nil,                            // 63: ballast.v1.AccountFilter.LabelsEntry
-	(*Operation)(nil),              // 64: ballast.v1.Operation
-	(*Result)(nil),                 // 65: ballast.v1.Result
-	(*Failure)(nil),                // 66: ballast.v1.Failure
-	(*VelocityCap)(nil),            // 67: ballast.v1.VelocityCap
-	(*SetTopUpPolicy)(nil),         // 68: ballast.v1.SetTopUpPolicy
-	(*SetAllowance)(nil),           // 69: ballast.v1.SetAllowance
-	(*CalendarCap)(nil),            // 70: ballast.v1.CalendarCap
-	(*RefusingCap)(nil),            // 71: ballast.v1.RefusingCap
+	(*TopUpHeldBack)(nil),          // 32: ballast.v1.TopUpHeldBack
+	(*HoldChange)(nil),             // 33: ballast.v1.HoldChange
+	(*GetStatementRequest)(nil),    // 34: ballast.v1.GetStatementRequest
+	(*GetStatementResponse)(nil),   // 35: ballast.v1.GetStatementResponse
+	(*GetPastBalanceRequest)(nil),  // 36: ballast.v1.GetPastBalanceRequest
+	(*GetPastBalanceResponse)(nil), // 37: ballast.v1.GetPastBalanceResponse
+	(*GetOperationRequest)(nil),    // 38: ballast.v1.GetOperationRequest
+	(*GetOperationResponse)(nil),   // 39: ballast.v1.GetOperationResponse
+	(*HoldRecord)(nil),             // 40: ballast.v1.HoldRecord
+	(*GetHoldRequest)(nil),         // 41: ballast.v1.GetHoldRequest
+	(*GetHoldResponse)(nil),        // 42: ballast.v1.GetHoldResponse
+	(*ListHoldsRequest)(nil),       // 43: ballast.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),      // 44: ballast.v1.ListHoldsResponse
+	(*TopUpRecord)(nil),            // 45: ballast.v1.TopUpRecord
+	(*LeaseTopUpsRequest)(nil),     // 46: ballast.v1.LeaseTopUpsRequest
+	(*LeaseTopUpsResponse)(nil),    // 47: ballast.v1.LeaseTopUpsResponse
+	(*GetTopUpRequest)(nil),        // 48: ballast.v1.GetTopUpRequest
+	(*GetTopUpResponse)(nil),       // 49: ballast.v1.GetTopUpResponse
+	(*ListTopUpsRequest)(nil),      // 50: ballast.v1.ListTopUpsRequest
+	(*ListTopUpsResponse)(nil),     // 51: ballast.v1.ListTopUpsResponse
+	(*GetTopUpPolicyRequest)(nil),  // 52: ballast.v1.GetTopUpPolicyRequest
+	(*GetTopUpPolicyResponse)(nil), // 53: ballast.v1.GetTopUpPolicyResponse
+	(*ListLedgersRequest)(nil),     // 54: ballast.v1.ListLedgersRequest
+	(*ListLedgersResponse)(nil),    // 55: ballast.v1.ListLedgersResponse
+	(*WatchRequest)(nil),           // 56: ballast.v1.WatchRequest
+	(*WatchFilter)(nil),            // 57: ballast.v1.WatchFilter
+	(*WatchResponse)(nil),          // 58: ballast.v1.WatchResponse
+	(*CalendarCapUse)(nil),         // 59: ballast.v1.CalendarCapUse
+	(*GrantPart)(nil),              // 60: ballast.v1.GrantPart
+	(*GrantValue)(nil),             // 61: ballast.v1.GrantValue
+	(*GrantChange)(nil),            // 62: ballast.v1.GrantChange
+	nil,                            // 63: ballast.v1.Account.LabelsEntry
+	nil,                            // 64: ballast.v1.AccountFilter.LabelsEntry
+	(*Operation)(nil),              // 65: ballast.v1.Operation
+	(*Result)(nil),                 // 66: ballast.v1.Result
+	(*Failure)(nil),                // 67: ballast.v1.Failure
+	(*VelocityCap)(nil),            // 68: ballast.v1.VelocityCap
+	(*SetTopUpPolicy)(nil),         // 69: ballast.v1.SetTopUpPolicy
+	(*SetAllowance)(nil),           // 70: ballast.v1.SetAllowance
+	(*CalendarCap)(nil),            // 71: ballast.v1.CalendarCap
+	(*RefusingCap)(nil),            // 72: ballast.v1.RefusingCap
 }
 var file_ballast_v1_money_proto_depIdxs = []int32{
-	64, // 0: ballast.v1.SubmitRequest.operations:type_name -> ballast.v1.Operation
-	65, // 1: ballast.v1.SubmitResponse.results:type_name -> ballast.v1.Result
-	64, // 2: ballast.v1.SubmitStreamRequest.operations:type_name -> ballast.v1.Operation
+	65, // 0: ballast.v1.SubmitRequest.operations:type_name -> ballast.v1.Operation
+	66, // 1: ballast.v1.SubmitResponse.results:type_name -> ballast.v1.Result
+	65, // 2: ballast.v1.SubmitStreamRequest.operations:type_name -> ballast.v1.Operation
 	10, // 3: ballast.v1.SubmitStreamResponse.response:type_name -> ballast.v1.SubmitResponse
 	13, // 4: ballast.v1.SubmitStreamResponse.failure:type_name -> ballast.v1.StreamFailure
-	66, // 5: ballast.v1.StreamFailure.failure:type_name -> ballast.v1.Failure
+	67, // 5: ballast.v1.StreamFailure.failure:type_name -> ballast.v1.Failure
 	17, // 6: ballast.v1.Account.caps:type_name -> ballast.v1.CapUse
-	58, // 7: ballast.v1.Account.calendar_caps:type_name -> ballast.v1.CalendarCapUse
+	59, // 7: ballast.v1.Account.calendar_caps:type_name -> ballast.v1.CalendarCapUse
 	16, // 8: ballast.v1.Account.code_caps:type_name -> ballast.v1.CodeCaps
-	62, // 9: ballast.v1.Account.labels:type_name -> ballast.v1.Account.LabelsEntry
+	63, // 9: ballast.v1.Account.labels:type_name -> ballast.v1.Account.LabelsEntry
 	17, // 10: ballast.v1.CodeCaps.caps:type_name -> ballast.v1.CapUse
-	58, // 11: ballast.v1.CodeCaps.calendar_caps:type_name -> ballast.v1.CalendarCapUse
-	67, // 12: ballast.v1.CapUse.cap:type_name -> ballast.v1.VelocityCap
+	59, // 11: ballast.v1.CodeCaps.calendar_caps:type_name -> ballast.v1.CalendarCapUse
+	68, // 12: ballast.v1.CapUse.cap:type_name -> ballast.v1.VelocityCap
 	0,  // 13: ballast.v1.GetAccountsRequest.consistency:type_name -> ballast.v1.Consistency
 	15, // 14: ballast.v1.GetAccountsResponse.accounts:type_name -> ballast.v1.Account
 	8,  // 15: ballast.v1.GetAccountsResponse.state:type_name -> ballast.v1.ReadState
 	0,  // 16: ballast.v1.ListAccountsRequest.consistency:type_name -> ballast.v1.Consistency
 	21, // 17: ballast.v1.ListAccountsRequest.filter:type_name -> ballast.v1.AccountFilter
-	63, // 18: ballast.v1.AccountFilter.labels:type_name -> ballast.v1.AccountFilter.LabelsEntry
+	64, // 18: ballast.v1.AccountFilter.labels:type_name -> ballast.v1.AccountFilter.LabelsEntry
 	1,  // 19: ballast.v1.AccountFilter.status:type_name -> ballast.v1.AccountStatus
 	15, // 20: ballast.v1.ListAccountsResponse.accounts:type_name -> ballast.v1.Account
 	8,  // 21: ballast.v1.ListAccountsResponse.state:type_name -> ballast.v1.ReadState
 	23, // 22: ballast.v1.ListAccountsResponse.total_balance:type_name -> ballast.v1.TotalBalance
 	2,  // 23: ballast.v1.Entry.kind:type_name -> ballast.v1.EntryKind
-	32, // 24: ballast.v1.Entry.hold:type_name -> ballast.v1.HoldChange
-	67, // 25: ballast.v1.Entry.caps:type_name -> ballast.v1.VelocityCap
+	33, // 24: ballast.v1.Entry.hold:type_name -> ballast.v1.HoldChange
+	68, // 25: ballast.v1.Entry.caps:type_name -> ballast.v1.VelocityCap
 	28, // 26: ballast.v1.Entry.limits:type_name -> ballast.v1.LimitsAfter
 	29, // 27: ballast.v1.Entry.freeze:type_name -> ballast.v1.FreezeAfter
 	30, // 28: ballast.v1.Entry.low_balance:type_name -> ballast.v1.LowBalanceAfter
 	31, // 29: ballast.v1.Entry.top_up:type_name -> ballast.v1.TopUpChange
-	68, // 30: ballast.v1.Entry.top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
-	59, // 31: ballast.v1.Entry.parts:type_name -> ballast.v1.GrantPart
-	61, // 32: ballast.v1.Entry.grant:type_name -> ballast.v1.GrantChange
-	69, // 33: ballast.v1.Entry.allowance:type_name -> ballast.v1.SetAllowance
-	70, // 34: ballast.v1.Entry.calendar_caps:type_name -> ballast.v1.CalendarCap
-	58, // 35: ballast.v1.Entry.alert:type_name -> ballast.v1.CalendarCapUse
+	69, // 30: ballast.v1.Entry.top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
+	60, // 31: ballast.v1.Entry.parts:type_name -> ballast.v1.GrantPart
+	62, // 32: ballast.v1.Entry.grant:type_name -> ballast.v1.GrantChange
+	70, // 33: ballast.v1.Entry.allowance:type_name -> ballast.v1.SetAllowance
+	71, // 34: ballast.v1.Entry.calendar_caps:type_name -> ballast.v1.CalendarCap
+	59, // 35: ballast.v1.Entry.alert:type_name -> ballast.v1.CalendarCapUse
 	27, // 36: ballast.v1.Entry.chargeback:type_name -> ballast.v1.ChargebackRecord
 	26, // 37: ballast.v1.Entry.allowance_alert:type_name -> ballast.v1.AllowanceAlert
-	58, // 38: ballast.v1.Entry.cap:type_name -> ballast.v1.CalendarCapUse
-	71, // 39: ballast.v1.Entry.refusing_cap:type_name -> ballast.v1.RefusingCap
+	59, // 38: ballast.v1.Entry.cap:type_name -> ballast.v1.CalendarCapUse
+	72, // 39: ballast.v1.Entry.refusing_cap:type_name -> ballast.v1.RefusingCap
 	3,  // 40: ballast.v1.Entry.group_place:type_name -> ballast.v1.GroupPlace
 	25, // 41: ballast.v1.Entry.label_keys:type_name -> ballast.v1.LabelKeys
-	0,  // 42: ballast.v1.GetStatementRequest.consistency:type_name -> ballast.v1.Consistency
-	24, // 43: ballast.v1.GetStatementResponse.entries:type_name -> ballast.v1.Entry
-	8,  // 44: ballast.v1.GetStatementResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 45: ballast.v1.GetPastBalanceRequest.consistency:type_name -> ballast.v1.Consistency
-	8,  // 46: ballast.v1.GetPastBalanceResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 47: ballast.v1.GetOperationRequest.consistency:type_name -> ballast.v1.Consistency
-	65, // 48: ballast.v1.GetOperationResponse.result:type_name -> ballast.v1.Result
-	8,  // 49: ballast.v1.GetOperationResponse.state:type_name -> ballast.v1.ReadState
-	24, // 50: ballast.v1.GetOperationResponse.entry:type_name -> ballast.v1.Entry
-	4,  // 51: ballast.v1.HoldRecord.state:type_name -> ballast.v1.HoldState
-	0,  // 52: ballast.v1.GetHoldRequest.consistency:type_name -> ballast.v1.Consistency
-	39, // 53: ballast.v1.GetHoldResponse.hold:type_name -> ballast.v1.HoldRecord
-	8,  // 54: ballast.v1.GetHoldResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 55: ballast.v1.ListHoldsRequest.consistency:type_name -> ballast.v1.Consistency
-	39, // 56: ballast.v1.ListHoldsResponse.holds:type_name -> ballast.v1.HoldRecord
-	8,  // 57: ballast.v1.ListHoldsResponse.state:type_name -> ballast.v1.ReadState
-	5,  // 58: ballast.v1.TopUpRecord.state:type_name -> ballast.v1.TopUpState
-	44, // 59: ballast.v1.LeaseTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
-	0,  // 60: ballast.v1.GetTopUpRequest.consistency:type_name -> ballast.v1.Consistency
-	44, // 61: ballast.v1.GetTopUpResponse.top_up:type_name -> ballast.v1.TopUpRecord
-	8,  // 62: ballast.v1.GetTopUpResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 63: ballast.v1.ListTopUpsRequest.consistency:type_name -> ballast.v1.Consistency
-	44, // 64: ballast.v1.ListTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
-	8,  // 65: ballast.v1.ListTopUpsResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 66: ballast.v1.GetTopUpPolicyRequest.consistency:type_name -> ballast.v1.Consistency
-	68, // 67: ballast.v1.GetTopUpPolicyResponse.policy:type_name -> ballast.v1.SetTopUpPolicy
-	8,  // 68: ballast.v1.GetTopUpPolicyResponse.state:type_name -> ballast.v1.ReadState
-	6,  // 69: ballast.v1.GetTopUpPolicyResponse.held_back:type_name -> ballast.v1.TopUpObstacle
-	0,  // 70: ballast.v1.ListLedgersRequest.consistency:type_name -> ballast.v1.Consistency
-	14, // 71: ballast.v1.ListLedgersResponse.ledgers:type_name -> ballast.v1.Ledger
-	8,  // 72: ballast.v1.ListLedgersResponse.state:type_name -> ballast.v1.ReadState
-	56, // 73: ballast.v1.WatchRequest.filter:type_name -> ballast.v1.WatchFilter
-	2,  // 74: ballast.v1.WatchFilter.kinds:type_name -> ballast.v1.EntryKind
-	24, // 75: ballast.v1.WatchResponse.entries:type_name -> ballast.v1.Entry
-	70, // 76: ballast.v1.CalendarCapUse.cap:type_name -> ballast.v1.CalendarCap
-	60, // 77: ballast.v1.GrantPart.value:type_name -> ballast.v1.GrantValue
-	7,  // 78: ballast.v1.GrantChange.origin:type_name -> ballast.v1.GrantOrigin
-	60, // 79: ballast.v1.GrantChange.value:type_name -> ballast.v1.GrantValue
-	9,  // 80: ballast.v1.MoneyService.Submit:input_type -> ballast.v1.SubmitRequest
-	11, // 81: ballast.v1.MoneyService.SubmitStream:input_type -> ballast.v1.SubmitStreamRequest
-	18, // 82: ballast.v1.MoneyService.GetAccounts:input_type -> ballast.v1.GetAccountsRequest
-	20, // 83: ballast.v1.MoneyService.ListAccounts:input_type -> ballast.v1.ListAccountsRequest
-	33, // 84: ballast.v1.MoneyService.GetStatement:input_type -> ballast.v1.GetStatementRequest
-	35, // 85: ballast.v1.MoneyService.GetPastBalance:input_type -> ballast.v1.GetPastBalanceRequest
-	37, // 86: ballast.v1.MoneyService.GetOperation:input_type -> ballast.v1.GetOperationRequest
-	40, // 87: ballast.v1.MoneyService.GetHold:input_type -> ballast.v1.GetHoldRequest
-	42, // 88: ballast.v1.MoneyService.ListHolds:input_type -> ballast.v1.ListHoldsRequest
-	45, // 89: ballast.v1.MoneyService.LeaseTopUps:input_type -> ballast.v1.LeaseTopUpsRequest
-	47, // 90: ballast.v1.MoneyService.GetTopUp:input_type -> ballast.v1.GetTopUpRequest
-	49, // 91: ballast.v1.MoneyService.ListTopUps:input_type -> ballast.v1.ListTopUpsRequest
-	51, // 92: ballast.v1.MoneyService.GetTopUpPolicy:input_type -> ballast.v1.GetTopUpPolicyRequest
-	53, // 93: ballast.v1.MoneyService.ListLedgers:input_type -> ballast.v1.ListLedgersRequest
-	55, // 94: ballast.v1.MoneyService.Watch:input_type -> ballast.v1.WatchRequest
-	10, // 95: ballast.v1.MoneyService.Submit:output_type -> ballast.v1.SubmitResponse
-	12, // 96: ballast.v1.MoneyService.SubmitStream:output_type -> ballast.v1.SubmitStreamResponse
-	19, // 97: ballast.v1.MoneyService.GetAccounts:output_type -> ballast.v1.GetAccountsResponse
-	22, // 98: ballast.v1.MoneyService.ListAccounts:output_type -> ballast.v1.ListAccountsResponse
-	34, // 99: ballast.v1.MoneyService.GetStatement:output_type -> ballast.v1.GetStatementResponse
-	36, // 100: ballast.v1.MoneyService.GetPastBalance:output_type -> ballast.v1.GetPastBalanceResponse
-	38, // 101: ballast.v1.MoneyService.GetOperation:output_type -> ballast.v1.GetOperationResponse
-	41, // 102: ballast.v1.MoneyService.GetHold:output_type -> ballast.v1.GetHoldResponse
-	43, // 103: ballast.v1.MoneyService.ListHolds:output_type -> ballast.v1.ListHoldsResponse
-	46, // 104: ballast.v1.MoneyService.LeaseTopUps:output_type -> ballast.v1.LeaseTopUpsResponse
-	48, // 105: ballast.v1.MoneyService.GetTopUp:output_type -> ballast.v1.GetTopUpResponse
-	50, // 106: ballast.v1.MoneyService.ListTopUps:output_type -> ballast.v1.ListTopUpsResponse
-	52, // 107: ballast.v1.MoneyService.GetTopUpPolicy:output_type -> ballast.v1.GetTopUpPolicyResponse
-	54, // 108: ballast.v1.MoneyService.ListLedgers:output_type -> ballast.v1.ListLedgersResponse
-	57, // 109: ballast.v1.MoneyService.Watch:output_type -> ballast.v1.WatchResponse
-	95, // [95:110] is the sub-list for method output_type
-	80, // [80:95] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	32, // 42: ballast.v1.Entry.held_back:type_name -> ballast.v1.TopUpHeldBack
+	6,  // 43: ballast.v1.TopUpHeldBack.obstacle:type_name -> ballast.v1.TopUpObstacle
+	0,  // 44: ballast.v1.GetStatementRequest.consistency:type_name -> ballast.v1.Consistency
+	24, // 45: ballast.v1.GetStatementResponse.entries:type_name -> ballast.v1.Entry
+	8,  // 46: ballast.v1.GetStatementResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 47: ballast.v1.GetPastBalanceRequest.consistency:type_name -> ballast.v1.Consistency
+	8,  // 48: ballast.v1.GetPastBalanceResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 49: ballast.v1.GetOperationRequest.consistency:type_name -> ballast.v1.Consistency
+	66, // 50: ballast.v1.GetOperationResponse.result:type_name -> ballast.v1.Result
+	8,  // 51: ballast.v1.GetOperationResponse.state:type_name -> ballast.v1.ReadState
+	24, // 52: ballast.v1.GetOperationResponse.entry:type_name -> ballast.v1.Entry
+	4,  // 53: ballast.v1.HoldRecord.state:type_name -> ballast.v1.HoldState
+	0,  // 54: ballast.v1.GetHoldRequest.consistency:type_name -> ballast.v1.Consistency
+	40, // 55: ballast.v1.GetHoldResponse.hold:type_name -> ballast.v1.HoldRecord
+	8,  // 56: ballast.v1.GetHoldResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 57: ballast.v1.ListHoldsRequest.consistency:type_name -> ballast.v1.Consistency
+	40, // 58: ballast.v1.ListHoldsResponse.holds:type_name -> ballast.v1.HoldRecord
+	8,  // 59: ballast.v1.ListHoldsResponse.state:type_name -> ballast.v1.ReadState
+	5,  // 60: ballast.v1.TopUpRecord.state:type_name -> ballast.v1.TopUpState
+	45, // 61: ballast.v1.LeaseTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
+	0,  // 62: ballast.v1.GetTopUpRequest.consistency:type_name -> ballast.v1.Consistency
+	45, // 63: ballast.v1.GetTopUpResponse.top_up:type_name -> ballast.v1.TopUpRecord
+	8,  // 64: ballast.v1.GetTopUpResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 65: ballast.v1.ListTopUpsRequest.consistency:type_name -> ballast.v1.Consistency
+	45, // 66: ballast.v1.ListTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
+	8,  // 67: ballast.v1.ListTopUpsResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 68: ballast.v1.GetTopUpPolicyRequest.consistency:type_name -> ballast.v1.Consistency
+	69, // 69: ballast.v1.GetTopUpPolicyResponse.policy:type_name -> ballast.v1.SetTopUpPolicy
+	8,  // 70: ballast.v1.GetTopUpPolicyResponse.state:type_name -> ballast.v1.ReadState
+	6,  // 71: ballast.v1.GetTopUpPolicyResponse.held_back:type_name -> ballast.v1.TopUpObstacle
+	0,  // 72: ballast.v1.ListLedgersRequest.consistency:type_name -> ballast.v1.Consistency
+	14, // 73: ballast.v1.ListLedgersResponse.ledgers:type_name -> ballast.v1.Ledger
+	8,  // 74: ballast.v1.ListLedgersResponse.state:type_name -> ballast.v1.ReadState
+	57, // 75: ballast.v1.WatchRequest.filter:type_name -> ballast.v1.WatchFilter
+	2,  // 76: ballast.v1.WatchFilter.kinds:type_name -> ballast.v1.EntryKind
+	24, // 77: ballast.v1.WatchResponse.entries:type_name -> ballast.v1.Entry
+	71, // 78: ballast.v1.CalendarCapUse.cap:type_name -> ballast.v1.CalendarCap
+	61, // 79: ballast.v1.GrantPart.value:type_name -> ballast.v1.GrantValue
+	7,  // 80: ballast.v1.GrantChange.origin:type_name -> ballast.v1.GrantOrigin
+	61, // 81: ballast.v1.GrantChange.value:type_name -> ballast.v1.GrantValue
+	9,  // 82: ballast.v1.MoneyService.Submit:input_type -> ballast.v1.SubmitRequest
+	11, // 83: ballast.v1.MoneyService.SubmitStream:input_type -> ballast.v1.SubmitStreamRequest
+	18, // 84: ballast.v1.MoneyService.GetAccounts:input_type -> ballast.v1.GetAccountsRequest
+	20, // 85: ballast.v1.MoneyService.ListAccounts:input_type -> ballast.v1.ListAccountsRequest
+	34, // 86: ballast.v1.MoneyService.GetStatement:input_type -> ballast.v1.GetStatementRequest
+	36, // 87: ballast.v1.MoneyService.GetPastBalance:input_type -> ballast.v1.GetPastBalanceRequest
+	38, // 88: ballast.v1.MoneyService.GetOperation:input_type -> ballast.v1.GetOperationRequest
+	41, // 89: ballast.v1.MoneyService.GetHold:input_type -> ballast.v1.GetHoldRequest
+	43, // 90: ballast.v1.MoneyService.ListHolds:input_type -> ballast.v1.ListHoldsRequest
+	46, // 91: ballast.v1.MoneyService.LeaseTopUps:input_type -> ballast.v1.LeaseTopUpsRequest
+	48, // 92: ballast.v1.MoneyService.GetTopUp:input_type -> ballast.v1.GetTopUpRequest
+	50, // 93: ballast.v1.MoneyService.ListTopUps:input_type -> ballast.v1.ListTopUpsRequest
+	52, // 94: ballast.v1.MoneyService.GetTopUpPolicy:input_type -> ballast.v1.GetTopUpPolicyRequest
+	54, // 95: ballast.v1.MoneyService.ListLedgers:input_type -> ballast.v1.ListLedgersRequest
+	56, // 96: ballast.v1.MoneyService.Watch:input_type -> ballast.v1.WatchRequest
+	10, // 97: ballast.v1.MoneyService.Submit:output_type -> ballast.v1.SubmitResponse
+	12, // 98: ballast.v1.MoneyService.SubmitStream:output_type -> ballast.v1.SubmitStreamResponse
+	19, // 99: ballast.v1.MoneyService.GetAccounts:output_type -> ballast.v1.GetAccountsResponse
+	22, // 100: ballast.v1.MoneyService.ListAccounts:output_type -> ballast.v1.ListAccountsResponse
+	35, // 101: ballast.v1.MoneyService.GetStatement:output_type -> ballast.v1.GetStatementResponse
+	37, // 102: ballast.v1.MoneyService.GetPastBalance:output_type -> ballast.v1.GetPastBalanceResponse
+	39, // 103: ballast.v1.MoneyService.GetOperation:output_type -> ballast.v1.GetOperationResponse
+	42, // 104: ballast.v1.MoneyService.GetHold:output_type -> ballast.v1.GetHoldResponse
+	44, // 105: ballast.v1.MoneyService.ListHolds:output_type -> ballast.v1.ListHoldsResponse
+	47, // 106: ballast.v1.MoneyService.LeaseTopUps:output_type -> ballast.v1.LeaseTopUpsResponse
+	49, // 107: ballast.v1.MoneyService.GetTopUp:output_type -> ballast.v1.GetTopUpResponse
+	51, // 108: ballast.v1.MoneyService.ListTopUps:output_type -> ballast.v1.ListTopUpsResponse
+	53, // 109: ballast.v1.MoneyService.GetTopUpPolicy:output_type -> ballast.v1.GetTopUpPolicyResponse
+	55, // 110: ballast.v1.MoneyService.ListLedgers:output_type -> ballast.v1.ListLedgersResponse
+	58, // 111: ballast.v1.MoneyService.Watch:output_type -> ballast.v1.WatchResponse
+	97, // [97:112] is the sub-list for method output_type
+	82, // [82:97] is the sub-list for method input_type
+	82, // [82:82] is the sub-list for extension type_name
+	82, // [82:82] is the sub-list for extension extendee
+	0,  // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_money_proto_init() }
@@ -6779,23 +6916,24 @@ func file_ballast_v1_money_proto_init() {
 	file_ballast_v1_money_proto_msgTypes[20].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[21].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[23].OneofWrappers = []any{}
-	file_ballast_v1_money_proto_msgTypes[27].OneofWrappers = []any{
+	file_ballast_v1_money_proto_msgTypes[28].OneofWrappers = []any{
 		(*GetPastBalanceRequest_Sequence)(nil),
 		(*GetPastBalanceRequest_Time)(nil),
 	}
-	file_ballast_v1_money_proto_msgTypes[28].OneofWrappers = []any{}
-	file_ballast_v1_money_proto_msgTypes[44].OneofWrappers = []any{}
-	file_ballast_v1_money_proto_msgTypes[50].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[29].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[37].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[45].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[51].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[52].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[53].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[54].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_money_proto_rawDesc), len(file_ballast_v1_money_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   56,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

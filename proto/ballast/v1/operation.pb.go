@@ -193,7 +193,8 @@ const (
 	// The chargeback is not in the payment's currency, or the ledger cannot hold an amount in its own
 	// currency exactly.
 	ResultCode_RESULT_CODE_CURRENCY_MISMATCH ResultCode = 50
-	// The allowance has a price, so `now` and `prorate` need one.
+	// The allowance has a price, so `now` and `prorate` need one. Or the top-up has a price, so its
+	// lease needs `priced`.
 	ResultCode_RESULT_CODE_PRICE_NEEDED ResultCode = 51
 	// The hold has drawn credit for certain codes, and the capture has another code than the hold, or
 	// goes to another account.
@@ -2736,7 +2737,8 @@ type SetTopUpPolicy struct {
 	Off bool `protobuf:"varint,2,opt,name=off,proto3" json:"off,omitempty"`
 	// Minor units, at least 1: a top-up is made when less than this is available.
 	Threshold int64 `protobuf:"varint,3,opt,name=threshold,proto3" json:"threshold,omitempty"`
-	// Minor units to charge each time. Set either this or `target`.
+	// Minor units to credit each time, and to charge unless there is a `price`. Set either this or
+	// `target`.
 	Amount int64 `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
 	// Minor units, at least the threshold: charge enough to raise `available` to this. The amount is
 	// computed when the top-up is created, and is cut to fit the ceiling and the limit of sum_cap.
@@ -2769,7 +2771,8 @@ type SetTopUpPolicy struct {
 	// it. Needs cluster version 3.
 	IgnoreHolds bool `protobuf:"varint,13,opt,name=ignore_holds,json=ignoreHolds,proto3" json:"ignore_holds,omitempty"`
 	// Nanoseconds, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this
-	// long. 0: it credits the plain balance. Needs cluster version 3.
+	// long. 0: it credits the plain balance, or with a `price` buys a grant that never ends. Needs
+	// cluster version 3.
 	ExpiresIn int64 `protobuf:"varint,14,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
 	// Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a
 	// paused policy stays paused. Needs cluster version 4.
@@ -2778,8 +2781,17 @@ type SetTopUpPolicy struct {
 	// no policy, `back_off` is 1 hour and `key_lifetime` 23 hours. Needs cluster version 7.
 	Merge *bool `protobuf:"varint,16,opt,name=merge,proto3,oneof" json:"merge,omitempty"`
 	// With `merge`: the terms to remove, by the names of their fields. A policy cannot be without
-	// `threshold`, or without both `amount` and `target`.
-	Remove        []string `protobuf:"bytes,17,rep,name=remove,proto3" json:"remove,omitempty"`
+	// `threshold`, or without both `amount` and `target`. "price" can be removed without `merge` too.
+	Remove []string `protobuf:"bytes,17,rep,name=remove,proto3" json:"remove,omitempty"`
+	// What the card is charged for `amount`: more than 0, in whole coins. Each top-up then buys a
+	// grant with this price. Not together with `target` or `source_account`. Absent: the policy keeps
+	// its price, even without `merge`, and another `amount` is refused as CONFLICTING_TERMS. Needs
+	// cluster version 11.
+	Price *int64 `protobuf:"varint,18,opt,name=price,proto3,oneof" json:"price,omitempty"`
+	// The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that
+	// currency's decimals. Absent: it is in the ledger's asset, and is refused if that asset is no
+	// currency, or if the policy has another currency.
+	Currency      *string `protobuf:"bytes,19,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2933,6 +2945,20 @@ func (x *SetTopUpPolicy) GetRemove() []string {
 	return nil
 }
 
+func (x *SetTopUpPolicy) GetPrice() int64 {
+	if x != nil && x.Price != nil {
+		return *x.Price
+	}
+	return 0
+}
+
+func (x *SetTopUpPolicy) GetCurrency() string {
+	if x != nil && x.Currency != nil {
+		return *x.Currency
+	}
+	return ""
+}
+
 // TopUpCount limits the number of top-ups in a sliding window of log time. It counts in the same
 // way as VelocityCap.
 type TopUpCount struct {
@@ -2997,7 +3023,10 @@ type LeaseTopUp struct {
 	// The top-up's id.
 	TopUp string `protobuf:"bytes,1,opt,name=top_up,json=topUp,proto3" json:"top_up,omitempty"`
 	// Nanoseconds of log time until it may be leased again, 1 second to 1 hour.
-	Timeout       int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	Timeout int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// You charge the top-up's `price` if it has one. Without this, a top-up with a price is refused
+	// as PRICE_NEEDED. Needs cluster version 11.
+	Priced        bool `protobuf:"varint,3,opt,name=priced,proto3" json:"priced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3044,6 +3073,13 @@ func (x *LeaseTopUp) GetTimeout() int64 {
 		return x.Timeout
 	}
 	return 0
+}
+
+func (x *LeaseTopUp) GetPriced() bool {
+	if x != nil {
+		return x.Priced
+	}
+	return false
 }
 
 // SettleTopUp reports the outcome of the charge for a top-up. SUCCEEDED and DECLINED settle it,
@@ -4664,7 +4700,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"ExtendHold\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\tR\x04hold\x12\x18\n" +
-	"\atimeout\x18\x02 \x01(\x03R\atimeout\"\xb5\x04\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\"\x88\x05\n" +
 	"\x0eSetTopUpPolicy\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03off\x18\x02 \x01(\bR\x03off\x12\x1c\n" +
@@ -4684,16 +4720,21 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"expires_in\x18\x0e \x01(\x03R\texpiresIn\x12\x16\n" +
 	"\x06resume\x18\x0f \x01(\bR\x06resume\x12\x19\n" +
 	"\x05merge\x18\x10 \x01(\bH\x00R\x05merge\x88\x01\x01\x12\x16\n" +
-	"\x06remove\x18\x11 \x03(\tR\x06removeB\b\n" +
-	"\x06_merge\":\n" +
+	"\x06remove\x18\x11 \x03(\tR\x06remove\x12\x19\n" +
+	"\x05price\x18\x12 \x01(\x03H\x01R\x05price\x88\x01\x01\x12\x1f\n" +
+	"\bcurrency\x18\x13 \x01(\tH\x02R\bcurrency\x88\x01\x01B\b\n" +
+	"\x06_mergeB\b\n" +
+	"\x06_priceB\v\n" +
+	"\t_currency\":\n" +
 	"\n" +
 	"TopUpCount\x12\x16\n" +
 	"\x06window\x18\x01 \x01(\x03R\x06window\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\x03R\x05limit\"=\n" +
+	"\x05limit\x18\x02 \x01(\x03R\x05limit\"U\n" +
 	"\n" +
 	"LeaseTopUp\x12\x15\n" +
 	"\x06top_up\x18\x01 \x01(\tR\x05topUp\x12\x18\n" +
-	"\atimeout\x18\x02 \x01(\x03R\atimeout\"n\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\x12\x16\n" +
+	"\x06priced\x18\x03 \x01(\bR\x06priced\"n\n" +
 	"\vSettleTopUp\x12\x15\n" +
 	"\x06top_up\x18\x01 \x01(\tR\x05topUp\x122\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x18.ballast.v1.TopUpOutcomeR\aoutcome\x12\x14\n" +

@@ -311,8 +311,13 @@ type PreviewedTopUp struct {
 	Ledger string `protobuf:"bytes,3,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	// Decimal places of a minor unit.
 	Scale uint32 `protobuf:"varint,4,opt,name=scale,proto3" json:"scale,omitempty"`
-	// What would be charged, minor units.
-	Amount        int64 `protobuf:"varint,5,opt,name=amount,proto3" json:"amount,omitempty"`
+	// What would be credited, minor units. The card would be charged the same, unless there is a
+	// `price`.
+	Amount int64 `protobuf:"varint,5,opt,name=amount,proto3" json:"amount,omitempty"`
+	// What the card is charged instead of `amount`. Absent: there is no price.
+	Price *int64 `protobuf:"varint,6,opt,name=price,proto3,oneof" json:"price,omitempty"`
+	// The currency of `price`, which has its decimals. Absent: the ledger's asset.
+	Currency      *string `protobuf:"bytes,7,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -382,6 +387,20 @@ func (x *PreviewedTopUp) GetAmount() int64 {
 	return 0
 }
 
+func (x *PreviewedTopUp) GetPrice() int64 {
+	if x != nil && x.Price != nil {
+		return *x.Price
+	}
+	return 0
+}
+
+func (x *PreviewedTopUp) GetCurrency() string {
+	if x != nil && x.Currency != nil {
+		return *x.Currency
+	}
+	return ""
+}
+
 var File_ballast_v1_preview_proto protoreflect.FileDescriptor
 
 const file_ballast_v1_preview_proto_rawDesc = "" +
@@ -412,13 +431,17 @@ const file_ballast_v1_preview_proto_rawDesc = "" +
 	"\n" +
 	"allowances\x18\x02 \x03(\v2 .ballast.v1.GetAllowanceResponseR\n" +
 	"allowances\x12:\n" +
-	"\x06policy\x18\x03 \x01(\v2\".ballast.v1.GetTopUpPolicyResponseR\x06policy\"\x8e\x01\n" +
+	"\x06policy\x18\x03 \x01(\v2\".ballast.v1.GetTopUpPolicyResponseR\x06policy\"\xe1\x01\n" +
 	"\x0ePreviewedTopUp\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\rR\toperation\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x03 \x01(\tR\x06ledger\x12\x14\n" +
 	"\x05scale\x18\x04 \x01(\rR\x05scale\x12\x16\n" +
-	"\x06amount\x18\x05 \x01(\x03R\x06amount2T\n" +
+	"\x06amount\x18\x05 \x01(\x03R\x06amount\x12\x19\n" +
+	"\x05price\x18\x06 \x01(\x03H\x00R\x05price\x88\x01\x01\x12\x1f\n" +
+	"\bcurrency\x18\a \x01(\tH\x01R\bcurrency\x88\x01\x01B\b\n" +
+	"\x06_priceB\v\n" +
+	"\t_currency2T\n" +
 	"\x0ePreviewService\x12B\n" +
 	"\aPreview\x12\x1a.ballast.v1.PreviewRequest\x1a\x1b.ballast.v1.PreviewResponseB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
@@ -479,6 +502,7 @@ func file_ballast_v1_preview_proto_init() {
 	file_ballast_v1_money_proto_init()
 	file_ballast_v1_operation_proto_init()
 	file_ballast_v1_preview_proto_msgTypes[2].OneofWrappers = []any{}
+	file_ballast_v1_preview_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -57,6 +57,7 @@ func automatic(e *ballastv1.Entry) bool {
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED, ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE, ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT,
 		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED,
+		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_HELD_BACK,
 		ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED, ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED,
 		ballastv1.EntryKind_ENTRY_KIND_GRANT_STARTED, ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING,
 		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT, ballastv1.EntryKind_ENTRY_KIND_BALANCE_RECOVERED,

@@ -256,7 +256,7 @@ func (b *Books) Follow(entries []*ballastv1.Entry) error {
 		debit, credit := unlessSystem(e.GetDebitAccount()), unlessSystem(e.GetCreditAccount())
 		notice := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT ||
 			e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_BALANCE_RECOVERED
-		notice = notice || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT
+		notice = notice || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT || e.GetHeldBack() != nil
 		for _, id := range append([]string{debit, credit}, e.GetSpenders()...) {
 			if a := b.accounts[id]; a != nil {
 				if a.last = e.GetSequence(); !notice {
@@ -265,6 +265,10 @@ func (b *Books) Follow(entries []*ballastv1.Entry) error {
 			}
 		}
 		switch {
+		case e.GetHeldBack() != nil:
+			if err := b.followHeldBack(e); err != nil {
+				return err
+			}
 		case notice, onlyAboutChargebacks(e):
 		case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED, e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED:
 			if err := b.followTopUp(e); err != nil {

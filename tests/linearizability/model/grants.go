@@ -178,6 +178,9 @@ func (b *Books) createGrant(id string, op *ballastv1.CreateGrant, sequence uint6
 	}
 	g.sequence, g.amount, g.price = sequence, op.GetAmount(), op.GetPrice()
 	open, room := 0, b.ceilingRoom(g.account)
+	if a != nil && b.topUps[a.openTopUp].price != 0 { // it keeps room for its grant
+		open++
+	}
 	billed := map[int]bool{} // the grants of a period count as one
 	for _, other := range b.grants {
 		if other.account == op.GetAccount() && other.left+other.held+other.waiting > 0 && other.expires > b.now && !billed[other.bill] {

@@ -15,6 +15,8 @@ type topUp struct {
 	amount, grantLasts int64
 	lease              uint32
 	leasedUntil        int64
+	// price is 0 unless the card is charged a price.
+	price int64
 	// outdated means that new terms have cancelled it.
 	outdated bool
 }
@@ -45,13 +47,19 @@ func (b *Books) setTopUpPolicy(op *ballastv1.SetTopUpPolicy) Answer {
 		return refuse(code)
 	}
 	terms := proto.CloneOf(op)
-	terms.Resume = false
+	terms.Resume, terms.Remove = false, nil
+	keepsPrice := op.Price == nil && len(op.GetRemove()) == 0 && a.policy.GetPrice() != 0
+	if keepsPrice {
+		terms.Price, terms.Currency = a.policy.Price, a.policy.Currency
+	}
 	switch room := a.ceiling - a.floor + a.debtLimit; {
 	case op.GetOff():
 		a.policy, a.paused, a.declined = nil, false, declined{}
 	case op.GetThreshold() == 0 && a.policy == nil:
 		return refuse(ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP)
 	case op.GetThreshold() == 0, proto.Equal(terms, a.policy):
+	case keepsPrice && op.GetAmount() != a.policy.GetAmount():
+		return refuse(ballastv1.ResultCode_RESULT_CODE_CONFLICTING_TERMS)
 	case a.ceiling != math.MaxInt64 && op.GetAmount() > room:
 		return Answer{Code: ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED, Available: room}
 	default:
@@ -86,11 +94,31 @@ func (b *Books) followTopUp(e *ballastv1.Entry) error {
 	if a.frozen || a.suspended || a.paused || a.declined.restsUntil > b.now {
 		return fmt.Errorf("a top-up is opened while the card must rest: %v", e)
 	}
-	if _, again := b.topUps[id]; again || a.openTopUp != "" || e.GetTopUp().GetAmount() != a.policy.GetAmount() {
+	hasTerms := e.GetTopUp().GetAmount() == a.policy.GetAmount() && e.GetTopUp().GetPrice() == a.policy.GetPrice()
+	if _, again := b.topUps[id]; again || a.openTopUp != "" || !hasTerms {
 		return fmt.Errorf("with the open top-up %q and the policy %v, a top-up is opened: %v", a.openTopUp, a.policy, e)
 	}
-	a.openTopUp, b.topUps[id] = id, topUp{account: a.id, amount: a.policy.GetAmount(), grantLasts: a.policy.GetExpiresIn()}
+	a.openTopUp, b.topUps[id] = id, topUpOf(a)
 	a.declined.restsUntil = 0
+	return nil
+}
+
+// topUpOf returns the top-up that an account's policy would open.
+func topUpOf(a *account) topUp {
+	return topUp{account: a.id, amount: a.policy.GetAmount(), price: a.policy.GetPrice(), grantLasts: a.policy.GetExpiresIn()}
+}
+
+// followHeldBack checks that the obstacle which an entry names is there. The load's policies have no
+// caps.
+func (b *Books) followHeldBack(e *ballastv1.Entry) error {
+	a := b.accounts[e.GetCreditAccount()]
+	lacksRoom := a.policy.GetAmount() > b.ceilingRoom(a.id)
+	if e.GetHeldBack().GetObstacle() == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_GRANTS {
+		lacksRoom = a.policy.GetPrice() != 0
+	}
+	if a.openTopUp != "" || !lacksRoom {
+		return fmt.Errorf("with the open top-up %q and the policy %v, a top-up is held back: %v", a.openTopUp, a.policy, e)
+	}
 	return nil
 }
 
@@ -107,7 +135,9 @@ func (b *Books) PaymentCures(id string, group []*ballastv1.Operation) bool {
 		if unpaid.Apply(op, 0).Code == applied {
 			continue
 		}
-		paid.creditTopUp(paid.accounts[id], max(0, min(1<<40, paid.ceilingRoom(id))), b.accounts[id].policy.GetExpiresIn(), 0)
+		largest := topUpOf(b.accounts[id])
+		largest.amount = max(0, min(1<<40, paid.ceilingRoom(id)))
+		paid.creditTopUp(largest, 0)
 		paid.settle()
 		spends := op.GetPayout() == nil && op.GetReverse() == nil && op.GetRefund() == nil
 		return spends && paid.Apply(op, 0).Code == applied
@@ -132,6 +162,8 @@ func (b *Books) leaseTopUp(op *ballastv1.LeaseTopUp) Answer {
 	switch {
 	case code != applied:
 		return refuse(code)
+	case t.price != 0 && !op.GetPriced():
+		return refuse(ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED)
 	case t.leasedUntil > b.now:
 		return refuse(ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED)
 	}
@@ -159,20 +191,24 @@ func (b *Books) settleTopUp(op *ballastv1.SettleTopUp, sequence uint64) Answer {
 		}
 		return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED)
 	}
-	if code := b.blocked("", a.id); code != applied {
+	if code := b.blocked("", a.id); code != applied && t.price == 0 {
 		return refuse(code)
 	}
 	a.declined = declined{}
-	return b.creditTopUp(a, t.amount, t.grantLasts, sequence)
+	return b.creditTopUp(t, sequence)
 }
 
-// creditTopUp books a payment. grantLasts is 0 unless it buys a grant.
-func (b *Books) creditTopUp(a *account, amount, grantLasts int64, sequence uint64) Answer {
-	m := movement{kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED, to: a.id, amount: amount}
-	if grantLasts == 0 {
+// creditTopUp books a payment.
+func (b *Books) creditTopUp(t topUp, sequence uint64) Answer {
+	m := movement{kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED, to: t.account, amount: t.amount}
+	if t.grantLasts == 0 && t.price == 0 {
 		return b.move(m, sequence)
 	}
-	answer := b.move(m, 0) // a grant cannot be reversed
-	b.addGrant(a, amount, grant{expires: b.now + grantLasts, priority: defaultPriority})
+	book := b.move
+	if t.price != 0 { // no limit refuses a price that was paid
+		book = b.post
+	}
+	answer := book(m, 0) // a grant cannot be reversed
+	b.addGrant(b.accounts[t.account], t.amount, grant{expires: endOf(t.grantLasts, 0, b.now), priority: defaultPriority})
 	return answer
 }

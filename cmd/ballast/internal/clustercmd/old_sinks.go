@@ -10,7 +10,6 @@ import (
 	"github.com/ballastdb/ballast/admin/upgrade"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -21,14 +20,15 @@ import (
 func checkSinks(ctx context.Context, a *cli.App, c *client.Client, wanted uint32) error {
 	status := viewStatus(c.Operator().StatusOfAll(ctx))
 	target := cmp.Or(wanted, status.raisable())
-	if status.ClusterVersion >= feature.Recoveries || min(target, status.raisable()) < feature.Recoveries {
+	from, to := status.ClusterVersion, min(target, status.raisable())
+	if !upgrade.StopsOldSinks(from, to) {
 		return nil
 	}
 	list, err := reportedWorkers(ctx, c)
 	if err != nil {
 		return cli.OperatorError(err)
 	}
-	switch old, running := upgrade.OldSinks(list); {
+	switch old, running := upgrade.OldSinks(list, from, to); {
 	case old == "":
 	case wanted == 0 && running:
 		err := fmt.Errorf("nothing was raised: %s. To raise the version anyway: ballast cluster raise-version %d", old, target)

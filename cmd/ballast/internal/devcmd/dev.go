@@ -252,7 +252,7 @@ func suggestions(ctx context.Context, a *cli.App, c *client.Client) []string {
 // chargeSimulated pays top-ups through a simulated payment processor until it is stopped.
 func chargeSimulated(ctx context.Context, c *client.Client, tell func(string)) (stop func(), err error) {
 	worker, err := topup.New(topup.Config{
-		Store: c, Name: "ballast dev",
+		Store: c, Name: "ballast dev", Priced: true,
 		Processor: verboseProcessor{topup.NewSimulated(topup.SimulatedConfig{DeclinePercent: 10, LostPercent: 5, AnswerLostPercent: 5}), tell},
 	})
 	if err != nil {
@@ -279,7 +279,10 @@ type verboseProcessor struct {
 func (p verboseProcessor) Charge(ctx context.Context, c topup.Charge) (topup.Outcome, error) {
 	outcome, err := p.Simulated.Charge(ctx, c)
 	became := map[topup.Status]string{topup.Succeeded: "charged", topup.Declined: "declined", topup.Unknown: "no answer"}[outcome.Status]
-	p.tell(fmt.Sprintf("simulated processor: top-up %s of account %q, %s: %s", c.ID, c.Account,
-		amount.Format(c.Amount, c.Scale), became))
+	money := amount.Format(c.Amount, c.Scale)
+	if c.Credit != 0 {
+		money = amount.Format(c.Credit, c.CreditScale) + " for " + money + " " + c.Currency
+	}
+	p.tell(fmt.Sprintf("simulated processor: top-up %s of account %q, %s: %s", c.ID, c.Account, money, became))
 	return outcome, err
 }

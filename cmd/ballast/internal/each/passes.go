@@ -177,7 +177,8 @@ func (r *eachRun) preview(ctx context.Context, batch []*eachRow) error {
 	}
 	r.now = answer.GetLogTime()
 	for _, topUp := range answer.GetTopUps() {
-		rows[topUp.GetOperation()].topUp += topUp.GetAmount()
+		row := rows[topUp.GetOperation()]
+		row.topUps = append(row.topUps, topUp)
 	}
 	for i, row := range rows {
 		result := answer.GetResults()[i]

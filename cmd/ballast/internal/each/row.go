@@ -33,7 +33,7 @@ const (
 	untouched = "untouched"
 )
 
-// The sums of a run. The first four count in the ledger's asset.
+// The sums of a run. The first three count in the ledger's asset.
 const (
 	sumGranted   = "granted"
 	sumPerPeriod = "per_period"
@@ -57,8 +57,8 @@ type eachRow struct {
 
 	account *ballastv1.Account
 	op      *ballastv1.Operation
-	// topUp is what the newest preview would charge the account's card.
-	topUp    int64
+	// topUps are those that the newest preview would open.
+	topUps   []*ballastv1.PreviewedTopUp
 	foreseen *ballastv1.PreviewedOutcome
 }
 
@@ -167,5 +167,8 @@ func (row *eachRow) addAmounts(result *ballastv1.Result) {
 		add(sumCharge, change.GetCharge(), change.GetCurrency())
 		add(sumRefund, change.GetRefund(), change.GetCurrency())
 	}
-	add(sumTopUp, row.topUp, "")
+	for _, topUp := range row.topUps {
+		units, currency := activity.CardCharge(topUp)
+		add(sumTopUp, units, currency)
+	}
 }

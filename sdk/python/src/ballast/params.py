@@ -635,7 +635,7 @@ class GetStatementOptions(TypedDict, total=False):
     capture or a refund without a code counts under that of its hold or charge."""
     reference: str
     """Only entries with exactly this reference."""
-    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]]
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back"]]
     """Only entries of these kinds. It needs cluster version 7, because older members ignore it."""
     incoming: bool
     """Only entries that bring money into the account. It needs cluster version 10."""
@@ -929,7 +929,8 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     """An amount, more than 0: a top-up is made when less than this is available. A decimal of the ledger, such as
     "5.00"."""
     amount: Amount
-    """An amount to charge each time. Set either this or `target`. A decimal of the ledger, such as "5.00"."""
+    """An amount to credit each time, and to charge unless there is a `price`. Set either this or `target`. A decimal of
+    the ledger, such as "5.00"."""
     target: Amount
     """An amount, at least the threshold: charge enough to raise `available` to this. The amount is computed when the
     top-up is created, and is cut to fit the ceiling and the limit of sum_cap. A decimal of the ledger, such as
@@ -963,7 +964,8 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     version 3."""
     expires_in: Duration
     """A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it credits
-    the plain balance. Needs cluster version 3. Text with a unit, such as "15m"."""
+    the plain balance, or with a `price` buys a grant that never ends. Needs cluster version 3. Text with a unit, such
+    as "15m"."""
     resume: bool
     """Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a paused policy stays
     paused. Needs cluster version 4."""
@@ -972,7 +974,16 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     `back_off` is 1 hour and `key_lifetime` 23 hours. Needs cluster version 7."""
     remove: Sequence[str]
     """With `merge`: the terms to remove, by the names of their fields. A policy cannot be without `threshold`, or
-    without both `amount` and `target`."""
+    without both `amount` and `target`. "price" can be removed without `merge` too."""
+    price: Amount
+    """What the card is charged for `amount`: more than 0, in whole coins. Each top-up then buys a grant with this
+    price. Not together with `target` or `source_account`. Absent: the policy keeps its price, even without `merge`, and
+    another `amount` is refused as CONFLICTING_TERMS. Needs cluster version 11. A decimal of the ledger, such as
+    "5.00"."""
+    currency: str
+    """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
+    Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the policy has another
+    currency."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -2057,7 +2068,8 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     """An amount, more than 0: a top-up is made when less than this is available. A decimal of the ledger, such as
     "5.00"."""
     amount: Amount
-    """An amount to charge each time. Set either this or `target`. A decimal of the ledger, such as "5.00"."""
+    """An amount to credit each time, and to charge unless there is a `price`. Set either this or `target`. A decimal of
+    the ledger, such as "5.00"."""
     target: Amount
     """An amount, at least the threshold: charge enough to raise `available` to this. The amount is computed when the
     top-up is created, and is cut to fit the ceiling and the limit of sum_cap. A decimal of the ledger, such as
@@ -2091,7 +2103,8 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     version 3."""
     expires_in: Duration
     """A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it credits
-    the plain balance. Needs cluster version 3. Text with a unit, such as "15m"."""
+    the plain balance, or with a `price` buys a grant that never ends. Needs cluster version 3. Text with a unit, such
+    as "15m"."""
     resume: bool
     """Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a paused policy stays
     paused. Needs cluster version 4."""
@@ -2100,7 +2113,16 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     `back_off` is 1 hour and `key_lifetime` 23 hours. Needs cluster version 7."""
     remove: Sequence[str]
     """With `merge`: the terms to remove, by the names of their fields. A policy cannot be without `threshold`, or
-    without both `amount` and `target`."""
+    without both `amount` and `target`. "price" can be removed without `merge` too."""
+    price: Amount
+    """What the card is charged for `amount`: more than 0, in whole coins. Each top-up then buys a grant with this
+    price. Not together with `target` or `source_account`. Absent: the policy keeps its price, even without `merge`, and
+    another `amount` is refused as CONFLICTING_TERMS. Needs cluster version 11. A decimal of the ledger, such as
+    "5.00"."""
+    currency: str
+    """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
+    Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the policy has another
+    currency."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -3017,6 +3039,8 @@ class LeaseTopUpsOptions(TypedDict, total=False):
     """1 to 100. Default: 1."""
     timeout: Duration
     """The time until they may be leased again, 1 second to 1 hour. Default: 1m0s. Text with a unit, such as "15m"."""
+    priced: bool
+    """Also lease top-ups with a price. Set it only if you charge their `price` instead of `amount`."""
 
 
 class SettleTopUpOptions(TypedDict, total=False):
@@ -3090,7 +3114,7 @@ class WatchOptions(TypedDict, total=False):
     """Only entries of this ledger."""
     accounts: Sequence[str]
     """Only entries that name one of these accounts, at most 100. They need not exist yet; system accounts count."""
-    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]]
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back"]]
     """Only entries of these kinds."""
     codes: Sequence[int | str]
     """Only entries with one of these caller-defined codes, at most 100. A capture or a refund without a code counts

@@ -825,7 +825,8 @@ class TopUpChange(Record):
     previous_sequence: int
     """Sequence number of the top-up's previous entry; 0: this is its first."""
     amount: Decimal
-    """What is to be charged. A decimal of the ledger, such as "5.00"."""
+    """What is credited. The card is charged the same, unless there is a `price`. A decimal of the ledger, such as
+    "5.00"."""
     amount_units: int
     """`amount` in minor units: a whole number."""
     lease: int
@@ -838,6 +839,13 @@ class TopUpChange(Record):
     """This entry ends the top-up."""
     needs_charge: bool | None
     """It was declined so often in a row that the next top-up waits for a new charge, as well as for `until`."""
+    price: Decimal | None
+    """What the card is charged instead of `amount`. Absent: there is no price. A decimal of the ledger, such as
+    "5.00"."""
+    price_units: int | None
+    """`price` in minor units: a whole number."""
+    currency: str | None
+    """The currency of `price`, which has its decimals. Absent: the ledger's asset."""
 
 
 class TopUpCount(Record):
@@ -863,7 +871,8 @@ class SetTopUpPolicy(Record):
     threshold_units: int
     """`threshold` in minor units: a whole number."""
     amount: Decimal
-    """An amount to charge each time. Set either this or `target`. A decimal of the ledger, such as "5.00"."""
+    """An amount to credit each time, and to charge unless there is a `price`. Set either this or `target`. A decimal of
+    the ledger, such as "5.00"."""
     amount_units: int
     """`amount` in minor units: a whole number."""
     target: Decimal
@@ -900,10 +909,22 @@ class SetTopUpPolicy(Record):
     version 3."""
     expires_in: timedelta
     """A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it credits
-    the plain balance. Needs cluster version 3. Text with a unit, such as "15m"."""
+    the plain balance, or with a `price` buys a grant that never ends. Needs cluster version 3. Text with a unit, such
+    as "15m"."""
     resume: bool
     """Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a paused policy stays
     paused. Needs cluster version 4."""
+    price: Decimal | None
+    """What the card is charged for `amount`: more than 0, in whole coins. Each top-up then buys a grant with this
+    price. Not together with `target` or `source_account`. Absent: the policy keeps its price, even without `merge`, and
+    another `amount` is refused as CONFLICTING_TERMS. Needs cluster version 11. A decimal of the ledger, such as
+    "5.00"."""
+    price_units: int | None
+    """`price` in minor units: a whole number."""
+    currency: str | None
+    """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
+    Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the policy has another
+    currency."""
 
 
 class GrantValue(Record):
@@ -1148,6 +1169,15 @@ class LabelKeys(Record):
     """The keys that were removed, sorted."""
 
 
+class TopUpHeldBack(Record):
+    """TopUpHeldBack says what a top-up that is due waits for."""
+
+    obstacle: Literal["paused", "unused", "frozen", "ceiling", "back_off", "count_cap", "sum_cap", "grants"]
+    """The cap on the count or on the sum, the ceiling, or room for its grant."""
+    until: datetime | None
+    """When both caps have room for it: log time. If absent: the obstacle has no fixed end."""
+
+
 class Entry(Record):
     """Entry is the immutable record of an operation that took effect."""
 
@@ -1155,7 +1185,7 @@ class Entry(Record):
     """Position in the journal, from 1, without gaps."""
     log_time: datetime
     """Log time."""
-    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back"]
     """What it records."""
     operation_id: str
     """The operation's id."""
@@ -1284,6 +1314,7 @@ class Entry(Record):
     as "5.00"."""
     uncharged_units: int | None
     """`uncharged` in minor units: a whole number."""
+    held_back: TopUpHeldBack | None
 
 
 class GetStatementAnswer(Record):
@@ -1597,7 +1628,7 @@ class Refusal(Record):
     """Id of the operation. Empty: it had more than 16 bytes, and was refused before cluster version 2."""
     time: datetime
     """Log time of the refusal."""
-    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back"]
     """The entry that it would have made."""
     result: Result
     reference: str
@@ -1831,7 +1862,7 @@ class GetTopUpPolicyAnswer(Record):
     state: ReadState
     paused: bool
     """A top-up was reversed or its grant revoked. None is created until the policy is resumed."""
-    held_back: Literal["paused", "unused", "frozen", "ceiling", "back_off", "count_cap", "sum_cap"] | None
+    held_back: Literal["paused", "unused", "frozen", "ceiling", "back_off", "count_cap", "sum_cap", "grants"] | None
     """Why the account has no open top-up although it is below its threshold. Absent: it is not below, or has one."""
 
 
@@ -1932,9 +1963,17 @@ class PreviewedTopUp(Record):
     scale: int
     """Decimal places of a minor unit."""
     amount: Decimal
-    """What would be charged. A decimal of the ledger, such as "5.00"."""
+    """What would be credited. The card would be charged the same, unless there is a `price`. A decimal of the ledger,
+    such as "5.00"."""
     amount_units: int
     """`amount` in minor units: a whole number."""
+    price: Decimal | None
+    """What the card is charged instead of `amount`. Absent: there is no price. A decimal of the ledger, such as
+    "5.00"."""
+    price_units: int | None
+    """`price` in minor units: a whole number."""
+    currency: str | None
+    """The currency of `price`, which has its decimals. Absent: the ledger's asset."""
 
 
 class Preview(Record):
@@ -2031,7 +2070,8 @@ class TopUpRecord(Record):
     state: Literal["open", "succeeded", "declined", "cancelled"]
     """Its state."""
     amount: Decimal
-    """What is to be charged. A decimal of the ledger, such as "5.00"."""
+    """What is credited. The card is charged the same, unless there is a `price`. A decimal of the ledger, such as
+    "5.00"."""
     amount_units: int
     """`amount` in minor units: a whole number."""
     payment_reference: str
@@ -2059,6 +2099,13 @@ class TopUpRecord(Record):
     """Sequence number of its newest entry, which names the one before."""
     leased_at: datetime | None
     """Log time at which the newest lease began; if absent: there was none."""
+    price: Decimal | None
+    """What the card is charged instead of `amount`. Absent: there is no price. A decimal of the ledger, such as
+    "5.00"."""
+    price_units: int | None
+    """`price` in minor units: a whole number."""
+    currency: str | None
+    """The currency of `price`, which has its decimals. Absent: the ledger's asset."""
 
 
 class ListTopUpsAnswer(Record):
@@ -2167,7 +2214,7 @@ class Problem(Record):
 class WebhookEvent(Record):
     """What ballast sink webhook sends. Its id is in the header webhook-id."""
 
-    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered"]
+    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused", "labels_set", "balance_recovered", "top_up_held_back"]
     """The kind of the entry."""
     timestamp: datetime
     """The log time of the entry."""
@@ -2184,15 +2231,20 @@ class ProcessorCharge(Record):
     ledger: str
     """The account's ledger."""
     currency: str
-    """The ledger's asset, such as USD."""
+    """The currency of amount, such as USD: that of the price, or else the ledger's asset."""
     amount: Decimal
-    """What to charge. A decimal of the ledger, such as "5.00"."""
+    """What to charge. If the top-up has a price, this is the price. A decimal of the ledger, such as "5.00"."""
     amount_units: int
     """`amount` in minor units: a whole number."""
     scale: int
-    """The decimal places of the ledger's minor unit. The payment processor may use others."""
+    """The decimal places of amount. The payment processor may use others."""
     payment: str
     """The payment reference of the account's top-up policy."""
+    credit: Decimal | None
+    """What the price buys, in the ledger's asset. It is absent if the top-up has no price. A decimal of the ledger,
+    such as "5.00"."""
+    credit_units: int | None
+    """`credit` in minor units: a whole number."""
 
 
 class ProcessorRequest(Record):

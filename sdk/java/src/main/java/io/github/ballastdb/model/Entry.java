@@ -74,6 +74,7 @@ public final class Entry extends Model {
   @SerializedName("label_keys") private LabelKeys labelKeys;
   @SerializedName("uncharged") private BigDecimal uncharged;
   @SerializedName("uncharged_units") private BigInteger unchargedUnits;
+  @SerializedName("held_back") private TopUpHeldBack heldBack;
 
   /** Position in the journal, from 1, without gaps. */
   public long getSequence() { return sequence; }
@@ -87,7 +88,7 @@ public final class Entry extends Model {
    * top_up_succeeded, top_up_declined, top_up_unknown, top_up_cancelled, grant_created, grant_extended,
    * grant_revoked, grant_expired, allowance_set, allowance_granted, grant_carried, cap_alert, debt_paid,
    * payout, chargeback, grant_scheduled, grant_started, grant_ending, allowance_alert, code_caps_set,
-   * cap_extra_added, cap_refused, labels_set, balance_recovered. */
+   * cap_extra_added, cap_refused, labels_set, balance_recovered, top_up_held_back. */
   public String getKind() { return kind; }
 
   /** The operation's id. */
@@ -278,4 +279,6 @@ public final class Entry extends Model {
 
   /** <code>uncharged</code> in minor units: a whole number. */
   public BigInteger getUnchargedUnits() { return unchargedUnits; }
+
+  public TopUpHeldBack getHeldBack() { return heldBack; }
 }

@@ -63,6 +63,6 @@ public final class GetTopUpPolicyAnswer extends Model {
   public boolean getPaused() { return paused; }
 
   /** Why the account has no open top-up although it is below its threshold. Absent: it is not below, or has one.
-   * Known values: paused, unused, frozen, ceiling, back_off, count_cap, sum_cap. */
+   * Known values: paused, unused, frozen, ceiling, back_off, count_cap, sum_cap, grants. */
   public String getHeldBack() { return heldBack; }
 }

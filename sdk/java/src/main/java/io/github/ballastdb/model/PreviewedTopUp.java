@@ -13,6 +13,9 @@ public final class PreviewedTopUp extends Model {
   @SerializedName("scale") private long scale;
   @SerializedName("amount") private BigDecimal amount;
   @SerializedName("amount_units") private BigInteger amountUnits;
+  @SerializedName("price") private BigDecimal price;
+  @SerializedName("price_units") private BigInteger priceUnits;
+  @SerializedName("currency") private String currency;
 
   /** The account that would be topped up. */
   public String getAccount() { return account; }
@@ -23,9 +26,20 @@ public final class PreviewedTopUp extends Model {
   /** Decimal places of a minor unit. */
   public long getScale() { return scale; }
 
-  /** What would be charged. A decimal of the ledger, such as "5.00". */
+  /** What would be credited. The card would be charged the same, unless there is a <code>price</code>. A decimal of
+   * the ledger, such as "5.00". */
   public BigDecimal getAmount() { return amount; }
 
   /** <code>amount</code> in minor units: a whole number. */
   public BigInteger getAmountUnits() { return amountUnits; }
+
+  /** What the card is charged instead of <code>amount</code>. Absent: there is no price. A decimal of the ledger,
+   * such as "5.00". */
+  public BigDecimal getPrice() { return price; }
+
+  /** <code>price</code> in minor units: a whole number. */
+  public BigInteger getPriceUnits() { return priceUnits; }
+
+  /** The currency of <code>price</code>, which has its decimals. Absent: the ledger's asset. */
+  public String getCurrency() { return currency; }
 }

@@ -28,6 +28,9 @@ public final class SetTopUpPolicy extends Model {
   @SerializedName("ignore_holds") private boolean ignoreHolds;
   @SerializedName("expires_in") private Duration expiresIn;
   @SerializedName("resume") private boolean resume;
+  @SerializedName("price") private BigDecimal price;
+  @SerializedName("price_units") private BigInteger priceUnits;
+  @SerializedName("currency") private String currency;
 
   /** The account to top up. */
   public String getAccount() { return account; }
@@ -43,8 +46,8 @@ public final class SetTopUpPolicy extends Model {
   /** <code>threshold</code> in minor units: a whole number. */
   public BigInteger getThresholdUnits() { return thresholdUnits; }
 
-  /** An amount to charge each time. Set either this or <code>target</code>. A decimal of the ledger, such as
-   * "5.00". */
+  /** An amount to credit each time, and to charge unless there is a <code>price</code>. Set either this or
+   * <code>target</code>. A decimal of the ledger, such as "5.00". */
   public BigDecimal getAmount() { return amount; }
 
   /** <code>amount</code> in minor units: a whole number. */
@@ -94,10 +97,25 @@ public final class SetTopUpPolicy extends Model {
   public boolean getIgnoreHolds() { return ignoreHolds; }
 
   /** A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it
-   * credits the plain balance. Needs cluster version 3. Text with a unit, such as "15m". */
+   * credits the plain balance, or with a <code>price</code> buys a grant that never ends. Needs cluster version
+   * 3. Text with a unit, such as "15m". */
   public Duration getExpiresIn() { return expiresIn; }
 
   /** Ends a pause and a back-off. With <code>account</code> alone it keeps the present terms. Without it, a paused
    * policy stays paused. Needs cluster version 4. */
   public boolean getResume() { return resume; }
+
+  /** What the card is charged for <code>amount</code>: more than 0, in whole coins. Each top-up then buys a grant
+   * with this price. Not together with <code>target</code> or <code>source_account</code>. Absent: the policy
+   * keeps its price, even without <code>merge</code>, and another <code>amount</code> is refused as
+   * CONFLICTING_TERMS. Needs cluster version 11. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getPrice() { return price; }
+
+  /** <code>price</code> in minor units: a whole number. */
+  public BigInteger getPriceUnits() { return priceUnits; }
+
+  /** The currency of <code>price</code>, as a code of ISO 4217 such as "USD". The price then has that currency's
+   * decimals. Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the
+   * policy has another currency. */
+  public String getCurrency() { return currency; }
 }

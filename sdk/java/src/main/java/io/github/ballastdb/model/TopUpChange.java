@@ -18,6 +18,9 @@ public final class TopUpChange extends Model {
   @SerializedName("lookup_only") private boolean lookupOnly;
   @SerializedName("ended") private boolean ended;
   @SerializedName("needs_charge") private boolean needsCharge;
+  @SerializedName("price") private BigDecimal price;
+  @SerializedName("price_units") private BigInteger priceUnits;
+  @SerializedName("currency") private String currency;
 
   /** Its id: the processor's idempotency key. */
   public String getId() { return id; }
@@ -25,7 +28,8 @@ public final class TopUpChange extends Model {
   /** Sequence number of the top-up's previous entry; 0: this is its first. */
   public long getPreviousSequence() { return previousSequence; }
 
-  /** What is to be charged. A decimal of the ledger, such as "5.00". */
+  /** What is credited. The card is charged the same, unless there is a <code>price</code>. A decimal of the ledger,
+   * such as "5.00". */
   public BigDecimal getAmount() { return amount; }
 
   /** <code>amount</code> in minor units: a whole number. */
@@ -46,4 +50,14 @@ public final class TopUpChange extends Model {
   /** It was declined so often in a row that the next top-up waits for a new charge, as well as for
    * <code>until</code>. */
   public boolean getNeedsCharge() { return needsCharge; }
+
+  /** What the card is charged instead of <code>amount</code>. Absent: there is no price. A decimal of the ledger,
+   * such as "5.00". */
+  public BigDecimal getPrice() { return price; }
+
+  /** <code>price</code> in minor units: a whole number. */
+  public BigInteger getPriceUnits() { return priceUnits; }
+
+  /** The currency of <code>price</code>, which has its decimals. Absent: the ledger's asset. */
+  public String getCurrency() { return currency; }
 }

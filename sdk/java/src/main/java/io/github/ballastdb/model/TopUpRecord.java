@@ -28,6 +28,9 @@ public final class TopUpRecord extends Model {
   @SerializedName("first_sequence") private long firstSequence;
   @SerializedName("last_sequence") private long lastSequence;
   @SerializedName("leased_at") private Instant leasedAt;
+  @SerializedName("price") private BigDecimal price;
+  @SerializedName("price_units") private BigInteger priceUnits;
+  @SerializedName("currency") private String currency;
 
   /** Its id, a UUID: the processor's idempotency key. It is derived from the account and the number of its top-ups
    * so far. */
@@ -45,7 +48,8 @@ public final class TopUpRecord extends Model {
   /** Its state. Known values: open, succeeded, declined, cancelled. */
   public String getState() { return state; }
 
-  /** What is to be charged. A decimal of the ledger, such as "5.00". */
+  /** What is credited. The card is charged the same, unless there is a <code>price</code>. A decimal of the ledger,
+   * such as "5.00". */
   public BigDecimal getAmount() { return amount; }
 
   /** <code>amount</code> in minor units: a whole number. */
@@ -88,4 +92,14 @@ public final class TopUpRecord extends Model {
 
   /** Log time at which the newest lease began; if absent: there was none. */
   public Instant getLeasedAt() { return leasedAt; }
+
+  /** What the card is charged instead of <code>amount</code>. Absent: there is no price. A decimal of the ledger,
+   * such as "5.00". */
+  public BigDecimal getPrice() { return price; }
+
+  /** <code>price</code> in minor units: a whole number. */
+  public BigInteger getPriceUnits() { return priceUnits; }
+
+  /** The currency of <code>price</code>, which has its decimals. Absent: the ledger's asset. */
+  public String getCurrency() { return currency; }
 }

@@ -16,6 +16,7 @@ public final class LeaseTopUpsParams extends Params {
   public String getWorker() { return get("worker"); }
   public Long getLimit() { return get("limit"); }
   public Duration getTimeout() { return get("timeout"); }
+  public Boolean getPriced() { return get("priced"); }
 
   public static final class Builder extends Params.Builder<Builder> {
     private Builder() {}
@@ -28,6 +29,10 @@ public final class LeaseTopUpsParams extends Params {
 
     /** The time until they may be leased again, 1 second to 1 hour. Default: 1m0s. Text with a unit, such as "15m". */
     public Builder setTimeout(Duration value) { return set("timeout", value); }
+
+    /** Also lease top-ups with a price. Set it only if you charge their <code>price</code> instead of
+     * <code>amount</code>. */
+    public Builder setPriced(boolean value) { return set("priced", value); }
 
     public LeaseTopUpsParams build() { return new LeaseTopUpsParams(fields()); }
   }

@@ -33,6 +33,8 @@ public final class SetTopUpPolicyParams extends Params {
   public Boolean getResume() { return get("resume"); }
   public Boolean getMerge() { return get("merge"); }
   public List<String> getRemove() { return get("remove"); }
+  public BigDecimal getPrice() { return get("price"); }
+  public String getCurrency() { return get("currency"); }
   public String getReference() { return get("reference"); }
   public String getCode() { return get("code"); }
   public Instant getEventTime() { return get("event_time"); }
@@ -56,8 +58,8 @@ public final class SetTopUpPolicyParams extends Params {
      * "5.00". */
     public Builder setThreshold(BigDecimal value) { return set("threshold", value); }
 
-    /** An amount to charge each time. Set either this or <code>target</code>. A decimal of the ledger, such as
-     * "5.00". */
+    /** An amount to credit each time, and to charge unless there is a <code>price</code>. Set either this or
+     * <code>target</code>. A decimal of the ledger, such as "5.00". */
     public Builder setAmount(BigDecimal value) { return set("amount", value); }
 
     /** An amount, at least the threshold: charge enough to raise <code>available</code> to this. The amount is
@@ -101,7 +103,8 @@ public final class SetTopUpPolicyParams extends Params {
     public Builder setIgnoreHolds(boolean value) { return set("ignore_holds", value); }
 
     /** A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it
-     * credits the plain balance. Needs cluster version 3. Text with a unit, such as "15m". */
+     * credits the plain balance, or with a <code>price</code> buys a grant that never ends. Needs cluster version
+     * 3. Text with a unit, such as "15m". */
     public Builder setExpiresIn(Duration value) { return set("expires_in", value); }
 
     /** Ends a pause and a back-off. With <code>account</code> alone it keeps the present terms. Without it, a paused
@@ -114,8 +117,20 @@ public final class SetTopUpPolicyParams extends Params {
     public Builder setMerge(boolean value) { return set("merge", value); }
 
     /** With <code>merge</code>: the terms to remove, by the names of their fields. A policy cannot be without
-     * <code>threshold</code>, or without both <code>amount</code> and <code>target</code>. */
+     * <code>threshold</code>, or without both <code>amount</code> and <code>target</code>. "price" can be removed
+     * without <code>merge</code> too. */
     public Builder setRemove(List<String> value) { return set("remove", value); }
+
+    /** What the card is charged for <code>amount</code>: more than 0, in whole coins. Each top-up then buys a grant
+     * with this price. Not together with <code>target</code> or <code>source_account</code>. Absent: the policy
+     * keeps its price, even without <code>merge</code>, and another <code>amount</code> is refused as
+     * CONFLICTING_TERMS. Needs cluster version 11. A decimal of the ledger, such as "5.00". */
+    public Builder setPrice(BigDecimal value) { return set("price", value); }
+
+    /** The currency of <code>price</code>, as a code of ISO 4217 such as "USD". The price then has that currency's
+     * decimals. Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the
+     * policy has another currency. */
+    public Builder setCurrency(String value) { return set("currency", value); }
 
     /** The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
      * characters. */

@@ -52,7 +52,8 @@ public final class WatchParams extends Params {
      * top_up_opened, top_up_leased, top_up_succeeded, top_up_declined, top_up_unknown, top_up_cancelled,
      * grant_created, grant_extended, grant_revoked, grant_expired, allowance_set, allowance_granted,
      * grant_carried, cap_alert, debt_paid, payout, chargeback, grant_scheduled, grant_started, grant_ending,
-     * allowance_alert, code_caps_set, cap_extra_added, cap_refused, labels_set, balance_recovered. */
+     * allowance_alert, code_caps_set, cap_extra_added, cap_refused, labels_set, balance_recovered,
+     * top_up_held_back. */
     public Builder setKinds(List<String> value) { return set("kinds", value); }
 
     /** Only entries with one of these caller-defined codes, at most 100. A capture or a refund without a code counts

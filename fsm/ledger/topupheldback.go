@@ -1,0 +1,51 @@
+package ledger
+
+import "github.com/ballastdb/ballast/fsm/format"
+
+// This file writes the entry that a top-up is held back. It is for the obstacles that no other entry
+// tells of, and comes once for each stretch of waiting.
+
+// topUpWait says what the entry of the present stretch has named. The numbers are stored, so they
+// never change.
+type topUpWait uint8
+
+const (
+	waitsNot topUpWait = 0
+	// waitsForCaps stands for both caps, because the entry's time counts both.
+	waitsForCaps    topUpWait = 1
+	waitsForCeiling topUpWait = 2
+	waitsForGrants  topUpWait = 3
+)
+
+func (o Obstacle) wait() topUpWait {
+	switch o {
+	case ObstacleCountCap, ObstacleSumCap:
+		return waitsForCaps
+	case ObstacleCeiling:
+		return waitsForCeiling
+	case ObstacleGrants:
+		return waitsForGrants
+	}
+	return waitsNot
+}
+
+var heldBackID = []byte("top-up-held-back")
+
+// noticeHeldBack adds the entry, unless the stretch has one for this obstacle.
+func (u *unit) noticeHeldBack(p *policyDraft, plan topUpPlan) {
+	wait := plan.obstacle.wait()
+	if wait == waitsNot || wait == p.wait || !u.follows(heldBackTopUpsAreReported) {
+		return
+	}
+	p.wait = wait
+	e := u.addEntry(u.automatic(heldBackID).op, format.EntryTopUpHeldBack, p.owner)
+	p.owner.last = e.sequence
+	e.describe().HeldBack = format.HeldBack{Obstacle: uint8(plan.obstacle), Until: plan.roomAt}
+}
+
+// endsWait reports whether a unit that leaves an account at or above its threshold ends the stretch.
+// The release of a hold does not, or each job near the threshold would begin another.
+func (s *State) endsWait(t *accountDraft) bool {
+	stored := s.storedAccount(t.slot)
+	return t.posted > stored.posted || t.floor < stored.floor
+}

@@ -1,0 +1,19 @@
+// Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+package io.github.ballastdb.model;
+
+import com.google.gson.annotations.SerializedName;
+import io.github.ballastdb.Model;
+import java.time.Instant;
+
+/** TopUpHeldBack says what a top-up that is due waits for. */
+public final class TopUpHeldBack extends Model {
+  @SerializedName("obstacle") private String obstacle;
+  @SerializedName("until") private Instant until;
+
+  /** The cap on the count or on the sum, the ceiling, or room for its grant. Known values: paused, unused, frozen,
+   * ceiling, back_off, count_cap, sum_cap, grants. */
+  public String getObstacle() { return obstacle; }
+
+  /** When both caps have room for it: log time. If absent: the obstacle has no fixed end. */
+  public Instant getUntil() { return until; }
+}
