@@ -66,7 +66,8 @@ def lookup(top_up: TopUp) -> Outcome:
 def outcome_of(intent: stripe.PaymentIntent, top_up: TopUp) -> Outcome:
     if intent.status in ("requires_payment_method", "requires_action", "requires_confirmation"):
         intent = client.v1.payment_intents.cancel(intent.id)  # or the customer could still pay it
-    if intent.status == "succeeded" and intent.amount != stripe_amount(top_up):
+    asked = (stripe_amount(top_up), top_up.currency.lower())
+    if intent.status == "succeeded" and (intent.amount, intent.currency) != asked:
         return Outcome("unknown", detail=f"{intent.id} has paid another amount. Settle this top-up by hand.")
     if intent.status == "succeeded":
         return Outcome("succeeded", intent.id)

@@ -62,7 +62,7 @@ def intents(monkeypatch):
         status, answer = CARDS[form["payment_method"]]
         if int(form["amount"]) < 50:
             return error(400, "invalid_request_error", code="amount_too_small")
-        intent = {"id": f"pi_{len(intents)}", "object": "payment_intent", "status": status}
+        intent = {"id": f"pi_{len(intents)}", "object": "payment_intent", "status": status, "currency": form["currency"]}
         intent |= {"amount": int(form["amount"]), "metadata": {"ballast_top_up": form["metadata[ballast_top_up]"]}}
         if status:
             intents[intent["id"]] = intent
@@ -148,6 +148,7 @@ def test_a_payment_of_another_amount_is_not_credited(intents):
     # After a restore, a policy with a target can make a top-up with an old id and another amount.
     payments.charge(top_up("pm_good", "50.00"))
     assert payments.lookup(top_up("pm_good", "80.00")).status == "unknown"
+    assert payments.lookup(top_up("pm_good", "50.00", "EUR")).status == "unknown"
 
 
 @pytest.mark.parametrize(
@@ -166,15 +167,24 @@ def test_the_worker_tops_up_through_the_recipe(ballast_cluster, intents, monkeyp
         ballast.create_account(name, ledger="usd")
         ballast.set_top_up_policy(name, threshold="10.00", amount="50.00", payment_reference=f"cus_{name}/{card}")
 
+    ballast.create_ledger("shop", "credits", 0)
+    ballast.create_account("carol", ledger="shop")
+    terms = {"threshold": "200", "amount": "1000", "payment_reference": "cus_carol/pm_good"}
+    ballast.set_top_up_policy("carol", **terms, price="12.00", currency="EUR")
+
     command = ["ballast", "topup", "worker", "--processor"]
     with serving(payments.app) as url, subprocess.Popen([*command, f"{url}/top-ups"]) as worker:
         try:
-            settled = set()
+            settled = []
             for part in ballast.watch(kinds=["top_up_succeeded", "top_up_declined", "top_up_unknown"]):
-                settled |= {entry.kind for entry in part.entries}
-                if len(settled) == 2 or "top_up_unknown" in settled or worker.poll() is not None:
+                settled += [entry.kind for entry in part.entries]
+                if len(settled) == 3 or "top_up_unknown" in settled or worker.poll() is not None:
                     break
         finally:
             worker.terminate()
-    assert [ballast.get_account(name).available for name in cards] == [Decimal(50), 0]
-    assert sorted(intent["status"] for intent in intents.values()) == ["canceled", "succeeded"]
+    assert [ballast.get_account(name).available for name in (*cards, "carol")] == [Decimal(50), 0, 1000]
+    assert sorted((intent["status"], intent["amount"], intent["currency"]) for intent in intents.values()) == [
+        ("canceled", 5000, "usd"),
+        ("succeeded", 1200, "eur"),
+        ("succeeded", 5000, "usd"),
+    ]

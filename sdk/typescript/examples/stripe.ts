@@ -53,7 +53,8 @@ export function stripeProcessor(stripe: Stripe): Processor {
       // Stripe's search can lag by an hour. Its lists do not.
       for await (const intent of stripe.paymentIntents.list({ customer, limit: 100 })) {
         if (intent.metadata.ballast_top_up !== charge.id) continue;
-        if (intent.status !== "succeeded" || intent.amount === stripeAmount(charge)) return outcomeOf(intent);
+        const isAsAsked = intent.amount === stripeAmount(charge) && intent.currency === charge.currency.toLowerCase();
+        if (intent.status !== "succeeded" || isAsAsked) return outcomeOf(intent);
         return { status: "unknown", detail: `${intent.id} has paid another amount. Settle this top-up by hand.` };
       }
       return { status: "not_found" };

@@ -63,6 +63,7 @@ test("the recipe for Stripe says declined only if nothing can be charged", async
   assert.equal(await outcome("lookup", "pm_good"), "succeeded"); // it is on the third page by now
   // After a restore, a policy with a target can make a top-up with an old id and another amount.
   assert.equal((await ask(processor, "lookup", { id: "pm_good", payment: "cus_1/pm_good", amount_units: "8000" })).status, "unknown");
+  assert.equal((await ask(processor, "lookup", { id: "pm_good", payment: "cus_1/pm_good", currency: "EUR" })).status, "unknown");
   assert.equal(await outcome("lookup", "gone", "cus_deleted/pm_good"), "unknown");
   assert.equal(await outcome("charge", "no card", "cus_1"), "declined");
 });
@@ -100,7 +101,7 @@ test("the real worker charges once through the recipe, and the real sink reports
     response.writeHead(status, { "Content-Type": "application/json" }).end(body);
   });
   const account = await funded();
-  const policy = { threshold: "200.00", amount: "150.00", payment_reference: "cus_1/pm_good" };
+  const policy = { threshold: "200.00", amount: "150.00", price: "900", currency: "JPY", payment_reference: "cus_1/pm_good" };
   const { sequence } = await ballast.setTopUpPolicy(account, policy);
 
   const env = { ...process.env, BALLAST_ENDPOINTS: cluster.endpoints, BALLAST_PROCESSOR_SECRET: secret, BALLAST_WEBHOOK_SECRET: secret };
@@ -113,7 +114,7 @@ test("the real worker charges once through the recipe, and the real sink reports
   const { id, ...event } = verifyWebhook(...webhooks[0], secret);
   assert.deepEqual(event, new Webhook(secret).verify(...webhooks[0]));
   assert.deepEqual([id.slice(0, 4), event.type, event.data.amount], ["evt_", "top_up_succeeded", "150.00"]);
-  assert.deepEqual([paths, intents.map(({ amount }) => amount), await available(account)], [["/charge", "/lookup"], [15000], "250.00"]);
+  assert.deepEqual([paths, intents.map(({ amount }) => amount), await available(account)], [["/charge", "/lookup"], [900], "250.00"]);
 });
 
 test("the manual shows the recipe that is tested here", () => {
