@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -57,5 +58,13 @@ func TestASuspensionIsNotRebuiltAsAFreeze(t *testing.T) {
 	want := client.NewSetFrozen("ann", client.Suspended)
 	if got := rebuild(e); !proto.Equal(got, &ballastv1.Operation{Kind: want.GetKind()}) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestTheRemovalOfAPriceIsRebuilt(t *testing.T) {
+	policy := &ballastv1.SetTopUpPolicy{Account: "ann", Threshold: 1, Amount: 5, SourceAccount: "@usd/credits", Remove: []string{"price"}}
+	got := rebuild(&ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET, TopUpPolicy: policy}).GetSetTopUpPolicy()
+	if !opinfo.RemovesPrice(got) || opinfo.CheckRemove(got) != nil {
+		t.Errorf("got %v", got)
 	}
 }

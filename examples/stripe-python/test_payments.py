@@ -62,7 +62,12 @@ def intents(monkeypatch):
         status, answer = CARDS[form["payment_method"]]
         if int(form["amount"]) < 50:
             return error(400, "invalid_request_error", code="amount_too_small")
-        intent = {"id": f"pi_{len(intents)}", "object": "payment_intent", "status": status, "currency": form["currency"]}
+        intent = {
+            "id": f"pi_{len(intents)}",
+            "object": "payment_intent",
+            "status": status,
+            "currency": form["currency"],
+        }
         intent |= {"amount": int(form["amount"]), "metadata": {"ballast_top_up": form["metadata[ballast_top_up]"]}}
         if status:
             intents[intent["id"]] = intent

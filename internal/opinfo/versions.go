@@ -1,6 +1,8 @@
 package opinfo
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ballastdb/ballast/internal/feature"
@@ -114,6 +116,10 @@ func NeedOf(m protoreflect.Message) (need Need) {
 		need = periodNeeds[known.GetPeriod()]
 	case *ballastv1.AddExtra:
 		need = periodNeeds[known.GetPeriod()]
+	case *ballastv1.FilterStatementRequest:
+		if slices.Contains(known.GetKinds(), ballastv1.EntryKind_ENTRY_KIND_TOP_UP_HELD_BACK) {
+			need = Need{feature.HeldBackTopUps, "kinds"}
+		}
 	}
 	for _, f := range compile(m.Descriptor()).versioned {
 		fd := f.descriptor
