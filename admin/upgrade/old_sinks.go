@@ -16,7 +16,8 @@ import (
 var sinkKinds = []string{workerkind.Postgres, workerkind.Kafka, workerkind.NATS, workerkind.Webhook}
 
 // newKind is a kind of entry that a cluster version has added. firstMinor names the first release,
-// 0.N.0, that knows it. Sinks report their release, which says nothing about cluster versions by itself.
+// 0.N.0, that knows it. Sinks report their release, which says nothing about cluster versions by
+// itself.
 type newKind struct {
 	name       string
 	version    uint32
@@ -49,9 +50,9 @@ func StopsOldSinks(from, to uint32) bool {
 	return ok
 }
 
-// OldSinks names the sinks that may not know an entry which a raise brings, and says what to do. The
-// advice is "" if there are none. running is false if none of them has a process: such a sink may
-// have been abandoned long ago, so it must not hold up a raise.
+// OldSinks names the sinks that may not know an entry which a raise brings, and says what to do.
+// The advice is "" if there are none. running is false if none of them has a process: such a sink
+// may have been abandoned long ago, so it must not hold up a raise.
 func OldSinks(list *ballastv1.ListWorkersResponse, from, to uint32) (advice string, running bool) {
 	kind, ok := kindOfRaise(from, to)
 	if !ok {

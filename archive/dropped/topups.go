@@ -20,9 +20,9 @@ import (
 // This file brings back the top-ups of the old history.
 //
 // A restored policy makes the same ids again. If the cluster has a dropped top-up open with its old
-// amount and price, it is the same charge, and is settled. Otherwise its payment becomes a credit of its own.
-// The policy is then removed and set again in the same request, which gives it other ids, and
-// cancels a top-up that it has opened for the same use.
+// amount and price, it is the same charge, and is settled. Otherwise its payment becomes a credit
+// of its own. The policy is then removed and set again in the same request, which gives it other
+// ids, and cancels a top-up that it has opened for the same use.
 
 // endTopUp gives a dropped top-up its outcome: that of its entry, which is succeeded, declined or
 // unknown.

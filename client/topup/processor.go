@@ -41,17 +41,17 @@ type Charge struct {
 	ID string
 	// Account is the account to top up, and Ledger is its ledger.
 	Account, Ledger string
-	// Amount is what the card is charged, in minor units with Scale decimal places. If the top-up has
-	// a price, it is that price.
+	// Amount is what the card is charged, in minor units with Scale decimal places. If the top-up
+	// has a price, it is that price.
 	Amount int64
 	Scale  uint32
 	// Payment is the processor's reference to the customer's card.
 	Payment string
-	// Currency is that of Amount, such as USD. Unless a price names another, it is the asset that the
-	// ledger counts, which is empty if the Store has no Ledgers method.
+	// Currency is that of Amount, such as USD. Unless a price names another, it is the asset that
+	// the ledger counts, which is empty if the Store has no Ledgers method.
 	Currency string
-	// Credit is what a price buys, in minor units of the ledger, which has CreditScale decimal places.
-	// Both are 0 if the top-up has no price.
+	// Credit is what a price buys, in minor units of the ledger, which has CreditScale decimal
+	// places. Both are 0 if the top-up has no price.
 	Credit      int64
 	CreditScale uint32
 }

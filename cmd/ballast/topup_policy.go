@@ -157,8 +157,8 @@ func (f *policyFlags) operation(
 	return op, f.addPrice(flags, op, present.GetCurrency(), d)
 }
 
-// addPrice adds the price that the user gave, or its removal. Otherwise the cluster keeps the price,
-// even with --replace. currency is that of a price that names none.
+// addPrice adds the price that the user gave, or its removal. Otherwise the cluster keeps the
+// price, even with --replace. currency is that of a price that names none.
 func (f *policyFlags) addPrice(flags *pflag.FlagSet, op *ballastv1.Operation, currency string, d denomination) error {
 	p := op.GetSetTopUpPolicy()
 	if f.paid.price == "off" && !flags.Changed("currency") {

@@ -60,8 +60,8 @@ type Extension struct {
 	CountedCode uint32
 
 	// Terms has the settings after an entry that changes a debt limit, a threshold, a top-up
-	// policy, an allowance, caps or labels, or that opens an account. In the entries of a top-up it has
-	// the price, if there is one.
+	// policy, an allowance, caps or labels, or that opens an account. In the entries of a top-up it
+	// has the price, if there is one.
 	Terms *Terms
 	// Alert is the cap of an EntryCapExtraAdded, or of an EntryCapAlert with the share that was
 	// reached as its AlertPercent. Refusing is the cap of an EntryCapRefused. If such a cap is for

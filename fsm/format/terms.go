@@ -42,10 +42,10 @@ type Terms struct {
 
 	// NoGrants makes a hold leave the account's grants alone (KindHold).
 	NoGrants bool
-	// Price is what the customer paid for a grant (KindGrant), for each period (KindSetAllowance) or
-	// for each top-up (KindSetTopUp, from cluster version 11 on). It counts only if HasPrice is set.
-	// Without that an allowance or a policy keeps its price, and 0 removes it. For KindLeaseTopUp,
-	// HasPrice alone says that the worker charges prices.
+	// Price is what the customer paid for a grant (KindGrant), for each period (KindSetAllowance)
+	// or for each top-up (KindSetTopUp, from cluster version 11 on). It counts only if HasPrice is
+	// set. Without that an allowance or a policy keeps its price, and 0 removes it. For
+	// KindLeaseTopUp, HasPrice alone says that the worker charges prices.
 	HasPrice bool
 	Price    int64
 	// Currency is that of Price, or of the operation's Amount (KindChargeback), which is then in

@@ -66,7 +66,8 @@ func (j *Judge) judgePriceEdit(a *account, op *format.Operation, was, is *ledger
 	}
 }
 
-// reportedAs returns the obstacle that stands for o in a stretch, or ObstacleNone if o has no entry.
+// reportedAs returns the obstacle that stands for o in a stretch, or ObstacleNone if o has no
+// entry.
 func reportedAs(o ledger.Obstacle) ledger.Obstacle {
 	switch o {
 	case ledger.ObstacleCountCap, ledger.ObstacleSumCap:

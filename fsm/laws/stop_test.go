@@ -30,7 +30,8 @@ func TestLaw15FindsPlantedFaults(t *testing.T) {
 	}
 }
 
-// findsPlanted reports whether a history for a law breaks a rule once a fault has changed its entries.
+// findsPlanted reports whether a history for a law breaks a rule once a fault has changed its
+// entries.
 func findsPlanted(law int, rule string, fault func(e *format.Entry)) bool {
 	for n := range uint64(histories) {
 		_, p := generate(history{law: law, version: newest}, 1, n)

@@ -50,7 +50,8 @@ func (u *unit) openPayment(op *Operation) (p payment, refusal Code) {
 	}
 	if p.grant == nil {
 		p.sequence, p.moved = op.PaymentEntry(), op.Original
-		// The top-up's entry may have expired. If it has a price, only its grant can be charged back.
+		// The top-up's entry may have expired. If it has a price, only its grant can be charged
+		// back.
 		if d := u.openTopUp(op.GetTerms().Payment); d != nil && !d.priced && d.source != 0 && d.last == p.sequence {
 			p.moved = Original{Kind: EntryTopUpSucceeded, Debit: d.source - 1, Credit: d.account, Amount: d.amount}
 		} else if code := u.state.checkEntry(p.sequence, &p.moved); code != CodeNone {

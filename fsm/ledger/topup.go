@@ -197,9 +197,9 @@ func (u *unit) creditTopUp(r *request, t *accountDraft, d *topUpDraft) {
 	u.buyGrant(e, mv, d)
 }
 
-// buyGrant turns the amount that a top-up's entry has credited into a grant with the top-up's id, if
-// the top-up has a lifetime for it or a price. The card is charged already, so if a top-up without a
-// price finds no room for another grant, the amount stays plain balance.
+// buyGrant turns the amount that a top-up's entry has credited into a grant with the top-up's id,
+// if the top-up has a lifetime for it or a price. The card is charged already, so if a top-up
+// without a price finds no room for another grant, the amount stays plain balance.
 func (u *unit) buyGrant(e *entryDraft, mv movement, d *topUpDraft) {
 	if !d.priced && d.grantLifetime == 0 {
 		return

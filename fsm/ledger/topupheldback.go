@@ -2,8 +2,8 @@ package ledger
 
 import "github.com/ballastdb/ballast/fsm/format"
 
-// This file writes the entry that a top-up is held back. It is for the obstacles that no other entry
-// tells of, and comes once for each stretch of waiting.
+// This file writes the entry that a top-up is held back. It is for the obstacles that no other
+// entry tells of, and comes once for each stretch of waiting.
 
 // topUpWait says what the entry of the present stretch has named. The numbers are stored, so they
 // never change.
@@ -43,8 +43,8 @@ func (u *unit) noticeHeldBack(p *policyDraft, plan topUpPlan) {
 	e.describe().HeldBack = format.HeldBack{Obstacle: uint8(plan.obstacle), Until: plan.roomAt}
 }
 
-// endsWait reports whether a unit that leaves an account at or above its threshold ends the stretch.
-// The release of a hold does not, or each job near the threshold would begin another.
+// endsWait reports whether a unit that leaves an account at or above its threshold ends the
+// stretch. The release of a hold does not, or each job near the threshold would begin another.
 func (s *State) endsWait(t *accountDraft) bool {
 	stored := s.storedAccount(t.slot)
 	return t.posted > stored.posted || t.floor < stored.floor

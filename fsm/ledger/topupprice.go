@@ -3,9 +3,9 @@ package ledger
 import "github.com/ballastdb/ballast/fsm/format"
 
 // This file has top-ups with a price. The card is charged the price, and the amount is the credit
-// that the price buys. Only a grant can keep a price in the books, so such a top-up always buys one.
-// As with a scheduled grant, all that could refuse that grant is checked beforehand: the top-up
-// opens only if there is room, and keeps its place among the account's grants until it ends.
+// that the price buys. Only a grant can keep a price in the books, so such a top-up always buys
+// one. As with a scheduled grant, all that could refuse that grant is checked beforehand: the
+// top-up opens only if there is room, and keeps its place among the account's grants until it ends.
 
 // isPrice reports whether a policy or a top-up has a price.
 func (m money) isPrice() bool { return m.amount != 0 }
@@ -87,7 +87,8 @@ func (t *priceTable) topUpPrice(of priceOwner, slot uint32) money {
 	return money{}
 }
 
-// addTopUpPrice stores the price of a policy or a top-up that has none, unless it is the zero value.
+// addTopUpPrice stores the price of a policy or a top-up that has none, unless it is the zero
+// value.
 func (t *priceTable) addTopUpPrice(p *price, index uint64) {
 	if p.isPrice() {
 		t.add(p, index)

@@ -27,7 +27,8 @@ type wallet struct {
 	left, due int64
 	allowance allowance // the one without a name
 	// hasRecords means that some allowance has a record: see allowancetable.go. hasScheduled means
-	// that it has had a grant which no ceiling stops: one that starts later, or a top-up with a price.
+	// that it has had a grant which no ceiling stops: one that starts later, or a top-up with a
+	// price.
 	hasRecords, hasScheduled bool
 	// startsAreSafe means that all such grants were made under startsTakeNothing.
 	startsAreSafe bool

@@ -86,7 +86,8 @@ func (m *Service) dueTopUps(r *ballastv1.LeaseTopUpsRequest, now int64) (due []s
 // worker asks only when one of its charges has ended.
 const pricedLeaseGap = time.Minute
 
-// PricedTopUpsWait reports, on a leader, whether a top-up with a price is due that no worker asks for.
+// PricedTopUpsWait reports, on a leader, whether a top-up with a price is due that no worker asks
+// for.
 func (m *Service) PricedTopUpsWait() (waits bool) {
 	if asked := m.askedForPriced.Load(); asked != nil && time.Since(*asked) < pricedLeaseGap {
 		return false

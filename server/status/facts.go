@@ -75,7 +75,8 @@ type Facts struct {
 	Precautions roster.Precautions
 	// NumbersInDoubt means that new entries still get numbers that a lost history may have had.
 	NumbersInDoubt bool
-	// PricedTopUpsWait means, on a leader, that a top-up with a price is due and no worker asks for it.
+	// PricedTopUpsWait means, on a leader, that a top-up with a price is due and no worker asks for
+	// it.
 	PricedTopUpsWait bool
 	// Fitness says which members can serve callers.
 	Fitness health.Verdict

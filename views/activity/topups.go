@@ -22,7 +22,8 @@ func TopUpInWords(t TopUp, scale uint32) string {
 	return text + " (price " + MoneyInWords(t.GetPrice(), t.GetCurrency(), scale) + ")"
 }
 
-// CardCharge returns what the card is charged for a top-up. currency is empty for the ledger's asset.
+// CardCharge returns what the card is charged for a top-up. currency is empty for the ledger's
+// asset.
 func CardCharge(t TopUp) (units int64, currency string) {
 	if t.GetPrice() == 0 {
 		return t.GetAmount(), ""

@@ -108,8 +108,8 @@ func topUpOf(a *account) topUp {
 	return topUp{account: a.id, amount: a.policy.GetAmount(), price: a.policy.GetPrice(), grantLasts: a.policy.GetExpiresIn()}
 }
 
-// followHeldBack checks that the obstacle which an entry names is there. The load's policies have no
-// caps.
+// followHeldBack checks that the obstacle which an entry names is there. The load's policies have
+// no caps.
 func (b *Books) followHeldBack(e *ballastv1.Entry) error {
 	a := b.accounts[e.GetCreditAccount()]
 	lacksRoom := a.policy.GetAmount() > b.ceilingRoom(a.id)
