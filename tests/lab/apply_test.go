@@ -164,7 +164,7 @@ echo 'topup.target = "https://10.77.0.254/pay"' > workers.toml; ` + planByName +
 			}
 			if way == "whole" {
 				l.succeeds(apply+withPackage, "restart ballastd (new program)", "restart ballast-topup", examined)
-				wantVersion(9)
+				wantVersion(releasedClusterVersion)
 				l.succeeds(apply + " --raise-version")
 			} else {
 				l.killedAtEachStep(apply+withPackage+" --raise-version", examined)

@@ -27,7 +27,7 @@ func TestBalancerAndUpgrade(t *testing.T) {
 		t.Skip("install haproxy, openssl, and Python's httpx")
 	}
 	l := openWithSSH(t)
-	previous := filepath.Join(l.packages, packageName(previousVersion))
+	previous := filepath.Join(l.packages, packageName(releasedVersion))
 	l.succeeds("dpkg-deb -x "+previous+" old; PATH=$PWD/old/usr/bin:$PATH; "+planByName+"; "+
 		apply+" --package "+previous+asNew, examined)
 	direct := l.planned()

@@ -93,8 +93,8 @@ func TestApplyBehindNAT(t *testing.T) {
 	l.succeeds(apply, "nothing to do")
 }
 
-// upgradeThroughAJumpHost upgrades a cluster that 0.9.0 has applied. Then a host hangs, is
-// replaced, and returns.
+// upgradeThroughAJumpHost upgrades a cluster that the released programs have applied. Then a host
+// hangs, is replaced, and returns.
 func upgradeThroughAJumpHost(t *testing.T) {
 	l := openWithSSH(t)
 	co := l.openCompany()

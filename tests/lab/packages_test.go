@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -19,12 +20,13 @@ import (
 const (
 	firstVersion  = "9.0.0~lab1"
 	secondVersion = "9.0.0~lab2"
-	// The release that TestApplyUpgrade starts from: the last one with a lower cluster version.
-	releasedVersion, releasedCommit = "0.9.0", "3d9d08ca"
-	// The release that TestBalancerAndUpgrade starts from.
-	previousVersion, previousCommit = "0.10.0", "c8dd5b57"
-	secondTags                      = "nextversion"
+	secondTags    = "nextversion"
 )
+
+// The release that upgradeTests start from: the last one with a lower cluster version.
+const releasedVersion, releasedCommit, releasedClusterVersion = "0.11.0", "e5dd3642", 10
+
+var upgradeTests = []string{"TestApplyUpgrade", "TestBalancerAndUpgrade"}
 
 // packagesVariable names a directory with the packages, made before from the same tree.
 const packagesVariable = "BALLAST_LAB_PACKAGES"
@@ -65,25 +67,22 @@ func prepare(ctx context.Context, run string) error {
 			return fmt.Errorf("deploy/package.sh %s: %w\n%s", version, err, tail(string(out)))
 		}
 	}
-	if err := packRelease(run, dir, "TestApplyUpgrade", releasedVersion, releasedCommit); err != nil {
-		return err
-	}
-	if err := packRelease(run, dir, "TestBalancerAndUpgrade", previousVersion, previousCommit); err != nil {
+	if err := packRelease(run, dir); err != nil {
 		return err
 	}
 	return unpack(ctx, dir, run)
 }
 
-// packRelease builds a released package, if its test will run.
-func packRelease(run, dir, test, version, commit string) error {
+// packRelease builds the released package, if a test that needs it will run.
+func packRelease(run, dir string) error {
 	flag.Parse()
 	pattern, _, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
-	if runs, err := regexp.MatchString(pattern, test); err != nil || !runs {
+	if runs, err := regexp.Compile(pattern); err != nil || !slices.ContainsFunc(upgradeTests, runs.MatchString) {
 		return err
 	}
 	return sh(`cd %s; git clone --quiet --shared . %[2]s; ln -s "$PWD/.cache" %[2]s/; cd %[2]s; git checkout --quiet %s
 PACKAGERS=deb DIST=%s deploy/package.sh %s %s`,
-		module, filepath.Join(run, "released-"+version), commit, dir, version, runtime.GOARCH)
+		module, filepath.Join(run, "released"), releasedCommit, dir, releasedVersion, runtime.GOARCH)
 }
 
 // unpack gives the workstation the programs of the first package.
