@@ -17,6 +17,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -88,6 +89,7 @@ func (l *lab) trustedCertificate() tls.Certificate {
 		l.on(h, "mkdir -p /etc/ssl/certs; echo '%s' > /etc/ssl/certs/company.pem", authority.Pair().Certificate)
 	}
 	l.t.Setenv("SSL_CERT_FILE", filepath.Join(l.hosts[0].root, "etc/ssl/certs/company.pem"))
+	l.t.Setenv("AWS_CA_BUNDLE", "") // the machine's value would replace SSL_CERT_FILE for the store
 	certificate, err := tls.X509KeyPair(pair.Certificate, pair.Key)
 	must(l.t, err)
 	return certificate
@@ -144,7 +146,7 @@ func (co *company) signed(r *http.Request, body []byte) bool {
 	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(string(secret), "whsec_"))
 	mac := hmac.New(sha256.New, key)
 	mac.Write(fmt.Appendf(nil, "%s.%s.%s", r.Header.Get("Webhook-Id"), r.Header.Get("Webhook-Timestamp"), body))
-	return err == nil && r.Header.Get("Webhook-Signature") == "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil))
+	return err == nil && slices.Contains(strings.Fields(r.Header.Get("Webhook-Signature")), "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
 }
 
 // charged returns how many top-ups were paid.

@@ -30,6 +30,9 @@ const (
 type Server struct {
 	// Env has the settings with which it is reached, as NAME=value.
 	Env []string
+
+	// shell has the arguments of weed with which the store is configured.
+	shell []string
 }
 
 // LookupEnv looks a setting up in Env.
@@ -88,7 +91,30 @@ func Start(t *testing.T) *Server {
 	}
 	return &Server{Env: []string{
 		"AWS_ACCESS_KEY_ID=" + key, "AWS_SECRET_ACCESS_KEY=" + secret, "AWS_REGION=" + region, "AWS_ENDPOINT_URL=http://" + address,
+	}, shell: []string{
+		"shell", fmt.Sprintf("-master=127.0.0.1:%d.%d", ports[2], ports[3]), fmt.Sprintf("-filer=127.0.0.1:%d.%d", ports[6], ports[7]),
 	}}
+}
+
+// AddKey adds a key that may do everything. The store accepts it a moment later.
+func (s *Server) AddKey(t *testing.T, key, secret string) {
+	t.Helper()
+	s.configure(t, fmt.Sprintf("-user=%s -access_key=%[1]s -secret_key=%s -actions=Admin,Read,List,Write", key, secret))
+}
+
+// DeleteKey deletes a key that AddKey has added. The store rejects it a moment later.
+func (s *Server) DeleteKey(t *testing.T, key string) {
+	t.Helper()
+	s.configure(t, "-delete -user="+key)
+}
+
+func (s *Server) configure(t *testing.T, flags string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "weed", s.shell...)
+	cmd.Env, cmd.Stdin = []string{"HOME=" + t.TempDir()}, strings.NewReader("s3.configure -apply "+flags+"\n")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
 }
 
 func awaitWritable(ctx context.Context, address string) error {
