@@ -21,6 +21,8 @@ func TestBundleHasNoSecretOrCustomersText(t *testing.T) {
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, TLS: true})
 	files, err := cluster.Issue(tlsauth.Operator, "me")
 	must(t, err)
+	// The program is built first, because the worker's report counts only for a short time.
+	s := &secured{t: t, cluster: cluster, program: ballastProgram(t), files: files}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
 	defer cancel()
 	c := dialWith(t, cluster, client.WithTLS(files.CA, files.Certificate, files.Key))
@@ -32,7 +34,6 @@ func TestBundleHasNoSecretOrCustomersText(t *testing.T) {
 	}})
 	must(t, err)
 
-	s := &secured{t: t, cluster: cluster, program: ballastProgram(t), files: files}
 	file := filepath.Join(t.TempDir(), "bundle.tar.gz")
 	if out, errs, code := s.ballast("debug", "bundle", file); code != 0 {
 		t.Fatalf("exit %d, %s%s", code, out, errs)
