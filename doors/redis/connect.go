@@ -112,6 +112,8 @@ func ping(c *session, args []string) reply {
 	return text(args[0])
 }
 
+func replyOK(*session, []string) reply { return okay }
+
 func echo(_ *session, args []string) reply { return text(args[0]) }
 
 func selectDatabase(_ *session, args []string) reply {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -100,4 +101,35 @@ func seconds(text string) (time.Duration, error) {
 		return 0, refuse("The expiry time is %.40q, expected 1 or more seconds", text)
 	}
 	return time.Duration(n) * time.Second, nil
+}
+
+func credit(names []string, units int64, _ terms) *ballastv1.Operation {
+	return client.NewCredit(names[0], units)
+}
+
+func debit(names []string, units int64, _ terms) *ballastv1.Operation {
+	return client.NewDebit(names[0], units)
+}
+
+func transfer(names []string, units int64, _ terms) *ballastv1.Operation {
+	return client.NewTransfer(names[0], names[1], units)
+}
+
+func hold(names []string, units int64, t terms) *ballastv1.Operation {
+	return client.NewHold(names[0], units, client.HoldTerms{Timeout: t.timeout})
+}
+
+func refund(names []string, units int64, _ terms) *ballastv1.Operation {
+	if units == 0 { // ALL
+		return client.NewRefund(names[0])
+	}
+	return client.NewRefundPart(names[0], units)
+}
+
+func capture(names []string, units int64, _ terms) *ballastv1.Operation {
+	return client.NewCaptureHold(names[0], client.Capture{Amount: units})
+}
+
+func void(names []string, _ int64, _ terms) *ballastv1.Operation {
+	return client.NewVoidHold(names[0])
 }
