@@ -69,7 +69,7 @@ func (w *walk) addLate(b *PastBalance, time int64) error {
 // account's late entries lie between others.
 func (w *walk) eachLate(system bool, after uint64, time int64, do func(*format.Entry)) error {
 	if system {
-		return w.reader.EachLate(w.ctx.Err, after, w.newest, time, func(e *format.Entry) {
+		return w.reader.EachLate(w.goOn, after, w.newest, time, func(e *format.Entry) {
 			if concerns(e, w.slot) {
 				do(e)
 			}

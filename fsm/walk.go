@@ -9,12 +9,14 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/pace"
 )
 
 // walk visits one account's entries in either order. It asks the index by account, and follows the
 // links between the entries where the index has no answer. The caller must close it.
 type walk struct {
 	ctx       context.Context
+	goOn      func() error // the checkpoint of ctx
 	slot      uint32
 	newest    uint64 // the account's newest entry
 	beginning journal.Beginning
@@ -44,8 +46,8 @@ func unlessStopped(err error) error {
 
 func (f *FSM) openWalk(ctx context.Context, a *ledger.Account) *walk {
 	return &walk{
-		ctx: ctx, slot: a.Slot, newest: a.LastSequence, beginning: f.journal.Beginning(), index: f.openAccountIndex(),
-		reader: f.OpenReader(), linkReader: f.OpenReader(), trail: []uint64{a.LastSequence},
+		ctx: ctx, goOn: pace.Checkpoint(ctx), slot: a.Slot, newest: a.LastSequence, beginning: f.journal.Beginning(),
+		index: f.openAccountIndex(), reader: f.OpenReader(), linkReader: f.OpenReader(), trail: []uint64{a.LastSequence},
 	}
 }
 
@@ -56,7 +58,7 @@ func (w *walk) close() error {
 
 // visitEach reads and visits the listed entries up to until.
 func (w *walk) visitEach(list []uint64, until uint64, visit visitor) error {
-	err := w.ctx.Err()
+	err := w.goOn()
 	for i := 0; err == nil && i < len(list) && list[i] <= until; i++ {
 		if list[i] <= w.beginning.Sequence { // the reader may have it as a neighbour of a later entry
 			return &journal.ExpiredError{Beginning: w.beginning}
@@ -65,7 +67,7 @@ func (w *walk) visitEach(list []uint64, until uint64, visit visitor) error {
 			err = visit(&w.entry)
 		}
 		if err == nil {
-			err = w.ctx.Err()
+			err = w.goOn()
 		}
 	}
 	return err

@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/pace"
 )
 
 // ErrSystemAccount: usage was asked of one of a ledger's own accounts.
@@ -26,7 +27,7 @@ func (s *Store) Usage(ctx context.Context, id string, p Period) (_ Head, _ Total
 		return Head{}, Totals{}, err
 	}
 	t := newTally(p, true)
-	v.goOn = ctx.Err
+	v.goOn = pace.Checkpoint(ctx)
 	if _, err := v.walk(&a, t, true); err != nil {
 		return Head{}, Totals{}, err
 	}

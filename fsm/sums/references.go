@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/pace"
 )
 
 // MaxReferences is the most references in a list of totals.
@@ -115,7 +116,7 @@ type referenceTally struct {
 
 // newReferenceTally returns a tally for one reference, or for all if only is empty.
 func (v *view) newReferenceTally(ctx context.Context, p Period, only string) *tally {
-	v.goOn = ctx.Err
+	v.goOn = pace.Checkpoint(ctx)
 	t := newTally(p, false)
 	t.references = &referenceTally{
 		view: v, only: only, totals: map[string]*ReferenceTotal{},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/pace"
 )
 
 // MaxSpenders is the most accounts in a ranking.
@@ -54,7 +55,7 @@ func (s *Store) Spenders(ctx context.Context, id string, p Period, page Page, li
 	}
 	all, isKept := s.rankings.take(key)
 	if !isKept {
-		v.goOn = ctx.Err
+		v.goOn = pace.Checkpoint(ctx)
 		if all, err = v.rank(&a, p); err != nil {
 			return Head{}, nil, Page{}, err
 		}

@@ -17,7 +17,7 @@ import (
 const (
 	// longAfter is when a read that mostly waits for the disk counts as long.
 	longAfter = 500 * time.Millisecond
-	// pageSteps is how often the read of an ordinary page calls Err at most: about once an entry.
+	// pageSteps is the most checkpoints in the read of an ordinary page: about one an entry.
 	pageSteps = 600
 	// answerMargin is how long before its deadline a read ends at most, so that its caller still
 	// learns why.
@@ -56,19 +56,18 @@ func readPaced[T any](ctx context.Context, first, next *fair.Pool, read func(con
 		return result, err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	paced := &pacedContext{Context: ctx, cancel: cancel, read: pace.StartRead(), began: time.Now(), next: next, release: release}
+	paced := &pacedRead{ctx: ctx, cancel: cancel, read: pace.StartRead(), began: time.Now(), next: next, release: release}
 	defer paced.end()
-	result, err = read(paced)
+	result, err = read(pace.WithRest(ctx, paced.step))
 	if cause := context.Cause(ctx); errors.Is(cause, errNoLongPlace) {
 		return result, cause
 	}
 	return result, err
 }
 
-// pacedContext is the context of a read of the history. Every loop of such a read calls Err, so
-// that is where the read rests. Only the reading goroutine may call Err, and only without a lock.
-type pacedContext struct {
-	context.Context
+// pacedRead is a read of the history that gives way to writes.
+type pacedRead struct {
+	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	read    *pace.Read
 	began   time.Time
@@ -77,37 +76,35 @@ type pacedContext struct {
 	release func()
 }
 
-// Err implements context.Context.
-func (c *pacedContext) Err() error {
-	if err := c.Context.Err(); err != nil {
-		return err
+// step runs at each checkpoint. It moves a read that has turned out to be long, and rests when the
+// read has used up its slice.
+func (r *pacedRead) step() {
+	r.steps++
+	if r.steps == pageSteps {
+		r.read.MarkLong()
 	}
-	c.steps++
-	if c.steps == pageSteps {
-		c.read.MarkLong()
-	}
-	due := c.read.Due()
-	if c.next != nil && (due || time.Since(c.began) >= longAfter) {
-		c.move()
+	due := r.read.Due()
+	isLong := due || time.Since(r.began) >= longAfter
+	if isLong && r.next != nil {
+		r.move()
 	}
 	if due {
-		c.read.Rest(c.Context)
+		r.read.Rest(r.ctx)
 	}
-	return c.Context.Err()
 }
 
-func (c *pacedContext) move() {
-	release, ok := c.next.TryTake(access.Caller(c.Context), 1)
+func (r *pacedRead) move() {
+	release, ok := r.next.TryTake(access.Caller(r.ctx), 1)
 	if !ok {
-		c.cancel(errNoLongPlace)
+		r.cancel(errNoLongPlace)
 		return
 	}
-	c.release()
-	c.next, c.release = nil, release
+	r.release()
+	r.next, r.release = nil, release
 }
 
-func (c *pacedContext) end() {
-	c.cancel(nil)
-	c.read.Stop()
-	c.release()
+func (r *pacedRead) end() {
+	r.cancel(nil)
+	r.read.Stop()
+	r.release()
 }

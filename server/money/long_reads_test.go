@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/testing/bubble"
 )
 
@@ -20,7 +21,7 @@ func TestACheapReadDoesNotWaitForLongReads(t *testing.T) {
 			got, err := readHistory(ctx, places, "", func(ctx context.Context) (done int, _ error) {
 				reading.Add(1)
 				defer reading.Add(-1)
-				for ; done < seconds && ctx.Err() == nil; done++ {
+				for goOn := pace.Checkpoint(ctx); done < seconds && goOn() == nil; done++ {
 					time.Sleep(time.Second) // a slow disk
 				}
 				return done, nil

@@ -9,6 +9,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/sums"
 	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/pace"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -88,7 +89,7 @@ func (m *Service) statementFilter(ctx context.Context, r *ballastv1.FilterStatem
 func (m *Service) referenceFilter(ctx context.Context, r *ballastv1.FilterStatementRequest, reader *fsm.Reader) entryFilter {
 	var expired uint64
 	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { expired = s.Beginning().Sequence })
-	references := sums.ReferencesIn(reader, expired, ctx.Err)
+	references := sums.ReferencesIn(reader, expired, pace.Checkpoint(ctx))
 	return func(e *format.Entry) (bool, error) {
 		passes := r.GetReference() == "" || string(e.Reference) == r.GetReference()
 		if passes || !r.GetInheritedReference() {
