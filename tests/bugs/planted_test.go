@@ -36,7 +36,7 @@ var bugs = []struct{ file, after, when, then string }{
 	// Reads.
 	{"fsm/sums/account.go", "func (s *Store) Usage(", `id == "bug-read"`, nilMap},
 	{"server/money/reads.go", "accounts, response.Unknown = make(", `slices.Contains(r.GetIds(), "bug-get")`, nilMap},
-	{"fsm/ledger/search.go", "func (s *State) Step(", `c.query.Prefix == "bug-search"`, nilMap},
+	{"fsm/ledger/search.go", "func (s *State) step(", `c.query.Prefix == "bug-search"`, nilMap},
 	{"fsm/sums/revenue.go", "r.see(state, index, q.Ledger)", `slices.Contains(q.Accounts, "bug-read")`, nilMap},
 	{"server/money/holds.go", "func (m *Service) GetHold(", `r.GetId() == "bug-state"`, nilMap},
 	// The doors' own code.
