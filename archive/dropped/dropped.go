@@ -260,7 +260,7 @@ func (l *Loss) compare(item *Item, status Status) {
 			old.GetReference(), now.GetReference(), creditByHand(old))
 	case hasAnotherPrice(old, now):
 		item.set(Check, "entry %d has credited this top-up with another price, but the processor was paid for %s: correct that by hand",
-			now.GetSequence(), activity.TopUpInWords(old.GetTopUp(), old.GetScale()))
+			now.GetSequence(), activity.Plain.TopUp(old.GetTopUp(), old.GetScale()))
 	case old.GetAllowance().GetProrate() && l.live.prorated[now.GetSequence()].String() != l.prorated(old).String():
 		item.set(Check, "entry %d is prorated from its own time, and changed the credit by %s, not by %s: correct the difference by hand",
 			now.GetSequence(), l.live.prorated[now.GetSequence()], l.prorated(old))

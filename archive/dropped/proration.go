@@ -47,7 +47,7 @@ func (p *proration) String() string {
 	text := money(p.credit, p.set)
 	for _, currency := range slices.Sorted(maps.Keys(p.money)) {
 		if amount := p.money[currency]; amount != 0 {
-			text += fmt.Sprintf(" (price %s)", activity.MoneyInWords(amount, currency, p.set.GetScale()))
+			text += fmt.Sprintf(" (price %s)", activity.Plain.Money(amount, currency, p.set.GetScale()))
 		}
 	}
 	return text

@@ -44,7 +44,7 @@ func (a *applier) endTopUp(ctx context.Context, item *Item) error {
 		return a.settle(ctx, item, now)
 	case open && now.GetLease() > 0:
 		item.set(Check, "a worker has leased this top-up again, for %s: see docs/guides/topup-worker.md#after-a-restore",
-			activity.TopUpInWords(now, now.GetScale()))
+			activity.Plain.TopUp(now, now.GetScale()))
 		return nil
 	case ended && (credited || !isPayment(item.Entry)): // its id is used up
 		return nil
@@ -285,7 +285,7 @@ func creditByHand(e *ballastv1.Entry) string {
 	if t.GetPrice() == 0 {
 		return fmt.Sprintf("ballast credit ACCOUNT AMOUNT --id %s%s", ownPrefix, t.GetId())
 	}
-	price := strings.Replace(activity.MoneyInWords(t.GetPrice(), t.GetCurrency(), e.GetScale()), " ", " --currency ", 1)
+	price := strings.Replace(activity.Plain.Money(t.GetPrice(), t.GetCurrency(), e.GetScale()), " ", " --currency ", 1)
 	return fmt.Sprintf("ballast grant create ACCOUNT %s --price %s --id %s%s", money(t.GetAmount(), e), price, ownPrefix, t.GetId())
 }
 

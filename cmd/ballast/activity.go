@@ -161,7 +161,7 @@ func entryParts(e *activity.Event) []string {
 	if e.HasAmount() {
 		what += " " + e.Amount
 	}
-	parts := []string{fmt.Sprintf("entry %d: %s%s%s", e.Sequence, what, e.Detail, activity.UnchargedInWords(e.Entry))}
+	parts := []string{fmt.Sprintf("entry %d: %s%s%s", e.Sequence, what, activity.Plain.Detail(e.Entry), activity.UnchargedInWords(e.Entry))}
 	if e.Spender != "" {
 		parts = append(parts, "for "+e.Spender)
 	}

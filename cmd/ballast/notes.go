@@ -79,7 +79,7 @@ func (n *notes) tell(ctx context.Context) {
 		n.tellRunningWork(ctx)
 	case op.GetChargeback() != nil:
 		if e := n.entry(ctx); e.GetChargeback() != nil {
-			n.say("Charged back: %s.", activity.ChargebackInWords(e))
+			n.say("Charged back: %s.", activity.Plain.Chargeback(e))
 			n.say("If you win the dispute: ballast reverse %s --ledger %s", cmp.Or(sequenceCell(n.sequence), "SEQUENCE"), n.d.ledger)
 			n.tellObstacle(ctx, e.GetDebitAccount())
 		}

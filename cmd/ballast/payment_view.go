@@ -55,7 +55,7 @@ func describePayment(ctx context.Context, c *client.Client, k *ballastv1.Chargeb
 		return text, way
 	}
 	price, currency := activity.SoldFor(e)
-	paid := activity.MoneyInWords(cmp.Or(price, e.GetAmount()), currency, e.GetScale())
+	paid := activity.Plain.Money(cmp.Or(price, e.GetAmount()), currency, e.GetScale())
 	if currency == "" {
 		paid += " in the asset of ledger " + e.GetLedger()
 	}

@@ -201,7 +201,7 @@ func didInWords(e *ballastv1.Entry) string {
 		return fmt.Sprintf("%s of %s from %s to %s%s", kind, amount, cli.ShellWord(e.GetDebitAccount()), cli.ShellWord(e.GetCreditAccount()),
 			when)
 	}
-	return changeInWords(e, d) + when
+	return activity.Plain.Change(e) + when
 }
 
 // ofRepeat replaces the failure to find the hold, grant or top-up that an operation names. The

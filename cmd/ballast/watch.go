@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 // watchFlags are the flags of `ballast watch`.
@@ -236,7 +237,7 @@ func printEntry(a *cli.App, e *ballastv1.Entry) error {
 	if a.Wide {
 		at = timetext.FormatFixed(e.GetLogTime())
 	}
-	_, err := fmt.Fprintf(a.Out, "%s  #%d %s\n", at, e.GetSequence(), cli.Inert(entryInWords(e)))
+	_, err := fmt.Fprintf(a.Out, "%s  #%d %s\n", at, e.GetSequence(), cli.Inert(activity.Plain.Sentence(e)))
 	return err
 }
 

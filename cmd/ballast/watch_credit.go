@@ -1,10 +1,8 @@
 package main
 
 import (
-	"fmt"
 	"strconv"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -200,81 +198,4 @@ func dueTime(e *ballastv1.Entry) string {
 		return ""
 	}
 	return timetext.FormatFixed(e.GetDueTime())
-}
-
-// creditEntryInWords describes an entry about a grant, an allowance or an alert. It is empty for
-// other kinds.
-func creditEntryInWords(e *ballastv1.Entry, d denomination) string {
-	account, g := cli.ShellWord(activity.AccountOf(e)), e.GetGrant()
-	grant, until := cli.ShellWord(g.GetId()), activity.EndInWords(g)
-	switch e.GetKind() {
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED,
-		ballastv1.EntryKind_ENTRY_KIND_GRANT_STARTED:
-		text := fmt.Sprintf("%s of %s to %s (now %s)%s", activity.KindInWords(e), d.format(e.GetAmount()), account,
-			d.format(e.GetCreditPosted()), activity.TermsInWords(g, d.scale))
-		if paidOff := e.GetAmount() - g.GetLeft(); paidOff != 0 {
-			text += ", " + d.format(paidOff) + " of it pays off debt"
-		}
-		return text
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED:
-		return fmt.Sprintf("%s for %s: %s%s", activity.KindInWords(e), account, d.format(g.GetAmount()), activity.TermsInWords(g, d.scale))
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING:
-		return fmt.Sprintf("GRANT ENDS SOON: %s of %s has %s left%s", grant, account, d.format(g.GetLeft()), until)
-	case ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT:
-		return fmt.Sprintf("ALLOWANCE ALERT: account %s has %s", account, activity.AllowanceAlertInWords(e.GetAllowanceAlert(), d.scale))
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_EXTENDED:
-		return fmt.Sprintf("grant %s of %s extended%s", grant, account, until)
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED, ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED:
-		return fmt.Sprintf("%s: %s of %s, from %s (now %s)", activity.KindInWords(e), d.format(e.GetAmount()), grant, account,
-			d.format(e.GetDebitPosted()))
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:
-		return fmt.Sprintf("rollover of %s for %s%s", d.format(g.GetAmount()), account, until)
-	case ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID:
-		if activity.DebtPaid(e) < 0 {
-			return fmt.Sprintf("grants get back %s that they had paid for %s", d.format(-activity.DebtPaid(e)), account)
-		}
-		if e.GetDisputed() != 0 || len(e.GetParts()) > 0 && e.GetParts()[0].GetChargedBack() {
-			return fmt.Sprintf("%s of the debt of %s is paid, after a chargeback", d.format(activity.DebtPaid(e)), account)
-		}
-		return fmt.Sprintf("grants pay %s of the debt of %s", d.format(activity.InParts(e)), account)
-	case ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK:
-		return fmt.Sprintf("CHARGEBACK: %s from %s (now %s), for %s", d.format(e.GetAmount()), account, d.format(e.GetDebitPosted()),
-			activity.ChargebackInWords(e))
-	case ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET:
-		if e.GetAllowance().GetOff() {
-			return "account " + account + " gets no further allowance" + activity.Named(e.GetAllowance().GetName())
-		}
-		return "account " + account + " has an allowance of " + activity.AllowanceInWords(e.GetAllowance(), d.scale)
-	case ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT:
-		a := e.GetAlert()
-		text := fmt.Sprintf("CAP ALERT: account %s has used %s of %s", account, d.format(a.GetUsed()), activity.CapOfEntry(e, d.scale))
-		if at := activity.ResetsAt(a); at != 0 {
-			text += ", which resets at " + timetext.Words(at)
-		}
-		return text
-	case ballastv1.EntryKind_ENTRY_KIND_CAP_EXTRA_ADDED:
-		return fmt.Sprintf("account %s may spend %s%s", account, activity.CapOfEntry(e, d.scale), activity.UntilReset(e.GetCap(), timetext.Words))
-	case ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:
-		return fmt.Sprintf("CAP REFUSED: account %s has no room for %s in %s", account, d.format(e.GetAsked()), activity.CapOfEntry(e, d.scale))
-	}
-	return ""
-}
-
-// sourcesInWords says which account spent an entry's amount, which grants paid, and since when a
-// late entry counts. Each part begins with a comma.
-func sourcesInWords(e *ballastv1.Entry, d denomination) (text string) {
-	if e.GetExcess() != 0 {
-		text += ", and " + d.format(e.GetExcess()) + " above the hold in the next entry"
-	}
-	text += activity.UnchargedInWords(e)
-	if spender := activity.Spender(e); spender != "" {
-		text += ", for " + cli.ShellWord(spender)
-	}
-	for _, part := range activity.PartsOf(e) {
-		text += ", " + part.String()
-	}
-	if due := e.GetDueTime(); due != 0 && due != e.GetLogTime() {
-		text += ", counts from " + timetext.Words(due)
-	}
-	return text
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/period"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 const (
@@ -77,3 +78,8 @@ func (c calendar) Left(until int64) string { return left(time.Unix(0, until).Sub
 
 // Past reports whether an instant has come.
 func (c calendar) Past(at int64) bool { return at <= c.Now.UnixNano() }
+
+// style writes the amounts of a text without needless zeros, and its times in the page's zone.
+func (c calendar) style() activity.Style {
+	return activity.Style{Amount: amountText, Time: func(at int64) string { return c.text(at, minuteLayout) }}
+}

@@ -183,7 +183,7 @@ type allowance struct {
 func (a allowance) Terms() string {
 	terms := proto.CloneOf(a.GetAllowance())
 	terms.Name, terms.Only, terms.Alerts = nil, nil, nil
-	return strings.Replace(trimAmounts(activity.AllowanceInWords(terms, a.GetScale())), "months", " months", 1)
+	return strings.Replace(activity.Style{Amount: amountText}.Allowance(terms, a.GetScale()), "months", " months", 1)
 }
 
 // Use returns what was spent of the period's credit.

@@ -37,7 +37,7 @@ func (f *form) preview(v *pageRequest, ops []*ballastv1.Operation, clusterVersio
 	for _, t := range answer.GetTopUps() {
 		charged := "charged"
 		if t.GetPrice() != 0 {
-			charged += " " + activity.MoneyInWords(t.GetPrice(), t.GetCurrency(), t.GetScale())
+			charged += " " + activity.Plain.Money(t.GetPrice(), t.GetCurrency(), t.GetScale())
 		}
 		f.Effects = append(f.Effects, "An automatic top-up of "+amountText(t.GetAmount(), t.GetScale())+" "+v.assetOf(t.GetLedger())+
 			" starts for "+t.GetAccount()+", so the customer's card is "+charged+".")
@@ -58,7 +58,7 @@ func describeReturn(text func(int64) string, scale uint32, results ...*ballastv1
 				lost += change.GetRevoked()
 				continue
 			}
-			money := activity.MoneyInWords(change.GetRefund(), change.GetCurrency(), scale)
+			money := activity.Plain.Money(change.GetRefund(), change.GetCurrency(), scale)
 			if change.GetCurrency() == "" {
 				money = text(change.GetRefund())
 			}

@@ -115,6 +115,7 @@ func (credit) GrantPrice(g *ballastv1.GrantRecord) string {
 	if g.Price == nil {
 		return ""
 	}
-	inWords := func(units int64) string { return activity.MoneyInWords(units, g.GetCurrency(), g.GetScale()) }
-	return trimAmounts("bought for " + inWords(g.GetPrice()) + ", of which " + inWords(g.GetDeferred()) + " is deferred")
+	style := activity.Style{Amount: amountText}
+	inWords := func(units int64) string { return style.Money(units, g.GetCurrency(), g.GetScale()) }
+	return "bought for " + inWords(g.GetPrice()) + ", of which " + inWords(g.GetDeferred()) + " is deferred"
 }

@@ -5,13 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/google/uuid"
 
 	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/opinfo"
-	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -101,20 +99,12 @@ func (r *row) Anchor() string {
 	return "entry-" + strconv.FormatUint(r.Sequence, 10)
 }
 
-// kindOf names an entry. words are those of the command line, which serve for all other entries.
+// kindOf names an entry. words are those of the command line, which serve if staff have no other.
 func kindOf(e *ballastv1.Entry, words string) string {
-	betweenCustomers := e.GetAmount() != 0 && !activity.IsSystem(e.GetDebitAccount()) && !activity.IsSystem(e.GetCreditAccount())
-	switch {
-	case betweenCustomers, e.GetOpeningBalance():
-		return capitalized(words)
-	case e.GetOverrun() && e.GetHold() == nil && !activity.BeginsCharge(e):
-		return "Overrun charge"
-	case e.GetReversedSequence() != 0 && strings.HasSuffix(e.GetDebitAccount(), "/debits"):
-		return "Refund"
-	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED && actionID.MatchString(e.GetOperationId()):
+	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED && actionID.MatchString(e.GetOperationId()) {
 		return "Goodwill credit"
 	}
-	return cmp.Or(opinfo.OfEntry(e.GetKind()).Staff, capitalized(trimAmounts(words)))
+	return cmp.Or(activity.KindForStaff(e), capitalized(words))
 }
 
 // Title says what happened.
@@ -131,34 +121,7 @@ func (r *row) Title() string {
 }
 
 // Note returns what else there is to say about an entry.
-func (c *customer) Note(r *row) string {
-	e := r.Entry
-	switch hold := e.GetHold(); {
-	case e.GetReversedSequence() != 0:
-		return ""
-	case e.GetExcess() != 0 && r.excess == nil:
-		return amountText(e.GetExcess(), e.GetScale()) + " above the hold is in the next entry"
-	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED && hold.GetRemaining() != 0:
-		return amountText(hold.GetRemaining(), e.GetScale()) + " stayed on hold"
-	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED:
-		return amountText(e.GetAmount()+hold.GetReleased(), e.GetScale()) + " was held"
-	case e.GetLabelKeys() != nil: // a key may look like an amount
-		return strings.TrimLeft(r.Detail, ":, ")
-	case e.GetParent() != "":
-		return "below " + e.GetParent()
-	case e.GetCap() != nil:
-		until := activity.UntilReset(e.GetCap(), func(at int64) string { return c.text(at, minuteLayout) })
-		return trimAmounts(activity.CapOfEntry(e, e.GetScale())) + until
-	}
-	detail := strings.Replace(r.Detail, activity.EndInWords(e.GetGrant()), "", 1) // that end is in UTC
-	if detail != r.Detail {
-		detail += " until " + c.text(e.GetGrant().GetExpiresAt(), minuteLayout)
-	}
-	if at := cmp.Or(e.GetGrant().GetStartsAt(), e.GetTopUp().GetUntil(), e.GetHeldBack().GetUntil()); at != 0 {
-		detail = strings.Replace(detail, timetext.Words(at), c.text(at, minuteLayout), 1)
-	}
-	return trimAmounts(strings.TrimLeft(detail, ":, "))
-}
+func (c *customer) Note(r *row) string { return c.style().Note(r.Entry, r.excess != nil) }
 
 // GrantName names the grant that the entry is about, as far as the title does not.
 func (r *row) GrantName() string {

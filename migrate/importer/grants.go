@@ -134,7 +134,7 @@ func (g grantTerms) inWords(zone *time.Location, scale uint32) string {
 		text = " as a free grant"
 	}
 	if g.price != 0 {
-		text += " for " + activity.MoneyInWords(g.price, g.currency, scale)
+		text += " for " + activity.Plain.Money(g.price, g.currency, scale)
 	}
 	if g.priority != limits.DefaultPriority {
 		text += fmt.Sprintf(" of priority %d", g.priority)

@@ -1,36 +1,14 @@
 package activity
 
 import (
-	"cmp"
 	"context"
 	"math"
-	"strings"
-	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/internal/captext"
-	"github.com/ballastdb/ballast/internal/quantity"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
-
-// CapInWords describes a calendar cap, such as "10.00/day (Asia/Tokyo)".
-func CapInWords(c *ballastv1.CalendarCap, scale uint32) string {
-	return amount.Format(c.GetLimit(), scale) + "/" + c.GetPeriod() + inBrackets(c.GetTimezone())
-}
-
-// CapsInWords lists the caps that an entry has set, such as "5.00/1h and 10.00/day". It is empty if
-// there are none.
-func CapsInWords(e *ballastv1.Entry, scale uint32) string {
-	var caps []string
-	for _, c := range e.GetCaps() {
-		caps = append(caps, amount.Format(c.GetLimit(), scale)+"/"+quantity.Duration(time.Duration(c.GetWindow())))
-	}
-	for _, c := range e.GetCalendarCaps() {
-		caps = append(caps, CapInWords(c, scale))
-	}
-	return strings.Join(caps, " and ")
-}
 
 // CodesFor reads the names of a ledger's codes, if a cap that has refused is for certain codes.
 // For any other cap it returns nil.
@@ -46,27 +24,6 @@ func CodesFor(ctx context.Context, c *client.Client, ledger string, by *ballastv
 // room again.
 func CapOfRefusal(c *ballastv1.RefusingCap, scale uint32, names client.Codes) string {
 	return captext.RefusalFor(c, amount.Format(c.GetLimit(), scale), "code "+client.CodeLabel(c.GetCode(), names.Name(c.GetCode())))
-}
-
-// CapOfEntry describes the cap that an entry is about, such as "5.00/day + 2.00 extra for video".
-func CapOfEntry(e *ballastv1.Entry, scale uint32) string {
-	use := cmp.Or(e.GetAlert(), e.GetCap())
-	text := CapInWords(use.GetCap(), scale)
-	if c := e.GetRefusingCap(); c != nil {
-		text = captext.Name(c, amount.Format(c.GetLimit(), scale))
-	}
-	if use.GetExtra() != 0 {
-		text += " + " + amount.Format(use.GetExtra(), scale) + " extra"
-	}
-	return text + ForCodes(e.GetOnly())
-}
-
-// ForCodes returns " for" and the codes that caps are for, or nothing if there are none.
-func ForCodes(only []string) string {
-	if len(only) == 0 {
-		return ""
-	}
-	return " for " + strings.Join(only, ",")
 }
 
 // AlertsOf returns the shares at which a cap has an alert.
@@ -89,15 +46,6 @@ func ResetsAt(use *ballastv1.CalendarCapUse) int64 {
 		return 0
 	}
 	return use.GetResetsAt()
-}
-
-// UntilReset returns " until" and the time at which a calendar cap resets, or nothing if it never
-// does.
-func UntilReset(use *ballastv1.CalendarCapUse, format func(int64) string) string {
-	if at := ResetsAt(use); at != 0 {
-		return " until " + format(at)
-	}
-	return ""
 }
 
 // Allowed returns the most that may count against a calendar cap in its present window.

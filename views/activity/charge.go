@@ -61,11 +61,3 @@ func (s Shortfall) IfAny() string {
 	}
 	return s.Uncharged
 }
-
-// UnchargedInWords returns a comma and what an entry's charge could not book, or nothing.
-func UnchargedInWords(e *ballastv1.Entry) string {
-	if e.GetUncharged() == 0 {
-		return ""
-	}
-	return ", " + ShortfallOf(e).Uncharged + " uncharged"
-}

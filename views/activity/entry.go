@@ -175,3 +175,16 @@ func (p Part) Naming(grant string) string {
 	}
 	return p.Amount + " from " + grant
 }
+
+// makesGrant reports whether the entry is the first of a grant.
+func makesGrant(e *ballastv1.Entry) bool {
+	return e.GetGrant() != nil && e.GetGrant().GetFirstSequence() == e.GetSequence()
+}
+
+// InParts returns the sum of an entry's parts, in minor units.
+func InParts(e *ballastv1.Entry) (units int64) {
+	for _, p := range e.GetParts() {
+		units += p.GetAmount()
+	}
+	return units
+}

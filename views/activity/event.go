@@ -69,8 +69,6 @@ type Event struct {
 	Entry   *ballastv1.Entry   `json:"-"`
 	// Other is the account at the other end of a transfer.
 	Other string `json:"-"`
-	// Detail follows the amount, such as when a grant ends.
-	Detail string `json:"-"`
 	// Room means that Available is how much a ceiling or a bound still allows.
 	Room bool `json:"-"`
 	// At is Time in Unix nanoseconds.
@@ -94,7 +92,7 @@ func ofEntry(e *ballastv1.Entry, account *ballastv1.Account) *Event {
 	event := &Event{
 		What: opinfo.KindName(e.GetKind()), Sequence: e.GetSequence(), Amount: amount.Format(shown, scale), AmountUnits: digits(shown),
 		Reference: e.GetReference(), Operation: e.GetOperationId(), Grant: e.GetGrant().GetId(), Parts: PartsOf(e),
-		Next: nextStep(e, account), Detail: detailOf(e, scale), At: EffectiveTime(e), units: side.Units, words: KindInWords(e),
+		Next: nextStep(e, account), At: EffectiveTime(e), units: side.Units, words: KindInWords(e),
 		Entry: e, Code: e.GetCode(), CodeName: e.GetCodeName(), Inherited: InheritedBy(e), Shortfall: ShortfallOf(e), Caller: e.GetCaller(),
 	}
 	if account.GetSystem() { // its late entries lie between others, so only log times are in order

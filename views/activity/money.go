@@ -1,7 +1,6 @@
 package activity
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
@@ -10,7 +9,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// This file has the words and the JSON for prices and chargebacks.
+// This file has the amounts and the JSON of prices and chargebacks.
 
 // ScaleOf returns the scale of money in a currency. If that is empty, it is the ledger's.
 func ScaleOf(currency string, ledgerScale uint32) uint32 {
@@ -18,24 +17,6 @@ func ScaleOf(currency string, ledgerScale uint32) uint32 {
 		return scale
 	}
 	return ledgerScale
-}
-
-// MoneyInWords returns money for people, such as "80.00 EUR", or "80.00" in the ledger's asset.
-func MoneyInWords(units int64, currency string, ledgerScale uint32) string {
-	text := amount.Format(units, ScaleOf(currency, ledgerScale))
-	if currency == "" {
-		return text
-	}
-	return text + " " + currency
-}
-
-// PriceInWords returns " for" and the price of a grant, or nothing if it has none.
-func PriceInWords(g *ballastv1.GrantChange, scale uint32) string {
-	v := g.GetValue()
-	if v.GetPrice() == 0 {
-		return ""
-	}
-	return " for " + MoneyInWords(v.GetPrice(), v.GetCurrency(), scale)
 }
 
 // SoldFor returns the price of the grant that an entry has sold, or 0 if there is none. A rollover,
@@ -47,16 +28,6 @@ func SoldFor(e *ballastv1.Entry) (price int64, currency string) {
 		return 0, ""
 	}
 	return g.GetValue().GetPrice(), g.GetValue().GetCurrency()
-}
-
-// ChargebackInWords says how much money went back, and for which payment.
-func ChargebackInWords(e *ballastv1.Entry) string {
-	b := e.GetChargeback()
-	text := fmt.Sprintf("%s of the payment in entry %d", MoneyInWords(b.GetAmount(), b.GetCurrency(), e.GetScale()), b.GetPaymentSequence())
-	if b.GetExpired() != 0 {
-		text += ", of whose credit " + amount.Format(b.GetExpired(), e.GetScale()) + " had expired"
-	}
-	return text
 }
 
 // DebtPaid returns how much debt an entry of the kind debt_paid has paid or cancelled, in minor

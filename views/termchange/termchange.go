@@ -104,7 +104,7 @@ func ofAllowance(a, given *ballastv1.SetAllowance, scale uint32) []term {
 	if strings.ContainsAny(per, "123456789") {
 		per = " every " + a.GetEvery()
 	}
-	price := when(a.GetPrice(), activity.MoneyInWords(a.GetPrice(), a.GetCurrency(), scale)+per)
+	price := when(a.GetPrice(), activity.Plain.Money(a.GetPrice(), a.GetCurrency(), scale)+per)
 	return []term{
 		{"allowance", when(a.GetAmount(), amount.Format(a.GetAmount(), scale)+per)},
 		{"price", cmp.Or(when(a.GetFree(), "free"), price)},
@@ -126,7 +126,7 @@ func ofCaps(a *ballastv1.Account, money func(int64) string) (terms []term) {
 		}
 		for _, use := range list.GetCalendarCaps() {
 			c, alerts := use.GetCap(), limits.FormatAlerts(activity.AlertsOf(use.GetCap()))
-			caps = append(caps, activity.CapInWords(c, a.GetScale())+when(c.GetFrom(), " from "+c.GetFrom())+
+			caps = append(caps, activity.Plain.Cap(c, a.GetScale())+when(c.GetFrom(), " from "+c.GetFrom())+
 				when(use.GetExtra(), " + "+money(use.GetExtra())+" extra")+when(alerts, " with an alert at "+alerts))
 		}
 		terms = append(terms, term{"caps" + activity.ForCodes(list.GetOnly()), strings.Join(caps, " and ")})
@@ -143,7 +143,7 @@ func ofPolicy(r *ballastv1.GetTopUpPolicyResponse, money func(int64) string) []t
 	return []term{
 		{"threshold", when(p, money(p.GetThreshold())+when(p.GetIgnoreHolds(), " ignoring holds"))},
 		{"top-up", when(p, when(p.GetTarget(), "up to ")+money(cmp.Or(p.GetTarget(), p.GetAmount()))+when(r.GetPaused(), " (paused)"))},
-		{"price", when(p.GetPrice(), activity.MoneyInWords(p.GetPrice(), p.GetCurrency(), r.GetScale()))},
+		{"price", when(p.GetPrice(), activity.Plain.Money(p.GetPrice(), p.GetCurrency(), r.GetScale()))},
 		{"rounding", when(p.GetRoundTo(), money(p.GetRoundTo()))},
 		{"count", when(count, fmt.Sprint(count.GetLimit(), "/", duration(count.GetWindow())))},
 		{"sum", when(sum, money(sum.GetLimit())+"/"+duration(sum.GetWindow()))},
