@@ -118,7 +118,7 @@ func TestActivityDetails(t *testing.T) {
 	f.open("alice", 900, 0)
 	f.entries = []*ballastv1.Entry{
 		{
-			Sequence: 7, Kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED, CreditAccount: "alice",
+			Sequence: 7, Kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED, CreditAccount: "alice", Scale: 2,
 			TopUp: &ballastv1.TopUpChange{Id: "t", Amount: 5000},
 		},
 		{
