@@ -1,6 +1,7 @@
 package index
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,6 +101,7 @@ type model struct {
 	damaged   int // files, so far
 	roomFor   func(bytes uint64) error
 	keys      Keys
+	tailKeys  int
 	panics    *panics.Recorder
 }
 
@@ -127,7 +129,9 @@ func (m *model) open(t tester) {
 	if m.keys == nil {
 		m.keys = keys
 	}
-	m.x = Open(Config{Dir: "/index", FS: m.fsys, Journal: m.j, Keys: m.keys, TailKeys: 40, RoomFor: m.roomFor, Panics: m.panics})
+	m.x = Open(Config{
+		Dir: "/index", FS: m.fsys, Journal: m.j, Keys: m.keys, TailKeys: cmp.Or(m.tailKeys, 40), RoomFor: m.roomFor, Panics: m.panics,
+	})
 	m.j.Expire(journal.Beginning{Position: m.h.at(m.beginning)})
 	must(t, m.j.Place(m.h.at(len(m.h.entries))))
 }
@@ -211,6 +215,9 @@ func (m *model) checkReference(t tester, reference uint16) {
 	t.Helper()
 	found := m.x.Reference(key(m.x.Seed()+1, reference))
 	places := slices.Concat(found.Dense, found.Unknown)
+	if slices.ContainsFunc(places, func(r Range) bool { return r.After < found.Beginning }) {
+		t.Fatalf("%+v cannot be read, because history begins after entry %d", places, found.Beginning)
+	}
 	for _, h := range found.Hits {
 		places = append(places, Range{h.Sequence - 1, h.Sequence})
 	}
@@ -289,6 +296,23 @@ func TestExpiredInPart(t *testing.T) {
 	if found := m.x.IDs([]uint64{key(m.x.Seed(), 3), key(m.x.Seed(), 4)}); len(found.Unknown) > 0 || !slices.Equal(found.Hits, []Hit{{1, 4}}) {
 		t.Errorf("found %+v", found)
 	}
+}
+
+// TestFrequentReferenceExpiredInPart: all entries that a run has for a reference have expired, but
+// later entries of that run have the reference too.
+func TestFrequentReferenceExpiredInPart(t *testing.T) {
+	m := &model{fsys: vfs.NewMem(), tailKeys: 1000}
+	m.open(t)
+	defer func() { m.close(t) }()
+	m.append(t, slices.Repeat([]pair{{0, 1}}, 200))
+	m.check(t)
+	m.x.mu.Lock()
+	last := m.x.tails[0]
+	m.x.mu.Unlock()
+	must(t, m.x.flushTail(last))
+	m.beginning = mostAlike + 4
+	m.j.Expire(journal.Beginning{Position: m.h.at(m.beginning)})
+	m.check(t)
 }
 
 func (m *model) fill(t *rapid.T) {

@@ -120,6 +120,10 @@ func (x *Index) search(keys []uint64) (found Found) {
 		}
 	}
 	found.Hits = slices.DeleteFunc(found.Hits, func(h Hit) bool { return h.Sequence <= found.Beginning })
+	found.Dense = slices.DeleteFunc(found.Dense, func(r Range) bool { return r.Until <= found.Beginning })
+	for i := range found.Dense {
+		found.Dense[i].After = max(found.Dense[i].After, found.Beginning)
+	}
 	slices.SortFunc(found.Hits, func(a, b Hit) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Sequence, b.Sequence)) })
 	found.Hits = slices.Compact(found.Hits)
 	found.Unknown = gaps(v.covered, found.Beginning, v.end)
