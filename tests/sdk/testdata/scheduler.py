@@ -31,13 +31,14 @@ def advance_clock(seconds):
 
 
 now = advance_clock(97)  # a restart takes time
-for n in range(rentals.db.execute("SELECT count(*) FROM rentals").fetchone()[0], MACHINES):
+rentals.start("x" * 1000, "customer-1", "1.00", now, prepaid=False)  # its id is invalid, which must not block the machines
+for n in range(rentals.db.execute("SELECT count(*) FROM rentals WHERE prepaid").fetchone()[0], MACHINES):
     rentals.start(f"gpu-{n}", f"customer-{n % CUSTOMERS}", f"2.{n % 97:02}", now)
-while rentals.db.execute("SELECT 1 FROM rentals WHERE NOT billed").fetchone():
+while rentals.db.execute("SELECT 1 FROM rentals WHERE prepaid AND NOT billed").fetchone():
     now = advance_clock(150)
     for n in range(MACHINES):
         if now > BEGIN + 2000 - 2 * n:
             rentals.stop(f"gpu-{n}", now)
     rentals.bill(now)
-for row in rentals.db.execute("SELECT * FROM rentals"):
+for row in rentals.db.execute("SELECT * FROM rentals WHERE prepaid"):
     print("rental", row["id"], row["hourly"].replace(".", ""), row["stopped"] - row["started"])
