@@ -121,9 +121,8 @@ func TestTotalsAndTheirLookalikes(t *testing.T) {
 		"a shop takes the rest":  {datedRows + "2026-10-03,Total,-45\n", statement, "a 0", nil},
 		"a shop and a total":     {datedRows + "2026-10-03,TOTAL 4711,-20\n,Total,25\n", statement, "a 2500", []int{5}},
 		"a shop, double spaced":  {strings.ReplaceAll(datedRows, "\n", "\n\n") + "2026-10-03,Total,-20\n", statement, "a 2500", nil},
-		"always the same shop":   {"date,text,amount\n" + strings.Repeat("2026-10-03,Total,-20\n", 4), statement, "a -8000", nil},
-		"monthly charges": {
-			"account,text,amount\na,Monthly total,5\nb,Monthly total,5\nc,Monthly total,10\n", asList, "a 500, b 500, c 1000", nil,
+		"always the same shop": {
+			"date,text,amount\n2026-10-02,Total,-7\n" + strings.Repeat("2026-10-03,Total,-20\n", 6), statement, "a -12700", nil,
 		},
 		"a wallet is emptied":   {wallet + "t3,a,debit,2026-10-20,Fee,7.50\nt4,a,debit,2026-11-02,Total balance,143.00\n", dated, "a 0", nil},
 		"emptied at once":       {wallet + "t3,a,debit,2026-11-02,Total balance,150.50\n", dated, "a 0", nil},
@@ -172,6 +171,22 @@ func TestRowThatMayBeATotalOrAMovement(t *testing.T) {
 		"a dated total": {datedRows + "2026-10-31,Total,45\n", statement, []int{4}, "a 4500", "a 9000", "a 4500"},
 		"a total twice": {
 			datedRows + "2026-10-31,Total,45\n2026-10-31,Total,45\n", statement, []int{4, 5}, "a 4500", "a 13500", "a 4500",
+		},
+		"below a shop": {
+			datedRows + "2026-10-03,Total,-20\n2026-10-31,Total,25\n", statement, []int{5}, "a 2500", "a 5000", "a 5000",
+		},
+		"monthly charges": {
+			"account,text,amount\na,Monthly total,4\nb,Monthly total,6\nc,Monthly total,10\n", asList,
+			[]int{4},
+			"a 400, b 600", "a 400, b 600, c 1000", "a 400, b 600, c 1000",
+		},
+		"a shop, by chance": {
+			datedRows + "2026-10-03,Total,7\n2026-10-04,x,2\n2026-10-05,y,3\n2026-10-06,Total,5\n2026-10-07,z,1\n", statement,
+			[]int{7},
+			"a 5800", "a 6300", "a 6300",
+		},
+		"groups of one row": {
+			"ref,text,amount\nr1,x,1\n,合計,1\nr2,y,5\n,合計,5\n", untimed, []int{3, 5}, "a 600", "a 1200", "a 1200",
 		},
 		"an unread date": {datedRows + "2026-10-03,Total,45\n", untimed, []int{4}, "a 4500", "a 9000", "a 4500"},
 		"a shop":         {datedRows + "2026-10-03,Total,45\n2026-10-04,z,1\n", statement, []int{4}, "a 4600", "a 9100", "a 9100"},

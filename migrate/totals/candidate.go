@@ -22,6 +22,7 @@ type candidate struct {
 	word      cells.TotalLabel
 	text      string
 	inAccount bool // the text stands in place of the account
+	repeats   int  // how many rows directly above have the same text
 	// account is empty if the row has none. isCustomer means that the account exists.
 	account    string
 	isCustomer bool
@@ -34,7 +35,6 @@ type candidate struct {
 	isIncomplete    bool // it has a word, and lacks the imported id, time or kind of the row above
 	isBare          bool // the row has only amounts, unlike the row above
 	isApart         bool // more empty lines are above the row than above the previous row
-	repeatsWord     bool // the row above has the same text and is no sum, so the text is a name
 	changesAccount  bool // the row above has another account
 	hasAccountField bool // the table has a column of accounts
 
@@ -85,7 +85,7 @@ func (c *candidate) isAnonymous() bool {
 	case c.account != "":
 		return c.hasLabelAsAccount()
 	case c.hasAccountField:
-		return c.word != cells.NoTotal || !c.hasIDOrTime()
+		return c.hasWord() || !c.hasIDOrTime()
 	case c.isIncomplete:
 		return true
 	case c.hasIDOrTime():
@@ -112,12 +112,12 @@ func (c *candidate) resemblesNeighbours() bool {
 	return hasAllKeys && !c.hasAccountField && !c.isIncomplete && !c.isDeclared
 }
 
-// hasWord reports whether the row has a total's word that sets it apart from the row above.
-func (c *candidate) hasWord() bool { return c.word != cells.NoTotal && !c.repeatsWord }
+func (c *candidate) hasWord() bool { return c.word != cells.NoTotal }
 
 // isMarked reports whether anything but its amount suggests that the row is a total.
 func (c *candidate) isMarked() bool {
-	return c.hasWord() || c.isAnonymous() || c.lacksAbove|c.lacksBelow != 0
+	standsOut := c.hasWord() && c.repeats < maxNesting
+	return standsOut || c.isAnonymous() || c.lacksAbove|c.lacksBelow != 0
 }
 
 // mark is what a row has in common with others that are marked in the same way.
@@ -127,7 +127,7 @@ type mark struct {
 }
 
 func (c *candidate) mark() mark {
-	if c.word != cells.NoTotal {
+	if c.hasWord() {
 		return mark{text: strings.ToLower(c.text)}
 	}
 	return mark{lacks: c.lacksAbove | c.lacksBelow}

@@ -10,7 +10,7 @@ import (
 func (j *judge) findings() (found []Finding) {
 	doubts := 0
 	for _, r := range j.rulings {
-		if r.verdict == Doubtful {
+		if r.verdict == Doubtful && !r.mayBeChance {
 			doubts++
 		}
 	}
@@ -25,8 +25,11 @@ func (j *judge) findings() (found []Finding) {
 // accepted returns the likelier reading of a wrong or doubtful row. A row that may be a customer's
 // own is never taken for a total, so its verdict stays.
 func (j *judge) accepted(r ruling, doubts int) Verdict {
-	if r.verdict == Movement || r.verdict == Total {
-		return r.verdict
+	switch {
+	case r.isLikelyMovement():
+		return Movement
+	case r.verdict == Total:
+		return Total
 	}
 	hasOtherTotals := doubts > 1 || j.hasGrandTotal()
 	endsWithSum := r.hasLabel() && j.isLast(r.candidate) && r.match.rows > 1
@@ -64,9 +67,9 @@ func (j *judge) describe(r ruling) string {
 		return j.describeMatch(r)
 	case r.isDeclared, r.amount.isZero(), r.cannotBeMovement():
 		return ""
-	case r.match.rows > 0 && r.missingKeys() != 0:
+	case r.missingKeys() != 0, r.hasLabel() && r.match.rows > 0:
 		return j.describeMatch(r)
-	case r.match.isAll && r.match.rows > 1 && !r.repeatsWord:
+	case r.match.isAll && r.match.rows > 1:
 		return "is the last row, and has the sum of the rows above"
 	case r.isCustomer, !r.isFirstOfMark:
 		return ""
@@ -88,7 +91,7 @@ func (j *judge) describeMatch(r ruling) string {
 	default:
 		text = fmt.Sprintf("has the sum of %d other rows", m.rows)
 	}
-	if missing := r.missingKeys(); missing != 0 && r.word == cells.NoTotal {
+	if missing := r.missingKeys(); missing != 0 && !r.hasWord() {
 		text += fmt.Sprintf(", and no id or date in column %.80q", j.table.Header()[j.keys.first(missing)])
 	}
 	return text

@@ -28,8 +28,11 @@ type ruling struct {
 	verdict     Verdict
 	match       match
 	claimsTotal bool
-	// isFirstOfMark means that no movement above is marked in the same way.
-	isFirstOfMark bool
+	// isFirstOfMark means that no movement above is marked in the same way. repeatsMovement means
+	// that the row directly above has the same text, and is likely a movement.
+	isFirstOfMark, repeatsMovement bool
+	// mayBeChance means that the row is doubtful, but more likely a movement.
+	mayBeChance bool
 	// emptiesAccount means that the row takes out exactly what the rows above have added.
 	emptiesAccount bool
 	// difference compares a wrong total with the rows.
@@ -85,7 +88,27 @@ func newJudge(s *scanner, hasSubtotals bool) *judge {
 		j.upTo.addPossibleMovements(c)
 		j.record(j.rule(i))
 	}
+	j.doubtSumsAmongSums()
 	return j
+}
+
+// doubtSumsAmongSums doubts the matches that could be chance, if other sums have the same text, or
+// lack the same key.
+func (j *judge) doubtSumsAmongSums() {
+	var lackedBySums keySet
+	textsOfSums := map[string]bool{}
+	for _, r := range j.rulings {
+		if r.verdict != Movement {
+			lackedBySums |= r.missingKeys()
+			textsOfSums[r.text] = r.hasWord()
+		}
+	}
+	for i, r := range j.rulings {
+		isLikeSums := r.missingKeys()&lackedBySums != 0 || textsOfSums[r.text]
+		if r.verdict == Movement && r.match.rows > 0 && isLikeSums {
+			j.rulings[i].verdict, j.rulings[i].mayBeChance = Doubtful, true
+		}
+	}
 }
 
 // addPossibleMovements adds the rows above a candidate, and the candidate unless it is a total.
@@ -96,12 +119,17 @@ func (g *group) addPossibleMovements(c *candidate) {
 	}
 }
 
-func (j *judge) isLast(c *candidate) bool { return c == j.candidates[len(j.candidates)-1] }
+func (j *judge) isLast(c *candidate) bool { return c == j.lastCandidate() }
 
 // rule decides about the candidate at index i, as the table in the package's comment says.
 func (j *judge) rule(i int) ruling {
 	c := j.candidates[i]
-	r := ruling{candidate: c, isFirstOfMark: !j.ordinary[c.mark()] && !c.repeatsWord}
+	r := ruling{candidate: c}
+	if c.repeats > 0 {
+		above := j.rulings[i-1]
+		r.repeatsMovement = c.above[kept].rows > 0 || above.isLikelyMovement()
+	}
+	r.isFirstOfMark = !j.ordinary[c.mark()] && !r.repeatsMovement
 	isEmptyMovement := !c.isDeclared && c.hasID && c.amount.isZero()
 	isDeclaredMovement := c.isDeclared && c.declaration == Movement
 	if isEmptyMovement || isDeclaredMovement {
@@ -113,8 +141,8 @@ func (j *judge) rule(i int) ruling {
 	switch {
 	case isSum && c.cannotBeMovement() && !c.resemblesNeighbours():
 		r.verdict = Total
-	case isSum, j.mayIncludeUnreadable(c) && !r.claimsTotal:
-		r.verdict = Doubtful
+	case isSum, j.mayIncludeUnreadable(r) && !r.claimsTotal:
+		r.verdict, r.mayBeChance = Doubtful, r.isOutOfPlace() && !r.claimsTotal
 	case r.claimsTotal:
 		r.verdict, r.difference = Wrong, j.describeDifference(c)
 	}
@@ -153,21 +181,37 @@ func (j *judge) isTelling(r ruling) bool {
 		return false
 	case r.claimsTotal:
 		return true
-	case m.isRun && !r.isFirstOfMark, m.rows == 1 && m.isBelow:
+	case m.rows == 1 && m.isBelow:
 		return false
 	case r.hasWord():
 		return true
+	case r.isOutOfPlace():
+		return false
 	case r.isAnonymous() && r.isBare:
 		return true
 	case !r.isAnonymous() && r.missingKeys() == 0:
 		return false
 	}
-	return m.rows > 1 || len(j.starts) > 0
+	hasSomethingOwn := r.changesAccount || r.hasIDOrTime()
+	return m.rows > 1 || len(j.starts) > 0 || !hasSomethingOwn
 }
+
+// isOutOfPlace reports whether movements are marked like the row, and its place is unusual for a
+// total.
+func (r ruling) isOutOfPlace() bool {
+	isUnusual := r.match.isRun || r.match.isBelow || r.repeatsMovement
+	isCommonMark := !r.isFirstOfMark || r.match.hasLookalike
+	return isUnusual && isCommonMark
+}
+
+func (r ruling) isLikelyMovement() bool { return r.verdict == Movement || r.mayBeChance }
 
 // missingKeys returns the ids and dates that the matching rows have, and the candidate lacks.
 func (r ruling) missingKeys() keySet {
-	if r.match.isBelow {
+	switch {
+	case r.match.rows == 0:
+		return 0
+	case r.match.isBelow:
 		return r.lacksBelow
 	}
 	return r.lacksAbove
@@ -175,21 +219,21 @@ func (r ruling) missingKeys() keySet {
 
 // mayIncludeUnreadable reports whether a last row named "Total" may differ from the sum only
 // because other amounts cannot be read.
-func (j *judge) mayIncludeUnreadable(c *candidate) bool {
-	return j.unreadable > 0 && j.isLast(c) && c.hasLabel() && !c.hasID && !c.isCustomer && !c.repeatsWord
+func (j *judge) mayIncludeUnreadable(r ruling) bool {
+	return j.unreadable > 0 && j.isLast(r.candidate) && r.hasLabel() && !r.hasID && !r.isCustomer && !r.repeatsMovement
 }
 
 // record adds a candidate to the sums that its verdict calls for.
 func (j *judge) record(r ruling) {
 	j.rulings = append(j.rulings, r)
-	switch r.verdict {
-	case Movement:
+	switch {
+	case r.isLikelyMovement():
 		j.sum[kept].add(&r.amount)
 		if r.isMarked() && r.match.rows != 1 {
 			j.ordinary[r.mark()] = true
 		}
 		return
-	case Doubtful:
+	case r.verdict == Doubtful:
 		j.sum[unclear].add(&r.amount)
 	}
 	j.starts = append(j.starts, j.sum)

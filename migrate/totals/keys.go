@@ -57,9 +57,9 @@ func (k *keyColumns) of(row []string, labelColumn int) (keys keySet) {
 	return keys
 }
 
-// missing returns the expected keys that a row lacks, except those of optional columns.
-func (k *keyColumns) missing(expected, keys keySet) (lacks keySet) {
-	for rest := expected &^ keys; rest != 0; rest &= rest - 1 {
+// withoutOptional counts the keys that a row lacks, and drops those of optional columns.
+func (k *keyColumns) withoutOptional(missing keySet) (lacks keySet) {
+	for rest := missing; rest != 0; rest &= rest - 1 {
 		i := bits.TrailingZeros64(uint64(rest))
 		if k.lacking[i]++; k.lacking[i] <= maxLacking {
 			lacks |= 1 << i

@@ -6,8 +6,12 @@ import (
 	"github.com/ballastdb/ballast/migrate/cells"
 )
 
-// maxGroups limits how many groups a total spans, unless it covers the whole table.
-const maxGroups = 1000
+const (
+	// maxGroups limits how many groups a total spans, unless it covers the whole table.
+	maxGroups = 1000
+	// maxTriesBelow limits how many rows that look like totals may be in the group below a total.
+	maxTriesBelow = 10
+)
 
 // match describes the rows that add up to a candidate.
 type match struct {
@@ -15,6 +19,8 @@ type match struct {
 	isBelow bool // they are below the candidate
 	isRun   bool // they are directly above the candidate, but are not a whole group
 	isAll   bool // they are all other rows, except the doubtful ones
+	// hasLookalike means that one of the rows below is marked like the candidate.
+	hasLookalike bool
 }
 
 // findMatch returns the adjacent rows that add up to the candidate at index i.
@@ -31,33 +37,45 @@ func (j *judge) findMatch(i int) match {
 	if c.runAbove > 0 {
 		return match{rows: c.runAbove, isRun: true}
 	}
-	if j.isLast(c) || j.ordinary[c.mark()] {
+	if j.isLast(c) {
 		return match{}
 	}
 	return j.findMatchBelow(i)
 }
 
-// findMatchBelow tries the rows down to the next candidate of the same sort, those down to the end,
-// and all other rows.
+// findMatchBelow tries the rows down to one of the next candidates of the same sort, those down to
+// the end, and all other rows.
 func (j *judge) findMatchBelow(i int) match {
 	c := j.candidates[i]
 	var below group
+	tries := 0
 	for _, next := range j.candidates[i+1 : min(i+1+maxGroups, len(j.candidates))] {
 		below.add(&next.above)
-		if next.isMarked() && (next.word == cells.NoTotal) == (c.word == cells.NoTotal) {
-			break
+		if next.isMarkedLike(c) {
+			if rows, _ := j.fit(c, &below); rows > 0 {
+				return match{rows: rows, isBelow: true, hasLookalike: tries > 0}
+			}
+			if tries++; tries == maxTriesBelow {
+				break
+			}
 		}
 		below[kept].add(&next.amount)
 	}
 	rest := j.whole.since(&j.upTo)
-	others := *rest
-	others.add(&j.sum)
-	for _, g := range []*group{&below, rest, &others} {
-		if rows, _ := j.fit(c, g); rows > 0 {
-			return match{rows: rows, isBelow: g != &others}
-		}
+	if rows, _ := j.fit(c, rest); rows > 0 {
+		return match{rows: rows, isBelow: true}
 	}
-	return match{}
+	rest.add(&j.sum)
+	rows, _ := j.fit(c, rest)
+	return match{rows: rows}
+}
+
+// isMarkedLike reports whether the row may begin the next group, if first begins a group.
+func (c *candidate) isMarkedLike(first *candidate) bool {
+	if first.hasWord() {
+		return c.hasWord()
+	}
+	return c.isMarked() && !c.hasWord() && c.keys&first.lacksBelow == 0
 }
 
 // fit returns how many rows of a group add up to a candidate, and the last layer that they need.
@@ -93,7 +111,7 @@ var directions = cells.SetOf("credits, debits")
 
 // ignoresSign reports whether the row is too incomplete to have a direction, or names one in words.
 func (c *candidate) ignoresSign() bool {
-	if c.word == cells.NoTotal {
+	if !c.hasWord() {
 		return c.declaration == Total
 	}
 	lacksSomething := c.hasAccountField || c.isIncomplete || c.lacksAbove != 0

@@ -15,7 +15,7 @@ import (
 const (
 	// maxRun is how many rows above a candidate are searched for a run that adds up to it.
 	maxRun = 100
-	// maxNesting is how many totals without a key may follow each other.
+	// maxNesting is how many totals may follow each other with the same text, or without the same key.
 	maxNesting = 4
 )
 
@@ -81,7 +81,7 @@ func (s *scanner) see(line table.Row) {
 	s.readCells(&c)
 	isLeftOut := s.IsLeftOut != nil && s.IsLeftOut(s.row)
 	switch {
-	case isLeftOut && c.word != cells.NoTotal:
+	case isLeftOut && c.hasWord():
 		s.tail[unclear].add(&c.amount)
 	case isLeftOut:
 		s.tail[leftOut].add(&c.amount)
@@ -163,10 +163,12 @@ func (s *scanner) readCells(c *candidate) {
 	c.hasID, c.hasTime, c.keys = has(idColumn), has(s.Time), s.keys.of(s.row, labelColumn)
 	c.changesAccount = s.count > 0 && c.account != s.previous.account
 	c.isBare = !s.hasText(s.row) && s.hasText(s.rowAbove)
-	if c.word != cells.NoTotal {
+	if c.hasWord() {
 		c.text = textOf(s.row, wordColumn)
-		isBelowSum := s.previous.runAbove > 0 || s.previous.declaration == Total
-		c.inAccount, c.repeatsWord = c.text == c.account, c.text == s.previous.text && !isBelowSum
+		c.inAccount = c.text == c.account
+		if c.text == s.previous.text {
+			c.repeats = s.previous.repeats + 1
+		}
 		c.isIncomplete = !c.hasID && slices.ContainsFunc([]int{idColumn, s.Time, s.Kind}, lacks)
 	}
 }
@@ -182,18 +184,21 @@ func (s *scanner) hasText(row []string) bool {
 
 // seeAmount takes a row that has an amount, and that the user has not left out.
 func (s *scanner) seeAmount(c *candidate) {
-	c.lacksAbove = s.keys.missing(s.expected, c.keys)
+	if c.lacksAbove = s.expected &^ c.keys; c.declaration != Total {
+		c.lacksAbove = s.keys.withoutOptional(c.lacksAbove)
+	}
+	if s.tail[kept].rows == 0 {
+		s.beginGroup(c)
+	}
 	if s.count == 0 || c.isDeclared || c.isMarked() {
 		c.runAbove = s.findRun(c)
 		s.keep(*c)
-		if s.nesting++; s.nesting > maxNesting {
-			s.expected = 0
-		}
+		s.nesting++
 	} else {
-		s.joinGroup(c)
-	}
-	if s.count == 0 {
-		s.expected = c.keys
+		s.expected &= c.keys
+		s.lastCandidate().lacksBelow &= c.keys
+		s.nesting = 0
+		s.tail[kept].add(&c.amount)
 	}
 	s.recent[s.count%maxRun] = recentRow{c.amount.net(), c.keys}
 	s.count++
@@ -201,17 +206,17 @@ func (s *scanner) seeAmount(c *candidate) {
 	s.row, s.rowAbove = s.rowAbove, s.row
 }
 
-// joinGroup adds an ordinary row to the group below the last candidate.
-func (s *scanner) joinGroup(c *candidate) {
-	last := s.candidates[len(s.candidates)-1]
-	if s.tail[kept].rows == 0 {
-		s.expected, last.lacksBelow = c.keys, ^last.keys
+// beginGroup notes the keys of the first row, or of a row directly below a candidate.
+func (s *scanner) beginGroup(c *candidate) {
+	if c.lacksAbove == 0 || s.nesting >= maxNesting {
+		s.expected = c.keys
 	}
-	s.expected &= c.keys
-	last.lacksBelow &= c.keys
-	s.nesting = 0
-	s.tail[kept].add(&c.amount)
+	if s.count > 0 {
+		s.lastCandidate().lacksBelow = c.keys &^ s.previous.keys
+	}
 }
+
+func (s *scanner) lastCandidate() *candidate { return s.candidates[len(s.candidates)-1] }
 
 func (s *scanner) keep(c candidate) {
 	c.above, s.tail = s.tail, group{}
@@ -226,7 +231,7 @@ func (s *scanner) findRun(c *candidate) int {
 	for rows := 1; rows <= min(s.count, maxRun); rows++ {
 		row := s.recent[(s.count-rows)%maxRun]
 		sum, lacks = sum.plus(row.net), lacks&row.keys
-		if c.word == cells.NoTotal && lacks == 0 {
+		if !c.hasWord() && lacks == 0 {
 			break
 		}
 		if rows > 1 && !sum.isZero() && sum == c.amount.net() {
