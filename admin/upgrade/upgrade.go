@@ -128,7 +128,7 @@ func (w *rollout) step(ctx context.Context) (wait *string, err error) {
 	if err := v.mayStop(next); err != nil {
 		return new("waiting: " + err.Error()), nil
 	}
-	if next.leads(v) {
+	if next.leads(v) && len(v.voters) > 1 {
 		return w.handOver(ctx, next)
 	}
 	text := w.instruction(next)

@@ -123,6 +123,20 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
+func TestTheOnlyVoterNeedNotHandOver(t *testing.T) {
+	c := newFake()
+	c.members = c.members[:1]
+	_, _, err := run(t, c, func(o *Options) {
+		o.Say = func(text string) {
+			c.obey(text)
+			c.leader = "node-1"
+		}
+	})
+	if got := strings.Join(c.log, ", "); err != nil || got != "install on node-1, raise" {
+		t.Fatalf("%.80s: %v", got, err)
+	}
+}
+
 // lackHistory gives a member a hole, as 0.4.0 reports it.
 func lackHistory(m *ballastv1.StatusResponse) {
 	m.Phase = ballastv1.Phase_PHASE_BACKFILLING_JOURNAL
