@@ -34,8 +34,12 @@ func (s *Store) checkHosts(c *x509.Certificate, hosts []string) error {
 }
 
 // checkKeptHosts returns an ErrMissingHost if next lacks a required host that the certificate in
-// use has. A host that both lack must not prevent a renewal.
+// use has. A host that both lack must not prevent a renewal, and an expired certificate works at no
+// host.
 func (s *Store) checkKeptHosts(next *x509.Certificate) error {
+	if s.now().After(s.Chain().FirstToEnd().NotAfter) {
+		return nil
+	}
 	working := slices.DeleteFunc(slices.Clone(s.hosts), func(host string) bool { return s.Certificate().VerifyHostname(host) != nil })
 	return s.checkHosts(next, working)
 }
@@ -43,7 +47,9 @@ func (s *Store) checkKeptHosts(next *x509.Certificate) error {
 // MissingNames returns the names at which new connections fail: required hosts that the
 // certificate in use lacks, and names that a renewal has dropped within the last day.
 func (s *Store) MissingNames() []string {
-	return slices.Concat(unlisted(s.Certificate(), s.hosts), s.lost.list())
+	names := slices.Concat(unlisted(s.Certificate(), s.hosts), s.lost.list())
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // unlisted returns the hosts for which a certificate is not valid.

@@ -47,6 +47,23 @@ func TestARenewalMustKeepTheOwnHosts(t *testing.T) {
 	}
 }
 
+func TestAnExpiredCertificateIsNotKept(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		i := newIssuer(t)
+		files := i.issueWith("10.0.0.1", "a.example")
+		s := i.open(files)
+		s.RequireHosts([]string{"10.0.0.1", "a.example"})
+		time.Sleep(time.Until(s.Certificate().NotAfter) + time.Second)
+		i.replace(files, "10.0.0.1")
+		if changed, err := s.Reload(); !changed || err != nil {
+			t.Fatalf("got %v, %v", changed, err)
+		}
+		if got := s.MissingNames(); !slices.Equal(got, []string{"a.example"}) {
+			t.Errorf("it lacks %q", got)
+		}
+	})
+}
+
 func TestALostNameIsReportedForADay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		i := newIssuer(t)
