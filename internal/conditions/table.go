@@ -352,7 +352,7 @@ var (
 		"do not restart it before that")
 	CertificateNames = define("certificate-names", Warning, "certificate-ending.md", "BallastCondition",
 		"a certificate lacks a member's host, or has lost a name within the last day",
-		"if callers use that name, issue the certificate again with a --host for each name; otherwise the warning ends after a day or a restart",
+		"issue the certificate again with a --host for each name; if you dropped another name on purpose, the warning ends after a day",
 		"do not wait until calls fail: open connections go on, and the next failover shuts those callers out")
 	CertificatesNotLoaded = define("certificates-not-loaded", Note, "certificate-ending.md", "",
 		"the files are newer than what the member uses",

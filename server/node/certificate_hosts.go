@@ -8,7 +8,6 @@ import (
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/config"
-	"github.com/ballastdb/ballast/server/datadir"
 )
 
 // ownHosts returns the hosts that a member's certificate must list. Beside other hosts, a loopback
@@ -32,20 +31,10 @@ func hostOf(address string) string {
 }
 
 // CheckHosts returns a *config.Error unless the certificate lists the hosts of a member's
-// addresses.
-func CheckHosts(store *tlsauth.Store, c config.Config) error { return checkHosts(store, ownHosts(c)) }
-
-// checkReachable returns a *config.Error if the certificate would cut a member off from the others.
-// If it lacks any other host, the member starts and reports that, because it can still vote.
-func checkReachable(store *tlsauth.Store, c config.Config, dir *datadir.Dir) error {
-	if peers, _ := dir.Peers(); len(peers) == 0 && len(c.Peers) == 0 { // a damaged list must not prevent a start
-		return nil
-	}
-	return checkHosts(store, []string{hostOf(c.MemberAddress)})
-}
-
-func checkHosts(store *tlsauth.Store, hosts []string) error {
-	if err := store.CheckHosts(hosts); err != nil {
+// addresses. A start does not check that: the cluster may still reach the member at its earlier
+// address, and a running member loads a corrected certificate by itself.
+func CheckHosts(store *tlsauth.Store, c config.Config) error {
+	if err := store.CheckHosts(ownHosts(c)); err != nil {
 		return &config.Error{Problems: []string{"tls_certificate: " + err.Error()}}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -83,28 +84,27 @@ func (l selfExaminer) certificates(answer *ballastv1.ExamineResponse, next *conf
 		}
 	}
 	var err error
-	restart := l.Config
-	if next != nil {
-		restart = next.Config
-	}
-	if store != nil && tlsFiles(restart) == tlsFiles(l.Config) {
+	switch {
+	case next != nil && tlsFiles(next.Config) != tlsFiles(l.Config):
+		err = l.checkCertificates(next.Config)
+	case store != nil:
 		answer.CertificatesChanged, err = store.OnDisk()
-	}
-	if err == nil || errors.Is(err, tlsauth.ErrMissingHost) { // the next start may have other addresses
-		err = l.checkRestart(restart)
+		if next != nil && errors.Is(err, tlsauth.ErrMissingHost) { // the next start may have other addresses
+			err = l.checkCertificates(next.Config)
+		}
 	}
 	if err != nil {
 		answer.CertificatesProblem = shown(err.Error())
 	}
 }
 
-// checkRestart returns why a start with this configuration would refuse its certificates.
-func (l selfExaminer) checkRestart(c config.Config) error {
+// checkCertificates returns why the certificates of a configuration do not suit this member.
+func (l selfExaminer) checkCertificates(c config.Config) error {
 	store, err := OpenTLS(c)
 	if store == nil {
 		return err
 	}
-	return checkStart(store, c, l.dir)
+	return cmp.Or(CheckIdentity(store, l.dir.Identity()), CheckHosts(store, c))
 }
 
 // chainProto describes a member's certificate, with the dates of the link that ends first.

@@ -38,7 +38,7 @@ func (n *node) openTokens() error {
 		Leader:     func() *ballastv1.LeaderHint { return cluster.LeaderHint(n.raft, n.machine)() },
 		Uninformed: n.monitoring.uninformed, Watch: &n.monitoring.tokens, Clock: n.timeOfDay,
 	}
-	return n.secure(n.dir, n.parts.tokens.Bearer)
+	return n.secure(n.dir.Identity(), n.parts.tokens.Bearer)
 }
 
 // loadSnapshot loads the latest snapshot. If the log is damaged, it also repairs and opens that.

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -47,13 +46,8 @@ func CheckIdentity(store *tlsauth.Store, member datadir.Identity) error {
 	return nil
 }
 
-// checkStart returns a *config.Error if a member must not start with a certificate.
-func checkStart(store *tlsauth.Store, c config.Config, dir *datadir.Dir) error {
-	return cmp.Or(CheckIdentity(store, dir.Identity()), checkReachable(store, c, dir))
-}
-
 // secure checks that the certificate is this member's.
-func (p *process) secure(dir *datadir.Dir, bearer func(secret string) (access.Bearer, error)) error {
+func (p *process) secure(id datadir.Identity, bearer func(secret string) (access.Bearer, error)) error {
 	switch {
 	case p.TLS == nil && p.Config.TLS():
 		return &config.Error{Problems: []string{"tls_ca is configured, and no certificates were loaded"}}
@@ -65,7 +59,7 @@ func (p *process) secure(dir *datadir.Dir, bearer func(secret string) (access.Be
 			"and any process on this host has full access")
 		return nil
 	}
-	if err := checkStart(p.TLS, p.Config, dir); err != nil {
+	if err := CheckIdentity(p.TLS, id); err != nil {
 		return err
 	}
 	p.TLS.SetClock(p.timeOfDay)
@@ -88,7 +82,7 @@ func LogCertificate(logger hclog.Logger, store *tlsauth.Store) {
 	logger.Log(level, "certificate in use", "identity", store.Identity().URI().String(), "serial", store.Certificate().SerialNumber.Text(16),
 		"ends", c.NotAfter.UTC().Format(time.RFC3339))
 	if names := store.MissingNames(); len(names) > 0 {
-		logger.Warn("the certificate lacks names, so callers that use them cannot connect", "names", names)
+		logger.Warn("the certificate lacks names, so nobody can connect at them: issue it again with a --host for each", "names", names)
 	}
 }
 

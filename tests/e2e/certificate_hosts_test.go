@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net"
@@ -42,13 +43,6 @@ func TestAMemberNeverLoadsACertificateThatCutsItOff(t *testing.T) {
 	m := cluster.Member(2)
 	host, _, _ := net.SplitHostPort(m.MemberAddress)
 	config, lacks := filepath.Join(m.Dir, "ballastd.toml"), "does not list this member's host "+host
-	refuses := func(verb ...string) {
-		t.Helper()
-		cmd := exec.CommandContext(ctx, cluster.Binary(), append(verb, "--config", config)...)
-		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 78 || !strings.Contains(string(out), lacks) {
-			t.Errorf("%s: %v: %s", verb, cmd.ProcessState, out)
-		}
-	}
 	wantProblem := func(want string) {
 		t.Helper()
 		x, err := dial(t, cluster, tlsauth.Operator).Operator().Examine(ctx, m.ClientAddress) // on a new connection
@@ -66,7 +60,10 @@ func TestAMemberNeverLoadsACertificateThatCutsItOff(t *testing.T) {
 	must(t, cluster.Reissue(m, moved))
 	awaitReport(ctx, t, m, conditions.CertificateFiles, lacks)
 	wantProblem(lacks)
-	refuses("config", "check")
+	check := exec.CommandContext(ctx, cluster.Binary(), "config", "check", "--config", config)
+	if out, _ := check.CombinedOutput(); check.ProcessState.ExitCode() != 78 || !strings.Contains(string(out), lacks) {
+		t.Errorf("config check: %v: %s", check.ProcessState, out)
+	}
 
 	old, err := os.ReadFile(config)
 	must(t, err)
@@ -76,5 +73,15 @@ func TestAMemberNeverLoadsACertificateThatCutsItOff(t *testing.T) {
 
 	must(t, os.WriteFile(config, old, 0o600))
 	must(t, m.Stop(ctx))
-	refuses("run")
+	must(t, m.Start()) // it has no working certificate to keep, so it warns and waits for the right one
+	must(t, testcluster.Until(ctx, "the member warns of its host", func(context.Context) error {
+		log, err := os.ReadFile(m.LogPath())
+		lastWarning := string(log[max(0, bytes.LastIndex(log, []byte("the certificate lacks names"))):])
+		if line, _, _ := strings.Cut(lastWarning, "\n"); !strings.Contains(line, host) {
+			return fmt.Errorf("its last warning is %q, %w", line, err)
+		}
+		return nil
+	}))
+	must(t, cluster.Reissue(m, host))
+	must(t, m.WaitAnswers(ctx))
 }
