@@ -139,8 +139,10 @@ func newAccountFreezeCommand(a *cli.App) *accountChange {
 
 func newAccountUnfreezeCommand(a *cli.App) *accountChange {
 	cmd := newAccountChange(a, &cobra.Command{
-		Use:     "unfreeze ACCOUNT",
-		Short:   "End a suspension or a freeze",
+		Use:   "unfreeze ACCOUNT",
+		Short: "End a suspension or a freeze",
+		Long: "End a suspension or a freeze. If a top-up has become due meanwhile, the card is charged at once: " +
+			"--dry-run says so beforehand.",
 		Example: "  ballast account unfreeze alice",
 		Args:    cli.Args("ACCOUNT"),
 	})

@@ -41,6 +41,18 @@ func TestACustomerIsSuspendedWhileHerJobRuns(t *testing.T) {
 	s.says("account get ann -o json", `"posted": "35.00"`, "not frozen", "not suspended")
 }
 
+func TestAThawSaysThatItChargesTheCard(t *testing.T) {
+	s := startAtVersion(t, format.Version11)
+	s.do("account create key --parent ann", "credit ann 12.00", "topup policy ann --below 10.00 --charge 50.00", "suspend ann",
+		"charge key 7.00 --id job-1")
+
+	s.says("payout ann --all", "may charge its card", "docs/recipes/customer-leaves.md")
+	s.says("account unfreeze key", `"ann" above it`, "not card")
+	s.says("account unfreeze ann --dry-run", "would be charged", "more follow", "not stays stopped")
+	s.says("account unsuspend ann", "its card is charged", "more follow")
+	s.says("account unfreeze bob", "not card", "not more follow")
+}
+
 func TestEachSuspendsAllButFrozenAccounts(t *testing.T) {
 	s := startAtVersion(t, format.Version11)
 	s.do("account freeze bob")

@@ -143,7 +143,7 @@ func fill(text string) string {
 
 // aliases are other names that people try for a command, and names from earlier versions. The help
 // shows one name for each.
-var aliases = map[string][]string{"list": {"ls"}, "get": {"show"}, "unfreeze": {"thaw"}}
+var aliases = map[string][]string{"list": {"ls"}, "get": {"show"}, "unfreeze": {"thaw", "unsuspend"}}
 
 // shortcuts returns hidden commands for what people type first, such as "ballast show alice".
 func shortcuts(a *cli.App) []*cobra.Command {
@@ -154,7 +154,8 @@ func shortcuts(a *cli.App) []*cobra.Command {
 	}
 	return []*cobra.Command{
 		named("ls", newAccountListCommand(a)), named("show", newAccountGetCommand(a)), named("activity", newAccountActivityCommand(a)),
-		named("freeze", newAccountFreezeCommand(a).Command), named("unfreeze", newAccountUnfreezeCommand(a).Command),
+		named("suspend", newAccountSuspendCommand(a).Command), named("freeze", newAccountFreezeCommand(a).Command),
+		named("unfreeze", newAccountUnfreezeCommand(a).Command),
 	}
 }
 

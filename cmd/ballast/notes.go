@@ -77,6 +77,8 @@ func (n *notes) tell(ctx context.Context) {
 		}
 	case op.GetSetFrozen().GetFrozen():
 		n.tellRunningWork(ctx)
+	case op.GetSetFrozen() != nil:
+		n.tellThaw(ctx)
 	case op.GetChargeback() != nil:
 		if e := n.entry(ctx); e.GetChargeback() != nil {
 			n.say("Charged back: %s.", activity.Plain.Chargeback(e))
@@ -99,6 +101,24 @@ func (n *notes) tellRunningWork(ctx context.Context) {
 			n.say("The account has open holds, whose charges will be refused. To stop only new work, use account suspend instead of the freeze.")
 		}
 		break // one hold is enough
+	}
+}
+
+// tellThaw says if an account stays stopped by one above it, or if its card is now charged.
+func (n *notes) tellThaw(ctx context.Context) {
+	account := subject(n.op)
+	budget, _ := n.c.GetBudget(ctx, account)
+	for _, level := range budget.GetLevels() {
+		if level.GetFrozen() && level.GetId() != account {
+			n.say("It stays stopped, because %q above it is frozen or suspended.", level.GetId())
+		}
+	}
+	const more = "If one top-up does not reach the threshold, more follow."
+	switch policy, _ := n.c.GetTopUpPolicy(ctx, account); {
+	case policy.GetOpenTopUp() != "":
+		n.say("A top-up of %q is open, so its card is charged. %s", account, more)
+	case policy.GetHeldBack() == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN: // a preview has named the first top-up
+		n.say(more)
 	}
 }
 

@@ -40,7 +40,7 @@ func (f *form) preview(v *pageRequest, ops []*ballastv1.Operation, clusterVersio
 			charged += " " + activity.Plain.Money(t.GetPrice(), t.GetCurrency(), t.GetScale())
 		}
 		f.Effects = append(f.Effects, "An automatic top-up of "+amountText(t.GetAmount(), t.GetScale())+" "+v.assetOf(t.GetLedger())+
-			" starts for "+t.GetAccount()+", so the customer's card is "+charged+".")
+			" starts for "+t.GetAccount()+", so the customer's card is "+charged+". If that does not reach the threshold, more follow.")
 	}
 	return nil
 }

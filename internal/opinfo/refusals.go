@@ -72,6 +72,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 			{when: isLateCopy, cause: "the reference " + limits.StandbyReference + " is only for copies into a ledger on standby"},
 			{when: wasByStandby, cause: "the ledger was on standby ({account}) when this attempt first arrived", once: "the move has switched"},
 			{when: byStandby, cause: "the ledger is on standby ({account}): another system has its balances", once: "the move has switched"},
+			{
+				when: isKind[ballastv1.Payout], cause: "account {account} is frozen or suspended", once: unfrozen,
+				remedy: "Unfreezing alone may charge its card. To pay out safely, follow docs/recipes/customer-leaves.md",
+			},
 			{when: isNewWork, cause: "account {account} is frozen or suspended", once: unfrozen},
 		},
 	},
@@ -412,7 +416,7 @@ func isNewWork(op *ballastv1.Operation, r *ballastv1.Result) bool {
 		return r.GetAccount() != kind.Transfer.GetCreditAccount()
 	case *ballastv1.Operation_TransferUpTo:
 		return r.GetAccount() != kind.TransferUpTo.GetCreditAccount()
-	case *ballastv1.Operation_Hold, *ballastv1.Operation_Payout, *ballastv1.Operation_SettleTopUp:
+	case *ballastv1.Operation_Hold, *ballastv1.Operation_SettleTopUp:
 		return true
 	}
 	return false
