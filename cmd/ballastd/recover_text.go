@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/offline"
 	"github.com/ballastdb/ballast/views/activity"
@@ -28,6 +29,10 @@ func (t *recoveryText) say(format string, args ...any) { fmt.Fprintf(&t.b, forma
 func (t *recoveryText) statement(refusal error) string {
 	t.sayMembers()
 	t.sayArchive()
+	if t.Crash != nil {
+		t.say("\nWarning: %s has crashed at log entry %d. A recovery keeps that entry, so follow %s instead.",
+			t.Identity.Name, t.Crash.Index, panics.Runbook)
+	}
 	if newer, ok := errors.AsType[*offline.NewerError](refusal); ok {
 		name := newer.Newer.Identity.Name
 		t.say("\n%s has the newest data. Next, on its host:\n  %s", name, t.commands.look(name, t.target))

@@ -44,6 +44,9 @@ func (l Layout) Crash() (*Crash, error) {
 	return &crash, nil
 }
 
+// ReadCrash is Crash for a data directory that is not open.
+func ReadCrash(dir string) (*Crash, error) { return Layout{dir}.Crash() }
+
 // WriteCrash replaces the record durably.
 func (d *Dir) WriteCrash(c Crash) error {
 	data, err := encodeJSON(crashName, crashVersion, c)

@@ -61,6 +61,7 @@ func PlanRecovery(ctx context.Context, o RecoverOptions) (*Recovery, error) {
 		return nil, err
 	}
 	r := &Recovery{Survivor: s, options: o}
+	r.Crash, _ = datadir.ReadCrash(o.Dir) // Do refuses a damaged record
 	for _, dir := range o.Compare {
 		other, err := Survey(dir, o.Logger)
 		if err != nil {

@@ -50,6 +50,8 @@ type Recovery struct {
 	// Archived is what the archive has. ArchiveErr says why that is not known.
 	Archived   []Archived
 	ArchiveErr error
+	// Crash is the entry at which the survivor has crashed, or nil.
+	Crash *datadir.Crash
 	// Steps has the steps that an operator may take, the best first.
 	Steps []Step
 

@@ -3,6 +3,8 @@ package offline
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -151,6 +153,10 @@ func (o RestoreOptions) restore(ctx context.Context, from source) (*Restored, er
 		failed = create(layout)
 		return failed
 	})
+	if refused, ok := errors.AsType[*datadir.RefusedError](err); ok && refused.Problem == datadir.Initialised {
+		refused.Remedy = fmt.Sprintf("if it has the old history, stop its member, keep the data (mv -T %s %[1]s.old), and restore again; "+
+			"if it is restored already, %s", refused.Dir, refused.Remedy)
+	}
 	return r, cmp.Or(failed, err)
 }
 

@@ -148,11 +148,14 @@ func TestAPanicInTheJournalIsAFatalEntryToo(t *testing.T) {
 		_, err := b.client.Credit(ctx, "ann", 1, client.WithReference("bug-journal"))
 		return err
 	})
+	b.run(anyCode, []string{"ballastd", "recover", "--config", configOf(crashed)}, "has crashed at log entry", panics.Runbook)
 	// The record is enough, as for a bug that strikes only the member's own files.
 	b.runRepaired(1, b.recovery(crashed), "would crash too", "append.go", "first delete "+crashRecord(crashed))
 
 	must(t, os.Remove(crashRecord(crashed)))
 	b.run(1, b.recovery(crashed), "would crash too", "writing its entries to the journal")
+	again := []string{"ballastd", "restore", backup, "--config", configOf(crashed), "--name", crashed.Name}
+	b.run(anyCode, append(again, "--cluster-id", b.cluster.ID.String()), "mv -T "+crashed.DataDir())
 	b.restore(backup)
 	b.run(0, []string{"ballast", "dropped", "apply", crashed.DataDir(), "--all"}, "The replay stops")
 	b.wantBalance("ann", 500)

@@ -201,7 +201,8 @@ func noteLoss(a *cli.App, loss *dropped.Loss, revokedTokens int) {
 		}
 	}
 	if len(counts) > 0 {
-		a.Note("%s. Dropped: %s, %s, %s.", strings.Join(counts, ", "), render.Count(marks[markFreeze], "freeze or thaw", "freezes or thaws"),
+		a.Note("%s. Among them: %s, %s, %s.", strings.Join(counts, ", "),
+			render.Count(marks[markFreeze], "freeze or thaw", "freezes or thaws"),
 			render.Count(marks[markRevocation], "revocation", "revocations"), render.Count(marks[markTopUp], "card payment", "card payments"))
 	}
 	if slices.ContainsFunc(loss.Items, isSkippedErasure) {
