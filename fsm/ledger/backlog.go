@@ -14,16 +14,20 @@ type backlog struct {
 	hasExpired, hasReturned bool
 	// hasWarned means that the warnings of the instant at which the catch-up resumes are written.
 	hasWarned bool
+	// hasGranted means that a renewal or a scheduled grant has brought credit, in this step or an
+	// earlier one.
+	hasGranted bool
 }
 
 const offWalletBacklog = 111
 
 func decodeBacklog(b byte) backlog {
-	return backlog{b&1 != 0, b&2 != 0, b&4 != 0, b&8 != 0, b&16 != 0, b&32 != 0}
+	return backlog{b&1 != 0, b&2 != 0, b&4 != 0, b&8 != 0, b&16 != 0, b&32 != 0, b&64 != 0}
 }
 
 func (b backlog) encode() byte {
-	return bit(b.begun) | bit(b.wasLow)<<1 | bit(b.wasBelow)<<2 | bit(b.hasExpired)<<3 | bit(b.hasReturned)<<4 | bit(b.hasWarned)<<5
+	return bit(b.begun) | bit(b.wasLow)<<1 | bit(b.wasBelow)<<2 | bit(b.hasExpired)<<3 | bit(b.hasReturned)<<4 |
+		bit(b.hasWarned)<<5 | bit(b.hasGranted)<<6
 }
 
 // pause leaves a wallet due at an instant. A later step then settles what holds have given back.

@@ -129,3 +129,28 @@ func (r *creditRun) catchUpAll(now int64, room int, seen map[string]int) (s *Sta
 var noticeNames = map[EntryKind]string{
 	EntryLowBalance: "low", EntryBalanceRecovered: "recovered", EntryAllowanceAlert: "alert", EntryTopUpOpened: "top-up",
 }
+
+// A grant starts in the first step, and ends the wait for a top-up. The last step only takes credit.
+func TestCreditInAnEarlierStepEndsTheWaitForATopUp(t *testing.T) {
+	for _, room := range []int{math.MaxInt, 1} {
+		c := newCluster(t, Version11)
+		c.want(CodeApplied, Operation{Kind: KindCreateAccount, Ledger: []byte("usd"), Credit: []byte("x"), HasCeiling: true, Ceiling: 55})
+		c.want(CodeApplied, credit("", "x", 7))
+		c.want(CodeApplied, grantOf("ends", "x", 1, 2*hour))
+		scheduled := grantOf("starts", "x", 20, day)
+		scheduled.Terms.Starts = c.now + hour
+		c.want(CodeApplied, scheduled)
+		c.want(CodeApplied, Operation{
+			Kind: KindSetTopUp, Credit: []byte("x"), Amount: 50, TopUp: &TopUpFields{Threshold: 10, BackOff: hour, KeyLifetime: day},
+		})
+		c.index, c.now = c.index+1, c.now+3*hour
+		c.s.begin(c.index, c.now)
+		for slot, _ := c.s.find([]byte("x")); c.s.isDue(slot); c.s.flush() {
+			c.s.catchUp(slot, room, &Output{})
+		}
+		c.want(CodeApplied, debit("", "x", 20))
+		if last := c.history[len(c.history)-1]; last.Kind != EntryTopUpHeldBack {
+			t.Errorf("in steps of %d, the next wait has no entry", room)
+		}
+	}
+}

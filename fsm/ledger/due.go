@@ -127,10 +127,11 @@ func (s *State) catchUpTouched(u *unit, ops []Operation, named []namedAccounts, 
 	}
 	for _, slot := range slots {
 		for s.isBehind(slot) {
-			if s.room(workPerCall) <= 0 {
+			room := s.roomFor(slot)
+			if room == 0 {
 				return false
 			}
-			s.stepForward(slot, s.room(workPerCall), out)
+			s.stepForward(slot, room, out)
 		}
 	}
 	return true
@@ -251,12 +252,14 @@ func (u *unit) endAndRenew(d *walletDraft, at int64) {
 	}
 	u.payDebt(d.owner) // a rollover may be general credit that was restricted
 	u.expireGrants(d, at)
+	posted := d.owner.posted
 	for i, a := range allowances {
 		if renews[i] && a.on {
 			u.grantPeriod(a)
 		}
 	}
 	u.startGrants(d, at)
+	d.backlog.hasGranted = d.backlog.hasGranted || d.owner.posted > posted
 	if !d.backlog.hasWarned {
 		for _, g := range d.grants {
 			u.warnOfEnd(g, at)

@@ -323,7 +323,16 @@ type repayment struct {
 	cause  task
 }
 
-// repaySources passes such money on from the ledger's account of credits, at the end of a call. It
+// addRepayment leaves a repayment to the end of the call. A source that is due must then catch up at
+// once, so it takes what is left of the call's budget.
+func (s *State) addRepayment(source uint32, amount int64) {
+	s.repayments = append(s.repayments, repayment{source: source, amount: amount, cause: s.task})
+	if s.isDue(source) {
+		s.work = max(s.work, workPerCall)
+	}
+}
+
+// repaySources passes repayments on from the ledger's account of credits, at the end of a call. It
 // cannot go to the source directly: its entry may count from a past instant, and catching up one
 // account must not change the past of another.
 func (s *State) repaySources(out *Output) {

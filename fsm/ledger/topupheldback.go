@@ -47,5 +47,5 @@ func (u *unit) noticeHeldBack(p *policyDraft, plan topUpPlan) {
 // stretch. The release of a hold does not, or each job near the threshold would begin another.
 func (s *State) endsWait(t *accountDraft) bool {
 	stored := s.storedAccount(t.slot)
-	return t.posted > stored.posted || t.floor < stored.floor
+	return t.posted > stored.posted || t.floor < stored.floor || t.backlog().hasGranted
 }

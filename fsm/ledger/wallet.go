@@ -375,7 +375,7 @@ func (s *State) commitWallets(u *unit) {
 		s.commitGrant(g)
 		s.commitReturns(g)
 		if g.revokedLate > 0 && g.source != 0 {
-			s.repayments = append(s.repayments, repayment{source: g.source - 1, amount: g.revokedLate, cause: s.task})
+			s.addRepayment(g.source-1, g.revokedLate)
 		}
 	}
 	for _, d := range u.wallets {

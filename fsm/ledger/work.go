@@ -29,10 +29,14 @@ import "math"
 // the work of a call at the end of one stage, so no stage can starve the later ones. catchUpSome
 // comes first, and has lower limits of its own.
 const (
-	workWithHolds    = 2048
-	workWithPolicies = 3072
-	workPerCall      = 4096 // with the accounts that operations need
+	workWithHolds        = 2048
+	workWithPolicies     = 3072
+	workWithLongCatchUps = 3584 // of the accounts that operations need
+	workPerCall          = 4096 // with short catch-ups of such accounts
 )
+
+// shortCatchUp is the most work of a short catch-up. It is enough for a year of monthly renewals.
+const shortCatchUp = 32
 
 // workPerRead is what a read may project while it holds the state's lock. That is enough for the
 // largest page of accounts that have just renewed.
@@ -47,6 +51,36 @@ func (s *State) room(most int) int {
 }
 
 func (u *unit) work() int { return max(len(u.entries), u.instants) }
+
+// roomFor returns how much work the call may do for an account that an operation needs. The end of
+// the budget is only for short catch-ups, so that small customers do not wait for large ones.
+func (s *State) roomFor(slot uint32) int {
+	if room := s.room(workWithLongCatchUps); room > 0 {
+		return room
+	}
+	if room := s.room(workPerCall); room > 0 && s.isSlightlyBehind(slot) {
+		return min(room, shortCatchUp)
+	}
+	return 0
+}
+
+// isSlightlyBehind reports whether a short catch-up is enough both for the account's expired holds
+// and for what is due. It discards the state's unit.
+func (s *State) isSlightlyBehind(slot uint32) bool {
+	holds := s.holds.queueOf(slot)
+	for n := 0; holds.nextExpiry() <= s.meta.logTime; n++ {
+		if n == shortCatchUp {
+			return false
+		}
+		holds.take()
+	}
+	if !s.isDue(slot) {
+		return true
+	}
+	u := s.newUnit()
+	u.passTime(u.open(slot), s.meta.logTime, shortCatchUp)
+	return u.paused == nil
+}
 
 // commitDue commits a unit that no operation has asked for, and counts its work.
 func (s *State) commitDue(u *unit, out *Output) {

@@ -274,3 +274,54 @@ func TestScheduledGrantTakesNothingFromVersion11(t *testing.T) {
 		}
 	}
 }
+
+func TestShortCatchUpDoesNotWaitForLongOnes(t *testing.T) {
+	c := newCluster(t, Version11)
+	c.openHourly("x", "y")
+	c.open("large", 4*workPerCall)
+	c.hold("large", 4*workPerCall, hour)
+	c.want(CodeApplied, allowanceOf("a", AllowanceTerms{Amount: 20, Schedule: Schedule{Period: PeriodMonth}}))
+	c.hold("b", 1, day)
+	c.advance(365 * day)
+	var requests [][]Operation
+	for _, id := range []string{"x", "y", "large"} {
+		requests = append(requests, oneRequest(debit("", id, 1)))
+	}
+	results := c.propose(append(requests, oneRequest(debit("", "a", 1020)), oneRequest(debit("", "b", 1000)))...)
+	for i, r := range results {
+		if isSmall := i >= len(requests); isSmall != (r.Code == CodeApplied) || isSmall == isPostponed(r) {
+			t.Errorf("request %d: %+v", i, r)
+		}
+	}
+}
+
+// Each customer's hold returns money to a revoked top-up, whose source is far behind.
+func TestCallCatchesUpOneSourceOfRepayments(t *testing.T) {
+	const sources, entriesOfSource = 4, 2 * 24 * 90
+	c := newCluster(t, Version11)
+	for i := range uint32(sources) {
+		source, customer := fmt.Sprint("source-", i), fmt.Sprint("customer-", i)
+		c.openHourly(source)
+		c.want(CodeApplied, credit("", source, 50))
+		c.open(customer, 0)
+		c.want(CodeApplied, Operation{
+			Kind: KindSetTopUp, Credit: []byte(customer), Debit: []byte(source), Amount: 50, Terms: &Terms{Lifetime: 400 * day},
+			TopUp: &TopUpFields{Threshold: 10, BackOff: hour, KeyLifetime: day},
+		})
+		id := []byte(c.s.topUpAt(i).ID)
+		c.want(CodeApplied, Operation{Kind: KindSettleTopUp, TopUp: &TopUpFields{ID: id, Outcome: OutcomeSucceeded}})
+		c.hold(customer, 1, second)
+		c.want(CodeApplied, Operation{Kind: KindRevokeGrant, Terms: &Terms{Grant: id}})
+	}
+	c.advance(90 * day)
+	for c.s.HasDue() {
+		var out Output
+		c.index++
+		if c.s.Apply(c.index, c.now, nil, &out); len(out.Hashes) > mostPerCall+entriesOfSource {
+			t.Errorf("a call wrote %d entries", len(out.Hashes))
+		}
+	}
+	for i := range sources {
+		c.wantBalance(fmt.Sprint("source-", i), 50+20)
+	}
+}
