@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
@@ -31,6 +32,12 @@ func (f *FSM) AwaitWritten(ctx context.Context, at int64) error {
 			return err
 		}
 	}
+}
+
+// Overdue returns how far the oldest late entry that is not written yet lies behind log time.
+func (f *FSM) Overdue() (overdue time.Duration) {
+	f.Read(func(s *ledger.State) { overdue = time.Duration(s.Overdue()) })
+	return overdue
 }
 
 // ReadMoney does the same as ReadIndexed for a function that reads balances or grants. If their

@@ -89,6 +89,9 @@ func (s *State) catchUpFirst(room int, out *Output) {
 // Until they are, the ledgers' system accounts lack them.
 func (s *State) HasDue() bool { return s.dueBy(s.meta.logTime) }
 
+// Overdue returns for how many nanoseconds the longest-due account has been due, or 0.
+func (s *State) Overdue() int64 { return max(0, s.meta.logTime-s.wallets.due.firstKey()) }
+
 // dueBy reports whether any such entry is still to be written for an instant up to at.
 func (s *State) dueBy(at int64) bool {
 	k, ok := s.wallets.due.first()

@@ -13,7 +13,7 @@ import "math"
 // All other loops of a call are bounded by a constant, by the call's operations, or as follows:
 //
 //	loop                               when                              steps
-//	repaySources                       a revoked top-up gets money back  all that is due for its source
+//	repaySources, see addRepayment     a revoked top-up gets money back  all that is due for its source
 //	poolOf, periodsInForce             a payment goes back, a plan ends  the kept grants of the allowances
 //	openPeriod, useOfPeriod            a plan changes, alerts            the grants of one period
 //	spansPaidBy, disputesWith          a payment goes back               the spans and disputes of it

@@ -194,6 +194,10 @@ var (
 		"the leader's look-ups of operation ids keep waiting for the disk",
 		"give the voters more memory, use UUIDv7 as ids, or set a retention",
 		"do not restart the member or move the lead: the next leader's cache is cold too")
+	RenewalsBehind = define("renewals-behind", Note, "", "",
+		"the cluster writes the renewals that it has missed",
+		"wait: lists, exports and reports answer again when that is done",
+		"do not restart a member: that would only take longer")
 	LedgerFilling = define("ledger-filling", Warning, "", "",
 		"one of a ledger's own accounts has used a tenth of its 64 bits; critical at three quarters",
 		"lower very large allowances, or move the customers to a new ledger with a smaller scale",

@@ -3,6 +3,7 @@ package money_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,6 +49,12 @@ func TestAccountsAddUpDuringABacklog(t *testing.T) {
 	one, err := m.Money.GetAccounts(fakes.Context(t), &ballastv1.GetAccountsRequest{Ids: []string{fmt.Sprint("customer-", customers-2)}})
 	if err != nil || one.GetAccounts()[0].GetPosted() != 0 || len(waits) > 0 {
 		t.Fatalf("a customer's account: %v, %v, after %d waits", one, err, len(waits))
+	}
+	short, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+	defer cancel()
+	_, err = m.Money.GetAccounts(short, &ballastv1.GetAccountsRequest{Ids: []string{"@usd/credits"}})
+	if <-waits; short.Err() != nil || !strings.Contains(fmt.Sprint(err), "still being written") {
+		t.Errorf("a caller with too little time does not learn the reason: %v", err)
 	}
 	answers := make(chan []*ballastv1.Account, 2)
 	go func() {

@@ -255,8 +255,13 @@ func (m *Service) readAccounts(
 	return shown, seen, nil
 }
 
+// awaitWritten waits for half of the caller's time at most, so that the caller learns the reason.
 func (m *Service) awaitWritten(ctx context.Context, at int64) error {
-	ctx, cancel := m.withTimeout(ctx, 0)
+	var half time.Duration
+	if deadline, ok := ctx.Deadline(); ok {
+		half = time.Until(deadline) / 2
+	}
+	ctx, cancel := m.withTimeout(ctx, half)
 	defer cancel()
 	if m.cfg.Store.AwaitWritten(ctx, at) != nil {
 		return outcome.Retryable("many grants have just ended, and their entries are still being written: try again in a few seconds")

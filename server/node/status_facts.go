@@ -45,6 +45,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	f.Precautions = mo.machine.Precautions()
 	f.NumbersInDoubt = f.Precautions.HighestLost() > mo.machine.Head().Sequence
 	f.PricedTopUpsWait = mo.pricedTopUpsWait()
+	f.RenewalsOverdue = mo.machine.Overdue()
 	f.Dispute = mo.parts.census.DisputeFacts()
 	f.Fitness = mo.leadership.verdict()
 	f.WriteProblem = mo.leadership.writeProblem()

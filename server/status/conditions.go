@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/spare"
 	"github.com/ballastdb/ballast/internal/stopwatch"
@@ -29,6 +30,9 @@ func shown(f *Facts) *ballastv1.StatusResponse {
 
 // panicNotice is for how long a panic is reported.
 const panicNotice = 15 * time.Minute
+
+// longestRush is how long it may take to write the renewals of one midnight.
+const longestRush = time.Minute
 
 // detect returns the conditions that follow from facts which the status has no fields for.
 func detect(f *Facts) (found []conditions.Condition) {
@@ -70,6 +74,11 @@ func detect(f *Facts) (found []conditions.Condition) {
 		found = append(found, conditions.WorkersWait.New("%s", conditions.WorkersWait.Cause))
 	} else if f.PricedTopUpsWait {
 		found = append(found, conditions.PricedTopUpsWait.New("%s", conditions.PricedTopUpsWait.Cause))
+	}
+	if f.RenewalsOverdue > longestRush {
+		found = append(found, conditions.RenewalsBehind.New(
+			"missed renewals and ends of grants are still being written, and the oldest is %s old",
+			quantity.Duration(f.RenewalsOverdue.Truncate(time.Minute))))
 	}
 	if f.Precautions.ExpirySuspended {
 		found = append(found, conditions.ExpirySuspended.New("%s", conditions.ExpirySuspended.Cause))

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -54,5 +55,16 @@ func TestANewLeaderGivesTheVotersTimeToAnswer(t *testing.T) {
 	b.poll(fakes.Context(t))
 	if got := b.Conditions(); len(got) != 1 || !conditions.NotReplicating.Is(got[0]) {
 		t.Errorf("later: %v", got)
+	}
+}
+
+func TestMissedRenewalsAreReported(t *testing.T) {
+	f := &Facts{Raft: RaftFacts{State: raft.Leader}, RenewalsOverdue: 20 * time.Second}
+	if found := detect(f); slices.ContainsFunc(found, conditions.RenewalsBehind.Is) {
+		t.Errorf("just after midnight: %v", found)
+	}
+	f.RenewalsOverdue = 60*24*time.Hour + time.Second
+	if found := detect(f); len(found) != 1 || !strings.Contains(found[0].What, "60d old") {
+		t.Errorf("after an outage: %v", found)
 	}
 }

@@ -78,6 +78,8 @@ type Facts struct {
 	// PricedTopUpsWait means, on a leader, that a top-up with a price is due and no worker asks for
 	// it.
 	PricedTopUpsWait bool
+	// RenewalsOverdue is the age of the oldest renewal or end of a grant that has no entry yet.
+	RenewalsOverdue time.Duration
 	// Fitness says which members can serve callers.
 	Fitness health.Verdict
 	// WriteProblem is why a write would not pass, on a leader. Otherwise it is empty.

@@ -16,7 +16,8 @@ func checkReported(c *diagnosis) {
 		for _, f := range conditions.Of(m.Status) {
 			switch f.Check {
 			case conditions.NoSpare.Name, conditions.TwoHistories.Name, conditions.WorkersWait.Name, conditions.LostNumbers.Name,
-				conditions.ArchivePredecessor.Name, conditions.ExpirySuspended.Name, conditions.PricedTopUpsWait.Name:
+				conditions.ArchivePredecessor.Name, conditions.ExpirySuspended.Name, conditions.PricedTopUpsWait.Name,
+				conditions.RenewalsBehind.Name:
 				f.Member = "" // these are about the whole cluster
 			case conditions.CallerCertificateEnding.Name: // several members see each caller
 				f.Member = ""

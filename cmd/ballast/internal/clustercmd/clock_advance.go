@@ -81,7 +81,8 @@ func advanceError(id string, err error) error {
 		}
 	case unknown:
 		return cli.CodeError{Code: cli.ExitUnknown, Err: fmt.Errorf(
-			"the clock may have moved, and the work that became due may not be done yet; run the command again with --id %s", cli.ShellWord(id))}
+			"the clock may have moved, and the work that became due may not be done yet; run the command again with --id %s "+
+				"and a longer --timeout", cli.ShellWord(id))}
 	}
 	return cli.OperatorError(err)
 }
