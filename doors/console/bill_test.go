@@ -32,7 +32,7 @@ func TestAMonthByCodeKeyAndReference(t *testing.T) {
 	)
 	march := s.read("?q=ann&at=2020-03&by=event-time", "March 2020 by event time", "Used 41.07 USD", "gpu 32.07 0.34 31.73",
 		"No code 9.00 0.00 9.00", "Total 41.07 0.34 40.73", "event time 31 Mar 2020, 12:00:00", "!-17.00")
-	s.read(s.link(march, "By account below"), "key 32.07 0.34 31.73 ann itself 9.00")
+	s.read(s.link(march, "By subaccount"), "key 32.07 0.34 31.73 ann itself 9.00")
 	s.read(s.link(march, "key"), "March 2020", "Used 32.07 USD")
 	machines := s.read(s.link(march, "By reference"), "machine-1 3 Mar 2020, 12:00 to 31 Mar 2020, 12:00 2 32.07 0.34 31.73 machine-10")
 	inMarch := s.read(s.link(machines, "<bdi>machine-1</bdi>"), "Charges 2 Used 32.07 Refunded 0.34 Net 31.73 USD",
@@ -57,7 +57,7 @@ func TestBreakdownsHavePages(t *testing.T) {
 	})
 	for per, smallest := range map[string]string{"code": "Code 1 0.01", "reference": "<vm-1>"} {
 		first := s.read("?q=ann&kind=in&per="+per, "Total of all pages 2.31", "!"+smallest+" 0.00", "!1 0.01 0.00")
-		s.read(s.link(first, "Smaller"), smallest, "1 0.01 0.00 0.01 Total of all pages 2.31", "!Smaller")
+		s.read(s.link(first, "Next page"), smallest, "1 0.01 0.00 0.01 Total of all pages 2.31", "!Next page")
 	}
 }
 
@@ -82,6 +82,7 @@ func TestSearchesReachOldEntries(t *testing.T) {
 			)
 			s.bury("ann")
 			s.read("?q=ann&text=order-7", "-1.11", "!Older")
+			s.read(s.link(s.read("?q=ann&text=order-7&at=2020-03", "!-1.11"), "Search all time"), "-1.11")
 			s.read("?q=ann&text=step", "-3.33", "!-2.22", "!Older")
 			s.read("?q=ann&text=machine-1", "Charges 2 Used 5.55", "-2.22", "-3.33", "!+0.01", "!Older")
 			s.await("?q=ann&text=ORDER", "-1.11")

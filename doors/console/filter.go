@@ -177,6 +177,12 @@ func (f filter) With(kind string) string {
 	return f.address()
 }
 
+// Undated returns the address of the same search without dates.
+func (f filter) Undated() string {
+	f.From, f.To = "", ""
+	return f.address()
+}
+
 // Cleared returns the address without the fields of the form.
 func (f filter) Cleared() string {
 	return filter{account: f.account, Kind: f.Kind, Zone: f.Zone}.address()

@@ -103,8 +103,7 @@ func (v *pageRequest) readTotal(f filter) *referenceTotal {
 		calendar: v.calendar, Total: activity.Total{Account: f.account, Head: answer.GetHead(), ReferenceTotal: answer.GetTotal()},
 	}
 	if f.Dated() {
-		f.From, f.To = "", ""
-		total.InAll = f.address()
+		total.InAll = f.Undated()
 	}
 	return total
 }
