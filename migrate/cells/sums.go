@@ -78,7 +78,7 @@ func ReadTotalLabel(text string) TotalLabel {
 	case !strings.Contains(text, " ") && strings.ContainsAny(text, "0123456789_@"): // an id
 	case len(words) == 1 && mayBeName && !strings.HasSuffix(text, ":"):
 		return TotalOrName
-	case len(words) > 1 && isName:
+	case len(words) > 1 && isName && first != "subtotal":
 		return TotalInName
 	case SumLabel(strings.Join(rest, " ")), first == "subtotal", last == "subtotal", first == "zwischensumme":
 		return ClearlyTotal

@@ -143,7 +143,7 @@ func (r *run) readAccounts(ctx context.Context) error {
 					"Remove the row, or open the account first (ballast account create)", a.name)
 			case !exists && cells.SumLabel(a.name) && !slices.Contains(r.MovementLines, a.line):
 				problem = fmt.Sprintf("account %q would be opened for what looks like a total. "+
-					"Remove the row, or give --movement-line %d", a.name, a.line)
+					"If it is a customer, give --movement-line %d, which books all its rows. Otherwise, remove the row", a.name, a.line)
 			case !exists:
 				r.plan.accounts.opens.add(a.place)
 				r.plan.summary.opens(a.name)

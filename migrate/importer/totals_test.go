@@ -136,6 +136,7 @@ func TestTotalsAndTheirLookalikes(t *testing.T) {
 		},
 		"a total of floats":    {listedRows + "Total,30.000000000000004\n", asList, "a 1000, b 2000", []int{4}},
 		"subtotals":            {listedRows + "Subtotal,30\nc,5\nSubtotal,5\nTotal,35\n", asList, "a 1000, b 2000, c 500", []int{4, 6, 7}},
+		"a name ends in Sum":   {listedRows + "Subtotal Dim Sum,30\nc,5\n", asList, "a 1000, b 2000, c 500", []int{4}},
 		"subtotals come first": {"account,amount\nSubtotal A,30\na,10\nb,20\nSubtotal B,5\nc,5\n", asList, "a 1000, b 2000, c 500", []int{2, 5}},
 		"no account, no label": {plans + ",Celkem,30\n", asList, "a 1000, b 2000", []int{4}},
 		"an optional column": {
@@ -294,6 +295,7 @@ func TestMovementsThatResembleTotalsCauseAWarning(t *testing.T) {
 		"1,a,x,5\n2,b,y,6\n3,b,Total,6\n":                   `line 4, which says "Total", is labelled as a total`,
 		"1,a,x,5\n2,a,Subtotal,6\n3,a,y,7\n":                `line 3, which says "Subtotal", is labelled as a total`,
 		"1,a,2026-10-01,5\n2,a,Celkem,5\n3,a,z,1\n":         `line 3 has the amount of the row above, and no id or date in column "text"`,
+		"1,a,x,5\n2,a,y,6\n3,a,Total balance,-11\n":         "takes out exactly what the rows above have added",
 		"1,a,x,5\n2,a,y,5\n":                                "",
 		"1,a,x,5\n2,a,y,6\n3,a,Payout,-11\n":                "",
 		"1,a,Order 1,5\n2,a,Order 2,6\n3,a,z,11\n4,a,z,1\n": "",
@@ -326,5 +328,19 @@ func TestWrongSubtotalOrCustomer(t *testing.T) {
 			got, _, err := balances(t, c.content, "EUR", 2, c.flags)
 			checkOutcome(t, got, err, c.want)
 		})
+	}
+}
+
+func TestBoxWithoutItsLowerEdge(t *testing.T) {
+	const edge = "+---------+--------+\n"
+	const cut = edge + "| account | amount |\n" + edge + "| a       |   1.50 |\n"
+	for content, isCut := range map[string]bool{cut: true, cut + edge: false} {
+		_, report, err := balances(t, content, "EUR", 2, asList)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(report.Summary.Warnings, "\n"); strings.Contains(got, "no lower edge") != isCut {
+			t.Errorf("%s: %q", content, got)
+		}
 	}
 }

@@ -352,6 +352,8 @@ const mysqlBox = `mysql> select id, sum(balance) as sum from accounts group by i
 +------+-------+
 3 rows in set, 1 warning (0.00 sec)
 
+mysql> exit
+Bye
 `
 
 func TestFile(t *testing.T) {

@@ -80,6 +80,8 @@ type Table struct {
 	// These describe the last pass too: its last row, and how many rows an export has lost.
 	last Row
 	lost int
+	// endsInBox means that no edge of a box follows the last row.
+	endsInBox bool
 }
 
 // Open opens a file, or standard input if the name is "-", and recognises its form. To do so, it
@@ -217,6 +219,7 @@ func (t *Table) Form() string {
 // box, whose edge is below the rows too.
 var (
 	sqlBox    = regexp.MustCompile(`^\+(-+\+)+\s*$`)
+	sqlPrompt = regexp.MustCompile(`^(?:Bye|(?:mysql|MariaDB \[.*\])> ?(?:exit|quit)?;?)\s*$`)
 	sqlRule   = regexp.MustCompile(`^[-+ ]*---[-+ ]*$`)
 	sqlFooter = regexp.MustCompile(`^\s*\(?(\d{1,9}) (?:rows?|row\(s\)|Zeilen?)(?:\)| affected\)| selected\.| in set.*)\s*$`)
 )
@@ -237,7 +240,7 @@ func (t *Table) IgnoredOption() string {
 func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		t.blank = 0
-		rows := 0
+		rows, hasBox := 0, false
 		for row, err := range t.records(ctx) {
 			switch {
 			case err == nil && row.Line <= t.headerLine:
@@ -245,9 +248,12 @@ func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
 			case err == nil && row.Problem == "" && isBlank(row.Cells) && len(row.typed) == 0:
 				t.blank++
 				continue
-			case err == nil && row.Problem == "" && rows == 0 && sqlRule.MatchString(strings.Join(row.Cells, "")):
-				continue
 			case err == nil && len(row.Cells) == 1 && sqlBox.MatchString(row.Cells[0]):
+				hasBox, t.endsInBox = true, false
+				continue
+			case err == nil && len(row.Cells) == 1 && hasBox && sqlPrompt.MatchString(row.Cells[0]):
+				continue
+			case err == nil && row.Problem == "" && rows == 0 && sqlRule.MatchString(strings.Join(row.Cells, "")):
 				continue
 			case err == nil && row.Problem == "" && isBlank(row.Cells[1:]) && sqlFooter.MatchString(row.Cells[0]):
 				counted, _ := strconv.Atoi(sqlFooter.FindStringSubmatch(row.Cells[0])[1]) // digits
@@ -263,7 +269,7 @@ func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
 				}
 			}
 			rows++
-			t.last = row
+			t.last, t.endsInBox = row, hasBox && len(row.Cells) > 1
 			if !yield(row, err) || err != nil {
 				return
 			}
@@ -287,6 +293,8 @@ func (t *Table) Incomplete(numbers ...int) string {
 	switch end := len(t.header) - 1; {
 	case t.lost > 0:
 		return fmt.Sprintf("this export lacks %d of the rows that its last line counts", t.lost)
+	case t.endsInBox:
+		return fmt.Sprintf("the table's box has no lower edge after line %d. Check that the file is not cut off", t.last.Line)
 	case t.last.unended && slices.Contains(numbers, end):
 		return fmt.Sprintf("line %d has no line end. Check that the file is not cut off in column %q", t.last.Line, t.header[end])
 	}

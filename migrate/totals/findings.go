@@ -73,6 +73,8 @@ func (j *judge) describe(r ruling) string {
 		return "is the last row, and has the sum of the rows above"
 	case r.isCustomer, !r.isFirstOfMark:
 		return ""
+	case r.hasLabel() && r.emptiesAccount:
+		return "takes out exactly what the rows above have added"
 	case r.word == cells.ClearlyTotal, r.hasLabel() && j.isLast(r.candidate):
 		return "is labelled as a total, but is not the sum of other rows"
 	}

@@ -15,7 +15,7 @@ import (
 const (
 	// maxRun is how many rows above a candidate are searched for a run that adds up to it.
 	maxRun = 100
-	// maxNesting is how many totals may follow each other with the same text, or without the same key.
+	// maxNesting is how many totals in a row may have the same text, or lack the same key.
 	maxNesting = 4
 )
 

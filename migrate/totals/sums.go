@@ -72,8 +72,11 @@ func (d decimal) rounded(step int64) decimal {
 	return size
 }
 
+// text rounds to places decimals, and drops the zeros after the second.
 func (d decimal) text(places int) string {
-	return new(big.Rat).Add(big.NewRat(d.whole, 1), big.NewRat(d.fraction, one)).FloatString(places)
+	text := new(big.Rat).Add(big.NewRat(d.whole, 1), big.NewRat(d.fraction, one)).FloatString(places)
+	cut := len(text) - max(0, places-2)
+	return text[:cut] + strings.TrimRight(text[cut:], "0")
 }
 
 // sums are the sums of some rows: of both columns as they are written, of credits and of debits.

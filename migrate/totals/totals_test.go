@@ -91,7 +91,8 @@ func TestDecimalsAreExact(t *testing.T) {
 		b, exactB := draw()
 		difference := new(big.Rat).Sub(exactA, exactB)
 		rounded, _ := parseDecimal(difference.FloatString(2))
-		if got := a.minus(b); got.text(18) != difference.FloatString(18) || got.rounded(one/100) != rounded {
+		got := a.minus(b)
+		if shown, _ := new(big.Rat).SetString(got.text(18)); shown.Cmp(difference) != 0 || got.rounded(one/100) != rounded {
 			t.Fatalf("%s - %s = %s", a.text(18), b.text(18), got.text(18))
 		}
 	})
