@@ -191,10 +191,19 @@ func (a *admission) noRoom(op *format.Operation) *outcome.Failure {
 	}
 	failure := a.noGrowth(growth)
 	a.hasRoom[growth] = failure == nil
-	if failure != nil && a.tookEffect(op.ID) {
+	if failure == nil || a.opensExisting(op) || a.tookEffect(op.ID) {
 		return nil
 	}
 	return failure
+}
+
+// opensExisting reports whether an operation opens an account that exists, and so adds nothing. Many
+// programs send that before each charge, such as SETNX before DECRBY.
+func (a *admission) opensExisting(op *format.Operation) (exists bool) {
+	if op.Kind == format.KindCreateAccount && a.store != nil {
+		a.store.ReadIndexed(func(s *ledger.State, _ uint64) { exists = s.LedgerOf(op.Credit) != "" })
+	}
+	return exists
 }
 
 // growthOf classifies an operation that makes the state grow.

@@ -40,6 +40,10 @@ func TestOneTenantsAccountsStopNoHolds(t *testing.T) {
 	opened := openUntilRefused(ctx, t, acme, "acme")
 	_, _, err = zeta.Hold(ctx, "zoe", 1, client.HoldTerms{Timeout: time.Minute})
 	must(t, err)
+	err = submitOrRefuse(ctx, zeta, client.NewCreateAccount("zoe", "zeta", client.Limits{}), client.NewDebit("zoe", 1))
+	if err != nil {
+		t.Errorf("a program makes sure of its account, and charges it: %v", err)
+	}
 	err = submitOrRefuse(ctx, zeta, client.NewCreateAccount("zack", "zeta", client.Limits{}))
 	if !errors.Is(err, client.ErrMemoryLow) || strings.Contains(err.Error(), "acme") {
 		t.Errorf("the other tenant's new account: %v", err)
