@@ -110,7 +110,8 @@ func (r *reading) parseLabels(line table.Row) (map[string]string, error) {
 	}
 	labels := map[string]string{}
 	if r.Labels != "" {
-		if object := optionalCell(line.Cells, r.labels[len(r.Label)]); object != "" && !decodeLabels(object, labels) {
+		object := r.table.Text(optionalCell(line.Cells, r.labels[len(r.Label)]))
+		if object != "" && !decodeLabels(object, labels) {
 			return nil, fmt.Errorf(`column %q must have a JSON object of texts, such as {"plan":"pro"}`, r.Labels)
 		}
 	}

@@ -2,6 +2,7 @@ package importtest
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -81,7 +82,8 @@ func TestSemicolonsStartNoFormula(t *testing.T) {
 	t.Parallel()
 	const account, name = "ann;=1", `Ann;=SUM(1+1);"=2";'=3;`
 	from, to := openLabelShop(t), openLabelShop(t)
-	from.submit(client.NewCreateAccount(account, "usd", client.Limits{}, client.WithLabels(map[string]string{"name": name})),
+	labels := map[string]string{"name": name, "note": name}
+	from.submit(client.NewCreateAccount(account, "usd", client.Limits{}, client.WithLabels(labels)),
 		client.NewCredit(account, 100))
 	exported := from.must("export", "accounts", "-", "--label-column", "name")
 	for cell := range strings.SplitSeq(exported, ";") {
@@ -89,8 +91,8 @@ func TestSemicolonsStartNoFormula(t *testing.T) {
 			t.Errorf("a cell is a formula: %s", cell)
 		}
 	}
-	to.load(0, to.file(exported), "--kind-is credit --id account --amount posted --create-accounts --label name=label_name")
-	if got, err := to.client.Account(t.Context(), account); err != nil || got.Labels["name"] != name {
+	to.load(0, to.file(exported), "--kind-is credit --id account --amount posted --create-accounts --label name=label_name --labels labels")
+	if got, err := to.client.Account(t.Context(), account); err != nil || !maps.Equal(got.Labels, labels) {
 		t.Errorf("the import has made %v, %v", got, err)
 	}
 }

@@ -61,6 +61,9 @@ func (r *eachReport) recall(path string, isPending bool) error {
 	}
 	for line := range bytes.Lines(text) {
 		if cells := csvtext.Cells(line); hasOldTerms(cells) {
+			for i, cell := range cells {
+				cells[i] = csvtext.Unescape(cell)
+			}
 			r.earlier[cells[slices.Index(reportColumns, "operation")]] = earlierRow{cells, isPending}
 		}
 	}
