@@ -171,7 +171,7 @@ func TestDroppedEntriesComeBack(t *testing.T) {
 				t.Errorf("the books are\n%swant\n%s", got, want)
 			}
 			tokens, err := b.client.Operator().Tokens(b.ctx)
-			if err != nil || len(tokens) != 1 || strings.Contains(said, "ballast token confirm kept") == (from == "backup") {
+			if err != nil || len(tokens) != 1 || strings.Contains(said, "ballast token confirm kept") != (from == "data directory") {
 				t.Errorf("the tokens are %v, %v, and it says: %s", tokens, err, said)
 			}
 			rows, _ = b.dropped(0, append([]string{"list", source}, leaveOut...)...)

@@ -32,26 +32,29 @@ func TestDroppedRenewalsOfTokens(t *testing.T) {
 	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
 
 	b.run(0, droppedLine("apply", target, "--all"), "had revoked: leaked, shortened.", "make them again: leaked, shortened.",
-		"ballast token confirm routine", "ballast token renew routine", "ballast ledger staff-limit usd --daily 50.00")
+		"ballast token renew routine", "ballast ledger staff-limit usd --daily 50.00")
 	tokens, err := b.client.Operator().Tokens(b.ctx)
 	if err != nil || len(tokens) != 1 || tokens[0].GetName() != "routine" {
 		t.Errorf("the tokens are %v, %v", tokens, err)
 	}
 }
 
-// The archive stops before a revocation, so nothing shows that the token has leaked.
+// The archive has entries after the restored moment, but stops before a revocation. So nothing shows
+// that the token has leaked.
 func TestASourceWithoutLaterRevocationsAdvisesNewSecrets(t *testing.T) {
 	b, target, backup := alone(t), t.TempDir(), filepath.Join(t.TempDir(), "backup")
 	_, _, err := b.client.Operator().CreateToken(b.ctx, client.TokenTerms{Name: "leaked", Role: "writer", Expires: time.Now().Add(time.Hour)})
 	must(t, err)
-	b.credit(accounts)
+	shared := b.credit(accounts)
 	b.run(0, archiveLine("run", target))
 	b.run(0, []string{"ballast", "--timeout", "2m", "backup", backup})
+	b.submit(client.NewCredit(account(0), 1))
+	b.run(0, archiveLine("run", target))
 	must(t, b.client.Operator().RevokeToken(b.ctx, "leaked"))
-	if said, _ := b.restoreAgain(target); strings.Contains(said, "token confirm") {
+	if said, _ := b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared)); strings.Contains(said, "token confirm") {
 		t.Errorf("the restore says: %s", said)
 	}
-	for _, source := range []string{target, backup} {
+	for _, source := range []string{backup, target} {
 		_, said := b.dropped(0, "apply", source, "--all")
 		advises := strings.Contains(said, "token renew leaked --overlap 0") && strings.Contains(said, "limits for staff")
 		if !advises || strings.Contains(said, "confirm") || strings.Contains(said, "valid") {

@@ -2,7 +2,6 @@ package archivecmd
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/ballastdb/ballast/archive/dropped"
@@ -14,15 +13,10 @@ import (
 
 // This file tells what a restore has done to tokens and to the limits for staff. Neither has entries.
 
-// showsRevocations reports whether the source can show the revocations after the restored moment.
-// An archive that has nothing later may have stopped long before its cluster did.
+// showsRevocations reports whether the source can show the last revocations of the old cluster.
+// An archive lacks at least the last seconds, when an operator may have revoked a thief's token.
 func (s *oldSource) showsRevocations(loss *dropped.Loss) bool {
-	if s.isBackup || loss.Old.Damage.EndUnknown {
-		return false
-	}
-	isArchive := slices.Contains(s.args, "--history")
-	endsEarly := s.until != "" || len(loss.Old.Steps) == 0
-	return !isArchive || !endsEarly
+	return !s.isBackup && !s.isArchive() && !loss.Old.Damage.EndUnknown
 }
 
 func noteTokens(a *cli.App, tokens dropped.Tokens) {
@@ -43,15 +37,15 @@ func noteTokensOff(a *cli.App, names []string, loss *dropped.Loss, showsRevocati
 		return
 	}
 	if !showsRevocations {
-		a.Note("These tokens are off, and this source cannot show whether they were revoked later. " +
+		a.Note("These tokens are off, and this source cannot show whether they were revoked after its end. " +
 			"Replace the secret of each token that you still need, and revoke the others:")
 		for _, name := range names {
 			a.Note("  ballast token renew %s --overlap 0", cli.ShellWord(name))
 		}
 		return
 	}
-	a.Note("These tokens are off, and were valid when the source ends, at %s. If the old cluster ran after that, replace their "+
-		"secrets with ballast token renew NAME --overlap 0. If it did not, switch them on:", timetext.Format(loss.Old.Time))
+	a.Note("These tokens are off, and were valid when this data directory ends, at %s. If other members ran on, replace the "+
+		"secrets with ballast token renew NAME --overlap 0. Otherwise switch the tokens on:", timetext.Format(loss.Old.Time))
 	for _, name := range names {
 		a.Note("  ballast token confirm %s", cli.ShellWord(name))
 	}
@@ -71,7 +65,7 @@ func noteStaffLimits(ctx context.Context, a *cli.App, loss *dropped.Loss, showsC
 			cli.ShellWord(limit.Ledger), daily)
 	}
 	if !showsChanges {
-		a.Note("This source cannot show later changes of the limits for staff. Check each ledger: ballast ledger staff-limit LEDGER")
+		a.Note("This source cannot show whether the limits for staff changed after its end. Check each: ballast ledger staff-limit LEDGER")
 	}
 	return nil
 }

@@ -93,9 +93,11 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 	return nil
 }
 
+func (s *oldSource) isArchive() bool { return slices.Contains(s.args, "--history") }
+
 // warnOfArchiveFlags warns of the flags for archives, if the opened source is not an archive.
 func (s *oldSource) warnOfArchiveFlags(a *cli.App) {
-	a.WarnIgnored(!slices.Contains(s.args, "--history"), "for "+s.name+", which is not an archive", "history", "identity", "until")
+	a.WarnIgnored(!s.isArchive(), "for "+s.name+", which is not an archive", "history", "identity", "until")
 }
 
 // saveInput copies a backup from standard input to a temporary file, because it is read twice.
