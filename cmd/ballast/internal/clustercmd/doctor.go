@@ -171,7 +171,7 @@ func evidenceOf(ctx context.Context, a *cli.App, c *client.Client, view *statusV
 		})
 	}
 	all.Wait()
-	e.NeverBackedUp = neverBackedUp(ctx, c, view, e)
+	e.NeverBackedUp = neverBackedUp(view, e)
 	return e, errors.Join(refused...)
 }
 
