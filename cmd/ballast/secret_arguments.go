@@ -23,15 +23,15 @@ func checkNoSecret(root *cobra.Command, args []string) error {
 			clear(words[f.start:f.end])
 		}
 	}
-	if slices.ContainsFunc(words, endsWithSecret) {
-		return cli.Usagef("An argument is a token's secret, so nothing was sent. To name a token, give its name (ballast token list). " +
+	if slices.ContainsFunc(words, hasSecret) {
+		return cli.Usagef("An argument has a token's secret, so nothing was sent. To name a token, give its name (ballast token list). " +
 			"To use a token, set BALLAST_TOKEN. If the secret has leaked, give it to ballast token revoke.")
 	}
 	return nil
 }
 
-// endsWithSecret recognises words such as SECRET, --caller=SECRET and token:SECRET.
-func endsWithSecret(word string) bool {
-	word = strings.TrimSpace(word)
-	return tokensecret.Is(word[strings.LastIndexAny(word, "=: ")+1:])
+// hasSecret recognises words such as SECRET, --caller=token:SECRET and usd,SECRET, but no address.
+func hasSecret(word string) bool {
+	isAddress := strings.Contains(word, "://") || strings.Contains(word, "@")
+	return !isAddress && len(tokensecret.Find(word)) > 0
 }

@@ -69,13 +69,14 @@ func TestASecretInPlaceOfANameIsNeitherSentNorPrinted(t *testing.T) {
 	for _, line := range []string{
 		"token create SECRET", "token renew SECRET", "token confirm SECRET", "token revoke shop SECRET", "token SECRET", "SECRET",
 		"balance SECRET", "find SECRET", "sink delete SECRET", "export entries - --caller=token:SECRET", "debit alice 1 --reference SECRET",
+		"balance SECRET,", "token create shop --ledger usd,SECRET", "debit alice 1 --reference key/SECRET/1",
 	} {
 		r := s.run(strings.Fields(strings.ReplaceAll(line, "SECRET", leakedSecret))...)
 		if r.code != cli.ExitUsage || strings.Contains(r.out+r.err, leakedSecret[8:20]) {
 			t.Errorf("%s: %+v", line, r)
 		}
 	}
-	for _, s.in = range []string{"", leakedSecret + "\n" + leakedSecret} {
+	for _, s.in = range []string{"", leakedSecret + "\n" + strings.Replace(leakedSecret, "XyT", "xYt", 1), "Bearer " + leakedSecret[:40]} {
 		if r := s.run("token", "revoke", "-"); r.code != cli.ExitUsage || strings.Contains(r.err, leakedSecret[8:20]) {
 			t.Errorf("input %q: %+v", s.in, r)
 		}

@@ -304,7 +304,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		},
 	},
 	ballastv1.ResultCode_RESULT_CODE_REFUND_TOO_LATE: {
-		Cause: "{subject} is older than this token may refund", Once: "a writer sends it",
+		Cause: "{subject} is older than this token may refund", Once: "you have switched to a writer's token",
 	},
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY: {
 		Available: "left", Cause: "{subject} has less left to refund: {amounts}{in_ledger}",

@@ -2,7 +2,10 @@
 // place of a name is not sent, logged or printed.
 package tokensecret
 
-import "regexp"
+import (
+	"regexp"
+	"slices"
+)
 
 // Prefix begins every secret that Ballast makes.
 const Prefix = "ballast_"
@@ -21,6 +24,13 @@ var (
 // Is reports whether text has exactly the form of a secret. An id or a file name is very unlikely
 // to have it.
 func Is(text string) bool { return whole.MatchString(text) && looksRandom(text) }
+
+// Find returns the distinct whole secrets in text.
+func Find(text string) []string {
+	found := slices.DeleteFunc(part.FindAllString(text, -1), func(word string) bool { return !Is(word) })
+	slices.Sort(found)
+	return slices.Compact(found)
+}
 
 // Contains reports whether text has a secret, or most of one.
 func Contains(text string) bool { return Redact(text) != text }

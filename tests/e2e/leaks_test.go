@@ -46,6 +46,9 @@ func TestALeaversSecretIsFoundAndRevoked(t *testing.T) {
 	p.line.prints("token list",
 		fmt.Sprintf(`deploy .* in force .* operator on-call\ndeploy .* old secret, in force +%d.* operator anna`, ends))
 	p.line.prints("token list -o json", `(?s)"old_secrets".*"operator anna"`)
+	if rows := p.line.prints("token list -o csv", `by operator anna`); strings.Count(rows, "\ndeploy,") != 1 {
+		t.Errorf("a script must find one row for each token: %s", rows)
+	}
 
 	// An older command line sends a secret as a name.
 	asName := ballastv1.NewTokenServiceClient(p.grpc(p.member.ClientAddress, p.showing(p.line.files)))
@@ -53,7 +56,10 @@ func TestALeaversSecretIsFoundAndRevoked(t *testing.T) {
 		t.Errorf("a secret as a name: %v", err)
 	}
 	p.line.prints("token revoke "+annas, `(?s)deploy +revoked.*these tokens: child\.`)
-	p.line.input = string(child) + "\n"
+	if _, said, _ := p.line.ballast("token", "revoke", string(child[:40])); !strings.Contains(said, "may still work") {
+		t.Errorf("a secret that was cut short: %s", said)
+	}
+	p.line.input = fmt.Sprintf("# leaked\r\nBALLAST_TOKEN=%q\r\n", string(child))
 	p.line.prints("token revoke - -o json", `(?s)"child".*"made": \[]`)
 	p.line.prints("audit", `(?s)RevokeToken +OK +child.*RevokeToken +OK +deploy`)
 	for _, secret := range []string{annas, newest, string(child)} {

@@ -52,6 +52,7 @@ func TestAGatewayRefundsOnlyRecentCharges(t *testing.T) {
 	must(t, p.member.Stop(ctx))
 	must(t, p.member.Start())
 	p.line.prints("--timeout 1m token list -o json", `"refund_within": "(24h|1d)"`)
+	p.line.prints("token list", `REFUND WITHIN`)
 	gateway := p.as(token)
 
 	answers(p.operator, "APPLIED", client.NewCredit("in-usd", 10_000))

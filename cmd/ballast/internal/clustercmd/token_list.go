@@ -2,6 +2,8 @@ package clustercmd
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -26,27 +28,53 @@ func newTokenListCommand(a *cli.App) *cobra.Command {
 		if len(all) > 0 && len(all[0].GetSecrets()) == 0 {
 			a.Note("warning: the leader is older than 0.12.0, so this list lacks the old secrets of renewed tokens.")
 		}
-		g := &render.Grid{Columns: []render.Column{
-			{Name: "name"},
-			{Name: "role"},
-			{Name: "ledgers"},
-			{Name: "state"},
-			{Name: "expires", Time: true},
-			{Name: "created", Wide: true},
-			{Name: "by"},
-			{Name: "refund_within", Wide: true},
-		}}
 		list := []*tokenView{}
 		for _, t := range all {
-			v := viewToken(t)
-			list = append(list, v)
-			ledgers := strings.Join(v.Ledgers, ",")
-			g.Add(v.Name, v.Role, ledgers, v.State, v.Expires, v.Created, v.By, v.RefundWithin)
-			for _, old := range v.OldSecrets {
-				g.Add(v.Name, v.Role, ledgers, "old secret, "+old.State, old.Expires, old.Created, old.By, v.RefundWithin)
-			}
+			list = append(list, viewToken(t))
 		}
-		return a.Write(g, map[string]any{"tokens": list})
+		return a.Write(tokenGrid(list, a.Format), map[string]any{"tokens": list})
 	})
 	return cmd
+}
+
+// tokenGrid gives each old secret a row of its own in a table. CSV has them in its last column,
+// because a script takes each row for a token.
+func tokenGrid(list []*tokenView, format render.Format) *render.Grid {
+	hasLimit := func(v *tokenView) bool { return v.RefundWithin != "" }
+	g := &render.Grid{Columns: []render.Column{
+		{Name: "name"},
+		{Name: "role"},
+		{Name: "ledgers"},
+		{Name: "state"},
+		{Name: "expires", Time: true},
+		{Name: "created", Wide: true},
+		{Name: "by"},
+		{Name: "refund_within", Wide: !slices.ContainsFunc(list, hasLimit)},
+	}}
+	if format == render.CSV {
+		g.Columns = append(g.Columns, render.Column{Name: "old_secrets"})
+	}
+	for _, v := range list {
+		row := func(state, expires, created, by string) []string {
+			return []string{v.Name, v.Role, strings.Join(v.Ledgers, ","), state, expires, created, by, v.RefundWithin}
+		}
+		newest := row(v.State, v.Expires, v.Created, v.By)
+		if format == render.CSV {
+			g.Add(append(newest, secretsInWords(v.OldSecrets))...)
+			continue
+		}
+		g.Add(newest...)
+		for _, old := range v.OldSecrets {
+			g.Add(row("old secret, "+old.State, old.Expires, old.Created, old.By)...)
+		}
+	}
+	return g
+}
+
+func secretsInWords(secrets []secretView) string {
+	var words []string
+	for _, s := range secrets {
+		words = append(words, fmt.Sprintf("%s until %s by %s", s.State, s.Expires, s.By))
+	}
+	return strings.Join(words, ", ")
 }

@@ -3,6 +3,7 @@ package clustercmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -10,17 +11,22 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
+	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/internal/tokensecret"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// maxSecretInput bounds what is read of standard input, in bytes.
-const maxSecretInput = 4096
+// maxSecretInput bounds standard input, in bytes.
+const maxSecretInput = 1 << 20
+
+const noWholeSecret = "Nothing was revoked, and the token may still work: the input has no whole secret. " +
+	"Give the whole secret, or the token's name as the argument (ballast token list)."
 
 // revokedView is a revoked token in JSON.
 type revokedView struct {
@@ -54,6 +60,9 @@ func newTokenRevokeCommand(a *cli.App) *cobra.Command {
 			} else {
 				answer, err = c.Operator().RevokeBySecret(ctx, secret)
 			}
+			if name == "" && isDamaged(secret, err) {
+				return cli.Usagef(noWholeSecret)
+			}
 			if err != nil {
 				return cli.OperatorError(err)
 			}
@@ -71,9 +80,12 @@ func tokenToRevoke(in io.Reader, args []string) (name string, _ client.Token, _ 
 	switch {
 	case len(args) == 0 && isFile && term.IsTerminal(int(file.Fd())):
 	case len(args) == 0, args[0] == "-":
-		input, err := io.ReadAll(io.LimitReader(in, maxSecretInput))
+		input, err := io.ReadAll(io.LimitReader(in, maxSecretInput+1))
 		if err != nil {
 			return "", "", fmt.Errorf("standard input: %w", err)
+		}
+		if len(input) > maxSecretInput {
+			return "", "", cli.Usagef("Nothing was revoked. Give only the secret: the input has more than %s.", render.Bytes(maxSecretInput))
 		}
 		given = string(input)
 	case tlsauth.CheckName(args[0]) == nil, callername.LooksLikeSession(args[0]): // a session's name may have an @
@@ -81,14 +93,31 @@ func tokenToRevoke(in io.Reader, args []string) (name string, _ client.Token, _ 
 	default:
 		given = args[0]
 	}
-	switch words := strings.Fields(given); len(words) {
-	case 0:
-		return "", "", cli.Usagef("NAME is missing: give a token's name or its secret, or pass the secret on standard input")
-	case 1:
-		return "", client.Token(words[0]), nil
-	default:
-		return "", "", cli.Usagef("Nothing was revoked. Give one secret and nothing else: the input has %d words.", len(words))
+	secret, err := secretIn(given)
+	return "", secret, err
+}
+
+// secretIn returns the one secret in a text, such as a line of an environment file. A single word of
+// another form counts too, because a program may choose its own secret.
+func secretIn(text string) (client.Token, error) {
+	secrets, words := tokensecret.Find(text), strings.Fields(text)
+	switch {
+	case len(secrets) == 1:
+		return client.Token(secrets[0]), nil
+	case len(secrets) > 1:
+		return "", cli.Usagef("Nothing was revoked. Give one secret at a time: the input has %d.", len(secrets))
+	case len(words) == 0:
+		return "", cli.Usagef("NAME is missing: give a token's name or its secret, or pass the secret on standard input")
+	case len(words) > 1:
+		return "", cli.Usagef(noWholeSecret)
 	}
+	return client.Token(words[0]), nil
+}
+
+// isDamaged reports whether a secret was not found because it is not whole. Its token may still work.
+func isDamaged(secret client.Token, err error) bool {
+	said, is := errors.AsType[*client.StatusError](err)
+	return is && said.Code == codes.NotFound && !tokensecret.Is(string(secret))
 }
 
 func writeRevoked(a *cli.App, name string, answer *ballastv1.RevokeTokenResponse) error {
