@@ -142,7 +142,7 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 // accountProblem returns the rule that the account breaks, or "". An account without a wallet is
 // never below its floor, and none is above its ceiling, because limits can only be set if the
 // balance is within them. Only a chargeback or a lost unit passes the floor: see
-// CheckRestoredBooks. Only a grant's start passes the ceiling.
+// CheckRestoredBooks. Only a grant's start or a top-up with a price passes the ceiling.
 func (s *State) accountProblem(slot uint32, a *account, lost int64) string {
 	switch {
 	case a.held < 0:

@@ -16,9 +16,7 @@ func (u *unit) schedule(r *request, d *walletDraft, id []byte, terms *grantTerms
 		r.refuseAmount(CodeCeilingExceeded, SideCredit, terms.amount, room)
 		return
 	}
-	if !d.hasScheduled {
-		d.hasScheduled, d.startsAreSafe = true, u.follows(startsTakeNothing)
-	}
+	u.mayPassCeiling(d)
 	e := u.acceptChange(r, EntryGrantScheduled, t)
 	g := u.newGrant(e, d, id, terms)
 	if !g.free {
@@ -27,6 +25,13 @@ func (u *unit) schedule(r *request, d *walletDraft, id []byte, terms *grantTerms
 	g.waiting = g.amount
 	e.describeGrant(g)
 	d.sort()
+}
+
+// mayPassCeiling records that the wallet gets a grant which no ceiling stops.
+func (u *unit) mayPassCeiling(d *walletDraft) {
+	if !d.hasScheduled {
+		d.hasScheduled, d.startsAreSafe = true, u.follows(startsTakeNothing)
+	}
 }
 
 // waiting returns how much credit the wallet's scheduled grants will bring.

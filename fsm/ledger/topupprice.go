@@ -63,7 +63,7 @@ func (u *unit) payPricedTopUp(r *request, mv movement, amount int64) *entryDraft
 		return nil
 	}
 	if amount > mv.to.ceilingRoom() {
-		u.openWallet(mv.to).hasScheduled = true
+		u.mayPassCeiling(u.openWallet(mv.to))
 	}
 	return u.post(r, format.EntryTopUpSucceeded, mv, amount)
 }
