@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/client/internal/logging"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -158,7 +159,11 @@ func (w *Worker) charge(ctx context.Context, t *ballastv1.TopUpRecord, begun tim
 		w.slots.release(1)
 		return
 	}
-	outcome := w.find(limited, t, ChargeFor(t, currency), begun.Add(time.Duration(t.GetChargeBy()-t.GetLeasedAt())+arrival), logger)
+	c := ChargeFor(t, currency)
+	if c.Credit != 0 {
+		logger = logger.With("price", amount.Format(c.Amount, c.Scale)+" "+c.Currency)
+	}
+	outcome := w.find(limited, t, c, begun.Add(time.Duration(t.GetChargeBy()-t.GetLeasedAt())+arrival), logger)
 	w.settle(ctx, t, outcome, begun.Add(lease), logger)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
 
@@ -57,8 +58,16 @@ func ofCharge(ctx context.Context, c *client.Client, id string) (denomination, e
 	if expired {
 		err = fmt.Errorf(activity.ChargeExpired, id) //nolint:staticcheck // HTTP shows the same sentences
 	} else if e == nil && err == nil {
-		err = fmt.Errorf("nothing was charged under the id %q. To look for a reference: ballast find %s. "+
-			"For the number of an entry, use ballast reverse", id, cli.ShellWord(id))
+		err = noSuchCharge(ctx, c, id)
 	}
 	return denomination{ledger: e.GetLedger(), scale: e.GetScale()}, err
+}
+
+// noSuchCharge explains an id that is not a charge's.
+func noSuchCharge(ctx context.Context, c *client.Client, id string) error {
+	if g, _ := c.GetGrant(ctx, id); g.GetOrigin() == ballastv1.GrantOrigin_GRANT_ORIGIN_TOP_UP {
+		return fmt.Errorf("%s is a top-up that has bought a grant. To refund it: ballast grant revoke %[1]s", id)
+	}
+	return fmt.Errorf("nothing was charged under the id %q. To look for a reference: ballast find %s. "+
+		"For the number of an entry, use ballast reverse", id, cli.ShellWord(id))
 }

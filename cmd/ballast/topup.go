@@ -368,9 +368,9 @@ func (v *policyView) grid() *render.Grid {
 		{"held_back", v.HeldBack},
 	} {
 		g.Add(f.name, f.value)
-	}
-	if v.Price != "" {
-		g.Add(v.fields()...)
+		if f.name == "charge" && v.Price != "" {
+			g.Add(v.fields()...)
+		}
 	}
 	return g
 }

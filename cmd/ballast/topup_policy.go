@@ -241,6 +241,8 @@ func (f *policyFlags) checkAmounts(p *client.TopUpPolicy) error {
 	switch {
 	case p.Target != 0 && p.Target < p.Threshold:
 		return cli.Usagef("--up-to %s is less than --below %s", f.upTo, f.below)
+	case p.SumCap.Limit != 0 && p.Amount > p.SumCap.Limit:
+		return cli.Usagef("--charge %s is more than --sum %s allows. --sum counts what is credited, and not the price", f.charge, f.sum)
 	case p.RoundTo == 0:
 	case p.Amount%p.RoundTo != 0:
 		return cli.Usagef("--charge %s is not a multiple of --round-to %s", f.charge, f.roundTo)
@@ -256,7 +258,7 @@ func (f *policyFlags) checkAmounts(p *client.TopUpPolicy) error {
 func perTime(what, text string) (limit string, window time.Duration, err error) {
 	limit, rest, _ := strings.Cut(text, "/")
 	if window, err = quantity.ParseDuration(rest); err != nil {
-		return "", 0, cli.Usagef("%s %q: write a limit and a duration, such as 100/24h", what, text)
+		return "", 0, cli.Usagef("%s %q: write a limit and a duration, such as 100/24h. For a month, write 30d", what, text)
 	}
 	return limit, window, nil
 }
@@ -301,6 +303,9 @@ func newTopUpPolicyCommand(a *cli.App) *cobra.Command {
 		if len(policy.kept) > 0 && a.Format == render.Table {
 			a.Note("The policy keeps its %s. To remove the terms that you do not give, add --replace.", strings.Join(policy.kept, ", "))
 		}
+		if policy.paid.price == "off" {
+			warnOfChargedCredits(ctx, a, c, d.ledger)
+		}
 		return nil
 	})
 	policy.addFlags(cmd.Flags())
@@ -310,6 +315,15 @@ func newTopUpPolicyCommand(a *cli.App) *cobra.Command {
 		"replace")
 	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "stale")
 	return cmd
+}
+
+// warnOfChargedCredits says what a policy without a price charges in a ledger of credits.
+func warnOfChargedCredits(ctx context.Context, a *cli.App, c *client.Client, ledger string) {
+	d, err := ofLedger(ctx, c, ledger)
+	if _, isCurrency := client.CurrencyScale(strings.ToUpper(d.asset)); err == nil && !isCurrency {
+		a.Note("Without a price, workers are asked to charge the card in %q, which is not a currency. To stop the top-ups, use --off.",
+			d.asset)
+	}
 }
 
 func showPolicy(ctx context.Context, a *cli.App, c *client.Client, account string, read *readFlags) error {

@@ -35,7 +35,10 @@ func TestATopUpSellsCredits(t *testing.T) {
 	s.says("topup get "+id+" -o csv", "10.00,USD")
 	s.says("watch --after 0 --to-newest", "of 1000 (price 10.00 USD) for cy succeeded", "topped up by 1000 (price 12.00 USD)")
 	s.says("export entries -", `""price"":""1000"",""currency"":""USD""`)
+	s.says("refund "+id, "ballast grant revoke "+id)
 	s.says("chargeback "+id+" 4.00 --currency USD", "400")
+	s.says("topup policy cy --sum 20/30d", "counts what is credited")
+	s.says("topup policy cy --price off", `in "credits", which is not a currency`)
 }
 
 func TestOnlyOffEndsAPrice(t *testing.T) {
@@ -51,6 +54,7 @@ func TestOnlyOffEndsAPrice(t *testing.T) {
 		s.says("topup policy ann "+removal+" -o json", `"price"`) // among the removed terms
 		s.says("topup policy ann -o json", "not price")
 	}
+	s.says("topup policy ann --price off", "not is not a currency")
 }
 
 func TestAPriceNeedsClusterVersion11(t *testing.T) {

@@ -333,8 +333,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 				cause: "the price names no currency, and the allowance is paid in {plan_currency}",
 			},
 			{
-				when: isKind[ballastv1.SetTopUpPolicy], remedy: "Give [currency] with [price], in whole coins",
-				cause: "the price needs a currency, or is no amount that a card can be charged and the ledger can hold",
+				when: isKind[ballastv1.SetTopUpPolicy], remedy: "Give [currency] with [price]",
+				cause: "the price needs a currency, or has more decimals than the currency or the ledger allows",
 			},
 			{when: isKind[ballastv1.SetAllowance], cause: "the price is in a fifth currency for one period, or does not fit the ledger's scale"},
 		},
