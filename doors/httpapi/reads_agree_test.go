@@ -105,8 +105,11 @@ func testMissingAccount(s *site) {
 		if slices.Contains(older, part) {
 			code = "not_found"
 		}
-		if part == "past-balance" {
+		switch part {
+		case "past-balance":
 			query = "?sequence=1"
+		case "reference-total":
+			query = "?reference=job-1"
 		}
 		s.has(s.want(404, "GET", "/v1/accounts/nobody/"+part+query, ""), "code="+code, "reason=unknown_account")
 	}
