@@ -46,8 +46,8 @@ func (c *Client) Reversed(ctx context.Context, sequence uint64, options ...ReadO
 	return answer.GetReversed(), err
 }
 
-// LastReversal does the same as Reversed, and also returns the sequence number of the entry's newest
-// reversal. That is 0 if there is none, and from members before 0.12.0.
+// LastReversal does the same as Reversed, and also returns the sequence number of the entry's
+// newest reversal. That is 0 if there is none, and from members before 0.12.0.
 func (c *Client) LastReversal(ctx context.Context, sequence uint64, options ...ReadOption) (last uint64, reversed int64, _ error) {
 	answer, err := c.getEntry(ctx, sequence, options)
 	return answer.GetLastReversal(), answer.GetReversed(), err

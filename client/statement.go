@@ -29,8 +29,8 @@ type Stretch struct {
 	Code string
 	// Reference selects the entries with exactly this reference.
 	Reference string
-	// InheritedReference adds the entries that count under Reference in its total: the later entries
-	// of its holds, and the refunds of its charges. It needs cluster version 11.
+	// InheritedReference adds the entries that count under Reference in its total: the later
+	// entries of its holds, and the refunds of its charges. It needs cluster version 11.
 	InheritedReference bool
 	// Kinds selects the entries of some kinds. It needs cluster version 7. It is a pointer so that
 	// stretches can be compared.

@@ -181,7 +181,8 @@ func (o *Operator) RevokeByName(ctx context.Context, name string) (*ballastv1.Re
 func (o *Operator) RevokeBySecret(ctx context.Context, secret Token) (*ballastv1.RevokeTokenResponse, error) {
 	hash := sha256.Sum256([]byte(secret))
 	answer, err := o.revoke(ctx, &ballastv1.RevokeTokenRequest{Hash: hash[:]})
-	// Such a leader looks for the empty name. Its answer must not be taken for "the secret is dead".
+	// Such a leader looks for the empty name. Its answer must not be taken for "the secret is
+	// dead".
 	if said, is := errors.AsType[*StatusError](err); is && said.Code == codes.NotFound && said.Message == `there is no token ""` {
 		return nil, fmt.Errorf("%w: nothing was revoked, because the leader is older than 0.12.0 and cannot find a token by its "+
 			"secret: give the token's name", errors.ErrUnsupported)

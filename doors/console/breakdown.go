@@ -50,7 +50,8 @@ func lineOf(name, link string, sums *ballastv1.Sums) usageLine {
 	return usageLine{Name: name, Link: link, Used: sums.GetUsed(), Refunded: sums.GetRefunded()}
 }
 
-// readBreakdown returns the breakdown that the address asks for, or nil. Dates ask for that by code.
+// readBreakdown returns the breakdown that the address asks for, or nil. Dates ask for that by
+// code.
 func (v *pageRequest) readBreakdown(f filter, answer *ballastv1.GetUsageResponse) *breakdown {
 	b := &breakdown{Per: v.r.FormValue("per"), Total: lineOf("Total", "", answer.GetSums())}
 	if b.Per == "" && f.Dated() && f.Text == "" {

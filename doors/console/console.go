@@ -31,8 +31,8 @@ const (
 const (
 	// answerTime limits how long a page may take to get its data.
 	answerTime = 10 * time.Second
-	// searchPageTime is the limit for the parts of a page that may read all of a customer's history.
-	// Proxies usually wait for a minute.
+	// searchPageTime is the limit for the parts of a page that may read all of a customer's
+	// history. Proxies usually wait for a minute.
 	searchPageTime = 45 * time.Second
 	// reportTime is the limit for the books, rankings and downloads, which read a whole ledger.
 	reportTime = 5 * time.Minute

@@ -19,8 +19,8 @@ const (
 	eventsRead = 150
 	// eventsSearched is how many are read if those do not fill the page.
 	eventsSearched = 5000
-	// searchTime is how long one request searches for a first row. Then the browser asks for the next
-	// page by itself.
+	// searchTime is how long one request searches for a first row. Then the browser asks for the
+	// next page by itself.
 	searchTime = 20 * time.Second
 )
 

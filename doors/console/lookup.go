@@ -21,8 +21,8 @@ const matchesLookedUp = 20
 type wholeText struct {
 	// isReference means that the text is no id, so the member can select its entries.
 	isReference bool
-	// No match is older than from. None is as new as the entry before, or as the instant until. Times
-	// are Unix nanoseconds, and 0 is no bound.
+	// No match is older than from. None is as new as the entry before, or as the instant until.
+	// Times are Unix nanoseconds, and 0 is no bound.
 	from, until int64
 	before      uint64
 }
@@ -31,7 +31,8 @@ type wholeText struct {
 type referenceTotal struct {
 	calendar
 	activity.Total
-	// Link leads to the entries, and InAll to the total without the page's dates. Either may be empty.
+	// Link leads to the entries, and InAll to the total without the page's dates. Either may be
+	// empty.
 	Link, InAll string
 }
 
@@ -92,7 +93,8 @@ func concerns(e *ballastv1.Entry, account string) bool {
 	return e.GetDebitAccount() == account || e.GetCreditAccount() == account || slices.Contains(e.GetSpenders(), account)
 }
 
-// readTotal returns the total of the filter's text in its days, or nil if it has no charge or refund.
+// readTotal returns the total of the filter's text in its days, or nil if it has no charge or
+// refund.
 func (v *pageRequest) readTotal(f filter) *referenceTotal {
 	answer, err := v.client.ReferenceTotal(v.ctx, f.account, f.Text, f.wirePeriod(), v.read()...)
 	v.omit("The total of the reference", err)

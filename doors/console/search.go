@@ -38,8 +38,8 @@ type matches struct {
 	// MoreTotals means that some customers are left out.
 	Totals     []referenceTotal
 	MoreTotals bool
-	// Total adds up the charges and transfers among Entries, if there are several and this is the only
-	// page.
+	// Total adds up the charges and transfers among Entries, if there are several and this is the
+	// only page.
 	Total string
 	// Job sums up Entries, if they have one charge and this is the only page.
 	Job string

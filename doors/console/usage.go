@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// usageTime limits the wait for the recent days, so that the rest of the page comes without them.
+	// usageTime limits the wait for the recent days, so that the rest of the page comes without
+	// them.
 	usageTime = 4 * time.Second
 	// longestChart is the longest period that has charts, which draw every day.
 	longestChart = 400 * 24 * time.Hour

@@ -130,7 +130,8 @@ var noticeNames = map[EntryKind]string{
 	EntryLowBalance: "low", EntryBalanceRecovered: "recovered", EntryAllowanceAlert: "alert", EntryTopUpOpened: "top-up",
 }
 
-// A grant starts in the first step, and ends the wait for a top-up. The last step only takes credit.
+// A grant starts in the first step, and ends the wait for a top-up. The last step only takes
+// credit.
 func TestCreditInAnEarlierStepEndsTheWaitForATopUp(t *testing.T) {
 	for _, room := range []int{math.MaxInt, 1} {
 		c := newCluster(t, Version11)

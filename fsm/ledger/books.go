@@ -24,7 +24,8 @@ func (s *State) CheckRestoredBooks() error { return s.checkBooks(s.mostLostToSta
 
 // mostLostToStarts returns how many of an account's grants can have started with -1. No record of
 // such a start lasts. But it needs two changes of the account, which schedule and start the grant.
-// It also needs two of the ledger's account of credits, which reaches the lowest int64 and leaves it.
+// It also needs two of the ledger's account of credits, which reaches the lowest int64 and leaves
+// it.
 func (s *State) mostLostToStarts(slot uint32) int64 {
 	if v, _, _ := s.wallets.of(slot); !v.hasScheduled || v.startsAreSafe {
 		return 0

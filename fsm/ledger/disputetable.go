@@ -135,8 +135,8 @@ func (v *disputeDraft) names(g *grantDraft) bool {
 	return v.draft == g || !g.created && v.grant == g.slot+1
 }
 
-// openDisputes opens some of an account's stored disputes. It returns them, followed by all that the
-// unit has made for the account, so the caller must still select.
+// openDisputes opens some of an account's stored disputes. It returns them, followed by all that
+// the unit has made for the account, so the caller must still select.
 func (u *unit) openDisputes(t *accountDraft, slots []uint32) (list []*disputeDraft) {
 	if len(slots) > 0 && u.disputeAt == nil {
 		u.disputeAt = map[uint32]*disputeDraft{}
@@ -165,7 +165,8 @@ func (u *unit) disputesNaming(g *grantDraft) []*disputeDraft {
 	return u.disputesWith(g.wallet.owner, disputeGrant, uint64(g.slot)+1)
 }
 
-// cashDisputesAfter is openDisputes for those of credits that are later than an entry, oldest first.
+// cashDisputesAfter is openDisputes for those of credits that are later than an entry, oldest
+// first.
 func (u *unit) cashDisputesAfter(t *accountDraft, sequence uint64) []*disputeDraft {
 	slots := u.state.disputes.byKey[disputeKey{t.slot, disputeGrant, 0}]
 	first := sort.Search(len(slots), func(i int) bool { return u.state.disputes.at(slots[i]).sequence > sequence })

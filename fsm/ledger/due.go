@@ -41,8 +41,8 @@ const (
 // more, and a call then catches up fewer accounts.
 const entriesPerCatchUp = 4
 
-// catchUpSome catches up the accounts that have been due the longest. It returns false if the budget
-// has ended before the earliest late entry. The call must then write nothing.
+// catchUpSome catches up the accounts that have been due the longest. It returns false if the
+// budget has ended before the earliest late entry. The call must then write nothing.
 func (s *State) catchUpSome(hasOperations bool, out *Output) bool {
 	limit := catchUpsPerTick
 	if hasOperations {
@@ -188,8 +188,8 @@ func (s *State) projected(slot uint32, until int64) (*unit, *accountDraft) {
 }
 
 // passTime does, instant by instant, what fell due for an account until a time. The result is the
-// same as if the cluster had been running all along. It stops early once the unit's work has reached
-// room.
+// same as if the cluster had been running all along. It stops early once the unit's work has
+// reached room.
 func (u *unit) passTime(t *accountDraft, until int64, room int) {
 	d := u.openWallet(t)
 	at := d.due

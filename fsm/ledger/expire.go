@@ -20,8 +20,9 @@ func (s *State) expire(out *Output) {
 	}
 }
 
-// expireHold ends the first hold of a payer that is not due. If the payer owes for charges, all that
-// one instant frees pays together. Otherwise the order of the holds would decide which money pays.
+// expireHold ends the first hold of a payer that is not due. If the payer owes for charges, all
+// that one instant frees pays together. Otherwise the order of the holds would decide which money
+// pays.
 func (s *State) expireHold(first heapItem, payer uint32, room int, out *Output) {
 	s.task.due = payer + 1
 	u := s.newUnit()

@@ -323,8 +323,8 @@ type repayment struct {
 	cause  task
 }
 
-// addRepayment leaves a repayment to the end of the call. A source that is due must then catch up at
-// once, so it takes what is left of the call's budget.
+// addRepayment leaves a repayment to the end of the call. A source that is due must then catch up
+// at once, so it takes what is left of the call's budget.
 func (s *State) addRepayment(source uint32, amount int64) {
 	s.repayments = append(s.repayments, repayment{source: source, amount: amount, cause: s.task})
 	if s.isDue(source) {

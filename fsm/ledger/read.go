@@ -130,7 +130,8 @@ func (s *State) AccountBySlot(slot uint32) (Account, bool) {
 }
 
 // currentWallet returns an account's wallet at log time, and what holds pin of its grants. If the
-// account is due, it also brings a and its restricted credit up to date, except for its newest entry.
+// account is due, it also brings a and its restricted credit up to date, except for its newest
+// entry.
 func (s *State) currentWallet(slot uint32, a *account, credit *restricted) (w wallet, pinned int64) {
 	if !s.isDue(slot) {
 		w, _, _ = s.wallets.of(slot)

@@ -40,8 +40,8 @@ type Search struct {
 	labels       format.Labels // the memory of passes
 	loaded       uint64        // keeps the compiler from dropping the loads of loadAhead
 
-	// IsBehind means that the last step has met an account that is too far behind for one read. Take
-	// the next step when HasDue is false.
+	// IsBehind means that the last step has met an account that is too far behind for one read.
+	// Take the next step when HasDue is false.
 	IsBehind bool
 	// Total is the answer to AccountQuery.Count.
 	Total uint64

@@ -12,18 +12,19 @@ import "math"
 //
 // All other loops of a call are bounded by a constant, by the call's operations, or as follows:
 //
-//	loop                               when                              steps
-//	repaySources, see addRepayment     a revoked top-up gets money back  all that is due for its source
-//	poolOf, periodsInForce             a payment goes back, a plan ends  the kept grants of the allowances
-//	openPeriod, useOfPeriod            a plan changes, alerts            the grants of one period
-//	spansPaidBy, disputesWith          a payment goes back               the spans and disputes of it
-//	cashDisputesAfter                  cash comes back after disputes    the disputes since the cash left
-//	debtTable.pay, refundDebt          debt is paid or refunded          the spans in that stretch
-//	stretches.add                      a dispute's debt changes          the account's later disputes
-//	payoffsFor, oldchargeback.go       rules of older cluster versions   the account's kept grants
-//	hasOpenChildren, hasOpenHolds      an account is closed              the children or holds below it
-//	slices.Insert, deleteAt            a derived list changes            4 bytes moved for each element
-//	traceOldDebts, rankByAge and so on the cluster version is raised     one table, once
+//   - repaySources, if a revoked top-up gets money back: all that is due for its source. See
+//     addRepayment.
+//   - poolOf and periodsInForce, if a payment goes back or a plan ends: the kept grants of the
+//     allowances.
+//   - openPeriod and useOfPeriod, for a change of plan or an alert: the grants of one period.
+//   - spansPaidBy and disputesWith, if a payment goes back: that payment's spans and disputes.
+//   - cashDisputesAfter, if cash comes back after disputes: the disputes since the cash left.
+//   - debtTable.pay and refundDebt, if debt is paid or refunded: the spans in that stretch.
+//   - stretches.add, if a dispute's debt changes: the account's later disputes.
+//   - payoffsFor and oldchargeback.go, under older cluster versions: the account's kept grants.
+//   - hasOpenChildren and hasOpenHolds, if an account is closed: the children or holds below it.
+//   - slices.Insert and deleteAt, if a derived list changes: 4 bytes are moved for each element.
+//   - traceOldDebts, rankByAge and the like, when the cluster version is raised: one table, once.
 
 // These numbers decide the state's bytes, so only a new cluster version may change them. Each is
 // the work of a call at the end of one stage, so no stage can starve the later ones. catchUpSome

@@ -6,7 +6,8 @@
 // account (summary.go), and are written in the background (summarize.go). The sums of one account
 // follow its records back (account.go), and a report reads those of all accounts (sweep.go). Both
 // read the journal where a summary is missing. The revenue report reads its period from the
-// journal, backward (revenue.go). Totals by reference read the entry of each charge (references.go).
+// journal, backward (revenue.go). Totals by reference read the entry of each charge
+// (references.go).
 //
 // Past balances are the present ones less what came later, so a period needs no entry from before
 // it. docs/internals/sums.md has the design and the file format.

@@ -19,8 +19,8 @@ type References struct {
 	holds   map[string]string // by the hold's id
 }
 
-// ReferencesIn returns References that read earlier entries with reader. expired is the newest entry
-// that has expired. A search for a hold's first entry ends if goOn returns an error.
+// ReferencesIn returns References that read earlier entries with reader. expired is the newest
+// entry that has expired. A search for a hold's first entry ends if goOn returns an error.
 func ReferencesIn(reader *fsm.Reader, expired uint64, goOn func() error) *References {
 	return &References{reader: reader, expired: expired, goOn: goOn, holds: map[string]string{}}
 }

@@ -70,8 +70,8 @@ type Token struct {
 	Role uint8
 	// Ledgers are the only ledgers that the token may use, separated by spaces. Empty: all ledgers.
 	Ledgers string
-	// RefundWithin is the age of the oldest charge that the token may refund, in nanoseconds. 0: any
-	// age. It needs cluster version 11.
+	// RefundWithin is the age of the oldest charge that the token may refund, in nanoseconds. 0:
+	// any age. It needs cluster version 11.
 	RefundWithin int64
 	// Hash is the SHA-256 of the secret.
 	Hash [32]byte

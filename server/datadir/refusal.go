@@ -31,7 +31,8 @@ const (
 	Newer Problem = "newer format"
 	// Incomplete: it has an identity but lacks something that Init made.
 	Incomplete Problem = "incomplete"
-	// OtherVolume: a subdirectory is on the volume of an earlier member, or would be after a reboot.
+	// OtherVolume: a subdirectory is on the volume of an earlier member, or would be after a
+	// reboot.
 	OtherVolume Problem = "another member's volume"
 	// OtherLog: its raft log is not of the configured kind.
 	OtherLog Problem = "other kind of raft log"

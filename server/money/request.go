@@ -197,8 +197,8 @@ func (a *admission) noRoom(op *format.Operation) *outcome.Failure {
 	return failure
 }
 
-// opensExisting reports whether an operation opens an account that exists, and so adds nothing. Many
-// programs send that before each charge, such as SETNX before DECRBY.
+// opensExisting reports whether an operation opens an account that exists, and so adds nothing.
+// Many programs send that before each charge, such as SETNX before DECRBY.
 func (a *admission) opensExisting(op *format.Operation) (exists bool) {
 	if op.Kind == format.KindCreateAccount && a.store != nil {
 		a.store.ReadIndexed(func(s *ledger.State, _ uint64) { exists = s.LedgerOf(op.Credit) != "" })

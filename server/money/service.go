@@ -124,8 +124,8 @@ type Config struct {
 	// new entries in one watch. Defaults 64, 10 ms.
 	Watches   int64
 	WatchPace time.Duration
-	// WatchTurns is the pool in which watches take turns, with the doors that do more work for their
-	// watchers. nil: the service has its own.
+	// WatchTurns is the pool in which watches take turns, with the doors that do more work for
+	// their watchers. nil: the service has its own.
 	WatchTurns *fair.Pool
 	// WatchIdle is how long a watch's caller may pause reading before the watch loses its place.
 	// Default 1 min. WatchCatch is how long a follower waits for the position where a watch begins,

@@ -47,7 +47,8 @@ type StoppedHistory struct {
 	passed bool
 	read   coverage
 
-	// stopsAtCrash and crash are set by StopAtCrash. onlyRecorded means that fatal comes from crash.
+	// stopsAtCrash and crash are set by StopAtCrash. onlyRecorded means that fatal comes from
+	// crash.
 	stopsAtCrash, onlyRecorded bool
 	crash                      *datadir.Crash
 	// fatalEnd is the journal's length in bytes after the fatal entry, or 0 if that is not known.

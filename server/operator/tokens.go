@@ -185,7 +185,8 @@ func (t *Tokens) ListTokens(ctx context.Context, _ *ballastv1.ListTokensRequest)
 	return answer, nil
 }
 
-// oldSecrets returns the replaced secrets that have not expired, by their token's name, newest first.
+// oldSecrets returns the replaced secrets that have not expired, by their token's name, newest
+// first.
 func (t *Tokens) oldSecrets(all []tokens.Token) map[string][]*ballastv1.TokenSecret {
 	old, now := map[string][]*ballastv1.TokenSecret{}, t.now().UnixNano()
 	newestFirst := func(a, b tokens.Token) int { return cmp.Compare(b.Created, a.Created) }

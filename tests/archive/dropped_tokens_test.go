@@ -39,8 +39,8 @@ func TestDroppedRenewalsOfTokens(t *testing.T) {
 	}
 }
 
-// The archive has entries after the restored moment, but stops before a revocation. So nothing shows
-// that the token has leaked.
+// The archive has entries after the restored moment, but stops before a revocation. So nothing
+// shows that the token has leaked.
 func TestASourceWithoutLaterRevocationsAdvisesNewSecrets(t *testing.T) {
 	b, target, backup := alone(t), t.TempDir(), filepath.Join(t.TempDir(), "backup")
 	_, _, err := b.client.Operator().CreateToken(b.ctx, client.TokenTerms{Name: "leaked", Role: "writer", Expires: time.Now().Add(time.Hour)})

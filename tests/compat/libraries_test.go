@@ -103,8 +103,8 @@ func testPythonPrograms(t *testing.T, r release) {
 		t.Skip("install httpx, pytest, flask and stripe for python3, or for $PYTHON, to run this test")
 	}
 	eachLibrary(t, r, []string{"sdk/python/src"}, func(t *testing.T, root string, env []string) {
-		// One test cancels a hold before it forwards the hold. A newer library may block the hold's id
-		// first, and then has nothing to void. So the hold is forwarded before the cancellation.
+		// One test cancels a hold before it forwards the hold. A newer library may block the hold's
+		// id first, and then has nothing to void. So the hold is forwarded before the cancellation.
 		command(t, root, "sed", "-i", `/def cancel_and_forward/,/return/ {
 			s/loop.call_soon_threadsafe/answer = request.forward(); &/
 			s/return request.forward()/return answer/

@@ -18,7 +18,8 @@ import (
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
-// awaitReport waits until a member reports a condition with a text, and returns all that it reports.
+// awaitReport waits until a member reports a condition with a text, and returns all that it
+// reports.
 func awaitReport(
 	ctx context.Context, t *testing.T, m *testcluster.Member, kind *conditions.Kind, text string,
 ) (found []conditions.Condition) {

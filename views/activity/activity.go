@@ -48,7 +48,8 @@ type Page struct {
 	NoRefusals bool
 	// Expired means that the account has older entries that are no longer kept.
 	Expired bool
-	// Unfiltered means that the cluster is too old to select by Reference, and has sent all entries.
+	// Unfiltered means that the cluster is too old to select by Reference, and has sent all
+	// entries.
 	Unfiltered bool
 }
 

@@ -47,7 +47,8 @@ func PayersOf(reference string, found []*ballastv1.Entry, more bool) (payers []s
 }
 
 // Totals reads a reference's totals over all history that is kept, for the first MaxTotals payers.
-// It leaves out payers that were not charged. With an error, it returns the totals that it has read.
+// It leaves out payers that were not charged. With an error, it returns the totals that it has
+// read.
 func Totals(ctx context.Context, c *client.Client, reference string, payers []string, options ...client.ReadOption) ([]Total, error) {
 	var totals []Total
 	for _, payer := range payers[:min(len(payers), MaxTotals)] {

@@ -39,7 +39,8 @@ func checkCopies(c *diagnosis) {
 	}
 }
 
-// isLoading reports whether a member reads its data from disk, and so has not named its history yet.
+// isLoading reports whether a member reads its data from disk, and so has not named its history
+// yet.
 func isLoading(s *ballastv1.StatusResponse) bool {
 	return s.GetPhase() == ballastv1.Phase_PHASE_STARTING && conditions.IsStarting(s)
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/ballastdb/ballast/internal/timetext"
 )
 
-// This file tells what a restore has done to tokens and to the limits for staff. Neither has entries.
+// This file tells what a restore has done to tokens and to the limits for staff. Neither has
+// entries.
 
 // showsRevocations reports whether the source can show the last revocations of the old cluster.
 // An archive lacks at least the last seconds, when an operator may have revoked a thief's token.

@@ -97,8 +97,8 @@ func tokenToRevoke(in io.Reader, args []string) (name string, _ client.Token, _ 
 	return "", secret, err
 }
 
-// secretIn returns the one secret in a text, such as a line of an environment file. A single word of
-// another form counts too, because a program may choose its own secret.
+// secretIn returns the one secret in a text, such as a line of an environment file. A single word
+// of another form counts too, because a program may choose its own secret.
 func secretIn(text string) (client.Token, error) {
 	secrets, words := tokensecret.Find(text), strings.Fields(text)
 	switch {
@@ -114,7 +114,8 @@ func secretIn(text string) (client.Token, error) {
 	return client.Token(words[0]), nil
 }
 
-// isDamaged reports whether a secret was not found because it is not whole. Its token may still work.
+// isDamaged reports whether a secret was not found because it is not whole. Its token may still
+// work.
 func isDamaged(secret client.Token, err error) bool {
 	said, is := errors.AsType[*client.StatusError](err)
 	return is && said.Code == codes.NotFound && !tokensecret.Is(string(secret))
