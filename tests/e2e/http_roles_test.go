@@ -151,7 +151,8 @@ func (w *web) useEveryRoute(ctx context.Context, m *testcluster.Member, routes [
 	}
 }
 
-var refusedNarrowCall = regexp.MustCompile(`a call was refused.*narrow-.*`)
+// refusedNarrowCall leaves out the tokens for usd, which tryEveryCall has denied on purpose.
+var refusedNarrowCall = regexp.MustCompile(`a call was refused.*narrow-gbp-.*`)
 
 // linesUpTo stops reading after the line that has a text, because the feed has no end.
 func linesUpTo(text string) func(io.Reader) ([]byte, error) {
