@@ -298,7 +298,7 @@ func TestMovementsThatResembleTotalsCauseAWarning(t *testing.T) {
 		"1,a,x,5\n2,a,y,6\n3,a,Total balance,-11\n":         "takes out exactly what the rows above have added",
 		"1,a,x,5\n2,a,y,5\n":                                "",
 		"1,a,x,5\n2,a,y,6\n3,a,Payout,-11\n":                "",
-		"1,a,Order 1,5\n2,a,Order 2,6\n3,a,z,11\n4,a,z,1\n": "",
+		"1,a,Order 1,5\n2,a,Order 2,6\n3,a,z,11\n4,a,z,1\n": "line 4 has the sum of 2 other rows",
 		"1,a,x,5\n2,a,y,6\n3,Total,,11\n":                   "", // it is a total
 	} {
 		_, report, err := balances(t, "id,account,text,amount\n"+rows, "EUR", 2, with(signed, inMajorUnits))

@@ -31,6 +31,7 @@ type candidate struct {
 	// keys are the columns in which the row has an id or a date. It lacks those of lacksAbove and
 	// lacksBelow, which all rows of the group above or below have.
 	keys, lacksAbove, lacksBelow keySet
+	numbered                     keySet // the columns with a text such as "Invoice 17"
 
 	isIncomplete    bool // it has a word, and lacks the imported id, time or kind of the row above
 	isBare          bool // the row has only amounts, unlike the row above

@@ -81,18 +81,20 @@ func (j *judge) describe(r ruling) string {
 	return ""
 }
 
-func (j *judge) describeMatch(r ruling) string {
-	var text string
-	switch m := r.match; {
+func (m match) text() string {
+	switch {
 	case m.rows == 1 && m.isBelow:
-		text = "has the amount of the row below"
+		return "has the amount of the row below"
 	case m.rows == 1:
-		text = "has the amount of the row above"
+		return "has the amount of the row above"
 	case m.isBelow:
-		text = fmt.Sprintf("has the sum of %d rows below", m.rows)
-	default:
-		text = fmt.Sprintf("has the sum of %d other rows", m.rows)
+		return fmt.Sprintf("has the sum of %d rows below", m.rows)
 	}
+	return fmt.Sprintf("has the sum of %d other rows", m.rows)
+}
+
+func (j *judge) describeMatch(r ruling) string {
+	text := r.match.text()
 	if missing := r.missingKeys(); missing != 0 && !r.hasWord() {
 		text += fmt.Sprintf(", and no id or date in column %.80q", j.table.Header()[j.keys.first(missing)])
 	}

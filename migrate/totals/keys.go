@@ -43,8 +43,9 @@ func newKeyColumns(s Search, width int) *keyColumns {
 	return k
 }
 
-// of returns the keys of a row. labelColumn has a total's label, which is no key.
-func (k *keyColumns) of(row []string, labelColumn int) (keys keySet) {
+// of returns the keys of a row, and its columns with a numbered text. labelColumn has a total's
+// label, which is neither.
+func (k *keyColumns) of(row []string, labelColumn int) (keys, numbered keySet) {
 	for i, column := range k.columns {
 		if column == labelColumn {
 			continue
@@ -52,9 +53,15 @@ func (k *keyColumns) of(row []string, labelColumn int) (keys keySet) {
 		isImported := i < k.imported && textOf(row, column) != ""
 		if isImported || looksLikeKey(row[column]) {
 			keys |= 1 << i
+		} else if isNumberedText(row[column]) {
+			numbered |= 1 << i
 		}
 	}
-	return keys
+	return keys, numbered
+}
+
+func isNumberedText(text string) bool {
+	return strings.Contains(strings.TrimSpace(text), " ") && strings.ContainsAny(text, "0123456789")
 }
 
 // withoutOptional counts the keys that a row lacks, and drops those of optional columns.

@@ -72,6 +72,9 @@ func (j *judge) findMatchBelow(i int) match {
 
 // isMarkedLike reports whether the row may begin the next group, if first begins a group.
 func (c *candidate) isMarkedLike(first *candidate) bool {
+	if c.declaration == Total && first.declaration == Total {
+		return true
+	}
 	if first.hasWord() {
 		return c.hasWord()
 	}

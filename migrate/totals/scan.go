@@ -38,11 +38,21 @@ type scanner struct {
 	recent        [maxRun]recentRow
 	count         int // of the rows that were added to recent
 	nextLine, gap int // where the next row starts without empty lines, and those above the last row
+
+	stretches  [maxKeyColumns]stretch
+	watchUntil int // the count up to which a recent row may repeat a total's word
+	faintSums  []faintSum
 }
 
 type recentRow struct {
-	net  decimal
-	keys keySet
+	line    int
+	net     decimal
+	keys    keySet
+	hasWord bool
+}
+
+func (c *candidate) asRecentRow() recentRow {
+	return recentRow{c.line, c.amount.net(), c.keys, c.hasWord()}
 }
 
 func scan(ctx context.Context, t *table.Table, search Search, declared map[int]Verdict) (*scanner, error) {
@@ -61,6 +71,7 @@ func scan(ctx context.Context, t *table.Table, search Search, declared map[int]V
 		return nil, &DeclarationError{fmt.Sprintf("--total-line or --movement-line names line %d, but no row starts there. "+
 			"The file's first line is line 1", slices.Min(slices.Collect(maps.Keys(declared))))}
 	}
+	s.seeFaintMarks(&candidate{}) // ends the stretches
 	if s.tail[kept].rows > 0 {
 		s.tail[kept].subtract(&s.previous.amount)
 		s.keep(s.previous)
@@ -160,7 +171,8 @@ func (s *scanner) readCells(c *candidate) {
 		idColumn = -1
 	}
 	c.account = cmp.Or(textOf(s.row, s.Accounts[0]), textOf(s.row, s.Accounts[1]))
-	c.hasID, c.hasTime, c.keys = has(idColumn), has(s.Time), s.keys.of(s.row, labelColumn)
+	c.hasID, c.hasTime = has(idColumn), has(s.Time)
+	c.keys, c.numbered = s.keys.of(s.row, labelColumn)
 	c.changesAccount = s.count > 0 && c.account != s.previous.account
 	c.isBare = !s.hasText(s.row) && s.hasText(s.rowAbove)
 	if c.hasWord() {
@@ -200,7 +212,8 @@ func (s *scanner) seeAmount(c *candidate) {
 		s.nesting = 0
 		s.tail[kept].add(&c.amount)
 	}
-	s.recent[s.count%maxRun] = recentRow{c.amount.net(), c.keys}
+	s.seeFaintMarks(c)
+	s.recent[s.count%maxRun] = c.asRecentRow()
 	s.count++
 	s.previous = *c
 	s.row, s.rowAbove = s.rowAbove, s.row

@@ -91,7 +91,7 @@ func Find(ctx context.Context, t *table.Table, search Search) ([]Finding, error)
 	if err := scanned.findAccounts(ctx); err != nil {
 		return nil, err
 	}
-	findings := append(judgeAll(scanned).findings(), scanned.withoutAmount()...)
+	findings := scanned.addFaintSums(append(judgeAll(scanned).findings(), scanned.withoutAmount()...))
 	slices.SortFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Line, b.Line) })
 	return findings, nil
 }

@@ -14,8 +14,9 @@ import (
 
 // statement is a table of one account, and the truth about its rows.
 type statement struct {
-	rows []string
-	sums []int // lines
+	rows     []string
+	sums     []int // lines
+	declared []int // lines that the user calls totals from the start
 }
 
 func (s *statement) addSum(row string) {
@@ -37,6 +38,7 @@ func (s *statement) settle(t *testing.T) map[int]Finding {
 		t.Fatal(err)
 	}
 	search := Search{ID: -1, Time: 0, Kind: -1, Accounts: [2]int{-1, -1}, Amounts: [2]int{3, -1}, Places: 2}
+	search.TotalLines = slices.Clone(s.declared)
 	for {
 		found, err := Find(t.Context(), in, search)
 		if err != nil {
@@ -97,6 +99,48 @@ func TestAnsweredDoubtsLeaveTheTruth(t *testing.T) {
 			}
 		}
 	})
+}
+
+// Such sums cause a warning, and the user can then declare them.
+func TestSumsWithAFaintMarkAreNamed(t *testing.T) {
+	for _, c := range []struct {
+		row, sum string
+		sizes    []int
+	}{
+		{"2026-10-01,rent,Invoice %d,%d", "2026-10-31,Celkem,,%d", []int{2, 1, maxRun + 5, 3}},
+		{"2026-10-01,Total,r%d,%d", "2026-10-31,Total,r0,%d", []int{4, 6, 2}},
+	} {
+		for _, isAbove := range []bool{false, true} {
+			var s statement
+			for _, size := range c.sizes {
+				var rows []string
+				sum := 0
+				for n := range size {
+					amount := 100_000 + 7*(len(s.rows)+n)
+					rows, sum = append(rows, fmt.Sprintf(c.row, n, amount)), sum+amount
+				}
+				if isAbove {
+					s.addSum(fmt.Sprintf(c.sum, sum))
+				}
+				if s.rows = append(s.rows, rows...); !isAbove {
+					s.addSum(fmt.Sprintf(c.sum, sum))
+				}
+			}
+			found := s.settle(t)
+			for _, line := range s.sums {
+				if _, isNamed := found[line]; !isNamed {
+					t.Errorf("%q, above %v: line %d is booked in silence", c.sum, isAbove, line)
+				}
+			}
+			s.declared = s.sums
+			found = s.settle(t)
+			for _, line := range s.sums {
+				if found[line].Verdict != Total {
+					t.Errorf("%q, above %v: declared line %d is judged as %+v", c.sum, isAbove, line, found[line])
+				}
+			}
+		}
+	}
 }
 
 // The sums that a user has named do not make their empty column an optional one.
