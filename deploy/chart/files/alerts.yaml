@@ -362,7 +362,7 @@ groups:
       - alert: BallastCondition
         expr: >-
           count_over_time(max by (job, instance, name) (ballast_condition{job="ballast",
-          name=~"cannot-forward|index-failing|index-uncached|snapshot-unreadable|membership-unclear|moved|erasure-overdue|http-certificate-ending|certificate-files|certificate-names"})[5m:15s]) > 2
+          name=~"cannot-forward|index-failing|index-uncached|snapshot-unreadable|membership-unclear|moved|erasure-overdue|http-certificate-ending|certificate-files|certificate-names|priced-top-ups-wait"})[5m:15s]) > 2
         for: 15m
         labels: {severity: ticket}
         annotations:
