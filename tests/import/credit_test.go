@@ -183,7 +183,7 @@ func TestImportOfGrants(t *testing.T) {
 
 	dev.says(t, 1, load+writeFile(t, header+"g2,ann,credit,20,2028-06-01,no,10\ng4,ann,credit,1,2027-01-02,,\n"),
 		`"conflict": 1`, `"grant_ended": 1`, "grant of 1.00 to account ann refused")
-	const malformed = "b1,ann,debit,1,2028-01-01,,\nb2,ann,credit,1,soon,,\nb3,ann,credit,1,,maybe,\nb4,ann,credit,1,,,101\n"
+	const malformed = "b1,ann,debit,1,2028-01-01,,\nb2,ann,credit,2,soon,,\nb3,ann,credit,4,,maybe,\nb4,ann,credit,8,,,101\n"
 	dev.says(t, 1, load+writeFile(t, header+malformed), "it is a debit", `end "soon"`, "it must be yes or no", "from 0 to 100")
 	const reserved = "3F2A1B4C-1111-8222-9333-444455556666,ann,credit,1,never,,\n"
 	dev.says(t, 1, load+"--dry-run "+writeFile(t, header+reserved), "UUID of version 8", "--id-prefix")
