@@ -32,6 +32,7 @@ var previewedLines = []string{
 	"topup settle TOP-UP succeeded", "grant revoke TOP-UP --id back", "apply GROUP", "freeze dee", "unfreeze dee",
 	"each --prefix ann --id all --yes -- allowance set 6.00 --name images",
 	"hold create ann 1.00 --id job", "charge ann 2.00 --hold job", "account create eve --ledger usd --id eve", "charge eve 1.00",
+	"account suspend eve --id suspended", "suspend dee",
 }
 
 // previewMarks are all that may differ between a preview and the real answer.
