@@ -109,6 +109,8 @@ func (a answer) name(err error) {
 		a["error"] = "InsufficientFundsError"
 	case errors.Is(err, client.ErrVelocityExceeded):
 		a["error"] = "VelocityExceededError"
+	case errors.Is(err, client.ErrAccountFrozen):
+		a["error"] = "AccountFrozenError"
 	case errors.Is(err, client.ErrConflict):
 		a["error"] = "ConflictError"
 	}
