@@ -45,7 +45,7 @@ func TestGrantsAndBudgets(t *testing.T) {
 		"rollover 23.50 of 25.00", "Plain balance 10.00", "1.50 from the rollover",
 		"pack 30.00 of 30.00 ends in 297 days 1 Jan 2028, 00:00", "0.70 of it refunded")
 	see("?q=bob", "Debt limit 5.00", "It is switched off", "Overrun charge", "1.50 above the hold is in the next entry")
-	see("?q=acme", "Accounts below it used in 30 days team 11.00 11.50 of 200.00 a month", "Charge for key-1")
+	see("?q=acme", "Accounts below it used · Last 30 days team 11.00 11.50 of 200.00 a month", "Charge for key-1")
 	key := see("?q=key-1", "below acme › team", "Can spend now 1.50",
 		"10.00 a day Asia/Tokyo 85 % 8.50 used, alert at 80 % resets in 15 hours", "200.00 a month for all of team",
 		"Cap alert request-1 9.00 used of 10.00/day")
