@@ -35,7 +35,8 @@ func (f *selectionFlags) addFlags(cmd *cobra.Command) {
 	flags.Var(cli.NotEmpty(&f.ledger), "ledger", "only accounts of this `ledger`")
 	flags.Var(cli.NotEmpty(&f.Prefix), "prefix", "only accounts whose id begins with this `text`")
 	flags.Var(once{cli.NotEmpty(&f.Search)}, "search", "only accounts with this `text` in their labels")
-	flags.Var(once{cli.NotEmpty(&f.Status)}, "status", "only accounts with this `status`: open, suspended, frozen (or suspended), in-debt or closed")
+	flags.Var(once{cli.NotEmpty(&f.Status)}, "status",
+		"only accounts with this `status`: open, suspended, frozen (or suspended), in-debt or closed")
 	flags.Var(once{cli.NotEmpty(&f.expiresBefore)}, "expires-before",
 		"only accounts with credit that expires before this `time`, or within 7d")
 	flags.Var(cli.NotEmpty(&f.below), "below", "only customers with less than this `amount` available")

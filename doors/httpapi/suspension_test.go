@@ -22,7 +22,8 @@ func TestSuspension(t *testing.T) {
 	s.has(s.want(200, "GET", "/v1/accounts/ann", ""), "frozen=true", "suspended=true")
 	s.has(s.want(422, "POST", "/v1/debits", `{"account": "ann", "amount": "1"}`), "code=account_frozen")
 	s.has(s.want(200, "POST", "/v1/charges", `{"account": "ann", "amount": "1"}`), "amount=1.00")
-	if list := fmt.Sprint(s.want(200, "GET", "/v1/accounts?status=suspended", "")); !strings.Contains(list, "ann") || strings.Contains(list, "bob") {
+	list := fmt.Sprint(s.want(200, "GET", "/v1/accounts?status=suspended", ""))
+	if !strings.Contains(list, "ann") || strings.Contains(list, "bob") {
 		t.Errorf("the suspended accounts are %s", list)
 	}
 	if entries := fmt.Sprint(s.want(200, "GET", "/v1/accounts/ann/statement", "")); !strings.Contains(entries, "suspended:true") {

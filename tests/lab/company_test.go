@@ -146,7 +146,8 @@ func (co *company) signed(r *http.Request, body []byte) bool {
 	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(string(secret), "whsec_"))
 	mac := hmac.New(sha256.New, key)
 	mac.Write(fmt.Appendf(nil, "%s.%s.%s", r.Header.Get("Webhook-Id"), r.Header.Get("Webhook-Timestamp"), body))
-	return err == nil && slices.Contains(strings.Fields(r.Header.Get("Webhook-Signature")), "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+	want := "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))
+	return err == nil && slices.Contains(strings.Fields(r.Header.Get("Webhook-Signature")), want)
 }
 
 // charged returns how many top-ups were paid.

@@ -48,7 +48,8 @@ ballast token create forgotten --role operator > copy/forgotten.token`)
 		s.addToken(file)
 	}
 	s.addDatabase(os.Getenv("DB_PASSWORD"))
-	s.addScript("the bucket's key", `set -a; . $(ls copy/*/workers/archive/env | head -n 1); unset ${!BALLAST_*}; ballast archive list $TARGET`,
+	s.addScript("the bucket's key",
+		`set -a; . $(ls copy/*/workers/archive/env | head -n 1); unset ${!BALLAST_*}; ballast archive list $TARGET`,
 		`(?i)access key|denied`)
 	s.addScript("the archive's identity", co.archive("verify")+" --identity first.agekey", `(?i)identit|encrypted`)
 	for _, worker := range []string{"topup", "webhook"} {

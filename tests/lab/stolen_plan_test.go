@@ -23,9 +23,10 @@ const (
 	allMembers = "a.example:7401,b.example:7401,c.example:7401"
 	// firstKey is the bucket's key in the stolen plan, and firstSecret its secret.
 	firstKey, firstSecret = "first-key", "first-secret"
-	certifyShop           = "ballast certs issue --ca-dir plan/authority --out next --client shop --role writer; mv next/shop.* shop; rm -r next\n"
-	trustPlan             = "cp plan/operator/ca.crt shop/next; mv shop/next shop/ca.crt\n"
-	acceptNewest          = "for w in topup webhook; do tail -n 1 plan/secrets/$w > shop/next; mv shop/next shop/$w; done\n"
+	certifyShop           = "ballast certs issue --ca-dir plan/authority --out next --client shop --role writer; " +
+		"mv next/shop.* shop; rm -r next\n"
+	trustPlan    = "cp plan/operator/ca.crt shop/next; mv shop/next shop/ca.crt\n"
+	acceptNewest = "for w in topup webhook; do tail -n 1 plan/secrets/$w > shop/next; mv shop/next shop/$w; done\n"
 )
 
 // TestApplyWithAStolenPlan follows the runbook under load, with an encrypted archive, two sinks and

@@ -1,7 +1,5 @@
 package activity
 
-import ()
-
 // TopUp is a top-up in a record, an entry or a preview, or the policy that makes it.
 type TopUp interface {
 	GetAmount() int64
