@@ -7,6 +7,7 @@
 //	trial.go     each member times a dry run of a write, again and again
 //	monitor.go   it asks every voter for these times, at the address that callers use
 //	judge.go     it complains about a voter that stays much slower than a majority
+//	distance.go  or whose disk or link is slow, although a distant voter is slower
 //	stalls.go    or about one that stalls again and again, or cannot read its history
 //	verdict.go   a voter is unwell if a majority complains
 //	give_way.go  a leader hands over if too few voters run for such a majority

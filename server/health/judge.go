@@ -78,9 +78,13 @@ type record struct {
 	sample
 	// costs has those of the last rounds.
 	costs [patience]time.Duration
+	// delays has the same costs without what distance explains.
+	delays [patience]time.Duration
 	// distance is its shortest round trip. Being far away is no fault.
 	distance time.Duration
 	strikes  int
+	// doubtEnds is the round at which its last late answer is forgotten.
+	doubtEnds int
 	// away counts the rounds in a row without an answer.
 	away int
 	// complaint is set when strikes reaches patience, until it is 0 again.
@@ -190,6 +194,7 @@ func (j *judge) observe(o observation) {
 		j.succeed(o.reign)
 	}
 	j.remember(o)
+	j.noteDelays()
 	j.reviewBlame()
 	for id, r := range j.others {
 		j.check(id, r)
@@ -272,7 +277,8 @@ func (j *judge) check(id raft.ServerID, r *record) {
 		r.stutter = ""
 		return
 	}
-	cause := r.fault(j.grace() + slowFactor*max(usual, r.distance))
+	near := j.limitsWithoutDistance(id, r)
+	cause := cmp.Or(r.fault(j.grace()+slowFactor*max(usual, r.distance)), near.fault(r))
 	loaded := r.report.GetBusy()
 	if id == j.reign.leader {
 		j.settle(cause != "" || r.stutter != "")
@@ -291,7 +297,14 @@ func (j *judge) check(id raft.ServerID, r *record) {
 	if r.returns(cause) && id != j.reign.leader {
 		r.acquit() // its first answers after a start or a pause are often slow
 	}
-	r.count(cause)
+	if cause == unwell.Answers {
+		r.doubtEnds = j.round + patience
+	}
+	// A lossy link lets many answers through in time, but it delays the leader's work too.
+	doubtful := j.round < r.doubtEnds && !loaded && time.Duration(r.report.GetWork()) > near.delay
+	if cause != "" || !doubtful {
+		r.count(cause)
+	}
 	j.checkStalls(id, r, usualStalls, cause != "")
 }
 
@@ -313,20 +326,31 @@ func (j *judge) settle(slow bool) {
 func (j *judge) usualWithout(suspect raft.ServerID) (cost time.Duration, stalled int, ok bool) {
 	var peaks []time.Duration
 	var counts []int
-	add := func(r *record) { peaks, counts = append(peaks, r.peak()), append(counts, len(r.stalls)) }
+	for _, r := range j.witnesses(suspect) {
+		peaks, counts = append(peaks, r.peak()), append(counts, len(r.stalls))
+	}
+	n := j.majority()
+	return max(ofBest(peaks, n), j.own.peak()), max(ofBest(counts, n), len(j.own.stalls)), len(peaks) >= n
+}
+
+// witnesses returns the voters that answer, without the suspect.
+func (j *judge) witnesses(suspect raft.ServerID) (records []*record) {
 	if j.votes {
-		add(&j.own)
+		records = append(records, &j.own)
 	}
 	for id, r := range j.others {
 		if id != suspect && j.answers(r) {
-			add(r)
+			records = append(records, r)
 		}
 	}
-	n := min(len(peaks), j.majority())
-	if n == 0 {
-		return 0, 0, false
+	return records
+}
+
+// ofBest sorts the values, and returns the highest of the n lowest, or 0 if there are none.
+func ofBest[T int | time.Duration](values []T, n int) T {
+	if len(values) == 0 {
+		return 0
 	}
-	slices.Sort(peaks)
-	slices.Sort(counts)
-	return max(peaks[n-1], j.own.peak()), max(counts[n-1], len(j.own.stalls)), n == j.majority()
+	slices.Sort(values)
+	return values[min(len(values), n)-1]
 }

@@ -20,14 +20,12 @@ type sickness struct {
 	begin func(*host) (cure func())
 }
 
-const lossyLink = "lossy link"
-
 var sicknesses = []sickness{
 	{"syncs take 3 s", func(h *host) func() { return h.slowSyncs(3 * time.Second) }},
 	{"stuck disk", func(h *host) func() { return raise(&h.stuck) }},
 	{"closed ports", func(h *host) func() { return h.closePorts(clientPort, memberPort, operatorPort, httpPort, redisPort) }},
 	{"closed client port", func(h *host) func() { return h.closePorts(clientPort) }},
-	{lossyLink, func(h *host) func() { return h.w.network.imposeBothWays(rule{from: []string{h.ip}, loss: 0.4}) }},
+	{"lossy link", (*host).losePackets},
 	{"slow link", func(h *host) func() {
 		return h.w.network.imposeBothWays(rule{from: []string{h.ip}, delay: 120 * time.Millisecond})
 	}},
@@ -36,6 +34,10 @@ var sicknesses = []sickness{
 func (h *host) slowSyncs(each time.Duration) (cure func()) {
 	h.syncTime.Store(int64(each))
 	return func() { h.syncTime.Store(0) }
+}
+
+func (h *host) losePackets() (cure func()) {
+	return h.w.network.imposeBothWays(rule{from: []string{h.ip}, loss: 0.4})
 }
 
 // closePorts drops what comes to these ports. The connections that the host opens still work.
@@ -48,18 +50,14 @@ func (h *host) closePorts(ports ...uint16) (open func()) {
 var endless = fault{name: "a minority stays sick", do: func(b *blow) {
 	members := b.members()
 	first := slices.Index(members, b.host)
-	limit := recoveryLimit
 	for i := range (len(members) - 1) / 2 {
 		s, h := pick(b.rand, sicknesses...), members[(first+i)%len(members)]
 		b.say("for ever: %s (%s)", s.name, h.name)
 		b.count("for ever: "+s.name, 1)
 		cure := s.begin(h)
 		defer cure()
-		if s.name == lossyLink { // beside a distant voter, many checks pass in spite of the losses
-			limit = recoveryLimit + 100*b.shape.Remote
-		}
 	}
-	b.demandService(limit)
+	b.demandService(recoveryLimit)
 }}
 
 // drawEndless draws the last chapter of a story.

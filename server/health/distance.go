@@ -1,0 +1,68 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/internal/unwell"
+)
+
+// A healthy leader's work can take several round trips to a distant voter, so the limit for the
+// whole cost grows with the distance. This file finds the faults that such a limit would hide.
+
+// limits bound the parts of a cost that no distance explains.
+type limits struct {
+	// delay is by how much a round trip may exceed the shortest one.
+	delay time.Duration
+	// disk is how long a write to the disk may take.
+	disk time.Duration
+}
+
+// fault returns why a member is above the limits, or "".
+func (l limits) fault(r *record) unwell.Cause {
+	switch {
+	case time.Duration(r.report.GetDisk()) > l.disk:
+		return unwell.Disk
+	case r.roundTrip-r.distance > l.delay:
+		return unwell.Answers
+	}
+	return ""
+}
+
+// noteDelays records this round's costs without what distance explains. That includes the leader's
+// wait for a distant voter. Otherwise a sick member would look usual beside its successor.
+func (j *judge) noteDelays() {
+	var farthest time.Duration
+	for _, r := range j.others {
+		farthest = max(farthest, r.distance)
+	}
+	note := func(id raft.ServerID, r *record) {
+		work := time.Duration(r.report.GetWork())
+		if id == j.reign.leader {
+			work -= slowFactor * farthest
+		}
+		r.delays[j.round%patience] = r.roundTrip - r.distance + max(work, time.Duration(r.report.GetDisk()))
+	}
+	note(j.self, &j.own)
+	for id, r := range j.others {
+		note(id, r)
+	}
+}
+
+// limitsWithoutDistance compares a voter with the best majority of the others that answer.
+func (j *judge) limitsWithoutDistance(id raft.ServerID, r *record) limits {
+	var delays, distances []time.Duration
+	for _, other := range j.witnesses(id) {
+		delays, distances = append(delays, slices.Max(other.delays[:])), append(distances, other.distance)
+	}
+	delay := max(ofBest(delays, j.majority()), slices.Max(j.own.delays[:]))
+	distance := ofBest(distances, j.majority())
+	return limits{
+		// If the voter is farther away than the others, their links do not show its jitter.
+		delay: j.grace() + slowFactor*max(delay, r.distance-distance),
+		// A successor would wait for the distant voter instead of this disk.
+		disk: j.grace() + max(slowFactor*delay, distance, r.distance),
+	}
+}

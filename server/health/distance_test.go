@@ -1,0 +1,87 @@
+package health
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/internal/unwell"
+)
+
+// lossy delays two answers in every five, and all of a leader's work.
+func lossy(round int, leads bool) (c condition) {
+	if round%5 < 2 {
+		c.roundTrip = 200 * ms
+	}
+	if leads {
+		c.work = 400 * ms
+	}
+	return c
+}
+
+func TestWhichLeaderIsDeposedBesideADistantVoter(t *testing.T) {
+	far := condition{roundTrip: 300 * ms}
+	beside := func(a condition) pattern {
+		return func(int, raft.ServerID) conditions { return conditions{"a": a, "c": far} }
+	}
+	jitter := func(round int) time.Duration { return time.Duration(min(round%8, 1)) * 200 * ms }
+	for name, test := range map[string]struct {
+		pattern pattern
+		want    []unwell.Cause
+	}{
+		"slow disk":            {beside(condition{disk: 500 * ms, work: 900 * ms}), []unwell.Cause{unwell.Disk}},
+		"slow disk under load": {beside(condition{disk: 500 * ms, busy: true}), []unwell.Cause{unwell.Disk}},
+		"lossy link": {func(r int, leader raft.ServerID) conditions {
+			return conditions{"a": lossy(r, leader == "a"), "c": far}
+		}, []unwell.Cause{unwell.Answers}},
+		"a disk that is faster than the distant voter": {pattern: beside(condition{disk: 250 * ms, work: 500 * ms})},
+		"the leader needs the distant voter":           {pattern: beside(condition{work: 900 * ms})},
+		"overload": {pattern: func(r int, _ raft.ServerID) conditions {
+			return conditions{"a": {roundTrip: jitter(r), work: time.Second, busy: true}, "c": far}
+		}},
+		"all disks are slow": {pattern: func(int, raft.ServerID) conditions {
+			return conditions{"a": {disk: 900 * ms}, "b": {disk: 500 * ms}, "c": {disk: 500 * ms, roundTrip: 300 * ms}}
+		}},
+		"the distant voter jitters": {pattern: func(r int, _ raft.ServerID) conditions {
+			return conditions{"c": {roundTrip: 300*ms + jitter(r)}}
+		}},
+		"the distant leader jitters": {pattern: func(r int, _ raft.ServerID) conditions {
+			return conditions{"a": {roundTrip: 300*ms + jitter(r), work: 700 * ms}}
+		}},
+		"three sites jitter": {pattern: func(r int, _ raft.ServerID) conditions {
+			site := func(share int) time.Duration { return 150*ms + jitter(r)*time.Duration(share)/4 }
+			return conditions{"a": {roundTrip: site(2), work: 900 * ms}, "b": {roundTrip: site(1)}, "c": {roundTrip: site(1)}}
+		}},
+		"three sites, and rare stalls": {pattern: func(r int, _ raft.ServerID) conditions {
+			site, a := condition{roundTrip: 150 * ms}, condition{roundTrip: 150 * ms, work: 600 * ms}
+			if r%40 >= 36 {
+				a.roundTrip += 300 * ms
+			}
+			return conditions{"a": a, "b": site, "c": site}
+		}},
+	} {
+		usual := test.pattern(0, "a")
+		if test.want != nil {
+			usual = conditions{"c": far}
+		}
+		if causes := newCourt(usual).rule(12, test.pattern); !slices.Equal(causes, test.want) {
+			t.Errorf("%s: leaders were replaced for %q, want %q", name, causes, test.want)
+		}
+	}
+}
+
+func TestASuccessorsWaitForADistantVoterExcusesNoFault(t *testing.T) {
+	far := condition{roundTrip: 100 * ms}
+	for _, sick := range []condition{{disk: 220 * ms}, {roundTrip: 200 * ms}} {
+		c := newCourt(conditions{"c": far})
+		if !c.play(patience+1, conditions{"a": sick, "c": far}).Deposes("a", 1) {
+			t.Fatalf("%+v: the leader stays", sick)
+		}
+		c.reign = reign{"b", 2}
+		if v := c.play(stallWindow, conditions{"a": sick, "b": {work: 300 * ms}, "c": far}); !v.Bars("a") || v.Bars("b") {
+			t.Errorf("%+v: the verdict is %+v", sick, v)
+		}
+	}
+}

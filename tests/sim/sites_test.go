@@ -1,0 +1,96 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/internal/wait"
+)
+
+// thirdSite is a shape whose third member is a round trip away from the others.
+func thirdSite(roundTrip time.Duration) shape {
+	return shape{Members: 3, LogStore: "wal", Remote: roundTrip / 2}
+}
+
+// leadFrom moves the lead to a host, and waits until the checks have forgotten the change.
+func (w *world) leadFrom(h *host) {
+	if w.leader() != h {
+		w.transfer(h.name)
+	}
+	time.Sleep(6 * time.Second)
+}
+
+func TestASickLeaderGivesWayBesideADistantVoter(t *testing.T) {
+	t.Parallel()
+	for name, begin := range map[string]func(*host) func(){
+		"lossy-link": (*host).losePackets,
+		"slow-disk":  func(h *host) func() { return h.slowSyncs(500 * time.Millisecond) },
+	} {
+		for _, roundTrip := range []time.Duration{150 * time.Millisecond, 300 * time.Millisecond} {
+			t.Run(fmt.Sprint(name, "-", roundTrip), func(t *testing.T) {
+				scene(t, thirdSite(roundTrip), func(w *world) {
+					sick := w.hosts[0]
+					w.leadFrom(sick)
+					defer begin(sick)()
+					w.demandService(recoveryLimit)
+					w.want(w.leader() != sick, "%s still leads", sick.name)
+					w.keepsLeader(func() { time.Sleep(20 * time.Second) })
+				})
+			})
+		}
+	}
+}
+
+// The successor waits for the distant voter. That must not make the sick member look usual.
+func TestTheLeadDoesNotSwingBesideADistantVoter(t *testing.T) {
+	t.Parallel()
+	for name, begin := range map[string]func(*host) func(){
+		"slow-disk": func(h *host) func() { return h.slowSyncs(220 * time.Millisecond) },
+		"slow-link": func(h *host) func() {
+			return h.w.network.imposeBothWays(rule{from: []string{h.ip}, delay: 90 * time.Millisecond})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scene(t, thirdSite(80*time.Millisecond), func(w *world) {
+				sick := w.hosts[0]
+				w.leadFrom(sick)
+				check(w.prefer(sick.name))
+				defer w.keepWriting()()
+				defer begin(sick)()
+				time.Sleep(recoveryLimit)
+				w.want(w.leader() != sick, "%s still leads", sick.name)
+				w.keepsLeader(func() { time.Sleep(70 * time.Second) })
+			})
+		})
+	}
+}
+
+// jitter adds up to a time to the round trips between a host and the others, until stop is called.
+func (w *world) jitter(h *host, most time.Duration) (stop func()) {
+	ctx, stop := context.WithCancel(context.Background())
+	go func() {
+		for ctx.Err() == nil {
+			delay := time.Duration(w.chance() % uint64(most/2))
+			end := w.network.imposeBothWays(rule{from: []string{h.ip}, to: ipsOf(w.hosts), delay: delay})
+			_ = wait.For(ctx, 100*time.Millisecond)
+			end()
+		}
+	}()
+	return stop
+}
+
+func TestDistanceAndJitterDeposeNoLeader(t *testing.T) {
+	t.Parallel()
+	for name, leader := range map[string]int{"near": 0, "distant": 2} {
+		t.Run(name, func(t *testing.T) {
+			scene(t, thirdSite(200*time.Millisecond), func(w *world) {
+				w.leadFrom(w.hosts[leader])
+				defer w.keepWriting()()
+				defer w.jitter(w.hosts[2], 150*time.Millisecond)()
+				w.keepsLeader(func() { time.Sleep(30 * time.Second) })
+			})
+		})
+	}
+}
