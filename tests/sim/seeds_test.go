@@ -1,9 +1,12 @@
 package sim
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
 // quickSeeds are played by `make test`, and ciSeeds by .ci/run after them. Repeat a new one often
@@ -12,6 +15,18 @@ var (
 	quickSeeds = []uint64{185}
 	ciSeeds    = []uint64{3, 90, 68, 6}
 )
+
+// These stories once failed: 62802 kept a leader with a lossy link beside a distant voter, and the
+// others asked for a grant that had already ended.
+func TestSeedsThatOnceFailed(t *testing.T) {
+	slow.Test(t)
+	for _, s := range []story{newStory(62802), newStory(80012).lightened(), newStory(80013).lightened()} {
+		t.Run(fmt.Sprint(s.seed), func(t *testing.T) {
+			t.Parallel()
+			judge(t, s.String(), spawn(t, "TestStories", nil, fmt.Sprint("-seed=", s.seed), fmt.Sprint("-light=", s.shape.Light)))
+		})
+	}
+}
 
 // Kinds of stories, beside their faults.
 const (
