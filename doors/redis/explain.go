@@ -26,7 +26,7 @@ func refuse(format string, args ...any) error {
 }
 
 // explain converts an error to a reply. Clients decide by its first word. After LOADING they repeat
-// the command by themselves, so explain uses it only if nothing was done.
+// the command by themselves, so explain uses it only if this try did nothing.
 func explain(err error) reply {
 	r := errorReplyOf(err)
 	r.isShed = callers.IsShed(err)
@@ -68,7 +68,11 @@ func errorReplyOf(err error) reply {
 		}
 	}
 	if isTransient(err) {
-		return failure("LOADING Nothing was done: try again after a pause. %v", err)
+		if errors.Is(err, errAfterShed) { // the library would blame a deadline
+			err = errAfterShed
+		}
+		return failure("LOADING Nothing was done by this try of this command, but earlier tries or commands may have taken effect. "+
+			"Repeat it with the same id after a pause. %v", err)
 	}
 	return failure("ERR %v", err)
 }

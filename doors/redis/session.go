@@ -49,6 +49,10 @@ type session struct {
 	// answers before it were sent. readAhead counts the bytes that were read since then.
 	turnBegan time.Time
 	readAhead int
+	// lastRead is when the newest bytes were read.
+	lastRead time.Time
+	// shed is set from a command that was shed to the end of its pipeline.
+	shed *shedPipeline
 	// busy keeps a full port from closing the connection, except while it waits for bytes.
 	busy *connlimit.Conn
 	// calls is the context of the commands of this turn, or nil until one needs it.
@@ -120,6 +124,7 @@ func (c *session) serve() error {
 // Read returns more of the next command. Commands that have already arrived join the pending ones,
 // so that they share a call. Before Read waits, it answers all of them.
 func (c *session) Read(p []byte) (int, error) {
+	defer func() { c.lastRead = time.Now() }()
 	if len(c.pending) > 0 && c.calls == nil && c.readAhead < maxReadAhead {
 		if n, _ := c.busy.ReadArrived(c.conn, p); n > 0 { // the next read repeats an error
 			c.readAhead += n
@@ -127,6 +132,10 @@ func (c *session) Read(p []byte) (int, error) {
 		}
 	}
 	c.runPending()
+	if n, err := c.readShedPipeline(p); n > 0 || err != nil {
+		c.beginTurn()
+		return n, err
+	}
 	if n := c.lookForClient(p); n > 0 {
 		if err := cmp.Or(c.flush(), c.reasonToEnd()); err != nil {
 			return 0, err
@@ -274,6 +283,9 @@ func (c *session) add(s step, err error) {
 // callContext limits the calls for which a client waits. A command that needs several calls has
 // this time for all of them.
 func (c *session) callContext() context.Context {
+	if c.shed != nil {
+		return c.shed.calls
+	}
 	if c.calls == nil {
 		ctx := c.server.calls
 		if c.caller != nil {
@@ -292,23 +304,15 @@ func (c *session) endCalls() {
 	}
 }
 
-// stopIfShed makes the rest of a turn fail after a command was shed, as after a timeout. Later
-// commands would otherwise overtake that command, and run twice if the client repeats its pipeline.
-func (c *session) stopIfShed(r reply) {
-	if r.isShed && c.calls != nil {
-		c.cancelCalls()
-	}
-}
-
-// write adds an answer to the output.
+// write adds an answer to the output. The newest answer always waits for a flush.
 func (c *session) write(r reply) {
 	c.stopIfShed(r)
 	c.countDenial(r)
-	if c.writeErr != nil {
-		return
-	}
-	if c.out = r.append(c.out, c.resp3); len(c.out) >= writeBuffer {
+	if len(c.out) >= writeBuffer {
 		_ = c.flush() // the error is stored, and the next flush returns it
+	}
+	if c.writeErr == nil {
+		c.out = r.append(c.out, c.resp3)
 	}
 }
 

@@ -3,7 +3,10 @@ package redis_test
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
+	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -16,6 +19,7 @@ import (
 	"github.com/ballastdb/ballast/doors/redis"
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/internal/callfailures"
+	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -27,6 +31,8 @@ func TestAPipelineStopsAtACommandThatWasShed(t *testing.T) {
 	for name, pipeline := range map[string][]string{
 		"commands":     {"INCRBY alice 1", "GET alice", "INCRBY alice 2"},
 		"transactions": {"MULTI", "INCRBY alice 1", "EXEC", "MULTI", "INCRBY alice 2", "EXEC"},
+		"long":         append([]string{"INCRBY alice 1", "GET alice"}, slices.Repeat([]string{"INCRBY alice 1"}, 20_000)...),
+		"long, mixed":  slices.Repeat([]string{"INCRBY alice 1", "PING", "GET alice", "MULTI", "INCRBY alice 2", "EXEC"}, 3000),
 	} {
 		t.Run(name, func(t *testing.T) {
 			conn, counted := connectAndShedOnce(t, s.endpoint)
@@ -36,19 +42,62 @@ func TestAPipelineStopsAtACommandThatWasShed(t *testing.T) {
 			for _, command := range pipeline {
 				encoded = append(encoded, resptest.Encode(strings.Fields(command)...)...)
 			}
-			_, err = conn.Write(encoded)
-			must(t, err)
+			sent := make(chan error, 1)
+			go func() {
+				_, err := conn.Write(encoded)
+				sent <- err
+			}()
 			var last string
 			for range pipeline {
 				last, err = conn.Answer()
 				must(t, err)
 			}
-			if !strings.HasPrefix(last, "-LOADING Nothing was done") || counted.Load() != 1 {
+			must(t, <-sent)
+			if !strings.HasPrefix(last, "-LOADING Nothing was done by this try of this command") || counted.Load() != 1 {
 				t.Errorf("the last answer is %s, and %d commands were counted as shed", last, counted.Load())
 			}
 			(&talk{t, s, conn}).want(before, "GET alice")
 		})
 	}
+}
+
+func TestAShedPipelineDoesNotEndInsideACommand(t *testing.T) {
+	s := open(t, nil)
+	conn, _ := connectAndShedOnce(t, s.endpoint)
+	for _, part := range []string{"INCRBY alice 1\r\nINCRBY al", "ice 2\r\n"} {
+		_, err := io.WriteString(conn, part)
+		must(t, err)
+		if answer, err := conn.Answer(); !strings.HasPrefix(answer, "-LOADING ") {
+			t.Fatalf("the answer after %q is %s, %v", part, answer, err)
+		}
+	}
+	(&talk{t, s, conn}).want("4", "INCRBY alice 4")
+}
+
+// A connection that many callers share may never pause. Its client must get a new one.
+func TestAConnectionThatNeverPausesIsClosedAfterAShedCommand(t *testing.T) {
+	s := open(t, nil)
+	for range 5 { // a busy machine can make the sender pause
+		conn, _ := connectAndShedOnce(t, s.endpoint)
+		go func() {
+			for range time.Tick(2 * time.Millisecond) {
+				if _, err := io.WriteString(conn, "INCRBY alice 1\r\n"); err != nil {
+					return
+				}
+			}
+		}()
+		answer, err := conn.Answer()
+		refused := 0
+		for ; strings.HasPrefix(answer, "-LOADING ") && refused < 2000; refused++ {
+			answer, err = conn.Answer()
+		}
+		conn.Close()
+		if closed := err != nil && !errors.Is(err, os.ErrDeadlineExceeded); closed && refused > 1 {
+			return
+		}
+		t.Logf("after %d times LOADING: %s, %v", refused, answer, err)
+	}
+	t.Error("no connection was closed")
 }
 
 // connectAndShedOnce connects to a new door whose first change is shed long before its deadline.
@@ -82,7 +131,7 @@ func connectAndShedOnce(t *testing.T, endpoint string) (conn *resptest.Conn, cou
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must(t, err)
 	served := make(chan error, 1)
-	go func() { served <- door.Serve(listener) }()
+	go func() { served <- door.Serve(connlimit.New(listener, "redis", 100, hclog.NewNullLogger())) }()
 	t.Cleanup(func() { must(t, errors.Join(door.Close(context.Background()), <-served)) })
 	conn, err = resptest.Dial(t.Context(), listener.Addr().String())
 	must(t, err)

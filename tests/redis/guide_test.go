@@ -105,12 +105,17 @@ func (a access) connect(t testing.TB, library string, resends bool) sender {
 		}
 		return goRedisSender(t, redis.NewFailoverClient(options))
 	case "redis-py":
-		python, path := cmp.Or(os.Getenv("PYTHON"), "python3"), filepath.Join(t.TempDir(), "program.py")
-		if exec.CommandContext(t.Context(), python, "-c", "import redis; assert redis.VERSION[0] >= 7").Run() != nil {
-			t.Skip("redis-py 7 or later is not installed for PYTHON")
-		}
-		must(t, os.WriteFile(path, []byte(a.code(t, library, resends)+readText(t, "testdata/guide.py")), 0o600))
-		return startDriver(t, python, path).sender(0)
+		return startPython(t, a.code(t, library, resends)+readText(t, "testdata/guide.py"))
 	}
 	return startDriver(t, "node", saveForNode(t, a.code(t, library, resends)+readText(t, "node/guide.js"))).sender(0)
+}
+
+// startPython starts a driver that uses the guide's version of redis-py.
+func startPython(t testing.TB, code string) sender {
+	python, path := cmp.Or(os.Getenv("PYTHON"), "python3"), filepath.Join(t.TempDir(), "program.py")
+	if exec.CommandContext(t.Context(), python, "-c", "import redis; assert redis.VERSION[0] >= 7").Run() != nil {
+		t.Skip("redis-py 7 or later is not installed for PYTHON")
+	}
+	must(t, os.WriteFile(path, []byte(code), 0o600))
+	return startDriver(t, python, path).sender(0)
 }
