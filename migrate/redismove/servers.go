@@ -303,9 +303,9 @@ func (s *servers) advanceMarker(ctx context.Context) error {
 	return nil
 }
 
-// markerScript writes twice, so that Redis stores a transaction in its append-only file. Redis 7.0
-// and 7.2 replay transactions with the rights of the user default (redis/redis#14541). If a restart
-// drops the programs' scripts for that reason, it drops the marker too.
+// markerScript writes twice, so that Redis stores a transaction in its append-only file. Redis 7
+// and Valkey up to 9.1 replay transactions with the rights of the user default (redis/redis#14541).
+// If a restart drops the programs' scripts for that reason, it drops the marker too.
 const markerScript = `for _ = 1, 2 do redis.call('SET', KEYS[1], unpack(ARGV)) end`
 
 // setMarker takes the arguments of SET.
