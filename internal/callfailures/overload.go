@@ -59,3 +59,10 @@ func (c *Counter) Overload() *Overload {
 	})
 	return &Overload{Length: c.shed.all.last.Sub(c.shed.all.Since), Busiest: hosts[:min(len(hosts), maxBusiest)]}
 }
+
+// Shedding returns the latest streak of shed work, from its first call on, and whether it goes on.
+func (c *Counter) Shedding() (streak Series, goesOn bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.shed.all, time.Since(c.shed.all.last) <= causes[Overloaded].pause
+}

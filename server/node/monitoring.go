@@ -49,6 +49,7 @@ func (mo *monitoring) startMonitoring() error {
 	mo.spawn("stop counting files and threads", func(ctx context.Context) {
 		mo.counts.Run(ctx, mo.dir.Root(), mo.Host.Counts, mo.Logger.Named("limits"))
 	})
+	mo.spawn("end the log of shedding", func(ctx context.Context) { logShedding(ctx, &mo.security.Guard.Failures, mo.Logger) })
 	mo.progress = status.NewProgress(status.ProgressConfig{
 		Raft: mo.raft, LocalID: mo.id, Roster: mo.machine, Asker: mo.leadership.peers, Gate: mo.gate, Facts: mo.ownFacts, LogTime: mo.logTime,
 		OperatorAddress: mo.parts.census.OperatorOf,
