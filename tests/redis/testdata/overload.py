@@ -2,6 +2,8 @@
 import json
 import sys
 
+from redis import RedisError
+
 watching = redis.pipeline()
 
 
@@ -30,6 +32,6 @@ for line in sys.stdin:
     answer: dict[str, object] = {"id": request["id"]}
     try:
         run(*request["call"]["args"])
-    except Exception as error:
+    except RedisError as error:
         answer["refused"] = f"{type(error).__name__}: {error}"
     print(json.dumps(answer), flush=True)
