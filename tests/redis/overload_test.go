@@ -84,7 +84,7 @@ func (o overloadTrial) tryLoading() {
 		},
 		{"first-shed", "pipeline", []fate{shed}, result{loading, 0}, map[string]result{"ioredis": {"", 3}, "go-redis": {"", 3}}},
 		{"second-shed", "pipeline", []fate{served, shed}, result{loading, 1}, map[string]result{"ioredis": {"", 3}}},
-		{"exec-shed", "transaction", []fate{shed}, result{loading, 0}, map[string]result{"ioredis": {anyError, 0}}},
+		{"exec-shed", "transaction", []fate{shed}, result{loading, 0}, map[string]result{"ioredis": {"AbortError", 0}}},
 	} {
 		want, differs := c.except[o.library]
 		if !differs {
