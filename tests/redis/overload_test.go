@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/tests/internal/fixture"
 )
@@ -33,6 +34,7 @@ const (
 
 // TestGuideOnOverload tries what the guide says about LOADING and WATCH.
 func TestGuideOnOverload(t *testing.T) {
+	slow.Test(t)
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1})
 	direct := fixture.Connect(t, cluster, client.WithTimeout(patience))
 	await(t, "the cluster version is raised", func(ctx context.Context) error {
