@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,13 +17,16 @@ func TestTheBeginningAndTheEndOfSheddingAreLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var failures callfailures.Counter
 		var log strings.Builder
-		logger := hclog.New(&hclog.LoggerOptions{Output: &log})
+		var mu sync.Mutex // guards log
+		logger := hclog.New(&hclog.LoggerOptions{Output: &log, Mutex: &mu})
 		end := run(func(ctx context.Context) { logShedding(ctx, &failures, logger) })
 		defer func() { _ = end() }()
 		expect := func(after time.Duration, lines int, last string) {
 			t.Helper()
 			time.Sleep(after)
 			synctest.Wait()
+			mu.Lock()
+			defer mu.Unlock()
 			if got := log.String(); strings.Count(got, "\n") != lines || !strings.HasSuffix(got, last) {
 				t.Fatalf("want %d lines that end with %q, got:\n%s", lines, last, got)
 			}
