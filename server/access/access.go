@@ -103,7 +103,7 @@ type Guard struct {
 	// Withdrawn returns an error if an identity is withdrawn. It is asked about the callers of
 	// forwarded calls. Set it before the guard is used. May be nil.
 	Withdrawn func(tlsauth.Identity) error
-	// Audit is told of each call that a caller's role does not allow. It must not block. Set it
+	// Audit records each call that a caller's role does not allow. It must not block. Set it
 	// before the guard is used. May be nil.
 	Audit func(ctx context.Context, method string, why error)
 
