@@ -65,6 +65,9 @@ func (p *processes) Stop(i int) {
 	}
 }
 
+// PID returns the process id of a server that runs.
+func (p *processes) PID(i int) int { return p.running[i].PID() }
+
 // PIDs returns the process ids of the servers.
 func (p *processes) PIDs() (pids []int) {
 	for _, process := range p.running {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/ballastdb/ballast/admin/workload"
 	"github.com/ballastdb/ballast/internal/wait"
@@ -37,23 +38,29 @@ func (s *stretch) seconds() int { return int(math.Ceil(s.length.Seconds())) }
 
 // measure ends when all calls that were due in the stretch are answered.
 func (s *stretch) measure(ctx context.Context, b *tails, of system) error {
-	if s.phase == resync {
+	calls := func(length time.Duration) workload.Config {
+		config := driver.Calls(b.accounts.Count, driver.Credits, s.rate)
+		config.Duration = length
+		return config
+	}
+	if s.phase != steady {
 		if err := of.shrink(ctx); err != nil {
+			return err
+		}
+	}
+	target := b.accounts.Credits(of.Target())
+	if s.phase == comeback {
+		if err := fallBehind(ctx, of, calls(s.length), target); err != nil {
 			return err
 		}
 	}
 	if err := of.rest(ctx); err != nil {
 		return err
 	}
-	target := b.accounts.Credits(of.Target())
-	config := driver.Calls(b.accounts.Count, driver.Credits, s.rate)
-	config.Duration = s.turn.Scaled(2 * time.Second)
-	if _, err := driver.Flawless(workload.Run(ctx, config, target)); err != nil {
+	if _, err := driver.Flawless(workload.Run(ctx, calls(s.turn.Scaled(2*time.Second)), target)); err != nil {
 		return err
 	}
-	config.Duration = s.length
-	config.Seed++ // other accounts than in the warmup
-	s.load = s.turn.StartLoad(ctx, config, target)
+	s.load = s.turn.StartLoad(ctx, calls(driver.Patience), target)
 	pids := of.PIDs()
 	end := driver.Repeat(ctx, 0, func(ctx context.Context) error {
 		s.servers.lap(pids...)
@@ -61,10 +68,14 @@ func (s *stretch) measure(ctx context.Context, b *tails, of system) error {
 		_ = wait.For(ctx, time.Second-time.Since(s.load.Began)%time.Second) // end interrupts it
 		return nil
 	})
-	if err := s.disturb(ctx, of); err != nil {
+	var profiles errgroup.Group
+	if members, ok := of.(*ballast); ok && b.profile && s.phase == resync {
+		members.profile(ctx, &profiles, s.length)
+	}
+	if err := errors.Join(s.disturb(ctx, of), profiles.Wait()); err != nil {
 		return errors.Join(err, end())
 	}
-	result, err := driver.Flawless(s.load.Wait())
+	result, err := driver.Flawless(s.load.Stop())
 	if err := errors.Join(err, end()); err != nil {
 		return err
 	}
@@ -72,25 +83,79 @@ func (s *stretch) measure(ctx context.Context, b *tails, of system) error {
 	return of.finish(ctx, s)
 }
 
-// disturb asks for the snapshot, or starts each comer again as soon as it has caught up.
-func (s *stretch) disturb(ctx context.Context, of system) error {
-	if s.phase == steady {
-		return errors.Join(wait.For(ctx, s.length/2), of.snapshot(ctx))
+// fallBehind lets the comers catch up, and stops them for a load that the log then no longer has.
+func fallBehind(ctx context.Context, of system, missed workload.Config, target workload.Target) error {
+	if err := startAll(ctx, of, of.join); err != nil {
+		return err
 	}
+	if err := of.stopComers(); err != nil {
+		return err
+	}
+	if _, err := driver.Flawless(workload.Run(ctx, missed, target)); err != nil {
+		return err
+	}
+	return of.trimLog(ctx)
+}
+
+// startAll starts the comers, and waits until they have caught up.
+func startAll(ctx context.Context, of system, start func(ctx context.Context, comer int) error) error {
+	for i := range comers {
+		if err := start(ctx, i); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, driver.Patience)
+	defer cancel()
+	for i := 0; i < comers; {
+		done, err := look(ctx, of, i)
+		if err != nil {
+			return err
+		}
+		if done {
+			i++
+		}
+	}
+	return nil
+}
+
+// look reports after a pause whether a comer has caught up.
+func look(ctx context.Context, of system, comer int) (bool, error) {
+	if err := wait.For(ctx, 250*time.Millisecond/comers); err != nil {
+		return false, err
+	}
+	soon, cancel := context.WithTimeout(ctx, time.Second) // a busy server answers next time
+	defer cancel()
+	return of.caughtUp(soon, comer)
+}
+
+// disturb does what the phase is about, and returns at its end.
+func (s *stretch) disturb(ctx context.Context, of system) error {
+	switch s.phase {
+	case steady:
+		err := errors.Join(wait.For(ctx, s.length/2), of.snapshot(ctx))
+		return errors.Join(err, wait.For(ctx, s.length-time.Since(s.load.Began)))
+	case comeback:
+		err := startAll(ctx, of, of.restart)
+		s.length = time.Since(s.load.Began)
+		return err
+	}
+	return s.resynchronise(ctx, of)
+}
+
+// resynchronise starts each comer again as soon as it has caught up.
+func (s *stretch) resynchronise(ctx context.Context, of system) error {
 	for i := range comers {
 		if err := of.join(ctx, i); err != nil {
 			return err
 		}
 	}
 	for i := 0; time.Since(s.load.Began) < s.length || s.turn.Smoke && s.resyncs == 0; i = (i + 1) % comers {
-		soon, cancel := context.WithTimeout(ctx, time.Second) // a busy server answers next time
-		done, err := of.caughtUp(soon, i)
-		cancel()
+		done, err := look(ctx, of, i)
 		if done && err == nil {
 			s.resyncs++
 			err = of.join(ctx, i)
 		}
-		if err := errors.Join(err, wait.For(ctx, 250*time.Millisecond/comers)); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -110,11 +175,15 @@ func (s *stretch) addFigures(calm float64) float64 {
 	add("median, ms", all.Median)
 	add("the longest call, ms", all.Longest)
 	add("operations a second reached", s.reached)
-	if s.phase == resync {
-		if calm > 0 { // Redis has no such figure
-			add("p99, times that without them or a snapshot", all.P99/calm)
-		}
+	if s.phase != steady && calm > 0 { // Redis has no such figure
+		add("p99, times that without them or a snapshot", all.P99/calm)
+	}
+	switch s.phase {
+	case resync:
 		add(fmt.Sprintf("resyncs finished in %d s", s.seconds()), float64(s.resyncs))
+		return calm
+	case comeback:
+		add("all have caught up after, s", s.length.Seconds())
 		return calm
 	}
 	var windows []float64

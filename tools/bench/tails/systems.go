@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/ballastdb/ballast/admin/workload"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/tools/bench/driver"
@@ -24,7 +26,13 @@ type system interface {
 	shrink(ctx context.Context) error
 	// join starts a comer with an empty disk. If it runs, it is ended first.
 	join(ctx context.Context, comer int) error
-	// caughtUp reports whether a comer has what the system had when it joined.
+	// stopComers ends the comers. They keep their disks, and stay members.
+	stopComers() error
+	// trimLog makes the log too short for the stopped comers.
+	trimLog(ctx context.Context) error
+	// restart starts a stopped comer with its disk.
+	restart(ctx context.Context, comer int) error
+	// caughtUp reports whether a comer has what the system had when it started.
 	caughtUp(ctx context.Context, comer int) (bool, error)
 	// finish ends the comers after a stretch, checks the others and adds what only they know.
 	finish(ctx context.Context, s *stretch) error
@@ -32,9 +40,10 @@ type system interface {
 
 type ballast struct {
 	*driver.Cluster
-	turn *driver.Turn
-	come []*driver.Member
-	// goals has for each comer the committed index when it joined.
+	turn   *driver.Turn
+	leader *driver.Member
+	come   []*driver.Member
+	// goals has for each comer the committed index when it started.
 	goals [comers]uint64
 }
 
@@ -106,7 +115,7 @@ func (b *ballast) shrink(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		b.come = b.Others(leader)[stayers-1:]
+		b.leader, b.come = leader, b.Others(leader)[stayers-1:]
 		if err := errors.Join(b.Remove(ctx, b.come...), b.Connect(b.Others(b.come...)...)); err != nil {
 			return err
 		}
@@ -118,12 +127,38 @@ func (b *ballast) join(ctx context.Context, comer int) error {
 	if err := b.Remove(ctx, b.come[comer]); err != nil {
 		return err
 	}
-	if err := b.Add(ctx, b.come[comer]); err != nil {
+	if err := b.restart(ctx, comer); err != nil {
 		return err
 	}
-	_, now, err := b.Leader(ctx)
-	b.goals[comer] = now.GetCommitIndex()
+	return b.Join(ctx, b.come[comer], false)
+}
+
+func (b *ballast) stopComers() (err error) {
+	for _, m := range b.come {
+		err = errors.Join(err, m.Kill())
+	}
 	return err
+}
+
+func (b *ballast) trimLog(ctx context.Context) error {
+	return errors.Join(b.Snapshot(ctx, b.Running()...), b.TrimLog(ctx, b.Running()...))
+}
+
+func (b *ballast) restart(ctx context.Context, comer int) error {
+	now, err := b.leader.Status(ctx)
+	if err := errors.Join(err, b.come[comer].Start()); err != nil {
+		return err
+	}
+	b.goals[comer] = now.GetCommitIndex()
+	return driver.Demote(b.come[comer].PID())
+}
+
+// profile saves a CPU profile of each member that runs now.
+func (b *ballast) profile(ctx context.Context, group *errgroup.Group, length time.Duration) {
+	for _, m := range b.Running() {
+		name := fmt.Sprintf("%s-%s-round-%d.pprof", b.turn.Subject, m.Name, b.turn.Round)
+		group.Go(func() error { return b.turn.SaveProfile(ctx, b.Cluster, m, length, name) })
+	}
 }
 
 func (b *ballast) caughtUp(ctx context.Context, comer int) (bool, error) {
@@ -138,6 +173,11 @@ func (b *ballast) caughtUp(ctx context.Context, comer int) (bool, error) {
 // finish takes the times of snapshots from the members' logs, because asking for them under load
 // would disturb it, and miss short ones.
 func (b *ballast) finish(ctx context.Context, s *stretch) error {
+	if s.phase == comeback {
+		if _, _, err := driver.Fetched(s.load.Began, b.come...); err != nil {
+			return err
+		}
+	}
 	if err := b.Remove(ctx, b.come...); err != nil {
 		return err
 	}
@@ -178,20 +218,39 @@ func (g redisGroup) rest(ctx context.Context) error { return g.turn.Settle(ctx, 
 func (g redisGroup) snapshot(context.Context) error { return nil }
 
 func (g redisGroup) shrink(ctx context.Context) error {
+	return errors.Join(g.stopComers(), g.Settle(ctx))
+}
+
+func (g redisGroup) join(_ context.Context, comer int) error {
+	if err := g.StartEmpty(stayers + comer); err != nil {
+		return err
+	}
+	return driver.Demote(g.PID(stayers + comer))
+}
+
+func (g redisGroup) stopComers() error {
 	for comer := range comers {
 		g.Stop(stayers + comer)
 	}
-	return g.Settle(ctx)
+	return nil
 }
 
-func (g redisGroup) join(_ context.Context, comer int) error { return g.StartEmpty(stayers + comer) }
+// trimLog has nothing to do: a replica that starts from its AOF always fetches the whole state.
+func (g redisGroup) trimLog(context.Context) error { return nil }
+
+func (g redisGroup) restart(_ context.Context, comer int) error {
+	if err := g.Start(stayers + comer); err != nil {
+		return err
+	}
+	return driver.Demote(g.PID(stayers + comer))
+}
 
 func (g redisGroup) caughtUp(ctx context.Context, comer int) (bool, error) {
 	return g.InStep(ctx, stayers+comer)
 }
 
 func (g redisGroup) finish(ctx context.Context, s *stretch) error {
-	if s.phase == resync {
+	if s.phase != steady {
 		return g.shrink(ctx)
 	}
 	return g.Settle(ctx)

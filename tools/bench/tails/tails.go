@@ -16,14 +16,15 @@ import (
 )
 
 const (
-	// replicas is how many servers have the state in the steady phase. In the resync phase, stayers
-	// of them stay, and comers others start empty again and again.
+	// replicas is how many servers have the state in the steady phase. In the other phases, stayers
+	// of them stay, and comers others catch up.
 	replicas = 3
 	stayers  = 2
 	comers   = 4
 
-	steady = "three replicas"
-	resync = "four replicas resynchronise"
+	steady   = "three replicas"
+	resync   = "four replicas resynchronise"
+	comeback = "four replicas return"
 
 	// half is the rate that is half of what the first subject carries.
 	half = "half"
@@ -31,9 +32,10 @@ const (
 
 // tails has the flags, and what the turns share.
 type tails struct {
-	accounts       driver.Accounts
-	rates, beside  []string
-	steady, resync time.Duration
+	accounts             driver.Accounts
+	rates, beside        []string
+	steady, resync, away time.Duration
+	profile              bool
 
 	perSecond map[string]float64    // by the names in rates
 	tables    map[string][]*stretch // by the name of the file
@@ -45,10 +47,11 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tails",
 		Short: "Measure the slowest calls under a steady load, during snapshots and resyncs",
-		Long: "The load is credits to random accounts, in calls of 50. A turn has two phases, each at every rate:\n\n" +
+		Long: "The load is credits to random accounts, in calls of 50. A turn has three phases, each at every rate:\n\n" +
 			"  steady  three replicas; Ballast is asked for a snapshot in the middle\n" +
-			"  resync  two of them stay, and four others start with empty disks, again and again\n\n" +
-			"--out also gets the figures of each second.",
+			"  resync  two of them stay, and four others start with empty disks, again and again\n" +
+			"  away    those four stop, stay members, and return together from beyond the log\n\n" +
+			"The four have the lowest priority, as if they ran on other hosts. --out also gets the figures of each second.",
 	}
 	b.accounts.Flags(cmd)
 	f := cmd.Flags()
@@ -56,12 +59,14 @@ func Command() *cobra.Command {
 	f.StringSliceVar(&b.beside, "beside", nil, "more `systems` to measure: redis")
 	f.DurationVar(&b.steady, "steady", 3*time.Minute, "length of that phase; 0 leaves it out")
 	f.DurationVar(&b.resync, "resync", 3*time.Minute, "length of that phase; 0 leaves it out")
+	f.DurationVar(&b.away, "away", 10*time.Second, "time for which the four miss the load; 0 leaves that phase out")
+	f.BoolVar(&b.profile, "profile", false, "save CPU profiles of the two members that stay, for the resync phase")
 	return driver.Command(cmd, 1, b.run)
 }
 
 func (b *tails) run(ctx context.Context, r *driver.Run, _ []string) error {
 	err := errors.Join(b.accounts.Check(), driver.Among("beside", b.beside, "redis"),
-		driver.AtLeast("steady", b.steady, 0), driver.AtLeast("resync", b.resync, 0))
+		driver.AtLeast("steady", b.steady, 0), driver.AtLeast("resync", b.resync, 0), driver.AtLeast("away", b.away, 0))
 	if err != nil {
 		return err
 	}
@@ -92,7 +97,7 @@ func (b *tails) phases(ctx context.Context, t *driver.Turn, s system) error {
 		b.perSecond[half] = math.Round(full / 2)
 	}
 	calm := map[string]float64{} // by rate: p99 without snapshots and resyncs
-	for _, phase := range []stretch{{phase: steady, length: b.steady}, {phase: resync, length: b.resync}} {
+	for _, phase := range []stretch{{phase: steady, length: b.steady}, {phase: resync, length: b.resync}, {phase: comeback, length: b.away}} {
 		if phase.length == 0 {
 			continue
 		}
