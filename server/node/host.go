@@ -46,7 +46,7 @@ type Host struct {
 
 	// names resolves host names, unless Listen and Dial are given.
 	names *resolver.Resolver
-	// dialMember is Dial for raft and the doors, where tests inject faults.
+	// dialMember is Dial for raft, the doors and the checks of health, where tests inject faults.
 	dialMember func(ctx context.Context, address string) (net.Conn, error)
 	// damage damages the state in memory until ctx ends. nil: no damage.
 	damage func(ctx context.Context, machine *fsm.FSM)

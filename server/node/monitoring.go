@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/internal/resources"
@@ -74,7 +73,7 @@ func (mo *monitoring) startFitness() error {
 	member := health.Member{
 		Raft: mo.raft, Roster: mo.machine, Reads: mo.proposing.reads, Disk: mo.disk, LogWrites: mo.log.Writes,
 		ProcessorTime: mo.Host.ProcessorTime, Calls: &mo.calls, DiskReads: &mo.diskReads, Transfer: mo.leadership.transfers.To,
-		DialOptions: mo.Host.dialOptions(grpc.WithTransportCredentials(mo.security.AnyPeer())),
+		DialOptions: mo.dialer().Options,
 		Link:        mo.transport.Link,
 		DiskTimed:   mo.adaptElections,
 		Queued: func() bool {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/faults"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -35,6 +36,8 @@ type Shape struct {
 	TLS bool
 	// SharedHosts are more names in every member's certificate.
 	SharedHosts []string
+	// Distance is the round trip between the last voter and the others. It needs Faults.
+	Distance time.Duration
 	// Clock starts a test clock at this time.
 	Clock time.Time
 	// Timeout limits a call. Default: Patience, so that slow answers are measured and do not fail.
@@ -77,6 +80,11 @@ func (r *Run) StartCluster(ctx context.Context, p Program, s Shape) (*Cluster, e
 		return nil, err
 	}
 	r.Cleanup(func() error { return errors.Join(c.disconnect(), c.Close()) })
+	if s.Distance > 0 {
+		if err := c.moveAway(c.Members[s.Voters-1], s.Distance); err != nil {
+			return nil, err
+		}
+	}
 	for _, m := range c.Members[:joined] {
 		if err := m.Start(); err != nil {
 			return nil, err
@@ -89,6 +97,16 @@ func (r *Run) StartCluster(ctx context.Context, p Program, s Shape) (*Cluster, e
 		return c, c.connectWithTLS(ctx, c.Members[:s.Voters]...)
 	}
 	return c, c.Connect(c.Members[:s.Voters]...)
+}
+
+// moveAway lengthens the round trips between a member and the others.
+func (c *Cluster) moveAway(far *Member, roundTrip time.Duration) (err error) {
+	var near []string
+	for _, m := range c.Others(far) {
+		near = append(near, m.MemberAddress, m.ClientAddress)
+		err = errors.Join(err, m.SetFaults(faults.Faults{RoundTrip: roundTrip, Distant: []string{far.MemberAddress, far.ClientAddress}}))
+	}
+	return errors.Join(err, far.SetFaults(faults.Faults{RoundTrip: roundTrip, Distant: near}))
 }
 
 // Connect replaces Client with one that knows only these members.

@@ -33,9 +33,13 @@ func SickLeader() *cobra.Command {
 	cmd.Long = "Gives a leader a fault that never ends, and measures the time until writes take their usual time again.\n" +
 		"Start it with unshare -rn. It needs strace, nft, ip and ss.\n\nFaults: " + strings.Join(cmd.ValidArgs, ", ")
 	other := etcdFlag(cmd)
-	limit := cmd.Flags().Duration("limit", 12*time.Second, "how long a cluster may take to recover")
+	limit := cmd.Flags().Duration("limit", 15*time.Second, "how long a cluster may take to recover")
+	distance := cmd.Flags().Duration("distance", 0, "the round trip to one follower of Ballast; a usual write may then take two more of these")
 	return driver.Command(cmd, 1, func(ctx context.Context, r *driver.Run, names []string) (err error) {
-		if err := ownNetwork(ctx); err != nil {
+		if *distance != 0 && *other != "" {
+			return errors.New("--distance does not work with etcd: leave out one of the two flags")
+		}
+		if err := errors.Join(driver.AtLeast("distance", *distance, 0), ownNetwork(ctx)); err != nil {
 			return err
 		}
 		for _, s := range sicknesses() {
@@ -43,10 +47,10 @@ func SickLeader() *cobra.Command {
 				continue
 			}
 			subjects := r.EachProgram(func(ctx context.Context, t *driver.Turn, p driver.Program) error {
-				return s.measure(ctx, t, ballast(p), *limit)
+				return s.measure(ctx, t, ballast(p, *distance), *distance, *limit)
 			})
 			if *other != "" {
-				measure := func(ctx context.Context, t *driver.Turn) error { return s.measure(ctx, t, sickEtcd(*other), *limit) }
+				measure := func(ctx context.Context, t *driver.Turn) error { return s.measure(ctx, t, sickEtcd(*other), 0, *limit) }
 				subjects = append(subjects, driver.Subject{Name: "etcd", Measure: measure})
 			}
 			err = errors.Join(err, r.Alternate(ctx, s.name, subjects...))
@@ -55,9 +59,9 @@ func SickLeader() *cobra.Command {
 	})
 }
 
-func ballast(p driver.Program) patient {
+func ballast(p driver.Program, distance time.Duration) patient {
 	return func(ctx context.Context, t *driver.Turn) (int, *probe, error) {
-		r, err := start(ctx, &t.Run, p, driver.Shape{})
+		r, err := start(ctx, &t.Run, p, driver.Shape{Distance: distance, Faults: distance > 0})
 		if err != nil {
 			return 0, nil, err
 		}
@@ -85,7 +89,7 @@ func sickEtcd(program string) patient {
 }
 
 // measure gives the fault to the leader of a new cluster.
-func (s sickness) measure(ctx context.Context, t *driver.Turn, admit patient, limit time.Duration) error {
+func (s sickness) measure(ctx context.Context, t *driver.Turn, admit patient, distance, limit time.Duration) error {
 	leader, p, err := admit(ctx, t)
 	if err := errors.Join(err, wait.For(ctx, rest)); err != nil {
 		return err
@@ -94,6 +98,7 @@ func (s sickness) measure(ctx context.Context, t *driver.Turn, admit patient, li
 	if err != nil {
 		return err
 	}
+	usual += 2 * distance // the successor needs the distant voter, and a write may wait for the one before
 	t.Tell("a write of up to %d ms counts as usual", usual.Milliseconds())
 	cure, err := s.begin(ctx, leader, t.Dir)
 	if err != nil {
