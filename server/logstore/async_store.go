@@ -54,7 +54,7 @@ type AsyncLogStore struct {
 // entry only from the cache.
 const (
 	earlyBytes   = CacheBytes / 4
-	earlyEntries = cacheEntries / 4
+	earlyEntries = cacheEntries / 16
 )
 
 var errLogClosed = errors.New("the raft log is closed")

@@ -33,8 +33,9 @@ type CachedLog interface {
 const CacheBytes = 64 << 20
 
 // cacheEntries bounds the number of entries, because the garbage collector visits the data of each.
-// A busy leader makes that many in a few seconds.
-const cacheEntries = 4096
+// A busy leader makes that many in half a minute, which outlasts most transfers of a snapshot. A
+// member that then needs older entries delays callers, because raft-wal reads 64 KiB for each.
+const cacheEntries = 16384
 
 // cachedOverhead is the memory of an entry besides its data, in bytes.
 const cachedOverhead = 128

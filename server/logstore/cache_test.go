@@ -85,3 +85,16 @@ func TestLogCacheBoundsItsEntries(t *testing.T) {
 		t.Errorf("it has the oldest entry: %t, and the next one: %t", hasOldest, hasNext)
 	}
 }
+
+// A member fetches a snapshot for 20 s, while callers add 600 entries of 3 KB a second.
+func TestLogCacheOutlastsATransfer(t *testing.T) {
+	cache, data := NewCache(monotonic{raft.NewInmemStore()}, CacheBytes), make([]byte, 3000)
+	for index := range uint64(20 * 600) {
+		if err := cache.StoreLog(&raft.Log{Index: index + 1, Data: data}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, found := cache.find(1); !found {
+		t.Error("the leader must read the entries after the snapshot from its disk")
+	}
+}
