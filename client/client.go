@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 )
@@ -18,8 +17,6 @@ type Client struct {
 	directory *directory
 	links     *links
 	clock     *logClock
-	pending   *semaphore.Weighted
-	reserved  *semaphore.Weighted // replaces pending for urgent calls
 	holds     unansweredHolds
 	charges   *chargeQueue
 	closing   context.Context
@@ -67,8 +64,7 @@ func newClient(cfg *config, endpoints []string, pool *connections) *Client {
 	members := newDirectory(endpoints)
 	c := &Client{
 		config: cfg, directory: members, links: newLinks(cfg, pool, members, clock), clock: clock,
-		pending: semaphore.NewWeighted(pendingBytes), closing: closing, close: cancel,
-		reserved: semaphore.NewWeighted(pendingBytes), holds: unansweredHolds{byID: map[string]int{}},
+		closing: closing, close: cancel, holds: unansweredHolds{byID: map[string]int{}},
 	}
 	c.charges = newChargeQueue(c)
 	if file, is := cfg.caller.(*tokenFile); is {

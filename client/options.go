@@ -24,8 +24,6 @@ const (
 	DefaultHoldTimeout = 15 * time.Minute
 	// maxEndpoints is how many endpoints New accepts.
 	maxEndpoints = 64
-	// pendingBytes bounds the encoded operations of all waiting callers. Above it, Submit waits.
-	pendingBytes = 64 << 20
 )
 
 // Option configures a Client.

@@ -11,27 +11,45 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
-// shedLate sheds the late calls of a queue, if its other calls would fill the window. A call that
-// finishes work gives way only to other such calls. The caller holds the lane's mutex.
+// staleShare is the part of its timeout after which a call is shed along with a late one.
+const staleShare = 4
+
+// shedLate sheds the late calls of a queue. A shed call shows that the backlog is no burst that
+// fits, so the stale calls with a similar timeout go too. Otherwise the backlog would delay new
+// calls for twice that timeout after the load has fallen. The caller holds the lane's mutex.
 func (l *lane) shedLate(queue []*call, now time.Time) {
 	if !l.window.isLimited() {
 		return
 	}
-	timely, finishing := 0, 0 // operations behind c
+	missed := l.shedIf(queue, func(c *call) bool { return l.latency.IsLate(c.began, c.neededBy(), now) })
+	if missed == 0 {
+		return
+	}
+	l.shedIf(queue, func(c *call) bool { return c.timeout() <= 2*missed && now.Sub(c.began) > c.timeout()/staleShare })
+}
+
+// shedIf sheds the chosen calls, if the other calls would fill the window. A call that finishes
+// work gives way only to other such calls. It returns the longest timeout of a shed call, or 0.
+func (l *lane) shedIf(queue []*call, chosen func(*call) bool) (longest time.Duration) {
+	others, finishing := 0, 0 // operations behind c
 	for _, c := range slices.Backward(queue) {
 		switch {
 		case c.state != callWaiting:
-		case !l.latency.IsLate(c.began, c.neededBy(), now):
-			timely += c.count
+		case !chosen(c):
+			others += c.count
 			if c.finishes {
 				finishing += c.count
 			}
-		case finishing >= l.window.size, timely >= l.window.size && !c.finishes:
+		case finishing >= l.window.size, others >= l.window.size && !c.finishes:
+			longest = max(longest, c.timeout())
 			c.state = callLeft
 			c.done <- answer{failure: l.shed(nil)}
 		}
 	}
+	return longest
 }
+
+func (c *call) timeout() time.Duration { return c.neededBy().Sub(c.began) }
 
 // neededBy returns when the answer must have arrived.
 func (c *call) neededBy() time.Time {

@@ -179,6 +179,41 @@ func TestAnOverloadedClientKeepsItsGoodputAndRecovers(t *testing.T) {
 	}
 }
 
+// The backlog has a different age at the end of each overload.
+func TestNewCallsAreQuickWithinFiveSecondsOfAnOverload(t *testing.T) {
+	for length := 6 * time.Second; length < 10*time.Second; length += time.Second {
+		synctest.Test(t, func(t *testing.T) {
+			c := (&modelLeader{commit: 20 * time.Millisecond}).connect(t)
+			offer(c, 5, length, ownCall)
+			offer(c, 0.5, 5*time.Second, ownCall)
+			began := time.Now()
+			if got := offer(c, 0.5, 100*time.Millisecond, ownCall)(); got.shed+got.other > 0 || time.Since(began) > 2*time.Second {
+				t.Errorf("5 s after an overload of %v, calls take %v: %+v", length, time.Since(began), got)
+			}
+		})
+	}
+}
+
+func TestALateCallTakesOnlyStaleCallsWithASimilarTimeoutAlong(t *testing.T) {
+	now, l := time.Now(), newLane("", nil, nil, nil)
+	l.window.size = 1
+	l.latency.Observe(now.Add(-200*time.Millisecond), now.Add(-100*time.Millisecond))
+	l.latency.Observe(now.Add(-100*time.Millisecond), now)
+	waiting := func(waited, timeout time.Duration) *call {
+		c := newCall(nil, 1, false, now.Add(timeout-waited))
+		c.began = now.Add(-waited)
+		return c
+	}
+	patient, stale, fresh := waiting(30*time.Second, time.Minute), waiting(2*time.Second, 5*time.Second), waiting(time.Second, 5*time.Second)
+	if l.shedLate([]*call{patient, stale, fresh}, now); stale.state != callWaiting {
+		t.Fatal("a call was shed although none was late")
+	}
+	l.shedLate([]*call{patient, waiting(4900*time.Millisecond, 5*time.Second), stale, fresh}, now)
+	if patient.state != callWaiting || stale.state != callLeft || fresh.state != callWaiting {
+		t.Errorf("the patient, the stale and the fresh call have the states %d, %d and %d", patient.state, stale.state, fresh.state)
+	}
+}
+
 func TestWorkThatFitsIsNotShed(t *testing.T) {
 	for name, s := range map[string]struct {
 		load           float64

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/internal/overload"
@@ -104,16 +103,6 @@ func isLeftOpen(r *ballastv1.Result) bool {
 // there are results, track has no failure.
 func (c *Client) submit(ctx context.Context, operations []byte, count int, p priority) (results []*ballastv1.Result, track outcome) {
 	deadline := c.deadline(ctx)
-	pending := c.pending
-	if p.urgent {
-		pending = c.reserved
-	}
-	if f := c.reserve(ctx, pending, int64(len(operations)), deadline); f != nil {
-		track.note(f)
-		return nil, track
-	}
-	defer pending.Release(int64(len(operations)))
-
 	var way retryState
 	var stalled stalledTries
 	for alone := false; ; {
@@ -132,20 +121,6 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int, p pri
 			return stalled.end(track)
 		}
 	}
-}
-
-// reserve waits until the operations of all waiting callers leave enough of pendingBytes for these.
-func (c *Client) reserve(ctx context.Context, pending *semaphore.Weighted, size int64, deadline time.Time) *failure {
-	if pending.TryAcquire(size) {
-		return nil
-	}
-	ctx, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	defer context.AfterFunc(c.closing, cancel)()
-	if err := pending.Acquire(ctx, size); err != nil {
-		return notSent("", codes.ResourceExhausted, "the deadline passed while too many other calls of this client were waiting", err)
-	}
-	return nil
 }
 
 // try sends operations to one member and waits for the answer, while the member makes progress. If
