@@ -45,7 +45,6 @@ func (c *call) batch() (any, error) {
 	if err := c.awaitTurn(); err != nil {
 		return nil, err
 	}
-	defer c.endTurn()
 	requests, err := readBatch(body)
 	if err != nil {
 		return nil, err
@@ -56,7 +55,6 @@ func (c *call) batch() (any, error) {
 		items[i].call = *c
 		items[i].err = items[i].contain(func() error { return items[i].read(requests[i]) })
 	})
-	c.endTurn()
 	calls := callsFor(items)
 	forEach(len(calls), func(i int) { c.submitTogether(calls[i]) })
 	if slices.ContainsFunc(items, func(it item) bool { return callers.IsShed(it.err) }) {

@@ -26,8 +26,8 @@ func TestABatchWaitsForItsTurnWhileItsCallerHasTime(t *testing.T) {
 			Logger:  hclog.NewNullLogger(),
 		})
 		defer s.Close(t.Context())
-		s.places.batches = fair.New(fair.Limits{Size: 1, Reserve: 1, Share: 1})
-		endTurn, _ := s.places.batches.TryTake("busy ", 1)
+		s.places.batches.Turns = fair.New(fair.Limits{Size: 1, Reserve: 1, Share: 1})
+		endTurn, _ := s.places.batches.Turns.TryTake("busy ", 1)
 		post := func(host string, patience time.Duration, status int, after time.Duration) {
 			t.Helper()
 			ctx, cancel := context.WithCancel(t.Context())
@@ -50,7 +50,7 @@ func TestABatchWaitsForItsTurnWhileItsCallerHasTime(t *testing.T) {
 		}
 		post("busy", 4*time.Second, shed, 2*time.Second)
 		time.Sleep(time.Minute) // and forgets it
-		time.AfterFunc(3*time.Second, func() { (&call{r: &http.Request{}, endTurn: endTurn}).leaderContext() })
+		time.AfterFunc(3*time.Second, endTurn)
 		post("busy", time.Hour, decoded, 3*time.Second)
 	})
 }

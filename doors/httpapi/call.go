@@ -36,8 +36,6 @@ type call struct {
 	givenKey, givenAttempt string
 	// pathValues are the ids in the path of a request in a batch. r and w are those of the batch.
 	pathValues map[string]string
-	// endTurn lets another batch be decoded. It is nil outside a batch, and may be called again.
-	endTurn func()
 
 	// key is the id of a change. scalesOfOps has the scale of each of its operations, and created
 	// those of what the operations create.

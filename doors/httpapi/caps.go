@@ -33,7 +33,7 @@ func (c *call) checkOmittedCaps(op *ballastv1.Operation, body []byte, path strin
 	if _, isNew := c.created[opinfo.Name{Field: opinfo.Account, ID: k.GetAccount()}]; isNew || k.GetMerge() {
 		return nil
 	}
-	account, err := c.client.Account(c.leaderContext(), k.GetAccount())
+	account, err := c.client.Account(c.r.Context(), k.GetAccount())
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (c *call) checkOmittedCaps(op *ballastv1.Operation, body []byte, path strin
 
 // capsFor returns the account's list of caps for exactly these codes, or nil.
 func (c *call) capsFor(account *ballastv1.Account, only []string) (*ballastv1.CodeCaps, error) {
-	list, err := c.client.CapsFor(c.leaderContext(), account, only)
+	list, err := c.client.CapsFor(c.r.Context(), account, only)
 	if errors.Is(err, client.ErrInvalid) { // the operation gets that answer too
 		return nil, nil
 	}

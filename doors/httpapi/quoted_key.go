@@ -66,7 +66,7 @@ func (c *call) unquoteIDs(m protoreflect.Message) error {
 
 // isKnown reports whether an id has an answer that the caller may see.
 func (c *call) isKnown(id string) (bool, error) {
-	answer, err := c.client.Operation(c.leaderContext(), id)
+	answer, err := c.client.Operation(c.r.Context(), id)
 	said, _ := errors.AsType[*client.StatusError](err)
 	tooLong := errors.Is(err, client.ErrInvalid) || said != nil && said.Code == codes.InvalidArgument
 	if tooLong || said != nil && said.Code == codes.PermissionDenied {

@@ -85,7 +85,7 @@ func (c *call) scaleOfRepeat(id string, failure error) (*uint32, error) {
 	if c.givenKey == "" || status != http.StatusNotFound && status != http.StatusGone {
 		return nil, failure
 	}
-	known, err := c.client.Operation(c.leaderContext(), id)
+	known, err := c.client.Operation(c.r.Context(), id)
 	if e := known.GetEntry(); e != nil {
 		return &e.Scale, nil
 	}
@@ -102,7 +102,7 @@ func (c *call) scaleOfAccount(id string) (*uint32, error) {
 	// The door's own member may answer, as long as it knows the account.
 	account, err := c.client.Account(ownmember.Only(c.r.Context()), id, client.Stale())
 	if err != nil {
-		account, err = c.client.Account(c.leaderContext(), id)
+		account, err = c.client.Account(c.r.Context(), id)
 	}
 	if errors.Is(err, client.ErrUnknownAccount) {
 		return nil, notFound("unknown_account", fmt.Sprintf("There is no account %q. Nothing was done.", id))
@@ -115,7 +115,7 @@ func (c *call) scaleOfAccount(id string) (*uint32, error) {
 }
 
 func (c *call) scaleOfLedger(name string) (*uint32, error) {
-	scale, err := c.scales.OfLedger(c.leaderContext(), c.client, name)
+	scale, err := c.scales.OfLedger(c.r.Context(), c.client, name)
 	if errors.Is(err, client.ErrUnknownLedger) {
 		return nil, notFound("unknown_ledger", fmt.Sprintf("There is no ledger %q that you may use. Nothing was done.", name))
 	}
@@ -145,7 +145,7 @@ func (c *call) scaleOfHold(id string) (*uint32, error) {
 	if hold := readHere(c, id, c.client.GetHold); hold != nil {
 		return &hold.Scale, nil
 	}
-	hold, err := c.client.GetHold(c.leaderContext(), id)
+	hold, err := c.client.GetHold(c.r.Context(), id)
 	if errors.Is(err, client.ErrUnknownHold) {
 		return nil, notFound("unknown_hold", fmt.Sprintf("There is no hold %q, or its history has expired. Nothing was done.", id))
 	}
@@ -156,7 +156,7 @@ func (c *call) scaleOfHold(id string) (*uint32, error) {
 }
 
 func (c *call) scaleOfGrant(id string) (*uint32, error) {
-	grant, err := c.client.GetGrant(c.leaderContext(), id)
+	grant, err := c.client.GetGrant(c.r.Context(), id)
 	if errors.Is(err, client.ErrUnknownGrant) || errors.Is(err, errors.ErrUnsupported) { // an older leader has no grants
 		return nil, notFound("unknown_grant", fmt.Sprintf("No grant %q is remembered. Nothing was done.", id))
 	}
@@ -167,7 +167,7 @@ func (c *call) scaleOfGrant(id string) (*uint32, error) {
 }
 
 func (c *call) scaleOfTopUp(id string) (*uint32, error) {
-	topUp, err := c.client.GetTopUp(c.leaderContext(), id)
+	topUp, err := c.client.GetTopUp(c.r.Context(), id)
 	if errors.Is(err, client.ErrUnknownTopUp) {
 		return nil, notFound("unknown_top_up", fmt.Sprintf("No top-up %q is remembered.", id))
 	}
@@ -178,7 +178,7 @@ func (c *call) scaleOfTopUp(id string) (*uint32, error) {
 }
 
 func (c *call) scaleOfEntry(sequence uint64) (*uint32, error) {
-	entry, err := c.client.Entry(c.leaderContext(), sequence)
+	entry, err := c.client.Entry(c.r.Context(), sequence)
 	if errors.Is(err, client.ErrUnknownEntry) {
 		return nil, notFound("unknown_entry", fmt.Sprintf("There is no entry %d that you may see. Nothing was done.", sequence))
 	}
@@ -197,7 +197,7 @@ func (c *call) scaleOfCharge(id string) (*uint32, error) {
 			return &e.Scale, nil
 		}
 	}
-	e, expired, err := activity.EntryOfCharge(c.leaderContext(), c.client, id)
+	e, expired, err := activity.EntryOfCharge(c.r.Context(), c.client, id)
 	if err != nil {
 		return nil, err
 	}
@@ -214,7 +214,7 @@ func (c *call) scaleOfPayment(id string) (*uint32, error) {
 	if id == "" {
 		return nil, invalid("payment", "it is empty")
 	}
-	payment, err := c.client.FindPayment(c.leaderContext(), id)
+	payment, err := c.client.FindPayment(c.r.Context(), id)
 	if errors.Is(err, client.ErrUnknownEntry) {
 		return nil, notFound("unknown_entry", fmt.Sprintf("No credit, grant or top-up %q is known. Nothing was done. A paid top-up's id is "+
 			"forgotten after 400 days (sooner before cluster version 8): "+

@@ -2,32 +2,32 @@ package httpapi
 
 import (
 	"net/http"
-	"runtime"
 	"time"
 
 	"github.com/ballastdb/ballast/doors/callers"
 	"github.com/ballastdb/ballast/internal/fair"
+	"github.com/ballastdb/ballast/internal/overload"
 )
 
 // pieceBytes is how much of an answer is written at a time. A longer answer is large.
 const pieceBytes = 64 << 10
 
 // places bound the answers that wait in memory for their callers to read them, and the batches that
-// are being decoded.
+// are decoded at once.
 type places struct {
 	// large has a place for each large answer to a read. Most are a page of a list.
 	large *fair.Pool
 	// usage has a place for each read of usage, which may be a hundred times as large as a page.
 	usage *fair.Pool
-	// batches has a place for each batch that is being decoded.
-	batches *fair.Pool
+	// batches has the turns of batches, before they are decoded.
+	batches *overload.Decoding
 }
 
 func newPlaces() *places {
 	return &places{
 		large:   fair.New(fair.Limits{Size: 256, Reserve: 256, Share: 8}),
 		usage:   fair.New(fair.Limits{Size: 4, Reserve: 4, Share: 1}),
-		batches: fair.New(fair.Limits{Size: int64(runtime.GOMAXPROCS(0)), Reserve: 1, Share: 1}),
+		batches: overload.NewDecoding(),
 	}
 }
 

@@ -30,8 +30,8 @@ func (c *Conn) Read(p []byte) (int, error) {
 		return 0, os.ErrDeadlineExceeded
 	}
 	n, err := c.Conn.Read(p)
-	if n > 0 && !c.nonblocking && c.listener.reads.pass(c.host) >= slowRead {
-		c.listener.holdBack(c.host)
+	if n > 0 && !c.nonblocking {
+		c.noteWait(c.listener.reads.pass(c.host))
 	}
 	return n, err
 }

@@ -2,6 +2,7 @@ package connlimit
 
 import (
 	"context"
+	"net"
 	"runtime"
 	"sync/atomic"
 	"time"
@@ -14,7 +15,7 @@ const (
 	readsPerYield = 32
 	// fewConnections cannot delay a heartbeat by their number, so their reads never wait.
 	fewConnections = 64
-	// A host with a pool of at least smallPool gets no new connection for holdFor after a read has
+	// A host with a pool of at least smallPool gets no new connection for holdFor after a request has
 	// waited for slowRead. A larger pool would only make its calls time out.
 	smallPool, holdFor, slowRead = 16, 500 * time.Millisecond, 400 * time.Millisecond
 )
@@ -46,8 +47,20 @@ func (g *readGate) pass(host string) time.Duration {
 	return time.Since(began)
 }
 
-// holdBack delays the new connections of a host whose open connections wait.
-func (l *Listener) holdBack(host string) {
+// NoteWait reports how long a request on the connection with this local address has waited for a
+// processor.
+func NoteWait(local net.Addr, waited time.Duration) {
+	if a, ok := local.(*address); ok {
+		a.conn.noteWait(waited)
+	}
+}
+
+// noteWait delays the new connections of a host whose open connections wait.
+func (c *Conn) noteWait(waited time.Duration) {
+	if waited < slowRead {
+		return
+	}
+	l, host := c.listener, c.host
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.byHost[host])-l.waiting.lengthOf(host) >= smallPool {

@@ -80,3 +80,15 @@ func TestAPoolDoesNotGrowWhileItsRequestsWait(t *testing.T) {
 		}
 	})
 }
+
+func TestAPoolDoesNotGrowWhileItsBatchesWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newBusyPort(t, 4096)
+		defer p.Close()
+		NoteWait(p.open(1, smallPool)[0].LocalAddr(), slowRead)
+		began := time.Now()
+		if p.open(1, 1); time.Since(began) != holdFor {
+			t.Errorf("the pool has grown after %v", time.Since(began))
+		}
+	})
+}

@@ -32,8 +32,9 @@ func HasCallers() bool { return time.Since(time.Unix(0, lastCall.Load())).Abs() 
 // a rest after each. Without callers, the work runs at full speed.
 //
 // Go lets a goroutine keep its processor for 10 ms, and a write that needs the processor several
-// times would wait that long each time. runtime.Gosched does not help, because Go looks for
-// messages from the network only when no goroutine is ready to run.
+// times would wait that long each time. runtime.Gosched does not shorten that wait: while
+// goroutines are ready to run, Go looks for messages from the network only every 10 ms. That is
+// often enough for heartbeats, so the limits for an overload can rely on it.
 //
 // One goroutine uses it at a time.
 type Slices struct {

@@ -111,7 +111,7 @@ func TestOtherWorkRunsDuringABurstOfHandshakes(t *testing.T) {
 		most, seen = max(most, now-seen), now
 	}
 	all.Wait()
-	if most > callers/4 {
+	if most > 24 { // Go's scheduler alone looks at a goroutine that has yielded after about 60 others
 		t.Errorf("other work waited for %d of %d handshakes", most, callers)
 	}
 }

@@ -2,25 +2,22 @@ package money
 
 import (
 	"context"
-	"runtime"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/moneywire"
 	"github.com/ballastdb/ballast/internal/overload"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
-// largeRequest is the number of operations from which a request yields before it is decoded.
+// largeRequest is the number of operations from which a request waits for a turn to be decoded.
 const largeRequest = 256
 
-// awaitDecoding lets heartbeats and proposals run between the large requests of all callers. It
-// fails if the request's caller has left.
+// awaitDecoding fails if the request's caller has left.
 func (m *Service) awaitDecoding(ctx context.Context, operations int) *outcome.Failure {
 	if operations >= largeRequest {
-		m.yielding <- struct{}{}
-		runtime.Gosched()
-		<-m.yielding
+		_ = m.decoding.Await(ctx, access.CallerName(ctx)) // it fails only if ctx has ended
 	}
 	if err := ctx.Err(); err != nil {
 		return outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)

@@ -3,6 +3,8 @@ package money_test
 import (
 	"context"
 	"fmt"
+	"runtime"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -24,10 +26,7 @@ func TestAStreamCarriesTheSignalsOfAnOverload(t *testing.T) {
 	stream, err := m.Money.SubmitStream(fakes.Context(t))
 	testcheck.Must(t, err)
 	for tag := range uint64(2) {
-		r := &ballastv1.SubmitStreamRequest{Tag: tag, HasShed: tag == 1, Timeout: int64(time.Minute)}
-		for i := range each {
-			r.Operations = append(r.Operations, fakes.Credit(fmt.Sprint(tag, "-", i), "alice", 1))
-		}
+		r := &ballastv1.SubmitStreamRequest{Tag: tag, HasShed: tag == 1, Timeout: int64(time.Minute), Operations: credits(fmt.Sprint(tag), each)}
 		testcheck.Must(t, stream.Send(r))
 	}
 	fakes.Eventually(t, "both requests wait", func() bool { return m.Waiting() == 2*each })
@@ -42,4 +41,73 @@ func TestAStreamCarriesTheSignalsOfAnOverload(t *testing.T) {
 	if reports.Load() != 1 {
 		t.Errorf("%d reports of shed calls were counted, want 1", reports.Load())
 	}
+}
+
+func credits(prefix string, n int) (ops []*ballastv1.Operation) {
+	for i := range n {
+		ops = append(ops, fakes.Credit(fmt.Sprint(prefix, "-", i), "alice", 1))
+	}
+	return ops
+}
+
+func TestOtherWorkRunsBetweenLargeRequests(t *testing.T) {
+	const requests, each = 200, 256
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	var service *money.Service
+	m := servertest.New(t, func(c *money.Config) { service = money.New(*c) })
+	resume := m.Coalescer.Pause()
+	var all sync.WaitGroup
+	start := make(chan struct{})
+	for i := range requests {
+		request := &ballastv1.SubmitRequest{Operations: credits(fmt.Sprint(i), each)}
+		all.Go(func() {
+			<-start
+			if _, err := service.Submit(fakes.Context(t), request); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	close(start)
+	inARow := 0
+	for seen := 0; seen < requests && !t.Failed(); runtime.Gosched() {
+		now := m.Waiting() / each
+		inARow, seen = max(inARow, now-seen), now
+	}
+	resume()
+	all.Wait()
+	if inARow > 10 {
+		t.Errorf("other work waited for %d of %d requests", inARow, requests)
+	}
+}
+
+// One request at a time has no backlog in the queue.
+func TestAnAnswerReportsTheWaitForAProcessor(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	m := servertest.New(t, nil)
+	m.Raft.With(func(r *fakes.Raft) {
+		commit := r.Respond
+		r.Respond = func(f *fakes.Future) { time.AfterFunc(2*overload.TargetDelay, func() { commit(f) }) }
+	})
+	stream, err := m.Money.SubmitStream(fakes.Context(t))
+	testcheck.Must(t, err)
+	var done atomic.Bool
+	var busy sync.WaitGroup
+	defer busy.Wait()
+	defer done.Store(true)
+	for range 4 {
+		busy.Go(func() {
+			for !done.Load() {
+			}
+		})
+	}
+	for tag := range uint64(20) {
+		request := &ballastv1.SubmitStreamRequest{Tag: tag, Timeout: int64(time.Minute), Operations: credits(fmt.Sprint(tag), 4000)}
+		testcheck.Must(t, stream.Send(request))
+		answer, err := stream.Recv()
+		testcheck.Must(t, err)
+		if answer.GetQueueDelay() > 0 {
+			return
+		}
+	}
+	t.Error("no answer of a member without processor time reports a delay")
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/fair"
+	"github.com/ballastdb/ballast/internal/overload"
 	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/panics"
 	"github.com/ballastdb/ballast/internal/stopwatch"
@@ -154,8 +154,7 @@ type Service struct {
 	// searches gives listings their turns, and guards searching.
 	searches  *fair.Pool
 	searching pace.Slices
-	// yielding has a token for each request that yields in awaitDecoding.
-	yielding chan struct{}
+	decoding  *overload.Decoding
 	// askedForPriced is when a worker last asked this leader for top-ups with a price, or nil.
 	askedForPriced atomic.Pointer[time.Time]
 }
@@ -177,7 +176,7 @@ func New(cfg Config) *Service {
 		cfg: cfg, watches: newPlaces(cfg.Watches), watchReads: cmp.Or(cfg.WatchTurns, newTurns()), naming: newTurns(),
 		pageReads: readPlaces{short: newReadPlaces(), long: newReadPlaces()},
 		searches:  newTurns(), searching: pace.Slices{Job: pace.Search},
-		yielding: make(chan struct{}, runtime.GOMAXPROCS(0)),
+		decoding: overload.NewDecoding(),
 	}
 }
 
