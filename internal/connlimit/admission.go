@@ -199,9 +199,4 @@ func (a *address) AwaitHandshake() bool {
 }
 
 // Congested reports whether new connections have lately had to wait at the connection's port.
-func (a *address) Congested() bool {
-	l := a.conn.listener
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return time.Since(l.lastCongested) < congestedFor
-}
+func (a *address) Congested() bool { return a.conn.listener.Stats().Congested }

@@ -101,7 +101,7 @@ func TestAFloodStaysWithinTheLimitAndLosesItsOwnOldestConnections(t *testing.T) 
 		if first := slices.IndexFunc(flood, isOpen); quiet[0].closed || first != 937 || !maps.Equal(p.shedOf, map[string]int{"127.0.0.1": 937}) {
 			t.Errorf("quiet host closed: %v, first open connection: %d, shed: %v", quiet[0].closed, first, p.shedOf)
 		}
-		if s := p.Stats(); s != (Stats{Name: "http", Open: 64, Limit: 64}) {
+		if s := p.Stats(); s != (Stats{Name: "http", Open: 64, Limit: 64, Congested: true}) {
 			t.Errorf("%+v", s)
 		}
 	})

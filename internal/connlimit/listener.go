@@ -43,6 +43,8 @@ type Stats struct {
 	ClosedIdle, Refused uint64
 	// Full means that one of these counts has risen in the last minute.
 	Full bool
+	// Congested means that new connections have lately had to wait.
+	Congested bool
 }
 
 // Listener has a bounded number of connections. So that one busy host cannot lock out the others,
@@ -98,6 +100,7 @@ func (l *Listener) Stats() Stats {
 	defer l.mu.Unlock()
 	s := l.stats
 	s.Full = time.Since(l.lastFull) < fullFor
+	s.Congested = time.Since(l.lastCongested) < congestedFor
 	return s
 }
 

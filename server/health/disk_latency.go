@@ -3,6 +3,7 @@ package health
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"time"
 
@@ -32,7 +33,8 @@ func (d *DiskProbe) burst() (took []time.Duration) {
 	return took
 }
 
-// Trial requests some trial writes. It waits for a hanging write only until ctx ends.
+// Trial requests some trial writes. It waits for a hanging write only until ctx ends. It
+// reports no times that a lack of processor time may explain.
 func (d *DiskProbe) Trial(ctx context.Context) *ballastv1.DiskTrial {
 	answer := make(chan []time.Duration, 1)
 	var took []time.Duration
@@ -46,13 +48,33 @@ func (d *DiskProbe) Trial(ctx context.Context) *ballastv1.DiskTrial {
 	}
 	facts := d.Facts()
 	t := &ballastv1.DiskTrial{Writes: uint32(len(took)), Problem: facts.Problem}
+	waited := d.waitForProcessor()
 	if len(took) == 0 {
-		if facts.Writable {
+		if facts.Writable && d.Writes().Running >= waitsInWrite*waited {
 			t.Problem = fmt.Sprintf("a trial write has been hanging for %s", d.Writes().Running.Round(100*time.Millisecond))
 		}
 		return t
 	}
 	slices.Sort(took)
-	t.Median, t.Slowest = durationpb.New(took[len(took)/2]), durationpb.New(took[len(took)-1])
+	if median := took[len(took)/2]; median >= waitsInWrite*waited {
+		t.Median, t.Slowest = durationpb.New(median), durationpb.New(took[len(took)-1])
+	}
 	return t
+}
+
+// waitsInWrite is how many waits for a processor may explain the time of a trial write. In an
+// overload, each of its system calls can end with such a wait.
+const waitsInWrite = 8
+
+// timeYields returns the longest of a few waits for a processor, or 0 if none is noticeable.
+func timeYields() (longest time.Duration) {
+	for range 3 {
+		began := time.Now()
+		runtime.Gosched()
+		longest = max(longest, time.Since(began))
+	}
+	if longest < time.Millisecond {
+		return 0
+	}
+	return longest
 }

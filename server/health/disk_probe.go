@@ -31,6 +31,8 @@ type DiskProbe struct {
 	dir   string
 	tick  time.Duration
 	limit time.Duration
+	// waitForProcessor is timeYields, except in tests.
+	waitForProcessor func() time.Duration
 	// asked takes requests for some trial writes now. The channel for the answer must have a
 	// buffer.
 	asked chan chan<- []time.Duration
@@ -45,7 +47,10 @@ type DiskProbe struct {
 
 // NewDiskProbe returns a probe for a directory. It writes nothing until Run.
 func NewDiskProbe(dir string) *DiskProbe {
-	return &DiskProbe{dir: dir, tick: diskTick, limit: diskLimit, asked: make(chan chan<- []time.Duration), soon: make(chan struct{})}
+	return &DiskProbe{
+		dir: dir, tick: diskTick, limit: diskLimit, waitForProcessor: timeYields,
+		asked: make(chan chan<- []time.Duration), soon: make(chan struct{}),
+	}
 }
 
 // Run makes trial writes until ctx ends. A write that hangs in the kernel blocks only this

@@ -75,6 +75,7 @@ func TestLivenessNeedsTime(t *testing.T) {
 // A disk that hangs does not block the caller, and one that is missing is reported.
 func TestDiskTrial(t *testing.T) {
 	d := NewDiskProbe(t.TempDir())
+	d.waitForProcessor = func() time.Duration { return 0 }
 	d.try() // the first trial write would have more time
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
@@ -86,6 +87,10 @@ func TestDiskTrial(t *testing.T) {
 	probes.Go(func() { d.Run(t.Context()) })
 	if trial := d.Trial(t.Context()); trial.GetWrites() == 0 || trial.GetWrites() > burstWrites || trial.GetProblem() != "" {
 		t.Errorf("a good disk: %v", trial)
+	}
+	d.waitForProcessor = func() time.Duration { return time.Minute }
+	if trial := d.Trial(t.Context()); trial.GetWrites() == 0 || trial.GetMedian() != nil {
+		t.Errorf("a member without processor time: %v", trial)
 	}
 	gone := NewDiskProbe(t.TempDir() + "/gone")
 	probes.Go(func() { gone.Run(t.Context()) })

@@ -13,6 +13,7 @@ import (
 // callerFacts returns what this member knows about callers that fail, or soon will.
 func (p *process) callerFacts() status.CallerFacts {
 	f := status.CallerFacts{Failures: p.security.Guard.Failures.Read(), Overload: p.security.Guard.Failures.Overload()}
+	_, f.Sheds = p.security.Guard.Failures.Shedding()
 	if p.TLS != nil {
 		f.Ending = p.TLS.Ending()
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
@@ -20,6 +21,8 @@ type CallerFacts struct {
 	Failures []callfailures.Series
 	// Overload is nil unless the member keeps shedding work.
 	Overload *callfailures.Overload
+	// Sheds means that the member has lately shed work, however briefly.
+	Sheds bool
 	// Ending has the callers whose certificates end soon, each with that time.
 	Ending map[tlsauth.Identity]time.Time
 }
@@ -59,4 +62,9 @@ func callerText(caller string) string {
 		return "other callers"
 	}
 	return caller
+}
+
+// isBusy reports whether the member has no time for some of its work, however briefly.
+func (f *Facts) isBusy() bool {
+	return f.Callers.Sheds || slices.ContainsFunc(f.Connections, func(port connlimit.Stats) bool { return port.Congested })
 }

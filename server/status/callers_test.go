@@ -25,7 +25,8 @@ func TestAnOverloadIsNamedWithItsBusiestHosts(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 			f := Facts{Callers: CallerFacts{Failures: counter.Read(), Overload: counter.Overload()}}
-			f.Connections = []connlimit.Stats{{Name: "http", Full: f.Callers.Overload != nil}}
+			_, f.Callers.Sheds = counter.Shedding()
+			f.Connections = []connlimit.Stats{{Name: "http", Full: f.Callers.Sheds}}
 			return detect(&f)
 		}
 		want := func(found []conditions.Condition, hosts string) {
@@ -35,7 +36,7 @@ func TestAnOverloadIsNamedWithItsBusiestHosts(t *testing.T) {
 			}
 		}
 		rates := map[string]int{"a": 1, "b": 100, "c": 5, "d": 50}
-		if found := shed(5, rates); found != nil {
+		if found := shed(5, rates); len(found) != 1 || !conditions.Busy.Is(found[0]) {
 			t.Errorf("after a short burst: %v", found)
 		}
 		want(shed(60, rates), "b, d, c")
@@ -47,4 +48,11 @@ func TestAnOverloadIsNamedWithItsBusiestHosts(t *testing.T) {
 			t.Errorf("after the overload: %v", found)
 		}
 	})
+}
+
+func TestConnectionsThatWaitMakeAMemberBusyBeforeItSheds(t *testing.T) {
+	found := detect(&Facts{Connections: []connlimit.Stats{{Name: "http", Full: true, Congested: true}}})
+	if len(found) != 1 || !conditions.Busy.Is(found[0]) {
+		t.Errorf("found %v", found)
+	}
 }

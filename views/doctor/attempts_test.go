@@ -37,8 +37,14 @@ func TestWhichDoorsAreTriedFromOutside(t *testing.T) {
 }
 
 func TestAnOverloadIsNotBlamedOnCertificatesOrTheNetwork(t *testing.T) {
+	for _, kind := range []*conditions.Kind{conditions.Busy, conditions.Overloaded} {
+		t.Run(kind.Name, func(t *testing.T) { checkThatLoadIsExcused(t, kind) })
+	}
+}
+
+func checkThatLoadIsExcused(t *testing.T, kind *conditions.Kind) {
 	busy := &Member{Name: "busy", Status: &ballastv1.StatusResponse{
-		Activity: "leads", Conditions: []*ballastv1.Condition{{Name: conditions.Overloaded.Name}},
+		Activity: "leads", Conditions: []*ballastv1.Condition{{Name: kind.Name}},
 	}}
 	calm := &Member{Name: "calm", Status: &ballastv1.StatusResponse{}, Examination: &ballastv1.ExamineResponse{
 		Reaches: []*ballastv1.Reach{{Name: "busy", Way: ballastv1.Way_WAY_CLIENT, Error: "no answer within 2s"}},

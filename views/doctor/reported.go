@@ -67,10 +67,14 @@ func (c *diagnosis) leaderReports(kind *conditions.Kind) bool {
 	return leader != nil && slices.ContainsFunc(conditions.Of(leader.Status), kind.Is)
 }
 
-// overloaded reports whether the named member is overloaded. An empty name stands for any member.
+// overloaded reports whether the named member is overloaded, or has just begun to be. An empty name
+// stands for any member.
 func (c *diagnosis) overloaded(name string) bool {
 	return slices.ContainsFunc(c.answering(), func(m *Member) bool {
-		return (name == "" || name == m.Name) && slices.ContainsFunc(conditions.Of(m.Status), conditions.Overloaded.Is)
+		isMeant := name == "" || name == m.Name
+		return isMeant && slices.ContainsFunc(conditions.Of(m.Status), func(f Finding) bool {
+			return conditions.Overloaded.Is(f) || conditions.Busy.Is(f)
+		})
 	})
 }
 
