@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"encoding/xml"
 	"errors"
 	"os"
@@ -68,19 +69,23 @@ func TestSmoke(t *testing.T) {
 		},
 		{"stall --lengths 100ms", "of a leader, for 100ms: the longest call, ms | # |"},
 		{"storm --accounts 100 --empty", "all have caught up after, s | # |"},
-		{"tails --accounts 100 --rate half --steady 1s --resync 0s", "three replicas: p99, ms | # |"},
+		{"tails --accounts 100 --rate half --steady 1s --resync 0s --away 0s", "three replicas: p99, ms | # |"},
 	} {
 		t.Run(strings.Fields(c[0])[0], func(t *testing.T) { smoke(t, c[0], c[1:]...) })
 	}
 }
 
 func TestTailsLeaveATable(t *testing.T) {
-	results := smoke(t, "tails --accounts 200 --stripe-ids --rate 1000 --steady 2s --resync 1s --beside redis",
+	results := smoke(t, "tails --accounts 200 --stripe-ids --rate 1000 --steady 2s --resync 1s --away 0s --beside redis",
 		"resyncs finished in 1 s | # | # |")
 	seconds, err := os.ReadFile(filepath.Join(results, "rate-1000-round-1.tsv"))
 	if err != nil || bytes.Count(seconds, []byte("\n")) != 1+2*3 {
 		t.Errorf("want a header, and a row for each subject and second: %v\n%s", err, seconds)
 	}
+}
+
+func TestReplicasReturnFromBeyondTheLog(t *testing.T) {
+	smoke(t, "tails --accounts 200 --rate 20000 --steady 0s --resync 0s --away 3s --beside redis", "return: all have caught up after, s | # | # |")
 }
 
 func TestOverloadLeavesAPlot(t *testing.T) {
@@ -95,12 +100,42 @@ func TestOverloadLeavesAPlot(t *testing.T) {
 	}
 }
 
+// The limit is far below what a quiet machine measures. Without load control, goodput falls to 0.
+func TestAnOverloadedClusterKeepsItsGoodputAndItsLeader(t *testing.T) {
+	const leastShare = 0.4
+	report, results, err := run(t, strings.Fields("overload pool go go-redis --signals --cpus 0.2 --loads 2,5 --stop 0s --rounds 1")...)
+	var figures struct {
+		Tables []struct {
+			Title string
+			Rows  []struct {
+				Figure string
+				Values map[string][]float64
+			}
+		}
+	}
+	text, unread := os.ReadFile(filepath.Join(results, "report.json"))
+	if err := errors.Join(err, unread, json.Unmarshal(text, &figures)); err != nil || len(figures.Tables) != 3 {
+		t.Fatalf("%v\n%s", err, report)
+	}
+	for _, table := range figures.Tables {
+		found := map[string]float64{}
+		for _, row := range table.Rows {
+			found[row.Figure] = row.Values["ballast"][0]
+		}
+		elections, counted := found["elections"]
+		if found["goodput at 5x, share of the capacity"] < leastShare || elections > 0 || !counted {
+			t.Errorf("%s: %v", table.Title, found)
+		}
+	}
+	t.Log(report)
+}
+
 func TestWrongFlagsAreNamed(t *testing.T) {
 	for _, line := range []string{
 		"kinds --rounds 0", "tails --rate 0", "tails --rate most", "tails --beside etcd", "tails --steady -1s",
 		"snapshots --accounts 0", "history --debits 5", "failover --callers cobol",
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
-		"storm --ballastd go --ballastd go", "overload --loads 0", "overload --libraries old=.",
+		"storm --ballastd go --ballastd go", "overload --loads 0", "overload --signals", "tails --away -1s", "overload --libraries old=.",
 	} {
 		args := strings.Fields(line)
 		report, _, err := run(t, args...)

@@ -46,5 +46,8 @@ func callerKinds() []callerKind {
 		{"groups", "TypeScript, groups of 10 debits", 512, connectNode(10)},
 		{backlog, "TypeScript with 10 s of work waiting", 2048, connectNode(1)},
 		{goRedis, "go-redis", 128, connectGoRedis},
+		{"ioredis", "ioredis", 512, connectGuideNode("ioredis")},
+		{"node-redis", "node-redis", 512, connectGuideNode("node-redis")},
+		{"redis-py", "redis-py with 128 threads", 64, connectRedisPy},
 	}
 }

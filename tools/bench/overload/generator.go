@@ -78,6 +78,31 @@ func (g *generator) capacity(ctx context.Context, callers int, length time.Durat
 	return rate, nil
 }
 
+// step has the calls a second that were started at one load, and those that succeeded.
+type step struct{ load, goodput float64 }
+
+// climb offers multiples of the highest goodput so far, which it also returns. Callers that wait
+// understate the capacity, so a step is repeated if its goodput is clearly higher. Each step is
+// measured after a delay, because until then even a growing queue answers in time.
+func (g *generator) climb(ctx context.Context, capacity float64, loads []float64, delay, length time.Duration) ([]step, float64) {
+	const clearly = 1.1
+	var steps []step
+	for len(steps) < len(loads) {
+		rate := loads[len(steps)] * capacity
+		g.offer(ctx, rate, delay)
+		var s step
+		s.goodput = g.goodput(func() {
+			began := time.Now()
+			s.load = float64(g.offer(ctx, rate, length).calls) / time.Since(began).Seconds()
+		})
+		if s.goodput <= clearly*capacity || ctx.Err() != nil {
+			steps = append(steps, s)
+		}
+		capacity = max(capacity, s.goodput)
+	}
+	return steps, capacity
+}
+
 // offer starts so many calls a second, and does not wait for their answers.
 func (g *generator) offer(ctx context.Context, rate float64, length time.Duration) *phase {
 	const shortestSleep = 2 * time.Millisecond // waking for each call would take too much CPU

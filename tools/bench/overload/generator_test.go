@@ -41,3 +41,26 @@ func TestOnlyTimelyAnswersCount(t *testing.T) {
 		})
 	}
 }
+
+// Ten workers need 100 ms for a call, and turn other calls away. Two waiting callers find a fifth of
+// that capacity.
+func TestTheCapacityIsTheHighestGoodput(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		workers := make(chan struct{}, 10)
+		g := &generator{deadline: time.Second, call: func(context.Context) error {
+			select {
+			case workers <- struct{}{}:
+			default:
+				return errors.New("busy")
+			}
+			time.Sleep(100 * time.Millisecond)
+			<-workers
+			return nil
+		}}
+		steps, capacity := g.climb(t.Context(), 20, []float64{2, 5}, time.Second, 5*time.Second)
+		g.running.Wait()
+		if capacity < 90 || capacity > 100 || steps[1].load < 4.5*capacity || steps[1].goodput > capacity {
+			t.Errorf("the capacity is %v, after the steps %v", capacity, steps)
+		}
+	})
+}

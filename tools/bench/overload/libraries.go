@@ -76,7 +76,7 @@ func startLibrary(t *driver.Turn, to target, cmd *exec.Cmd, address func(*driver
 	})
 	lines := bufio.NewScanner(out)
 	if !lines.Scan() {
-		return nil, fmt.Errorf("the library in %s did not start: check that it is built", to.checkout)
+		return nil, fmt.Errorf("the library in %s did not start: check that it is built or installed", to.checkout)
 	}
 	var waiting sync.Map
 	reader.Go(func() {

@@ -17,10 +17,10 @@ import (
 	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
-const help = `Gives each of three members with TLS a CPU quota, and measures their capacity with callers that wait
-for each answer. Then calls arrive at multiples of that capacity, whether or not they are answered.
-Then the load falls to half the capacity, and at that load all members are stopped for a while.
-The plot of goodput against load is saved as overload.svg.
+const help = `Gives each of three members with TLS a CPU quota. Calls arrive at multiples of the capacity, whether or
+not they are answered. The capacity is the highest goodput of the turn, beginning with that of callers
+that wait for each answer. Then the load falls to half the capacity, and at that load all members are
+stopped for a while. The plot of goodput against load is saved as overload.svg.
 
 Without names, all callers run:
 `
@@ -28,6 +28,7 @@ Without names, all callers run:
 // benchmark has the flags, and the plot.
 type benchmark struct {
 	cpus                     float64
+	signals                  bool
 	loads                    []float64
 	deadline, duration, stop time.Duration
 	members, recovery        int
@@ -49,6 +50,7 @@ func Command() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.Float64Var(&b.cpus, "cpus", 0.15, "each server's CPU quota, which needs root and cgroup v1; 0 for no quota")
+	f.BoolVar(&b.signals, "signals", false, "enforce --cpus roughly, by stopping the servers in turns; it needs --stop 0s, but no cgroups")
 	f.IntVar(&b.members, "members", servers, "1 or 3; one member leaves more of a small machine to the load generator")
 	f.Float64SliceVar(&b.loads, "loads", []float64{1, 2, 5}, "the loads, as `multiples` of the capacity")
 	f.DurationVar(&b.deadline, "deadline", 2*time.Second, "time within which an answer counts")
@@ -75,6 +77,9 @@ func (b *benchmark) run(ctx context.Context, r *driver.Run, names []string) erro
 		driver.Among("libraries", slices.Collect(maps.Keys(b.libraries)), programs...))
 	if err != nil {
 		return err
+	}
+	if b.signals && b.stop > 0 {
+		return errors.New("--signals would end the stop of the servers: add --stop 0s")
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // each collection scans the stacks of all waiting calls
 	for _, kind := range callerKinds() {
@@ -103,7 +108,7 @@ func (b *benchmark) measure(ctx context.Context, t *driver.Turn, kind callerKind
 	defer g.running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	limit, err := newQuota(t, b.cpus)
+	limit, err := b.newLimiter(t)
 	if err != nil {
 		return err
 	}
@@ -113,23 +118,24 @@ func (b *benchmark) measure(ctx context.Context, t *driver.Turn, kind callerKind
 	}
 	g.call = s.call
 	_, _ = g.capacity(ctx, kind.callers, t.Scaled(time.Second)) // warms up; a cold caller may be too slow
-	if err := limit.apply(s.pids); err != nil {
+	if err := limit(ctx, s.pids); err != nil {
 		return err
 	}
 	capacity, err := g.capacity(ctx, kind.callers, b.duration)
 	if err != nil {
 		return err
 	}
-	t.Add("capacity, calls a second", capacity)
 	if kind.name == backlog {
 		measureBacklog(ctx, t, g, capacity)
 		return errors.Join(s.addElections(t), ctx.Err())
 	}
-	for _, load := range b.loads {
-		g.offer(ctx, load*capacity, t.Scaled(g.deadline)) // until then, even a growing queue answers in time
-		share := g.goodput(func() { g.offer(ctx, load*capacity, b.duration) }) / capacity
-		t.Add(fmt.Sprintf("goodput at %gx, share of the capacity", load), share)
-		b.plot.add(point{kind.title, t.Subject, load}, share)
+	steps, capacity := g.climb(ctx, capacity, b.loads, t.Scaled(g.deadline), b.duration)
+	t.Add("capacity, calls a second", capacity)
+	for i, load := range b.loads {
+		shares := step{steps[i].load / capacity, steps[i].goodput / capacity}
+		t.Add(fmt.Sprintf("goodput at %gx, share of the capacity", load), shares.goodput)
+		t.Add(fmt.Sprintf("load reached at %gx, times the capacity", load), shares.load)
+		b.plot.add(point{kind.title, t.Subject, load}, shares)
 	}
 	t.Add("the load generator's longest delay, ms", driver.Milliseconds(g.delay))
 	if b.recovery > 0 {
@@ -137,9 +143,9 @@ func (b *benchmark) measure(ctx context.Context, t *driver.Turn, kind callerKind
 	}
 	err = s.addElections(t) // a stop is a good reason for an election
 	if b.recovery > 0 && b.stop > 0 {
-		err = errors.Join(err, s.signal(syscall.SIGSTOP))
+		err = errors.Join(err, signalAll(s.pids, syscall.SIGSTOP))
 		g.offer(ctx, capacity/2, b.stop)
-		err = errors.Join(err, s.signal(syscall.SIGCONT))
+		err = errors.Join(err, signalAll(s.pids, syscall.SIGCONT))
 		b.measureRecovery(ctx, t, g, capacity/2, fmt.Sprint("a stop of ", b.stop))
 	}
 	return errors.Join(err, ctx.Err())
@@ -162,6 +168,8 @@ func measureBacklog(ctx context.Context, t *driver.Turn, g *generator, capacity 
 		burst = g.offer(ctx, capacity*float64(t.Scaled(backlogWork)/arrival), arrival)
 		g.running.Wait()
 	})
+	capacity = max(capacity, goodput)
+	t.Add("capacity, calls a second", capacity)
 	t.Add("goodput, share of the capacity", goodput/capacity)
 	t.Add("calls that succeed, %", burst.percent())
 }

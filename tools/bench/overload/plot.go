@@ -28,13 +28,13 @@ type point struct {
 // plot draws goodput against load, with a panel for each caller and a line for each subject.
 type plot struct {
 	callers, subjects []string
-	shares            map[point][]float64 // of each round
-	highest           float64
+	// loads and goodputs have the figures of each round, as multiples of its capacity.
+	loads, goodputs map[point][]float64
 }
 
-func (p *plot) add(at point, share float64) {
-	if p.shares == nil {
-		p.shares = map[point][]float64{}
+func (p *plot) add(at point, shares step) {
+	if p.loads == nil {
+		p.loads, p.goodputs = map[point][]float64{}, map[point][]float64{}
 	}
 	if !slices.Contains(p.callers, at.caller) {
 		p.callers = append(p.callers, at.caller)
@@ -42,15 +42,15 @@ func (p *plot) add(at point, share float64) {
 	if !slices.Contains(p.subjects, at.subject) {
 		p.subjects = append(p.subjects, at.subject)
 	}
-	p.shares[at] = append(p.shares[at], share)
-	p.highest = max(p.highest, share, 1)
+	p.loads[at] = append(p.loads[at], shares.load)
+	p.goodputs[at] = append(p.goodputs[at], shares.goodput)
 }
 
 func (p *plot) svg(loads []float64) string {
 	var out strings.Builder
 	draw := func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }
 	x := func(load float64) float64 { return chartWidth * load / slices.Max(loads) }
-	y := func(share float64) float64 { return chartHeight * (1 - share/p.highest) }
+	y := func(share float64) float64 { return chartHeight * (1 - share) }
 	rows := (len(p.callers) + panelsInRow - 1) / panelsInRow
 	draw(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="13">`,
 		panelsInRow*panelWidth, headerHeight+rows*panelHeight-margin)
@@ -62,7 +62,7 @@ func (p *plot) svg(loads []float64) string {
 	for i, caller := range p.callers {
 		draw(`<g transform="translate(%d %d)">`, margin+i%panelsInRow*panelWidth, headerHeight+i/panelsInRow*panelHeight)
 		draw(`<text y="-12" font-weight="bold">%s</text>`, caller)
-		for share := 0.0; share <= p.highest; share += 0.5 {
+		for _, share := range []float64{0, 0.5, 1} {
 			draw(`<path d="M0 %.1fh%d" stroke="#ccc"/><text x="-6" y="%.1f" text-anchor="end">%g</text>`, y(share), chartWidth, y(share)+4, share)
 		}
 		for _, load := range loads {
@@ -71,10 +71,10 @@ func (p *plot) svg(loads []float64) string {
 		for j, subject := range p.subjects {
 			var line string
 			for _, load := range loads {
-				if shares := p.shares[point{caller, subject, load}]; shares != nil {
-					height := y(driver.Median(shares))
-					line += fmt.Sprintf("%.1f,%.1f ", x(load), height)
-					draw(`<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/>`, x(load), height, colours[j%len(colours)])
+				if at := (point{caller, subject, load}); p.loads[at] != nil {
+					across, height := x(driver.Median(p.loads[at])), y(driver.Median(p.goodputs[at]))
+					line += fmt.Sprintf("%.1f,%.1f ", across, height)
+					draw(`<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/>`, across, height, colours[j%len(colours)])
 				}
 			}
 			draw(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2"/>`, line, colours[j%len(colours)])

@@ -20,7 +20,7 @@ func guideOptions(access driver.Access) *redis.UniversalOptions {
 	dialer := newDialer(access)
 	return &redis.UniversalOptions{
 		Password: access.Token, SentinelPassword: access.Token, PoolSize: 20,
-		ReadTimeout: time.Second, ConnMaxIdleTime: time.Second, DialerRetries: 1, MaxRetries: 5,
+		ReadTimeout: time.Second, ConnMaxIdleTime: time.Second, DialerRetries: 1, MaxRetries: 5, PoolTimeout: 300 * time.Millisecond,
 		Dialer: func(ctx context.Context, network, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 			defer cancel()

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"math"
 	"runtime"
-	"syscall"
 	"time"
 
 	"github.com/ballastdb/ballast/tools/bench/driver"
@@ -56,13 +55,6 @@ func startRedis(ctx context.Context, t *driver.Turn, _ time.Duration) (*system, 
 		return nil, err
 	}
 	return &system{pids: p.PIDs(), call: connectToRedis(t, p)}, nil
-}
-
-func (s *system) signal(signal syscall.Signal) (err error) {
-	for _, pid := range s.pids {
-		err = errors.Join(err, syscall.Kill(pid, signal))
-	}
-	return err
 }
 
 // addElections reads the logs, because an overloaded member may not answer.

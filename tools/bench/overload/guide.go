@@ -1,0 +1,71 @@
+package overload
+
+import (
+	"cmp"
+	"context"
+	_ "embed"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/ballastdb/ballast/tools/bench/driver"
+)
+
+// The Redis clients of Node and Python connect with the code that the guide prints. These programs
+// follow that code, and make the calls.
+var (
+	//go:embed guide.mjs
+	guideNodeCaller string
+	//go:embed guide.py
+	guidePythonCaller string
+)
+
+const guide = "docs/guides/redis.md"
+
+// guideCode returns the first block of code below each heading, for the target's members.
+func guideCode(to target, headings ...string) (string, error) {
+	text, err := os.ReadFile(filepath.Join(to.checkout, guide))
+	if err != nil {
+		return "", err
+	}
+	var code string
+	for _, heading := range headings {
+		found := regexp.MustCompile("(?s)# " + heading + "\n.*?```\\w+\n(.*?)```").FindSubmatch(text)
+		if found == nil {
+			return "", fmt.Errorf("%s has no code below the heading %q", guide, heading)
+		}
+		code += string(found[1])
+	}
+	for i := range servers {
+		host, _, _ := net.SplitHostPort(to.members[i%len(to.members)].RedisAddress)
+		code = strings.ReplaceAll(code, fmt.Sprint("bank-", i+1), host)
+	}
+	return strings.ReplaceAll(code, "ca.crt", to.CA), nil
+}
+
+func connectGuideNode(library string) func(context.Context, *driver.Turn, target) (call, error) {
+	return func(ctx context.Context, t *driver.Turn, to target) (call, error) {
+		code, err := guideCode(to, library, "Limit the calls of Node")
+		if err != nil {
+			return nil, err
+		}
+		to.checkout = filepath.Join(to.checkout, "tests", "redis", "node") // it has the clients
+		cmd := exec.CommandContext(ctx, "node", "--max-semi-space-size=64", "--input-type=module", "-e", code+guideNodeCaller)
+		return startLibrary(t, to, cmd, redisAddress)
+	}
+}
+
+func connectRedisPy(ctx context.Context, t *driver.Turn, to target) (call, error) {
+	code, err := guideCode(to, "redis-py")
+	if err != nil {
+		return nil, err
+	}
+	python := cmp.Or(os.Getenv("PYTHON"), "python3")
+	return startLibrary(t, to, exec.CommandContext(ctx, python, "-c", code+guidePythonCaller), redisAddress)
+}
+
+func redisAddress(m *driver.Member) string { return m.RedisAddress }
