@@ -179,6 +179,19 @@ func TestAnOverloadedClientKeepsItsGoodputAndRecovers(t *testing.T) {
 	}
 }
 
+func TestTheBacklogWaitsInTheClient(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		leader := &modelLeader{commit: 20 * time.Millisecond}
+		calls := offer(leader.connect(t, WithTimeout(time.Minute)), 5, 5*time.Second, ownCall)
+		leader.mu.Lock()
+		if backlog := time.Until(leader.free); backlog > 5*overload.TargetDelay {
+			t.Errorf("the leader has %v of work", backlog)
+		}
+		leader.mu.Unlock()
+		calls()
+	})
+}
+
 // The backlog has a different age at the end of each overload.
 func TestNewCallsAreQuickWithinFiveSecondsOfAnOverload(t *testing.T) {
 	for length := 6 * time.Second; length < 10*time.Second; length += time.Second {
