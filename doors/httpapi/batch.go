@@ -60,6 +60,7 @@ func (c *call) batch() (any, error) {
 	if slices.ContainsFunc(items, func(it item) bool { return callers.IsShed(it.err) }) {
 		c.config.failed(c.r, callfailures.Overloaded)
 	}
+	c.awaitTurnToAnswer()
 	answers := make(batchAnswer, len(items))
 	forEach(len(items), func(i int) { answers[i] = items[i].answer() })
 	return answers, nil

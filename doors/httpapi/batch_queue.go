@@ -35,3 +35,9 @@ func (c *call) awaitTurn() error {
 	}
 	return nil
 }
+
+// awaitTurnToAnswer waits until a batch's answer may be encoded, because hundreds of batches can be
+// shed at once. All answers count as one caller, so they do not wait behind new batches.
+func (c *call) awaitTurnToAnswer() {
+	_ = c.places.batches.Await(c.r.Context(), "") // a batch is answered even if its time is over
+}
