@@ -51,6 +51,18 @@ func (j *judge) noteDelays() {
 	}
 }
 
+// noteLeastWork learns how far the leader is from its majority, which no other member can measure.
+// A new leader's first reports do not last, because they may be those of a follower.
+func (j *judge) noteLeastWork() {
+	leader := j.others[j.reign.leader]
+	if leader == nil || leader.report == nil {
+		return
+	}
+	if work := time.Duration(leader.report.GetWork()); work < j.leastWork || j.round < j.began+patience {
+		j.leastWork = min(work, leader.distance)
+	}
+}
+
 // limitsWithoutDistance compares a voter with the best majority of the others that answer.
 func (j *judge) limitsWithoutDistance(id raft.ServerID, r *record) limits {
 	var delays, distances []time.Duration

@@ -33,6 +33,9 @@ func TestWhichLeaderIsDeposedBesideADistantVoter(t *testing.T) {
 	}{
 		"slow disk":            {beside(condition{disk: 500 * ms, work: 900 * ms}), []unwell.Cause{unwell.Disk}},
 		"slow disk under load": {beside(condition{disk: 500 * ms, busy: true}), []unwell.Cause{unwell.Disk}},
+		"slow disk and long work under load": {
+			beside(condition{disk: 800 * ms, work: 1600 * ms, busy: true}), []unwell.Cause{unwell.Disk},
+		},
 		"lossy link": {func(r int, leader raft.ServerID) conditions {
 			return conditions{"a": lossy(r, leader == "a"), "c": far}
 		}, []unwell.Cause{unwell.Answers}},
@@ -53,6 +56,16 @@ func TestWhichLeaderIsDeposedBesideADistantVoter(t *testing.T) {
 		"three sites jitter": {pattern: func(r int, _ raft.ServerID) conditions {
 			site := func(share int) time.Duration { return 150*ms + jitter(r)*time.Duration(share)/4 }
 			return conditions{"a": {roundTrip: site(2), work: 900 * ms}, "b": {roundTrip: site(1)}, "c": {roundTrip: site(1)}}
+		}},
+		"three sites, and some late answers": {pattern: func(r int, leader raft.ServerID) conditions {
+			site := condition{roundTrip: 75 * ms}
+			now := conditions{"a": site, "b": site, "c": site}
+			site.work = 300 * ms
+			if r%6 == 5 {
+				site.roundTrip += 120 * ms
+			}
+			now[leader] = site
+			return now
 		}},
 		"three sites, and rare stalls": {pattern: func(r int, _ raft.ServerID) conditions {
 			site, a := condition{roundTrip: 150 * ms}, condition{roundTrip: 150 * ms, work: 600 * ms}
@@ -83,5 +96,19 @@ func TestASuccessorsWaitForADistantVoterExcusesNoFault(t *testing.T) {
 		if v := c.play(stallWindow, conditions{"a": sick, "b": {work: 300 * ms}, "c": far}); !v.Bars("a") || v.Bars("b") {
 			t.Errorf("%+v: the verdict is %+v", sick, v)
 		}
+	}
+}
+
+// A lossy leader may lose its majority for a moment, and win the next election.
+func TestAReelectedLeadersSlowWorkDoesNotBecomeUsual(t *testing.T) {
+	far := condition{roundTrip: 300 * ms}
+	c := newCourt(conditions{"c": far})
+	c.play(patience, conditions{"c": far})
+	c.term++
+	for round := range 3 * patience {
+		c.play(1, conditions{"a": lossy(round, true), "c": far})
+	}
+	if !c.judges[2].verdict().Deposes("a", 2) {
+		t.Error("the leader stays")
 	}
 }

@@ -160,6 +160,9 @@ type judge struct {
 	others   map[raft.ServerID]*record
 	// reign is the last one that was known.
 	reign reign
+	// began is the round in which its leader took over, and leastWork that leader's shortest work.
+	began     int
+	leastWork time.Duration
 	// fast counts the rounds since the leader was last slow. vacant counts those in which a voter
 	// was unwell and there was no leader.
 	fast, vacant int
@@ -195,6 +198,7 @@ func (j *judge) observe(o observation) {
 	}
 	j.remember(o)
 	j.noteDelays()
+	j.noteLeastWork()
 	j.reviewBlame()
 	for id, r := range j.others {
 		j.check(id, r)
@@ -246,6 +250,9 @@ func (j *judge) succeed(next reign) {
 	if former != nil && former.stutter != "" {
 		j.blamed = blame{leader: j.reign.leader, since: j.round, ends: j.round + probation}
 	}
+	if next.leader != j.reign.leader {
+		j.began = j.round
+	}
 	j.reign, j.fast = next, 0
 	if former != nil && (former.complaint == unwell.Work || former.complaint == unwell.Answers) {
 		j.probationEnds = j.round + probation
@@ -278,7 +285,10 @@ func (j *judge) check(id raft.ServerID, r *record) {
 		return
 	}
 	near := j.limitsWithoutDistance(id, r)
-	cause := cmp.Or(r.fault(j.grace()+slowFactor*max(usual, r.distance)), near.fault(r))
+	cause := near.fault(r)
+	if cause != unwell.Disk { // a slow disk also delays the work, and load would excuse that
+		cause = cmp.Or(r.fault(j.grace()+slowFactor*max(usual, r.distance)), cause)
+	}
 	loaded := r.report.GetBusy()
 	if id == j.reign.leader {
 		j.settle(cause != "" || r.stutter != "")
@@ -301,7 +311,7 @@ func (j *judge) check(id raft.ServerID, r *record) {
 		r.doubtEnds = j.round + patience
 	}
 	// A lossy link lets many answers through in time, but it delays the leader's work too.
-	doubtful := j.round < r.doubtEnds && !loaded && time.Duration(r.report.GetWork()) > near.delay
+	doubtful := j.round < r.doubtEnds && !loaded && time.Duration(r.report.GetWork()) > near.delay+slowFactor*j.leastWork
 	if cause != "" || !doubtful {
 		r.count(cause)
 	}

@@ -67,12 +67,27 @@ func TestTheLeadDoesNotSwingBesideADistantVoter(t *testing.T) {
 	}
 }
 
-// jitter adds up to a time to the round trips between a host and the others, until stop is called.
-func (w *world) jitter(h *host, most time.Duration) (stop func()) {
+// evenly returns a jitter of up to a time.
+func evenly(most time.Duration) func(chance uint64) time.Duration {
+	return func(chance uint64) time.Duration { return time.Duration(chance % uint64(most)) }
+}
+
+// rarely returns a jitter that delays one packet in ten.
+func rarely(by time.Duration) func(chance uint64) time.Duration {
+	return func(chance uint64) time.Duration {
+		if chance%10 == 0 {
+			return by
+		}
+		return 0
+	}
+}
+
+// jitter lengthens the round trips between a host and the others, until stop is called.
+func (w *world) jitter(h *host, draw func(chance uint64) time.Duration) (stop func()) {
 	ctx, stop := context.WithCancel(context.Background())
 	go func() {
 		for ctx.Err() == nil {
-			delay := time.Duration(w.chance() % uint64(most/2))
+			delay := draw(w.chance()) / 2
 			end := w.network.imposeBothWays(rule{from: []string{h.ip}, to: ipsOf(w.hosts), delay: delay})
 			_ = wait.For(ctx, 100*time.Millisecond)
 			end()
@@ -88,9 +103,18 @@ func TestDistanceAndJitterDeposeNoLeader(t *testing.T) {
 			scene(t, thirdSite(200*time.Millisecond), func(w *world) {
 				w.leadFrom(w.hosts[leader])
 				defer w.keepWriting()()
-				defer w.jitter(w.hosts[2], 150*time.Millisecond)()
+				defer w.jitter(w.hosts[2], evenly(150*time.Millisecond))()
 				w.keepsLeader(func() { time.Sleep(30 * time.Second) })
 			})
 		})
 	}
+}
+
+// Among three sites, distance alone makes a leader's work slow.
+func TestJitterDeposesNoLeaderOfThreeSites(t *testing.T) {
+	scene(t, shape{Members: 3, LogStore: "wal", Distance: 75 * time.Millisecond}, func(w *world) {
+		w.leadFrom(w.hosts[0])
+		defer w.jitter(w.hosts[0], rarely(250*time.Millisecond))()
+		w.keepsLeader(func() { time.Sleep(90 * time.Second) })
+	})
 }
