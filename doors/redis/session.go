@@ -49,8 +49,11 @@ type session struct {
 	// answers before it were sent. readAhead counts the bytes that were read since then.
 	turnBegan time.Time
 	readAhead int
-	// lastRead is when the newest bytes were read.
-	lastRead time.Time
+	// timedOut means that a command of this turn has got no answer from the cluster in time.
+	timedOut bool
+	// lastRead is when the newest bytes were read, and filledBuffer means that no more would fit.
+	lastRead     time.Time
+	filledBuffer bool
 	// shed is set from a command that was shed to the end of its pipeline.
 	shed *shedPipeline
 	// busy keeps a full port from closing the connection, except while it waits for bytes.
@@ -123,8 +126,8 @@ func (c *session) serve() error {
 
 // Read returns more of the next command. Commands that have already arrived join the pending ones,
 // so that they share a call. Before Read waits, it answers all of them.
-func (c *session) Read(p []byte) (int, error) {
-	defer func() { c.lastRead = time.Now() }()
+func (c *session) Read(p []byte) (n int, err error) {
+	defer func() { c.lastRead, c.filledBuffer = time.Now(), n == len(p) }()
 	if len(c.pending) > 0 && c.calls == nil && c.readAhead < maxReadAhead {
 		if n, _ := c.busy.ReadArrived(c.conn, p); n > 0 { // the next read repeats an error
 			c.readAhead += n
@@ -132,6 +135,7 @@ func (c *session) Read(p []byte) (int, error) {
 		}
 	}
 	c.runPending()
+	c.stopIfTimedOut()
 	if n, err := c.readShedPipeline(p); n > 0 || err != nil {
 		c.beginTurn()
 		return n, err
@@ -185,7 +189,7 @@ func (c *session) reasonToEnd() error {
 // beginTurn gives the next commands the whole time for their answers.
 func (c *session) beginTurn() {
 	c.endCalls()
-	c.turnBegan, c.readAhead = time.Now(), 0
+	c.turnBegan, c.readAhead, c.timedOut = time.Now(), 0, false
 }
 
 // readDeadline returns until when the next bytes must arrive. It is zero between commands, because
@@ -307,6 +311,7 @@ func (c *session) endCalls() {
 // write adds an answer to the output. The newest answer always waits for a flush.
 func (c *session) write(r reply) {
 	c.stopIfShed(r)
+	c.noteTimeout(r)
 	c.countDenial(r)
 	if len(c.out) >= writeBuffer {
 		_ = c.flush() // the error is stored, and the next flush returns it

@@ -21,7 +21,7 @@ const (
 )
 
 var (
-	errAfterShed = errors.New("an overload has shed an earlier command of this pipeline")
+	errAfterShed = errors.New("an earlier command of this pipeline was shed or has timed out")
 	errNoPause   = errors.New("a command was shed, and the client did not wait for its answers")
 )
 
@@ -35,7 +35,32 @@ type shedPipeline struct {
 
 // stopIfShed makes the rest of the pipeline fail if the reply is that of a shed command.
 func (c *session) stopIfShed(r reply) {
-	if !r.isShed || c.shed != nil {
+	if r.isShed {
+		c.stopPipeline()
+	}
+}
+
+// noteTimeout makes the rest of the turn fail if the reply is that of a command that has timed out.
+// The library gives up before the deadline if no time is left for another try.
+func (c *session) noteTimeout(r reply) {
+	if r.asksForRetry() && c.calls != nil && time.Since(c.turnBegan) > c.server.config.AnswerTime/2 {
+		c.timedOut = true
+		c.cancelCalls()
+	}
+}
+
+// stopIfTimedOut makes the rest of the pipeline fail if a command has timed out, and the client was
+// still sending when the turn began. Commands that were sent during the wait get their own time,
+// because on a shared connection they belong to other callers.
+func (c *session) stopIfTimedOut() {
+	wasSending := c.inCommand || c.filledBuffer
+	if c.timedOut && wasSending {
+		c.stopPipeline()
+	}
+}
+
+func (c *session) stopPipeline() {
+	if c.shed != nil {
 		return
 	}
 	ctx, cancel := context.WithCancelCause(c.server.calls)

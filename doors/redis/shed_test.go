@@ -21,6 +21,7 @@ import (
 	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -59,6 +60,57 @@ func TestAPipelineStopsAtACommandThatWasShed(t *testing.T) {
 			(&talk{t, s, conn}).want(before, "GET alice")
 		})
 	}
+}
+
+func TestALongPipelineStopsAtACommandThatTimedOut(t *testing.T) {
+	s := open(t, nil)
+	for name, rest := range map[string]string{"inside a command": "INCRBY alice 20\r\n", "between commands": "INCRBY alice 2\r\n"} {
+		t.Run("the buffer ends "+name, func(t *testing.T) {
+			conn, counted := connectAndFailOnce(t, s.endpoint, shortAnswerTime, timeOut)
+			before, err := conn.Do("GET", "alice")
+			must(t, err)
+			const count = 3000
+			_, err = io.WriteString(conn, strings.Repeat(rest, count))
+			must(t, err)
+			for range count {
+				if answer, err := conn.Answer(); !strings.HasPrefix(answer, "-LOADING ") {
+					t.Fatalf("a command has overtaken the first one: %s, %v", answer, err)
+				}
+			}
+			(&talk{t, s, conn}).want(before, "GET alice")
+			if counted.Load() != 0 {
+				t.Error("a timeout was counted as an overload")
+			}
+		})
+	}
+}
+
+// The callers of a shared connection must not fail because an earlier command has waited for a
+// leader.
+func TestACommandAfterATimeoutGetsItsOwnTime(t *testing.T) {
+	s := open(t, nil)
+	shared := make(chan io.Writer, 1)
+	conn, _ := connectAndFailOnce(t, s.endpoint, shortAnswerTime, func() *outcome.Failure {
+		if _, err := io.WriteString(<-shared, "INCRBY alice 2\r\n"); err != nil {
+			t.Error(err)
+		}
+		return timeOut()
+	})
+	shared <- conn
+	if answer, err := conn.Do("INCRBY", "alice", "1"); !strings.HasPrefix(answer, "-LOADING ") {
+		t.Fatalf("the first answer is %s, %v", answer, err)
+	}
+	if answer, err := conn.Answer(); answer != "2" {
+		t.Errorf("the second answer is %s, %v", answer, err)
+	}
+}
+
+const shortAnswerTime = 2 * time.Second
+
+// timeOut fails when most of shortAnswerTime has passed.
+func timeOut() *outcome.Failure {
+	time.Sleep(shortAnswerTime * 6 / 10)
+	return outcome.OfContext(context.DeadlineExceeded, ballastv1.Outcome_OUTCOME_NOT_DONE)
 }
 
 func TestAShedPipelineDoesNotEndInsideACommand(t *testing.T) {
@@ -102,12 +154,19 @@ func TestAConnectionThatNeverPausesIsClosedAfterAShedCommand(t *testing.T) {
 
 // connectAndShedOnce connects to a new door whose first change is shed long before its deadline.
 func connectAndShedOnce(t *testing.T, endpoint string) (conn *resptest.Conn, counted *atomic.Int64) {
-	var hasShed atomic.Bool
-	shed := func(
+	return connectAndFailOnce(t, endpoint, time.Minute, outcome.Shed)
+}
+
+// connectAndFailOnce connects to a new door whose first change fails, with no time for a retry.
+func connectAndFailOnce(
+	t *testing.T, endpoint string, answerTime time.Duration, fail func() *outcome.Failure,
+) (conn *resptest.Conn, counted *atomic.Int64) {
+	var hasFailed atomic.Bool
+	intercept := func(
 		ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, options ...grpc.CallOption,
 	) (grpc.ClientStream, error) {
-		if strings.HasSuffix(method, "/SubmitStream") && !hasShed.Swap(true) {
-			failure := outcome.Shed()
+		if strings.HasSuffix(method, "/SubmitStream") && !hasFailed.Swap(true) {
+			failure := fail()
 			failure.RetryAfter = time.Hour
 			return nil, failure
 		}
@@ -118,7 +177,7 @@ func connectAndShedOnce(t *testing.T, endpoint string) (conn *resptest.Conn, cou
 	counted = new(atomic.Int64)
 	door := redis.New(redis.Config{
 		Connect: func(string) (*client.Client, error) {
-			return client.New([]string{endpoint}, client.WithDialOptions(grpc.WithChainStreamInterceptor(shed)))
+			return client.New([]string{endpoint}, client.WithDialOptions(grpc.WithChainStreamInterceptor(intercept)))
 		},
 		Failed: func(_ net.Conn, cause callfailures.Cause, _ string) {
 			if cause == callfailures.Overloaded {
@@ -126,7 +185,7 @@ func connectAndShedOnce(t *testing.T, endpoint string) (conn *resptest.Conn, cou
 			}
 		},
 		AnyKey: func() bool { return true }, Ready: func() bool { return true }, Keys: rules, Plain: redis.AllPlain,
-		AnswerTime: time.Minute, Logger: hclog.NewNullLogger(),
+		AnswerTime: answerTime, Logger: hclog.NewNullLogger(),
 	})
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must(t, err)

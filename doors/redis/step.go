@@ -71,7 +71,7 @@ func (c *session) runPending() {
 		}
 		// Reads between changes make many calls. While the cluster answers them, neither this
 		// member's timeout nor the client's may end a long pipeline.
-		served := rest[0].answer == nil && !replies[count-1].asksForRetry()
+		served := rest[0].answer == nil && !replies[count-1].asksForRetry() && !c.timedOut
 		rest = rest[count:]
 		if served && len(rest) > 0 && time.Since(c.turnBegan) > lateAnswer {
 			_ = c.flush() // the error is stored
