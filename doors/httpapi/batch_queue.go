@@ -25,10 +25,9 @@ func (c *call) awaitTurn() error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, max(overload.OfDoor(ctx).Within(answerTime)/2, minBatchWait))
 	defer cancel()
-	host, _, _ := net.SplitHostPort(c.r.RemoteAddr)
 	local, _ := ctx.Value(http.LocalAddrContextKey).(net.Addr)
 	began := time.Now()
-	err := c.places.batches.Await(ctx, host+" "+c.token)
+	err := c.places.batches.Await(ctx, c.turnTaker())
 	connlimit.NoteWait(local, time.Since(began))
 	if err != nil {
 		return &client.StatusError{Code: codes.ResourceExhausted, Message: overload.Message}
@@ -37,7 +36,13 @@ func (c *call) awaitTurn() error {
 }
 
 // awaitTurnToAnswer waits until a batch's answer may be encoded, because hundreds of batches can be
-// shed at once. All answers count as one caller, so they do not wait behind new batches.
+// shed at once. A caller's answers have turns of their own, so they keep up with its new batches.
 func (c *call) awaitTurnToAnswer() {
-	_ = c.places.batches.Await(c.r.Context(), "") // a batch is answered even if its time is over
+	_ = c.places.batches.Await(c.r.Context(), "answer to "+c.turnTaker()) // a batch is answered even if its time is over
+}
+
+// turnTaker names the caller on its host.
+func (c *call) turnTaker() string {
+	host, _, _ := net.SplitHostPort(c.r.RemoteAddr)
+	return host + " " + c.token
 }
