@@ -34,7 +34,7 @@ func (d *DiskProbe) burst() (took []time.Duration) {
 }
 
 // Trial requests some trial writes. It waits for a hanging write only until ctx ends. It
-// reports no times that a lack of processor time may explain.
+// reports no slow times that a lack of processor time may explain.
 func (d *DiskProbe) Trial(ctx context.Context) *ballastv1.DiskTrial {
 	answer := make(chan []time.Duration, 1)
 	var took []time.Duration
@@ -56,7 +56,7 @@ func (d *DiskProbe) Trial(ctx context.Context) *ballastv1.DiskTrial {
 		return t
 	}
 	slices.Sort(took)
-	if median := took[len(took)/2]; median >= waitsInWrite*waited {
+	if median := took[len(took)/2]; !isExplained(median, waited) {
 		t.Median, t.Slowest = durationpb.New(median), durationpb.New(took[len(took)-1])
 	}
 	return t
@@ -65,6 +65,14 @@ func (d *DiskProbe) Trial(ctx context.Context) *ballastv1.DiskTrial {
 // waitsInWrite is how many waits for a processor may explain the time of a trial write. In an
 // overload, each of its system calls can end with such a wait.
 const waitsInWrite = 8
+
+// slowWrite is the median from which every release's doctor calls a disk slow.
+const slowWrite = 25 * time.Millisecond
+
+// isExplained reports whether the median is slow, and the wait for a processor may explain that.
+func isExplained(median, waited time.Duration) bool {
+	return median >= slowWrite && median < waitsInWrite*waited
+}
 
 // timeYields returns the longest of a few waits for a processor, or 0 if none is noticeable.
 func timeYields() (longest time.Duration) {

@@ -88,13 +88,25 @@ func TestDiskTrial(t *testing.T) {
 	if trial := d.Trial(t.Context()); trial.GetWrites() == 0 || trial.GetWrites() > burstWrites || trial.GetProblem() != "" {
 		t.Errorf("a good disk: %v", trial)
 	}
-	d.waitForProcessor = func() time.Duration { return time.Minute }
-	if trial := d.Trial(t.Context()); trial.GetWrites() == 0 || trial.GetMedian() != nil {
+	slow := NewDiskProbe(t.TempDir())
+	slow.BeforeWrite = func() { time.Sleep(slowWrite) }
+	slow.waitForProcessor = func() time.Duration { return time.Minute }
+	t.Cleanup(probes.Wait)
+	probes.Go(func() { slow.Run(t.Context()) })
+	if trial := slow.Trial(t.Context()); trial.GetWrites() == 0 || trial.GetMedian() != nil {
 		t.Errorf("a member without processor time: %v", trial)
 	}
 	gone := NewDiskProbe(t.TempDir() + "/gone")
 	probes.Go(func() { gone.Run(t.Context()) })
 	if trial := gone.Trial(t.Context()); trial.GetWrites() != 0 || !strings.Contains(trial.GetProblem(), "no such file") {
 		t.Errorf("no disk: %v", trial)
+	}
+}
+
+func TestAWaitForAProcessorHidesNeitherAQuickDiskNorAVerySlowOne(t *testing.T) {
+	for _, median := range []time.Duration{time.Millisecond, time.Second} {
+		if isExplained(median, 20*time.Millisecond) {
+			t.Errorf("a median of %v is not reported", median)
+		}
 	}
 }

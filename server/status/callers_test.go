@@ -56,3 +56,10 @@ func TestConnectionsThatWaitMakeAMemberBusyBeforeItSheds(t *testing.T) {
 		t.Errorf("found %v", found)
 	}
 }
+
+func TestConnectionsThatWaitDoNotHideAnotherPortThatIsFull(t *testing.T) {
+	found := detect(&Facts{Connections: []connlimit.Stats{{Name: "http", Congested: true}, {Name: "redis", Full: true}}})
+	if len(found) != 2 || !conditions.ConnectionsFull.Is(found[1]) {
+		t.Errorf("found %v", found)
+	}
+}

@@ -3,6 +3,9 @@ package doctor
 import (
 	"slices"
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/internal/conditions"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -62,5 +65,24 @@ func checkThatLoadIsExcused(t *testing.T, kind *conditions.Kind) {
 		if len(c.found) != want {
 			t.Errorf("%+v: found %+v", attempt, c.found)
 		}
+	}
+}
+
+func TestTheDoctorSaysIfItCannotJudgeADisk(t *testing.T) {
+	member := func(name string, trial *ballastv1.DiskTrial, reported ...*ballastv1.Condition) *Member {
+		return &Member{
+			Name: name, Listed: true, Status: &ballastv1.StatusResponse{Activity: "leads", Conditions: reported},
+			Examination: &ballastv1.ExamineResponse{Disk: trial},
+		}
+	}
+	busy := &ballastv1.Condition{Name: conditions.Busy.Name}
+	c := &diagnosis{Evidence: &Evidence{Members: []*Member{
+		member("untimed", &ballastv1.DiskTrial{Writes: 4}),
+		member("untimed and busy", &ballastv1.DiskTrial{Writes: 4}, busy),
+		member("slower and busy", &ballastv1.DiskTrial{Writes: 16, Median: durationpb.New(20 * time.Millisecond)}, busy),
+		member("quick", &ballastv1.DiskTrial{Writes: 16, Median: durationpb.New(time.Millisecond)}),
+	}}}
+	if checkDisks(c); len(c.found) != 1 || !conditions.Busy.Is(c.found[0]) || c.found[0].Member != "untimed" {
+		t.Errorf("found %+v", c.found)
 	}
 }

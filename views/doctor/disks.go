@@ -30,6 +30,8 @@ func checkDisks(c *diagnosis) {
 			c.add(conditions.OfDiskProblem(trial.GetProblem()).About(m.Name))
 		case trial.GetMedian() != nil:
 			c.speed(m, trial)
+		case trial.GetWrites() > 0 && !c.overloaded(m.Name):
+			c.add(conditions.Busy.New("its trial writes were slow while it was short of processor time, so its disk was not judged").About(m.Name))
 		}
 	}
 }
@@ -48,6 +50,8 @@ func (c *diagnosis) speed(m *Member, trial *ballastv1.DiskTrial) {
 	switch {
 	case median >= slowWrite:
 		f = f.CriticalIf(median >= verySlowWrite)
+	case c.overloaded(m.Name): // the load explains a small difference
+		return
 	case len(others) > 0 && median >= oddWrite && median >= oddFactor*others[len(others)/2]:
 		f.Severity = conditions.Note
 		f.What += fmt.Sprintf(", compared with %s on the others", others[len(others)/2].Round(10*time.Microsecond))
