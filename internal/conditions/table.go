@@ -77,7 +77,7 @@ var (
 		"do not restart a member: the load would move to the next one, and every caller would connect again")
 	Busy = define("busy", Note, "overload.md", "",
 		"a member has begun to shed calls, or new connections wait for it",
-		"check again in 10 s: either the burst is over, or the member is overloaded", "do not restart a member")
+		"check again in 30 s; if the member is still busy, treat it as overloaded", "do not restart a member")
 	CallsWait = define("calls-wait", Warning, "slow-member.md", "BallastCallsWait",
 		"calls of 0.5 s or more were open for 10 s of the last minute",
 		"unless another finding names the cause, look for a bulk load, then check the members' processors, disks and network",

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -84,5 +85,17 @@ func TestTheDoctorSaysIfItCannotJudgeADisk(t *testing.T) {
 	}}}
 	if checkDisks(c); len(c.found) != 1 || !conditions.Busy.Is(c.found[0]) || c.found[0].Member != "untimed" {
 		t.Errorf("found %+v", c.found)
+	}
+}
+
+func TestTheLoadExplainsTheDelaysOfAnUnwellMember(t *testing.T) {
+	busy := &Member{Name: "busy", Listed: true, Status: &ballastv1.StatusResponse{
+		Name: "busy", Activity: "follows", Conditions: []*ballastv1.Condition{{Name: conditions.Busy.Name}},
+	}}
+	c := &diagnosis{Evidence: &Evidence{Members: []*Member{busy}}}
+	for cause, explained := range map[unwell.Cause]bool{unwell.Work: true, unwell.Answers: true, unwell.Disk: false} {
+		if f := c.unwell("busy", cause); (f.Page == conditions.Overloaded.Runbook) != explained {
+			t.Errorf("%s: %+v", cause, f)
+		}
 	}
 }

@@ -11,9 +11,21 @@ import (
 func checkFitness(c *diagnosis) {
 	for _, s := range c.statuses() {
 		if cause := causeOf(s.GetName(), c.statuses()); cause != "" && cause != unwell.Unreachable && !excused(s, cause) {
-			c.add(conditions.OfUnwell(s.GetName(), cause))
+			c.add(c.unwell(s.GetName(), cause))
 		}
 	}
+}
+
+// unwell returns the finding for a member that is unwell. If the member has no time for its
+// callers, that explains its delays, and a new leader would only get the same load.
+func (c *diagnosis) unwell(name string, cause unwell.Cause) Finding {
+	f := conditions.OfUnwell(name, cause)
+	isDelay := cause == unwell.Work || cause == unwell.Answers
+	if isDelay && c.overloaded(name) {
+		f.What = "a majority finds it too slow to lead, because it has more load than processor time"
+		f.Do, f.Page = conditions.Overloaded.Do, conditions.Overloaded.Runbook
+	}
+	return f
 }
 
 func excused(s *ballastv1.StatusResponse, cause unwell.Cause) bool {
