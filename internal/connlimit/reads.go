@@ -15,8 +15,8 @@ const (
 	readsPerYield = 32
 	// fewConnections cannot delay a heartbeat by their number, so their reads never wait.
 	fewConnections = 64
-	// A host with a pool of at least smallPool gets no new connection for holdFor after a request has
-	// waited for slowRead. A larger pool would only make its calls time out.
+	// A host with a pool of at least smallPool gets no new connection for holdFor after a request
+	// has waited for slowRead. A larger pool would only make its calls time out.
 	smallPool, holdFor, slowRead = 16, 500 * time.Millisecond, 400 * time.Millisecond
 )
 
