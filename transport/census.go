@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/raft"
+	"google.golang.org/grpc/connectivity"
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 )
@@ -30,9 +31,12 @@ func (t *Transport) Census(
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, l.connection.Close()) }()
-	ctx, cancel := context.WithTimeout(ctx, t.config.Timeouts.Confirm)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(t.calls, cancel)()
+	l.awaitAttempt(ctx) // it takes three round trips, which would leave a distant member no time to answer
+	ctx, end := context.WithTimeout(ctx, t.config.Timeouts.Confirm)
+	defer end()
 	answer, err := l.client.Census(ctx, report)
 	if err != nil {
 		return nil, fmt.Errorf("census at %s: %w", address, err)
@@ -41,6 +45,13 @@ func (t *Transport) Census(
 		return nil, fmt.Errorf("census at %s: expected up to %d members, found %d", address, maxCensusMembers, len(answer.GetMembers()))
 	}
 	return answer, nil
+}
+
+// awaitAttempt waits until a new link has connected, or has failed to. Timeouts.Connect bounds that.
+func (l *link) awaitAttempt(ctx context.Context) {
+	l.connection.Connect()
+	l.connection.WaitForStateChange(ctx, connectivity.Idle)
+	l.connection.WaitForStateChange(ctx, connectivity.Connecting)
 }
 
 // Census implements raftv1.RaftServiceServer.

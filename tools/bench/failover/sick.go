@@ -61,7 +61,7 @@ func SickLeader() *cobra.Command {
 
 func ballast(p driver.Program, distance time.Duration) patient {
 	return func(ctx context.Context, t *driver.Turn) (int, *probe, error) {
-		r, err := start(ctx, &t.Run, p, driver.Shape{Distance: distance, Faults: distance > 0})
+		r, err := start(ctx, &t.Run, p, driver.Shape{Distance: distance, Faults: distance > 0, TLS: distance > 0})
 		if err != nil {
 			return 0, nil, err
 		}
