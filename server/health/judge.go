@@ -169,6 +169,9 @@ type judge struct {
 	// deposed is the last reign that was deposed. changes counts those since a leader has settled.
 	deposed reign
 	changes int
+	// banEnds is the round from which the deposed leader may be elected again. A lossy link passes
+	// many checks, so the complaints can end before the election does.
+	banEnds int
 	// probationEnds and amnestyEnds are rounds.
 	probationEnds, amnestyEnds int
 	blamed                     blame
@@ -208,7 +211,7 @@ func (j *judge) observe(o observation) {
 	}
 	v := j.verdict()
 	if v.deposed && j.deposed != j.reign {
-		j.deposed = j.reign
+		j.deposed, j.banEnds = j.reign, j.round+settling
 		j.changes++
 	}
 	j.vacant++

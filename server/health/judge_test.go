@@ -112,6 +112,21 @@ func TestWhichLeaderIsDeposed(t *testing.T) {
 	}
 }
 
+// A lossy link can answer again before the others have elected a successor.
+func TestADeposedLeaderIsNotElectedAgainAtOnce(t *testing.T) {
+	c := newCourt(nil)
+	if !c.play(patience+1, conditions{"a": {silent: true}}).Deposes("a", 1) {
+		t.Fatal("the leader stays")
+	}
+	c.reign = reign{}
+	if v := c.play(patience, nil); len(v.Unwell) > 0 || !v.Bars("a") || v.Bars("b") {
+		t.Errorf("once it answers again: %+v", v)
+	}
+	if c.play(settling, nil).Bars("a") {
+		t.Error("the bar does not end")
+	}
+}
+
 func TestRareStallsDoNotAddUp(t *testing.T) {
 	c := newCourt(nil)
 	for range 100 {

@@ -27,6 +27,8 @@ type Verdict struct {
 	passing   []raft.ServerID
 	reign     reign
 	amnesty   bool
+	// banned is a leader that was just deposed, or empty.
+	banned raft.ServerID
 	// deposed means that a majority is willing to refuse the leader.
 	deposed bool
 }
@@ -44,7 +46,10 @@ func (v *Verdict) Deposes(leader raft.ServerID, term uint64) bool {
 }
 
 // Bars reports whether a member must not be elected.
-func (v *Verdict) Bars(id raft.ServerID) bool { return v.Unwell[id] != "" && !v.amnesty }
+func (v *Verdict) Bars(id raft.ServerID) bool {
+	isSuspect := v.Unwell[id] != "" || id == v.banned
+	return isSuspect && !v.amnesty
+}
 
 // Passes reports whether another voter answers this member's checks, without a recent fault.
 func (v *Verdict) Passes(id raft.ServerID) bool { return slices.Contains(v.passing, id) }
@@ -74,6 +79,9 @@ func (j *judge) opinion() *raftv1.CheckFitnessResponse {
 func (j *judge) verdict() *Verdict {
 	v := &Verdict{Unwell: map[raft.ServerID]unwell.Cause{}, NoOtherReady: true, reign: j.reign, amnesty: j.round < j.amnestyEnds}
 	v.slowDisks = j.disksAbove(stalled / slowFactor)
+	if j.round < j.banEnds {
+		v.banned = j.deposed.leader
+	}
 	var reports []*raftv1.CheckFitnessResponse
 	if j.votes {
 		reports = append(reports, j.opinion())
