@@ -47,7 +47,8 @@ func (t *Transport) Census(
 	return answer, nil
 }
 
-// awaitAttempt waits until a new link has connected, or has failed to. Timeouts.Connect bounds that.
+// awaitAttempt waits until a new link has connected, or has failed to. Timeouts.Connect bounds
+// that.
 func (l *link) awaitAttempt(ctx context.Context) {
 	l.connection.Connect()
 	l.connection.WaitForStateChange(ctx, connectivity.Idle)

@@ -183,7 +183,8 @@ type allowance struct {
 func (a allowance) Terms() string {
 	terms := proto.CloneOf(a.GetAllowance())
 	terms.Name, terms.Only, terms.Alerts = nil, nil, nil
-	return strings.Replace(activity.Style{Amount: amountText}.Allowance(terms, a.GetScale()), "months", " months", 1)
+	terms.Every = strings.Replace(terms.GetEvery(), "months", " months", 1)
+	return activity.Style{Amount: amountText}.Allowance(terms, a.GetScale())
 }
 
 // Use returns what was spent of the period's credit.

@@ -450,7 +450,7 @@ var (
 		"see ballast archive list; if such outages may recur, raise log_retention_time and log_retention_bytes",
 		"do not count on a restore to a moment in the gap")
 	NoBackup = define("no-backup", Note, "", "",
-		"a planned cluster has no archiver, and no backup among each member's last 1,000 audited actions",
+		"a planned cluster has no archiver, and no member's audit log has a backup",
 		"add an archive to the plan (docs/operating/deployment.md), or run ballast backup FILE every day",
 		"do not rely on the members alone: one mistake can reach all of them")
 	ArchiveUnverified = define("archive-unverified", Warning, "archive-behind.md", "BallastArchiveUnverified",

@@ -49,8 +49,8 @@ type Cluster struct {
 	*testcluster.Cluster
 	// Client is an operator's.
 	Client *client.Client
-	// Access is for the callers that are measured. With TLS, it has a writer's token that is limited
-	// to the ledger of workloads.
+	// Access is for the callers that are measured. With TLS, it has a writer's token that is
+	// limited to the ledger of workloads.
 	Access Access
 
 	operator Access
@@ -265,7 +265,8 @@ func (c *Cluster) Equal(ctx context.Context) error {
 func (c *Cluster) Snapshot(ctx context.Context, members ...*Member) error {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
-	// The leader waits only for a majority, and a member that is still writing would skip the new snapshot.
+	// The leader waits only for a majority, and a member that is still writing would skip the new
+	// snapshot.
 	ready := func(s *ballastv1.StatusResponse) bool { return s.GetSnapshotWriting() == nil }
 	if err := Await(ctx, "has finished its snapshot", ready, members...); err != nil {
 		return err

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A server needs 10 ms for a call. With a long queue, it is as busy as with a short one, but all its
-// answers are late.
+// A server needs 10 ms for a call. With a long queue, it is as busy as with a short one, but all
+// its answers are late.
 func TestOnlyTimelyAnswersCount(t *testing.T) {
 	for queueLength, want := range map[int]float64{10: 100, 10_000: 0} {
 		synctest.Test(t, func(t *testing.T) {
@@ -42,8 +42,8 @@ func TestOnlyTimelyAnswersCount(t *testing.T) {
 	}
 }
 
-// Ten workers need 100 ms for a call, and turn other calls away. Two waiting callers find a fifth of
-// that capacity.
+// Ten workers need 100 ms for a call, and turn other calls away. Two waiting callers find a fifth
+// of that capacity.
 func TestTheCapacityIsTheHighestGoodput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		workers := make(chan struct{}, 10)
