@@ -106,7 +106,7 @@ func (r *replica) start() {
 	c.MaxAppendEntries = 1
 	r.raft, err = raft.NewRaft(c, r.machine, r.log, r.log, r.snapshots, r.transport)
 	must(t, err)
-	r.server = grpc.NewServer(transport.ServerOptions(0)...)
+	r.server = grpc.NewServer(append(transport.ServerOptions(0), grpc.WaitForHandlers(true))...) // handlers read r.raft
 	r.transport.Register(r.server)
 	r.serving.Go(func() { _ = r.server.Serve(l) })
 	r.ended = make(chan struct{})
