@@ -3,7 +3,6 @@ package overload
 import (
 	"cmp"
 	"context"
-	"errors"
 	"math"
 	"runtime"
 	"time"
