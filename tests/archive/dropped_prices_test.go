@@ -76,6 +76,11 @@ func TestAPriceIsChargedOnceThroughKillsAndARestore(t *testing.T) {
 	b.work(p)
 	must(t, leader.Start())
 	b.until("all members are equal", func(ctx context.Context) error { return b.cluster.WaitEqual(ctx) })
+	b.until("the client has connected to the first member again", func(ctx context.Context) error {
+		request := &ballastv1.ExportRevenueRequest{Ledger: "usd", Period: &ballastv1.Period{}}
+		_, err := b.client.ExportRevenue(ctx, b.cluster.Member(1).ClientAddress, request)
+		return err
+	})
 	b.wantSold(p, 2, 85_00)
 
 	b.run(0, archiveLine("run", target))
