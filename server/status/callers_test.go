@@ -26,7 +26,7 @@ func TestAnOverloadIsNamedWithItsBusiestHosts(t *testing.T) {
 			}
 			f := Facts{Callers: CallerFacts{Failures: counter.Read(), Overload: counter.Overload()}}
 			_, f.Callers.Sheds = counter.Shedding()
-			f.Connections = []connlimit.Stats{{Name: "http", Full: f.Callers.Sheds}}
+			f.Connections = []connlimit.Stats{{Name: "http", Full: f.Callers.Overload != nil}}
 			return detect(&f)
 		}
 		want := func(found []conditions.Condition, hosts string) {
@@ -51,7 +51,7 @@ func TestAnOverloadIsNamedWithItsBusiestHosts(t *testing.T) {
 }
 
 func TestConnectionsThatWaitMakeAMemberBusyBeforeItSheds(t *testing.T) {
-	found := detect(&Facts{Connections: []connlimit.Stats{{Name: "http", Full: true, Congested: true}}})
+	found := detect(&Facts{Connections: []connlimit.Stats{{Name: "http", Congested: true}}})
 	if len(found) != 1 || !conditions.Busy.Is(found[0]) {
 		t.Errorf("found %v", found)
 	}

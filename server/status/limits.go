@@ -26,7 +26,7 @@ func atLimits(f *Facts) (found []conditions.Condition) {
 		found = append(found, conditions.Busy.New("it has had no time for some calls or new connections in the last seconds"))
 	}
 	for _, port := range f.Connections {
-		if port.Full && !port.Congested && !f.Callers.Sheds { // more connections would not help an overloaded member
+		if port.Full && f.Callers.Overload == nil { // more connections would not help an overloaded member
 			found = append(found, conditions.ConnectionsFull.New(
 				"its %s port has reached the limit of %d connections, and has closed %d idle and %d new ones since the start",
 				port.Name, port.Limit, port.ClosedIdle, port.Refused,
