@@ -85,7 +85,8 @@ func TestTailsLeaveATable(t *testing.T) {
 }
 
 func TestReplicasReturnFromBeyondTheLog(t *testing.T) {
-	smoke(t, "tails --accounts 200 --rate 20000 --steady 0s --resync 0s --away 3s --beside redis", "return: all have caught up after, s | # | # |")
+	smoke(t, "tails --accounts 200 --rate 20000 --steady 0s --resync 0s --away 3s --beside redis",
+		"return: all have caught up after, s | # | # |")
 }
 
 func TestOverloadLeavesAPlot(t *testing.T) {
