@@ -102,9 +102,10 @@ func TestOverloadLeavesAPlot(t *testing.T) {
 }
 
 // The limit is far below what a quiet machine measures. Without load control, goodput falls to 0.
+// A pool without a limit would overload the generator, which would then leave the servers stopped.
 func TestAnOverloadedClusterKeepsItsGoodputAndItsLeader(t *testing.T) {
 	const leastShare = 0.4
-	report, results, err := run(t, strings.Fields("overload pool go go-redis --signals --cpus 0.2 --loads 2,5 --stop 0s --rounds 1")...)
+	report, results, err := run(t, strings.Fields("overload no-pool go go-redis --signals --cpus 0.2 --loads 2,5 --stop 0s --rounds 1")...)
 	var figures struct {
 		Tables []struct {
 			Title string
