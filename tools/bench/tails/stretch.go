@@ -83,7 +83,7 @@ func (s *stretch) measure(ctx context.Context, b *tails, of system) error {
 	return of.finish(ctx, s)
 }
 
-// fallBehind lets the comers catch up, and stops them for a load that the log then no longer has.
+// fallBehind leaves the comers stopped, and further behind than the log reaches.
 func fallBehind(ctx context.Context, of system, missed workload.Config, target workload.Target) error {
 	if err := startAll(ctx, of, of.join); err != nil {
 		return err
