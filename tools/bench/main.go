@@ -37,6 +37,7 @@ func command() *cobra.Command {
 		SilenceUsage: true,
 	}
 	cmd.AddCommand(
+		catchup.Distance(),
 		catchup.Stall(),
 		catchup.Storm(),
 		compare.Command(),

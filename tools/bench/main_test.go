@@ -54,6 +54,7 @@ func TestSmoke(t *testing.T) {
 			"| ballast-http | no-tls-http |",
 		},
 		{"charges --duration 500ms", "| HTTP, 64 callers | # |", "| Go, 256 callers | # |"},
+		{"distance --round-trips 100ms --duration 1s", "| median lag, ms | # |", "the longest call, ms | # |"},
 		{"elections --faults 0 --load 200ms", "full load: elections | "},
 		{"failover killed-leader frozen-leader --callers go,http,redis", "| Go | # | # |", "| the election | # | # |"},
 		{"readers --debits 2000", "their ratio | # |"},
@@ -138,6 +139,7 @@ func TestWrongFlagsAreNamed(t *testing.T) {
 		"snapshots --accounts 0", "history --debits 5", "failover --callers cobol",
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
 		"storm --ballastd go --ballastd go", "overload --loads 0", "overload --signals", "tails --away -1s", "overload --libraries old=.",
+		"distance --round-trips 0s", "distance --duration 0s",
 	} {
 		args := strings.Fields(line)
 		report, _, err := run(t, args...)
