@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/status"
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 )
@@ -34,7 +37,10 @@ func (t *Transport) Census(
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(t.calls, cancel)()
-	l.awaitAttempt(ctx) // it takes three round trips, which would leave a distant member no time to answer
+	// Connecting takes three round trips, which would leave a distant member no time to answer.
+	if err := l.awaitAttempt(ctx, t.config.Timeouts.Connect); err != nil {
+		return nil, fmt.Errorf("census at %s: %w", address, err)
+	}
 	ctx, end := context.WithTimeout(ctx, t.config.Timeouts.Confirm)
 	defer end()
 	answer, err := l.client.Census(ctx, report)
@@ -47,12 +53,20 @@ func (t *Transport) Census(
 	return answer, nil
 }
 
-// awaitAttempt waits until a new link has connected, or has failed to. Timeouts.Connect bounds
-// that.
-func (l *link) awaitAttempt(ctx context.Context) {
+// awaitAttempt waits until a new link has connected, or has failed to. It returns DeadlineExceeded
+// if the address stays silent, where gRPC would report the same code as for a refused connection.
+func (l *link) awaitAttempt(ctx context.Context, limit time.Duration) error {
+	deadline := time.Now().Add(limit)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
 	l.connection.Connect()
 	l.connection.WaitForStateChange(ctx, connectivity.Idle)
 	l.connection.WaitForStateChange(ctx, connectivity.Connecting)
+	// gRPC's own timer may fire before the context's timer, so the clock decides.
+	if l.connection.GetState() != connectivity.Ready && !time.Now().Before(deadline) {
+		return status.Errorf(codes.DeadlineExceeded, "no connection within %s", limit)
+	}
+	return nil
 }
 
 // Census implements raftv1.RaftServiceServer.

@@ -6,6 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 )
@@ -26,5 +30,21 @@ func TestConnectingDoesNotUseUpTheTimeOfACensus(t *testing.T) {
 	a, b, cluster := start(t, near, asking), start(t, far, answering), testCluster()
 	if _, err := a.Census(t.Context(), b.address, &raftv1.CensusRequest{ClusterId: cluster[:], Id: []byte(a.id)}); err != nil {
 		t.Error(err)
+	}
+}
+
+// A restore and a recovery ask again only after a timeout. Otherwise they would take a paused
+// member for a stopped one.
+func TestACensusTellsASilentMemberFromAStoppedOne(t *testing.T) {
+	near, paused, stopped := listen(t, "127.0.0.1:0"), listen(t, "127.0.0.1:0"), listen(t, "127.0.0.1:0")
+	defer paused.Close()
+	asking := testConfig(t, "a", near.Addr())
+	asking.Timeouts.Connect, asking.Timeouts.Confirm = time.Second, time.Second
+	a := start(t, near, asking)
+	stopped.Close()
+	for address, want := range map[net.Addr]codes.Code{paused.Addr(): codes.DeadlineExceeded, stopped.Addr(): codes.Unavailable} {
+		if _, err := a.Census(t.Context(), raft.ServerAddress(address.String()), &raftv1.CensusRequest{}); status.Code(err) != want {
+			t.Errorf("the error is %v, want %s", err, want)
+		}
 	}
 }
