@@ -348,7 +348,7 @@ func (j *judge) usualWithout(suspect raft.ServerID) (cost time.Duration, stalled
 
 // witnesses returns the voters that answer, without the suspect.
 func (j *judge) witnesses(suspect raft.ServerID) (records []*record) {
-	if j.votes {
+	if j.votes && suspect != j.self {
 		records = append(records, &j.own)
 	}
 	for id, r := range j.others {

@@ -127,6 +127,21 @@ func TestADeposedLeaderIsNotElectedAgainAtOnce(t *testing.T) {
 	}
 }
 
+// The others have refused its last appends, so a deposed leader votes for neither of them.
+func TestADeposedLeaderMayBeElectedIfTheMajorityNeedsIt(t *testing.T) {
+	c := newCourt(nil)
+	if !c.play(patience+1, conditions{"a": {silent: true}}).Deposes("a", 1) {
+		t.Fatal("the leader stays")
+	}
+	c.reign = reign{}
+	if c.play(2, conditions{"b": {silent: true}}).Bars("a") {
+		t.Error("the only other voter refuses it")
+	}
+	if c.judges[0].verdict().Bars("a") {
+		t.Error("it does not stand")
+	}
+}
+
 func TestRareStallsDoNotAddUp(t *testing.T) {
 	c := newCourt(nil)
 	for range 100 {

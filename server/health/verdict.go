@@ -79,7 +79,8 @@ func (j *judge) opinion() *raftv1.CheckFitnessResponse {
 func (j *judge) verdict() *Verdict {
 	v := &Verdict{Unwell: map[raft.ServerID]unwell.Cause{}, NoOtherReady: true, reign: j.reign, amnesty: j.round < j.amnestyEnds}
 	v.slowDisks = j.disksAbove(stalled / slowFactor)
-	if j.round < j.banEnds {
+	// If the majority needs the deposed leader, no other voter may have a log that is long enough.
+	if j.round < j.banEnds && len(j.witnesses(j.deposed.leader)) >= j.majority() {
 		v.banned = j.deposed.leader
 	}
 	var reports []*raftv1.CheckFitnessResponse
