@@ -71,7 +71,7 @@ func errorReplyOf(err error) reply {
 		if errors.Is(err, errAfterShed) { // the library would blame a deadline
 			err = errAfterShed
 		}
-		return failure("LOADING Nothing was done by this try of this command, but earlier tries or commands may have taken effect. "+
+		return failure("LOADING Nothing was done by this try of this command, but earlier tries or other commands may have taken effect. "+
 			"Repeat it with the same id after a pause. %v", err)
 	}
 	return failure("ERR %v", err)
