@@ -48,7 +48,7 @@ var levels = []struct {
 	{"archive MiB", 0.1, 0, 5, floor},
 	{"restart s", 0.5, 1, 3, floor},
 	{"workers' MiB", 0.15, 0, 3, mean},
-	{"workers' files", 0, 4, 3, mean},
+	{"workers' files", 0, 4, 3, floor},
 }
 
 func (f figures) String() string {
