@@ -15,4 +15,5 @@ const (
 	Version9  = 9
 	Version10 = 10
 	Version11 = 11
+	Version12 = 12
 )

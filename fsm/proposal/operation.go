@@ -55,6 +55,7 @@ var knownFields = [FormatVersion + 1]uint64{
 	8:  fieldHoldEnd<<1 - 1,
 	10: fieldHoldEnd<<1 - 1,
 	11: fieldHoldEnd<<1 - 1,
+	12: fieldHoldEnd<<1 - 1,
 }
 
 // searchedFlag is stored with the kind. It means that issued_at is followed by the log time up to

@@ -100,8 +100,9 @@ func (k Kind) String() string {
 // leader's search of history, and the rounding unit of top-ups. Version 3 adds the fields that
 // docs/internals/proposal.md marks with it. Version 4 names the callers of operations. Version 5
 // adds refunds, version 6 opening balances, version 7 merges and labels, version 8 the ends of
-// holds, version 10 charges, and version 11 suspensions. Cluster version 9 writes version 8.
-const FormatVersion = 11
+// holds, version 10 charges, version 11 suspensions, and version 12 grants that are opening
+// balances. Cluster version 9 writes version 8.
+const FormatVersion = 12
 
 // Cluster versions. docs/older-versions.md says what each of them brings.
 const (
@@ -126,6 +127,8 @@ const (
 	Version10 = format.Version10
 	// Version11 brings suspensions, and tokens that refund only recent charges.
 	Version11 = format.Version11
+	// Version12 brings stops that reach open top-ups, and grants that are opening balances.
+	Version12 = format.Version12
 )
 
 // formatOf returns the format version for a cluster version.
