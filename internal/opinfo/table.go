@@ -177,6 +177,7 @@ var requests = table{
 
 	"GetReferenceTotalRequest":   {fields: fields{"account": Account | Required, "reference": Plain | Required}},
 	"ListReferenceTotalsRequest": {fields: fields{"account": Account | Required, "page_token": Plain}},
+	"ListHistoryRequest":         {fields: fields{"account": Account | Required, "timezone": Plain, "page_token": Plain}},
 
 	"GetClockRequest":     {},
 	"AdvanceClockRequest": {Scope: AllLedgers, fields: fields{"id": Plain, "by": Duration, "to": Instant}},
@@ -269,6 +270,7 @@ var answers = map[protoreflect.Name]fields{
 	"ReportTotals":   {"spent_left_out": Money},
 	"Spender":        {"spent": Money},
 	"ReferenceTotal": {"charges": Plain, "used": Money, "refunded": Money, "uncharged": Money, "first_time": Instant, "last_time": Instant},
+	"HistoryRow":     {"time": Instant, "amount": Money, "price": Money | InCurrency},
 	"DaySums":        {"start": Instant},
 	"AccountBalance": {"posted": Money, "free": Money, "restricted": Money},
 	"Sums": {

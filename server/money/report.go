@@ -33,13 +33,14 @@ const (
 	reportHeartbeat = 10 * time.Second
 )
 
-// Reports is the services of reports, revenue, spenders and references. Their streams are exports,
-// and their other calls are ordinary reads.
+// Reports is the services of reports, revenue, spenders, references and customers. Their streams
+// are exports, and their other calls are ordinary reads.
 type Reports struct {
 	ballastv1.UnimplementedReportServiceServer
 	ballastv1.UnimplementedRevenueServiceServer
 	ballastv1.UnimplementedSpenderServiceServer
 	ballastv1.UnimplementedReferenceServiceServer
+	ballastv1.UnimplementedCustomerServiceServer
 	money *Service
 	books *Books
 	store *sums.Store

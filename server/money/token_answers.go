@@ -50,6 +50,7 @@ var answerScopes = map[protoreflect.Name]answerScope{
 
 	"GetReferenceTotalResponse":   ofRequest,
 	"ListReferenceTotalsResponse": ofRequest,
+	"ListHistoryResponse":         ofRequest,
 
 	"ListLedgersResponse":     ofParts,
 	"GetAccountsResponse":     ofParts,

@@ -111,6 +111,7 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 	starting.Register(client, ballastv1.ReportService_ServiceDesc, func() any { return sv.reports })
 	starting.Register(client, ballastv1.SpenderService_ServiceDesc, func() any { return sv.reports })
 	starting.Register(client, ballastv1.ReferenceService_ServiceDesc, func() any { return sv.reports })
+	starting.Register(client, ballastv1.CustomerService_ServiceDesc, func() any { return sv.reports })
 	starting.Register(client, ballastv1.RevenueService_ServiceDesc, func() any { return sv.reports })
 	starting.Register(client, ballastv1.OperatorService_ServiceDesc, operators)
 	restores := func() any { return sv.operator.RestoreService() }

@@ -176,6 +176,7 @@ func (m *Member) Serve(t *testing.T, payments *money.Service, operators *operato
 		ballastv1.RegisterRevenueServiceServer(s, reports)
 		ballastv1.RegisterSpenderServiceServer(s, reports)
 		ballastv1.RegisterReferenceServiceServer(s, reports)
+		ballastv1.RegisterCustomerServiceServer(s, reports)
 		ballastv1.RegisterOperatorServiceServer(s, operators)
 		ballastv1.RegisterRestoreServiceServer(s, operators.RestoreService())
 	}
