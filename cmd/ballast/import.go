@@ -66,7 +66,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
 		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts",
 		"opening-balances", "label", "labels", "labels-only", "overwrite-labels", "minor-units", "major-units", "round",
-		"unit", "total-line", "movement-line")
+		"unit", "total-line", "movement-line", "debt-limit")
 	return cmd
 }
 

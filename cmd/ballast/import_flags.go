@@ -60,7 +60,7 @@ func addMappingFlags(flags *pflag.FlagSet, m *importer.Mapping) {
 	flags.StringArrayVar(&m.Label, "label", nil, "give accounts a label from a column: `key=column`; can be repeated")
 	flags.StringVar(&m.Labels, "labels", "", "`column` with a JSON object of labels, as in an export of accounts")
 	flags.BoolVar(&m.LabelsOnly, "labels-only", false, "read only accounts and labels, and move no money")
-	flags.StringVar(&m.Floor, "floor", "", "an overdraft for every account that is opened, a `balance` such as -100.00")
+	addLimitFlags(flags, m)
 	flags.BoolVar(&m.DayFirst, "day-first", false, "dates such as 03/04/2026 are in April (default: found)")
 	flags.BoolVar(&m.MonthFirst, "month-first", false, "dates such as 03/04/2026 are in March (default: found)")
 	flags.StringSliceVar(&m.Accept, "accept", nil, "go on although the file contradicts the flags in these `topics`: "+
@@ -69,6 +69,12 @@ func addMappingFlags(flags *pflag.FlagSet, m *importer.Mapping) {
 	rediscmd.AddUnitFlags(flags, &m.Units)
 	addNotationFlags(flags, &m.Decimal)
 	addTableFlags(flags, &m.Options)
+}
+
+// addLimitFlags adds the flags for the limits of the accounts that an import opens.
+func addLimitFlags(flags *pflag.FlagSet, m *importer.Mapping) {
+	flags.StringVar(&m.Floor, "floor", "", "an overdraft for every account that is opened, a `balance` such as -100.00")
+	flags.StringVar(&m.DebtLimit, "debt-limit", "", "a debt limit for every account that is opened, an `amount` such as 5.00")
 }
 
 func addOpeningBalancesFlag(flags *pflag.FlagSet, o *importer.Options) {
@@ -172,7 +178,7 @@ func warnOfIdleFlags(a *cli.App, o *importer.Options) {
 		"kind", "credit-is", "debit-is")
 	a.WarnIgnored(o.ToAccount != "", "with --to-account", "debit-account")
 	a.WarnIgnored(!o.IDFromRow && !o.Total, "without --id-from-row or --total", "id-without")
-	a.WarnIgnored(!o.CreateAccounts, "without --create-accounts", "floor")
+	a.WarnIgnored(!o.CreateAccounts, "without --create-accounts", "floor", "debt-limit")
 	a.WarnIgnored(o.Expect == "", "without --expect", "tolerance")
 	a.WarnIgnored(o.Time+o.Expires+o.Starts == "", "without --time, --expires or --starts", "timezone", "day-first", "month-first")
 }

@@ -75,14 +75,14 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	addOpeningBalancesFlag(flags, &options)
 	flags.BoolVar(&options.Update, "update", false, "also change balances that an earlier import made")
 	flags.BoolVar(&options.Overwrite, "overwrite", false, "also change balances on which money has moved here")
-	flags.StringVar(&options.Floor, "floor", "", "an overdraft for every account that is opened, a `balance` such as -100.00")
+	addLimitFlags(flags, &options.Mapping)
 	flags.BoolVar(&options.SkipBad, "skip-bad", false,
 		"leave out values that are not amounts instead of stopping before anything is sent; the exit code is then 1")
 	flags.StringVar(&report, "report", "", "write a report to this `file`, JSON")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused balances again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `accounts` a second (default: no limit)")
 	cli.MarkRare(flags, "docs/guides/redis-move.md", "attempt", "database", "exclude", "ids", "keys", "major-units", "minor-units", "unit",
-		"one-node", "rate", "report", "round", "scripts", "skip-bad")
+		"one-node", "rate", "report", "round", "scripts", "skip-bad", "debt-limit")
 	return cmd
 }
 

@@ -228,7 +228,9 @@ func (r *run) createAccounts(ctx context.Context) error {
 func (r *run) opening(id string) *ballastv1.Operation {
 	return &ballastv1.Operation{
 		Id: accountOperation(r.IDPrefix, id), Attempt: r.Attempt, IssuedAt: r.issuedAt,
-		Kind: &ballastv1.Operation_CreateAccount{CreateAccount: &ballastv1.CreateAccount{Account: id, Ledger: r.Ledger, Floor: r.floor}},
+		Kind: &ballastv1.Operation_CreateAccount{CreateAccount: &ballastv1.CreateAccount{
+			Account: id, Ledger: r.Ledger, Floor: r.floor, DebtLimit: r.debtLimit,
+		}},
 	}
 }
 

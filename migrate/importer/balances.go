@@ -250,12 +250,12 @@ func (r *run) planBalance(p *plan, b *balance) error {
 	}
 	r.newest = max(r.newest, b.ours.GetLastSequence())
 	p.rows++
-	floor := r.floor
+	floor, debtLimit := r.floor, r.debtLimit
 	if b.ours != nil {
-		floor = b.ours.GetFloor()
+		floor, debtLimit = b.ours.GetFloor(), b.ours.GetDebtLimit()
 	}
 	overrun := missing < 0 && b.units < floor
-	if overrun && p.planDebt(b, floor-b.units, version) {
+	if overrun && p.planDebt(b.Account, floor-b.units, debtLimit, version) {
 		version++
 	}
 	next := &row{

@@ -79,7 +79,7 @@ type plan struct {
 	// which the import leaves as they are.
 	differing  []DifferingRow
 	debtLimits []*ballastv1.Operation // to send before the rows
-	debtors    []string               // whose limits may be lowered after the rows
+	debtors    map[string]int64       // whose limits are lowered after the rows, with the lowest limit of each
 	overruns   lines                  // the debits of a file that leave a debt
 	stops      []string               // why nothing may be sent until the user has decided
 }
@@ -201,6 +201,7 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 			for _, d := range detectors {
 				d.see(line.Cells, &next)
 			}
+			p.warnOfHiddenGrants(reader, line, &next)
 			p.seeUnusedDates(line.Cells, line.Line)
 			if line.Hidden {
 				p.summary.Hidden++
@@ -297,6 +298,9 @@ func (r *run) findLedger(ctx context.Context) error {
 	r.scale, r.asset = ledgers[i].GetScale(), ledgers[i].GetAsset()
 	if r.floor, err = optionalAmount(r.Floor, r.scale); err != nil || r.floor > 0 {
 		return &UsageError{Problem: fmt.Sprintf("--floor %s: it must be a decimal of at most %d places, 0 or below", r.Floor, r.scale)}
+	}
+	if r.debtLimit, err = optionalAmount(r.DebtLimit, r.scale); err != nil || r.debtLimit < 0 {
+		return &UsageError{Problem: fmt.Sprintf("--debt-limit %s: it must be a decimal of at most %d places, 0 or above", r.DebtLimit, r.scale)}
 	}
 	if r.tolerance, err = optionalAmount(r.Tolerance, r.scale); err != nil || r.tolerance < 0 {
 		return &UsageError{Problem: fmt.Sprintf("--tolerance %s: it must be a decimal of at most %d places, 0 or above", r.Tolerance, r.scale)}

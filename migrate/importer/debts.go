@@ -18,12 +18,12 @@ import (
 // alone. A lower floor would let the customer spend down to it again after paying.
 
 // planDebt plans the debt limit that an account needs, and reports whether that is a change.
-func (p *plan) planDebt(b *balance, debt int64, version uint64) bool {
+func (p *plan) planDebt(account string, debt, presentLimit int64, version uint64) bool {
 	p.summary.Debts++
-	if debt <= b.ours.GetDebtLimit() {
+	if debt <= presentLimit {
 		return false
 	}
-	p.debtLimits = append(p.debtLimits, newDebtLimit(b.Account, version, debt))
+	p.debtLimits = append(p.debtLimits, newDebtLimit(account, version, debt))
 	return true
 }
 
@@ -37,27 +37,29 @@ func newDebtLimit(account string, version uint64, limit int64) *ballastv1.Operat
 
 // planFileDebts raises each account's limit to its deepest debt.
 func (p *plan) planFileDebts(projections map[string]*projection) {
+	p.debtors = map[string]int64{}
 	for _, name := range slices.Sorted(maps.Keys(projections)) {
 		of := projections[name]
 		if of.shortLine != 0 {
 			p.summary.Debts++
 		}
-		limit := max(of.ours.GetDebtLimit(), of.floor-of.lowest)
-		if limit > of.ours.GetDebtLimit() {
+		limit := max(of.debtLimit, of.floor-of.lowest)
+		if limit > of.debtLimit {
 			p.debtLimits = append(p.debtLimits, newDebtLimit(name, of.ours.GetVersion(), limit))
 		}
-		if limit > 0 && !of.keepsLimit {
-			p.debtors = append(p.debtors, name)
+		if limit > of.openingLimit && !of.keepsLimit {
+			p.debtors[name] = of.openingLimit
 		}
 	}
 }
 
-// lowerDebtLimits leaves each debtor of a file a limit of what it owes after its last row.
+// lowerDebtLimits leaves each debtor of a file a limit of what it owes after its last row, or
+// the limit that it was opened with, if that is higher.
 func (r *run) lowerDebtLimits(ctx context.Context) error {
 	var limits []*ballastv1.Operation
-	err := r.eachAccount(ctx, r.plan.debtors, func(a *ballastv1.Account) {
-		if owed := max(0, a.GetFloor()-a.GetPosted()); owed < a.GetDebtLimit() {
-			limits = append(limits, newDebtLimit(a.GetId(), a.GetVersion(), owed))
+	err := r.eachAccount(ctx, slices.Sorted(maps.Keys(r.plan.debtors)), func(a *ballastv1.Account) {
+		if limit := max(r.plan.debtors[a.GetId()], a.GetFloor()-a.GetPosted()); limit < a.GetDebtLimit() {
+			limits = append(limits, newDebtLimit(a.GetId(), a.GetVersion(), limit))
 		}
 	})
 	if err != nil {
@@ -69,6 +71,7 @@ func (r *run) lowerDebtLimits(ctx context.Context) error {
 // accountHistory is what resumeDebts needs from a statement.
 type accountHistory struct {
 	openedByImport, hasOwnLimits bool
+	openingLimit                 int64
 	movements                    int
 }
 
@@ -86,7 +89,9 @@ func (r *run) resumeDebts(ctx context.Context, projections map[string]*projectio
 		histories[account] = h
 		return func(e *ballastv1.Entry) error {
 			id := e.GetOperationId()
-			h.openedByImport = h.openedByImport || id == accountOperation(r.IDPrefix, account)
+			if id == accountOperation(r.IDPrefix, account) {
+				h.openedByImport, h.openingLimit = true, e.GetLimits().GetDebtLimit()
+			}
 			h.hasOwnLimits = h.hasOwnLimits || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET && !strings.HasPrefix(id, debtID)
 			if e.GetAmount() == 0 {
 				return nil
@@ -117,7 +122,11 @@ func (r *run) resumeDebts(ctx context.Context, projections map[string]*projectio
 	}
 	maps.DeleteFunc(histories, func(_ string, h *accountHistory) bool { return !h.openedByImport || h.movements > 0 })
 	return booked, r.eachAccount(ctx, slices.Collect(maps.Keys(histories)), func(a *ballastv1.Account) {
-		projections[a.GetId()] = &projection{ours: a, floor: a.GetFloor(), balance: a.GetPosted(), keepsLimit: histories[a.GetId()].hasOwnLimits}
+		h := histories[a.GetId()]
+		projections[a.GetId()] = &projection{
+			ours: a, floor: a.GetFloor(), balance: a.GetPosted(),
+			debtLimit: a.GetDebtLimit(), openingLimit: h.openingLimit, keepsLimit: h.hasOwnLimits,
+		}
 	})
 }
 

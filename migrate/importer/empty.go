@@ -35,7 +35,7 @@ func (r *reading) checkEmptyBalance(row []string) error {
 // seeZero notes what a row of 0 says beside its account.
 func (p *plan) seeZero(r *reading, line table.Row, next *row) {
 	has := func(column int) bool { return optionalCell(line.Cells, column) != "" }
-	if has(r.parent) {
+	if has(r.export.parent) {
 		p.children.add(line.Line)
 	}
 	if slices.ContainsFunc([]int{r.expires, r.starts, r.only, r.priority}, has) || saysFree.Has(strings.ToLower(cell(line.Cells, r.free))) {

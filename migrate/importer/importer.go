@@ -106,7 +106,7 @@ type Options struct {
 	IDPrefix string
 	// Attempt is the attempt of all operations, from 1. 0 means 1.
 	Attempt uint32
-	// CreateAccounts opens accounts that do not exist, with the mapping's Floor.
+	// CreateAccounts opens accounts that do not exist, with the mapping's Floor and DebtLimit.
 	CreateAccounts bool
 	// OverwriteLabels also sets the labels that have another value, or that were removed since an
 	// earlier import.
@@ -301,7 +301,8 @@ type run struct {
 	codes            *codeReader
 	keepApostrophe   map[string]bool // see reading
 	logTime          int64           // of the newest state that was read; 0: none
-	floor, tolerance int64
+	floor, debtLimit int64           // of accounts that are opened
+	tolerance        int64
 	newest           uint64 // newest entry of the file's accounts before this run
 	issuedAt         int64
 	plan             *plan

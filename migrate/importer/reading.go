@@ -35,10 +35,11 @@ type reading struct {
 	id, account, debitAccount, kind, amount, credit, debit int
 	time, timeOfDay, expect, reference, currency           int
 	expires, free, priority, code, price, priceCurrency    int
-	only, starts, parent                                   int
+	only, starts                                           int
 
+	export                           exportColumns
 	labels                           []int // of Mapping.labelColumns
-	inUse                            []int // all of the above except labels, and those of leaveOut
+	inUse                            []int // all of the above except export and labels, and those of leaveOut
 	leaveOut, leaveOutWithoutAccount []leaveOut
 
 	// These fields are for ids that are made from content.
@@ -138,7 +139,7 @@ func (r *reading) findColumns(ctx context.Context) error {
 	r.code = find(true, r.Code)
 	r.only, r.starts = find(true, r.Only), find(true, r.Starts)
 	r.price, r.priceCurrency = find(true, r.Price), find(true, r.PriceCurrency)
-	r.parent = find(find(true, "ledger") >= 0 && find(true, "posted") >= 0, "parent") // in our own exports
+	r.export = r.findExportColumns()
 	r.labels = r.positions(r.labelColumns())
 	r.idWithout = r.positions(append([]string{r.Expect}, r.IDWithout...))
 	if len(r.IDWith) > 0 && find(true, r.IDWith[0]) >= 0 {

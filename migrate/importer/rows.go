@@ -70,7 +70,7 @@ func (r *reading) parse(line table.Row, out *row) (decimal string, err error) {
 		if err := r.parseTime(line.Cells, out); err != nil && r.LabelsOnly { // the newest label counts
 			return "", err
 		}
-		return "", errZero
+		return "", cmp.Or(r.checkExportedGrants(line.Cells, out), errZero)
 	}
 	if err := r.parseAccount(line.Cells, amountErr == nil && !out.credit, out); err != nil {
 		return "", err
@@ -86,7 +86,10 @@ func (r *reading) parse(line table.Row, out *row) (decimal string, err error) {
 			return "", errZero
 		}
 	}
-	return decimal, r.parseRest(line.Cells, out)
+	if err := r.parseRest(line.Cells, out); err != nil {
+		return "", err
+	}
+	return decimal, r.checkExportedGrants(line.Cells, out)
 }
 
 // checkRow returns why to skip or reject a row, or nil.

@@ -64,6 +64,8 @@ type Summary struct {
 	// all of them. Both are empty if the floor is 0.
 	Overdraft      string `json:"overdraft,omitempty"`
 	TotalOverdraft string `json:"total_overdraft,omitempty"`
+	// DebtLimit is the debt limit of each of those accounts; empty if it is 0.
+	DebtLimit string `json:"debt_limit,omitempty"`
 	// AppliedBefore is how many rows took effect in an earlier import, and will not do so again.
 	// AppliedBeforeLines are the first of them, such as "2-40".
 	AppliedBefore      int64    `json:"applied_before"`
@@ -93,21 +95,22 @@ type Summary struct {
 	// Warnings are what the user should check before the file is sent.
 	Warnings []string `json:"warnings"`
 
-	names                 []string // that depend on a guessed encoding; no report may have a label's value
-	stopped               bool
-	labelsOnly            bool
-	scale                 uint32
-	asset                 string
-	zone                  *time.Location
-	floor, largest        int64
-	last                  int64 // event time of the row before
-	ascending, descending int64
+	names                     []string // that depend on a guessed encoding; no report may have a label's value
+	stopped                   bool
+	labelsOnly                bool
+	scale                     uint32
+	asset                     string
+	zone                      *time.Location
+	floor, debtLimit, largest int64
+	last                      int64 // event time of the row before
+	ascending, descending     int64
 }
 
 func newSummary(r *run, form string, zone *time.Location) *Summary {
 	return &Summary{
 		File: r.File, Ledger: r.Ledger, Form: form, First: []string{}, AppliedBeforeLines: []string{}, Opens: []string{}, Warnings: []string{},
 		OpeningBalances: r.OpeningBalances, scale: r.scale, asset: r.asset, zone: zone, labelsOnly: r.LabelsOnly, floor: r.floor,
+		debtLimit: r.debtLimit,
 	}
 }
 
@@ -215,6 +218,9 @@ func (s *Summary) finish(statusPlaces uint32) {
 		}
 		s.Overdraft, s.TotalOverdraft = overdraftOf(1), overdraftOf(s.OpensCount)
 	}
+	if s.debtLimit > 0 && s.OpensCount > 0 {
+		s.DebtLimit = amount.Format(s.debtLimit, s.scale)
+	}
 }
 
 // Text returns the summary for people.
@@ -288,6 +294,9 @@ func (s *Summary) Text() string {
 	}
 	if s.Overdraft != "" {
 		say("  --floor lets every new account spend %s more than it has, %s in all", s.Overdraft, s.TotalOverdraft)
+	}
+	if s.DebtLimit != "" {
+		say("  every new account gets a debt limit of %s", s.DebtLimit)
 	}
 	if s.Debts > 0 {
 		say("  %s with a debt", render.Count(int(s.Debts), "account", "accounts"))

@@ -3,6 +3,8 @@ package importtest
 import (
 	"strings"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/redistest"
 )
 
 func TestImportOfDebts(t *testing.T) {
@@ -53,6 +55,29 @@ func TestImportOfDebts(t *testing.T) {
 			c.says(t, 0, importing(t, rows)+" --accept debts")
 			has(t, "gus", next.posted, max(0, -next.posted))
 		}
+	})
+	t.Run("a debt limit for new accounts", func(t *testing.T) {
+		c.must("account", "create", "old", "--ledger", "usd")
+		file := importing(t, "id,account,amount\nk1,old,1\nk2,kim,1\nk3,lee,0\nk4,max,-2\nk5,ned,-9\nk6,oz,-9\nk7,oz,8\n") + " --accept debts"
+		c.says(t, 2, file+" --debt-limit -5", "--debt-limit -5: it must be")
+		c.says(t, 0, file+" --debt-limit 5.00 --dry-run", "every new account gets a debt limit of 5.00")
+		for _, flag := range []string{" --debt-limit 5.00", " --debt-limit 5.00", ""} {
+			c.says(t, 0, file+flag)
+			has(t, "old", 100, 0)
+			has(t, "kim", 100, 500)
+			has(t, "lee", 0, 500)
+			has(t, "max", -200, 500)
+			has(t, "ned", -900, 900)
+			has(t, "oz", -100, 500)
+		}
+	})
+	t.Run("a debt limit for accounts from Redis", func(t *testing.T) {
+		redis := redistest.Start(t)
+		redis.Do(t, "MSET b:pam 1.00 b:ray -2.00 b:sal -9.00")
+		c.says(t, 0, "import redis --timeout 2m --ledger usd --match b:* --debt-limit 5.00 --connect redis://"+redis.Address)
+		has(t, "pam", 100, 500)
+		has(t, "ray", -200, 500)
+		has(t, "sal", -900, 900)
 	})
 	t.Run("accounts that are in use", func(t *testing.T) {
 		c.must("account", "create", "hal", "--ledger", "usd", "--debt-limit", "50.00")
