@@ -62,7 +62,7 @@ func TestEverydayWords(t *testing.T) {
 		{"account", "delete", "alice", "Did you mean: account close?"},
 		{"account", "refusals", "alice", "Did you mean: account activity?"},
 		{"deposit", "alice", "5", "Did you mean: credit?"},
-		{"history", "alice", "Did you mean: account activity, statement?"},
+		{"history", "alice", "Did you mean: account history, statement?"},
 		{"balance", "alice", "-o", "yaml", `-o "yaml": expected table, wide, json, csv or xlsx`},
 	} {
 		if r := s.run(wrong[:len(wrong)-1]...); r.code != cli.ExitUsage || !strings.Contains(r.err, wrong[len(wrong)-1]) {

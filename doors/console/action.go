@@ -6,13 +6,13 @@ import (
 	"errors"
 	"maps"
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/issuetime"
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -42,9 +42,6 @@ var actions = []action{
 	{Name: "unfreeze", Title: "Unfreeze the account", plan: planUnfreeze},
 }
 
-// actionID matches the ids of actions, and of the further operations of their groups.
-var actionID = regexp.MustCompile(`^console-[a-z2-7]{26}(/[0-9]+)?$`)
-
 const (
 	// beforeReason stands between the user and the reason in the reference of an action's entry.
 	beforeReason = ": "
@@ -59,7 +56,7 @@ type signature struct{ User, Reason string }
 // such a reference, so the user must also be the entry's caller.
 func signatureOf(e *ballastv1.Entry) *signature {
 	user, reason, found := strings.Cut(e.GetReference(), beforeReason)
-	if !found || !actionID.MatchString(e.GetOperationId()) || !callername.CanBeUser(e.GetCaller(), user) {
+	if !found || !opid.ConsoleAction.MatchString(e.GetOperationId()) || !callername.CanBeUser(e.GetCaller(), user) {
 		return nil
 	}
 	return &signature{user, reason}
@@ -84,7 +81,7 @@ func (a action) serve(v *pageRequest) error {
 		f.Fields.Set("id", "console-"+strings.ToLower(rand.Text()))
 		http.Redirect(v.w, v.r, Path+a.Name+"?"+f.Fields.Encode(), http.StatusSeeOther)
 		return nil
-	case !actionID.MatchString(id), strings.Contains(id, "/"):
+	case !opid.ConsoleAction.MatchString(id), strings.Contains(id, "/"):
 		return badForm()
 	}
 	v.fresh = true

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/quantity"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -210,7 +211,7 @@ func (credit) GrantName(g *ballastv1.GrantRecord) string {
 }
 
 func grantName(id string) string {
-	if actionID.MatchString(id) {
+	if opid.ConsoleAction.MatchString(id) {
 		return "goodwill"
 	}
 	return id

@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -101,7 +102,7 @@ func (r *row) Anchor() string {
 
 // kindOf names an entry. words are those of the command line, which serve if staff have no other.
 func kindOf(e *ballastv1.Entry, words string) string {
-	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED && actionID.MatchString(e.GetOperationId()) {
+	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED && opid.ConsoleAction.MatchString(e.GetOperationId()) {
 		return "Goodwill credit"
 	}
 	return cmp.Or(activity.KindForStaff(e), capitalized(words))

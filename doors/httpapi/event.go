@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 // WebhookEvent returns the body of the webhook for an entry. It has the entry as the feed sends it.
@@ -18,7 +19,8 @@ func WebhookEvent(e *ballastv1.Entry) []byte {
 	b := append(make([]byte, 0, 1024), `{"type":`...)
 	b = appendText(b, enumText(e.GetKind().Descriptor(), e.GetKind().Number()))
 	b = time.Unix(0, e.GetLogTime()).UTC().AppendFormat(append(b, `,"timestamp":"`...), time.RFC3339Nano)
-	b = append(b, `","data":{`...)
+	b = append(b, `","data":{"`+entryAccount+`":`...)
+	b = append(appendText(b, activity.AccountOf(e)), ',')
 	m := e.ProtoReflect()
 	for _, f := range entryFields(e.GetScale()) {
 		switch {

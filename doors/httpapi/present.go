@@ -33,6 +33,7 @@ var alwaysSet = map[protoreflect.Name][]protoreflect.Name{
 	"GetUsageResponse":      {"head", "sums"},
 	"GrantRecord":           {"created"},
 	"HoldChange":            {"expires"},
+	"HistoryRow":            {"time"},
 	"HoldRecord":            {"created", "expires"},
 	"NameCodeResponse":      {"code"},
 	"Refusal":               {"time", "result"},

@@ -60,6 +60,8 @@ var routes = []route{
 		"Adds up an account's charges with one reference, and their refunds.").servedBy((*call).referenceTotal),
 	periodRoute("/v1/accounts/{account}/reference-totals", "ReferenceService.ListReferenceTotals", "listReferenceTotals",
 		"Adds up an account's charges by reference, the largest total first, a page at a time.").servedBy((*call).referenceTotals),
+	read("/v1/accounts/{account}/history", "CustomerService.ListHistory", "listHistory",
+		"Lists an account's history as its customer should see it, newest first, a page at a time."),
 	activityOf("/v1/accounts/{account}/activity", "getActivity",
 		"Lists what happened on an account, refusals too, newest first, a page at a time."),
 	read("/v1/accounts/{account}/refusals", "SupportService.GetRefusals", "getRefusals",

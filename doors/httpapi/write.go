@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ballastdb/ballast/internal/opinfo"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 // object is a JSON object whose properties keep their order.
@@ -44,15 +46,21 @@ func (o *object) addMoney(name string, units int64, scale *uint32) {
 
 // isGRPCOnly reports whether a field is left out of answers. With `reversed` or `previews`, the
 // libraries' getEntry would not return an entry, because they unwrap only answers that have one
-// field. `rows` ends a stream. The others are options of requests, which no answer has. A preview
+// field. A number of `rows` ends a stream. The others are options of requests, which no answer has. A preview
 // has only one group, so its top-ups need no position.
 func isGRPCOnly(fd protoreflect.FieldDescriptor) bool {
 	switch fd.Name() {
-	case "previews", "last_reversal", "rows", "merge", "remove", "keep_off":
+	case "previews", "last_reversal", "merge", "remove", "keep_off":
 		return true
+	case "rows":
+		return !fd.IsList()
 	}
 	return fd.FullName() == "ballast.v1.GetEntryResponse.reversed" || fd.FullName() == "ballast.v1.PreviewedTopUp.operation"
 }
+
+// entryAccount is the property that names the account that an entry is about. The wire has no such
+// field, because the other fields imply it. So a sink can add it to the entries of older members.
+const entryAccount = "account"
 
 // writer converts wire messages to JSON objects.
 type writer struct {
@@ -77,6 +85,9 @@ func (w *writer) message(m protoreflect.Message, scale *uint32) object {
 		}
 	}
 	o := object{}
+	if e, isEntry := m.Interface().(*ballastv1.Entry); isEntry {
+		o = append(o, property{entryAccount, activity.AccountOf(e)})
+	}
 	for i := range fields.Len() {
 		o = w.addField(o, m, fields.Get(i), scale)
 	}

@@ -139,17 +139,25 @@ func (v *view) walk(a *account, t *tally, breakDown bool) (existed bool, err err
 // takeEntry counts an entry, and returns the next one to count, or 0 at the end.
 func (w *walker) takeEntry(sequence uint64) (next uint64, err error) {
 	e, period := &w.entry, &w.tally.period
-	if err := w.reader.Read(sequence, e); err != nil || period.excludesUpTo(e.Time) {
+	next, err = w.readOwn(w.account, sequence, e)
+	if err != nil || period.excludesUpTo(e.Time) {
 		return 0, err
-	}
-	next, ok := e.Previous(w.account.slot)
-	if !ok || next >= sequence {
-		return 0, fmt.Errorf("%w: entry %d has no valid link to the previous entry of account %q",
-			journal.ErrCorrupt, sequence, w.account.Account)
 	}
 	code, err := w.codeIn(period, e)
 	w.count(e, code)
 	return next, err
+}
+
+// readOwn reads an entry of an account, and returns the account's entry before it, or 0.
+func (v *view) readOwn(a *account, sequence uint64, e *format.Entry) (previous uint64, err error) {
+	if err := v.reader.Read(sequence, e); err != nil {
+		return 0, err
+	}
+	previous, ok := e.Previous(a.slot)
+	if !ok || previous >= sequence {
+		return 0, fmt.Errorf("%w: entry %d has no valid link to the previous entry of account %q", journal.ErrCorrupt, sequence, a.Account)
+	}
+	return previous, nil
 }
 
 // takeRecords does the same as takeEntry for records from a summary.

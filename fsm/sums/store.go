@@ -29,6 +29,9 @@ type Config struct {
 	// PassAccounts is how many accounts a report adds up in one pass over the journal, which bounds
 	// its memory. Default 1,048,576.
 	PassAccounts int
+	// DayRows is how many rows of one day's charges and refunds the pages of a history can get
+	// past, which bounds a page's memory. Default 1,048,576.
+	DayRows int
 }
 
 // Store answers questions about sums from one member's state and journal. Any goroutine may use it.
@@ -45,6 +48,7 @@ func New(cfg Config) *Store {
 	cfg.SummaryEntries = cmp.Or(cfg.SummaryEntries, 1<<12)
 	cfg.MergeFiles = cmp.Or(cfg.MergeFiles, 16)
 	cfg.PassAccounts = cmp.Or(cfg.PassAccounts, 1<<20)
+	cfg.DayRows = cmp.Or(cfg.DayRows, 1<<20)
 	if cfg.Disk == nil {
 		cfg.Disk = func(string) resources.DiskState { return resources.DiskState{} }
 	}

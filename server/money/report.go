@@ -70,6 +70,13 @@ type usageRequest interface {
 func (s *Reports) walk(
 	ctx context.Context, r usageRequest, do func(context.Context, sums.Period) (sums.Head, error),
 ) (*ballastv1.Period, *ballastv1.ReadState, error) {
+	return s.walkWithAdvice(ctx, r, "ask for a shorter or more recent period, or for a report of this account", do)
+}
+
+// walkWithAdvice is like walk. advice says what the caller can do if the time runs out.
+func (s *Reports) walkWithAdvice(
+	ctx context.Context, r usageRequest, advice string, do func(context.Context, sums.Period) (sums.Head, error),
+) (*ballastv1.Period, *ballastv1.ReadState, error) {
 	if failure := checkRead("account", r.GetAccount(), format.MaxAccountLen); failure != nil {
 		return nil, nil, failure
 	}
@@ -83,8 +90,7 @@ func (s *Reports) walk(
 	if err != nil {
 		return nil, nil, err
 	}
-	head, err := readHistory(ctx, s.usage, "ask for a shorter or more recent period, or for a report of this account",
-		func(ctx context.Context) (sums.Head, error) { return do(ctx, period) })
+	head, err := readHistory(ctx, s.usage, advice, func(ctx context.Context) (sums.Head, error) { return do(ctx, period) })
 	switch {
 	case errors.Is(err, fsm.ErrUnknownAccount):
 		return nil, nil, outcome.UnknownAccount(r.GetAccount())
@@ -92,6 +98,8 @@ func (s *Reports) walk(
 		return nil, nil, outcome.Invalid("account: %q is one of the ledger's own accounts, and has no usage: ask for a report", r.GetAccount())
 	case errors.Is(err, sums.ErrTooManyReferences):
 		return nil, nil, outcome.Invalid("period: %v: ask for a shorter period, or for one reference", err)
+	case errors.Is(err, sums.ErrTooManyRows):
+		return nil, nil, outcome.Invalid("page_token: %v: read the account's statement, or the history of one subaccount", err)
 	case errors.Is(err, sums.ErrPage):
 		return nil, nil, outcome.Invalid("page_token: %v: begin again with the first page", err)
 	case err != nil:

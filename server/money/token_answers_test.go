@@ -64,6 +64,7 @@ func TestAnswersOfOtherOrUnknownLedgersAreDenied(t *testing.T) {
 			&ballastv1.GetUsageResponse{Head: &ballastv1.ReportHead{Ledger: of}},
 			&ballastv1.GetReferenceTotalResponse{Head: &ballastv1.ReportHead{Ledger: of}},
 			&ballastv1.ListReferenceTotalsResponse{Head: &ballastv1.ReportHead{Ledger: of}},
+			&ballastv1.ListHistoryResponse{Ledger: of},
 			&ballastv1.ExportReportResponse{Head: &ballastv1.ReportHead{Ledger: of}},
 			&ballastv1.FindEntriesResponse{Refusals: []*ballastv1.Refusal{{Result: &ballastv1.Result{Account: account}}}},
 		} {

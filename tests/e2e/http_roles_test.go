@@ -70,6 +70,7 @@ var narrowestUses = []struct{ tokens, request, body, says string }{
 	{"reader charger", "GET /v1/accounts/ann/spenders", "", `"spent":"3.00"`},
 	{"reader charger", "GET /v1/accounts/ann/reference-total?reference=vm-7", "", `"used":"0.00"`},
 	{"reader charger", "GET /v1/accounts/ann/reference-totals", "", `"charges":`},
+	{"reader charger", "GET /v1/accounts/ann/history", "", `"kind":"charge"`},
 	{"reader charger", "GET /v1/accounts/ann/activity", "", `"too-much"`},
 	{"reader charger", "GET /v1/accounts/ann/refusals", "", `"too-much"`},
 	{"reader charger", "GET /v1/operations/sale", "", `"available":"95.00"`},

@@ -75,6 +75,7 @@ func limitedCalls(hold, grant, topUp string, entry uint64) map[protoreflect.Full
 
 		"ReferenceService.GetReferenceTotal":   {&ballastv1.GetReferenceTotalRequest{Account: "in-usd", Reference: "vm-7"}, may, not, "vm-7"},
 		"ReferenceService.ListReferenceTotals": {&ballastv1.ListReferenceTotalsRequest{Account: "in-usd"}, may, not, "charges:"},
+		"CustomerService.ListHistory":          {&ballastv1.ListHistoryRequest{Account: "in-usd"}, may, not, "HISTORY_KIND_PURCHASE"},
 
 		"PreviewService.Preview": {&ballastv1.PreviewRequest{Operations: debit()}, may, not, "APPLIED"},
 

@@ -72,6 +72,7 @@ var jobs = map[string]job{
 
 	"GET /v1/accounts/{account}/reference-total":  {id: "quiet", text: "?reference=HOLD"},
 	"GET /v1/accounts/{account}/reference-totals": {id: "quiet", text: "?month=MONTH"},
+	"GET /v1/accounts/{account}/history":          {id: "quiet"},
 
 	"POST /v1/credits":         {text: `{"account": "org", "amount": "1"}`},
 	"POST /v1/debits":          {text: debit},
@@ -146,6 +147,8 @@ var jobs = map[string]job{
 
 	"ReferenceService.GetReferenceTotal":   {text: `{"account": "quiet", "reference": "HOLD"}`},
 	"ReferenceService.ListReferenceTotals": {text: `{"account": "quiet", ` + month + `}`},
+
+	"CustomerService.ListHistory": {text: `{"account": "quiet"}`},
 
 	"BooksService.ExportAccounts":  {text: `{"ledger": "eur"}`},
 	"BooksService.ExportEntries":   {text: `{"ledger": "eur", "untilSequence": 100}`},

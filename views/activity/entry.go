@@ -55,8 +55,11 @@ func Spender(e *ballastv1.Entry) string {
 }
 
 // AccountOf returns the account that an entry is about: the one that spent, or for a transfer the
-// debited one.
+// debited one. A top-up is about the account that it fills, whichever account is its source.
 func AccountOf(e *ballastv1.Entry) string {
+	if e.GetTopUp() != nil {
+		return e.GetCreditAccount()
+	}
 	if account := cmp.Or(Spender(e), e.GetDebitAccount()); account != "" && !IsSystem(account) {
 		return account
 	}

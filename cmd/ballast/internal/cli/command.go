@@ -43,7 +43,7 @@ var otherWords = map[string][]string{
 	"grants": {"grant list"}, "budget": {"account budget", "account cap"}, "plan": {"allowance set", "cluster plan"},
 	"deposit": {"credit"}, "add": {"credit"}, "withdraw": {"debit"}, "bill": {"charge"}, "pay": {"debit", "transfer"}, "send": {"transfer"},
 	"move": {"transfer"}, "reserve": {"hold create"}, "authorize": {"hold create"}, "undo": {"reverse"},
-	"history": {"account activity", "statement"}, "entries": {"statement"}, "health": {"status"}, "info": {"status"},
+	"history": {"account history", "statement"}, "entries": {"statement"}, "health": {"status"}, "info": {"status"},
 	"search": {"find", "account list --search"}, "labels": {"account label"}, "tag": {"account label"}, "bulk": {"each", "import"},
 	"restore": {restoreCommands},
 }
@@ -51,7 +51,7 @@ var otherWords = map[string][]string{
 // otherVerbs is like otherWords, for a word after a noun.
 var otherVerbs = map[string]string{
 	"account delete": "account close", "account remove": "account close",
-	"account refusals": "account activity", "account history": "account activity",
+	"account refusals": "account activity",
 	"account labels": "account label", "account tag": "account label", "account search": "account list --search",
 	"hold charge": "charge ACCOUNT AMOUNT --hold ID, hold capture", "hold settle": "charge ACCOUNT AMOUNT --hold ID, hold capture",
 	"hold release": "hold void", "hold cancel": "hold void", "hold delete": "hold void",

@@ -52,6 +52,7 @@ __all__ = [
     "list_children",
     "list_codes",
     "list_grants",
+    "list_history",
     "list_holds",
     "list_ledgers",
     "list_reference_totals",
@@ -117,6 +118,7 @@ get_usage = default.get_usage
 list_spenders = default.list_spenders
 get_reference_total = default.get_reference_total
 list_reference_totals = default.list_reference_totals
+list_history = default.list_history
 get_activity = default.get_activity
 get_refusals = default.get_refusals
 list_refusals = default.list_refusals

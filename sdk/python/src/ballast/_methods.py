@@ -42,6 +42,7 @@ GET_USAGE = Route("get_usage", "GET", "/v1/accounts/{account}/usage", types.GetU
 LIST_SPENDERS = Route("list_spenders", "GET", "/v1/accounts/{account}/spenders", types.ListSpendersAnswer, field="spenders")
 GET_REFERENCE_TOTAL = Route("get_reference_total", "GET", "/v1/accounts/{account}/reference-total", types.GetReferenceTotalAnswer)
 LIST_REFERENCE_TOTALS = Route("list_reference_totals", "GET", "/v1/accounts/{account}/reference-totals", types.ListReferenceTotalsAnswer, field="totals")
+LIST_HISTORY = Route("list_history", "GET", "/v1/accounts/{account}/history", types.ListHistoryAnswer, field="rows")
 GET_ACTIVITY = Route("get_activity", "GET", "/v1/accounts/{account}/activity", types.Activity, field="events")
 GET_REFUSALS = Route("get_refusals", "GET", "/v1/accounts/{account}/refusals", types.GetRefusalsAnswer, field="refusals")
 LIST_REFUSALS = Route("list_refusals", "GET", "/v1/accounts/{account}/refusals", types.GetRefusalsAnswer, field="refusals")
@@ -195,6 +196,10 @@ class Methods(Caller):
     def list_reference_totals(self, account: str, **options: Unpack[params.ListReferenceTotalsOptions]) -> Pages[types.ReferenceTotal, types.ListReferenceTotalsAnswer]:
         """Adds up an account's charges by reference, the largest total first, a page at a time."""
         return self._pages(LIST_REFERENCE_TOTALS, {"account": account, **options})
+
+    def list_history(self, account: str, **options: Unpack[params.ListHistoryOptions]) -> Pages[types.HistoryRow, types.ListHistoryAnswer]:
+        """Lists an account's history as its customer should see it, newest first, a page at a time."""
+        return self._pages(LIST_HISTORY, {"account": account, **options})
 
     def get_activity(self, account: str, **options: Unpack[params.GetActivityOptions]) -> Pages[types.Event, types.Activity]:
         """Lists what happened on an account, refusals too, newest first, a page at a time."""
@@ -472,6 +477,10 @@ class AsyncMethods(AsyncCaller):
     def list_reference_totals(self, account: str, **options: Unpack[params.ListReferenceTotalsOptions]) -> AsyncPages[types.ReferenceTotal, types.ListReferenceTotalsAnswer]:
         """Adds up an account's charges by reference, the largest total first, a page at a time."""
         return self._pages(LIST_REFERENCE_TOTALS, {"account": account, **options})
+
+    def list_history(self, account: str, **options: Unpack[params.ListHistoryOptions]) -> AsyncPages[types.HistoryRow, types.ListHistoryAnswer]:
+        """Lists an account's history as its customer should see it, newest first, a page at a time."""
+        return self._pages(LIST_HISTORY, {"account": account, **options})
 
     def get_activity(self, account: str, **options: Unpack[params.GetActivityOptions]) -> AsyncPages[types.Event, types.Activity]:
         """Lists what happened on an account, refusals too, newest first, a page at a time."""

@@ -740,6 +740,20 @@ class ListReferenceTotalsOptions(TypedDict, total=False):
     """How fresh the answer must be."""
 
 
+class ListHistoryOptions(TypedDict, total=False):
+    """The options of list_history."""
+
+    timezone: str
+    """The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC. Send the same time zone for every
+    page."""
+    page_size: int
+    """1 to 1,000; 0: 100."""
+    page_token: str
+    """From the previous page. Empty: the first."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
 class GetActivityOptions(TypedDict, total=False):
     """The options of get_activity."""
 

@@ -1181,6 +1181,9 @@ class TopUpHeldBack(Record):
 class Entry(Record):
     """Entry is the immutable record of an operation that took effect."""
 
+    account: str | None
+    """The account that the entry is about: the subaccount that spent, the sender of a transfer, or else the customer.
+    Members and sinks send it from 0.13.0 on."""
     sequence: int
     """Position in the journal, from 1, without gaps."""
     log_time: datetime
@@ -1445,6 +1448,54 @@ class ListReferenceTotalsAnswer(Record):
     """In order of `used` less `refunded`, the largest first, and then in order of reference."""
     next_page_token: str
     """For the next page. Empty: this was the last."""
+    state: ReadState
+
+
+class HistoryRow(Record):
+    """HistoryRow is a day's charges or refunds with one reference, or one other change of the balance."""
+
+    kind: Literal["charge", "refund", "purchase", "gift", "expiry", "transfer", "adjustment"]
+    """What happened."""
+    date: str
+    """The day in the request's time zone, such as 2026-11-30."""
+    time: datetime
+    """When the row's newest entry counts."""
+    amount: Decimal
+    """What the row added to the balance. It is negative for charges. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    reference: str
+    """The reference. Charges and refunds have the reference in whose total they count. Empty: none."""
+    count: int
+    """Number of charges or refunds. It is 1 for the other kinds."""
+    price: Decimal | None
+    """What the customer paid. It is negative if money went back. Absent: the entry has no price. A decimal of the
+    ledger, such as "5.00"."""
+    price_units: int | None
+    """`price` in minor units: a whole number."""
+    currency: str | None
+    """The currency of `price`, which has its decimals. Absent: the ledger's asset."""
+    spender: str | None
+    """The subaccount that made all of the row's charges, refunds or its transfer. Absent: the account itself made them,
+    or several accounts did."""
+
+
+class ListHistoryAnswer(Record):
+    """ListHistoryResponse is a page of a customer's history."""
+
+    rows: list[HistoryRow]
+    """The rows, in order of their newest entries, newest first."""
+    next_page_token: str
+    """For the next page. Empty: this was the last."""
+    truncated: bool
+    """True on the last page if older entries of the account have expired. The rows then do not add up to the
+    balance."""
+    ledger: str
+    """The account's ledger."""
+    asset: str
+    """The ledger's asset."""
+    scale: int
+    """Scale of the amounts: decimal places of a minor unit."""
     state: ReadState
 
 

@@ -32,6 +32,7 @@ import io.github.ballastdb.model.GetTopUpAnswer;
 import io.github.ballastdb.model.GetTopUpPolicyAnswer;
 import io.github.ballastdb.model.GetUsageAnswer;
 import io.github.ballastdb.model.GrantRecord;
+import io.github.ballastdb.model.HistoryRow;
 import io.github.ballastdb.model.HoldRecord;
 import io.github.ballastdb.model.LeaseTopUpsAnswer;
 import io.github.ballastdb.model.Ledger;
@@ -40,6 +41,7 @@ import io.github.ballastdb.model.ListAllowancesAnswer;
 import io.github.ballastdb.model.ListChildrenAnswer;
 import io.github.ballastdb.model.ListCodesAnswer;
 import io.github.ballastdb.model.ListGrantsAnswer;
+import io.github.ballastdb.model.ListHistoryAnswer;
 import io.github.ballastdb.model.ListHoldsAnswer;
 import io.github.ballastdb.model.ListLedgersAnswer;
 import io.github.ballastdb.model.ListReferenceTotalsAnswer;
@@ -94,6 +96,7 @@ import io.github.ballastdb.param.ListAllowancesParams;
 import io.github.ballastdb.param.ListChildrenParams;
 import io.github.ballastdb.param.ListCodesParams;
 import io.github.ballastdb.param.ListGrantsParams;
+import io.github.ballastdb.param.ListHistoryParams;
 import io.github.ballastdb.param.ListHoldsParams;
 import io.github.ballastdb.param.ListLedgersParams;
 import io.github.ballastdb.param.ListReferenceTotalsParams;
@@ -389,6 +392,16 @@ public abstract class Routes {
   /** Adds up an account's charges by reference, the largest total first, a page at a time. */
   public Pages<ReferenceTotal, ListReferenceTotalsAnswer> listReferenceTotals(String account) {
     return listReferenceTotals(ListReferenceTotalsParams.builder(account).build());
+  }
+
+  /** Lists an account's history as its customer should see it, newest first, a page at a time. */
+  public Pages<HistoryRow, ListHistoryAnswer> listHistory(ListHistoryParams params) {
+    return new Pages<>(transport, new Route("listHistory", Route.Kind.READ, "/v1/accounts/{account}/history"), params.fields(), ListHistoryAnswer.class, ListHistoryAnswer::getRows);
+  }
+
+  /** Lists an account's history as its customer should see it, newest first, a page at a time. */
+  public Pages<HistoryRow, ListHistoryAnswer> listHistory(String account) {
+    return listHistory(ListHistoryParams.builder(account).build());
   }
 
   /** Lists what happened on an account, refusals too, newest first, a page at a time. */

@@ -10,6 +10,7 @@ import java.util.List;
 
 /** Entry is the immutable record of an operation that took effect. */
 public final class Entry extends Model {
+  @SerializedName("account") private String account;
   @SerializedName("sequence") private long sequence;
   @SerializedName("log_time") private Instant logTime;
   @SerializedName("kind") private String kind;
@@ -75,6 +76,10 @@ public final class Entry extends Model {
   @SerializedName("uncharged") private BigDecimal uncharged;
   @SerializedName("uncharged_units") private BigInteger unchargedUnits;
   @SerializedName("held_back") private TopUpHeldBack heldBack;
+
+  /** The account that the entry is about: the subaccount that spent, the sender of a transfer, or else the
+   * customer. Members and sinks send it from 0.13.0 on. */
+  public String getAccount() { return account; }
 
   /** Position in the journal, from 1, without gaps. */
   public long getSequence() { return sequence; }

@@ -1,0 +1,58 @@
+// Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+package io.github.ballastdb.model;
+
+import com.google.gson.annotations.SerializedName;
+import io.github.ballastdb.Model;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Instant;
+
+/** HistoryRow is a day's charges or refunds with one reference, or one other change of the balance. */
+public final class HistoryRow extends Model {
+  @SerializedName("kind") private String kind;
+  @SerializedName("date") private String date;
+  @SerializedName("time") private Instant time;
+  @SerializedName("amount") private BigDecimal amount;
+  @SerializedName("amount_units") private BigInteger amountUnits;
+  @SerializedName("reference") private String reference;
+  @SerializedName("count") private long count;
+  @SerializedName("price") private BigDecimal price;
+  @SerializedName("price_units") private BigInteger priceUnits;
+  @SerializedName("currency") private String currency;
+  @SerializedName("spender") private String spender;
+
+  /** What happened. Known values: charge, refund, purchase, gift, expiry, transfer, adjustment. */
+  public String getKind() { return kind; }
+
+  /** The day in the request's time zone, such as 2026-11-30. */
+  public String getDate() { return date; }
+
+  /** When the row's newest entry counts. */
+  public Instant getTime() { return time; }
+
+  /** What the row added to the balance. It is negative for charges. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getAmount() { return amount; }
+
+  /** <code>amount</code> in minor units: a whole number. */
+  public BigInteger getAmountUnits() { return amountUnits; }
+
+  /** The reference. Charges and refunds have the reference in whose total they count. Empty: none. */
+  public String getReference() { return reference; }
+
+  /** Number of charges or refunds. It is 1 for the other kinds. */
+  public long getCount() { return count; }
+
+  /** What the customer paid. It is negative if money went back. Absent: the entry has no price. A decimal of the
+   * ledger, such as "5.00". */
+  public BigDecimal getPrice() { return price; }
+
+  /** <code>price</code> in minor units: a whole number. */
+  public BigInteger getPriceUnits() { return priceUnits; }
+
+  /** The currency of <code>price</code>, which has its decimals. Absent: the ledger's asset. */
+  public String getCurrency() { return currency; }
+
+  /** The subaccount that made all of the row's charges, refunds or its transfer. Absent: the account itself made
+   * them, or several accounts did. */
+  public String getSpender() { return spender; }
+}
