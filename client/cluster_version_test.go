@@ -86,6 +86,10 @@ func TestOpeningBalancesDoNotReachAnOlderLeader(t *testing.T) {
 			t.Errorf("%v: got %v", op, err)
 		}
 	}
+	_, err := c.Submit(t.Context(), client.NewCreateGrant("a", 1, client.GrantTerms{}, opening))
+	if !errors.Is(err, client.ErrInvalid) || !strings.Contains(err.Error(), "opening_balance: this needs cluster version 12") {
+		t.Errorf("a grant: got %v", err)
+	}
 }
 
 // An older leader would make general credit at once, or replace the allowance without a name.

@@ -27,6 +27,9 @@ func TestPaymentsAreRebuiltFromTheirEntries(t *testing.T) {
 		client.NewCredit("ann", 7, client.AsOpeningBalance()): {
 			Kind: ballastv1.EntryKind_ENTRY_KIND_CREDIT, DebitAccount: "@usd/credits", CreditAccount: "ann", OpeningBalance: new(true),
 		},
+		client.NewCreateGrant("ann", 7, client.GrantTerms{Priority: new(uint32)}, client.AsOpeningBalance()): {
+			Kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, CreditAccount: "ann", OpeningBalance: new(true), Grant: &ballastv1.GrantChange{},
+		},
 		client.NewDebit("ann", 7, client.AsOpeningBalance()): {
 			Kind: ballastv1.EntryKind_ENTRY_KIND_DEBIT, DebitAccount: "ann", CreditAccount: "@usd/credits", OpeningBalance: new(true),
 		},

@@ -63,7 +63,7 @@ func rebuildCredit(op *ballastv1.Operation, e *ballastv1.Entry) bool {
 		op.Kind = &ballastv1.Operation_CreateGrant{CreateGrant: &ballastv1.CreateGrant{
 			Account: e.GetCreditAccount(), Amount: amountOf(e), ExpiresAt: grant.GetExpiresAt(), Priority: new(grant.GetPriority()),
 			Free: grant.GetFree(), Price: value.Price, Currency: value.GetCurrency(),
-			Only: grant.GetOnly(), StartsAt: grant.GetStartsAt(), Warn: grant.GetWarn(),
+			Only: grant.GetOnly(), StartsAt: grant.GetStartsAt(), Warn: grant.GetWarn(), OpeningBalance: e.GetOpeningBalance(),
 		}}
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED:
 		revoke := &ballastv1.RevokeGrant{Grant: grant.GetId()}

@@ -60,6 +60,7 @@ func newGrantCreateCommand(a *cli.App) *accountChange {
 	var expires string
 	var paid priceFlags
 	var extras grantExtraFlags
+	var opening bool
 	terms := client.GrantTerms{Priority: new(uint32)}
 	cmd := newAccountChange(a, &cobra.Command{
 		Use:   "create ACCOUNT AMOUNT",
@@ -91,7 +92,7 @@ func newGrantCreateCommand(a *cli.App) *accountChange {
 		if err != nil {
 			return nil, err
 		}
-		op := client.NewCreateGrant(t.args[0], units, terms, append(options, price)...)
+		op := client.NewCreateGrant(t.args[0], units, terms, append(options, price, optionIf(opening, client.AsOpeningBalance()))...)
 		if cmd.Flags().Changed("price") && (terms.Free || op.GetCreateGrant().GetPrice() == 0) {
 			return nil, cli.Usagef("give either --price above 0, or --free if the customer paid nothing")
 		}
@@ -101,6 +102,7 @@ func newGrantCreateCommand(a *cli.App) *accountChange {
 	cmd.Flags().Uint32Var(terms.Priority, "priority", limits.DefaultPriority, priorityHelp)
 	cmd.Flags().BoolVar(&terms.Free, "free", false, "the customer did not pay for it")
 	paid.addFlags(cmd.Flags(), "`amount` that the customer paid for all of it (default: its face value)")
+	cmd.Flags().BoolVar(&opening, "opening-balance", false, "book credit from another system, which is not a new sale")
 	extras.addFlags(cmd.Flags())
 	return cmd
 }

@@ -29,8 +29,8 @@ type Extension struct {
 	Uncharged int64
 	// ForHold marks the debit of a charge whose hold was not open.
 	ForHold bool
-	// OpeningBalance marks a credit or debit that books a balance from another system, and the
-	// reversal of such an entry.
+	// OpeningBalance marks a credit, debit or new grant that books a balance from another system,
+	// and the reversal of such an entry.
 	OpeningBalance bool
 
 	// Chargeback is set on a chargeback, and on its reversal. OfPayout marks the reversal of a

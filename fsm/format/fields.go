@@ -135,6 +135,8 @@ func (t *Terms) fields() fieldSet {
 // as ballast.v1 calls it, that needs this version.
 func (op *Operation) Since() (version uint32, field string) {
 	switch t := op.GetTerms(); {
+	case t.OpeningBalance && op.Kind == KindGrant:
+		return Version12, "opening_balance"
 	case t.Suspended:
 		return Version11, "suspended"
 	case t.namesTotalCap():

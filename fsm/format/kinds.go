@@ -168,7 +168,7 @@ var kinds = [256]kindInfo{
 	KindGrant: {
 		name: "create_grant", since: Version3, entry: EntryGrantCreated, validate: validateGrant,
 		fields: fieldCredit | fieldAmount | fieldExpires | fieldLifetime | fieldGrantOrder | fieldPrice | fieldCurrency |
-			fieldOnly | fieldStarts | fieldWarn | fieldIfVersion,
+			fieldOnly | fieldStarts | fieldWarn | fieldOpeningBalance | fieldIfVersion,
 		grows: always, makes: "grants",
 	},
 	KindExtendGrant: {

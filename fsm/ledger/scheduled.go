@@ -6,8 +6,8 @@ import . "github.com/ballastdb/ballast/fsm/format"
 // a warning.
 //
 // Until a *scheduled* grant starts, its credit is *waiting*, and in no balance. All that could
-// refuse it is checked when it is made. It counts as sold from then on, so a paid one always has a
-// price, if only its face value.
+// refuse it is checked when it is made. It counts as sold, or as an opening balance, from then on.
+// So a paid one always has a price, if only its face value.
 
 // schedule makes a grant that starts later.
 func (u *unit) schedule(r *request, d *walletDraft, id []byte, terms *grantTerms) {
@@ -24,6 +24,7 @@ func (u *unit) schedule(r *request, d *walletDraft, id []byte, terms *grantTerms
 	}
 	g.waiting = g.amount
 	e.describeGrant(g)
+	e.extend().OpeningBalance = r.op.BooksOpeningBalance()
 	d.sort()
 }
 

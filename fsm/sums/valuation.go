@@ -113,12 +113,12 @@ func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
 	case e.Kind == format.EntryGrantCarried: // before cluster version 4, paid credit could turn free
 		s.explainGrants(LineBreakage, -1)
 	case e.Kind == format.EntryGrantScheduled:
-		s.explainGrants(LineSold, 1)
+		s.explainGrants(lineOfPrice(e), 1)
 	case e.More().OtherDebt < 0: // this undoes what nameOtherDebt has added
 		s.explainGrants(LineAdded, 1)
 		s.in("").lines[LineAdded] += e.Extension.OtherDebt
 	case !e.HasDebit, e.Kind == format.EntryGrantStarted:
-	case e.More().OpeningBalance: // all that it changes, so nothing is earned
+	case e.More().OpeningBalance && e.More().Grant == nil: // all that it changes, so nothing is earned
 		s.explainGrants(LineOpeningBalances, 1)
 		s.in("").lines[LineOpeningBalances] += s.toPlain
 	case e.More().Chargeback != nil:
@@ -204,6 +204,14 @@ func priceOf(e *format.Entry) int64 {
 	return g.Amount
 }
 
+// lineOfPrice returns the line that has the price of an entry's new grant.
+func lineOfPrice(e *format.Entry) Line {
+	if e.More().OpeningBalance {
+		return LineOpeningBalances
+	}
+	return LineSold
+}
+
 // share returns whole × part / of, rounded down. None is below 0, and part is at most of.
 func share(whole, part, of int64) int64 {
 	hi, lo := bits.Mul64(uint64(whole), uint64(part))
@@ -237,7 +245,7 @@ func (s *side) namePayment(e *format.Entry, pays bool) {
 	case pays:
 		s.in("").lines[LineRevoked] = e.Amount
 	case x.Grant != nil:
-		s.in(x.Grant.Value.Currency).lines[LineSold] = priceOf(e)
+		s.in(x.Grant.Value.Currency).lines[lineOfPrice(e)] = priceOf(e)
 	default:
 		s.in("").lines[LineSold] = e.Amount
 	}

@@ -54,4 +54,6 @@ const (
 
 	PricedTopUps   = 11
 	HeldBackTopUps = 11 // the entry top_up_held_back
+
+	OpeningGrants = 12 // a grant that is an opening balance
 )

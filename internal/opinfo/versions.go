@@ -39,8 +39,11 @@ var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 		"ignore_holds": feature.IgnoreHolds, "expires_in": feature.Grants, "resume": feature.Prices, "merge": feature.MergedTerms,
 		"price": feature.PricedTopUps,
 	},
-	"LeaseTopUp":  {"priced": feature.PricedTopUps},
-	"CreateGrant": {"price": feature.Prices, "only": feature.Plans, "starts_at": feature.Plans, "warn": feature.Plans},
+	"LeaseTopUp": {"priced": feature.PricedTopUps},
+	"CreateGrant": {
+		"price": feature.Prices, "only": feature.Plans, "starts_at": feature.Plans, "warn": feature.Plans,
+		"opening_balance": feature.OpeningGrants,
+	},
 	"RevokeGrant": {"amount": feature.Prices, "refund": feature.Refunds},
 	"SetAllowance": {
 		"price": feature.Prices, "name": feature.Plans, "only": feature.Plans, "all_codes": feature.Plans, "alerts": feature.Plans,

@@ -125,7 +125,7 @@ var badFields = map[string][]any{
 	"ExtendHold.hold":   badID, "ExtendHold.timeout": badTimeout,
 
 	"Debit.overrun": Anything, "CaptureHold.overrun": Anything, "Reverse.in_parts": Anything,
-	"Credit.opening_balance": Anything, "Debit.opening_balance": Anything,
+	"CreateGrant.opening_balance": Anything, "Credit.opening_balance": Anything, "Debit.opening_balance": Anything,
 	"Reverse.made_by": Anything, "Chargeback.made_by": {"beside a payment's id"},
 	"Transfer.spend_grants": Anything, "TransferUpTo.spend_grants": Anything, "CaptureHold.spend_grants": Anything,
 	"SetLowBalance.ignore_holds": Anything, "SetTopUpPolicy.ignore_holds": Anything, "SetTopUpPolicy.resume": Anything,

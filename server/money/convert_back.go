@@ -127,6 +127,7 @@ func fillCredit(p *ballastv1.Operation, o *format.Operation, t *format.Terms) {
 		p.Kind = &ballastv1.Operation_CreateGrant{CreateGrant: &ballastv1.CreateGrant{
 			Account: account, Amount: o.Amount, ExpiresIn: t.Lifetime, ExpiresAt: t.Expires, Priority: new(uint32(t.Priority)), Free: t.Free,
 			Price: limitIf(t.HasPrice, t.Price), Currency: t.Currency, Only: codeTexts(&t.Only), StartsAt: t.Starts, Warn: t.Warn,
+			OpeningBalance: t.OpeningBalance,
 		}}
 	case format.KindExtendGrant:
 		p.Kind = &ballastv1.Operation_ExtendGrant{ExtendGrant: &ballastv1.ExtendGrant{

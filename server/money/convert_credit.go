@@ -34,6 +34,7 @@ func (r *operationReader) createGrant(g *ballastv1.CreateGrant) error {
 		r.currency(g.GetCurrency())
 	}
 	t.Starts, t.Warn = g.GetStartsAt(), g.GetWarn()
+	t.OpeningBalance = g.GetOpeningBalance()
 	return r.only(g.GetOnly(), false)
 }
 

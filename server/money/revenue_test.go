@@ -162,3 +162,33 @@ func TestOpeningBalancesAreNeitherSoldNorUsed(t *testing.T) {
 	}
 	wantSame(t, q, r.mustUsage(t, q).GetSums(), want)
 }
+
+// A grant from another system is earned, refunded and charged back like one that was sold here.
+func TestAnOpeningGrantKeepsItsPriceAndIsNoSale(t *testing.T) {
+	r := newReporting(t, sums.Config{SummaryEntries: 4})
+	r.RaiseVersion(t, format.Version12)
+	r.Open(t, "alice")
+	opening := func(id string, grant *ballastv1.CreateGrant) *ballastv1.Operation {
+		grant.Account, grant.OpeningBalance = "alice", true
+		return fakes.Op(id, grant)
+	}
+	r.Submit(t, "APPLIED APPLIED APPLIED APPLIED",
+		opening("pack", &ballastv1.CreateGrant{Amount: 10000, Price: new(int64(8000)), Priority: new(uint32(1))}),
+		opening("face", &ballastv1.CreateGrant{Amount: 300}),
+		opening("gift", &ballastv1.CreateGrant{Amount: 50, Free: true}),
+		opening("later", &ballastv1.CreateGrant{Amount: 1000, Price: new(int64(700)), StartsAt: r.Now.Add(revenueDay).UnixNano()}))
+	r.Submit(t, "APPLIED", fakes.Debit("use", "alice", 2500))
+	brought := new(int64(9000))
+	r.wantRevenueOf(t, nil, &ballastv1.Revenue{TransferredIn: 9000, OpeningBalances: brought, Earned: 2000, Closing: 7000})
+
+	r.Pass(t, 2*revenueDay)
+	r.Submit(t, "APPLIED APPLIED", fakes.Op("refund", &ballastv1.RevokeGrant{Grant: "pack"}), chargeBack("dispute", "face"))
+	r.wantRevenueOf(t, nil, &ballastv1.Revenue{
+		TransferredIn: 9000, OpeningBalances: brought, Earned: 2000, Returned: 6300, Revoked: 6000, ChargedBack: 300, Closing: 700,
+	})
+	q := &ballastv1.GetUsageRequest{Account: "alice"}
+	r.summarize(t)
+	if got := r.mustUsage(t, q).GetSums(); got.GetOpeningBalances() != 10350 || got.GetGranted() != 1000 || got.GetClosing() != 1050 {
+		t.Errorf("only the grant with a later start should count as granted: %v", got)
+	}
+}

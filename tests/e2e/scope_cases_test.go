@@ -57,6 +57,7 @@ var scopeCases = []scopeCase{
 
 	// Opening balances, which pass all caps.
 	{writersOnly, "debit", "debits", `"account":"ann","amount":"1","opening_balance":true`, ""},
+	{writersOnly, "create_grant", "grants", `"account":"ann","amount":"1","free":true,"expires_in":"1h","opening_balance":true`, ""},
 	{writersOnly, "refund", "refunds", `"charge":"lowered","amount":"1"`, "BALLAST.REFUND lowered 1 KEY"},
 	{writersOnly, "reverse", "reversals", `"sequence":LOWERED,"amount":"1","in_parts":true`, ""},
 

@@ -43,6 +43,10 @@ func KindInWords(e *ballastv1.Entry) string {
 		return "part of a grant revoked"
 	case e.GetAllowance().GetOff():
 		return "allowance ended"
+	case e.GetOpeningBalance() && e.GetGrant().GetFree():
+		return "opening balance as a free grant"
+	case e.GetOpeningBalance() && e.GetGrant() != nil:
+		return "opening balance as a grant"
 	case e.GetOpeningBalance() && e.GetReversedSequence() == 0:
 		return "opening balance"
 	case BeginsCharge(e) && e.GetHold() == nil:

@@ -241,8 +241,9 @@ const (
 	EntryKind_ENTRY_KIND_CODE_CAPS_SET EntryKind = 41
 	// A calendar cap got extra room for its present window.
 	EntryKind_ENTRY_KIND_CAP_EXTRA_ADDED EntryKind = 42
-	// A cap has refused for the first time in its window. This is automatic: the operation id is
-	// "cap-refused", and the reference is the id of the refused operation.
+	// A cap has refused for the first time in its window. A total cap also reports a refusal after a
+	// further charge, at most once in 24 hours. This is automatic: the operation id is "cap-refused",
+	// and the reference is the id of the refused operation.
 	EntryKind_ENTRY_KIND_CAP_REFUSED EntryKind = 43
 	// Labels were set or removed. The entry has their keys, and never a value.
 	EntryKind_ENTRY_KIND_LABELS_SET EntryKind = 44
@@ -2252,8 +2253,8 @@ type Entry struct {
 	// overrun, lie between those that have it. Absent: it was in none, or the entry is older than
 	// cluster version 4.
 	GroupPlace *GroupPlace `protobuf:"varint,74,opt,name=group_place,json=groupPlace,proto3,enum=ballast.v1.GroupPlace,oneof" json:"group_place,omitempty"`
-	// Present and true if this credit or debit books a balance from another system, and on the
-	// reversal of such an entry. It is neither a sale nor usage.
+	// Present and true if this credit, debit or new grant books a balance from another system, and on
+	// the reversal of such an entry. It is neither a sale nor usage.
 	OpeningBalance *bool `protobuf:"varint,75,opt,name=opening_balance,json=openingBalance,proto3,oneof" json:"opening_balance,omitempty"`
 	// A capture, its overrun or a reversal without a `code`: the code of its hold or charge, under
 	// which reports count it. 0 if that has none. Absent for other entries, from members before
@@ -3245,7 +3246,8 @@ type TopUpHeldBack struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The cap on the count or on the sum, the ceiling, or room for its grant.
 	Obstacle TopUpObstacle `protobuf:"varint,1,opt,name=obstacle,proto3,enum=ballast.v1.TopUpObstacle" json:"obstacle,omitempty"`
-	// When both caps have room for it: log time, Unix nanoseconds. 0: the obstacle has no fixed end.
+	// The top-up does not open before this log time, in Unix nanoseconds. It opens later if its amount
+	// grows meanwhile. 0: the obstacle has no fixed end.
 	Until         int64 `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -3288,9 +3288,12 @@ type CreateGrant struct {
 	StartsAt int64 `protobuf:"varint,10,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"`
 	// Nanoseconds: write an entry this long before it ends, if something is left then. If it lasts
 	// less than that, the entry is written at its start.
-	Warn          int64 `protobuf:"varint,11,opt,name=warn,proto3" json:"warn,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Warn int64 `protobuf:"varint,11,opt,name=warn,proto3" json:"warn,omitempty"`
+	// The credit comes from another system, and was sold or given there. Its price is no new sale, and
+	// is earned as the credit is spent. Only writers and operators may set it. Needs cluster version 12.
+	OpeningBalance bool `protobuf:"varint,12,opt,name=opening_balance,json=openingBalance,proto3" json:"opening_balance,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CreateGrant) Reset() {
@@ -3398,6 +3401,13 @@ func (x *CreateGrant) GetWarn() int64 {
 		return x.Warn
 	}
 	return 0
+}
+
+func (x *CreateGrant) GetOpeningBalance() bool {
+	if x != nil {
+		return x.OpeningBalance
+	}
+	return false
 }
 
 // ExtendGrant moves the end of a grant that has not ended, unless it already ends later. Set one of
@@ -4745,7 +4755,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\btimezone\x18\x03 \x01(\tR\btimezone\x12\x12\n" +
 	"\x04from\x18\x04 \x01(\tR\x04from\x12#\n" +
 	"\ralert_percent\x18\x05 \x01(\rR\falertPercent\x12\x16\n" +
-	"\x06alerts\x18\x06 \x03(\rR\x06alerts\"\xc5\x02\n" +
+	"\x06alerts\x18\x06 \x03(\rR\x06alerts\"\xee\x02\n" +
 	"\vCreateGrant\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x1d\n" +
@@ -4760,7 +4770,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x04only\x18\t \x03(\tR\x04only\x12\x1b\n" +
 	"\tstarts_at\x18\n" +
 	" \x01(\x03R\bstartsAt\x12\x12\n" +
-	"\x04warn\x18\v \x01(\x03R\x04warnB\v\n" +
+	"\x04warn\x18\v \x01(\x03R\x04warn\x12'\n" +
+	"\x0fopening_balance\x18\f \x01(\bR\x0eopeningBalanceB\v\n" +
 	"\t_priorityB\b\n" +
 	"\x06_price\"a\n" +
 	"\vExtendGrant\x12\x14\n" +

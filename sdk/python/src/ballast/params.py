@@ -2228,6 +2228,9 @@ class OperationCreateGrant(TypedDict, total=False):
     warn: Duration
     """A duration: write an entry this long before it ends, if something is left then. If it lasts less than that, the
     entry is written at its start. Text with a unit, such as "15m"."""
+    opening_balance: bool
+    """The credit comes from another system, and was sold or given there. Its price is no new sale, and is earned as the
+    credit is spent. Only writers and operators may set it. Needs cluster version 12."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -2887,6 +2890,9 @@ class CreateGrantOptions(TypedDict, total=False):
     warn: Duration
     """A duration: write an entry this long before it ends, if something is left then. If it lasts less than that, the
     entry is written at its start. Text with a unit, such as "15m"."""
+    opening_balance: bool
+    """The credit comes from another system, and was sold or given there. Its price is no new sale, and is earned as the
+    credit is spent. Only writers and operators may set it. Needs cluster version 12."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""

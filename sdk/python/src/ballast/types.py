@@ -1175,7 +1175,8 @@ class TopUpHeldBack(Record):
     obstacle: Literal["paused", "unused", "frozen", "ceiling", "back_off", "count_cap", "sum_cap", "grants"]
     """The cap on the count or on the sum, the ceiling, or room for its grant."""
     until: datetime | None
-    """When both caps have room for it: log time. If absent: the obstacle has no fixed end."""
+    """The top-up does not open before this log time,. It opens later if its amount grows meanwhile. If absent: the
+    obstacle has no fixed end."""
 
 
 class Entry(Record):
@@ -1296,8 +1297,8 @@ class Entry(Record):
     """Where its operation stood in an atomic group. Automatic entries, and the second one of an overrun, lie between
     those that have it. Absent: it was in none, or the entry is older than cluster version 4."""
     opening_balance: bool | None
-    """Present and true if this credit or debit books a balance from another system, and on the reversal of such an
-    entry. It is neither a sale nor usage."""
+    """Present and true if this credit, debit or new grant books a balance from another system, and on the reversal of
+    such an entry. It is neither a sale nor usage."""
     inherited_code: int | None
     """A capture, its overrun or a reversal without a `code`: the code of its hold or charge, under which reports count
     it. 0 if that has none. Absent for other entries, from members before 0.7.0, and if the entry of that hold or charge

@@ -14,6 +14,7 @@ public final class TopUpHeldBack extends Model {
    * ceiling, back_off, count_cap, sum_cap, grants. */
   public String getObstacle() { return obstacle; }
 
-  /** When both caps have room for it: log time. If absent: the obstacle has no fixed end. */
+  /** The top-up does not open before this log time,. It opens later if its amount grows meanwhile. If absent: the
+   * obstacle has no fixed end. */
   public Instant getUntil() { return until; }
 }

@@ -27,6 +27,7 @@ public final class CreateGrantParams extends Params {
   public List<String> getOnly() { return get("only"); }
   public Instant getStartsAt() { return get("starts_at"); }
   public Duration getWarn() { return get("warn"); }
+  public Boolean getOpeningBalance() { return get("opening_balance"); }
   public String getReference() { return get("reference"); }
   public String getCode() { return get("code"); }
   public Instant getEventTime() { return get("event_time"); }
@@ -78,6 +79,10 @@ public final class CreateGrantParams extends Params {
     /** A duration: write an entry this long before it ends, if something is left then. If it lasts less than that,
      * the entry is written at its start. Text with a unit, such as "15m". */
     public Builder setWarn(Duration value) { return set("warn", value); }
+
+    /** The credit comes from another system, and was sold or given there. Its price is no new sale, and is earned as
+     * the credit is spent. Only writers and operators may set it. Needs cluster version 12. */
+    public Builder setOpeningBalance(boolean value) { return set("opening_balance", value); }
 
     /** The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
      * characters. */
