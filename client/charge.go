@@ -92,14 +92,14 @@ func (c *Client) RepeatCharge(ctx context.Context, request string) (Charge, erro
 			"If the charge was refused and the job is still unpaid, remove the cause, "+
 			"and submit NewCharge with the loss's hold or id and WithRetryRefused. See docs/reference/charges.md#refused-charges")
 	}
-	record, err := parseCharge([]byte(request))
+	file, err := parseCharge([]byte(request))
 	if err != nil {
 		return Charge{}, invalidf("request", "expected the Request of a pending Charge: %v", err)
 	}
 	if err := c.charges.checkOpen(); err != nil {
 		return Charge{}, err
 	}
-	return c.charges.withError(c.charges.firstTry(c.charges.add(ctx, record)))
+	return c.charges.withError(c.charges.firstTry(c.charges.add(ctx, file.chargeRecord)))
 }
 
 // chargeOptions returns an operation with the options of Client.Charge. Those of a debit, such as
@@ -159,7 +159,8 @@ type chargeConfig struct {
 
 // WithChargesDir keeps each charge in a file until the cluster has answered, so that it outlives
 // the process. Go programs that use the same cluster can share the directory, and then send each
-// other's charges. New creates it with mode 0700. Default: charges are kept in memory.
+// other's charges. Give each cluster its own directory. New creates the directory with mode 0700.
+// Default: charges are kept in memory.
 func WithChargesDir(dir string) Option {
 	return func(c *config) {
 		c.charges.dir = dir

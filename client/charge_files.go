@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -33,6 +34,7 @@ const (
 type chargeFile struct {
 	Version int `json:"version"`
 	chargeRecord
+	chargeOrigin
 	Uncharged int64  `json:"uncharged,omitempty"`
 	Reason    string `json:"reason,omitempty"`
 }
@@ -41,11 +43,12 @@ type chargeFile struct {
 // lock, because settling a charge twice is harmless. It logs its failures.
 type chargeFiles struct {
 	dir    string
+	owner  *chargeOwner
 	log    hclog.Logger
 	warned map[string]bool // the unreadable files; only scan uses it
 }
 
-func openChargeFiles(dir string, log hclog.Logger) (*chargeFiles, error) {
+func openChargeFiles(dir string, endpoints []string, log hclog.Logger) (*chargeFiles, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, err
@@ -57,27 +60,52 @@ func openChargeFiles(dir string, log hclog.Logger) (*chargeFiles, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &chargeFiles{dir: dir, log: log, warned: map[string]bool{}}, errors.Join(probe.Close(), os.Remove(probe.Name()))
+	if err := errors.Join(probe.Close(), os.Remove(probe.Name())); err != nil {
+		return nil, err
+	}
+	owner, err := openChargeOwner(dir, endpoints, log)
+	if err != nil {
+		return nil, err
+	}
+	return &chargeFiles{dir: dir, owner: owner, log: log, warned: map[string]bool{}}, nil
 }
 
 func (f *chargeFiles) path(id, ending string) string {
-	sum := sha256.Sum256([]byte(id))
-	return filepath.Join(f.dir, hex.EncodeToString(sum[:16])+ending)
+	return filepath.Join(f.dir, stem(id)+ending)
 }
 
-// write reports whether the charge is on the disk.
-func (f *chargeFiles) write(record chargeRecord) bool {
-	err := f.create(pendingEnding, chargeFile{chargeRecord: record}, os.Rename)
-	if err != nil {
-		f.log.Warn("a charge could not be written to its directory, and is kept in memory", "id", record.ID, "error", err)
+func stem(id string) string {
+	sum := sha256.Sum256([]byte(id))
+	return hex.EncodeToString(sum[:16])
+}
+
+// stemOf returns the part of a file's name that comes from its id, without an owner's tag.
+func stemOf(path string) string {
+	name, _, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), pendingEnding), "-")
+	return name
+}
+
+// write returns the path of the charge's file, or "" if the charge is not on the disk.
+func (f *chargeFiles) write(record chargeRecord) string {
+	path := f.path(record.ID, pendingEnding)
+	if found, err := readCharge(path); err == nil && !f.owner.hasAnyOf(found.Endpoints) {
+		path = f.path(record.ID, f.owner.tag()+pendingEnding)
 	}
-	return err == nil
+	if err := f.create(path, chargeFile{chargeRecord: record}, os.Rename); err != nil {
+		f.log.Warn("a charge could not be written to its directory, and is kept in memory", "id", record.ID, "error", err)
+		return ""
+	}
+	return path
 }
 
 // claimReport records what stays uncharged. It returns false if another process has done that.
 func (f *chargeFiles) claimReport(record chargeRecord, charge Charge) bool {
 	content := chargeFile{chargeRecord: record, Uncharged: charge.Uncharged, Reason: charge.Err.Error()}
-	err := f.create(unchargedEnding, content, renameOnce)
+	ending := unchargedEnding
+	if !f.owner.isAlone() {
+		ending = f.owner.tag() + ending
+	}
+	err := f.create(f.path(record.ID, ending), content, renameOnce)
 	if errors.Is(err, fs.ErrExist) {
 		return false
 	}
@@ -106,17 +134,18 @@ func renameOnce(from, to string) error {
 }
 
 // create writes and syncs a temporary file. publish gives that file its name.
-func (f *chargeFiles) create(ending string, content chargeFile, publish func(from, to string) error) error {
+func (f *chargeFiles) create(path string, content chargeFile, publish func(from, to string) error) error {
 	temp, err := os.CreateTemp(f.dir, "*"+tempEnding)
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(temp.Name())
 	content.Version = fileVersion
+	content.chargeOrigin = f.owner.origin()
 	if err := errors.Join(json.NewEncoder(temp).Encode(content), temp.Sync(), temp.Close()); err != nil {
 		return err
 	}
-	if err := publish(temp.Name(), f.path(content.ID, ending)); err != nil {
+	if err := publish(temp.Name(), path); err != nil {
 		return err
 	}
 	if runtime.GOOS == "windows" { // it cannot sync a directory
@@ -129,15 +158,22 @@ func (f *chargeFiles) create(ending string, content chargeFile, publish func(fro
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-func (f *chargeFiles) remove(id string) {
-	if err := os.Remove(f.path(id, pendingEnding)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		f.log.Warn("the file of a settled charge could not be removed", "id", id, "error", err)
+func (f *chargeFiles) remove(path string) {
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		f.log.Warn("the file of a settled charge could not be removed", "file", path, "error", err)
 	}
 }
 
-// scan yields the charges that are older than adoptAfter, with their times. It skips known paths.
-func (f *chargeFiles) scan(known map[string]bool) iter.Seq2[chargeRecord, time.Time] {
-	return func(yield func(chargeRecord, time.Time) bool) {
+// leftOver is a charge that its writer has not settled.
+type leftOver struct {
+	chargeRecord
+	path    string
+	written time.Time
+}
+
+// scan yields this cluster's charges that are older than adoptAfter. It skips known stems.
+func (f *chargeFiles) scan(known map[string]bool) iter.Seq[leftOver] {
+	return func(yield func(leftOver) bool) {
 		entries, err := os.ReadDir(f.dir)
 		if err != nil {
 			f.log.Warn("the directory for charges cannot be read", "error", err)
@@ -145,7 +181,7 @@ func (f *chargeFiles) scan(known map[string]bool) iter.Seq2[chargeRecord, time.T
 		for _, entry := range entries {
 			path := filepath.Join(f.dir, entry.Name())
 			ending := filepath.Ext(path)
-			if known[path] || ending != pendingEnding && ending != tempEnding {
+			if known[stemOf(path)] || ending != pendingEnding && ending != tempEnding {
 				continue
 			}
 			info, err := entry.Info()
@@ -156,7 +192,11 @@ func (f *chargeFiles) scan(known map[string]bool) iter.Seq2[chargeRecord, time.T
 			case ending == tempEnding && age > tempLifetime:
 				_ = os.Remove(path) // it only takes space
 			case ending == pendingEnding && age > adoptAfter:
-				if record, ok := f.read(path); ok && !yield(record, info.ModTime()) {
+				file, ok := f.read(path)
+				if !ok || !f.owner.maySend(file.chargeOrigin, path) {
+					continue
+				}
+				if !yield(leftOver{file.chargeRecord, path, info.ModTime()}) {
 					return
 				}
 			}
@@ -164,31 +204,36 @@ func (f *chargeFiles) scan(known map[string]bool) iter.Seq2[chargeRecord, time.T
 	}
 }
 
-func (f *chargeFiles) read(path string) (record chargeRecord, ok bool) {
-	text, err := os.ReadFile(path)
-	if err == nil {
-		record, err = parseCharge(text)
-	}
-	if err == nil && path != f.path(record.ID, pendingEnding) {
-		err = fmt.Errorf("its name does not match its id: rename it to %s", f.path(record.ID, pendingEnding))
+func (f *chargeFiles) read(path string) (file chargeFile, ok bool) {
+	file, err := readCharge(path)
+	if err == nil && stemOf(path) != stem(file.ID) {
+		err = fmt.Errorf("its name does not match its id: rename it to %s", f.path(file.ID, pendingEnding))
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !f.warned[path] {
 		f.warned[path] = true
 		f.log.Warn("the file of a charge cannot be read, and is left alone", "file", path, "error", err)
 	}
-	return record, err == nil
+	return file, err == nil
 }
 
-func parseCharge(text []byte) (chargeRecord, error) {
+func readCharge(path string) (chargeFile, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return chargeFile{}, err
+	}
+	return parseCharge(text)
+}
+
+func parseCharge(text []byte) (chargeFile, error) {
 	var file chargeFile
 	switch err := json.Unmarshal(text, &file); {
 	case err != nil:
-		return chargeRecord{}, err
+		return chargeFile{}, err
 	case file.Version != fileVersion:
-		return chargeRecord{}, fmt.Errorf("it has version %d, and this library reads version %d", file.Version, fileVersion)
+		return chargeFile{}, fmt.Errorf("it has version %d, and this library reads version %d", file.Version, fileVersion)
 	case file.ID != "" && file.Hold == holdRefund && file.RefundOf != "" && file.Amount >= 0:
 	case file.ID == "" || file.Amount < 1 || !slices.Contains([]holdState{holdNone, holdMade, holdMaybe}, file.Hold):
-		return chargeRecord{}, errors.New("its id, amount or hold is missing")
+		return chargeFile{}, errors.New("its id, amount or hold is missing")
 	}
-	return file.chargeRecord, nil
+	return file, nil
 }

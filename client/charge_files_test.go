@@ -17,7 +17,7 @@ const goldenCharge = `{"version":1,"id":"sms-1","account":"alice","amount":8,"re
 
 func TestAChargeOfVersion1IsRead(t *testing.T) {
 	want := chargeRecord{ID: "sms-1", Account: "alice", Amount: 8, Reference: "r", CodeName: "sms", EventTime: 5, Hold: holdMade, Held: 10}
-	if got, err := parseCharge([]byte(goldenCharge)); got != want {
+	if got, err := parseCharge([]byte(goldenCharge)); got.chargeRecord != want {
 		t.Errorf("got %+v: %v", got, err)
 	}
 }
@@ -29,7 +29,7 @@ func TestOneProcessReportsALoss(t *testing.T) {
 		claimAge           time.Duration // 0: no empty file
 		processes, reports int32
 	}{"new": {0, 8, 1}, "abandoned": {time.Hour, 1, 1}, "being written": {-time.Hour, 1, 0}} {
-		files, err := openChargeFiles(t.TempDir(), hclog.NewNullLogger())
+		files, err := openChargeFiles(t.TempDir(), []string{"bank-1:7401"}, hclog.NewNullLogger())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,7 +53,7 @@ func TestOneProcessReportsALoss(t *testing.T) {
 		claim()
 		text, _ := os.ReadFile(path)
 		left, _ := os.ReadDir(files.dir)
-		if got, err := parseCharge(text); got != record || reports.Load() != c.reports || len(left) != 1 {
+		if got, err := parseCharge(text); got.chargeRecord != record || reports.Load() != c.reports || len(left) != 1 {
 			t.Errorf("%s: %d reports, the files %v, and %+v: %v", name, reports.Load(), left, got, err)
 		}
 	}
@@ -67,11 +67,11 @@ func FuzzParseCharge(f *testing.F) {
 		if err != nil {
 			return
 		}
-		written, err := json.Marshal(chargeFile{Version: fileVersion, chargeRecord: record})
+		written, err := json.Marshal(chargeFile{Version: fileVersion, chargeRecord: record.chargeRecord})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if again, err := parseCharge(written); again != record || record.Amount < 1 || record.ID == "" {
+		if again, err := parseCharge(written); again.chargeRecord != record.chargeRecord || record.Amount < 1 || record.ID == "" {
 			t.Errorf("%+v became %+v: %v", record, again, err)
 		}
 	})

@@ -44,9 +44,9 @@ type chargeQueue struct {
 
 type pendingCharge struct {
 	chargeRecord
-	ctx    context.Context // has the caller's values, and never ends
-	since  time.Time
-	onDisk bool
+	ctx   context.Context // has the caller's values, and never ends
+	since time.Time
+	file  string // empty if the charge is only in memory
 	// tried is false until the caller's own try has ended.
 	tried atomic.Bool
 	// finished lets only one of several tries report the outcome.
@@ -68,7 +68,7 @@ func (q *chargeQueue) useDir() (err error) {
 	if q.dir == "" {
 		return nil
 	}
-	if q.files, err = openChargeFiles(q.dir, q.client.config.logger); err != nil {
+	if q.files, err = openChargeFiles(q.dir, q.client.directory.seeds, q.client.config.logger); err != nil {
 		return fmt.Errorf("the directory for charges cannot be used: %w", err)
 	}
 	q.adopt()
@@ -147,7 +147,9 @@ func (q *chargeQueue) list(wanted func(*pendingCharge) bool) (charges []*pending
 // add keeps a charge. If the same one is pending already, it returns that.
 func (q *chargeQueue) add(ctx context.Context, record chargeRecord) *pendingCharge {
 	p := &pendingCharge{chargeRecord: record, ctx: context.WithoutCancel(ctx), since: time.Now()}
-	p.onDisk = q.files != nil && q.find(p.ID) == nil && q.files.write(record)
+	if q.files != nil && q.find(p.ID) == nil {
+		p.file = q.files.write(record)
+	}
 	switch kept := q.insert(p); {
 	case kept == nil:
 		p.turnedAway = new(q.abandon(p))
@@ -194,16 +196,22 @@ func (q *chargeQueue) remove(p *pendingCharge) {
 func (q *chargeQueue) adopt() {
 	known := map[string]bool{}
 	for _, p := range q.list(anyCharge) {
-		known[q.files.path(p.ID, pendingEnding)] = true
+		known[stem(p.ID)] = true
 	}
-	for record, since := range q.files.scan(known) {
-		if q.checkOpen() != nil {
+	for found := range q.files.scan(known) {
+		if q.isFull() {
 			return
 		}
-		p := &pendingCharge{chargeRecord: record, ctx: context.Background(), since: since, onDisk: true}
+		p := &pendingCharge{chargeRecord: found.chargeRecord, ctx: context.Background(), since: found.written, file: found.path}
 		p.tried.Store(true)
 		q.insert(p)
 	}
+}
+
+func (q *chargeQueue) isFull() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.pending) >= q.maxPending
 }
 
 func anyCharge(*pendingCharge) bool { return true }
@@ -254,8 +262,8 @@ func (q *chargeQueue) finish(p *pendingCharge, charge Charge) {
 	if isLoss && (q.files == nil || q.files.claimReport(p.chargeRecord, charge)) {
 		q.report(charge)
 	}
-	if q.files != nil {
-		q.files.remove(p.ID)
+	if p.file != "" {
+		q.files.remove(p.file)
 	}
 }
 
@@ -286,6 +294,12 @@ func (q *chargeQueue) drain() {
 	q.stop()
 	q.mu.Unlock()
 	q.running.Wait()
+	if q.files != nil {
+		defer q.files.owner.close()
+		if q.files.owner.stopWaiting() {
+			q.adopt()
+		}
+	}
 	// Refunds come last, because their charges may be pending too.
 	if q.round(context.Background(), q.list(func(p *pendingCharge) bool { return p.Hold != holdRefund })) {
 		q.round(context.Background(), q.list(func(p *pendingCharge) bool { return p.Hold == holdRefund }))
@@ -301,7 +315,7 @@ func (q *chargeQueue) drain() {
 // abandon gives up a charge because the client is closed.
 func (q *chargeQueue) abandon(p *pendingCharge) Charge {
 	charge := p.pending(&UnknownOutcomeError{IDs: []string{p.ID}, Cause: ErrClosed})
-	if p.onDisk {
+	if p.file != "" {
 		q.client.config.logger.Warn(p.kind()+" is left in its directory for another process",
 			"id", p.ID, "account", p.Account, "amount", p.Amount)
 		return charge

@@ -2,9 +2,15 @@ package sdk
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
@@ -29,5 +35,100 @@ func TestStoredChargesStayReadable(t *testing.T) {
 		write(t, directory, file, strings.ReplaceAll(storedCharge, "NAME", l.name))
 		s.awaitBalance(t, l.name, "0.60")
 		worker.kill(t)
+	}
+}
+
+// TestTwoClustersShareADirectory restarts a program that has a client for each of two clusters, and
+// one directory. Both clusters have the account, so either would book the other's charges.
+func TestTwoClustersShareADirectory(t *testing.T) {
+	t.Parallel()
+	for _, l := range libraries(t) {
+		t.Run(l.name, func(t *testing.T) {
+			t.Parallel()
+			shareDirectory(t, l)
+		})
+	}
+}
+
+func shareDirectory(t *testing.T, l library) {
+	const warning = "ive each cluster its own directory"
+	us, eu := openShop(t, testcluster.Options{Members: 1}), openShop(t, testcluster.Options{Members: 1})
+	directory := t.TempDir()
+	start := func(timeout time.Duration, env ...[]string) *driver {
+		return l.start(t, timeout, append(slices.Concat(env...), "BALLAST_CHARGES_DIR="+directory)...)
+	}
+	for _, s := range []*shop{us, eu} {
+		s.open(t, "ann", "usd", 100_00, 0)
+		s.killAll(t)
+	}
+
+	both := start(200*time.Millisecond, us.env, eu.asOther())
+	must(t, both.do(call{Call: "charge", ID: "job-1", Account: "ann", Amount: "1.00"}).is(pending))
+	must(t, both.do(call{Call: "charge", ID: "job-2", Account: "ann", Amount: "2.00"}).is(pending))
+	must(t, both.do(call{Call: "charge_other", ID: "job-1", Account: "ann", Amount: "40.00"}).is(pending))
+	if log := both.close(t); !strings.Contains(log, warning) {
+		t.Error("the program was not warned")
+	}
+	ageCharges(t, directory, 3)
+
+	t.Log("The program makes its clients on demand, and needs only that for eu.")
+	must(t, eu.cluster.StartAll())
+	eu.awaitBalance(t, "ann", "100.00")
+	start(patience, eu.env).close(t)
+	eu.awaitBalance(t, "ann", "60.00")
+	ageCharges(t, directory, 2)
+
+	t.Log("A program with one client leaves a charge, and comes back with two.")
+	single := start(200*time.Millisecond, us.env)
+	must(t, single.do(call{Call: "charge", ID: "job-3", Account: "ann", Amount: "4.00"}).is(pending))
+	single.kill(t)
+	ageCharges(t, directory, 3)
+	start(time.Second, us.env, eu.asOther()).close(t)
+	ageCharges(t, directory, 3)
+
+	t.Log("The cluster comes back with new addresses, and its program has one client.")
+	us = openShop(t, testcluster.Options{Members: 1})
+	us.open(t, "ann", "usd", 100_00, 0)
+	if log := start(patience, us.env).close(t); strings.Contains(log, warning) {
+		t.Error("a single client was warned")
+	}
+	ageCharges(t, directory, 0)
+	us.awaitBalance(t, "ann", "93.00")
+	eu.awaitBalance(t, "ann", "60.00")
+}
+
+// asOther returns the environment that leads a driver's other client to the cluster.
+func (s *shop) asOther() (env []string) {
+	for _, variable := range s.env {
+		env = append(env, strings.Replace(variable, "BALLAST_", "DRIVER_OTHER_", 1))
+	}
+	return env
+}
+
+// ageCharges expects so many files, and makes them old enough for other processes.
+func ageCharges(t *testing.T, directory string, want int) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(directory, "*"))
+	if must(t, err); len(files) != want {
+		t.Fatalf("the directory has %q, want %d files", files, want)
+	}
+	for _, file := range files {
+		must(t, os.Chtimes(file, time.Time{}, time.Now().Add(-time.Minute)))
+		if filepath.Ext(file) == ".charge" {
+			checkVersion1(t, file)
+		}
+	}
+}
+
+// checkVersion1 fails if older Python libraries would refuse the file.
+func checkVersion1(t *testing.T, file string) {
+	t.Helper()
+	content, err := os.ReadFile(file)
+	must(t, err)
+	var got, want map[string]any
+	must(t, json.Unmarshal(content, &got))
+	must(t, json.Unmarshal([]byte(storedCharge), &want))
+	if got["version"] != want["version"] || !slices.Equal(slices.Sorted(maps.Keys(got)), slices.Sorted(maps.Keys(want))) {
+		t.Errorf("the file does not have the fields of version 1: %s", content)
 	}
 }

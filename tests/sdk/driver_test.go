@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -19,8 +20,9 @@ import (
 // A driver gets the client's timeout in seconds as its argument, and all else from the environment:
 // the library's own variables, BALLAST_CHARGES_DIR, DRIVER_BILL_LATER and DRIVER_MAX_PENDING.
 // A driver for gRPC connects to nothing but DRIVER_BALANCER, if that is set.
-// It makes one client. It reads one call a line, starts each at once, and writes one answer a line
-// when a call ends. It exits at the end of its input.
+// It makes one client. With DRIVER_OTHER_URL and DRIVER_OTHER_ENDPOINTS, it first makes one for that
+// cluster too. It reads one call a line, starts each at once, and writes one answer a line when a
+// call ends. At the end of its input it closes the clients, the last one first, and exits.
 type library struct {
 	name    string
 	command []string
@@ -56,6 +58,7 @@ type call struct {
 	//     block without a charge. Only Python and TypeScript have these calls.
 	//   - charge: charges Amount under ID, or for a Hold. Like finish, it answers with Pending,
 	//     Uncharged and Error.
+	//   - charge_other: charges Amount under ID in the other cluster.
 	//   - retry: makes a new attempt of the charge ID with retry_refused.
 	//   - refund: queues a refund of the charge ID.
 	//   - loss, repeat: answers with the Request of the account's last loss, and with its hold,
@@ -121,8 +124,9 @@ func (a answer) is(wanted ...string) error {
 // driver is a running driver.
 type driver struct {
 	mu      sync.Mutex
-	process *os.Process
-	input   io.Writer
+	command *exec.Cmd
+	input   io.WriteCloser
+	log     strings.Builder // complete once close has returned
 	calls   int
 	waiting map[int]chan answer
 	ended   chan struct{}
@@ -133,13 +137,14 @@ func (l library) start(t *testing.T, timeout time.Duration, env ...string) *driv
 	t.Helper()
 	command := exec.CommandContext(t.Context(), l.command[0], l.command[1:]...)
 	command.Args = append(command.Args, fmt.Sprint(timeout.Seconds()))
-	command.Env, command.Stderr = append(append(os.Environ(), l.env...), env...), t.Output()
+	command.Env = append(append(os.Environ(), l.env...), env...)
 	input, err := command.StdinPipe()
 	must(t, err)
 	output, err := command.StdoutPipe()
 	must(t, err)
+	d := &driver{command: command, input: input, waiting: map[int]chan answer{}, ended: make(chan struct{})}
+	command.Stderr = io.MultiWriter(t.Output(), &d.log)
 	must(t, command.Start())
-	d := &driver{process: command.Process, input: input, waiting: map[int]chan answer{}, ended: make(chan struct{})}
 	go d.read(output)
 	t.Cleanup(func() {
 		<-d.ended
@@ -151,8 +156,17 @@ func (l library) start(t *testing.T, timeout time.Duration, env ...string) *driv
 // kill ends the driver with SIGKILL.
 func (d *driver) kill(t *testing.T) {
 	t.Helper()
-	must(t, d.process.Kill())
+	must(t, d.command.Process.Kill())
 	<-d.ended
+}
+
+// close lets the driver close its clients, and returns its log.
+func (d *driver) close(t *testing.T) string {
+	t.Helper()
+	must(t, d.input.Close())
+	<-d.ended
+	must(t, d.command.Wait())
+	return d.log.String()
 }
 
 func (d *driver) read(output io.Reader) {

@@ -42,8 +42,9 @@ export class Ballast extends Routes {
     if (!(Number.isFinite(timeoutMs) && timeoutMs >= 1 && timeoutMs <= longestTimerMs)) {
       throw new TypeError(`timeoutMs: expected milliseconds from 1 to ${longestTimerMs}, found ${timeoutMs}.`);
     }
-    super(new Transport(new Members(url, tokenOf(token, tokenFile), timeoutMs), timeoutMs, aroundCall, options.billLater !== undefined));
-    this.#queue = new Queue(this, options);
+    const members = new Members(url, tokenOf(token, tokenFile), timeoutMs);
+    super(new Transport(members, timeoutMs, aroundCall, options.billLater !== undefined));
+    this.#queue = new Queue(this, members.urls, options);
   }
 
   /**

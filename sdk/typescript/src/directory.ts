@@ -1,49 +1,71 @@
 // Keeps bills in files, so that they outlive their process. Workers share a directory without locks.
 // It makes no hard links, because some volumes have none, such as Azure Files and the buckets of Cloud Run.
 import { randomUUID } from "node:crypto";
-import { accessSync, constants, mkdirSync } from "node:fs";
+import { accessSync, constants, mkdirSync, realpathSync } from "node:fs";
 import { open, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { adoptAfterMs, type Bill, type Charge, hashOf, readBill, version } from "./charge.js";
+import { type Origin, Owner, readOrigin } from "./owner.js";
 import { warn } from "./warn.js";
 
 /** Writes take turns in so many lines, so that a burst of charges cannot use up the process's open files. */
 const lines = 16;
 
+interface LeftOver {
+  bill: Bill;
+  file: string;
+  since: number;
+}
+
 export class Directory {
+  readonly owner: Owner;
   readonly #path: string;
   readonly #unreadable = new Set<string>();
   readonly #lines = Array.from({ length: lines }, (): Promise<unknown> => Promise.resolve());
 
-  constructor(path: string) {
+  constructor(path: string, urls: readonly string[]) {
     this.#path = resolve(path);
     mkdirSync(this.#path, { mode: 0o700, recursive: true });
     accessSync(this.#path, constants.W_OK); // fail now, and not during an outage
+    this.owner = new Owner(realpathSync(this.#path), urls);
+    this.owner.open();
   }
 
-  /** Returns false if a bill with this id is there already. */
-  save(bill: Bill): Promise<boolean> {
-    return this.#inTurn(() => this.#write(this.#file(bill.id), bill));
+  /** Returns the bill's file, which another worker may have written. */
+  save(bill: Bill): Promise<string> {
+    this.owner.open(); // a closed client can be used again
+    return this.#inTurn(async () => {
+      const isTaken = await this.#isForeign(this.#file(bill.id, ".charge"));
+      const file = this.#file(bill.id, `${isTaken ? this.owner.tag : ""}.charge`);
+      await this.#write(file, this.owner.stamp(JSON.stringify({ version, ...bill })));
+      return file;
+    });
   }
 
   /** Removes a bill. It notes first what is uncharged, and returns false if another worker has done that. */
-  async settle(bill: Bill, { error, uncharged }: Charge): Promise<boolean> {
-    const isFirst = !error || (await this.#inTurn(() => this.#note(this.#file(bill.id, "uncharged"), { ...bill, uncharged, reason: error.code })));
-    await rm(this.#file(bill.id), { force: true });
+  async settle(bill: Bill, { error, uncharged }: Charge, file: string | undefined): Promise<boolean> {
+    let isFirst = true;
+    if (error) {
+      const note = this.#file(bill.id, `${this.owner.isAlone ? "" : this.owner.tag}.uncharged`);
+      isFirst = await this.#inTurn(() => this.#note(note, JSON.stringify({ version, ...bill, uncharged, reason: error.code })));
+    }
+    if (file) await rm(file, { force: true });
     return isFirst;
   }
 
-  /** Returns bills that their workers have not settled, each with the time at which it was written. */
-  async leftOver(knownIds: string[], most: number): Promise<[Bill, number][]> {
-    const known = new Set(knownIds.map((id) => this.#file(id)));
-    const found: [Bill, number][] = [];
+  /** Returns bills that their workers have not settled, each with its file and the time of that file. */
+  async leftOver(knownIds: string[], most: number): Promise<LeftOver[]> {
+    const known = new Set(knownIds.map(stem));
+    const found: LeftOver[] = [];
     for (const name of await readdir(this.#path)) {
       const file = join(this.#path, name);
       if (found.length >= most) break;
-      if (!name.endsWith(".charge") || known.has(file)) continue;
+      if (!name.endsWith(".charge") || known.has(stemOf(file))) continue;
       try {
         const { mtimeMs } = await stat(file);
-        if (Math.abs(Date.now() - mtimeMs) >= adoptAfterMs) found.push([await this.#read(file), mtimeMs]);
+        if (Math.abs(Date.now() - mtimeMs) < adoptAfterMs) continue;
+        const [bill, origin] = await this.#read(file);
+        if (this.owner.maySend(origin, file)) found.push({ bill, file, since: mtimeMs });
       } catch (error) {
         if (codeOf(error) === "ENOENT" || this.#unreadable.has(file)) continue; // settled by another worker, or reported
         this.#unreadable.add(file);
@@ -53,42 +75,60 @@ export class Directory {
     return found;
   }
 
-  #file(id: string, ending = "charge"): string {
-    return join(this.#path, `${hashOf(id).slice(0, 32)}.${ending}`);
+  #file(id: string, ending: string): string {
+    return join(this.#path, stem(id) + ending);
   }
 
-  async #read(file: string): Promise<Bill> {
-    const bill = readBill(await readFile(file, "utf8"));
-    if (file !== this.#file(bill.id)) throw new Error("its name does not belong to its id");
-    return bill;
+  /** Reports whether the file exists, and may have another cluster's charge. */
+  async #isForeign(file: string): Promise<boolean> {
+    try {
+      return !this.owner.owns(readOrigin(await readFile(file, "utf8")));
+    } catch (error) {
+      return codeOf(error) !== "ENOENT";
+    }
   }
 
-  #inTurn(write: () => Promise<boolean>): Promise<boolean> {
+  async #read(file: string): Promise<[Bill, Origin]> {
+    const text = await readFile(file, "utf8");
+    const bill = readBill(text);
+    if (stemOf(file) !== stem(bill.id)) throw new Error("its name does not belong to its id");
+    return [bill, readOrigin(text)];
+  }
+
+  #inTurn<T>(write: () => Promise<T>): Promise<T> {
     const written = this.#lines.shift()!.then(write);
     this.#lines.push(written.catch(() => {}));
     return written;
   }
 
   /** Returns true for only one worker. That one may die before it has written the note, so each tries. */
-  async #note(file: string, fields: object): Promise<boolean> {
+  async #note(file: string, text: string): Promise<boolean> {
     const isFirst = await writeFile(file, "", { flag: "wx", mode: 0o600 }).then(() => true, falseFor("EEXIST"));
-    await this.#write(file, fields);
+    await this.#write(file, text);
     return isFirst;
   }
 
-  /** Writes a whole file at once. Returns false if the file has content already. */
-  async #write(file: string, fields: object): Promise<boolean> {
-    if (await stat(file).then(({ size }) => size > 0, falseFor("ENOENT"))) return false;
+  /** Writes a whole file at once, unless the file has content already. */
+  async #write(file: string, text: string): Promise<void> {
+    if (await stat(file).then(({ size }) => size > 0, falseFor("ENOENT"))) return;
     const draft = join(this.#path, `${randomUUID()}.tmp`);
     try {
-      await sync(draft, `${JSON.stringify({ version, ...fields })}\n`);
+      await sync(draft, `${text}\n`);
       await rename(draft, file);
     } finally {
       await rm(draft, { force: true });
     }
     if (process.platform !== "win32") await sync(this.#path); // Windows cannot sync a directory
-    return true;
   }
+}
+
+function stem(id: string): string {
+  return hashOf(id).slice(0, 32);
+}
+
+/** Returns the part of a file's name that comes from its id, without an owner's tag. */
+function stemOf(file: string): string {
+  return basename(file, ".charge").replace(/-.*/, "");
 }
 
 /** Makes a directory durable, or a new file with this text. */

@@ -69,7 +69,7 @@ const readSilent: Read = (response) => response.json().then(() => Number(respons
 
 /** The members of a cluster. All calls use the same one, until it fails or falls silent. */
 export class Members {
-  readonly #urls: readonly string[];
+  readonly urls: readonly string[];
   readonly token: Token;
   readonly #peers: Peers;
   readonly #watchdogs = new Map<string, Watchdog | BalancerWatchdog>();
@@ -77,31 +77,31 @@ export class Members {
   #index = 0;
 
   constructor(urls: string | readonly string[], token: Token, timeoutMs: number) {
-    this.#urls = (typeof urls === "string" ? urls.split(",") : urls).map(checkUrl);
-    if (this.#urls.length === 0) throw new TypeError("url: the list is empty.");
-    const exposed = this.#urls.map((url) => new URL(url)).find(isUnprotected);
+    this.urls = (typeof urls === "string" ? urls.split(",") : urls).map(checkUrl);
+    if (this.urls.length === 0) throw new TypeError("url: the list is empty.");
+    const exposed = this.urls.map((url) => new URL(url)).find(isUnprotected);
     if (exposed && token()) warn(`The token is sent to ${exposed.hostname} without TLS, so others can read it. Use https://.`);
     this.token = token;
     this.#peers = {
-      urls: this.#urls,
+      urls: this.urls,
       latency: new Latency(timeoutMs),
       probe: (member, isWatched, controller) => this.#probe(member, isWatched, controller),
       replace: (silent, substitute) => {
-        if (silent === this.current) this.#index = this.#urls.indexOf(substitute);
+        if (silent === this.current) this.#index = this.urls.indexOf(substitute);
       },
     };
     // Outside Node, a request must not use the timers and signals of another.
-    if (runtime.setImmediate) for (const url of this.#urls) this.#watchdogs.set(url, this.newWatchdog(url));
+    if (runtime.setImmediate) for (const url of this.urls) this.#watchdogs.set(url, this.newWatchdog(url));
   }
 
   newWatchdog(member: string): Watchdog | BalancerWatchdog {
-    if (this.#urls.length > 1) return new Watchdog(member, this.#peers);
+    if (this.urls.length > 1) return new Watchdog(member, this.#peers);
     const countSilent = (controller: AbortController) => this.#countSilent(controller);
     return new BalancerWatchdog({ countSilent, needsLookup: () => this.#needsLookup() }, this.#peers.latency);
   }
 
   get current(): string {
-    return this.#urls[this.#index]!;
+    return this.urls[this.#index]!;
   }
 
   /**
@@ -109,7 +109,7 @@ export class Members {
    * single URL may be a load balancer's, where the next try can reach another member. So its first try gets no such time.
    */
   lookupMs(hasTimedOut: boolean): number {
-    return (this.#urls.length > 1 || hasTimedOut) && this.#needsLookup() ? lookupMs : 0;
+    return (this.urls.length > 1 || hasTimedOut) && this.#needsLookup() ? lookupMs : 0;
   }
 
   #needsLookup(): boolean {
@@ -119,7 +119,7 @@ export class Members {
 
   /** Moves on to the next member, unless another call has done so already. */
   leave(member: string | undefined): void {
-    if (member === this.current) this.#index = (this.#index + 1) % this.#urls.length;
+    if (member === this.current) this.#index = (this.#index + 1) % this.urls.length;
   }
 
   /**

@@ -31,5 +31,5 @@ function nodeRuntime(): Runtime {
 // A Worker may have Node's modules, but its files and timers end with each request.
 if (!isWorker) {
   Object.assign(runtime, nodeRuntime());
-  storage.openDirectory = (path) => new Directory(path);
+  storage.openDirectory = (path, urls) => new Directory(path, urls);
 }

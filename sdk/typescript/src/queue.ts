@@ -17,7 +17,7 @@ import { warn } from "./warn.js";
 import { outlastRequest } from "./workers.js";
 
 export interface QueueOptions {
-  /** Where pending charges outlive the process. Workers can share it. Default: BALLAST_CHARGES_DIR. */
+  /** Where pending charges outlive the process. Workers of one cluster can share it. Default: BALLAST_CHARGES_DIR. */
   chargesDir?: string;
   /** With so many pending charges, new work is refused. Default: 10,000. */
   maxPending?: number;
@@ -48,7 +48,7 @@ export interface Kept {
   charge: Charge;
   since: number;
   applied?: AppliedAmount;
-  isSaved?: boolean;
+  file?: string;
   /** Its caller has gone on, so the queue sends it. */
   isDeferred?: boolean;
   wait?: RefundWait;
@@ -82,6 +82,7 @@ export class Queue {
 
   constructor(
     readonly routes: Routes,
+    urls: readonly string[],
     { chargesDir = variable("BALLAST_CHARGES_DIR"), maxPending = 10_000, onUncharged, billLater, serverless }: QueueOptions,
   ) {
     if (!(maxPending >= 1)) throw new TypeError(`maxPending: expected at least 1, found ${maxPending}.`);
@@ -95,7 +96,7 @@ export class Queue {
       chargesDir = billLater = undefined;
     }
     this.outage = new Outage(billLater, () => [...this.#kept.values()].some(showsOutage));
-    this.#directory = chargesDir ? storage.openDirectory(chargesDir) : undefined;
+    this.#directory = chargesDir ? storage.openDirectory(chargesDir, urls) : undefined;
     if (this.#directory) this.#wake();
   }
 
@@ -168,6 +169,15 @@ export class Queue {
     await finishAll();
     await finishAll(); // a meter's step that had no answer is voided only now
     await Promise.allSettled(this.#firstTries);
+    await this.#stopSending();
+    if (this.#directory?.owner.stopWaiting()) {
+      this.#wake(); // for the files that had to wait
+      await this.#stopSending();
+    }
+    this.#directory?.owner.close();
+  }
+
+  async #stopSending(): Promise<void> {
     this.#sender?.closing.abort();
     runtime.clearTimer(this.#nextScan);
     await this.#sender?.done;
@@ -228,7 +238,7 @@ export class Queue {
     if (kept.charge.pending) kept.charge = charge;
     if (charge.pending) throw charge.error!;
     if (!this.#remove(kept)) return;
-    const isFirst = await this.#directory?.settle(kept.bill, charge).catch(warnOfDisk);
+    const isFirst = await this.#directory?.settle(kept.bill, charge, kept.file).catch(warnOfDisk);
     if (!charge.error || isFirst === false) return;
     const reported = this.#report(charge);
     if (this.#isServerless) await reported;
@@ -270,12 +280,12 @@ export class Queue {
 
   #giveUp(all: Kept[], log = warn): void {
     for (const kept of all) {
-      if (this.#remove(kept) && !kept.isSaved) void this.#report({ ...kept.charge, uncharged: costOf(kept.bill) }, log);
+      if (this.#remove(kept) && !kept.file) void this.#report({ ...kept.charge, uncharged: costOf(kept.bill) }, log);
     }
   }
 
   async #save(kept: Kept): Promise<void> {
-    kept.isSaved ||= (await this.#directory?.save(kept.bill).catch(warnOfDisk)) !== undefined;
+    kept.file ??= await this.#directory?.save(kept.bill).catch(warnOfDisk);
   }
 
   #wake(): void {
@@ -324,7 +334,7 @@ export class Queue {
 
   async #adopt(): Promise<void> {
     const found = await this.#directory?.leftOver([...this.#kept.keys()], this.#maxPending - this.#kept.size).catch(warnOfDisk);
-    for (const [bill, since] of found ?? []) Object.assign(this.keep(bill), { since, isSaved: true, isDeferred: true });
+    for (const { bill, file, since } of found ?? []) Object.assign(this.keep(bill), { since, file, isDeferred: true });
   }
 
   /** Begins with one charge, and stops if the cluster is away. Chance picks it, so that none blocks the rest. */

@@ -55,7 +55,8 @@ class _Charging(Client):
         ca: the file with the CA certificate that signed the members' certificates. Default: BALLAST_CA.
         timeout: for how many seconds a call retries.
         around_call: returns a context manager, such as a span, in which a call runs with all its retries.
-        charges_dir: where pending charges outlive the process. Workers can share it. Default: BALLAST_CHARGES_DIR.
+        charges_dir: where pending charges outlive the process. Workers of one cluster can share it.
+            Default: BALLAST_CHARGES_DIR.
         max_pending: with so many pending charges, new work is refused.
         on_uncharged: is called for delivered work that will not be booked. With AsyncBallast it must not block.
         bill_later: how much each account gets during an outage, or a function of the account. Default: nothing.
@@ -75,7 +76,8 @@ class _Charging(Client):
                 "Any charges in the directory stay unbooked. If its process or its files last, set serverless=False."
             )
             directory = bill_later = None
-        self._queue_settings = QueueSettings(directory, max_pending, on_uncharged, bill_later, serverless)
+        urls = self._settings.urls
+        self._queue_settings = QueueSettings(urls, directory, max_pending, on_uncharged, bill_later, serverless)
         self._queues: dict[int, Queue] = {}
         if directory or bill_later is not None:
             self._queue()  # it checks both, and sends what earlier workers have left

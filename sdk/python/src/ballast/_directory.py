@@ -16,45 +16,61 @@ from pathlib import Path
 
 from ._background import log
 from ._charge import VERSION, Bill, Charge, read_bill
-from ._wire import Fields, to_json, to_text
+from ._owner import Origin, Owner, read_origin
+from ._wire import to_json, to_text
 
 ADOPT_AFTER = 5.0
 """For so many seconds, a bill is left to the worker that wrote it."""
 
 
 class Directory:
-    def __init__(self, path: str | os.PathLike[str]) -> None:
+    def __init__(self, path: str | os.PathLike[str], urls: Iterable[str]) -> None:
         self._path = Path(path).absolute()
         self._path.mkdir(mode=0o700, parents=True, exist_ok=True)
         tempfile.TemporaryFile(dir=self._path).close()  # fail now, and not during an outage
         self._unreadable: set[Path] = set()
+        self.owner = Owner(self._path, urls, ADOPT_AFTER)
+        self.owner.open()
 
-    def save(self, bill: Bill) -> bool:
-        """Returns False if a bill with this id is there already."""
-        return self._write(self._file(bill.id), asdict(bill))
+    def save(self, bill: Bill) -> Path:
+        """Returns the bill's file, which another worker may have written."""
+        self.owner.open()  # a closed client can be used again
+        file = self._path / f"{_stem(bill.id)}.charge"
+        if self._is_foreign(file):
+            file = file.with_stem(file.stem + self.owner.tag)
+        self._write(file, self.owner.stamp(_to_json(bill)))
+        return file
 
-    def settle(self, bill: Bill, charge: Charge) -> bool:
+    def settle(self, bill: Bill, charge: Charge, file: Path | None) -> bool:
         """Removes a bill. It notes first what is uncharged, and returns False if another worker has done that."""
-        file, is_first = self._file(bill.id), True
+        is_first = True
         if charge.error:
-            loss = {"uncharged": to_text(charge.uncharged), "reason": charge.error.code}
+            note = self._path / f"{_stem(bill.id)}{'' if self.owner.is_alone else self.owner.tag}.uncharged"
             try:
-                (note := file.with_suffix(".uncharged")).touch(0o600, exist_ok=False)
+                note.touch(0o600, exist_ok=False)
             except FileExistsError:
                 is_first = False
-            self._write(note, asdict(bill) | loss)  # the first worker may have died before it wrote the note
-        file.unlink(missing_ok=True)
+            loss = _to_json(bill, uncharged=to_text(charge.uncharged), reason=charge.error.code)
+            self._write(note, loss)  # the first worker may have died before it wrote the note
+        if file:
+            file.unlink(missing_ok=True)
         return is_first
 
-    def left_over(self, known_ids: Iterable[str], most: int) -> list[tuple[Bill, float]]:
-        """Returns bills that their workers have not settled, each with the time at which it was written."""
-        found: list[tuple[Bill, float]] = []
-        for file in set(self._path.glob("*.charge")) - set(map(self._file, known_ids)):
+    def left_over(self, known_ids: Iterable[str], most: int) -> list[tuple[Bill, Path, float]]:
+        """Returns bills that their workers have not settled, each with its file and the time of that file."""
+        known = set(map(_stem, known_ids))
+        found: list[tuple[Bill, Path, float]] = []
+        for file in self._path.glob("*.charge"):
             if len(found) >= most:
                 break
+            if _stem_of(file) in known:
+                continue
             try:
-                if abs(time.time() - (written := file.stat().st_mtime)) >= ADOPT_AFTER:
-                    found.append((self._read(file), written))
+                if abs(time.time() - (written := file.stat().st_mtime)) < ADOPT_AFTER:
+                    continue
+                bill, origin = self._read(file)
+                if self.owner.may_send(origin, file):
+                    found.append((bill, file, written))
             except FileNotFoundError:
                 pass  # another worker has settled it
             except (OSError, ValueError, TypeError) as error:
@@ -63,24 +79,31 @@ class Directory:
                 self._unreadable.add(file)
         return found
 
-    def _file(self, id: str) -> Path:
-        return self._path / f"{hashlib.sha256(id.encode()).hexdigest()[:32]}.charge"
+    def _is_foreign(self, file: Path) -> bool:
+        """Reports whether the file exists, and may have another cluster's charge."""
+        try:
+            return not self.owner.owns(read_origin(file.read_bytes()))
+        except FileNotFoundError:
+            return False
+        except (ValueError, TypeError):
+            return True
 
-    def _read(self, file: Path) -> Bill:
-        bill = read_bill(file.read_bytes())
-        if file != self._file(bill.id):
+    def _read(self, file: Path) -> tuple[Bill, Origin]:
+        content = file.read_bytes()
+        bill = read_bill(content)
+        if _stem_of(file) != _stem(bill.id):
             raise ValueError("its name does not belong to its id")
-        return bill
+        return bill, read_origin(content)
 
-    def _write(self, file: Path, fields: Fields) -> bool:
-        """Writes a whole file at once. Returns False if the file has content already."""
+    def _write(self, file: Path, text: str) -> None:
+        """Writes a whole file at once, unless the file has content already."""
         with suppress(FileNotFoundError):
             if file.stat().st_size:
-                return False
+                return
         descriptor, name = tempfile.mkstemp(dir=self._path, suffix=".tmp")
         try:
             with open(descriptor, "wb") as draft:
-                draft.write(to_json({"version": VERSION} | fields).encode() + b"\n")
+                draft.write(text.encode() + b"\n")
                 draft.flush()
                 _sync(descriptor)
             os.replace(name, file)
@@ -92,7 +115,19 @@ class Directory:
                 _sync(directory)
             finally:
                 os.close(directory)
-        return True
+
+
+def _stem(id: str) -> str:
+    return hashlib.sha256(id.encode()).hexdigest()[:32]
+
+
+def _stem_of(file: Path) -> str:
+    """Returns the part of a file's name that comes from its id, without an owner's tag."""
+    return file.stem.partition("-")[0]
+
+
+def _to_json(bill: Bill, **more: str) -> str:
+    return to_json({"version": VERSION} | asdict(bill) | more)
 
 
 def _sync(descriptor: int) -> None:

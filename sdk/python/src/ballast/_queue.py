@@ -10,10 +10,11 @@ import os
 import random
 import time
 import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from decimal import Decimal
+from pathlib import Path
 from typing import TypeVar
 
 from . import _background, _callbacks, _loop
@@ -37,6 +38,7 @@ AT_ONCE = 256
 
 @dataclass(frozen=True)
 class QueueSettings:
+    urls: Sequence[str]
     directory: str | os.PathLike[str] | None
     max_pending: int
     on_uncharged: Callable[[Charge], object] | None
@@ -64,7 +66,7 @@ class Kept:
     charge: Charge
     since: float = field(default_factory=time.time)
     applied: AppliedAmount | None = None
-    is_saved: bool = False
+    file: Path | None = None
     is_deferred: bool = False
     """Its caller has gone on, so the queue sends it."""
     wait: RefundWait = field(default_factory=RefundWait)
@@ -94,7 +96,7 @@ class Queue:
         self._kept: dict[str, Kept] = {}
         all_kept = self._kept.values()  # with `self` in the function, only the collector could free the queue
         self.outage = Outage(settings.bill_later, lambda: any(kept.shows_outage for kept in list(all_kept)))
-        self._directory = Directory(settings.directory) if settings.directory else None
+        self._directory = Directory(settings.directory, settings.urls) if settings.directory else None
         self._uncharged = 0
         self._is_sending = False
         self._was_woken = False
@@ -185,7 +187,12 @@ class Queue:
 
     async def _stop(self) -> None:
         await _background.finish(self)
+        if self._directory and self._directory.owner.stop_waiting():
+            self._start_sending()  # for the files that had to wait
+            await _background.finish(self)
         self._cancel_scan()
+        if self._directory:
+            self._directory.owner.close()
 
     def _is_kept(self, kept: Kept) -> bool:
         return self._kept.get(kept.bill.id) is kept
@@ -220,7 +227,7 @@ class Queue:
         if kept.charge.pending:
             kept.charge = charge
         if not charge.pending and self._remove(kept):
-            is_first = await self._on_disk(lambda directory: directory.settle(bill, charge))
+            is_first = await self._on_disk(lambda directory: directory.settle(bill, charge, kept.file))
             if (charge.uncharged or (charge.refund_of and charge.error)) and is_first is not False:
                 self._report(charge)
 
@@ -248,8 +255,8 @@ class Queue:
             log.exception("on_uncharged failed for the charge %s.", charge.id)
 
     async def _save(self, kept: Kept) -> None:
-        if not kept.is_saved:
-            kept.is_saved = await self._on_disk(lambda directory: directory.save(kept.bill)) is not None
+        if not kept.file:
+            kept.file = await self._on_disk(lambda directory: directory.save(kept.bill))
 
     async def _on_disk(self, work: Callable[[Directory], T]) -> T | None:
         """Returns None if there is no directory, or if it fails."""
@@ -311,14 +318,14 @@ class Queue:
             under_way = [asyncio.create_task(self._send_deferred(is_last=False))]
             await asyncio.wait([*under_way, closing], return_when=asyncio.FIRST_COMPLETED)
         for kept in self._deferred():
-            if self._remove(kept) and not kept.is_saved:
+            if self._remove(kept) and not kept.file:
                 self._report(replace(kept.charge, uncharged=kept.bill.cost))
 
     async def _adopt(self) -> None:
         known, room = list(self._kept), self._settings.max_pending - len(self._kept)
-        for bill, written in await self._on_disk(lambda directory: directory.left_over(known, room)) or []:
+        for bill, file, written in await self._on_disk(lambda directory: directory.left_over(known, room)) or []:
             kept = self.keep(bill)
-            kept.since, kept.is_saved, kept.is_deferred = written, True, True
+            kept.since, kept.file, kept.is_deferred = written, file, True
 
     async def _send_deferred(self, is_last: bool) -> None:
         """Begins with one charge, and stops if the cluster is away. Chance picks it, so that none blocks the rest."""
