@@ -46,6 +46,8 @@ func Reason(err error) string {
 		return "the server has no connection left"
 	case code == "25P03", code == "25P04":
 		return "the server ended a transaction that took too long"
+	case code == "55P03":
+		return "another transaction holds a lock on the tables, such as a long report or a dump"
 	case code != "":
 		return "the server refuses for now"
 	case onlyStandby(err):
@@ -66,7 +68,7 @@ func failedTo(err error, operation string) bool {
 // broken includes a connection that the driver has closed after an error that it did not return.
 func broken(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || failedTo(err, "read") || failedTo(err, "write") ||
-		strings.HasSuffix(err.Error(), "conn closed")
+		errors.Is(err, pgconn.ErrConnClosed)
 }
 
 func late(err error) bool {
@@ -74,9 +76,7 @@ func late(err error) bool {
 	return pgconn.Timeout(err) || errors.As(err, &network) && network.Timeout()
 }
 
-// onlyStandby reports whether target_session_attrs rejected a server. The driver has only texts for
-// that.
+// onlyStandby reports whether target_session_attrs rejected a server.
 func onlyStandby(err error) bool {
-	return NotConnected(err) && (strings.Contains(err.Error(), "read only connection") ||
-		strings.Contains(err.Error(), "server is in standby mode"))
+	return NotConnected(err) && (errors.Is(err, pgconn.ErrReadOnlyConnection) || errors.Is(err, pgconn.ErrStandbyConnection))
 }

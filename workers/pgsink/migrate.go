@@ -47,19 +47,18 @@ var (
 	suspensionPass = pass{version: 8, since: feature.Suspensions, ddl: ddl8, column: "suspensions_after", complete: (*batch).completeVersion11}
 )
 
+// lockForMigration keeps writers and vacuums out, but no reader, so it may wait for long. The
+// migration's later locks exclude readers, and new readers would queue behind a request for such a
+// lock. So those requests wait only briefly, and the next session tries again.
+const lockForMigration = `
+	LOCK %s.position, %s.accounts, %s.holds, %s.top_ups, %s.entries IN SHARE ROW EXCLUSIVE MODE;
+	SET LOCAL lock_timeout = '100ms'`
+
 // migrate does the first step, for tables of an older version.
 func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) error {
 	passes := []pass{creditPass, callerPass, additionPass, codePass, chargePass, suspensionPass}[from-oldestSchemaVersion:]
-	for _, p := range passes {
-		_, err := tx.Exec(ctx, inSchema(p.ddl, d.schema))
-		if isCode(err, notPermitted) {
-			return fmt.Errorf("%w: schema %s has version %d, and only the owner of its tables can migrate them: "+
-				"run the sink once as the owner, then give the sink's usual role its rights on any new tables: %w",
-				ErrOtherVersion, d.schema, from, err)
-		}
-		if err != nil {
-			return err
-		}
+	if _, err := tx.Exec(ctx, d.in(lockForMigration)); err != nil {
+		return d.explainMigration(err, from)
 	}
 	// The tables are locked, so the version is at least that of their newest entry.
 	version := uint32(passes[len(passes)-1].since)
@@ -67,6 +66,11 @@ func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) 
 		var err error
 		if version, err = c.ClusterVersion(ctx); err != nil {
 			return fmt.Errorf("read the cluster version: %w", err)
+		}
+	}
+	for _, p := range passes {
+		if _, err := tx.Exec(ctx, inSchema(p.ddl, d.schema)); err != nil {
+			return d.explainMigration(err, from)
 		}
 	}
 	c.Logger.Info("migrating the tables", "schema", d.schema, "from_version", from, "to_version", SchemaVersion)
@@ -78,6 +82,16 @@ func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) 
 		}
 	}
 	return nil
+}
+
+// explainMigration says what to do if the role may not migrate the tables.
+func (d *database) explainMigration(err error, from int) error {
+	if !isCode(err, notPermitted) {
+		return fmt.Errorf("migrate schema %s from version %d: %w", d.schema, from, err)
+	}
+	return fmt.Errorf("%w: schema %s has version %d, and only the owner of its tables can migrate them: "+
+		"run the sink once as the owner, then give the sink's usual role its rights on any new tables: %w",
+		ErrOtherVersion, d.schema, from, err)
 }
 
 // progress returns the entry up to which a pass is done. ok is false if the pass is over.
