@@ -40,8 +40,7 @@ func (s *Store) checkKeptHosts(next *x509.Certificate) error {
 	if s.now().After(s.Chain().FirstToEnd().NotAfter) {
 		return nil
 	}
-	working := slices.DeleteFunc(slices.Clone(s.hosts), func(host string) bool { return s.Certificate().VerifyHostname(host) != nil })
-	return s.checkHosts(next, working)
+	return s.checkHosts(next, listed(s.Certificate(), s.hosts))
 }
 
 // MissingNames returns the names at which new connections fail: required hosts that the
@@ -50,6 +49,11 @@ func (s *Store) MissingNames() []string {
 	names := slices.Concat(unlisted(s.Certificate(), s.hosts), s.lost.list())
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// listed returns the hosts for which a certificate is valid.
+func listed(c *x509.Certificate, hosts []string) []string {
+	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return c.VerifyHostname(host) != nil })
 }
 
 // unlisted returns the hosts for which a certificate is not valid.
@@ -71,7 +75,8 @@ type lostNames struct {
 	at map[string]time.Time
 }
 
-// note records that next replaces old.
+// note records that next replaces old. A name that never worked, such as an IP address among the
+// DNS names, cannot be lost.
 func (l *lostNames) note(old, next *x509.Certificate) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -81,7 +86,7 @@ func (l *lostNames) note(old, next *x509.Certificate) {
 			lost[name] = at
 		}
 	}
-	for _, name := range unlisted(next, namesOf(old)) {
+	for _, name := range unlisted(next, listed(old, namesOf(old))) {
 		lost[name] = time.Now()
 	}
 	l.at = lost
