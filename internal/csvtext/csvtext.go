@@ -17,11 +17,19 @@ const LastLine = "# whole: "
 // then ignores the quotes around the text too.
 const separators = ";\t\r\n"
 
+// padding is what a spreadsheet may trim before it looks for a sign: quotes, spaces of any kind,
+// invisible characters, and control characters that are not separators.
+const padding = `['"\p{Z}\p{Cf}\x00-\x08\v\f\x0e-\x1f\x7f-\x9f]*`
+
+// firstFormula finds a formula at the start of a text. After a sign or an @ it must have a call, a
+// command or another sheet, so numbers, phone numbers and a ledger's own accounts are none.
+var firstFormula = regexp.MustCompile(`(?s)^` + padding + `(?:=|[-+@].*[(|!])`)
+
 // A cell that begins after a separator runs on into the next columns, which may complete a formula.
-// So every sign counts there. A spreadsheet may drop quotes before the sign.
+// So every sign counts there.
 var (
-	innerFormula        = regexp.MustCompile(`([` + separators + `])(['"]*[-+=@])`)
-	escapedInnerFormula = regexp.MustCompile(`([` + separators + `])'(['"]*[-+=@])`)
+	innerFormula        = regexp.MustCompile(`([` + separators + `])(` + padding + `[-+=@])`)
+	escapedInnerFormula = regexp.MustCompile(`([` + separators + `])'(` + padding + `[-+=@])`)
 )
 
 // Escape puts an apostrophe before a formula, at the start and after each separator. It does so too
@@ -47,21 +55,10 @@ func Unescape(cell string) string {
 	return cell
 }
 
-// isFormula reports whether a text, after any apostrophes, would run as a formula. After a sign or
-// an @ it must have a call, a command or another sheet, so numbers, phone numbers and a ledger's
-// own accounts are none.
+// isFormula reports whether a text, after any padding, would run as a formula.
 func isFormula(text string) bool {
-	text = strings.TrimLeft(text, "'")
-	if text == "" {
-		return false
-	}
-	switch text[0] {
-	case '=':
-		return true
-	case '+', '-', '@':
-		return strings.ContainsAny(text, "(|!")
-	}
-	return false
+	// Most cells have none of these characters, and the pattern is slower than this search.
+	return strings.ContainsAny(text, "=(|!") && firstFormula.MatchString(text)
 }
 
 // Writer writes rows as CSV. Call Flush at the end.

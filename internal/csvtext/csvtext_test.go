@@ -36,6 +36,21 @@ func TestFormulasAfterSeparatorsAreEscaped(t *testing.T) {
 	}
 }
 
+// A spreadsheet may trim spaces, invisible characters and quotes before it looks for the sign.
+func TestFormulasAfterPaddingAreEscaped(t *testing.T) {
+	for _, padding := range []string{" ", "   ", "\u00a0", "\u3000", "\u2028", "\ufeff", "\u200b", "\x00", "\v\f", "\u0085", `"`, ` " '`} {
+		for text, want := range map[string]string{
+			"_=1": "'_=1", "_@SUM(1)": "'_@SUM(1)", "'_=1": "''_=1", "a;_+1": "a;'_+1", "a;_\t_=1": "a;_\t'_=1", "_\n_=1": "_\n'_=1",
+			"_-12.50": "_-12.50", "a_=1": "a_=1", "a;_b": "a;_b", "'_": "'_",
+		} {
+			text, want = strings.ReplaceAll(text, "_", padding), strings.ReplaceAll(want, "_", padding)
+			if got := Escape(text); got != want || Unescape(got) != text {
+				t.Errorf("%q is written as %q and read as %q, want %q", text, got, Unescape(got), want)
+			}
+		}
+	}
+}
+
 func TestWriter(t *testing.T) {
 	row := []string{"=1,2", "-5.00"}
 	for raw, want := range map[bool]string{false: "\"'=1,2\",-5.00\n", true: "\"=1,2\",-5.00\n"} {
@@ -59,8 +74,15 @@ func FuzzEscape(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		cell := Escape(text)
-		if Unescape(cell) != text || strings.HasPrefix(cell, "=") || strings.Contains(strings.ReplaceAll(cell, `"`, ""), ";=") {
+		if Unescape(cell) != text {
 			t.Errorf("%q is written as %q and read as %q", text, cell, Unescape(cell))
+		}
+		for _, separator := range []string{";", "\t", "\n"} {
+			for part := range strings.SplitSeq(cell, separator) {
+				if strings.HasPrefix(strings.TrimSpace(strings.ReplaceAll(part, `"`, "")), "=") {
+					t.Errorf("%q is written as %q, which has the formula %q", text, cell, part)
+				}
+			}
 		}
 	})
 }
