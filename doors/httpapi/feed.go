@@ -39,7 +39,7 @@ func (c *call) feed() (any, error) {
 		return nil, err
 	}
 	form := jsonLines
-	if strings.Contains(c.r.Header.Get("Accept"), events) {
+	if wantsEvents(c.r) {
 		form = events
 	}
 	conn := http.NewResponseController(c.w)
@@ -66,7 +66,7 @@ func (c *call) feed() (any, error) {
 	for part, err := range c.client.Watch(ctx, options...) {
 		switch {
 		case err != nil && !begun && ctx.Err() != nil:
-			return nil, c.noFeed(form, why)
+			return nil, noFeed(why)
 		case err != nil && !begun:
 			return nil, err
 		case err != nil:
@@ -115,21 +115,23 @@ func (c *call) renderPart(ctx context.Context, part *ballastv1.WatchResponse) ([
 	return json.Marshal(render(part.ProtoReflect()))
 }
 
-// noFeed answers a feed that could not begin. A browser never asks again after an error, so it gets
-// a stream without events.
-func (c *call) noFeed(form string, why *client.StatusError) error {
-	detail := "The feed cannot begin. Ask another member, or repeat the request after a pause. The last reason was: " + why.Message
-	switch {
-	case form == events:
-	case why.Code == codes.ResourceExhausted:
+// noFeed returns the error of a feed that could not begin in time.
+func noFeed(why *client.StatusError) error {
+	if why.Code == codes.ResourceExhausted {
 		return why
-	default:
-		return &problem{http.StatusServiceUnavailable, "unavailable", detail, nil}
 	}
-	c.w.Header().Set("Content-Type", events)
-	c.w.Header().Set("Cache-Control", "no-store")
-	_, _ = fmt.Fprintf(c.w, ": %q\n\n", detail) // a comment; the caller may have left
-	return nil
+	detail := "The feed cannot begin. Ask another member, or repeat the request after a pause. The last reason was: " + why.Message
+	return &problem{http.StatusServiceUnavailable, "unavailable", detail, nil}
+}
+
+func wantsEvents(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), events) }
+
+// writeAsEmptyStream sends a temporary problem as the only comment of a stream of events. An
+// EventSource reconnects after a stream has ended, but never after an error status.
+func (p *problem) writeAsEmptyStream(w http.ResponseWriter) {
+	w.Header().Set("Content-Type", events)
+	w.Header().Set("Cache-Control", "no-store")
+	_, _ = fmt.Fprintf(w, ": %q\n\n", p.detail) // the caller may have left
 }
 
 // watchOptions reads which entries the caller wants. A browser that reconnects sends the id of the

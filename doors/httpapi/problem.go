@@ -38,8 +38,13 @@ func invalid(field, format string, args ...any) error {
 // again is after how many seconds a caller should repeat a request that was not done.
 const again = "1"
 
+// isTemporary reports whether nothing was done, and the same request may succeed after a pause.
+func (p *problem) isTemporary() bool {
+	return p.status == http.StatusServiceUnavailable || p.status == http.StatusTooManyRequests
+}
+
 func (p *problem) write(w http.ResponseWriter) {
-	if p.status == http.StatusServiceUnavailable || p.status == http.StatusTooManyRequests {
+	if p.isTemporary() {
 		w.Header().Set("Retry-After", again)
 	}
 	w.Header().Set("Content-Type", "application/problem+json")

@@ -136,6 +136,10 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, route *route) {
 		} else {
 			s.config.count(r, route, p)
 		}
+		if route.streams && wantsEvents(r) && p.isTemporary() {
+			p.writeAsEmptyStream(w)
+			return
+		}
 		p.write(w)
 	}
 }
