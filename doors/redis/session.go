@@ -49,13 +49,14 @@ type session struct {
 	// answers before it were sent. readAhead counts the bytes that were read since then.
 	turnBegan time.Time
 	readAhead int
-	// timedOut means that a command of this turn has got no answer from the cluster in time.
-	timedOut bool
-	// lastRead is when the newest bytes were read, and filledBuffer means that no more would fit.
+	// turnStopped means that a command of this turn was shed or has timed out.
+	turnStopped bool
+	// lastRead is when the newest bytes were read. filledBuffer means that no more bytes or
+	// commands would fit into the turn.
 	lastRead     time.Time
 	filledBuffer bool
-	// shed is set from a command that was shed to the end of its pipeline.
-	shed *shedPipeline
+	// stopped is set from a turn that was stopped to the end of its pipeline.
+	stopped *stoppedPipeline
 	// busy keeps a full port from closing the connection, except while it waits for bytes.
 	busy *connlimit.Conn
 	// calls is the context of the commands of this turn, or nil until one needs it.
@@ -117,6 +118,7 @@ func (c *session) serve() error {
 			c.dispatch(args[0], args[1:])
 		}
 		if len(c.pending) >= maxPending {
+			c.filledBuffer = true
 			c.runPending()
 		}
 	}
@@ -127,7 +129,10 @@ func (c *session) serve() error {
 // Read returns more of the next command. Commands that have already arrived join the pending ones,
 // so that they share a call. Before Read waits, it answers all of them.
 func (c *session) Read(p []byte) (n int, err error) {
-	defer func() { c.lastRead, c.filledBuffer = time.Now(), n == len(p) }()
+	defer func() {
+		c.lastRead = time.Now()
+		c.filledBuffer = n == len(p) || c.readAhead >= maxReadAhead
+	}()
 	if len(c.pending) > 0 && c.calls == nil && c.readAhead < maxReadAhead {
 		if n, _ := c.busy.ReadArrived(c.conn, p); n > 0 { // the next read repeats an error
 			c.readAhead += n
@@ -135,10 +140,10 @@ func (c *session) Read(p []byte) (n int, err error) {
 		}
 	}
 	c.runPending()
-	c.stopIfTimedOut()
-	if n, err := c.readShedPipeline(p); n > 0 || err != nil {
+	c.stopUnfinishedPipeline()
+	if n := c.readStoppedPipeline(p); n > 0 {
 		c.beginTurn()
-		return n, err
+		return n, nil
 	}
 	if n := c.lookForClient(p); n > 0 {
 		if err := cmp.Or(c.flush(), c.reasonToEnd()); err != nil {
@@ -189,7 +194,7 @@ func (c *session) reasonToEnd() error {
 // beginTurn gives the next commands the whole time for their answers.
 func (c *session) beginTurn() {
 	c.endCalls()
-	c.turnBegan, c.readAhead, c.timedOut = time.Now(), 0, false
+	c.turnBegan, c.readAhead, c.turnStopped = time.Now(), 0, false
 }
 
 // readDeadline returns until when the next bytes must arrive. It is zero between commands, because
@@ -287,8 +292,8 @@ func (c *session) add(s step, err error) {
 // callContext limits the calls for which a client waits. A command that needs several calls has
 // this time for all of them.
 func (c *session) callContext() context.Context {
-	if c.shed != nil {
-		return c.shed.calls
+	if c.turnStopped || c.stopped != nil {
+		return c.stoppedContext()
 	}
 	if c.calls == nil {
 		ctx := c.server.calls
@@ -310,8 +315,7 @@ func (c *session) endCalls() {
 
 // write adds an answer to the output. The newest answer always waits for a flush.
 func (c *session) write(r reply) {
-	c.stopIfShed(r)
-	c.noteTimeout(r)
+	c.stopTurnAfter(r)
 	c.countDenial(r)
 	if len(c.out) >= writeBuffer {
 		_ = c.flush() // the error is stored, and the next flush returns it

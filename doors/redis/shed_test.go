@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -126,30 +125,68 @@ func TestAShedPipelineDoesNotEndInsideACommand(t *testing.T) {
 	(&talk{t, s, conn}).want("4", "INCRBY alice 4")
 }
 
-// A connection that many callers share may never pause. Its client must get a new one.
-func TestAConnectionThatNeverPausesIsClosedAfterAShedCommand(t *testing.T) {
+// A connection that many callers share may never pause.
+func TestAConnectionThatNeverPausesIsServedAfterAShedCommand(t *testing.T) {
 	s := open(t, nil)
-	for range 5 { // a busy machine can make the sender pause
-		conn, _ := connectAndShedOnce(t, s.endpoint)
-		go func() {
-			for range time.Tick(2 * time.Millisecond) {
-				if _, err := io.WriteString(conn, "INCRBY alice 1\r\n"); err != nil {
+	for name, c := range map[string]struct {
+		// first is sent before the command is shed, and rest after that.
+		first, rest string
+		mayFail     int
+	}{
+		"between commands": {"INCRBY alice 1\r\n", "INCRBY alice 1\r\n", 1},
+		"inside a command": {"INCRBY alice 1\r\nINCRBY al", "ice 1\r\n", 1000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			shedding := make(chan struct{})
+			conn, _ := connectAndFailOnce(t, s.endpoint, time.Minute, func() *outcome.Failure {
+				close(shedding)
+				return outcome.Shed()
+			})
+			_, err := io.WriteString(conn, c.first)
+			must(t, err)
+			<-shedding
+			go keepSending(conn, c.rest)
+			for failed := 0; failed <= c.mayFail; failed++ {
+				answer, err := conn.Answer()
+				must(t, err)
+				if !strings.HasPrefix(answer, "-LOADING ") {
 					return
 				}
 			}
-		}()
-		answer, err := conn.Answer()
-		refused := 0
-		for ; strings.HasPrefix(answer, "-LOADING ") && refused < 2000; refused++ {
-			answer, err = conn.Answer()
-		}
-		conn.Close()
-		if closed := err != nil && !errors.Is(err, os.ErrDeadlineExceeded); closed && refused > 1 {
+			t.Errorf("more than %d commands have failed", c.mayFail)
+		})
+	}
+}
+
+// keepSending sends a text, and then credits without a pause, until the connection is closed.
+func keepSending(conn io.Writer, text string) {
+	for range time.Tick(2 * time.Millisecond) {
+		if _, err := io.WriteString(conn, text); err != nil {
 			return
 		}
-		t.Logf("after %d times LOADING: %s, %v", refused, answer, err)
+		text = "INCRBY alice 1\r\n"
 	}
-	t.Error("no connection was closed")
+}
+
+// redis-py ends each packet of a pipeline with a whole command.
+func TestAPipelineStopsAtAFullBatch(t *testing.T) {
+	const batch, command = 1000, "INCR alice\r\n"
+	s := open(t, nil)
+	shared := make(chan io.Writer, 1)
+	conn, _ := connectAndFailOnce(t, s.endpoint, time.Minute, func() *outcome.Failure {
+		if _, err := io.WriteString(<-shared, command); err != nil {
+			t.Error(err)
+		}
+		return outcome.Shed()
+	})
+	shared <- conn
+	_, err := io.WriteString(conn, strings.Repeat(command, batch))
+	must(t, err)
+	for range batch + 1 {
+		if answer, err := conn.Answer(); !strings.HasPrefix(answer, "-LOADING ") {
+			t.Fatalf("a command has overtaken the first one: %s, %v", answer, err)
+		}
+	}
 }
 
 // connectAndShedOnce connects to a new door whose first change is shed long before its deadline.

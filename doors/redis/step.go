@@ -71,7 +71,7 @@ func (c *session) runPending() {
 		}
 		// Reads between changes make many calls. While the cluster answers them, neither this
 		// member's timeout nor the client's may end a long pipeline.
-		served := rest[0].answer == nil && !replies[count-1].asksForRetry() && !c.timedOut
+		served := rest[0].answer == nil && !replies[count-1].asksForRetry() && !c.turnStopped
 		rest = rest[count:]
 		if served && len(rest) > 0 && time.Since(c.turnBegan) > lateAnswer {
 			_ = c.flush() // the error is stored
@@ -132,7 +132,7 @@ func (c *session) runBatch(ctx context.Context, steps []step, do func(context.Co
 	for i := range steps {
 		replies = append(replies, explain(steps[i].ownError(err)))
 	}
-	c.stopIfShed(replies[0]) // before the other half of a batch runs
+	c.stopTurnAfter(replies[0]) // before the other half of a batch runs
 	return replies
 }
 
