@@ -26,11 +26,12 @@ import (
 // reporting is a member with a report service whose store a test controls.
 type reporting struct {
 	*servertest.Member
-	store    *sums.Store
-	reports  ballastv1.ReportServiceClient
-	revenue  ballastv1.RevenueServiceClient
-	spenders ballastv1.SpenderServiceClient
-	totals   ballastv1.ReferenceServiceClient
+	store     *sums.Store
+	reports   ballastv1.ReportServiceClient
+	revenue   ballastv1.RevenueServiceClient
+	spenders  ballastv1.SpenderServiceClient
+	totals    ballastv1.ReferenceServiceClient
+	customers ballastv1.CustomerServiceClient
 }
 
 func newReporting(t *testing.T, cfg sums.Config) *reporting {
@@ -51,9 +52,11 @@ func reportingOf(t *testing.T, m *servertest.Member, cfg sums.Config) *reporting
 		ballastv1.RegisterRevenueServiceServer(s, reports)
 		ballastv1.RegisterSpenderServiceServer(s, reports)
 		ballastv1.RegisterReferenceServiceServer(s, reports)
+		ballastv1.RegisterCustomerServiceServer(s, reports)
 	})
 	r.reports, r.revenue = ballastv1.NewReportServiceClient(conn), ballastv1.NewRevenueServiceClient(conn)
 	r.spenders, r.totals = ballastv1.NewSpenderServiceClient(conn), ballastv1.NewReferenceServiceClient(conn)
+	r.customers = ballastv1.NewCustomerServiceClient(conn)
 	return r
 }
 
