@@ -54,8 +54,9 @@ def run_job(key: str, seconds: Iterable[object]) -> Iterator[object]:
 
 
 def on_event(event: ballast.webhooks.Event, mail: Callable[[str, str], None]) -> None:
-    if alert := event.data.allowance_alert:
-        mail(event.data.credit_account, f"You have used {alert.percent}% of your plan for {alert.name}.")
+    account, alert = event.data.account, event.data.allowance_alert
+    if account and alert:
+        mail(account, f"You have used {alert.percent}% of your plan for {alert.name}.")
 
 
 def usage(org: str, month: str) -> dict[str, Decimal]:
