@@ -22,7 +22,8 @@ const shownFindings = 3
 func (r *reading) findTotals(ctx context.Context, o *run) (err error) {
 	r.findings, err = totals.Find(ctx, r.table, totals.Search{
 		ID: r.id, Time: r.time, Kind: r.kind, Accounts: [2]int{r.account, r.debitAccount},
-		Amounts: [2]int{max(r.amount, r.credit), r.debit}, Places: max(0, r.Places(r.scale)), Notation: r.notation, Asset: r.asset,
+		Amounts: [2]int{max(r.amount, r.credit), r.debit}, Notation: r.notation, Asset: r.asset,
+		Places: max(0, r.Places(r.scale)), CentPlaces: max(0, r.Places(min(2, r.scale))),
 		IsDebit: r.isDebit, IsLeftOut: r.isRemoved, IsAccount: o.hasAccount, Declared: o.Declared,
 	})
 	if declaration, ok := errors.AsType[*totals.DeclarationError](err); ok {
@@ -81,7 +82,7 @@ func (r *run) hasAccount(ctx context.Context, name string) (bool, error) {
 // reportTotals stops the import for wrong and doubtful totals. It warns of those that the user has
 // accepted, and of movements that resemble totals.
 func (p *plan) reportTotals(r *reading) {
-	var wrong, doubtful, skipped, booked findings
+	var wrong, doubtful, skipped, rounded, booked findings
 	for _, finding := range r.findings {
 		switch verdict := r.verdicts[finding.Line]; {
 		case verdict == totals.Wrong:
@@ -92,17 +93,22 @@ func (p *plan) reportTotals(r *reading) {
 			booked = append(booked, finding)
 		case finding.Verdict != totals.Total:
 			skipped = append(skipped, finding)
+		case finding.IsRounded:
+			rounded = append(rounded, finding)
 		}
+	}
+	if len(rounded) > 0 {
+		p.summary.warn("%s. Rounding can explain that, so such a total is not imported: %s", rounded.text(), lineList(rounded.lines()))
 	}
 	if len(skipped) > 0 {
 		p.summary.warn("%s. Not imported, as --accept balance says: %s", skipped.text(), lineList(skipped.lines()))
 	}
 	if len(booked) > 0 {
-		p.summary.warn("%s. Imported like any other row. For a total, give --total-line %s", booked.text(), booked.argument())
+		p.summary.warn("%s. Imported like any other row. If the file's source shows that it is a total, give --total-line %s", booked.text(), booked.argument())
 	}
 	if len(doubtful) > 0 {
-		p.stop(fmt.Sprintf("%s. Such a row may be a total or a movement. For a total, give --total-line %s. "+
-			"For a movement, give --movement-line %[2]s", doubtful.text(), doubtful.argument()))
+		p.stop(fmt.Sprintf("%s. Such a row may be a total or a movement, so look it up in the file's source. "+
+			"For a movement, give --movement-line %s. For a total, give --total-line %[2]s", doubtful.text(), doubtful.argument()))
 	}
 	if len(wrong) > 0 {
 		p.stop(fmt.Sprintf("%s. Check that no row is missing or changed. For a movement, give --movement-line %s. "+

@@ -23,7 +23,7 @@ func skipping(o *Options)  { o.SkipBad = true }
 func checkDoubt(t *testing.T, content string, flags func(*Options), lines []int, want string) {
 	t.Helper()
 	got, _, err := balances(t, content, "EUR", 2, with(flags, skipping))
-	advice := fmt.Sprintf("give --total-line %s. For a movement, give --movement-line %[1]s", joinLines(lines, ","))
+	advice := fmt.Sprintf("give --movement-line %s. For a total, give --total-line %[1]s", joinLines(lines, ","))
 	if usage, stopped := errors.AsType[*UsageError](err); !stopped || got != "" || !strings.HasSuffix(usage.Problem, advice) {
 		t.Errorf("%q, %v, want a stop at lines %v", got, err, lines)
 	}
@@ -160,7 +160,7 @@ func TestTotalsAndTheirLookalikes(t *testing.T) {
 func TestRowThatMayBeATotalOrAMovement(t *testing.T) {
 	const (
 		stops     = "may be a total or a movement"
-		customers = "account,name,amount\nc1,Alder,49\nc2,Total Fitness,49\nc3,Birch,49\nc4,Golden Dim Sum,49\nc5,Cedar,49\n"
+		customers = "account,name,amount\nc1,Alder,20\nc2,Birch,29\nc3,Total Fitness,49\nc4,Cedar,7\n"
 		groups    = "ref,text,amount\nr1,x,1\nr2,y,2\n,合計,3\nr3,x,4\nr4,y,5\n,合計,9\n"
 	)
 	for name, c := range map[string]struct {
@@ -204,7 +204,7 @@ func TestRowThatMayBeATotalOrAMovement(t *testing.T) {
 			"date,text,amount\n2026-10-31,Total balance,45\n2026-10-02,y,-5\n2026-10-01,x,50\n", statement, []int{2}, "a 4500", "a 9000", "a 4500",
 		},
 		"customers": {
-			customers, asList, []int{3, 5}, "c1 4900, c3 4900, c5 4900", "c1 4900, c2 4900, c3 4900, c4 4900, c5 4900", stops,
+			customers, asList, []int{4}, "c1 2000, c2 2900, c4 700", "c1 2000, c2 2900, c3 4900, c4 700", "c1 2000, c2 2900, c3 4900, c4 700",
 		},
 		"no label, no time":  {datedRows + ",Zůstatek,45\n", statement, []int{4}, "a 4500", "a 9000", "a 9000"},
 		"no label, no date":  {datedRows + ",Celkem,45\n", untimed, []int{4}, "a 4500", "a 9000", "a 9000"},
@@ -291,14 +291,16 @@ func TestTotalsAndTheUsersInstructions(t *testing.T) {
 
 func TestMovementsThatResembleTotalsCauseAWarning(t *testing.T) {
 	for rows, want := range map[string]string{
-		"1,a,x,5\n2,a,y,6\n3,a,Celkem,11\n":                 "line 4 is the last row, and has the sum",
+		"1,a,x,5\n2,a,y,6\n3,a,Celkem,11\n":                 "line 4 has the sum of all other rows",
 		"1,a,x,5\n2,b,y,6\n3,b,Total,6\n":                   `line 4, which says "Total", is labelled as a total`,
 		"1,a,x,5\n2,a,Subtotal,6\n3,a,y,7\n":                `line 3, which says "Subtotal", is labelled as a total`,
-		"1,a,2026-10-01,5\n2,a,Celkem,5\n3,a,z,1\n":         `line 3 has the amount of the row above, and no id or date in column "text"`,
+		"1,a,2026-10-01,5\n2,a,Celkem,5\n3,a,z,1\n":         "",
 		"1,a,x,5\n2,a,y,6\n3,a,Total balance,-11\n":         "takes out exactly what the rows above have added",
 		"1,a,x,5\n2,a,y,5\n":                                "",
 		"1,a,x,5\n2,a,y,6\n3,a,Payout,-11\n":                "",
-		"1,a,Order 1,5\n2,a,Order 2,6\n3,a,z,11\n4,a,z,1\n": "line 4 has the sum of 2 other rows",
+		"1,a,Order 1,5\n2,a,Order 2,6\n3,a,z,11\n4,a,z,1\n": "",
+		"1,all,x,11\n2,a,y,5\n3,b,z,6\n":                    "line 2 has the sum of all other rows",
+		"1,a,x,5\n2,a,y,0\n3,a,z,5\n":                       "",
 		"1,a,x,5\n2,a,y,6\n3,Total,,11\n":                   "", // it is a total
 	} {
 		_, report, err := balances(t, "id,account,text,amount\n"+rows, "EUR", 2, with(signed, inMajorUnits))
@@ -312,14 +314,14 @@ func TestMovementsThatResembleTotalsCauseAWarning(t *testing.T) {
 }
 
 func TestWrongSubtotalOrCustomer(t *testing.T) {
-	const rounded = listedRows + "EU Total,30.01\nc,5\nUS Total,5\nGrand Total,35.01\n"
+	const wrong = listedRows + "EU Total,30.04\nc,5\nUS Total,5\nGrand Total,35.04\n"
 	for name, c := range map[string]struct {
 		content string
 		flags   func(*Options)
 		want    string
 	}{
-		"a cent off":            {rounded, asList, `"EU Total", has a total of 30.01`},
-		"a cent off, accepted":  {rounded, with(asList, accepting), "a 1000, b 2000, c 500"},
+		"four cents off":        {wrong, asList, `"EU Total", has a total of 30.04`},
+		"that is accepted":      {wrong, with(asList, accepting), "a 1000, b 2000, c 500"},
 		"customers":             {listedRows + "A Total,7\nB Total,8\n", asList, "A Total 700, B Total 800, a 1000, b 2000"},
 		"above a correct total": {listedRows + "A Total,30.01\nTotal,60.01\n", asList, "A Total 3001, a 1000, b 2000"},
 		"above a wrong total":   {listedRows + "A Total,7\nTotal,99\n", with(asList, accepting), "A Total 700, a 1000, b 2000"},
@@ -327,6 +329,78 @@ func TestWrongSubtotalOrCustomer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			got, _, err := balances(t, c.content, "EUR", 2, c.flags)
 			checkOutcome(t, got, err, c.want)
+		})
+	}
+}
+
+// A labelled total may be off by three units of its last decimal. It then counts as exact.
+func TestTotalThatIsOffByRounding(t *testing.T) {
+	const wrong, doubtful = "but the rows add up to", "may be a total or a movement"
+	inCents := func(o *Options) { o.Unit = "0.01" }
+	for name, c := range map[string]struct {
+		content          string
+		scale            uint32
+		flags            func(*Options)
+		want, difference string
+	}{
+		"three cents more":   {listedRows + "Total,30.03\n", 2, asList, "a 1000, b 2000", "0.03"},
+		"three cents less":   {listedRows + "Total,29.97\n", 2, asList, "a 1000, b 2000", "0.03"},
+		"four cents":         {listedRows + "Total,30.04\n", 2, asList, wrong, ""},
+		"no decimals":        {listedRows + "Total,31\n", 2, asList, wrong, ""},
+		"one decimal":        {listedRows + "Total,30.1\n", 2, asList, wrong, ""},
+		"a ledger of yen":    {listedRows + "Total,33\n", 0, asList, "a 10, b 20", "3"},
+		"four yen":           {listedRows + "Total,34\n", 0, asList, wrong, ""},
+		"finer rows":         {"account,amount\na,1.0012\nb,2.0031\nTotal,3.00\n", 6, asList, "a 1001200, b 2003100", "0.0043"},
+		"a finer total":      {listedRows + "Total,30.000400\n", 6, asList, wrong, ""},
+		"a file in cents":    {listedRows + "Total,32\n", 6, with(asList, inCents), "a 100000, b 200000", "2.00"},
+		"without a sign":     {"account,amount\na,-10\nb,-20\nTotal,30.01\n", 2, asList, "a -1000, b -2000", "0.01"},
+		"above its rows":     {"account,amount\nTotal,30.01\na,10\nb,20\n", 2, asList, "a 1000, b 2000", "0.01"},
+		"of the latest rows": {listedRows + "c,5\nSubtotal,25.02\n", 2, asList, "a 1000, b 2000, c 500", "0.02"},
+		"Excel's subtotals":  {listedRows + "EU Total,30.01\nc,5\nUS Total,5\nGrand Total,35.01\n", 2, asList, "a 1000, b 2000, c 500", "0.01"},
+		"without a label":    {plans + ",Fee,30.01\n", 2, asList, "it has no account", ""},
+		"a dated total":      {datedRows + "2026-10-31,Total,45.01\n", 2, statement, doubtful, ""},
+		"an invoice":         {"date,text,amount\n2026-10-01,x,10\n2026-10-02,y,9.99\n2026-10-31,Total for October,20\n", 2, statement, doubtful, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, report, err := balances(t, c.content, "EUR", c.scale, c.flags)
+			checkOutcome(t, got, err, c.want)
+			if c.difference == "" || err != nil {
+				return
+			}
+			if warnings := strings.Join(report.Summary.Warnings, "\n"); !strings.Contains(warnings, "a difference of "+c.difference) {
+				t.Errorf("the difference of %s is not named: %q", c.difference, warnings)
+			}
+		})
+	}
+}
+
+// In each file, a row equals its neighbours by chance.
+func TestHonestFilesCauseNoDoubt(t *testing.T) {
+	for name, c := range map[string]struct {
+		content string
+		flags   func(*Options)
+	}{
+		"customers who never logged in": {
+			"account,last_login,amount\na,2026-11-02,5\nb,2026-12-20,5\nc,,10\nd,2026-10-08,23.10\ne,,7.15\nf,2026-12-01,19.85\n", asList,
+		},
+		"one customer without a phone": {"account,phone,amount\na,0150,7\nb,0151,5\nc,0152,5\nd,,10\ne,0153,1\n", asList},
+		"digits in email addresses":    {"account,email,amount\na,a1@example.com,5\nb,b2@example.com,5\nc,c@example.com,10\nd,d4@example.com,1\n", asList},
+		"rows of 0":                    {"account,phone,amount\na,0151,5\nb,0152,0\nc,,5\nd,0153,1\n", asList},
+		"firms":                        {"account,name,amount\na,Alder,49\nb,Total Fitness,49\nc,Birch,49\nd,Golden Dim Sum,49\ne,Cedar,49\n", asList},
+		"a firm and a run":             {"account,name,amount\na,Alder,7\nb,Birch,5\nc,Cedar,5\nd,Total Fitness,10\ne,Elm,1\n", asList},
+		"an id, an account and a time": {
+			"id,account,date,model,amount\n1,a,2026-10-01,chat-4,1\n2,a,2026-10-02,chat-4,2\n3,a,2026-10-03,speech,3\n4,a,2026-10-04,chat-4,9\n",
+			with(signed, dated),
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, report, err := balances(t, c.content, "EUR", 2, with(c.flags, inMajorUnits))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if s := report.Summary; len(s.Warnings)+len(s.TotalLines) > 0 {
+				t.Error(s.Text())
+			}
 		})
 	}
 }

@@ -117,7 +117,8 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 func (f *File) findTotals(ctx context.Context, in *table.Table, notation cells.Notation) (map[int]totals.Finding, error) {
 	findings, err := totals.Find(ctx, in, totals.Search{
 		ID: -1, Time: -1, Kind: -1, Accounts: [2]int{in.Column(f.Account), -1}, Amounts: [2]int{in.Column(f.Balance), -1},
-		Places: max(0, f.Units.Places(f.Scale)), Notation: notation, Asset: f.Asset, IsAccount: f.IsAccount, Declared: f.Declared,
+		Places: max(0, f.Units.Places(f.Scale)), CentPlaces: max(0, f.Units.Places(min(2, f.Scale))),
+		Notation: notation, Asset: f.Asset, IsAccount: f.IsAccount, Declared: f.Declared,
 	})
 	byLine := map[int]totals.Finding{}
 	for _, finding := range findings {

@@ -3,20 +3,20 @@ package totals
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/ballastdb/ballast/migrate/cells"
 )
 
 // candidate is a row that may be a total. The first and the last row are always candidates.
 type candidate struct {
-	line    int
-	amount  sums // has no rows if the row has no amount
-	isDebit bool
-	// above has the rows between the previous candidate and this one. runAbove is the number of
-	// rows directly above that add up to the amount, or 0.
+	line     int
+	amount   sums // has no rows if the row has no amount
+	isDebit  bool
+	decimals int // of the amount, as it is written
+	// above has the rows between the previous candidate and this one. runAbove is the run of rows
+	// directly above whose sum is nearest to the amount.
 	above    group
-	runAbove int
+	runAbove match
 
 	// word is the clearest total's word among the cells, and text its cell.
 	word      cells.TotalLabel
@@ -31,8 +31,8 @@ type candidate struct {
 	// keys are the columns in which the row has an id or a date. It lacks those of lacksAbove and
 	// lacksBelow, which all rows of the group above or below have.
 	keys, lacksAbove, lacksBelow keySet
-	numbered                     keySet // the columns with a text such as "Invoice 17"
 
+	isComplete      bool // it has an id and a time, and no word
 	isIncomplete    bool // it has a word, and lacks the imported id, time or kind of the row above
 	isBare          bool // the row has only amounts, unlike the row above
 	isApart         bool // more empty lines are above the row than above the previous row
@@ -115,23 +115,24 @@ func (c *candidate) resemblesNeighbours() bool {
 
 func (c *candidate) hasWord() bool { return c.word != cells.NoTotal }
 
+// standsOut reports whether the row is so unlike a customer's that even a weak match counts: the
+// amount of one other row, or the sum of a run that is no whole group.
+func (c *candidate) standsOut() bool {
+	switch {
+	case c.isDeclared, c.isAnonymous():
+		return true
+	case c.hasWord():
+		hasAccountBesideWord := !c.inAccount && c.changesAccount
+		hasIDAndTime := c.hasID && c.hasTime
+		return !hasAccountBesideWord && !hasIDAndTime
+	}
+	return c.account == "" && c.lacksAbove|c.lacksBelow != 0
+}
+
 // isMarked reports whether anything but its amount suggests that the row is a total.
 func (c *candidate) isMarked() bool {
-	standsOut := c.hasWord() && c.repeats < maxNesting
-	return standsOut || c.isAnonymous() || c.lacksAbove|c.lacksBelow != 0
-}
-
-// mark is what a row has in common with others that are marked in the same way.
-type mark struct {
-	text  string
-	lacks keySet
-}
-
-func (c *candidate) mark() mark {
-	if c.hasWord() {
-		return mark{text: strings.ToLower(c.text)}
-	}
-	return mark{lacks: c.lacksAbove | c.lacksBelow}
+	hasRareWord := c.hasWord() && c.repeats < maxNesting
+	return hasRareWord || c.isAnonymous() || c.lacksAbove|c.lacksBelow != 0
 }
 
 // findAccounts finds out which of the labels in the column of accounts are customers.

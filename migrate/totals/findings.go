@@ -16,7 +16,9 @@ func (j *judge) findings() (found []Finding) {
 	}
 	for _, r := range j.rulings {
 		if text := j.describe(r); text != "" {
-			found = append(found, Finding{Line: r.line, Verdict: r.verdict, Accepted: j.accepted(r, doubts), Text: r.subject() + " " + text})
+			found = append(found, Finding{
+				Line: r.line, Verdict: r.verdict, Accepted: j.accepted(r, doubts), IsRounded: r.match.difference > 0, Text: r.subject() + " " + text,
+			})
 		}
 	}
 	return found
@@ -69,32 +71,31 @@ func (j *judge) describe(r ruling) string {
 		return ""
 	case r.missingKeys() != 0, r.hasLabel() && r.match.rows > 0:
 		return j.describeMatch(r)
-	case r.match.isAll && r.match.rows > 1:
-		return "is the last row, and has the sum of the rows above"
+	case r.equalsAll:
+		return "has the sum of all other rows"
 	case r.isCustomer, !r.isFirstOfMark:
 		return ""
 	case r.hasLabel() && r.emptiesAccount:
 		return "takes out exactly what the rows above have added"
-	case r.word == cells.ClearlyTotal, r.hasLabel() && j.isLast(r.candidate):
+	case j.isLabelled(r.candidate):
 		return "is labelled as a total, but is not the sum of other rows"
 	}
 	return ""
 }
 
-func (m match) text() string {
-	switch {
-	case m.rows == 1 && m.isBelow:
-		return "has the amount of the row below"
-	case m.rows == 1:
-		return "has the amount of the row above"
-	case m.isBelow:
-		return fmt.Sprintf("has the sum of %d rows below", m.rows)
-	}
-	return fmt.Sprintf("has the sum of %d other rows", m.rows)
-}
-
 func (j *judge) describeMatch(r ruling) string {
-	text := r.match.text()
+	text := fmt.Sprintf("has the sum of %d other rows", r.match.rows)
+	switch m := r.match; {
+	case m.rows == 1 && m.isBelow:
+		text = "has the amount of the row below"
+	case m.rows == 1:
+		text = "has the amount of the row above"
+	case m.isBelow:
+		text = fmt.Sprintf("has the sum of %d rows below", m.rows)
+	}
+	if difference := r.match.difference; difference > 0 {
+		text += ", except for a difference of " + decimal{difference / one, difference % one}.text(max(j.Places, r.decimals))
+	}
 	if missing := r.missingKeys(); missing != 0 && !r.hasWord() {
 		text += fmt.Sprintf(", and no id or date in column %.80q", j.table.Header()[j.keys.first(missing)])
 	}
@@ -114,8 +115,11 @@ func (j *judge) describeDifference(c *candidate) string {
 		rows = j.whole.since(&j.upTo)
 	}
 	figure := (*sums).net // if only the signs differ
-	if i := j.differingColumn(c, &rows[kept]); i >= 0 {
-		figure = func(s *sums) decimal { return s.columns[i] }
+	for i := range j.Amounts {
+		if j.unsignedDifference(c, &rows[kept], i) > 0 {
+			figure = func(s *sums) decimal { return s.columns[i] }
+			break
+		}
 	}
 	sum := figure(&rows[kept])
 	text := fmt.Sprintf("has a total of %s, but the rows add up to %s", figure(&c.amount).text(j.Places), sum.text(j.Places))

@@ -1,8 +1,8 @@
 package totals
 
 import (
-	"math"
 	"slices"
+	"strings"
 
 	"github.com/ballastdb/ballast/migrate/cells"
 )
@@ -10,7 +10,6 @@ import (
 // judge decides about the candidates, from the first to the last.
 type judge struct {
 	*scanner
-	step int64 // to which totals are rounded
 	// hasSubtotals means that accounts such as "Europe Total" are taken for subtotals.
 	hasSubtotals bool
 
@@ -18,7 +17,7 @@ type judge struct {
 	starts []group // sum at each earlier total, where a new group starts
 	// whole has all rows that could be movements, and upTo those down to the present candidate.
 	whole, upTo group
-	ordinary    map[mark]bool // the marks of earlier movements
+	ordinary    map[string]bool // the texts of earlier marked movements, in lower case
 	rulings     []ruling
 }
 
@@ -35,6 +34,8 @@ type ruling struct {
 	mayBeChance bool
 	// emptiesAccount means that the row takes out exactly what the rows above have added.
 	emptiesAccount bool
+	// equalsAll means that the row is the first or the last, and has the sum of all others.
+	equalsAll bool
 	// difference compares a wrong total with the rows.
 	difference string
 }
@@ -78,7 +79,7 @@ func (j *judge) hasGrandTotal() bool {
 }
 
 func newJudge(s *scanner, hasSubtotals bool) *judge {
-	j := &judge{scanner: s, step: int64(math.Pow10(fractionDigits - s.Places)), hasSubtotals: hasSubtotals, ordinary: map[mark]bool{}}
+	j := &judge{scanner: s, hasSubtotals: hasSubtotals, ordinary: map[string]bool{}}
 	for _, c := range s.candidates {
 		j.whole.addPossibleMovements(c)
 	}
@@ -121,7 +122,12 @@ func (g *group) addPossibleMovements(c *candidate) {
 
 func (j *judge) isLast(c *candidate) bool { return c == j.lastCandidate() }
 
-// rule decides about the candidate at index i, as the table in the package's comment says.
+// isLabelled reports whether a row's text is most likely a total's label.
+func (j *judge) isLabelled(c *candidate) bool {
+	return c.word == cells.ClearlyTotal || c.hasLabel() && j.isLast(c)
+}
+
+// rule decides about the candidate at index i, as the package's comment says.
 func (j *judge) rule(i int) ruling {
 	c := j.candidates[i]
 	r := ruling{candidate: c}
@@ -129,14 +135,18 @@ func (j *judge) rule(i int) ruling {
 		above := j.rulings[i-1]
 		r.repeatsMovement = c.above[kept].rows > 0 || above.isLikelyMovement()
 	}
-	r.isFirstOfMark = !j.ordinary[c.mark()] && !r.repeatsMovement
+	r.isFirstOfMark = !j.ordinary[strings.ToLower(c.text)] && !r.repeatsMovement
 	isEmptyMovement := !c.isDeclared && c.hasID && c.amount.isZero()
 	isDeclaredMovement := c.isDeclared && c.declaration == Movement
 	if isEmptyMovement || isDeclaredMovement {
 		return r
 	}
-	r.emptiesAccount = !c.amount.isZero() && j.same(c.amount.net().negated(), j.sum[kept].net())
-	r.match, r.claimsTotal = j.findMatch(i), j.claimsTotal(r)
+	r.emptiesAccount = !c.amount.isZero() && j.distance(c.amount.net().negated(), j.sum[kept].net()) == 0
+	r.match, r.claimsTotal = j.findMatch(i, 0), j.claimsTotal(r)
+	if r.match.rows == 0 && (r.claimsTotal || j.isLabelled(c)) {
+		r.match = j.findMatch(i, maxRounding*lastDecimal(max(c.decimals, j.CentPlaces)))
+	}
+	r.equalsAll = (i == 0 || j.isLast(c)) && j.fitAllOthers(c, 0).rows > 1
 	isSum := j.isTelling(r)
 	switch {
 	case isSum && c.cannotBeMovement() && !c.resemblesNeighbours():
@@ -200,8 +210,7 @@ func (j *judge) isTelling(r ruling) bool {
 // total.
 func (r ruling) isOutOfPlace() bool {
 	isUnusual := r.match.isRun || r.match.isBelow || r.repeatsMovement
-	isCommonMark := !r.isFirstOfMark || r.match.hasLookalike
-	return isUnusual && isCommonMark
+	return isUnusual && !r.isFirstOfMark
 }
 
 func (r ruling) isLikelyMovement() bool { return r.verdict == Movement || r.mayBeChance }
@@ -230,7 +239,7 @@ func (j *judge) record(r ruling) {
 	case r.isLikelyMovement():
 		j.sum[kept].add(&r.amount)
 		if r.isMarked() && r.match.rows != 1 {
-			j.ordinary[r.mark()] = true
+			j.ordinary[strings.ToLower(r.text)] = true
 		}
 		return
 	case r.verdict == Doubtful:

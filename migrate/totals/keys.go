@@ -13,17 +13,24 @@ import (
 // keySet has a bit for each of keyColumns.columns.
 type keySet uint64
 
-const (
-	maxKeyColumns = 64
-	// maxLacking is how many rows may lack a key before its column counts as optional.
-	maxLacking = 1000
-)
+const maxKeyColumns = 64
 
 // keyColumns finds the keys of rows.
 type keyColumns struct {
 	columns  []int
 	imported int // how many of the first columns are the imported id and time
-	lacking  [maxKeyColumns]int
+	gaps     [maxKeyColumns]gaps
+}
+
+// gaps follows the rows that lack one column's key, and tells sums from an optional column.
+type gaps struct {
+	hasKey, hasGap bool // in any row
+	count          int  // of the gaps that nothing explains
+	// all and group are the sums of the rows with the key: of all, and of those since the latest
+	// gap. latest is that gap's amount.
+	all, group, latest decimal
+	// These mean that a gap is not the sum of the group above it, or of the group below it.
+	differsFromAbove, differsFromBelow bool
 }
 
 func newKeyColumns(s Search, width int) *keyColumns {
@@ -43,43 +50,53 @@ func newKeyColumns(s Search, width int) *keyColumns {
 	return k
 }
 
-// of returns the keys of a row, and its columns with a numbered text. labelColumn has a total's
-// label, which is neither.
-func (k *keyColumns) of(row []string, labelColumn int) (keys, numbered keySet) {
+// of returns the keys of a row. labelColumn has a total's label, which is no key.
+func (k *keyColumns) of(row []string, labelColumn int) (keys keySet) {
 	for i, column := range k.columns {
-		if column == labelColumn {
-			continue
-		}
 		isImported := i < k.imported && textOf(row, column) != ""
-		if isImported || looksLikeKey(row[column]) {
+		if column != labelColumn && (isImported || looksLikeKey(row[column])) {
 			keys |= 1 << i
-		} else if isNumberedText(row[column]) {
-			numbered |= 1 << i
 		}
 	}
-	return keys, numbered
+	return keys
 }
 
-func isNumberedText(text string) bool {
-	return strings.Contains(strings.TrimSpace(text), " ") && strings.ContainsAny(text, "0123456789")
-}
-
-// withoutOptional counts the keys that a row lacks, and drops those of optional columns.
-func (k *keyColumns) withoutOptional(missing keySet) (lacks keySet) {
-	for rest := missing; rest != 0; rest &= rest - 1 {
-		i := bits.TrailingZeros64(uint64(rest))
-		if k.lacking[i]++; k.lacking[i] <= maxLacking {
-			lacks |= 1 << i
+// see notes which keys a row lacks. A label or an empty account explains the lack.
+func (k *keyColumns) see(c *candidate) {
+	net := c.amount.net()
+	isExplained := c.hasLabel() || c.hasAccountField && c.account == ""
+	for i := range k.columns {
+		switch g := &k.gaps[i]; {
+		case c.keys&(1<<i) != 0:
+			g.hasKey, g.all, g.group = true, g.all.plus(net), g.group.plus(net)
+		case isExplained && c.declaration != Total:
+			g.hasGap = true
+		default:
+			g.differsFromAbove = g.differsFromAbove || net.isZero() || net != g.group && net != g.all
+			g.differsFromBelow = g.differsFromBelow || net.isZero() || g.count > 0 && g.latest != g.group
+			g.hasGap, g.count, g.latest, g.group = true, g.count+1, net, decimal{}
 		}
 	}
-	return lacks
+}
+
+// telling returns the keys whose lack may show a sum: they have at most one unexplained gap, or
+// each gap equals its group.
+func (k *keyColumns) telling() (keys keySet) {
+	for i, g := range k.gaps {
+		isLastASum := g.latest == g.group || g.latest == g.all
+		areSums := !g.differsFromAbove || !g.differsFromBelow && isLastASum
+		if g.hasKey && g.hasGap && (g.count <= 1 || areSums) {
+			keys |= 1 << i
+		}
+	}
+	return keys
 }
 
 // first returns the column of the first key in a set that is not empty.
 func (k *keyColumns) first(keys keySet) int { return k.columns[bits.TrailingZeros64(uint64(keys))] }
 
-// looksLikeKey reports whether a cell may be an id or a date. An amount such as 12.50 and a text
-// such as "Invoice 17" are neither.
+// looksLikeKey reports whether a cell may be an id or a date. An amount such as 12.50, an email
+// address and a text such as "Invoice 17" are neither.
 func looksLikeKey(text string) bool {
 	text = strings.TrimSpace(text)
 	var digits, points, signs, blanks int
@@ -96,7 +113,7 @@ func looksLikeKey(text string) bool {
 		}
 	}
 	switch {
-	case digits == 0, points == 1 && digits+points+signs == len(text):
+	case digits == 0, strings.Contains(text, "@"), points == 1 && digits+points+signs == len(text):
 		return false
 	case blanks == 0, text[0] >= '0' && text[0] <= '9':
 		return true

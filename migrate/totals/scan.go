@@ -15,7 +15,7 @@ import (
 const (
 	// maxRun is how many rows above a candidate are searched for a run that adds up to it.
 	maxRun = 100
-	// maxNesting is how many totals in a row may have the same text, or lack the same key.
+	// maxNesting is how many totals in a row may have the same text.
 	maxNesting = 4
 )
 
@@ -24,6 +24,7 @@ type scanner struct {
 	Search
 	table    *table.Table
 	keys     *keyColumns
+	telling  keySet          // the keys whose lack marks a row
 	declared map[int]Verdict // those that were not seen yet
 
 	candidates []*candidate
@@ -33,32 +34,25 @@ type scanner struct {
 
 	row, rowAbove []string  // as wide as the header; rowAbove is the previous row with an amount
 	previous      candidate // of rowAbove
-	expected      keySet    // the keys that all rows of the latest group have
-	nesting       int       // candidates since that group
+	expected      keySet    // the telling keys that all rows of the latest group have
 	recent        [maxRun]recentRow
 	count         int // of the rows that were added to recent
 	nextLine, gap int // where the next row starts without empty lines, and those above the last row
-
-	stretches  [maxKeyColumns]stretch
-	watchUntil int // the count up to which a recent row may repeat a total's word
-	faintSums  []faintSum
 }
 
 type recentRow struct {
-	line    int
-	net     decimal
-	keys    keySet
-	hasWord bool
+	net  decimal
+	keys keySet
 }
 
-func (c *candidate) asRecentRow() recentRow {
-	return recentRow{c.line, c.amount.net(), c.keys, c.hasWord()}
-}
-
-func scan(ctx context.Context, t *table.Table, search Search, declared map[int]Verdict) (*scanner, error) {
+func scan(ctx context.Context, t *table.Table, search Search, telling keySet) (*scanner, error) {
+	declared, err := search.verdicts()
+	if err != nil {
+		return nil, err
+	}
 	width := len(t.Header())
 	s := &scanner{
-		Search: search, table: t, keys: newKeyColumns(search, width), declared: declared,
+		Search: search, table: t, keys: newKeyColumns(search, width), telling: telling, declared: declared,
 		row: make([]string, width), rowAbove: make([]string, width),
 	}
 	for line, err := range t.Rows(ctx) {
@@ -71,7 +65,6 @@ func scan(ctx context.Context, t *table.Table, search Search, declared map[int]V
 		return nil, &DeclarationError{fmt.Sprintf("--total-line or --movement-line names line %d, but no row starts there. "+
 			"The file's first line is line 1", slices.Min(slices.Collect(maps.Keys(declared))))}
 	}
-	s.seeFaintMarks(&candidate{}) // ends the stretches
 	if s.tail[kept].rows > 0 {
 		s.tail[kept].subtract(&s.previous.amount)
 		s.keep(s.previous)
@@ -131,6 +124,11 @@ func (s *scanner) readAmount(line table.Row, c *candidate) (isReadable bool) {
 			continue
 		}
 		c.amount.columns[i], c.amount.rows = amount, 1
+		if !amount.isZero() {
+			c.amount.nonZero = 1
+		}
+		_, decimals, _ := strings.Cut(number.Decimal, ".")
+		c.decimals = max(c.decimals, len(decimals))
 		if i == 0 && s.IsDebit != nil {
 			c.isDebit = s.IsDebit(s.row, number)
 		} else {
@@ -172,7 +170,8 @@ func (s *scanner) readCells(c *candidate) {
 	}
 	c.account = cmp.Or(textOf(s.row, s.Accounts[0]), textOf(s.row, s.Accounts[1]))
 	c.hasID, c.hasTime = has(idColumn), has(s.Time)
-	c.keys, c.numbered = s.keys.of(s.row, labelColumn)
+	c.isComplete = has(s.ID) && c.hasTime && !c.hasWord()
+	c.keys = s.keys.of(s.row, labelColumn)
 	c.changesAccount = s.count > 0 && c.account != s.previous.account
 	c.isBare = !s.hasText(s.row) && s.hasText(s.rowAbove)
 	if c.hasWord() {
@@ -196,24 +195,20 @@ func (s *scanner) hasText(row []string) bool {
 
 // seeAmount takes a row that has an amount, and that the user has not left out.
 func (s *scanner) seeAmount(c *candidate) {
-	if c.lacksAbove = s.expected &^ c.keys; c.declaration != Total {
-		c.lacksAbove = s.keys.withoutOptional(c.lacksAbove)
-	}
+	s.keys.see(c)
+	c.lacksAbove = s.expected &^ c.keys
 	if s.tail[kept].rows == 0 {
 		s.beginGroup(c)
 	}
 	if s.count == 0 || c.isDeclared || c.isMarked() {
 		c.runAbove = s.findRun(c)
 		s.keep(*c)
-		s.nesting++
 	} else {
 		s.expected &= c.keys
 		s.lastCandidate().lacksBelow &= c.keys
-		s.nesting = 0
 		s.tail[kept].add(&c.amount)
 	}
-	s.seeFaintMarks(c)
-	s.recent[s.count%maxRun] = c.asRecentRow()
+	s.recent[s.count%maxRun] = recentRow{c.amount.net(), c.keys}
 	s.count++
 	s.previous = *c
 	s.row, s.rowAbove = s.rowAbove, s.row
@@ -221,11 +216,11 @@ func (s *scanner) seeAmount(c *candidate) {
 
 // beginGroup notes the keys of the first row, or of a row directly below a candidate.
 func (s *scanner) beginGroup(c *candidate) {
-	if c.lacksAbove == 0 || s.nesting >= maxNesting {
-		s.expected = c.keys
+	if c.lacksAbove == 0 {
+		s.expected = c.keys & s.telling
 	}
 	if s.count > 0 {
-		s.lastCandidate().lacksBelow = c.keys &^ s.previous.keys
+		s.lastCandidate().lacksBelow = c.keys & s.telling &^ s.previous.keys
 	}
 }
 
@@ -236,22 +231,26 @@ func (s *scanner) keep(c candidate) {
 	s.candidates = append(s.candidates, &c)
 }
 
-// findRun returns how many of the rows directly above add up to a candidate; 0 unless they are
-// several. Without a word, the candidate must lack a key that they all have.
-func (s *scanner) findRun(c *candidate) int {
+// findRun returns the run of several rows directly above a candidate whose sum is nearest to its
+// amount. Without a word, the candidate must lack a key that they all have.
+func (s *scanner) findRun(c *candidate) match {
+	nearest := match{difference: far}
 	var sum decimal
-	lacks := ^c.keys
-	for rows := 1; rows <= min(s.count, maxRun); rows++ {
-		row := s.recent[(s.count-rows)%maxRun]
+	lacks, rows := s.telling&^c.keys, 0
+	for back := 1; back <= min(s.count, maxRun); back++ {
+		row := s.recent[(s.count-back)%maxRun]
 		sum, lacks = sum.plus(row.net), lacks&row.keys
 		if !c.hasWord() && lacks == 0 {
 			break
 		}
-		if rows > 1 && !sum.isZero() && sum == c.amount.net() {
-			return rows
+		if !row.net.isZero() {
+			rows++
+		}
+		if difference := s.distance(sum, c.amount.net()); rows > 1 && !sum.isZero() && difference < nearest.difference {
+			nearest = match{rows: rows, isRun: true, difference: difference}
 		}
 	}
-	return 0
+	return nearest
 }
 
 // withoutAmount returns the totals that have no amount to check, such as a formula that was never
@@ -259,7 +258,7 @@ func (s *scanner) findRun(c *candidate) int {
 func (s *scanner) withoutAmount() (found []Finding) {
 	for _, c := range s.amountless {
 		if c.cannotBeMovement() {
-			found = append(found, Finding{c.line, Total, Total, c.subject() + " is a total without an amount"})
+			found = append(found, Finding{Line: c.line, Verdict: Total, Accepted: Total, Text: c.subject() + " is a total without an amount"})
 		}
 	}
 	return found

@@ -81,19 +81,21 @@ func (d decimal) text(places int) string {
 
 // sums are the sums of some rows: of both columns as they are written, of credits and of debits.
 type sums struct {
-	columns [2]decimal
-	in, out decimal
-	rows    int
+	columns       [2]decimal
+	in, out       decimal
+	rows, nonZero int // all rows, and those whose amount is not 0
 }
 
 func (s *sums) add(other *sums) {
 	s.columns[0], s.columns[1] = s.columns[0].plus(other.columns[0]), s.columns[1].plus(other.columns[1])
 	s.in, s.out, s.rows = s.in.plus(other.in), s.out.plus(other.out), s.rows+other.rows
+	s.nonZero += other.nonZero
 }
 
 func (s *sums) subtract(other *sums) {
 	s.columns[0], s.columns[1] = s.columns[0].minus(other.columns[0]), s.columns[1].minus(other.columns[1])
 	s.in, s.out, s.rows = s.in.minus(other.in), s.out.minus(other.out), s.rows-other.rows
+	s.nonZero -= other.nonZero
 }
 
 func (s *sums) net() decimal { return s.in.minus(s.out) }

@@ -1,15 +1,32 @@
 // Package totals finds the rows in which a table adds up its other rows.
 //
-// One pass over the table (scan.go) collects the candidates: rows with a total's word, and rows
-// that lack an id or a date that their neighbours have. Two questions then decide about each
-// candidate (judge.go). Is its amount the sum of adjacent rows (match.go)? Could it be a movement,
-// because it names an account or has an id and a time of its own (candidate.go)?
+// A candidate (scan.go) has a total's word, has no account, or lacks a key: an id or a date that
+// its neighbours have. A key that several rows lack counts only if each of them equals its group
+// (keys.go). Is the candidate the sum of adjacent rows (match.go)? Could it be a movement, because
+// it names an account or has an id and a time of its own (candidate.go)?
 //
 //	                     could be a movement   could not
 //	is a sum             Doubtful              Total
 //	is no sum            Movement              Movement, which is then a bad row
 //	is no sum, but says  Wrong                 Wrong
 //	that it is a total
+//
+// These rules complete the table (judge.go):
+//   - A row with an id, a time and no total's word is no sum. Rows of 0 never count as rows of one.
+//   - Only a row that standsOut can be the sum of one row, or of a run that is no whole group.
+//   - A labelled total is a sum even if it is off by up to maxRounding units of its last decimal.
+//   - A match that chance explains (isTelling) causes at most a warning. It is Doubtful if other
+//     sums have the same text or lack the same key.
+//   - A row says that it is a total by its label, its place and what it lacks (claimsTotal).
+//   - In a table of one account, a row with all its neighbours' keys could be a movement.
+//   - An existing account is a customer, whatever its name. A new one such as "Europe Total" says
+//     that it is a total if other sums confirm that, and is a Total if a grand total does.
+//   - Below unreadable amounts, a last row with a label is Doubtful, unless it is Wrong.
+//   - A Movement gets a warning if it is first or last and equals all others, or has a rare label.
+//   - A declared movement is a Movement. A declared total is a Total or Wrong.
+//
+// Every guess stops some honest files. Answer the next odd file with --total-line, and not with
+// another guess. generated_test.go measures both what the search catches and what it costs.
 package totals
 
 import (
@@ -28,11 +45,11 @@ type Search struct {
 	ID, Time, Kind int
 	Accounts       [2]int
 	// Amounts are the column of amounts and -1, or the columns of credits and debits. A total may
-	// be rounded to Places decimals.
-	Amounts  [2]int
-	Places   int
-	Notation cells.Notation
-	Asset    string
+	// be rounded to Places decimals. CentPlaces is the decimal of a cent, if the ledger has cents.
+	Amounts            [2]int
+	Places, CentPlaces int
+	Notation           cells.Notation
+	Asset              string
 	// IsDebit, if set, replaces the sign as the direction of an amount in the first column.
 	IsDebit func(row []string, amount cells.Number) bool
 	// IsLeftOut, if set, reports whether the user has removed a row.
@@ -73,6 +90,8 @@ type Finding struct {
 	// Accepted is the verdict for a user who has accepted the file's balance. It stays Wrong or
 	// Doubtful if neither reading is safe.
 	Accepted Verdict
+	// IsRounded means that the row is a sum only apart from a rounding difference, which Text names.
+	IsRounded bool
 	// Text names the line, and says why it was found.
 	Text string
 }
@@ -80,18 +99,19 @@ type Finding struct {
 // Find returns the findings in the order of their lines. All other rows are movements or left out.
 // The error is a *DeclarationError, or comes from reading the table or from Search.IsAccount.
 func Find(ctx context.Context, t *table.Table, search Search) ([]Finding, error) {
-	declared, err := search.verdicts()
+	scanned, err := scan(ctx, t, search, 0)
 	if err != nil {
 		return nil, err
 	}
-	scanned, err := scan(ctx, t, search, declared)
-	if err != nil {
-		return nil, err
+	if telling := scanned.keys.telling(); telling != 0 { // only the whole table shows which they are
+		if scanned, err = scan(ctx, t, search, telling); err != nil {
+			return nil, err
+		}
 	}
 	if err := scanned.findAccounts(ctx); err != nil {
 		return nil, err
 	}
-	findings := scanned.addFaintSums(append(judgeAll(scanned).findings(), scanned.withoutAmount()...))
+	findings := append(judgeAll(scanned).findings(), scanned.withoutAmount()...)
 	slices.SortFunc(findings, func(a, b Finding) int { return cmp.Compare(a.Line, b.Line) })
 	return findings, nil
 }

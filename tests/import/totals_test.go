@@ -1,6 +1,9 @@
 package importtest
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestRowsWithATotalsWordAreNotDropped(t *testing.T) {
 	t.Parallel()
@@ -14,13 +17,25 @@ t4,ann,debit,2026-11-02,Total balance,143.00
 	s.holds("ann 0")
 
 	const flags = "--create-accounts --opening-balances --id account --amount balance --signed"
-	list := s.file("account,name,balance\nc1,Alder Ltd,49.00\nc2,Total Fitness,49.00\nc3,Birch Ltd,49.00\nc4,Golden Dim Sum,49.00\n" +
-		"c5,Cedar Ltd,49.00\n,Total,245.00\n")
-	s.load(2, list, flags, "nothing was sent", `line 3, which says "Total Fitness"`, "--movement-line 3,5")
-	s.says(t, 5, reconciling+list+" --listed", "5 differ", `line 5, which says "Golden Dim Sum"`)
-	s.load(0, list, flags+" --movement-line 3,5", "1 row with a total, not imported: line 7")
-	s.holds("c2 4900", "c4 4900")
+	list := s.file("account,name,balance\nc1,Alder Ltd,49.00\nc2,Birch Ltd,49.00\nc3,Total Fitness,98.00\nc4,Golden Dim Sum,49.00\n" +
+		"c5,Cedar Ltd,12.00\n,Total,257.00\n")
+	s.load(2, list, flags, "nothing was sent", `line 4, which says "Total Fitness"`, "--movement-line 4")
+	s.says(t, 5, reconciling+list+" --listed", "5 differ", `line 4, which says "Total Fitness"`)
+	s.load(0, list, flags+" --movement-line 4", "1 row with a total, not imported: line 7")
+	s.holds("c3 9800", "c4 4900")
 	s.says(t, 0, reconciling+list+" --listed", "5 accounts of usd", "all agree", "line 7")
+}
+
+func TestListWithAnOptionalColumnAndARoundedTotal(t *testing.T) {
+	t.Parallel()
+	s := openLabelShop(t)
+	list := s.file("customer,last_login,balance\nc1,2026-11-02,5.00\nc2,2026-12-20,5.00\nc3,,10.00\nc4,2026-10-08,23.10\nc5,,7.15\nTotal,,50.27\n")
+	s.load(0, list, byCustomer, "not imported: line 7", "a difference of 0.02")
+	s.holds("c3 1000")
+	said := s.says(t, 0, reconciling+"--account customer "+list, "5 accounts of usd", "all agree", "a difference of 0.02")
+	if strings.Contains(said, "line 4") {
+		t.Errorf("a customer is doubted: %s", said)
+	}
 }
 
 func TestLeftOutTotalsDoNotStopABill(t *testing.T) {
