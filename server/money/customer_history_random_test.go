@@ -57,10 +57,17 @@ type expectedRow struct {
 
 // expectedHistory goes forward through the feed, and moves a row to the top whenever it grows.
 func (r *replay) expectedHistory(feed []*ballastv1.Entry, account string, zone *time.Location) (rows []expectedRow) {
+	counted := map[string]bool{} // an operation is one charge or refund, however many entries it has
 	for _, e := range feed {
 		row, ok := r.expectedRow(e, account, zone)
 		if !ok {
 			continue
+		}
+		if row.kind != "other" {
+			if counted[e.GetOperationId()] {
+				row.count = 0
+			}
+			counted[e.GetOperationId()] = true
 		}
 		at := slices.IndexFunc(rows, func(old expectedRow) bool {
 			return row.kind != "other" && old.kind == row.kind && old.date == row.date && old.reference == row.reference
@@ -88,18 +95,11 @@ func (r *replay) expectedRow(e *ballastv1.Entry, account string, zone *time.Loca
 	default:
 		return row, false
 	}
-	previous := r.entries[e.GetSequence()-1]
 	switch {
 	case strings.HasSuffix(e.GetCreditAccount(), "/debits"):
 		row.kind, row.reference = "charge", r.referenceOf(e)
-		if previous.GetExcess() != 0 {
-			row.count = 0
-		}
 	case strings.HasSuffix(e.GetDebitAccount(), "/debits"):
 		row.kind, row.reference = "refund", r.referenceOf(e)
-		if previous.GetOperationId() == e.GetOperationId() && previous.GetReversedSequence() != 0 {
-			row.count = 0
-		}
 	}
 	return row, row.amount != 0 || e.GetUncharged() != 0
 }
@@ -135,8 +135,13 @@ func (h *history) compareHistory(account string, quiet bool, seen map[string]int
 		got = append(got, expectedRow{row.GetDate(), kind, row.GetReference(), row.GetTime(), row.GetAmount(), row.GetCount()})
 		sum += row.GetAmount()
 	}
-	if !slices.Equal(got, want) {
-		t.Fatalf("%v:\n got %v\nwant %v", q, got, want)
+	for i := range min(len(got), len(want)) {
+		if got[i] != want[i] {
+			t.Fatalf("%v: row %d is %v, want %v", q, i, got[i], want[i])
+		}
+	}
+	if len(got) != len(want) {
+		t.Fatalf("%v: there are %d rows, want %d", q, len(got), len(want))
 	}
 	if a := accounts.GetAccounts()[0]; a.GetParent() == "" && sum != a.GetPosted() {
 		t.Fatalf("%v: the rows add up to %d, and the balance is %d", q, sum, a.GetPosted())
