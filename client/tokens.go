@@ -200,10 +200,30 @@ func (o *Operator) revoke(ctx context.Context, r *ballastv1.RevokeTokenRequest) 
 
 // Tokens lists all tokens in order of name.
 func (o *Operator) Tokens(ctx context.Context) ([]*ballastv1.Token, error) {
-	var answer *ballastv1.ListTokensResponse
-	err := o.c.repeat(ctx, func(ctx context.Context, l *link) (err error) {
-		answer, err = ballastv1.NewTokenServiceClient(l.conn).ListTokens(ctx, &ballastv1.ListTokensRequest{})
+	answer, err := o.listTokens(ctx, &ballastv1.ListTokensRequest{})
+	return answer.GetTokens(), err
+}
+
+// TokenBySecret returns the token that has a secret, and describes that secret, which may be an old
+// or expired one. Both are nil if the cluster does not know the secret. It sends only a hash. If the
+// leader is older than 0.13.0 and has tokens, it fails with errors.ErrUnsupported.
+func (o *Operator) TokenBySecret(ctx context.Context, secret Token) (*ballastv1.Token, *ballastv1.TokenSecret, error) {
+	hash := sha256.Sum256([]byte(secret))
+	answer, err := o.listTokens(ctx, &ballastv1.ListTokensRequest{Hash: hash[:]})
+	if err != nil || len(answer.GetTokens()) == 0 {
+		return nil, nil, err
+	}
+	if answer.GetSecret() == nil {
+		return nil, nil, fmt.Errorf("%w: the leader is older than 0.13.0, and cannot find a token by its secret: upgrade all members",
+			errors.ErrUnsupported)
+	}
+	return answer.GetTokens()[0], answer.GetSecret(), nil
+}
+
+func (o *Operator) listTokens(ctx context.Context, r *ballastv1.ListTokensRequest) (answer *ballastv1.ListTokensResponse, err error) {
+	err = o.c.repeat(ctx, func(ctx context.Context, l *link) (err error) {
+		answer, err = ballastv1.NewTokenServiceClient(l.conn).ListTokens(ctx, r)
 		return err
 	})
-	return answer.GetTokens(), err
+	return answer, err
 }

@@ -161,10 +161,13 @@ func (t *Tokens) ConfirmToken(ctx context.Context, r *ballastv1.ConfirmTokenRequ
 }
 
 // ListTokens implements ballastv1.TokenServiceServer.
-func (t *Tokens) ListTokens(ctx context.Context, _ *ballastv1.ListTokensRequest) (*ballastv1.ListTokensResponse, error) {
+func (t *Tokens) ListTokens(ctx context.Context, r *ballastv1.ListTokensRequest) (*ballastv1.ListTokensResponse, error) {
 	answer := &ballastv1.ListTokensResponse{}
 	if err := t.operator.readHere(ctx); err != nil {
 		return nil, err
+	}
+	if len(r.GetHash()) > 0 {
+		return t.listByHash(r.GetHash())
 	}
 	var ending map[string]int64
 	if t.Ending != nil {
@@ -183,6 +186,19 @@ func (t *Tokens) ListTokens(ctx context.Context, _ *ballastv1.ListTokensRequest)
 	}
 	slices.SortFunc(answer.Tokens, func(a, b *ballastv1.Token) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	return answer, nil
+}
+
+// listByHash lists the token that has a secret, if there is one.
+func (t *Tokens) listByHash(hash []byte) (*ballastv1.ListTokensResponse, error) {
+	if len(hash) != len(tokens.Token{}.Hash) {
+		return nil, outcome.Invalid("hash: want 32 bytes, found %d", len(hash))
+	}
+	secret, isKnown := t.store.Token([32]byte(hash))
+	token, exists := t.store.TokenNamed(secret.Name)
+	if !isKnown || !exists {
+		return &ballastv1.ListTokensResponse{}, nil
+	}
+	return &ballastv1.ListTokensResponse{Tokens: []*ballastv1.Token{t.proto(token)}, Secret: t.secretProto(secret)}, nil
 }
 
 // oldSecrets returns the replaced secrets that have not expired, by their token's name, newest

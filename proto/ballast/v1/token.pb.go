@@ -567,9 +567,12 @@ func (x *RevokeTokenResponse) GetMade() []string {
 	return nil
 }
 
-// ListTokensRequest asks for all tokens.
+// ListTokensRequest asks for all tokens, or for one by its secret.
 type ListTokensRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// SHA-256 of a secret, 32 bytes. If it is set, the answer has only the token with that secret,
+	// or none. A leader before 0.13.0 ignores it: its answer has tokens, but no `secret`.
+	Hash          []byte `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -604,11 +607,20 @@ func (*ListTokensRequest) Descriptor() ([]byte, []int) {
 	return file_ballast_v1_token_proto_rawDescGZIP(), []int{8}
 }
 
+func (x *ListTokensRequest) GetHash() []byte {
+	if x != nil {
+		return x.Hash
+	}
+	return nil
+}
+
 // ListTokensResponse lists them.
 type ListTokensResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// In order of name.
-	Tokens        []*Token `protobuf:"bytes,1,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	Tokens []*Token `protobuf:"bytes,1,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	// The secret with the request's hash, which may be an old or expired one.
+	Secret        *TokenSecret `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -646,6 +658,13 @@ func (*ListTokensResponse) Descriptor() ([]byte, []int) {
 func (x *ListTokensResponse) GetTokens() []*Token {
 	if x != nil {
 		return x.Tokens
+	}
+	return nil
+}
+
+func (x *ListTokensResponse) GetSecret() *TokenSecret {
+	if x != nil {
+		return x.Secret
 	}
 	return nil
 }
@@ -809,10 +828,12 @@ const file_ballast_v1_token_proto_rawDesc = "" +
 	"\x04hash\x18\x02 \x01(\fR\x04hash\"=\n" +
 	"\x13RevokeTokenResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
-	"\x04made\x18\x02 \x03(\tR\x04made\"\x13\n" +
-	"\x11ListTokensRequest\"?\n" +
+	"\x04made\x18\x02 \x03(\tR\x04made\"'\n" +
+	"\x11ListTokensRequest\x12\x12\n" +
+	"\x04hash\x18\x01 \x01(\fR\x04hash\"p\n" +
 	"\x12ListTokensResponse\x12)\n" +
-	"\x06tokens\x18\x01 \x03(\v2\x11.ballast.v1.TokenR\x06tokens\"v\n" +
+	"\x06tokens\x18\x01 \x03(\v2\x11.ballast.v1.TokenR\x06tokens\x12/\n" +
+	"\x06secret\x18\x02 \x01(\v2\x17.ballast.v1.TokenSecretR\x06secret\"v\n" +
 	"\x11RenewTokenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aexpires\x18\x02 \x01(\x03R\aexpires\x12\x12\n" +
@@ -863,22 +884,23 @@ var file_ballast_v1_token_proto_depIdxs = []int32{
 	0,  // 1: ballast.v1.CreateTokenResponse.token:type_name -> ballast.v1.Token
 	0,  // 2: ballast.v1.ConfirmTokenResponse.token:type_name -> ballast.v1.Token
 	0,  // 3: ballast.v1.ListTokensResponse.tokens:type_name -> ballast.v1.Token
-	0,  // 4: ballast.v1.RenewTokenResponse.token:type_name -> ballast.v1.Token
-	2,  // 5: ballast.v1.TokenService.CreateToken:input_type -> ballast.v1.CreateTokenRequest
-	4,  // 6: ballast.v1.TokenService.ConfirmToken:input_type -> ballast.v1.ConfirmTokenRequest
-	6,  // 7: ballast.v1.TokenService.RevokeToken:input_type -> ballast.v1.RevokeTokenRequest
-	8,  // 8: ballast.v1.TokenService.ListTokens:input_type -> ballast.v1.ListTokensRequest
-	10, // 9: ballast.v1.TokenRenewalService.RenewToken:input_type -> ballast.v1.RenewTokenRequest
-	3,  // 10: ballast.v1.TokenService.CreateToken:output_type -> ballast.v1.CreateTokenResponse
-	5,  // 11: ballast.v1.TokenService.ConfirmToken:output_type -> ballast.v1.ConfirmTokenResponse
-	7,  // 12: ballast.v1.TokenService.RevokeToken:output_type -> ballast.v1.RevokeTokenResponse
-	9,  // 13: ballast.v1.TokenService.ListTokens:output_type -> ballast.v1.ListTokensResponse
-	11, // 14: ballast.v1.TokenRenewalService.RenewToken:output_type -> ballast.v1.RenewTokenResponse
-	10, // [10:15] is the sub-list for method output_type
-	5,  // [5:10] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	1,  // 4: ballast.v1.ListTokensResponse.secret:type_name -> ballast.v1.TokenSecret
+	0,  // 5: ballast.v1.RenewTokenResponse.token:type_name -> ballast.v1.Token
+	2,  // 6: ballast.v1.TokenService.CreateToken:input_type -> ballast.v1.CreateTokenRequest
+	4,  // 7: ballast.v1.TokenService.ConfirmToken:input_type -> ballast.v1.ConfirmTokenRequest
+	6,  // 8: ballast.v1.TokenService.RevokeToken:input_type -> ballast.v1.RevokeTokenRequest
+	8,  // 9: ballast.v1.TokenService.ListTokens:input_type -> ballast.v1.ListTokensRequest
+	10, // 10: ballast.v1.TokenRenewalService.RenewToken:input_type -> ballast.v1.RenewTokenRequest
+	3,  // 11: ballast.v1.TokenService.CreateToken:output_type -> ballast.v1.CreateTokenResponse
+	5,  // 12: ballast.v1.TokenService.ConfirmToken:output_type -> ballast.v1.ConfirmTokenResponse
+	7,  // 13: ballast.v1.TokenService.RevokeToken:output_type -> ballast.v1.RevokeTokenResponse
+	9,  // 14: ballast.v1.TokenService.ListTokens:output_type -> ballast.v1.ListTokensResponse
+	11, // 15: ballast.v1.TokenRenewalService.RenewToken:output_type -> ballast.v1.RenewTokenResponse
+	11, // [11:16] is the sub-list for method output_type
+	6,  // [6:11] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_token_proto_init() }

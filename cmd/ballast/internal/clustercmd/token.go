@@ -66,9 +66,11 @@ type expiring interface {
 	GetUnconfirmed() bool
 }
 
+func hasExpired(secret expiring) bool { return secret.GetExpires() <= time.Now().UnixNano() }
+
 func stateOf(secret expiring) string {
 	switch {
-	case secret.GetExpires() <= time.Now().UnixNano():
+	case hasExpired(secret):
 		return "expired"
 	case secret.GetUnconfirmed():
 		return "unconfirmed"
@@ -94,17 +96,19 @@ func NewTokenCommand(a *cli.App) *cobra.Command {
 }
 
 func newTokenCreateCommand(a *cli.App) *cobra.Command {
-	var role string
+	var role, out string
 	var ledgers []string
 	var days int
 	var refundWithin time.Duration
 	cmd := &cobra.Command{
 		Use:   "create NAME",
-		Short: "Create a token and print it",
+		Short: "Create a token, and print it or write it to a file",
 		Long: "Create a token for a person or a program without a certificate, and print it. It cannot be shown again: the\n" +
 			"cluster keeps only a hash. Programs send it as \"Authorization: Bearer TOKEN\", over TLS. " +
-			"The ballast command takes it from BALLAST_TOKEN, with BALLAST_CA.",
-		Example: "  ballast token create shop --role charger --ledger usd --refund-within 24h",
+			"The ballast command takes it from BALLAST_TOKEN, with BALLAST_CA.\n\n" +
+			"With --out, only the file gets the secret, and only you can read the file. A script can run that command again: if the file " +
+			"already has this token with these rights, nothing changes. If the file has anything else, the command fails and leaves it alone.",
+		Example: "  ballast token create shop --role charger --ledger usd --refund-within 24h --out shop.token",
 		Args:    cli.Args("NAME"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
@@ -123,22 +127,35 @@ func newTokenCreateCommand(a *cli.App) *cobra.Command {
 		if err := findLeader(ctx, c); err != nil {
 			return err
 		}
-		secret, made, err := c.Operator().CreateToken(ctx, client.TokenTerms{
+		terms := client.TokenTerms{
 			Name: args[0], Role: role, Ledgers: ledgers, Expires: time.Now().AddDate(0, 0, days), RefundWithin: refundWithin,
-		})
-		if err != nil {
-			return cli.OperatorError(err)
 		}
-		for _, name := range unknownLedgers(ctx, c, ledgers) {
-			a.Note("There is no ledger %s yet: this token can do nothing with it until there is.", name)
+		if out != "" {
+			return createInFile(ctx, a, c, terms, out)
+		}
+		secret, made, err := createToken(ctx, a, c, terms)
+		if err != nil {
+			return err
 		}
 		return writeSecret(a, secret, made)
 	})
 	cmd.Flags().StringVar(&role, "role", "reader", "what it may do, a `role`: reader, charger, writer or operator")
 	cmd.Flags().StringSliceVar(&ledgers, "ledger", nil, "limit it to this `ledger`; can be repeated")
 	cmd.Flags().IntVar(&days, "days", 90, "how many days it is valid")
+	cmd.Flags().StringVar(&out, "out", "", "write the secret to this `file`, unless the file has the token already")
 	durationflag.Var(cmd.Flags(), &refundWithin, "refund-within", 0, "let a charger refund only charges up to this age")
 	return cmd
+}
+
+func createToken(ctx context.Context, a *cli.App, c *client.Client, terms client.TokenTerms) (client.Token, *ballastv1.Token, error) {
+	secret, made, err := c.Operator().CreateToken(ctx, terms)
+	if err != nil {
+		return "", nil, cli.OperatorError(err)
+	}
+	for _, name := range unknownLedgers(ctx, c, terms.Ledgers) {
+		a.Note("There is no ledger %s yet: this token can do nothing with it until there is.", name)
+	}
+	return secret, made, nil
 }
 
 func writeSecret(a *cli.App, secret client.Token, made *ballastv1.Token) error {
