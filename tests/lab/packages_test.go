@@ -24,7 +24,7 @@ const (
 )
 
 // The release that upgradeTests start from: the last one with a lower cluster version.
-const releasedVersion, releasedCommit, releasedClusterVersion = "0.11.0", "e5dd3642", 10
+const releasedVersion, releasedCommit, releasedClusterVersion = "0.12.0", "c5f61429", 11
 
 var upgradeTests = []string{"TestApplyUpgrade", "TestBalancerAndUpgrade"}
 
