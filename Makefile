@@ -303,7 +303,7 @@ package: $(TOOLBIN)/nfpm ## Debian and Red Hat packages in dist/: make package V
 	@GO=$(GO) deploy/package.sh $(VERSION) $(ARCHES)
 
 .PHONY: release
-release: $(TOOLBIN)/nfpm ## Packages, and archives for Linux and macOS, with their checksums; needs GNU tools
+release: $(TOOLBIN)/nfpm ## Packages, and archives for Linux and macOS, also for npm and pip, with their checksums; needs GNU tools
 	@GO=$(GO) deploy/package.sh $(VERSION) amd64 arm64 --release
 
 .PHONY: image

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds dist/ballast_VERSION_ARCH.deb and .rpm, and, for a release, tarballs for Linux and macOS and SHA256SUMS.
+# Builds dist/ballast_VERSION_ARCH.deb and .rpm, and, for a release, tarballs and packages for npm and pip for Linux and macOS, and SHA256SUMS.
 #   deploy/package.sh VERSION ARCH... [--release]        ARCH: amd64, arm64
 # Environment: DIST, where they go (dist/); PACKAGERS, which of them ("deb rpm").
 # The same commit and toolchain give the same bytes: no paths, no build time but the commit's.
@@ -53,9 +53,10 @@ common() { # what is the same for all architectures: pages, completions, documen
 	} >"$stage/copyright"
 }
 
-tarball() { # tarball PLATFORM: packs the programs that were built last
-	tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$stage" -czf "$dist/ballast_${version}_$1.tar.gz" \
+archives() { # archives OS ARCH: packs the programs that were built last
+	tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$stage" -czf "$dist/ballast_${version}_$1_$2.tar.gz" \
 		bin man completions copyright LICENSE THIRD-PARTY
+	"${GO:-go}" run ./tools/packprograms -version "$version" -os "$1" -arch "$2" -from "$stage" -to "$dist"
 }
 
 package() { # package ARCH PACKAGER
@@ -76,11 +77,11 @@ for arch in "${arches[@]}"; do
 		package "$arch" "$packager"
 	done
 	if $release; then
-		tarball "linux_$arch"
+		archives linux "$arch"
 		TARGET_OS=darwin deploy/build.sh "$version" "$arch" "$stage/bin"
-		tarball "darwin_$arch"
+		archives darwin "$arch"
 	fi
 done
 if $release; then
-	(cd "$dist" && sha256sum ballast?"$version"* >SHA256SUMS && cat SHA256SUMS)
+	(cd "$dist" && sha256sum ballast?"$version"* ballastdb-{darwin,linux}-*-"$version".tgz ballastdb_bin-"${version%%-*}"* >SHA256SUMS && cat SHA256SUMS)
 fi

@@ -57,7 +57,7 @@ jobs:
           .ci/mvn --packages | xargs sudo apt-get install --yes --no-install-recommends
           sed -i "s|^  <version>.*|  <version>$VERSION</version>|" sdk/java/pom.xml
           make sdk MVN=.ci/mvn PYTHON="$PWD/.cache/python/bin/python3"
-          cd dist && sha256sum ballastdb-* >>SHA256SUMS
+          cd dist && sha256sum ballastdb-[0-9]* >>SHA256SUMS
       - name: Publish the image
         run: |
           skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
@@ -70,4 +70,4 @@ jobs:
         run: |
           flags=(--verify-tag --title "Ballast $VERSION" --notes "CHANGELOG.md lists the changes.")
           if [[ $VERSION == *-* ]]; then flags+=(--prerelease); fi
-          gh release create "$GITHUB_REF_NAME" "${flags[@]}" dist/*.tar.gz dist/*.deb dist/*.rpm dist/ballastdb-* dist/SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" "${flags[@]}" dist/*.tar.gz dist/*.deb dist/*.rpm dist/ballastdb-* dist/ballastdb_bin-* dist/SHA256SUMS

@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/version"
 )
 
 // patience bounds the start, the stop and each call.
@@ -102,10 +103,14 @@ func Start(t testing.TB, options ...Option) *Cluster {
 		t.Fatalf("The command ballast did not start. Install Ballast, and put ballast and ballastd on PATH: %v", err)
 	}
 	defer time.AfterFunc(patience, stop).Stop()
-	var ready struct{ Endpoints, HTTP, Dir string }
+	var ready struct{ Endpoints, HTTP, Dir, Release string }
 	if err := json.NewDecoder(out).Decode(&ready); err != nil {
 		end()
 		t.Fatalf("The cluster did not start:\n%s", &messages)
+	}
+	if ready.Release != version.Release() {
+		t.Logf("warning: The library is of %s, but %s is of %s. Install both from the same release.",
+			version.Release(), dev.Path, cmp.Or(ready.Release, "a release before 0.13.0"))
 	}
 	c.Endpoints, c.URL = ready.Endpoints, ready.HTTP
 	c.dir = ready.Dir

@@ -16,8 +16,13 @@ var (
 	commit string
 )
 
+var threeNumbers = regexp.MustCompile(`^\d+\.\d+\.\d+`)
+
 // pseudoVersion matches the version that `go install` gives a commit without a tag.
 var pseudoVersion = regexp.MustCompile(`\d{14}-([0-9a-f]{12})$`)
+
+// Release returns the three numbers of the release, such as 1.2.3 for the pre-release 1.2.3-rc.1.
+func Release() string { return threeNumbers.FindString(number) }
 
 // String returns the release, the commit if the build knows it, and the build tags if the build is
 // not for production.

@@ -186,3 +186,6 @@ ${indent(refusals.map((code) => `["${code}", ${classOf(code)}],`).join("\n"))}
 ]);
 `,
 );
+
+const { version } = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8"));
+write("version.ts", `/** The library's release. */\nexport const version: string = ${JSON.stringify(version)};\n`);

@@ -7,7 +7,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { version } from "./generated/version.js";
 import { Ballast } from "./index.js";
+import { findProgram, howToInstall } from "./programs.js";
 
 const electionTimeoutMs = 30_000;
 
@@ -16,7 +18,7 @@ export interface ClusterOptions {
   clock?: string | Date | false;
   /** The number of members. Default: 1. */
   nodes?: number;
-  /** The program `ballast`, with `ballastd` beside it. Default: the one on PATH. */
+  /** The program `ballast`, with `ballastd` beside it. Default: the one that npm has installed, or else the one on PATH. */
   program?: string;
 }
 
@@ -36,13 +38,23 @@ export interface Cluster extends AsyncDisposable {
   stop(this: void): Promise<void>;
 }
 
+/** The line that `ballast dev` prints when the cluster takes calls. */
+interface Ready {
+  endpoints: string;
+  dir: string;
+  members: { http_address: string }[];
+  /** Programs before 0.13.0 leave it out. */
+  release?: string;
+}
+
 /** Starts an empty cluster on free ports. If you do not stop it, it ends with your process. */
-export async function startCluster({ clock = "2027-01-01", nodes = 1, program = "ballast" }: ClusterOptions = {}): Promise<Cluster> {
+export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  const { clock = "2027-01-01", nodes = 1, program = findProgram() ?? "ballast" } = options;
   const clockFlag = clock === false ? [] : ["--clock", typeof clock === "string" ? clock : clock.toISOString()];
   const env = { ...process.env, BALLAST_DEV_STOP_ON_EOF: "1" }; // the cluster stops if this process is killed
   const dev = spawn(program, ["dev", "--temp", "--port", "0", "--nodes", String(nodes), ...clockFlag, "-o", "json"], { env });
   await once(dev, "spawn").catch((cause: unknown) => {
-    throw new Error(`Cannot run ${program}. Install ballast and ballastd, and put them on PATH.`, { cause });
+    throw new Error(`Cannot run ${program}. ${howToInstall}`, { cause });
   });
   const kill = () => dev.kill();
   process.once("exit", kill);
@@ -55,7 +67,8 @@ export async function startCluster({ clock = "2027-01-01", nodes = 1, program = 
 
   const [line] = ((await Promise.race([once(createInterface(dev.stdout), "line"), closed])) ?? []) as string[];
   if (line === undefined) throw new Error(`The cluster did not start: ${messages.trim()}`);
-  const { endpoints, dir, members } = JSON.parse(line) as { endpoints: string; dir: string; members: { http_address: string }[] };
+  const { endpoints, dir, members, release } = JSON.parse(line) as Ready;
+  warnOfOtherRelease(program, release);
   const url = members.map((member) => `http://${member.http_address}`).join(",");
 
   const handles = [dev, dev.stdin as Socket, dev.stdout as Socket, dev.stderr as Socket];
@@ -72,6 +85,12 @@ export async function startCluster({ clock = "2027-01-01", nodes = 1, program = 
     return pid;
   };
   return { ballast: new Ballast({ url, token: "", chargesDir: "" }), url, endpoints, killLeader, stop, [Symbol.asyncDispose]: stop };
+}
+
+/** Warns if the tests would run against other rules than the library was made for. */
+function warnOfOtherRelease(program: string, release = "a release before 0.13.0"): void {
+  if (release === version.split("-")[0]) return;
+  process.emitWarning(`The library ballastdb is of ${version}, but ${program} is of ${release}. Install both from the same release.`);
 }
 
 /** Waits until the cluster has a leader, and returns its name. */

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/admin/devcluster"
+	"github.com/ballastdb/ballast/internal/version"
 )
 
 // readyView is the line of JSON that says that a development cluster takes calls.
@@ -19,6 +20,8 @@ type readyView struct {
 	Dir     string          `json:"dir"`
 	PID     int             `json:"pid"`
 	Members []devMemberView `json:"members"`
+	// Release is that of this program, such as 1.2.3. The libraries compare it with their own.
+	Release string `json:"release"`
 	// OperatorEnv and ProgramEnv are the environment variables for a cluster with TLS.
 	OperatorEnv map[string]string `json:"operator_env,omitempty"`
 	ProgramEnv  map[string]string `json:"program_env,omitempty"`
@@ -38,7 +41,7 @@ func newReadyView(cluster *devcluster.Cluster) readyView {
 	members := cluster.Members()
 	v := readyView{
 		Endpoints: strings.Join(cluster.Endpoints(), ","), HTTP: cluster.URLs()[0], Redis: members[0].RedisAddress,
-		Clock: cluster.TestTime(), Dir: cluster.Dir(), PID: os.Getpid(),
+		Clock: cluster.TestTime(), Dir: cluster.Dir(), PID: os.Getpid(), Release: version.Release(),
 	}
 	v.OperatorEnv, v.ProgramEnv = variables(cluster)
 	for _, m := range members {

@@ -1,11 +1,14 @@
 """A throw-away cluster for tests. With pytest, use the fixture `ballast_cluster`."""
 
 import contextlib
+import importlib.metadata
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
+import sysconfig
 import tempfile
 import time
 import warnings
@@ -14,6 +17,30 @@ from pathlib import Path
 from ._client import Ballast
 
 ELECTION_TIMEOUT = 30.0
+
+
+def _find_program() -> str:
+    """Returns the ballast in this Python's environment, which need not be activated, or else the one on PATH."""
+    if program := shutil.which("ballast", path=sysconfig.get_path("scripts")) or shutil.which("ballast"):
+        return program
+    raise FileNotFoundError(
+        "The command ballast is not on PATH. Install the wheel ballastdb_bin-*.whl of a release, "
+        "or put ballast and ballastd on PATH."
+    )
+
+
+def _warn_of_other_release(program: str, release: str) -> None:
+    """Warns if the tests would run against other rules than the library was made for."""
+    try:
+        library = importlib.metadata.version("ballastdb")
+    except importlib.metadata.PackageNotFoundError:  # a copy of the source has no version
+        return
+    if re.split(r"[a-z]", library)[0] != release:
+        warnings.warn(
+            f"The library ballastdb is of {library}, but {program} is of {release}. "
+            "Install both from the same release.",
+            stacklevel=3,
+        )
 
 
 class Cluster:
@@ -27,11 +54,8 @@ class Cluster:
 
     def __init__(self, *, clock: str | None = "2027-01-01", nodes: int = 1) -> None:
         """Starts the cluster. Its time stands at `clock` until `advance_clock` moves it. None is real time."""
-        if not shutil.which("ballast"):
-            raise FileNotFoundError(
-                "The command ballast is not on PATH. Install Ballast, which has ballast and ballastd."
-            )
-        command = ["ballast", "dev", "--temp", "--port", "0", "--nodes", str(nodes), "-o", "json"]
+        self._program = _find_program()
+        command = [self._program, "dev", "--temp", "--port", "0", "--nodes", str(nodes), "-o", "json"]
         if clock:
             command += ["--clock", clock]
         environment = os.environ | {"BALLAST_DEV_STOP_ON_EOF": "1"}  # the cluster stops if this process is killed
@@ -51,13 +75,14 @@ class Cluster:
         self.endpoints = ready["endpoints"]
         self.client = Ballast(self.url, token="", ca="", charges_dir="")
         self._dir = Path(ready["dir"])
+        _warn_of_other_release(self._program, ready.get("release", "a release before 0.13.0"))
 
     def kill_leader(self) -> None:
         """Kills the leader with SIGKILL. With `nodes=3` another member takes over. The dead one restarts by itself."""
         os.kill(int((self._dir / self._leader() / "pid").read_text()), signal.SIGKILL)
 
     def _leader(self) -> str:
-        command = ["ballast", "status", "--endpoints", self.endpoints, "-o", "json"]
+        command = [self._program, "status", "--endpoints", self.endpoints, "-o", "json"]
         environment = {name: value for name, value in os.environ.items() if not name.startswith("BALLAST_")}
         deadline = time.monotonic() + ELECTION_TIMEOUT
         while True:
