@@ -108,7 +108,7 @@ func newTokenCreateCommand(a *cli.App) *cobra.Command {
 			"The ballast command takes it from BALLAST_TOKEN, with BALLAST_CA.\n\n" +
 			"With --out, only the file gets the secret, and only you can read the file. A script can run that command again: if the file " +
 			"already has this token with these rights, nothing changes. If the file has anything else, the command fails and leaves it alone.",
-		Example: "  ballast token create shop --role charger --ledger usd --refund-within 24h --out shop.token",
+		Example: "  ballast token create shop --role charger --refund-within 24h --out shop.token",
 		Args:    cli.Args("NAME"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
