@@ -1,10 +1,12 @@
 import { readAmount } from "./amount.js";
 import { type Bill, type Charge, type ChargeOptions, derivedId, foreign, outcome, readBill } from "./charge.js";
 import { checkId, newId, optionsObject } from "./encode.js";
-import { Routes } from "./generated/routes.js";
+import { type LeaseTopUpsOptions, Routes } from "./generated/routes.js";
+import type { TopUpRecord } from "./generated/types.js";
 import { type Hold, type HoldOptions, withHold } from "./hold.js";
 import { Members } from "./members.js";
 import { type Meter, type MeterOptions, OpenMeter } from "./meter.js";
+import { PricedHint } from "./priced-hint.js";
 import { type ChargeStats, Queue, type QueueOptions } from "./queue.js";
 import type { QueueRefundOptions } from "./refund.js";
 import { variable } from "./runtime.js";
@@ -34,6 +36,7 @@ const longestTimerMs = 2 ** 31 - 1;
 /** A client of one cluster. Make one and share it: its concurrent changes share requests. */
 export class Ballast extends Routes {
   readonly #queue: Queue;
+  readonly #pricedHint = new PricedHint(this);
 
   constructor(options: BallastOptions = {}) {
     const misspelt = Object.keys(optionsObject(options)!).find((name) => !optionNames.includes(name));
@@ -120,6 +123,16 @@ export class Ballast extends Routes {
     const details = { reference, code, charge: checkId(charge) };
     this.#queue.admit();
     return this.#queue.send(this.#queue.keep({ id: checkId(id), account: "", amount: amount ?? "0", hold: "refund", details, capture: {} }));
+  }
+
+  /**
+   * Leases top-ups that are due, to charge for them. A top-up with a price is leased only with
+   * `priced: true`. If you leave that option out and such a top-up waits, the client warns.
+   */
+  override async leaseTopUps(options?: LeaseTopUpsOptions): Promise<TopUpRecord[]> {
+    const leased = await super.leaseTopUps(options);
+    if (leased.length === 0 && options?.priced === undefined) await this.#pricedHint.check();
+    return leased;
   }
 
   /** Returns how many charges are pending or were given up. It makes no call. */

@@ -204,7 +204,8 @@ export class OpenHold implements Hold {
     hold.#lost.abort(error);
   }
 
-  async charge(cost: string): Promise<Charge> {
+  async charge(cost: string, options?: unknown): Promise<Charge> {
+    if (options instanceof Object) warn("hold.charge ignores its options. Give the code and the reference to ballast.hold, after the function.");
     if (readAmount(cost) > 0n) return this.#endWith(() => this.#queue.send(this.#handOver(this.#bill(cost))));
     await this.finish();
     return outcome(this.#bill(cost));

@@ -31,6 +31,8 @@ export interface Meter {
    * With `overrun`, the cost is for work that is already delivered, such as the usage in a model's
    * last chunk. It is always counted, and booked down to the debt limit. A RefusedError then says
    * that a part stays uncharged.
+   *
+   * Every cost gets the meter's code. For several codes, open a meter or a hold for each.
    */
   add(cost: string, options?: { overrun?: boolean }): Promise<void>;
   /** Charges what was added, and releases the rest. During an outage the client keeps the charge, or throws if it is serverless. */
@@ -63,6 +65,7 @@ export class OpenMeter implements Meter {
   #scale: number | undefined;
   #mayHaveCaps = true;
   #failures = 0;
+  #warnedOfOption = false;
   #total = 0n;
   #step: Step | undefined;
   /** It keeps the process alive until the step is charged. */
@@ -97,7 +100,8 @@ export class OpenMeter implements Meter {
 
   async add(cost: string, options?: { overrun?: boolean }): Promise<void> {
     try {
-      const { overrun } = optionsObject(options) ?? {};
+      const { overrun, ...unknown } = optionsObject(options) ?? {};
+      this.#warnOfUnknown(unknown);
       if (this.#closed && !overrun) throw new TypeError("The meter is closed. Make a new one.");
       const amount = readAmount(cost);
       if (placesOf(writeAmount(amount)) > (this.#scale ?? Infinity)) {
@@ -118,6 +122,14 @@ export class OpenMeter implements Meter {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** An error would stop the stream, or drop the cost of delivered work. */
+  #warnOfUnknown(options: object): void {
+    const [name] = Object.keys(options);
+    if (name === undefined || this.#warnedOfOption) return;
+    this.#warnedOfOption = true;
+    warn(`meter.add ignores the option ${name}. Every cost gets the meter's code and reference, so open a meter for each code.`);
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {

@@ -66,6 +66,6 @@ test("with one URL, a slow lease of top-ups is not resent", async (t) => {
   let probes = 0;
   const slow = (x) => until(() => probes >= 3).then(() => x.outgoing.end('{"top_ups":[]}'));
   const { client, tries } = connect(t, await proxy(t, slow, (outgoing) => ++probes && saySilent(outgoing, 1)));
-  await client.leaseTopUps();
+  await client.leaseTopUps({ priced: true });
   assert.equal(tries.length, 1);
 });

@@ -68,3 +68,20 @@ test("a step that expires before its answer comes is held again", async (t) => {
   await meter.close();
   assert.equal(await books(account), "99.60 0.00");
 });
+
+test("an option that a cost does not take is a warning, and the cost is still charged", async (t) => {
+  const account = await funded();
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const meter = await ballast.meter(account, "1.00");
+  await meter.add("0.10", { overrun: false });
+  assert.equal(mock.callCount(), 0);
+  await meter.add("0.10", { code: "web-search" });
+  await meter.add("0.10", { code: "web-search" });
+  await meter.close();
+  await ballast.hold(account, "1.00", (hold) => hold.charge("0.20", { code: "web-search" }));
+
+  assert.equal(await books(account), "99.50 0.00");
+  assert.equal(mock.callCount(), 2);
+  assert.match(mock.calls[0].arguments[0], /meter\.add ignores the option code/);
+  assert.match(mock.calls[1].arguments[0], /hold\.charge ignores its options/);
+});

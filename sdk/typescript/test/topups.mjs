@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import { topUpHandler, verifyWebhook } from "ballastdb";
+import { startCluster } from "ballastdb/testing";
 import { Webhook } from "standardwebhooks";
 import typescript from "typescript";
 import { fakeStripe } from "./fake-stripe.mjs";
@@ -120,4 +121,21 @@ test("the real worker charges once through the recipe, and the real sink reports
 test("the manual shows the recipe that is tested here", () => {
   const page = read("../../../docs/recipes/stripe-typescript.md");
   assert.ok(page.includes(read("../examples/server.ts")));
+});
+
+test("a lease that passes over a top-up with a price says so, once", async (t) => {
+  const { ballast, stop } = await startCluster();
+  t.after(stop);
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  await ballast.createLedger("shop", "credits", 0);
+  await ballast.createAccount("bob", { ledger: "shop" });
+  await ballast.setTopUpPolicy("bob", { threshold: "200", amount: "1000", price: "10.00", currency: "USD" });
+
+  assert.deepEqual(await ballast.leaseTopUps({ priced: false }), []);
+  assert.equal(mock.callCount(), 0);
+  assert.deepEqual(await ballast.leaseTopUps(), []);
+  assert.deepEqual(await ballast.leaseTopUps(), []);
+  assert.equal(mock.callCount(), 1);
+  assert.match(mock.calls[0].arguments[0], /has a price.*priced: true/);
+  assert.equal((await ballast.leaseTopUps({ priced: true }))[0].price, "10.00");
 });
