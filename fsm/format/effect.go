@@ -30,6 +30,18 @@ type Effect struct {
 	Expired, Unstarted int64
 	// Removed names the terms that the operation has removed, as ballast.v1.Effect does.
 	Removed []string
+
+	// Policy needs cluster version 12.
+	Policy PolicyStatus
+}
+
+// PolicyStatus says what keeps a top-up policy from charging its card. The zero value: nothing.
+type PolicyStatus struct {
+	Paused bool
+	// RestsUntil is the log time at which the wait after a decline ends, or 0.
+	RestsUntil int64
+	// HeldBack has the numbers of ballast.v1.TopUpObstacle.
+	HeldBack uint8
 }
 
 // maxRemoved is more than the terms of an allowance, a policy or a list of caps.
@@ -73,7 +85,8 @@ func (v *Effect) code(c *coder) {
 	hasOwedAgain, hasNextGrant := v.OwedAgain != 0, v.NextGrant != 0
 	hasExpired, hasUnstarted := v.Expired != 0, v.Unstarted != 0
 	hasRemoved := len(v.Removed) > 0
-	c.flags(&v.Unchanged, &hasOwedAgain, &hasNextGrant, &hasExpired, &hasUnstarted, &hasRemoved)
+	rests, isHeldBack := v.Policy.RestsUntil != 0, v.Policy.HeldBack != 0
+	c.flags(&v.Unchanged, &hasOwedAgain, &hasNextGrant, &hasExpired, &hasUnstarted, &hasRemoved, &v.Policy.Paused, &rests, &isHeldBack)
 	c.ints(&v.Credit)
 	c.optionalInt(hasOwedAgain, &v.OwedAgain)
 	c.optionalInt(hasNextGrant, &v.NextGrant)
@@ -90,5 +103,10 @@ func (v *Effect) code(c *coder) {
 		for i := range v.Removed {
 			c.text(&v.Removed[i])
 		}
+	}
+	c.optionalInt(rests, &v.Policy.RestsUntil)
+	if isHeldBack {
+		codeUint(c, &v.Policy.HeldBack)
+		c.require(v.Policy.HeldBack != 0)
 	}
 }

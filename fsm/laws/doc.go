@@ -19,6 +19,7 @@
 //  14. No card is charged because of a refusal that no payment could have cured.
 //  15. A suspension stops new work, and nothing else.
 //  16. A top-up's price is charged and booked, and never lost in silence.
+//  17. No lease that begins during a stop allows a charge, and no charge is credited twice or lost.
 //
 // A Judge follows one history, whoever made it. Laws 4 and 5, and a part of law 7, compare two
 // histories, and laws 11 to 13 need a price list, so they are in the tests. These generate

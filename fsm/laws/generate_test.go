@@ -51,6 +51,10 @@ var focus = map[int][]format.Kind{
 		format.KindSetTopUp, format.KindLeaseTopUp, format.KindSettleTopUp, format.KindDebit, format.KindSetLimits, format.KindSetFrozen,
 		format.KindChargeback,
 	},
+	17: {
+		format.KindSetTopUp, format.KindLeaseTopUp, format.KindSettleTopUp, format.KindDebit, format.KindSetFrozen,
+		format.KindCredit, format.KindChargeback,
+	},
 }
 
 // disputing has the kinds of histories in which chargebacks take the cash that paid for others.

@@ -96,7 +96,7 @@ func (j *Judge) Raise() {
 		a.oldDebt = a.shortfall()
 		a.paidOut += a.unrefunded // older charges are not followed
 		a.unrefunded = 0
-		a.card.raise(a.isLow())
+		a.card.raise(a.isLow(), a.reading != nil && a.reading.Policy.Paused)
 		a.toldLow = a.reading != nil && a.reading.Low // older versions did not report a recovery
 		a.allowanceNamed("").old = true
 		for _, c := range a.calendar {

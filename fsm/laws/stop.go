@@ -73,7 +73,8 @@ func (j *Judge) judgeRunningWork(s *Step) {
 		return
 	}
 	op, res := &s.Operations[0], &s.Results[0]
-	isRunningWork := op.Kind == format.KindCharge || op.Kind == format.KindCapture || op.GetTerms().Overrun
+	isRunningWork := op.Kind == format.KindCharge || op.Kind == format.KindCapture || op.GetTerms().Overrun ||
+		op.Kind == format.KindSettleTopUp // of the top-up's source
 	if !isRunningWork || res.Replayed || res.Code != format.CodeAccountFrozen || res.Side != format.SideDebit {
 		return
 	}

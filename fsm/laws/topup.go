@@ -22,11 +22,16 @@ type card struct {
 	usedSinceOpen bool
 	// served is set if a top-up has succeeded since the policy was set.
 	served bool
-	// paused is set if a top-up was taken back while there was a policy.
-	paused bool
+	// paused is set if a top-up was taken back while there was a policy. disputed is set if there
+	// was a chargeback since the first policy. Only resuming ends that pause.
+	paused, disputed bool
+	hadChargeback    bool
 	// edited is set from a change of the policy to the next reading.
 	edited bool
 	policy policy
+	// terms are those of the newest policy, even if that was removed.
+	terms   policy
+	attempt attempt
 	// open is the id of its newest top-up, and source the slot of the account that pays for that.
 	open   string
 	source uint32
@@ -42,7 +47,7 @@ type card struct {
 }
 
 // declined is what is known of a card's declines since its last success or new terms. A new
-// threshold alone does not count as new terms.
+// threshold alone does not count as new terms, and neither does switching off and on.
 type declined struct {
 	declines   int
 	restsUntil int64
@@ -57,13 +62,13 @@ type declined struct {
 const declinesUntilCharge = 8
 
 func (c *card) followDecline(e *format.Entry) {
-	if !c.policy.On {
+	if !c.countsDecline(e) {
 		return
 	}
 	const week = float64(7 * 24 * time.Hour)
-	doubled := min(math.Ldexp(float64(c.policy.BackOff), c.declines), week)
+	doubled := min(math.Ldexp(float64(c.terms.BackOff), c.declines), week)
 	c.declines++
-	c.restsUntil = e.Time + max(c.policy.BackOff, int64(doubled))
+	c.restsUntil = e.Time + max(c.terms.BackOff, int64(doubled))
 	c.needsCharge = c.declines >= declinesUntilCharge
 	if e.TopUp.NeedsCharge {
 		c.must, c.charged = false, false
@@ -77,12 +82,14 @@ type policy struct {
 	price       cardPrice
 }
 
-// raise follows a raise of the version. Until then, a low balance alone made a top-up due.
-func (c *card) raise(isLow bool) {
+// raise follows a raise of the version. Until then, a low balance alone may have made a top-up due,
+// and other rules began and ended a pause.
+func (c *card) raise(isLow, isPaused bool) {
 	c.may = c.may || isLow
 	c.served = c.served && !isLow
 	c.charged = false
-	c.paused = false
+	c.paused = isPaused
+	c.disputed = c.hadChargeback && isPaused
 	c.must = false
 	c.declined = declined{} // a wait that has begun ends as the older rules said
 }
@@ -139,7 +146,9 @@ func (j *Judge) followCard(c *change) {
 		k.charged = false
 		k.must = false
 	case e.Kind == format.EntryChargeback:
-		k.paused = k.paused || k.policy.On && c.pays
+		k.hadChargeback = k.hadChargeback || c.pays
+		k.disputed = k.disputed || k.terms.On && c.pays
+		k.paused = k.paused || k.disputed
 	case e.Kind == format.EntryReversal && c.amount < 0:
 		k.paused = k.paused || k.policy.On && k.bought[e.Original]
 	case e.Kind == format.EntryGrantRevoked:
@@ -183,19 +192,22 @@ func (c *card) followPolicy(e *format.Entry) {
 	p := policy{*e.Policy, terms.IgnoreHolds, terms.Lifetime, cardPriceOf(e)}
 	c.edited = c.edited || p != c.policy
 	c.may = true
-	moved := c.policy
+	moved := c.terms
 	moved.Threshold = p.Threshold
-	switch {
-	case p != moved || terms.Resume:
+	switch isGrouped := e.Fingerprint.Place != 0; {
+	case !p.On && !isGrouped && !terms.Resume:
+	case p != moved || terms.Resume: // a group that removes a policy may end the wait too
 		c.must = true
 		c.declined = declined{}
 	case p != c.policy:
 		c.must = c.must || c.declines < declinesUntilCharge
 	}
 	c.served = false
-	c.paused = c.paused && p.On && !terms.Resume
+	c.disputed = c.disputed && !terms.Resume
+	c.paused = c.paused && p.On && !terms.Resume || c.disputed
 	c.policy = p
 	if p.On {
+		c.terms = p
 		c.source = p.Source
 	}
 }
@@ -204,6 +216,8 @@ func (j *Judge) judgeOpening(c *change) {
 	switch k := &c.card; {
 	case k.paused:
 		j.report(9, c.account, "a top-up opens after one was taken back", "is charged %d", c.entry.TopUp.Amount)
+	case j.accounts[k.source].stop != running:
+		j.report(15, c.account, "a top-up opens while its source is stopped", "is charged %d", c.entry.TopUp.Amount)
 	case !k.may && !k.used:
 		j.report(9, c.account, "a top-up opens without use", "is charged %d", c.entry.TopUp.Amount)
 	case c.entry.Time < k.restsUntil:
@@ -218,15 +232,19 @@ func (j *Judge) judgeTopUps(a *account, r *Reading) {
 	p := &r.Policy
 	low := p.On && a.isLow()
 	k.may = k.may && low
-	k.must = k.must && low && !k.paused
+	hasStoppedSource := j.accounts[k.source].stop != running
+	k.must = k.must && low && !k.paused && !hasStoppedSource
 	switch {
 	case p.Open != "" && r.TopUp.Lease == 0:
 		j.judgeUnleased(a, r, low)
 	case p.Open == "" && k.must:
 		j.judgeHeldBack(a, r, p.Target-a.level())
 	}
-	if low && p.Open == "" && !r.Closed && !isTrue(p.HeldBack, k, r) {
+	if low && p.Open == "" && !r.Closed && !j.isTrue(p.HeldBack, k, r) {
 		j.report(8, a, "a top-up that is held back does not say why", "has the obstacle %d", p.HeldBack)
+	}
+	if p.Paused != k.paused {
+		j.report(9, a, "a pause begins or ends without a reason", "reads paused: %t", p.Paused)
 	}
 	if k.broken != "" {
 		j.report(9, a, k.broken, "has %d declines in a row", k.declines)
@@ -235,10 +253,12 @@ func (j *Judge) judgeTopUps(a *account, r *Reading) {
 }
 
 // isTrue reports whether an account can have the obstacle that its policy names.
-func isTrue(o ledger.Obstacle, k *card, r *Reading) bool {
+func (j *Judge) isTrue(o ledger.Obstacle, k *card, r *Reading) bool {
 	switch p := &r.Policy; o {
 	case ledger.ObstaclePaused:
 		return k.paused
+	case ledger.ObstacleSource:
+		return j.accounts[k.source].stop != running
 	case ledger.ObstacleUnused:
 		return !k.must
 	case ledger.ObstacleFrozen:

@@ -81,7 +81,7 @@ func (u *unit) chargeHold(r *request, h *holdDraft, mv movement) {
 // chargeAccount books a charge that has no open hold. If nothing is covered, its entry has an
 // amount of 0.
 func (u *unit) chargeAccount(r *request, mv movement) {
-	if !u.checkConditions(r, mv.subject(), mv.side) || r.op.Amount > 0 && !r.checkOpen(mv) {
+	if !u.checkConditions(r, mv.subject(), mv.side) || r.op.Amount > 0 && !u.checkOpen(r, mv) {
 		return
 	}
 	if len(r.op.Hold) > 0 { // a debit has no other fields that lead to the hold

@@ -25,7 +25,7 @@ func (u *unit) evaluateSetFrozen(r *request) {
 }
 
 // flagsThatStop returns the flags with which a debited account or an ancestor refuses an operation.
-func flagsThatStop(op *format.Operation) uint32 {
+func (u *unit) flagsThatStop(op *format.Operation) uint32 {
 	switch op.Kind {
 	case format.KindDebit:
 		if op.Overruns() || op.BooksOpeningBalance() {
@@ -34,8 +34,10 @@ func flagsThatStop(op *format.Operation) uint32 {
 		return flagsStopped
 	case format.KindBoundedDebit, format.KindHold, format.KindTransfer, format.KindUpTo, format.KindPayout:
 		return flagsStopped
-	case format.KindSettleTopUp: // a transfer out of the policy's source
-		return flagsStopped
+	case format.KindSettleTopUp: // the card has paid, so for the policy's source this is running work
+		if !u.follows(suspendedSourcesPay) {
+			return flagsStopped
+		}
 	}
 	return flagFrozen
 }

@@ -134,7 +134,7 @@ func (u *unit) openMovement(r *request) (mv movement, ok bool) {
 // checkMovement checks the caller's condition on the version, and then that no account is closed or
 // frozen.
 func (u *unit) checkMovement(r *request, mv movement) bool {
-	return u.checkConditions(r, mv.subject(), mv.side) && r.checkOpen(mv)
+	return u.checkConditions(r, mv.subject(), mv.side) && u.checkOpen(r, mv)
 }
 
 // checkPayee checks that the credited account can receive money from the debited one.
@@ -160,12 +160,12 @@ func (r *request) checkOwnMoney(t *accountDraft, side Side) bool {
 }
 
 // checkOpen checks that no account is closed, frozen or suspended for this movement.
-func (r *request) checkOpen(mv movement) bool {
+func (u *unit) checkOpen(r *request, mv movement) bool {
 	switch {
 	case r.refusedBy(mv.from, flagClosed, CodeAccountClosed):
 	case mv.to.flags&flagClosed != 0:
 		r.refuse(CodeAccountClosed, SideCredit)
-	case r.refusedBy(mv.from, flagsThatStop(r.op), CodeAccountFrozen):
+	case r.refusedBy(mv.from, u.flagsThatStop(r.op), CodeAccountFrozen):
 	case mv.to.flags&flagFrozenCredits != 0:
 		r.refuse(CodeAccountFrozen, SideCredit)
 	default:

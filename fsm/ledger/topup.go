@@ -136,7 +136,7 @@ func (u *unit) evaluateTopUp(r *request) {
 		u.leaseTopUp(r, t, d)
 	case f.Outcome == OutcomeSucceeded:
 		u.creditTopUp(r, t, d)
-	case f.Outcome == OutcomeDeclined:
+	case f.Outcome == OutcomeDeclined && !u.mayStillSucceed(r.op, d):
 		u.declineTopUp(r, t, d)
 	default:
 		d.unknown = true
@@ -152,6 +152,8 @@ func (u *unit) leaseTopUp(r *request, t *accountDraft, d *topUpDraft) {
 	if by := d.chargeBy(); d.leased > by && by-d.leasedAt >= MinLease {
 		d.leased = by // end the lease earlier, so that its holder may still charge
 	}
+	isTooLate := d.leased > d.chargeBy()
+	d.stopped = u.forbidsCharge(t, d) || d.stopped && isTooLate
 	u.acceptTopUp(r, EntryTopUpLeased, t, d, d.leased)
 	r.res.Amount = d.amount
 }
@@ -160,7 +162,7 @@ func (u *unit) leaseTopUp(r *request, t *accountDraft, d *topUpDraft) {
 // must have room for it. If it has not, the top-up stays open.
 func (u *unit) payTopUp(r *request, mv movement, d *topUpDraft) *entryDraft {
 	r.sides[SideDebit] = mv.from.payer()
-	if !r.checkOpen(mv) || d.grantLifetime != 0 && !u.prepareForGrants(r, mv.to) {
+	if !u.checkOpen(r, mv) || d.grantLifetime != 0 && !u.prepareForGrants(r, mv.to) {
 		return nil
 	}
 	return u.move(r, EntryTopUpSucceeded, mv, d.amount)

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -15,25 +16,50 @@ const (
 	declinesUntilCharge = 8
 )
 
-// declineTopUp ends a top-up for which nothing was charged. It still counts as an attempt, but not
-// towards the sum.
+// declineTopUp ends a top-up for which nothing was charged. It does not count towards the sum. It
+// still counts as an attempt, unless a stop has kept it from the card.
 func (u *unit) declineTopUp(r *request, t *accountDraft, d *topUpDraft) {
 	p := u.openPolicy(t)
 	p.uncount(&d.topUp, format.CapSum, d.amount, u.now())
 	p.closeTopUp()
+	d.end(TopUpDeclined, u.now())
+	var until int64
+	var needsCharge bool
+	switch {
+	case foundNothing(r.op, d):
+		p.uncount(&d.topUp, format.CapCount, 1, u.now())
+	case u.follows(declinesBelongToTheirCard) && u.hasAnotherCard(p, d):
+	default:
+		needsCharge = u.countDecline(p)
+		until = p.rest
+	}
+	u.acceptTopUp(r, format.EntryTopUpDeclined, t, d, until).Details.TopUp.NeedsCharge = needsCharge
+}
+
+// hasAnotherCard reports whether the policy's card has changed since a top-up was opened.
+func (u *unit) hasAnotherCard(p *policyDraft, d *topUpDraft) bool {
+	tried := topUpPayment(u.state.topUps.table.Get(uint64(d.slot)))
+	return !bytes.Equal(tried, p.payment[:p.paymentLen])
+}
+
+// countDecline starts the wait after a decline of the policy's card. It reports whether the next
+// try needs a new charge too.
+func (u *unit) countDecline(p *policyDraft) (needsCharge bool) {
 	p.declines++
+	if !p.on && !u.follows(declinesOutlastThePolicy) {
+		return false
+	}
+	p.rest = u.state.expiry(u.waitAfterDecline(p))
 	if p.on {
-		p.rest = u.state.expiry(u.waitAfterDecline(p))
 		p.look = p.rest
 	}
-	needsCharge := p.on && p.declines >= declinesUntilCharge && u.follows(declinedCardsRest)
-	if needsCharge {
-		p.need = needAfterUse
-		t.used = false
-		t.flags &^= flagCharged // otherwise an expiry would make a top-up due
+	if p.declines < declinesUntilCharge || !u.follows(declinedCardsRest) {
+		return false
 	}
-	d.end(TopUpDeclined, u.now())
-	u.acceptTopUp(r, format.EntryTopUpDeclined, t, d, p.rest).Details.TopUp.NeedsCharge = needsCharge
+	p.need = needAfterUse
+	p.owner.used = false
+	p.owner.flags &^= flagCharged // otherwise an expiry would make a top-up due
+	return true
 }
 
 // waitAfterDecline returns the back-off, doubled for each earlier decline in a row.
@@ -58,10 +84,15 @@ func (u *unit) keepsDeclines(p *policyDraft, removed topUpPolicy) bool {
 	return p.topUpPolicy == removed && changedFlags&flagTopUpIgnoresHolds == 0
 }
 
-// movesOnlyThreshold reports whether new terms differ from the earlier ones in the threshold alone.
-// They ask the same card for the same money, so its wait and its count of declines stay.
-func (p *policyDraft) movesOnlyThreshold(before topUpPolicy, flagsBefore uint32) bool {
-	moved := before.threshold != p.threshold
+// asksTheSameAgain reports whether new terms only move the threshold, or switch the earlier terms
+// on again. They ask the same card for the same money, so its wait and its count of declines stay.
+func (u *unit) asksTheSameAgain(p *policyDraft, before topUpPolicy, flagsBefore uint32) bool {
+	moved := before.threshold != p.threshold && u.follows(thresholdsKeepDeclines)
+	switchedOn := !before.on && u.follows(declinesOutlastThePolicy)
 	before.threshold = p.threshold
-	return moved && p.topUpPolicy == before && p.owner.flags == flagsBefore
+	if switchedOn {
+		before.on = true
+		flagsBefore |= flagTopUp
+	}
+	return (moved || switchedOn) && p.topUpPolicy == before && p.owner.flags == flagsBefore
 }

@@ -41,6 +41,8 @@ const (
 	ObstacleSumCap   Obstacle = 7
 	// ObstacleGrants counts right after ObstacleCeiling.
 	ObstacleGrants Obstacle = 8
+	// ObstacleSource counts right after ObstaclePaused.
+	ObstacleSource Obstacle = 9
 )
 
 // noteOutflow records what an amount that leaves an account means for its top-ups.
@@ -60,8 +62,10 @@ func (u *unit) noteOutflow(op *Operation, kind EntryKind, t *accountDraft) {
 		if t.flags&flagTopUp != 0 {
 			u.openPolicy(t).need = needAfterUse
 		}
-	case t.flags&flagTopUp != 0 && (kind == EntryChargeback || u.takesBackTopUp(op)):
-		u.openPolicy(t).paused = true
+	case kind == EntryChargeback:
+		u.pauseTopUps(t, pausedByChargeback)
+	case t.flags&flagTopUp != 0 && u.takesBackTopUp(op):
+		u.pauseTopUps(t, pausedByRefund)
 	}
 }
 
@@ -103,10 +107,10 @@ func (s *State) mayChangeTopUp(t *accountDraft) bool {
 func (u *unit) considerTopUp(p *policyDraft) {
 	t := p.owner
 	frozen := t.flags&flagsStopped != 0
-	u.state.updateNeed(t, p)
+	u.updateNeed(t, p)
 	switch {
 	case p.open != 0:
-		if frozen || p.paused {
+		if frozen || p.isPaused() {
 			u.cancelTopUp(p)
 		}
 	case !p.isBelow(t.general()):
@@ -135,10 +139,10 @@ func (s *State) leavesToTimer(p *policyDraft, frozen bool) bool {
 func (p *topUpPolicy) isBelow(a *account) bool { return a.watched(flagTopUpIgnoresHolds) < p.threshold }
 
 // updateNeed decides from what the unit did whether a top-up is due.
-func (s *State) updateNeed(t *accountDraft, p *policyDraft) {
-	switch {
+func (u *unit) updateNeed(t *accountDraft, p *policyDraft) {
+	switch s := u.state; {
 	case !s.follows(onlyUseChargesCards) || !p.isBelow(t.general()):
-	case s.onStandby(t):
+	case s.onStandby(t), u.hasStoppedSource(p):
 		p.need = needAfterUse
 	case t.used, t.expired && t.flags&flagCharged != 0:
 		p.need = needNow
@@ -159,8 +163,10 @@ func (u *unit) planTopUp(t *accountDraft, p *policyDraft) topUpPlan {
 	room := t.ceilingRoom()
 	amount := u.topUpAmount(t, p, min(room, p.mostAtOnce()))
 	switch {
-	case p.paused:
+	case p.isPaused():
 		return topUpPlan{obstacle: ObstaclePaused}
+	case u.hasStoppedSource(p):
+		return topUpPlan{obstacle: ObstacleSource}
 	case p.need == needAfterUse:
 		return topUpPlan{obstacle: ObstacleUnused}
 	case t.flags&flagsStopped != 0:

@@ -15,7 +15,9 @@ type modelPolicy struct {
 	on, paused                           bool
 	due                                  bool // use has left the account below its threshold, and it has been there since
 	outdated                             bool // the open top-up was made under other terms
+	wasOn                                bool // it was on when the unit began
 	heldBack                             Obstacle
+	seenVersion                          uint64 // of the account when the policy was last considered; 0: consider it again
 	source, payment                      string
 	threshold, amount, target, unit      int64
 	backOff, lifetime, since, rest, look int64
@@ -32,6 +34,7 @@ type modelTopUp struct {
 	state                                              TopUpState
 	lease                                              uint32
 	unknown                                            bool
+	stopped                                            bool // a stop has kept its newest leases from charging
 }
 
 // passTimeForTopUps forgets what ended before the horizon, and looks at every policy whose time has
@@ -40,7 +43,7 @@ func (b *books) passTimeForTopUps(now, horizon int64) {
 	maps.DeleteFunc(b.topUps, func(_ string, t modelTopUp) bool { return t.ended != 0 && t.ended < horizon })
 	for id, p := range b.policies {
 		if p.look != 0 && p.look <= now {
-			p.look = 0
+			p.look, p.seenVersion = 0, 0
 			b.policies[id] = p
 		}
 	}
@@ -61,7 +64,14 @@ func (b *books) considerTopUp(id string, now int64) {
 	}
 	a := b.accounts[id]
 	below := p.on && a.isLow(p.threshold)
-	p.due, p.heldBack = p.due && below, ObstacleNone
+	isTouched := p.seenVersion != a.version
+	p.wasOn, p.seenVersion = p.on, a.version
+	if below && p.open == "" && b.hasStoppedSource(p) && !isTouched { // the source's stop alone changes no policy
+		p.heldBack = ObstacleSource
+		b.policies[id] = p
+		return
+	}
+	p.due, p.heldBack = p.due && below && (!isTouched || !b.hasStoppedSource(p)), ObstacleNone
 	b.policies[id] = p
 	switch {
 	case p.open != "":
@@ -77,6 +87,10 @@ func (b *books) considerTopUp(id string, now int64) {
 	}
 }
 
+func (b *books) hasStoppedSource(p modelPolicy) bool {
+	return b.version12 && b.accounts[p.source].frozen
+}
+
 // explain notes why an account whose top-up was just cancelled gets no other.
 func (b *books) explain(id string, now int64) {
 	if p := b.policies[id]; b.version4 && p.on && b.accounts[id].isLow(p.threshold) {
@@ -89,14 +103,15 @@ func (b *books) explain(id string, now int64) {
 // threshold.
 func (b *books) makeDue(account string) {
 	if p, ok := b.policies[account]; ok {
-		p.due = true
+		p.due, p.seenVersion = true, 0
 		b.policies[account] = p
 	}
 }
 
 func (b *books) refusedCharge(op Operation, r Result, account string, now int64) {
 	lacks := slices.Contains([]Code{CodeInsufficientFunds, CodeVelocityExceeded, CodeBoundExceeded, CodeAccountFrozen}, r.Code)
-	if b.version4 && lacks && r.Side == SideDebit && op.Kind != KindReverse {
+	isIncurable := b.version12 && r.Code == CodeAccountFrozen
+	if b.version4 && lacks && !isIncurable && r.Side == SideDebit && op.Kind != KindReverse {
 		b.makeDue(account)
 		b.considerTopUp(account, now)
 	}
@@ -145,6 +160,8 @@ func (b *books) topUp(account string, p modelPolicy, now int64) modelPolicy {
 	switch {
 	case p.paused:
 		p.heldBack = ObstaclePaused
+	case b.hasStoppedSource(p):
+		p.heldBack = ObstacleSource
 	case b.version4 && !p.due:
 		p.heldBack = ObstacleUnused
 	case a.frozen:
@@ -246,12 +263,15 @@ func (b *books) setTopUpPolicy(op Operation, now int64) Result {
 	if f.Off {
 		res := b.changed(op, b.accounts[id])
 		if had {
-			p.on, p.paused, p.look, p.rest = false, false, 0, 0
+			p.on, p.paused, p.look = false, false, 0
+			if !b.version12 {
+				p.rest = 0
+			}
 			b.policies[id] = p
 		}
 		return res
 	}
-	before := p.terms()
+	before, earlier := p.terms(), p
 	if b.version4 && had && (!p.on || p.paused && op.GetTerms().Resume) {
 		p.since = max(now, p.since+1)
 	}
@@ -295,9 +315,46 @@ func (b *books) setTopUpPolicy(op Operation, now int64) Result {
 			return Result{Code: CodeCeilingExceeded, Side: SideCredit, Asked: least, Available: limited(new(big.Int).Sub(a.ceiling, a.floor))}
 		}
 		p.due, p.outdated, p.rest, p.look, p.declines = true, true, 0, 0, 0
+		if b.version12 {
+			p.keepDeclines(earlier)
+		}
 	}
 	b.policies[id] = p
 	return b.changed(op, b.accounts[id])
+}
+
+// keepDeclines gives new terms the wait and the count of earlier terms that ask the same card for
+// the same money. A group that removes the policy and sets it again ends the wait.
+func (p *modelPolicy) keepDeclines(earlier modelPolicy) {
+	isRenewal := earlier.wasOn && !earlier.on && earlier.threshold == p.threshold
+	earlier.on, earlier.threshold = true, p.threshold
+	if earlier.terms() != p.terms() {
+		return
+	}
+	p.declines = earlier.declines
+	if !isRenewal {
+		p.rest, p.look = earlier.rest, earlier.look
+	}
+}
+
+// decline ends a top-up that was not paid. foundNothing means that a stop has kept it from the card.
+func (b *books) decline(p *modelPolicy, t modelTopUp, foundNothing bool, now int64) {
+	p.sum.unsee(t, t.amount)
+	p.open = ""
+	if foundNothing || b.version12 && t.payment != p.payment {
+		return
+	}
+	wait := p.backOff
+	if b.version12 {
+		wait <<= p.declines
+	}
+	p.declines++
+	if p.on || b.version12 {
+		p.rest = now + wait
+	}
+	if p.on {
+		p.look = p.rest
+	}
 }
 
 func (p *modelPolicy) terms() string {
@@ -323,12 +380,15 @@ func (b *books) changeTopUp(op Operation, now int64) Result {
 		return Result{Code: CodeTopUpLeased}
 	}
 	amount := int64(0)
+	foundNothing := t.stopped && len(op.Reference) == 0
 	switch {
 	case op.Kind == KindLeaseTopUp:
 		t.lease, t.leasedAt, t.leased, t.holder, amount = t.lease+1, now, now+op.Timeout, string(op.Reference), t.amount
 		if left := t.created + t.lifetime - now; left >= second && left < op.Timeout {
 			t.leased = now + left
 		}
+		isStopped := b.version12 && (!p.on || p.paused || a.frozen || b.hasStoppedSource(p))
+		t.stopped = isStopped || t.stopped && t.leased > t.created+t.lifetime
 	case f.Outcome == OutcomeSucceeded:
 		res := b.moveBetween(op, now, p.source, t.account, t.amount)
 		if res.Code != CodeApplied {
@@ -341,13 +401,8 @@ func (b *books) changeTopUp(op Operation, now int64) Result {
 		t.state, t.ended = TopUpSucceeded, now
 		b.topUps[id], b.policies[t.account] = t, p
 		return tellingAmount(res, t.amount)
-	case f.Outcome == OutcomeDeclined:
-		p.sum.unsee(t, t.amount)
-		p.open, p.declines = "", p.declines+1
-		if p.on {
-			p.rest = now + p.backOff
-			p.look = p.rest
-		}
+	case f.Outcome == OutcomeDeclined && (!foundNothing || f.Lease == 0 || now >= t.created+t.lifetime):
+		b.decline(&p, t, foundNothing, now)
 		t.state, t.ended = TopUpDeclined, now
 	default:
 		t.unknown = true
@@ -416,7 +471,7 @@ func (r *run) compareTopUps() {
 			got.LeasedAt != want.leasedAt ||
 			got.Ended != want.ended || got.State != want.state || got.Lease != want.lease || got.Unknown != want.unknown ||
 			got.Holder != want.holder ||
-			got.ChargeBy != chargeBy || got.LookupOnly != (want.lease > 0 && want.leased > chargeBy) || got.Payment != want.payment {
+			got.ChargeBy != chargeBy || got.LookupOnly != (want.lease > 0 && want.leased > chargeBy || want.stopped) || got.Payment != want.payment {
 			t.Fatalf("top-up %s: %+v, want %+v", id, got, want)
 		}
 		if all = append(all, id); want.state == TopUpOpen && want.leased <= r.m.now {

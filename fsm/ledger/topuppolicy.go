@@ -23,7 +23,7 @@ type topUpPolicy struct {
 	open       uint32 // slot + 1 of the open top-up; 0: none
 	declines   uint32 // number of consecutive declines
 	on         bool   // the policy is active
-	paused     bool   // a payment was taken back, and the policy was not resumed since
+	pause      topUpPause
 	need       topUpNeed
 	wait       topUpWait
 	caps       [MaxCaps]capState
@@ -62,7 +62,7 @@ func decodePolicy(rec []byte) (p topUpPolicy) {
 		since:       i64(rec[56:]), made: le.Uint64(rec[64:]), rest: i64(rec[72:]), look: i64(rec[offPolicyLook:]),
 		open: le.Uint32(rec[offPolicyOpen:]), declines: le.Uint32(rec[92:]), on: rec[offPolicyOn] != 0, unit: i64(rec[offPolicyUnit:]),
 		paymentLen: rec[97], grantLifetime: int64(le.Uint32(rec[100:])) * int64(time.Second),
-		paused: rec[offPolicyPaused] != 0, need: topUpNeed(rec[offPolicyNeed] % (1 << policyWaitShift)),
+		pause: topUpPause(rec[offPolicyPaused]), need: topUpNeed(rec[offPolicyNeed] % (1 << policyWaitShift)),
 		wait: topUpWait(rec[offPolicyNeed] >> policyWaitShift),
 	}
 	copy(p.payment[:], rec[offPolicyPayment:])
@@ -86,7 +86,7 @@ func (p *topUpPolicy) encode(rec []byte) {
 	le.PutUint32(rec[offPolicyOpen:], p.open)
 	le.PutUint32(rec[92:], p.declines)
 	rec[offPolicyOn], rec[97] = bit(p.on), p.paymentLen
-	rec[offPolicyPaused], rec[offPolicyNeed] = bit(p.paused), byte(p.need)|byte(p.wait)<<policyWaitShift
+	rec[offPolicyPaused], rec[offPolicyNeed] = byte(p.pause), byte(p.need)|byte(p.wait)<<policyWaitShift
 	le.PutUint32(rec[100:], uint32(p.grantLifetime/int64(time.Second)))
 	copy(rec[offPolicyPayment:], p.payment[:])
 	encodeCaps(rec[offPolicyCaps:], &p.caps)
@@ -139,16 +139,28 @@ func (u *unit) evaluateSetTopUp(r *request) {
 	case r.op.GetTopUp().Off:
 		u.acceptChange(r, EntryTopUpPolicySet, t).describe().Policy = &TopUpTerms{}
 		u.dropPolicy(t)
+		if p := u.openPolicy(t); p != nil {
+			u.tellObstacle(r, p)
+		}
 	case r.op.SetsPolicy():
 		if was := u.policyTermsOf(t); u.mergePolicy(r, &was) {
 			u.setPolicy(r, t)
 			u.tellRemoved(r, was.removedIn(new(u.policyTermsOf(t))))
 		}
-	case t.flags&flagTopUp == 0: // there is nothing to resume
-		r.refuse(CodeUnknownTopUp, SideCredit)
 	default:
-		u.acceptPolicy(r, u.openPolicy(t))
+		u.resumePolicy(r, t)
 	}
+}
+
+// resumePolicy ends the pause and the wait of a policy. One that is off stays off.
+func (u *unit) resumePolicy(r *request, t *accountDraft) {
+	p := u.openPolicy(t)
+	if p == nil || !p.on && !p.isPaused() {
+		r.refuse(CodeUnknownTopUp, SideCredit)
+		return
+	}
+	u.acceptPolicy(r, p)
+	u.tellObstacle(r, p)
 }
 
 // setPolicy gives an account the operation's terms.
@@ -178,8 +190,9 @@ func (u *unit) setPolicy(r *request, t *accountDraft) {
 	}
 	switch {
 	case u.keepsDeclines(p, before):
+		p.rest = 0
 		t.used = true
-	case u.follows(thresholdsKeepDeclines) && p.movesOnlyThreshold(before, flagsBefore):
+	case u.asksTheSameAgain(p, before, flagsBefore):
 		t.used = t.used || p.declines < declinesUntilCharge
 	case changed || !u.follows(sameTermsChangeNothing):
 		p.startAfresh(t)
@@ -188,6 +201,7 @@ func (u *unit) setPolicy(r *request, t *accountDraft) {
 	if changed && p.open != 0 && u.follows(topUpsFollowTheirPolicy) {
 		u.cancelTopUp(p) // considerTopUps opens the one that the new terms ask for
 	}
+	u.tellObstacle(r, p)
 }
 
 // takeTerms copies an operation's terms into the policy. A cap whose window stays keeps its count.
@@ -219,17 +233,22 @@ func (p *topUpPolicy) startAfresh(t *accountDraft) {
 	t.used = true
 }
 
-// acceptPolicy accepts an operation that sets or resumes a policy. Its entry has all terms.
+// acceptPolicy accepts an operation that sets or resumes a policy. Its entry has all terms, unless
+// the policy is off.
 func (u *unit) acceptPolicy(r *request, p *policyDraft) {
 	t := p.owner
-	more := Terms{IgnoreHolds: t.flags&flagTopUpIgnoresHolds != 0, Lifetime: p.grantLifetime, Resume: r.op.GetTerms().Resume}
-	p.price.addTo(&more)
+	more := Terms{Resume: r.op.GetTerms().Resume}
+	if p.on {
+		more.IgnoreHolds = t.flags&flagTopUpIgnoresHolds != 0
+		more.Lifetime = p.grantLifetime
+		p.price.addTo(&more)
+	}
 	more.HasPrice = more.HasPrice || r.op.GetTerms().HasPrice // a restore must be able to repeat a removal
 	if more.Resume {
-		if p.paused {
+		if p.isPaused() {
 			p.beginSeries(u.now())
 		}
-		p.paused = false
+		p.pause = notPaused
 		p.startAfresh(t)
 	}
 	e := u.acceptChange(r, EntryTopUpPolicySet, t)
@@ -260,13 +279,20 @@ func (u *unit) sourceOf(r *request, t *accountDraft) (slot uint32, ok bool) {
 
 // dropPolicy ends the account's policy, if it has one.
 func (u *unit) dropPolicy(t *accountDraft) {
-	t.flags &^= flagTopUp | flagTopUpIgnoresHolds
-	if p := u.openPolicy(t); p != nil {
-		p.on = false
-		p.paused = false
-		p.look = 0
+	p := u.openPolicy(t)
+	if p == nil {
+		return
+	}
+	t.flags &^= flagTopUp
+	p.on = false
+	p.look = 0
+	p.wait = waitsNot
+	if !u.pauseOutlastsPolicy(p) {
+		p.pause = notPaused
+	}
+	if !u.follows(declinesOutlastThePolicy) { // asksTheSameAgain needs both
+		t.flags &^= flagTopUpIgnoresHolds
 		p.rest = 0
-		p.wait = waitsNot
 	}
 }
 

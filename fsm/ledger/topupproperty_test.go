@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -35,6 +36,69 @@ func TestTopUpsAgainstModel(t *testing.T) {
 			r.apply(unit)
 		}
 	})
+}
+
+// TestStopsAgainstModel compares the rules of version 12 for stops, sources and declines with the
+// same model. Its histories have no ceilings and caps, and forget nothing.
+func TestStopsAgainstModel(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := newRun(t)
+		settings := DefaultSettings()
+		r.m.window = int64(settings.IDWindow)
+		r.index += 2
+		for _, s := range []*State{r.s, r.reloaded} {
+			if err := s.SetSettings(r.index-1, r.now, settings); err != nil {
+				t.Fatal(err)
+			}
+			s.RaiseVersion(r.index, r.now, Version12)
+		}
+		r.m.books.version4, r.m.books.version12 = true, true
+		r.now += second
+		r.apply([]Operation{r.stamped(Operation{Kind: KindCreateAccount, Ledger: []byte("usd"), Credit: []byte("d")})})
+		r.apply([]Operation{r.stamped(Operation{Kind: KindCredit, Credit: []byte("d"), Amount: 5000})})
+		for range 80 {
+			r.now += second * rapid.SampledFrom([]int64{0, 1, 2, 2, 25}).Draw(t, "time passes")
+			unit := []Operation{r.stamped(r.aboutACard())}
+			if rapid.IntRange(0, 4).Draw(t, "grouped") == 4 {
+				unit[0].Linked = true
+				unit = append(unit, r.stamped(r.aboutACard()))
+			}
+			r.apply(unit)
+		}
+	})
+}
+
+func (r *run) stamped(op Operation) Operation {
+	r.nextID++
+	op.ID, op.Attempt, op.IssuedAt, op.Searched = fmt.Append(nil, r.nextID), 1, r.now, r.now
+	return op
+}
+
+// aboutACard draws an operation on the top-ups of account a, for which d may pay.
+func (r *run) aboutACard() Operation {
+	t, a := r.t, []byte("a")
+	open := []byte(cmp.Or(r.m.books.policies["a"].open, "none"))
+	switch rapid.IntRange(0, 9).Draw(t, "about") {
+	case 0, 1:
+		f := &TopUpFields{Threshold: rapid.Int64Range(10, 11).Draw(t, "threshold"), BackOff: 20 * second, KeyLifetime: 60 * second}
+		f.Payment = []byte(rapid.SampledFrom([]string{"one", "one", "two"}).Draw(t, "card"))
+		source := rapid.SampledFrom([]string{"", "d", "d"}).Draw(t, "source")
+		return Operation{Kind: KindSetTopUp, Credit: a, Debit: []byte(source), Amount: 20, TopUp: f}
+	case 2:
+		return Operation{Kind: KindSetTopUp, Credit: a, TopUp: &TopUpFields{Off: true}}
+	case 3:
+		account := rapid.SampledFrom([]string{"a", "d"}).Draw(t, "stopped")
+		return Operation{Kind: KindSetFrozen, Credit: []byte(account), Frozen: rapid.IntRange(0, 2).Draw(t, "frozen") == 2}
+	case 4:
+		return Operation{Kind: KindDebit, Debit: a, Amount: 15}
+	case 5, 6, 7:
+		return Operation{Kind: KindLeaseTopUp, Timeout: second, TopUp: &TopUpFields{ID: open}}
+	}
+	f := &TopUpFields{ID: open, Outcome: rapid.SampledFrom([]TopUpOutcome{OutcomeDeclined, OutcomeSucceeded}).Draw(t, "outcome")}
+	if rapid.Bool().Draw(t, "by a worker") {
+		f.Lease = r.m.books.topUps[string(open)].lease
+	}
+	return Operation{Kind: KindSettleTopUp, TopUp: f, Reference: []byte(rapid.SampledFrom([]string{"", "charge"}).Draw(t, "reference"))}
 }
 
 // newOperation draws an operation with a new id and a small amount.

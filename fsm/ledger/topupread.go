@@ -158,7 +158,8 @@ type TopUpPolicy struct {
 	// IgnoreHolds and GrantLifetime are those of the Terms that set the policy.
 	IgnoreHolds   bool
 	GrantLifetime int64
-	// Paused is set from when a top-up is taken back until the policy is resumed.
+	// Paused is set from when a payment is taken back until the policy is resumed. After a refund,
+	// removing the policy ends the pause too.
 	Paused bool
 	// HeldBack is set if the account is below its threshold and has no open top-up.
 	HeldBack Obstacle
@@ -198,7 +199,7 @@ func (s *State) TopUpPolicy(account []byte) (v TopUpPolicy, known, ok bool) {
 func (u *unit) readPolicy(t *accountDraft, p *policyDraft) TopUpPolicy {
 	l, use := u.ledgerAt(t.ledger), useAt(&p.caps, u.now())
 	v := TopUpPolicy{
-		Account: string(t.id), Source: string(u.open(p.source).id), Ledger: string(l.name), Scale: l.scale, On: p.on, Paused: p.paused,
+		Account: string(t.id), Source: string(u.open(p.source).id), Ledger: string(l.name), Scale: l.scale, On: p.on, Paused: p.isPaused(),
 		Threshold: p.threshold, Amount: p.amount, Target: p.target, BackOff: p.backOff, KeyLifetime: p.keyLifetime, RoundTo: p.unit,
 		CountCap: use[CapCount], SumCap: use[CapSum], Payment: string(p.payment[:p.paymentLen]), Made: p.made,
 		Declines: p.declines, LooksAt: p.look, IgnoreHolds: t.flags&flagTopUpIgnoresHolds != 0, GrantLifetime: p.grantLifetime,
@@ -222,7 +223,7 @@ func (s *State) obstacleOf(account uint32) Obstacle {
 	if !p.isBelow(t.general()) {
 		return ObstacleNone
 	}
-	s.updateNeed(t, p)
+	u.updateNeed(t, p)
 	obstacle := u.planTopUp(t, p).obstacle
 	if obstacle == ObstacleNone && p.look == 0 && !s.isDue(account) {
 		return ObstacleUnused // it did not fit before cluster version 4, and nothing has happened since

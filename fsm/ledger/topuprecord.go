@@ -28,6 +28,8 @@ const (
 const (
 	flagUnknown     = 1 << 0 // a lease's holder reported that the outcome of the charge is unknown
 	flagTopUpPriced = 1 << 1 // the table of prices has a record for it
+	// flagTopUpStopped: a lease began during a stop, and no later lease has allowed a charge.
+	flagTopUpStopped = 1 << 2
 )
 
 // topUp is a decoded top-up record, without its texts.
@@ -46,6 +48,7 @@ type topUp struct {
 	state         TopUpState
 	unknown       bool
 	priced        bool
+	stopped       bool
 	lease         uint32 // number of the newest lease; 0: none
 	id            [topUpIDBytes]byte
 }
@@ -65,6 +68,7 @@ func decodeTopUp(rec []byte) topUp {
 		state:       TopUpState(rec[offLifeState]),
 		unknown:     rec[offTopUpFlags]&flagUnknown != 0,
 		priced:      rec[offTopUpFlags]&flagTopUpPriced != 0,
+		stopped:     rec[offTopUpFlags]&flagTopUpStopped != 0,
 		lease:       le.Uint32(rec[80:]),
 		source:      le.Uint32(rec[84:]),
 
@@ -86,7 +90,7 @@ func (t *topUp) encode(rec []byte) {
 	le.PutUint64(rec[offLast:], t.last)
 	le.PutUint32(rec[offAccount:], t.account)
 	rec[offLifeState] = byte(t.state)
-	rec[offTopUpFlags] = flagUnknown*bit(t.unknown) | flagTopUpPriced*bit(t.priced)
+	rec[offTopUpFlags] = flagUnknown*bit(t.unknown) | flagTopUpPriced*bit(t.priced) | flagTopUpStopped*bit(t.stopped)
 	le.PutUint32(rec[80:], t.lease)
 	le.PutUint32(rec[84:], t.source)
 	putI64(rec[88:], t.grantLifetime)
@@ -125,9 +129,9 @@ func (t *topUp) chargeBy() int64 {
 	return by
 }
 
-// mayCharge reports whether the holder of the newest lease may charge until it ends. Later leases
-// only allow looking up the charge.
-func (t *topUp) mayCharge() bool { return t.lease > 0 && t.leased <= t.chargeBy() }
+// mayCharge reports whether the holder of the newest lease may charge until it ends. A lease that
+// ends after chargeBy, or begins during a stop, only allows looking up the charge.
+func (t *topUp) mayCharge() bool { return t.lease > 0 && t.leased <= t.chargeBy() && !t.stopped }
 
 // problem returns the rule that the record breaks, or "".
 func (t *topUp) problem() string {

@@ -18,7 +18,7 @@ func (s *State) NextTopUpIDs(account []byte, count uint64) (ids []string) {
 		return nil
 	}
 	p := decodePolicy(s.policies.table.Get(uint64(at)))
-	if !p.on || p.paused {
+	if !p.on || p.isPaused() {
 		return nil
 	}
 	for n := range count {

@@ -72,7 +72,11 @@ func (st *story) topUpID(name string) []byte {
 	slot, _ := st.s.find([]byte(account))
 	since := int64(0)
 	if at, ok := st.s.policies.byUser[slot]; ok {
-		since = decodePolicy(st.s.policies.table.Get(uint64(at))).since
+		p := decodePolicy(st.s.policies.table.Get(uint64(at)))
+		if p.open != 0 && p.made == uint64(st.number(n)) { // it may be from an earlier series
+			return []byte(st.s.topUpAt(p.open - 1).ID)
+		}
+		since = p.since
 	}
 	id := topUpID([]byte(account), since, uint64(st.number(n)))
 	return AppendUUID(nil, id[:])
@@ -157,7 +161,7 @@ func (st *story) formatTopUp(t *TopUp) string {
 	return s + fmt.Sprintf(", entries %d to %d", t.FirstSequence, t.LastSequence)
 }
 
-var obstacleNames = [...]string{"none", "paused", "unused", "frozen", "ceiling", "back-off", "count cap", "sum cap", "grants"}
+var obstacleNames = [...]string{"none", "paused", "unused", "frozen", "ceiling", "back-off", "count cap", "sum cap", "grants", "source"}
 
 func (st *story) formatPolicy(p *TopUpPolicy) string {
 	s := fmt.Sprintf("%s below %d, amount %d, target %d, from %s, made %d", p.Account, p.Threshold, p.Amount, p.Target, p.Source, p.Made)

@@ -177,16 +177,8 @@ func (u *unit) textOf(op *Operation) []byte {
 
 // open returns the draft of the account at slot.
 func (u *unit) open(slot uint32) *accountDraft {
-	if len(u.accounts) > fewAccounts {
-		if t := u.bySlot[slot]; t != nil {
-			return t
-		}
-	} else {
-		for _, t := range u.accounts {
-			if t.slot == slot {
-				return t
-			}
-		}
+	if t := u.opened(slot); t != nil {
+		return t
 	}
 	rec := u.state.accounts.Get(uint64(slot))
 	t := u.addAccount(slot, accountID(rec))
@@ -194,6 +186,27 @@ func (u *unit) open(slot uint32) *accountDraft {
 		u.openWallet(t)
 	}
 	return t
+}
+
+// opened returns the unit's draft of an account, or nil if it has none.
+func (u *unit) opened(slot uint32) *accountDraft {
+	if len(u.accounts) > fewAccounts {
+		return u.bySlot[slot]
+	}
+	for _, t := range u.accounts {
+		if t.slot == slot {
+			return t
+		}
+	}
+	return nil
+}
+
+// flagsAt returns an account's flags without opening it, which would write its record again.
+func (u *unit) flagsAt(slot uint32) uint32 {
+	if t := u.opened(slot); t != nil {
+		return t.flags
+	}
+	return u.state.storedAccount(slot).flags
 }
 
 // create adds a new account to the unit.

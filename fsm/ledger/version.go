@@ -147,7 +147,7 @@ const (
 // What version 11 decides differently about cards.
 const (
 	incurableRefusalsAreNoUse rule = Version11 // see topuprefusal.go
-	thresholdsKeepDeclines    rule = Version11 // see movesOnlyThreshold
+	thresholdsKeepDeclines    rule = Version11 // see asksTheSameAgain
 	heldBackTopUpsAreReported rule = Version11 // see topupheldback.go
 )
 
@@ -155,6 +155,17 @@ const (
 const (
 	workHasABudget    rule = Version11 // see work.go
 	startsTakeNothing rule = Version11 // see startGrants
+)
+
+// What version 12 decides differently about cards.
+const (
+	stopsReachLeases             rule = Version12 // see topupstop.go
+	chargebacksPauseUntilResumed rule = Version12 // see pauseTopUps
+	stoppedSourcesOpenNothing    rule = Version12 // see hasStoppedSource
+	suspendedSourcesPay          rule = Version12 // see flagsThatStop
+	declinesBelongToTheirCard    rule = Version12 // see declineTopUp
+	declinesOutlastThePolicy     rule = Version12 // see asksTheSameAgain
+	answersNameObstacles         rule = Version12 // see tellObstacle
 )
 
 // follows reports whether a rule is in force.

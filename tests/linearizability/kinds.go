@@ -128,6 +128,7 @@ var kinds = []struct {
 		}
 		if d.chance(60) { // the others differ only in their threshold
 			p.Amount, p.IgnoreHolds, p.ExpiresIn, p.Resume = d.amount(), d.chance(30), sometimes(d, 70, d.seconds()), d.chance(30)
+			p.PaymentReference = sometimes(d, 30, "another card")
 			if d.chance(40) {
 				p.Price, p.Currency = new(d.amount()), new("EUR")
 			} else if d.chance(70) {

@@ -126,6 +126,11 @@ func (w *world) checkLaws() {
 	var judge laws.Judge
 	entries := w.journal(w.members()[0])
 	w.judged("entries judged by the laws", len(entries))
+	for i := range entries {
+		if e := &entries[i]; e.Kind == format.EntryTopUpLeased && e.TopUp.LookupOnly {
+			w.count("leases that only look up", 1)
+		}
+	}
 	for len(entries) > 0 {
 		n := 1
 		for n < len(entries) && entries[n].Time == entries[0].Time {

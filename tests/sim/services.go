@@ -58,12 +58,7 @@ func (w *world) openShop() {
 		client.NewCreateAccount(customer, shop, client.Limits{}),
 	}
 	if w.shape.Cards {
-		policy := client.TopUpPolicy{Threshold: 30, Amount: 50, BackOff: time.Second, KeyLifetime: time.Hour}
-		op := client.NewSetTopUpPolicy(customer, policy)
-		if w.sellsCredit() {
-			client.WithPrice(40, "EUR")(op)
-		}
-		ops = append(ops, op)
+		ops = append(ops, w.policy())
 	}
 	w.await("the accounts cannot be opened", commandLimit, func(ctx context.Context) error {
 		_, err := w.client.Submit(ctx, ops...)
@@ -84,6 +79,15 @@ func (w *world) openShop() {
 
 // sellsCredit reports whether the card's top-ups have a price.
 func (w *world) sellsCredit() bool { return w.shape.FirstVersion == 0 && w.seed%2 == 0 }
+
+// policy returns an operation that switches the customer's top-ups on.
+func (w *world) policy() *ballastv1.Operation {
+	op := client.NewSetTopUpPolicy(customer, client.TopUpPolicy{Threshold: 30, Amount: 50, BackOff: time.Second, KeyLifetime: time.Hour})
+	if w.sellsCredit() {
+		client.WithPrice(40, "EUR")(op)
+	}
+	return op
+}
 
 // start starts the programs. Each is started again if it fails.
 func (s *services) start() {
@@ -107,6 +111,9 @@ func (s *services) start() {
 	if s.w.shape.Cards {
 		go run("worker", s.chargeCards)
 		go run("customer", s.spend)
+	}
+	if s.w.shape.Cards && s.w.shape.FirstVersion == 0 { // the laws have only the newest rules for stops
+		go run("settings", s.switchOffAndOn)
 	}
 }
 
@@ -233,6 +240,29 @@ func (s *services) spend(ctx context.Context, c *client.Client, _ hclog.Logger) 
 	for wait.For(ctx, time.Second) == nil {
 		if !s.closed.Load() {
 			_, _ = c.Debit(ctx, customer, 10) // a refusal is use too
+		}
+	}
+	return nil
+}
+
+// switchOffAndOn stops the customer's top-ups whenever it finds one that is leased, for longer than
+// that lease. Law 17 judges the leases that follow.
+func (s *services) switchOffAndOn(ctx context.Context, c *client.Client, _ hclog.Logger) error {
+	for wait.For(ctx, 3*time.Second) == nil {
+		policy, err := c.GetTopUpPolicy(ctx, customer)
+		if err != nil {
+			continue
+		}
+		if policy.GetPolicy().GetOff() {
+			_, _ = c.Submit(ctx, s.w.policy())
+			continue
+		}
+		if policy.GetOpenTopUp() == "" || s.closed.Load() {
+			continue
+		}
+		if open, _ := c.GetTopUp(ctx, policy.GetOpenTopUp()); open.GetLease() == 1 {
+			_, _ = c.RemoveTopUpPolicy(ctx, customer)
+			_ = wait.For(ctx, 4*time.Second)
 		}
 	}
 	return nil

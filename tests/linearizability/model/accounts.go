@@ -23,7 +23,10 @@ type account struct {
 	caps
 	allowances [2]allowance              // the one without a name, and the other
 	policy     *ballastv1.SetTopUpPolicy // nil: none
+	terms      *ballastv1.SetTopUpPolicy // of the newest policy, even if that was removed
 	paused     bool                      // the policy is
+	disputed   bool                      // a chargeback has paused it
+	removedAt  int64                     // when the policy was last removed
 	openTopUp  string
 	declined   declined
 	// version and last follow the entries.

@@ -185,7 +185,7 @@ func (b *Books) decide(op *ballastv1.Operation, sequence uint64) Answer {
 	case *ballastv1.Operation_LeaseTopUp:
 		return b.leaseTopUp(k.LeaseTopUp)
 	case *ballastv1.Operation_SettleTopUp:
-		return b.settleTopUp(k.SettleTopUp, sequence)
+		return b.settleTopUp(k.SettleTopUp, op.GetReference(), sequence)
 	case *ballastv1.Operation_CreateLedger:
 		return b.createLedger(k.CreateLedger)
 	case *ballastv1.Operation_CreateAccount:
@@ -263,6 +263,9 @@ func (b *Books) Follow(entries []*ballastv1.Entry) error {
 					a.version++
 				}
 			}
+		}
+		if err := b.checkLease(e); err != nil {
+			return err
 		}
 		switch {
 		case e.GetHeldBack() != nil:

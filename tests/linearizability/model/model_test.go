@@ -193,6 +193,40 @@ func TestOnlyANewThresholdKeepsADeclinedCardsWait(t *testing.T) {
 	}
 }
 
+func TestStopsReachLeasesAndOnlyResumingEndsADispute(t *testing.T) {
+	b := New("l")
+	apply := func(texts ...string) {
+		for _, text := range texts {
+			if answer := b.Apply(parse(t, text), 1); answer.Code != applied {
+				t.Fatalf("%s is refused: %v", text, answer.Code)
+			}
+		}
+		b = b.At(b.now + 2)
+	}
+	const on, lease = `set_top_up_policy{account:"a" amount:50 threshold:10 key_lifetime:100}`, `lease_top_up{top_up:"t" timeout:1}`
+	const off = `set_top_up_policy{account:"a" off:true}`
+	apply(`create_account{account:"a" ledger:"l"}`, `id:"pack" create_grant{account:"a" amount:5 price:5}`, on)
+	if err := b.followTopUp(&ballastv1.Entry{CreditAccount: "a", TopUp: &ballastv1.TopUpChange{Id: "t", Amount: 50}}); err != nil {
+		t.Fatal(err)
+	}
+	charging := &ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_LEASED, TopUp: &ballastv1.TopUpChange{Id: "t"}}
+	for i, step := range []struct {
+		before    []string
+		mayCharge bool
+	}{
+		{nil, true},
+		{[]string{off}, false},
+		{[]string{`chargeback{payment:"pack"}`, on}, false},
+		{[]string{off, on}, false},
+		{[]string{`set_top_up_policy{account:"a" resume:true}`}, true},
+	} {
+		apply(append(step.before, lease)...)
+		if err := b.checkLease(charging); (err == nil) != step.mayCharge {
+			t.Errorf("step %d: a lease that allows a charge gives %v", i, err)
+		}
+	}
+}
+
 func parse(t *testing.T, text string) *ballastv1.Operation {
 	op := &ballastv1.Operation{}
 	if err := prototext.Unmarshal([]byte(text), op); err != nil {

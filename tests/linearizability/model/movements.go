@@ -251,7 +251,7 @@ func (b *Books) reverse(op *ballastv1.Reverse) Answer {
 		b.Postings.add(m.kind, m.from, m.to, posting{inGrants: b.refund(&original, before, m.amount)})
 	}
 	if a := b.accounts[m.from]; original.kind == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED {
-		a.paused = a.policy != nil
+		a.paused = a.paused || a.policy != nil
 	}
 	b.refunded[op.GetSequence()] += m.amount
 	return answer

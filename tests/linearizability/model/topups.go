@@ -19,6 +19,11 @@ type topUp struct {
 	price int64
 	// outdated means that new terms have cancelled it.
 	outdated bool
+	// card is the one that it charges, and chargeBy is the end of its key's lifetime.
+	card     string
+	chargeBy int64
+	// stopped means that its newest lease began during a stop. No key ends within the load's time.
+	stopped bool
 }
 
 // declined is what follows from a card's declines in a row.
@@ -54,8 +59,8 @@ func (b *Books) setTopUpPolicy(op *ballastv1.SetTopUpPolicy) Answer {
 	}
 	switch room := a.ceiling - a.floor + a.debtLimit; {
 	case op.GetOff():
-		a.policy, a.paused, a.declined = nil, false, declined{}
-	case op.GetThreshold() == 0 && a.policy == nil:
+		a.policy, a.paused, a.removedAt = nil, a.disputed, b.now
+	case op.GetThreshold() == 0 && a.policy == nil && !a.paused:
 		return refuse(ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP)
 	case op.GetThreshold() == 0, proto.Equal(terms, a.policy):
 	case keepsPrice && op.GetAmount() != a.policy.GetAmount():
@@ -63,17 +68,20 @@ func (b *Books) setTopUpPolicy(op *ballastv1.SetTopUpPolicy) Answer {
 	case a.ceiling != math.MaxInt64 && op.GetAmount() > room:
 		return Answer{Code: ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED, Available: room}
 	default:
-		if !differsOnlyInThreshold(terms, a.policy) {
+		if !differsOnlyInThreshold(terms, a.terms) {
 			a.declined = declined{}
 		}
-		a.policy = terms
+		if a.policy == nil && a.removedAt == b.now { // one group may have removed the policy and set it
+			a.declined.restsUntil = min(a.declined.restsUntil, b.now)
+		}
+		a.policy, a.terms = terms, terms
 		if t, open := b.topUps[a.openTopUp]; open && t.lease == 0 {
 			t.outdated = true
 			b.topUps[a.openTopUp] = t
 		}
 	}
 	if op.GetResume() {
-		a.paused, a.declined = false, declined{}
+		a.paused, a.disputed, a.declined = false, false, declined{}
 	}
 	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET)
 }
@@ -98,7 +106,9 @@ func (b *Books) followTopUp(e *ballastv1.Entry) error {
 	if _, again := b.topUps[id]; again || a.openTopUp != "" || !hasTerms {
 		return fmt.Errorf("with the open top-up %q and the policy %v, a top-up is opened: %v", a.openTopUp, a.policy, e)
 	}
-	a.openTopUp, b.topUps[id] = id, topUpOf(a)
+	opened := topUpOf(a)
+	opened.card, opened.chargeBy = a.policy.GetPaymentReference(), b.now+a.policy.GetKeyLifetime()
+	a.openTopUp, b.topUps[id] = id, opened
 	a.declined.restsUntil = 0
 	return nil
 }
@@ -168,26 +178,41 @@ func (b *Books) leaseTopUp(op *ballastv1.LeaseTopUp) Answer {
 		return refuse(ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED)
 	}
 	t.lease, t.leasedUntil = t.lease+1, b.now+op.GetTimeout()
+	a := b.accounts[t.account]
+	t.stopped = a.policy == nil || a.paused || a.frozen || a.suspended
 	b.topUps[op.GetTopUp()] = t
-	answer := b.changed(b.accounts[t.account], ballastv1.EntryKind_ENTRY_KIND_TOP_UP_LEASED)
+	answer := b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_LEASED)
 	answer.Amount = t.amount
 	return answer
 }
 
-func (b *Books) settleTopUp(op *ballastv1.SettleTopUp, sequence uint64) Answer {
+// checkLease checks that the entry of a lease forbids a charge exactly if it began during a stop.
+func (b *Books) checkLease(e *ballastv1.Entry) error {
+	if e.GetKind() != ballastv1.EntryKind_ENTRY_KIND_TOP_UP_LEASED {
+		return nil
+	}
+	t := b.topUps[e.GetTopUp().GetId()]
+	if want := t.stopped || t.leasedUntil > t.chargeBy; e.GetTopUp().GetLookupOnly() != want {
+		return fmt.Errorf("a lease should have lookup_only %t: %v", want, e)
+	}
+	return nil
+}
+
+func (b *Books) settleTopUp(op *ballastv1.SettleTopUp, reference string, sequence uint64) Answer {
 	t, code := b.openTopUp(op.GetTopUp())
 	a, isDeclined := b.accounts[t.account], op.GetOutcome() == ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED
+	foundNothing := isDeclined && t.stopped && reference == ""
 	switch {
 	case code != applied:
 		return refuse(code)
 	case op.GetLease() != 0 && op.GetLease() != t.lease, isDeclined && op.GetLease() == 0 && t.leasedUntil > b.now:
 		return refuse(ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED)
-	case op.GetOutcome() == ballastv1.TopUpOutcome_TOP_UP_OUTCOME_UNKNOWN:
+	case op.GetOutcome() == ballastv1.TopUpOutcome_TOP_UP_OUTCOME_UNKNOWN, foundNothing && op.GetLease() != 0 && b.now < t.chargeBy:
 		return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN)
 	}
 	if a.openTopUp = ""; isDeclined {
-		if a.policy != nil {
-			a.declined.add(b.now, a.policy.GetBackOff())
+		if !foundNothing && t.card == a.terms.GetPaymentReference() {
+			a.declined.add(b.now, a.terms.GetBackOff())
 		}
 		return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED)
 	}

@@ -1,0 +1,97 @@
+package ledger
+
+import (
+	"slices"
+
+	"github.com/ballastdb/ballast/fsm/format"
+)
+
+// This file has the *stops* of an account's top-ups: its policy is off or paused, or the account is
+// suspended or frozen. A top-up that was leased stays open during a stop, because its card may have
+// been charged. Its further leases only look the charge up.
+
+// topUpPause says why a policy is paused. The numbers are stored, so they never change.
+type topUpPause uint8
+
+const (
+	notPaused topUpPause = 0
+	// pausedWithoutCause is a pause that began before cluster version 12, which stored no cause.
+	pausedWithoutCause topUpPause = 1
+	pausedByRefund     topUpPause = 2
+	pausedByChargeback topUpPause = 3
+)
+
+func (p *topUpPolicy) isPaused() bool { return p.pause != notPaused }
+
+// pauseTopUps pauses an account's policy, because a payment was taken back.
+func (u *unit) pauseTopUps(t *accountDraft, cause topUpPause) {
+	if !u.follows(chargebacksPauseUntilResumed) {
+		cause = pausedWithoutCause
+	}
+	if t.flags&flagTopUp == 0 && cause != pausedByChargeback {
+		return
+	}
+	p := u.openPolicy(t)
+	if p != nil && (!p.isPaused() || cause == pausedByChargeback) {
+		p.pause = cause
+	}
+}
+
+// pauseOutlastsPolicy reports whether a pause stays when the policy is removed. A pause without a
+// cause stays if the account ever had a chargeback.
+func (u *unit) pauseOutlastsPolicy(p *policyDraft) bool {
+	if p.pause != pausedWithoutCause || !u.follows(chargebacksPauseUntilResumed) {
+		return p.pause == pausedByChargeback
+	}
+	disputes := &u.state.disputes
+	return slices.ContainsFunc(disputes.byAccount[p.account], func(slot uint32) bool { return disputes.at(slot).payment != 0 })
+}
+
+// forbidsCharge reports whether a lease that begins now may only look the charge up because of a
+// stop. A frozen source counts as a stop, because it would refuse the credit for the charge.
+func (u *unit) forbidsCharge(t *accountDraft, d *topUpDraft) bool {
+	if !u.follows(stopsReachLeases) {
+		return false
+	}
+	p := u.openPolicy(t)
+	refusesCredit := !d.priced && u.flagsAt(p.source)&flagFrozen != 0
+	return !p.on || p.isPaused() || t.flags&flagsStopped != 0 || refusesCredit
+}
+
+// hasStoppedSource reports whether the account that pays for a policy's top-ups keeps them from
+// opening.
+func (u *unit) hasStoppedSource(p *policyDraft) bool {
+	return u.follows(stoppedSourcesOpenNothing) && u.flagsAt(p.source)&flagsStopped != 0
+}
+
+// foundNothing reports whether a decline only says that a stopped top-up has no charge. The decline
+// of a charge that exists names that charge in its reference.
+func foundNothing(op *format.Operation, d *topUpDraft) bool {
+	return d.stopped && len(op.Reference) == 0
+}
+
+// mayStillSucceed reports whether a worker's decline comes too early to end a top-up. A processor
+// may complete a charge late, so finding nothing is final only after the key's lifetime.
+func (u *unit) mayStillSucceed(op *format.Operation, d *topUpDraft) bool {
+	byWorker := op.GetTopUp().Lease != 0
+	return byWorker && foundNothing(op, d) && u.now() < d.chargeBy()
+}
+
+// tellObstacle records in the entry of an accepted policy what keeps its card from being charged.
+func (u *unit) tellObstacle(r *request, p *policyDraft) {
+	if !u.follows(answersNameObstacles) {
+		return
+	}
+	told := format.PolicyStatus{Paused: p.isPaused()}
+	if p.on && p.rest > u.now() {
+		told.RestsUntil = p.rest
+	}
+	if p.on && p.open == 0 && p.isBelow(p.owner.general()) {
+		trial := *p // considerTopUps decides later, about the whole group
+		u.updateNeed(p.owner, &trial)
+		told.HeldBack = uint8(u.planTopUp(p.owner, &trial).obstacle)
+	}
+	if told != (format.PolicyStatus{}) {
+		u.effectOf(r.res).Policy = told
+	}
+}
