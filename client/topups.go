@@ -103,18 +103,25 @@ func NewSettleTopUp(id string, s Settlement, options ...OpOption) *ballastv1.Ope
 	}}, options)
 }
 
-// SetTopUpPolicy sets or replaces an account's top-up policy.
+// SetTopUpPolicy sets or replaces an account's top-up policy. The result's Effect says if the policy
+// is paused or waits. Its warnings are also logged.
 func (c *Client) SetTopUpPolicy(ctx context.Context, account string, p TopUpPolicy, options ...OpOption) (*ballastv1.Result, error) {
-	return c.do(ctx, NewSetTopUpPolicy(account, p, options...))
+	result, err := c.do(ctx, NewSetTopUpPolicy(account, p, options...))
+	for _, warning := range result.GetEffect().GetWarnings() {
+		c.config.logger.Warn("a top-up policy was accepted with a warning", "account", account, "warning", warning)
+	}
+	return result, err
 }
 
-// RemoveTopUpPolicy removes an account's top-up policy. A leased top-up stays open.
+// RemoveTopUpPolicy removes an account's top-up policy. A leased top-up stays open, and its further
+// leases only look the charge up. A chargeback's pause and a declined card's wait stay.
 func (c *Client) RemoveTopUpPolicy(ctx context.Context, account string, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewRemoveTopUpPolicy(account, options...))
 }
 
-// ResumeTopUpPolicy lets an account be topped up again after a top-up was reversed or its grant
-// revoked. It also ends a back-off. If the account has no policy, the error is ErrUnknownTopUp.
+// ResumeTopUpPolicy lets an account be topped up again after a refund or a chargeback. It also
+// ends a back-off. A policy that is off stays off. If the account has neither a policy nor a pause,
+// the error is ErrUnknownTopUp.
 func (c *Client) ResumeTopUpPolicy(ctx context.Context, account string, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewResumeTopUpPolicy(account, options...))
 }

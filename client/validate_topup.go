@@ -18,6 +18,7 @@ func validateTopUpPolicy(k *ballastv1.SetTopUpPolicy) error {
 		return err
 	}
 	withoutTerms := &ballastv1.SetTopUpPolicy{Account: k.GetAccount(), Off: k.GetOff(), Resume: !k.GetOff(), Merge: k.Merge}
+	withoutTerms.AsRead = k.GetAsRead() // it is no term
 	if k.GetCurrency() == "" {
 		withoutTerms.Currency = k.Currency
 	}
@@ -49,6 +50,7 @@ func validateTopUpPolicy(k *ballastv1.SetTopUpPolicy) error {
 	}
 	return first(unlessKept(k, "threshold", checkAmount("set_top_up_policy.threshold", k.GetThreshold())),
 		checkTopUpAmount(k), checkTopUpCaps(k), checkRoundTo(k), checkTopUpPrice(k),
+		inField("set_top_up_policy.price", opinfo.CheckOffer(k)),
 		checkGrantLifetime("set_top_up_policy.expires_in", k.GetExpiresIn()),
 		checkSpan("set_top_up_policy.back_off", backOff, limits.MinBackOff, limits.MaxBackOff),
 		checkSpan("set_top_up_policy.key_lifetime", keyLifetime, limits.MinKeyLifetime, limits.MaxKeyLifetime))

@@ -121,7 +121,11 @@ func rebuildChange(op *ballastv1.Operation, e *ballastv1.Entry) bool {
 			Account: account, Threshold: e.GetLowBalance().GetThreshold(), IgnoreHolds: e.GetLowBalance().GetIgnoreHolds(),
 		}}
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET:
-		op.Kind = &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: asSent(e.GetTopUpPolicy())}
+		policy := asSent(e.GetTopUpPolicy())
+		if policy.GetOff() && policy.GetResume() { // a policy that is off was resumed
+			policy = &ballastv1.SetTopUpPolicy{Account: account, Resume: true}
+		}
+		op.Kind = &ballastv1.Operation_SetTopUpPolicy{SetTopUpPolicy: policy}
 	}
 	return op.Kind != nil
 }

@@ -99,7 +99,7 @@ func (a *applier) replace(ctx context.Context, item *Item, credit bool) error {
 		return nil
 	}
 	keepsDeclines := a.version >= feature.GrowingWaits
-	repeats := keepsDeclines && item.Entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED && !a.hasNewTerms(account)
+	repeats := keepsDeclines && startedWait(item.Entry) && !a.hasNewTerms(account)
 	renews := a.live.operations[ownPrefix+"on-"+id] == nil
 	if renews {
 		terms.Resume = keepsDeclines && isPayment(item.Entry) // a success ends the row of declines
@@ -118,6 +118,14 @@ func (a *applier) replace(ctx context.Context, item *Item, credit bool) error {
 		return a.declineSuccessor(ctx, item, renews)
 	}
 	return nil
+}
+
+// startedWait reports whether an entry is a decline that has counted against its policy's card. One
+// that a stop has caused, or that was of an earlier card, has not. One that only the processor knows
+// has no sequence number, and counts.
+func startedWait(e *ballastv1.Entry) bool {
+	counts := e.GetTopUp().GetUntil() != 0 || e.GetSequence() == 0
+	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED && counts
 }
 
 // renewal returns the group that removes a policy and sets it again.
@@ -150,7 +158,7 @@ func (a *applier) needsFreshCount(item *Item, policy *ballastv1.GetTopUpPolicyRe
 // declinesFrom counts the dropped declines of an item's account, from that item on.
 func (a *applier) declinesFrom(item *Item) (n int64) {
 	for _, later := range a.Items[slices.Index(a.Items, item):] {
-		if e := later.Entry; e.GetKind() == item.Entry.GetKind() && e.GetCreditAccount() == item.Entry.GetCreditAccount() {
+		if e := later.Entry; startedWait(e) && e.GetCreditAccount() == item.Entry.GetCreditAccount() {
 			n++
 		}
 	}

@@ -22,6 +22,10 @@ type effectView struct {
 	Expired        string          `json:"expired,omitempty"`
 	ExpiredUnits   string          `json:"expired_units,omitempty"`
 	Removed        []string        `json:"removed,omitempty"`
+	Paused         bool            `json:"paused,omitempty"`
+	RestsUntil     string          `json:"rests_until,omitempty"`
+	HeldBack       string          `json:"held_back,omitempty"`
+	Warnings       []string        `json:"warnings,omitempty"`
 
 	// lost is credit that came back and was taken at once, without money for it; empty if none was.
 	lost string
@@ -36,7 +40,8 @@ func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
 		return v
 	}
 	v.Changes, v.Unchanged = viewChanges(effect, d), effect.GetUnchanged()
-	v.Removed = effect.GetRemoved()
+	v.Removed, v.Warnings = effect.GetRemoved(), effect.GetWarnings()
+	v.Paused, v.RestsUntil, v.HeldBack = effect.GetPaused(), timetext.Format(effect.GetRestsUntil()), effect.GetHeldBack()
 	v.OwedAgain, v.OwedAgainUnits = d.unlessZero(effect.GetOwedAgain())
 	v.NextGrantAt = timetext.Format(effect.GetNextGrantAt())
 	v.Expired, v.ExpiredUnits = d.unlessZero(effect.GetExpired())
@@ -48,6 +53,12 @@ func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
 	}
 	v.lost, _ = d.unlessZero(lost)
 	return v
+}
+
+func (v *effectView) tellWarnings(a *cli.App) {
+	for _, warning := range v.Warnings {
+		a.Note("Warning: %s", warning)
+	}
 }
 
 // expiredColumn is left out of narrow tables, because a note says the same.

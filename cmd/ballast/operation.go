@@ -140,7 +140,8 @@ func showOutcome(
 	if opinfo.Applied(result) {
 		outcome := answer.outcome(0)
 		view.termsView = viewTerms(op, outcome)
-		view.Unchanged = view.Unchanged || termchange.IsAbout(op) && result.GetEffect() == nil && outcome.GetUnchanged()
+		isUntold := result.GetEffect() == nil || op.GetSetTopUpPolicy() != nil // a policy's effect never says so
+		view.Unchanged = view.Unchanged || termchange.IsAbout(op) && isUntold && outcome.GetUnchanged()
 		return showApplied(ctx, a, &notes{
 			c: c, op: op, d: d, sequence: view.Sequence, outcome: outcome, now: answer.foreseen.GetLogTime(), say: a.Note,
 			before: cmp.Or(termchange.Allowance(outcome.GetBefore().GetAllowances(), op.GetSetAllowance().GetName()), flags.allowance),
@@ -178,6 +179,7 @@ func showApplied(ctx context.Context, a *cli.App, n *notes, view *operationView)
 	}
 	if a.Format != render.JSON {
 		tellEffect(a, op, view)
+		view.tellWarnings(a)
 	}
 	view.tellShortfall(a, "")
 	tellHoldState(a, op.GetId(), view.State)

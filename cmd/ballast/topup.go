@@ -310,7 +310,7 @@ func viewPolicy(r *ballastv1.GetTopUpPolicyResponse) *policyView {
 	v := &policyView{
 		Account: p.GetAccount(), Ledger: r.GetLedger(), On: !p.GetOff(), Source: p.GetSourceAccount(),
 		BackOff: time.Duration(p.GetBackOff()).String(), KeyLifetime: time.Duration(p.GetKeyLifetime()).String(),
-		Payment: p.GetPaymentReference(), Paused: r.GetPaused(), HeldBack: obstacleName(r.GetHeldBack()),
+		Payment: p.GetPaymentReference(), Paused: r.GetPaused(), HeldBack: opinfo.ObstacleName(r.GetHeldBack()),
 		OpenTopUp: r.GetOpenTopUp(), Made: r.GetMade(), DeclinedInARow: r.GetDeclines(),
 		RestsUntil: timetext.Format(r.GetRestsUntil()), LooksAt: timetext.Format(r.GetLooksAt()),
 		priceView: viewPrice(p.GetPrice(), p.GetCurrency(), d),

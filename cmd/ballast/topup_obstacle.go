@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"strings"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/timetext"
@@ -31,14 +30,6 @@ func obstacleInWords(r *ballastv1.GetTopUpPolicyResponse) string {
 		return words + ", and not before " + timetext.Words(next)
 	}
 	return words
-}
-
-// obstacleName returns an obstacle as HTTP names it, or "" if there is none.
-func obstacleName(o ballastv1.TopUpObstacle) string {
-	if o == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNSPECIFIED {
-		return ""
-	}
-	return strings.ToLower(strings.TrimPrefix(o.String(), "TOP_UP_OBSTACLE_"))
 }
 
 // tellObstacle says so if an account's policy is paused or held back.

@@ -205,7 +205,7 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 		v.TopUp.Amount, v.TopUp.AmountUnits = amount(u.GetAmount())
 	}
 	if h := e.GetHeldBack(); h != nil {
-		v.HeldBack = &feedHeldBack{Obstacle: obstacleName(h.GetObstacle()), Until: timetext.Format(h.GetUntil())}
+		v.HeldBack = &feedHeldBack{Obstacle: opinfo.ObstacleName(h.GetObstacle()), Until: timetext.Format(h.GetUntil())}
 	}
 	if p := e.GetTopUpPolicy(); p != nil {
 		v.Policy = viewFeedPolicy(p, d)

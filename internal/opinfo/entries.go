@@ -125,3 +125,11 @@ func CheckKinds(entries ...*ballastv1.Entry) error {
 	}
 	return nil
 }
+
+// ObstacleName returns an obstacle as HTTP names it, or "" if there is none.
+func ObstacleName(o ballastv1.TopUpObstacle) string {
+	if o == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNSPECIFIED {
+		return ""
+	}
+	return strings.ToLower(strings.TrimPrefix(o.String(), "TOP_UP_OBSTACLE_"))
+}

@@ -43,6 +43,17 @@ func CheckRemove(terms Terms) error {
 // RemovesPrice reports whether a request removes the price of a top-up policy.
 func RemovesPrice(p *ballastv1.SetTopUpPolicy) bool { return slices.Contains(p.GetRemove(), "price") }
 
+// CheckOffer returns an error if a policy that was read would sell another amount at its old price.
+func CheckOffer(p *ballastv1.SetTopUpPolicy) error {
+	read := p.GetAsRead()
+	hasOldPrice := read != nil && p.GetPrice() == read.GetPrice() && strings.EqualFold(p.GetCurrency(), read.GetCurrency())
+	if !hasOldPrice || p.GetAmount() == 0 || p.GetAmount() == read.GetAmount() {
+		return nil
+	}
+	return errors.New("the amount has changed since the policy was read, but its price has not: " +
+		"send the price of the new amount. To sell that amount at the old price, leave out as_read")
+}
+
 func removable(d protoreflect.MessageDescriptor) (names []string) {
 	for i := range d.Fields().Len() {
 		if fd := d.Fields().Get(i); OfField(fd).Has(Removable) {

@@ -118,6 +118,7 @@ var requests = table{
 	}},
 	"VelocityCap": {fields: fields{"window": Duration | Required, "limit": Money | Required}},
 	"CalendarCap": {fields: fields{"period": Plain | Required, "limit": Money | Required, "timezone": Plain, "from": Plain}},
+	"TopUpOffer":  {fields: fields{"amount": Money | Required, "price": Money | InCurrency | Required, "currency": Plain}},
 	"TopUpCount":  {fields: fields{"window": Duration | Required, "limit": Plain | Required}},
 
 	"ListLedgersRequest":  {fields: fields{"name": Plain}}, // the answer leaves out other ledgers
@@ -207,7 +208,7 @@ var answers = map[protoreflect.Name]fields{
 		"debit_posted": Money, "credit_posted": Money, "available": Money, "asked": Money, "amount": Money, "answered_at": Instant,
 		"restricted": Money, "next_allowance_at": Instant, "uncharged": Money,
 	},
-	"Effect":          {"room": Money, "owed_again": Money, "next_grant_at": Instant, "expired": Money},
+	"Effect":          {"room": Money, "owed_again": Money, "next_grant_at": Instant, "expired": Money, "rests_until": Instant},
 	"ReversalPreview": {"change": Money},
 	"CreditChange": {
 		"granted": Money, "revoked": Money, "charge": Money | InCurrency, "refund": Money | InCurrency,

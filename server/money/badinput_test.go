@@ -131,6 +131,7 @@ var badFields = map[string][]any{
 	"SetLowBalance.ignore_holds": Anything, "SetTopUpPolicy.ignore_holds": Anything, "SetTopUpPolicy.resume": Anything,
 	"SetTopUpPolicy.price":    {int64(0), int64(-1), int64(4)},        // together with a source
 	"SetTopUpPolicy.currency": {"USD"}, "LeaseTopUp.priced": Anything, // a currency needs a price
+	"TopUpOffer.amount": Anything, "TopUpOffer.price": Anything, "TopUpOffer.currency": Anything, // they are only compared
 	"SetTopUpPolicy.expires_in": append([]any{int64(1)}, badLifetime...),
 	"CreateAccount.debt_limit":  badPart, "SetLimits.debt_limit": badPart, "CreateAccount.parent": optional(badAccount),
 	"CreateGrant.account": badAccount, "CreateGrant.amount": badAmount, "CreateGrant.expires_in": badLifetime,

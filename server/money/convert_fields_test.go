@@ -55,9 +55,10 @@ func TestEveryFieldOfRevenueIsCarried(t *testing.T) {
 
 func TestEveryFieldOfAnEffectIsCarried(t *testing.T) {
 	effect := filled[format.Effect]()
+	effect.Policy.HeldBack = uint8(ledger.ObstacleSource)
 	check := func(opposite ...string) {
 		protofields.CheckConverter(t, effect, func(e format.Effect) *ballastv1.Effect { return effectProto(&e) },
-			append(opposite, "room", "forfeited", "reinstated")...) // effectOf adds these three
+			append(opposite, "room", "forfeited", "reinstated", "warnings")...) // addEffect adds these four
 	}
 	effect.Credit, effect.Charges[0].Amount = 100, 100
 	check("revoked", "refund")

@@ -219,6 +219,9 @@ func (r *operationReader) setTopUpPolicy(p *ballastv1.SetTopUpPolicy) error {
 	if hasPrice && p.GetPrice() <= 0 { // a price that came out as 0 must not charge the card the amount
 		return &format.FieldError{Field: "price", Problem: "want more than 0. To remove the price, name it in remove"}
 	}
+	if err := opinfo.CheckOffer(p); err != nil {
+		return &format.FieldError{Field: "price", Problem: err.Error()}
+	}
 	r.terms.HasPrice, r.terms.Price = hasPrice || opinfo.RemovesPrice(p), p.GetPrice()
 	r.currency(p.GetCurrency())
 	if c := p.GetCountCap(); c != nil {

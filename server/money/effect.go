@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/commit"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -66,9 +67,18 @@ func (m *Service) completeResult(ctx context.Context, answer *ballastv1.Result, 
 		answer.AnsweredAt = e.Time
 	}
 	if tellsEffect(op, r) {
-		answer.Effect = effectOf(&e)
+		addEffect(answer, &e)
 	}
 	return nil
+}
+
+// addEffect gives an answer the effect of its entry, with its warnings.
+func addEffect(answer *ballastv1.Result, e *format.Entry) {
+	answer.Effect = effectOf(e)
+	if warning := policyWarning(e.Policy, answer.GetAvailable()); warning != "" {
+		answer.Effect = cmp.Or(answer.Effect, &ballastv1.Effect{})
+		answer.Effect.Warnings = []string{warning}
+	}
 }
 
 // effectOf returns what the operation of an entry did, or nil if the entry does not tell.
@@ -101,7 +111,8 @@ func effectOf(e *format.Entry) *ballastv1.Effect {
 func effectProto(v *format.Effect) *ballastv1.Effect {
 	p := &ballastv1.Effect{
 		Unchanged: v.Unchanged, OwedAgain: unlessZero(v.OwedAgain), NextGrantAt: unlessZero(v.NextGrant), Expired: unlessZero(v.Expired),
-		Removed: v.Removed,
+		Removed: v.Removed, Paused: unlessZero(v.Policy.Paused), RestsUntil: unlessZero(v.Policy.RestsUntil),
+		HeldBack: unlessZero(opinfo.ObstacleName(ballastv1.TopUpObstacle(v.Policy.HeldBack))),
 	}
 	for _, m := range v.Charges {
 		p.Changes = append(p.Changes, &ballastv1.CreditChange{

@@ -61,7 +61,7 @@ func (m *Service) addEntry(ctx context.Context, response *ballastv1.GetOperation
 	shown, err := m.shownEntries(ctx, e)
 	if err == nil {
 		response.Entry = shown[0]
-		response.Result.Effect = effectOf(&e.Entry)
+		addEffect(response.GetResult(), &e.Entry)
 		response.Result.AnsweredAt = e.Time
 		response.Result.Uncharged = unlessZero(e.More().Uncharged)
 	}

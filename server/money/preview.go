@@ -102,7 +102,7 @@ func previewProto(p *ledger.Preview, operations []*ballastv1.Operation, now int6
 		}
 		results[i].Sequence = 0 // another operation may get that number
 		if tellsEffect(operations[i], result) {
-			results[i].Effect = effectOf(&p.Entries[i])
+			addEffect(results[i], &p.Entries[i])
 		}
 	}
 	response := &ballastv1.PreviewResponse{Results: results, LogTime: now}

@@ -174,6 +174,9 @@ func (m *Service) GetTopUpPolicy(ctx context.Context, r *ballastv1.GetTopUpPolic
 		if known = found; ok {
 			response = policyResponse(&p)
 		}
+		if p.Price != 0 && s.Version() >= format.Version12 { // an older member's HTTP door would refuse the field
+			response.Policy.AsRead = &ballastv1.TopUpOffer{Amount: p.Amount, Price: p.Price, Currency: unlessZero(p.Currency)}
+		}
 		return true
 	})
 	switch {

@@ -586,6 +586,9 @@ const (
 	TopUpObstacle_TOP_UP_OBSTACLE_SUM_CAP TopUpObstacle = 7
 	// The policy has a price, and the account has no room for another grant.
 	TopUpObstacle_TOP_UP_OBSTACLE_GRANTS TopUpObstacle = 8
+	// The policy's source is suspended or frozen. After its thaw, the next charge creates a top-up.
+	// This counts right after PAUSED.
+	TopUpObstacle_TOP_UP_OBSTACLE_SOURCE TopUpObstacle = 9
 )
 
 // Enum value maps for TopUpObstacle.
@@ -600,6 +603,7 @@ var (
 		6: "TOP_UP_OBSTACLE_COUNT_CAP",
 		7: "TOP_UP_OBSTACLE_SUM_CAP",
 		8: "TOP_UP_OBSTACLE_GRANTS",
+		9: "TOP_UP_OBSTACLE_SOURCE",
 	}
 	TopUpObstacle_value = map[string]int32{
 		"TOP_UP_OBSTACLE_UNSPECIFIED": 0,
@@ -611,6 +615,7 @@ var (
 		"TOP_UP_OBSTACLE_COUNT_CAP":   6,
 		"TOP_UP_OBSTACLE_SUM_CAP":     7,
 		"TOP_UP_OBSTACLE_GRANTS":      8,
+		"TOP_UP_OBSTACLE_SOURCE":      9,
 	}
 )
 
@@ -3124,7 +3129,8 @@ type TopUpChange struct {
 	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
 	// Number of its newest lease; 0: none yet.
 	Lease uint32 `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"`
-	// End of the lease, or of the back-off if it was declined: log time, Unix nanoseconds. 0: none.
+	// End of the lease, or of the back-off if it was declined: log time, Unix nanoseconds. 0: none,
+	// as when a stop has ended the top-up uncharged, or the policy has another card by now.
 	Until int64 `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"`
 	// Under this lease it may be looked up but not charged.
 	LookupOnly bool `protobuf:"varint,6,opt,name=lookup_only,json=lookupOnly,proto3" json:"lookup_only,omitempty"`
@@ -4435,7 +4441,8 @@ type TopUpRecord struct {
 	// left, the lease is not cut and is for lookup only.
 	ChargeBy int64 `protobuf:"varint,11,opt,name=charge_by,json=chargeBy,proto3" json:"charge_by,omitempty"`
 	// Under the newest lease it may be looked up but not charged, because the lease ends after
-	// charge_by.
+	// charge_by, or began during a stop: the policy was off or paused, the account was suspended or
+	// frozen, or the source was frozen. Finding no charge is final only after charge_by.
 	LookupOnly bool `protobuf:"varint,12,opt,name=lookup_only,json=lookupOnly,proto3" json:"lookup_only,omitempty"`
 	// A worker that leased it could not determine the outcome of the charge.
 	Unknown bool `protobuf:"varint,13,opt,name=unknown,proto3" json:"unknown,omitempty"`
@@ -5074,7 +5081,8 @@ type GetTopUpPolicyResponse struct {
 	Summed int64 `protobuf:"varint,10,opt,name=summed,proto3" json:"summed,omitempty"`
 	// What the read saw.
 	State *ReadState `protobuf:"bytes,11,opt,name=state,proto3" json:"state,omitempty"`
-	// A top-up was reversed or its grant revoked. None is created until the policy is resumed.
+	// A payment was refunded or charged back. No top-up is created until the policy is resumed. After
+	// a refund, removing the policy ends the pause too.
 	Paused bool `protobuf:"varint,12,opt,name=paused,proto3" json:"paused,omitempty"`
 	// Why the account has no open top-up although it is below its threshold. Absent: it is not
 	// below, or has one.
@@ -6654,7 +6662,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x11TOP_UP_STATE_OPEN\x10\x01\x12\x1a\n" +
 	"\x16TOP_UP_STATE_SUCCEEDED\x10\x02\x12\x19\n" +
 	"\x15TOP_UP_STATE_DECLINED\x10\x03\x12\x1a\n" +
-	"\x16TOP_UP_STATE_CANCELLED\x10\x04*\x97\x02\n" +
+	"\x16TOP_UP_STATE_CANCELLED\x10\x04*\xb3\x02\n" +
 	"\rTopUpObstacle\x12\x1f\n" +
 	"\x1bTOP_UP_OBSTACLE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16TOP_UP_OBSTACLE_PAUSED\x10\x01\x12\x1a\n" +
@@ -6664,7 +6672,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x18TOP_UP_OBSTACLE_BACK_OFF\x10\x05\x12\x1d\n" +
 	"\x19TOP_UP_OBSTACLE_COUNT_CAP\x10\x06\x12\x1b\n" +
 	"\x17TOP_UP_OBSTACLE_SUM_CAP\x10\a\x12\x1a\n" +
-	"\x16TOP_UP_OBSTACLE_GRANTS\x10\b*\x94\x01\n" +
+	"\x16TOP_UP_OBSTACLE_GRANTS\x10\b\x12\x1a\n" +
+	"\x16TOP_UP_OBSTACLE_SOURCE\x10\t*\x94\x01\n" +
 	"\vGrantOrigin\x12\x1c\n" +
 	"\x18GRANT_ORIGIN_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13GRANT_ORIGIN_CALLER\x10\x01\x12\x1a\n" +

@@ -30,7 +30,9 @@ const (
 	// It was charged: the account is credited in the same step.
 	TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED TopUpOutcome = 1
 	// Nothing was charged, and under this id nothing will be: the next top-up is made after the
-	// back-off, under another id.
+	// back-off, under another id. If a stop has made the lease lookup only, a decline without a
+	// reference says that no charge was found. That starts no back-off. From a worker it counts as
+	// UNKNOWN until the top-up's `charge_by`, because the processor may complete a charge late.
 	TopUpOutcome_TOP_UP_OUTCOME_DECLINED TopUpOutcome = 2
 	// The outcome is unknown. The top-up stays open, and is leased again under the same id when the
 	// lease has ended.
@@ -2718,13 +2720,18 @@ func (x *ExtendHold) GetTimeout() int64 {
 // created in the same step. An expiry does that only if the account was charged since its last
 // top-up. An account has at most one open top-up, which must end before the next is created. A
 // freeze, the ceiling, a back-off or a cap holds a top-up back until that obstacle ends. New terms
-// end a back-off, and the same terms again change nothing.
+// end a back-off, unless only the threshold is new. The same terms do not, even after `off`.
 //
-// Reversing a top-up, or revoking the grant that it bought, pauses the policy until `resume`.
+// Reversing a top-up, or revoking the grant that it bought, pauses the policy until it is resumed or
+// removed. A chargeback pauses it until `resume`, even if it is off.
 //
 // If the policy is changed, paused or removed, or the account is frozen, a top-up that was never
-// leased is cancelled. One that was leased stays open. An account with an open top-up cannot be
-// closed.
+// leased is cancelled. One that was leased stays open. While the policy is off or paused, or the
+// account is suspended or frozen, its further leases are for lookup only. An account with an open
+// top-up cannot be closed.
+//
+// Before cluster version 12, such leases allow a charge, and removing a policy ends any pause and
+// back-off.
 //
 // Before cluster version 4, every change that leaves too little available creates a top-up, and
 // nothing pauses a policy.
@@ -2744,7 +2751,8 @@ type SetTopUpPolicy struct {
 	// computed when the top-up is created, and is cut to fit the ceiling and the limit of sum_cap.
 	Target int64 `protobuf:"varint,5,opt,name=target,proto3" json:"target,omitempty"`
 	// The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's
-	// system account of credits. As with any debit, the source's floor and caps apply.
+	// system account of credits. As with any debit, the source's floor and caps apply. From cluster
+	// version 12 on, no top-up opens while the source is suspended or frozen.
 	SourceAccount string `protobuf:"bytes,6,opt,name=source_account,json=sourceAccount,proto3" json:"source_account,omitempty"`
 	// Limits the number of top-ups in a sliding window, including declined ones. Absent: no limit.
 	CountCap *TopUpCount `protobuf:"bytes,7,opt,name=count_cap,json=countCap,proto3" json:"count_cap,omitempty"`
@@ -2774,8 +2782,8 @@ type SetTopUpPolicy struct {
 	// long. 0: it credits the plain balance, or with a `price` buys a grant that never ends. Needs
 	// cluster version 3.
 	ExpiresIn int64 `protobuf:"varint,14,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
-	// Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a
-	// paused policy stays paused. Needs cluster version 4.
+	// Ends a pause and a back-off. With `account` alone it keeps the present terms, and a policy that
+	// is off stays off. Without it, a paused policy stays paused. Needs cluster version 4.
 	Resume bool `protobuf:"varint,15,opt,name=resume,proto3" json:"resume,omitempty"`
 	// Keep the terms that you leave out. `amount` and `target` replace each other. If the account has
 	// no policy, `back_off` is 1 hour and `key_lifetime` 23 hours. Needs cluster version 7.
@@ -2791,7 +2799,11 @@ type SetTopUpPolicy struct {
 	// The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that
 	// currency's decimals. Absent: it is in the ledger's asset, and is refused if that asset is no
 	// currency, or if the policy has another currency.
-	Currency      *string `protobuf:"bytes,19,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	Currency *string `protobuf:"bytes,19,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	// What the price bought when the policy was read. Reads have it from cluster version 12 on. If you
+	// send it back with another `amount` and the same price, the request is invalid. To sell another
+	// amount at the same price, leave it out.
+	AsRead        *TopUpOffer `protobuf:"bytes,20,opt,name=as_read,json=asRead,proto3" json:"as_read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2959,6 +2971,77 @@ func (x *SetTopUpPolicy) GetCurrency() string {
 	return ""
 }
 
+func (x *SetTopUpPolicy) GetAsRead() *TopUpOffer {
+	if x != nil {
+		return x.AsRead
+	}
+	return nil
+}
+
+// TopUpOffer is the credit that a top-up policy sells, with its price.
+type TopUpOffer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The credit, minor units.
+	Amount int64 `protobuf:"varint,1,opt,name=amount,proto3" json:"amount,omitempty"`
+	// What the card is charged for it.
+	Price int64 `protobuf:"varint,2,opt,name=price,proto3" json:"price,omitempty"`
+	// The currency of `price`, which has its decimals. Absent: the ledger's asset.
+	Currency      *string `protobuf:"bytes,3,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopUpOffer) Reset() {
+	*x = TopUpOffer{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopUpOffer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopUpOffer) ProtoMessage() {}
+
+func (x *TopUpOffer) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopUpOffer.ProtoReflect.Descriptor instead.
+func (*TopUpOffer) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *TopUpOffer) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *TopUpOffer) GetPrice() int64 {
+	if x != nil {
+		return x.Price
+	}
+	return 0
+}
+
+func (x *TopUpOffer) GetCurrency() string {
+	if x != nil && x.Currency != nil {
+		return *x.Currency
+	}
+	return ""
+}
+
 // TopUpCount limits the number of top-ups in a sliding window of log time. It counts in the same
 // way as VelocityCap.
 type TopUpCount struct {
@@ -2973,7 +3056,7 @@ type TopUpCount struct {
 
 func (x *TopUpCount) Reset() {
 	*x = TopUpCount{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	mi := &file_ballast_v1_operation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2985,7 +3068,7 @@ func (x *TopUpCount) String() string {
 func (*TopUpCount) ProtoMessage() {}
 
 func (x *TopUpCount) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	mi := &file_ballast_v1_operation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2998,7 +3081,7 @@ func (x *TopUpCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpCount.ProtoReflect.Descriptor instead.
 func (*TopUpCount) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TopUpCount) GetWindow() int64 {
@@ -3033,7 +3116,7 @@ type LeaseTopUp struct {
 
 func (x *LeaseTopUp) Reset() {
 	*x = LeaseTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[25]
+	mi := &file_ballast_v1_operation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3045,7 +3128,7 @@ func (x *LeaseTopUp) String() string {
 func (*LeaseTopUp) ProtoMessage() {}
 
 func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[25]
+	mi := &file_ballast_v1_operation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3058,7 +3141,7 @@ func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUp.ProtoReflect.Descriptor instead.
 func (*LeaseTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *LeaseTopUp) GetTopUp() string {
@@ -3101,7 +3184,7 @@ type SettleTopUp struct {
 
 func (x *SettleTopUp) Reset() {
 	*x = SettleTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[26]
+	mi := &file_ballast_v1_operation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3113,7 +3196,7 @@ func (x *SettleTopUp) String() string {
 func (*SettleTopUp) ProtoMessage() {}
 
 func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[26]
+	mi := &file_ballast_v1_operation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3126,7 +3209,7 @@ func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTopUp.ProtoReflect.Descriptor instead.
 func (*SettleTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SettleTopUp) GetTopUp() string {
@@ -3180,7 +3263,7 @@ type CalendarCap struct {
 
 func (x *CalendarCap) Reset() {
 	*x = CalendarCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[27]
+	mi := &file_ballast_v1_operation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3275,7 @@ func (x *CalendarCap) String() string {
 func (*CalendarCap) ProtoMessage() {}
 
 func (x *CalendarCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[27]
+	mi := &file_ballast_v1_operation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3288,7 @@ func (x *CalendarCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarCap.ProtoReflect.Descriptor instead.
 func (*CalendarCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CalendarCap) GetPeriod() string {
@@ -3298,7 +3381,7 @@ type CreateGrant struct {
 
 func (x *CreateGrant) Reset() {
 	*x = CreateGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[28]
+	mi := &file_ballast_v1_operation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3310,7 +3393,7 @@ func (x *CreateGrant) String() string {
 func (*CreateGrant) ProtoMessage() {}
 
 func (x *CreateGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[28]
+	mi := &file_ballast_v1_operation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3323,7 +3406,7 @@ func (x *CreateGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateGrant.ProtoReflect.Descriptor instead.
 func (*CreateGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CreateGrant) GetAccount() string {
@@ -3427,7 +3510,7 @@ type ExtendGrant struct {
 
 func (x *ExtendGrant) Reset() {
 	*x = ExtendGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	mi := &file_ballast_v1_operation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3439,7 +3522,7 @@ func (x *ExtendGrant) String() string {
 func (*ExtendGrant) ProtoMessage() {}
 
 func (x *ExtendGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	mi := &file_ballast_v1_operation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3452,7 +3535,7 @@ func (x *ExtendGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGrant.ProtoReflect.Descriptor instead.
 func (*ExtendGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ExtendGrant) GetGrant() string {
@@ -3499,7 +3582,7 @@ type RevokeGrant struct {
 
 func (x *RevokeGrant) Reset() {
 	*x = RevokeGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[30]
+	mi := &file_ballast_v1_operation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3511,7 +3594,7 @@ func (x *RevokeGrant) String() string {
 func (*RevokeGrant) ProtoMessage() {}
 
 func (x *RevokeGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[30]
+	mi := &file_ballast_v1_operation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3524,7 +3607,7 @@ func (x *RevokeGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrant.ProtoReflect.Descriptor instead.
 func (*RevokeGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{30}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RevokeGrant) GetGrant() string {
@@ -3633,7 +3716,7 @@ type SetAllowance struct {
 
 func (x *SetAllowance) Reset() {
 	*x = SetAllowance{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[31]
+	mi := &file_ballast_v1_operation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3645,7 +3728,7 @@ func (x *SetAllowance) String() string {
 func (*SetAllowance) ProtoMessage() {}
 
 func (x *SetAllowance) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[31]
+	mi := &file_ballast_v1_operation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3658,7 +3741,7 @@ func (x *SetAllowance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAllowance.ProtoReflect.Descriptor instead.
 func (*SetAllowance) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{31}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SetAllowance) GetAccount() string {
@@ -3825,7 +3908,7 @@ type Payout struct {
 
 func (x *Payout) Reset() {
 	*x = Payout{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[32]
+	mi := &file_ballast_v1_operation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3837,7 +3920,7 @@ func (x *Payout) String() string {
 func (*Payout) ProtoMessage() {}
 
 func (x *Payout) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[32]
+	mi := &file_ballast_v1_operation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3850,7 +3933,7 @@ func (x *Payout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Payout.ProtoReflect.Descriptor instead.
 func (*Payout) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{32}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Payout) GetAccount() string {
@@ -3902,7 +3985,7 @@ type Chargeback struct {
 
 func (x *Chargeback) Reset() {
 	*x = Chargeback{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[33]
+	mi := &file_ballast_v1_operation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3914,7 +3997,7 @@ func (x *Chargeback) String() string {
 func (*Chargeback) ProtoMessage() {}
 
 func (x *Chargeback) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[33]
+	mi := &file_ballast_v1_operation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3927,7 +4010,7 @@ func (x *Chargeback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chargeback.ProtoReflect.Descriptor instead.
 func (*Chargeback) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{33}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Chargeback) GetOf() isChargeback_Of {
@@ -4061,8 +4144,9 @@ type Result struct {
 	// APPLIED: what an allowance's terms, a revocation, a chargeback, its reversal or extra room did.
 	// From cluster version 6 on, a void, a capture, a refund or a reversal has it too, if credit that
 	// came back was revoked or granted again. From version 7 on, they have it if such credit expired,
-	// and so do caps and top-up policies if a term was removed. Absent for allowances before cluster
-	// version 5, and if the entry has expired.
+	// and so do caps and top-up policies if a term was removed. A top-up policy also has it if it is
+	// paused, waits or gets a warning. Absent for allowances before cluster version 5, and if the
+	// entry has expired.
 	Effect        *Effect `protobuf:"bytes,20,opt,name=effect,proto3" json:"effect,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4070,7 +4154,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[34]
+	mi := &file_ballast_v1_operation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4082,7 +4166,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[34]
+	mi := &file_ballast_v1_operation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4095,7 +4179,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{34}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Result) GetCode() ResultCode {
@@ -4246,14 +4330,25 @@ type Effect struct {
 	// The terms that the operation has removed or reset to their defaults, such as "free" or
 	// "sum_cap". A cap is named by its period or window, such as "month" or "1h0m0s", and its alerts
 	// as in "month.alerts". Empty before cluster version 7.
-	Removed       []string `protobuf:"bytes,7,rep,name=removed,proto3" json:"removed,omitempty"`
+	Removed []string `protobuf:"bytes,7,rep,name=removed,proto3" json:"removed,omitempty"`
+	// The top-up policy is paused, so it charges no card until it is resumed. Absent if it is not, and
+	// before cluster version 12.
+	Paused *bool `protobuf:"varint,8,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
+	// When the top-up policy's back-off after a decline ends, Unix nanoseconds. Absent if there is
+	// none, and before cluster version 12.
+	RestsUntil *int64 `protobuf:"varint,9,opt,name=rests_until,json=restsUntil,proto3,oneof" json:"rests_until,omitempty"`
+	// Why the account gets no top-up although it is below the policy's threshold: the name of a
+	// TopUpObstacle, such as "back_off". Absent if nothing holds it back, and before cluster version 12.
+	HeldBack *string `protobuf:"bytes,10,opt,name=held_back,json=heldBack,proto3,oneof" json:"held_back,omitempty"`
+	// Sentences for people, about terms that were accepted but look like a mistake.
+	Warnings      []string `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Effect) Reset() {
 	*x = Effect{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[35]
+	mi := &file_ballast_v1_operation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4265,7 +4360,7 @@ func (x *Effect) String() string {
 func (*Effect) ProtoMessage() {}
 
 func (x *Effect) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[35]
+	mi := &file_ballast_v1_operation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4278,7 +4373,7 @@ func (x *Effect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Effect.ProtoReflect.Descriptor instead.
 func (*Effect) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Effect) GetChanges() []*CreditChange {
@@ -4330,6 +4425,34 @@ func (x *Effect) GetRemoved() []string {
 	return nil
 }
 
+func (x *Effect) GetPaused() bool {
+	if x != nil && x.Paused != nil {
+		return *x.Paused
+	}
+	return false
+}
+
+func (x *Effect) GetRestsUntil() int64 {
+	if x != nil && x.RestsUntil != nil {
+		return *x.RestsUntil
+	}
+	return 0
+}
+
+func (x *Effect) GetHeldBack() string {
+	if x != nil && x.HeldBack != nil {
+		return *x.HeldBack
+	}
+	return ""
+}
+
+func (x *Effect) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 // CreditChange is credit that an account got or lost, and the money for the caller to move.
 type CreditChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4355,7 +4478,7 @@ type CreditChange struct {
 
 func (x *CreditChange) Reset() {
 	*x = CreditChange{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[36]
+	mi := &file_ballast_v1_operation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4367,7 +4490,7 @@ func (x *CreditChange) String() string {
 func (*CreditChange) ProtoMessage() {}
 
 func (x *CreditChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[36]
+	mi := &file_ballast_v1_operation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4380,7 +4503,7 @@ func (x *CreditChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditChange.ProtoReflect.Descriptor instead.
 func (*CreditChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{36}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CreditChange) GetGranted() int64 {
@@ -4454,7 +4577,7 @@ type RefusingCap struct {
 
 func (x *RefusingCap) Reset() {
 	*x = RefusingCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[37]
+	mi := &file_ballast_v1_operation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4466,7 +4589,7 @@ func (x *RefusingCap) String() string {
 func (*RefusingCap) ProtoMessage() {}
 
 func (x *RefusingCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[37]
+	mi := &file_ballast_v1_operation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4479,7 +4602,7 @@ func (x *RefusingCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusingCap.ProtoReflect.Descriptor instead.
 func (*RefusingCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{37}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RefusingCap) GetLimit() int64 {
@@ -4710,7 +4833,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"ExtendHold\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\tR\x04hold\x12\x18\n" +
-	"\atimeout\x18\x02 \x01(\x03R\atimeout\"\x88\x05\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\"\xb9\x05\n" +
 	"\x0eSetTopUpPolicy\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03off\x18\x02 \x01(\bR\x03off\x12\x1c\n" +
@@ -4732,9 +4855,16 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x05merge\x18\x10 \x01(\bH\x00R\x05merge\x88\x01\x01\x12\x16\n" +
 	"\x06remove\x18\x11 \x03(\tR\x06remove\x12\x19\n" +
 	"\x05price\x18\x12 \x01(\x03H\x01R\x05price\x88\x01\x01\x12\x1f\n" +
-	"\bcurrency\x18\x13 \x01(\tH\x02R\bcurrency\x88\x01\x01B\b\n" +
+	"\bcurrency\x18\x13 \x01(\tH\x02R\bcurrency\x88\x01\x01\x12/\n" +
+	"\aas_read\x18\x14 \x01(\v2\x16.ballast.v1.TopUpOfferR\x06asReadB\b\n" +
 	"\x06_mergeB\b\n" +
 	"\x06_priceB\v\n" +
+	"\t_currency\"h\n" +
+	"\n" +
+	"TopUpOffer\x12\x16\n" +
+	"\x06amount\x18\x01 \x01(\x03R\x06amount\x12\x14\n" +
+	"\x05price\x18\x02 \x01(\x03R\x05price\x12\x1f\n" +
+	"\bcurrency\x18\x03 \x01(\tH\x00R\bcurrency\x88\x01\x01B\v\n" +
 	"\t_currency\":\n" +
 	"\n" +
 	"TopUpCount\x12\x16\n" +
@@ -4859,7 +4989,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\v_restrictedB\x14\n" +
 	"\x12_next_allowance_atB\f\n" +
 	"\n" +
-	"_uncharged\"\xaf\x02\n" +
+	"_uncharged\"\xd9\x03\n" +
 	"\x06Effect\x122\n" +
 	"\achanges\x18\x01 \x03(\v2\x18.ballast.v1.CreditChangeR\achanges\x12\x1c\n" +
 	"\tunchanged\x18\x02 \x01(\bR\tunchanged\x12\x17\n" +
@@ -4868,12 +4998,22 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"owed_again\x18\x04 \x01(\x03H\x01R\towedAgain\x88\x01\x01\x12'\n" +
 	"\rnext_grant_at\x18\x05 \x01(\x03H\x02R\vnextGrantAt\x88\x01\x01\x12\x1d\n" +
 	"\aexpired\x18\x06 \x01(\x03H\x03R\aexpired\x88\x01\x01\x12\x18\n" +
-	"\aremoved\x18\a \x03(\tR\aremovedB\a\n" +
+	"\aremoved\x18\a \x03(\tR\aremoved\x12\x1b\n" +
+	"\x06paused\x18\b \x01(\bH\x04R\x06paused\x88\x01\x01\x12$\n" +
+	"\vrests_until\x18\t \x01(\x03H\x05R\n" +
+	"restsUntil\x88\x01\x01\x12 \n" +
+	"\theld_back\x18\n" +
+	" \x01(\tH\x06R\bheldBack\x88\x01\x01\x12\x1a\n" +
+	"\bwarnings\x18\v \x03(\tR\bwarningsB\a\n" +
 	"\x05_roomB\r\n" +
 	"\v_owed_againB\x10\n" +
 	"\x0e_next_grant_atB\n" +
 	"\n" +
-	"\b_expired\"\xc7\x02\n" +
+	"\b_expiredB\t\n" +
+	"\a_pausedB\x0e\n" +
+	"\f_rests_untilB\f\n" +
+	"\n" +
+	"_held_back\"\xc7\x02\n" +
 	"\fCreditChange\x12\x1d\n" +
 	"\agranted\x18\x01 \x01(\x03H\x00R\agranted\x88\x01\x01\x12\x1d\n" +
 	"\arevoked\x18\x02 \x01(\x03H\x01R\arevoked\x88\x01\x01\x12\x1b\n" +
@@ -4990,7 +5130,7 @@ func file_ballast_v1_operation_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operation_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_ballast_v1_operation_proto_goTypes = []any{
 	(TopUpOutcome)(0),      // 0: ballast.v1.TopUpOutcome
 	(ResultCode)(0),        // 1: ballast.v1.ResultCode
@@ -5018,26 +5158,27 @@ var file_ballast_v1_operation_proto_goTypes = []any{
 	(*VoidHold)(nil),       // 23: ballast.v1.VoidHold
 	(*ExtendHold)(nil),     // 24: ballast.v1.ExtendHold
 	(*SetTopUpPolicy)(nil), // 25: ballast.v1.SetTopUpPolicy
-	(*TopUpCount)(nil),     // 26: ballast.v1.TopUpCount
-	(*LeaseTopUp)(nil),     // 27: ballast.v1.LeaseTopUp
-	(*SettleTopUp)(nil),    // 28: ballast.v1.SettleTopUp
-	(*CalendarCap)(nil),    // 29: ballast.v1.CalendarCap
-	(*CreateGrant)(nil),    // 30: ballast.v1.CreateGrant
-	(*ExtendGrant)(nil),    // 31: ballast.v1.ExtendGrant
-	(*RevokeGrant)(nil),    // 32: ballast.v1.RevokeGrant
-	(*SetAllowance)(nil),   // 33: ballast.v1.SetAllowance
-	(*Payout)(nil),         // 34: ballast.v1.Payout
-	(*Chargeback)(nil),     // 35: ballast.v1.Chargeback
-	(*Result)(nil),         // 36: ballast.v1.Result
-	(*Effect)(nil),         // 37: ballast.v1.Effect
-	(*CreditChange)(nil),   // 38: ballast.v1.CreditChange
-	(*RefusingCap)(nil),    // 39: ballast.v1.RefusingCap
-	nil,                    // 40: ballast.v1.Operation.IfLabelsEntry
-	nil,                    // 41: ballast.v1.CreateAccount.LabelsEntry
-	nil,                    // 42: ballast.v1.SetLabels.LabelsEntry
+	(*TopUpOffer)(nil),     // 26: ballast.v1.TopUpOffer
+	(*TopUpCount)(nil),     // 27: ballast.v1.TopUpCount
+	(*LeaseTopUp)(nil),     // 28: ballast.v1.LeaseTopUp
+	(*SettleTopUp)(nil),    // 29: ballast.v1.SettleTopUp
+	(*CalendarCap)(nil),    // 30: ballast.v1.CalendarCap
+	(*CreateGrant)(nil),    // 31: ballast.v1.CreateGrant
+	(*ExtendGrant)(nil),    // 32: ballast.v1.ExtendGrant
+	(*RevokeGrant)(nil),    // 33: ballast.v1.RevokeGrant
+	(*SetAllowance)(nil),   // 34: ballast.v1.SetAllowance
+	(*Payout)(nil),         // 35: ballast.v1.Payout
+	(*Chargeback)(nil),     // 36: ballast.v1.Chargeback
+	(*Result)(nil),         // 37: ballast.v1.Result
+	(*Effect)(nil),         // 38: ballast.v1.Effect
+	(*CreditChange)(nil),   // 39: ballast.v1.CreditChange
+	(*RefusingCap)(nil),    // 40: ballast.v1.RefusingCap
+	nil,                    // 41: ballast.v1.Operation.IfLabelsEntry
+	nil,                    // 42: ballast.v1.CreateAccount.LabelsEntry
+	nil,                    // 43: ballast.v1.SetLabels.LabelsEntry
 }
 var file_ballast_v1_operation_proto_depIdxs = []int32{
-	40, // 0: ballast.v1.Operation.if_labels:type_name -> ballast.v1.Operation.IfLabelsEntry
+	41, // 0: ballast.v1.Operation.if_labels:type_name -> ballast.v1.Operation.IfLabelsEntry
 	3,  // 1: ballast.v1.Operation.credit:type_name -> ballast.v1.Credit
 	4,  // 2: ballast.v1.Operation.debit:type_name -> ballast.v1.Debit
 	5,  // 3: ballast.v1.Operation.transfer:type_name -> ballast.v1.Transfer
@@ -5056,34 +5197,35 @@ var file_ballast_v1_operation_proto_depIdxs = []int32{
 	23, // 16: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
 	24, // 17: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
 	25, // 18: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
-	27, // 19: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
-	28, // 20: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
-	30, // 21: ballast.v1.Operation.create_grant:type_name -> ballast.v1.CreateGrant
-	31, // 22: ballast.v1.Operation.extend_grant:type_name -> ballast.v1.ExtendGrant
-	32, // 23: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
-	33, // 24: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
-	34, // 25: ballast.v1.Operation.payout:type_name -> ballast.v1.Payout
-	35, // 26: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
+	28, // 19: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
+	29, // 20: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
+	31, // 21: ballast.v1.Operation.create_grant:type_name -> ballast.v1.CreateGrant
+	32, // 22: ballast.v1.Operation.extend_grant:type_name -> ballast.v1.ExtendGrant
+	33, // 23: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
+	34, // 24: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
+	35, // 25: ballast.v1.Operation.payout:type_name -> ballast.v1.Payout
+	36, // 26: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
 	13, // 27: ballast.v1.Operation.add_extra:type_name -> ballast.v1.AddExtra
 	19, // 28: ballast.v1.Operation.refund:type_name -> ballast.v1.Refund
 	8,  // 29: ballast.v1.Operation.set_labels:type_name -> ballast.v1.SetLabels
 	22, // 30: ballast.v1.Operation.charge:type_name -> ballast.v1.Charge
-	41, // 31: ballast.v1.CreateAccount.labels:type_name -> ballast.v1.CreateAccount.LabelsEntry
-	42, // 32: ballast.v1.SetLabels.labels:type_name -> ballast.v1.SetLabels.LabelsEntry
+	42, // 31: ballast.v1.CreateAccount.labels:type_name -> ballast.v1.CreateAccount.LabelsEntry
+	43, // 32: ballast.v1.SetLabels.labels:type_name -> ballast.v1.SetLabels.LabelsEntry
 	14, // 33: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
-	29, // 34: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
-	26, // 35: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
+	30, // 34: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
+	27, // 35: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
 	14, // 36: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
-	0,  // 37: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
-	1,  // 38: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
-	39, // 39: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
-	37, // 40: ballast.v1.Result.effect:type_name -> ballast.v1.Effect
-	38, // 41: ballast.v1.Effect.changes:type_name -> ballast.v1.CreditChange
-	42, // [42:42] is the sub-list for method output_type
-	42, // [42:42] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	26, // 37: ballast.v1.SetTopUpPolicy.as_read:type_name -> ballast.v1.TopUpOffer
+	0,  // 38: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
+	1,  // 39: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
+	40, // 40: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
+	38, // 41: ballast.v1.Result.effect:type_name -> ballast.v1.Effect
+	39, // 42: ballast.v1.Effect.changes:type_name -> ballast.v1.CreditChange
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operation_proto_init() }
@@ -5129,24 +5271,25 @@ func file_ballast_v1_operation_proto_init() {
 	file_ballast_v1_operation_proto_msgTypes[17].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[20].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[23].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[28].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[30].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[24].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[29].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[31].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[33].OneofWrappers = []any{
+	file_ballast_v1_operation_proto_msgTypes[32].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[34].OneofWrappers = []any{
 		(*Chargeback_Payment)(nil),
 		(*Chargeback_Sequence)(nil),
 	}
-	file_ballast_v1_operation_proto_msgTypes[34].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[35].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[36].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[37].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operation_proto_rawDesc), len(file_ballast_v1_operation_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

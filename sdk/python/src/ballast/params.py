@@ -933,6 +933,19 @@ class SetTopUpPolicyOptionsSumCap(TypedDict, total=False):
     """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
 
 
+class SetTopUpPolicyOptionsAsRead(TypedDict, total=False):
+    """What the price bought when the policy was read. Reads have it from cluster version 12 on. If you send it back
+    with another `amount` and the same price, the request is invalid. To sell another amount at the same price, leave it
+    out."""
+
+    amount: Amount
+    """The credit. A decimal of the ledger, such as "5.00"."""
+    price: Amount
+    """What the card is charged for it. A decimal of the ledger, such as "5.00"."""
+    currency: str
+    """The currency of `price`, which has its decimals. Absent: the ledger's asset."""
+
+
 class SetTopUpPolicyOptions(TypedDict, total=False):
     """The options of set_top_up_policy."""
 
@@ -951,7 +964,8 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     "5.00"."""
     source_account: str
     """The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's system account of
-    credits. As with any debit, the source's floor and caps apply."""
+    credits. As with any debit, the source's floor and caps apply. From cluster version 12 on, no top-up opens while the
+    source is suspended or frozen."""
     count_cap: SetTopUpPolicyOptionsCountCap
     """Limits the number of top-ups in a sliding window, including declined ones. Absent: no limit."""
     sum_cap: SetTopUpPolicyOptionsSumCap
@@ -981,8 +995,8 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     the plain balance, or with a `price` buys a grant that never ends. Needs cluster version 3. Text with a unit, such
     as "15m"."""
     resume: bool
-    """Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a paused policy stays
-    paused. Needs cluster version 4."""
+    """Ends a pause and a back-off. With `account` alone it keeps the present terms, and a policy that is off stays off.
+    Without it, a paused policy stays paused. Needs cluster version 4."""
     merge: bool
     """Keep the terms that you leave out. `amount` and `target` replace each other. If the account has no policy,
     `back_off` is 1 hour and `key_lifetime` 23 hours. Needs cluster version 7."""
@@ -998,6 +1012,10 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
     Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the policy has another
     currency."""
+    as_read: SetTopUpPolicyOptionsAsRead
+    """What the price bought when the policy was read. Reads have it from cluster version 12 on. If you send it back
+    with another `amount` and the same price, the request is invalid. To sell another amount at the same price, leave it
+    out."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -2070,6 +2088,19 @@ class OperationSetTopUpPolicySumCap(TypedDict, total=False):
     """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
 
 
+class OperationSetTopUpPolicyAsRead(TypedDict, total=False):
+    """What the price bought when the policy was read. Reads have it from cluster version 12 on. If you send it back
+    with another `amount` and the same price, the request is invalid. To sell another amount at the same price, leave it
+    out."""
+
+    amount: Amount
+    """The credit. A decimal of the ledger, such as "5.00"."""
+    price: Amount
+    """What the card is charged for it. A decimal of the ledger, such as "5.00"."""
+    currency: str
+    """The currency of `price`, which has its decimals. Absent: the ledger's asset."""
+
+
 class OperationSetTopUpPolicy(TypedDict, total=False):
     """Sets or removes an account's top-up policy."""
 
@@ -2090,7 +2121,8 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     "5.00"."""
     source_account: str
     """The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's system account of
-    credits. As with any debit, the source's floor and caps apply."""
+    credits. As with any debit, the source's floor and caps apply. From cluster version 12 on, no top-up opens while the
+    source is suspended or frozen."""
     count_cap: OperationSetTopUpPolicyCountCap
     """Limits the number of top-ups in a sliding window, including declined ones. Absent: no limit."""
     sum_cap: OperationSetTopUpPolicySumCap
@@ -2120,8 +2152,8 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     the plain balance, or with a `price` buys a grant that never ends. Needs cluster version 3. Text with a unit, such
     as "15m"."""
     resume: bool
-    """Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a paused policy stays
-    paused. Needs cluster version 4."""
+    """Ends a pause and a back-off. With `account` alone it keeps the present terms, and a policy that is off stays off.
+    Without it, a paused policy stays paused. Needs cluster version 4."""
     merge: bool
     """Keep the terms that you leave out. `amount` and `target` replace each other. If the account has no policy,
     `back_off` is 1 hour and `key_lifetime` 23 hours. Needs cluster version 7."""
@@ -2137,6 +2169,10 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
     Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the policy has another
     currency."""
+    as_read: OperationSetTopUpPolicyAsRead
+    """What the price bought when the policy was read. Reads have it from cluster version 12 on. If you send it back
+    with another `amount` and the same price, the request is invalid. To sell another amount at the same price, leave it
+    out."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""

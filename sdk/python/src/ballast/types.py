@@ -72,6 +72,17 @@ class Effect(Record):
     """The terms that the operation has removed or reset to their defaults, such as "free" or "sum_cap". A cap is named
     by its period or window, such as "month" or "1h0m0s", and its alerts as in "month.alerts". Empty before cluster
     version 7."""
+    paused: bool | None
+    """The top-up policy is paused, so it charges no card until it is resumed. Absent if it is not, and before cluster
+    version 12."""
+    rests_until: datetime | None
+    """When the top-up policy's back-off after a decline ends. Absent if there is none, and before cluster version
+    12."""
+    held_back: str | None
+    """Why the account gets no top-up although it is below the policy's threshold: the name of a TopUpObstacle, such as
+    "back_off". Absent if nothing holds it back, and before cluster version 12."""
+    warnings: list[str]
+    """Sentences for people, about terms that were accepted but look like a mistake."""
 
 
 class Applied(Record):
@@ -832,7 +843,8 @@ class TopUpChange(Record):
     lease: int
     """Number of its newest lease; 0: none yet."""
     until: datetime | None
-    """End of the lease, or of the back-off if it was declined: log time. If absent: none."""
+    """End of the lease, or of the back-off if it was declined: log time. If absent: none, as when a stop has ended the
+    top-up uncharged, or the policy has another card by now."""
     lookup_only: bool
     """Under this lease it may be looked up but not charged."""
     ended: bool
@@ -855,6 +867,21 @@ class TopUpCount(Record):
     """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
     limit: int
     """At least 1."""
+
+
+class TopUpOffer(Record):
+    """TopUpOffer is the credit that a top-up policy sells, with its price."""
+
+    amount: Decimal
+    """The credit. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    price: Decimal
+    """What the card is charged for it. A decimal of the ledger, such as "5.00"."""
+    price_units: int
+    """`price` in minor units: a whole number."""
+    currency: str | None
+    """The currency of `price`, which has its decimals. Absent: the ledger's asset."""
 
 
 class SetTopUpPolicy(Record):
@@ -883,7 +910,8 @@ class SetTopUpPolicy(Record):
     """`target` in minor units: a whole number."""
     source_account: str
     """The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's system account of
-    credits. As with any debit, the source's floor and caps apply."""
+    credits. As with any debit, the source's floor and caps apply. From cluster version 12 on, no top-up opens while the
+    source is suspended or frozen."""
     count_cap: TopUpCount | None
     sum_cap: VelocityCap | None
     back_off: timedelta
@@ -912,8 +940,8 @@ class SetTopUpPolicy(Record):
     the plain balance, or with a `price` buys a grant that never ends. Needs cluster version 3. Text with a unit, such
     as "15m"."""
     resume: bool
-    """Ends a pause and a back-off. With `account` alone it keeps the present terms. Without it, a paused policy stays
-    paused. Needs cluster version 4."""
+    """Ends a pause and a back-off. With `account` alone it keeps the present terms, and a policy that is off stays off.
+    Without it, a paused policy stays paused. Needs cluster version 4."""
     price: Decimal | None
     """What the card is charged for `amount`: more than 0, in whole coins. Each top-up then buys a grant with this
     price. Not together with `target` or `source_account`. Absent: the policy keeps its price, even without `merge`, and
@@ -925,6 +953,7 @@ class SetTopUpPolicy(Record):
     """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
     Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the policy has another
     currency."""
+    as_read: TopUpOffer | None
 
 
 class GrantValue(Record):
@@ -1172,7 +1201,7 @@ class LabelKeys(Record):
 class TopUpHeldBack(Record):
     """TopUpHeldBack says what a top-up that is due waits for."""
 
-    obstacle: Literal["paused", "unused", "frozen", "ceiling", "back_off", "count_cap", "sum_cap", "grants"]
+    obstacle: Literal["paused", "unused", "frozen", "ceiling", "back_off", "count_cap", "sum_cap", "grants", "source"]
     """The cap on the count or on the sum, the ceiling, or room for its grant."""
     until: datetime | None
     """The top-up does not open before this log time,. It opens later if its amount grows meanwhile. If absent: the
@@ -1913,8 +1942,9 @@ class GetTopUpPolicyAnswer(Record):
     """`summed` in minor units: a whole number."""
     state: ReadState
     paused: bool
-    """A top-up was reversed or its grant revoked. None is created until the policy is resumed."""
-    held_back: Literal["paused", "unused", "frozen", "ceiling", "back_off", "count_cap", "sum_cap", "grants"] | None
+    """A payment was refunded or charged back. No top-up is created until the policy is resumed. After a refund,
+    removing the policy ends the pause too."""
+    held_back: Literal["paused", "unused", "frozen", "ceiling", "back_off", "count_cap", "sum_cap", "grants", "source"] | None
     """Why the account has no open top-up although it is below its threshold. Absent: it is not below, or has one."""
 
 
@@ -2138,7 +2168,9 @@ class TopUpRecord(Record):
     """Log time until which it may be charged: its creation time plus the policy's key lifetime. A lease that would end
     later is cut to end at this time. If less than a second is left, the lease is not cut and is for lookup only."""
     lookup_only: bool
-    """Under the newest lease it may be looked up but not charged, because the lease ends after charge_by."""
+    """Under the newest lease it may be looked up but not charged, because the lease ends after charge_by, or began
+    during a stop: the policy was off or paused, the account was suspended or frozen, or the source was frozen. Finding
+    no charge is final only after charge_by."""
     unknown: bool
     """A worker that leased it could not determine the outcome of the charge."""
     created: datetime

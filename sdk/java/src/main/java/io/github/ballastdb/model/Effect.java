@@ -20,6 +20,10 @@ public final class Effect extends Model {
   @SerializedName("expired") private BigDecimal expired;
   @SerializedName("expired_units") private BigInteger expiredUnits;
   @SerializedName("removed") private List<String> removed = List.of();
+  @SerializedName("paused") private boolean paused;
+  @SerializedName("rests_until") private Instant restsUntil;
+  @SerializedName("held_back") private String heldBack;
+  @SerializedName("warnings") private List<String> warnings = List.of();
 
   /** The credit and the money that moved, one for each currency. The first has the credit. */
   public List<CreditChange> getChanges() { return changes; }
@@ -57,4 +61,19 @@ public final class Effect extends Model {
    * named by its period or window, such as "month" or "1h0m0s", and its alerts as in "month.alerts". Empty
    * before cluster version 7. */
   public List<String> getRemoved() { return removed; }
+
+  /** The top-up policy is paused, so it charges no card until it is resumed. Absent if it is not, and before
+   * cluster version 12. */
+  public boolean getPaused() { return paused; }
+
+  /** When the top-up policy's back-off after a decline ends. Absent if there is none, and before cluster version
+   * 12. */
+  public Instant getRestsUntil() { return restsUntil; }
+
+  /** Why the account gets no top-up although it is below the policy's threshold: the name of a TopUpObstacle, such
+   * as "back_off". Absent if nothing holds it back, and before cluster version 12. */
+  public String getHeldBack() { return heldBack; }
+
+  /** Sentences for people, about terms that were accepted but look like a mistake. */
+  public List<String> getWarnings() { return warnings; }
 }

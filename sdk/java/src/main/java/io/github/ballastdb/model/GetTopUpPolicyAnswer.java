@@ -59,10 +59,11 @@ public final class GetTopUpPolicyAnswer extends Model {
 
   public ReadState getState() { return state; }
 
-  /** A top-up was reversed or its grant revoked. None is created until the policy is resumed. */
+  /** A payment was refunded or charged back. No top-up is created until the policy is resumed. After a refund,
+   * removing the policy ends the pause too. */
   public boolean getPaused() { return paused; }
 
   /** Why the account has no open top-up although it is below its threshold. Absent: it is not below, or has one.
-   * Known values: paused, unused, frozen, ceiling, back_off, count_cap, sum_cap, grants. */
+   * Known values: paused, unused, frozen, ceiling, back_off, count_cap, sum_cap, grants, source. */
   public String getHeldBack() { return heldBack; }
 }

@@ -31,6 +31,7 @@ public final class SetTopUpPolicy extends Model {
   @SerializedName("price") private BigDecimal price;
   @SerializedName("price_units") private BigInteger priceUnits;
   @SerializedName("currency") private String currency;
+  @SerializedName("as_read") private TopUpOffer asRead;
 
   /** The account to top up. */
   public String getAccount() { return account; }
@@ -62,7 +63,8 @@ public final class SetTopUpPolicy extends Model {
   public BigInteger getTargetUnits() { return targetUnits; }
 
   /** The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's system account of
-   * credits. As with any debit, the source's floor and caps apply. */
+   * credits. As with any debit, the source's floor and caps apply. From cluster version 12 on, no top-up opens
+   * while the source is suspended or frozen. */
   public String getSourceAccount() { return sourceAccount; }
 
   public TopUpCount getCountCap() { return countCap; }
@@ -101,8 +103,8 @@ public final class SetTopUpPolicy extends Model {
    * 3. Text with a unit, such as "15m". */
   public Duration getExpiresIn() { return expiresIn; }
 
-  /** Ends a pause and a back-off. With <code>account</code> alone it keeps the present terms. Without it, a paused
-   * policy stays paused. Needs cluster version 4. */
+  /** Ends a pause and a back-off. With <code>account</code> alone it keeps the present terms, and a policy that is
+   * off stays off. Without it, a paused policy stays paused. Needs cluster version 4. */
   public boolean getResume() { return resume; }
 
   /** What the card is charged for <code>amount</code>: more than 0, in whole coins. Each top-up then buys a grant
@@ -118,4 +120,6 @@ public final class SetTopUpPolicy extends Model {
    * decimals. Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the
    * policy has another currency. */
   public String getCurrency() { return currency; }
+
+  public TopUpOffer getAsRead() { return asRead; }
 }

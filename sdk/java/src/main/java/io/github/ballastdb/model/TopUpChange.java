@@ -38,7 +38,8 @@ public final class TopUpChange extends Model {
   /** Number of its newest lease; 0: none yet. */
   public long getLease() { return lease; }
 
-  /** End of the lease, or of the back-off if it was declined: log time. If absent: none. */
+  /** End of the lease, or of the back-off if it was declined: log time. If absent: none, as when a stop has ended
+   * the top-up uncharged, or the policy has another card by now. */
   public Instant getUntil() { return until; }
 
   /** Under this lease it may be looked up but not charged. */

@@ -72,7 +72,9 @@ public final class TopUpRecord extends Model {
    * only. */
   public Instant getChargeBy() { return chargeBy; }
 
-  /** Under the newest lease it may be looked up but not charged, because the lease ends after charge_by. */
+  /** Under the newest lease it may be looked up but not charged, because the lease ends after charge_by, or began
+   * during a stop: the policy was off or paused, the account was suspended or frozen, or the source was frozen.
+   * Finding no charge is final only after charge_by. */
   public boolean getLookupOnly() { return lookupOnly; }
 
   /** A worker that leased it could not determine the outcome of the charge. */

@@ -35,6 +35,7 @@ public final class SetTopUpPolicyParams extends Params {
   public List<String> getRemove() { return get("remove"); }
   public BigDecimal getPrice() { return get("price"); }
   public String getCurrency() { return get("currency"); }
+  public AsReadParams getAsRead() { return get("as_read"); }
   public String getReference() { return get("reference"); }
   public String getCode() { return get("code"); }
   public Instant getEventTime() { return get("event_time"); }
@@ -68,7 +69,8 @@ public final class SetTopUpPolicyParams extends Params {
     public Builder setTarget(BigDecimal value) { return set("target", value); }
 
     /** The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's system account of
-     * credits. As with any debit, the source's floor and caps apply. */
+     * credits. As with any debit, the source's floor and caps apply. From cluster version 12 on, no top-up opens
+     * while the source is suspended or frozen. */
     public Builder setSourceAccount(String value) { return set("source_account", value); }
 
     /** Limits the number of top-ups in a sliding window, including declined ones. Absent: no limit. */
@@ -107,8 +109,8 @@ public final class SetTopUpPolicyParams extends Params {
      * 3. Text with a unit, such as "15m". */
     public Builder setExpiresIn(Duration value) { return set("expires_in", value); }
 
-    /** Ends a pause and a back-off. With <code>account</code> alone it keeps the present terms. Without it, a paused
-     * policy stays paused. Needs cluster version 4. */
+    /** Ends a pause and a back-off. With <code>account</code> alone it keeps the present terms, and a policy that is
+     * off stays off. Without it, a paused policy stays paused. Needs cluster version 4. */
     public Builder setResume(boolean value) { return set("resume", value); }
 
     /** Keep the terms that you leave out. <code>amount</code> and <code>target</code> replace each other. If the
@@ -131,6 +133,11 @@ public final class SetTopUpPolicyParams extends Params {
      * decimals. Absent: it is in the ledger's asset, and is refused if that asset is no currency, or if the
      * policy has another currency. */
     public Builder setCurrency(String value) { return set("currency", value); }
+
+    /** What the price bought when the policy was read. Reads have it from cluster version 12 on. If you send it back
+     * with another <code>amount</code> and the same price, the request is invalid. To sell another amount at the
+     * same price, leave it out. */
+    public Builder setAsRead(AsReadParams value) { return set("as_read", value); }
 
     /** The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
      * characters. */
