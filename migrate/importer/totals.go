@@ -104,7 +104,8 @@ func (p *plan) reportTotals(r *reading) {
 		p.summary.warn("%s. Not imported, as --accept balance says: %s", skipped.text(), lineList(skipped.lines()))
 	}
 	if len(booked) > 0 {
-		p.summary.warn("%s. Imported like any other row. If the file's source shows that it is a total, give --total-line %s", booked.text(), booked.argument())
+		p.summary.warn("%s. Imported like any other row. If the file's source shows that it is a total, give --total-line %s",
+			booked.text(), booked.argument())
 	}
 	if len(doubtful) > 0 {
 		p.stop(fmt.Sprintf("%s. Such a row may be a total or a movement, so look it up in the file's source. "+

@@ -29,7 +29,8 @@ t4,ann,debit,2026-11-02,Total balance,143.00
 func TestListWithAnOptionalColumnAndARoundedTotal(t *testing.T) {
 	t.Parallel()
 	s := openLabelShop(t)
-	list := s.file("customer,last_login,balance\nc1,2026-11-02,5.00\nc2,2026-12-20,5.00\nc3,,10.00\nc4,2026-10-08,23.10\nc5,,7.15\nTotal,,50.27\n")
+	list := s.file("customer,last_login,balance\nc1,2026-11-02,5.00\nc2,2026-12-20,5.00\nc3,,10.00\n" +
+		"c4,2026-10-08,23.10\nc5,,7.15\nTotal,,50.27\n")
 	s.load(0, list, byCustomer, "not imported: line 7", "a difference of 0.02")
 	s.holds("c3 1000")
 	said := s.says(t, 0, reconciling+"--account customer "+list, "5 accounts of usd", "all agree", "a difference of 0.02")
