@@ -46,6 +46,16 @@ func (r *Reader) Read(sequence uint64, e *format.Entry) (err error) {
 	return nil
 }
 
+// ReadWhole is like Read, but decodes the entry completely, and into its own memory.
+func (r *Reader) ReadWhole(sequence uint64) (format.Entry, error) {
+	var skimmed format.Entry
+	if err := r.Read(sequence, &skimmed); err != nil {
+		return format.Entry{}, err
+	}
+	e, _, err := r.whole(sequence)
+	return e.Entry, err
+}
+
 // whole decodes the entry that Read has just returned, completely and into its own memory.
 func (r *Reader) whole(sequence uint64) (e StatementEntry, size int, err error) {
 	e.Entry, size, err = format.DecodeEntry(bytes.Clone(r.near[sequence-r.first]))

@@ -14,16 +14,27 @@ import (
 
 func newRefundCommand(a *cli.App) *cobra.Command {
 	var flags reverseFlags
+	var whole referenceRefundFlags
 	cmd := &cobra.Command{
 		Use:   "refund CHARGE [AMOUNT]",
 		Short: "Give back a charge, fully or in part",
 		Long: "Give back all that is left of a charge, or AMOUNT of it. CHARGE is the --hold or --id that you gave ballast charge, " +
 			"or the id of a debit, a transfer, a capture or its hold. A capture comes back with its overrun. " +
-			"With --ledger, this is ballast reverse, and takes a sequence number.",
-		Example: "  ballast refund order-17 12.00 --id return-1",
-		Args:    cli.Args("CHARGE", "[AMOUNT]"),
+			"With --ledger, this is ballast reverse, and takes a sequence number.\n\n" +
+			"With --of-reference and --account instead of CHARGE, it gives back what is left of all charges with that reference. " +
+			"A repeat with the same --id finishes an interrupted refund, and leaves newer charges alone.",
+		Example: "  ballast refund order-17 12.00 --id return-1\n  ballast refund --of-reference run-97 --account ann --id ticket-1",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if whole.isGiven() {
+				return whole.check(cmd, args)
+			}
+			return cli.Args("CHARGE", "[AMOUNT]")(cmd, args)
+		},
 	}
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+	refundReference := a.Connected(func(ctx context.Context, c *client.Client, _ []string) error {
+		return whole.refund(ctx, cmd, a, c, &flags.operationFlags)
+	})
+	refundCharge := a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		if cmd.Flags().Changed("ledger") {
 			return flags.reverse(ctx, a, c, args)
 		}
@@ -45,6 +56,13 @@ func newRefundCommand(a *cli.App) *cobra.Command {
 		tellGroup(ctx, a, c, args[0])
 		return nil
 	})
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if whole.isGiven() {
+			return refundReference(cmd, args)
+		}
+		return refundCharge(cmd, args)
+	}
+	whole.addFlags(cmd)
 	flags.addFlags(cmd.Flags())
 	for _, name := range []string{"ledger", "in-parts", "made-by"} {
 		cmd.Flags().Lookup(name).Hidden = true

@@ -31,10 +31,13 @@ type action struct {
 	// plan describes the action, and returns its operations. They must follow from the form's
 	// fields alone, so that they are the same each time the form is sent.
 	plan func(*pageRequest, *form) ([]*ballastv1.Operation, error)
+	// run takes the place of plan if the leader makes the operations. It answers the request.
+	run func(*pageRequest, *form) error
 }
 
 var actions = []action{
 	{Name: "refund", Title: "Refund a charge", HasAmount: true, plan: planRefund},
+	{Name: refundReferenceAction, Title: "Refund all charges of a reference", run: answerReferenceRefund},
 	{Name: "goodwill", Title: "Give goodwill credit", HasAmount: true, plan: planGoodwill},
 	{Name: "release", Title: "Release a hold", plan: planRelease},
 	{Name: "suspend", Title: "Suspend the account", plan: planSuspend},
@@ -113,6 +116,9 @@ func (f *form) answer(v *pageRequest) (err error) {
 		return notFound(err)
 	}
 	f.Asset = v.assetOf(f.Account.GetLedger())
+	if f.run != nil {
+		return f.run(v, f)
+	}
 	ops, unplanned := f.plan(v, f)
 	// This read follows the plan, so that the form never takes its own effect for somebody else's.
 	earlier, err := v.client.Operation(v.ctx, f.Fields.Get("id"))

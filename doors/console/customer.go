@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -119,7 +120,7 @@ func (v *pageRequest) readReceipt(page *customer) error {
 // describeRefunds says what a refund, and those in its group, gave back to each account.
 func (v *pageRequest) describeRefunds(done *receipt, e *ballastv1.Entry) error {
 	group, err := v.readGroup(e)
-	if group == nil {
+	if group == nil || opid.IsOfRefund(e.GetOperationId(), e.GetReversedSequence()) {
 		done.Text = "Several charges were refunded."
 		done.Several = true
 		return err

@@ -34,6 +34,17 @@ type referenceTotal struct {
 	// Link leads to the entries, and InAll to the total without the page's dates. Either may be
 	// empty.
 	Link, InAll string
+	// Acts means that the page offers the refund of the reference.
+	Acts bool
+}
+
+// Refund returns the address of the form that refunds the reference, or "". A total of some days
+// has none, because the refund covers all time.
+func (t referenceTotal) Refund() string {
+	if !t.Acts || t.InAll != "" || t.Net() <= 0 {
+		return ""
+	}
+	return address(Path+refundReferenceAction, "account", t.Account, "reference", t.GetReference())
 }
 
 // Net returns what was used, less refunds, in minor units.
@@ -59,7 +70,7 @@ func (v *pageRequest) lookUp(page *customer) error {
 		candidates = found.Entries
 	}
 	if slices.ContainsFunc(candidates, hasReference) && !page.Account.GetSystem() {
-		page.Total = v.readTotal(*f)
+		page.Total = v.readTotal(*f, page.Acts)
 	}
 	wasRefused := slices.ContainsFunc(found.Refusals, func(r *ballastv1.Refusal) bool { return activity.AccountOfRefusal(r) == f.account })
 	if len(own) == 0 && !wasRefused && page.Total == nil {
@@ -95,7 +106,7 @@ func concerns(e *ballastv1.Entry, account string) bool {
 
 // readTotal returns the total of the filter's text in its days, or nil if it has no charge or
 // refund.
-func (v *pageRequest) readTotal(f filter) *referenceTotal {
+func (v *pageRequest) readTotal(f filter, acts bool) *referenceTotal {
 	answer, err := v.client.ReferenceTotal(v.ctx, f.account, f.Text, f.wirePeriod(), v.read()...)
 	v.omit("The total of the reference", err)
 	if answer.GetTotal().GetCharges() == 0 && answer.GetTotal().GetRefunded() == 0 {
@@ -103,6 +114,7 @@ func (v *pageRequest) readTotal(f filter) *referenceTotal {
 	}
 	total := &referenceTotal{
 		calendar: v.calendar, Total: activity.Total{Account: f.account, Head: answer.GetHead(), ReferenceTotal: answer.GetTotal()},
+		Acts: acts,
 	}
 	if f.Dated() {
 		total.InAll = f.Undated()
@@ -122,7 +134,7 @@ func (v *pageRequest) readFoundTotals(found *matches) {
 	found.MoreTotals = len(payers) > activity.MaxTotals
 	for _, total := range totals {
 		link := filter{account: total.Account, Text: found.Query}.address()
-		found.Totals = append(found.Totals, referenceTotal{calendar: v.calendar, Total: total, Link: link})
+		found.Totals = append(found.Totals, referenceTotal{calendar: v.calendar, Total: total, Link: link, Acts: found.Acts})
 	}
 }
 

@@ -55,6 +55,9 @@ func isGRPCOnly(fd protoreflect.FieldDescriptor) bool {
 	case "rows":
 		return !fd.IsList()
 	}
+	if isOfStoppedRefund(fd) {
+		return true
+	}
 	return fd.FullName() == "ballast.v1.GetEntryResponse.reversed" || fd.FullName() == "ballast.v1.PreviewedTopUp.operation"
 }
 

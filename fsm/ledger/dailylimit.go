@@ -57,6 +57,20 @@ func (s *State) DailyLimit(ledger string) (int64, bool) {
 	return s.dailyLimitAt(slot), exists
 }
 
+// LeftToday returns how much more a caller may give in a ledger today. It returns false if no limit
+// applies to the caller.
+func (s *State) LeftToday(ledger string, caller []byte) (left int64, limited bool) {
+	slot, exists := s.ledgerSlots[ledger]
+	limit := s.dailyLimitAt(slot)
+	if !exists || limit == format.NoDailyLimit || !bytes.HasPrefix(caller, []byte(format.PersonPrefix)) {
+		return 0, false
+	}
+	who := giver{ledger: slot}
+	copy(who.caller[:], caller)
+	_, given := s.findDailySum(who)
+	return max(0, limit-given), true
+}
+
 func (s *State) dailyLimitAt(ledger uint32) int64 {
 	if uint64(ledger) >= s.ledgers.Len() || s.ledgers.Get(uint64(ledger))[offLedgerLimited] == 0 {
 		return format.NoDailyLimit

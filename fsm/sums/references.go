@@ -39,7 +39,22 @@ func (t *ReferenceTotal) countCharge(at int64) {
 
 // ReferenceTotal returns the total of one reference on a customer's account. It fails like Usage,
 // except that a period without a start covers the entries that are kept.
-func (s *Store) ReferenceTotal(ctx context.Context, id, reference string, p Period) (_ Head, _ ReferenceTotal, err error) {
+func (s *Store) ReferenceTotal(ctx context.Context, id, reference string, p Period) (Head, ReferenceTotal, error) {
+	return s.walkReference(ctx, id, reference, p, nil)
+}
+
+// Visitor gets an entry. isExcess means that the entry books what the capture before it took above
+// its hold.
+type Visitor func(e *format.Entry, isExcess bool) error
+
+// VisitReference calls visit for each entry that counts as used or refunded in a reference's total
+// over all time, newest first. It fails like ReferenceTotal, or with the error of visit.
+func (s *Store) VisitReference(ctx context.Context, id, reference string, visit Visitor) (Head, error) {
+	head, _, err := s.walkReference(ctx, id, reference, Period{}, visit)
+	return head, err
+}
+
+func (s *Store) walkReference(ctx context.Context, id, reference string, p Period, visit Visitor) (_ Head, _ ReferenceTotal, err error) {
 	v := s.openView(s.machine.OpenReader, walkHolds)
 	defer func() { err = errors.Join(err, v.close()) }()
 	a, err := v.seeCustomer(ctx, id)
@@ -47,6 +62,7 @@ func (s *Store) ReferenceTotal(ctx context.Context, id, reference string, p Peri
 		return Head{}, ReferenceTotal{}, err
 	}
 	t := v.newReferenceTally(ctx, p, reference)
+	t.references.visit = visit
 	if v.checkKept(&p) == nil || p.From == 0 { // otherwise the walk must reach the expired entries, and fail
 		before, err := v.beforeReference(ctx, reference)
 		if err != nil {
@@ -110,6 +126,7 @@ type referenceTally struct {
 	only   string // empty: all references
 	totals map[string]*ReferenceTotal
 	entry  format.Entry
+	visit  Visitor // may be nil
 	// counted is the entry that was last counted as a charge. An entry may have several records.
 	counted uint64
 }
@@ -158,7 +175,7 @@ func (t *referenceTally) add(r *record, at int64) error {
 	switch r.column {
 	case Refunded:
 		sum.add(&total.Refunded, r.amount)
-		return sum.err
+		return cmp.Or(sum.err, t.visitEntry(false))
 	case Uncharged: // it saturates, as in tally.addTo
 		total.Uncharged += min(r.amount, math.MaxInt64-total.Uncharged)
 	default:
@@ -169,5 +186,19 @@ func (t *referenceTally) add(r *record, at int64) error {
 		total.countCharge(at)
 		t.counted = r.sequence
 	}
-	return cmp.Or(err, sum.err)
+	if err := cmp.Or(err, sum.err); err != nil || r.column == Uncharged {
+		return err
+	}
+	return t.visitEntry(isExcess)
+}
+
+func (t *referenceTally) visitEntry(isExcess bool) error {
+	if t.visit == nil {
+		return nil
+	}
+	e, err := t.view.reader.ReadWhole(t.entry.Sequence) // a skimmed entry lacks the text of a UUID
+	if err != nil {
+		return err
+	}
+	return t.visit(&e, isExcess)
 }

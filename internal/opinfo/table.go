@@ -180,6 +180,13 @@ var requests = table{
 	"ListReferenceTotalsRequest": {fields: fields{"account": Account | Required, "page_token": Plain}},
 	"ListHistoryRequest":         {fields: fields{"account": Account | Required, "timezone": Plain, "page_token": Plain}},
 
+	"RefundReferenceRequest": {fields: fields{
+		"account": Account | Required, "reference": Plain | Required, "id": OperationID, "refund_reference": Plain,
+	}},
+	"PreviewReferenceRefundRequest": {fields: fields{
+		"account": Account | Required, "reference": Plain | Required, "id": OperationID, "refund_reference": Plain,
+	}},
+
 	"GetClockRequest":     {},
 	"AdvanceClockRequest": {Scope: AllLedgers, fields: fields{"id": Plain, "by": Duration, "to": Instant}},
 
@@ -209,6 +216,7 @@ var answers = map[protoreflect.Name]fields{
 		"restricted": Money, "next_allowance_at": Instant, "uncharged": Money,
 	},
 	"Effect":          {"room": Money, "owed_again": Money, "next_grant_at": Instant, "expired": Money, "rests_until": Instant},
+	"ReferenceRefund": {"amount": Money, "expired": Money, "available": Money, "held": Money, "left": Money},
 	"ReversalPreview": {"change": Money},
 	"CreditChange": {
 		"granted": Money, "revoked": Money, "charge": Money | InCurrency, "refund": Money | InCurrency,

@@ -100,7 +100,9 @@ func Rules() Table {
 		ballastv1.ReferenceService_GetReferenceTotal_FullMethodName:   lookup,
 		ballastv1.ReferenceService_ListReferenceTotals_FullMethodName: lookup,
 
-		ballastv1.CustomerService_ListHistory_FullMethodName: lookup,
+		ballastv1.CustomerService_ListHistory_FullMethodName:            lookup,
+		ballastv1.CustomerService_RefundReference_FullMethodName:        submit,
+		ballastv1.CustomerService_PreviewReferenceRefund_FullMethodName: submit,
 
 		ballastv1.OperatorService_Status_FullMethodName:              status,
 		ballastv1.OperatorService_GetSettings_FullMethodName:         reader,

@@ -52,6 +52,9 @@ var answerScopes = map[protoreflect.Name]answerScope{
 	"ListReferenceTotalsResponse": ofRequest,
 	"ListHistoryResponse":         ofRequest,
 
+	"RefundReferenceResponse":        ofParts,
+	"PreviewReferenceRefundResponse": ofParts,
+
 	"ListLedgersResponse":     ofParts,
 	"GetAccountsResponse":     ofParts,
 	"ListAccountsResponse":    ofParts,

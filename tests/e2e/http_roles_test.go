@@ -94,6 +94,9 @@ var narrowestUses = []struct{ tokens, request, body, says string }{
 	{"reader-of-all", "GET /v1/top-ups", "", `"amount":"47.00"`},
 	{"writer-of-all", "POST /v1/top-ups/lease", `{"worker": "w", "limit": 9, "timeout": "10m"}`, `"amount":"47.00"`},
 	{"writer", "POST /v1/top-ups/TOP-UP/settle", `{"outcome": "succeeded", "lease": 1}`, `"available":"143.00"`},
+	{"charger", "POST /v1/debits", `{"account": "key", "amount": "2", "reference": "run-97"}`, `"available":"141.00"`},
+	{"charger", "POST /v1/accounts/ann/reference-refund/preview", `{"reference": "run-97"}`, `"amount":"2.00"`},
+	{"charger", "POST /v1/accounts/ann/reference-refund", `{"reference": "run-97"}`, `"available":"143.00"`},
 	{"reader charger", "GET /v1/clock", "", `"test_clock":false`},
 	{"operator", "POST /v1/clock/advance", `{"by": "1h"}`, `no_test_clock`},
 }

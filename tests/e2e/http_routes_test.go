@@ -57,6 +57,9 @@ var requests = map[string]string{
 	"GET /v1/feed":                              "?ledger=usd&heartbeat=nonsense", // which is looked at first
 
 	"GET /v1/accounts/{account}/reference-total": "?reference=anything",
+
+	"POST /v1/accounts/{account}/reference-refund":         `{"reference": "anything"}`,
+	"POST /v1/accounts/{account}/reference-refund/preview": `{"reference": "anything"}`,
 }
 
 // hidden are the routes that tell a token of another ledger that there is no such ledger or entry.

@@ -77,6 +77,13 @@ func limitedCalls(hold, grant, topUp string, entry uint64) map[protoreflect.Full
 		"ReferenceService.ListReferenceTotals": {&ballastv1.ListReferenceTotalsRequest{Account: "in-usd"}, may, not, "charges:"},
 		"CustomerService.ListHistory":          {&ballastv1.ListHistoryRequest{Account: "in-usd"}, may, not, "HISTORY_KIND_PURCHASE"},
 
+		"CustomerService.RefundReference": {
+			&ballastv1.RefundReferenceRequest{Account: "in-usd", Reference: "run-97", Id: "ticket-1"}, may, not, "run-97",
+		},
+		"CustomerService.PreviewReferenceRefund": {
+			&ballastv1.PreviewReferenceRefundRequest{Account: "in-usd", Reference: "run-97"}, may, not, "run-97",
+		},
+
 		"PreviewService.Preview": {&ballastv1.PreviewRequest{Operations: debit()}, may, not, "APPLIED"},
 
 		"AllowanceService.ListAllowances": {&ballastv1.ListAllowancesRequest{Account: "in-usd"}, may, not, "amount:100"},

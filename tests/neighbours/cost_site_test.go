@@ -186,7 +186,7 @@ func (s *site) fresh(word string, n int) []string {
 		case "GRANT":
 			ops = append(ops, openAccount(name, "usd"), newGrant(name, client.WithID(name)))
 		case "CHARGE":
-			ops = append(ops, client.NewDebit("mine", 1, client.WithID(name)))
+			ops = append(ops, client.NewDebit("mine", 1, client.WithID(name), client.WithReference(name)))
 		case "ENTRY":
 			ops = append(ops, client.NewDebit("mine", 1))
 		case "DUE", "TOPUP": // a top-up that is due, and one that is leased

@@ -74,6 +74,9 @@ var jobs = map[string]job{
 	"GET /v1/accounts/{account}/reference-totals": {id: "quiet", text: "?month=MONTH"},
 	"GET /v1/accounts/{account}/history":          {id: "quiet"},
 
+	"POST /v1/accounts/{account}/reference-refund":         {id: "mine", text: `{"reference": "CHARGE"}`},
+	"POST /v1/accounts/{account}/reference-refund/preview": {id: "mine", text: `{"reference": "CHARGE"}`},
+
 	"POST /v1/credits":         {text: `{"account": "org", "amount": "1"}`},
 	"POST /v1/debits":          {text: debit},
 	"POST /v1/charges":         {text: debit},
@@ -149,6 +152,9 @@ var jobs = map[string]job{
 	"ReferenceService.ListReferenceTotals": {text: `{"account": "quiet", ` + month + `}`},
 
 	"CustomerService.ListHistory": {text: `{"account": "quiet"}`},
+
+	"CustomerService.RefundReference":        {text: `{"account": "mine", "reference": "CHARGE", "id": "ID"}`},
+	"CustomerService.PreviewReferenceRefund": {text: `{"account": "mine", "reference": "CHARGE"}`},
 
 	"BooksService.ExportAccounts":  {text: `{"ledger": "eur"}`},
 	"BooksService.ExportEntries":   {text: `{"ledger": "eur", "untilSequence": 100}`},

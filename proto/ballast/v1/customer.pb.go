@@ -404,7 +404,7 @@ var File_ballast_v1_customer_proto protoreflect.FileDescriptor
 const file_ballast_v1_customer_proto_rawDesc = "" +
 	"\n" +
 	"\x19ballast/v1/customer.proto\x12\n" +
-	"ballast.v1\x1a\x16ballast/v1/money.proto\"\xc1\x01\n" +
+	"ballast.v1\x1a\x16ballast/v1/money.proto\x1a!ballast/v1/reference_refund.proto\"\xc1\x01\n" +
 	"\x12ListHistoryRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x1a\n" +
 	"\btimezone\x18\x02 \x01(\tR\btimezone\x12\x1b\n" +
@@ -443,9 +443,11 @@ const file_ballast_v1_customer_proto_rawDesc = "" +
 	"\x11HISTORY_KIND_GIFT\x10\x04\x12\x17\n" +
 	"\x13HISTORY_KIND_EXPIRY\x10\x05\x12\x19\n" +
 	"\x15HISTORY_KIND_TRANSFER\x10\x06\x12\x1b\n" +
-	"\x17HISTORY_KIND_ADJUSTMENT\x10\a2a\n" +
+	"\x17HISTORY_KIND_ADJUSTMENT\x10\a2\xae\x02\n" +
 	"\x0fCustomerService\x12N\n" +
-	"\vListHistory\x12\x1e.ballast.v1.ListHistoryRequest\x1a\x1f.ballast.v1.ListHistoryResponseB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\vListHistory\x12\x1e.ballast.v1.ListHistoryRequest\x1a\x1f.ballast.v1.ListHistoryResponse\x12Z\n" +
+	"\x0fRefundReference\x12\".ballast.v1.RefundReferenceRequest\x1a#.ballast.v1.RefundReferenceResponse\x12o\n" +
+	"\x16PreviewReferenceRefund\x12).ballast.v1.PreviewReferenceRefundRequest\x1a*.ballast.v1.PreviewReferenceRefundResponseB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_customer_proto_rawDescOnce sync.Once
@@ -462,12 +464,16 @@ func file_ballast_v1_customer_proto_rawDescGZIP() []byte {
 var file_ballast_v1_customer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_ballast_v1_customer_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_ballast_v1_customer_proto_goTypes = []any{
-	(HistoryKind)(0),            // 0: ballast.v1.HistoryKind
-	(*ListHistoryRequest)(nil),  // 1: ballast.v1.ListHistoryRequest
-	(*HistoryRow)(nil),          // 2: ballast.v1.HistoryRow
-	(*ListHistoryResponse)(nil), // 3: ballast.v1.ListHistoryResponse
-	(Consistency)(0),            // 4: ballast.v1.Consistency
-	(*ReadState)(nil),           // 5: ballast.v1.ReadState
+	(HistoryKind)(0),                       // 0: ballast.v1.HistoryKind
+	(*ListHistoryRequest)(nil),             // 1: ballast.v1.ListHistoryRequest
+	(*HistoryRow)(nil),                     // 2: ballast.v1.HistoryRow
+	(*ListHistoryResponse)(nil),            // 3: ballast.v1.ListHistoryResponse
+	(Consistency)(0),                       // 4: ballast.v1.Consistency
+	(*ReadState)(nil),                      // 5: ballast.v1.ReadState
+	(*RefundReferenceRequest)(nil),         // 6: ballast.v1.RefundReferenceRequest
+	(*PreviewReferenceRefundRequest)(nil),  // 7: ballast.v1.PreviewReferenceRefundRequest
+	(*RefundReferenceResponse)(nil),        // 8: ballast.v1.RefundReferenceResponse
+	(*PreviewReferenceRefundResponse)(nil), // 9: ballast.v1.PreviewReferenceRefundResponse
 }
 var file_ballast_v1_customer_proto_depIdxs = []int32{
 	4, // 0: ballast.v1.ListHistoryRequest.consistency:type_name -> ballast.v1.Consistency
@@ -475,9 +481,13 @@ var file_ballast_v1_customer_proto_depIdxs = []int32{
 	2, // 2: ballast.v1.ListHistoryResponse.rows:type_name -> ballast.v1.HistoryRow
 	5, // 3: ballast.v1.ListHistoryResponse.state:type_name -> ballast.v1.ReadState
 	1, // 4: ballast.v1.CustomerService.ListHistory:input_type -> ballast.v1.ListHistoryRequest
-	3, // 5: ballast.v1.CustomerService.ListHistory:output_type -> ballast.v1.ListHistoryResponse
-	5, // [5:6] is the sub-list for method output_type
-	4, // [4:5] is the sub-list for method input_type
+	6, // 5: ballast.v1.CustomerService.RefundReference:input_type -> ballast.v1.RefundReferenceRequest
+	7, // 6: ballast.v1.CustomerService.PreviewReferenceRefund:input_type -> ballast.v1.PreviewReferenceRefundRequest
+	3, // 7: ballast.v1.CustomerService.ListHistory:output_type -> ballast.v1.ListHistoryResponse
+	8, // 8: ballast.v1.CustomerService.RefundReference:output_type -> ballast.v1.RefundReferenceResponse
+	9, // 9: ballast.v1.CustomerService.PreviewReferenceRefund:output_type -> ballast.v1.PreviewReferenceRefundResponse
+	7, // [7:10] is the sub-list for method output_type
+	4, // [4:7] is the sub-list for method input_type
 	4, // [4:4] is the sub-list for extension type_name
 	4, // [4:4] is the sub-list for extension extendee
 	0, // [0:4] is the sub-list for field type_name
@@ -489,6 +499,7 @@ func file_ballast_v1_customer_proto_init() {
 		return
 	}
 	file_ballast_v1_money_proto_init()
+	file_ballast_v1_reference_refund_proto_init()
 	file_ballast_v1_customer_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -19,7 +19,9 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	CustomerService_ListHistory_FullMethodName = "/ballast.v1.CustomerService/ListHistory"
+	CustomerService_ListHistory_FullMethodName            = "/ballast.v1.CustomerService/ListHistory"
+	CustomerService_RefundReference_FullMethodName        = "/ballast.v1.CustomerService/RefundReference"
+	CustomerService_PreviewReferenceRefund_FullMethodName = "/ballast.v1.CustomerService/PreviewReferenceRefund"
 )
 
 // CustomerServiceClient is the client API for CustomerService service.
@@ -34,6 +36,17 @@ type CustomerServiceClient interface {
 	// A page reads all of the account's entries on the days of its rows. It fails for the same
 	// reasons as ReportService.GetUsage.
 	ListHistory(ctx context.Context, in *ListHistoryRequest, opts ...grpc.CallOption) (*ListHistoryResponse, error)
+	// RefundReference gives back what is left of every charge in a reference's total, by ordinary
+	// reversals. It needs the leader, and the same rights as these reversals. It checks all of them
+	// first, and does nothing if one would be refused.
+	//
+	// The refund is not atomic. After a failure or a refusal, a repeat with the same id finishes it,
+	// gives nothing back twice, and leaves newer charges alone. At most 100,000 entries may be left
+	// to refund.
+	RefundReference(ctx context.Context, in *RefundReferenceRequest, opts ...grpc.CallOption) (*RefundReferenceResponse, error)
+	// PreviewReferenceRefund says what RefundReference would give back now, or how it would be
+	// refused. It needs the same rights, and changes nothing.
+	PreviewReferenceRefund(ctx context.Context, in *PreviewReferenceRefundRequest, opts ...grpc.CallOption) (*PreviewReferenceRefundResponse, error)
 }
 
 type customerServiceClient struct {
@@ -54,6 +67,26 @@ func (c *customerServiceClient) ListHistory(ctx context.Context, in *ListHistory
 	return out, nil
 }
 
+func (c *customerServiceClient) RefundReference(ctx context.Context, in *RefundReferenceRequest, opts ...grpc.CallOption) (*RefundReferenceResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RefundReferenceResponse)
+	err := c.cc.Invoke(ctx, CustomerService_RefundReference_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *customerServiceClient) PreviewReferenceRefund(ctx context.Context, in *PreviewReferenceRefundRequest, opts ...grpc.CallOption) (*PreviewReferenceRefundResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PreviewReferenceRefundResponse)
+	err := c.cc.Invoke(ctx, CustomerService_PreviewReferenceRefund_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // CustomerServiceServer is the server API for CustomerService service.
 // All implementations must embed UnimplementedCustomerServiceServer
 // for forward compatibility.
@@ -66,6 +99,17 @@ type CustomerServiceServer interface {
 	// A page reads all of the account's entries on the days of its rows. It fails for the same
 	// reasons as ReportService.GetUsage.
 	ListHistory(context.Context, *ListHistoryRequest) (*ListHistoryResponse, error)
+	// RefundReference gives back what is left of every charge in a reference's total, by ordinary
+	// reversals. It needs the leader, and the same rights as these reversals. It checks all of them
+	// first, and does nothing if one would be refused.
+	//
+	// The refund is not atomic. After a failure or a refusal, a repeat with the same id finishes it,
+	// gives nothing back twice, and leaves newer charges alone. At most 100,000 entries may be left
+	// to refund.
+	RefundReference(context.Context, *RefundReferenceRequest) (*RefundReferenceResponse, error)
+	// PreviewReferenceRefund says what RefundReference would give back now, or how it would be
+	// refused. It needs the same rights, and changes nothing.
+	PreviewReferenceRefund(context.Context, *PreviewReferenceRefundRequest) (*PreviewReferenceRefundResponse, error)
 	mustEmbedUnimplementedCustomerServiceServer()
 }
 
@@ -78,6 +122,12 @@ type UnimplementedCustomerServiceServer struct{}
 
 func (UnimplementedCustomerServiceServer) ListHistory(context.Context, *ListHistoryRequest) (*ListHistoryResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListHistory not implemented")
+}
+func (UnimplementedCustomerServiceServer) RefundReference(context.Context, *RefundReferenceRequest) (*RefundReferenceResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method RefundReference not implemented")
+}
+func (UnimplementedCustomerServiceServer) PreviewReferenceRefund(context.Context, *PreviewReferenceRefundRequest) (*PreviewReferenceRefundResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method PreviewReferenceRefund not implemented")
 }
 func (UnimplementedCustomerServiceServer) mustEmbedUnimplementedCustomerServiceServer() {}
 func (UnimplementedCustomerServiceServer) testEmbeddedByValue()                         {}
@@ -118,6 +168,42 @@ func _CustomerService_ListHistory_Handler(srv interface{}, ctx context.Context, 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _CustomerService_RefundReference_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RefundReferenceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(CustomerServiceServer).RefundReference(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: CustomerService_RefundReference_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(CustomerServiceServer).RefundReference(ctx, req.(*RefundReferenceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _CustomerService_PreviewReferenceRefund_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PreviewReferenceRefundRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(CustomerServiceServer).PreviewReferenceRefund(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: CustomerService_PreviewReferenceRefund_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(CustomerServiceServer).PreviewReferenceRefund(ctx, req.(*PreviewReferenceRefundRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // CustomerService_ServiceDesc is the grpc.ServiceDesc for CustomerService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -128,6 +214,14 @@ var CustomerService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListHistory",
 			Handler:    _CustomerService_ListHistory_Handler,
+		},
+		{
+			MethodName: "RefundReference",
+			Handler:    _CustomerService_RefundReference_Handler,
+		},
+		{
+			MethodName: "PreviewReferenceRefund",
+			Handler:    _CustomerService_PreviewReferenceRefund_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -94,6 +94,22 @@ def test_the_total_of_a_reference(client: Ballast, alice: str) -> None:
     assert [one.reference for one in client.list_reference_totals(alice, page_size=1)] == ["vm-2", "vm-1"]
 
 
+def test_the_refund_of_a_reference(client: Ballast, alice: str) -> None:
+    for _ in range(3):
+        client.debit(alice, "2.00", reference="run-97")
+    assert str(client.preview_reference_refund(alice, "run-97").amount) == "6.00"
+    first = client.refund_reference(alice, "run-97", id=f"{alice}-ticket")
+    client.debit(alice, "1.00", reference="run-97")
+    again = client.refund_reference(alice, "run-97", id=f"{alice}-ticket")
+    assert (first.charges, first.replayed) == (3, False)
+    assert (str(again.amount), again.replayed, again.newer_charges) == ("6.00", True, 1)
+
+    client.set_frozen(alice, True, credits_too=True)
+    with pytest.raises(ballast.AccountFrozenError) as refusal:
+        client.refund_reference(alice, "run-97")
+    assert (str(refusal.value.refunded), str(refusal.value.left), refusal.value.left_charges) == ("0.00", "1.00", 1)
+
+
 def test_a_charge_and_a_queued_refund_name_the_money_that_goes_back(client: Ballast, alice: str) -> None:
     client.set_allowance(alice, amount="100.00", every="30d", price="20.00")
     client.debit(alice, "60.00", id=f"job-{alice}")

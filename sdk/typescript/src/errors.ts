@@ -7,6 +7,7 @@ export type Details = Pick<Problem, "code" | "detail"> & Partial<Problem>;
 /** The details that become properties of an error. */
 const toldFields = [
   "status", "operation", "field", "account", "asked", "available", "attempt", "cap", "next_allowance_at", "oldest_sequence", "preview", "top_ups",
+  "refunded", "left", "left_charges",
 ] as const;
 
 /**
@@ -56,6 +57,12 @@ export class RefusedError extends BallastError {
   declare readonly preview?: boolean;
   /** In a preview, the top-ups that the refusal would open. */
   declare readonly top_ups?: PreviewedTopUp[];
+  /** What refundReference gave back before it was refused. */
+  declare readonly refunded?: string;
+  /** What refundReference has left to give back. A repeat with the same id tries that again. */
+  declare readonly left?: string;
+  /** The number of charges that `left` belongs to. */
+  declare readonly left_charges?: number;
 }
 
 /** Nothing of this call took effect. An earlier call with the same id may have. */

@@ -237,6 +237,21 @@ test("a reference has a total", async () => {
   assert.deepEqual(totals.map(({ reference }) => reference), ["vm-2", "vm-1"]);
 });
 
+test("a reference is refunded as a whole", async () => {
+  const account = await funded();
+  const step = () => ballast.debit(account, "1.00", { reference: "run-97" });
+  await Promise.all([step(), step(), step()]);
+  assert.equal((await ballast.previewReferenceRefund(account, "run-97")).amount, "3.00");
+  const refund = () => ballast.refundReference(account, "run-97", { id: `${account}-ticket` });
+  assert.equal((await refund()).charges, 3);
+  await step();
+  const again = await refund();
+  assert.deepEqual([again.amount, again.replayed, again.newer_charges], ["3.00", true, 1]);
+
+  await ballast.setFrozen(account, true, { credits_too: true });
+  await assert.rejects(ballast.refundReference(account, "run-97"), { code: "account_frozen", refunded: "0.00", left: "1.00", left_charges: 1 });
+});
+
 test("a cluster that cannot start says why", async () => {
   await assert.rejects(startCluster({ program: "/no/such/ballast" }), /put them on PATH/);
   await assert.rejects(startCluster({ clock: "never" }), /did not start: .*clock/s);

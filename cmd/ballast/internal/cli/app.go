@@ -133,18 +133,21 @@ func (a *App) Connect() (*client.Client, error) {
 
 // refuseChanges keeps a command that has --dry-run from writing, whatever its own code does.
 func refuseChanges(ctx context.Context, call client.Call, next func(context.Context) error) error {
-	if len(call.Operations) > 0 {
+	if isChange(call) {
 		return errors.New("--dry-run allows no change")
 	}
 	return next(ctx)
 }
 
 func (a *App) noteSending(ctx context.Context, call client.Call, next func(context.Context) error) error {
-	if len(call.Operations) > 0 {
+	if isChange(call) {
 		a.unsent = false
 	}
 	return next(ctx)
 }
+
+// isChange also holds for the refund of a reference, whose operations the leader makes.
+func isChange(call client.Call) bool { return len(call.Operations) > 0 || call.ID != "" }
 
 // Close closes the client, if a command has used it.
 func (a *App) Close() {

@@ -93,6 +93,12 @@ class RefusedError(BallastError):
         """A preview has raised this error, so the refusal was not recorded."""
         self.top_ups: list[PreviewedTopUp] = self._problem.top_ups or []
         """In a preview, the top-ups that the refusal would open."""
+        self.refunded: Decimal | None = self._problem.refunded
+        """What `refund_reference` gave back before it was refused."""
+        self.left: Decimal | None = self._problem.left
+        """What `refund_reference` has left to give back. A repeat with the same id tries that again."""
+        self.left_charges: int | None = self._problem.left_charges
+        """The number of charges that `left` belongs to."""
 
 
 class NotDoneError(BallastError):

@@ -63,8 +63,10 @@ __all__ = [
     "name_code",
     "payout",
     "preview",
+    "preview_reference_refund",
     "queue_refund",
     "refund",
+    "refund_reference",
     "rename_code",
     "repeat_charge",
     "reverse",
@@ -136,6 +138,8 @@ transfer = default.transfer
 transfer_up_to = default.transfer_up_to
 bounded_change = default.bounded_change
 refund = default.refund
+refund_reference = default.refund_reference
+preview_reference_refund = default.preview_reference_refund
 reverse = default.reverse
 payout = default.payout
 chargeback = default.chargeback

@@ -60,6 +60,8 @@ TRANSFER = Route("transfer", "POST", "/v1/transfers", types.AppliedTransfer, has
 TRANSFER_UP_TO = Route("transfer_up_to", "POST", "/v1/partial-debits", types.AppliedAmount, has_id=True, batched=True)
 BOUNDED_CHANGE = Route("bounded_change", "POST", "/v1/bounded-changes", types.AppliedChange, has_id=True, batched=True)
 REFUND = Route("refund", "POST", "/v1/refunds", types.AppliedChange, has_id=True, batched=True)
+REFUND_REFERENCE = Route("refund_reference", "POST", "/v1/accounts/{account}/reference-refund", types.ReferenceRefund, has_id=True)
+PREVIEW_REFERENCE_REFUND = Route("preview_reference_refund", "POST", "/v1/accounts/{account}/reference-refund/preview", types.ReferenceRefund)
 REVERSE = Route("reverse", "POST", "/v1/reversals", types.AppliedChange, has_id=True, batched=True)
 PAYOUT = Route("payout", "POST", "/v1/payouts", types.AppliedAmount, has_id=True, batched=True)
 CHARGEBACK = Route("chargeback", "POST", "/v1/chargebacks", types.AppliedSetting, has_id=True, batched=True)
@@ -269,6 +271,15 @@ class Methods(Caller):
     def refund(self, charge: str, **options: Unpack[params.RefundOptions]) -> types.AppliedChange:
         """Gives back a charge, or a part of it, by the id that you gave it or its hold."""
         return self._call(REFUND, {"charge": charge, **options})
+
+    def refund_reference(self, account: str, reference: str, **options: Unpack[params.RefundReferenceOptions]) -> types.ReferenceRefund:
+        """Gives back what is left of all of an account's charges with one reference. A repeat finishes it, and leaves
+        newer charges alone."""
+        return self._call(REFUND_REFERENCE, {"account": account, "reference": reference, **options})
+
+    def preview_reference_refund(self, account: str, reference: str, **options: Unpack[params.PreviewReferenceRefundOptions]) -> types.ReferenceRefund:
+        """Says what the refund of a reference would give back now, or how it would be refused. It changes nothing."""
+        return self._call(PREVIEW_REFERENCE_REFUND, {"account": account, "reference": reference, **options})
 
     def reverse(self, sequence: int, **options: Unpack[params.ReverseOptions]) -> types.AppliedChange:
         """Moves back what an entry moved, or a part of it."""
@@ -550,6 +561,15 @@ class AsyncMethods(AsyncCaller):
     async def refund(self, charge: str, **options: Unpack[params.RefundOptions]) -> types.AppliedChange:
         """Gives back a charge, or a part of it, by the id that you gave it or its hold."""
         return await self._call(REFUND, {"charge": charge, **options})
+
+    async def refund_reference(self, account: str, reference: str, **options: Unpack[params.RefundReferenceOptions]) -> types.ReferenceRefund:
+        """Gives back what is left of all of an account's charges with one reference. A repeat finishes it, and leaves
+        newer charges alone."""
+        return await self._call(REFUND_REFERENCE, {"account": account, "reference": reference, **options})
+
+    async def preview_reference_refund(self, account: str, reference: str, **options: Unpack[params.PreviewReferenceRefundOptions]) -> types.ReferenceRefund:
+        """Says what the refund of a reference would give back now, or how it would be refused. It changes nothing."""
+        return await self._call(PREVIEW_REFERENCE_REFUND, {"account": account, "reference": reference, **options})
 
     async def reverse(self, sequence: int, **options: Unpack[params.ReverseOptions]) -> types.AppliedChange:
         """Moves back what an entry moved, or a part of it."""

@@ -1294,6 +1294,24 @@ class RefundOptions(TypedDict, total=False):
     """If this id was refused before, make another attempt."""
 
 
+class RefundReferenceOptions(TypedDict, total=False):
+    """The options of refund_reference."""
+
+    refund_reference: str
+    """The caller's own reference for the entries of the refund, such as a reason. A repeat needs the same text."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+
+
+class PreviewReferenceRefundOptions(TypedDict, total=False):
+    """The options of preview_reference_refund."""
+
+    id: str
+    """The id that the real call would have. It is looked up, but not used up. Empty: a new one."""
+    refund_reference: str
+    """The real call's own reference for the entries of the refund."""
+
+
 class ReverseOptions(TypedDict, total=False):
     """The options of reverse."""
 

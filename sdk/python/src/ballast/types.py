@@ -2024,6 +2024,54 @@ class AppliedChange(Applied):
     """`available` in minor units: a whole number."""
 
 
+class ReferenceRefund(Record):
+    """ReferenceRefund is the refund of all charges with one reference."""
+
+    operation: str
+    """The id of the refund. Empty in a preview without an id."""
+    account: str
+    """The account that the request has named."""
+    reference: str
+    """The reference of the charges."""
+    ledger: str
+    """The account's ledger."""
+    scale: int
+    """Scale of the amounts: decimal places of a minor unit."""
+    replayed: bool
+    """The refund was finished before this call, which gives back nothing more."""
+    charges: int
+    """Number of refunded charges. A charge above its hold counts once. 0: nothing was left."""
+    amount: Decimal
+    """The sum of the refunds. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    expired: Decimal
+    """The part of `amount` that went back to grants that have ended. It expired at once, so the customer cannot spend
+    it. A decimal of the ledger, such as "5.00"."""
+    expired_units: int
+    """`expired` in minor units: a whole number."""
+    changes: list[CreditChange]
+    """What was revoked at once because its plan was reduced or its grant revoked, with the money to return for that
+    credit."""
+    available: Decimal
+    """What the account has available now. A preview has not changed it. A decimal of the ledger, such as "5.00"."""
+    available_units: int
+    """`available` in minor units: a whole number."""
+    open_holds: int
+    """Number of open holds with the reference. They stay open, and their charges are not refunded."""
+    held: Decimal
+    """What these holds still hold. A decimal of the ledger, such as "5.00"."""
+    held_units: int
+    """`held` in minor units: a whole number."""
+    newer_charges: int
+    """Number of charges that came after the refund had begun, and are not refunded in full. Only a refund with a new id
+    gives them back."""
+    sequence: int
+    """The refund's newest entry. 0: it has none."""
+    oldest_sequence: int | None
+    """Set if older entries have expired. Charges before this entry are not refunded."""
+
+
 class AppliedGroup(Record):
     """A group that took effect."""
 
@@ -2285,6 +2333,16 @@ class Problem(Record):
     """The most that would have passed. A decimal of the ledger, such as "5.00"."""
     available_units: int | None
     """`available` in minor units: a whole number."""
+    refunded: Decimal | None
+    """What the refund of a reference gave back before it was refused. A decimal of the ledger, such as "5.00"."""
+    refunded_units: int | None
+    """`refunded` in minor units: a whole number."""
+    left: Decimal | None
+    """What that refund has left to give back. A decimal of the ledger, such as "5.00"."""
+    left_units: int | None
+    """`left` in minor units: a whole number."""
+    left_charges: int | None
+    """The number of charges that `left` belongs to."""
     preview: bool | None
     """True if a preview has this refusal. The preview has not recorded it."""
     top_ups: list[PreviewedTopUp] | None

@@ -50,6 +50,7 @@ import io.github.ballastdb.model.ListTopUpsAnswer;
 import io.github.ballastdb.model.NameCodeAnswer;
 import io.github.ballastdb.model.NamedCode;
 import io.github.ballastdb.model.Preview;
+import io.github.ballastdb.model.ReferenceRefund;
 import io.github.ballastdb.model.ReferenceTotal;
 import io.github.ballastdb.model.Refusal;
 import io.github.ballastdb.model.RenameCodeAnswer;
@@ -106,7 +107,9 @@ import io.github.ballastdb.param.NameCodeParams;
 import io.github.ballastdb.param.Operation;
 import io.github.ballastdb.param.PayoutParams;
 import io.github.ballastdb.param.PreviewParams;
+import io.github.ballastdb.param.PreviewReferenceRefundParams;
 import io.github.ballastdb.param.RefundParams;
+import io.github.ballastdb.param.RefundReferenceParams;
 import io.github.ballastdb.param.RenameCodeParams;
 import io.github.ballastdb.param.ReverseParams;
 import io.github.ballastdb.param.RevokeGrantParams;
@@ -564,6 +567,28 @@ public abstract class Routes {
   /** Gives back a charge, or a part of it, by the id that you gave it or its hold. */
   public AppliedChange refund(String charge) {
     return refund(RefundParams.builder(charge).build());
+  }
+
+  /** Gives back what is left of all of an account's charges with one reference. A repeat finishes it, and leaves
+   * newer charges alone. */
+  public ReferenceRefund refundReference(RefundReferenceParams params) {
+    return transport.call(new Route("refundReference", Route.Kind.KEYED, "/v1/accounts/{account}/reference-refund"), params.fields(), ReferenceRefund.class);
+  }
+
+  /** Gives back what is left of all of an account's charges with one reference. A repeat finishes it, and leaves
+   * newer charges alone. */
+  public ReferenceRefund refundReference(String account, String reference) {
+    return refundReference(RefundReferenceParams.builder(account, reference).build());
+  }
+
+  /** Says what the refund of a reference would give back now, or how it would be refused. It changes nothing. */
+  public ReferenceRefund previewReferenceRefund(PreviewReferenceRefundParams params) {
+    return transport.call(new Route("previewReferenceRefund", Route.Kind.KEYED, "/v1/accounts/{account}/reference-refund/preview"), params.fields(), ReferenceRefund.class);
+  }
+
+  /** Says what the refund of a reference would give back now, or how it would be refused. It changes nothing. */
+  public ReferenceRefund previewReferenceRefund(String account, String reference) {
+    return previewReferenceRefund(PreviewReferenceRefundParams.builder(account, reference).build());
   }
 
   /** Moves back what an entry moved, or a part of it. */

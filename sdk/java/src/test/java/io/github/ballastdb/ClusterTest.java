@@ -28,6 +28,7 @@ import io.github.ballastdb.param.GetStatementParams;
 import io.github.ballastdb.param.ListAccountsParams;
 import io.github.ballastdb.param.Operation;
 import io.github.ballastdb.param.PreviewParams;
+import io.github.ballastdb.param.RefundReferenceParams;
 import io.github.ballastdb.param.SetAllowanceParams;
 import io.github.ballastdb.param.SetCapsParams;
 import io.github.ballastdb.param.SetFrozenParams;
@@ -71,6 +72,19 @@ class ClusterTest {
 
   private DebitParams.Builder debit(String id) {
     return DebitParams.builder(account, ONE).setId(id);
+  }
+
+  @Test
+  void refundsAllChargesWithOneReference() {
+    ballast.debit(debit(account + 1).setReference("run-97").build());
+    ballast.debit(debit(account + 2).setReference("run-97").build());
+    assertEquals(
+        new BigDecimal("2.00"), ballast.previewReferenceRefund(account, "run-97").getAmount());
+    var refund = RefundReferenceParams.builder(account, "run-97").setId(account + 3).build();
+    ballast.refundReference(refund);
+    ballast.debit(debit(account + 4).setReference("run-97").build());
+    assertEquals(new BigDecimal("2.00"), ballast.refundReference(refund).getAmount());
+    assertAvailable("9.00");
   }
 
   @Test

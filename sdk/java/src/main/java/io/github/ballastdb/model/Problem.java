@@ -25,6 +25,11 @@ public final class Problem extends Model {
   @SerializedName("asked_units") private BigInteger askedUnits;
   @SerializedName("available") private BigDecimal available;
   @SerializedName("available_units") private BigInteger availableUnits;
+  @SerializedName("refunded") private BigDecimal refunded;
+  @SerializedName("refunded_units") private BigInteger refundedUnits;
+  @SerializedName("left") private BigDecimal left;
+  @SerializedName("left_units") private BigInteger leftUnits;
+  @SerializedName("left_charges") private Long leftCharges;
   @SerializedName("preview") private boolean preview;
   @SerializedName("top_ups") private List<PreviewedTopUp> topUps = List.of();
   @SerializedName("ask") private String ask;
@@ -74,6 +79,21 @@ public final class Problem extends Model {
 
   /** <code>available</code> in minor units: a whole number. */
   public BigInteger getAvailableUnits() { return availableUnits; }
+
+  /** What the refund of a reference gave back before it was refused. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getRefunded() { return refunded; }
+
+  /** <code>refunded</code> in minor units: a whole number. */
+  public BigInteger getRefundedUnits() { return refundedUnits; }
+
+  /** What that refund has left to give back. A decimal of the ledger, such as "5.00". */
+  public BigDecimal getLeft() { return left; }
+
+  /** <code>left</code> in minor units: a whole number. */
+  public BigInteger getLeftUnits() { return leftUnits; }
+
+  /** The number of charges that <code>left</code> belongs to. */
+  public Long getLeftCharges() { return leftCharges; }
 
   /** True if a preview has this refusal. The preview has not recorded it. */
   public boolean getPreview() { return preview; }

@@ -1,0 +1,135 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+const refundReferenceAction = "refund-reference"
+
+// answerReferenceRefund shows and does the refund of a reference. The leader makes its operations,
+// and a repeat of the form finishes it.
+func answerReferenceRefund(v *pageRequest, f *form) error {
+	account, reference := f.Fields.Get("account"), f.Fields.Get("reference")
+	options := []client.OpOption{client.ID(f.Fields.Get("id"))}
+	if f.posted {
+		options = append(options, client.WithReference(f.Writer+beforeReason+f.reason()))
+	}
+	if len(f.Problems) > 0 {
+		options = nil
+	}
+	defer v.allowSearch()()
+	preview, err := v.client.PreviewReferenceRefund(v.ctx, account, reference, options...)
+	if preview == nil {
+		return f.refundNotBegun(err)
+	}
+	if errors.Is(err, client.ErrConflict) { // the form was sent before, with another reason
+		http.Redirect(v.w, v.r, Path+f.Name+"?"+f.without("id", "reason", "seen").Encode(), http.StatusSeeOther)
+		return nil
+	}
+	if preview.GetReplayed() && preview.GetSequence() != 0 {
+		return showRefunded(v, preview)
+	}
+	f.describeReferenceRefund(preview)
+	switch {
+	case !f.posted:
+		return v.render(http.StatusOK, "action", f.Title, f)
+	case f.Obstacle != "" || f.Outdated != "":
+		return v.render(http.StatusConflict, "action", f.Title, f)
+	case len(f.Problems) > 0:
+		return v.render(http.StatusUnprocessableEntity, "action", f.Title, f)
+	}
+	refund, err := v.client.RefundReference(v.ctx, account, reference, options...)
+	switch {
+	case refund == nil:
+		return f.refundNotBegun(err)
+	case refund.GetRefusal() != nil || refund.GetSequence() == 0:
+		f.Facts = nil
+		f.Obstacle = f.refundObstacle(refund)
+		return v.render(http.StatusConflict, "action", f.Title, f)
+	}
+	return showRefunded(v, refund)
+}
+
+// showRefunded leads to the reference's total and entries, with a receipt.
+func showRefunded(v *pageRequest, refund *ballastv1.ReferenceRefund) error {
+	field := "done"
+	if refund.GetReplayed() {
+		field = "done-before"
+	}
+	page, err := url.Parse(filter{account: refund.GetAccount(), Text: refund.GetReference()}.address())
+	if err != nil {
+		return err
+	}
+	page.RawQuery += fmt.Sprintf("&%s=%d", field, refund.GetSequence())
+	page.Fragment = "" // the receipt is at the top
+	http.Redirect(v.w, v.r, page.String(), http.StatusSeeOther)
+	return nil
+}
+
+// refundNotBegun explains the errors that a repeat of the form would meet again.
+func (f *form) refundNotBegun(err error) error {
+	text := whyInvalid(err)
+	if errors.Is(err, errors.ErrUnsupported) {
+		text = "a reference can be refunded as a whole once all members are upgraded"
+	}
+	if _, unknown := errors.AsType[*client.UnknownOutcomeError](err); unknown || text == "" {
+		return err
+	}
+	return &noticeError{http.StatusUnprocessableEntity, notice{
+		Title: "Nothing was done", Text: capitalized(text) + ".", Open: "Back to the customer", To: f.Back(),
+	}}
+}
+
+// describeReferenceRefund writes a preview into the form.
+func (f *form) describeReferenceRefund(preview *ballastv1.ReferenceRefund) {
+	f.Facts = []fact{{Name: "Reference", Value: preview.GetReference()}}
+	if preview.GetRefusal() != nil || preview.GetAmount() == 0 {
+		f.Obstacle = f.refundObstacle(preview)
+		return
+	}
+	// The form carries the sum that its user has seen. Once the refund has begun, it cannot grow.
+	present := strconv.FormatInt(preview.GetAmount(), 10)
+	if f.posted && preview.GetSequence() == 0 && f.Fields.Get("seen") != present {
+		f.Outdated = "Nothing was done, because the reference has had another charge or refund in the meantime. Check the new sum."
+	}
+	f.Fields.Set("seen", present)
+	sum := f.text(preview.GetAmount())
+	f.Facts = append(f.Facts, fact{Name: "Left to refund", Value: sum + " of " + plural(int(preview.GetCharges()), "charge")})
+	f.Button = "Refund " + sum
+	lost := &ballastv1.Result{Effect: &ballastv1.Effect{Expired: new(preview.GetExpired()), Changes: preview.GetChanges()}}
+	f.Effects = append([]string{"What is left of each charge goes" + whereRefundsGo}, describeReturn(f.text, preview.GetScale(), lost)...)
+	if oldest := preview.GetOldestSequence(); oldest != 0 {
+		f.Effects = append(f.Effects, fmt.Sprintf("Entries before #%d have expired. Charges among them are not refunded.", oldest))
+	}
+	f.Effects = append(f.Effects, "A refund cannot be undone.")
+	if holds := int(preview.GetOpenHolds()); holds > 0 {
+		f.Caution = fmt.Sprintf("Work with this reference is still running: %s for %s. What it charges later is not refunded.",
+			plural(holds, "open hold"), f.text(preview.GetHeld()))
+	}
+}
+
+// refundObstacle says why a refund gives back nothing more, and what is left.
+func (f *form) refundObstacle(refund *ballastv1.ReferenceRefund) string {
+	result := refund.GetRefusal()
+	switch {
+	case result == nil:
+		return "All charges with this reference have been refunded."
+	case refund.GetLeftCharges() == 0:
+		return "This customer has no charge with this reference."
+	}
+	text := f.refusalInWords(result)
+	if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED {
+		text += " You can give " + f.text(result.GetAvailable()) + " more today."
+	}
+	if refund.GetAmount() != 0 {
+		text += " The refund stopped after " + f.text(refund.GetAmount()) + "."
+	}
+	return text + " Left to refund: " + f.text(refund.GetLeft()) + " of " + plural(int(refund.GetLeftCharges()), "charge") + "."
+}

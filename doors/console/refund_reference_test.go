@@ -1,0 +1,34 @@
+package console_test
+
+import (
+	"testing"
+
+	"github.com/ballastdb/ballast/client"
+)
+
+func TestOneFormRefundsARun(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	run := client.WithReference("run <97>")
+	s.do(client.NewDebit("ann", 100, run), client.NewDebit("ann", 200, run), client.NewHold("ann", 50, anHour, run))
+	const search, path = "?q=run+%3C97%3E", "refund-reference?account=ann&reference=run+%3C97%3E"
+	s.read(search, "Total of", "!Refund all")
+	s.signInAs("eve")
+	s.read(search, "Refund all")
+
+	form := s.read(path, "3.00 USD of 2 charges", "1 open hold for 0.50 USD", "Refund 3.00 USD")
+	s.send("refund-reference", fieldsOf(form, "reason", " "), 422, "Write down the reason")
+	s.do(client.NewDebit("ann", 400, run))
+	form = s.send("refund-reference", fieldsOf(form, "reason", "It failed"), 409, "Check the new sum", "Refund 7.00 USD")
+	s.read("?q=ann", "Available 92.50")
+	s.send("refund-reference", fieldsOf(form, "reason", "It failed"), 200,
+		"Done. Several charges were refunded", "Refunded 7.00 Net 0.00", "Available 99.50", "It failed")
+	s.read(search, "!Refund all")
+	s.read(path, "All charges with this reference have been refunded")
+
+	s.do(client.NewDebit("ann", 800, run))
+	s.send("refund-reference", fieldsOf(form, "reason", "It failed"), 200, "This was done already", "Available 91.50")
+	s.send("refund-reference", fieldsOf(form, "reason", "Another tab"), 200, "Refund 8.00 USD")
+	s.read("?q=ann", "Available 91.50")
+	s.read("refund-reference?account=ann&reference=run-98", "no charge with this reference")
+}
