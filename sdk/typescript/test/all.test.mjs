@@ -11,6 +11,7 @@ import "./dropped.mjs";
 import "./everyday.mjs";
 import "./exposed-token.mjs";
 import "./faults.mjs";
+import "./history.mjs";
 import "./holds.mjs";
 import "./labels.mjs";
 import "./meters.mjs";
