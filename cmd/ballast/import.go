@@ -50,6 +50,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&options.CreateAccounts, "create-accounts", false, "open accounts that do not exist")
 	flags.BoolVar(&options.OverwriteLabels, "overwrite-labels", false, "also set labels that have another value, or were removed")
 	addOpeningBalancesFlag(flags, &options)
+	flags.BoolVar(&options.OpeningGrants, "opening-grants", false, "like --opening-balances, and grants are no new sales either")
 	addTotalsFlags(flags, &options.Declared)
 	flags.StringVar(&options.IDPrefix, "id-prefix", "", "`text` before each id; ids are unique over the whole store")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused rows again on purpose")
@@ -66,13 +67,14 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
 		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts",
 		"opening-balances", "label", "labels", "labels-only", "overwrite-labels", "minor-units", "major-units", "round",
-		"unit", "total-line", "movement-line", "debt-limit")
+		"unit", "total-line", "movement-line", "debt-limit", "opening-grants")
 	return cmd
 }
 
 func connectedImport(a *cli.App, cmd *cobra.Command, options *importer.Options, files *importFiles) func(*cobra.Command, []string) error {
 	body := a.Connected(func(ctx context.Context, c *client.Client, args []string) error {
 		options.File = args[0]
+		options.OpeningBalances = options.OpeningBalances || options.OpeningGrants
 		warnOfIdleFlags(a, options)
 		return runImport(ctx, a, c, options, files.report)
 	})

@@ -261,6 +261,7 @@ func (g *generator) grant(a *action) bool {
 	g.price(a, g.amount())
 	g.restrict(a)
 	g.grantTimes(a)
+	a.Terms.OpeningBalance = g.follows(format.Version12) && g.uses("opening balances")
 	a.Credit = []byte(a.account)
 	a.Amount = g.term(a)
 	return true

@@ -330,6 +330,8 @@ func (b *books) followNewGrant(e *format.Entry, other role) {
 		b.rows.add(l.currency, sums.LineBreakage, -l.price)
 	case other == customer:
 		b.rows.add("", sums.LineTransferredIn, l.price)
+	case e.More().OpeningBalance:
+		b.rows.add(l.currency, sums.LineOpeningBalances, l.price)
 	default:
 		b.rows.add(l.currency, sums.LineSold, l.price)
 	}

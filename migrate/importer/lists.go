@@ -62,7 +62,7 @@ type origin int
 const (
 	noList       origin = iota
 	possibleList        // any credit
-	likelyList          // a grant, which never has a mark, or an entry with an id such as a list gives it
+	likelyList          // a grant without a mark, or an entry with an id such as a list gives it
 	markedList          // an opening balance
 )
 

@@ -12,13 +12,16 @@ func (r *run) checkBookingAsOpening(ctx context.Context) error {
 	if !r.OpeningBalances {
 		return nil
 	}
-	if r.plan.summary.Grants > 0 {
-		r.plan.summary.warn("--opening-balances does not apply to grants, so paid grants count as sold on the day of the import")
+	flag, needed := "--opening-balances", uint32(feature.OpeningBalances)
+	if r.OpeningGrants {
+		flag, needed = "--opening-grants", feature.OpeningGrants
+	} else if r.plan.summary.Grants > 0 {
+		r.plan.summary.warn("--opening-balances does not apply to grants, so paid grants count as sold on the day of the import. " +
+			"If they were sold in another system, give --opening-grants, unless this repeats an earlier import")
 	}
 	version, err := r.clusterVersion(ctx)
-	if err == nil && version < feature.OpeningBalances {
-		r.plan.stop(fmt.Sprintf("--opening-balances needs cluster version %d, and this cluster has %d: finish its upgrade first",
-			feature.OpeningBalances, version))
+	if err == nil && version < needed {
+		r.plan.stop(fmt.Sprintf("%s needs cluster version %d, and this cluster has %d: finish its upgrade first", flag, needed, version))
 	}
 	return err
 }

@@ -110,7 +110,9 @@ func (r *run) operation(next *row) *ballastv1.Operation {
 	}
 	switch {
 	case next.isGrant:
-		op.Kind = &ballastv1.Operation_CreateGrant{CreateGrant: next.createGrant()}
+		grant := next.createGrant()
+		grant.OpeningBalance = r.OpeningGrants
+		op.Kind = &ballastv1.Operation_CreateGrant{CreateGrant: grant}
 	case next.credit:
 		op.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{
 			Account: next.account, Amount: next.units, OpeningBalance: r.OpeningBalances,

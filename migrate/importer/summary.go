@@ -83,6 +83,8 @@ type Summary struct {
 	Debts int64 `json:"debts,omitempty"`
 	// OpeningBalances means that credits and debits are booked as opening balances.
 	OpeningBalances bool `json:"opening_balances,omitempty"`
+	// OpeningGrants means the same for grants.
+	OpeningGrants bool `json:"opening_grants,omitempty"`
 	// Changed is how many opening balances differ from those booked before, and ChangedToZero how
 	// many of them are 0 in the file. ChangedRows are the first 1,000.
 	Changed       int              `json:"changed,omitempty"`
@@ -109,7 +111,8 @@ type Summary struct {
 func newSummary(r *run, form string, zone *time.Location) *Summary {
 	return &Summary{
 		File: r.File, Ledger: r.Ledger, Form: form, First: []string{}, AppliedBeforeLines: []string{}, Opens: []string{}, Warnings: []string{},
-		OpeningBalances: r.OpeningBalances, scale: r.scale, asset: r.asset, zone: zone, labelsOnly: r.LabelsOnly, floor: r.floor,
+		OpeningBalances: r.OpeningBalances, OpeningGrants: r.OpeningGrants,
+		scale: r.scale, asset: r.asset, zone: zone, labelsOnly: r.LabelsOnly, floor: r.floor,
 		debtLimit: r.debtLimit,
 	}
 }
@@ -253,7 +256,9 @@ func (s *Summary) Text() string {
 			say("    %s", sum.describe(column.Column))
 		}
 	}
-	if s.OpeningBalances {
+	if s.OpeningGrants {
+		say("  booked as opening balances, including the grants, so nothing counts as a sale or as usage")
+	} else if s.OpeningBalances {
 		say("  booked as opening balances, which are neither sales nor usage")
 	}
 	if s.Apostrophes {

@@ -225,7 +225,9 @@ type drawer struct {
 func (d *drawer) ofBuyer() proto.Message {
 	switch n := d.IntN(100); {
 	case n < 25 || len(d.packs) == 0:
-		return &ballastv1.CreateGrant{Account: d.buyer, Amount: 2 * d.amount(), Price: new(d.amount()), ExpiresIn: d.seconds()}
+		return &ballastv1.CreateGrant{
+			Account: d.buyer, Amount: 2 * d.amount(), Price: new(d.amount()), ExpiresIn: d.seconds(), OpeningBalance: n%5 == 0,
+		}
 	case n < 45:
 		return &ballastv1.Debit{Account: d.buyer, Amount: d.amount()}
 	case n < 55:

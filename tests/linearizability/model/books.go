@@ -220,12 +220,17 @@ type posting struct {
 	// inGrants is how much of the entry came from grants, or went back to them. released is what a
 	// hold gave back.
 	amount, inGrants, released, uncharged int64
+	// opening is how much of the amount is an opening balance.
+	opening int64
 }
 
 func (p Postings) add(kind ballastv1.EntryKind, debit, credit string, more posting) {
 	key := postingKey{kind, debit, credit}
 	sum := p[key]
-	p[key] = posting{sum.amount + more.amount, sum.inGrants + more.inGrants, sum.released + more.released, sum.uncharged + more.uncharged}
+	p[key] = posting{
+		sum.amount + more.amount, sum.inGrants + more.inGrants, sum.released + more.released, sum.uncharged + more.uncharged,
+		sum.opening + more.opening,
+	}
 }
 
 // String lists the postings in a fixed order.
@@ -279,6 +284,9 @@ func (b *Books) Follow(entries []*ballastv1.Entry) error {
 			}
 		default:
 			sum := posting{amount: e.GetAmount(), released: e.GetHold().GetReleased(), uncharged: e.GetUncharged()}
+			if e.GetOpeningBalance() {
+				sum.opening = e.GetAmount()
+			}
 			for _, part := range e.GetParts() {
 				if !part.GetReleased() {
 					sum.inGrants += part.GetAmount()

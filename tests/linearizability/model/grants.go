@@ -207,6 +207,9 @@ func (b *Books) createGrant(id string, op *ballastv1.CreateGrant, sequence uint6
 		return answer
 	}
 	answer := b.move(movement{kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, to: a.id, amount: op.GetAmount()}, 0)
+	if op.GetOpeningBalance() {
+		b.Postings.add(ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, "", a.id, posting{opening: op.GetAmount()})
+	}
 	b.addGrant(a, op.GetAmount(), g)
 	if g.warnsAt() == b.now && b.grants[len(b.grants)-1].left > 0 {
 		b.changed(a, ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING)
