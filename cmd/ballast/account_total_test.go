@@ -19,6 +19,7 @@ func TestATotalCapNamesNoTime(t *testing.T) {
 	s.says("watch --after 0 --to-newest", "has used 170.00 of 200.00/total", "may spend 200.00/total + 5.00 extra",
 		"no room for 35.01 in 200.00/total", "not 2262", "not until", "not resets")
 	s.says("export accounts -", "200.00/total")
+	s.says("account cap key --extra -150.00/total", "only takes back earlier extra room, and the limit stays")
 	s.says("account cap ann --extra 5.00/total", "has no total cap")
 }
 

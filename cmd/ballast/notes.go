@@ -71,6 +71,10 @@ func (n *notes) tell(ctx context.Context) {
 			}
 			n.say("It expires at %s, unless you %s or void it.", timetext.Words(h.GetExpires()), verb)
 		}
+	case op.GetAddExtra().GetAmount() < 0:
+		if n.entry(ctx).GetCap().GetExtra() == 0 {
+			n.say("A negative --extra only takes back earlier extra room, and the limit stays. To lower the limit, set the cap again.")
+		}
 	case op.GetSetFrozen().GetSuspended():
 		if a := after(ctx, n, n.outcome.GetAfter().GetAccount(), n.c.Account, subject(op)); a.GetFrozen() && !a.GetSuspended() {
 			n.say("The account stays frozen, so its running work cannot pay. A suspension does not replace a freeze.")

@@ -2,6 +2,7 @@ package laws
 
 import (
 	"maps"
+	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
 )
@@ -13,6 +14,8 @@ type written struct {
 	levels   []uint8
 	refusals int
 	extras   int
+	// refusedAt is the time of the newest refusal.
+	refusedAt int64
 }
 
 // notices is what is known of a cap's alerts and refusals in its window.
@@ -23,6 +26,10 @@ type notices struct {
 	lowestSent bool
 	// refused is set if a refusal was written, and mayRepeat if an edit lets another one come.
 	refused, mayRepeat bool
+	// A total cap reports again from quietUntil on, if it was charged since its last entry. spent is
+	// its amount at the last reading.
+	quietUntil, spent int64
+	charged           bool
 	// unknown is set if older rules, or the edits of a group, may have used up an alert.
 	unknown bool
 }
@@ -40,6 +47,7 @@ func (a *account) followNotice(e *format.Entry) {
 		w.levels = append(w.levels, x.Alert.AlertPercent)
 	case format.EntryCapRefused:
 		w.refusals++
+		w.refusedAt = e.Time
 	default:
 		w.extras++
 	}
@@ -57,7 +65,8 @@ func (a *account) spent(key capKey, since uint64, use *format.CalendarCapUse) sp
 	return span{use.Used - most, use.Used - least}
 }
 
-func (j *Judge) judgeNotices(a *account, key capKey, c *followedCap, use *format.CalendarCapUse, inGroup bool) {
+func (j *Judge) judgeNotices(a *account, key capKey, c *followedCap, use *format.CalendarCapUse, s *Step) {
+	inGroup := len(s.Operations) > 1
 	w, spent, allowed := a.written[key], a.spent(key, c.since, use), use.Limit+use.Extra
 	reaches := func(spent int64, level uint8) bool {
 		return level != 0 && spent > 0 && spent*100 >= allowed*int64(level)
@@ -95,10 +104,26 @@ func (j *Judge) judgeNotices(a *account, key capKey, c *followedCap, use *format
 			j.report(8, a, "an alert is missing", "has spent %d of %d, with an alert at %d%%", spent.least, allowed, level)
 		}
 	}
+	if key.period == format.PeriodTotal {
+		c.followTotal(spent.most, s)
+	}
 	if w.refusals > 1 || w.refusals == 1 && c.refused && !c.mayRepeat {
 		j.report(8, a, "a cap tells of its refusal twice", "has the cap %v", key)
 	}
 	if w.refusals > 0 {
 		c.refused, c.mayRepeat = true, false
+		c.charged = false
+		if s.Version >= format.Version12 {
+			c.quietUntil = w.refusedAt + int64(24*time.Hour)
+		}
+	}
+}
+
+// followTotal expects another refusal of a total cap, a day after the last one and after a charge.
+func (n *notices) followTotal(spent int64, s *Step) {
+	n.charged = n.charged || spent > n.spent && s.Version >= format.Version12
+	n.spent = spent
+	if n.charged && s.Time >= n.quietUntil {
+		n.refused = false
 	}
 }

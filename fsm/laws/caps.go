@@ -122,7 +122,7 @@ func (j *Judge) judgeCaps(a *account, s *Step, r *Reading) {
 			if use.Period == format.PeriodTotal && use.End != math.MaxInt64 {
 				j.report(8, a, "a total cap resets", "has the cap %v until %d", key, use.End)
 			}
-			j.judgeNotices(a, key, c, &use, len(s.Operations) > 1)
+			j.judgeNotices(a, key, c, &use, s)
 			c.use = use
 			a.calendar[key] = c
 		}

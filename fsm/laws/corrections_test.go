@@ -182,7 +182,7 @@ func aReturningCustomerBuysTheRest(g *generator, s *subscriber) {
 
 // Credit comes back to a period that was downgraded or revoked. checkAnswer does the checking.
 func answersNameReturnedMoney(g *generator, s *subscriber) {
-	s.law = 13 // if a payment has gone back, even a downgrade buys the period again
+	s.law = 13 // if a payment has gone back, a change may buy the period again
 	s.add(event{changes, 3 + g.Int64N(4)}, event{pick(g, spends, holds, disputesPart), 100 + g.Int64N(200)})
 	for range 1 + g.IntN(6) {
 		s.add(event{pick(g, changes, cancels, cancels, revokes, failsToPay, resubscribes, spends, holds, disputesPart), g.Int64N(330)})

@@ -45,11 +45,13 @@ type Judge struct {
 	jobs     map[string]*job
 	time     int64 // of the step before
 	found    []Violation
+	version  uint32 // of the present step
 }
 
 // Observe judges the next step.
 func (j *Judge) Observe(s *Step) []Violation {
 	j.found = nil
+	j.version = s.Version
 	j.judgeRefusalsEffect(s, j.noteRefusal(s))
 	for rest := s.Entries; len(rest) > 0; {
 		e, n := whole(rest)

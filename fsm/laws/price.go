@@ -89,7 +89,9 @@ func (j *Judge) followHeldBack(c *change) {
 		k.toldObstacle, k.stillWaits = obstacle, true
 	case e.Kind == format.EntryTopUpOpened:
 		k.toldObstacle, k.stillWaits = ledger.ObstacleNone, false
-	case !c.isLow():
+	case j.version < format.Version12:
+		k.stillWaits = k.stillWaits && c.isLow()
+	case k.edited:
 		k.stillWaits = false
 	}
 }

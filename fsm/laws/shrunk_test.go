@@ -49,7 +49,7 @@ func TestCreditThatMovesBackToADisputedGrantLowersEarned(t *testing.T) {
 	}
 }
 
-// Half of the period is at 100 and half at 10, so it has 55.
+// Half of the period is at 100 and half at 200, so it has 150.
 func TestAnotherZoneKeepsThePeriodThatIsBoughtAgain(t *testing.T) {
 	s := life{law: 13, version: newest, scale: 2}.live()
 	set := func(amount int64, zone string, prorate bool) {
@@ -59,8 +59,8 @@ func TestAnotherZoneKeepsThePeriodThatIsBoughtAgain(t *testing.T) {
 	set(100, "", false)
 	s.wait(day / 8) // until noon
 	s.do(action{Operation: format.Operation{Kind: format.KindChargeback, ID: []byte("dispute")}, account: "b", payment: 1})
-	set(10, berlin.Name, true)
-	if account, _ := s.state.Account(customerID); account.Posted != 55 {
+	set(200, berlin.Name, true)
+	if account, _ := s.state.Account(customerID); account.Posted != 150 {
 		t.Errorf("the period has %d", account.Posted)
 	}
 	s.wantLawful(t)

@@ -192,8 +192,11 @@ func (s *subscriber) change(to offer) {
 	if to != s.plan {
 		s.notePurchases()
 	}
-	from := len(s.entries)
+	from, lackedPayment := len(s.entries), s.lacksPayment()
 	if s.setAllowance(s.termsOf(to, true)) {
+		if lackedPayment {
+			s.checkDowngrade(to, booked(s.entries[from:]))
+		}
 		isDowngrade := to.price == 0 || to.currency == s.plan.currency && to.price <= s.plan.price
 		if moved := booked(s.entries[from:]); isDowngrade && s.law == 11 && len(s.stays) > 0 && s.stays[len(s.stays)-1].offer == s.plan {
 			s.check(slices.Max(moved.money[:]) <= 0, 11, "a downgrade raises the price", "from %v to %v: %v", s.plan, to, moved)

@@ -38,7 +38,7 @@ type card struct {
 	// openPrice is the price of that top-up.
 	openPrice cardPrice
 	// toldObstacle is that of the newest entry about a held-back top-up, until a top-up opens.
-	// stillWaits is set if the account has stayed below its threshold since that entry.
+	// stillWaits is set if nothing has ended the wait since that entry.
 	toldObstacle ledger.Obstacle
 	stillWaits   bool
 	// bought has the entries of the top-ups that succeeded.

@@ -181,9 +181,17 @@ func (b *bill) owed(currency string) int64 {
 // must not raise the price either. All that was spent then counts as bought for the earlier price.
 func (b *bill) limitExcess(before *bill) {
 	for _, currency := range b.currencies() {
-		if most := before.owed(currency); b.wholeCost(currency) <= before.wholeCost(currency) && b.owed(currency) > most {
-			used := b.uses[len(b.uses)-1].upTo
-			b.uses = []use{{used, used, money{most, currency}}}
+		if b.wholeCost(currency) <= before.wholeCost(currency) {
+			b.limitOwed(currency, before.owed(currency))
 		}
+	}
+}
+
+// limitOwed lets all that was spent count as bought for a price, if the excess would make the period
+// cost more. That price is at least the total in its currency.
+func (b *bill) limitOwed(currency string, most int64) {
+	if b.owed(currency) > most {
+		used := b.uses[len(b.uses)-1].upTo
+		b.uses = []use{{used, used, money{most, currency}}}
 	}
 }

@@ -47,11 +47,11 @@ func (c *planChange) book() {
 	}
 	price := c.next.price
 	if price.amount > 0 {
-		price.amount = max(0, c.due(currency))
+		price.amount = c.toCharge(currency)
 	}
 	if c.sell(max(0, c.credit.whole-c.had()), price) {
 		for _, other := range c.currencies() { // what earlier plans still cost
-			c.charge(money{max(0, c.due(other)), other})
+			c.charge(money{c.toCharge(other), other})
 		}
 	}
 	c.movePrices(emptied)

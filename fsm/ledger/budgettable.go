@@ -69,6 +69,18 @@ func (t *budgetTable) load(slot uint32, v *budget) {
 	}
 }
 
+// spentOfTotal returns what counts against the total cap of the budget at slot, without its holds.
+func (t *budgetTable) spentOfTotal(slot uint32) int64 {
+	var v budget
+	v.decode(t.table.Get(uint64(slot)))
+	for n, c := range v.set() {
+		if c.calendar.period == PeriodTotal {
+			return c.used - t.held[slot][n]
+		}
+	}
+	return 0
+}
+
 // index makes the budget at slot known under its account and its codes.
 func (t *budgetTable) index(slot uint32, v *budget) {
 	if v.only.IsAll() {

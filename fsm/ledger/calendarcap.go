@@ -23,6 +23,9 @@ type calendarCap struct {
 	since       uint64 // entry that set the cap; what counted from earlier entries gives no room back
 	extra       int64  // room beyond the limit in this window
 	alerts      capAlerts
+	// quietUntil is the log time before which a total cap reports no further refusal. It is stored in
+	// place of the window's number, which is always 0 for such a cap.
+	quietUntil int64
 }
 
 // budget is an account's calendar caps for all charges, or all its caps for one set of codes.
@@ -51,6 +54,9 @@ func (v *budget) decode(rec []byte) {
 		c.window = window{i64(b[24:]), i64(b[32:]), i64(b[40:])}
 		c.calendar = calendar{anchor: i64(b[48:]), zone: uint32(le.Uint16(b[56:])), period: Period(b[60])}
 		c.alerts = capAlerts{levels: [...]uint8{b[61], b[58], b[59], b[63]}, written: b[62]}
+		if c.calendar.period == PeriodTotal {
+			c.quietUntil, c.window.n = c.window.n, 0
+		}
 	}
 }
 
@@ -59,7 +65,8 @@ func (v *budget) encode(rec []byte) {
 	le.PutUint32(rec[12:], v.list)
 	for i := range v.caps {
 		c, b := &v.caps[i], rec[16+i*calendarCapBytes:][:calendarCapBytes]
-		for j, n := range [...]int64{c.limit, c.used, int64(c.since), c.window.n, c.window.start, c.window.end, c.calendar.anchor} {
+		number := cmp.Or(c.window.n, c.quietUntil)
+		for j, n := range [...]int64{c.limit, c.used, int64(c.since), number, c.window.start, c.window.end, c.calendar.anchor} {
 			putI64(b[8*j:], n)
 		}
 		le.PutUint16(b[56:], uint16(c.calendar.zone))

@@ -65,6 +65,7 @@ func (s *State) renewAlerts(c, was *calendarCap) {
 	}
 	if hasMoreRoom {
 		c.alerts.written &^= refusalWritten
+		c.quietUntil = 0
 	}
 }
 

@@ -8,6 +8,7 @@ func (u *unit) finish() {
 		u.keepBacklog(u.paused)
 	} else {
 		u.noticeAlerts()
+		u.renewRefusals()
 		u.noticeAllowanceAlerts()
 		u.noticeLows()
 		u.considerTopUps()

@@ -317,6 +317,7 @@ func (s *State) forgetGrants(most int) {
 		s.bills.forgetGrant(k.slot, s.index)
 		s.returns.forgetGrant(k.slot, s.index)
 		s.payoffs.forgetGrant(k.slot, s.index)
+		s.unpaidDays.forgetGrant(k.slot, s.index)
 		t.remove(k.slot, s.index)
 	}
 }

@@ -48,6 +48,7 @@ const (
 	tablePayoffs       = 45 // see payoff.go
 	tableLabels        = 46 // see labeltable.go
 	tableErasures      = 47 // see labels.go
+	tableUnpaidDays    = 48 // see unpaiddays.go
 	tableDailySums     = 50 // see dailylimit.go
 	tableRefused       = 64 // queues 64 to 127 with ids of refused operations, one for each bucket
 )
@@ -75,6 +76,7 @@ const (
 	billBytes      = 448
 	returnsBytes   = 104
 	payoffsBytes   = 32
+	unpaidBytes    = 32
 	spanBytes      = 32
 	pinBytes       = 24
 	zoneBytes      = offZoneShifts + 8*MaxShifts

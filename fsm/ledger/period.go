@@ -60,6 +60,9 @@ func (u *unit) openPeriod(k periodKey) *period {
 	if len(p.grants) > 0 {
 		p.bill = u.billBeside(p.grants[0])
 	}
+	if p.bill != nil {
+		p.billWonDisputes()
+	}
 	return p
 }
 

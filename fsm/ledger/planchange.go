@@ -94,6 +94,8 @@ type planChange struct {
 	next plan
 	// wasOn means that the allowance was on in this period. Its plan then buys nothing again.
 	wasOn bool
+	// skipsUnpaidDays means that it is a downgrade after a payment has gone back.
+	skipsUnpaidDays bool
 }
 
 // prorate puts the new plan in force for the rest of the period.
@@ -107,7 +109,7 @@ func (c *planChange) prorate() {
 		return
 	}
 	c.openBill(c.a.proration)
-	if !c.switchAt(c.u.now(), c.next) {
+	if !c.switchPlan() {
 		c.r.takeBack(format.CodeCurrencyMismatch, format.SideCredit)
 		return
 	}

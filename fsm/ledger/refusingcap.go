@@ -2,12 +2,17 @@ package ledger
 
 import (
 	"slices"
+	"time"
 
 	. "github.com/ballastdb/ballast/fsm/format"
 )
 
 // This file says which cap refused an operation, and when it has room again. It also writes
-// the entry about a cap's first refusal in a window.
+// the entry about a cap's first refusal in a window. A total cap has only one window, so it reports
+// again after a further charge.
+
+// quietAfterRefusal is the least time between two such entries of a total cap that gets no more room.
+const quietAfterRefusal = int64(24 * time.Hour)
 
 func (c *capState) termsFor(amount int64) CapTerms {
 	return CapTerms{Limit: c.Limit, Window: c.Window, RoomAt: c.roomAt(amount)}
@@ -50,7 +55,7 @@ func (u *unit) nameCap(r *request, caps []boundCap) {
 	if u.follows(refusalsKeepTheirCap) {
 		res.CapTerms = longest
 	}
-	if u.follows(capsReportRefusals) && !named.hasReported() {
+	if u.follows(capsReportRefusals) && !named.hasReported(u.now()) {
 		r.unreported = named
 	}
 }
@@ -75,11 +80,29 @@ func (c *boundCap) only() *CodeSet {
 }
 
 // hasReported reports whether an entry has told of a refusal in the cap's window.
-func (c *boundCap) hasReported() bool {
+func (c *boundCap) hasReported(now int64) bool {
 	if c.rolling != nil {
 		return c.rolling.quiet > 0
 	}
-	return c.calendar.alerts.written&refusalWritten != 0
+	return c.calendar.alerts.written&refusalWritten != 0 || now < c.calendar.quietUntil
+}
+
+// renewRefusals lets each total cap against which the unit has spent report a refusal again. A hold
+// counts only when it is captured.
+func (u *unit) renewRefusals() {
+	if !u.follows(totalCapsReportAgain) {
+		return
+	}
+	for _, d := range u.budgets {
+		c := d.capFor(PeriodTotal)
+		if c == nil || c.alerts.written&refusalWritten == 0 {
+			continue
+		}
+		if c.used-c.held > u.state.budgets.spentOfTotal(d.slot) {
+			c.alerts.written &^= refusalWritten
+			d.changed = true
+		}
+	}
 }
 
 // reportRefusal writes an entry if a request of a dropped unit was a cap's first refusal in its
@@ -97,7 +120,7 @@ func (s *State) reportRefusal(dropped *request, out *Output) {
 	i := slices.IndexFunc(caps, func(c boundCap) bool {
 		terms := c.termsFor(code, res.Asked)
 		terms.RoomAt = res.CapTerms.RoomAt
-		return c.id == res.Cap && *c.only() == only && terms == res.CapTerms && !c.hasReported()
+		return c.id == res.Cap && *c.only() == only && terms == res.CapTerms && !c.hasReported(u.now())
 	})
 	if i < 0 {
 		return
@@ -107,6 +130,9 @@ func (s *State) reportRefusal(dropped *request, out *Output) {
 		c.rolling.quiet = capBuckets
 	} else {
 		c.calendar.alerts.written |= refusalWritten
+	}
+	if c.id == CapID(PeriodTotal) && u.follows(totalCapsReportAgain) {
+		c.calendar.quietUntil = saturatingAdd(u.now(), quietAfterRefusal)
 	}
 	if c.budget != nil {
 		c.budget.changed = true

@@ -46,7 +46,8 @@ func (s *State) returnsOf(grant uint32) (v returns) {
 	return v
 }
 
-// commitReturns writes back a grant's returns, payoffs and bill. The grant must have its slot.
+// commitReturns writes back a grant's returns, payoffs, unpaid days and bill. The grant must have
+// its slot.
 func (s *State) commitReturns(g *grantDraft) {
 	if g.standIn {
 		return
@@ -56,6 +57,9 @@ func (s *State) commitReturns(g *grantDraft) {
 	}
 	if _, stored := s.payoffs.slotOfGrant(g.slot); stored || g.payoffs != (payoffs{}) {
 		s.payoffs.write(g.slot, s.index, g.payoffs.code)
+	}
+	if _, stored := s.unpaidDays.slotOfGrant(g.slot); stored || g.unpaidDays != (unpaidDays{}) {
+		s.unpaidDays.write(g.slot, s.index, g.unpaidDays.code)
 	}
 	if g.bill != nil {
 		s.bills.write(g.slot, s.index, g.bill.code)

@@ -31,6 +31,7 @@ type State struct {
 	bills      grantSideTable
 	returns    grantSideTable
 	payoffs    grantSideTable
+	unpaidDays grantSideTable
 	allowances allowanceTable
 	pins       slotTable
 	debts      debtTable

@@ -76,6 +76,10 @@ func (s *State) declareTables() *ids.Tables {
 		{id: tablePayoffs, recordBytes: payoffsBytes, field: &s.payoffs.table, forget: s.payoffs.forgetDerived, rebuild: s.linker(&s.payoffs)},
 		{id: tableLabels, recordBytes: labelBytes, field: &s.labels.table, forget: s.labels.forgetDerived, rebuild: s.rebuildLabels},
 		{id: tableErasures, recordBytes: erasureBytes, field: &s.labels.erasures},
+		{
+			id: tableUnpaidDays, recordBytes: unpaidBytes, field: &s.unpaidDays.table, forget: s.unpaidDays.forgetDerived,
+			rebuild: s.linker(&s.unpaidDays),
+		},
 	}
 	for _, row := range s.tables {
 		*row.field = s.space.Table(row.id, row.recordBytes)

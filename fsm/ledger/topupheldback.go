@@ -3,7 +3,8 @@ package ledger
 import "github.com/ballastdb/ballast/fsm/format"
 
 // This file writes the entry that a top-up is held back. It is for the obstacles that no other
-// entry tells of, and comes once for each stretch of waiting.
+// entry tells of, and comes once for each stretch of waiting. A top-up, new terms or another
+// obstacle ends the stretch.
 
 // topUpWait says what the entry of the present stretch has named. The numbers are stored, so they
 // never change.
@@ -44,8 +45,11 @@ func (u *unit) noticeHeldBack(p *policyDraft, plan topUpPlan) {
 }
 
 // endsWait reports whether a unit that leaves an account at or above its threshold ends the
-// stretch. The release of a hold does not, or each job near the threshold would begin another.
+// stretch. Before waitsOutlastCredit, new credit and a lower floor do, but a released hold does not.
 func (s *State) endsWait(t *accountDraft) bool {
+	if s.follows(waitsOutlastCredit) {
+		return false
+	}
 	stored := s.storedAccount(t.slot)
 	return t.posted > stored.posted || t.floor < stored.floor || t.backlog().hasGranted
 }

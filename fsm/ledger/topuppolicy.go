@@ -188,6 +188,9 @@ func (u *unit) setPolicy(r *request, t *accountDraft) {
 	if changed && u.follows(topUpsFitTheirLimits) && !u.checkCanTopUp(r, p) {
 		return
 	}
+	if changed && u.follows(newTermsEndWaits) {
+		p.wait = waitsNot
+	}
 	switch {
 	case u.keepsDeclines(p, before):
 		p.rest = 0

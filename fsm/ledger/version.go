@@ -168,6 +168,14 @@ const (
 	answersNameObstacles         rule = Version12 // see tellObstacle
 )
 
+// What version 12 decides differently about plans, caps and waits.
+const (
+	downgradesBuyNoUnpaidDays rule = Version12 // see unpaiddays.go
+	totalCapsReportAgain      rule = Version12 // see renewRefusals
+	waitsOutlastCredit        rule = Version12 // see endsWait
+	newTermsEndWaits          rule = Version12 // see setPolicy
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

@@ -159,6 +159,8 @@ type grantDraft struct {
 	price   *priceDraft
 	returns returns
 	payoffs payoffs
+	// unpaidDays is set only while its payment has gone back.
+	unpaidDays unpaidDays
 	// bill is that of its period, if it is the first grant and the unit has opened that.
 	bill *bill
 }
@@ -209,6 +211,9 @@ func (u *unit) loadGrant(d *walletDraft, slot uint32) *grantDraft {
 	g.returns = u.state.returnsOf(slot)
 	if c, ok := u.state.payoffs.reader(slot); ok {
 		g.payoffs.code(&c)
+	}
+	if c, ok := u.state.unpaidDays.reader(slot); ok {
+		g.unpaidDays.code(&c)
 	}
 	if g.restricted {
 		d.owner.flags |= flagRestricted // until updateWallets decides
