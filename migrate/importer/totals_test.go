@@ -359,7 +359,9 @@ func TestTotalThatIsOffByRounding(t *testing.T) {
 		"Excel's subtotals":  {listedRows + "EU Total,30.01\nc,5\nUS Total,5\nGrand Total,35.01\n", 2, asList, "a 1000, b 2000, c 500", "0.01"},
 		"without a label":    {plans + ",Fee,30.01\n", 2, asList, "it has no account", ""},
 		"a dated total":      {datedRows + "2026-10-31,Total,45.01\n", 2, statement, doubtful, ""},
-		"an invoice":         {"date,text,amount\n2026-10-01,x,10\n2026-10-02,y,9.99\n2026-10-31,Total for October,20\n", 2, statement, doubtful, ""},
+		"an invoice": {
+			"date,text,amount\n2026-10-01,x,10\n2026-10-02,y,9.99\n2026-10-31,Total for October,20\n", 2, statement, doubtful, "",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, report, err := balances(t, c.content, "EUR", c.scale, c.flags)
@@ -384,10 +386,14 @@ func TestHonestFilesCauseNoDoubt(t *testing.T) {
 			"account,last_login,amount\na,2026-11-02,5\nb,2026-12-20,5\nc,,10\nd,2026-10-08,23.10\ne,,7.15\nf,2026-12-01,19.85\n", asList,
 		},
 		"one customer without a phone": {"account,phone,amount\na,0150,7\nb,0151,5\nc,0152,5\nd,,10\ne,0153,1\n", asList},
-		"digits in email addresses":    {"account,email,amount\na,a1@example.com,5\nb,b2@example.com,5\nc,c@example.com,10\nd,d4@example.com,1\n", asList},
-		"rows of 0":                    {"account,phone,amount\na,0151,5\nb,0152,0\nc,,5\nd,0153,1\n", asList},
-		"firms":                        {"account,name,amount\na,Alder,49\nb,Total Fitness,49\nc,Birch,49\nd,Golden Dim Sum,49\ne,Cedar,49\n", asList},
-		"a firm and a run":             {"account,name,amount\na,Alder,7\nb,Birch,5\nc,Cedar,5\nd,Total Fitness,10\ne,Elm,1\n", asList},
+		"digits in email addresses": {
+			"account,email,amount\na,a1@example.com,5\nb,b2@example.com,5\nc,c@example.com,10\nd,d4@example.com,1\n", asList,
+		},
+		"rows of 0": {"account,phone,amount\na,0151,5\nb,0152,0\nc,,5\nd,0153,1\n", asList},
+		"firms": {
+			"account,name,amount\na,Alder,49\nb,Total Fitness,49\nc,Birch,49\nd,Golden Dim Sum,49\ne,Cedar,49\n", asList,
+		},
+		"a firm and a run": {"account,name,amount\na,Alder,7\nb,Birch,5\nc,Cedar,5\nd,Total Fitness,10\ne,Elm,1\n", asList},
 		"an id, an account and a time": {
 			"id,account,date,model,amount\n1,a,2026-10-01,chat-4,1\n2,a,2026-10-02,chat-4,2\n3,a,2026-10-03,speech,3\n4,a,2026-10-04,chat-4,9\n",
 			with(signed, dated),
