@@ -25,8 +25,8 @@ type projection struct {
 	// unsortedLine is the first row that is older than the account's row before it.
 	unsortedLine int
 	eventTime    int64
-	// debtLimit is the account's limit before the rows, and openingLimit the limit that it is opened
-	// with.
+	// debtLimit is the account's limit before the rows, and openingLimit the limit that it is
+	// opened with.
 	debtLimit, openingLimit int64
 	// keepsLimit means that an operator has set the account's limits.
 	keepsLimit bool

@@ -90,7 +90,7 @@ type Finding struct {
 	// Accepted is the verdict for a user who has accepted the file's balance. It stays Wrong or
 	// Doubtful if neither reading is safe.
 	Accepted Verdict
-	// IsRounded means that the row is a sum only apart from a rounding difference, which Text names.
+	// IsRounded means that the row is a sum except for a rounding difference, which Text names.
 	IsRounded bool
 	// Text names the line, and says why it was found.
 	Text string
