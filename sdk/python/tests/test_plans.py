@@ -33,6 +33,11 @@ def test_a_grant_waits_for_its_start(client: Ballast, alice: str) -> None:
     assert (made.posted, grant.state, grant.waiting) == (Decimal("10.00"), "scheduled", Decimal("5.00"))
 
 
+def test_a_grant_can_be_an_opening_balance(client: Ballast, alice: str) -> None:
+    made = client.create_grant(alice, "5.00", price="4.00", opening_balance=True)
+    assert client.get_entry(made.sequence).opening_balance
+
+
 def test_a_cap_counts_only_its_codes_and_gets_extra_room(client: Ballast, alice: str) -> None:
     client.set_caps(alice, only=["41"], calendar_caps=[{"period": "year", "limit": "2.00", "alerts": [50, 100]}])
     client.debit(alice, "3.00")

@@ -154,6 +154,11 @@ test("the clock for tests ends a grant", async () => {
   assert.equal((await ballast.getPastBalance(account, { time: new Date(expires_at - 1) })).posted, "105.00");
 });
 
+test("a grant can be an opening balance", async () => {
+  const made = await ballast.createGrant(await funded(), "5.00", { price: "4.00", opening_balance: true });
+  assert.equal((await ballast.getEntry(made.sequence)).opening_balance, true);
+});
+
 test("a pack is sold, used and disputed, and the cash is paid out", async () => {
   const account = await funded();
   const { operation: pack } = await ballast.createGrant(account, "100.00", { price: "8000", currency: "JPY" });

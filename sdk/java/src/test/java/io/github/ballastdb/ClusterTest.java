@@ -19,6 +19,7 @@ import io.github.ballastdb.param.CapParams;
 import io.github.ballastdb.param.CaptureHoldParams;
 import io.github.ballastdb.param.CreateAccountParams;
 import io.github.ballastdb.param.CreateChargeParams;
+import io.github.ballastdb.param.CreateGrantParams;
 import io.github.ballastdb.param.CreateHoldParams;
 import io.github.ballastdb.param.DebitParams;
 import io.github.ballastdb.param.FindParams;
@@ -210,6 +211,12 @@ class ClusterTest {
     var use = ballast.getAccount(account).getCalendarCaps().get(0);
     assertEquals(ONE, use.getUsed());
     assertTrue(use.getResetsAt().isAfter(Instant.parse("2262-01-01T00:00:00Z")));
+  }
+
+  @Test
+  void grantCanBeAnOpeningBalance() {
+    var grant = CreateGrantParams.builder(account, ONE).setOpeningBalance(true).build();
+    assertTrue(ballast.getEntry(ballast.createGrant(grant).getSequence()).getOpeningBalance());
   }
 
   @Test
