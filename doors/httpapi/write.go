@@ -46,8 +46,8 @@ func (o *object) addMoney(name string, units int64, scale *uint32) {
 
 // isGRPCOnly reports whether a field is left out of answers. With `reversed` or `previews`, the
 // libraries' getEntry would not return an entry, because they unwrap only answers that have one
-// field. A number of `rows` ends a stream. The others are options of requests, which no answer has. A preview
-// has only one group, so its top-ups need no position.
+// field. A number of `rows` ends a stream. The others are options of requests,
+// which no answer has. A preview has only one group, so its top-ups need no position.
 func isGRPCOnly(fd protoreflect.FieldDescriptor) bool {
 	switch fd.Name() {
 	case "previews", "last_reversal", "merge", "remove", "keep_off":

@@ -117,8 +117,8 @@ func publicReference(e *format.Entry) string {
 	return string(e.Reference)
 }
 
-// moneyPaid returns the money that the customer paid in an entry, or 0. It is negative if money went
-// back.
+// moneyPaid returns the money that the customer paid in an entry, or 0. It is negative if money
+// went back.
 func moneyPaid(e *format.Entry, kind HistoryKind) (price int64, currency string) {
 	x := e.More()
 	isRevocation := kind == Adjustment && e.Kind == format.EntryGrantRevoked && x.Grant != nil
