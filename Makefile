@@ -242,6 +242,12 @@ NODE_MODULES := sdk/typescript/node_modules/.package-lock.json
 $(NODE_MODULES): sdk/typescript/package-lock.json
 	npm ci --prefix sdk/typescript
 
+AGENT_EXAMPLE := examples/agent-typescript
+AGENT_MODULES := $(AGENT_EXAMPLE)/node_modules/.package-lock.json
+
+$(AGENT_MODULES): $(AGENT_EXAMPLE)/package-lock.json
+	npm ci --prefix $(AGENT_EXAMPLE)
+
 .PHONY: sdk
 sdk: $(NODE_MODULES) ## The Python wheel, the npm tarball and the jars in dist/; needs hatchling, build, npm and Maven
 	$(PYTHON) -m build --no-isolation --wheel --outdir dist sdk/python
@@ -256,15 +262,18 @@ sdk-types: ## Generate Python's and Java's types and methods from docs/openapi.j
 	$(PYTHON) sdk/java/generate.py
 
 .PHONY: test-sdk
-test-sdk: $(NODE_MODULES) ## Test the libraries on real clusters; skips a library whose tools are not installed
+test-sdk: $(NODE_MODULES) $(AGENT_MODULES) ## Test the libraries on real clusters; skips a library whose tools are not installed
 	@$(MAKE) --no-print-directory test-all ARGS='$(ARGS) ./tests/sdk'
 
 .PHONY: lint-sdk
-lint-sdk: $(NODE_MODULES) lint-java ## ruff and mypy, eslint and tsc, and the linters for Java
+lint-sdk: $(NODE_MODULES) $(AGENT_MODULES) lint-java ## ruff and mypy, eslint and tsc, and the linters for Java
 	$(PYTHON) -m ruff check sdk/python examples
 	$(PYTHON) -m ruff format --check sdk/python examples
 	cd sdk/python && $(PYTHON) -m mypy
 	npm run --silent --prefix sdk/typescript lint
+	npm run --silent --prefix sdk/typescript build # the example reads the library's declarations
+	npm run --silent --prefix $(AGENT_EXAMPLE) check
+	sdk/typescript/node_modules/.bin/eslint --config sdk/typescript/eslint.config.mjs $(AGENT_EXAMPLE)
 
 JAVA_BY_HAND = $$(grep -rL --include='*.java' '^// Generated' sdk/java/src sdk/java/bench tests/sdk/testdata)
 # A command that runs the linters, if they are not on PATH: micromamba run -p DIR

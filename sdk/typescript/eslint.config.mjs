@@ -8,8 +8,12 @@ export default typescript.config(
   js.configs.recommended,
   { files: ["**/*.mjs"], languageOptions: { globals: nodeGlobals } },
   {
-    files: ["**/*.ts"],
+    files: ["**/*.ts", "**/page/*.js"],
     extends: [typescript.configs.recommendedTypeChecked],
     languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
+    rules: {
+      "@typescript-eslint/no-floating-promises": ["error", { allowForKnownSafeCalls: [{ from: "package", package: "node:test", name: "test" }] }],
+    },
   },
+  { files: ["**/page/*.js"], rules: { "no-undef": "off" } }, // tsc checks the example's page, and knows the browser's names
 );

@@ -1,0 +1,85 @@
+// Runs the server with its stand-ins, and Ballast's two workers. The demo and the tests share it.
+import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Ballast } from "ballastdb";
+import { setUpLedger } from "../src/customers.js";
+import { createApp, type Services } from "../src/server.js";
+import { openStore } from "../src/store.js";
+import { steps } from "./agent.js";
+import { simulateCards } from "./cards.js";
+import { simulateSignIn } from "./sign-in.js";
+
+export type Product = Awaited<ReturnType<typeof startProduct>>;
+
+interface Options {
+  /** Default: any free port. */
+  port?: number;
+  /** Gets a line for each mail and each payment. */
+  log: (line: string) => void;
+  /** Takes the place of stand-ins. */
+  replace?: Partial<Services>;
+}
+
+/** `endpoints` are the cluster's addresses for the command line. */
+export async function startProduct(ballast: Ballast, endpoints: string, { port = 0, log, replace }: Options) {
+  await setUpLedger(ballast);
+  const dir = await mkdtemp(join(tmpdir(), "agent-"));
+  const { checkout, processor, payments } = simulateCards(log);
+  const { customerOf, linkFor, routes } = simulateSignIn(ballast);
+  const newSecret = () => `whsec_${randomBytes(32).toString("base64")}`;
+  const services: Services = {
+    ballast,
+    store: await openStore(dir),
+    customerOf,
+    steps,
+    checkout,
+    processor,
+    sendMail: ({ to, text }) => Promise.resolve(log(`mail to ${to}: ${text}`)),
+    secrets: { processor: newSecret(), webhook: newSecret() },
+    ...replace,
+  };
+  const server = createServer(createApp(services).use("/demo", routes)).listen(port, "127.0.0.1");
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+
+  // In production, these two commands run as services of their own.
+  const env = {
+    ...process.env,
+    BALLAST_ENDPOINTS: endpoints,
+    BALLAST_PROCESSOR_SECRET: services.secrets.processor,
+    BALLAST_WEBHOOK_SECRET: services.secrets.webhook,
+  };
+  const workers = [
+    ["topup", "worker", "--processor", `${url}/ballast/top-ups`],
+    ["sink", "webhook", "--name", "mails", "--url", `${url}/ballast/events`, "--after", "0"],
+  ].map((args) => startWorker(args, env));
+
+  async function stop() {
+    await Promise.all(workers.map((stopWorker) => stopWorker()));
+    server.close().closeAllConnections();
+    await ballast.close();
+    await rm(dir, { recursive: true });
+  }
+  return { url, services, payments, linkFor, stop };
+}
+
+/** Returns the function that stops the worker. A worker that fails prints its log. */
+function startWorker(args: string[], env: NodeJS.ProcessEnv) {
+  const worker = spawn("ballast", args, { env, stdio: ["ignore", "ignore", "pipe"] });
+  let log = "";
+  worker.stderr.on("data", (text) => (log = `${log}${text}`.slice(-4000)));
+  const ended = once(worker, "close").then(([code]) => {
+    if (code) console.error(`ballast ${args.join(" ")} failed:\n${log}`);
+  });
+  process.once("exit", () => worker.kill());
+  return async () => {
+    worker.kill();
+    await ended;
+  };
+}

@@ -1,0 +1,90 @@
+// Customers and what they buy. A customer is an account in Ballast, and there is no other table.
+import { type Ballast, NotFoundError } from "ballastdb";
+import { codes, currency, debtLimit, ledger, lowBalance, packLasts, type PackName, packs, plan, trial } from "./catalog.js";
+import { HttpError } from "./input.js";
+
+/** Takes a payment, once for each key. Returns the processor's id of the payment, or throws. */
+export type Checkout = (payment: { key: string; card: string; price: string }) => Promise<string>;
+
+/** Is safe at every start, because a repeated id changes nothing. */
+export async function setUpLedger(ballast: Ballast) {
+  await ballast.createLedger(ledger, "credits", 0, { id: `ledger/${ledger}` }); // 0 decimal places
+  for (const [name, code] of Object.entries(codes)) await ballast.nameCode(ledger, code, name);
+}
+
+/** A group takes effect as a whole, and only once for its id. So nobody gets a second trial. */
+export async function signUp(ballast: Ballast, account: string, email: string) {
+  await ballast.submitGroup(
+    [
+      { create_account: { account, ledger, debt_limit: debtLimit, labels: { email } } }, // a label can be erased, an id cannot
+      { create_grant: { account, amount: trial.credits, free: true, expires_in: trial.lasts, warn: "3d" } },
+      { set_low_balance: { account, threshold: lowBalance, ignore_holds: true } },
+    ],
+    { id: `sign-up/${account}` },
+  );
+}
+
+/** `card` is the processor's name for a saved card, never the card's number. */
+export async function saveCard(ballast: Ballast, account: string, card: string) {
+  await ballast.setLabels(account, { labels: { card } });
+  const recharge = await readAutoRecharge(ballast, account);
+  if (recharge?.policy?.off === false) await ballast.setTopUpPolicy(account, { payment_reference: card, merge: true });
+}
+
+/** A pack is a grant: credit with a price and an end. Repeat `order` until the call succeeds. */
+export async function buyPack(ballast: Ballast, checkout: Checkout, account: string, name: PackName, order: string) {
+  const { credits, price } = packs[name];
+  const payment = await checkout({ key: `${account}/${name}/${order}`, card: await cardOf(ballast, account), price });
+  // The payment's id is the grant's id. So one payment makes one grant, and a dispute finds it.
+  await ballast.createGrant(account, credits, { id: payment, price, currency, expires_in: packLasts, warn: "14d" });
+}
+
+/** The plan is an allowance, which Ballast renews. Your processor's subscription collects the later months. */
+export async function subscribe(ballast: Ballast, checkout: Checkout, account: string, order: string) {
+  const terms = { amount: plan.credits, every: "month", price: plan.price, currency };
+  const card = await cardOf(ballast, account);
+  const isPaid = (await readPlan(ballast, account))?.ends_at !== undefined; // a cancelled month may still run
+  const id = isPaid ? undefined : await checkout({ key: `${account}/plan/${order}`, card, price: plan.price });
+  await ballast.setAllowance(account, { ...terms, id });
+}
+
+/** The customer keeps this month's credit until it expires. */
+export async function cancelPlan(ballast: Ballast, account: string) {
+  await ballast.setAllowance(account, { off: true });
+}
+
+/**
+ * Ballast calls auto-recharge a top-up policy. Build its terms here, and never pass on the
+ * customer's JSON: `price` would let her choose the price, and `resume` would end a pause.
+ */
+export async function startAutoRecharge(ballast: Ballast, account: string, name: PackName, threshold: string, limit: string) {
+  await ballast.setTopUpPolicy(account, {
+    threshold,
+    amount: packs[name].credits,
+    price: packs[name].price,
+    currency,
+    expires_in: packLasts,
+    count_cap: { limit: Number(limit), window: "30d" }, // declines count, and new terms keep the count
+    ignore_holds: true, // an estimate alone charges no card
+    payment_reference: await cardOf(ballast, account),
+  });
+}
+
+export async function stopAutoRecharge(ballast: Ballast, account: string) {
+  await ballast.setTopUpPolicy(account, { off: true });
+}
+
+export const readPlan = (ballast: Ballast, account: string) => ballast.getAllowance(account).catch(ignoreNotFound);
+export const readAutoRecharge = (ballast: Ballast, account: string) => ballast.getTopUpPolicy(account).catch(ignoreNotFound);
+
+/** Returns the card to charge. A suspended customer can buy nothing. */
+async function cardOf(ballast: Ballast, account: string): Promise<string> {
+  const { labels, frozen } = await ballast.getAccount(account);
+  if (frozen) throw new HttpError(403, "Your account is suspended. Please contact support.");
+  if (!labels?.card) throw new HttpError(400, "Add a card first.");
+  return labels.card;
+}
+
+function ignoreNotFound(error: unknown): undefined {
+  if (!(error instanceof NotFoundError)) throw error;
+}

@@ -1,0 +1,33 @@
+// Checks what customers send.
+
+/** An error whose message is meant for the customer. */
+export class HttpError extends Error {
+  constructor(readonly status: number, message: string) {
+    super(message);
+  }
+}
+
+const fieldOf = (body: unknown, field: string) => (body as Record<string, unknown> | undefined)?.[field];
+
+/** Returns a field that is one of the choices. */
+export function choice<T extends string>(body: unknown, field: string, choices: readonly T[]): T {
+  const found = choices.find((choice) => choice === fieldOf(body, field));
+  if (found === undefined) throw new HttpError(400, `The ${field} must be one of ${choices.join(", ")}.`);
+  return found;
+}
+
+/** Returns a field with one line of text. Ballast takes 200 bytes in a label, and 255 in a reference. */
+export function text(body: unknown, field: string, mostBytes = 200): string {
+  const value = fieldOf(body, field);
+  const line = typeof value === "string" ? value.trim() : "";
+  const isValid = line !== "" && Buffer.byteLength(line) <= mostBytes && !/[\p{Cc}\p{Cs}]/u.test(line);
+  if (!isValid) throw new HttpError(400, `The ${field} must be one line of text, with at most ${mostBytes} bytes.`);
+  return line;
+}
+
+export function credits(body: unknown, field: string): string {
+  const value = fieldOf(body, field);
+  const isValid = typeof value === "string" && /^[1-9]\d{0,8}$/.test(value);
+  if (!isValid) throw new HttpError(400, `The ${field} must be a whole number of credits, from 1 to 999999999.`);
+  return value;
+}

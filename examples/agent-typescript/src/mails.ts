@@ -1,0 +1,35 @@
+// Turns Ballast's webhooks into mails. `ballast sink webhook` sends these kinds of events by default.
+import type { Account, Ballast, WebhookEvent } from "ballastdb";
+import type { Store } from "./store.js";
+
+export type SendMail = (mail: { to: string; text: string }) => Promise<void>;
+
+export async function mailEvent(ballast: Ballast, store: Store, send: SendMail, event: WebhookEvent) {
+  if (await store.get(["mail", event.id])) return; // an event may arrive twice
+  const account = await ballast.getAccount(event.data.account!);
+  const customer = account.parent ? await ballast.getAccount(account.parent) : account;
+  const to = customer.labels?.email;
+  const text = textOf(event, account);
+  if (!to || !text) return;
+  await send({ to, text }); // if this throws, the event comes again
+  await store.add(["mail", event.id], true);
+}
+
+function textOf({ type, data }: WebhookEvent, account: Account): string | undefined {
+  switch (type) {
+    case "low_balance":
+      return `You have only ${data.low_balance?.available} credits left.`;
+    case "grant_ending":
+      return `${data.grant?.left} of your credits expire on ${data.grant?.expires_at?.slice(0, 10)}.`;
+    case "grant_expired":
+      if (data.grant?.origin === "allowance") return; // the plan's credit ends every month
+      if (data.due_time !== data.grant?.expires_at) return; // a refund has returned credit to a grant that had ended
+      return `${data.amount} of your credits have expired.`;
+    case "cap_alert":
+      return `The API key "${account.labels?.name}" has used ${data.alert?.used} of its ${data.alert?.cap.limit} credits for this month.`;
+    case "top_up_succeeded":
+      return `Auto-recharge has added ${data.amount} credits for ${data.top_up?.price} ${data.top_up?.currency}.`;
+    case "top_up_declined":
+      return "Your card was declined, so auto-recharge has added nothing. Please check your card.";
+  }
+}

@@ -1,0 +1,88 @@
+// Bills an agent's run. Each step is charged once, however often it is tried or the run is resumed.
+import { createHash } from "node:crypto";
+import { type Ballast, UnknownEntryError } from "ballastdb";
+import type { Code } from "./catalog.js";
+import { HttpError } from "./input.js";
+import type { Store } from "./store.js";
+
+export interface Step {
+  name: string;
+  code: Code;
+  /** What is set aside while the step runs. The cost may be higher, up to the debt limit. */
+  estimate: string;
+  /** Takes the text of the step before. Throws a StepError if another try may help. */
+  work: (input: string) => Promise<{ text: string; cost: string }>;
+}
+
+export class StepError extends Error {}
+
+export interface Run {
+  /** The account of the API key that pays. */
+  key: string;
+  /** The customer's name for the run. It is the reference of the run's charges, and so its row in the history. */
+  name: string;
+  prompt: string;
+}
+
+interface SavedStep {
+  text: string;
+  cost: string;
+  hold: string;
+}
+
+const triesPerStep = 3;
+
+/** Starts or resumes a run, and returns its last step's text. A run that fails is refunded. */
+export async function runAgent(ballast: Ballast, store: Store, steps: Step[], run: Run): Promise<string> {
+  const prompt = [run.key, run.name, "prompt"];
+  await store.add(prompt, run.prompt);
+  if ((await store.get(prompt)) !== run.prompt) throw new HttpError(409, "A run with this name has another prompt. Choose a new name.");
+  const failed = [run.key, run.name, "failed"];
+  if (await store.get(failed)) return refund(ballast, run);
+  try {
+    let text = run.prompt;
+    for (const step of steps) text = await withRetries(() => runStep(ballast, store, run, step, text));
+    return text;
+  } catch (error) {
+    if (!(error instanceof StepError)) throw error; // such as a lack of credit: the run can be resumed
+    await store.add(failed, true); // or a resumed run would get its refunded steps for free
+    return refund(ballast, run);
+  }
+}
+
+async function runStep(ballast: Ballast, store: Store, run: Run, step: Step, input: string): Promise<string> {
+  const place = [run.key, run.name, "step", step.name];
+  const details = { reference: run.name, code: step.code };
+  const saved = await store.get<SavedStep>(place);
+  if (saved) {
+    // The process may have died between saving and charging. If it did not, this changes nothing.
+    await ballast.charge(run.key, saved.cost, { ...details, hold: saved.hold });
+    return saved.text;
+  }
+  // Each try gets a new hold, which is refused if the customer cannot pay, and voided if we throw.
+  return ballast.hold(run.key, step.estimate, async (hold) => {
+    const { text, cost } = await step.work(input);
+    const isFirst = await store.add(place, { text, cost, hold: hold.id } satisfies SavedStep);
+    if (!isFirst) throw new HttpError(409, "Another request is working on this run. Ask again in a moment.");
+    await hold.charge(cost);
+    return text;
+  }, details);
+}
+
+async function withRetries<T>(work: () => Promise<T>, triesLeft = triesPerStep): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof StepError) || triesLeft === 1) throw error;
+    return withRetries(work, triesLeft - 1);
+  }
+}
+
+/** Gives back all of the run's charges. A repeat finishes an interrupted refund, and gives nothing back twice. */
+async function refund(ballast: Ballast, run: Run): Promise<never> {
+  const id = `refund/${run.key}/${createHash("sha256").update(run.name).digest("hex")}`; // an id has at most 255 bytes
+  await ballast.refundReference(run.key, run.name, { id }).catch((error: unknown) => {
+    if (!(error instanceof UnknownEntryError)) throw error; // the first step has failed, so nothing was charged
+  });
+  throw new HttpError(502, "The run has failed, and costs nothing. Start a run with another name.");
+}

@@ -1,0 +1,198 @@
+// The product on a real cluster, with Ballast's real workers. The cluster's clock stands still until
+// a test advances it. Each test has customers of its own.
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { startCluster } from "ballastdb/testing";
+import { startProduct } from "../demo/product.js";
+import { authenticate } from "../src/keys.js";
+import { mailEvent } from "../src/mails.js";
+import { runAgent, type Step, StepError } from "../src/runs.js";
+import { bookDispute, resume, suspend, unsuspend } from "../src/support.js";
+import { newCustomer, until } from "./helpers.js";
+
+/** A run costs 10 + 5 + 85 = 100 credits. The prompt can make a step fail. */
+const worked: string[] = [];
+const step = (name: string, code: Step["code"], cost: string): Step => ({
+  name,
+  code,
+  estimate: cost,
+  work(text) {
+    worked.push(name);
+    const tries = worked.filter((earlier) => earlier === name).length;
+    const fails = text === `${name} fails` || (text === `${name} fails once` && tries === 1);
+    return fails ? Promise.reject(new StepError()) : Promise.resolve({ text, cost });
+  },
+});
+const steps = [step("plan", "fast-model", "10"), step("search", "web-search", "5"), step("write", "smart-model", "85")];
+
+const cluster = await startCluster({ clock: "2027-01-01" });
+const { ballast } = cluster;
+const log: string[] = [];
+const product = await startProduct(ballast, cluster.endpoints, { log: (line) => log.push(line), replace: { steps } });
+after(() => product.stop().finally(cluster.stop));
+
+const mailed = (customer: string, text: string) => until(() => log.some((line) => line.startsWith(`mail to ${customer}@`) && line.includes(text)));
+const lastPayment = () => [...product.payments.values()].at(-1)!;
+const recharge = { pack: "small", threshold: "500", limit: "2" };
+
+test("the trial warns before it ends, and then expires", async () => {
+  const ann = await newCustomer(product, "ann");
+  const key = await ann.newKey();
+  assert.deepEqual(await ann.run(key, "first"), { status: 200, body: { answer: "e-bikes", credits: "100" } });
+  await newCustomer(product, "ann"); // a repeated sign-up gives no second trial
+  assert.equal(await ann.balance(), "400");
+
+  await ballast.advanceClock({ by: "11d" });
+  await mailed("ann", "400 of your credits expire on 2027-01-15");
+  await ballast.advanceClock({ by: "3d" });
+  await mailed("ann", "400 of your credits have expired");
+  assert.equal((await ann.run(key, "second")).status, 402);
+
+  await ballast.refundReference("ann", "first"); // this credit expires at once, but the trial does not end again
+  await ballast.createGrant("ann", "7", { free: true, expires_in: "1d", warn: "3d" });
+  await mailed("ann", "7 of your credits expire"); // an account's events arrive in order
+  assert.equal(log.filter((line) => line.includes("have expired")).length, 1);
+});
+
+test("the plan renews every month until it is cancelled", async () => {
+  const bob = await newCustomer(product, "bob");
+  const before = product.payments.size;
+  await bob.call("PUT", "/billing/plan", { order: "1" });
+  await bob.call("DELETE", "/billing/plan");
+  await bob.call("PUT", "/billing/plan", { order: "2" }); // in the same month, this neither costs nor gives anything
+  assert.deepEqual([product.payments.size - before, await bob.balance()], [1, "2500"]);
+
+  await bob.run(await bob.newKey(), "first");
+  await ballast.advanceClock({ to: (await bob.overview()).plan.renews_at });
+  assert.equal(await bob.balance(), "2000");
+  await bob.call("DELETE", "/billing/plan");
+  await ballast.advanceClock({ to: (await bob.overview()).plan.ends_at });
+  assert.equal(await bob.balance(), "0");
+
+  await bob.call("PUT", "/billing/plan", { order: "3" });
+  assert.deepEqual([product.payments.size - before, await bob.balance()], [2, "2000"]);
+});
+
+test("a pack is paid once, and lasts a year", async () => {
+  const cat = await newCustomer(product, "cat");
+  const before = product.payments.size;
+  for (const order of ["1", "1"]) assert.equal((await cat.call("POST", "/billing/packs", { pack: "medium", order })).status, 200);
+  assert.deepEqual([product.payments.size - before, lastPayment().price, await cat.balance()], [1, "22.00", "3000"]);
+
+  await ballast.advanceClock({ by: "364d" });
+  assert.equal(await cat.balance(), "2500");
+  await ballast.advanceClock({ by: "1d" });
+  assert.equal(await cat.balance(), "0");
+});
+
+test("a declined card buys nothing, until the customer changes it", async () => {
+  const dan = await newCustomer(product, "dan", "visa-0002");
+  assert.equal((await dan.call("POST", "/billing/packs", { pack: "small", order: "1" })).status, 402);
+  assert.equal((await dan.call("PUT", "/billing/plan", { order: "1" })).status, 402);
+  await dan.call("PUT", "/billing/auto-recharge", recharge);
+  await dan.run(await dan.newKey(), "first");
+  await mailed("dan", "Your card was declined");
+  assert.equal(await dan.balance(), "400");
+
+  await dan.call("PUT", "/demo/card", { card: "visa-4242" });
+  await mailed("dan", "added 1000 credits for 10.00 USD");
+  assert.equal(await dan.balance(), "1400");
+});
+
+test("a key stops at its budget until the next month, and for good when it is revoked", async () => {
+  const eve = await newCustomer(product, "eve");
+  await eve.call("POST", "/billing/packs", { pack: "small", order: "1" });
+  const key = await eve.newKey("100", "CI");
+  assert.equal((await eve.run(key, "first")).status, 200);
+  await mailed("eve", '"CI" has used 100 of its 100 credits');
+  assert.equal((await eve.run(key, "second")).status, 429);
+
+  await ballast.advanceClock({ by: "31d" });
+  assert.equal((await eve.run(key, "second")).status, 200);
+  await eve.call("DELETE", `/billing/keys/${(await eve.overview()).keys[0]?.id}`);
+  assert.equal((await eve.run(key, "third")).status, 401);
+  assert.equal((await eve.run("sk_wrong", "third")).status, 401);
+});
+
+test("a step that fails is tried again, and a run that fails is refunded", async () => {
+  const fay = await newCustomer(product, "fay");
+  const key = await fay.newKey();
+  worked.length = 0;
+  assert.equal((await fay.run(key, "flaky", "write fails once")).body.credits, "100");
+  assert.deepEqual(worked, ["plan", "search", "write", "write"]);
+
+  assert.equal((await fay.run(key, "failed", "write fails")).status, 502);
+  worked.length = 0;
+  assert.equal((await fay.run(key, "failed", "write fails")).status, 502);
+  assert.deepEqual(worked, []);
+  assert.equal((await fay.run(key, "never began", "plan fails")).status, 502);
+  const rows = (await fay.history()).map(({ kind, run, amount }) => `${kind} ${run} ${amount}`);
+  assert.deepEqual(rows, ["refund failed 15", "charge failed -15", "charge flaky -100", "gift  500"]);
+});
+
+test("a run resumes after a crash between saving a step and charging it", async () => {
+  const gus = await newCustomer(product, "gus");
+  const secret = await gus.newKey();
+  const run = { key: await authenticate(ballast, secret), name: "long", prompt: "e-bikes" };
+  const { store } = product.services;
+  worked.length = 0;
+  await new Promise<void>((crashed) => {
+    const add: typeof store.add = async (key, value) => {
+      const added = await store.add(key, value);
+      return key.includes("search") ? new Promise(() => crashed()) : added; // it never returns
+    };
+    void runAgent(ballast, { ...store, add }, steps, run);
+  });
+  await ballast.advanceClock({ by: "1h" }); // the hold expires
+  assert.equal(await gus.balance(), "490");
+
+  assert.equal((await gus.run(secret, "long")).body.credits, "100");
+  assert.equal((await gus.run(secret, "long")).body.credits, "100");
+  assert.deepEqual(worked, ["plan", "search", "write"]);
+  assert.equal(await gus.balance(), "400");
+});
+
+test("two requests for one run are charged once", async () => {
+  const hal = await newCustomer(product, "hal");
+  const key = await hal.newKey();
+  await Promise.all([hal.run(key, "twice"), hal.run(key, "twice")]);
+  assert.equal((await hal.run(key, "twice")).body.credits, "100");
+  assert.equal((await hal.run(key, "twice", "another prompt")).status, 409);
+  assert.equal(await hal.balance(), "400");
+});
+
+test("a suspended customer can neither run nor buy", async () => {
+  const ida = await newCustomer(product, "ida");
+  const key = await ida.newKey();
+  await suspend(ballast, "ida");
+  assert.equal((await ida.run(key, "first")).status, 403);
+  assert.equal((await ida.call("POST", "/billing/packs", { pack: "small", order: "1" })).status, 403);
+  await unsuspend(ballast, "ida");
+  assert.equal((await ida.run(key, "first")).status, 200);
+});
+
+test("a dispute takes the credit back, and pauses auto-recharge until support resumes it", async () => {
+  const joe = await newCustomer(product, "joe");
+  await joe.call("PUT", "/billing/auto-recharge", recharge);
+  await joe.run(await joe.newKey(), "first");
+  await mailed("joe", "Auto-recharge has added 1000 credits");
+
+  await bookDispute(ballast, lastPayment().reference);
+  const { balance, recharge: state } = await joe.overview();
+  assert.deepEqual([balance, state.paused, state.charging], ["400", true, false]);
+  await resume(ballast, "joe");
+  await until(async () => (await joe.balance()) === "1400");
+});
+
+test("only signed requests send a mail or charge a card, and a repeated event sends one mail", async () => {
+  const kim = await newCustomer(product, "kim");
+  for (const path of ["/ballast/events", "/ballast/top-ups/charge"]) assert.equal((await kim.call("POST", path, {})).status, 401);
+
+  await ballast.debit("kim", "450");
+  await mailed("kim", "only 50 credits left");
+  const [data] = await ballast.getStatement("kim", { kinds: ["low_balance"] }).toArray();
+  const event = { id: "evt_repeated", type: data!.kind, timestamp: data!.log_time, data: { ...data!, account: "kim" } };
+  let sent = 0;
+  for (const repeat of [event, event]) await mailEvent(ballast, product.services.store, () => Promise.resolve(void sent++), repeat);
+  assert.equal(sent, 1);
+});
