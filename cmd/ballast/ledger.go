@@ -63,9 +63,10 @@ func compareLedgers(ctx context.Context, c *client.Client, wanted *ballastv1.Cre
 }
 
 type ledgerView struct {
-	Name  string `json:"name"`
-	Asset string `json:"asset"`
-	Scale uint32 `json:"scale"`
+	Name    string `json:"name"`
+	Asset   string `json:"asset"`
+	Scale   uint32 `json:"scale"`
+	Standby bool   `json:"standby"`
 }
 
 type ledgerList struct {
@@ -87,14 +88,23 @@ func newLedgerListCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		grid := &render.Grid{Columns: []render.Column{{Name: "name"}, {Name: "asset"}, {Name: "scale", Right: true}}}
+		var names []string
+		for _, l := range ledgers {
+			names = append(names, l.GetName())
+		}
+		onStandby, err := ledgersOnStandby(ctx, c, names, read.options()...)
+		if err != nil {
+			return err
+		}
+		grid := &render.Grid{Columns: []render.Column{{Name: "name"}, {Name: "asset"}, {Name: "scale", Right: true}, {Name: "standby"}}}
 		list := ledgerList{Ledgers: []ledgerView{}}
 		for _, l := range ledgers {
 			if len(args) > 0 && l.GetName() != args[0] {
 				continue
 			}
-			grid.Add(l.GetName(), l.GetAsset(), strconv.Itoa(int(l.GetScale())))
-			list.Ledgers = append(list.Ledgers, ledgerView{Name: l.GetName(), Asset: l.GetAsset(), Scale: l.GetScale()})
+			view := ledgerView{Name: l.GetName(), Asset: l.GetAsset(), Scale: l.GetScale(), Standby: onStandby[l.GetName()]}
+			grid.Add(view.Name, view.Asset, strconv.Itoa(int(view.Scale)), strconv.FormatBool(view.Standby))
+			list.Ledgers = append(list.Ledgers, view)
 		}
 		if len(args) > 0 && len(list.Ledgers) == 0 {
 			return fmt.Errorf("there is no ledger %q. To see all: ballast ledger list", args[0])

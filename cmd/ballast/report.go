@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -32,8 +33,11 @@ type reportFlags struct {
 	selected selection
 
 	revenue, journal, rounded bool
-	currency                  string
+	currency, journalPrefix   string
 }
+
+// journalPrefix matches what every accounting system takes as the start of an id.
+var journalPrefix = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,31}$`)
 
 // reportTables are the values of --per.
 var reportTables = map[string]report.Layout{"": report.Accounts, "account": report.Accounts, "code": report.Codes, "day": report.Days}
@@ -59,6 +63,9 @@ func newReportCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		f.selected.tellWiderSearch(ctx, a, c, f.source.choice()...)
+		if err := warnOfStandby(ctx, a, c, request.GetLedger(), f.source.choice()...); err != nil {
+			return err
+		}
 		var revenue *report.Revenue
 		if a.Format == cli.FormatWorkbook {
 			if revenue, err = report.RevenueSheet(f.askRevenue(ctx, a, c, request)); err != nil {
@@ -96,9 +103,10 @@ func newReportCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&f.journal, "journal", false, "write the revenue as debits and credits, in CSV")
 	flags.BoolVar(&f.rounded, "rounded", false, "with --journal: in whole cents, and with short ids")
 	flags.StringVar(&f.currency, "currency", "", "with --journal: only this `currency`")
+	flags.Var(cli.NotEmpty(&f.journalPrefix), "journal-prefix", "with --journal: begin the ids with this cluster's `name`")
 	flags.StringVar(&f.source.from, "member", "", "`member` to read from; may be the leader (default: a follower)")
 	flags.BoolVar(&f.source.stale, "stale", false, "accept data that may be out of date; works without a majority")
-	cli.MarkRare(flags, reportsPage, "currency", "member", "stale")
+	cli.MarkRare(flags, reportsPage, "currency", "journal-prefix", "member", "stale")
 	return cmd
 }
 
@@ -127,6 +135,11 @@ func (f *reportFlags) request(
 		return nil, cli.Usagef("--rounded needs --journal.")
 	case f.currency != "" && !f.journal:
 		return nil, cli.Usagef("--currency needs --journal.")
+	case f.journalPrefix != "" && !f.journal:
+		return nil, cli.Usagef("--journal-prefix needs --journal.")
+	case f.journalPrefix != "" && !journalPrefix.MatchString(f.journalPrefix):
+		return nil, cli.Usagef("--journal-prefix %q: use up to 32 letters, digits, dots, hyphens and underscores, and begin with "+
+			"a letter or a digit.", f.journalPrefix)
 	case everything && f.per != "":
 		return nil, cli.Usagef("-o %s always includes the tables for accounts, codes and days. Leave out --per, or use -o csv.", a.Format)
 	}

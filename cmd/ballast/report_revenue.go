@@ -66,10 +66,9 @@ func (f *reportFlags) writeJournal(a *cli.App, r *report.Revenue, accounts []str
 	if f.selected.filter != nil { // or this journal would have the id of the whole ledger's
 		accounts = append(accounts, f.selected.words)
 	}
-	if f.rounded {
-		return r.WriteRoundedJournal(a.Out, f.currency, a.Raw, accounts...)
-	}
-	return r.WriteJournal(a.Out, f.currency, a.Raw, accounts...)
+	return r.WriteJournal(a.Out, report.JournalOptions{
+		Currency: f.currency, Accounts: accounts, Prefix: f.journalPrefix, Rounded: f.rounded, Raw: a.Raw,
+	})
 }
 
 func revenueGrid(r *report.Revenue, all bool) *render.Grid {

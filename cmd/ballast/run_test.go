@@ -171,7 +171,7 @@ func TestMoneyStory(t *testing.T) {
 	if f.accounts["alice"].GetFrozen() {
 		t.Error("still frozen")
 	}
-	if got := s.must("ledger", "list"); got != "NAME  ASSET  SCALE\nusd   USD        2\neur   EUR        3\n" {
+	if got := s.must("ledger", "list"); got != "NAME  ASSET  SCALE  STANDBY\nusd   USD        2  false\neur   EUR        3  false\n" {
 		t.Errorf("ledger list:\n%s", got)
 	}
 }

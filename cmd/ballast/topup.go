@@ -68,7 +68,7 @@ func newTopUpGetCommand(a *cli.App) *cobra.Command {
 func newTopUpListCommand(a *cli.App) *cobra.Command {
 	var read readFlags
 	var ended bool
-	var account string
+	var account, ledger string
 	cmd := &cobra.Command{
 		Use:     "list",
 		Short:   "List open top-ups",
@@ -76,12 +76,17 @@ func newTopUpListCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args(),
 	}
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, _ []string) error {
+		if ledger != "" { // a misspelt ledger would seem to have no top-ups
+			if _, err := ofLedger(ctx, c, ledger, read.options()...); err != nil {
+				return err
+			}
+		}
 		list := &topUpList{TopUps: []*topUpView{}}
 		for t, err := range c.ListTopUps(ctx, ended, read.options()...) {
 			if err != nil {
 				return err
 			}
-			if account == "" || t.GetAccount() == account {
+			if (account == "" || t.GetAccount() == account) && (ledger == "" || t.GetLedger() == ledger) {
 				list.TopUps = append(list.TopUps, viewTopUp(t))
 			}
 		}
@@ -90,6 +95,7 @@ func newTopUpListCommand(a *cli.App) *cobra.Command {
 	})
 	cmd.Flags().BoolVar(&ended, "ended", false, "include top-ups that ended within the id window")
 	cmd.Flags().Var(cli.NotEmpty(&account), "account", "only top-ups of this `account`")
+	cmd.Flags().Var(cli.NotEmpty(&ledger), "ledger", "only top-ups of this `ledger`")
 	read.addFlags(cmd.Flags())
 	return cmd
 }

@@ -74,19 +74,19 @@ func (v *pageRequest) readRevenue(page *books) (*revenue, error) {
 }
 
 // journal sends the file of ballast report --journal.
-func (v *pageRequest) journal() error { return v.sendJournal((*report.Revenue).WriteJournal) }
+func (v *pageRequest) journal() error { return v.sendJournal(report.JournalOptions{}) }
 
 func (v *pageRequest) roundedJournal() error {
-	return v.sendJournal((*report.Revenue).WriteRoundedJournal)
+	return v.sendJournal(report.JournalOptions{Rounded: true})
 }
 
-func (v *pageRequest) sendJournal(write func(*report.Revenue, io.Writer, string, bool, ...string) error) error {
+func (v *pageRequest) sendJournal(options report.JournalOptions) error {
 	return v.sendFile("journal", "-journal.csv", csvType, func(page *books, to io.Writer) error {
 		r, err := v.askRevenue(page)
 		if err != nil {
 			return err
 		}
-		return write(r, to, "", false)
+		return r.WriteJournal(to, options)
 	})
 }
 

@@ -8,10 +8,11 @@ import (
 )
 
 const (
-	neverOpens = "this policy could never open a top-up: its smallest charge is {asked}"
-	unfrozen   = "it is unfrozen ([set_frozen])"
-	seeCaps    = "To see its caps: [get_budget]"
-	seeGrants  = "To see the account's grants: [list_grants]"
+	neverOpens   = "this policy could never open a top-up: its smallest charge is {asked}"
+	unfrozen     = "it is unfrozen ([set_frozen])"
+	ledgerServed = "your calls reach a cluster in which the ledger is not on standby"
+	seeCaps      = "To see its caps: [get_budget]"
+	seeGrants    = "To see the account's grants: [list_grants]"
 
 	beyondLimits = "account {account}: insufficient funds: without its grants and what is held it has {available}, and these limits " +
 		"allow no less than {asked}. Grants do not count, because they can end"
@@ -70,8 +71,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Cause: "account {account} is frozen", Once: unfrozen,
 		variants: []variant{
 			{when: isLateCopy, cause: "the reference " + limits.StandbyReference + " is only for copies into a ledger on standby"},
-			{when: wasByStandby, cause: "the ledger was on standby ({account}) when this attempt first arrived", once: "the move has switched"},
-			{when: byStandby, cause: "the ledger is on standby ({account}): another system has its balances", once: "the move has switched"},
+			{when: wasByStandby, cause: "the ledger was on standby ({account}) when this attempt first arrived", once: ledgerServed},
+			{when: byStandby, cause: "the ledger is on standby ({account}): another cluster or system has its balances", once: ledgerServed},
 			{
 				when: isKind[ballastv1.Payout], cause: "account {account} is frozen or suspended", once: unfrozen,
 				remedy: "Unfreezing alone may charge its card. To pay out safely, follow docs/recipes/customer-leaves.md",

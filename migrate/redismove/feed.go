@@ -159,11 +159,7 @@ func (f *feed) see(e *ballastv1.Entry, account string, before int64) {
 // seePhase forgets the movements on which both sides agreed when one handed over to the other.
 func (f *feed) seePhase(e *ballastv1.Entry) {
 	n := &f.notes
-	name, ours := strings.CutPrefix(e.GetReference(), phasePrefix)
-	phase := Phase(name)
-	if _, known := freezes[phase]; !ours || !known || phase == abandoned {
-		phase = notBegun
-	}
+	phase := recordedPhase(e)
 	if n.Phase == Following && phase == Switched || n.Phase == Stopped && phase == Following {
 		maps.DeleteFunc(n.Moved, func(_ string, m movement) bool { return m.Last < n.PhaseAt })
 		clear(n.Rehearsed)

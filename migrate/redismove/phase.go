@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
@@ -44,6 +45,22 @@ const phasePrefix = "redis move: "
 var freezes = map[Phase]client.Freeze{
 	Following: client.FullyFrozen, Rehearsing: client.DebitsFrozen, Switched: client.Thawed, Returning: client.Thawed,
 	Stopped: client.FullyFrozen, Finished: client.Thawed, abandoned: client.FullyFrozen,
+}
+
+// recordedPhase returns the phase that an entry of the standby account records.
+func recordedPhase(e *ballastv1.Entry) Phase {
+	name, ours := strings.CutPrefix(e.GetReference(), phasePrefix)
+	phase := Phase(name)
+	if _, known := freezes[phase]; !ours || !known || phase == abandoned {
+		return notBegun
+	}
+	return phase
+}
+
+// IsUnderWay reports whether a move controls the standby account that has this newest entry.
+func IsUnderWay(newest *ballastv1.Entry) bool {
+	phase := recordedPhase(newest)
+	return phase != notBegun && phase != Finished
 }
 
 func (p Phase) copiesFromRedis() bool { return p == Following || p == Rehearsing }

@@ -50,29 +50,39 @@ func fromOtherCustomers(r *ballastv1.Revenue) int64 {
 	return r.GetTransferredIn() - r.GetOpeningBalances() - r.GetTransferredOut()
 }
 
-// WriteJournal writes the report as debits and credits that balance, in CSV with a row for each.
-// They are dated on the period's last day. It writes only one currency if that is named, and
-// otherwise all but credit that is counted in units. It escapes formulas, unless raw is set.
-// accounts are those that the report is limited to.
-func (r *Revenue) WriteJournal(w io.Writer, currency string, raw bool, accounts ...string) error {
-	return writeCSV(w, raw, journalColumns, r.journal(currency, accounts, false))
+// JournalOptions say which journal to write, and how.
+type JournalOptions struct {
+	// Currency is the only currency to write. Empty: all but credit that is counted in units.
+	Currency string
+	// Accounts are those that the report is limited to.
+	Accounts []string
+	// Prefix keeps the ids apart from those of another cluster's ledger with the same name.
+	Prefix string
+	// Rounded writes whole minor units of each currency, and ids of 21 characters, which is the most
+	// that QuickBooks takes.
+	Rounded bool
+	// Raw leaves formulas unescaped.
+	Raw bool
 }
 
-// WriteRoundedJournal does the same as WriteJournal in whole minor units of each currency, and with
-// ids of 21 characters, which is the most that QuickBooks takes.
-func (r *Revenue) WriteRoundedJournal(w io.Writer, currency string, raw bool, accounts ...string) error {
-	return writeCSV(w, raw, journalColumns, r.journal(currency, accounts, true))
+// WriteJournal writes the report as debits and credits that balance, in CSV with a row for each.
+// They are dated on the period's last day.
+func (r *Revenue) WriteJournal(w io.Writer, o JournalOptions) error {
+	return writeCSV(w, o.Raw, journalColumns, r.journal(o))
 }
 
 var journalColumns = []string{"journal", "date", "description", "account", "debit", "credit", "currency"}
 
-func (r *Revenue) journal(currency string, accounts []string, rounded bool) (rows [][]string) {
+func (r *Revenue) journal(o JournalOptions) (rows [][]string) {
 	p := r.Head.GetPeriod()
 	date := time.Unix(0, cmp.Or(p.GetUntil(), r.Head.GetLogTime()+1)-1).In(ZoneOf(p)).Format(time.DateOnly)
 	for _, c := range r.Currencies {
-		if currency == "" && !c.GetUnits() || strings.EqualFold(currency, c.GetCurrency()) {
-			journal := fmt.Sprintf("%s-%s-%s%s", r.Head.GetLedger(), date, c.GetCurrency(), r.journalSuffix(accounts))
-			if rounded {
+		if o.Currency == "" && !c.GetUnits() || strings.EqualFold(o.Currency, c.GetCurrency()) {
+			journal := fmt.Sprintf("%s-%s-%s%s", r.Head.GetLedger(), date, c.GetCurrency(), r.journalSuffix(o.Accounts))
+			if o.Prefix != "" {
+				journal = o.Prefix + "-" + journal
+			}
+			if o.Rounded {
 				hash := sha256.Sum256([]byte(journal))
 				journal = fmt.Sprintf("%s-%x", strings.ReplaceAll(date, "-", ""), hash[:6])
 				c = inWholeCoins(c)

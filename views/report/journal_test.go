@@ -21,7 +21,7 @@ func TestJournalsOfDifferentThingsHaveDifferentIDs(t *testing.T) {
 			Currencies: []*ballastv1.Revenue{{Currency: "USD", Scale: 2, Sold: 8000}},
 		}
 		var out strings.Builder
-		if err := r.WriteJournal(&out, "", false, accounts...); err != nil {
+		if err := r.WriteJournal(&out, JournalOptions{Accounts: accounts}); err != nil {
 			t.Fatal(err)
 		}
 		journal, _, _ := strings.Cut(strings.Split(out.String(), "\n")[1], ",")
@@ -65,7 +65,7 @@ func TestRoundedJournalsBalanceOverTheMonths(t *testing.T) {
 		c.Closing = closing
 		p := &ballastv1.Period{From: from.UnixNano(), Until: from.AddDate(0, 1, 0).UnixNano()}
 		r := &Revenue{Head: &ballastv1.ReportHead{Ledger: "a-rather-long-name", Final: true, Period: p}, Currencies: []*ballastv1.Revenue{c}}
-		for _, row := range r.journal("", nil, true) {
+		for _, row := range r.journal(JournalOptions{Rounded: true}) {
 			cents, err := amount.Parse(row[4]+row[5], 2)
 			if err != nil || len(row[0]) > 21 {
 				t.Fatalf("%q: %v", row, err)

@@ -1,0 +1,171 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/redismove"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+const ledgerStandbyHelp = `Put a ledger on standby, because another cluster has its money. The ledger then refuses every call that moves or
+holds money, opens no top-up, and sends no alert. Its plans still renew, its grants expire, and a top-up that is open is still charged.
+
+Pause the ledger's callers first, because a refusal is final. docs/runbooks/split.md has all steps.`
+
+// standbyView is the answer of ledger standby.
+type standbyView struct {
+	Ledger     string `json:"ledger"`
+	Standby    bool   `json:"standby"`
+	OpenTopUps int    `json:"open_top_ups"`
+	Unchanged  bool   `json:"unchanged,omitempty"`
+	Preview    bool   `json:"preview,omitempty"`
+}
+
+func newLedgerStandbyCommand(a *cli.App) *cobra.Command {
+	var off bool
+	cmd := &cobra.Command{
+		Use:     "standby NAME",
+		Short:   "Stop a ledger that moves to another cluster",
+		Long:    ledgerStandbyHelp,
+		Example: "  ballast ledger standby eu\n  ballast ledger standby eu --off",
+		Args:    cli.Args("NAME"),
+	}
+	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) (err error) {
+		view := standbyView{Ledger: args[0], Standby: !off, Preview: a.DryRun}
+		if _, err := ofLedger(ctx, c, view.Ledger); err != nil {
+			return err
+		}
+		if view.Unchanged, err = setStandby(ctx, a, c, view.Ledger, view.Standby); err != nil {
+			return err
+		}
+		// The top-ups are counted afterwards, because one may open until the standby is set.
+		if view.OpenTopUps, err = countOpenTopUps(ctx, c, view.Ledger); err != nil {
+			return fmt.Errorf("the open top-ups could not be counted. Run the command again: %w", err)
+		}
+		return view.write(a)
+	})
+	cmd.Flags().BoolVar(&off, "off", false, "end the standby; no other cluster may take the ledger's money")
+	cmd.Flags().Bool("dry-run", false, dryRunHelp) // see send
+	return cmd
+}
+
+// setStandby freezes or thaws a ledger's standby account, and opens that account if necessary.
+func setStandby(ctx context.Context, a *cli.App, c *client.Client, ledger string, on bool) (unchanged bool, _ error) {
+	id := limits.StandbyAccount(ledger)
+	account, err := c.Account(ctx, id)
+	if err != nil && !errors.Is(err, client.ErrUnknownAccount) {
+		return false, err
+	}
+	if on && isFenced(account) || !on && !account.GetFrozen() {
+		return true, nil
+	}
+	var ops []*ballastv1.Operation
+	if account == nil {
+		ops = append(ops, client.NewCreateAccount(id, ledger, client.Limits{}, client.WithReference(limits.StandbyReference)))
+	} else if err := checkNoRedisMove(ctx, c, account); err != nil {
+		return false, err
+	}
+	freeze := client.Thawed
+	if on {
+		freeze = client.FullyFrozen
+	}
+	ops = append(ops, client.NewSetFrozen(id, freeze, client.WithIfVersion(account.GetVersion())))
+	if a.DryRun {
+		ops = ops[:1] // the preview of a freeze would not find an account that was only previewed
+	}
+	answer, err := send(ctx, a, c, ops...)
+	if err != nil {
+		return false, err
+	}
+	last := len(ops) - 1
+	return false, client.AsRefusal(ops[last], answer.results[last])
+}
+
+// checkNoRedisMove refuses a standby account that decides whether Redis or Ballast serves.
+func checkNoRedisMove(ctx context.Context, c *client.Client, standby *ballastv1.Account) error {
+	for entry, err := range c.Statement(ctx, standby.GetId(), 0) {
+		if err == nil && redismove.IsUnderWay(entry) {
+			return fmt.Errorf("nothing was changed, because a move from Redis controls the standby of ledger %s. "+
+				"Finish that move first: see docs/guides/redis-move.md", standby.GetLedger())
+		}
+		if !errors.Is(err, client.ErrExpired) {
+			return err // only the newest entry counts
+		}
+	}
+	return nil
+}
+
+func countOpenTopUps(ctx context.Context, c *client.Client, ledger string) (count int, _ error) {
+	for t, err := range c.ListTopUps(ctx, false) {
+		if err != nil {
+			return 0, err
+		}
+		if t.GetLedger() == ledger {
+			count++
+		}
+	}
+	return count, nil
+}
+
+func (v standbyView) write(a *cli.App) error {
+	grid := &render.Grid{Columns: []render.Column{{Name: "ledger"}, {Name: "standby"}, {Name: "open_top_ups", Right: true}}}
+	grid.Add(v.Ledger, strconv.FormatBool(v.Standby), strconv.Itoa(v.OpenTopUps))
+	if err := a.Write(grid, v); err != nil {
+		return err
+	}
+	if v.Preview || v.Unchanged {
+		a.Note("Nothing was changed.")
+	}
+	if v.Standby && v.OpenTopUps > 0 {
+		printWarnings(a, []string{fmt.Sprintf("The ledger has %s, and the standby does not stop a worker from charging for those. "+
+			"In the original cluster, let them end before the backup. In a copy, settle them before you allow workers. "+
+			"To see them: ballast topup list --ledger %s", render.Count(v.OpenTopUps, "open top-up", "open top-ups"), cli.ShellWord(v.Ledger))})
+	}
+	return nil
+}
+
+// isFenced reports whether a standby account stops its ledger's money. In the rehearsal of a move
+// from Redis it is frozen too, but money moves.
+func isFenced(standby *ballastv1.Account) bool {
+	return standby.GetFrozen() && standby.GetFrozenCredits()
+}
+
+// ledgersOnStandby reports which of the ledgers are on standby.
+func ledgersOnStandby(ctx context.Context, c *client.Client, ledgers []string, options ...client.ReadOption) (map[string]bool, error) {
+	const accountsPerRead = 1000
+	var ids []string
+	for _, name := range ledgers {
+		ids = append(ids, limits.StandbyAccount(name))
+	}
+	onStandby := map[string]bool{}
+	for some := range slices.Chunk(ids, accountsPerRead) {
+		answer, err := c.Accounts(ctx, some, options...)
+		if err != nil {
+			return nil, err
+		}
+		for _, account := range answer.GetAccounts() {
+			onStandby[account.GetLedger()] = isFenced(account)
+		}
+	}
+	return onStandby, nil
+}
+
+// warnOfStandby keeps the figures of a ledger that was left behind out of the books.
+func warnOfStandby(ctx context.Context, a *cli.App, c *client.Client, ledger string, options ...client.ReadOption) error {
+	onStandby, err := ledgersOnStandby(ctx, c, []string{ledger}, options...)
+	if onStandby[ledger] {
+		printWarnings(a, []string{fmt.Sprintf("Ledger %s is on standby here, so another cluster or system has its money. "+
+			"Take its figures from there: plans renew here too, so these may show sales that never happened.", ledger)})
+	}
+	return err
+}
