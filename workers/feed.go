@@ -14,6 +14,8 @@ import (
 type Feed struct {
 	*client.Client
 	Filter *ballastv1.WatchFilter
+	// Ledgers, unless it is empty, leaves out the entries of all other ledgers.
+	Ledgers []string
 	// Except has kinds that are left out although they pass the filter.
 	Except []ballastv1.EntryKind
 }
@@ -23,13 +25,18 @@ func (f Feed) Follow(ctx context.Context, after client.Position) iter.Seq2[*ball
 	return func(yield func(*ballastv1.WatchResponse, error) bool) {
 		for part, err := range f.Watch(ctx, client.From(after), client.WithFilter(f.Filter), client.WithHeartbeat(time.Second)) {
 			if err == nil {
-				part.Entries = slices.DeleteFunc(part.Entries, func(e *ballastv1.Entry) bool { return slices.Contains(f.Except, e.GetKind()) })
+				part.Entries = slices.DeleteFunc(part.Entries, f.leavesOut)
 			}
 			if !yield(part, err) {
 				return
 			}
 		}
 	}
+}
+
+func (f Feed) leavesOut(e *ballastv1.Entry) bool {
+	isOfOtherLedger := len(f.Ledgers) > 0 && !slices.Contains(f.Ledgers, e.GetLedger())
+	return isOfOtherLedger || slices.Contains(f.Except, e.GetKind())
 }
 
 // stallTimeout is how long the feed may stand still while the leader has newer entries.

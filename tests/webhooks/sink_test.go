@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -115,6 +116,36 @@ func TestSink(t *testing.T) {
 	b.run("idle", testIdle)
 	b.run("hasty", testHasty)
 	b.run("returned", testReturned)
+	b.run("ledgers", testSeveralLedgers)
+}
+
+// Both halves of a sink with separate renewals send the events of the chosen ledgers, and no others.
+func testSeveralLedgers(b *bank, name string) {
+	second, other := name+"-second", name+"-other"
+	for _, ledger := range []string{second, other} {
+		_, err := b.client.CreateLedger(b.ctx(), ledger, "USD", 2)
+		must(b.t, err)
+	}
+	for _, ledger := range []string{other, name, second} {
+		b.open(ledger, ledger+"-a")
+		b.credit(ledger + "-a")
+		_, err := b.client.SetAllowance(b.ctx(), ledger+"-a", client.Allowance{Amount: 100, Every: "month"})
+		must(b.t, err)
+	}
+	last := b.credit(second + "-a")
+
+	r := b.receive(acceptAll)
+	b.startSink(b.hooks, name, r, "--ledger", second, "--kind=allowance_granted", "--separate-renewals")
+	b.awaitSaved(name, last)
+	got := map[string]bool{}
+	for _, e := range r.events() {
+		got[e.Type+" "+e.Data.Account] = true
+	}
+	want := []string{"allowance_granted ledgers-a", "allowance_granted ledgers-second-a", "credit ledgers-a", "credit ledgers-second-a"}
+	if sent := slices.Sorted(maps.Keys(got)); !slices.Equal(sent, want) {
+		b.t.Errorf("the sink has sent %q", sent)
+	}
+	b.startSink(b.hooks, name, r, "--ledger", "misspelt").WantExit(2, "there is no such ledger")
 }
 
 // A payout, a chargeback and its reversal arrive, and the money of a dispute is in its currency.

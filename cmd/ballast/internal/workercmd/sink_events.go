@@ -24,12 +24,13 @@ type eventFlags struct {
 	kind         string
 	defaultKinds []string
 
-	name   string
-	config workers.SinkConfig
-	filter ballastv1.WatchFilter
-	kinds  []string
-	after  uint64
-	status string
+	name    string
+	config  workers.SinkConfig
+	filter  ballastv1.WatchFilter
+	kinds   []string
+	ledgers []string
+	after   uint64
+	status  string
 
 	// except and bursts are for workers.Feed and workers.Worker.
 	except []ballastv1.EntryKind
@@ -39,7 +40,7 @@ type eventFlags struct {
 func (f *eventFlags) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&f.name, "name", "", "`name` under which the cluster keeps the position")
 	flags.StringSliceVar(&f.kinds, "kind", nil, "send this `kind` of entry, or all; can be repeated")
-	flags.Var(cli.NotEmpty(&f.filter.Ledger), "ledger", "only entries of this `ledger`")
+	flags.StringArrayVar(&f.ledgers, "ledger", nil, "only entries of this `ledger`; can be repeated")
 	flags.Uint64Var(&f.after, "after", 0, "a new sink starts after this `entry` (default: the newest)")
 	flags.StringVar(&f.status, "status-address", "", "answer /status and /metrics at this `host:port`")
 	durationflag.Var(flags, &f.config.Lease, "lease", 15*time.Second, "how long another process waits before it takes over")
@@ -59,6 +60,12 @@ func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, own error) (err err
 		f.config.After = &f.after
 	}
 	f.config.Logger = hclog.New(&hclog.LoggerOptions{Name: f.kind, Output: a.Err})
+	if slices.Contains(f.ledgers, "") {
+		return cli.Usagef("--ledger is empty: name a ledger, or leave the flag out")
+	}
+	if len(f.ledgers) == 1 { // a member can select only one ledger
+		f.filter.Ledger = f.ledgers[0]
+	}
 	if f.kinds == nil {
 		f.kinds = f.defaultKinds
 	}
@@ -73,7 +80,7 @@ func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, own error) (err err
 
 // run runs work as a worker.
 func (f *eventFlags) run(ctx context.Context, a *cli.App, c *client.Client, work func(context.Context, workers.Feed) error) error {
-	if err := checkLedger(ctx, c, f.filter.GetLedger()); err != nil {
+	if err := checkLedgers(ctx, c, f.ledgers); err != nil {
 		return err
 	}
 	var monitor workers.SinkMonitor
@@ -87,17 +94,22 @@ func (f *eventFlags) run(ctx context.Context, a *cli.App, c *client.Client, work
 	return workers.Run(ctx, c, workers.Worker{
 		Kind: f.kind, Name: f.name, Logger: f.config.Logger, Certificate: a.Cert, State: monitor.State, Bursts: f.bursts,
 		Work: func(ctx context.Context) error {
-			return work(ctx, workers.Feed{Client: c, Filter: &f.filter, Except: f.except})
+			return work(ctx, workers.Feed{Client: c, Filter: &f.filter, Ledgers: f.ledgers, Except: f.except})
 		},
 	})
 }
 
-// checkLedger refuses a misspelt ledger, with which the position would pass every event. It
+// checkLedgers refuses a misspelt ledger, with which the position would pass every event. It
 // asks even if no ledger is named, so that a wrong address or certificate shows at the start.
-func checkLedger(ctx context.Context, c *client.Client, name string) error {
+func checkLedgers(ctx context.Context, c *client.Client, names []string) error {
 	ledgers, err := c.Ledgers(ctx)
-	if err == nil && name != "" && !slices.ContainsFunc(ledgers, func(l *ballastv1.Ledger) bool { return l.GetName() == name }) {
-		return cli.Usagef("--ledger %q: there is no such ledger. ballast ledger list shows the ledgers", name)
+	if err != nil {
+		return err
 	}
-	return err
+	for _, name := range names {
+		if !slices.ContainsFunc(ledgers, func(l *ballastv1.Ledger) bool { return l.GetName() == name }) {
+			return cli.Usagef("--ledger %q: there is no such ledger. ballast ledger list shows the ledgers", name)
+		}
+	}
+	return nil
 }

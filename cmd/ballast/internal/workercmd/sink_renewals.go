@@ -25,7 +25,7 @@ func splitRenewals(urgent *eventFlags) (*eventFlags, error) {
 	if most := workerkind.MaxName(urgent.kind) - len(workerkind.UrgentSuffix); len(urgent.name) > most {
 		return nil, cli.Usagef("--name is too long for --separate-renewals: use at most %d characters", most)
 	}
-	renewals := &eventFlags{kind: urgent.kind, name: urgent.name, config: urgent.config, bursts: true}
+	renewals := &eventFlags{kind: urgent.kind, name: urgent.name, config: urgent.config, ledgers: urgent.ledgers, bursts: true}
 	renewals.config.Logger = urgent.config.Logger.Named("renewals")
 	renewals.filter.Ledger = urgent.filter.Ledger
 	urgent.name += workerkind.UrgentSuffix
