@@ -20,9 +20,9 @@ import (
 // A driver gets the client's timeout in seconds as its argument, and all else from the environment:
 // the library's own variables, BALLAST_CHARGES_DIR, DRIVER_BILL_LATER and DRIVER_MAX_PENDING.
 // A driver for gRPC connects to nothing but DRIVER_BALANCER, if that is set.
-// It makes one client. With DRIVER_OTHER_URL and DRIVER_OTHER_ENDPOINTS, it first makes one for that
-// cluster too. It reads one call a line, starts each at once, and writes one answer a line when a
-// call ends. At the end of its input it closes the clients, the last one first, and exits.
+// It makes one client. With DRIVER_OTHER_URL and DRIVER_OTHER_ENDPOINTS, it first makes one for
+// that cluster too. It reads one call a line, starts each at once, and writes one answer a line
+// when a call ends. At the end of its input it closes the clients, the last one first, and exits.
 type library struct {
 	name    string
 	command []string

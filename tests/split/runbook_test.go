@@ -22,7 +22,7 @@ import (
 type runbook struct {
 	*shop
 	dir string
-	// sections has the commands under each heading. Those that need SSH name no place, and are left out.
+	// sections has the commands under each heading. It lacks those that need SSH.
 	sections map[string][]docblocks.Block
 	ran      map[string]bool
 	// inPlaceOf has the reader's values for the page's examples.

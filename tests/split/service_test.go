@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// service is the shop's receiver of webhooks, and its payment processor. Each cluster's workers call
-// it under their side's name. The processor has no idempotency keys, so every charge counts.
+// service is the shop's receiver of webhooks, and its payment processor. Each cluster's workers
+// call it under their side's name. The processor has no idempotency keys, so every charge counts.
 type service struct {
 	t   *testing.T
 	url string

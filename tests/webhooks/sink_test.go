@@ -119,7 +119,7 @@ func TestSink(t *testing.T) {
 	b.run("ledgers", testSeveralLedgers)
 }
 
-// Both halves of a sink with separate renewals send the events of the chosen ledgers, and no others.
+// Both halves of a sink with separate renewals send only the events of the chosen ledgers.
 func testSeveralLedgers(b *bank, name string) {
 	second, other := name+"-second", name+"-other"
 	for _, ledger := range []string{second, other} {

@@ -58,8 +58,8 @@ type JournalOptions struct {
 	Accounts []string
 	// Prefix keeps the ids apart from those of another cluster's ledger with the same name.
 	Prefix string
-	// Rounded writes whole minor units of each currency, and ids of 21 characters, which is the most
-	// that QuickBooks takes.
+	// Rounded writes whole minor units of each currency, and ids of 21 characters, which is the
+	// most that QuickBooks takes.
 	Rounded bool
 	// Raw leaves formulas unescaped.
 	Raw bool

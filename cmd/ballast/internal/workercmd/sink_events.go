@@ -48,6 +48,9 @@ func (f *eventFlags) addFlags(flags *pflag.FlagSet) {
 
 // parse completes the configuration and the filter. own is the error of the sink's own flags.
 func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, own error) (err error) {
+	if slices.Contains(f.ledgers, "") {
+		return cli.Usagef("--ledger is empty: name a ledger, or leave the flag out")
+	}
 	if f.name == "" {
 		return cli.Usagef("--name is missing: choose one for this receiver, such as --name mail. The cluster saves the sink's position " +
 			"under that name")
@@ -60,9 +63,6 @@ func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, own error) (err err
 		f.config.After = &f.after
 	}
 	f.config.Logger = hclog.New(&hclog.LoggerOptions{Name: f.kind, Output: a.Err})
-	if slices.Contains(f.ledgers, "") {
-		return cli.Usagef("--ledger is empty: name a ledger, or leave the flag out")
-	}
 	if len(f.ledgers) == 1 { // a member can select only one ledger
 		f.filter.Ledger = f.ledgers[0]
 	}
