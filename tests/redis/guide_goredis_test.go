@@ -18,8 +18,8 @@ func failoverOptions(members []string, caPEM []byte, token string) *redis.Failov
 	dialer.Config.RootCAs.AppendCertsFromPEM(caPEM)
 	return &redis.FailoverOptions{
 		MasterName: "mymaster", SentinelAddrs: members, Password: token, SentinelPassword: token,
-		ReadTimeout: time.Second, ConnMaxIdleTime: time.Second, DialerRetries: 1, PoolTimeout: 300 * time.Millisecond,
-		MaxRetries: 5, // resends
+		ReadTimeout: time.Second, ConnMaxIdleTime: time.Second, DialerRetries: 1,
+		MaxRetries: 10, PoolTimeout: 300 * time.Millisecond, // resends
 		// A short DialTimeout would end the search for a master at the first silent member.
 		Dialer: func(ctx context.Context, network, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)

@@ -2,6 +2,7 @@ package redis
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"net"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
@@ -18,6 +20,8 @@ import (
 
 // go-redis would log every connection that fails.
 func init() { logging.Disable() }
+
+var guide = flag.String("guide", "../../docs/guides/redis.md", "the guide whose connections and limits are used")
 
 // guideClients are the libraries for which the guide prints a connection.
 var guideClients = []string{"ioredis", "node-redis", "redis-py", "go-redis"}
@@ -36,7 +40,7 @@ func readText(t testing.TB, path string) string {
 
 // fromGuide returns the first group of a pattern's match in the guide.
 func fromGuide(t testing.TB, pattern string) string {
-	found := regexp.MustCompile(pattern).FindStringSubmatch(readText(t, "../../docs/guides/redis.md"))
+	found := regexp.MustCompile(pattern).FindStringSubmatch(readText(t, *guide))
 	if found == nil {
 		t.Fatalf("the guide has nothing like %q", pattern)
 	}
@@ -54,7 +58,7 @@ func neverResend(t testing.TB, library string) string {
 
 func TestGuidePrintsTheTestedGoCode(t *testing.T) {
 	_, tested, _ := strings.Cut(readText(t, "guide_goredis_test.go"), "the rest of this file.\n\n")
-	if guideBlock(t, "go-redis") != tested || neverResend(t, "go-redis") != "MaxRetries: -1," {
+	if guideBlock(t, "go-redis") != tested {
 		t.Error("the guide's settings for go-redis differ from those of the tests")
 	}
 }
@@ -64,7 +68,7 @@ func TestGuidePrintsTheTestedGoCode(t *testing.T) {
 var forBusyMachine = strings.NewReplacer("connectTimeout: 500", "connectTimeout: 1500", `"socket_timeout": 0.3`, `"socket_timeout": 1`,
 	"await redis.connect();", "while (!(await redis.connect().catch(() => false)));")
 
-// code returns the guide's connection for a library of Node or Python.
+// code returns the guide's connection for a library.
 func (a access) code(t testing.TB, library string, resends bool) string {
 	code := guideBlock(t, library)
 	if !resends {
@@ -95,19 +99,35 @@ func saveForNode(t testing.TB, code string) (path string) {
 	return path
 }
 
-// connect makes a client as the guide prints it.
+// connect makes a client as the guide prints it, with its limit.
 func (a access) connect(t testing.TB, library string, resends bool) sender {
+	code := a.code(t, library, resends)
 	switch library {
 	case "go-redis":
-		options := failoverOptions(a.sentinels, []byte(readText(t, a.ca)), a.token)
-		if !resends {
-			options.MaxRetries = -1
-		}
-		return goRedisSender(t, redis.NewFailoverClient(options))
+		return goRedisSender(t, redis.NewFailoverClient(a.goRedisOptions(t, resends)))
 	case "redis-py":
-		return startPython(t, a.code(t, library, resends)+readText(t, "testdata/guide.py"))
+		return startPython(t, code+guideBlock(t, "Limit the calls of Python")+readText(t, "testdata/guide.py"))
 	}
-	return startDriver(t, "node", saveForNode(t, a.code(t, library, resends)+readText(t, "node/guide.js"))).sender(0)
+	return startDriver(t, "node", saveForNode(t, code+guideBlock(t, "Limit the calls of Node")+readText(t, "node/guide.js"))).sender(0)
+}
+
+// goRedisOptions takes the resends and the pool's timeout from the guide's text, because a reader
+// may replace their line.
+func (a access) goRedisOptions(t testing.TB, resends bool) *redis.FailoverOptions {
+	code := a.code(t, "go-redis", resends)
+	number := func(pattern string) int {
+		found := regexp.MustCompile(pattern).FindStringSubmatch(code)
+		if found == nil {
+			return 0
+		}
+		n, err := strconv.Atoi(found[1])
+		must(t, err)
+		return n
+	}
+	options := failoverOptions(a.sentinels, []byte(readText(t, a.ca)), a.token)
+	options.MaxRetries = number(`MaxRetries: (-?\d+)`)
+	options.PoolTimeout = time.Duration(number(`PoolTimeout: (\d+) \* time.Millisecond`)) * time.Millisecond
+	return options
 }
 
 // startPython starts a driver that uses the guide's version of redis-py.

@@ -35,23 +35,29 @@ const (
 // TestGuideOnOverload tries what the guide says about LOADING and WATCH.
 func TestGuideOnOverload(t *testing.T) {
 	slow.Test(t)
+	endpoint, direct := startMemberForDoors(t)
+	for _, library := range guideClients {
+		t.Run(library, func(t *testing.T) {
+			t.Parallel()
+			d := startOverloadedDoor(t, endpoint)
+			o := overloadTrial{t: t, library: library, door: d, direct: direct, shop: d.startShop(t, library)}
+			o.tryLoading()
+			o.tryWatch()
+		})
+	}
+}
+
+// startMemberForDoors starts one member with the ledger usd, for the tests' own doors.
+func startMemberForDoors(t *testing.T) (endpoint string, direct *client.Client) {
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1})
-	direct := fixture.Connect(t, cluster, client.WithTimeout(patience))
+	direct = fixture.Connect(t, cluster, client.WithTimeout(patience))
 	await(t, "the cluster version is raised", func(ctx context.Context) error {
 		_, _, err := direct.Operator().RaiseClusterVersion(ctx, 0)
 		return err
 	})
 	_, err := direct.CreateLedger(t.Context(), "usd", "USD", 2)
 	must(t, err)
-	for _, library := range guideClients {
-		t.Run(library, func(t *testing.T) {
-			t.Parallel()
-			d := startOverloadedDoor(t, cluster.Member(1).ClientAddress)
-			o := overloadTrial{t: t, library: library, door: d, direct: direct, shop: d.startShop(t, library)}
-			o.tryLoading()
-			o.tryWatch()
-		})
-	}
+	return cluster.Member(1).ClientAddress, direct
 }
 
 // overloadTrial is one client at its own door.
@@ -70,17 +76,21 @@ type result struct {
 }
 
 func (o overloadTrial) tryLoading() {
-	sixTimes := slices.Repeat([]fate{shed}, 6)
+	resends := 5
+	if o.library == "go-redis" {
+		resends = 10
+	}
+	everyTry := slices.Repeat([]fate{shed}, resends+1)
 	for _, c := range []struct {
 		name, form string
 		fates      []fate
 		want       result
 		except     map[string]result
 	}{
-		{"five-sheds", "command", sixTimes[:5], result{"", 1}, map[string]result{"node-redis": {loading, 0}}},
-		{"six-sheds", "command", sixTimes, result{loading, 0}, map[string]result{"ioredis": {"", 1}}},
+		{"last-try-served", "command", everyTry[:resends], result{"", 1}, map[string]result{"node-redis": {loading, 0}}},
+		{"every-try-shed", "command", everyTry, result{loading, 0}, map[string]result{"ioredis": {"", 1}}},
 		{
-			"booked-then-shed", "command", append([]fate{o.door.unanswered}, sixTimes...),
+			"booked-then-shed", "command", append([]fate{o.door.unanswered}, everyTry...),
 			result{loading, 1},
 			map[string]result{"ioredis": {"", 1}},
 		},

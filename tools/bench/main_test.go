@@ -91,6 +91,7 @@ func TestReplicasReturnFromBeyondTheLog(t *testing.T) {
 }
 
 func TestOverloadLeavesAPlot(t *testing.T) {
+	t.Chdir("../..") // for the Redis guide
 	results := smoke(t, "overload limited-pool go go-redis --beside redis --cpus 0 --loads 0.5,1 --duration 200ms --deadline 10s --stop 100ms",
 		"| capacity, calls a second | # | # |", "| elections | ", "5 s after a stop of 100ms, % | # | # |")
 	var plot struct {
@@ -106,6 +107,7 @@ func TestOverloadLeavesAPlot(t *testing.T) {
 // A pool without a limit would overload the generator, which would then leave the servers stopped.
 func TestAnOverloadedClusterKeepsItsGoodputAndItsLeader(t *testing.T) {
 	const leastShare = 0.4
+	t.Chdir("../..") // for the Redis guide
 	report, results, err := run(t, strings.Fields("overload no-pool go go-redis --signals --cpus 0.2 --loads 2,5 --stop 0s --rounds 1")...)
 	var figures struct {
 		Tables []struct {

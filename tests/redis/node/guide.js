@@ -1,4 +1,4 @@
-// Follows a connection of the guide, which defines `redis`, and makes the calls of driver_test.go.
+// Follows the guide's code, which defines `redis` and `limited`, and makes the calls of driver_test.go.
 import { createInterface } from "node:readline";
 
 /** @type {(args: string[]) => Promise<unknown>} */
@@ -7,7 +7,7 @@ const send = (args) => (redis.call ? redis.call(...args) : redis.sendCommand(fal
 redis.removeAllListeners("error").on("error", () => {}); // each call gets its own error
 for await (const line of createInterface({ input: process.stdin })) {
   const { id, call } = JSON.parse(line);
-  send(call.args).then(
+  limited(() => send(call.args)).then(
     (value) => console.log(JSON.stringify({ id, value })),
     (error) => console.log(JSON.stringify({ id, lost: String(error) })),
   );

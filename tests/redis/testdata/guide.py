@@ -1,20 +1,24 @@
-# Follows the guide's connection, which defines `redis`, and makes the calls of driver_test.go.
+# Follows the guide's code, which defines `redis` and `limited`, and makes the calls of driver_test.go.
 import json
 import os
 import sys
-from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 
-def serve(line: str) -> None:
-    request = json.loads(line)
-    answer: dict[str, object] = {"id": request["id"]}
+def answer(number: int, **fields: object) -> None:
+    os.write(sys.stdout.fileno(), f"{json.dumps({'id': number, **fields})}\n".encode())
+
+
+def serve(number: int, args: list[str]) -> None:
     try:
-        answer["value"] = redis.execute_command(*request["call"]["args"])
+        answer(number, value=redis.execute_command(*args))
     except Exception as error:
-        answer["lost"] = repr(error)
-    os.write(sys.stdout.fileno(), f"{json.dumps(answer)}\n".encode())
+        answer(number, lost=repr(error))
 
 
-with ThreadPoolExecutor(4) as threads:
-    for line in sys.stdin:
-        threads.submit(serve, line)
+for line in sys.stdin:
+    request = json.loads(line)
+    try:
+        limited(partial(serve, request["id"], request["call"]["args"]))
+    except RuntimeError as error:
+        answer(request["id"], lost=repr(error))

@@ -48,6 +48,6 @@ func callerKinds() []callerKind {
 		{goRedis, "go-redis", 128, connectGoRedis},
 		{"ioredis", "ioredis", 512, connectGuideNode("ioredis")},
 		{"node-redis", "node-redis", 512, connectGuideNode("node-redis")},
-		{"redis-py", "redis-py with 128 threads", 64, connectRedisPy},
+		{"redis-py", "redis-py", 32, connectRedisPy},
 	}
 }

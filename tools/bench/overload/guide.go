@@ -26,9 +26,9 @@ var (
 
 const guide = "docs/guides/redis.md"
 
-// guideCode returns the first block of code below each heading, for the target's members.
-func guideCode(to target, headings ...string) (string, error) {
-	text, err := os.ReadFile(filepath.Join(to.checkout, guide))
+// guideBlocks returns the first block of code below each heading of a checkout's guide.
+func guideBlocks(checkout string, headings ...string) (string, error) {
+	text, err := os.ReadFile(filepath.Join(checkout, guide))
 	if err != nil {
 		return "", err
 	}
@@ -39,6 +39,15 @@ func guideCode(to target, headings ...string) (string, error) {
 			return "", fmt.Errorf("%s has no code below the heading %q", guide, heading)
 		}
 		code += string(found[1])
+	}
+	return code, nil
+}
+
+// guideCode returns those blocks for the target's members.
+func guideCode(to target, headings ...string) (string, error) {
+	code, err := guideBlocks(to.checkout, headings...)
+	if err != nil {
+		return "", err
 	}
 	for i := range servers {
 		host, _, _ := net.SplitHostPort(to.members[i%len(to.members)].RedisAddress)
@@ -60,7 +69,7 @@ func connectGuideNode(library string) func(context.Context, *driver.Turn, target
 }
 
 func connectRedisPy(ctx context.Context, t *driver.Turn, to target) (call, error) {
-	code, err := guideCode(to, "redis-py")
+	code, err := guideCode(to, "redis-py", "Limit the calls of Python")
 	if err != nil {
 		return nil, err
 	}

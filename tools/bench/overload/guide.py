@@ -1,10 +1,5 @@
-# Follows the guide's code, which defines `redis`. libraries.go describes its input and output.
-# Like a web server, it has a fixed number of threads, and turns a call away if all are busy.
+# Follows the guide's code, which defines `redis` and `limited`. libraries.go describes its input and output.
 import sys
-from concurrent.futures import ThreadPoolExecutor
-
-THREADS = 128
-free = threading.Semaphore(THREADS)
 
 
 def answer(line: str) -> None:
@@ -17,13 +12,11 @@ def debit(number: str) -> None:
         answer(number)
     except Exception as error:
         answer(f"{number} {error!r}")
-    free.release()
 
 
 answer("ready")
-with ThreadPoolExecutor(THREADS) as threads:
-    for line in sys.stdin:
-        if free.acquire(blocking=False):
-            threads.submit(debit, line.strip())
-        else:
-            answer(f"{line.strip()} all threads are busy")
+for line in sys.stdin:
+    try:
+        limited(partial(debit, line.strip()))
+    except RuntimeError as error:
+        answer(f"{line.strip()} {error}")

@@ -57,7 +57,7 @@ func Command() *cobra.Command {
 	f.DurationVar(&b.duration, "duration", 5*time.Second, "time of each measurement")
 	f.IntVar(&b.recovery, "recovery", 5, "`seconds` that the servers get to recover; 0 skips both recoveries")
 	f.DurationVar(&b.stop, "stop", 10*time.Second, "time for which the servers are stopped; 0 skips the stop")
-	f.StringToStringVar(&b.libraries, "libraries", nil, "the checkout whose Go and TypeScript libraries call a --ballastd, "+
+	f.StringToStringVar(&b.libraries, "libraries", nil, "the checkout whose libraries and Redis guide call a --ballastd, "+
 		"as `NAME=FOLDER` (default: the working folder)")
 	f.StringSliceVar(&b.beside, "beside", nil, "more `systems` to measure: redis, for the caller go-redis")
 	return driver.Command(cmd, 2, b.run)

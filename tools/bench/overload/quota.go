@@ -49,17 +49,18 @@ type quota []string
 
 func newQuota(t *driver.Turn, cpus float64) (q quota, _ error) {
 	const (
-		period = int(quotaPeriod / time.Microsecond)
-		shares = 30_000 // the load generator must not take a server's time
+		leastQuota = 1000   // the kernel's limit in microseconds, so a smaller share needs a longer period
+		shares     = 30_000 // the load generator must not take a server's time
 	)
 	for cpus > 0 && len(q) < servers {
+		runTime := max(cpus*float64(quotaPeriod.Microseconds()), leastQuota)
 		group, err := t.NewCgroup("cpu")
 		if err == nil {
-			err = errors.Join(set(group, "cpu.cfs_period_us", period), set(group, "cpu.cfs_quota_us", int(cpus*float64(period))),
+			err = errors.Join(set(group, "cpu.cfs_period_us", int(runTime/cpus)), set(group, "cpu.cfs_quota_us", int(runTime)),
 				set(group, "cpu.shares", shares))
 		}
 		if err != nil {
-			return nil, fmt.Errorf("--cpus needs root, cgroup v1, and at least 0.1; add --signals --stop 0s to do without cgroups: %w", err)
+			return nil, fmt.Errorf("--cpus needs root and cgroup v1; add --signals --stop 0s to do without cgroups: %w", err)
 		}
 		q = append(q, group)
 	}

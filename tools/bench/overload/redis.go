@@ -3,8 +3,10 @@ package overload
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -15,12 +17,25 @@ import (
 	"github.com/ballastdb/ballast/tools/bench/peers"
 )
 
-// guideOptions returns the options of docs/guides/redis.md, with the default pool of two CPUs.
-func guideOptions(access driver.Access) *redis.UniversalOptions {
+// numberAfter returns the number that follows an option's name in Go code, or 0 without the option.
+func numberAfter(code, option string) int {
+	_, rest, _ := strings.Cut(code, option+": ")
+	var n int
+	_, _ = fmt.Sscanf(rest, "%d", &n) // 0 selects the option's default
+	return n
+}
+
+// guideOptions returns the options of a checkout's guide, with the default pool of two CPUs.
+func guideOptions(checkout string, access driver.Access) (*redis.UniversalOptions, error) {
+	code, err := guideBlocks(checkout, goRedis)
+	if err != nil {
+		return nil, err
+	}
 	dialer := newDialer(access)
 	return &redis.UniversalOptions{
 		Password: access.Token, SentinelPassword: access.Token, PoolSize: 20,
-		ReadTimeout: time.Second, ConnMaxIdleTime: time.Second, DialerRetries: 1, MaxRetries: 5, PoolTimeout: 300 * time.Millisecond,
+		ReadTimeout: time.Second, ConnMaxIdleTime: time.Second, DialerRetries: 1,
+		MaxRetries: numberAfter(code, "MaxRetries"), PoolTimeout: time.Duration(numberAfter(code, "PoolTimeout")) * time.Millisecond,
 		Dialer: func(ctx context.Context, network, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 			defer cancel()
@@ -30,7 +45,7 @@ func guideOptions(access driver.Access) *redis.UniversalOptions {
 			}
 			return conn, nil
 		},
-	}
+	}, nil
 }
 
 // redisClients makes the clients of four processes, and returns a function that picks one.
@@ -48,7 +63,10 @@ func redisClients(t *driver.Turn, options *redis.UniversalOptions) func() redis.
 }
 
 func connectGoRedis(_ context.Context, t *driver.Turn, to target) (call, error) {
-	options := guideOptions(to.Access)
+	options, err := guideOptions(to.checkout, to.Access)
+	if err != nil {
+		return nil, err
+	}
 	options.MasterName = "mymaster"
 	for _, m := range to.members {
 		options.Addrs = append(options.Addrs, m.RedisAddress)
@@ -58,9 +76,12 @@ func connectGoRedis(_ context.Context, t *driver.Turn, to target) (call, error) 
 }
 
 // connectToRedis calls the master directly, and waits for one replica.
-func connectToRedis(t *driver.Turn, p *peers.Redis) call {
+func connectToRedis(t *driver.Turn, p *peers.Redis) (call, error) {
 	address, access := p.Master()
-	options := guideOptions(access)
+	options, err := guideOptions(".", access)
+	if err != nil {
+		return nil, err
+	}
 	options.Addrs = []string{address}
 	pick := redisClients(t, options)
 	return func(ctx context.Context) error {
@@ -69,5 +90,5 @@ func connectToRedis(t *driver.Turn, p *peers.Redis) call {
 		pipe.Do(ctx, "WAIT", 1, 0)
 		_, err := pipe.Exec(ctx)
 		return err
-	}
+	}, nil
 }

@@ -53,7 +53,9 @@ func startRedis(ctx context.Context, t *driver.Turn, _ time.Duration) (*system, 
 	if err != nil {
 		return nil, err
 	}
-	return &system{pids: p.PIDs(), call: connectToRedis(t, p)}, nil
+	s := &system{pids: p.PIDs()}
+	s.call, err = connectToRedis(t, p)
+	return s, err
 }
 
 // addElections reads the logs, because an overloaded member may not answer.
