@@ -18,7 +18,9 @@ import (
 func TestAnEventSourceMayReconnectAfterEveryTemporaryError(t *testing.T) {
 	failingReads := func(err error) func(string) (*client.Client, error) {
 		hook := func(context.Context, client.Call, func(context.Context) error) error { return err }
-		return func(string) (*client.Client, error) { return client.New([]string{"127.0.0.1:1"}, client.WithHook(hook)) }
+		return func(string) (*client.Client, error) {
+			return client.New([]string{"127.0.0.1:1"}, client.WithHook(hook))
+		}
 	}
 	for name, c := range map[string]struct {
 		connect func(string) (*client.Client, error)
