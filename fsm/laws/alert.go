@@ -26,8 +26,8 @@ type notices struct {
 	lowestSent bool
 	// refused is set if a refusal was written, and mayRepeat if an edit lets another one come.
 	refused, mayRepeat bool
-	// A total cap reports again from quietUntil on, if it was charged since its last entry. spent is
-	// its amount at the last reading.
+	// A total cap reports again from quietUntil on, if it was charged since its last entry.
+	// spent is its amount at the last reading.
 	quietUntil, spent int64
 	charged           bool
 	// unknown is set if older rules, or the edits of a group, may have used up an alert.

@@ -187,8 +187,8 @@ func (b *bill) limitExcess(before *bill) {
 	}
 }
 
-// limitOwed lets all that was spent count as bought for a price, if the excess would make the period
-// cost more. That price is at least the total in its currency.
+// limitOwed lets all that was spent count as bought for a price, if the excess would make the
+// period cost more. That price is at least the total in its currency.
 func (b *bill) limitOwed(currency string, most int64) {
 	if b.owed(currency) > most {
 		used := b.uses[len(b.uses)-1].upTo

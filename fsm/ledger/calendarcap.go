@@ -23,8 +23,8 @@ type calendarCap struct {
 	since       uint64 // entry that set the cap; what counted from earlier entries gives no room back
 	extra       int64  // room beyond the limit in this window
 	alerts      capAlerts
-	// quietUntil is the log time before which a total cap reports no further refusal. It is stored in
-	// place of the window's number, which is always 0 for such a cap.
+	// quietUntil is the log time before which a total cap reports no further refusal. It is stored
+	// in place of the window's number, which is always 0 for such a cap.
 	quietUntil int64
 }
 

@@ -11,7 +11,8 @@ import (
 // the entry about a cap's first refusal in a window. A total cap has only one window, so it reports
 // again after a further charge.
 
-// quietAfterRefusal is the least time between two such entries of a total cap that gets no more room.
+// quietAfterRefusal is the least time between two such entries of a total cap, unless it gets more
+// room.
 const quietAfterRefusal = int64(24 * time.Hour)
 
 func (c *capState) termsFor(amount int64) CapTerms {

@@ -45,7 +45,7 @@ func (u *unit) noticeHeldBack(p *policyDraft, plan topUpPlan) {
 }
 
 // endsWait reports whether a unit that leaves an account at or above its threshold ends the
-// stretch. Before waitsOutlastCredit, new credit and a lower floor do, but a released hold does not.
+// stretch. Before waitsOutlastCredit, new credit and a lower floor do, but no released hold does.
 func (s *State) endsWait(t *accountDraft) bool {
 	if s.follows(waitsOutlastCredit) {
 		return false

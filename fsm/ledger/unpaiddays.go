@@ -30,7 +30,7 @@ func (c *planChange) switchPlan() bool {
 }
 
 // isDowngrade reports whether the new plan is free, or gives or costs less than the one in force. A
-// plan that follows a prorated cancellation counts too, because it buys only the rest of the period.
+// plan that follows a prorated cancellation counts too: it buys only the rest of the period.
 func (c *planChange) isDowngrade() bool {
 	old, next := c.plan, c.next
 	if c.since > c.u.now() {
@@ -111,8 +111,8 @@ func (c *planChange) limitSale() {
 	}
 }
 
-// toCharge returns what the change charges in a currency. If it skips unpaid days, it charges nothing
-// for withdrawn credit either.
+// toCharge returns what the change charges in a currency. If it skips unpaid days, it charges
+// nothing for withdrawn credit either.
 func (c *planChange) toCharge(currency string) int64 {
 	due := c.due(currency)
 	if c.skipsUnpaidDays {

@@ -114,8 +114,8 @@ type Options struct {
 	// OpeningBalances books credits and debits as opening balances, which are neither sales nor
 	// usage.
 	OpeningBalances bool
-	// OpeningGrants does the same for grants, and needs OpeningBalances. It is a setting of its own,
-	// so that a file whose grants were imported without it stays a repeat.
+	// OpeningGrants does the same for grants, and needs OpeningBalances. It is a setting of its
+	// own, so that a file whose grants were imported without it stays a repeat.
 	OpeningGrants bool
 	// Tolerance is how far a balance may be from the expected one, as a decimal; empty means 0.
 	Tolerance string

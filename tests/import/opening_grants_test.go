@@ -109,6 +109,10 @@ func TestMovingCreditFromPostgreSQLByTheManual(t *testing.T) {
 	if t.Logf("journal: %v\nSQL:     %v", got, want); len(want) != 5 || !maps.Equal(got, want) {
 		t.Error("the journal differs from the sums in SQL")
 	}
+
+	dev.must("sink", "postgres", "--connect", connect, "--create", "--once")
+	const marked = "select kind, count(*) from ballast.entries where details->>'opening_balance' = 'true' group by 1"
+	credittest.Same(t, "the sink's opening balances", credittest.Rows(t, connect, marked), []string{"grant_created 200"})
 }
 
 // spend debits rows of an account and an amount.
