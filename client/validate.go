@@ -22,6 +22,8 @@ type InvalidError struct {
 	Field string
 	// Problem says what was found and what was expected.
 	Problem string
+
+	wording *wording // for InDecimals; may be nil
 }
 
 // Error names the field and the problem.
@@ -30,8 +32,9 @@ func (e *InvalidError) Error() string { return fmt.Sprintf("invalid: %s: %s", e.
 // Is makes errors.Is find ErrInvalid.
 func (e *InvalidError) Is(target error) bool { return target == ErrInvalid }
 
+// invalidf needs amounts as minorUnits or priceUnits, with the verb %v.
 func invalidf(field, format string, args ...any) error {
-	return &InvalidError{Field: field, Problem: fmt.Sprintf(format, args...)}
+	return &InvalidError{Field: field, Problem: fmt.Sprintf(format, args...), wording: &wording{format: format, args: args}}
 }
 
 // prepare adds missing ids and times, and checks everything for which the server would refuse the
@@ -69,6 +72,9 @@ func atPosition(err error, i, n int) error {
 	var invalid *InvalidError
 	if n > 1 && errors.As(err, &invalid) {
 		invalid.Field = fmt.Sprintf("operations[%d].%s", i, invalid.Field)
+		if invalid.wording != nil {
+			invalid.wording.position = i
+		}
 	}
 	return err
 }
@@ -293,7 +299,7 @@ func validateVelocity(k *ballastv1.SetVelocity) error {
 				time.Duration(w), time.Duration(limits.MinCapWindow), time.Duration(limits.MaxCapWindow))
 		}
 		if c.GetLimit() < 0 {
-			return invalidf("set_velocity.caps", "a limit of %d, expected at least 0", c.GetLimit())
+			return invalidf("set_velocity.caps", "a limit of %v, expected at least 0", minorUnits(c.GetLimit()))
 		}
 		seen = c.GetWindow()
 	}
@@ -316,14 +322,14 @@ func validateUpTo(k *ballastv1.TransferUpTo) error {
 // checkThreshold checks a threshold, which 0 removes.
 func checkThreshold(field string, units int64) error {
 	if units < 0 {
-		return invalidf(field, "%d, expected 1 or more minor units, or 0 for none", units)
+		return invalidf(field, "%v, expected %v or more minor units, or 0 for none", minorUnits(units), minorUnits(1))
 	}
 	return nil
 }
 
 func checkPart(field string, amount int64) error {
 	if amount < 0 {
-		return invalidf(field, "%d, expected 1 or more minor units, or 0 for all of it", amount)
+		return invalidf(field, "%v, expected %v or more minor units, or 0 for all of it", minorUnits(amount), minorUnits(1))
 	}
 	return nil
 }
@@ -333,9 +339,9 @@ func validateCharge(k *ballastv1.Charge) error {
 	case err != nil:
 		return err
 	case k.GetAmount() < 0:
-		return invalidf("charge.amount", "%d, expected at least 0", k.GetAmount())
+		return invalidf("charge.amount", "%v, expected at least 0", minorUnits(k.GetAmount()))
 	case k.GetLeaveUncharged() < 0 || k.GetLeaveUncharged() > k.GetAmount():
-		return invalidf("charge.leave_uncharged", "%d, expected 0 up to the amount", k.GetLeaveUncharged())
+		return invalidf("charge.leave_uncharged", "%v, expected 0 up to the amount", minorUnits(k.GetLeaveUncharged()))
 	case k.GetHold() != "":
 		return checkText("charge.hold", k.GetHold(), limits.ID)
 	}
@@ -411,21 +417,21 @@ func checkRunes(field, text string, limit int, wrong func(rune) bool) error {
 
 func checkAmount(field string, amount int64) error {
 	if amount <= 0 {
-		return invalidf(field, "%d, expected 1 or more minor units", amount)
+		return invalidf(field, "%v, expected %v or more minor units", minorUnits(amount), minorUnits(1))
 	}
 	return nil
 }
 
 func checkFloor(field string, floor int64) error {
 	if floor > 0 {
-		return invalidf(field, "%d, expected at most 0", floor)
+		return invalidf(field, "%v, expected at most 0", minorUnits(floor))
 	}
 	return nil
 }
 
 func checkCeiling(field string, ceiling int64) error {
 	if ceiling < 0 {
-		return invalidf(field, "%d, expected at least 0", ceiling)
+		return invalidf(field, "%v, expected at least 0", minorUnits(ceiling))
 	}
 	return nil
 }

@@ -171,7 +171,7 @@ func checkCalendarCaps(k *ballastv1.SetVelocity) error {
 		case slices.Contains(seen, c.GetPeriod()):
 			return invalidf(field, "two caps for a %s, expected one for each period", c.GetPeriod())
 		case c.GetLimit() < 0:
-			return invalidf(field, "a limit of %d, expected at least 0", c.GetLimit())
+			return invalidf(field, "a limit of %v, expected at least 0", minorUnits(c.GetLimit()))
 		case c.GetAlertPercent() > 100:
 			return invalidf(field, "an alert at %d percent, expected 1 to 100, or 0 for none", c.GetAlertPercent())
 		case len(c.GetAlerts()) > 0 && c.GetAlertPercent() != 0 && !slices.Contains(c.GetAlerts(), c.GetAlertPercent()):

@@ -11,7 +11,8 @@ import (
 func checkPrice(kind string, price *int64, least int64, currency string, free bool) error {
 	switch hasPrice := price != nil && *price > 0; {
 	case price != nil && *price < least:
-		return invalidf(kind+".price", "%d, expected %d or more minor units: credit that costs nothing is free", *price, least)
+		return invalidf(kind+".price", "%v, expected %v or more minor units: credit that costs nothing is free",
+			priceUnits{*price, currency}, priceUnits{least, currency})
 	case hasPrice && free:
 		return invalidf(kind+".price", "together with free, expected one of them")
 	case !hasPrice && currency != "":
@@ -37,8 +38,11 @@ func validateRevokeGrant(k *ballastv1.RevokeGrant) error {
 		return invalidf("revoke_grant.refund", "together with an amount, expected one of them: a refund ends the grant")
 	case k.Amount != nil:
 		return checkAmount("revoke_grant.amount", k.GetAmount())
+	case k.GetRefund() < 0:
+		return invalidf("revoke_grant.refund", "%v, expected %v or more minor units, or 0 for none",
+			priceUnits{k.GetRefund(), k.GetCurrency()}, priceUnits{1, k.GetCurrency()})
 	}
-	return first(checkThreshold("revoke_grant.refund", k.GetRefund()), checkCurrency("revoke_grant.currency", k.GetCurrency()))
+	return checkCurrency("revoke_grant.currency", k.GetCurrency())
 }
 
 func validatePayout(k *ballastv1.Payout) error {
@@ -48,7 +52,7 @@ func validatePayout(k *ballastv1.Payout) error {
 	case k.GetAll() && k.GetAmount() != 0:
 		return invalidf("payout.all", "together with an amount, expected one of them")
 	case !k.GetAll() && k.GetAmount() <= 0:
-		return invalidf("payout.amount", "%d, expected 1 or more minor units, or all", k.GetAmount())
+		return invalidf("payout.amount", "%v, expected %v or more minor units, or all", minorUnits(k.GetAmount()), minorUnits(1))
 	}
 	return nil
 }
@@ -65,5 +69,9 @@ func validateChargeback(k *ballastv1.Chargeback) error {
 			return err
 		}
 	}
-	return first(checkPart("chargeback.amount", k.GetAmount()), checkCurrency("chargeback.currency", k.GetCurrency()))
+	if k.GetAmount() < 0 {
+		return invalidf("chargeback.amount", "%v, expected %v or more minor units, or 0 for all of it",
+			priceUnits{k.GetAmount(), k.GetCurrency()}, priceUnits{1, k.GetCurrency()})
+	}
+	return checkCurrency("chargeback.currency", k.GetCurrency())
 }

@@ -60,11 +60,13 @@ func checkTopUpAmount(k *ballastv1.SetTopUpPolicy) error {
 	switch {
 	case opinfo.Keeps(k, "amount") && opinfo.Keeps(k, "target"):
 	case (k.GetAmount() == 0) == (k.GetTarget() == 0):
-		return invalidf("set_top_up_policy.amount", "%d with a target of %d, expected one of them", k.GetAmount(), k.GetTarget())
+		return invalidf("set_top_up_policy.amount", "%v with a target of %v, expected one of them",
+			minorUnits(k.GetAmount()), minorUnits(k.GetTarget()))
 	case k.GetAmount() < 0:
 		return checkAmount("set_top_up_policy.amount", k.GetAmount())
 	case k.GetTarget() != 0 && k.GetTarget() < max(1, k.GetThreshold()):
-		return invalidf("set_top_up_policy.target", "%d, expected at least the threshold, %d", k.GetTarget(), k.GetThreshold())
+		return invalidf("set_top_up_policy.target", "%v, expected at least the threshold, %v",
+			minorUnits(k.GetTarget()), minorUnits(k.GetThreshold()))
 	}
 	return nil
 }
@@ -74,7 +76,8 @@ func checkTopUpPrice(k *ballastv1.SetTopUpPolicy) error {
 	switch {
 	case k.Price == nil:
 	case k.GetPrice() < 1:
-		return invalidf(field, "%d, expected 1 or more minor units: to remove the price, name it in remove", k.GetPrice())
+		return invalidf(field, "%v, expected %v or more minor units: to remove the price, name it in remove",
+			priceUnits{k.GetPrice(), k.GetCurrency()}, priceUnits{1, k.GetCurrency()})
 	case k.GetTarget() != 0, k.GetSourceAccount() != "":
 		return invalidf(field, "together with a target or a source account, expected a fixed amount that the ledger sells")
 	}
@@ -95,7 +98,7 @@ func checkTopUpCaps(k *ballastv1.SetTopUpPolicy) error {
 			return err
 		}
 		if least := max(1, k.GetAmount()); c.GetLimit() < least {
-			return invalidf("set_top_up_policy.sum_cap", "a limit of %d, expected at least %d", c.GetLimit(), least)
+			return invalidf("set_top_up_policy.sum_cap", "a limit of %v, expected at least %v", minorUnits(c.GetLimit()), minorUnits(least))
 		}
 	}
 	return nil
@@ -107,13 +110,13 @@ func checkRoundTo(k *ballastv1.SetTopUpPolicy) error {
 	switch unit := k.GetRoundTo(); {
 	case unit == 0:
 	case unit < 0:
-		return invalidf(field, "%d, expected at least 1, or 0 for the currency's usual unit", unit)
+		return invalidf(field, "%v, expected at least %v, or 0 for the currency's usual unit", minorUnits(unit), minorUnits(1))
 	case k.GetAmount()%unit != 0:
-		return invalidf(field, "%d, expected a divisor of the amount, %d", unit, k.GetAmount())
+		return invalidf(field, "%v, expected a divisor of the amount, %v", minorUnits(unit), minorUnits(k.GetAmount()))
 	case k.GetTarget() != 0 && unit > k.GetTarget():
-		return invalidf(field, "%d, expected at most the target, %d", unit, k.GetTarget())
+		return invalidf(field, "%v, expected at most the target, %v", minorUnits(unit), minorUnits(k.GetTarget()))
 	case k.GetSumCap() != nil && unit > k.GetSumCap().GetLimit():
-		return invalidf(field, "%d, expected at most the limit of sum_cap, %d", unit, k.GetSumCap().GetLimit())
+		return invalidf(field, "%v, expected at most the limit of sum_cap, %v", minorUnits(unit), minorUnits(k.GetSumCap().GetLimit()))
 	}
 	return nil
 }

@@ -131,7 +131,7 @@ func showOutcome(
 		return cli.Usagef("Nothing was changed. --%s", strings.TrimPrefix(said.Message, "operations[0]."))
 	}
 	if err != nil {
-		return notAnswered(op, flags.id != "", err)
+		return notAnswered(op, flags.id != "", client.InDecimals(err, d.scale))
 	}
 	result := answer.results[0]
 	view := viewOf(op, result, d)

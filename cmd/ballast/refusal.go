@@ -55,7 +55,7 @@ var spellings = map[string]string{
 
 	"chargeback":    "ballast chargeback",
 	"create_charge": "ballast charge",
-	"credit":        "ballast credit",
+	"create_grant":  "ballast grant create ACCOUNT AMOUNT",
 	"find":          "ballast find ID",
 	"get_budget":    "ballast account budget ACCOUNT",
 	"get_grant":     "ballast grant get SUBJECT",

@@ -209,7 +209,21 @@ func (c *call) submit() ([]*ballastv1.Result, error) {
 	if said, is := errors.AsType[*client.StatusError](err); is && !c.route.isGroup() {
 		said.Message = strings.TrimPrefix(said.Message, "operations[0].") // only a group has this list
 	}
-	return results, err
+	return results, c.inDecimals(err)
+}
+
+// inDecimals gives the amounts in an error about the operations as the caller has written them.
+func (c *call) inDecimals(err error) error {
+	if err == nil {
+		return nil
+	}
+	scales := make([]uint32, len(c.scalesOfOps))
+	for i, scale := range c.scalesOfOps {
+		if scale != nil { // an operation without a scale has no amounts
+			scales[i] = *scale
+		}
+	}
+	return client.InDecimals(err, scales...)
 }
 
 // outcome returns the answer to the change, or its refusal.

@@ -36,7 +36,7 @@ func (c *call) preview() (any, error) {
 		preview, err = issuetime.Preview(c.r.Context(), c.client, c.ops...)
 	}
 	if err != nil {
-		return nil, err
+		return nil, c.inDecimals(err)
 	}
 	topUps := []any{}
 	for _, t := range preview.GetTopUps() {

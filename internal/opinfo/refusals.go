@@ -14,6 +14,9 @@ const (
 	seeCaps      = "To see its caps: [get_budget]"
 	seeGrants    = "To see the account's grants: [list_grants]"
 
+	giveMore      = "To give the customer more: [create_grant] with [free]. " + creditIsASale
+	creditIsASale = "A plain credit counts as a sale"
+
 	beyondLimits = "account {account}: insufficient funds: without its grants and what is held it has {available}, and these limits " +
 		"allow no less than {asked}. Grants do not count, because they can end"
 )
@@ -280,7 +283,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		},
 	},
 	ballastv1.ResultCode_RESULT_CODE_ENTRY_EXPIRED: {
-		Cause: "{subject} has expired", Remedy: "Check your own books, and then credit, debit or transfer instead",
+		Cause:    "{subject} has expired",
+		Remedy:   "Check your own books, and then give a free grant, debit or transfer instead. " + creditIsASale,
 		variants: []variant{paymentNotKept},
 	},
 	ballastv1.ResultCode_RESULT_CODE_NOT_REVERSIBLE: {
@@ -300,8 +304,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Cause: "{subject} was reversed before", Remedy: "If a part of the entry is left, add [in_parts] to refund it",
 		StaffCause: "This charge was refunded before, whole or in part. Check the customer's page first.",
 		variants: []variant{
-			{when: sets("in_parts"), remedy: "To give more back: [credit]"},
-			{when: isKind[ballastv1.Refund], cause: "nothing is left to refund of {charge}", remedy: "To give more back: [credit]"},
+			{when: sets("in_parts"), remedy: giveMore},
+			{when: isKind[ballastv1.Refund], cause: "nothing is left to refund of {charge}", remedy: giveMore},
 		},
 	},
 	ballastv1.ResultCode_RESULT_CODE_REFUND_TOO_LATE: {

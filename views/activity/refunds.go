@@ -138,7 +138,7 @@ func (e *Event) RefundInWords() string {
 // ChargeExpired is what to say about a charge, whose id is its argument, if history that may have
 // had it is gone.
 const ChargeExpired = "The history has no charge with the id %q, but older entries have expired or were lost, so it may have been " +
-	"charged. Check your own books, and then credit or transfer instead."
+	"charged. Check your own books, and then give a free grant, or transfer the money back. A plain credit counts as a sale."
 
 // EntryOfCharge returns an entry that shows the ledger of the charge which a refund names, or nil
 // if the history has none. expired then means that the charge may be in history that is gone. The

@@ -173,7 +173,7 @@ func (r *eachRun) preview(ctx context.Context, batch []*eachRow) error {
 		}
 	}
 	if err != nil {
-		return err
+		return client.InDecimals(err, scalesOf(rows)...)
 	}
 	r.now = answer.GetLogTime()
 	for _, topUp := range answer.GetTopUps() {
@@ -280,6 +280,13 @@ func (r *eachRun) submit(ctx context.Context, batch []*eachRow) (int, error) {
 		err = unansweredError{lost}
 	}
 	return len(rows), err
+}
+
+func scalesOf(rows []*eachRow) (scales []uint32) {
+	for _, row := range rows {
+		scales = append(scales, row.account.GetScale())
+	}
+	return scales
 }
 
 type unansweredError struct{ lost *client.UnknownOutcomeError }
