@@ -37,6 +37,8 @@ type applier struct {
 	replaced map[string]bool
 	// spared has what the items that are left out, so far, had taken from each grant.
 	spared map[string]int64
+	// openAtEnd has the ids of the top-ups that were open at the old history's end.
+	openAtEnd map[string]bool
 }
 
 // Apply sends the missing operations in their old order, credits the card payments, and updates the
@@ -104,6 +106,8 @@ func (a *applier) applyUnit(ctx context.Context, unit []*Item) error {
 	switch e := first.Entry; {
 	case hasOutcome(e):
 		return a.endTopUp(ctx, first)
+	case a.isFirstLeaseOfOpenTopUp(e):
+		return a.keepOpen(ctx, e.GetTopUp())
 	case first.Status == Automatic:
 		return a.expire(ctx, e)
 	case first.Status == LeftOut:

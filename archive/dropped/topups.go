@@ -64,14 +64,56 @@ func (a *applier) settle(ctx context.Context, item *Item, now *ballastv1.TopUpRe
 		if now.GetLease() > 0 {
 			return nil
 		}
-		// A worker looks a charge up first if its top-up was leased before.
-		lease := &ballastv1.LeaseTopUp{TopUp: now.GetId(), Timeout: int64(time.Second), Priced: now.GetPrice() != 0}
-		op := &ballastv1.Operation{Id: ownPrefix + "lease-" + now.GetId(), Kind: &ballastv1.Operation_LeaseTopUp{LeaseTopUp: lease}}
-		return a.send(ctx, []*Item{item}, op)
+		return a.send(ctx, []*Item{item}, ownLease(now))
 	}
-	op := client.NewSettleTopUp(now.GetId(), client.Settlement{Outcome: outcome}, client.WithReference(item.Entry.GetReference()))
+	settlement := client.Settlement{Outcome: outcome}
+	if now.GetLease() == 1 && a.live.operations[ownLease(now).GetId()] != nil { // it may still run
+		settlement.Lease = 1
+	}
+	op := client.NewSettleTopUp(now.GetId(), settlement, client.WithReference(item.Entry.GetReference()))
 	op.Id = ownPrefix + "settle-" + now.GetId()
 	return a.send(ctx, []*Item{owner}, op)
+}
+
+// ownLease returns a short lease under which nothing is charged. Once a top-up was leased, nothing
+// cancels it, and a worker looks its charge up first.
+func ownLease(t *ballastv1.TopUpRecord) *ballastv1.Operation {
+	lease := &ballastv1.LeaseTopUp{TopUp: t.GetId(), Timeout: int64(time.Second), Priced: t.GetPrice() != 0}
+	return &ballastv1.Operation{Id: ownPrefix + "lease-" + t.GetId(), Kind: &ballastv1.Operation_LeaseTopUp{LeaseTopUp: lease}}
+}
+
+// isFirstLeaseOfOpenTopUp reports whether an entry is the first lease of a top-up that was still
+// open at the old history's end.
+func (a *applier) isFirstLeaseOfOpenTopUp(e *ballastv1.Entry) bool {
+	if e.GetKind() != ballastv1.EntryKind_ENTRY_KIND_TOP_UP_LEASED || e.GetTopUp().GetLease() != 1 {
+		return false
+	}
+	if a.openAtEnd == nil {
+		a.openAtEnd = map[string]bool{}
+		for _, card := range a.Old.Cards {
+			for _, charge := range card.Charges {
+				a.openAtEnd[charge.ID] = charge.Open
+			}
+		}
+	}
+	return a.openAtEnd[e.GetTopUp().GetId()]
+}
+
+// keepOpen leases a top-up that the cluster has opened again. A dropped stop would otherwise cancel
+// it, although the processor may still complete its charge.
+func (a *applier) keepOpen(ctx context.Context, old *ballastv1.TopUpChange) error {
+	if err := a.sync(ctx); err != nil {
+		return err
+	}
+	now, err := a.client.GetTopUp(ctx, old.GetId())
+	if err != nil && !errors.Is(err, client.ErrUnknownTopUp) {
+		return err
+	}
+	isUnleased := now.GetState() == ballastv1.TopUpState_TOP_UP_STATE_OPEN && now.GetLease() == 0
+	if !isUnleased || now.GetAmount() != old.GetAmount() || !samePrice(now, old) || a.live.credit(old.GetId()) != nil {
+		return nil
+	}
+	return a.send(ctx, []*Item{nil}, ownLease(now))
 }
 
 // replace makes sure that a dropped top-up's id never comes again, and credits its payment if
