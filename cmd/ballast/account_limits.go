@@ -95,7 +95,7 @@ func newAccountSuspendCommand(a *cli.App) *accountChange {
 		Short: "Stop new work until you unfreeze the account",
 		Long: "Refuse debits, holds, transfers out and payouts of an account and its subaccounts, until you run account unfreeze. " +
 			"Running work still pays, even without a hold. Payments and refunds arrive, allowances renew, and caps stay as they are. " +
-			"The account's own card is not charged. A frozen account stays frozen.",
+			"The account's own card is not charged, except under a worker's running lease. A frozen account stays frozen.",
 		Example: "  ballast account suspend alice\n  ballast account unfreeze alice",
 		Args:    cli.Args("ACCOUNT"),
 	})

@@ -268,7 +268,7 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 			Replayed: r.GetReplayed(), Sequence: r.GetSequence(), previewView: preview, termsView: viewTerms(ops[i], answer.outcome(i)),
 		}
 		preview.TopUps = nil
-		isShown := a.Format == render.JSON || returnsCredit(ops[i]) || len(r.GetEffect().GetChanges()) > 0
+		isShown := a.Format == render.JSON || returnsCredit(ops[i]) || len(r.GetEffect().GetChanges()) > 0 || ops[i].GetSetTopUpPolicy() != nil
 		if r.GetEffect() != nil && isShown || ops[i].GetCharge() != nil && opinfo.Applied(r) {
 			views[i].readEffect(ctx, a, c, ops[:i+1], r)
 		}
@@ -323,6 +323,9 @@ func showAppliedGroup(a *cli.App, flags *applyFlags, views []appliedView) error 
 			a.Note("Line %d: %s", v.Line, v.replaced)
 		}
 		v.tellShortfall(a, fmt.Sprintf("Line %d: ", v.Line))
+		if a.Format != render.JSON {
+			v.tellWarnings(a, fmt.Sprintf("Line %d: ", v.Line))
+		}
 		if v.lost != "" && a.Format != render.JSON {
 			a.Note("Line %d: %s %s", v.Line, v.lost, lostCredit)
 		}

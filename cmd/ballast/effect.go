@@ -55,9 +55,9 @@ func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
 	return v
 }
 
-func (v *effectView) tellWarnings(a *cli.App) {
+func (v *effectView) tellWarnings(a *cli.App, prefix string) {
 	for _, warning := range v.Warnings {
-		a.Note("Warning: %s", warning)
+		a.Note("%s%s", prefix, warning)
 	}
 }
 

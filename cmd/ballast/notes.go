@@ -79,8 +79,10 @@ func (n *notes) tell(ctx context.Context) {
 		if a := after(ctx, n, n.outcome.GetAfter().GetAccount(), n.c.Account, subject(op)); a.GetFrozen() && !a.GetSuspended() {
 			n.say("The account stays frozen, so its running work cannot pay. A suspension does not replace a freeze.")
 		}
+		n.tellLeasedTopUp(ctx, subject(op))
 	case op.GetSetFrozen().GetFrozen():
 		n.tellRunningWork(ctx)
+		n.tellLeasedTopUp(ctx, subject(op))
 	case op.GetSetFrozen() != nil:
 		n.tellThaw(ctx)
 	case op.GetChargeback() != nil:
@@ -119,6 +121,7 @@ func (n *notes) tellThaw(ctx context.Context) {
 	}
 	const more = "If one top-up does not reach the threshold, more follow."
 	switch policy, _ := n.c.GetTopUpPolicy(ctx, account); {
+	case isStopped(policy):
 	case policy.GetOpenTopUp() != "":
 		n.say("A top-up of %q is open, so its card is charged. %s", account, more)
 	case policy.GetHeldBack() == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN: // a preview has named the first top-up

@@ -179,7 +179,7 @@ func showApplied(ctx context.Context, a *cli.App, n *notes, view *operationView)
 	}
 	if a.Format != render.JSON {
 		tellEffect(a, op, view)
-		view.tellWarnings(a)
+		view.tellWarnings(a, "")
 	}
 	view.tellShortfall(a, "")
 	tellHoldState(a, op.GetId(), view.State)

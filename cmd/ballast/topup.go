@@ -102,7 +102,8 @@ func newTopUpListCommand(a *cli.App) *cobra.Command {
 
 const topUpLeaseHelp = `Lease top-ups that are due, the oldest first. Charge each one before the lease ends, with its id
 as the processor's idempotency key.
-If it says lookup only, do not charge: look up what became of the earlier charge. Then report the result with ballast topup settle.`
+If it says lookup only, do not charge: look up what became of the earlier charge. If there is none, that is final only
+after the top-up's charge_by. Then report the result with ballast topup settle.`
 
 func newTopUpLeaseCommand(a *cli.App) *cobra.Command {
 	var limit uint32
@@ -146,7 +147,8 @@ func newTopUpLeaseCommand(a *cli.App) *cobra.Command {
 
 const topUpSettleHelp = `Report what became of the charge for a top-up: succeeded credits the account, declined closes the
 top-up (the next one waits a while),
-unknown leaves it open.
+unknown leaves it open. While the account's top-ups are stopped, a worker's decline without --reference counts as unknown until the
+top-up's charge_by.
 
 Give --lease if you leased it. Without --lease this is an operator's decision: look the charge up at the processor first.`
 
@@ -238,7 +240,15 @@ func viewTopUp(t *ballastv1.TopUpRecord) *topUpView {
 	}
 }
 
+// topUpGrid never omits what a worker must know, however narrow the table is.
 func topUpGrid(topUps []*topUpView) *render.Grid {
+	isLeased := func(v *topUpView) bool { return v.Lease > 0 && v.Ended == "" }
+	unlessLeased := func(drop int) int {
+		if slices.ContainsFunc(topUps, isLeased) {
+			return 0
+		}
+		return drop
+	}
 	g := &render.Grid{Columns: []render.Column{
 		{Name: "id"},
 		{Name: "account"},
@@ -246,12 +256,12 @@ func topUpGrid(topUps []*topUpView) *render.Grid {
 		{Name: "state"},
 		{Name: "amount", Right: true},
 		{Name: "amount_units", Wide: true},
-		{Name: "payment", Drop: 5},
-		{Name: "lease", Right: true, Drop: 2},
+		{Name: "payment", Drop: unlessLeased(5)},
+		{Name: "lease", Right: true, Drop: unlessLeased(2)},
 		{Name: "holder", Wide: true},
-		{Name: "leased_until", Drop: 4, Time: true},
+		{Name: "leased_until", Drop: unlessLeased(4), Time: true},
 		{Name: "charge_by", Wide: true, Time: true},
-		{Name: "lookup_only", Drop: 6},
+		{Name: "lookup_only"},
 		{Name: "unknown", Drop: 1},
 		{Name: "created", Wide: true, Time: true},
 		{Name: "ended", Drop: 3, Time: true},

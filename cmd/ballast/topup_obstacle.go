@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -11,6 +12,7 @@ import (
 var obstacleWords = map[ballastv1.TopUpObstacle]string{
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED:    "until it spends again",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN:    "while it is frozen or suspended",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SOURCE:    "while its --source is frozen or suspended",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_CEILING:   "until the amount fits below its ceiling",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_GRANTS:    "until it has room for another grant",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP: "until --count allows another one",
@@ -36,6 +38,39 @@ func obstacleInWords(r *ballastv1.GetTopUpPolicyResponse) string {
 func (n *notes) tellObstacle(ctx context.Context, account string) {
 	r := after(ctx, n, n.outcome.GetAfter().GetPolicy(), n.c.GetTopUpPolicy, account)
 	sayObstacle(n.say, r)
+	if isStopped(r) {
+		n.tellLeasedTopUp(ctx, account)
+	}
+}
+
+// isStopped reports whether a policy is off or paused.
+func isStopped(r *ballastv1.GetTopUpPolicyResponse) bool {
+	return r.GetPolicy().GetOff() || r.GetPaused()
+}
+
+// tellLeasedTopUp says what a stop means for a top-up that a worker has leased.
+func (n *notes) tellLeasedTopUp(ctx context.Context, account string) {
+	policy, _ := n.c.GetTopUpPolicy(ctx, account)
+	if policy.GetOpenTopUp() == "" {
+		return
+	}
+	t, _ := n.c.GetTopUp(ctx, policy.GetOpenTopUp())
+	if t.GetLease() == 0 {
+		return
+	}
+	known, err := n.c.Operation(ctx, n.op.GetId())
+	now := n.c.Now().UnixNano()
+	switch {
+	case err != nil:
+	case known.GetClusterVersion() < feature.StoppedLeases && now < t.GetChargeBy():
+		n.say("A top-up of %q stays open. Workers may charge the card until %s, unless you run ballast cluster raise-version.",
+			account, timetext.Words(t.GetChargeBy()))
+	case now < t.GetLeasedUntil() && !t.GetLookupOnly():
+		n.say("A worker has leased a top-up of %q, and may still charge the card until %s. Later leases only look the charge up.",
+			account, timetext.Words(t.GetLeasedUntil()))
+	default:
+		n.say("A top-up of %q stays open, because its card may have been charged already. Workers only look that charge up.", account)
+	}
 }
 
 func sayObstacle(say func(format string, args ...any), r *ballastv1.GetTopUpPolicyResponse) {

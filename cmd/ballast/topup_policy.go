@@ -26,7 +26,7 @@ const topUpPolicyHelp = `Show the rule for topping up an account, or set it with
 A rule keeps the terms that you do not give.
 
 When spending leaves less than --below available, the cluster opens a top-up. A worker then charges the customer and reports the
-result: the package client/topup, or ballast topup lease and settle. Taking a top-up back pauses the rule until --resume.
+result: the package client/topup, or ballast topup lease and settle. Taking a payment back pauses the rule until --resume.
 After 8 declines in a row, the card is tried again only if the customer has also spent something since.`
 
 // policyFlags are the settings of a policy.
@@ -58,7 +58,7 @@ func (f *policyFlags) addFlags(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.ignoreHolds, "ignore-holds", false, ignoreHoldsHelp)
 	flags.BoolVar(&f.resume, "resume", false, "end a pause or a back-off")
 	flags.BoolVar(&f.replace, "replace", false, "remove the terms that you do not give, except the price")
-	flags.BoolVar(&f.off, "off", false, "remove the rule")
+	flags.BoolVar(&f.off, "off", false, "remove the rule; a running lease may finish")
 }
 
 // given reports whether the user wants to set a policy.

@@ -84,6 +84,8 @@ func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	return one(client.NewVoidHold(hold.GetId())), nil
 }
 
+const chargeMayFinish = "If a worker is charging the card for a top-up right now, that charge may finish."
+
 func planSuspend(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	if f.Account.GetSuspended() {
 		f.Obstacle = "This account is suspended already."
@@ -95,7 +97,7 @@ func planSuspend(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	f.Effects = []string{
 		"New work, transfers out and payouts are refused, also for the accounts below this one.",
 		"Work that is running still pays. A freeze would refuse those charges too, so that work would be free.",
-		"Money can still come in, but no automatic top-up starts for this account.",
+		"Money can still come in, but no automatic top-up starts for this account.", chargeMayFinish,
 		"You can end the suspension at any time. The account's caps stay as they are.",
 	}
 	return one(client.NewSetFrozen(f.Account.GetId(), client.Suspended)), nil
@@ -110,7 +112,8 @@ func planFreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	f.Effects = []string{
 		"Charges, new holds and captures are refused, also for the accounts below this one.",
 		"Work that is running, such as a call, then cannot be charged. To stop only new work, suspend the account instead.",
-		"Money can still come in, but no automatic top-up starts.", "You can unfreeze the account at any time.",
+		"Money can still come in, but no automatic top-up starts.", chargeMayFinish,
+		"You can unfreeze the account at any time.",
 	}
 	return one(client.NewSetFrozen(f.Account.GetId(), client.DebitsFrozen)), nil
 }

@@ -36,7 +36,7 @@ func (v *pageRequest) readTopUps(page *customer) error {
 	switch {
 	case errors.Is(err, client.ErrNoTopUpPolicy):
 		return nil
-	case err != nil || policy.GetPolicy().GetOff() && policy.GetOpenTopUp() == "":
+	case err != nil || policy.GetPolicy().GetOff() && policy.GetOpenTopUp() == "" && !policy.GetPaused():
 		return err
 	}
 	page.TopUps = &topUps{GetTopUpPolicyResponse: policy, calendar: v.calendar}
@@ -120,6 +120,8 @@ func (t *topUps) Charge(topUp activity.TopUp) string {
 // Progress says how far the open top-up has come.
 func (t *topUps) Progress() string {
 	switch {
+	case t.Open.GetLookupOnly():
+		return "Workers only look up whether the card was charged, and do not charge it. A payment that they find is credited."
 	case t.Open.GetUnknown():
 		return "The payment processor has not said whether the card was charged. A worker will ask again."
 	case t.Open.GetLease() == 0:
@@ -135,6 +137,7 @@ var nextTries = map[ballastv1.TopUpObstacle]string{
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNSPECIFIED: "when spending takes the account below the threshold",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_UNUSED:      "when the customer spends again",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_FROZEN:      "when the account is unfrozen",
+	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_SOURCE:      "when the account that pays for the top-ups is unfrozen, and the customer spends again",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_CEILING:     "when the amount fits below the account's ceiling",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_GRANTS:      "when the account has room for another grant",
 	ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_COUNT_CAP:   "when an earlier try no longer counts against the limit",

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -52,6 +53,22 @@ func TestThePageSaysWhyNoTopUpComes(t *testing.T) {
 	s.read("?q=ann", "Next try: when the account is unfrozen.", "!Card declined")
 	s.do(client.NewRemoveTopUpPolicy("ann"))
 	s.read("?q=ann", "!Next try")
+}
+
+func TestThePageSaysWhatAStopMeansForTheCard(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.do(client.NewCredit("ann", 100, client.WithID("pay")), client.NewSetTopUpPolicy("ann", cardPolicy))
+	id := s.openTopUp("ann")
+	s.do(client.NewLeaseTopUp(id, time.Second))
+	s.do(client.NewRemoveTopUpPolicy("ann"), client.NewChargeback(client.Dispute{Payment: "pay"}))
+	testcheck.Within(time.Minute).Eventually(t, "the first lease has ended", func() bool {
+		leased, err := s.client.LeaseTopUps(t.Context(), "worker", 1, time.Hour)
+		return err == nil && len(leased) == 1
+	})
+	s.read("?q=ann", "Workers only look up whether the card was charged", "switched off")
+	s.do(client.NewSettleTopUp(id, client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED}))
+	s.read("?q=ann", "It is paused, because a payment was taken back", "switched off")
 }
 
 func TestThePageOffersToEndOnlyAWaitThatHoldsTheCardBack(t *testing.T) {

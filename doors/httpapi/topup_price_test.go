@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -25,5 +26,46 @@ func TestATopUpWithAPrice(t *testing.T) {
 	s.want(200, "POST", policy, `{"remove": ["price"], "merge": true}`)
 	if read := fmt.Sprint(s.want(200, "GET", policy, "")); strings.Contains(read, "price") {
 		t.Errorf("after the removal, the policy is %s", read)
+	}
+}
+
+func TestAPolicyThatIsSentBackKeepsWhatItsPriceBuys(t *testing.T) {
+	s := openAt(t, 12)
+	s.funded("ann")
+	const path = "/v1/accounts/ann/top-up-policy"
+	s.want(200, "POST", path, `{"threshold": "1", "amount": "55", "price": "7000", "currency": "JPY"}`)
+	sendBack := func(status int, changes map[string]any) {
+		t.Helper()
+		policy := s.want(200, "GET", path, "")["policy"].(map[string]any)
+		for field, value := range changes {
+			policy[field] = value
+			delete(policy, field+"_units")
+		}
+		body, err := json.Marshal(policy)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if a := s.ask("POST", path, string(body)); a.status != status {
+			t.Errorf("with %v, the answer is %d: %s", changes, a.status, a.body)
+		}
+	}
+	sendBack(400, map[string]any{"amount": "5000"})
+	sendBack(200, map[string]any{"threshold": "2"})
+	sendBack(200, map[string]any{"price": "8000"})
+	sendBack(200, map[string]any{"amount": "110", "price": "15000"})
+	s.want(200, "POST", path, `{"threshold": "1", "amount": "120", "price": "15000", "currency": "JPY"}`)
+	s.want(200, "POST", path, `{"off": true}`)
+	sendBack(200, nil)
+	sendBack(400, map[string]any{"off": false, "amount": "5000"})
+}
+
+// A member of the last release would refuse the field as_read.
+func TestVersion11ReadsAPolicyAsBefore(t *testing.T) {
+	s := openAt(t, 11)
+	s.funded("ann")
+	const path = "/v1/accounts/ann/top-up-policy"
+	s.want(200, "POST", path, `{"threshold": "1", "amount": "55", "price": "7000", "currency": "JPY"}`)
+	if read := fmt.Sprint(s.want(200, "GET", path, "")); strings.Contains(read, "as_read") {
+		t.Errorf("the policy is %s", read)
 	}
 }

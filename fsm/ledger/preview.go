@@ -78,6 +78,9 @@ func (p *Preview) note(u *unit) {
 		if res := &p.Results[i]; res.Code == format.CodeApplied {
 			e := u.entryAt(res.Sequence)
 			p.Entries[i] = format.Entry{Kind: e.Kind, Amount: e.Amount, Extension: e.Extension}
+			if e.Details != nil {
+				p.Entries[i].Policy = e.Details.Policy
+			}
 			p.Outcomes[i] = u.outcomeOf(e)
 		}
 		unchanged = unchanged && p.Outcomes[i].Unchanged

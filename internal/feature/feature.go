@@ -56,4 +56,6 @@ const (
 	HeldBackTopUps = 11 // the entry top_up_held_back
 
 	OpeningGrants = 12 // a grant that is an opening balance
+
+	StoppedLeases = 12 // a lease during a stop only looks the charge up
 )

@@ -253,6 +253,9 @@ func (s Style) changeOfHold(e *ballastv1.Entry) string {
 
 func (s Style) changeOfPolicy(e *ballastv1.Entry) string {
 	p, account, scale := e.GetTopUpPolicy(), ShellWord(e.GetCreditAccount()), e.GetScale()
+	if p.GetOff() && p.GetResume() {
+		return "the top-ups of account " + account + " are no longer paused, and stay off"
+	}
 	if p.GetOff() {
 		return "account " + account + " is not topped up"
 	}
