@@ -1,8 +1,8 @@
 import { readAmount } from "./amount.js";
 import { type Bill, type Charge, type ChargeOptions, derivedId, foreign, outcome, readBill } from "./charge.js";
 import { checkId, newId, optionsObject } from "./encode.js";
-import { type LeaseTopUpsOptions, Routes } from "./generated/routes.js";
-import type { TopUpRecord } from "./generated/types.js";
+import { type LeaseTopUpsOptions, Routes, type SetTopUpPolicyOptions } from "./generated/routes.js";
+import type { AppliedSetting, TopUpRecord } from "./generated/types.js";
 import { type Hold, type HoldOptions, withHold } from "./hold.js";
 import { Members } from "./members.js";
 import { type Meter, type MeterOptions, OpenMeter } from "./meter.js";
@@ -12,6 +12,7 @@ import type { QueueRefundOptions } from "./refund.js";
 import { variable } from "./runtime.js";
 import { tokenOf } from "./token.js";
 import { type AroundCall, Transport } from "./transport.js";
+import { warn } from "./warn.js";
 import { isWorker, outlastRequest, workerTimeoutMs } from "./workers.js";
 
 export interface BallastOptions extends QueueOptions {
@@ -133,6 +134,13 @@ export class Ballast extends Routes {
     const leased = await super.leaseTopUps(options);
     if (leased.length === 0 && options?.priced === undefined) await this.#pricedHint.check();
     return leased;
+  }
+
+  /** Sets or removes an account's top-up policy. With `merge`, it keeps the terms that you leave out. It emits the answer's warnings. */
+  override async setTopUpPolicy(account: string, options?: SetTopUpPolicyOptions): Promise<AppliedSetting> {
+    const answer = await super.setTopUpPolicy(account, options);
+    for (const warning of answer.effect?.warnings ?? []) warn(`Account ${account}: ${warning}`);
+    return answer;
   }
 
   /** Returns how many charges are pending or were given up. It makes no call. */

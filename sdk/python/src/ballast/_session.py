@@ -9,6 +9,7 @@ from contextlib import AbstractContextManager, aclosing
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ._background import log
 from ._balancer import MAX_RESENDS
 from ._batch import Batcher
 from ._errors import NotDoneError, UnavailableError, as_refused_charge, as_remembered, error_of, unknown_outcome
@@ -134,6 +135,8 @@ class Session:
             raise error_of(reply.status, as_refused_charge(reply.body, job, _is_remembered_refusal(reply)), id)
         if reply.status != 200:
             raise error_of(reply.status, as_remembered(reply.body) if _is_remembered_refusal(reply) else reply.body, id)
+        for warning in reply.body.get("effect", {}).get("warnings", []):
+            log.warning("Account %s: %s", fields.get("account"), warning)
         return route.answer(reply.body)
 
     async def _attempt(

@@ -1,7 +1,9 @@
 package io.github.ballastdb;
 
 import static io.github.ballastdb.Route.require;
+import static java.lang.System.Logger.Level.WARNING;
 
+import com.google.gson.JsonObject;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -10,6 +12,8 @@ import java.util.function.Supplier;
 
 /** Makes the calls of the generated methods. It asks for a deadline when a call begins. */
 record Transport(Members members, LongSupplier deadline, AroundCall hook) {
+  private static final System.Logger LOG = System.getLogger("io.github.ballastdb");
+
   <T> T call(Route route, Map<String, Object> fields, Class<T> type) {
     boolean hasId = route.kind() != Route.Kind.READ && route.kind() != Route.Kind.REPEATABLE;
     String id = hasId ? fixId((String) fields.remove("id")) : null;
@@ -17,7 +21,17 @@ record Transport(Members members, LongSupplier deadline, AroundCall hook) {
     String owner = route.name().equals("getAccount") ? "id" : "debit_account";
     String account = (String) fields.getOrDefault("account", fields.get(owner));
     var last = inHook(route, id, account, () -> call.run(new Tries(route, id, fields)));
+    logWarnings(account, last.body.getAsJsonObject("effect"));
     return Json.GSON.fromJson(last.body, type);
+  }
+
+  private static void logWarnings(String account, JsonObject effect) {
+    if (effect == null || !effect.has("warnings")) {
+      return;
+    }
+    for (var warning : effect.getAsJsonArray("warnings")) {
+      LOG.log(WARNING, "Account {0}: {1}", account, warning.getAsString());
+    }
   }
 
   <T> T inHook(Route route, String id, String account, Supplier<T> call) {
