@@ -3,6 +3,7 @@
 import json
 import sys
 from calendar import monthrange
+from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
@@ -190,36 +191,55 @@ def follow_invoice(invoice: Json) -> None:
         returns.take_back(grants, total, invoice["id"] + "-credited", returns.as_refund)
 
 
-def pack_of(about: Json, invoice: Json) -> GrantRecord | None:
-    """Returns the pack that a charge or a dispute is about, or None for a subscription."""
-    with suppress(ballast.NotFoundError):
-        pack = ballast.get_grant(about["payment_intent"] or about["id"])
-        if invoice and split_lines(invoice)[0]:
-            raise ByHand(f"{about['id']} is about both a pack and a subscription.")
-        assets = {ledger.name: ledger.asset for ledger in ballast.list_ledgers()}
-        if (pack.currency or assets[pack.ledger]).lower() != about["currency"]:
-            raise ByHand(f"{about['id']} is in another currency than its pack.")
-        return pack
-    if not invoice:
-        raise ByHand(f"{about['id']} is about neither an invoice nor a pack.")
-    return None
+def top_up_of(about: Json) -> returns.Payment:
+    """Returns the top-up that a charge or a dispute is about, or the grant that it has bought."""
+    charge = about.get("charge", about)  # a charge has its PaymentIntent's metadata
+    id = charge.get("metadata", {}).get("ballast_top_up")
+    for entry in returns.entries_of(about["payment_intent"] or about["id"], "top_up_succeeded"):
+        id = entry.top_up and entry.top_up.id
+    if not id:
+        raise ByHand(f"{about['id']} is about neither an invoice nor a pack nor a top-up.")
+    top_up = ballast.get_top_up(id)
+    require(top_up.state == "succeeded", f"the top-up {id} is not credited")
+    return ballast.get_grant(id) if ballast.get_entry(top_up.last_sequence).grant else top_up
+
+
+def pack_of(about: Json, invoice: Json) -> returns.Payment | None:
+    """Returns the pack or top-up that a charge or a dispute is about, or None for a subscription."""
+    try:
+        pack: returns.Payment = ballast.get_grant(about["payment_intent"] or about["id"])
+    except ballast.NotFoundError:
+        if invoice:
+            return None
+        pack = top_up_of(about)
+    if invoice and split_lines(invoice)[0]:
+        raise ByHand(f"{about['id']} is about both a pack and a subscription.")
+    assets = {ledger.name: ledger.asset for ledger in ballast.list_ledgers()}
+    if (pack.currency or assets[pack.ledger]).lower() != about["currency"]:
+        raise ByHand(f"{about['id']} is in another currency than its pack.")
+    return pack
 
 
 def follow_refund(charge: Json, invoice: Json) -> None:
-    cents = charge["amount_refunded"]  # the sum of all refunds
-    if pack := pack_of(charge, invoice):
-        share = (pack.price or pack.amount) * cents / charge["amount"]
-        grants, total = [pack], share.quantize(money(1, charge["currency"]))
-    else:
+    id, cents = charge["id"], charge["amount_refunded"]  # the sum of all refunds
+    if not (pack := pack_of(charge, invoice)):
         grants, total = bought_by(invoice, cents, charge)
-    returns.take_back(grants, total, charge["id"], returns.as_refund)
+        returns.take_back(grants, total, id, returns.as_refund)
+        return
+    share = (pack.price or pack.amount) * cents / charge["amount"]
+    total = share.quantize(money(1, charge["currency"]))
+    if isinstance(pack, GrantRecord):
+        returns.take_back([pack], total, id, returns.as_refund)
+    else:
+        returns.take_back([pack], total, id, returns.as_reversal)
 
 
 def follow_dispute(dispute: Json, invoice: Json) -> None:
     id, cents, won = dispute["id"], dispute["amount"], dispute["id"] + "-won"
     if pack := pack_of(dispute, invoice):
         most = returns.returnable(pack) + returns.returned(id)
-        grants, total = [pack], min(money(cents, dispute["currency"]), most)
+        grants: Sequence[returns.Payment] = [pack]
+        total = min(money(cents, dispute["currency"]), most)
     else:  # a dispute may include refunded money, and Stripe returns that part even if you lose
         charge = dispute["charge"]
         cents = min(cents, charge["amount"] - charge["amount_refunded"])

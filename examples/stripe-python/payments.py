@@ -40,7 +40,8 @@ def charge(top_up: TopUp) -> Outcome:
         if error.code in ("idempotency_key_in_use", "lock_timeout"):
             raise
         if error.code == "amount_too_small":
-            return Outcome("declined", detail=f"{top_up.amount} is below Stripe's smallest charge. Set round_to.")
+            remedy = "Raise the policy's price." if top_up.credit else "Raise the policy's amount, or set round_to."
+            return Outcome("declined", detail=f"{top_up.amount} is below Stripe's smallest charge. {remedy}")
         if not (error.error and error.error.payment_intent):
             return Outcome("declined", detail=str(error))
         intent = error.error.payment_intent

@@ -1,24 +1,26 @@
 """Takes credit back when its money goes back. Nothing in this file is about Stripe."""
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from decimal import Decimal
 from fractions import Fraction
-from typing import Any
+from typing import Any, TypeVar
 
 import ballast
 from ballast.params import Operation
-from ballast.types import Entry, GrantRecord
+from ballast.types import Entry, GrantRecord, TopUpRecord
 
-# Returns the operations that take back what some money has bought of a grant.
-Way = Callable[[GrantRecord, Decimal, str], list[Operation]]
+Payment = GrantRecord | TopUpRecord  # the latter is a top-up that has bought no grant
+P = TypeVar("P", bound=Payment)
+# Returns the operations that take back what some money has bought.
+Way = Callable[[P, Decimal, str], list[Operation]]
 
 
 class NotYet(Exception):
     """The same call can succeed later."""
 
 
-def as_dispute(grant: GrantRecord, money: Decimal, reference: str) -> list[Operation]:
+def as_dispute(grant: Payment, money: Decimal, reference: str) -> list[Operation]:
     """Spent credit becomes debt, and the customer's top-ups are paused."""
     terms: Any = {"amount": money, "currency": grant.currency, "reference": reference}
     return [{"chargeback": terms | {"payment": grant.id}}]
@@ -26,7 +28,8 @@ def as_dispute(grant: GrantRecord, money: Decimal, reference: str) -> list[Opera
 
 def as_refund(grant: GrantRecord, money: Decimal, reference: str) -> list[Operation]:
     """Spent credit is forgiven."""
-    value_kept = Fraction((grant.deferred or 0) - money)
+    value = (grant.deferred or 0) if grant.price else grant.left + grant.held  # at face value
+    value_kept = Fraction(value - money)
     kept = math.ceil(value_kept * grant.amount_units / Fraction(grant.price or grant.amount))
     terms: Any = {"grant": grant.id, "reference": reference}
     if kept <= 0:  # this ends the grant
@@ -35,6 +38,17 @@ def as_refund(grant: GrantRecord, money: Decimal, reference: str) -> list[Operat
         raise NotYet(f"Holds have the credit of {grant.id}. Try again when they have ended.")
     amount = Decimal(grant.left_units + grant.held_units - kept).scaleb(-grant.scale)
     return [{"revoke_grant": terms | {"amount": amount}}] if amount > 0 else []
+
+
+def as_reversal(top_up: TopUpRecord, money: Decimal, reference: str) -> list[Operation]:
+    """Refunds plain balance. That cannot forgive spent credit, so it becomes debt."""
+    terms: Any = {"amount": money, "in_parts": True, "reference": reference}
+    reversal: list[Operation] = [{"reverse": terms | {"sequence": top_up.last_sequence}}]
+    try:
+        preview(reversal)
+    except ballast.RefusedError:
+        return as_dispute(top_up, money, reference)
+    return reversal
 
 
 def as_unused_time(grant: GrantRecord, money: Decimal, reference: str) -> list[Operation]:
@@ -58,7 +72,7 @@ def as_unused_time(grant: GrantRecord, money: Decimal, reference: str) -> list[O
     return refund
 
 
-def take_back(grants: list[GrantRecord], total: Decimal, reference: str, way: Way) -> None:
+def take_back(grants: Sequence[P], total: Decimal, reference: str, way: Way[P]) -> None:
     """Takes from grants until a total is booked under a reference. A repeat takes nothing."""
     booked = returned(reference)
     for grant in grants:
@@ -81,10 +95,11 @@ def unrefused_id(prefix: str) -> str:
 def returned(reference: str) -> Decimal:
     """Returns the money that is booked as returned under a reference."""
     ids = {entry.operation_id for entry in entries_of(reference, "grant_revoked", "chargeback")}
-    return sum((total_of(ballast.get_operation(id).result, "refund") for id in ids), Decimal(0))
+    refunds = [total_of(ballast.get_operation(id).result, "refund") for id in ids]
+    return sum(refunds + [entry.amount for entry in entries_of(reference, "reversal")], Decimal(0))
 
 
-def returnable(grant: GrantRecord) -> Decimal:
+def returnable(grant: Payment) -> Decimal:
     """Returns the part of a grant's price that has not gone back yet."""
     try:
         return total_of(preview([{"chargeback": {"payment": grant.id}}]), "refund")

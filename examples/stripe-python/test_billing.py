@@ -159,6 +159,15 @@ class Customer:
         ballast.create_grant(self.id, "100.00", price=Decimal(cents) / 100, id="pi_" + self.id)
         return {"id": self.id, "amount_paid": cents}
 
+    def top_up(self, reference=True, **terms):
+        """Pays 50.00 for a top-up, as payments.py would."""
+        ballast.set_top_up_policy(self.id, **{"threshold": "10.00", "amount": "50.00"} | terms)
+        id = ballast.get_top_up_policy(self.id).open_top_up
+        ballast.settle_top_up(id, "succeeded", reference="pi_" + self.id if reference else "")
+        self.cash += 5000
+        self.paid_for += ballast.get_top_up(id).amount
+        return {"id": self.id, "amount_paid": 5000, "top_up": id}
+
     def buy_pack_with_invoice(self):
         invoice = self.pay(self.fee(8000))
         self.not_credit -= 8000
@@ -612,6 +621,42 @@ def test_refund_of_a_pack_with_an_invoice(c):
 def test_dispute_of_a_pack_with_an_invoice(c):
     c.dispute(c.buy_pack_with_invoice(), 8000)
     c.move_back(8000, 0)
+    assert c.credit == "0.00"
+
+
+TOP_UPS = {"plain": {}, "grant": {"expires_in": "300d"}, "priced": {"amount": "200.00", "price": "50.00"}}
+each_top_up = pytest.mark.parametrize("terms", TOP_UPS.values(), ids=TOP_UPS)
+
+
+@each_top_up
+def test_dispute_of_a_top_up(c, terms):
+    paid = c.top_up(**terms)
+    credit = Decimal(c.credit)
+    c.spend("20.00")
+    c.dispute(paid, 5000)
+    assert c.credit == "-20.00"
+    assert ballast.get_top_up_policy(c.id).paused
+    c.dispute(paid, 5000, "won")
+    assert Decimal(c.credit) == credit - 20
+
+
+@each_top_up
+def test_refunds_of_a_top_up(c, terms):
+    paid = c.top_up(**terms)
+    credit = Decimal(c.credit)
+    c.refund(paid, 1000)
+    assert Decimal(c.credit) == credit * 4 / 5
+    assert ballast.get_top_up_policy(c.id).paused
+    c.spend("20.00")
+    c.refund(paid, 4000, before=1000)
+    assert c.credit == ("0.00" if terms else "-20.00")
+
+
+def test_top_up_that_was_settled_by_hand(c):
+    paid = c.top_up(reference=False)
+    with left_to_a_person("nor a top-up"):
+        deliver("charge.refunded", {"id": "ch_2", "payment_intent": "pi_2", "amount_refunded": 1}, None)
+    c.refund(paid, 5000, ballast_top_up=paid["top_up"])
     assert c.credit == "0.00"
 
 

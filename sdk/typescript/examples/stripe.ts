@@ -2,7 +2,7 @@ import type { ChargeOutcome, Processor, ProcessorCharge } from "ballastdb";
 import Stripe from "stripe";
 
 /** The decimal places in which Stripe counts each currency that you sell in. */
-const stripeDecimals: Record<string, number> = { USD: 2, EUR: 2, GBP: 2, JPY: 0 };
+export const stripeDecimals: Record<string, number> = { USD: 2, EUR: 2, GBP: 2, JPY: 0 };
 
 /** Charges saved cards. A policy's payment reference is `cus_.../pm_...`. */
 export function stripeProcessor(stripe: Stripe): Processor {
@@ -16,13 +16,16 @@ export function stripeProcessor(stripe: Stripe): Processor {
     return { status: "unknown", reference: id, detail: `The PaymentIntent is ${status}.` } as const;
   }
 
-  async function outcomeOfError(error: unknown): Promise<ChargeOutcome> {
+  async function outcomeOfError(error: unknown, { credit }: ProcessorCharge): Promise<ChargeOutcome> {
     if (!(error instanceof Stripe.errors.StripeError)) throw error;
     const { statusCode = 0, rawType, code, headers, payment_intent, message } = error;
     if (statusCode >= 500 || statusCode === 424) {
       return { status: headers?.["idempotent-replayed"] === "true" ? "stored_error" : "unknown", detail: message };
     }
-    if (code === "amount_too_small") return { status: "declined", detail: "The amount is below Stripe's smallest charge. Set round_to." };
+    if (code === "amount_too_small") {
+      const remedy = credit ? "Raise the policy's price." : "Raise the policy's amount, or set round_to.";
+      return { status: "declined", detail: `The amount is below Stripe's smallest charge. ${remedy}` };
+    }
     if (payment_intent) return outcomeOf(payment_intent);
     const isBusy = code === "lock_timeout" || code === "rate_limit";
     const isInvalid = [400, 404].includes(statusCode) && rawType === "invalid_request_error" && !isBusy;
@@ -44,7 +47,7 @@ export function stripeProcessor(stripe: Stripe): Processor {
         off_session: true,
         metadata: { ballast_top_up: charge.id },
       };
-      return stripe.paymentIntents.create(payment, { idempotencyKey: charge.id }).then(outcomeOf, outcomeOfError);
+      return stripe.paymentIntents.create(payment, { idempotencyKey: charge.id }).then(outcomeOf, (error) => outcomeOfError(error, charge));
     },
 
     async lookup(charge) {

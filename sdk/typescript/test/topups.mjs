@@ -8,6 +8,7 @@ import { topUpHandler, verifyWebhook } from "ballastdb";
 import { startCluster } from "ballastdb/testing";
 import { Webhook } from "standardwebhooks";
 import typescript from "typescript";
+import "./stripe-returns.mjs";
 import { fakeStripe } from "./fake-stripe.mjs";
 import { available, ballast, cluster, funded, newSecret, serve, signed, until } from "./support.mjs";
 
@@ -88,6 +89,8 @@ test("the recipe for Stripe says what to do about an amount below the smallest c
   const { stripe } = await fakeStripe(t);
   const { status, detail } = await ask(stripeProcessor(stripe), "charge", { amount_units: "49", payment: "cus_1/pm_good" });
   assert.deepEqual([status, detail.includes("round_to")], ["declined", true]);
+  const priced = await ask(stripeProcessor(stripe), "charge", { id: "priced", amount_units: "49", credit: "5", payment: "cus_1/pm_good" });
+  assert.match(priced.detail, /Raise the policy's price/);
 });
 
 test("the real worker charges once through the recipe, and the real sink reports it", async (t) => {
