@@ -69,26 +69,29 @@ func setStandby(ctx context.Context, a *cli.App, c *client.Client, ledger string
 	if on && isFenced(account) || !on && !account.GetFrozen() {
 		return true, nil
 	}
-	var ops []*ballastv1.Operation
 	if account == nil {
-		ops = append(ops, client.NewCreateAccount(id, ledger, client.Limits{}, client.WithReference(limits.StandbyReference)))
-	} else if err := checkNoRedisMove(ctx, c, account); err != nil {
+		// A token's ledgers are checked before a request runs, so the freeze needs its own request.
+		err = sendOne(ctx, a, c, client.NewCreateAccount(id, ledger, client.Limits{}, client.WithReference(limits.StandbyReference)))
+	} else {
+		err = checkNoRedisMove(ctx, c, account)
+	}
+	if err != nil || account == nil && a.DryRun { // a preview has opened no account to freeze
 		return false, err
 	}
 	freeze := client.Thawed
 	if on {
 		freeze = client.FullyFrozen
 	}
-	ops = append(ops, client.NewSetFrozen(id, freeze, client.WithIfVersion(account.GetVersion())))
-	if a.DryRun {
-		ops = ops[:1] // the preview of a freeze would not find an account that was only previewed
-	}
-	answer, err := send(ctx, a, c, ops...)
+	return false, sendOne(ctx, a, c, client.NewSetFrozen(id, freeze, client.WithIfVersion(account.GetVersion())))
+}
+
+// sendOne returns a refusal as an error.
+func sendOne(ctx context.Context, a *cli.App, c *client.Client, op *ballastv1.Operation) error {
+	answer, err := send(ctx, a, c, op)
 	if err != nil {
-		return false, err
+		return err
 	}
-	last := len(ops) - 1
-	return false, client.AsRefusal(ops[last], answer.results[last])
+	return client.AsRefusal(op, answer.results[0])
 }
 
 // checkNoRedisMove refuses a standby account that decides whether Redis or Ballast serves.
