@@ -45,6 +45,10 @@ func newLedgerStandbyCommand(a *cli.App) *cobra.Command {
 		if _, err := ofLedger(ctx, c, view.Ledger); err != nil {
 			return err
 		}
+		// A token that is limited to ledgers cannot list top-ups, and must fail before the change.
+		if _, err := countOpenTopUps(ctx, c, view.Ledger); err != nil {
+			return err
+		}
 		if view.Unchanged, err = setStandby(ctx, a, c, view.Ledger, view.Standby); err != nil {
 			return err
 		}
@@ -70,7 +74,6 @@ func setStandby(ctx context.Context, a *cli.App, c *client.Client, ledger string
 		return true, nil
 	}
 	if account == nil {
-		// A token's ledgers are checked before a request runs, so the freeze needs its own request.
 		err = sendOne(ctx, a, c, client.NewCreateAccount(id, ledger, client.Limits{}, client.WithReference(limits.StandbyReference)))
 	} else {
 		err = checkNoRedisMove(ctx, c, account)

@@ -10,22 +10,23 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
-// A token that is limited to a ledger may not name a grant that does not exist, and most accounts
-// have no grant of the run.
-func TestATenantsWriterSetsItsStandby(t *testing.T) {
+// A tenant's token cannot see open top-ups, so the command could not warn of them.
+func TestAStandbyNeedsAWriterForAllLedgers(t *testing.T) {
 	t.Parallel()
 	program := ballastProgram(t)
 	w := openWebOn(t, testcluster.Start(t, testcluster.Options{Members: 1, TLS: true}))
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	writer, charger := w.token(ctx, "shop", "writer", "usd"), w.token(ctx, "app", "charger", "usd")
+	writer := w.token(ctx, "admin", "writer")
+	tenant, charger := w.token(ctx, "shop", "writer", "usd"), w.token(ctx, "app", "charger", "usd")
 	for _, step := range []struct {
 		token      client.Token
 		line, want string
 	}{
+		{tenant, "ledger standby usd", "needs access to all ledgers"},
+		{tenant, "ledger list", "2 false"},
 		{writer, "ledger standby usd", "usd true"},
 		{charger, "ledger list", "2 true"},
-		{charger, "ledger standby usd --off", "charger"},
 		{writer, "ledger standby usd --off", "usd false"},
 	} {
 		cmd := exec.CommandContext(ctx, program, strings.Fields(step.line)...)
