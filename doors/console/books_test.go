@@ -104,3 +104,11 @@ func TestBooksShowOpeningBalancesApart(t *testing.T) {
 	s.read("books", "less corrections 40.00", "credits and top-ups 100.00", "captured holds 0.00", "at the end 140.00", "Adds up")
 	s.read("?q=ann", "Opening balance")
 }
+
+func TestBooksShowAnOpeningGrantAsBroughtOver(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.do(client.NewCreateGrant("ann", 5000, client.GrantTerms{}, client.AsOpeningBalance()))
+	s.read("books", "less corrections 50.00", "at the end 150.00", "Adds up")
+	s.read("?q=ann", "Opening balance as a grant")
+}

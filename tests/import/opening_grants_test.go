@@ -79,7 +79,8 @@ func TestMovingCreditFromPostgreSQLByTheManual(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := regexp.MustCompile(`(?s)psql "\$DATABASE_URL" -c "(copy .*?)" > packs.csv\nballast import packs.csv (.*?)\n` + "```").FindSubmatch(page)
+	const commands = `(?s)psql "\$DATABASE_URL" -c "(copy .*?)" > packs.csv\nballast import packs.csv (.*?)\n` + "```"
+	steps := regexp.MustCompile(commands).FindSubmatch(page)
 	if steps == nil {
 		t.Fatal("the manual has no steps for a table of packs")
 	}
