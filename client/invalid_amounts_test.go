@@ -2,6 +2,7 @@ package client
 
 import (
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -56,6 +57,7 @@ func forEachAmount(op *ballastv1.Operation, visit func(protoreflect.Message, pro
 }
 
 func TestNoProblemInDecimalsHasMinorUnits(t *testing.T) {
+	unscaled := regexp.MustCompile(`00000|minor|%!`)
 	tried := map[protoreflect.Name]bool{}
 	for _, op := range withAmounts() {
 		op.Id, op.IssuedAt = "id", 1
@@ -68,7 +70,7 @@ func TestNoProblemInDecimalsHasMinorUnits(t *testing.T) {
 			for _, units := range []int64{-700_000, 0, 700_000, 1_100_000, 7_000_000} {
 				m.Set(fd, protoreflect.ValueOfInt64(units))
 				err := InDecimals(validate(op), 3)
-				if err != nil && (strings.Contains(err.Error(), "00000") || strings.Contains(err.Error(), "minor") || strings.Contains(err.Error(), "%!")) {
+				if err != nil && unscaled.MatchString(err.Error()) {
 					t.Errorf("%s of %d: %v", fd.FullName(), units, err)
 				}
 			}

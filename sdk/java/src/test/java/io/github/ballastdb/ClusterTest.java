@@ -81,7 +81,7 @@ class ClusterTest {
     ballast.debit(debit(account + 2).setReference("run-97").build());
     assertEquals(
         new BigDecimal("2.00"), ballast.previewReferenceRefund(account, "run-97").getAmount());
-    var refund = RefundReferenceParams.builder(account, "run-97").setId(account + 3).build();
+    var refund = RefundReferenceParams.builder(account, "run-97").setId(Ballast.newId()).build();
     ballast.refundReference(refund);
     ballast.debit(debit(account + 4).setReference("run-97").build());
     assertEquals(new BigDecimal("2.00"), ballast.refundReference(refund).getAmount());
