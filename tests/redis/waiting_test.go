@@ -14,7 +14,7 @@ import (
 // door holds the writes, because a real election may take any time on a busy machine.
 func TestGuideLimitsOutlastAFailover(t *testing.T) {
 	const (
-		// An election holds the calls at a follower. A leader that is cut off holds them for longer.
+		// An election holds the calls at a follower. A cut-off leader holds them for longer.
 		election, cutOff = 800 * time.Millisecond, 3 * time.Second
 		waiting          = 500 * int(cutOff/time.Second)
 	)
