@@ -201,7 +201,6 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 			for _, d := range detectors {
 				d.see(line.Cells, &next)
 			}
-			p.warnOfHiddenGrants(reader, line, &next)
 			p.seeUnusedDates(line.Cells, line.Line)
 			if line.Hidden {
 				p.summary.Hidden++

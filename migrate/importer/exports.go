@@ -3,8 +3,6 @@ package importer
 import (
 	"fmt"
 	"strings"
-
-	"github.com/ballastdb/ballast/migrate/table"
 )
 
 // Ballast's own exports show what an import cannot carry over: an account's parent, and which of
@@ -16,14 +14,16 @@ type exportColumns struct {
 	// inGrants have amounts that are in grants. mayBeInGrants has an amount that may include some.
 	inGrants      []int
 	mayBeInGrants int
-	entryKind     int
+	// These are in an export of entries.
+	entryKind, entryGrant, entryDetails int
 }
 
 func (r *reading) findExportColumns() exportColumns {
-	columns := exportColumns{parent: -1, mayBeInGrants: -1, entryKind: -1}
+	columns := exportColumns{parent: -1, mayBeInGrants: -1, entryKind: -1, entryGrant: -1, entryDetails: -1}
 	has := func(names ...string) bool { return len(r.positions(names)) == len(names) }
 	if has("ledger", "debit_account", "credit_account", "debit_posted") {
 		columns.entryKind = r.table.Column("kind")
+		columns.entryGrant, columns.entryDetails = r.table.Column("grant"), r.table.Column("details")
 	}
 	if !has("ledger", "posted") {
 		return columns
@@ -33,7 +33,9 @@ func (r *reading) findExportColumns() exportColumns {
 		return columns
 	}
 	columns.inGrants = r.positions([]string{"granted", "restricted"})
-	columns.mayBeInGrants = r.table.Column("held")
+	if !has("available") || !r.isAmount(r.table.Column("available")) {
+		columns.mayBeInGrants = r.table.Column("held")
+	}
 	if has("paid", "free") { // past balances
 		columns.mayBeInGrants = r.table.Column("paid")
 		if !r.isAmount(columns.mayBeInGrants) {
@@ -56,22 +58,44 @@ func (r *reading) checkExportedGrants(row []string, parsed *row) error {
 				"their own, with --expires and --free (ballast grant list shows them)", parsed.account, text, r.table.Header()[column])
 		}
 	}
-	kind := optionalCell(row, r.export.entryKind)
-	isOfGrant := strings.HasPrefix(kind, "grant_") || strings.HasPrefix(kind, "allowance_")
-	if isOfGrant && parsed.credit {
-		return fmt.Errorf("the entry is of kind %.40q, and the import would turn its credit into cash. "+
-			"Import what is left of each grant from a file of its own, with --expires and --free", kind)
-	}
 	return nil
 }
 
-// warnOfHiddenGrants warns if an export does not show whether a row's money is in grants.
-func (p *plan) warnOfHiddenGrants(r *reading, line table.Row, parsed *row) {
-	column := r.export.mayBeInGrants
-	if !parsed.isGrant && hasAmount(optionalCell(line.Cells, column)) {
-		p.summary.warn("the export does not show whether the money in column %q is in grants, and the import books that money as cash. "+
-			"If these accounts have grants, import a present export that was made while no hold was open", r.table.Header()[column])
+// checkExportedEntry rejects a credit that made a grant, or that went back into one.
+func (r *reading) checkExportedEntry(row []string, parsed *row) error {
+	kind := optionalCell(row, r.export.entryKind)
+	refillsGrant := kind == "reversal" && strings.Contains(optionalCell(row, r.export.entryDetails), `"parts"`)
+	isOfGrant := refillsGrant || optionalCell(row, r.export.entryGrant) != ""
+	if !isOfGrant || !parsed.credit || parsed.isGrant {
+		return nil
 	}
+	return fmt.Errorf("the entry is of kind %.40q, and the import would turn its grant's credit into cash. "+
+		"Import what is left of each grant from a file of its own, with --expires and --free", kind)
+}
+
+// hiddenGrantsDetector finds the rows of which an export does not show whether they have grants.
+type hiddenGrantsDetector struct {
+	*reading
+	rows tally
+}
+
+func (d *hiddenGrantsDetector) see(cells []string, parsed *row) {
+	if text := optionalCell(cells, d.export.mayBeInGrants); hasAmount(text) && !parsed.isGrant {
+		d.rows.add(parsed, text)
+	}
+}
+
+func (d *hiddenGrantsDetector) evidence() []evidence {
+	if d.rows.rows == 0 {
+		return nil
+	}
+	return []evidence{{
+		topic: aboutTerms,
+		finding: fmt.Sprintf("the export does not show whether the money in column %q is in grants, on %s",
+			d.table.Header()[d.export.mayBeInGrants], d.rows.where()),
+		advice: "The import would book that money as cash, so export the present balances while no hold is open",
+		unless: "these accounts have no grants",
+	}}
 }
 
 // hasAmount reports whether a cell has a number other than 0, in any notation.

@@ -89,7 +89,7 @@ func (r *reading) parse(line table.Row, out *row) (decimal string, err error) {
 	if err := r.parseRest(line.Cells, out); err != nil {
 		return "", err
 	}
-	return decimal, r.checkExportedGrants(line.Cells, out)
+	return decimal, cmp.Or(r.checkExportedGrants(line.Cells, out), r.checkExportedEntry(line.Cells, out))
 }
 
 // checkRow returns why to skip or reject a row, or nil.
