@@ -357,6 +357,8 @@ func TestTotalThatIsOffByRounding(t *testing.T) {
 		"above its rows":     {"account,amount\nTotal,30.01\na,10\nb,20\n", 2, asList, "a 1000, b 2000", "0.01"},
 		"of the latest rows": {listedRows + "c,5\nSubtotal,25.02\n", 2, asList, "a 1000, b 2000, c 500", "0.02"},
 		"Excel's subtotals":  {listedRows + "EU Total,30.01\nc,5\nUS Total,5\nGrand Total,35.01\n", 2, asList, "a 1000, b 2000, c 500", "0.01"},
+		"near a run":         {"account,amount\na,9\nb,8\nc,6\nd,7\ne,9\nTotal,24\n", 0, asList, wrong, ""},
+		"near tiny rows":     {"account,amount\na,0.09\nb,0.08\nc,0.06\nd,0.07\nTotal,0.15\n", 2, asList, wrong, ""},
 		"without a label":    {plans + ",Fee,30.01\n", 2, asList, "it has no account", ""},
 		"a dated total":      {datedRows + "2026-10-31,Total,45.01\n", 2, statement, doubtful, ""},
 		"an invoice": {
@@ -394,6 +396,9 @@ func TestHonestFilesCauseNoDoubt(t *testing.T) {
 			"account,name,amount\na,Alder,49\nb,Total Fitness,49\nc,Birch,49\nd,Golden Dim Sum,49\ne,Cedar,49\n", asList,
 		},
 		"a firm and a run": {"account,name,amount\na,Alder,7\nb,Birch,5\nc,Cedar,5\nd,Total Fitness,10\ne,Elm,1\n", asList},
+		"a firm with several rows": {
+			"id,account,name,amount\n1,a,Alder,3\n2,b,Total Fitness,5\n3,b,Total Fitness,5\n4,b,Total Fitness,10\n5,c,Elm,1\n", signed,
+		},
 		"an id, an account and a time": {
 			"id,account,date,model,amount\n1,a,2026-10-01,chat-4,1\n2,a,2026-10-02,chat-4,2\n3,a,2026-10-03,speech,3\n4,a,2026-10-04,chat-4,9\n",
 			with(signed, dated),
@@ -408,6 +413,14 @@ func TestHonestFilesCauseNoDoubt(t *testing.T) {
 				t.Error(s.Text())
 			}
 		})
+	}
+}
+
+// A chart of accounts gives its subtotals an account too. Neither of these covers a whole group.
+func TestLabelledSubtotalsWithAnAccount(t *testing.T) {
+	const rows = "account,name,amount\nz,Cash,3\na,Rent,10\nb,Fuel,4\neu,%s,14\nc,Rent,20\nus,%[1]s,20\nd,Tax,1\n"
+	for _, label := range []string{"Total", "Subtotal"} {
+		checkDoubt(t, fmt.Sprintf(rows, label), asList, []int{5, 7}, "a 1000, b 400, c 2000, d 100, z 300")
 	}
 }
 

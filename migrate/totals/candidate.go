@@ -121,10 +121,12 @@ func (c *candidate) standsOut() bool {
 	switch {
 	case c.isDeclared, c.isAnonymous():
 		return true
+	case c.hasWord() && c.hasID && c.hasTime:
+		return false
 	case c.hasWord():
 		hasAccountBesideWord := !c.inAccount && c.changesAccount
-		hasIDAndTime := c.hasID && c.hasTime
-		return !hasAccountBesideWord && !hasIDAndTime
+		isFirm := c.isCustomer || hasAccountBesideWord || c.repeats > 0
+		return c.hasLabel() || !isFirm
 	}
 	return c.account == "" && c.lacksAbove|c.lacksBelow != 0
 }
@@ -135,14 +137,14 @@ func (c *candidate) isMarked() bool {
 	return hasRareWord || c.isAnonymous() || c.lacksAbove|c.lacksBelow != 0
 }
 
-// findAccounts finds out which of the labels in the column of accounts are customers.
+// findAccounts finds out which of the accounts with a total's word are customers.
 func (s *scanner) findAccounts(ctx context.Context) error {
 	if s.IsAccount == nil {
 		return nil
 	}
 	exists := map[string]bool{}
 	for _, c := range slices.Concat(s.candidates, s.amountless) {
-		if !c.hasLabelAsAccount() && !c.hasGroupAsAccount() {
+		if !c.inAccount {
 			continue
 		}
 		if _, isKnown := exists[c.account]; !isKnown {

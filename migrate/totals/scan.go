@@ -232,7 +232,8 @@ func (s *scanner) keep(c candidate) {
 }
 
 // findRun returns the run of several rows directly above a candidate whose sum is nearest to its
-// amount. Without a word, the candidate must lack a key that they all have.
+// amount. Without a word, the candidate must lack a key that they all have. Among small amounts
+// some run is always near, so an inexact run's top row must be 1 or more, and 100 times the gap.
 func (s *scanner) findRun(c *candidate) match {
 	nearest := match{difference: far}
 	var sum decimal
@@ -246,7 +247,9 @@ func (s *scanner) findRun(c *candidate) match {
 		if !row.net.isZero() {
 			rows++
 		}
-		if difference := s.distance(sum, c.amount.net()); rows > 1 && !sum.isZero() && difference < nearest.difference {
+		difference := s.distance(sum, c.amount.net())
+		isClose := difference == 0 || difference/(one/100) < row.net.abs().whole
+		if isClose && rows > 1 && !sum.isZero() && difference < nearest.difference {
 			nearest = match{rows: rows, isRun: true, difference: difference}
 		}
 	}

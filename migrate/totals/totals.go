@@ -1,9 +1,9 @@
 // Package totals finds the rows in which a table adds up its other rows.
 //
-// A candidate (scan.go) has a total's word, has no account, or lacks a key: an id or a date that
-// its neighbours have. A key that several rows lack counts only if each of them equals its group
-// (keys.go). Is the candidate the sum of adjacent rows (match.go)? Could it be a movement, because
-// it names an account or has an id and a time of its own (candidate.go)?
+// A candidate (scan.go) has a total's word that fewer than maxNesting rows above repeat, has no
+// account, or lacks a key: an id or a date that its neighbours have. A key that several rows lack
+// counts only if each of them equals its group (keys.go). Is the candidate the sum of adjacent rows
+// (match.go)? Could it be a movement, because it has an account, an id or a time (candidate.go)?
 //
 //	                     could be a movement   could not
 //	is a sum             Doubtful              Total
@@ -12,18 +12,22 @@
 //	that it is a total
 //
 // These rules complete the table (judge.go):
-//   - A row with an id, a time and no total's word is no sum. Rows of 0 never count as rows of one.
+//   - A row with an id, a time and no total's word is no sum, nor is a row of 0 with an id.
+//   - Rows of 0 never count as rows of a sum. Left-out and doubtful rows count if that makes it fit.
+//   - The sign counts, unless the row is declared, is an incomplete total, or names a direction.
 //   - Only a row that standsOut can be the sum of one row, or of a run that is no whole group.
 //   - A labelled total is a sum even if it is off by up to maxRounding units of its last decimal.
 //   - A match that chance explains (isTelling) causes at most a warning. It is Doubtful if other
 //     sums have the same text or lack the same key.
 //   - A row says that it is a total by its label, its place and what it lacks (claimsTotal).
 //   - In a table of one account, a row with all its neighbours' keys could be a movement.
-//   - An existing account is a customer, whatever its name. A new one such as "Europe Total" says
-//     that it is a total if other sums confirm that, and is a Total if a grand total does.
+//   - An existing account could be a movement, whatever its name. A new one such as "Europe Total"
+//     says that it is a total if other sums confirm that, and is a Total if a grand total does.
 //   - Below unreadable amounts, a last row with a label is Doubtful, unless it is Wrong.
 //   - A Movement gets a warning if it is first or last and equals all others, or has a rare label.
 //   - A declared movement is a Movement. A declared total is a Total or Wrong.
+//   - A label or declared total without an amount is a Total, if the row could not be a movement.
+//   - Finding.Accepted is the likelier reading of a Wrong or Doubtful row (findings.go).
 //
 // Every guess stops some honest files. Answer the next odd file with --total-line, and not with
 // another guess. generated_test.go measures both what the search catches and what it costs.

@@ -39,6 +39,17 @@ func TestListWithAnOptionalColumnAndARoundedTotal(t *testing.T) {
 	}
 }
 
+func TestExistingAccountWithAFirmsNameIsNotDoubted(t *testing.T) {
+	t.Parallel()
+	s := openLabelShop(t)
+	s.must("account", "create", "Total Fitness", "--ledger", "usd")
+	list := s.file("customer,balance\nAlder,49.00\nTotal Fitness,49.00\nElm,3.00\n")
+	s.load(0, list, byCustomer)
+	if said := s.says(t, 0, reconciling+"--account customer "+list, "all agree"); strings.Contains(said, "warning") {
+		t.Errorf("a customer is doubted: %s", said)
+	}
+}
+
 func TestLeftOutTotalsDoNotStopABill(t *testing.T) {
 	t.Parallel()
 	s := openLabelShop(t)
