@@ -13,7 +13,7 @@
 //
 // These rules complete the table (judge.go):
 //   - A row with an id, a time and no total's word is no sum, nor is a row of 0 with an id.
-//   - Rows of 0 never count as rows of a sum. Left-out and doubtful rows count if that makes it fit.
+//   - Rows of 0 never count as rows of a sum. Left-out and doubtful rows count if it then fits.
 //   - The sign counts, unless the row is declared, is an incomplete total, or names a direction.
 //   - Only a row that standsOut can be the sum of one row, or of a run that is no whole group.
 //   - A labelled total is a sum even if it is off by up to maxRounding units of its last decimal.
