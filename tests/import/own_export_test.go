@@ -15,7 +15,8 @@ func TestImportOfAnExportNeverTurnsGrantsIntoCash(t *testing.T) {
 	const flags = "--create-accounts --opening-balances --id account --kind-is credit --amount "
 
 	past := export("accounts - --month " + time.Now().UTC().Format("2006-01"))
-	to.load(1, past, flags+"posted --accept terms", "2 rows cannot be imported", `"ann" has "50.00" in grants (column "free")`, `column "restricted"`)
+	to.load(1, past, flags+"posted --accept terms", "2 rows cannot be imported",
+		`"ann" has "50.00" in grants (column "free")`, `column "restricted"`)
 	to.load(2, past, flags+"paid --skip-bad", `does not show whether the money in column "paid" is in grants`, "--accept terms")
 	to.load(1, past, flags+"paid --accept terms", "1 row cannot be imported")
 	to.load(1, export("entries -"), "--create-accounts --id sequence --account credit_account --kind-is credit --accept kind",
