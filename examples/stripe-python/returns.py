@@ -94,9 +94,18 @@ def unrefused_id(prefix: str) -> str:
 
 def returned(reference: str) -> Decimal:
     """Returns the money that is booked as returned under a reference."""
-    ids = {entry.operation_id for entry in entries_of(reference, "grant_revoked", "chargeback")}
-    refunds = [total_of(ballast.get_operation(id).result, "refund") for id in ids]
-    return sum(refunds + [entry.amount for entry in entries_of(reference, "reversal")], Decimal(0))
+    entries = entries_of(reference, "grant_revoked", "chargeback", "reversal")
+    return sum(map(money_of, {x.operation_id: x for x in entries}.values()), Decimal(0))
+
+
+def money_of(entry: Entry) -> Decimal:
+    """Returns the money that went back with an entry. Without a price, that is its credit."""
+    if entry.kind == "reversal":
+        return entry.amount
+    refund = total_of(ballast.get_operation(entry.operation_id).result, "refund")
+    if not refund and entry.grant and ballast.get_grant(entry.grant.id).price is None:
+        return entry.amount
+    return refund
 
 
 def returnable(grant: Payment) -> Decimal:
