@@ -103,8 +103,8 @@ func NewSettleTopUp(id string, s Settlement, options ...OpOption) *ballastv1.Ope
 	}}, options)
 }
 
-// SetTopUpPolicy sets or replaces an account's top-up policy. The result's Effect says if the policy
-// is paused or waits. Its warnings are also logged.
+// SetTopUpPolicy sets or replaces an account's top-up policy. The result's Effect says if the
+// policy is paused or waits. Its warnings are also logged.
 func (c *Client) SetTopUpPolicy(ctx context.Context, account string, p TopUpPolicy, options ...OpOption) (*ballastv1.Result, error) {
 	result, err := c.do(ctx, NewSetTopUpPolicy(account, p, options...))
 	for _, warning := range result.GetEffect().GetWarnings() {

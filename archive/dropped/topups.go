@@ -162,9 +162,9 @@ func (a *applier) replace(ctx context.Context, item *Item, credit bool) error {
 	return nil
 }
 
-// startedWait reports whether an entry is a decline that has counted against its policy's card. One
-// that a stop has caused, or that was of an earlier card, has not. One that only the processor knows
-// has no sequence number, and counts.
+// startedWait reports whether an entry is a decline that has counted against its policy's card.
+// One that a stop has caused, or that was of an earlier card, has not. One that only the processor
+// knows has no sequence number, and counts.
 func startedWait(e *ballastv1.Entry) bool {
 	counts := e.GetTopUp().GetUntil() != 0 || e.GetSequence() == 0
 	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED && counts

@@ -180,7 +180,8 @@ const arrival = time.Minute
 
 // find retries until the outcome of a charge is known or ctx ends. If the charge may only be looked
 // up, "not found" is final only after the time in arrived. Until then, the processor may still
-// complete an earlier request. After a stored error, find gives up at once, and the next lease looks again.
+// complete an earlier request. After a stored error, find gives up at once, and the next lease
+// looks again.
 //
 // Only the first try of a new top-up uses the slot that it comes with. A pause needs no slot, and
 // all other tries wait for their turn, so that open outcomes do not keep others from being charged.

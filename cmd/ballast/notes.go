@@ -95,6 +95,11 @@ func (n *notes) tell(ctx context.Context) {
 		if e, _ := n.c.Entry(ctx, op.GetReverse().GetSequence()); e.GetTopUp() != nil {
 			n.tellObstacle(ctx, e.GetCreditAccount())
 		}
+	case op.GetSettleTopUp().GetOutcome() == ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED:
+		if n.entry(ctx).GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN {
+			n.say("The top-up stays open until its charge_by, because the processor may still complete a charge. " +
+				"If the charge has failed, give its id as --reference.")
+		}
 	case op.GetSetTopUpPolicy() != nil:
 		n.tellObstacle(ctx, subject(op))
 	}

@@ -87,3 +87,12 @@ func TestManyTopUpsInARowGetAWarning(t *testing.T) {
 		s.says(policy+terms, "applied", "not in a row")
 	}
 }
+
+func TestAnEarlyDeclineSaysThatTheTopUpStaysOpen(t *testing.T) {
+	s := startAtVersion(t, format.Version12)
+	s.do("topup policy ann --below 900.00 --charge 900.00 --source bob", "account freeze bob")
+	s.says("topup lease", "true")
+	settle := "topup settle " + openTopUpOf(t, s, "ann") + " declined --lease 1"
+	s.says(settle, "stays open")
+	s.says(settle+" --reference failed", "applied", "not stays open")
+}

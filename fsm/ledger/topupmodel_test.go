@@ -337,7 +337,7 @@ func (p *modelPolicy) keepDeclines(earlier modelPolicy) {
 	}
 }
 
-// decline ends a top-up that was not paid. foundNothing means that a stop has kept it from the card.
+// decline ends a top-up that was not paid. foundNothing means that a stop has prevented that.
 func (b *books) decline(p *modelPolicy, t modelTopUp, foundNothing bool, now int64) {
 	p.sum.unsee(t, t.amount)
 	p.open = ""

@@ -37,7 +37,7 @@ func TestDroppedStopsStayAsTheyWere(t *testing.T) {
 	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
 
 	for run := range 2 {
-		b.dropped(1, "apply", target, "--all") // without --processor, the open top-ups need a check
+		b.dropped(0, "apply", target, "--all")
 		if p := read(0); p.GetOpenTopUp() != late || !p.GetPolicy().GetOff() {
 			t.Errorf("after run %d, the top-up %s is not open: %v", run+1, late, p)
 		}

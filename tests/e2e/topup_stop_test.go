@@ -15,7 +15,7 @@ import (
 
 // failingProcessor has stored an error for every charge. It reports what a test has decided since.
 type failingProcessor struct {
-	// asked has the accounts whose cards it was asked to charge, and outcomes its decisions by account.
+	// asked has the accounts whose cards it was asked to charge. outcomes is by account too.
 	asked, outcomes sync.Map
 }
 
@@ -58,7 +58,7 @@ func TestAWorkerChargesNoStoppedCard(t *testing.T) {
 	running.Go(func() { worker.Run(ctx) })
 	defer running.Wait()
 	defer stop()
-	// after advances the clock, and waits until the accounts' top-ups have a new lease and an outcome.
+	// after advances the clock, and waits until the accounts' top-ups have these states.
 	after := func(by time.Duration, want map[string]ballastv1.TopUpState) {
 		t.Helper()
 		do(b.client.AdvanceClock(b.ctx(), by))

@@ -164,8 +164,8 @@ func (s Style) TopUp(t TopUp, scale uint32) string {
 	return text + " (price " + s.Money(t.GetPrice(), t.GetCurrency(), scale) + ")"
 }
 
-// nextTry says what the top-up after a declined one waits for. It returns nothing if the decline has
-// started no wait.
+// nextTry says what the top-up after a declined one waits for. It returns nothing if the decline
+// has started no wait.
 func (s Style) nextTry(declined *ballastv1.TopUpChange) string {
 	if declined.GetUntil() == 0 {
 		return ""
