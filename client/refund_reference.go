@@ -17,9 +17,10 @@ import (
 // on those below it. Its options are ID and WithReference. If nothing is left, the amount is 0.
 //
 // The refund is checked as a whole first, but it is not atomic. After an *UnknownOutcomeError or a
-// *RefusedError, repeat it with the same ID. A repeat finishes the refund, gives nothing back twice,
-// and leaves newer charges alone. With a *RefusedError it also returns the answer, which says what
-// was given back and what is left. The reason is ErrUnknownEntry if no charge has the reference.
+// *RefusedError, repeat it with the same ID. A repeat finishes the refund, gives nothing back
+// twice, and leaves newer charges alone. With a *RefusedError it also returns the answer, which
+// says what was given back and what is left. If no charge has the reference, the reason is
+// ErrUnknownEntry.
 //
 // If the leader is older than 0.13.0, the error is errors.ErrUnsupported.
 func (c *Client) RefundReference(ctx context.Context, account, reference string, options ...OpOption) (*ballastv1.ReferenceRefund, error) {

@@ -19,7 +19,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// chargeSteps charges steps of run-97 to two keys of in-usd. Each costs 0.03, above its hold of 0.02.
+// chargeSteps charges steps of run-97 to two keys of in-usd. Each holds 0.02, and costs 0.03.
 func (w *web) chargeSteps(ctx context.Context, steps int) {
 	ops := []*ballastv1.Operation{
 		client.NewCredit("in-usd", 1000_00), client.NewCreateChildAccount("key-0", "in-usd"), client.NewCreateChildAccount("key-1", "in-usd"),

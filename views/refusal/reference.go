@@ -14,8 +14,8 @@ func OfReference(refund *ballastv1.ReferenceRefund, spell func(r *Refused, name 
 	return &Refused{Op: op, Result: refund.GetRefusal(), Scale: refund.GetScale(), Ledger: refund.GetLedger(), Spell: spell}
 }
 
-// ExplainReference says why the refund of a reference has stopped. rest says in whole sentences what
-// is left, and what to do.
+// ExplainReference says why the refund of a reference has stopped. rest says in whole sentences
+// what is left, and what to do.
 func (r *Refused) ExplainReference(refund *ballastv1.ReferenceRefund) (cause, rest string) {
 	why := r.Explain()
 	switch r.Result.GetCode() {
