@@ -220,7 +220,7 @@ func (f *referenceRefund) giveBack(ctx context.Context) error {
 		}
 		applied, err := f.submitBatch(ctx, f.withoutRefunded(open[:size]))
 		if err != nil {
-			return f.withLeft(err, open)
+			return withLeft(err, open)
 		}
 		open, hasBegun = open[size:], hasBegun || applied
 	}
@@ -283,11 +283,10 @@ func (f *referenceRefund) recordNothingLeft(ctx context.Context) error {
 	return nil
 }
 
-// withLeft adds to a failure how much was still to refund.
-func (f *referenceRefund) withLeft(err error, open []chargeEntry) error {
+// withLeft adds to a failure how many charges were still to refund.
+func withLeft(err error, open []chargeEntry) error {
 	failure := *outcome.Of(err)
-	left := sumsOf(open)
-	failure.Message += fmt.Sprintf(" (left to refund: at most %s, charges: %d)", f.plan.text(left.amount), left.charges)
+	failure.Message += fmt.Sprintf(" (charges left: at most %d; a preview with this id has their sum)", sumsOf(open).charges)
 	return &failure
 }
 

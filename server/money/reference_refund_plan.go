@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/sums"
 	"github.com/ballastdb/ballast/internal/opid"
@@ -95,10 +94,6 @@ func (p *refundPlan) begin(through uint64) {
 		i++
 	}
 	p.newer, p.open, p.hasBegun = p.open[:i], p.open[i:], true
-}
-
-func (p *refundPlan) text(units int64) string {
-	return amount.Format(units, uint32(p.head.Ledger.Scale))
 }
 
 // readPlan reads the reference's entries, as its total does.

@@ -121,7 +121,7 @@ func TestARepeatFinishesAnInterruptedRefund(t *testing.T) {
 	r := startRun(t, 250)
 	r.before("ticket", 100, func() error { return errors.New("the disk is gone") })
 	_, err := r.refund("ticket")
-	if err == nil || !strings.Contains(err.Error(), "interrupted") || !strings.Contains(err.Error(), "at most 1.49, charges: 149") {
+	if err == nil || !strings.Contains(err.Error(), "interrupted") || !strings.Contains(err.Error(), "charges left: at most 149") {
 		t.Errorf("the interrupted refund returns %v", err)
 	}
 	r.wantPaid(149)
