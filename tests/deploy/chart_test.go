@@ -347,8 +347,9 @@ func TestAllFilesNameThisVersion(t *testing.T) {
 		"../Makefile": "VERSION   ?= %s\n", "chart/Chart.yaml": "version: %s\nappVersion: %[1]s\n", "compose/compose.yaml": "/ballast:%s}",
 		"../docs/operating/containers.md": "/ballast:%s",
 		"../sdk/python/pyproject.toml":    `version = "%s"`, "../sdk/typescript/package.json": `"version": "%s"`,
-		"../docs/recipes/testing.md": "/v%[1]s/ballastdb-%[1]s.tgz", "../examples/agent-typescript/README.md": "/v%[1]s\nnpm install $release/ballastdb-%[1]s.tgz",
-		"../package.json": `"version": "%s"`, "../sdk/java/pom.xml": "\n  <version>%s<", "../docs/guides/java.md": ":ballastdb:%s`",
+		"../docs/recipes/testing.md": "/v%[1]s/ballastdb-%[1]s.tgz",
+		"../package.json":            `"version": "%s"`, "../sdk/java/pom.xml": "\n  <version>%s<", "../docs/guides/java.md": ":ballastdb:%s`",
+		"../examples/agent-typescript/README.md":         "/v%[1]s\nnpm install $release/ballastdb-%[1]s.tgz",
 		"../examples/agent-typescript/package-lock.json": "\"ballastdb\",\n      \"version\": \"%s\"",
 	} {
 		if want = fmt.Sprintf(want, number); !strings.Contains(read(t, file), want) {

@@ -34,7 +34,7 @@ func TestAgentExampleInABrowser(t *testing.T) {
 	t.Log(newShell(t, "CHROMIUM="+chromium).run(agentExample(t), "npm", "run", "test:page"))
 }
 
-// The example's README promises a demo that one command starts, and real cards by the Stripe recipe.
+// The example's README promises a demo that one command starts, and real cards with Stripe.
 func TestAgentExampleFollowsItsReadme(t *testing.T) {
 	t.Parallel()
 	script := inRepository(t, "sdk/typescript/test/agent-example.mjs")
