@@ -64,7 +64,7 @@ export async function startProduct(ballast: Ballast, endpoints: string, { port =
     await Promise.all(workers.map((stopWorker) => stopWorker()));
     server.close().closeAllConnections();
     await ballast.close();
-    await rm(dir, { recursive: true });
+    await rm(dir, { recursive: true, maxRetries: 5 }); // a last webhook may still be writing
   }
   return { url, services, payments, linkFor, stop };
 }
