@@ -135,7 +135,7 @@ func (j *Judge) follow(e *format.Entry) {
 		j.followCaps(c)
 		j.followStop(c)
 		j.followAttempt(c)
-	j.followCard(c)
+		j.followCard(c)
 		j.followTopUpPrice(c)
 		j.followHeldBack(c)
 		j.followLow(c)

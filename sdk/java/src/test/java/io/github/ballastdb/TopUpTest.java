@@ -26,7 +26,9 @@ class TopUpTest {
     ballast.createAccount(CreateAccountParams.builder(account).setLedger("usd").build());
     ballast.credit(account, BigDecimal.TEN);
     var policy =
-        SetTopUpPolicyParams.builder(account).setThreshold(BigDecimal.TEN).setAmount(BigDecimal.ONE);
+        SetTopUpPolicyParams.builder(account)
+            .setThreshold(BigDecimal.TEN)
+            .setAmount(BigDecimal.ONE);
     var logged = new CopyOnWriteArrayList<String>();
     var logger = Logger.getLogger("io.github.ballastdb");
     logger.setFilter(record -> !logged.add(new SimpleFormatter().formatMessage(record)));
