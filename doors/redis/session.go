@@ -27,6 +27,9 @@ const (
 	// maxReadAhead is how many more bytes are read while commands are pending.
 	maxReadAhead = 128 << 10
 	readBuffer   = 8 << 10
+	// minFullRecord is less than the smallest record into which TLS libraries split a long write.
+	// After a shorter read, a look for more records is not worth its system call.
+	minFullRecord = 1 << 10
 	// writeBuffer is how many bytes of answers are collected before they are sent.
 	writeBuffer = 64 << 10
 )
@@ -126,13 +129,35 @@ func (c *session) serve() error {
 	return c.flush()
 }
 
-// Read returns more of the next command. Commands that have already arrived join the pending ones,
-// so that they share a call. Before Read waits, it answers all of them.
-func (c *session) Read(p []byte) (n int, err error) {
-	defer func() {
-		c.lastRead = time.Now()
-		c.filledBuffer = n == len(p) || c.readAhead >= maxReadAhead
-	}()
+// Read fills the buffer of the connection's reader, and notes whether the client may have sent
+// more.
+func (c *session) Read(p []byte) (int, error) {
+	n, err := c.readCommands(p)
+	if err == nil && n >= minFullRecord {
+		n += c.readRecords(p[n:])
+	}
+	c.lastRead = time.Now()
+	c.filledBuffer = n == len(p) || c.readAhead >= maxReadAhead
+	return n, err
+}
+
+// readRecords reads what has already arrived. One read of a TLS connection returns only one record,
+// so it would leave room in the buffer although the pipeline continues.
+func (c *session) readRecords(p []byte) (total int) {
+	for total < len(p) {
+		n, _ := c.busy.ReadArrived(c.conn, p[total:]) // the next read repeats an error
+		if n == 0 {
+			break
+		}
+		total += n
+	}
+	c.readAhead += total
+	return total
+}
+
+// readCommands returns more of the next command. Commands that have already arrived join the
+// pending ones, so that they share a call. Before readCommands waits, it answers all of them.
+func (c *session) readCommands(p []byte) (int, error) {
 	if len(c.pending) > 0 && c.calls == nil && c.readAhead < maxReadAhead {
 		if n, _ := c.busy.ReadArrived(c.conn, p); n > 0 { // the next read repeats an error
 			c.readAhead += n

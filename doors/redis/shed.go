@@ -47,7 +47,7 @@ func (c *session) stopTurnAfter(r reply) {
 // stopUnfinishedPipeline makes later turns fail too, if this turn was stopped and the client was
 // still sending when the turn began.
 func (c *session) stopUnfinishedPipeline() {
-	wasSending := c.inCommand || c.filledBuffer
+	wasSending := c.inCommand || c.queue != nil || c.filledBuffer
 	if c.turnStopped && wasSending && c.stopped == nil {
 		c.stopped = &stoppedPipeline{}
 	}

@@ -1,10 +1,14 @@
 package redis_test
 
 import (
+	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -189,6 +193,71 @@ func TestAPipelineStopsAtAFullBatch(t *testing.T) {
 	}
 }
 
+// One read of a TLS connection ends with a record, even if more records have arrived. redis-py ends
+// each record with a whole command.
+func TestAPipelineStopsAtAFullBufferOfTLSRecords(t *testing.T) {
+	const records, perRecord, transaction = 3, 200, "MULTI\r\nINCRBY alice 1\r\nEXEC\r\n"
+	s := open(t, nil)
+	certified := httptest.NewTLSServer(nil)
+	certified.Close()
+	secure := func(on net.Listener) net.Listener {
+		return tls.NewListener(on, &tls.Config{Certificates: certified.TLS.Certificates})
+	}
+	plain, _ := connectThrough(t, secure, s.endpoint, time.Minute, outcome.Shed)
+	socket := &corkedConn{Conn: plain.Conn, out: plain.Conn}
+	roots := x509.NewCertPool()
+	roots.AddCert(certified.Certificate())
+	conn := resptest.Over(tls.Client(socket, &tls.Config{RootCAs: roots, ServerName: "127.0.0.1", DynamicRecordSizingDisabled: true}))
+	(&talk{t, s, conn}).want("PONG", "PING")
+
+	var packet bytes.Buffer
+	socket.out = &packet
+	for range records {
+		_, err := io.WriteString(conn, strings.Repeat(transaction, perRecord))
+		must(t, err)
+	}
+	_, err := packet.WriteTo(plain)
+	must(t, err)
+	for range records * perRecord {
+		wantAnswers(t, conn, "OK", "QUEUED", "-LOADING ")
+	}
+}
+
+// corkedConn lets a test collect several writes, so that they arrive together.
+type corkedConn struct {
+	net.Conn
+	out io.Writer
+}
+
+func (c *corkedConn) Write(p []byte) (int, error) { return c.out.Write(p) }
+
+// A client that has sent MULTI and no EXEC is still sending.
+func TestAShedPipelineDoesNotEndInsideATransaction(t *testing.T) {
+	s := open(t, nil)
+	shared := make(chan io.Writer, 1)
+	conn, _ := connectAndFailOnce(t, s.endpoint, time.Minute, func() *outcome.Failure {
+		if _, err := io.WriteString(<-shared, "EXEC\r\n"); err != nil {
+			t.Error(err)
+		}
+		return outcome.Shed()
+	})
+	shared <- conn
+	_, err := io.WriteString(conn, "INCRBY alice 1\r\nMULTI\r\nINCRBY alice 2\r\n")
+	must(t, err)
+	wantAnswers(t, conn, "-LOADING ", "OK", "QUEUED", "-LOADING ")
+	(&talk{t, s, conn}).want("4", "INCRBY alice 4")
+}
+
+// wantAnswers checks how the next answers begin.
+func wantAnswers(t *testing.T, conn *resptest.Conn, prefixes ...string) {
+	t.Helper()
+	for _, prefix := range prefixes {
+		if answer, err := conn.Answer(); !strings.HasPrefix(answer, prefix) {
+			t.Fatalf("the answer is %s, %v, want %s", answer, err, prefix)
+		}
+	}
+}
+
 // connectAndShedOnce connects to a new door whose first change is shed long before its deadline.
 func connectAndShedOnce(t *testing.T, endpoint string) (conn *resptest.Conn, counted *atomic.Int64) {
 	return connectAndFailOnce(t, endpoint, time.Minute, outcome.Shed)
@@ -197,6 +266,13 @@ func connectAndShedOnce(t *testing.T, endpoint string) (conn *resptest.Conn, cou
 // connectAndFailOnce connects to a new door whose first change fails, with no time for a retry.
 func connectAndFailOnce(
 	t *testing.T, endpoint string, answerTime time.Duration, fail func() *outcome.Failure,
+) (conn *resptest.Conn, counted *atomic.Int64) {
+	return connectThrough(t, func(on net.Listener) net.Listener { return on }, endpoint, answerTime, fail)
+}
+
+// connectThrough is connectAndFailOnce for a door whose listener is wrapped.
+func connectThrough(
+	t *testing.T, wrap func(net.Listener) net.Listener, endpoint string, answerTime time.Duration, fail func() *outcome.Failure,
 ) (conn *resptest.Conn, counted *atomic.Int64) {
 	var hasFailed atomic.Bool
 	intercept := func(
@@ -227,7 +303,7 @@ func connectAndFailOnce(
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must(t, err)
 	served := make(chan error, 1)
-	go func() { served <- door.Serve(connlimit.New(listener, "redis", 100, hclog.NewNullLogger())) }()
+	go func() { served <- door.Serve(wrap(connlimit.New(listener, "redis", 100, hclog.NewNullLogger()))) }()
 	t.Cleanup(func() { must(t, errors.Join(door.Close(context.Background()), <-served)) })
 	conn, err = resptest.Dial(t.Context(), listener.Addr().String())
 	must(t, err)
