@@ -10,7 +10,7 @@ import { available, cluster, funded, proxy, until } from "./support.mjs";
 
 /** Returns a client whose calls fail while `state.isAway`, and its reported losses. */
 async function failing(t, options, status = 401, code = "unauthenticated") {
-  t.mock.method(process, "emitWarning", () => {});
+  if (!process.emitWarning.mock) t.mock.method(process, "emitWarning", () => {}); // a second mock would outlast the test
   const [state, losses] = [{ isAway: false }, []];
   const { url } = await proxy(t, (x) => (state.isAway ? x.problem(status, code) : x.pass()));
   const onUncharged = (charge) => nextTurn().then(() => losses.push(charge.uncharged));
