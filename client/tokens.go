@@ -205,8 +205,8 @@ func (o *Operator) Tokens(ctx context.Context) ([]*ballastv1.Token, error) {
 }
 
 // TokenBySecret returns the token that has a secret, and describes that secret, which may be an old
-// or expired one. Both are nil if the cluster does not know the secret. It sends only a hash. If the
-// leader is older than 0.13.0 and has tokens, it fails with errors.ErrUnsupported.
+// or expired one. Both are nil if the cluster does not know the secret. It sends only a hash. If
+// the leader is older than 0.13.0 and has tokens, it fails with errors.ErrUnsupported.
 func (o *Operator) TokenBySecret(ctx context.Context, secret Token) (*ballastv1.Token, *ballastv1.TokenSecret, error) {
 	hash := sha256.Sum256([]byte(secret))
 	answer, err := o.listTokens(ctx, &ballastv1.ListTokensRequest{Hash: hash[:]})
