@@ -94,12 +94,13 @@ func (r *run) readEarlierLists(ctx context.Context) (*listComparison, error) {
 // originOf judges an entry of an account. layout is the tag of the file's columns.
 func originOf(account string, e *ballastv1.Entry, layout string) origin {
 	_, tag, fromContent := splitContentID(e.GetOperationId())
+	isGrant := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED
 	switch {
-	case e.GetAmount() == 0:
+	case listedAmount(e) == 0:
 		return noList
 	case e.GetOpeningBalance():
 		return markedList
-	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, tag == layout, e.GetOperationId() == account:
+	case isGrant, tag == layout, e.GetOperationId() == account:
 		return likelyList
 	case e.GetKind() != ballastv1.EntryKind_ENTRY_KIND_CREDIT:
 		return noList
@@ -107,6 +108,18 @@ func originOf(account string, e *ballastv1.Entry, layout string) origin {
 		return likelyList
 	}
 	return possibleList
+}
+
+// listedAmount returns the amount that a list's row would have for an entry. A grant that starts
+// later counts when it is made.
+func listedAmount(e *ballastv1.Entry) int64 {
+	switch e.GetKind() {
+	case ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED:
+		return e.GetGrant().GetAmount()
+	case ballastv1.EntryKind_ENTRY_KIND_GRANT_STARTED:
+		return 0
+	}
+	return e.GetAmount()
 }
 
 // collector returns the function that adds up the entries of one account, newest first.
@@ -126,6 +139,7 @@ func (c *listComparison) collector(account string, entries *keys) func(*ballastv
 			return nil
 		}
 		b, made := of(e.GetGrant() != nil), rowOf(account, e)
+		made.units = listedAmount(e)
 		if from > b.origin {
 			b.origin = from
 			b.before.SetInt64(0)
@@ -197,11 +211,15 @@ func (c *listComparison) check() error {
 		}
 	}
 	if differing := c.plan.summary.Changed; differing > 0 {
+		flag := "--opening-balances"
+		if c.OpeningGrants {
+			flag = "--opening-grants"
+		}
 		c.plan.report(evidence{
 			topic:   aboutBalance,
 			finding: render.Count(differing, "opening balance does", "opening balances do") + " not match what was booked before",
 			advice: "An import only adds. If this file is a newer list, correct those accounts with ballast reverse, ballast credit " +
-				"--opening-balance or ballast grant, and import only the other rows, with --opening-balances. " +
+				"--opening-balance or ballast grant create --opening-balance, and import only the other rows, with " + flag + ". " +
 				"ballast reconcile also finds the accounts that the list omits",
 			unless:    "these amounts are to be added to the earlier ones",
 			onlyWarns: !stops,

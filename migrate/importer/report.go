@@ -231,7 +231,7 @@ func (r *run) advice(code ballastv1.ResultCode) string {
 	switch code {
 	case ballastv1.ResultCode_RESULT_CODE_CONFLICT:
 		return "; the id was used before for something else: the row has changed, this run has other flags " +
-			"(such as --reference, --time or --accept debts)," +
+			"(such as --reference, --time, --accept debts, --opening-balances or --opening-grants)," +
 			" or the state file of its first import (" + r.StateFile + ") was lost"
 	case ballastv1.ResultCode_RESULT_CODE_SUPERSEDED:
 		return "; this id has a later attempt: give its number with --attempt"

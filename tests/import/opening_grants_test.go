@@ -26,7 +26,7 @@ func TestImportOfOpeningGrants(t *testing.T) {
 	for range 2 {
 		c.says(t, 0, earlier+" --opening-balances", "give --opening-grants")
 	}
-	c.says(t, 1, earlier+" --opening-grants", "conflict")
+	c.says(t, 1, earlier+" --opening-grants", "conflict", "--opening-grants")
 
 	later := "import " + writeFile(t, "id,account,amount,price\npack-2,bob,50.00,30.00\ncash-2,bob,5.00,\n") + flags + " --opening-grants"
 	for range 2 {
@@ -35,7 +35,8 @@ func TestImportOfOpeningGrants(t *testing.T) {
 	c.says(t, 0, report, "+ sold 80.00", "of which opening balances 35.00")
 
 	newer := writeFile(t, "id,account,amount,price\npack-3,bob,40.00,24.00\n")
-	c.says(t, 2, "import "+newer+flags+" --opening-grants", "bob (grants): 50.00 before, 40.00 in this file")
+	c.says(t, 2, "import "+newer+flags+" --opening-grants", "bob (grants): 50.00 before, 40.00 in this file",
+		"ballast grant create --opening-balance", "the other rows, with --opening-grants")
 
 	c.says(t, 0, "grant create ann 10.00 --price 6.00 --opening-balance --id by-hand")
 	c.says(t, 0, report, "+ sold 80.00", "of which opening balances 41.00")
@@ -43,6 +44,25 @@ func TestImportOfOpeningGrants(t *testing.T) {
 	c.says(t, 0, "statement ann", "opening_balance 10.00")
 	c.says(t, 0, "watch --after 0 --to-newest", "opening balance as a grant of 10.00 to ann")
 	c.says(t, 0, "export entries -", `""opening_balance"":true`)
+}
+
+// Such a grant's entry moves no credit. Its start does, and must not count a second time.
+func TestANewerListIsNotAddedToAGrantThatStartsLater(t *testing.T) {
+	t.Parallel()
+	c, _ := startWithClock(t)
+	c.must("ledger", "create", "usd", "--asset", "USD", "--scale", "2")
+	list := func(account, amount, flag string) string {
+		file := writeFile(t, "account,amount,starts\n"+account+","+amount+",2027-01-10\n")
+		return "import " + file + " --ledger usd --kind-is credit --starts starts --id-from-row --create-accounts " + flag
+	}
+	flags := map[string]string{"ann": "--opening-grants", "bob": "--opening-balances"}
+	for range 2 { // before and after the start
+		for account, flag := range flags {
+			c.says(t, 0, list(account, "50.00", flag))
+			c.says(t, 2, list(account, "40.00", flag), account+" (grants): 50.00 before, 40.00 in this file")
+		}
+		c.must("clock", "advance", "10d")
+	}
 }
 
 // oldSystem has 200 customers, each with a partly used pack. Some packs end in January or February.
