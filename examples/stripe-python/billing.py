@@ -200,7 +200,9 @@ def top_up_of(about: Json) -> returns.Payment:
     if not id:
         raise ByHand(f"{about['id']} is about neither an invoice nor a pack nor a top-up.")
     top_up = ballast.get_top_up(id)
-    require(top_up.state == "succeeded", f"the top-up {id} is not credited")
+    require(top_up.state != "open", f"the top-up {id} is not credited")
+    if top_up.state != "succeeded":
+        raise ByHand(f"{about['id']} is about the top-up {id}, which has ended as {top_up.state}.")
     return ballast.get_grant(id) if ballast.get_entry(top_up.last_sequence).grant else top_up
 
 

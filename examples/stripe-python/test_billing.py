@@ -652,6 +652,26 @@ def test_refunds_of_a_top_up(c, terms):
     assert c.credit == ("0.00" if terms else "-20.00")
 
 
+@each_top_up
+def test_each_partial_refund_of_a_top_up_counts_once(c, terms):
+    paid = c.top_up(**terms)
+    credit = Decimal(c.credit)
+    c.refund(paid, 1000)
+    c.refund(paid, 1500, before=1000)
+    assert Decimal(c.credit) == credit / 2
+
+
+def test_refund_of_a_top_up_that_was_never_credited(c):
+    ballast.set_top_up_policy(c.id, threshold="10.00", amount="50.00")
+    id = ballast.get_top_up_policy(c.id).open_top_up
+    charge = {"id": "ch_2", "payment_intent": "pi_2", "amount_refunded": 5000, "metadata": {"ballast_top_up": id}}
+    with refused("is not credited"):
+        deliver("charge.refunded", charge, None)
+    ballast.settle_top_up(id, "declined")
+    with left_to_a_person("has ended as declined"):
+        deliver("charge.refunded", charge, None)
+
+
 def test_top_up_that_was_settled_by_hand(c):
     paid = c.top_up(reference=False)
     with left_to_a_person("nor a top-up"):
