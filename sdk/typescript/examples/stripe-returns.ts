@@ -36,7 +36,8 @@ async function topUpOf(ballast: Ballast, stripe: Stripe, { payment_intent }: Str
 async function bookRefund(ballast: Ballast, topUp: TopUpRecord, refund: Stripe.Refund, paid: number): Promise<void> {
   if (await entryFor(ballast, refund.id)) return;
   const { amount, currency } = moneyOf(refund);
-  const [first, second] = [{ id: refund.id, reference: refund.id }, { id: `${refund.id}-spent`, reference: refund.id }];
+  const first = { id: refund.id, reference: refund.id, retry_refused: true };
+  const second = { ...first, id: `${refund.id}-spent` };
   const { grant } = await ballast.getEntry(topUp.last_sequence);
   if (!grant) {
     // The plain balance cannot forgive what is spent, so that becomes debt.
@@ -51,8 +52,11 @@ async function bookRefund(ballast: Ballast, topUp: TopUpRecord, refund: Stripe.R
   const credit = (BigInt(topUp.amount_units) * BigInt(refund.amount)) / BigInt(paid);
   if (refund.amount === paid) await endGrant();
   else if (credit > 0) {
-    await ballast.revokeGrant(topUp.id, { amount: decimal(credit, topUp.scale), ...first }).catch((error) => {
+    await ballast.revokeGrant(topUp.id, { amount: decimal(credit, topUp.scale), ...first }).catch(async (error) => {
       if (!(error instanceof RefusedError)) throw error;
+      const { left_units, held_units } = await ballast.getGrant(topUp.id);
+      const kept = BigInt(left_units) + BigInt(held_units) - credit;
+      if (kept > 0) throw new Error(`Holds have the credit of ${topUp.id}. Try again when they have ended.`, { cause: error });
       return endGrant();
     });
   }

@@ -69,6 +69,15 @@ for (const [kind, terms] of Object.entries(kinds)) {
     assert.equal(await ann.share(), kind === "plain balance" ? -0.1 : 0);
   });
 
+  test(`the recipe for Stripe books a refund that a dispute has held up, of a top-up with ${kind}`, async (t) => {
+    const ann = await customer(t, terms);
+    await ann.dispute("needs_response");
+    await assert.rejects(ann.refund(1000), { name: "ExceedsPaymentError" });
+    await ann.dispute("won");
+    await ann.send("charge.refunded", { id: "ch_1" });
+    assert.equal(await ann.share(), 0.8);
+  });
+
   test(`the recipe for Stripe takes no refunded money again from a top-up with ${kind}`, async (t) => {
     const [ann, bob] = [await customer(t, terms), await customer(t, terms)];
     await ann.refund(1000);
@@ -78,6 +87,15 @@ for (const [kind, terms] of Object.entries(kinds)) {
     assert.deepEqual([await ann.share(), await bob.share()], [0, 0]);
   });
 }
+
+test("the recipe for Stripe takes only the refunded share of credit that is held", async (t) => {
+  const ann = await customer(t, kinds["a price"]);
+  await ballast.createHold(ann.account, "150.00", { id: `${ann.account}-job` });
+  await assert.rejects(ann.refund(1500), /Holds have the credit/);
+  await ballast.voidHold(`${ann.account}-job`);
+  await ann.send("charge.refunded", { id: "ch_1" });
+  assert.equal(await ann.share(), 0.7);
+});
 
 test("the recipe for Stripe waits for a top-up's credit, and ignores other payments", async (t) => {
   const ann = await customer(t, {}, { settled: false });
