@@ -23,7 +23,7 @@ type card struct {
 	// served is set if a top-up has succeeded since the policy was set.
 	served bool
 	// paused is set if a top-up was taken back while there was a policy. disputed is set if there
-	// was a chargeback since the first policy. Only resuming ends that pause.
+	// was a chargeback. Only resuming ends that pause.
 	paused, disputed bool
 	hadChargeback    bool
 	// edited is set from a change of the policy to the next reading.
@@ -147,7 +147,7 @@ func (j *Judge) followCard(c *change) {
 		k.must = false
 	case e.Kind == format.EntryChargeback:
 		k.hadChargeback = k.hadChargeback || c.pays
-		k.disputed = k.disputed || k.terms.On && c.pays
+		k.disputed = k.disputed || c.pays
 		k.paused = k.paused || k.disputed
 	case e.Kind == format.EntryReversal && c.amount < 0:
 		k.paused = k.paused || k.policy.On && k.bought[e.Original]
@@ -243,7 +243,7 @@ func (j *Judge) judgeTopUps(a *account, r *Reading) {
 	if low && p.Open == "" && !r.Closed && !j.isTrue(p.HeldBack, k, r) {
 		j.report(8, a, "a top-up that is held back does not say why", "has the obstacle %d", p.HeldBack)
 	}
-	if p.Paused != k.paused {
+	if p.Paused != (k.paused && k.terms.On) { // before the first policy, nothing shows a pause
 		j.report(9, a, "a pause begins or ends without a reason", "reads paused: %t", p.Paused)
 	}
 	if k.broken != "" {

@@ -138,7 +138,7 @@ func (v budget) sorted() *budget {
 // viewPolicy returns a draft's policy, or nil if there is none.
 func (u *unit) viewPolicy(t *accountDraft) *TopUpPolicy {
 	p := u.openPolicy(t)
-	if p == nil {
+	if p == nil || !p.hasTerms() {
 		return nil
 	}
 	v := u.readPolicy(t, p)

@@ -93,8 +93,8 @@ func (p *topUpPolicy) encode(rec []byte) {
 	putI64(rec[offPolicyUnit:], p.unit)
 }
 
-// policyTable is the table of policies. An account gets a record with its first policy and keeps it
-// forever.
+// policyTable is the table of policies. An account gets a record with its first policy or
+// chargeback, and keeps it forever.
 type policyTable struct {
 	table  *page.Table
 	byUser map[uint32]uint32 // account's slot -> policy's slot
@@ -131,6 +131,17 @@ func (u *unit) openPolicy(t *accountDraft) *policyDraft {
 	}
 	return t.policy
 }
+
+// createPolicy gives an account a policy that is off and has no terms.
+func (u *unit) createPolicy(t *accountDraft) *policyDraft {
+	credits, _ := u.systemAccounts(t.ledger)
+	t.policy = reuse(&u.policies)
+	*t.policy = policyDraft{created: true, owner: t, topUpPolicy: topUpPolicy{account: t.slot, source: credits, since: u.now()}}
+	return t.policy
+}
+
+// hasTerms reports whether a policy was ever set. If not, its record only keeps a pause.
+func (p *topUpPolicy) hasTerms() bool { return p.keyLifetime != 0 }
 
 // evaluateSetTopUp sets, replaces, resumes or removes an account's policy.
 func (u *unit) evaluateSetTopUp(r *request) {
@@ -171,9 +182,7 @@ func (u *unit) setPolicy(r *request, t *accountDraft) {
 	}
 	p := u.openPolicy(t)
 	if p == nil {
-		p = reuse(&u.policies)
-		*p = policyDraft{created: true, owner: t, topUpPolicy: topUpPolicy{account: t.slot, since: u.now()}}
-		t.policy = p
+		p = u.createPolicy(t)
 	} else if !p.on && u.follows(topUpIDsAreRenewed) {
 		p.beginSeries(u.now())
 	}

@@ -188,7 +188,11 @@ func (s *State) TopUpPolicy(account []byte) (v TopUpPolicy, known, ok bool) {
 	}
 	u := &unit{state: s}
 	t := u.open(slot)
-	v = u.readPolicy(t, u.openPolicy(t))
+	p := u.openPolicy(t)
+	if !p.hasTerms() {
+		return v, true, false
+	}
+	v = u.readPolicy(t, p)
 	if v.On && v.Open == "" {
 		v.HeldBack = s.obstacleOf(slot)
 	}

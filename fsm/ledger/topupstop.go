@@ -23,7 +23,8 @@ const (
 
 func (p *topUpPolicy) isPaused() bool { return p.pause != notPaused }
 
-// pauseTopUps pauses an account's policy, because a payment was taken back.
+// pauseTopUps pauses an account's policy, because a payment was taken back. After a chargeback,
+// an account without a policy gets a record too, so that its first policy is paused.
 func (u *unit) pauseTopUps(t *accountDraft, cause topUpPause) {
 	if !u.follows(chargebacksPauseUntilResumed) {
 		cause = pausedWithoutCause
@@ -32,7 +33,10 @@ func (u *unit) pauseTopUps(t *accountDraft, cause topUpPause) {
 		return
 	}
 	p := u.openPolicy(t)
-	if p != nil && (!p.isPaused() || cause == pausedByChargeback) {
+	if p == nil {
+		p = u.createPolicy(t)
+	}
+	if !p.isPaused() || cause == pausedByChargeback {
 		p.pause = cause
 	}
 }

@@ -66,9 +66,8 @@ func (b *Books) chargeBack(op *ballastv1.Chargeback, sequence uint64) Answer {
 	g.left -= d.left
 	b.disputes = append(b.disputes, d)
 	b.debts = append(b.debts, debt{g.account, d.serial, d.debt, unpaid})
-	if a := b.accounts[g.account]; a.terms != nil {
-		a.paused, a.disputed = true, true
-	}
+	a := b.accounts[g.account]
+	a.paused, a.disputed = true, true
 	m := movement{kind: ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK, from: g.account, amount: d.moved, parts: []part{{i, d.left}}}
 	return b.post(m, 0)
 }
