@@ -98,7 +98,7 @@ func (p *plan) reportTotals(r *reading) {
 		}
 	}
 	if len(rounded) > 0 {
-		p.summary.warn("%s. Rounding can explain that, so such a total is not imported: %s", rounded.text(), lineList(rounded.lines()))
+		p.summary.warn("%s. Rounding can explain the difference. Skipped as a total: %s", rounded.text(), lineList(rounded.lines()))
 	}
 	if len(skipped) > 0 {
 		p.summary.warn("%s. Not imported, as --accept balance says: %s", skipped.text(), lineList(skipped.lines()))
