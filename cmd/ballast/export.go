@@ -92,11 +92,11 @@ func newExportAccountsCommand(a *cli.App) *cobra.Command {
 		selected.tellWiderSearch(ctx, a, c, e.source.choice()...)
 		e.extras.Expiring = selected.filter.GetExpiresBefore() != 0
 		if e.period != nil {
-			return export(a, &e, "balances", args[0], e.extras.Balances, func() (*exportRows[*ballastv1.AccountBalance], error) {
+			return export(ctx, a, c, &e, "balances", args[0], e.extras.Balances, func() (*exportRows[*ballastv1.AccountBalance], error) {
 				return e.balances(ctx, a, c, selected, system)
 			})
 		}
-		return export(a, &e, "accounts", args[0], e.extras.Accounts, func() (*exportRows[*ballastv1.Account], error) {
+		return export(ctx, a, c, &e, "accounts", args[0], e.extras.Accounts, func() (*exportRows[*ballastv1.Account], error) {
 			return rowsOf(openBooks(ctx, a, c, e.source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Account], error) {
 				return c.ExportAccounts(ctx, r.endpoint, &ballastv1.ExportAccountsRequest{
 					LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: selected.ledger, Filter: selected.filter, IncludeSystem: system,
@@ -141,7 +141,7 @@ func newExportEntriesCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
-		return export(a, &e, "entries", args[0], exporter.Entries, func() (*exportRows[*ballastv1.Entry], error) {
+		return export(ctx, a, c, &e, "entries", args[0], exporter.Entries, func() (*exportRows[*ballastv1.Entry], error) {
 			return e.entries(ctx, a, c, after, until)
 		})
 	})
@@ -175,7 +175,7 @@ func (t timeOr) Set(text string) error {
 
 // export reads rows from a member and writes them to a file.
 func export[T any](
-	a *cli.App, e *exportFlags, what, file string,
+	ctx context.Context, a *cli.App, c *client.Client, e *exportFlags, what, file string,
 	writer func(io.Writer, exporter.Format) (*exporter.Writer[T], error), open func() (*exportRows[T], error),
 ) error {
 	format, err := e.chosen(file)
@@ -202,6 +202,7 @@ func export[T any](
 	if err := copyRows(a, rows, w); err != nil {
 		return errors.Join(err, w.Discard(), to.Drop())
 	}
+	w.MayHaveGrants = e.mayHaveGrants(ctx, c, rows.ledgersInDoubt)
 	if err := w.End(what, rows.head, e.bare); err != nil {
 		return errors.Join(err, to.Drop())
 	}
@@ -233,6 +234,7 @@ func copyRows[T any](a *cli.App, rows *exportRows[T], w *exporter.Writer[T]) err
 			if err := w.Write(row); err != nil {
 				return err
 			}
+			rows.noteDoubt(row)
 		}
 		read++
 		tick.at(read, rows.head.GetExpectedRows())

@@ -22,6 +22,8 @@ type exportRows[T any] struct {
 	// keep selects the rows to write; nil selects all.
 	keep  func(T) bool
 	close func()
+	// ledgersInDoubt are those of the written rows whose held or paid money may be in grants.
+	ledgersInDoubt []string
 	// notes are shown when the export is complete.
 	notes []string
 }
@@ -35,6 +37,32 @@ func rowsOf[T any](books *client.Books[T], err error) (*exportRows[T], error) {
 		rows.notes = []string{fmt.Sprintf("entries up to %d have expired: the oldest available is entry %d", oldest-1, oldest)}
 	}
 	return rows, nil
+}
+
+// noteDoubt keeps a row's ledger if no column shows how much of the row's money is in grants.
+func (r *exportRows[T]) noteDoubt(row T) {
+	var ledger string
+	var inDoubt int64
+	switch row := any(row).(type) {
+	case *ballastv1.Account:
+		ledger, inDoubt = row.GetLedger(), row.GetHeld()
+	case *ballastv1.AccountBalance:
+		ledger, inDoubt = row.GetLedger(), row.GetPosted()-row.GetFree()
+	}
+	if inDoubt != 0 && !slices.Contains(r.ledgersInDoubt, ledger) {
+		r.ledgersInDoubt = append(r.ledgersInDoubt, ledger)
+	}
+}
+
+// mayHaveGrants reports whether one of the ledgers has ever had a grant, or cannot be asked. A
+// ledger's first grant opens its account for expired grants.
+func (e *exportFlags) mayHaveGrants(ctx context.Context, c *client.Client, ledgers []string) bool {
+	for _, ledger := range ledgers {
+		if _, err := c.Account(ctx, "@"+ledger+"/expired", e.source.choice()...); !errors.Is(err, client.ErrUnknownAccount) {
+			return true
+		}
+	}
+	return false
 }
 
 // balances returns the balances at the end of the period.

@@ -13,6 +13,9 @@ import (
 // LastLine is the start of the line that ends an export and proves it complete.
 const LastLine = "# whole: "
 
+// MayHaveGrants ends that line if some of the export's money may be in grants that no column shows.
+const MayHaveGrants = "; may have grants"
+
 // separators begin a new cell inside a text if a spreadsheet does not split the file at commas. It
 // then ignores the quotes around the text too.
 const separators = ";\t\r\n"

@@ -38,6 +38,7 @@ type reading struct {
 	only, starts                                           int
 
 	export                           exportColumns
+	entry                            entryColumns
 	labels                           []int // of Mapping.labelColumns
 	inUse                            []int // all of the above except export and labels, and those of leaveOut
 	leaveOut, leaveOutWithoutAccount []leaveOut
@@ -139,7 +140,7 @@ func (r *reading) findColumns(ctx context.Context) error {
 	r.code = find(true, r.Code)
 	r.only, r.starts = find(true, r.Only), find(true, r.Starts)
 	r.price, r.priceCurrency = find(true, r.Price), find(true, r.PriceCurrency)
-	r.export = r.findExportColumns()
+	r.export, r.entry = r.findExportColumns(), r.findEntryColumns()
 	r.labels = r.positions(r.labelColumns())
 	r.idWithout = r.positions(append([]string{r.Expect}, r.IDWithout...))
 	if len(r.IDWith) > 0 && find(true, r.IDWith[0]) >= 0 {

@@ -80,6 +80,8 @@ type Table struct {
 	// These describe the last pass too: its last row, and how many rows an export has lost.
 	last Row
 	lost int
+	// mayHaveGrants means that the last line of an export says so.
+	mayHaveGrants bool
 	// endsInBox means that no edge of a box follows the last row.
 	endsInBox bool
 }
@@ -265,6 +267,7 @@ func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
 				t.fit(&row)
 				if row.Problem != "" && len(row.Cells) > 0 && strings.HasPrefix(row.Cells[0], csvtext.LastLine) {
 					t.lost = exportedRows(row) - rows
+					t.mayHaveGrants = strings.Contains(strings.Join(row.Cells, ""), csvtext.MayHaveGrants)
 					continue
 				}
 			}
@@ -286,6 +289,10 @@ func exportedRows(last Row) (rows int) {
 	}
 	return 0
 }
+
+// MayHaveGrants reports whether the last line of an export says that some of its money may be in
+// grants. Call it after Rows.
+func (t *Table) MayHaveGrants() bool { return t.mayHaveGrants }
 
 // Incomplete returns why the input may be only a part of a file, or "". Call it after Rows, with
 // the columns in which a shorter number would go unnoticed.

@@ -79,6 +79,8 @@ type Writer[T any] struct {
 	// Period, if set, is what the rows are about. The last line names it, and a workbook has a
 	// sheet for it.
 	Period *report.PeriodView
+	// MayHaveGrants makes the last line of a CSV file say that held or paid money may be in grants.
+	MayHaveGrants bool
 
 	columns []column[T]
 	format  Format
@@ -227,17 +229,20 @@ func (e *Writer[T]) last(what string, head *ballastv1.BooksHead) error {
 		format = csvtext.LastLine + "%s, %d rows, index %d, sequence %d, log time %s, cluster %s%s\n"
 		quote = func(s string) string { return s }
 	}
-	period := ""
+	ending := ""
 	switch p := e.Period; {
 	case p == nil:
 	case e.csv == nil:
-		period = fmt.Sprintf(`,"period":{"from":%s,"until":%s,"timezone":%s,"by":%s}`,
+		ending = fmt.Sprintf(`,"period":{"from":%s,"until":%s,"timezone":%s,"by":%s}`,
 			quote(p.From), quote(p.Until), quote(p.Timezone), quote(p.By))
 	default:
-		period = fmt.Sprintf(", from %s until %s by %s", cmp.Or(p.From, "the first entry"), p.Until, p.By)
+		ending = fmt.Sprintf(", from %s until %s by %s", cmp.Or(p.From, "the first entry"), p.Until, p.By)
+	}
+	if e.csv != nil && e.MayHaveGrants {
+		ending += csvtext.MayHaveGrants
 	}
 	line := fmt.Sprintf(format, quote(what), e.rows, head.GetIndex(), head.GetSequence(),
-		quote(timetext.Format(head.GetLogTime())), quote(head.GetClusterId()), period)
+		quote(timetext.Format(head.GetLogTime())), quote(head.GetClusterId()), ending)
 	if e.csv != nil && strings.Count(line, ",") == len(e.columns)-1 { // readers would take it for a row
 		line = strings.ReplaceAll(line, ", log time", "; log time")
 	}
