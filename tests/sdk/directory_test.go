@@ -38,6 +38,28 @@ func TestStoredChargesStayReadable(t *testing.T) {
 	}
 }
 
+// TestAShortProgramSendsAnOlderLibrarysCharge ends before the wait for other clients does, and never
+// closes its client.
+func TestAShortProgramSendsAnOlderLibrarysCharge(t *testing.T) {
+	t.Parallel()
+	all, s := libraries(t), openShop(t, testcluster.Options{Members: 1})
+	for _, l := range all {
+		if l.name == "go" { // only Close can tell it that the program ends
+			continue
+		}
+		t.Run(l.name, func(t *testing.T) {
+			s.open(t, l.name, "usd", 1_00, 0)
+			directory := t.TempDir()
+			file := fmt.Sprintf("%.16x.charge", sha256.Sum256([]byte(l.name)))
+			write(t, directory, file, strings.NewReplacer("NAME", l.name, `"made"`, `"none"`).Replace(storedCharge))
+			ageCharges(t, directory, 1)
+			l.start(t, patience, append([]string{"BALLAST_CHARGES_DIR=" + directory, "DRIVER_ENDS_UNCLOSED=1"}, s.env...)...).close(t)
+			ageCharges(t, directory, 0)
+			s.awaitBalance(t, l.name, "0.60")
+		})
+	}
+}
+
 // TestTwoClustersShareADirectory restarts a program that has a client for each of two clusters, and
 // one directory. Both clusters have the account, so either would book the other's charges.
 func TestTwoClustersShareADirectory(t *testing.T) {

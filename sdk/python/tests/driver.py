@@ -120,6 +120,8 @@ async def answer(n: int, **given: Any) -> None:
 
 
 async def main() -> None:
+    if "DRIVER_ENDS_UNCLOSED" in os.environ:
+        return
     calls = []
     async with other_client or nullcontext(), client:
         while line := await asyncio.to_thread(sys.stdin.readline):

@@ -55,6 +55,7 @@ export class Directory {
 
   /** Returns bills that their workers have not settled, each with its file and the time of that file. */
   async leftOver(knownIds: string[], most: number): Promise<LeftOver[]> {
+    this.owner.hasPostponed = false;
     const known = new Set(knownIds.map(stem));
     const found: LeftOver[] = [];
     for (const name of await readdir(this.#path)) {

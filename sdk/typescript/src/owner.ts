@@ -35,12 +35,13 @@ export function readOrigin(text: string): Origin {
 
 /** A client that keeps its charges in a directory. */
 export class Owner {
+  /** A file of the last scan has to wait for the program's other clients. */
+  hasPostponed = false;
   readonly #self: Presence;
   readonly #reference: WeakRef<Presence>;
   readonly #warnedOf = new Set<string>();
   /** A program makes its clients one after the other. */
   #aloneFrom = runtime.now() + adoptAfterMs;
-  #hasPostponed = false;
 
   constructor(path: string, urls: readonly string[]) {
     this.#self = { path, urls: [...new Set(urls.map((url) => url.toLowerCase()))].sort(), otherUrls: new Set() };
@@ -63,10 +64,9 @@ export class Owner {
     openClients().delete(this.#reference);
   }
 
-  /** Stops waiting for the program's other clients. Reports whether a file has had to wait. */
-  stopWaiting(): boolean {
+  /** Stops waiting for the program's other clients. */
+  stopWaiting(): void {
     this.#aloneFrom = 0;
-    return this.#hasPostponed;
   }
 
   get isAlone(): boolean {
@@ -95,8 +95,9 @@ export class Owner {
   maySend(origin: Origin, file: string): boolean {
     if (this.owns(origin)) return true;
     if (this.isAlone && !this.#hasAnyOf(origin.other_urls)) {
-      this.#hasPostponed = runtime.now() < this.#aloneFrom;
-      return !this.#hasPostponed;
+      const mustWait = runtime.now() < this.#aloneFrom;
+      this.hasPostponed ||= mustWait;
+      return !mustWait;
     }
     const cluster = origin.urls[0] ?? "an unknown cluster";
     if (!this.#warnedOf.has(cluster)) {

@@ -62,7 +62,7 @@ const atOnce = 256;
 
 /** The charges of one client. */
 export class Queue {
-  /** The queues that have charges, which the end of the process must not drop silently. */
+  /** The queues that have charges or postponed files, which the end of the process must not drop silently. */
   static readonly #busy = new Set<Queue>();
   static #watchesExit = false;
 
@@ -129,7 +129,7 @@ export class Queue {
     kept = { bill, charge: outcome(bill, { pending: true, error: silence(bill) }), since: Date.now() };
     this.#kept.set(bill.id, kept);
     if (bill.hold !== "made") this.outage.owe(bill.account, bill.id, readAmount(bill.amount));
-    Queue.#watchExit(this);
+    this.#noteIfBusy();
     return kept;
   }
 
@@ -170,8 +170,9 @@ export class Queue {
     await finishAll(); // a meter's step that had no answer is voided only now
     await Promise.allSettled(this.#firstTries);
     await this.#stopSending();
-    if (this.#directory?.owner.stopWaiting()) {
-      this.#wake(); // for the files that had to wait
+    if (this.#directory?.owner.hasPostponed) {
+      this.#directory.owner.stopWaiting();
+      this.#wake();
       await this.#stopSending();
     }
     this.#directory?.owner.close();
@@ -181,6 +182,11 @@ export class Queue {
     this.#sender?.closing.abort();
     runtime.clearTimer(this.#nextScan);
     await this.#sender?.done;
+  }
+
+  #noteIfBusy(): void {
+    if (this.#kept.size > 0 || this.#directory?.owner.hasPostponed) Queue.#watchExit(this);
+    else Queue.#busy.delete(this);
   }
 
   static #watchExit(queue: Queue): void {
@@ -227,7 +233,7 @@ export class Queue {
     if (!this.#isKept(kept)) return false;
     this.#kept.delete(kept.bill.id);
     this.outage.release(kept.bill.account, kept.bill.id);
-    if (this.#kept.size === 0) Queue.#busy.delete(this);
+    this.#noteIfBusy();
     return true;
   }
 
@@ -335,6 +341,7 @@ export class Queue {
   async #adopt(): Promise<void> {
     const found = await this.#directory?.leftOver([...this.#kept.keys()], this.#maxPending - this.#kept.size).catch(warnOfDisk);
     for (const { bill, file, since } of found ?? []) Object.assign(this.keep(bill), { since, file, isDeferred: true });
+    this.#noteIfBusy();
   }
 
   /** Begins with one charge, and stops if the cluster is away. Chance picks it, so that none blocks the rest. */

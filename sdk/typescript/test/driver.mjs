@@ -114,5 +114,7 @@ for await (const line of createInterface(process.stdin)) {
     .then((answer) => ({ outcome: "done", ...answer }), failure)
     .then((answer) => console.log(JSON.stringify({ n: call.n, ...answer })));
 }
-await ballast.close();
-await other?.close();
+if (!process.env.DRIVER_ENDS_UNCLOSED) {
+  await ballast.close();
+  await other?.close();
+}

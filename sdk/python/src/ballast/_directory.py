@@ -58,6 +58,7 @@ class Directory:
 
     def left_over(self, known_ids: Iterable[str], most: int) -> list[tuple[Bill, Path, float]]:
         """Returns bills that their workers have not settled, each with its file and the time of that file."""
+        self.owner.has_postponed = False
         known = set(map(_stem, known_ids))
         found: list[tuple[Bill, Path, float]] = []
         for file in self._path.glob("*.charge"):

@@ -44,7 +44,8 @@ class Owner:
         self._urls = frozenset(_USER.sub("", url).lower() for url in urls)
         self._other_urls: set[str] = set()  # it never shrinks, because a closed client leaves its files behind
         self._alone_from = time.monotonic() + patience  # a program makes its clients one after the other
-        self._has_postponed = False
+        self.has_postponed = False
+        """A file of the last scan has to wait for the program's other clients."""
         self._warned_of: set[Origin] = set()
 
     def open(self) -> None:
@@ -67,10 +68,9 @@ class Owner:
     def close(self) -> None:
         _open_owners.pop(id(self), None)
 
-    def stop_waiting(self) -> bool:
-        """Stops waiting for the program's other clients. Reports whether a file has had to wait."""
+    def stop_waiting(self) -> None:
+        """Stops waiting for the program's other clients."""
         self._alone_from = 0.0
-        return self._has_postponed
 
     @property
     def is_alone(self) -> bool:
@@ -97,8 +97,9 @@ class Owner:
         if self.owns(origin):
             return True
         if self.is_alone and self._urls.isdisjoint(origin.other_urls):
-            self._has_postponed = time.monotonic() < self._alone_from
-            return not self._has_postponed
+            must_wait = time.monotonic() < self._alone_from
+            self.has_postponed |= must_wait
+            return not must_wait
         if origin not in self._warned_of:
             self._warned_of.add(origin)
             about = min(self._urls), min(origin.urls, default="an unknown cluster"), file, _ADVICE

@@ -187,9 +187,6 @@ class Queue:
 
     async def _stop(self) -> None:
         await _background.finish(self)
-        if self._directory and self._directory.owner.stop_waiting():
-            self._start_sending()  # for the files that had to wait
-            await _background.finish(self)
         self._cancel_scan()
         if self._directory:
             self._directory.owner.close()
@@ -309,10 +306,11 @@ class Queue:
             if time.monotonic() >= next_scan:
                 await self._adopt()
                 next_scan = time.monotonic() + ADOPT_AFTER
-            if not self._deferred():
+            if not self._deferred() and not self._has_postponed():
                 return
             await asyncio.wait([closing], timeout=PAUSE)
             if closing.done():  # a round that is under way may have failed before the cluster came back
+                await self._adopt_postponed()
                 await asyncio.gather(*under_way, self._send_deferred(is_last=True))
                 break
             under_way = [asyncio.create_task(self._send_deferred(is_last=False))]
@@ -326,6 +324,15 @@ class Queue:
         for bill, file, written in await self._on_disk(lambda directory: directory.left_over(known, room)) or []:
             kept = self.keep(bill)
             kept.since, kept.file, kept.is_deferred = written, file, True
+
+    def _has_postponed(self) -> bool:
+        return self._directory is not None and self._directory.owner.has_postponed
+
+    async def _adopt_postponed(self) -> None:
+        """Adopts the files that wait for other clients, because the client closes, or the program ends."""
+        if self._directory and self._has_postponed():
+            self._directory.owner.stop_waiting()
+            await self._adopt()
 
     async def _send_deferred(self, is_last: bool) -> None:
         """Begins with one charge, and stops if the cluster is away. Chance picks it, so that none blocks the rest."""
