@@ -38,8 +38,8 @@ func TestStoredChargesStayReadable(t *testing.T) {
 	}
 }
 
-// TestAShortProgramSendsAnOlderLibrarysCharge ends before the wait for other clients does, and never
-// closes its client.
+// TestAShortProgramSendsAnOlderLibrarysCharge ends before the wait for other clients does, and
+// never closes its client.
 func TestAShortProgramSendsAnOlderLibrarysCharge(t *testing.T) {
 	t.Parallel()
 	all, s := libraries(t), openShop(t, testcluster.Options{Members: 1})
