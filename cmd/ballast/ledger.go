@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/migrate/cells"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/refusal"
+	"github.com/ballastdb/ballast/views/report"
 )
 
 func newLedgerCreateCommand(a *cli.App) *cobra.Command {
@@ -92,7 +93,7 @@ func newLedgerListCommand(a *cli.App) *cobra.Command {
 		for _, l := range ledgers {
 			names = append(names, l.GetName())
 		}
-		onStandby, err := ledgersOnStandby(ctx, c, names, read.options()...)
+		onStandby, err := report.LedgersOnStandby(ctx, c, names, read.options()...)
 		if err != nil {
 			return err
 		}

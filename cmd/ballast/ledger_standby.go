@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -15,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/redismove"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/report"
 )
 
 const ledgerStandbyHelp = `Put a ledger on standby, because another cluster has its money. The ledger then refuses every call that moves or
@@ -70,16 +70,19 @@ func setStandby(ctx context.Context, a *cli.App, c *client.Client, ledger string
 	if err != nil && !errors.Is(err, client.ErrUnknownAccount) {
 		return false, err
 	}
-	if on && isFenced(account) || !on && !account.GetFrozen() {
+	if account != nil {
+		if err := checkNoRedisMove(ctx, c, account); err != nil {
+			return false, err
+		}
+	}
+	if on && report.IsFenced(account) || !on && !account.GetFrozen() {
 		return true, nil
 	}
 	if account == nil {
-		err = sendOne(ctx, a, c, client.NewCreateAccount(id, ledger, client.Limits{}, client.WithReference(limits.StandbyReference)))
-	} else {
-		err = checkNoRedisMove(ctx, c, account)
-	}
-	if err != nil || account == nil && a.DryRun { // a preview has opened no account to freeze
-		return false, err
+		err := sendOne(ctx, a, c, client.NewCreateAccount(id, ledger, client.Limits{}, client.WithReference(limits.StandbyReference)))
+		if err != nil || a.DryRun { // a preview has opened no account to freeze
+			return false, err
+		}
 	}
 	freeze := client.Thawed
 	if on {
@@ -138,40 +141,4 @@ func (v standbyView) write(a *cli.App) error {
 			"To see them: ballast topup list --ledger %s", render.Count(v.OpenTopUps, "open top-up", "open top-ups"), cli.ShellWord(v.Ledger))})
 	}
 	return nil
-}
-
-// isFenced reports whether a standby account stops its ledger's money. In the rehearsal of a move
-// from Redis it is frozen too, but money moves.
-func isFenced(standby *ballastv1.Account) bool {
-	return standby.GetFrozen() && standby.GetFrozenCredits()
-}
-
-// ledgersOnStandby reports which of the ledgers are on standby.
-func ledgersOnStandby(ctx context.Context, c *client.Client, ledgers []string, options ...client.ReadOption) (map[string]bool, error) {
-	const accountsPerRead = 1000
-	var ids []string
-	for _, name := range ledgers {
-		ids = append(ids, limits.StandbyAccount(name))
-	}
-	onStandby := map[string]bool{}
-	for some := range slices.Chunk(ids, accountsPerRead) {
-		answer, err := c.Accounts(ctx, some, options...)
-		if err != nil {
-			return nil, err
-		}
-		for _, account := range answer.GetAccounts() {
-			onStandby[account.GetLedger()] = isFenced(account)
-		}
-	}
-	return onStandby, nil
-}
-
-// warnOfStandby keeps the figures of a ledger that was left behind out of the books.
-func warnOfStandby(ctx context.Context, a *cli.App, c *client.Client, ledger string, options ...client.ReadOption) error {
-	onStandby, err := ledgersOnStandby(ctx, c, []string{ledger}, options...)
-	if onStandby[ledger] {
-		printWarnings(a, []string{fmt.Sprintf("Ledger %s is on standby here, so another cluster or system has its money. "+
-			"Take its figures from there: plans renew here too, so these may show sales that never happened.", ledger)})
-	}
-	return err
 }

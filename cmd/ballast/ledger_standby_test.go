@@ -48,6 +48,9 @@ func TestAMoveFromRedisKeepsItsStandby(t *testing.T) {
 	}
 	record("account unfreeze @usd/standby", "switched")
 	s.says("ledger standby usd", "a move from Redis")
+	record("account freeze @usd/standby --credits-too", "following")
+	s.says("ledger list", "true")
+	s.says("ledger standby usd", "a move from Redis") // the mover would end this standby
 	record("account freeze @usd/standby", "rehearsing")
 	s.says("ledger standby usd --off", "a move from Redis")
 	s.says("ledger list", "not true") // money moves in a rehearsal

@@ -63,9 +63,11 @@ func newReportCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		f.selected.tellWiderSearch(ctx, a, c, f.source.choice()...)
-		if err := warnOfStandby(ctx, a, c, request.GetLedger(), f.source.choice()...); err != nil {
+		warnings, err := report.StandbyWarnings(ctx, c, request.GetLedger(), f.source.choice()...)
+		if err != nil {
 			return err
 		}
+		printWarnings(a, warnings)
 		var revenue *report.Revenue
 		if a.Format == cli.FormatWorkbook {
 			if revenue, err = report.RevenueSheet(f.askRevenue(ctx, a, c, request)); err != nil {

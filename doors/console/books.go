@@ -29,6 +29,8 @@ type books struct {
 	ByEventTime bool
 	// Problem says why the page has no figures.
 	Problem string
+	// StandbyWarnings say that another cluster or system has the ledger's true figures.
+	StandbyWarnings []string
 	*figures
 	// OfRevenue means that the page has Revenue in place of the figures.
 	OfRevenue bool
@@ -69,6 +71,9 @@ func (v *pageRequest) books() error {
 		return err
 	}
 	if page.Ledger != nil && page.Problem == "" {
+		if page.StandbyWarnings, err = report.StandbyWarnings(v.ctx, v.client, page.Ledger.GetName(), v.read()...); err != nil {
+			return err
+		}
 		if page.OfRevenue {
 			page.Revenue, err = v.readRevenue(page)
 		} else {

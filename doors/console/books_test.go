@@ -11,6 +11,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/limits"
 )
 
 func TestBooks(t *testing.T) {
@@ -42,6 +43,12 @@ func TestBooks(t *testing.T) {
 
 	s.do(client.NewCreateGrant("cid", 9, client.GrantTerms{}, client.WithID("promo")), client.NewRevokeGrant("promo"))
 	s.read("books?ledger=points", "Revoked", "Adds up")
+
+	standby := limits.StandbyAccount("points")
+	s.do(client.NewCreateAccount(standby, "points", client.Limits{}, client.WithReference(limits.StandbyReference)))
+	s.do(client.NewSetFrozen(standby, client.FullyFrozen))
+	s.read("books?ledger=points", "Ledger points is on standby here")
+	s.read("books", "!standby")
 
 	// The addresses of release 0.2.0 keep their meaning.
 	s.read("books?count=all", "Closing balance 183.00")
