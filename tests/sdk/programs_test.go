@@ -87,7 +87,8 @@ func TestNPMInstallsThePrograms(t *testing.T) {
 
 	// Without its package, the command must not hide the program on PATH from npm's scripts.
 	must(t, os.RemoveAll(onlyFile(t, project, "node_modules/ballastdb-*")))
-	if got := newShell(t).run(project, "npm", "exec", "--offline", "--no", "--", "ballast", "--version"); !strings.Contains(got, "ballast 0.") {
+	got := newShell(t).run(project, "npx", "--offline", "--no-install", "ballast", "--version")
+	if !strings.Contains(got, version.Release()) {
 		t.Errorf("with the program on PATH, the command prints %q", got)
 	}
 	command := exec.CommandContext(t.Context(), filepath.Join(project, "node_modules/.bin/ballast"))
