@@ -95,6 +95,8 @@ func feedOfAll() (entries []*ballastv1.Entry, words []string) {
 		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED, paid)
 	add("top-up t1 of 30.00 for alice declined, waits at least until 2023-11-14 22:13:20 UTC", ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED,
 		topUp(&ballastv1.TopUpChange{Until: fakeTime, Ended: true}))
+	add("top-up t1 of 30.00 for alice ended without a charge", ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED,
+		topUp(&ballastv1.TopUpChange{Ended: true}))
 	add("top-up t1 of 30.00 for alice: it is not known whether the charge succeeded; it stays open",
 		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN, topUp(&ballastv1.TopUpChange{}))
 	add("top-up t1 of 30.00 for alice taken back before it was leased",

@@ -43,6 +43,10 @@ func KindInWords(e *ballastv1.Entry) string {
 		return "part of a grant revoked"
 	case e.GetAllowance().GetOff():
 		return "allowance ended"
+	case e.GetTopUpPolicy().GetOff():
+		return "top-up policy removed"
+	case endedUncharged(e):
+		return "top-up ended without a charge"
 	case e.GetOpeningBalance() && e.GetGrant().GetFree():
 		return "opening balance as a free grant"
 	case e.GetOpeningBalance() && e.GetGrant() != nil:

@@ -286,6 +286,9 @@ func (s Style) changeOfTopUp(e *ballastv1.Entry) string {
 		}
 		return text
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED:
+		if endedUncharged(e) {
+			return topUp + " ended without a charge"
+		}
 		return join(", ", topUp+" declined", s.nextTry(u))
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN:
 		return topUp + ": it is not known whether the charge succeeded; it stays open"
