@@ -6,7 +6,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { Ballast } from "ballastdb";
 import { setUpLedger } from "../src/customers.js";
 import { createApp, type Services } from "../src/server.js";
@@ -16,6 +17,9 @@ import { simulateCards } from "./cards.js";
 import { simulateSignIn } from "./sign-in.js";
 
 export type Product = Awaited<ReturnType<typeof startProduct>>;
+
+/** Has the command `ballast`. npm puts this folder on PATH, but an editor's test runner does not. */
+const installedCommands = fileURLToPath(new URL("../node_modules/.bin", import.meta.url));
 
 interface Options {
   /** Default: any free port. */
@@ -51,6 +55,7 @@ export async function startProduct(ballast: Ballast, endpoints: string, { port =
   // In production, these two commands run as services of their own.
   const env = {
     ...process.env,
+    PATH: [installedCommands, process.env.PATH].join(delimiter),
     BALLAST_ENDPOINTS: endpoints,
     BALLAST_PROCESSOR_SECRET: services.secrets.processor,
     BALLAST_WEBHOOK_SECRET: services.secrets.webhook,
