@@ -65,11 +65,12 @@ func TestANewerListIsNotAddedToAGrantThatStartsLater(t *testing.T) {
 	}
 }
 
-// oldSystem has 200 customers, each with a partly used pack. Some packs end in January or February.
-// january and february are what each customer is going to use.
+// oldSystem has 200 customers, each with a partly used pack. Some packs end in January or February, and
+// some were gifts. january and february are what each customer is going to use.
 const oldSystem = `create table packs as
 	select 'pack-' || n as id, 'customer-' || n as customer, 1000 + 250 * (n % 7) as credits, 1000 + 250 * (n % 7) - 3 * n as credits_left,
-		(9.99 + 2.5 * (n % 7))::numeric(10, 2) as price, (array[date '2027-01-20', '2027-02-20', '2028-01-01', null])[1 + n % 4] as ends,
+		(case when n % 50 = 0 then 0 else 9.99 + 2.5 * (n % 7) end)::numeric(10, 2) as price,
+		(array[date '2027-01-20', '2027-02-20', '2028-01-01', null])[1 + n % 4] as ends,
 		1 + n * 37 % 190 as january, case when n % 4 = 0 then 0 else 1 + n * 53 % 170 end as february
 	from generate_series(1, 200) n`
 
