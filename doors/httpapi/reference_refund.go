@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"errors"
+
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ballastdb/ballast/client"
@@ -70,6 +72,9 @@ func (c *call) previewReferenceRefund() (any, error) {
 
 // answerRefund returns the answer to a refund, or its refusal.
 func answerRefund(refund *ballastv1.ReferenceRefund, err error, isPreview bool) (any, error) {
+	if errors.Is(err, client.ErrUnknownOutcome) {
+		return nil, interruptedRefund(err)
+	}
 	if refund == nil {
 		return nil, err
 	}
@@ -89,4 +94,13 @@ func answerRefund(refund *ballastv1.ReferenceRefund, err error, isPreview bool) 
 		more = append(more, property{"preview", true})
 	}
 	return nil, &problem{statusOfFault[refused.Explain().Fault], opinfo.CodeName(result.GetCode()), verdict + cause + ". " + rest, more}
+}
+
+// interruptedRefund returns a problem without the field ask. The outcome of the refund's id is only
+// that of its first charge, so a caller would take a part of the refund for the whole.
+func interruptedRefund(err error) *problem {
+	p := explain(err)
+	p.detail = "Some charges may have been refunded, and others not. Repeat the request with the same Idempotency-Key: " +
+		"it finishes the refund, and gives nothing back twice. The preview says what is left."
+	return p
 }

@@ -105,7 +105,8 @@ export class UnavailableError extends NotDoneError {
 
 /**
  * The change may have taken effect, or may yet. Call again with the same `id`, or look the id up
- * with `getOperation`. Never use a new id. `cause` is how the last try failed.
+ * with `getOperation`. Only a repeat finishes `refundReference`. Never use a new id. `cause` is how
+ * the last try failed.
  */
 export class UnknownOutcomeError extends BallastError {
   static { register(this, "UnknownOutcomeError"); }
