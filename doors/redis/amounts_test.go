@@ -53,6 +53,17 @@ func TestZeroReads(t *testing.T) {
 	}
 }
 
+func TestRefusalsGiveDecimalsToAProgramThatWritesDecimals(t *testing.T) {
+	c := open(t, nil).connect()
+	c.want("1.00", "INCRBYFLOAT cash:alice?id=fill 1")
+	const refusal = `INSUFFICIENT account "alice": insufficient funds: asked 7.50, available 1.00. Nothing moved.`
+	c.want("-"+refusal, "INCRBYFLOAT cash:alice?id=single -7.5")
+	c.want("OK", "MULTI")
+	c.want("QUEUED", "INCRBY balance:alice?id=both 0")
+	c.want("QUEUED", "INCREX cash:alice BYFLOAT -7.5")
+	c.want("-EXECABORT "+refusal, "EXEC")
+}
+
 // Lines of words are commands, but not those in an HTTP request.
 func TestInlineCommands(t *testing.T) {
 	s := open(t, nil)

@@ -88,7 +88,9 @@ func addDecimals(c *session, args []string) (step, error) {
 	if err != nil {
 		return step{}, err
 	}
-	return add(to, n, func(balance int64) reply { return text(amount.Format(balance, scale)) }), nil
+	s := add(to, n, func(balance int64) reply { return text(amount.Format(balance, scale)) })
+	s.scale = scale
+	return s, nil
 }
 
 // openAccount plans SET key amount NX. It cannot take effect twice, because afterwards the account

@@ -93,10 +93,10 @@ func isTransient(err error) bool {
 }
 
 // refusal returns the line that says why an operation was refused. Its first word is the result's
-// code. name is the id that the caller gave, if any.
-func (c *session) refusal(ctx context.Context, op *ballastv1.Operation, r *ballastv1.Result, name string) string {
+// code. name is the id that the caller gave, if any. scale is that of the operation's step.
+func (c *session) refusal(ctx context.Context, op *ballastv1.Operation, r *ballastv1.Result, name string, scale uint32) string {
 	word := strings.TrimPrefix(r.GetCode().String(), "RESULT_CODE_")
-	refused := &refusalview.Refused{Op: op, Result: r}
+	refused := &refusalview.Refused{Op: op, Result: r, Scale: scale}
 	switch isRepeat, err := refused.LookUpRepeat(ctx, c.caller.Client); {
 	case r.GetCode() == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS:
 		word = "INSUFFICIENT"
@@ -111,7 +111,7 @@ func (c *session) refusal(ctx context.Context, op *ballastv1.Operation, r *balla
 			word, op.GetId())
 	}
 	why := refused.Explain()
-	if why.ComparesAmounts() { // the library's text has minor units, as the commands do
+	if why.ComparesAmounts() && scale == 0 { // the library's text has minor units, as the command does
 		why.Cause = strings.TrimPrefix(client.DescribeRefusal(r), "refused: "+opinfo.CodeInWords(r.GetCode())+": ")
 	}
 	line := fmt.Sprintf("%s %s. Nothing moved.", word, why.Cause)

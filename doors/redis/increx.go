@@ -65,9 +65,9 @@ func addBounded(c *session, args []string) (step, error) {
 		return addWhole(to, 1) // returns the reason
 	}
 	parse, show := units, number
+	var scale uint32
 	if w.float {
-		scale, err := c.scale(to.Account)
-		if err != nil {
+		if scale, err = c.scale(to.Account); err != nil {
 			return step{}, err
 		}
 		parse = func(text string) (int64, error) { return parseDecimals(text, scale) }
@@ -85,6 +85,7 @@ func addBounded(c *session, args []string) (step, error) {
 		return step{}, err
 	}
 	op := s.ops[0]
+	s.scale = scale
 	s.applied = func(results []*ballastv1.Result) reply {
 		return list(show(results[0].GetAvailable()), show(-amountTaken(op, results[0])))
 	}

@@ -111,6 +111,16 @@ func operationsOf(steps []step) (ops []*ballastv1.Operation) {
 	return ops
 }
 
+// scaleOf returns the scale of the step that has an operation.
+func scaleOf(op *ballastv1.Operation, steps []step) uint32 {
+	for _, s := range steps {
+		if slices.Contains(s.ops, op) {
+			return s.scale
+		}
+	}
+	return 0
+}
+
 // transact does the steps of a transaction. It also reports whether they may have been refused only
 // because another caller has just opened an account that they open. If a copy of the transaction
 // has taken effect since then, that refusal is a conflict.
@@ -179,7 +189,7 @@ func (c *session) execReply(
 			// The reply by which Redis reports that a watched key has changed.
 			return reply{kind: nullListReply}
 		}
-		return failure("EXECABORT %s", c.refusal(ctx, ops[at], results[at], firstNamed(steps).name))
+		return failure("EXECABORT %s", c.refusal(ctx, ops[at], results[at], firstNamed(steps).name, scaleOf(ops[at], steps)))
 	}
 	all, done := list(), 0
 	for _, s := range steps {

@@ -126,7 +126,7 @@ func (s *scriptCall) plan(c *session) (step, error) {
 		return s.refused(r)
 	}
 	return step{
-		name: s.account.id, attempt: s.account.attempt, retryStandby: s.RetryStandby,
+		name: s.account.id, attempt: s.account.attempt, retryStandby: s.RetryStandby, scale: s.scale,
 		ops: []*ballastv1.Operation{op}, applied: s.applied, refused: refused,
 	}, nil
 }

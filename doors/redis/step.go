@@ -31,6 +31,8 @@ type step struct {
 	// name is the id that the caller gave, and attempt its attempt; empty if there is none.
 	name    string
 	attempt uint32
+	// scale is how many decimals the command's amounts have. 0: they are minor units.
+	scale uint32
 	// retryStandby asks for another attempt if a standby has refused the last one.
 	retryStandby bool
 	// ifExists is set if the step opens an account. It is the reply if the account exists. Such a
@@ -252,9 +254,9 @@ func (c *session) refusalOf(ctx context.Context, s *step, results []*ballastv1.R
 		}
 	}
 	if s.retryStandby && byStandby(results[at]) { // the same call is the next attempt
-		return failure("%s", c.refusal(ctx, s.ops[at], results[at], ""))
+		return failure("%s", c.refusal(ctx, s.ops[at], results[at], "", s.scale))
 	}
-	return failure("%s", c.refusal(ctx, s.ops[at], results[at], s.name))
+	return failure("%s", c.refusal(ctx, s.ops[at], results[at], s.name, s.scale))
 }
 
 // firstNamed returns the first step with an id, which names all that have none.
