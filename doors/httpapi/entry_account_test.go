@@ -56,6 +56,8 @@ func TestOneFieldNamesTheAccountOfEveryEntry(t *testing.T) {
 	post("accounts/ann/top-up-policy", `{"threshold": "1.00", "amount": "5.00", "source_account": "source"}`)
 	leased := s.want(200, "POST", "/v1/top-ups/lease", `{"worker": "w"}`)["top_ups"].([]any)[0].(map[string]any)
 	post(fmt.Sprint("top-ups/", leased["id"], "/settle"), `{"outcome": "succeeded", "lease": 1, "reference": "payment"}`)
+	dispute := s.want(200, "POST", "/v1/chargebacks", fmt.Sprintf(`{"payment": %q, "amount": "1.00"}`, leased["id"]))
+	post("reversals", fmt.Sprintf(`{"sequence": %v}`, dispute["sequence"]))
 	post("refunds", `{"charge": "capture"}`)
 	post("transfers", `{"debit_account": "ann", "credit_account": "source", "amount": "1.00"}`)
 	post("grants", `{"account": "ann", "amount": "3.00", "free": true, "expires_in": "2s", "warn": "1h"}`)
@@ -78,7 +80,7 @@ func TestOneFieldNamesTheAccountOfEveryEntry(t *testing.T) {
 		"source": "[account_created credit]",
 		"key":    "[account_created velocity_set hold_created hold_captured cap_alert reversal]",
 		"ann": "[account_created allowance_set allowance_granted low_balance_set low_balance allowance_alert top_up_policy_set top_up_opened " +
-			"top_up_leased top_up_succeeded balance_recovered transfer grant_created grant_ending debit grant_expired reversal]",
+			"top_up_leased top_up_succeeded balance_recovered chargeback reversal transfer grant_created grant_ending debit grant_expired]",
 	}
 	if !maps.EqualFunc(kinds, want, func(got []string, want string) bool { return fmt.Sprint(got) == want }) {
 		t.Errorf("the kinds of entries by account are %v", kinds)

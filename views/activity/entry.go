@@ -55,9 +55,11 @@ func Spender(e *ballastv1.Entry) string {
 }
 
 // AccountOf returns the account that an entry is about: the one that spent, or for a transfer the
-// debited one. A top-up is about the account that it fills, whichever account is its source.
+// debited one. A top-up and a won dispute are about the account that they fill, whichever account
+// is the source.
 func AccountOf(e *ballastv1.Entry) string {
-	if e.GetTopUp() != nil {
+	isWonDispute := e.GetChargeback() != nil && e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_REVERSAL
+	if e.GetTopUp() != nil || isWonDispute {
 		return e.GetCreditAccount()
 	}
 	if account := cmp.Or(Spender(e), e.GetDebitAccount()); account != "" && !IsSystem(account) {
