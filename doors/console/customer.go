@@ -120,7 +120,7 @@ func (v *pageRequest) readReceipt(page *customer) error {
 // describeRefunds says what a refund, and those in its group, gave back to each account.
 func (v *pageRequest) describeRefunds(done *receipt, e *ballastv1.Entry) error {
 	group, err := v.readGroup(e)
-	if group == nil || opid.IsOfRefund(e.GetOperationId(), e.GetReversedSequence()) {
+	if _, ofReference := opid.EntryInRefundID(e.GetOperationId()); group == nil || ofReference {
 		done.Text = "Several charges were refunded."
 		done.Several = true
 		return err

@@ -58,18 +58,33 @@ func (h *historyPage) rowOf(e *format.Entry) (row HistoryRow, ok bool, err error
 	}
 	if !row.Kind.isGrouped() {
 		row.Reference = publicReference(e)
-		row.Price, row.Currency = moneyPaid(e, row.Kind)
+		row.Price, row.Currency = moneyPaid(e, &row)
 		return row, true, nil
 	}
 	if row.Reference, err = h.references.Of(e); err != nil {
 		return row, false, err
 	}
-	// A charge above its hold has two entries, and so has its refund. Only one of them counts.
-	isExcess, err := h.references.isExcess(e)
-	if isExcess || row.Kind == Refund && e.More().Excess != 0 {
+	hasTwin, err := h.hasCountedTwin(e)
+	if hasTwin {
 		row.Count = 0
 	}
 	return row, true, err
+}
+
+// hasCountedTwin reports whether another entry counts for the same charge or refund. A charge above
+// its hold has two entries, and so has its refund, which begins with the excess.
+func (h *historyPage) hasCountedTwin(e *format.Entry) (bool, error) {
+	if e.Kind != format.EntryReversal {
+		return h.references.isExcess(e)
+	}
+	if _, ofReference := opid.EntryInRefundID(string(e.OperationID)); !ofReference || e.Original <= h.Beginning.Sequence {
+		return e.More().Excess != 0, nil
+	}
+	var charge format.Entry // the refund of a reference has an operation for each entry
+	if err := h.references.reader.Read(e.Original, &charge); err != nil {
+		return false, err
+	}
+	return charge.More().Excess != 0, nil
 }
 
 // mainPosting returns an entry's first posting with an amount. For a charge that booked nothing,
@@ -119,17 +134,17 @@ func publicReference(e *format.Entry) string {
 
 // moneyPaid returns the money that the customer paid in an entry, or 0. It is negative if money
 // went back.
-func moneyPaid(e *format.Entry, kind HistoryKind) (price int64, currency string) {
-	x := e.More()
+func moneyPaid(e *format.Entry, row *HistoryRow) (price int64, currency string) {
+	x, kind := e.More(), row.Kind
 	isRevocation := kind == Adjustment && e.Kind == format.EntryGrantRevoked && x.Grant != nil
 	switch {
 	case kind == Purchase && e.Kind == format.EntryTopUpSucceeded && x.Terms != nil:
 		return x.Terms.Price, x.Terms.Currency
 	case kind == Purchase && x.Grant != nil:
 		return x.Grant.Price, x.Grant.Value.Currency
-	case x.Chargeback != nil && e.Kind == format.EntryReversal:
+	case x.Chargeback != nil && e.Kind == format.EntryReversal && row.Amount > 0:
 		return x.Chargeback.Amount, x.Chargeback.Currency
-	case x.Chargeback != nil:
+	case e.Kind == format.EntryChargeback && row.Amount < 0: // the payment's source has the other sign
 		return -x.Chargeback.Amount, x.Chargeback.Currency
 	case isRevocation && x.Grant.HasReturned:
 		return -x.Grant.Returned, x.Grant.Value.Currency

@@ -5,17 +5,23 @@ import (
 	"strings"
 )
 
+const refundStep = "/entry-"
+
 // OfRefund returns the id under which the refund of a reference reverses an entry.
 func OfRefund(id string, sequence uint64) string {
-	return OfCharge(Canonical(id), refundSuffix(sequence))
+	return OfCharge(Canonical(id), refundStep+strconv.FormatUint(sequence, 10))
 }
 
-// IsOfRefund reports whether an id ends like those that OfRefund returns for an entry.
-func IsOfRefund(id string, sequence uint64) bool {
-	return strings.HasSuffix(id, refundSuffix(sequence))
+// EntryInRefundID returns the number in an id that ends like those of OfRefund. After a restore,
+// the reversed entry may have another number.
+func EntryInRefundID(id string) (sequence uint64, ok bool) {
+	at := strings.LastIndex(id, refundStep)
+	if at < 0 {
+		return 0, false
+	}
+	sequence, err := strconv.ParseUint(id[at+len(refundStep):], 10, 64)
+	return sequence, err == nil
 }
-
-func refundSuffix(sequence uint64) string { return "/entry-" + strconv.FormatUint(sequence, 10) }
 
 // OfEmptyRefund returns the id of the refusal which records that the refund of a reference found
 // nothing left. oldest is the reference's oldest entry, so that the id says nothing about others.

@@ -164,6 +164,27 @@ func TestHistoryHasKindsAndPrices(t *testing.T) {
 	r.wantHistory(t, "bob", "", "03-08 transfer 30", "03-08 purchase 90 for 60JPY", "03-08 purchase 50 for 45EUR")
 }
 
+// The money of a dispute goes back to the customer, so the price is not the source's.
+func TestHistoryOfASourceHasNoPriceOfAChargeback(t *testing.T) {
+	r := newCustomers(t, sums.Config{})
+	policy := topUpPolicy("ann")
+	policy.Threshold, policy.Amount, policy.SourceAccount = 10, 50, "bob"
+	r.apply(t, fakes.Credit("funds", "bob", 100), fakes.Op("policy", policy))
+	leased, err := r.Money.LeaseTopUps(fakes.Context(t), &ballastv1.LeaseTopUpsRequest{Limit: 1, Timeout: int64(time.Minute)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	top := leased.GetTopUps()[0]
+	r.apply(t, fakes.Op("paid", &ballastv1.SettleTopUp{
+		TopUp: top.GetId(), Lease: top.GetLease(), Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED,
+	}))
+	r.apply(t, fakes.Op("dispute", &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: top.GetId()}, Amount: 20}))
+	r.apply(t, fakes.Op("won", &ballastv1.Reverse{Sequence: r.Fsm.Head().Sequence}))
+
+	r.wantHistory(t, "ann", "", "03-08 purchase 50", "03-08 adjustment -20 for -20", "03-08 adjustment 20 for 20")
+	r.wantHistory(t, "bob", "", "03-08 purchase 100", "03-08 transfer -50", "03-08 adjustment 20", "03-08 adjustment -20")
+}
+
 func TestHistoryHidesWhatStaffWrote(t *testing.T) {
 	r := newCustomers(t, sums.Config{})
 	byConsole := func(letter string, kind any) *ballastv1.Operation {

@@ -158,7 +158,7 @@ func (r *planReader) visitReversal(e *format.Entry) {
 	refunds := r.refunds[e.Original]
 	refunds.all += e.Amount
 	isFirst := r.id != "" && format.SameOperationID(e.OperationID, []byte(r.id))
-	if isFirst || r.id != "" && string(e.OperationID) == opid.OfRefund(r.id, e.Original) {
+	if isFirst || r.isDerived(string(e.OperationID)) {
 		refunds.own += e.Amount
 		refunds.isFirst = refunds.isFirst || isFirst
 		r.through = max(r.through, e.Original)
@@ -166,6 +166,12 @@ func (r *planReader) visitReversal(e *format.Entry) {
 		r.plan.given.addEffect(effectOf(e))
 	}
 	r.refunds[e.Original] = refunds
+}
+
+// isDerived reports whether an operation's id was made from that of the refund.
+func (r *planReader) isDerived(id string) bool {
+	sequence, ok := opid.EntryInRefundID(id)
+	return ok && r.id != "" && id == opid.OfRefund(r.id, sequence)
 }
 
 func (r *planReader) visitCharge(e *format.Entry, isExcess bool) error {

@@ -212,3 +212,14 @@ func TestConcurrentRefundsShareTheCharges(t *testing.T) {
 		t.Errorf("the refunds claim %d in all", sum)
 	}
 }
+
+// ballast dropped apply keeps the ids of reversals, although their charges may get other numbers.
+func TestARepeatFindsItsReversalsAfterARestore(t *testing.T) {
+	r := startRun(t, 3)
+	r.before("ticket", 1, func() error {
+		r.Submit(t, "APPLIED", r.Stamped(client.NewReverse(r.steps[0], 0, client.ID(opid.OfRefund("ticket", 9999)))))
+		return nil
+	})
+	r.wantRefund("ticket", "gave 3, left 0, newer 0")
+	r.wantPaid(0)
+}
