@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -53,7 +54,8 @@ func (f *referenceRefundFlags) check(cmd *cobra.Command, args []string) error {
 func (f *referenceRefundFlags) refund(ctx context.Context, cmd *cobra.Command, a *cli.App, c *client.Client, own *operationFlags) error {
 	short, cancel := context.WithTimeout(ctx, a.Timeout) // an unreachable cluster is reported as soon as usual
 	defer cancel()
-	if _, err := ofAccount(short, c, f.account); err != nil {
+	root, err := rootOf(short, c, f.account)
+	if err != nil {
 		return err
 	}
 	timeout := referenceRefundTime
@@ -76,7 +78,18 @@ func (f *referenceRefundFlags) refund(ctx context.Context, cmd *cobra.Command, a
 	if refund == nil {
 		return err
 	}
-	return showReferenceRefund(a, refund)
+	return showReferenceRefund(a, refund, root)
+}
+
+// rootOf returns the account that pays for an account's charges.
+func rootOf(ctx context.Context, c *client.Client, id string) (string, error) {
+	for {
+		account, err := anyCopyOf(ctx, c, id)
+		if err != nil || account.GetParent() == "" {
+			return id, err
+		}
+		id = account.GetParent()
+	}
 }
 
 // referenceRefundView is the refund of a reference, in JSON.
@@ -140,7 +153,7 @@ func (v *referenceRefundView) grid() *render.Grid {
 	return g
 }
 
-func showReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund) error {
+func showReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund, root string) error {
 	view := viewReferenceRefund(r, a.DryRun)
 	view.announce(a)
 	retry := "--id " + cli.ShellWord(r.GetOperation())
@@ -149,7 +162,7 @@ func showReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund) error {
 			return err
 		}
 		if a.Format != render.JSON {
-			tellReferenceRefund(a, r, view)
+			tellReferenceRefund(a, r, view, root)
 		}
 		return nil
 	}
@@ -167,13 +180,14 @@ func showReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund) error {
 }
 
 // tellReferenceRefund says what the customer does not get back.
-func tellReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund, view *referenceRefundView) {
+func tellReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund, view *referenceRefundView, root string) {
 	if r.GetCharges() == 0 && r.GetNewerCharges() == 0 {
 		a.Note("Nothing is left to refund.")
 	}
 	if r.GetExpired() != 0 {
 		a.Note("Of the amount, %s came from grants that have ended, so it expires at once. To give the customer that part too: "+
-			"ballast grant create %s %[1]s --free", view.Expired, cli.ShellWord(view.Account))
+			"ballast grant create %s %[1]s --free --id %[3]s",
+			view.Expired, cli.ShellWord(root), cli.ShellWord(opid.OfCharge(view.Operation, "-goodwill")))
 	}
 	tellReturnedCredit(a, view.Changes)
 	if r.GetOpenHolds() != 0 {
@@ -181,7 +195,7 @@ func tellReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund, view *referen
 			view.OpenHolds, view.Held)
 	}
 	if r.GetNewerCharges() != 0 {
-		a.Note("This refund leaves out %s that came after it. To refund them too, use a new --id.", refusal.Charges(view.NewerCharges))
+		a.Note("This refund leaves out %s that came after it. To refund what is left, use a new --id.", refusal.Charges(view.NewerCharges))
 	}
 	if view.OldestSequence != 0 {
 		a.Note("Entries before %d have expired. Charges among them are not refunded.", view.OldestSequence)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"testing"
 
@@ -29,6 +30,7 @@ func TestARunIsRefundedAsAWhole(t *testing.T) {
 	s.says("account get ann -o json", `"posted": "90.00"`)
 	s.says(refundRun+"--id ticket-2 -o json", `"charges": 1`, `"amount": "2.00"`)
 	s.says("usage ann --reference run-97 -o json", `"net": "0.00"`)
+	s.says("account history key-1 --limit 1 -o json", `"kind": "refund"`, `"count": 20`) // each step has two entries
 	s.says("account get bob -o json", `"posted": "96.00"`)
 
 	s.says(refundRun+"--id ticket-3", "Nothing is left to refund")
@@ -59,4 +61,20 @@ func TestARefusedRefundOfAReferenceMovesNothing(t *testing.T) {
 	s.says("account get ann -o json", `"posted": "7.25"`)
 	s.do("account set ann --ceiling 10.00")
 	s.says(refundRun+"--id ticket-1", "applied", "2.75")
+}
+
+func TestTheRefundOfAReferenceGivesAdviceThatWorks(t *testing.T) {
+	s := startAtVersion(t, fsm.SupportedVersion)
+	s.do("credit ann 1.00", "hold create ann 1.00 --reference run-97 --id running")
+	s.says(refundRun+"--dry-run", "1.00 is still held", "not Check the account")
+	s.do("hold capture running", "credit bob 2.00")
+	var oldest struct{ Sequence json.Number }
+	if err := json.Unmarshal([]byte(s.run("debit", "bob", "1.00", "--reference", "run-1", "-o", "json").out), &oldest); err != nil {
+		t.Fatal(err)
+	}
+	s.do("debit bob 1.00 --reference run-1", "credit bob 1.00 --id taken/entry-"+oldest.Sequence.String())
+	s.says("refund --of-reference run-1 --account bob --id taken", `the id "taken/entry-`, "1.00 was refunded", "with a new id")
+
+	s.do("account close ann")
+	s.says(refundRun, "is closed", "1.00 of 1 charge is left", "not repeat")
 }

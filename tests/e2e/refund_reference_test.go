@@ -176,3 +176,10 @@ func TestARefundOfExpiredCreditIsNoEndOfATrial(t *testing.T) {
 		t.Errorf("the expiries, and whether they look like the grant's end: %q, want %q", events, want)
 	}
 }
+
+func TestGoodwillForAKeysExpiredCreditGoesToItsRoot(t *testing.T) {
+	e := startEditor(t)
+	e.commands("account create team --parent ann", "account create key --parent team", "grant create ann 10.00 --free --expires 1d",
+		"debit key 2.00 --reference run-97", "clock advance 2d")
+	e.says("refund --of-reference run-97 --account key --id ticket-1", "ballast grant create ann 2.00 --free --id ticket-1-goodwill")
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -17,27 +18,37 @@ func OfReference(refund *ballastv1.ReferenceRefund, spell func(r *Refused, name 
 // ExplainReference says why the refund of a reference has stopped. rest says in whole sentences
 // what is left, and what to do.
 func (r *Refused) ExplainReference(refund *ballastv1.ReferenceRefund) (cause, rest string) {
-	why := r.Explain()
+	why, advice := r.Explain(), ""
+	if why.Once != "" {
+		advice = " Once " + why.Once + ", repeat the refund with the same id."
+	}
 	switch r.Result.GetCode() {
 	case ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY:
 		if refund.GetRefusedEntry() == 0 {
-			return fmt.Sprintf("account %q has no charge with the reference %q in the history that is kept",
-				refund.GetAccount(), refund.GetReference()), "Nothing was refunded. Check the account and the reference."
+			return r.explainNoCharge(refund)
 		}
 	case ballastv1.ResultCode_RESULT_CODE_CONFLICT:
 		if refund.GetRefusedEntry() == 0 {
 			return why.Cause, "Nothing was refunded. A repeat must be the same as the first call. For another refund, use a new id."
 		}
+		why.Cause = fmt.Sprintf("another operation has used the id %q", opid.OfRefund(refund.GetOperation(), refund.GetRefusedEntry()))
+		advice = " Refund the rest with a new id."
 	}
 	rest = "Nothing was refunded"
 	if refund.GetAmount() != 0 {
 		rest = r.money(refund.GetAmount()) + " was refunded"
 	}
 	rest += fmt.Sprintf(", and %s of %s is left.", r.money(refund.GetLeft()), Charges(refund.GetLeftCharges()))
-	if why.Once == "" {
-		return why.Cause, rest + " Remove the cause, and repeat the refund with the same id."
+	return why.Cause, rest + advice
+}
+
+func (r *Refused) explainNoCharge(refund *ballastv1.ReferenceRefund) (cause, rest string) {
+	cause = fmt.Sprintf("account %q has no charge with the reference %q in the history that is kept",
+		refund.GetAccount(), refund.GetReference())
+	if refund.GetOpenHolds() == 0 {
+		return cause, "Nothing was refunded. Check the account and the reference."
 	}
-	return why.Cause, rest + " Once " + why.Once + ", repeat the refund with the same id."
+	return cause, "Nothing was refunded. " + r.money(refund.GetHeld()) + " is still held with this reference: wait until that work has ended."
 }
 
 // Charges returns a number of charges in words.
