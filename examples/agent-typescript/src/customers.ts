@@ -34,18 +34,30 @@ export async function saveCard(ballast: Ballast, account: string, card: string) 
 /** A pack is a grant: credit with a price and an end. Repeat `order` until the call succeeds. */
 export async function buyPack(ballast: Ballast, checkout: Checkout, account: string, name: PackName, order: string) {
   const { credits, price } = packs[name];
-  const payment = await checkout({ key: `${account}/${name}/${order}`, card: await cardOf(ballast, account), price });
+  const terms = { price, currency, expires_in: packLasts, warn: "14d" };
+  const card = await cardOf(ballast, account);
+  await ballast.preview([{ create_grant: { account, amount: credits, ...terms } }]); // a refusal must come before the payment
+  const payment = await checkout({ key: `${account}/${name}/${order}`, card, price });
   // The payment's id is the grant's id. So one payment makes one grant, and a dispute finds it.
-  await ballast.createGrant(account, credits, { id: payment, price, currency, expires_in: packLasts, warn: "14d" });
+  await ballast.createGrant(account, credits, { ...terms, id: payment });
 }
+
+/** Keeps two tabs from paying for one plan. With several servers, take a lock in your database instead. */
+const subscribing = new Set<string>();
 
 /** The plan is an allowance, which Ballast renews. Your processor's subscription collects the later months. */
 export async function subscribe(ballast: Ballast, checkout: Checkout, account: string, order: string) {
   const terms = { amount: plan.credits, every: "month", price: plan.price, currency };
-  const card = await cardOf(ballast, account);
-  const isPaid = (await readPlan(ballast, account))?.ends_at !== undefined; // a cancelled month may still run
-  const id = isPaid ? undefined : await checkout({ key: `${account}/plan/${order}`, card, price: plan.price });
-  await ballast.setAllowance(account, { ...terms, id });
+  if (subscribing.has(account)) throw new HttpError(409, "Your subscription is under way. Please try again in a moment.");
+  subscribing.add(account);
+  try {
+    const card = await cardOf(ballast, account);
+    const isPaid = (await readPlan(ballast, account))?.ends_at !== undefined; // a cancelled month may still run
+    const id = isPaid ? undefined : await checkout({ key: `${account}/plan/${order}`, card, price: plan.price });
+    await ballast.setAllowance(account, { ...terms, id });
+  } finally {
+    subscribing.delete(account);
+  }
 }
 
 /** The customer keeps this month's credit until it expires. */
@@ -58,6 +70,7 @@ export async function cancelPlan(ballast: Ballast, account: string) {
  * customer's JSON: `price` would let her choose the price, and `resume` would end a pause.
  */
 export async function startAutoRecharge(ballast: Ballast, account: string, name: PackName, threshold: string, limit: string) {
+  if (await isPaused(ballast, account)) throw new HttpError(403, "Auto-recharge is paused. Please contact support.");
   await ballast.setTopUpPolicy(account, {
     threshold,
     amount: packs[name].credits,
@@ -70,8 +83,16 @@ export async function startAutoRecharge(ballast: Ballast, account: string, name:
   });
 }
 
+/** In Ballast, switching off ends the pause after a refund. So a label keeps the pause until your staff end it. */
 export async function stopAutoRecharge(ballast: Ballast, account: string) {
+  if (await isPaused(ballast, account)) await ballast.setLabels(account, { labels: { paused: "yes" } });
   await ballast.setTopUpPolicy(account, { off: true });
+}
+
+/** Reads the policy first, because `stopAutoRecharge` sets the label before the policy's pause ends. */
+async function isPaused(ballast: Ballast, account: string): Promise<boolean> {
+  if ((await readAutoRecharge(ballast, account))?.paused) return true;
+  return (await ballast.getAccount(account)).labels?.paused !== undefined;
 }
 
 export const readPlan = (ballast: Ballast, account: string) => ballast.getAllowance(account).catch(ignoreNotFound);

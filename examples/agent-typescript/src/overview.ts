@@ -33,7 +33,7 @@ export async function readOverview(ballast: Ballast, customer: string, timezone:
     plan: { renews_at: allowance?.renews_at, ends_at: allowance?.ends_at },
     recharge: {
       terms: policy && { threshold: policy.threshold, credits: policy.amount, price: policy.price, limit: policy.count_cap?.limit },
-      paused: recharge?.paused ?? false,
+      paused: Boolean(recharge?.paused) || account.labels?.paused !== undefined,
       charging: Boolean(recharge?.open_top_up),
       declined: Boolean(recharge?.declines),
       limitReached: recharge?.held_back === "count_cap",

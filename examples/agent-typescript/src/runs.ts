@@ -1,5 +1,4 @@
 // Bills an agent's run. Each step is charged once, however often it is tried or the run is resumed.
-import { createHash } from "node:crypto";
 import { type Ballast, UnknownEntryError } from "ballastdb";
 import type { Code } from "./catalog.js";
 import { HttpError } from "./input.js";
@@ -30,6 +29,11 @@ interface SavedStep {
   hold: string;
 }
 
+interface Outcome {
+  /** Is missing if the run has failed. */
+  text?: string;
+}
+
 const triesPerStep = 3;
 
 /** Starts or resumes a run, and returns its last step's text. A run that fails is refunded. */
@@ -37,16 +41,21 @@ export async function runAgent(ballast: Ballast, store: Store, steps: Step[], ru
   const prompt = [run.key, run.name, "prompt"];
   await store.add(prompt, run.prompt);
   if ((await store.get(prompt)) !== run.prompt) throw new HttpError(409, "A run with this name has another prompt. Choose a new name.");
-  const failed = [run.key, run.name, "failed"];
-  if (await store.get(failed)) return refund(ballast, run);
+  // The first outcome is final. Otherwise a resumed or parallel request could deliver a refunded run.
+  const place = [run.key, run.name, "outcome"];
+  if (!(await store.get(place))) await store.add(place, await runSteps(ballast, store, steps, run));
+  const outcome = await store.get<Outcome>(place);
+  return outcome?.text ?? refund(ballast, run);
+}
+
+async function runSteps(ballast: Ballast, store: Store, steps: Step[], run: Run): Promise<Outcome> {
   try {
     let text = run.prompt;
     for (const step of steps) text = await withRetries(() => runStep(ballast, store, run, step, text));
-    return text;
+    return { text };
   } catch (error) {
     if (!(error instanceof StepError)) throw error; // such as a lack of credit: the run can be resumed
-    await store.add(failed, true); // or a resumed run would get its refunded steps for free
-    return refund(ballast, run);
+    return {};
   }
 }
 
@@ -78,10 +87,9 @@ async function withRetries<T>(work: () => Promise<T>, triesLeft = triesPerStep):
   }
 }
 
-/** Gives back all of the run's charges. A repeat finishes an interrupted refund, and gives nothing back twice. */
+/** Gives back what is left of the run's charges. It has no id, so a repeat also refunds charges that came late. */
 async function refund(ballast: Ballast, run: Run): Promise<never> {
-  const id = `refund/${run.key}/${createHash("sha256").update(run.name).digest("hex")}`; // an id has at most 255 bytes
-  await ballast.refundReference(run.key, run.name, { id }).catch((error: unknown) => {
+  await ballast.refundReference(run.key, run.name).catch((error: unknown) => {
     if (!(error instanceof UnknownEntryError)) throw error; // the first step has failed, so nothing was charged
   });
   throw new HttpError(502, "The run has failed, and costs nothing. Start a run with another name.");

@@ -120,6 +120,7 @@ function workerRoutes({ ballast, store, processor, sendMail, secrets }: Services
 const refusals: Record<string, HttpError> = {
   insufficient_funds: new HttpError(402, "You do not have enough credits. Add some, and send the run again to resume it."),
   velocity_exceeded: new HttpError(429, "This API key has used up its budget for the month."),
+  too_many_grants: new HttpError(409, "You have too many unused packs. Please use one up first."),
   account_frozen: new HttpError(403, "Your account is suspended. Please contact support."),
 };
 
@@ -134,6 +135,7 @@ function forCustomer(error: unknown): HttpError {
   if (error instanceof SignatureError) return new HttpError(401, error.message);
   if (error instanceof RefusedError) return refusals[error.code] ?? new HttpError(409, `That is not possible (${error.code}).`);
   if (error instanceof InvalidRequestError) return new HttpError(400, `The request is invalid (${error.field}).`);
+  if (error instanceof URIError) return new HttpError(400, "The address is invalid."); // from Express
   if (error instanceof Error && "expose" in error) return new HttpError(400, "The body must be JSON, of at most 100 kB."); // from Express
   console.error(error);
   return new HttpError(503, "Something went wrong on our side. Please try again.");

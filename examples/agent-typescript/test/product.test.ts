@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "ballastdb/testing";
 import { startProduct } from "../demo/product.js";
+import { subscribe } from "../src/customers.js";
 import { authenticate } from "../src/keys.js";
 import { mailEvent } from "../src/mails.js";
 import { runAgent, type Step, StepError } from "../src/runs.js";
@@ -73,6 +74,21 @@ test("the plan renews every month until it is cancelled", async () => {
   assert.deepEqual([product.payments.size - before, await bob.balance()], [2, "2000"]);
 });
 
+test("two tabs that subscribe at once pay once", async () => {
+  const lea = await newCustomer(product, "lea");
+  const before = product.payments.size;
+  await Promise.allSettled(["1", "2"].map((order) => subscribe(ballast, product.services.checkout, "lea", order)));
+  assert.deepEqual([product.payments.size - before, await lea.balance()], [1, "2500"]);
+});
+
+test("no card pays for a pack that the account cannot take", async () => {
+  const max = await newCustomer(product, "max");
+  await Promise.all(Array.from({ length: 31 }, () => ballast.createGrant("max", "1"))); // with the trial, the account has 32 grants
+  const before = product.payments.size;
+  assert.equal((await max.call("POST", "/billing/packs", { pack: "small", order: "1" })).status, 409);
+  assert.equal(product.payments.size, before);
+});
+
 test("a pack is paid once, and lasts a year", async () => {
   const cat = await newCustomer(product, "cat");
   const before = product.payments.size;
@@ -112,6 +128,7 @@ test("a key stops at its budget until the next month, and for good when it is re
   await eve.call("DELETE", `/billing/keys/${(await eve.overview()).keys[0]?.id}`);
   assert.equal((await eve.run(key, "third")).status, 401);
   assert.equal((await eve.run("sk_wrong", "third")).status, 401);
+  assert.equal((await eve.call("DELETE", "/billing/keys/%zz")).status, 400);
 });
 
 test("a step that fails is tried again, and a run that fails is refunded", async () => {
@@ -161,6 +178,24 @@ test("two requests for one run are charged once", async () => {
   assert.equal(await hal.balance(), "400");
 });
 
+test("if one of two requests for a run fails, the run is either delivered and paid, or free", async () => {
+  const ned = await newCustomer(product, "ned");
+  const key = await authenticate(ballast, await ned.newKey());
+  const start = (name: string, work: Step["work"]) =>
+    runAgent(ballast, product.services.store, [steps[0]!, { ...steps[2]!, work }], { key, name, prompt: "e-bikes" });
+  const succeed = () => Promise.resolve({ text: "a report", cost: "85" });
+  const fail = () => Promise.reject(new StepError());
+
+  const succeedLate = () => start("failed first", fail).catch(succeed) as ReturnType<typeof succeed>;
+  await assert.rejects(start("failed first", succeedLate), /costs nothing/);
+  assert.equal(await ned.balance(), "500");
+
+  let tries = 0;
+  const failLate = () => (++tries < 3 ? fail() : start("delivered first", succeed).then(fail));
+  assert.equal(await start("delivered first", failLate), "a report");
+  assert.equal(await ned.balance(), "405");
+});
+
 test("a suspended customer can neither run nor buy", async () => {
   const ida = await newCustomer(product, "ida");
   const key = await ida.newKey();
@@ -182,6 +217,24 @@ test("a dispute takes the credit back, and pauses auto-recharge until support re
   assert.deepEqual([balance, state.paused, state.charging], ["400", true, false]);
   await resume(ballast, "joe");
   await until(async () => (await joe.balance()) === "1400");
+});
+
+test("switching auto-recharge off and on does not end the pause after a refund", async () => {
+  const oli = await newCustomer(product, "oli");
+  await oli.call("PUT", "/billing/auto-recharge", recharge);
+  await oli.run(await oli.newKey(), "first");
+  await mailed("oli", "Auto-recharge has added 1000 credits");
+  await ballast.revokeGrant(lastPayment().reference);
+
+  await oli.call("DELETE", "/billing/auto-recharge");
+  assert.equal((await oli.call("PUT", "/billing/auto-recharge", recharge)).status, 403);
+  const { terms, paused } = (await oli.overview()).recharge;
+  assert.deepEqual([terms, paused], [undefined, true]);
+
+  await resume(ballast, "oli");
+  assert.equal((await oli.overview()).recharge.terms, undefined); // she has switched it off
+  await oli.call("PUT", "/billing/auto-recharge", recharge);
+  await until(async () => (await oli.balance()) === "1400");
 });
 
 test("only signed requests send a mail or charge a card, and a repeated event sends one mail", async () => {

@@ -5,10 +5,10 @@ import { once } from "node:events";
 import { after, test } from "node:test";
 import { promisify } from "node:util";
 import { startProduct } from "../../../examples/agent-typescript/demo/product.ts";
-import { newCustomer } from "../../../examples/agent-typescript/test/helpers.ts";
+import { newCustomer, until } from "../../../examples/agent-typescript/test/helpers.ts";
 import { stripeProcessor } from "../examples/stripe.ts";
 import { fakeStripe } from "./fake-stripe.mjs";
-import { ballast, cluster, until } from "./support.mjs";
+import { ballast, cluster } from "./support.mjs";
 
 after(cluster.stop);
 
