@@ -1,5 +1,5 @@
 // Where the program `ballast` is. Each system has a package with it, which a project installs beside this library.
-import { existsSync, realpathSync } from "node:fs";
+import { accessSync, constants, existsSync, realpathSync, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
 
 const packageName = `ballastdb-${process.platform}-${process.arch}`;
@@ -20,14 +20,26 @@ function packagedProgram(): string | undefined {
   }
 }
 
-/** Skips this library's own command `ballast`, which only starts the program that is found here. */
 function programOnPath(): string | undefined {
-  const ownCommand = join(__dirname, "..", "bin", "ballast");
   return (process.env.PATH ?? "")
     .split(delimiter)
     .filter((folder) => folder !== "" && !folder.endsWith(join("node_modules", ".bin")))
     .map((folder) => join(folder, "ballast"))
-    .find((path) => existsSync(path) && realpathSync(path) !== ownCommand);
+    .find((path) => isExecutable(path) && !isLauncher(path));
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+/** Recognizes the command `ballast` of any copy of this library. Two copies would start each other forever. */
+function isLauncher(path: string): boolean {
+  return existsSync(join(realpathSync(path), "..", "..", "dist", "programs.js"));
 }
 
 /** Prints the path for the command `ballast`, or says what to install. */

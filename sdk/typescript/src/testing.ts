@@ -74,7 +74,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   const handles = [dev, dev.stdin as Socket, dev.stdout as Socket, dev.stderr as Socket];
   for (const handle of handles) handle.unref(); // a forgotten cluster must not keep the tests from ending
   const stop = async () => {
-    dev.ref();
+    for (const handle of handles) handle.ref(); // `closed` also waits for the end of the output
     kill();
     await closed;
   };

@@ -16,6 +16,7 @@ import "./holds.mjs";
 import "./labels.mjs";
 import "./meters.mjs";
 import "./previews.mjs";
+import "./programs.mjs";
 import "./serverless.mjs";
 import "./silence.mjs";
 import "./unanswered.mjs";
