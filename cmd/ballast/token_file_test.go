@@ -74,6 +74,33 @@ func TestNoTokenIsCreatedForAFileThatCannotTakeIt(t *testing.T) {
 	}
 }
 
+func TestAnEmptyFileNamePrintsNoSecret(t *testing.T) {
+	s := startAtVersion(t, fsm.SupportedVersion)
+	if r := s.run("token", "create", "shop", "--out", ""); r.code != cli.ExitUsage || tokensecret.Contains(r.out) {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestScriptsThatRunAtOnceShareTheirToken(t *testing.T) {
+	s := startAtVersion(t, fsm.SupportedVersion)
+	path := filepath.Join(t.TempDir(), "shop.token")
+	results := make(chan ran)
+	names := []string{"shop", "shop", "till", "till"}
+	for _, name := range names {
+		go func() { results <- s.run("token", "create", name, "--out", path) }()
+	}
+	succeeded := 0
+	for range names {
+		if r := <-results; r.code == 0 {
+			succeeded++
+		}
+	}
+	list := s.must("token", "list", "-o", "json")
+	if succeeded != 2 || strings.Count(list, `"name"`) != 1 || !tokensecret.Is(strings.TrimSpace(contentOf(t, path))) {
+		t.Errorf("%d commands succeeded, the file has %q, and the tokens are %s", succeeded, contentOf(t, path), list)
+	}
+}
+
 // Such a leader lists all tokens, whatever the hash is.
 func TestAnOlderLeaderVouchesForNoFile(t *testing.T) {
 	_, address := startFake(t)

@@ -121,6 +121,9 @@ func newTokenCreateCommand(a *cli.App) *cobra.Command {
 		if refundWithin > 0 && role != "charger" {
 			return cli.Usagef("--refund-within needs --role charger. A reader cannot refund, and a writer could credit instead.")
 		}
+		if cmd.Flags().Changed("out") && out == "" { // such as an unset variable, in a script whose output is logged
+			return cli.Usagef("--out is empty: give the name of a file")
+		}
 		if err := cli.CheckListed(cmd.Flags(), "ledger", ledgers); err != nil {
 			return err
 		}

@@ -9,10 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/internal/flock"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	"github.com/ballastdb/ballast/internal/tokensecret"
@@ -21,6 +23,7 @@ import (
 
 // createInFile is "token create --out", which a script may run again.
 func createInFile(ctx context.Context, a *cli.App, c *client.Client, terms client.TokenTerms, path string) error {
+	defer lockFolder(filepath.Dir(path), a.Timeout/2)()
 	stored, err := readSecret(path)
 	if err != nil {
 		return fmt.Errorf("no token was created: %w", err)
@@ -40,6 +43,21 @@ func createInFile(ctx context.Context, a *cli.App, c *client.Client, terms clien
 			terms.Name, err)
 	}
 	return reportFile(a, made, "Wrote the token %s to %s. It expires at %s.", made.GetName(), path, timetext.Words(made.GetExpires()))
+}
+
+// lockFolder makes commands that run at once take turns, so that none overwrites another's secret.
+// A folder that cannot be locked in time may still take the file, so that is no error.
+func lockFolder(path string, wait time.Duration) (unlock func()) {
+	folder, err := flock.Open(path)
+	if err != nil {
+		return func() {}
+	}
+	for deadline := time.Now().Add(wait); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+		if !errors.Is(folder.TryLock(flock.Exclusive), flock.ErrHeld) {
+			break
+		}
+	}
+	return func() { _ = folder.Close() }
 }
 
 // readSecret returns the secret in a file, or "" if the file is missing or empty.
