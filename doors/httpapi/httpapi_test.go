@@ -150,6 +150,7 @@ func testBadInput(s *site) {
 		{`{"account": "alice", "amount": 5}`, "amount", "as text"},
 		{`{"account": "alice", "amount": "5.001"}`, "amount", "steps of 0.01"},
 		{`{"account": "alice", "amount": "5,00"}`, "amount", "digits and a point"},
+		{`{"account": "alice", "amount": "99999999999999999"}`, "amount", "at most 92233720368547758.07"},
 		{`{"account": "alice", "amount": "0"}`, "amount", "more than 0"},
 		{`{"account": "alice", "amount": "-5"}`, "amount", "more than 0"},
 		{`{"account": "alice"}`, "amount", "missing"},

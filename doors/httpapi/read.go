@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,6 +56,8 @@ func (r *reader) setAmounts(ledgerScale *uint32) error {
 		case errors.Is(err, amount.ErrTooManyDecimals):
 			return invalid(a.path, "%q has more decimal places than the ledger, which counts in steps of %s: nothing is rounded",
 				a.text, amount.Format(1, scale))
+		case errors.Is(err, amount.ErrRange):
+			return invalid(a.path, "%q is too large: an amount is at most %s", a.text, amount.Format(math.MaxInt64, scale))
 		case err != nil:
 			return invalid(a.path, "%q is not a valid amount for this ledger: write digits and a point, such as \"%s\"",
 				a.text, amount.Format(1_250_075, scale))
