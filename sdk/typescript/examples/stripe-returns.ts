@@ -22,14 +22,16 @@ export async function bookReturn(ballast: Ballast, stripe: Stripe, event: Stripe
   }
 }
 
-/** Returns the top-up that a payment was for, or undefined if it was for something else. */
+/** Returns the top-up that a payment was for, or undefined if no top-up has credited that payment. */
 async function topUpOf(ballast: Ballast, stripe: Stripe, { payment_intent }: Stripe.Charge | Stripe.Dispute) {
   if (typeof payment_intent !== "string") return undefined;
   const id = (await stripe.paymentIntents.retrieve(payment_intent)).metadata.ballast_top_up;
   if (!id) return undefined;
   const topUp = await ballast.getTopUp(id);
-  if (topUp.state !== "succeeded") throw new Error(`The top-up ${id} is ${topUp.state}, so it has no credit to take back yet.`);
-  return topUp;
+  if (topUp.state === "succeeded") return topUp;
+  if (topUp.state === "open") throw new Error(`The top-up ${id} is open, so it has no credit to take back yet.`);
+  console.error(`The top-up ${id} has ended as ${topUp.state}. If you credited ${payment_intent} by hand, take that credit back.`);
+  return undefined;
 }
 
 /** Takes back the credit that a refund's money has bought. `paid` is the whole payment, in Stripe's unit. */

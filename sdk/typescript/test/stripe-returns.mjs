@@ -25,7 +25,7 @@ async function customer(t, terms, { settled = true } = {}) {
   await ballast.debit(account, "100.00");
   await ballast.setTopUpPolicy(account, { threshold: "10.00", amount: "50.00", ...terms });
   const { open_top_up: id } = await ballast.getTopUpPolicy(account);
-  const settle = () => ballast.settleTopUp(id, "succeeded");
+  const settle = (outcome = "succeeded") => ballast.settleTopUp(id, outcome);
   if (settled) await settle();
   intents.push({ id: "pi_1", metadata: { ballast_top_up: id } }, { id: "pi_other", metadata: {} });
   const paid = { payment_intent: "pi_1", currency: terms.currency?.toLowerCase() ?? "usd", amount: 5000 };
@@ -103,6 +103,15 @@ test("the recipe for Stripe waits for a top-up's credit, and ignores other payme
   await ann.settle();
   await ann.send("charge.dispute.funds_withdrawn", { id: "dp_other", payment_intent: "pi_other" });
   assert.equal(await ann.share(), 1);
+});
+
+test("the recipe for Stripe leaves the refund of a declined top-up to a person", async (t) => {
+  const logged = t.mock.method(console, "error", () => {});
+  const ann = await customer(t, {}, { settled: false });
+  await ann.settle("declined");
+  await ann.refund(5000);
+  assert.match(logged.mock.calls[0].arguments[0], /has ended as declined/);
+  assert.equal(await ann.share(), 0);
 });
 
 test("a policy's answer warns of many top-ups in a row, and what was read keeps its price", async () => {
