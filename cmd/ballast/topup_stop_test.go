@@ -96,3 +96,12 @@ func TestAnEarlyDeclineSaysThatTheTopUpStaysOpen(t *testing.T) {
 	s.says(settle, "stays open")
 	s.says(settle+" --reference failed", "applied", "not stays open")
 }
+
+func TestAPauseBeforeTheFirstPolicyCanBeSeenAndEnded(t *testing.T) {
+	s := startAtVersion(t, format.Version12)
+	const preview = "topup policy ann --below 10.00 --charge 50.00 --dry-run"
+	s.do("credit ann 5.00 --id pack", "chargeback pack")
+	s.says(preview, "is paused", "--resume")
+	s.says("topup policy ann --resume", "applied", "not Nothing changed")
+	s.says(preview, "would apply", "not is paused")
+}

@@ -32,7 +32,8 @@ func (u *unit) outcomeOf(e *entryDraft) (o Outcome) {
 	case format.KindSetLimits, format.KindSetFrozen, format.KindSetLowBalance, format.KindSetVelocity, format.KindAddExtra,
 		format.KindSetTopUp:
 		o.Before, o.After = u.beforeAndAfter(e)
-		o.Unchanged = reflect.DeepEqual(o.Before, o.After)
+		endsUnseenPause := e.Op.GetTerms().Resume && o.After.Policy == nil // see hasTerms
+		o.Unchanged = reflect.DeepEqual(o.Before, o.After) && !endsUnseenPause
 	case format.KindSetAllowance, format.KindVoid, format.KindRefund, format.KindReverse, format.KindRevokeGrant, format.KindChargeback:
 		o.Before, o.After = u.beforeAndAfter(e)
 	case format.KindHold, format.KindExtend:
