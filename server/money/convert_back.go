@@ -122,7 +122,7 @@ func fillAccountChange(p *ballastv1.Operation, o *format.Operation, t *format.Te
 // fillCredit handles grants, allowances and top-ups.
 func fillCredit(p *ballastv1.Operation, o *format.Operation, t *format.Terms) {
 	account := string(o.Credit)
-	switch f := o.TopUp; o.Kind {
+	switch f := o.GetTopUp(); o.Kind {
 	case format.KindGrant:
 		p.Kind = &ballastv1.Operation_CreateGrant{CreateGrant: &ballastv1.CreateGrant{
 			Account: account, Amount: o.Amount, ExpiresIn: t.Lifetime, ExpiresAt: t.Expires, Priority: new(uint32(t.Priority)), Free: t.Free,
