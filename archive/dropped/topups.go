@@ -70,9 +70,26 @@ func (a *applier) settle(ctx context.Context, item *Item, now *ballastv1.TopUpRe
 	if now.GetLease() == 1 && a.live.operations[ownLease(now).GetId()] != nil { // it may still run
 		settlement.Lease = 1
 	}
+	var group []*ballastv1.Operation
+	if a.needsLastLookup(item.Entry, now) {
+		lease := ownLease(now)
+		lease.Id = ownPrefix + "lookup-" + now.GetId()
+		lease.Linked = true
+		group = append(group, lease)
+		settlement.Lease = now.GetLease() + 1
+	}
 	op := client.NewSettleTopUp(now.GetId(), settlement, client.WithReference(item.Entry.GetReference()))
 	op.Id = ownPrefix + "settle-" + now.GetId()
-	return a.send(ctx, []*Item{owner}, op)
+	group = append(group, op)
+	return a.send(ctx, slices.Repeat([]*Item{owner}, len(group)), group...)
+}
+
+// needsLastLookup reports whether a decline that started no wait needs a lease before it. A top-up
+// learns of a stop only from a lease, and the restore may have dropped those leases. Before
+// charge_by, the decline of a lease's holder would leave the top-up open.
+func (a *applier) needsLastLookup(e *ballastv1.Entry, now *ballastv1.TopUpRecord) bool {
+	isDecline := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED
+	return isDecline && !startedWait(e) && a.now() >= max(now.GetChargeBy(), now.GetLeasedUntil())
 }
 
 // ownLease returns a short lease under which nothing is charged. Once a top-up was leased, nothing
