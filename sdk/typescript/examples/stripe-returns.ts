@@ -36,10 +36,12 @@ async function topUpOf(ballast: Ballast, stripe: Stripe, { payment_intent }: Str
 
 /** Takes back the credit that a refund's money has bought. `paid` is the whole payment, in Stripe's unit. */
 async function bookRefund(ballast: Ballast, topUp: TopUpRecord, refund: Stripe.Refund, paid: number): Promise<void> {
+  const { version } = await ballast.getAccount(topUp.account);
   if (await entryFor(ballast, refund.id)) return;
   const { amount, currency } = moneyOf(refund);
-  const first = { id: refund.id, reference: refund.id, retry_refused: true };
-  const second = { ...first, id: `${refund.id}-spent` };
+  // Two deliveries may overlap and choose different operations. With `if_version`, only one of them takes effect.
+  const first = { id: `${refund.id}-${version}`, reference: refund.id, if_version: version };
+  const second = { ...first, id: `${first.id}-spent` };
   const { grant } = await ballast.getEntry(topUp.last_sequence);
   if (!grant) {
     // The plain balance cannot forgive what is spent, so that becomes debt.

@@ -125,3 +125,17 @@ test("a policy's answer warns of many top-ups in a row, and what was read keeps 
   await assert.rejects(ballast.setTopUpPolicy(account, { ...terms, amount: "5000.00" }), /its price has not/);
   await ballast.setTopUpPolicy(account, { ...terms, amount: "5000.00", price: "4500.00" });
 });
+
+test("the recipe for Stripe books a refund once if two deliveries overlap", async (t) => {
+  const ann = await customer(t, kinds["plain balance"]);
+  await ann.spend(0.9);
+  // The reversal was refused. Before the chargeback, a payment arrives, and so does the other delivery.
+  const overtaken = t.mock.method(ballast, "chargeback", async (terms) => {
+    overtaken.mock.restore();
+    await ballast.credit(ann.account, "50.00");
+    await ann.send("charge.refunded", { id: "ch_1" });
+    return ballast.chargeback(terms);
+  });
+  await ann.refund(1000).catch(() => ann.send("charge.refunded", { id: "ch_1" }));
+  assert.equal(await ann.share(), 0.9);
+});
