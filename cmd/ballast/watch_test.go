@@ -166,7 +166,7 @@ func TestWatchForPrograms(t *testing.T) {
 	out = s.must("watch", "--after", "0", "--to-newest", "--positions", "--account", "alice", "--account", "bob",
 		"--kind", "hold-voided", "--kind", "transfer",
 		"--code", "7,8", "--ledger", "usd", "--heartbeat", "200ms")
-	if want := "position 33:0000000000000add, the newest entry is 33 at log index 17\n"; !strings.HasSuffix(out, want) {
+	if want := "position 34:0000000000000ade, the newest entry is 34 at log index 17\n"; !strings.HasSuffix(out, want) {
 		t.Errorf("ends with\n%s\nwant %s", out, want)
 	}
 	filter := f.watched.GetFilter()
@@ -182,7 +182,7 @@ func TestWatchToNewestOfMemberBehind(t *testing.T) {
 	f, s := start(t)
 	f.entries, _ = feedOfAll()
 	f.lags = true
-	if out := s.must("watch", "--after", "32", "--to-newest"); strings.Count(out, "\n") != 1 {
+	if out := s.must("watch", "--after", "33", "--to-newest"); strings.Count(out, "\n") != 1 {
 		t.Errorf("told is %q", out)
 	}
 }

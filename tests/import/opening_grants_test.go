@@ -65,8 +65,8 @@ func TestANewerListIsNotAddedToAGrantThatStartsLater(t *testing.T) {
 	}
 }
 
-// oldSystem has 200 customers, each with a partly used pack. Some packs end in January or February, and
-// some were gifts. january and february are what each customer is going to use.
+// oldSystem has 200 customers, each with a partly used pack. Some packs end in January or
+// February, and some were gifts. january and february are what each customer is going to use.
 const oldSystem = `create table packs as
 	select 'pack-' || n as id, 'customer-' || n as customer, 1000 + 250 * (n % 7) as credits, 1000 + 250 * (n % 7) - 3 * n as credits_left,
 		(case when n % 50 = 0 then 0 else 9.99 + 2.5 * (n % 7) end)::numeric(10, 2) as price,
