@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/format"
 )
 
 const refundRun = "refund --of-reference run-97 --account ann "
@@ -77,4 +78,15 @@ func TestTheRefundOfAReferenceGivesAdviceThatWorks(t *testing.T) {
 
 	s.do("account close ann")
 	s.says(refundRun, "is closed", "1.00 of 1 charge is left", "not repeat")
+}
+
+// The account has no grant with money in it, so waiting until one is spent would not help.
+func TestARunThatUsedUpTooManyGrantsIsRefundedInParts(t *testing.T) {
+	s := startAtVersion(t, fsm.SupportedVersion)
+	for step := range format.MaxActiveGrants + 1 {
+		s.do("grant create ann 1.00", fmt.Sprintf("debit ann 1.00 --reference run-97 --id step-%d", step))
+	}
+	s.says(refundRun+"--id ticket-1", "would refill more grants", "one by one", "not is revoked")
+	s.do("refund step-0", "debit ann 1.00")
+	s.says(refundRun+"--id ticket-1 -o json", `"amount": "64.00"`)
 }

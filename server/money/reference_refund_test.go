@@ -163,6 +163,26 @@ func TestARefusedFirstReversalStopsTheRefund(t *testing.T) {
 	r.wantRefund("ticket", "gave 105, left 0, newer 0")
 }
 
+// A refund refills the grants that paid, and an account can have only so many with money in them.
+func TestARunMayRefillAsManyGrantsAsSingleRefunds(t *testing.T) {
+	useUpGrants := func(grants int) *run {
+		r := startRun(t, 1)
+		for range grants {
+			r.do(client.NewCreateGrant("ann", 1, client.GrantTerms{}))
+			r.charge(1)
+		}
+		return r
+	}
+	useUpGrants(format.MaxActiveGrants).wantRefund("ticket", "gave 65, left 0, newer 0")
+
+	r := useUpGrants(format.MaxActiveGrants + 1)
+	r.wantRefund("ticket", "gave 0, left 66, newer 0, TOO_MANY_GRANTS")
+	for _, step := range r.steps[2:] {
+		r.do(client.NewReverse(step, 0))
+	}
+	r.Submit(t, "TOO_MANY_GRANTS", r.Stamped(client.NewReverse(r.steps[1], 0, client.ID("single"))))
+}
+
 func TestSingleRefundsDuringTheRefundOfAReference(t *testing.T) {
 	r := startRun(t, 250)
 	for _, step := range []int{249, 200, 7} {

@@ -33,6 +33,9 @@ func (r *Refused) ExplainReference(refund *ballastv1.ReferenceRefund) (cause, re
 		}
 		why.Cause = fmt.Sprintf("another operation has used the id %q", opid.OfRefund(refund.GetOperation(), refund.GetRefusedEntry()))
 		advice = " Refund the rest with a new id."
+	case ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS: // the account may have none at present
+		why.Cause = "the refund would refill more grants than an account may have with money in them"
+		advice = " Refund as many charges as fit one by one. Once the customer has spent that credit, repeat the refund with the same id."
 	}
 	rest = "Nothing was refunded"
 	if refund.GetAmount() != 0 {
