@@ -107,7 +107,7 @@ type historyPage struct {
 	// day is the first instant of the day that is being read, and top its newest entry.
 	day int64
 	top uint64
-	// groups has the day's rows of charges and refunds: their indexes in the page, or shownBefore.
+	// groups has the day's grouped rows: their indexes in the page, or shownBefore.
 	// hasOpenRows says whether one of them is on this page, so that older entries may add to it.
 	groups      map[groupKey]int
 	hasOpenRows bool
@@ -153,7 +153,7 @@ func (h *historyPage) fill() error {
 // isFull reports whether a row was found that belongs to the next page.
 func (h *historyPage) isFull() bool { return h.page.Next != HistoryPlace{} }
 
-// enterDayOf goes by log time, from which all charges and refunds count.
+// enterDayOf goes by log time, from which the entries of all grouped rows count.
 func (h *historyPage) enterDayOf(e *format.Entry) {
 	day := h.calendar.dayOf(e.Time).first
 	if h.top != 0 && day == h.day {
@@ -170,7 +170,7 @@ func (h *historyPage) add(e *format.Entry) error {
 	if err != nil || !ok {
 		return err
 	}
-	if !row.Kind.isGrouped() {
+	if !row.isGrouped {
 		if !h.wasShown(e) {
 			h.begin(row, e)
 		}

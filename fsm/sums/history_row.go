@@ -12,7 +12,7 @@ import (
 // HistoryKind says what a row of a history is. The numbers are those of the wire.
 type HistoryKind uint8
 
-// The kinds of rows. Only charges and refunds are added up.
+// The kinds of rows.
 const (
 	Charge HistoryKind = iota + 1
 	Refund
@@ -23,9 +23,8 @@ const (
 	Adjustment
 )
 
-func (k HistoryKind) isGrouped() bool { return k == Charge || k == Refund }
-
-// HistoryRow is a day's charges or refunds with one reference, or one other change of the balance.
+// HistoryRow is a day's charges or refunds with one reference, its late expiries, or one other
+// change of the balance.
 type HistoryRow struct {
 	Kind HistoryKind
 	// Date is the day, such as 2026-11-30. Time is when the newest entry counts, in Unix
@@ -43,6 +42,8 @@ type HistoryRow struct {
 	Spender string
 
 	spender uint32 // the slot of Spender, or 0
+	// isGrouped means that the day's entries of this kind and reference share the row.
+	isGrouped bool
 }
 
 // rowOf returns the row that an entry would have alone. ok is false if the entry is neither a
@@ -56,11 +57,13 @@ func (h *historyPage) rowOf(e *format.Entry) (row HistoryRow, ok bool, err error
 		Kind: h.roles.historyKind(e, p.column), Date: h.calendar.dayOf(p.booked).date, Time: p.booked,
 		Amount: p.column.change(p.amount), Count: 1, spender: p.spender,
 	}
-	if !row.Kind.isGrouped() {
+	if row.Kind != Charge && row.Kind != Refund {
+		row.isGrouped = isLateExpiry(e)
 		row.Reference = publicReference(e)
 		row.Price, row.Currency = moneyPaid(e, &row)
 		return row, true, nil
 	}
+	row.isGrouped = true
 	if row.Reference, err = h.references.Of(e); err != nil {
 		return row, false, err
 	}
@@ -69,6 +72,12 @@ func (h *historyPage) rowOf(e *format.Entry) (row HistoryRow, ok bool, err error
 		row.Count = 0
 	}
 	return row, true, err
+}
+
+// isLateExpiry reports whether an operation has given credit back to a grant that had ended. The
+// refund of a run does that once for each step.
+func isLateExpiry(e *format.Entry) bool {
+	return e.Kind == format.EntryGrantExpired && e.More().Due == 0
 }
 
 // hasCountedTwin reports whether another entry counts for the same charge or refund. A charge above

@@ -48,7 +48,7 @@ func (h *history) anyStep() {
 	pick(h.Rand, []func(){h.plainStep, h.creditStep, h.paymentStep, h.paymentStep})()
 }
 
-// expectedRow is what the feed says of a row. Its kind is "other" unless it has charges or refunds.
+// expectedRow is what the feed says of a row. Its kind is "other" unless entries share it.
 type expectedRow struct {
 	date, kind, reference string
 	time, amount          int64
@@ -63,7 +63,7 @@ func (r *replay) expectedHistory(feed []*ballastv1.Entry, account string, zone *
 		if !ok {
 			continue
 		}
-		if row.kind != "other" {
+		if row.kind == "charge" || row.kind == "refund" {
 			if counted[e.GetOperationId()] {
 				row.count = 0
 			}
@@ -77,6 +77,11 @@ func (r *replay) expectedHistory(feed []*ballastv1.Entry, account string, zone *
 			rows = slices.Delete(rows, at, at+1)
 		}
 		rows = slices.Insert(rows, 0, row)
+	}
+	for i := range rows {
+		if rows[i].kind == "late expiry" { // the history's kinds do not tell it from other expiries
+			rows[i].kind = "other"
+		}
 	}
 	return rows
 }
@@ -100,6 +105,8 @@ func (r *replay) expectedRow(e *ballastv1.Entry, account string, zone *time.Loca
 		row.kind, row.reference = "charge", r.referenceOf(e)
 	case strings.HasSuffix(e.GetDebitAccount(), "/debits"):
 		row.kind, row.reference = "refund", r.referenceOf(e)
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED && e.GetDueTime() == 0:
+		row.kind = "late expiry"
 	}
 	return row, row.amount != 0 || e.GetUncharged() != 0
 }

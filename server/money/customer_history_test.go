@@ -164,6 +164,26 @@ func TestHistoryHasKindsAndPrices(t *testing.T) {
 	r.wantHistory(t, "bob", "", "03-08 transfer 30", "03-08 purchase 90 for 60JPY", "03-08 purchase 50 for 45EUR")
 }
 
+// Each refunded step expires at once. A grant's own end keeps its row.
+func TestHistoryHasOneRowForRefundsIntoExpiredCredit(t *testing.T) {
+	r := newCustomers(t, sums.Config{})
+	trial := func(id string, amount int64) *ballastv1.Operation {
+		return fakes.Op(id, &ballastv1.CreateGrant{Account: "ann", Amount: amount, Free: true, ExpiresIn: int64(time.Hour)})
+	}
+	r.apply(t, trial("first", 100), trial("second", 7))
+	for _, step := range []string{"step-1", "step-2", "step-3"} {
+		r.apply(t, withReference("run-1", fakes.Op(step, &ballastv1.Hold{Account: "ann", Amount: 10, Timeout: format.MaxHoldTimeout})),
+			fakes.Op(step+"/end", &ballastv1.Charge{Account: "ann", Hold: step, Amount: 15}))
+	}
+	r.Pass(t, 2*time.Hour)
+	request := &ballastv1.RefundReferenceRequest{Account: "ann", Reference: "run-1", Id: "ticket"}
+	if _, err := ballastv1.NewCustomerServiceClient(r.Conn).RefundReference(fakes.Context(t), request); err != nil {
+		t.Fatal(err)
+	}
+	r.wantHistory(t, "ann", "", "03-08 gift 100", "03-08 gift 7", "03-08 charge -45 in 3 of run-1", "03-08 expiry -55", "03-08 expiry -7",
+		"03-08 refund 45 in 3 of run-1", "03-08 expiry -45 in 6")
+}
+
 // The money of a dispute goes back to the customer, so the price is not the source's.
 func TestHistoryOfASourceHasNoPriceOfAChargeback(t *testing.T) {
 	r := newCustomers(t, sums.Config{})

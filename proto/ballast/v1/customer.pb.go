@@ -35,7 +35,8 @@ const (
 	HistoryKind_HISTORY_KIND_PURCHASE HistoryKind = 3
 	// Free credit: a free grant or allowance.
 	HistoryKind_HISTORY_KIND_GIFT HistoryKind = 4
-	// Credit that has expired.
+	// Credit that has expired. What goes back to grants that have ended, as in a refund, expires at
+	// once, and has one row for each day.
 	HistoryKind_HISTORY_KIND_EXPIRY HistoryKind = 5
 	// A transfer to or from another account, or its reversal.
 	HistoryKind_HISTORY_KIND_TRANSFER HistoryKind = 6
@@ -179,7 +180,7 @@ func (x *ListHistoryRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
-// HistoryRow is a day's charges or refunds with one reference, or one other change of the balance.
+// HistoryRow is a day's charges or refunds with one reference, an expiry, or one other change.
 type HistoryRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// What happened.
@@ -192,7 +193,7 @@ type HistoryRow struct {
 	Amount int64 `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
 	// The reference. Charges and refunds have the reference in whose total they count. Empty: none.
 	Reference string `protobuf:"bytes,5,opt,name=reference,proto3" json:"reference,omitempty"`
-	// Number of charges or refunds. It is 1 for the other kinds.
+	// Number of charges, refunds or expiries. It is 1 for the other kinds.
 	Count uint32 `protobuf:"varint,6,opt,name=count,proto3" json:"count,omitempty"`
 	// What the customer paid. It is negative if money went back. Absent: the entry has no price.
 	Price *int64 `protobuf:"varint,7,opt,name=price,proto3,oneof" json:"price,omitempty"`

@@ -1482,7 +1482,7 @@ class ListReferenceTotalsAnswer(Record):
 
 
 class HistoryRow(Record):
-    """HistoryRow is a day's charges or refunds with one reference, or one other change of the balance."""
+    """HistoryRow is a day's charges or refunds with one reference, an expiry, or one other change."""
 
     kind: Literal["charge", "refund", "purchase", "gift", "expiry", "transfer", "adjustment"]
     """What happened."""
@@ -1497,7 +1497,7 @@ class HistoryRow(Record):
     reference: str
     """The reference. Charges and refunds have the reference in whose total they count. Empty: none."""
     count: int
-    """Number of charges or refunds. It is 1 for the other kinds."""
+    """Number of charges, refunds or expiries. It is 1 for the other kinds."""
     price: Decimal | None
     """What the customer paid. It is negative if money went back. Absent: the entry has no price. A decimal of the
     ledger, such as "5.00"."""

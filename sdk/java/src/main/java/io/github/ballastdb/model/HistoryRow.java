@@ -7,7 +7,7 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Instant;
 
-/** HistoryRow is a day's charges or refunds with one reference, or one other change of the balance. */
+/** HistoryRow is a day's charges or refunds with one reference, an expiry, or one other change. */
 public final class HistoryRow extends Model {
   @SerializedName("kind") private String kind;
   @SerializedName("date") private String date;
@@ -39,7 +39,7 @@ public final class HistoryRow extends Model {
   /** The reference. Charges and refunds have the reference in whose total they count. Empty: none. */
   public String getReference() { return reference; }
 
-  /** Number of charges or refunds. It is 1 for the other kinds. */
+  /** Number of charges, refunds or expiries. It is 1 for the other kinds. */
   public long getCount() { return count; }
 
   /** What the customer paid. It is negative if money went back. Absent: the entry has no price. A decimal of the
