@@ -44,8 +44,11 @@ func (c *Client) Submit(ctx context.Context, ops ...*ballastv1.Operation) (resul
 	} else {
 		results, err = c.submitPrepared(ctx, ops)
 	}
-	if err != nil || len(places) == 0 {
+	if err != nil {
 		return results, err
+	}
+	if len(places) == 0 {
+		return results, nil
 	}
 	if err := c.resubmitTooOld(ctx, ops, results, places); err != nil {
 		return nil, partlyAnswered(ops, err)
@@ -105,22 +108,36 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int, p pri
 	deadline := c.deadline(ctx)
 	var way retryState
 	var stalled stalledTries
+	var f *failure
 	for alone := false; ; {
 		endpoint := c.directory.leader()
-		results, f := c.try(ctx, endpoint, operations, count, p, alone, deadline, &stalled)
+		results, f = c.try(ctx, endpoint, operations, count, p, alone, deadline, &stalled)
 		if f == nil {
 			stalled.end(track)
 			return results, outcome{}
 		}
 		track.note(f)
-		alone = alone || f.faulty() || f.ofOthers()
-		if f.shed || f.final() || f.delaysOthers(ctx) || c.over(ctx, deadline) || !sleep(ctx, c.closing, c.react(f, &way), deadline) {
-			if f.isOverload() {
-				c.delayOutage(ctx, deadline)
-			}
-			return stalled.end(track)
+		if f.faulty() || f.ofOthers() { // another call of the shared request may be the cause
+			alone = true
+		}
+		if f.shed || f.final() { // another try would fail in the same way
+			break
+		}
+		if f.delaysOthers(ctx) {
+			break
+		}
+		if c.over(ctx, deadline) {
+			break
+		}
+		pause := c.react(f, &way)
+		if !sleep(ctx, c.closing, pause, deadline) {
+			break
 		}
 	}
+	if f.isOverload() {
+		c.delayOutage(ctx, deadline)
+	}
+	return stalled.end(track)
 }
 
 // try sends operations to one member and waits for the answer, while the member makes progress. If

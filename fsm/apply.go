@@ -47,8 +47,11 @@ func (f *FSM) Apply(log *raft.Log) any { return f.ApplyBatch([]*raft.Log{log})[0
 // data, because raft's log cache and its requests share that memory.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
-	if len(logs) > 0 && !guard.On(guardAppliedIndex) {
-		last := logs[len(logs)-1]
+	if len(logs) == 0 {
+		return responses
+	}
+	last := logs[len(logs)-1]
+	if !guard.On(guardAppliedIndex) {
 		// raft's own AppliedIndex means no more than this: queued.
 		f.applied.publish(last.Index, last.Term)
 	}
@@ -60,16 +63,15 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		case f.Halted() == nil: // this entry is the cause, not an earlier stop
 			f.die(fmt.Errorf("log entry %d of term %d: %w", log.Index, log.Term, err))
 		}
-		if log.Type == raft.LogCommand {
-			if err != nil {
-				r = &Response{Err: err}
-			}
-			responses[i] = r
+		if log.Type != raft.LogCommand {
+			continue
 		}
+		if err != nil {
+			r = &Response{Err: err}
+		}
+		responses[i] = r
 	}
-	if len(logs) > 0 {
-		f.replayed(logs[0].Index, logs[len(logs)-1].Index)
-	}
+	f.replayed(logs[0].Index, last.Index)
 	return responses
 }
 

@@ -64,10 +64,12 @@ func (f *FSM) Recall(ctx context.Context, ops []format.Operation) error {
 	f.setRivals(jobs, entries[len(ops)+len(late):])
 	entries = entries[:len(ops)]
 	if legacy > expired {
-		err = f.findLegacyRetries(ctx, ops, ids, entries, newest, legacy)
+		if err := f.findLegacyRetries(ctx, ops, ids, entries, newest, legacy); err != nil {
+			return err
+		}
 	}
-	if err != nil || !slices.ContainsFunc(entries, isFound) {
-		return err
+	if !slices.ContainsFunc(entries, isFound) {
+		return nil
 	}
 	if err := f.ReadMoney(ctx, func(s *ledger.State, _ uint64) { s.SetFound(ops, entries) }); err != nil {
 		return err

@@ -115,7 +115,11 @@ func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAc
 				s.preview.due = true
 				return false
 			}
-			if s.room(workPerCall) <= 0 || !s.catchUpTouched(u, ops, named, out) {
+			if s.room(workPerCall) <= 0 {
+				answer.Postpone()
+				return true
+			}
+			if !s.catchUpTouched(u, ops, named, out) {
 				answer.Postpone()
 				return true
 			}

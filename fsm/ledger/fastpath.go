@@ -10,8 +10,22 @@ import (
 // applyUnit does the same in more steps and decides everything else, so a new rule for every
 // movement belongs in both. It returns false if nothing was done.
 func (s *State) applyFast(op *Operation, id *ids.OpState, m *namedAccounts, res *Result, out *Output) bool {
-	plain := op.Kind == KindCredit || op.Kind == KindDebit || op.Kind == KindTransfer
-	if !plain || op.Linked || op.Attempt != 1 || op.HasMore() || op.HasLabelCondition() || Validate(op) != nil || !s.ids.IsNew(op, id) {
+	if !isPlainMovement(op.Kind) {
+		return false
+	}
+	if op.Linked {
+		return false
+	}
+	if op.Attempt != 1 {
+		return false
+	}
+	if op.HasMore() || op.HasLabelCondition() {
+		return false
+	}
+	if Validate(op) != nil {
+		return false
+	}
+	if !s.ids.IsNew(op, id) {
 		return false
 	}
 	if !s.resolveFast(op, m) {
@@ -20,10 +34,22 @@ func (s *State) applyFast(op *Operation, id *ids.OpState, m *namedAccounts, res 
 	var d, c account
 	d.decode(m.debit.rec)
 	c.decode(m.credit.rec)
+	if (d.flags|c.flags)&^(flagSystem|flagCharged) != 0 { // an account has rules
+		return false
+	}
+	if d.ledger != c.ledger {
+		return false
+	}
+	isCharge := d.flags&flagSystem == 0
+	if isCharge && op.Amount > d.available() {
+		return false
+	}
 	left, fits := sub(d.posted, op.Amount)
-	sum, fitsToo := add(c.posted, op.Amount)
-	hasRules, isCharge := (d.flags|c.flags)&^(flagSystem|flagCharged) != 0, d.flags&flagSystem == 0
-	if hasRules || d.ledger != c.ledger || isCharge && op.Amount > d.available() || !fits || !fitsToo {
+	if !fits {
+		return false
+	}
+	sum, fits := add(c.posted, op.Amount)
+	if !fits {
 		return false
 	}
 	if d.held|c.held != 0 && s.hasExpiredHolds() { // an account may be behind
@@ -60,6 +86,10 @@ func (s *State) applyFast(op *Operation, id *ids.OpState, m *namedAccounts, res 
 	}
 	s.ids.RememberNew(op, id, res)
 	return true
+}
+
+func isPlainMovement(kind Kind) bool {
+	return kind == KindCredit || kind == KindDebit || kind == KindTransfer
 }
 
 // resolveFast reports whether lookAhead found the named accounts, and adds the ledger's system

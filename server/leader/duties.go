@@ -267,22 +267,32 @@ func (l *TermLoop) commitMarker(ctx context.Context, term uint64) bool {
 		l.cfg.Logger.Warn("the entry that marks the start of this term could not be committed", "term", term, "error", err)
 		return false
 	}
-	if l.cfg.New != nil && l.cfg.New() { // the marker is applied, and so is everything before it
-		begin := l.cfg.Duties.RaiseVersion
-		if l.cfg.TestTime != nil && l.cfg.TestTime() != 0 {
-			begin = l.cfg.Duties.StartClock
-		}
-		version := cmp.Or(l.cfg.FirstVersion, l.cfg.Self.NewestVersion)
-		if err := begin(ctx, version); err != nil {
-			l.cfg.Logger.Warn("the version of the new cluster could not be set", "version", version, "error", err)
-			return false
-		}
+	if !l.setFirstVersion(ctx) { // the marker is applied, and so is everything before it
+		return false
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.markerTerm = term
 	close(l.changed)
 	l.changed = make(chan struct{})
+	return true
+}
+
+// setFirstVersion gives a new cluster its version, and its test clock if it has one. It returns
+// false if that has failed.
+func (l *TermLoop) setFirstVersion(ctx context.Context) bool {
+	if l.cfg.New == nil || !l.cfg.New() {
+		return true
+	}
+	begin := l.cfg.Duties.RaiseVersion
+	if l.cfg.TestTime != nil && l.cfg.TestTime() != 0 {
+		begin = l.cfg.Duties.StartClock
+	}
+	version := cmp.Or(l.cfg.FirstVersion, l.cfg.Self.NewestVersion)
+	if err := begin(ctx, version); err != nil {
+		l.cfg.Logger.Warn("the version of the new cluster could not be set", "version", version, "error", err)
+		return false
+	}
 	return true
 }
 

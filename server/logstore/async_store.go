@@ -132,7 +132,8 @@ func (l *AsyncLogStore) DeleteRange(low, high uint64) error {
 func (l *AsyncLogStore) Stored(ctx context.Context, index uint64) error {
 	for {
 		l.mu.Lock()
-		reached, failed, written := l.unwritten == 0 || index < l.unwritten, l.failed, l.written
+		reached := l.unwritten == 0 || index < l.unwritten
+		failed, written := l.failed, l.written
 		l.mu.Unlock()
 		if reached {
 			return nil

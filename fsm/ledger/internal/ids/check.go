@@ -81,6 +81,8 @@ type probe struct {
 	doneAt, normalAt, exactAt uint64 // their locators
 }
 
+func (p *probe) isEmpty() bool { return p.done == nil && p.normal == nil && p.exact == nil }
+
 func (p *probe) sameDone(locator uint64) bool {
 	if !p.s.done.live().Has(locator) {
 		return false
@@ -121,30 +123,36 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 	m.verdict, m.keepable, m.hadNoSubject, m.issuedAt = fresh, false, false, op.IssuedAt
 	m.prior, m.hasPrior = p.normalAt, p.normal != nil
 	m.priorExact, m.hasPriorExact = p.exactAt, p.exact != nil
-	if p.done == nil && p.normal == nil && p.exact == nil {
+	if p.isEmpty() {
 		p.findBefore(op)
 	}
-	if p.normal != nil && (op.Optimistic && u.isLostTry(p.normal) || u.ignoresDependents && p.normal.dependsOnCause()) {
+	m.unbound = false
+	switch { // a refusal that does not bind this operation is set aside
+	case p.normal == nil:
+	case op.Optimistic && u.isLostTry(p.normal):
 		p.normal = nil
-	}
-	// A change that was refused here may have been applied by another system. If the refusal kept
-	// the id, a later attempt would apply the change a second time.
-	if p.normal != nil && op.IsAppliedElsewhere() {
+	case u.ignores(p.normal):
 		p.normal = nil
-	}
-	m.unbound = p.normal != nil && m.passes(op, p.normal)
-	if m.unbound {
+	case op.IsAppliedElsewhere():
+		// A change that was refused here may have been applied by another system. If the refusal
+		// kept the id, a later attempt would apply the change a second time.
 		p.normal = nil
+	case m.passes(op, p.normal):
+		p.normal, m.unbound = nil, true
 	}
-	if p.exact != nil && u.ignoresDependents && p.exact.dependsOnCause() {
+	if p.exact != nil && u.ignores(p.exact) {
 		p.exact = nil
 	}
-	if p.exact != nil && m.compareAttempt(op, p.exact, res) {
-		*res = u.completed(*res, p.exactAt)
-		return
+	if p.exact != nil {
+		if m.compareAttempt(op, p.exact, res) {
+			*res = u.completed(*res, p.exactAt)
+			return
+		}
 	}
-	if op.Kind == format.KindCharge && p.done == nil && op.Found == nil && u.repeatUnbound(m, op, p.normal, res) {
-		return
+	if op.Kind == format.KindCharge && p.done == nil && op.Found == nil {
+		if u.repeatUnbound(m, op, p.normal, res) {
+			return
+		}
 	}
 	if p.done != nil && op.Found != nil && sharesID(op, p.done) { // only the entry can answer
 		p.done = nil
@@ -152,7 +160,8 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 	known, knownAt := p.done, p.doneAt
 	// A refusal does not show that the id never took effect: before cluster version 2, a forgotten
 	// id could be used again. So history comes first.
-	if known == nil && (op.Found == nil || !u.lookups.on) {
+	isInHistory := op.Found != nil && u.lookups.on
+	if known == nil && !isInHistory {
 		known, knownAt = p.normal, p.normalAt
 	}
 	if known == nil {
@@ -162,22 +171,32 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 	switch u.compare(m, op, known, &p) {
 	case other:
 		u.checkConflict(m, op, known, res)
+		return
 	case undecided:
 		m.verdict, *res = unsearched, format.Result{Code: format.CodeNotSearched, Attempt: op.Attempt}
+		return
 	case same:
-		switch {
-		case u.lookups.on:
-			if m.repeatAnswer(op, known, res); m.verdict == fresh {
-				u.checkNextAttempt(m, op, &p, res)
-			} else {
-				*res = u.completed(*res, knownAt)
-			}
-		case m.compareAttempt(op, known, res):
-		case known.applied():
+	}
+	if !u.lookups.on { // cluster version 1
+		if m.compareAttempt(op, known, res) {
+			return
+		}
+		if known.applied() {
 			m.verdict, *res = answered, known.result()
 		}
+		return
 	}
+	m.repeatAnswer(op, known, res)
+	if m.verdict == fresh {
+		u.checkNextAttempt(m, op, &p, res)
+		return
+	}
+	*res = u.completed(*res, knownAt)
 }
+
+// ignores reports whether a refusal no longer counts, because the refusal in its group that caused
+// it is forgotten.
+func (u *Unit) ignores(refusal record) bool { return u.ignoresDependents && refusal.dependsOnCause() }
 
 // find collects the records under a hash.
 func (p *probe) find(hash uint64) {
