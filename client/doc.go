@@ -87,7 +87,8 @@
 // # Reads
 //
 // A read shows every change that was acknowledged before it started. With Stale, any member
-// answers at once, even if there is no leader.
+// answers at once. That works without a leader too, unless the client has a token, because members
+// cannot check tokens then.
 //
 // # Amounts
 //

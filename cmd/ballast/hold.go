@@ -184,9 +184,10 @@ func newHoldExtendCommand(a *cli.App) *cobra.Command {
 func newHoldVoidCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
 	cmd := &cobra.Command{
-		Use:     "void HOLD",
-		Short:   "Release a hold",
-		Long:    "Release a hold. If its work is still running, that work can still be charged.",
+		Use:   "void HOLD",
+		Short: "Release a hold",
+		Long: "Release a hold. If its work is still running, that work can still be charged. " +
+			"The id of a group names only its first operation, so void each hold of a group by its own id.",
 		Example: "  ballast hold void ride-4711",
 		Args:    cli.Args("HOLD"),
 	}

@@ -72,8 +72,9 @@ const (
 	CodeHoldMismatch       Code = 63
 	CodeHoldInParts        Code = 64
 	CodeRefundTooLate      Code = 65
-	// CodeNotSearched is for the leader only, which then searches history and proposes the
-	// operation again. It is never recorded.
+	// CodeNotSearched means that the operation is not decided yet. Either it needs a search of
+	// history, or it waits for a catch-up that this log entry had no budget for. Only the leader
+	// sees this code, and then proposes the operation again. It is never recorded.
 	CodeNotSearched Code = 0x7fff
 	// CodeNewest is the highest code that this version returns.
 	CodeNewest = CodeRefundTooLate
