@@ -30,6 +30,19 @@ func TestRealTransactionsWithTheLeaderKilledTwice(t *testing.T) {
 	c.waitForEqualDigests()
 }
 
+// bankSize counts the accounts and the transactions in the bank's files.
+func bankSize(t *testing.T, data string) (accounts, rows int) {
+	t.Helper()
+	count := func(name string) int {
+		text, err := os.ReadFile(filepath.Join(data, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Count(string(text), "\n") - 1 // without the heading
+	}
+	return count("final_balances.csv"), count("transactions.csv")
+}
+
 func bankImport(t *testing.T, data string) []string {
 	return []string{
 		"import", filepath.Join(data, "transactions.csv"), "--state", filepath.Join(t.TempDir(), "state"), "--ledger", "czk",
@@ -42,11 +55,12 @@ func bankImport(t *testing.T, data string) []string {
 func TestRealTransactionsWhileLabelsChange(t *testing.T) {
 	slow.Test(t)
 	data := bankdata.Dir(t)
+	accounts, rows := bankSize(t, data)
 	c := startDev(t)
 	c.must("ledger", "create", "czk", "--asset", "CZK", "--scale", "2")
 	c.must("settings", "set", "log_retention_time=2s")
 	running, changes := c.begin(append(bankImport(t, data), "--rate", "800")...), 0
-	c.waitForEntries(1 + 592 + 100)
+	c.waitForEntries(uint64(1 + accounts + 100))
 	for part := range uint64(3) {
 		if part > 0 {
 			c.killLeader()
@@ -54,10 +68,10 @@ func TestRealTransactionsWhileLabelsChange(t *testing.T) {
 		c.until("a third of the rows", func(s status) bool {
 			changes++
 			c.must("account", "label", "576", fmt.Sprint("plan=plan-", changes))
-			return s.JournalLength >= 8000*(part+1)
+			return s.JournalLength >= uint64(rows/3)*(part+1)
 		})
 	}
-	if report := readReport(t, running.wait()); report.Applied != 23723 || report.Refused != 0 || report.Differing != 0 {
+	if report := readReport(t, running.wait()); report.Applied != rows || report.Refused != 0 || report.Differing != 0 {
 		t.Errorf("the import: %+v", report)
 	}
 	checkBalances(t, c, filepath.Join(data, "final_balances.csv"))
@@ -67,26 +81,27 @@ func TestRealTransactionsWhileLabelsChange(t *testing.T) {
 
 func importWithTheLeaderKilledTwice(t *testing.T, c *devCluster, data string) {
 	t.Helper()
+	accounts, rows := bankSize(t, data)
 	c.must("ledger", "create", "czk", "--asset", "CZK", "--scale", "2")
 
 	command := bankImport(t, data)
 	first := c.begin(append(command, "--rate", "4000")...)
-	for rows := range 2 {
-		c.waitForEntries(uint64(592 + 5000*(rows+1)))
+	for kills := range 2 {
+		c.waitForEntries(uint64(accounts + 5000*(kills+1)))
 		c.killLeader()
 	}
 	report := readReport(t, first.wait())
-	if report.Applied != 23723 || report.AlreadyApplied != 0 || report.Refused != 0 || report.Differing != 0 {
+	if report.Applied != rows || report.AlreadyApplied != 0 || report.Refused != 0 || report.Differing != 0 {
 		t.Errorf("first import: %+v", report)
 	}
 	checkBalances(t, c, filepath.Join(data, "final_balances.csv"))
 	entries := c.status().JournalLength
-	if want := uint64(1 + 592 + 23723); entries != want {
+	if want := uint64(1 + accounts + rows); entries != want {
 		t.Errorf("%d entries in the journal, want %d: the ledger, the accounts, the rows", entries, want)
 	}
 
 	report = readReport(t, c.must(command...))
-	if report.Applied != 0 || report.AlreadyApplied != 23723 || report.Refused != 0 || report.Differing != 0 {
+	if report.Applied != 0 || report.AlreadyApplied != rows || report.Refused != 0 || report.Differing != 0 {
 		t.Errorf("second import: %+v", report)
 	}
 	checkBalances(t, c, filepath.Join(data, "final_balances.csv"))
