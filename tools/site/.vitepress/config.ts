@@ -1,8 +1,8 @@
 // The pages in docs/ are written for GitHub. This makes a site of them as they are.
-import { existsSync, readFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { slug } from "github-slugger";
-import { defineConfig, type DefaultTheme, type MarkdownEnv, type MarkdownRenderer } from "vitepress";
+import { defineConfig, type DefaultTheme, type MarkdownEnv, type MarkdownRenderer, type SiteConfig } from "vitepress";
 
 const root = path.resolve(import.meta.dirname, "../../..");
 const docs = path.join(root, "docs");
@@ -53,17 +53,57 @@ function isAligned(language: string, line: string): boolean {
   return !/^(\$|ballast) /.test(line) && ["console", "text", ""].includes(language) && /\S {2}|[\u2500-\u25ff]/.test(line);
 }
 
-/** Returns the lists of the manual's first page, each with the pages that it links to. */
+function read(page: string): string {
+  return readFileSync(path.join(docs, page), "utf8");
+}
+
+function titleOf(page: string): string {
+  return /^# (.*)/m.exec(read(page))?.[1].replaceAll("`", "") ?? page;
+}
+
+/** A part of the menu. Its pages are paths below docs/. */
+interface Section {
+  title: string;
+  pages: string[];
+}
+
+/** Returns the pages that a text links to from its first list on, in its own folder or below. */
+function listedPages(text: string): string[] {
+  const lists = text.slice(text.search(/^(-|1\.) /m));
+  return [...new Set(lists.match(/(?<=\]\()\w[^)#]*\.md/g))];
+}
+
+/** Returns the lists of the manual's first page, with the runbooks after the list on operating. */
+function menu(): Section[] {
+  const parts = read("README.md").split(/^## /m).slice(1);
+  const sections = parts.map((part) => ({ title: part.split("\n")[0], pages: listedPages(part) }));
+  const runbooks = listedPages(read("runbooks/README.md")).map((page) => `runbooks/${page}`);
+  const operating = sections.findIndex((section) => section.title === "Operating");
+  sections.splice(operating + 1, 0, { title: "Runbooks", pages: runbooks });
+  return sections;
+}
+
 function sidebar(): DefaultTheme.SidebarItem[] {
-  const read = (page: string): string => readFileSync(path.join(docs, page), "utf8");
-  return read("README.md").split(/^## /m).slice(1).map((section, i) => {
-    const pages = new Set(section.slice(section.search(/^(-|1\.) /m)).match(/(?<=\]\()\w[^)#]*\.md/g));
-    return {
-      text: section.split("\n")[0],
-      collapsed: i > 0,
-      items: [...pages].map((page) => ({ text: /^# (.*)/m.exec(read(page))?.[1].replaceAll("`", ""), link: `/${page}` })),
-    };
-  });
+  return menu().map((section, i) => ({
+    text: section.title,
+    collapsed: i > 0,
+    items: section.pages.map((page) => ({ text: titleOf(page), link: `/${page}` })),
+  }));
+}
+
+/** Writes the menu as llms.txt, and every page as Markdown: by itself, and together in llms-full.txt. */
+function writeForModels({ outDir, pages, site }: SiteConfig): void {
+  const index = [`# ${site.title}`, "", `> ${site.description}`, "", `[llms-full.txt](${site.base}llms-full.txt) has the text of all pages.`];
+  for (const section of menu()) {
+    index.push("", `## ${section.title}`, "");
+    index.push(...section.pages.map((page) => `- [${titleOf(page)}](${site.base}${page})`));
+  }
+  writeFileSync(path.join(outDir, "llms.txt"), index.join("\n") + "\n");
+
+  const inOrder = new Set(["README.md", ...menu().flatMap((section) => section.pages), ...pages]);
+  const texts = [...inOrder].map((page) => `<!-- docs/${page} -->\n\n${read(page)}`);
+  writeFileSync(path.join(outDir, "llms-full.txt"), texts.join("\n"));
+  for (const page of inOrder) copyFileSync(path.join(docs, page), path.join(outDir, page));
 }
 
 export default defineConfig({
@@ -76,6 +116,7 @@ export default defineConfig({
   cacheDir: path.join(root, ".cache/site"),
   rewrites: { "README.md": "index.md" },
   ignoreDeadLinks: "localhostLinks",
+  buildEnd: writeForModels,
   markdown: {
     anchor: { slugify: slug },
     attrs: { disable: true },
