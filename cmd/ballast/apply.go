@@ -235,6 +235,7 @@ type appliedView struct {
 	Replayed  bool   `json:"replayed"`
 	Sequence  uint64 `json:"sequence,omitempty"`
 	Refusal   string `json:"refusal,omitempty"`
+	Page      string `json:"page,omitempty"`
 	unchargedView
 	effectView
 	// Only the first line has the top-ups of a preview.
@@ -273,7 +274,7 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 			views[i].readEffect(ctx, a, c, ops[:i+1], r)
 		}
 		if !opinfo.Applied(r) && !opinfo.RefusedWithGroup(r) {
-			views[i].Refusal = client.DescribeRefusal(r)
+			views[i].Refusal, views[i].Page = client.DescribeRefusal(r), opinfo.RefusalPage(views[i].Result)
 			if failed < 0 {
 				failed = i
 			}
@@ -287,10 +288,12 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 			return err
 		}
 	}
-	if v := views[failed]; answer.preview && !v.Replayed { // the ids are not used up
-		return fmt.Errorf("refused: line %d: %s\nnothing in the group would take effect", v.Line, strings.TrimPrefix(v.Refusal, "refused: "))
+	v := views[failed]
+	way := "nothing in the group would take effect"
+	if !answer.preview || v.Replayed { // the ids are used up
+		way = wayOnForGroup(v, opinfo.OfRefusal(ops[failed], answer.results[failed]), flags)
 	}
-	return refusedGroup(views[failed], opinfo.OfRefusal(ops[failed], answer.results[failed]), flags)
+	return fmt.Errorf("refused: line %d: %s\n%s\nSee %s", v.Line, strings.TrimPrefix(v.Refusal, "refused: "), way, v.Page)
 }
 
 // readEffect shows the effect of the last of some operations, and what it has left uncharged. That
@@ -343,17 +346,17 @@ func returnsCredit(op *ballastv1.Operation) bool {
 	return op.GetRefund() != nil || op.GetReverse() != nil || op.GetVoidHold() != nil || op.GetCaptureHold() != nil
 }
 
-func refusedGroup(v appliedView, why opinfo.Refusal, flags *applyFlags) error {
-	refused := fmt.Sprintf("refused: line %d: %s", v.Line, strings.TrimPrefix(v.Refusal, "refused: "))
+// wayOnForGroup says what to do after the refusal of a group.
+func wayOnForGroup(v appliedView, why opinfo.Refusal, flags *applyFlags) string {
 	if why.OfID && why.Fault != opinfo.Malformed {
-		return fmt.Errorf("%s\nnothing was done by this call, but the group may have taken effect before with other lines. To see what "+
-			"the id was used for: ballast operation get %s", refused, cli.ShellWord(v.Operation))
+		return "nothing was done by this call, but the group may have taken effect before with other lines. To see what " +
+			"the id was used for: ballast operation get " + cli.ShellWord(v.Operation)
 	}
 	if !why.Transient() {
-		return fmt.Errorf("%s\nnothing in the group %s took effect, and that answer is final", refused, flags.id)
+		return fmt.Sprintf("nothing in the group %s took effect, and that answer is final", flags.id)
 	}
-	return fmt.Errorf("%s\nnothing in the group %s took effect. To try again, run the same command with --id %s --retry-refused",
-		refused, flags.id, cli.ShellWord(flags.id))
+	return fmt.Sprintf("nothing in the group %s took effect. To try again, run the same command with --id %s --retry-refused",
+		flags.id, cli.ShellWord(flags.id))
 }
 
 func groupGrid(views []appliedView) *render.Grid {

@@ -100,7 +100,7 @@ func TestApplyRefusesAPointInAnyMoney(t *testing.T) {
 func TestConflictOfAGroup(t *testing.T) {
 	view := appliedView{Line: 2, Operation: "rent-1", Refusal: "conflict"}
 	flags := &applyFlags{id: "rent", issuedAt: "2026-03-31T00:00:00Z", attempt: 1}
-	got := refusedGroup(view, opinfo.OfCode(ballastv1.ResultCode_RESULT_CODE_CONFLICT), flags).Error()
+	got := wayOnForGroup(view, opinfo.OfCode(ballastv1.ResultCode_RESULT_CODE_CONFLICT), flags)
 	if strings.Contains(got, "nothing in the group") || strings.Contains(got, "--attempt") ||
 		!strings.Contains(got, "ballast operation get rent-1") {
 		t.Error(got)

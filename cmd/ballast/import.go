@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,6 +18,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/durable"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/importer"
 )
@@ -150,6 +153,9 @@ func finishImport(a *cli.App, report *importer.Report, reportFile string, err er
 		}
 		a.Note("%s%s of %s %s account %s refused: %s%s", importer.Place(row.Line), row.Kind, row.Amount, of, row.Account,
 			row.Reason, cli.InBrackets(row.Detail))
+	}
+	for _, reason := range slices.Sorted(maps.Keys(report.RefusedReasons)) {
+		a.Note("See %s", opinfo.RefusalPage(reason))
 	}
 	for i, row := range report.DifferingRows {
 		if i == 10 {

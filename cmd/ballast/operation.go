@@ -149,13 +149,13 @@ func showOutcome(
 	}
 	usesID := flags.id != "" && (!answer.preview || result.GetReplayed())
 	text, way := explainRefusal(ctx, c, op, result, d, usesID)
-	view.Refusal = text
+	view.Refusal, view.Page = text, opinfo.RefusalPage(view.Result)
 	if a.Format == render.JSON {
 		if err := a.Write(nil, view); err != nil {
 			return err
 		}
 	}
-	return fmt.Errorf("%s: %s\n%s", refusedBefore(result), text, way)
+	return fmt.Errorf("%s: %s\n%s\nSee %s", refusedBefore(result), text, way, view.Page)
 }
 
 // showApplied shows an operation that took effect, with what only its entries tell.

@@ -30,6 +30,7 @@ type knownView struct {
 	AnsweredAt        string `json:"answered_at,omitempty"`
 	Did               string `json:"did,omitempty"`       // what took effect, in words
 	Retry             string `json:"retry,omitempty"`     // flags to try a refused operation again
+	Page              string `json:"page,omitempty"`      // the manual's place for a refusal
 	IssuedAt          string `json:"issued_at,omitempty"` // only if the id contains it
 	Sequence          uint64 `json:"sequence,omitempty"`
 	DebitPostedUnits  string `json:"debit_posted_units,omitempty"`
@@ -109,6 +110,9 @@ func newOperationGetCommand(a *cli.App) *cobra.Command {
 		if view.Known && a.Format == render.Table {
 			view.explain(a)
 			a.Note("%s", view.next(answer.GetResult()))
+			if view.Page != "" {
+				a.Note("See %s", view.Page)
+			}
 		}
 		read.printAge(a)
 		if !view.Known {
@@ -174,6 +178,9 @@ func viewKnown(id string, answer *ballastv1.GetOperationResponse) *knownView {
 		v.denominate(d, result)
 	}
 	v.InGroup = answer.GetInGroup() || opinfo.RefusedWithGroup(result)
+	if !opinfo.Applied(result) {
+		v.Page = opinfo.RefusalPage(v.Result)
+	}
 	if !opinfo.Applied(result) && !v.InGroup {
 		v.Retry = fmt.Sprintf("--id %s --retry-refused", cli.ShellWord(id))
 	}

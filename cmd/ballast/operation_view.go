@@ -16,9 +16,11 @@ type operationView struct {
 	Operation string `json:"operation"`
 	Attempt   uint32 `json:"attempt"`
 	IssuedAt  string `json:"issued_at"`
-	// Result is "applied" or the reason for a refusal. Refusal explains that reason in a sentence.
+	// Result is "applied" or the reason for a refusal. Refusal explains that reason in a sentence,
+	// and Page is its place in the manual.
 	Result  string `json:"result"`
 	Refusal string `json:"refusal,omitempty"`
+	Page    string `json:"page,omitempty"`
 	// Replayed means that this repeats the first answer.
 	Replayed bool `json:"replayed"`
 	// AnsweredAt is when a repeated answer was first given.

@@ -118,6 +118,7 @@ type referenceRefundView struct {
 	LeftUnits      string          `json:"left_units"`
 	OldestSequence uint64          `json:"oldest_sequence,omitempty"`
 	Refusal        string          `json:"refusal,omitempty"`
+	Page           string          `json:"page,omitempty"`
 }
 
 func viewReferenceRefund(r *ballastv1.ReferenceRefund, isPreview bool) *referenceRefundView {
@@ -167,7 +168,7 @@ func showReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund, root string) 
 		return nil
 	}
 	cause, rest := refusal.OfReference(r, spell).ExplainReference(r)
-	view.Refusal = cause
+	view.Refusal, view.Page = cause, opinfo.RefusalPage(view.Result)
 	if a.Format == render.JSON {
 		if err := a.Write(nil, view); err != nil {
 			return err
@@ -176,7 +177,7 @@ func showReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund, root string) 
 	if r.GetAmount() != 0 {
 		rest += " This refund has " + retry
 	}
-	return fmt.Errorf("refused: %s\n%s", cause, rest)
+	return fmt.Errorf("refused: %s\n%s\nSee %s", cause, rest, view.Page)
 }
 
 // tellReferenceRefund says what the customer does not get back.

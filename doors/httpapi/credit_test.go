@@ -37,7 +37,8 @@ func TestOverrunsAndRefundsInParts(t *testing.T) {
 	s.want(200, "POST", "/v1/accounts/alice/limits", `{"debt_limit": "1.00"}`)
 	charge := s.want(200, "POST", "/v1/debits", `{"account": "alice", "amount": "0.75", "overrun": true}`)
 	s.has(charge, "available=-0.75")
-	s.has(s.want(422, "POST", "/v1/holds", `{"account": "alice", "amount": "0.01"}`), "code=insufficient_funds")
+	s.has(s.want(422, "POST", "/v1/holds", `{"account": "alice", "amount": "0.01"}`), "code=insufficient_funds",
+		"page=docs/reference/results.md#insufficient_funds")
 	refund := fmt.Sprintf(`{"sequence": %v, "amount": "0.30", "in_parts": true}`, charge["sequence"])
 	s.want(200, "POST", "/v1/reversals", refund)
 	s.want(200, "POST", "/v1/reversals", refund)

@@ -147,6 +147,7 @@ var fixedSchemas = object{
 			"read_too_long if a read of the history ran out of time. panic if the request met a bug, so that a retry does not help.")},
 		{"operation", described(text, "The operation's id.")},
 		{"attempt", described(number, "The attempt that was refused.")},
+		{"page", described(text, "The place in the manual that explains a refusal, such as docs/reference/results.md#conflict.")},
 		{"account", described(text, "The account that a refusal is about. If an account with a parent spends, the level that refused.")},
 		{"cap", reference("RefusingCap")},
 		{"next_allowance_at", described(instant, "If funds were lacking, when an allowance next brings credit that could pay.")},

@@ -85,7 +85,7 @@ func (c *call) refusal(op *ballastv1.Operation, r *ballastv1.Result, scale *uint
 
 // refusalFields returns what programs read of a refusal.
 func refusalFields(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) object {
-	o := object{{"operation", op.GetId()}, {"attempt", max(r.GetAttempt(), 1)}}
+	o := object{{"operation", op.GetId()}, {"attempt", max(r.GetAttempt(), 1)}, {"page", opinfo.RefusalPage(opinfo.CodeName(r.GetCode()))}}
 	if r.GetAccount() != "" {
 		o = append(o, property{"account", r.GetAccount()})
 	}

@@ -354,7 +354,7 @@ func TestResultsDocumented(t *testing.T) {
 	}
 	rest := string(doc)
 	for code := CodeApplied; code <= CodeNewest; code++ {
-		_, after, found := strings.Cut(rest, fmt.Sprintf("\n| %d | %s |", code, codeNames[code]))
+		_, after, found := strings.Cut(rest, fmt.Sprintf("\n| %d | <a id=%q></a>%s |", code, strings.ToLower(codeNames[code]), codeNames[code]))
 		if !found {
 			t.Fatalf("no row for %d %s after the one before", code, codeNames[code])
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -20,12 +21,14 @@ func TestEveryRefusalHasARow(t *testing.T) {
 			continue
 		}
 		row := refusals[code]
-		line := regexp.MustCompile(fmt.Sprintf(`(?mi)^\| %d \| %s \|.*\| (.+) \|$`, number, CodeName(code))).FindSubmatch(page)
+		_, anchor, _ := strings.Cut(RefusalPage(CodeName(code)), "#")
+		start := fmt.Sprintf(`| %d | <a id=%q></a>%s |`, number, anchor, strings.ToUpper(CodeName(code)))
+		line := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(start) + `.*\| (.+) \|$`).FindSubmatch(page)
 		switch {
 		case row.Cause == "":
 			t.Errorf("%s needs a row with a cause in refusals.go", name)
 		case line == nil:
-			t.Errorf("%s needs a line in docs/reference/results.md", name)
+			t.Errorf("%s needs a line in docs/reference/results.md that begins with %s", name, start)
 		case row.Transient() == (string(line[1]) == "no"):
 			t.Errorf("can a retry help after %s? The manual says %q, and the row says %v", name, line[1], row.Transient())
 		}

@@ -103,6 +103,9 @@ func CodeInWords(code ballastv1.ResultCode) string {
 	return strings.ReplaceAll(CodeName(code), "_", " ")
 }
 
+// RefusalPage returns the place in the manual that explains a refusal. name is its CodeName.
+func RefusalPage(name string) string { return "docs/reference/results.md#" + name }
+
 type condition func(*ballastv1.Operation, *ballastv1.Result) bool
 
 // isKind holds for operations whose kind is the message M.

@@ -101,6 +101,9 @@ func anchors(page string) (list []string) {
 		text := regexp.MustCompile(`[^a-z0-9 -]`).ReplaceAllString(strings.ToLower(m[1]), "")
 		list = append(list, strings.ReplaceAll(text, " ", "-"))
 	}
+	for _, m := range regexp.MustCompile(`<a id="(\w+)"></a>`).FindAllStringSubmatch(page, -1) {
+		list = append(list, m[1])
+	}
 	return list
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 )
 
@@ -154,6 +155,7 @@ func (s *eachSummary) explain(a *cli.App, isAllowance bool) {
 		switch {
 		case r.Example != "":
 			a.Note("The first refusal for %s: %s.", eachInWords(r.Reason), r.Example)
+			a.Note("See %s", opinfo.RefusalPage(r.Reason))
 		case r.Reason == otherValues:
 			a.Note("A run changes an account only once. To set other values, use a new --id.")
 		}

@@ -2320,6 +2320,8 @@ class Problem(Record):
     """The operation's id."""
     attempt: int | None
     """The attempt that was refused."""
+    page: str | None
+    """The place in the manual that explains a refusal, such as docs/reference/results.md#conflict."""
     account: str | None
     """The account that a refusal is about. If an account with a parent spends, the level that refused."""
     cap: RefusingCap | None

@@ -18,6 +18,7 @@ public final class Problem extends Model {
   @SerializedName("reason") private String reason;
   @SerializedName("operation") private String operation;
   @SerializedName("attempt") private Long attempt;
+  @SerializedName("page") private String page;
   @SerializedName("account") private String account;
   @SerializedName("cap") private RefusingCap cap;
   @SerializedName("next_allowance_at") private Instant nextAllowanceAt;
@@ -59,6 +60,9 @@ public final class Problem extends Model {
 
   /** The attempt that was refused. */
   public Long getAttempt() { return attempt; }
+
+  /** The place in the manual that explains a refusal, such as docs/reference/results.md#conflict. */
+  public String getPage() { return page; }
 
   /** The account that a refusal is about. If an account with a parent spends, the level that refused. */
   public String getAccount() { return account; }
