@@ -29,7 +29,7 @@ const (
 	largestDrift = 30
 )
 
-// transaction is a row of trans.asc. Amounts are in minor units, and change is negative for a debit.
+// transaction is a row of trans.asc, with amounts in minor units. A debit has a negative change.
 type transaction struct {
 	id, date, operation, symbol string
 	account                     int
