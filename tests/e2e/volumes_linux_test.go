@@ -40,8 +40,15 @@ func TestTheVolumeOfTheHistoryFillsUp(t *testing.T) {
 	l := startLoad(b, "account-0")
 	l.goesOn(b)
 
-	leaveFree(t, volume, 3<<20)
-	b.waitRoom(m, ballastv1.DiskRoom_DISK_ROOM_LOW)
+	// The member writes on until it has noticed, so the room is set again for each look.
+	must(t, testcluster.Until(b.ctx(), "it says that room is low", func(ctx context.Context) error {
+		leaveFree(t, volume, 3<<20)
+		s, err := m.Status(ctx)
+		if err == nil && s.GetDisk().GetRoom() != ballastv1.DiskRoom_DISK_ROOM_LOW {
+			return fmt.Errorf("it says %v", s.GetDisk())
+		}
+		return err
+	}))
 	l.is(b, "writes are refused", func(_ int64, refusals int) bool { return refusals > 0 })
 	fillUp(t, volume)
 	b.waitRoom(m, ballastv1.DiskRoom_DISK_ROOM_FULL)
