@@ -76,3 +76,19 @@ func TestTwoClustersGiveTheirJournalsDifferentIDs(t *testing.T) {
 	s.says(journal+"--journal-prefix =eu", "begin with a letter or a digit")
 	s.says("report --month 2027-01 --journal-prefix eu", "needs --journal")
 }
+
+func TestTheDryRunOfAStandbyAnswersLikeTheCommand(t *testing.T) {
+	s := startAtVersion(t, fsm.SupportedVersion)
+	s.do("topup policy ann --below 10.00 --charge 50.00")
+	compareDryRun := func(line string) {
+		t.Helper()
+		preview, answer := s.run(strings.Fields(line+" --dry-run")...), s.run(strings.Fields(line)...)
+		preview.err = strings.Replace(preview.err, "Nothing was changed.\n", "", 1)
+		if preview != answer || answer.code != 0 {
+			t.Errorf("%s: the preview is %+v, but the answer is %+v", line, preview, answer)
+		}
+	}
+	compareDryRun("ledger standby usd")
+	compareDryRun("ledger standby usd --off")
+	compareDryRun("ledger standby usd") // its account exists by now
+}

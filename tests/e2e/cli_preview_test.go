@@ -114,6 +114,8 @@ func TestADryRunAnswersLikeTheRealCommand(t *testing.T) {
 // comparedElsewhere names the files that compare the other dry runs with their commands.
 var comparedElsewhere = map[string][]string{
 	"../import/dry_run_test.go": {"import", "import redis", "redis move switch", "redis move back", "redis move finish"},
+
+	"../../cmd/ballast/ledger_standby_test.go": {"ledger standby"},
 }
 
 // The golden help has every command, also the hidden ones.

@@ -88,7 +88,8 @@ var narrowestUses = []struct{ tokens, request, body, says string }{
 	{"reader charger", "GET /v1/accounts/ann/allowance", "", `"amount":"6.00"`},
 	{"reader charger", "GET /v1/accounts/ann/allowances", "", `"amount":"6.00"`},
 
-	{"writer", "POST /v1/accounts/ann/top-up-policy", `{"threshold": "100", "amount": "47"}`, `"result":"applied"`},
+	{"writer", "POST /v1/accounts/ann/top-up-policy", `{"threshold": "100", "amount": "47"}`, `"paused":true`}, // by the chargeback
+	{"writer", "POST /v1/accounts/ann/top-up-policy", `{"resume": true}`, `"result":"applied"`},
 	{"reader", "GET /v1/accounts/ann/top-up-policy", "", `"amount":"47.00"`},
 	{"reader", "GET /v1/top-ups/TOP-UP", "", `"amount":"47.00"`},
 	{"reader-of-all", "GET /v1/top-ups", "", `"amount":"47.00"`},
