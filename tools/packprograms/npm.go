@@ -11,7 +11,9 @@ import (
 )
 
 // npmName is the name by which sdk/typescript/src/programs.ts finds the package.
-func (r release) npmName() string { return fmt.Sprintf("ballastdb-%s-%s", r.system.npmOS, r.system.npmCPU) }
+func (r release) npmName() string {
+	return fmt.Sprintf("ballastdb-%s-%s", r.system.npmOS, r.system.npmCPU)
+}
 
 func (r release) tarballName() string { return fmt.Sprintf("%s-%s.tgz", r.npmName(), r.version) }
 

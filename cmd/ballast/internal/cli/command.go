@@ -52,7 +52,7 @@ var otherWords = map[string][]string{
 var otherVerbs = map[string]string{
 	"account delete": "account close", "account remove": "account close",
 	"account refusals": "account activity",
-	"account labels": "account label", "account tag": "account label", "account search": "account list --search",
+	"account labels":   "account label", "account tag": "account label", "account search": "account list --search",
 	"hold charge": "charge ACCOUNT AMOUNT --hold ID, hold capture", "hold settle": "charge ACCOUNT AMOUNT --hold ID, hold capture",
 	"hold release": "hold void", "hold cancel": "hold void", "hold delete": "hold void",
 	"account count":   "account list --count",
