@@ -80,6 +80,10 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 			FROM ballast.position`
 		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"8      "})
 	}
+	if r.clusterVersion >= v0120.clusterVersion { // it has the same tables, so it goes on
+		check()
+		return
+	}
 	tables := min(r.clusterVersion, 5)
 	if r.clusterVersion >= v070.clusterVersion {
 		tables = 6
