@@ -36,6 +36,7 @@ func eachLibrary(t *testing.T, r release, files []string, test func(t *testing.T
 			}
 			if replaced != nil {
 				expectWriteOffs(t, root)
+				ignoreHintsAboutPrices(t, root)
 			}
 			test(t, root, env)
 		})
@@ -74,6 +75,13 @@ func ignoreProbes(t *testing.T, root string) {
 		"sdk/typescript/test/silence.mjs": `s/const { mock } = t.mock.method(dns, "lookup", slowly);/& const { fetch } = globalThis; ` +
 			`t.mock.method(globalThis, "fetch", (to, init) => init.headers["Ballast-Probe"] ? Promise.reject(new Error()) : fetch(to, init));/`,
 	})
+}
+
+// ignoreHintsAboutPrices keeps a read out of the requests that a released test counts. After an
+// empty lease, the library looks for top-ups with a price, unless the caller has decided on those.
+func ignoreHintsAboutPrices(t *testing.T, root string) {
+	t.Helper()
+	editTests(t, root, map[string]string{"sdk/typescript/test/balancer.mjs": "s/client.leaseTopUps()/client.leaseTopUps({ priced: true })/"})
 }
 
 // editTests runs a script of sed on each file.
