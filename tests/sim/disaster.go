@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -80,11 +81,31 @@ func (w *world) playDisaster(c chapter) {
 		first, kept = d.restoreArchive(old, archived)
 	}
 	w.say("%s goes on in epoch %d; it has %d entries, and the archive %d", first.name, w.epoch.Load(), kept, archived)
+	abandoned := d.keepAbandoned()
 	d.rebuild(first)
 	w.setLostNumbers(max(kept, archived))
 	w.applyDropped(old)
+	for _, dir := range abandoned {
+		w.applyAbandoned(dir)
+	}
 	w.observer.settleLoss(struck, kept, archived)
 	resume()
+}
+
+// keepAbandoned copies the data directories of the members that came back on older copies, if those
+// are a majority. They may have charged cards before they noticed.
+func (d *disaster) keepAbandoned() (dirs []string) {
+	rolledBack := slices.DeleteFunc(d.members(), func(h *host) bool { return d.fates[h] != older })
+	if len(rolledBack) <= len(d.fates)/2 {
+		return nil
+	}
+	for _, h := range rolledBack {
+		dir := d.newPath()
+		check(os.Mkdir(dir, 0o700))
+		check(os.CopyFS(dir, os.DirFS(h.offline().Config.DataDir)))
+		dirs = append(dirs, dir)
+	}
+	return dirs
 }
 
 // shuffled returns the members in any order.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/dropped"
@@ -50,23 +51,43 @@ func (w *world) applyDropped(old archive.History) {
 		if err != nil {
 			return err
 		}
-		loss, err := dropped.Find(ctx, w.client, oldHistory{&offline.ArchivedHistory{Catalog: catalog}}, nil)
+		return w.applyLoss(ctx, &offline.ArchivedHistory{Catalog: catalog})
+	})
+}
+
+// applyAbandoned does the same with the data directory of a member whose history was abandoned, as
+// docs/runbooks/two-histories.md says.
+func (w *world) applyAbandoned(dir string) {
+	w.say("the operator applies the abandoned history")
+	w.await("an abandoned history cannot be applied", repairLimit, func(ctx context.Context) error {
+		history, err := offline.OpenStoppedHistory(dir)
 		if err != nil {
 			return err
 		}
-		if err := loss.Apply(ctx, w.services.cards); err != nil {
-			return err
-		}
-		for _, item := range loss.Items {
-			if item.Status.NeedsOperator() {
-				return fmt.Errorf("%s: %s: %v", item.Status, item.Note, item.Entry)
-			}
-			if item.Status == dropped.Applied && item.Entry.GetTopUp() != nil {
-				w.count("a dropped card payment credited", 1)
-			}
-		}
-		return nil
+		// Both histories have the customer's settings, and the operator keeps the cluster's own.
+		err = w.applyLoss(ctx, history, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET)
+		return errors.Join(err, history.Close())
 	})
+}
+
+// applyLoss fails if an entry needs the operator, unless its kind may be left out.
+func (w *world) applyLoss(ctx context.Context, history offline.History, mayLeaveOut ...ballastv1.EntryKind) error {
+	loss, err := dropped.Find(ctx, w.client, oldHistory{history}, nil)
+	if err != nil {
+		return err
+	}
+	if err := loss.Apply(ctx, w.services.cards); err != nil {
+		return err
+	}
+	for _, item := range loss.Items {
+		if item.Status.NeedsOperator() && !slices.Contains(mayLeaveOut, item.Entry.GetKind()) {
+			return fmt.Errorf("%s: %s: %v", item.Status, item.Note, item.Entry)
+		}
+		if item.Status == dropped.Applied && item.Entry.GetTopUp() != nil {
+			w.count("a dropped card payment credited", 1)
+		}
+	}
+	return nil
 }
 
 // oldHistory is a dropped.Source.

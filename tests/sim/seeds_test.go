@@ -16,11 +16,11 @@ var (
 	ciSeeds    = []uint64{3, 90, 68, 6}
 )
 
-// These stories once failed: 62802 kept a leader with a lossy link beside a distant voter, and the
-// others asked for a grant that had already ended.
+// These stories once failed: 62802 kept a leader with a lossy link beside a distant voter, 131050
+// charged cards in an abandoned history, and the others asked for a grant that had already ended.
 func TestSeedsThatOnceFailed(t *testing.T) {
 	slow.Test(t)
-	for _, s := range []story{newStory(62802), newStory(80012).lightened(), newStory(80013).lightened()} {
+	for _, s := range []story{newStory(62802), newStory(80012).lightened(), newStory(80013).lightened(), newStory(131050).lightened()} {
 		t.Run(fmt.Sprint(s.seed), func(t *testing.T) {
 			t.Parallel()
 			judge(t, s.String(), spawn(t, "TestStories", nil, fmt.Sprint("-seed=", s.seed), fmt.Sprint("-light=", s.shape.Light)))
