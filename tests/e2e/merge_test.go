@@ -47,7 +47,7 @@ func TestAProgramChangesOneTermOfAnAllowance(t *testing.T) {
 	e.commands("allowance set ann --free", "allowance set ann --off")
 	e.has(e.post("allowance", raise), "code", "allowance_off")
 	e.says("allowance set ann 9.00 --keep-off", "is off, and stays off")
-	if out, _ := e.run("allowance", "set", "ann", "9.00", "--keep-off"); !strings.HasSuffix(out, "without --keep-off\n") {
+	if out, _ := e.run("allowance", "set", "ann", "9.00", "--keep-off"); !strings.Contains(out, "without --keep-off\nSee docs/") {
 		t.Errorf("the advice does not end with how to start the allowance:\n%s", out)
 	}
 	e.has(e.get("allowance"), "allowance.off", "true", "allowance.amount", "8.00")
