@@ -77,7 +77,11 @@ func TestStopCallsEndsEveryCall(t *testing.T) {
 			a.StopCalls()
 			for call, end := range ends {
 				within(t, call, func() {
-					if err := <-end; !errors.Is(err, raft.ErrTransportShutdown) {
+					err := <-end
+					if errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
+						return // it began after the append had failed, and was refused at once
+					}
+					if !errors.Is(err, raft.ErrTransportShutdown) {
 						t.Errorf("%s: expected %v, found %v", call, raft.ErrTransportShutdown, err)
 					}
 				})
