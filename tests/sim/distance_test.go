@@ -132,7 +132,7 @@ func (w *world) stream(rate int) (stop func()) {
 
 // moveAway puts a round trip between a host and all others, and gives all hosts fast disks.
 func (w *world) moveAway(far *host, roundTrip time.Duration) {
-	w.network.imposeBothWays(rule{from: []string{far.ip}, to: ipsOf(w.hosts), delay: roundTrip / 2})
+	far.lengthenRoute(roundTrip, w.hosts...)
 	for _, h := range w.hosts {
 		h.syncTime.Store(int64(-time.Millisecond))
 	}
@@ -233,7 +233,7 @@ func TestADistantStandbyKeepsUp(t *testing.T) {
 func TestAMemberKeepsUpWhenItsRouteGetsLonger(t *testing.T) {
 	scene(t, three, func(w *world) {
 		near, far := w.followers()[0], w.followers()[1]
-		w.network.imposeBothWays(rule{from: []string{far.ip}, to: []string{w.leader().ip, near.ip}, delay: 75 * time.Millisecond})
+		far.lengthenRoute(150*time.Millisecond, w.leader(), near)
 		for _, h := range w.hosts {
 			h.syncTime.Store(int64(-time.Millisecond))
 		}

@@ -8,6 +8,7 @@
 //	together.go                     what hits all members at once
 //	spare.go                        what lasts, while members stop that the cluster can spare
 //	network.go host.go disk.go      what replaces the real world
+//	routes.go                       blocked ports, and routes that change
 //	operator.go                     follows the runbooks
 //	observer.go services.go books.go suffering.go  check the promises
 //

@@ -9,7 +9,6 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/internal/testing/slow"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // keepsLeader checks that there is no election while do runs.
@@ -24,11 +23,6 @@ func (w *world) keepsLeader(do func()) {
 func (w *world) transfer(to string) {
 	_, err := w.client.Operator().TransferLeadership(context.Background(), to)
 	w.want(err == nil, "the transfer failed: %v", err)
-}
-
-func (w *world) prefer(name string) error {
-	_, err := w.client.Operator().SetSettings(context.Background(), &ballastv1.Settings{PreferredLeader: &name})
-	return err
 }
 
 func TestASickLeaderGivesWay(t *testing.T) {

@@ -52,6 +52,14 @@ func (w *world) form() {
 	})
 }
 
+// prefer sets the preferred leader.
+func (w *world) prefer(name string) error {
+	return within(commandLimit, func(ctx context.Context) error {
+		_, err := w.client.Operator().SetSettings(ctx, &ballastv1.Settings{PreferredLeader: &name})
+		return err
+	})
+}
+
 // renew starts a host on a new volume.
 func (w *world) renew(h *host) {
 	w.say("the operator gives %s a new volume", h.name)

@@ -34,9 +34,7 @@ type handicap struct {
 
 var handicaps = []handicap{
 	{"cut link", func(h, other *host, _ *rand.Rand) func() { return h.cutFrom(other) }},
-	{"closed member port", func(h, other *host, _ *rand.Rand) func() {
-		return h.w.network.impose(rule{from: []string{other.ip}, to: []string{h.ip}, ports: []uint16{memberPort}, cut: true})
-	}},
+	{"closed member port", func(h, other *host, _ *rand.Rand) func() { return other.block(memberPort, h) }},
 	{"narrow link", func(h, other *host, r *rand.Rand) func() {
 		return h.w.network.imposeBothWays(rule{from: []string{h.ip}, to: []string{other.ip}, rate: pick(r, 1, 4) * megabit})
 	}},

@@ -75,7 +75,7 @@ func newWorld(seed uint64, s shape, dir string, out io.Writer) *world {
 		}
 	}
 	if s.Remote > 0 {
-		w.network.imposeBothWays(rule{from: []string{w.hosts[2].ip}, to: ipsOf(w.hosts), delay: s.Remote})
+		w.hosts[2].lengthenRoute(2*s.Remote, w.hosts...)
 	}
 	w.client = w.newClient(w.network.socketsAt(operatorIP))
 	w.observer = newObserver(w)
