@@ -55,7 +55,9 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		// raft's own AppliedIndex means no more than this: queued.
 		f.applied.publish(last.Index, last.Term)
 	}
+	patience := batchPatience
 	for i, log := range logs {
+		patience -= f.awaitAllowance(min(patience, entryPatience))
 		r, err := f.apply(log)
 		switch {
 		case err == nil:

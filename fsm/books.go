@@ -32,8 +32,8 @@ type Accounts struct {
 }
 
 // PinAccounts returns a view of all accounts as they are, with their labels. It can be read until
-// more than most bytes have changed before they were read. The caller must close it. It may fail
-// with ErrDue.
+// more than most bytes have changed before they were read, or all views together exceed
+// LimitCopies. The caller must close it. It may fail with ErrDue.
 func (f *FSM) PinAccounts(most uint64) (*Accounts, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -98,6 +98,9 @@ func (a *Accounts) may() error {
 		return ErrChanged
 	case a.pinned.Preserved() > a.most:
 		return fmt.Errorf("%w: %d bytes", ErrOutrun, a.most)
+	}
+	if limit := a.f.copyLimit.Load(); limit > 0 && a.state.space().ViewMemory() > limit {
+		return fmt.Errorf("%w: %d bytes for all reads and the snapshot together", ErrOutrun, limit)
 	}
 	return nil
 }

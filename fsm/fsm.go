@@ -89,6 +89,7 @@ type FSM struct {
 	remembers atomic.Int64
 	testTime  atomic.Int64  // caches TestTime
 	version   atomic.Uint32 // the cluster version; 0 before anything is applied
+	copyLimit atomic.Uint64 // see LimitCopies
 
 	// Only raft's goroutine touches these.
 	decoder proposal.Decoder

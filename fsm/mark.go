@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -28,7 +29,8 @@ type PageSink interface {
 //
 //	pinned ── Write ── Offer ── raft asks Snapshot, which publishes it ── Release
 //
-// PauseSnapshots, a restored snapshot or a shutdown can end it at any step: see Err.
+// PauseSnapshots, a restored snapshot or a shutdown can end it at any step: see Err. So can writes
+// that wait too long for it: see LimitCopies.
 type Mark struct {
 	f      *FSM
 	state  *state // the pinned state
@@ -36,12 +38,15 @@ type Mark struct {
 	// configuration is raft's encoded configuration at the mark, and configured is its index.
 	configuration []byte
 	configured    uint64
-	view          *page.View // nil once all pages were read; guarded by mu
-	pages         uint64     // number of pages of the state
-	changed       uint64     // see Changed
+	view          *page.View    // nil once all pages were read; guarded by mu
+	pages         uint64        // number of pages of the state
+	changed       uint64        // see Changed
+	read          atomic.Uint64 // number of pages that Write has read
+	delay         atomic.Int64  // see Delay
 	// The FSM's mu guards these too.
-	offered  bool
-	released bool
+	offered   bool
+	released  bool
+	abandoned error // why its copies were freed early; nil: they were not
 }
 
 // guardMark: members' snapshots are equal only if they were pinned at the same index.
@@ -141,8 +146,8 @@ func (m *Mark) Pages() uint64 { return m.pages }
 func (m *Mark) Changed() uint64 { return m.changed }
 
 // Write sends the changed pages to the sink, and syncs the part of the journal that the snapshot
-// names. Call it once. It delays batches only while it copies one page. Afterwards the mark costs
-// no more memory.
+// names. Call it once. It holds the state's lock only while it copies one page. Afterwards the mark
+// costs no more memory.
 func (m *Mark) Write(sink PageSink) error {
 	if !guard.On(guardMark) {
 		m.move()
@@ -151,6 +156,7 @@ func (m *Mark) Write(sink PageSink) error {
 		if err := m.Err(); err != nil {
 			return err
 		}
+		m.read.Add(1)
 		return sink.Page(p)
 	})
 	m.unview()
@@ -187,7 +193,7 @@ func (m *Mark) err() error {
 	case f.pauses > 0:
 		return ErrPaused
 	}
-	return nil
+	return m.abandoned
 }
 
 // syncJournal makes the journal durable. If that fails, it ends the process.

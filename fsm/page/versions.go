@@ -51,6 +51,7 @@ type versionStore struct {
 	blocks  []*versionBlock
 	count   uint64   // number of kept records
 	whole   uint64   // number of pages that are kept whole
+	memory  uint64   // bytes allocated for records, their places and whole pages
 	lent    []byte   // whole page that is being read
 	free    [][]byte // memory of whole pages that were read
 }
@@ -93,12 +94,14 @@ func (k *versionStore) keep(number, which uint64, rec []byte) {
 		piece := make([]byte, k.size<<k.bits)
 		prefault.Ahead(piece)
 		k.chunks = append(k.chunks, piece)
+		k.memory += uint64(len(piece))
 	}
 	copy(k.record(k.count), rec)
 	k.count++
 	b, at := k.block(number)
 	if b.places == nil {
 		b.places = make([]uint32, keptPages*k.perPage)
+		k.memory += 4 * uint64(len(b.places))
 	}
 	b.places[at*k.perPage+which] = uint32(k.count)
 }
@@ -114,6 +117,7 @@ func (k *versionStore) keepWhole(number uint64, data []byte) {
 		to, k.free = k.free[n-1], k.free[:n-1]
 	} else {
 		to = newPage()
+		k.memory += Size
 	}
 	copy(to, data)
 	b.whole[at] = to

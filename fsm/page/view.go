@@ -14,6 +14,7 @@ type View struct {
 	index  uint64 // index of the newest change in the pinned state
 	digest Digest
 	stores []*viewStore
+	ended  error // the reason given to Abandon
 }
 
 // viewStore is a view of one table or queue.
@@ -80,6 +81,37 @@ func (v *View) Preserved() uint64 {
 	return n
 }
 
+// Memory returns how many bytes the view has allocated for its copies. They are not freed before
+// the view ends. The caller needs shared access.
+func (v *View) Memory() uint64 {
+	n := uint64(0)
+	for _, vs := range v.stores {
+		if vs.kept != nil {
+			n += vs.kept.memory
+		}
+	}
+	return n
+}
+
+// ViewMemory returns the sum of Memory over all open views.
+func (s *Space) ViewMemory() uint64 {
+	n := uint64(0)
+	for _, v := range s.views {
+		n += v.Memory()
+	}
+	return n
+}
+
+// Abandon closes the view and frees its copies, even while it is being read. The read fails with
+// the reason before its next page. The caller needs exclusive access.
+func (v *View) Abandon(reason error) {
+	v.Close()
+	v.ended = reason
+	for _, vs := range v.stores {
+		vs.kept = nil
+	}
+}
+
 // Close ends the view. Calling it again is harmless. The caller needs exclusive access.
 func (v *View) Close() {
 	for i, o := range v.space.views {
@@ -107,16 +139,23 @@ func (v *View) Changed(want func(id ID, index uint64) bool, yield func(Page) err
 		for n := vs.head / vs.st.perPage; n*vs.st.perPage < vs.tail; n++ {
 			p := Page{ID: ID{vs.st.id, n}, RecordSize: int(vs.st.size)}
 			changed, old := false, pageVersions{}
-			func() {
+			err := func() error {
 				v.lock.Lock()
 				defer v.lock.Unlock()
+				if v.ended != nil {
+					return v.ended
+				}
 				if p.Index = vs.pinnedIndex(n, v.index); want(p.ID, p.Index) {
 					p.Data, changed, old = vs.copyPage(n, v.index, buf)
 				} else {
 					vs.kept.takeWhole(n) // not needed any more
 				}
 				vs.read = n + 1
+				return nil
 			}()
+			if err != nil {
+				return err
+			}
 			if changed { // nothing more will be kept of this page, so no lock is needed
 				vs.restore(n, v.index, &old, p.Data)
 			}

@@ -17,6 +17,9 @@ const (
 	// businessPart: new accounts and labels leave 1/businessPart of the memory unused, so that
 	// existing customers still get their holds, grants and allowances.
 	businessPart = 8
+	// copyPart: 1/copyPart of the state is reserved for copies of the records that change while a
+	// snapshot is written.
+	copyPart = 4
 )
 
 // Footprint is how much memory a state takes, in bytes.
@@ -42,6 +45,16 @@ type MemoryNeed struct {
 // room ends before the level becomes low. A limit of 0 is unknown.
 func (n MemoryNeed) AccountsFit(limit uint64) bool {
 	return limit == 0 || n.Install <= limit-limit/businessPart
+}
+
+// CopyLimit returns how much of limit bytes of memory the copies of changed records may take. That
+// is their reserve, or more while the state leaves more unused. It is 0 if the limit is unknown.
+func (n MemoryNeed) CopyLimit(limit uint64) uint64 {
+	if limit == 0 {
+		return 0
+	}
+	usable := limit - limit/businessPart
+	return max(n.State/copyPart, usable-min(usable, n.Start))
 }
 
 // apart returns what a member needs besides its state.

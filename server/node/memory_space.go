@@ -48,7 +48,8 @@ func (mw *memoryWatch) watchMemory() error {
 			settings, wished := mw.idBudget()
 			settings.IDBudgetBytes = wished
 			mw.mostIDs.Store(fsm.MostIDs(settings))
-			mw.monitor.Check()
+			usage := mw.monitor.Check()
+			mw.machine.LimitCopies(usage.CopyLimit(usage.Limit.Bytes))
 			select {
 			case <-ticker.C:
 			case <-ctx.Done():

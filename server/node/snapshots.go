@@ -42,8 +42,9 @@ type snapshotting struct {
 	eraser       *diskpolicy.Eraser
 }
 
-// paceSnapshots slows this member's own snapshots down for callers. Waits are short because of the
-// lowest rate, so a writer can check after each wait whether to continue.
+// paceSnapshots slows this member's own snapshots down for callers, unless their writes would then
+// wait for the snapshot. Waits are short because of the lowest rate, so a writer can check after
+// each wait whether to continue.
 func (sn *snapshotting) paceSnapshots() func(bytes int) {
 	bulk := func() bool { return sn.machine.Snapshotting() || sn.transport.Felt() }
 	sn.latencyRatio = pace.NewLatencyRatio(sn.proposing.commits.Read, sn.logWrites, bulk)
@@ -52,7 +53,11 @@ func (sn *snapshotting) paceSnapshots() func(bytes int) {
 			return sn.transport.LatencyRatio()
 		}, Limit: snapshotLimit, Minimum: snapshotLowest, Start: snapshotStart, Step: snapshotStep, Slack: snapshotSlack,
 	})
-	return func(bytes int) { _ = p.Wait(context.Background(), bytes) } // a context that does not end
+	return func(bytes int) {
+		if !sn.machine.SnapshotIsUrgent() {
+			_ = p.Wait(context.Background(), bytes) // a context that does not end
+		}
+	}
 }
 
 // openStaging prepares for the snapshots of a leader.

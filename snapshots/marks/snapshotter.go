@@ -193,8 +193,13 @@ func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark, whole bool) (wri
 		}
 	}
 	work := pace.Slices{Job: pace.Snapshot}
+	rest := func() {
+		if !m.Urgent() {
+			work.Rest()
+		}
+	}
 	ended := func() error {
-		work.Rest()
+		rest()
 		return errors.Join(ctx.Err(), m.Err())
 	}
 	p, err := prepare(m.Index(), m.Term(), m.ClusterVersion(), ended)
@@ -203,7 +208,7 @@ func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark, whole bool) (wri
 	}
 	defer func() { err = errors.Join(err, p.Drop()) }()
 	p.Configured(m.Configuration())
-	if err := m.Write(counted{p, &s.pages, &work}); err != nil {
+	if err := m.Write(counted{p, &s.pages, rest}); err != nil {
 		return 0, err
 	}
 	if err := p.Seal(); err != nil {
@@ -272,13 +277,13 @@ const (
 type counted struct {
 	*snapshots.Prepared
 	pages *atomic.Uint64
-	work  *pace.Slices
+	rest  func()
 }
 
 // Page implements fsm.PageSink.
 func (c counted) Page(p page.Page) error {
 	c.pages.Add(1)
-	c.work.Rest()
+	c.rest()
 	return c.Prepared.Page(p)
 }
 
@@ -295,6 +300,10 @@ func (s *Snapshotter) note(m *fsm.Mark, written uint64, took time.Duration, err 
 	s.mu.Unlock()
 
 	log := s.cfg.Logger.With("index", m.Index(), "term", m.Term(), "took", took)
+	if delay := m.Delay(); delay > 0 {
+		log.Warn("writes were slowed down, because there was little memory for the records that changed during the snapshot; "+
+			"if this happens often, give the member more memory", "waited", delay)
+	}
 	switch {
 	case err == nil:
 		log.Info("took a snapshot", "bytes", written)
