@@ -21,7 +21,7 @@ type booksSource struct {
 
 func (s *booksSource) addFlags(flags *pflag.FlagSet) {
 	cli.AddMemberFlag(flags, &s.from, "`member` to read from; may be the leader (default: a follower)")
-	flags.BoolVar(&s.stale, "stale", false, "accept data that may be out of date; works without a majority")
+	flags.BoolVar(&s.stale, "stale", false, staleHelp)
 }
 
 // choice returns the options for the reads that go with an export.

@@ -13,6 +13,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
+const staleHelp = "accept data that may be out of date; needs no leader, unless you use a token"
+
 // readFlags says how a command reads: linearizably, or stale if the user asked for that.
 type readFlags struct {
 	stale bool
@@ -20,7 +22,7 @@ type readFlags struct {
 }
 
 func (r *readFlags) addFlags(flags *pflag.FlagSet) {
-	flags.BoolVar(&r.stale, "stale", false, "read from any member, even without a leader; the data may be out of date")
+	flags.BoolVar(&r.stale, "stale", false, staleHelp)
 }
 
 func (r *readFlags) options() []client.ReadOption {

@@ -107,7 +107,7 @@ func newReportCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&f.currency, "currency", "", "with --journal: only this `currency`")
 	flags.Var(cli.NotEmpty(&f.journalPrefix), "journal-prefix", "with --journal: begin the ids with this cluster's `name`")
 	flags.StringVar(&f.source.from, "member", "", "`member` to read from; may be the leader (default: a follower)")
-	flags.BoolVar(&f.source.stale, "stale", false, "accept data that may be out of date; works without a majority")
+	flags.BoolVar(&f.source.stale, "stale", false, staleHelp)
 	cli.MarkRare(flags, reportsPage, "currency", "journal-prefix", "member", "stale")
 	return cmd
 }
