@@ -155,15 +155,27 @@ func (c *ledgerCheck) ownsSimple(frame []byte) bool {
 	if err != nil || checkCount(r.operations.count()) != nil {
 		return false
 	}
-	owned := true
-	c.store.ReadIndexed(func(s *ledger.State, _ uint64) {
-		owns := func(account []byte) bool { return len(account) == 0 || slices.Contains(c.ledgers, s.LedgerOf(account)) }
-		var op format.Operation
-		for i := 0; i < r.operations.count() && owned; i++ {
-			owned = readSimple(r.operations.at(i), &op) && owns(op.Debit) && owns(op.Credit)
-		}
-	})
+	owned := false
+	c.store.ReadIndexed(func(s *ledger.State, _ uint64) { owned = r.operations.areSimpleWithin(s, c.ledgers) })
 	return owned
+}
+
+// areSimpleWithin reports whether readSimple reads all operations, and all their accounts belong to
+// the ledgers.
+func (w *wireOperations) areSimpleWithin(s *ledger.State, ledgers []string) bool {
+	var window [ledger.WithinWindow]format.Operation
+	for from := 0; from < w.count(); from += len(window) {
+		ops := window[:min(len(window), w.count()-from)]
+		for i := range ops {
+			if !readSimple(w.at(from+i), &ops[i]) {
+				return false
+			}
+		}
+		if !s.Within(ledgers, ops) {
+			return false
+		}
+	}
+	return true
 }
 
 // isOfGRPC reports whether a message belongs to health or reflection, which know no ledgers.
