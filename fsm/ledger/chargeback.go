@@ -113,7 +113,7 @@ func (u *unit) grantMadeBy(t *accountDraft, first uint64) *grantDraft {
 // grantsFrom returns the slots of an account's grants that an entry or a later one made, oldest
 // first.
 func (s *State) grantsFrom(account uint32, first uint64) []uint32 {
-	wallet, ok := s.wallets.byAccount[account]
+	wallet, ok := s.wallets.byAccount.get(account)
 	if !ok {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // applyEach applies one operation for each of bank's accounts, in proposals of 1,000.
-func applyEach(b *testing.B, s *State, accounts int, prefix string, operation func(account []byte) Operation) {
+func applyEach(b testing.TB, s *State, accounts int, prefix string, operation func(account []byte) Operation) {
 	var out Output
 	for from := 0; from < accounts; from += 1000 {
 		var ops []Operation

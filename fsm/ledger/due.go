@@ -103,7 +103,7 @@ func (s *State) isDue(slot uint32) bool {
 	if !s.HasDue() {
 		return false
 	}
-	wallet, ok := s.wallets.byAccount[slot]
+	wallet, ok := s.wallets.byAccount.get(slot)
 	return ok && s.wallets.due.keyOf(wallet) <= s.meta.logTime
 }
 

@@ -145,7 +145,7 @@ func (s *State) GrantOrigin(id []byte) (ledger string, first uint64, ok bool) {
 // of spending. It returns false if the account does not exist.
 func (s *State) ActiveGrants(account []byte) (grants []Grant, ok bool) {
 	slot, ok := s.find(account)
-	wallet, hasWallet := s.wallets.byAccount[slot]
+	wallet, hasWallet := s.wallets.byAccount.get(slot)
 	if !ok || !hasWallet {
 		return nil, ok
 	}
@@ -174,7 +174,7 @@ func (s *State) ActiveGrants(account []byte) (grants []Grant, ok bool) {
 // is the value of before for the next page, or 0 at the end.
 func (s *State) AllGrants(account []byte, before uint64, limit int) (grants []Grant, next uint64, ok bool) {
 	slot, ok := s.find(account)
-	wallet, hasWallet := s.wallets.byAccount[slot]
+	wallet, hasWallet := s.wallets.byAccount.get(slot)
 	if !ok || !hasWallet {
 		return nil, 0, ok
 	}
@@ -221,7 +221,7 @@ type Allowance struct {
 // returns false if the account does not exist.
 func (s *State) Allowances(account []byte) (list []Allowance, known bool) {
 	slot, known := s.find(account)
-	if _, hasWallet := s.wallets.byAccount[slot]; !known || !hasWallet {
+	if _, hasWallet := s.wallets.byAccount.get(slot); !known || !hasWallet {
 		return nil, known
 	}
 	u, t := s.projected(slot, s.meta.logTime)
@@ -274,8 +274,8 @@ func (s *State) UnwrittenBy(slot uint32, at int64) (posted, restricted int64) {
 // MayBeLate reports whether an account can have entries that count from before their log time.
 // For an account with a parent, these are the holds that expired while its root was due.
 func (s *State) MayBeLate(a *Account) bool {
-	_, hasWallet := s.wallets.byAccount[s.families.rootOf(a.Slot)]
-	return hasWallet || a.System && len(s.wallets.byAccount) > 0
+	_, hasWallet := s.wallets.byAccount.get(s.families.rootOf(a.Slot))
+	return hasWallet || a.System && s.wallets.table.Len() > 0
 }
 
 // WrittenThrough reports whether all entries that count from an instant up to at are written, as

@@ -60,24 +60,29 @@ const (
 )
 
 const (
+	offGrantAmount  = 8
 	offGrantLeft    = 16
+	offGrantHeld    = 24
+	offGrantCreated = 32
 	offGrantExpires = 40
+	offGrantSpent   = 48
 	offGrantFlags   = 77
 	offGrantSource  = 84
+	offGrantExpired = 88
+	offGrantRevoked = 96
+	offGrantCarried = 104
+	offGrantPaidOff = 112
 	offPaidBefore   = 120
 )
 
-// numbers returns the grant's signed numbers by their places in the record, in steps of 8 bytes.
+// decode reads each number by itself, because getNumbers would take a tenth of a restart.
 // docs/internals/state.md has the table.
-func (g *grant) numbers() [16]*int64 {
-	return [16]*int64{
-		1: &g.amount, 2: &g.left, 3: &g.held, 4: &g.created, 5: &g.expires, 6: &g.spent,
-		11: &g.expired, 12: &g.revoked, 13: &g.carried, 14: &g.paidOff,
-	}
-}
-
 func (g *grant) decode(rec []byte) {
-	getNumbers(rec, g.numbers())
+	rec = rec[:grantBytes]
+	g.amount, g.left, g.held = i64(rec[offGrantAmount:]), i64(rec[offGrantLeft:]), i64(rec[offGrantHeld:])
+	g.created, g.expires = i64(rec[offGrantCreated:]), i64(rec[offGrantExpires:])
+	g.spent, g.expired, g.revoked = i64(rec[offGrantSpent:]), i64(rec[offGrantExpired:]), i64(rec[offGrantRevoked:])
+	g.carried, g.paidOff = i64(rec[offGrantCarried:]), i64(rec[offGrantPaidOff:])
 	g.first, g.last, g.account = le.Uint64(rec[offFirst:]), le.Uint64(rec[offLast:]), le.Uint32(rec[offAccount:])
 	g.paidBefore = le.Uint64(rec[offPaidBefore:])
 	g.origin, g.priority = GrantOrigin(rec[offLifeState]), rec[79]
@@ -94,7 +99,16 @@ func (g *grant) decode(rec []byte) {
 }
 
 func (g *grant) encode(rec []byte) {
-	putNumbers(rec, g.numbers())
+	putI64(rec[offGrantAmount:], g.amount)
+	putI64(rec[offGrantLeft:], g.left)
+	putI64(rec[offGrantHeld:], g.held)
+	putI64(rec[offGrantCreated:], g.created)
+	putI64(rec[offGrantExpires:], g.expires)
+	putI64(rec[offGrantSpent:], g.spent)
+	putI64(rec[offGrantExpired:], g.expired)
+	putI64(rec[offGrantRevoked:], g.revoked)
+	putI64(rec[offGrantCarried:], g.carried)
+	putI64(rec[offGrantPaidOff:], g.paidOff)
 	le.PutUint64(rec[offFirst:], g.first)
 	le.PutUint64(rec[offLast:], g.last)
 	le.PutUint64(rec[offPaidBefore:], g.paidBefore)
@@ -241,7 +255,7 @@ func (t *grantTable) unlistByEnd(list *grantLists, g *grant, slot uint32) {
 // grantsOfAllowances returns the slots of the grants that an account's allowances have made, oldest
 // first.
 func (s *State) grantsOfAllowances(account uint32) []uint32 {
-	wallet, ok := s.wallets.byAccount[account]
+	wallet, ok := s.wallets.byAccount.get(account)
 	if !ok {
 		return nil
 	}
@@ -308,7 +322,7 @@ func (s *State) forgetGrants(most int) {
 			t.table.End(uint64(k.slot), s.index)
 			continue
 		}
-		list := &s.wallets.lists[s.wallets.byAccount[g.account]]
+		list := s.wallets.listsOf(g.account)
 		from, _ := slices.BinarySearchFunc(list.all, k.slot, t.compareAges)
 		list.all = deleteAt(list.all, from+slices.Index(list.all[from:], k.slot))
 		t.unlistByEnd(list, &g, k.slot)
@@ -335,7 +349,7 @@ func (s *State) rebuildGrants(pause *yielder) error {
 			return err
 		}
 		g := t.at(slot)
-		wallet, ok := s.wallets.byAccount[g.account]
+		wallet, ok := s.wallets.byAccount.get(g.account)
 		if problem := g.problem(); problem != "" || !ok {
 			return stateError("grant %q of account %d: %s", t.idOf(rec), g.account, cmp.Or(problem, "the account has no wallet"))
 		}
@@ -346,26 +360,21 @@ func (s *State) rebuildGrants(pause *yielder) error {
 		if list.all = append(list.all, slot); g.active() {
 			list.active = append(list.active, slot)
 		}
-		t.listByEnd(list, &g, slot)
+		if g.isListedByEnd() {
+			list.byEnd = append(list.byEnd, slot)
+		}
 		t.forgettable.set(slot, s.forgettableAt(&g))
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	byOrder := func(order func(a, b *grant) int) func(a, b uint32) int {
-		return func(a, b uint32) int {
-			x, y := t.at(a), t.at(b)
-			return order(&x, &y)
-		}
-	}
-	oldestFirst, firstSpentFirst := byOrder(func(a, b *grant) int { return cmp.Compare(a.first, b.first) }), byOrder(compareGrants)
+	sorter := grantSorter{grants: t}
 	for i := range s.wallets.lists {
 		if err := pause.next(); err != nil {
 			return err
 		}
-		slices.SortFunc(s.wallets.lists[i].all, oldestFirst)
-		slices.SortFunc(s.wallets.lists[i].active, firstSpentFirst)
+		sorter.sort(&s.wallets.lists[i])
 	}
 	return t.rebuildRests(used)
 }

@@ -73,3 +73,42 @@ func TestStretchesAgainstAList(t *testing.T) {
 		}
 	}
 }
+
+func TestAccountMapAgainstAMap(t *testing.T) {
+	const accounts = 300
+	rnd, want := rand.New(rand.NewPCG(5, 6)), map[uint32]int{}
+	var m accountMap[int]
+	for step := range 2000 {
+		account := rnd.Uint32N(accounts)
+		if _, has := want[account]; !has {
+			m.add(account, step)
+			want[account] = step
+		} else if step > 1000 { // at first, blocks fill up
+			m.remove(account)
+			delete(want, account)
+		}
+		for account := range uint32(accounts + 64) {
+			value, has := want[account]
+			if got, ok := m.get(account); got != value || ok != has {
+				t.Fatalf("step %d: account %d has %d, %v, want %d, %v", step, account, got, ok, value, has)
+			}
+		}
+	}
+}
+
+// New grants take the slots of forgotten ones, so a restart meets a wallet's grants out of order.
+func TestARestartListsGrantsInTheSameOrder(t *testing.T) {
+	s := signUps(t, 100)
+	applyEach(t, s, 1, "soon", func(account []byte) Operation {
+		return Operation{Kind: KindGrant, Credit: account, Amount: 1, Terms: &Terms{Lifetime: hour}}
+	})
+	want, got := s.wallets.lists, reload(t, s).wallets.lists
+	if first := want[0]; slices.IsSorted(first.all) || slices.IsSorted(first.byEnd) || slices.IsSorted(first.active) {
+		t.Fatalf("a list is in the order of its slots: %v", first)
+	}
+	for i := range want {
+		if fmt.Sprint(got[i]) != fmt.Sprint(want[i]) {
+			t.Errorf("wallet %d lists %v, and before the restart %v", i, got[i], want[i])
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"math/bits"
 	"slices"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -28,14 +27,7 @@ type labelTable struct {
 	slotTable
 	// erasures has at most one record, whose index is that of the newest erasure: see labels.go.
 	erasures *page.Table
-	// blocks has the labelled accounts, by their slot divided by 64.
-	blocks []labelBlock
-}
-
-// labelBlock is a sparse array for 64 accounts, so that an account without labels takes no room.
-type labelBlock struct {
-	has    uint64 // a bit for each account
-	chains []labelChain
+	chains   accountMap[labelChain]
 }
 
 // labelChain is an account's first record, and the signature of its labels.
@@ -57,42 +49,12 @@ func signatureOf(labels format.Labels) (signature uint64) {
 
 func (t *labelTable) forgetDerived() {
 	t.slotTable.forgetDerived()
-	t.blocks = nil
-}
-
-// place returns where the account's chain is in the block, or where it belongs.
-func (b *labelBlock) place(account uint32) int {
-	return bits.OnesCount64(b.has & (1<<(account%64) - 1))
-}
-
-// chainOf returns the chain of an account, or false if it has no labels.
-func (t *labelTable) chainOf(account uint32) (labelChain, bool) {
-	if at := int(account / 64); at < len(t.blocks) {
-		if b := &t.blocks[at]; b.has&(1<<(account%64)) != 0 {
-			return b.chains[b.place(account)], true
-		}
-	}
-	return labelChain{}, false
-}
-
-func (t *labelTable) link(account uint32, chain labelChain) {
-	if missing := int(account/64) + 1 - len(t.blocks); missing > 0 {
-		t.blocks = append(t.blocks, make([]labelBlock, missing)...)
-	}
-	b := &t.blocks[account/64]
-	b.chains = slices.Insert(b.chains, b.place(account), chain)
-	b.has |= 1 << (account % 64)
-}
-
-func (t *labelTable) unlink(account uint32) {
-	b := &t.blocks[account/64]
-	b.chains = slices.Delete(b.chains, b.place(account), b.place(account)+1)
-	b.has &^= 1 << (account % 64)
+	t.chains = accountMap[labelChain]{}
 }
 
 // appendOf appends the labels of an account to dst.
 func (t *labelTable) appendOf(dst format.Labels, account uint32) format.Labels {
-	if chain, ok := t.chainOf(account); ok {
+	if chain, ok := t.chains.get(account); ok {
 		return appendChain(dst, chain.first, t.table.Get)
 	}
 	return dst
@@ -109,8 +71,8 @@ func appendChain(dst format.Labels, first uint32, record func(slot uint64) []byt
 
 // replace gives an account other labels.
 func (t *labelTable) replace(account uint32, labels format.Labels, index uint64) {
-	if chain, ok := t.chainOf(account); ok {
-		t.unlink(account)
+	if chain, ok := t.chains.get(account); ok {
+		t.chains.remove(account)
 		for next := chain.first + 1; next != 0; {
 			slot := next - 1
 			next = le.Uint32(t.table.Get(uint64(slot))[offLabelNext:])
@@ -128,7 +90,7 @@ func (t *labelTable) replace(account uint32, labels format.Labels, index uint64)
 		next = slot + 1
 	}
 	if next != 0 {
-		t.link(account, labelChain{signatureOf(labels), next - 1})
+		t.chains.add(account, labelChain{signatureOf(labels), next - 1})
 	}
 }
 
@@ -153,10 +115,10 @@ func (s *State) rebuildLabels(pause *yielder) error {
 		if whole {
 			labels = appendChain(labels[:0], slot, t.table.Get)
 		}
-		if _, twice := t.chainOf(account); twice || !whole || !labels.Valid() || uint64(account) >= s.accounts.Len() {
+		if _, twice := t.chains.get(account); twice || !whole || !labels.Valid() || uint64(account) >= s.accounts.Len() {
 			return stateError("the labels of account %d, from record %d on, are invalid or occur twice", account, slot)
 		}
-		t.link(account, labelChain{signatureOf(labels), slot})
+		t.chains.add(account, labelChain{signatureOf(labels), slot})
 		unreached -= length
 	}
 	if unreached != 0 || t.erasures.Len() > 1 {

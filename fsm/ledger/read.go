@@ -136,7 +136,7 @@ func (s *State) currentWallet(slot uint32, a *account, credit *restricted) (w wa
 	if !s.isDue(slot) {
 		w, _, _ = s.wallets.of(slot)
 		if a.held != 0 {
-			for _, at := range s.wallets.lists[s.wallets.byAccount[slot]].active {
+			for _, at := range s.wallets.listsOf(slot).active {
 				pinned += s.grants.at(at).held
 			}
 		}

@@ -38,7 +38,7 @@ func (t *accountDraft) restricted() (r restricted) {
 // storedRestricted returns the restricted credit of the account at slot, as its records have it.
 func (s *State) storedRestricted(slot uint32, a *account) (r restricted) {
 	if a.flags&flagRestricted != 0 {
-		for _, at := range s.wallets.lists[s.wallets.byAccount[slot]].active {
+		for _, at := range s.wallets.listsOf(slot).active {
 			r.add(new(s.grants.at(at)))
 		}
 	}

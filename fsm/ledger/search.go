@@ -156,7 +156,7 @@ func (s *State) loadAhead(c *Search, slots []uint32) (loaded uint64) {
 	readsLabels, readsRecord := c.query.ReadsLabels(), c.query.Count || c.query.readsRecord()
 	for _, slot := range slots {
 		if readsLabels {
-			chain, ok := s.labels.chainOf(slot)
+			chain, ok := s.labels.chains.get(slot)
 			if !ok || chain.signature&c.signature != c.signature {
 				continue
 			}
@@ -210,7 +210,7 @@ func (s *State) firstFrom(run []uint32, text string) int {
 func (s *State) passes(c *Search, slot uint32) bool {
 	f := &c.query.Filter
 	if f.ReadsLabels() {
-		if chain, ok := s.labels.chainOf(slot); !ok && f.needsLabel() || chain.signature&c.signature != c.signature {
+		if chain, ok := s.labels.chains.get(slot); !ok && f.needsLabel() || chain.signature&c.signature != c.signature {
 			return false
 		}
 		c.labels = s.labels.appendOf(c.labels[:0], slot)

@@ -98,8 +98,8 @@ func (a *allowance) encode(rec []byte) {
 // walletTable is the table of wallets with its derived indexes.
 type walletTable struct {
 	table     *page.Table
-	byAccount map[uint32]uint32 // account's slot -> wallet's slot
-	lists     []grantLists      // by the wallet's slot
+	byAccount accountMap[uint32] // the wallet's slot
+	lists     []grantLists       // by the wallet's slot
 	due       timers
 }
 
@@ -112,16 +112,22 @@ type grantLists struct {
 }
 
 func (t *walletTable) forgetDerived() {
-	t.byAccount, t.lists = map[uint32]uint32{}, nil
+	t.byAccount, t.lists = accountMap[uint32]{}, nil
 	t.due.reset()
 }
 
 // of returns the wallet of an account and its slot, or false if it has none.
 func (t *walletTable) of(account uint32) (v wallet, slot uint32, ok bool) {
-	if slot, ok = t.byAccount[account]; ok {
+	if slot, ok = t.byAccount.get(account); ok {
 		v.decode(t.table.Get(uint64(slot)))
 	}
 	return v, slot, ok
+}
+
+// listsOf returns the grants of an account that has a wallet.
+func (t *walletTable) listsOf(account uint32) *grantLists {
+	slot, _ := t.byAccount.get(account)
+	return &t.lists[slot]
 }
 
 // walletDraft is the unit's working copy of a wallet.
@@ -175,7 +181,7 @@ func (u *unit) walletOf(t *accountDraft) *walletDraft {
 
 // hasHadWallet reports whether an account has a wallet, even an empty one.
 func (u *unit) hasHadWallet(t *accountDraft) bool {
-	_, stored := u.state.wallets.byAccount[t.slot]
+	_, stored := u.state.wallets.byAccount.get(t.slot)
 	return stored || t.wallet != nil
 }
 
@@ -366,7 +372,7 @@ func (s *State) commitWallets(u *unit) {
 			d.encode(rec)
 			t.table.End(slot, s.index)
 			d.slot, t.lists = uint32(slot), append(t.lists, grantLists{})
-			t.byAccount[d.account] = d.slot
+			t.byAccount.add(d.account, d.slot)
 		case d.wallet != d.before:
 			d.encode(t.table.Begin(uint64(d.slot)))
 			t.table.End(uint64(d.slot), s.index)
@@ -397,14 +403,13 @@ func (s *State) commitWallets(u *unit) {
 func (s *State) rebuildWallets(pause *yielder) error {
 	t := &s.wallets
 	t.lists = make([]grantLists, t.table.Len())
-	t.byAccount = make(map[uint32]uint32, t.table.Len())
 	for slot := range uint32(t.table.Len()) {
 		if err := pause.next(); err != nil {
 			return err
 		}
 		var v wallet
 		v.decode(t.table.Get(uint64(slot)))
-		if _, twice := t.byAccount[v.account]; twice || uint64(v.account) >= s.accounts.Len() {
+		if _, twice := t.byAccount.get(v.account); twice || uint64(v.account) >= s.accounts.Len() {
 			return stateError("wallet %d belongs to account %d, which is not among the %d accounts or already has a wallet",
 				slot, v.account, s.accounts.Len())
 		}
@@ -413,7 +418,7 @@ func (s *State) rebuildWallets(pause *yielder) error {
 		if v.debtLimit < 0 || lacksZone || a.on && !a.exists() {
 			return stateError("wallet %d has a debt limit of %d and the allowance %+v", slot, v.debtLimit, *a)
 		}
-		t.byAccount[v.account] = slot
+		t.byAccount.add(v.account, slot)
 		t.due.set(slot, v.due)
 	}
 	return nil
