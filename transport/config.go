@@ -74,6 +74,9 @@ type Config struct {
 	// Voters returns the voters of the latest configuration, including this member if it votes.
 	// They are brought up to date first. It must not wait. Default: none.
 	Voters func() []raft.ServerID
+	// Servers returns all members of the latest configuration. Failed appends to them are retried,
+	// so raft must be used through Wrap. It must not wait. Default: none.
+	Servers func() []raft.Server
 	// Tell returns what this member reports to its leader with every answer to an append. It must
 	// not wait. Default: nothing.
 	Tell func() FollowerStatus
@@ -342,6 +345,9 @@ func (c *Config) hooks() {
 	}
 	if c.Voters == nil {
 		c.Voters = func() []raft.ServerID { return nil }
+	}
+	if c.Servers == nil {
+		c.Servers = func() []raft.Server { return nil }
 	}
 	if c.Tell == nil {
 		c.Tell = func() FollowerStatus { return FollowerStatus{} }

@@ -91,7 +91,7 @@ func callUntil[Q, A any](ctx context.Context, p *peer, l *link, what string, m m
 
 // sendAppend sends one append in bursts, and waits for as long as its bytes move. If the peer
 // catches up, the append is first fitted to the peer's window.
-func (p *peer) sendAppend(r *raft.AppendEntriesRequest) (*raftv1.AppendEntriesResponse, error) {
+func (p *peer) sendAppend(ctx context.Context, r *raft.AppendEntriesRequest) (*raftv1.AppendEntriesResponse, error) {
 	t := p.transport
 	if catchesUp(r) {
 		p.window.shorten(r)
@@ -107,7 +107,7 @@ func (p *peer) sendAppend(r *raft.AppendEntriesRequest) (*raftv1.AppendEntriesRe
 	if bytes > minBurst {
 		defer p.inBursts(r)()
 	}
-	ctx, cancel := context.WithCancelCause(t.calls)
+	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer p.appends.onStall(t.config.Timeouts.forAppend(bytes), func() { cancel(context.DeadlineExceeded) })()
 	answer, err := callUntil(ctx, p, p.appends, "append", raftv1.RaftServiceClient.AppendEntries, m)

@@ -36,6 +36,7 @@ type Transport struct {
 	growth      logGrowth       // of the log, as sent
 	sent        sent            // bytes of snapshots and journal sent so far
 	serving     servingSlots    // of pages and journal, for others
+	targets     transferTargets // of this member's transfers of leadership
 	pace        *pace.Pace      // of all bulk data but the journal
 	journalPace *pace.Pace      // of the journal, for members that lack it
 	heard       reportedLatency // from the leader
@@ -240,7 +241,7 @@ func (t *Transport) SetHeartbeatHandler(handler func(raft.RPC)) {
 
 // AppendEntries sends one append and waits for its answer. If the entries do not fit in one
 // message, it shortens args.Entries to those that it sends, because raft reads from args afterwards
-// what was sent.
+// what was sent. An append that fails is retried, unless it is a heartbeat.
 func (t *Transport) AppendEntries(
 	id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
@@ -260,7 +261,7 @@ func (t *Transport) AppendEntries(
 	if err := t.config.shorten(args); err != nil {
 		return p.failed("append", err)
 	}
-	answer, err := p.sendAppend(args)
+	answer, err := replication{t, id, address, args.Term}.deliverAppend(p, args)
 	t.followers.note(id, args, answer, time.Now())
 	if err := finish(resp, appendAnswerFromWire)(answer, err); err != nil {
 		return err
@@ -364,7 +365,8 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, address raft.ServerA
 
 // InstallSnapshot offers a snapshot, whose manifest is read from data. It waits until the peer has
 // pulled what it lacks and its raft has installed the snapshot. If Config.MaxTransfers are already
-// running, it first waits for its turn, without reading data.
+// running, it first waits for its turn, without reading data. If the transfer fails, it closes data
+// and waits until the peer can be reached.
 func (t *Transport) InstallSnapshot(
 	id raft.ServerID, address raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
@@ -372,7 +374,11 @@ func (t *Transport) InstallSnapshot(
 	if err != nil {
 		return err
 	}
-	return finish(resp, installAnswerFromWire)(p.sendSnapshot(args, data))
+	answer, err := p.sendSnapshot(args, data)
+	if err != nil {
+		replication{t, id, address, args.Term}.awaitMember(data)
+	}
+	return finish(resp, installAnswerFromWire)(answer, err)
 }
 
 // ConfirmTerm asks a member for its current term, as one vote in a read-index round. The member

@@ -65,8 +65,9 @@ func startWired(t *testing.T, disk *vfs.Mem, dir string, members raft.Configurat
 		must(t, raft.BootstrapCluster(c, w.cache, w.log, w.node.snapshots, w.transport, members))
 	}
 	w.countingFSM = &countingFSM{machine: w.machine}
-	w.raft, err = raft.NewRaft(c, w.countingFSM, w.cache, w.log, w.node.snapshots, w.transport)
+	r, err := raft.NewRaft(c, w.countingFSM, w.cache, w.log, w.node.snapshots, w.transport)
 	must(t, err)
+	w.raft = w.transport.Wrap(r)
 	w.server = serveOn(l, w.transport, w.served)
 	return w
 }

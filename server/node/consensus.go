@@ -23,12 +23,12 @@ type consensus struct {
 
 	transport   *transport.Transport
 	countingFSM *countingFSM // the state machine, as raft uses it
-	raft        *raft.Raft
+	raft        *transport.Raft
 	// sessionCalls has a value for each callMember that runs.
 	sessionCalls chan struct{}
 }
 
-func (co *consensus) openRaft() (err error) {
+func (co *consensus) openRaft() error {
 	rc := raftConfig(co.Config, co.id, co.Logger.Named("raft"))
 	last, err := co.log.LastIndex()
 	if err != nil {
@@ -36,11 +36,12 @@ func (co *consensus) openRaft() (err error) {
 	}
 	co.machine.ExpectReplay(last)
 	co.countingFSM = &countingFSM{machine: co.machine, self: co.id, applied: co.metrics.Applied, room: co.room.AwaitRoom}
-	co.raft, err = raft.NewRaft(rc, co.countingFSM, co.asyncLog, co.asyncLog.Stable(co.log), co.snapshots, co.transport)
+	r, err := raft.NewRaft(rc, co.countingFSM, co.asyncLog, co.asyncLog.Stable(co.log), co.snapshots, co.transport)
 	if err != nil {
 		return fmt.Errorf("start raft: %w", err)
 	}
-	co.asyncLog.Share(func() bool { return logstore.LeadsOthers(co.raft) })
+	co.raft = co.transport.Wrap(r)
+	co.asyncLog.Share(func() bool { return logstore.LeadsOthers(r) })
 	return nil
 }
 
@@ -89,7 +90,7 @@ func (co *consensus) voters() (ids []raft.ServerID) {
 func (co *consensus) adaptElections(diskTime time.Duration) {
 	_, leader := co.raft.LeaderWithID()
 	timeout := co.transport.ElectionTimeout(co.Config.ElectionTimeout, diskTime, leader != "")
-	err := setElectionTimeout(co.raft, timeout, co.Config.ElectionTimeout)
+	err := setElectionTimeout(co.raft.Raft, timeout, co.Config.ElectionTimeout)
 	if err != nil { // cannot happen: it is at least the configured timeout
 		co.Logger.Error("the election timeout could not be changed", "timeout", timeout, "error", err)
 	}

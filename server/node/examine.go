@@ -154,7 +154,7 @@ func (l selfExaminer) Now() time.Time { return l.Host.Clock() }
 
 // Others implements health.Self.
 func (l selfExaminer) Others() (list []roster.Member) {
-	configuration, err := logstore.LatestConfiguration(l.raft)
+	configuration, err := logstore.LatestConfiguration(l.raft.Raft)
 	if err != nil {
 		return nil // raft is shut down
 	}

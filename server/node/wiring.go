@@ -107,7 +107,7 @@ func (n *node) build(ctx context.Context) error {
 		n.startHistory,
 		n.monitoring.startMonitoring,
 		n.monitoring.startFitness,
-		func() error { return n.front.serveCallers(n.raft) },
+		func() error { return n.front.serveCallers(n.raft.Raft) },
 		n.services.watchPulse,
 	} {
 		n.buildStep.Store(int32(i + 1))
@@ -155,7 +155,7 @@ func (n *node) openTransport() (err error) {
 		Stored:      n.asyncLog.Stored,
 		Dial:        n.Host.dialMember,
 		Credentials: n.security.Peer, Caller: n.security.Caller(),
-		Voters: n.voters, Tell: n.snapshotting.followerStatus,
+		Voters: n.voters, Servers: n.servers, Tell: n.snapshotting.followerStatus,
 		Judge: n.snapshotting.offers.Judge, Conflict: n.snapshotting.offers.CutLog,
 		PinLog: n.pinLog, Outgrown: n.snapshotting.offers.NoteOutgrown,
 		BeforeInstall: n.snapshotting.offers.BeforeInstall, Strain: n.snapshotting.latencyRatio.Busy,
@@ -163,7 +163,7 @@ func (n *node) openTransport() (err error) {
 		// Called only once members are served, which is after raft was started.
 		CurrentTerm: func() uint64 { return n.raft.CurrentTerm() },
 		LastIndex:   func() uint64 { return n.raft.LastIndex() },
-		Position:    func() transport.Position { return transport.PositionOf(n.raft) },
+		Position:    func() transport.Position { return transport.PositionOf(n.raft.Raft) },
 		Leading:     func(term uint64) bool { return n.leading() && n.raft.CurrentTerm() == term },
 	})
 	if err != nil {
