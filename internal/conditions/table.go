@@ -297,6 +297,9 @@ var (
 	SlowWay = define("slow-way", Note, "slow-member.md", "",
 		"connecting takes half a second or longer",
 		"check the network between the two, and the load of both hosts", "do not raise heartbeat_timeout to hide it")
+	DistantLeader = define("distant-leader", Note, "slow-member.md", "",
+		"a distant voter leads beside a near majority, and there is no preferred leader",
+		"set preferred_leader to a near voter", "do not restart the leader to force an election: it may win the next one again")
 	Moved = define("moved", Warning, "addresses.md", "BallastCondition",
 		"the cluster still lists a member's old address; critical without a leader",
 		"check again in a few seconds: the leader records the new addresses by itself",

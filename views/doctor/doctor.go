@@ -61,6 +61,8 @@ type Evidence struct {
 	NeedsTLS bool
 	// NoAddresses means that the caller gave none, so the defaults were asked.
 	NoAddresses bool
+	// PreferredLeader is that setting; empty if it is not set, or not known.
+	PreferredLeader string
 	// NeverBackedUp means that a planned cluster has neither an archiver nor a recorded backup.
 	NeverBackedUp bool
 }
@@ -68,7 +70,7 @@ type Evidence struct {
 // Judge returns all findings, the worst first.
 func Judge(e *Evidence) []Finding {
 	return diagnose(e, checkLayout, checkReplacements, checkExaminations, checkClocks, checkDisks, checkCertificates, checkWays,
-		checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers, checkAttempts, checkRestore)
+		checkDistance, checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers, checkAttempts, checkRestore)
 }
 
 // Glance returns the findings that the status shows: what is wrong now, without advice on how the

@@ -151,6 +151,9 @@ func evidenceOf(ctx context.Context, a *cli.App, c *client.Client, view *statusV
 	e.Own, e.NoAddresses = own, a.NoAddresses()
 	refused := make([]error, len(view.Members))
 	var all sync.WaitGroup
+	if view.Leader != "" {
+		all.Go(func() { e.PreferredLeader = preferredLeader(ctx, c) })
+	}
 	for i, m := range view.Members {
 		member := e.Members[i]
 		if m.status == nil || doctor.Starts(m.status) {
@@ -173,6 +176,14 @@ func evidenceOf(ctx context.Context, a *cli.App, c *client.Client, view *statusV
 	all.Wait()
 	e.NeverBackedUp = neverBackedUp(view, e)
 	return e, errors.Join(refused...)
+}
+
+// preferredLeader returns that setting, or "" if it cannot be read.
+func preferredLeader(ctx context.Context, c *client.Client) string {
+	ctx, cancel := context.WithTimeout(ctx, callersTimeout)
+	defer cancel()
+	settings, _ := c.Operator().Settings(ctx) // nil after an error
+	return settings.GetPreferredLeader()
 }
 
 func examineError(err error) string {
