@@ -85,6 +85,8 @@ type FSM struct {
 	accountIndex atomic.Pointer[func() AccountIndex]
 	// askForHoldsAt is when the others may be asked for the ends of holds again.
 	askForHoldsAt atomic.Pointer[time.Time]
+	// received is set by ExpectReceived.
+	received atomic.Bool
 	// remembers caches RemembersSince.
 	remembers atomic.Int64
 	testTime  atomic.Int64  // caches TestTime

@@ -86,7 +86,7 @@ func (f *FSM) restore(r io.ReadCloser) error {
 // now. received means that it came from another member.
 func (f *FSM) nextState(source PageSource, header *snapshotHeader) (next *state, received bool, err error) {
 	if next := f.takeReceived(header); next != nil {
-		return next, f.running.Load(), nil
+		return next, f.running.Load() || f.received.Load(), nil
 	}
 	if next, err = f.load(source); err != nil {
 		return nil, false, err

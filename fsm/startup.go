@@ -57,6 +57,10 @@ func (f *FSM) ExpectReplay(last uint64) {
 // own; later ones come from other members.
 func (f *FSM) Started() { f.running.Store(true) }
 
+// ExpectReceived says that the snapshot that raft restores at its start has just come from another
+// member. So it is no fault that the journal lacks its entries.
+func (f *FSM) ExpectReceived() { f.received.Store(true) }
+
 // replayed runs on raft's goroutine after the entries from first to index were applied.
 func (f *FSM) replayed(first, index uint64) {
 	r := &f.replay

@@ -61,7 +61,7 @@ func (g *staging) comparePage(i int, t *tableRef, id page.ID) error {
 }
 
 // find looks for exactly this page on disk, and returns its place. It reads the page into buf
-// unless it is shared.
+// unless it is shared. If the state in memory is about to be freed, it checks shared pages too.
 func (g *staging) find(id page.ID, ref pageRef, shared bool) (pageRef, bool, error) {
 	buf := g.buf
 	if shared {
@@ -83,7 +83,7 @@ func (g *staging) find(id page.ID, ref pageRef, shared bool) (pageRef, bool, err
 	}
 	packs := g.writer.base.openPacks
 	suspect := packs.damaged(here)
-	if shared {
+	if shared && !g.onDisk {
 		return here, !suspect, nil
 	}
 	blocks, err := packs.readStored(&g.codec, id, here, buf)

@@ -101,7 +101,7 @@ func (g *staging) pull() error {
 			return g.alive()
 		case len(g.wants) < before:
 			idle, pause = 0, g.store.PullPause
-		case idle == maxIdle, g.store.Store.lenient: // a repair has other snapshots to try
+		case idle == maxIdle, len(g.from.Sources()) == 0, g.store.Store.lenient: // a repair has other snapshots to try
 			return g.missing(last)
 		}
 	}

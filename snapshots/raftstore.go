@@ -30,6 +30,9 @@ type RaftConfig struct {
 	// Admit is called on raft's own goroutine before a staged snapshot is installed. Its error
 	// prevents the install. nil: installs are always allowed.
 	Admit func(index, term uint64) error
+	// MustReload reports whether the current state must be freed before a state with this many
+	// pages is built. Its error refuses the snapshot. nil: two states always fit.
+	MustReload func(pages uint64) (bool, error)
 	// ServeIdle is how long a snapshot that others pull pages from stays open after the last call,
 	// even if a newer one has replaced it. Its packs stay on disk for that time. Default 30 s.
 	ServeIdle time.Duration
@@ -73,6 +76,9 @@ var _ raft.SnapshotStore = (*RaftStore)(nil)
 func NewRaftStore(c RaftConfig) *RaftStore {
 	if c.Logger == nil {
 		c.Logger = hclog.NewNullLogger()
+	}
+	if c.MustReload == nil {
+		c.MustReload = func(uint64) (bool, error) { return false, nil }
 	}
 	if c.ServeIdle == 0 {
 		c.ServeIdle = 30 * time.Second

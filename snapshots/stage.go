@@ -61,6 +61,8 @@ func (s *staged) is(m *Manifest) bool {
 // stays until it is installed, another one is staged, this member's own snapshot passes it, or
 // Close is called. If the same snapshot is offered again, Stage returns its token.
 //
+// If MustReload says so, Stage only puts the pages on disk, and returns a *pull.ReloadError.
+//
 // After an error, pages that were pulled stay in the staging area and are not requested again.
 // Stage calls progress often, from one goroutine.
 func (s *RaftStore) Stage(
@@ -80,6 +82,11 @@ func (s *RaftStore) Stage(
 	}
 	if token, err := s.again(theirs); err != nil || token != nil {
 		return token, err
+	}
+	if reload, err := s.MustReload(uint64(theirs.Pages())); err != nil {
+		return nil, err
+	} else if reload {
+		return nil, s.stageOnDisk(ctx, theirs, from, progress)
 	}
 	in, err := s.stage(ctx, theirs, from, progress)
 	if err != nil {

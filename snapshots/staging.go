@@ -35,6 +35,9 @@ type staging struct {
 	writer   *Writer
 	area     *area
 	used     bool   // the snapshot uses a page in area
+	onDisk   bool   // no state is built, so every page will be read from the disk: see stageOnDisk
+	meta     []byte // the owner's meta
+	began    time.Time
 	buf      []byte // current page
 	spare    []byte
 	codec    codec
@@ -56,14 +59,31 @@ type pending struct {
 }
 
 // stage prepares everything but the manifest.
-func (s *RaftStore) stage(ctx context.Context, theirs *Manifest, from pull.Puller, report func(pull.Progress)) (in *install, err error) {
+func (s *RaftStore) stage(ctx context.Context, theirs *Manifest, from pull.Puller, report func(pull.Progress)) (*install, error) {
+	g, err := s.newStaging(ctx, theirs, from, report)
+	if err != nil {
+		return nil, err
+	}
+	if err = g.run(); err != nil {
+		return nil, errors.Join(err, g.release())
+	}
+	g.logStaged()
+	in := &install{writer: g.writer, receiver: g.receiver, meta: g.meta, digest: theirs.Digest}
+	if g.used {
+		in.area = g.area
+	}
+	return in, nil
+}
+
+// newStaging opens the staging area, the owner's receiver and a writer.
+func (s *RaftStore) newStaging(ctx context.Context, theirs *Manifest, from pull.Puller, report func(pull.Progress)) (*staging, error) {
 	meta, err := decodeRaftMeta(theirs.Meta)
 	if err != nil {
 		return nil, err
 	}
 	g := &staging{
 		store: s, ctx: ctx, from: from, report: report, theirs: theirs, buf: make([]byte, page.Size), spare: make([]byte, page.Size),
-		trust:    map[raft.ServerID]*sourceRecord{},
+		trust: map[raft.ServerID]*sourceRecord{}, meta: meta.owner, began: time.Now(),
 		progress: pull.Progress{PagesTotal: uint64(theirs.Pages()), BytesManifest: uint64(theirs.encodedBytes()), ByTable: map[uint8]uint64{}},
 	}
 	if g.area, err = s.areaFor(theirs); err != nil {
@@ -75,26 +95,26 @@ func (s *RaftStore) stage(ctx context.Context, theirs *Manifest, from pull.Pulle
 	if g.writer, err = s.Store.beginStaged(theirs); err != nil {
 		return nil, errors.Join(err, g.receiver.Abort())
 	}
-	began := time.Now()
-	if err = g.run(); err != nil {
-		return nil, errors.Join(err, g.giveUp())
-	}
-	s.Logger.Info("another member's snapshot is staged", "index", theirs.Index, "term", theirs.Term, "pages", g.progress.PagesTotal,
+	return g, nil
+}
+
+func (g *staging) logStaged() {
+	g.store.Logger.Info("another member's snapshot is staged", "index", g.theirs.Index, "term", g.theirs.Term, "pages", g.progress.PagesTotal,
 		"reused", g.progress.PagesReused, "bytes_from_leader", g.progress.BytesFromLeader, "bytes_from_others", g.progress.BytesFromOthers,
-		"bytes_by_table", g.progress.ByTable, "took", time.Since(began))
-	in = &install{writer: g.writer, receiver: g.receiver, meta: meta.owner, digest: theirs.Digest}
-	if g.used {
-		in.area = g.area
+		"bytes_by_table", g.progress.ByTable, "took", time.Since(g.began))
+}
+
+// collect finds or fetches every page, and passes it to the receiver.
+func (g *staging) collect() error {
+	if err := g.compare(); err != nil {
+		return err
 	}
-	return in, nil
+	return g.pull()
 }
 
 // run runs all steps of the staging.
 func (g *staging) run() error {
-	if err := g.compare(); err != nil {
-		return err
-	}
-	if err := g.pull(); err != nil {
+	if err := g.collect(); err != nil {
 		return err
 	}
 	g.progress.Phase, g.progress.Source = pull.PhaseBuilding, ""
@@ -146,8 +166,9 @@ func (g *staging) broken(err error) error {
 	return g.fault
 }
 
-// giveUp ends a failed staging. It keeps the staging area, unless that can no longer be trusted.
-func (g *staging) giveUp() error {
+// release ends a staging that raft will not install. It keeps the staging area and makes it
+// durable, unless the area can no longer be trusted.
+func (g *staging) release() error {
 	err := errors.Join(g.writer.Abort(), g.receiver.Abort())
 	if !g.lost {
 		if saveErr := g.area.save(); saveErr != nil {

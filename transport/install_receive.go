@@ -59,6 +59,12 @@ func (s *service) InstallSnapshot(stream raftv1.RaftService_InstallSnapshotServe
 		return installError(err)
 	}
 	defer release()
+	if t.reloading.Load() {
+		return installError(errReloading)
+	}
+	if asksInstalled(ctx) {
+		return installError(errNotLoaded)
+	}
 	r.reports = t.report(t.config.Timeouts.InstallIdle/reportsPerIdle, stream.Send)
 	defer r.reports.end()
 	answer, err := r.run()
@@ -113,6 +119,13 @@ func (r *receiving) run() (*raft.InstallSnapshotResponse, error) {
 		return nil, err
 	}
 	token, err := t.stage(r.ctx, r.request, newSnapshotReader(r.parts, r.request.Size), from, r.reports.note)
+	if staged, ok := errors.AsType[*pull.ReloadError](err); ok {
+		// The log and the state may have changed during staging.
+		if answer, err := t.judge(r.request); err != nil || answer != nil {
+			return answer, err
+		}
+		return nil, r.reload(staged.Manifest)
+	}
 	if err != nil {
 		t.config.Logger.Warn("snapshot not received", "from", string(r.request.ID), "index", r.request.LastLogIndex, "error", err)
 		return nil, err
@@ -228,7 +241,7 @@ func installError(err error) error {
 		return status.Error(codes.Aborted, err.Error())
 	case errors.Is(err, errOutgrown):
 		return status.Error(codes.OutOfRange, err.Error())
-	case errors.Is(err, errConflict):
+	case errors.Is(err, errConflict), errors.Is(err, errReloading):
 		return status.Error(codes.Unavailable, err.Error())
 	case errors.Is(err, errInstallIdle):
 		return status.Error(codes.DeadlineExceeded, err.Error())

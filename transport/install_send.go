@@ -58,6 +58,10 @@ func (p *peer) sendSnapshot(args *raft.InstallSnapshotRequest, data io.Reader) (
 	s.idle = time.AfterFunc(t.config.Timeouts.InstallIdle, func() { end(errInstallIdle) })
 	defer s.idle.Stop()
 	answer, err := s.run(data)
+	if errors.Is(err, errReloading) {
+		end(err) // releases the turn, and tells the peer to go ahead
+		return p.awaitReload(args)
+	}
 	if status.Code(err) == codes.OutOfRange {
 		t.config.Outgrown()
 	}
@@ -161,6 +165,9 @@ func (s *sending) receive() received[raftv1.InstallSnapshotAnswer] {
 			return received[raftv1.InstallSnapshotAnswer]{message: m.GetAnswer()}
 		}
 		s.status.report(progressFromWire(m.GetProgress()), time.Now())
+		if m.GetProgress().GetPhase() == phaseReloading {
+			return received[raftv1.InstallSnapshotAnswer]{err: errReloading}
+		}
 		s.idle.Reset(t.config.Timeouts.InstallAnswer)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -29,6 +30,7 @@ type Transport struct {
 	config      Config
 	consumer    chan raft.RPC
 	installs    installSlot     // incoming
+	reloading   atomic.Bool     // this member is about to start again: see install_reload.go
 	turns       installTurns    // outgoing
 	pins        pins            // keep the log for outgoing snapshots
 	transfers   transfers       // outgoing

@@ -39,6 +39,10 @@ type Host struct {
 	MemoryLimit func() resources.MemoryLimit
 	// MemoryInUse returns how much memory the member has, in bytes.
 	MemoryInUse func() uint64
+	// NoSecondState says that the memory has room for only one state, however small that is.
+	NoSecondState bool
+	// Collect returns all garbage to the system, and then returns the result of collected.
+	Collect func(collected func() bool) bool
 	// Counts counts the inodes below a folder, and the member's open files and threads.
 	Counts func(dir string) []resources.Count
 	// FirstVersion is the cluster version that a new cluster gets. 0: the newest.
@@ -66,6 +70,9 @@ func (h Host) complete(names *resolver.Resolver) Host {
 	}
 	if h.MemoryInUse == nil {
 		h.MemoryInUse = resources.MemoryInUse
+	}
+	if h.Collect == nil {
+		h.Collect = collect
 	}
 	if h.Counts == nil {
 		h.Counts = resources.CountAll

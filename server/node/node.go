@@ -7,7 +7,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"syscall"
@@ -61,20 +60,27 @@ type Options struct {
 // directory (blank.go). If the data directory cannot be used, Run returns a *datadir.RefusedError
 // before it writes anything.
 func Run(ctx context.Context, options Options) error {
+	var passed reloads
 	for {
-		if err := runOnce(ctx, options); errors.Is(err, syscall.EROFS) && ctx.Err() == nil {
+		err := runOnce(ctx, options, &passed)
+		switch {
+		case errors.Is(err, syscall.EROFS) && ctx.Err() == nil:
 			return reportReadOnly(ctx, options, err)
-		} else if !errors.Is(err, errPaused) {
+		case errors.Is(err, errPaused):
+			err = awaitResume(ctx, options)
+		case errors.Is(err, errReload):
+			err = nil
+		default:
 			return err
 		}
-		if err := awaitResume(ctx, options); err != nil || ctx.Err() != nil {
+		if err != nil || ctx.Err() != nil {
 			return err
 		}
 	}
 }
 
-// runOnce is Run until the member is paused (pause.go).
-func runOnce(ctx context.Context, options Options) error {
+// runOnce is Run until the member is paused (pause.go), or must load a snapshot (reload.go).
+func runOnce(ctx context.Context, options Options, passed *reloads) error {
 	if err := awaitData(ctx, options); ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		options.Logger.Info("stopped while blank")
 		return nil
@@ -82,6 +88,7 @@ func runOnce(ctx context.Context, options Options) error {
 		return err
 	}
 	n := newNode(options)
+	n.reloads = passed
 	building := run(func(ctx context.Context) { n.Systemd.Starting(ctx, n.startProgress) })
 	err := n.build(ctx)
 	_ = building() // it returns no error
@@ -105,9 +112,13 @@ func runOnce(ctx context.Context, options Options) error {
 	case <-ctx.Done():
 		return n.stop(false)
 	case err := <-n.failed:
-		if errors.Is(err, errPaused) {
-			return cmp.Or(n.stop(true), err)
+		if !errors.Is(err, errPaused) && !errors.Is(err, errReload) {
+			return errors.Join(err, n.stop(false))
 		}
-		return errors.Join(err, n.stop(false))
+		if err := n.stop(true); err != nil {
+			return err
+		}
+		passed.collected = n.machine.Free()
+		return err
 	}
 }

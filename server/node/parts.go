@@ -50,6 +50,9 @@ func (n *node) loadSnapshot(ctx context.Context) error {
 			return n.connectForRepair(ctx, c, pages)
 		},
 	}
+	if n.loadStaged(ctx, cfg) {
+		return nil
+	}
 	if n.logDamage == nil {
 		return n.parts.loader.Load(ctx, cfg)
 	}

@@ -99,14 +99,14 @@ func (st *stores) inRoster() bool {
 
 // openSnapshots opens the snapshots, and makes sure that the log continues where the latest one
 // ends. It needs the state machine, which receives the snapshots of other members.
-func (st *stores) openSnapshots(pace func(bytes int)) error {
+func (st *stores) openSnapshots(pace func(bytes int), mustReload func(pages uint64) (bool, error)) error {
 	store, err := snapshots.Open(st.Host.FS, st.dir.Snapshots())
 	if err != nil {
 		return fmt.Errorf("open the snapshots: %w", err)
 	}
 	st.undo.pushClose("close the snapshots", store.Close)
 	st.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: st.owner(), Admit: st.admitInstall, Damaged: st.foundDamaged,
+		Store: store, Owner: st.owner(), Admit: st.admitInstall, MustReload: mustReload, Damaged: st.foundDamaged,
 		Pace: pace, Room: st.room.RoomForSnapshot, Logger: st.Logger.Named("snapshots"), Fatal: st.Fatal,
 	})
 	st.undo.pushClose("drop the staged snapshot", st.snapshots.Close)

@@ -32,6 +32,7 @@ type node struct {
 	doors        *doors
 	services     *services
 
+	reloads *reloads
 	// buildStep is the current step of build, from 1.
 	buildStep atomic.Int32
 }
@@ -77,10 +78,11 @@ func (n *node) build(ctx context.Context) error {
 		n.drift.logDrift,
 		func() error { return n.front.bindAddresses(ctx, n.Config) },
 		n.answerCallers,
+		func() error { return n.awaitFreed(ctx) },
 		n.openIntactLog,
 		func() error { return n.openStateMachine(n.proposing.awaited, n.searchElsewhere) },
 		func() error { return n.loadSnapshot(ctx) },
-		func() error { return n.openSnapshots(n.snapshotting.paceSnapshots()) },
+		func() error { return n.openSnapshots(n.snapshotting.paceSnapshots(), n.mustReload) },
 		func() error { return n.takeFirstCensus(ctx) },
 		n.snapshotting.openStaging,
 		n.leadership.openFitness,
@@ -157,6 +159,7 @@ func (n *node) openTransport() (err error) {
 		Credentials: n.security.Peer, Caller: n.security.Caller(),
 		Voters: n.voters, Servers: n.servers, Tell: n.snapshotting.followerStatus,
 		Judge: n.snapshotting.offers.Judge, Conflict: n.snapshotting.offers.CutLog,
+		Reload: n.reload,
 		PinLog: n.pinLog, Outgrown: n.snapshotting.offers.NoteOutgrown,
 		BeforeInstall: n.snapshotting.offers.BeforeInstall, Strain: n.snapshotting.latencyRatio.Busy,
 		LeaderTimeout: n.Config.HeartbeatTimeout,

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -29,6 +30,7 @@ type Manager struct {
 	send     func(state string) error
 	watchdog time.Duration // the longest time without a message; 0: no watchdog
 	logger   hclog.Logger
+	ready    atomic.Bool // Ready was called, so the watchdog runs
 }
 
 // FromEnvironment returns the manager that started this process, or nil if none listens.
@@ -55,7 +57,8 @@ func (m *Manager) notify(state string) {
 }
 
 // Starting reports the progress of the start until ctx ends. It asks for more time as long as
-// progress changes. If the start stands still, the manager stops it after TimeoutStartSec.
+// progress changes. If the start stands still, the manager stops it after TimeoutStartSec. For
+// a member that starts again within its process, progress also answers the watchdog.
 func (m *Manager) Starting(ctx context.Context, progress func() string) {
 	if m == nil {
 		return
@@ -69,6 +72,9 @@ func (m *Manager) starting(ctx context.Context, progress func() string, tick <-c
 		if now := progress(); now != last {
 			last = now
 			m.notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d\n%s", extendBy.Microseconds(), statusLine(now)))
+			if m.ready.Load() {
+				m.notify(daemon.SdNotifyWatchdog)
+			}
 		}
 		select {
 		case <-tick:
@@ -81,6 +87,7 @@ func (m *Manager) starting(ctx context.Context, progress func() string, tick <-c
 // Ready reports that the service has loaded everything and listens.
 func (m *Manager) Ready() {
 	if m != nil {
+		m.ready.Store(true)
 		m.notify(daemon.SdNotifyReady)
 	}
 }

@@ -133,3 +133,19 @@ func TestNobodyListens(t *testing.T) {
 	m.Watch(t.Context(), nil, nil)
 	m.Stopping()
 }
+
+// The watchdog runs from Ready on, also while the member starts again within its process.
+func TestProgressOfASecondStartAnswersTheWatchdog(t *testing.T) {
+	m, told := recorder(time.Minute)
+	m.Ready()
+	tick := make(chan time.Time)
+	during(t, func(ctx context.Context) { m.starting(ctx, func() string { return "loading" }, tick) }, func() { tick <- time.Time{} })
+	close(told)
+	var all []string
+	for s := range told {
+		all = append(all, s)
+	}
+	if want := []string{"READY=1", "EXTEND_TIMEOUT_USEC=60000000\nSTATUS=loading", "WATCHDOG=1"}; !slices.Equal(all, want) {
+		t.Fatalf("told %q, want %q", all, want)
+	}
+}

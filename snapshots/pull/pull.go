@@ -12,6 +12,18 @@ import (
 // ErrNotHere means that a member does not have what was requested.
 var ErrNotHere = errors.New("member does not have the requested data")
 
+// ReloadError means that all pages of a snapshot are on disk, but its state does not fit in memory
+// beside the current one. The member must start again, and load the snapshot before raft runs.
+type ReloadError struct {
+	// Manifest is the manifest as it was offered.
+	Manifest []byte
+}
+
+// Error implements error.
+func (*ReloadError) Error() string {
+	return "the snapshot is staged on disk, and the member must start again to load it"
+}
+
 // Source is a member that can send pages.
 type Source struct {
 	ID      raft.ServerID

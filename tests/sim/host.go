@@ -42,6 +42,7 @@ type host struct {
 	clockError, syncTime        atomic.Int64
 	slow, stuck, full, erroring atomic.Int32
 	readsStuck, low             atomic.Int32
+	reload                      reloadFaults
 
 	mu sync.Mutex
 	// volume is the path of the data directory. It is another one after each run.
@@ -154,6 +155,7 @@ func (h *host) start() {
 	options.Host.Counts = func(string) []resources.Count { return nil }
 	options.Host.BeforeLogWrite = p.awaitDisk
 	options.Host.FirstVersion = h.w.shape.FirstVersion
+	p.limitMemory(&options)
 	p.config = options.Config
 	h.process = p
 	h.w.say("%s starts", h.name)

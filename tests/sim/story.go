@@ -38,6 +38,8 @@ type shape struct {
 	Cards bool
 	// FirstVersion is the first cluster version. 0: the newest.
 	FirstVersion uint32
+	// OneState means that no member has memory for two states.
+	OneState bool
 	// Light means that the callers make a quarter of their usual calls.
 	Light bool
 }
@@ -117,6 +119,7 @@ func newStory(seed uint64) story {
 	if members >= 3 {
 		s.chapters = append(s.chapters, drawRot(seed, members)...)
 		s.chapters = append(s.chapters, drawSpares(seed), drawEndless(r, members))
+		s.drawReloads(members)
 	}
 	return s
 }

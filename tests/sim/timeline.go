@@ -18,6 +18,8 @@ const handedOver = "a leader hands over before it stops"
 // rarePaths names what a line in a member's log shows to have happened.
 var rarePaths = map[string]string{
 	"Installed remote snapshot":       "a snapshot installed",
+	reloadLoaded:                      "a snapshot loaded at a start within the process",
+	reloadFailed:                      "a staged snapshot not loaded",
 	"snapshot not received":           "a snapshot disturbed on its way",
 	"the newest snapshot is repaired": "a damaged snapshot repaired",
 	"clearing log suffix":             "uncommitted entries overwritten",
