@@ -2,6 +2,7 @@
 import { type Ballast, NotFoundError } from "ballastdb";
 import { codes, currency, debtLimit, ledger, lowBalance, packLasts, type PackName, packs, plan, trial } from "./catalog.js";
 import { HttpError } from "./input.js";
+import { withLock } from "./lock.js";
 
 /** Takes a payment, once for each key. Returns the processor's id of the payment, or throws. */
 export type Checkout = (payment: { key: string; card: string; price: string }) => Promise<string>;
@@ -31,33 +32,37 @@ export async function saveCard(ballast: Ballast, account: string, card: string) 
   if (recharge?.policy?.off === false) await ballast.setTopUpPolicy(account, { payment_reference: card, merge: true });
 }
 
-/** A pack is a grant: credit with a price and an end. Repeat `order` until the call succeeds. */
+/** A pack is a grant: credit with a price and an end. */
+const termsOf = (name: PackName) => ({ price: packs[name].price, currency, expires_in: packLasts, warn: "14d" });
+
+/** Repeat `order` until the call succeeds. The lock keeps two tabs from paying for the last grant that fits. */
 export async function buyPack(ballast: Ballast, checkout: Checkout, account: string, name: PackName, order: string) {
   const { credits, price } = packs[name];
-  const terms = { price, currency, expires_in: packLasts, warn: "14d" };
-  const card = await cardOf(ballast, account);
-  await ballast.preview([{ create_grant: { account, amount: credits, ...terms } }]); // a refusal must come before the payment
-  const payment = await checkout({ key: `${account}/${name}/${order}`, card, price });
-  // The payment's id is the grant's id. So one payment makes one grant, and a dispute finds it.
-  await ballast.createGrant(account, credits, { ...terms, id: payment });
+  await withLock(`purchase/${account}`, async () => {
+    const card = await cardOf(ballast, account);
+    await ballast.preview([{ create_grant: { account, amount: credits, ...termsOf(name) } }]); // a refusal must come before the payment
+    const payment = await checkout({ key: `${account}/${name}/${order}`, card, price });
+    await grantPack(ballast, account, name, payment);
+  });
 }
 
-/** Keeps two tabs from paying for one plan. With several servers, take a lock in your database instead. */
-const subscribing = new Set<string>();
+/**
+ * The payment's id is the grant's id. So one payment makes one grant, and a dispute finds it.
+ * Without `retry_refused`, a repeat would get an earlier refusal again, although the pack is paid.
+ */
+export async function grantPack(ballast: Ballast, account: string, name: PackName, payment: string) {
+  await ballast.createGrant(account, packs[name].credits, { ...termsOf(name), id: payment, retry_refused: true });
+}
 
 /** The plan is an allowance, which Ballast renews. Your processor's subscription collects the later months. */
 export async function subscribe(ballast: Ballast, checkout: Checkout, account: string, order: string) {
   const terms = { amount: plan.credits, every: "month", price: plan.price, currency };
-  if (subscribing.has(account)) throw new HttpError(409, "Your subscription is under way. Please try again in a moment.");
-  subscribing.add(account);
-  try {
+  await withLock(`purchase/${account}`, async () => {
     const card = await cardOf(ballast, account);
-    const isPaid = (await readPlan(ballast, account))?.ends_at !== undefined; // a cancelled month may still run
+    const isPaid = (await readPlan(ballast, account))?.ends_at !== undefined; // by another tab, or in a cancelled month that still runs
     const id = isPaid ? undefined : await checkout({ key: `${account}/plan/${order}`, card, price: plan.price });
-    await ballast.setAllowance(account, { ...terms, id });
-  } finally {
-    subscribing.delete(account);
-  }
+    await ballast.setAllowance(account, { ...terms, id, retry_refused: true });
+  });
 }
 
 /** The customer keeps this month's credit until it expires. */

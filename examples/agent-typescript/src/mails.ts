@@ -1,11 +1,17 @@
 // Turns Ballast's webhooks into mails. `ballast sink webhook` sends these kinds of events by default.
 import type { Account, Ballast, WebhookEvent } from "ballastdb";
+import { withLock } from "./lock.js";
 import type { Store } from "./store.js";
 
 export type SendMail = (mail: { to: string; text: string }) => Promise<void>;
 
+/** An event may arrive twice, even while its first delivery is still being handled. */
 export async function mailEvent(ballast: Ballast, store: Store, send: SendMail, event: WebhookEvent) {
-  if (await store.get(["mail", event.id])) return; // an event may arrive twice
+  await withLock(`mail/${event.id}`, () => mailOnce(ballast, store, send, event));
+}
+
+async function mailOnce(ballast: Ballast, store: Store, send: SendMail, event: WebhookEvent) {
+  if (await store.get(["mail", event.id])) return;
   const account = await ballast.getAccount(event.data.account!);
   const customer = account.parent ? await ballast.getAccount(account.parent) : account;
   const to = customer.labels?.email;

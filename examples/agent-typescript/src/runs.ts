@@ -43,7 +43,11 @@ export async function runAgent(ballast: Ballast, store: Store, steps: Step[], ru
   if ((await store.get(prompt)) !== run.prompt) throw new HttpError(409, "A run with this name has another prompt. Choose a new name.");
   // The first outcome is final. Otherwise a resumed or parallel request could deliver a refunded run.
   const place = [run.key, run.name, "outcome"];
-  if (!(await store.get(place))) await store.add(place, await runSteps(ballast, store, steps, run));
+  try {
+    if (!(await store.get(place))) await store.add(place, await runSteps(ballast, store, steps, run));
+  } catch (error) {
+    if (!(await store.get(place))) throw error; // if a parallel request has failed the run, our charges need a refund too
+  }
   const outcome = await store.get<Outcome>(place);
   return outcome?.text ?? refund(ballast, run);
 }

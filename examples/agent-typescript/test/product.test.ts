@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "ballastdb/testing";
 import { startProduct } from "../demo/product.js";
-import { subscribe } from "../src/customers.js";
+import { buyPack, type Checkout, subscribe } from "../src/customers.js";
 import { authenticate } from "../src/keys.js";
 import { mailEvent } from "../src/mails.js";
 import { runAgent, type Step, StepError } from "../src/runs.js";
@@ -87,6 +87,29 @@ test("no card pays for a pack that the account cannot take", async () => {
   const before = product.payments.size;
   assert.equal((await max.call("POST", "/billing/packs", { pack: "small", order: "1" })).status, 409);
   assert.equal(product.payments.size, before);
+});
+
+test("if two tabs buy the last pack that an account can take, only one pays", async () => {
+  const pam = await newCustomer(product, "pam");
+  await Promise.all(Array.from({ length: 30 }, () => ballast.createGrant("pam", "1")));
+  const before = product.payments.size;
+  await Promise.allSettled(["1", "2"].map((order) => buyPack(ballast, product.services.checkout, "pam", "small", order)));
+  assert.deepEqual([product.payments.size - before, await pam.balance()], [1, "1530"]);
+});
+
+test("a pack that is refused after its payment arrives when the order is repeated", async () => {
+  const quy = await newCustomer(product, "quy");
+  await Promise.all(Array.from({ length: 30 }, () => ballast.createGrant("quy", "1")));
+  const before = product.payments.size;
+  const checkoutBesideGift: Checkout = async (payment) => {
+    await ballast.createGrant("quy", "1", { id: "gift/quy" });
+    return product.services.checkout(payment);
+  };
+  await assert.rejects(buyPack(ballast, checkoutBesideGift, "quy", "small", "1"), { code: "too_many_grants" });
+
+  await ballast.revokeGrant("gift/quy");
+  assert.equal((await quy.call("POST", "/billing/packs", { pack: "small", order: "1" })).status, 200);
+  assert.deepEqual([product.payments.size - before, await quy.balance()], [1, "1530"]);
 });
 
 test("a pack is paid once, and lasts a year", async () => {
@@ -196,6 +219,20 @@ test("if one of two requests for a run fails, the run is either delivered and pa
   assert.equal(await ned.balance(), "405");
 });
 
+test("a failed run stays free if a parallel request charges a step and then stops", async () => {
+  const ray = await newCustomer(product, "ray");
+  const run = { key: await authenticate(ballast, await ray.newKey()), name: "late", prompt: "e-bikes" };
+  const tooDear = { ...steps[2]!, estimate: "900" };
+  const start = (work: Step["work"]) => runAgent(ballast, product.services.store, [{ ...steps[0]!, work }, tooDear], run);
+  const succeedAfterFailure = async () => {
+    await assert.rejects(start(() => Promise.reject(new StepError())), /costs nothing/);
+    return { text: "a plan", cost: "10" };
+  };
+  const error = await start(succeedAfterFailure).catch(String);
+  assert.equal(await ray.balance(), "500");
+  assert.match(error, /costs nothing/);
+});
+
 test("a suspended customer can neither run nor buy", async () => {
   const ida = await newCustomer(product, "ida");
   const key = await ida.newKey();
@@ -217,6 +254,36 @@ test("a dispute takes the credit back, and pauses auto-recharge until support re
   assert.deepEqual([balance, state.paused, state.charging], ["400", true, false]);
   await resume(ballast, "joe");
   await until(async () => (await joe.balance()) === "1400");
+});
+
+test("support can end the pause of a customer who has never used auto-recharge", async () => {
+  const sam = await newCustomer(product, "sam");
+  await resume(ballast, "sam"); // without a pause, this changes nothing
+  await sam.call("POST", "/billing/packs", { pack: "small", order: "1" });
+  await bookDispute(ballast, lastPayment().reference);
+  await resume(ballast, "sam");
+  await sam.call("PUT", "/billing/auto-recharge", recharge);
+  assert.equal((await sam.overview()).recharge.paused, false);
+});
+
+test("a dispute of the plan's payment takes back the month that it has bought", async () => {
+  const tom = await newCustomer(product, "tom");
+  await tom.call("PUT", "/billing/plan", { order: "1" });
+  const payment = lastPayment().reference;
+  await ballast.advanceClock({ by: "15d" }); // the trial ends
+  await tom.run(await tom.newKey(), "first");
+  await ballast.advanceClock({ to: (await tom.overview()).plan.renews_at });
+
+  await Promise.all([bookDispute(ballast, payment), bookDispute(ballast, payment)]);
+  assert.equal(await tom.balance(), "1900"); // he owes what he has spent in the first month
+});
+
+test("a dispute of a refunded pack takes nothing more", async () => {
+  const uma = await newCustomer(product, "uma");
+  await uma.call("POST", "/billing/packs", { pack: "small", order: "1" });
+  await ballast.revokeGrant(lastPayment().reference);
+  await bookDispute(ballast, lastPayment().reference);
+  assert.equal(await uma.balance(), "500");
 });
 
 test("switching auto-recharge off and on does not end the pause after a refund", async () => {
@@ -246,6 +313,8 @@ test("only signed requests send a mail or charge a card, and a repeated event se
   const [data] = await ballast.getStatement("kim", { kinds: ["low_balance"] }).toArray();
   const event = { id: "evt_repeated", type: data!.kind, timestamp: data!.log_time, data: { ...data!, account: "kim" } };
   let sent = 0;
-  for (const repeat of [event, event]) await mailEvent(ballast, product.services.store, () => Promise.resolve(void sent++), repeat);
+  const deliver = () => mailEvent(ballast, product.services.store, () => Promise.resolve(void sent++), event);
+  await Promise.all([deliver(), deliver()]); // the sink repeats a request that takes too long
+  await deliver();
   assert.equal(sent, 1);
 });
