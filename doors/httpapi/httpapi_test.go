@@ -64,7 +64,8 @@ func testMoney(s *site) {
 		"result=applied", "amount=100.00", "amount_units=10000", "posted=100.00", "available=100.00", "replayed=false")
 	s.has(s.want(422, "POST", "/v1/debits", `{"account": "alice", "amount": "100.01"}`),
 		"code=insufficient_funds", "account=alice", "asked=100.01", "available=100.00", "available_units=10000")
-	s.has(s.want(404, "POST", "/v1/debits", `{"account": "nobody", "amount": "1"}`), "code=unknown_account")
+	s.has(s.want(404, "POST", "/v1/debits", `{"account": "nobody", "amount": "1"}`), "code=unknown_account",
+		"page=docs/reference/results.md#unknown_account")
 	s.account("bob")
 	moved := s.want(200, "POST", "/v1/transfers", `{"debit_account": "alice", "credit_account": "bob", "amount": "0.05"}`)
 	s.has(moved, "posted=99.95", "credit_posted=0.05")
@@ -79,7 +80,7 @@ func testMoney(s *site) {
 	s.has(s.want(422, "POST", "/v1/debits", `{"account": "bob", "amount": "1"}`), "code=account_frozen")
 	s.has(s.want(200, "GET", "/v1/accounts/bob", ""), "floor=-5.00", "floor_units=-500", "frozen=true", "posted=0.00",
 		"held=0.00", "ledger=usd")
-	s.has(s.want(404, "GET", "/v1/accounts/nobody", ""), "code=unknown_account")
+	s.has(s.want(404, "GET", "/v1/accounts/nobody", ""), "code=unknown_account", "page=docs/reference/results.md#unknown_account")
 	s.want(200, "GET", "/v1/accounts/bob?consistency=stale", "")
 
 	first := s.want(200, "GET", "/v1/accounts?ledger=usd&page_size=1", "")
@@ -211,7 +212,7 @@ func testHolds(s *site) {
 		s.t.Errorf("dave has holds %v", open)
 	}
 	s.has(s.want(200, "POST", path+"/void", ""), "amount=4.50", "available=8.50")
-	s.has(s.want(404, "POST", "/v1/holds/none/void", ""), "code=unknown_hold")
+	s.has(s.want(404, "POST", "/v1/holds/none/void", ""), "code=unknown_hold", "page=docs/reference/results.md#unknown_hold")
 }
 
 // What the command line shows of an account, a page at a time.

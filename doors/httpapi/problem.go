@@ -12,7 +12,9 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/callers"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/panics"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // problem is an error answer: application/problem+json (RFC 9457), with a code for programs.
@@ -100,7 +102,8 @@ func explain(err error) *problem {
 				"after a pause.", nil,
 		}
 	case errors.Is(err, client.ErrUnknownAccount):
-		p = &problem{http.StatusNotFound, unknownAccount, "there is no such account", object{{"reason", unknownAccount}}}
+		p = notFound(unknownAccount, "there is no such account")
+		p.more = append(p.more, property{"reason", unknownAccount})
 		if errors.As(err, &said) {
 			p.detail = said.Message
 		}
@@ -138,7 +141,15 @@ func asNotFound(err error) error {
 	return p
 }
 
-func notFound(code, detail string) *problem { return &problem{http.StatusNotFound, code, detail, nil} }
+// notFound returns the answer for something that is missing. If code is the name of a result, the
+// answer has that result's page, as the cluster's own refusal would.
+func notFound(code, detail string) *problem {
+	p := &problem{http.StatusNotFound, code, detail, nil}
+	if _, isResult := ballastv1.ResultCode_value["RESULT_CODE_"+strings.ToUpper(code)]; isResult {
+		p.more = object{{"page", opinfo.RefusalPage(code)}}
+	}
+	return p
+}
 
 // beginning is the field that a member's message about a wrong request begins with.
 var beginning = regexp.MustCompile(`^([a-z_]+(?:\[\d+\])?(?:\.[a-z_]+)?): `)
