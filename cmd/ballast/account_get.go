@@ -66,7 +66,7 @@ func showAccounts(
 	}
 	read.printAge(a)
 	if unknown := answer.GetUnknown(); len(unknown) > 0 {
-		return fmt.Errorf("there is no account %s", quoteAll(unknown))
+		return missingf("unknown_account", "there is no account %s", quoteAll(unknown))
 	}
 	return nil
 }

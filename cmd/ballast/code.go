@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -105,7 +104,7 @@ func ledgerOrOnly(ctx context.Context, c *client.Client, given, why string) (str
 // ledgerError explains that a ledger does not exist.
 func ledgerError(err error, name string) error {
 	if errors.Is(err, client.ErrUnknownLedger) {
-		return fmt.Errorf("there is no ledger %q. To see all: ballast ledger list", name)
+		return missingf("unknown_ledger", "there is no ledger %q. To see all: ballast ledger list", name)
 	}
 	return err
 }

@@ -51,7 +51,7 @@ func ofGrant(ctx context.Context, c *client.Client, id string) (denomination, er
 // grantError explains that the cluster does not remember a grant.
 func grantError(err error, id string) error {
 	if errors.Is(err, client.ErrUnknownGrant) {
-		return fmt.Errorf("no grant %q is known: if it ended long ago, look for it in the account's statement", id)
+		return missingf("unknown_grant", "no grant %q is known: if it ended long ago, look for it in the account's statement", id)
 	}
 	return err
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -44,7 +43,7 @@ func ofHold(ctx context.Context, c *client.Client, id string) (*ballastv1.HoldRe
 // holdError explains that the cluster does not remember a hold.
 func holdError(err error, id string) error {
 	if errors.Is(err, client.ErrUnknownHold) {
-		return fmt.Errorf("no hold %q is known: check the id. An ended hold is known for as long as its history is kept", id)
+		return missingf("unknown_hold", "no hold %q is known: check the id. An ended hold is known for as long as its history is kept", id)
 	}
 	return err
 }

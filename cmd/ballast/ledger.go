@@ -108,7 +108,7 @@ func newLedgerListCommand(a *cli.App) *cobra.Command {
 			list.Ledgers = append(list.Ledgers, view)
 		}
 		if len(args) > 0 && len(list.Ledgers) == 0 {
-			return fmt.Errorf("there is no ledger %q. To see all: ballast ledger list", args[0])
+			return missingf("unknown_ledger", "there is no ledger %q. To see all: ballast ledger list", args[0])
 		}
 		if read.stale {
 			list.Read = read.view()
@@ -210,7 +210,7 @@ func of(account *ballastv1.Account) denomination {
 // accountError explains that an account does not exist.
 func accountError(err error, id string) error {
 	if errors.Is(err, client.ErrUnknownAccount) {
-		return fmt.Errorf("there is no account %q", id)
+		return missingf("unknown_account", "there is no account %q", id)
 	}
 	return err
 }
@@ -219,7 +219,7 @@ func accountError(err error, id string) error {
 func ofLedger(ctx context.Context, c *client.Client, name string, options ...client.ReadOption) (denomination, error) {
 	l, err := c.Ledger(ctx, name, options...)
 	if errors.Is(err, client.ErrUnknownLedger) {
-		err = refusal.NoLedger(name)
+		err = missingf("unknown_ledger", "%w", refusal.NoLedger(name))
 	}
 	return denomination{ledger: l.GetName(), scale: l.GetScale(), asset: l.GetAsset()}, err
 }

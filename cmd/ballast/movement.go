@@ -252,7 +252,7 @@ func checkLedgerOf(ctx context.Context, c *client.Client, sequence uint64, ledge
 	case errors.Is(err, client.ErrExpired):
 		return nil
 	case errors.Is(err, client.ErrUnknownEntry):
-		return fmt.Errorf("there is no entry %d", sequence)
+		return missingf("unknown_entry", "there is no entry %d", sequence)
 	case err != nil:
 		return err
 	case entry.GetLedger() != ledger:

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -177,10 +176,10 @@ func findPayment(ctx context.Context, c *client.Client, text, ledger string) (p 
 		p.Payment = text
 		found, err := c.FindPayment(ctx, text)
 		if errors.Is(err, client.ErrUnknownEntry) && notNumber == nil {
-			return p, fmt.Errorf("no payment has the id %s: if you meant the sequence number of an entry, add --ledger", text)
+			return p, missingf("unknown_entry", "no payment has the id %s: if you meant the sequence number of an entry, add --ledger", text)
 		}
 		if errors.Is(err, client.ErrUnknownEntry) {
-			return p, fmt.Errorf("no credit, grant or top-up %q is known. A paid top-up's id is forgotten after 400 days "+
+			return p, missingf("unknown_entry", "no credit, grant or top-up %q is known. A paid top-up's id is forgotten after 400 days "+
 				"(sooner before cluster version 8): look up its "+
 				"top_up_succeeded entry with ballast find REFERENCE, and run ballast chargeback SEQUENCE AMOUNT --ledger LEDGER", text)
 		}

@@ -86,6 +86,6 @@ func noSuchCharge(ctx context.Context, c *client.Client, id string) error {
 	if g, _ := c.GetGrant(ctx, id); g.GetOrigin() == ballastv1.GrantOrigin_GRANT_ORIGIN_TOP_UP {
 		return fmt.Errorf("%s is a top-up that has bought a grant. To refund it: ballast grant revoke %[1]s", id)
 	}
-	return fmt.Errorf("nothing was charged under the id %q. To look for a reference: ballast find %s. "+
+	return missingf("unknown_entry", "nothing was charged under the id %q. To look for a reference: ballast find %s. "+
 		"For the number of an entry, use ballast reverse", id, cli.ShellWord(id))
 }

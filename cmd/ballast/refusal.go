@@ -89,6 +89,9 @@ func wayOn(op *ballastv1.Operation, result *ballastv1.Result, ownID bool) string
 	case op.GetCharge().GetHold() != "": // a corrected charge passes under the same id
 	case ownID && !why.Transient():
 		way += fmt.Sprintf(", and the answer to %s is final", cli.ShellWord(op.GetId()))
+		if why.Remedy != "" {
+			way += ", so a corrected command needs a new --id"
+		}
 	}
 	if why.Remedy != "" {
 		way += ". " + why.Remedy

@@ -43,3 +43,35 @@ func TestARefusalNamesItsPlaceInTheManual(t *testing.T) {
 		}
 	}
 }
+
+func TestAMissingThingNamesItsPlaceInTheManual(t *testing.T) {
+	s := startAtVersion(t, fsm.SupportedVersion)
+	for command, result := range map[string]string{
+		"debit nobody 1":                 "unknown_account",
+		"account get nobody":             "unknown_account",
+		"account create x --ledger nope": "unknown_ledger",
+		"ledger get nope":                "unknown_ledger",
+		"code list --ledger nope":        "unknown_ledger",
+		"hold capture nothing":           "unknown_hold",
+		"grant revoke nothing":           "unknown_grant",
+		"topup get nothing":              "unknown_top_up",
+		"reverse 9999 --ledger usd":      "unknown_entry",
+		"chargeback nothing":             "unknown_entry",
+		"refund nothing":                 "unknown_entry",
+	} {
+		r := s.run(strings.Fields(command)...)
+		if r.code != cli.ExitFailed || !strings.HasSuffix(r.err, "\nSee docs/reference/results.md#"+result+"\n") {
+			t.Errorf("%s: exit %d, and:\n%s", command, r.code, r.err)
+		}
+	}
+}
+
+func TestAFinalRefusalAsksForANewID(t *testing.T) {
+	s := startAtVersion(t, fsm.SupportedVersion)
+	s.run("credit", "ann", "5")
+	s.run("hold", "create", "ann", "1", "--id", "ride")
+	r := s.run("hold", "capture", "ride", "2", "--id", "fare")
+	if want := "the answer to fare is final, so a corrected command needs a new --id. Add --overrun"; !strings.Contains(r.err, want) {
+		t.Errorf("want %q in:\n%s", want, r.err)
+	}
+}

@@ -53,9 +53,13 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 		if advice := a.TimeoutAdvice(time.Since(began)); advice != "" {
 			fmt.Fprintln(io.Err, advice)
 		}
-		fmt.Fprintln(io.Err, "Run ballast status to see which members answer and what to do. Reads with --stale need only one member.")
+		fmt.Fprintln(io.Err, "Run ballast status to see which members answer and what to do. "+
+			"Reads with --stale need only one member, unless you use a token.")
 	default:
 		fmt.Fprintln(io.Err, "error:", cli.Inert(cli.InWords(err)))
+	}
+	if missing, is := errors.AsType[missingError](err); is {
+		fmt.Fprintln(io.Err, "See", missing.page)
 	}
 	return code
 }

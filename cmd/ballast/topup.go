@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,7 +32,7 @@ func ofTopUp(ctx context.Context, c *client.Client, id string) (*ballastv1.TopUp
 // topUpError explains that the cluster does not remember a top-up.
 func topUpError(err error, id string) error {
 	if errors.Is(err, client.ErrUnknownTopUp) {
-		return fmt.Errorf("no top-up %q is remembered: if it ended long ago, look for it in the account's statement", id)
+		return missingf("unknown_top_up", "no top-up %q is remembered: if it ended long ago, look for it in the account's statement", id)
 	}
 	return err
 }
