@@ -174,11 +174,20 @@ func (o *Operator) RemoveMember(ctx context.Context, name string, force bool) (u
 }
 
 // TransferLeadership makes the named voter the leader, or the most suitable one if name is empty.
-// It returns the new leader's name.
+// It returns the new leader's name. It refuses a named voter that would lead badly.
 func (o *Operator) TransferLeadership(ctx context.Context, name string) (string, error) {
+	return o.transferLeadership(ctx, &ballastv1.TransferLeadershipRequest{Name: name})
+}
+
+// ForceLeadership is TransferLeadership that also accepts a voter that would lead badly.
+func (o *Operator) ForceLeadership(ctx context.Context, name string) (string, error) {
+	return o.transferLeadership(ctx, &ballastv1.TransferLeadershipRequest{Name: name, Force: true})
+}
+
+func (o *Operator) transferLeadership(ctx context.Context, request *ballastv1.TransferLeadershipRequest) (string, error) {
 	var answer *ballastv1.TransferLeadershipResponse
 	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
-		answer, err = l.operator.TransferLeadership(ctx, &ballastv1.TransferLeadershipRequest{Name: name})
+		answer, err = l.operator.TransferLeadership(ctx, request)
 		return err
 	})
 	return answer.GetName(), err

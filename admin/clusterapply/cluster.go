@@ -18,7 +18,7 @@ type cluster interface {
 	StatusOfAll(context.Context) []client.MemberStatus
 	Status(ctx context.Context, address string) (*ballastv1.StatusResponse, error)
 	Examine(ctx context.Context, address string) (*ballastv1.ExamineResponse, error)
-	TransferLeadership(ctx context.Context, name string) (string, error)
+	ForceLeadership(ctx context.Context, name string) (string, error)
 	// Join adds a member, in place of the named one unless replaces is empty.
 	Join(ctx context.Context, address, replaces string) error
 	Remove(ctx context.Context, name string) error

@@ -286,7 +286,7 @@ func (r *Run) awaitTurn(ctx context.Context, h *host, restart bool) (needed bool
 		if err := cmp.Or(r.checkStarted(voters), voters.MayRestart(h.name), r.checkSettings(voters, h)); err != nil || leader != h.name {
 			return err
 		}
-		_, err = r.cluster.TransferLeadership(ctx, "")
+		_, err = r.cluster.ForceLeadership(ctx, "")
 		return cmp.Or(err, fmt.Errorf("%s is handing leadership over", h.name))
 	})
 	return needed, err

@@ -226,7 +226,7 @@ func (r *Run) enforce(ctx context.Context, lacking []string) error {
 	if leader := newest(answers).GetLeader(); leader == "" || len(have) == 0 || slices.Contains(have, leader) {
 		return nil
 	}
-	return failure(r.cluster.TransferLeadership(ctx, have[0]))
+	return failure(r.cluster.ForceLeadership(ctx, have[0]))
 }
 
 // handOver gives each sink whose certificate is withdrawn to the new certificate.

@@ -407,7 +407,7 @@ func (w *world) Examine(ctx context.Context, address string) (*ballastv1.Examine
 	return x, nil
 }
 
-func (w *world) TransferLeadership(_ context.Context, name string) (string, error) {
+func (w *world) ForceLeadership(_ context.Context, name string) (string, error) {
 	w.leader = cmp.Or(name, w.members[(slices.Index(w.members, w.leader)+1)%len(w.members)])
 	w.record("%s leads", w.leader)
 	return w.leader, nil

@@ -123,6 +123,9 @@ var (
 	MembershipUnclear = define("membership-unclear", Warning, "", "BallastCondition",
 		"the other members disagree with a member's data directory",
 		"start the other members, and keep its data", "do not move its data away")
+	LeaderStays = define("leader-stays", Note, "slow-member.md", "",
+		"the leader is slow or should hand over, but another leader would not help, or no other voter can lead",
+		"remove the cause that the message names", "do not restart the leader to force an election")
 	PreferredLeaderWaits = define("preferred-leader-waits", Note, "", "",
 		"the preferred leader does not lead",
 		"wait, or remove the obstacle", "do not restart the leader to force an election")

@@ -1,6 +1,6 @@
 // Package spare decides whether writes go on if a member stops now. The leader's alert, the status,
 // the doctor and every tool that stops or removes a member ask it. It judges what the members
-// report, and asks none of them.
+// report, and asks none of them. CanLead decides whether a voter can lead.
 //
 // Writes go on if a majority of the voters remains that have caught up, have room on their disks,
 // and all reach each other. It is not enough that one of them reaches the others, because only the
@@ -187,25 +187,15 @@ func (vs Voters) usable(without string) (names []string) {
 	return names
 }
 
-// problem returns what a voter reports about itself, or else what another voter reports about it.
+// problem returns why writes cannot rely on a voter, whichever other voters it reaches.
 func (vs Voters) problem(name string) string {
-	switch v := vs.named(name); {
-	case v.Problem != "":
-		return v.Problem
-	case v.lowDisk:
-		return "is low on disk space"
-	case slices.ContainsFunc(vs, func(other Voter) bool { return slices.Contains(other.lagging, name) }):
-		return "does not keep up with the leader's log"
-	case slices.ContainsFunc(vs, func(other Voter) bool { return slices.Contains(other.unwell, name) }):
-		return "is unwell"
-	}
-	return ""
+	return vs.CanLead(name).Why(Broken | Unwell | LowDisk | CatchingUp)
 }
 
 // cut says which of two voters cannot connect to the other, or is empty. One closed direction is
 // enough to prevent an election.
 func (vs Voters) cut(a, b string) string {
-	switch there, back := slices.Contains(vs.named(a).unreached, b), slices.Contains(vs.named(b).unreached, a); {
+	switch there, back := slices.Contains(vs.named(a).Unreached, b), slices.Contains(vs.named(b).Unreached, a); {
 	case there && back:
 		return a + " and " + b + " cannot reach each other"
 	case there:

@@ -23,13 +23,21 @@ type Voter struct {
 	// Problem says why writes cannot rely on the voter, in words that follow its name. It is empty
 	// if the voter has reported no such problem. A low disk is not among them.
 	Problem string
+	// Unreached names the voters at whose member addresses it gets no answer. Members older than
+	// 0.9.0 do not check their connections.
+	Unreached []string
+	// Doubtful and Narrow are the flaws that only the leader's own measurements show.
+	Doubtful, Narrow bool
 
 	history copies.Holding
-	// These name the voters that it cannot connect to, that do not keep up with its log, and that
-	// it finds unwell. Members older than 0.9.0 do not check their connections.
-	unreached, lagging, unwell               []string
-	silent, hasLeader, lowDisk, blocksWrites bool
+	// These name the voters that do not keep up with its log, that it knows to be unwell, and that
+	// it knows to give no answer at their client addresses.
+	lagging, unwell, unanswered                           []string
+	silent, hasLeader, lowDisk, badSnapshot, blocksWrites bool
 }
+
+// The problems that pass by themselves.
+const catchingUp, leaderless = "is catching up", "has no leader"
 
 // VoterOf reads a voter's status, which is nil if the voter has not answered.
 func VoterOf(name string, s *ballastv1.StatusResponse) Voter {
@@ -39,7 +47,9 @@ func VoterOf(name string, s *ballastv1.StatusResponse) Voter {
 	}
 	v.history.Current = v.history.Current || v.Problem == ""
 	for _, m := range s.GetUnwell() {
-		if unwell.Cause(m.GetCause()) != unwell.Unreachable { // the complaint outlasts a restart
+		if unwell.Cause(m.GetCause()) == unwell.Unreachable { // the complaint outlasts a restart
+			v.unanswered = append(v.unanswered, m.GetName())
+		} else {
 			v.unwell = append(v.unwell, m.GetName())
 		}
 	}
@@ -48,11 +58,16 @@ func VoterOf(name string, s *ballastv1.StatusResponse) Voter {
 		case conditions.NotReplicating.Name:
 			v.lagging = append(v.lagging, c.GetMember())
 		case conditions.Unreachable.Name:
-			v.unreached = append(v.unreached, c.GetMember())
+			v.Unreached = append(v.Unreached, c.GetMember())
+		case conditions.SnapshotUnreadable.Name:
+			v.badSnapshot = true
 		}
 	}
 	return v
 }
+
+// HasHoles reports whether the voter lacks history, which perhaps no other voter has either.
+func (v Voter) HasHoles() bool { return v.history.Lacks() > 0 }
 
 func problemOf(s *ballastv1.StatusResponse) string {
 	switch {
@@ -80,11 +95,11 @@ func problemOf(s *ballastv1.StatusResponse) string {
 	case ballastv1.Phase_PHASE_STOPPING:
 		return "is shutting down"
 	case ballastv1.Phase_PHASE_NO_LEADER, ballastv1.Phase_PHASE_ALONE:
-		return "has no leader"
+		return leaderless
 	case ballastv1.Phase_PHASE_CATCHING_UP_FROM_LOG:
 		if lag > 0 && lag < briefLag {
 			return ""
 		}
 	}
-	return "is catching up"
+	return catchingUp
 }

@@ -30,3 +30,6 @@ func (c Cause) Text() string {
 	}
 	return string(c) // from a newer release
 }
+
+// MayBeLoad reports whether callers' work could be behind the cause.
+func (c Cause) MayBeLoad() bool { return c == Work || c == Answers }

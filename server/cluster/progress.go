@@ -39,14 +39,11 @@ type Progress struct {
 	History copies.Holding
 	// LowDisk: its disk is almost full, or worse.
 	LowDisk bool
-	// Leads and Campaigns are its state in raft. Serving: it has caught up and has the whole
-	// history.
-	Leads, Campaigns, Serving bool
-	// Unwell: it knows that a majority finds it unable to serve callers.
-	Unwell bool
+	// Leads and Campaigns are its state in raft.
+	Leads, Campaigns bool
 	// MemoryLimit is how much memory it may use in bytes, or 0 if it did not say.
 	MemoryLimit uint64
-	// Voter is what decides whether another member may leave.
+	// Voter is what decides whether it can lead, and whether another member may leave.
 	Voter spare.Voter
 }
 
@@ -132,6 +129,16 @@ type Answer struct {
 	Err      error
 }
 
+// Voter returns the voter that has given this answer, or has failed to.
+func (a Answer) Voter() spare.Voter {
+	if a.Err != nil {
+		return spare.VoterOf(Name(a.Server.ID), nil)
+	}
+	v := a.Progress.Voter
+	v.Name = Name(a.Server.ID)
+	return v
+}
+
 // AskVoters asks all voters except self for their progress, in parallel, within AskTimeout.
 func AskVoters(
 	ctx context.Context, peers Peers, members Roster, configuration raft.Configuration, self raft.ServerID,
@@ -207,8 +214,6 @@ func (p *StatusPeers) Progress(ctx context.Context, member roster.Member) (Progr
 	}
 	progress.Leads = s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER
 	progress.Campaigns = s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_CANDIDATE
-	progress.Serving = s.GetPhase() == ballastv1.Phase_PHASE_SERVING
-	progress.Unwell = slices.ContainsFunc(s.GetUnwell(), func(m *ballastv1.UnwellMember) bool { return m.GetName() == s.GetName() })
 	for _, m := range s.GetMembers() {
 		progress.Members = append(progress.Members, raft.ServerID(m.GetId()))
 	}

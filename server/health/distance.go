@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -11,6 +12,28 @@ import (
 
 // A healthy leader's work can take several round trips to a distant voter, so the limit for the
 // whole cost grows with the distance. This file finds the faults that such a limit would hide.
+
+// route learns how far away a member is. Being far away is no fault.
+type route struct {
+	// distance is the shortest round trip of the last one or two windows of routeRounds answers.
+	distance time.Duration
+	// shortest is that of the current window, which has so many answers.
+	shortest time.Duration
+	answers  int
+}
+
+// note takes a round trip. That of a starved member cannot make the route longer.
+func (r *route) note(roundTrip time.Duration, starved bool) {
+	r.shortest = min(cmp.Or(r.shortest, roundTrip), roundTrip)
+	r.distance = min(cmp.Or(r.distance, roundTrip), roundTrip)
+	if starved {
+		return
+	}
+	r.answers++
+	if r.answers == routeRounds {
+		*r = route{distance: r.shortest}
+	}
+}
 
 // limits bound the parts of a cost that no distance explains.
 type limits struct {

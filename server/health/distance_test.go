@@ -93,7 +93,7 @@ func TestASuccessorsWaitForADistantVoterExcusesNoFault(t *testing.T) {
 			t.Fatalf("%+v: the leader stays", sick)
 		}
 		c.reign = reign{"b", 2}
-		if v := c.play(stallWindow, conditions{"a": sick, "b": {work: 300 * ms}, "c": far}); !v.Bars("a") || v.Bars("b") {
+		if v := c.play(routeRounds, conditions{"a": sick, "b": {work: 300 * ms}, "c": far}); !v.Bars("a") || v.Bars("b") {
 			t.Errorf("%+v: the verdict is %+v", sick, v)
 		}
 	}
@@ -110,5 +110,30 @@ func TestAReelectedLeadersSlowWorkDoesNotBecomeUsual(t *testing.T) {
 	}
 	if !c.judges[2].verdict().Deposes("a", 2) {
 		t.Error("the leader stays")
+	}
+}
+
+func TestARouteThatHasGrownSoonCountsAsNormal(t *testing.T) {
+	for _, longer := range []time.Duration{70 * ms, 150 * ms} {
+		c := newCourt(nil)
+		now := func(_ int, leader raft.ServerID) conditions {
+			if leader == "a" {
+				return conditions{"a": {roundTrip: longer, work: 2 * longer}}
+			}
+			return conditions{"a": {roundTrip: longer}}
+		}
+		if causes := c.rule(1, now); len(causes) != 1 {
+			t.Fatalf("%v longer: leaders were replaced for %q", longer, causes)
+		}
+		c.reign = reign{"a", c.term + 1}
+		if causes := c.rule(5, now); len(causes) > 0 {
+			t.Errorf("%v longer: a minute later, leaders were replaced for %q", longer, causes)
+		}
+	}
+}
+
+func TestAStarvedFollowersLateAnswersAreNoRoute(t *testing.T) {
+	if !newCourt(nil).play(3*routeRounds, conditions{"b": {roundTrip: 200 * ms, work: 270 * ms}}).Bars("b") {
+		t.Error("it may lead")
 	}
 }

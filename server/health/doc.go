@@ -5,14 +5,16 @@
 // Members also check each other's fitness: whether work gets done, whatever the cause.
 //
 //	trial.go     each member times a dry run of a write, again and again
+//	load.go      and says whether load explains that time
 //	monitor.go   it asks every voter for these times, at the address that callers use
-//	judge.go     it complains about a voter that stays much slower than a majority
+//	judge.go     it keeps a record of each voter
+//	check.go     it complains about a voter that stays much slower than a majority
 //	distance.go  or whose disk or link is slow, although a distant voter is slower
 //	stalls.go    or about one that stalls again and again, or cannot read its history
+//	excuses.go   unless another leader would not help
 //	verdict.go   a voter is unwell if a majority complains
-//	give_way.go  a leader hands over if too few voters run for such a majority
 //
 // The transport drops the appends of an unwell leader, and an unwell candidate's requests for
 // pre-votes. To raft that is a loss of messages, so a wrong verdict can cost an election but no
-// data. docs/internals/transport.md has the rules.
+// data. docs/internals/leadership.md has the rules.
 package health

@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -18,26 +17,20 @@ const (
 	patience = 8
 	// reportLife is how long a report counts while the next one is awaited.
 	reportLife = 4
-	// loadLimit is the longest delay that load may explain.
-	loadLimit = 20
-	// settling is how long a successor must be fast to prove that load was not the cause. Without
-	// that proof, load explains its delays for probation.
-	settling, probation = 20, 2400
-	// leaderless is how long a majority may fail to elect one of its own. Then any voter may lead,
-	// for the time of amnesty.
-	leaderless, amnesty = 20, 240
+	// banTime is how long a deposed leader gets no pre-votes. A lossy link passes many checks, so
+	// the complaints can end before the election does.
+	banTime = 20
+	// firstDoubt is how long a deposed leader stays doubtful, and longDoubt how long if it is
+	// deposed again within that time. Its fault may show only while it leads.
+	firstDoubt, longDoubt = 240, 2400
+	// routeRounds is after how many answers the shortest round trip is measured anew. So a longer
+	// route is the usual one before firstDoubt has passed.
+	routeRounds = 100
 )
 
-const (
-	// slowFactor is how many times slower than a majority a voter may be. A leader's write can wait
-	// for several syncs and round trips, where a follower's check has one of each.
-	slowFactor = 4
-	// futileChanges is how many leaders in a row are deposed before the next gets an amnesty. The
-	// fault then comes with the lead, whatever it is.
-	futileChanges = 3
-	// distanceDrift lets a longer route become the usual one, by 1 ms in 10 s.
-	distanceDrift = 10_000
-)
+// slowFactor is how many times slower than a majority a voter may be. A leader's write can wait for
+// several syncs and round trips, where a follower's check has one of each.
+const slowFactor = 4
 
 // sample is what one round knows about a member.
 type sample struct {
@@ -80,11 +73,12 @@ type record struct {
 	costs [patience]time.Duration
 	// delays has the same costs without what distance explains.
 	delays [patience]time.Duration
-	// distance is its shortest round trip. Being far away is no fault.
-	distance time.Duration
-	strikes  int
-	// doubtEnds is the round at which its last late answer is forgotten.
-	doubtEnds int
+	route
+	strikes int
+	// lateEnds is the round at which its last late answer is forgotten.
+	lateEnds int
+	// deposedAt is the round in which it was last deposed, or 0. It is doubtful until doubtEnds.
+	deposedAt, doubtEnds int
 	// away counts the rounds in a row without an answer.
 	away int
 	// complaint is set when strikes reaches patience, until it is 0 again.
@@ -131,6 +125,15 @@ func (r *record) returns(cause unwell.Cause) bool {
 
 func (r *record) acquit() { r.strikes, r.complaint = 0, "" }
 
+// noteDeposed makes the member doubtful for a while.
+func (r *record) noteDeposed(round int) {
+	doubt := firstDoubt
+	if r.deposedAt > 0 && round-r.deposedAt < longDoubt {
+		doubt = longDoubt
+	}
+	r.deposedAt, r.doubtEnds = round, round+doubt
+}
+
 // reign is a leader in its term.
 type reign struct {
 	leader raft.ServerID
@@ -169,14 +172,12 @@ type judge struct {
 	// deposed is the last reign that was deposed. changes counts those since a leader has settled.
 	deposed reign
 	changes int
-	// banEnds is the round from which the deposed leader may be elected again. A lossy link passes
-	// many checks, so the complaints can end before the election does.
-	banEnds int
-	// probationEnds and amnestyEnds are rounds.
-	probationEnds, amnestyEnds int
-	blamed                     blame
-	// needsLeader means that no majority answers without the leader.
-	needsLeader bool
+	// banEnds is the round from which the deposed leader may be elected again.
+	banEnds   int
+	probation probation
+	// amnestyEnds is a round.
+	amnestyEnds int
+	excused     excused
 }
 
 // grace is the delay that is never a fault: 100 ms by default.
@@ -202,47 +203,45 @@ func (j *judge) observe(o observation) {
 	j.remember(o)
 	j.noteDelays()
 	j.noteLeastWork()
-	j.reviewBlame()
 	for id, r := range j.others {
 		j.check(id, r)
 	}
 	if o.leader == j.self {
-		j.settle(j.own.cost() > j.grace())
+		j.reviewExcuses(&j.own, j.own.cost() > j.grace())
 	}
 	v := j.verdict()
 	if v.deposed && j.deposed != j.reign {
-		j.deposed, j.banEnds = j.reign, j.round+settling
+		j.deposed, j.banEnds = j.reign, j.round+banTime
 		j.changes++
+		if leader := j.others[j.reign.leader]; leader != nil {
+			leader.noteDeposed(j.round)
+		}
 	}
-	j.vacant++
-	if o.leader != "" || len(v.Unwell) == 0 {
-		j.vacant = 0
-	}
-	if j.vacant >= leaderless {
-		j.amnestyEnds = j.round + amnesty
-	}
+	j.noteVacancy(o.leader == "" && len(v.Unwell) > 0)
 }
 
 func (j *judge) remember(o observation) {
 	j.votes, j.standing = o.votes, o.standing
-	j.note(&j.own, o.own)
+	j.note(j.self, &j.own, o.own)
 	others := make(map[raft.ServerID]*record, len(o.others))
 	for id, s := range o.others {
 		r := j.others[id]
 		if r == nil {
 			r = &record{}
 		}
-		j.note(r, s)
+		j.note(id, r, s)
 		others[id] = r
 	}
 	j.others = others
 }
 
-func (j *judge) note(r *record, s sample) {
+func (j *judge) note(id raft.ServerID, r *record, s sample) {
 	r.sample = s
 	r.costs[j.round%patience] = s.cost()
 	if s.report != nil {
-		r.distance = min(s.roundTrip, cmp.Or(r.distance, s.roundTrip)+j.period/distanceDrift)
+		// A starved follower answers late too. A leader's work is slow on a long route anyway.
+		starved := id != j.reign.leader && time.Duration(s.report.GetWork()) > j.grace()
+		r.route.note(s.roundTrip, starved)
 	}
 	r.stalls.note(j.round, s, j.period+slowFactor*r.distance)
 }
@@ -250,16 +249,11 @@ func (j *judge) note(r *record, s sample) {
 // succeed begins a reign. A leader is judged only by what happens in its own term.
 func (j *judge) succeed(next reign) {
 	former, leader := j.others[j.reign.leader], j.others[next.leader]
-	if former != nil && former.stutter != "" {
-		j.blamed = blame{leader: j.reign.leader, since: j.round, ends: j.round + probation}
-	}
+	j.beginProbation(j.reign.leader)
 	if next.leader != j.reign.leader {
 		j.began = j.round
 	}
-	j.reign, j.fast = next, 0
-	if former != nil && (former.complaint == unwell.Work || former.complaint == unwell.Answers) {
-		j.probationEnds = j.round + probation
-	}
+	j.reign, j.fast, j.excused = next, 0, excused{}
 	if leader == nil {
 		return
 	}
@@ -270,100 +264,8 @@ func (j *judge) succeed(next reign) {
 	if leader != former {
 		leader.stalls, leader.stutter = nil, ""
 	}
-	if leader.mean() > j.grace()+leader.distance+j.own.peak() { // it was slow without the load too
-		j.probationEnds = 0
+	wasSlow := leader.mean() > j.grace()+leader.distance+j.own.peak() // even without the load
+	if wasSlow && j.probation.kind == forSlowness {
+		j.probation = probation{}
 	}
-}
-
-// check compares one voter with a majority of the others.
-func (j *judge) check(id raft.ServerID, r *record) {
-	usual, usualStalls, ok := j.usualWithout(id)
-	if id == j.reign.leader {
-		j.needsLeader = !ok
-		ok = ok || j.votes && j.standing.CouldLead
-	}
-	if !ok || r.unknown() {
-		r.acquit()
-		r.stutter = ""
-		return
-	}
-	near := j.limitsWithoutDistance(id, r)
-	cause := near.fault(r)
-	if cause != unwell.Disk { // a slow disk also delays the work, and load would excuse that
-		cause = cmp.Or(r.fault(j.grace()+slowFactor*max(usual, r.distance)), cause)
-	}
-	loaded := r.report.GetBusy()
-	if id == j.reign.leader {
-		j.settle(cause != "" || r.stutter != "")
-		// If slowness has moved on with the lead, its cause is load, and no change would help.
-		loaded = loaded || j.round < j.probationEnds
-		if j.standing.Hinders && cause == unwell.Work {
-			cause = "" // a successor would wait too, and could not even answer reads
-		}
-	}
-	if loaded && cause != unwell.Disk && j.answers(r) && r.cost() < loadLimit*j.period {
-		cause = ""
-	}
-	if cause == unwell.Answers && !j.answers(r) {
-		cause = unwell.Unreachable
-	}
-	if r.returns(cause) && id != j.reign.leader {
-		r.acquit() // its first answers after a start or a pause are often slow
-	}
-	if cause == unwell.Answers {
-		r.doubtEnds = j.round + patience
-	}
-	// A lossy link lets many answers through in time, but it delays the leader's work too.
-	doubtful := j.round < r.doubtEnds && !loaded && time.Duration(r.report.GetWork()) > near.delay+slowFactor*j.leastWork
-	if cause != "" || !doubtful {
-		r.count(cause)
-	}
-	j.checkStalls(id, r, usualStalls, cause != "")
-}
-
-// settle ends probation and amnesty once the leader has been fast for long enough.
-func (j *judge) settle(slow bool) {
-	j.fast++
-	if slow {
-		j.fast = 0
-	}
-	if j.fast >= settling {
-		j.probationEnds, j.amnestyEnds = 0, 0
-		j.changes = 0
-	}
-}
-
-// usualWithout returns the highest recent cost and the most stalled rounds in the best majority
-// without a voter, and of this member. If no such majority answers, it returns false, with the
-// values of the voters that do.
-func (j *judge) usualWithout(suspect raft.ServerID) (cost time.Duration, stalled int, ok bool) {
-	var peaks []time.Duration
-	var counts []int
-	for _, r := range j.witnesses(suspect) {
-		peaks, counts = append(peaks, r.peak()), append(counts, len(r.stalls))
-	}
-	n := j.majority()
-	return max(ofBest(peaks, n), j.own.peak()), max(ofBest(counts, n), len(j.own.stalls)), len(peaks) >= n
-}
-
-// witnesses returns the voters that answer, without the suspect.
-func (j *judge) witnesses(suspect raft.ServerID) (records []*record) {
-	if j.votes && suspect != j.self {
-		records = append(records, &j.own)
-	}
-	for id, r := range j.others {
-		if id != suspect && j.answers(r) {
-			records = append(records, r)
-		}
-	}
-	return records
-}
-
-// ofBest sorts the values, and returns the highest of the n lowest, or 0 if there are none.
-func ofBest[T int | time.Duration](values []T, n int) T {
-	if len(values) == 0 {
-		return 0
-	}
-	slices.Sort(values)
-	return values[min(len(values), n)-1]
 }

@@ -1,12 +1,14 @@
 package health
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/internal/unwell"
+	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 )
 
 const ms = time.Millisecond
@@ -15,7 +17,8 @@ const ms = time.Millisecond
 type condition struct {
 	work, disk, roundTrip time.Duration
 	busy, silent, older   bool
-	cannotRead, behind    bool
+	cannotRead, hinders   bool
+	unreached             []string
 }
 
 type conditions map[raft.ServerID]condition
@@ -40,12 +43,12 @@ func newCourt(usual conditions) *court {
 func (c *court) play(rounds int, now conditions) *Verdict {
 	for range rounds {
 		for _, j := range c.judges {
-			o := observation{reign: c.reign, votes: true, standing: Standing{CouldLead: !now[j.self].behind}, others: map[raft.ServerID]sample{}}
+			o := observation{reign: c.reign, votes: true, standing: Standing{Hinders: now[j.self].hinders}, others: map[raft.ServerID]sample{}}
 			for _, other := range c.judges {
 				is := now[other.self]
 				report := other.opinion()
 				report.Work, report.Disk = int64(is.work), int64(is.disk)
-				report.Busy, report.CannotRead = is.busy, is.cannotRead
+				report.Busy, report.CannotRead, report.Unreached = is.busy, is.cannotRead, is.unreached
 				switch {
 				case other == j:
 					o.own.report = report
@@ -87,20 +90,23 @@ func TestWhichLeaderIsDeposed(t *testing.T) {
 		usual, now conditions
 		want       unwell.Cause
 	}{
-		"slow disk":              {now: conditions{"a": slowDisk}, want: unwell.Disk},
-		"slow disk under load":   {now: conditions{"a": {disk: 300 * ms, busy: true}}, want: unwell.Disk},
-		"silent":                 {now: conditions{"a": {silent: true}}, want: unwell.Unreachable},
-		"starved":                {now: conditions{"a": {work: 280 * ms}}, want: unwell.Work},
-		"spins":                  {now: conditions{"a": {work: time.Minute, busy: true}}, want: unwell.Work},
-		"bad link":               {now: conditions{"a": {roundTrip: 200 * ms}}, want: unwell.Answers},
-		"a little slower":        {now: conditions{"a": {disk: 80 * ms}}},
-		"overloaded":             {now: conditions{"a": {work: 2000 * ms, roundTrip: 500 * ms, busy: true}}},
-		"all slow":               {now: conditions{"a": {disk: 3000 * ms, work: 9000 * ms}, "b": slowDisk, "c": slowDisk}},
-		"a follower is slow too": {now: conditions{"a": slowDisk, "b": slowDisk}},
-		"a follower is down":     {now: conditions{"a": slowDisk, "b": {silent: true}}},
-		"a follower's bad link":  {now: conditions{"c": {roundTrip: 500 * ms}}},
-		"older release":          {now: conditions{"a": {older: true}}},
-		"far away":               {usual: far, now: far},
+		"slow disk":                    {now: conditions{"a": slowDisk}, want: unwell.Disk},
+		"slow disk under load":         {now: conditions{"a": {disk: 300 * ms, busy: true}}, want: unwell.Disk},
+		"silent":                       {now: conditions{"a": {silent: true}}, want: unwell.Unreachable},
+		"starved":                      {now: conditions{"a": {work: 280 * ms}}, want: unwell.Work},
+		"spins":                        {now: conditions{"a": {work: time.Minute, busy: true}}, want: unwell.Work},
+		"bad link":                     {now: conditions{"a": {roundTrip: 200 * ms}}, want: unwell.Answers},
+		"a little slower":              {now: conditions{"a": {disk: 80 * ms}}},
+		"overloaded":                   {now: conditions{"a": {work: 2000 * ms, roundTrip: 500 * ms, busy: true}}},
+		"all slow":                     {now: conditions{"a": {disk: 3000 * ms, work: 9000 * ms}, "b": slowDisk, "c": slowDisk}},
+		"a follower is slow too":       {now: conditions{"a": slowDisk, "b": slowDisk}},
+		"a follower is down":           {now: conditions{"a": slowDisk, "b": {silent: true}}},
+		"a follower's bad link":        {now: conditions{"c": {roundTrip: 500 * ms}}},
+		"a follower takes no entries":  {now: conditions{"a": {work: time.Second}, "b": {hinders: true}, "c": {hinders: true}}},
+		"the followers are cut apart":  {now: conditions{"a": slowDisk, "b": {unreached: []string{"c"}}}},
+		"a follower misses the leader": {now: conditions{"a": slowDisk, "b": {unreached: []string{"a"}}}, want: unwell.Disk},
+		"older release":                {now: conditions{"a": {older: true}}},
+		"far away":                     {usual: far, now: far},
 	} {
 		c := newCourt(test.usual)
 		if c.play(patience-1, test.now).Bars("a") {
@@ -122,7 +128,7 @@ func TestADeposedLeaderIsNotElectedAgainAtOnce(t *testing.T) {
 	if v := c.play(patience, nil); len(v.Unwell) > 0 || !v.Bars("a") || v.Bars("b") {
 		t.Errorf("once it answers again: %+v", v)
 	}
-	if c.play(settling, nil).Bars("a") {
+	if c.play(banTime, nil).Bars("a") {
 		t.Error("the bar does not end")
 	}
 }
@@ -158,7 +164,7 @@ func TestSlownessThatFollowsTheLeadCostsOneChange(t *testing.T) {
 		t.Fatal("the first leader stays")
 	}
 	c.reign = reign{"b", 2}
-	if v := c.play(probation-1, conditions{"b": loaded}); v.Bars("b") || v.Bars("a") {
+	if v := c.play(probationLimit-1, conditions{"b": loaded}); v.Bars("b") || v.Bars("a") {
 		t.Fatalf("under the same load: %+v", v)
 	}
 	c.play(settling, nil)
@@ -243,5 +249,58 @@ func TestAMemberThatComesBackIsJudgedWithPatience(t *testing.T) {
 	}
 	if !c.play(1, cold).Bars("b") {
 		t.Error("it may lead although it stays slow")
+	}
+}
+
+func TestAnUnwellFollowerIsBarredOnlyIfAnotherVoterCanBeElected(t *testing.T) {
+	c, sick := newCourt(nil), condition{disk: time.Second}
+	if !c.play(2*patience, conditions{"b": sick}).Bars("b") {
+		t.Fatal("it may be elected")
+	}
+	if v := c.play(1, conditions{"b": sick, "c": {unreached: []string{"a"}}}); v.Bars("b") || v.Unwell["b"] == "" {
+		t.Errorf("while it alone reaches both others: %+v", v)
+	}
+}
+
+func TestADeposedLeaderStaysDoubtful(t *testing.T) {
+	c := newCourt(nil)
+	for _, doubt := range []int{firstDoubt, longDoubt} {
+		c.reign = reign{"a", c.term + 1}
+		c.play(patience+1, conditions{"a": {disk: 200 * ms}})
+		c.reign = reign{"b", c.term + 1}
+		if !c.play(doubt-5, nil).Doubts("a") || c.play(10, nil).Doubts("a") {
+			t.Errorf("the doubt does not last for %d rounds", doubt)
+		}
+	}
+}
+
+func TestASlowLeaderThatStaysIsExplained(t *testing.T) {
+	slowDisk, down := condition{disk: time.Second}, condition{silent: true}
+	for want, now := range map[string]conditions{
+		"":             {"a": {work: 50 * ms, busy: true}},
+		excuseBusy:     {"a": {work: time.Second, busy: true}},
+		excuseHindered: {"a": {work: time.Second}, "b": {hinders: true}, "c": {hinders: true}},
+		excuseSlowVote: {"a": slowDisk, "b": down},
+	} {
+		c := newCourt(nil)
+		c.play(2*patience, now)
+		why := func() string { return cmp.Or(c.judges[0].verdict().excuse, c.judges[2].verdict().excuse) }
+		if why() != want {
+			t.Errorf("the excuse is %q, want %q", why(), want)
+		}
+		if c.play(2*patience, nil); why() != "" {
+			t.Errorf("%q outlasts its cause", why())
+		}
+	}
+}
+
+// A member of 0.12.0 knows nothing of the member addresses, and complains where this one offers.
+func TestAnOlderFollowersComplaintDeposesNobodyAlone(t *testing.T) {
+	c := newCourt(nil)
+	c.play(2*patience, conditions{"a": {work: time.Second}, "c": {unreached: []string{"b"}}})
+	older := &raftv1.CheckFitnessResponse{Id: "b", Leader: "a", Term: 1, Complaints: map[string]string{"a": "work"}}
+	c.judges[0].others["b"].report, c.judges[2].others["b"].report = older, older
+	if c.judges[2].verdict().Deposes("a", 1) || c.judges[0].verdict().GivesWay("a", 1) != unwell.Work {
+		t.Error("the leader is deposed, or does not give way")
 	}
 }

@@ -49,10 +49,10 @@ type Member struct {
 	Standing func() Standing
 	// Calls measures the calls of callers, and DiskReads the reads of history from the disk.
 	Calls, DiskReads *stopwatch.Meter
-	// Transfer hands leadership to the named voter.
-	Transfer func(ctx context.Context, name string) (string, error)
-	// Link returns the round trip to a follower, and whether appends wait for a narrow link.
-	Link func(id raft.ServerID) (roundTrip time.Duration, narrow bool)
+	// GiveWay is called in every round in which the verdict has a cause for that. It must not wait.
+	GiveWay func()
+	// Unreached returns the names of the voters at whose member addresses it gets no answer.
+	Unreached func() []string
 	// ProcessorTime returns how much processor time the member has used.
 	ProcessorTime func() time.Duration
 	// DialOptions are for connections to the other members' client addresses.
@@ -66,10 +66,6 @@ type Standing struct {
 	// Hinders means that a leader which needs it for a majority has to wait: it takes no new
 	// entries, because it lacks room or older ones.
 	Hinders bool
-	// CouldLead means that it has the log, the history and room on its disk.
-	CouldLead bool
-	// Holders are the ready members that have history which it lacks.
-	Holders []raft.ServerID
 }
 
 // Monitor measures this member and checks the other voters. Only Run waits for other parts of the
@@ -79,14 +75,13 @@ type Monitor struct {
 	period time.Duration
 	logger hclog.Logger
 
-	work     stopwatch.Watch
-	late     atomic.Int64 // the longest wait for a processor in the last round
-	unready  atomic.Int64 // rounds since the member was last found ready
-	standing atomic.Pointer[Standing]
-	report   atomic.Pointer[raftv1.CheckFitnessResponse]
-	verdict  atomic.Pointer[Verdict]
-	// givingWay is set during a hand-over and the rest after it.
-	givingWay atomic.Bool
+	work        stopwatch.Watch
+	late        atomic.Int64 // the longest wait for a processor in the last round
+	unready     atomic.Int64 // rounds since the member was last found ready
+	standing    atomic.Pointer[Standing]
+	report      atomic.Pointer[raftv1.CheckFitnessResponse]
+	verdict     atomic.Pointer[Verdict]
+	standstills standstillMeter
 
 	// Only Run's goroutine changes these.
 	judge   judge
@@ -161,15 +156,11 @@ func (m *Monitor) round(ctx context.Context, member Member) {
 	if member.DiskTimed != nil {
 		member.DiskTimed(disk)
 	}
-	o.own.report = &raftv1.CheckFitnessResponse{Work: int64(m.workTime()), Disk: int64(disk), CannotRead: cannotRead(member.DiskReads.Read())}
+	o.own.report = &raftv1.CheckFitnessResponse{
+		Work: int64(m.workTime()), Disk: int64(disk), CannotRead: cannotRead(member.DiskReads.Read()), Unreached: member.Unreached(),
+	}
 	o.standing = *m.standing.Load()
 	m.judge.observe(o)
-	if next, cause := m.judge.successor(); next != "" && !m.givingWay.Swap(true) {
-		m.running.Go(func() { m.giveWay(ctx, member, next, cause) })
-	}
-	if next := m.judge.wholeSuccessor(); next != "" && !m.givingWay.Swap(true) {
-		m.running.Go(func() { m.giveWayToWhole(ctx, member, next) })
-	}
 	// If one disk is slow, all are measured again: it may have recovered, or all may be slow.
 	if idle && len(m.judge.disksAbove(m.judge.grace()/2)) > 0 {
 		member.Disk.TrySoon()
@@ -177,13 +168,16 @@ func (m *Monitor) round(ctx context.Context, member Member) {
 
 	m.load.note(member.ProcessorTime(), 2*m.period)
 	report := m.judge.opinion()
-	report.Disk, report.CannotRead = int64(disk), o.own.report.GetCannotRead()
-	report.Busy = m.load.busy
+	report.Disk, report.CannotRead, report.Unreached = int64(disk), o.own.report.GetCannotRead(), o.own.report.GetUnreached()
+	report.Busy = m.load.busy && !m.standstills.repeated(m.period)
 	report.Ready = m.unready.Add(1) <= patience
 	m.report.Store(report)
 
 	now := m.judge.verdict()
 	m.logChanges(m.verdict.Swap(now), now)
+	if now.offered != "" {
+		member.GiveWay()
+	}
 }
 
 // observeOthers keeps one peer for each other voter, and returns their samples.
@@ -229,14 +223,19 @@ func (m *Monitor) startPeer(ctx context.Context, p *peer, options []grpc.DialOpt
 func (m *Monitor) logChanges(before, now *Verdict) {
 	for id, cause := range now.Unwell {
 		if before.Unwell[id] == "" {
-			m.logger.Warn("a majority finds a member unwell: it must not lead", "member", cluster.Name(id), "cause", cause.Text(),
-				"leads", id == now.reign.leader)
+			m.logger.Warn("a majority finds a member unwell: it must not lead", "member", cluster.Name(id), "cause", cause.Text())
 		}
 	}
 	for id := range before.Unwell {
 		if now.Unwell[id] == "" {
 			m.logger.Info("a member may lead again", "member", cluster.Name(id))
 		}
+	}
+	if r := now.reign; now.Deposes(r.leader, r.term) && !before.Deposes(r.leader, r.term) {
+		m.logger.Warn("the leader is deposed, because it is unwell", "leader", cluster.Name(r.leader), "cause", now.Unwell[r.leader].Text())
+	}
+	if now.excuse != "" && now.excuse != before.excuse {
+		m.logger.Info("the leader is slow, and stays because "+now.excuse, "leader", cluster.Name(now.reign.leader))
 	}
 	if now.amnesty && !before.amnesty {
 		m.logger.Warn("no healthy leader was elected, so any voter may lead for a while", "for", amnesty*m.period)

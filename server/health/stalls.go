@@ -1,11 +1,8 @@
 package health
 
 import (
-	"cmp"
 	"slices"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/internal/unwell"
 )
@@ -73,41 +70,3 @@ func (s stalls) fault() unwell.Cause {
 
 // few reports whether a member has hardly stalled.
 func (s stalls) few() bool { return len(s) < leastStalled/2 }
-
-// checkStalls complains about a voter that stalls much more than the usual number of rounds. failed
-// means that it has also failed this round's check, for which load is no excuse.
-func (j *judge) checkStalls(id raft.ServerID, r *record, usual int, failed bool) {
-	leader := j.others[j.reign.leader]
-	needed := leader != nil && leader != r && leader.complaint != "" // to replace a worse leader
-	switch rounds, fault := len(r.stalls), r.stalls.fault(); {
-	case r.stalls.few(), rounds < 2*usual, needed:
-		r.stutter = ""
-	case fault == "", rounds <= slowFactor*usual, !failed && fault != unwell.Reads:
-	case id != j.reign.leader || !j.excuses():
-		r.stutter = cmp.Or(r.stutter, fault)
-	}
-}
-
-// blame names the last leader that was replaced for its stalls.
-type blame struct {
-	leader raft.ServerID
-	// since and ends are rounds.
-	since, ends int
-}
-
-// excuses reports whether the leader's stalls have moved to it with the lead. Another change would
-// not help then. Asking renews the excuse, so that it lasts as long as the stalls.
-func (j *judge) excuses() bool {
-	if j.round >= j.blamed.ends || j.reign.leader == j.blamed.leader {
-		return false
-	}
-	j.blamed.ends = j.round + probation
-	return true
-}
-
-// reviewBlame ends the excuse if the former leader has kept stalling without the lead.
-func (j *judge) reviewBlame() {
-	if r := j.others[j.blamed.leader]; r != nil && r.stutter != "" && j.round == j.blamed.since+stallWindow {
-		j.blamed = blame{}
-	}
-}

@@ -27,6 +27,17 @@ func stutter(round int, c condition) condition {
 	return condition{}
 }
 
+// successor returns the voter to which a leader would give way, and why.
+func (j *judge) successor() (raft.ServerID, unwell.Cause) {
+	v := j.verdict()
+	for id := range j.others {
+		if cause := v.GivesWay(j.self, j.reign.term); cause != "" && !v.Doubts(id) {
+			return id, cause
+		}
+	}
+	return "", ""
+}
+
 // rule plays some minutes, and replaces each leader that is deposed or gives way. It returns the
 // causes.
 func (c *court) rule(minutes int, p pattern) (causes []unwell.Cause) {
@@ -86,16 +97,11 @@ func TestFaultsThatComeAndGoOrMeetAnother(t *testing.T) {
 		"one is down, no leader can read": {func(_ int, leader raft.ServerID) conditions {
 			return conditions{leader: unreadable, "c": down}
 		}, unwell.Reads},
-		"one is down, the other behind":         {pattern: steady(conditions{"a": unreadable, "b": {behind: true}, "c": down})},
 		"one is down, the link is slow":         {pattern: steady(conditions{"a": {roundTrip: 500 * ms}, "c": down})},
 		"one is down, the leader cannot vote":   {pattern: steady(conditions{"a": stalledDisk, "c": down})},
 		"one is down, the leader is overloaded": {pattern: steady(conditions{"a": {work: time.Second, busy: true}, "c": down})},
 	} {
-		minutes := 12
-		if name == "one is down, the link is slow" {
-			minutes = 5 // then the link counts as long, which is no fault
-		}
-		causes := newCourt(nil).rule(minutes, test.pattern)
+		causes := newCourt(nil).rule(12, test.pattern)
 		if test.want == "" && len(causes) > 0 || test.want != "" && (len(causes) != 1 || causes[0] != test.want) {
 			t.Errorf("%s: leaders were replaced for %q, want %q", name, causes, test.want)
 		}
@@ -120,10 +126,10 @@ func TestSlownessThatFollowsTheLeadCostsOneHandOver(t *testing.T) {
 func TestAStutterIsForgottenAndExcusesNoLaterOne(t *testing.T) {
 	c := newCourt(nil)
 	c.rule(2, func(r int, _ raft.ServerID) conditions { return conditions{"a": stutter(r, stalledDisk)} })
-	if v := c.play(patience, nil); c.leader != "b" || !v.Bars("a") || v.Passes("a") {
+	if v := c.play(patience, nil); c.leader != "b" || !v.Bars("a") || !v.Doubts("a") {
 		t.Fatalf("between two stalls, %s leads: %+v", c.leader, v)
 	}
-	if v := c.play(stallWindow, nil); v.Bars("a") || !v.Passes("a") {
+	if v := c.play(stallWindow, nil); v.Bars("a") || v.Doubts("a") {
 		t.Fatalf("a minute after the last stall: %+v", v)
 	}
 	if causes := c.rule(1, func(int, raft.ServerID) conditions { return conditions{"b": unreadable} }); len(causes) != 1 {

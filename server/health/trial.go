@@ -2,8 +2,6 @@ package health
 
 import (
 	"context"
-	"runtime"
-	"syscall"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/stopwatch"
@@ -16,17 +14,11 @@ const (
 	trialRetry = 10 * time.Millisecond
 	// naps is into how many parts the time between two dry runs is cut.
 	naps = 5
-	// busyShare is the share of its processors above which a process counts as busy. One that is
-	// starved, or waits for something, gets less.
-	busyShare = 0.125
-	// usableProcessors is the most that count. One goroutine applies all writes, so an overloaded
-	// member leaves most of a large host idle.
-	usableProcessors = 8
 )
 
 // runTrials times one dry run in each round. If one hangs, its time grows.
 func (m *Monitor) runTrials(ctx context.Context, member Member) {
-	for round := 0; m.rest(ctx) == nil; round++ {
+	for round := 0; m.rest(ctx, member) == nil; round++ {
 		member.Calls.Paused(time.Duration(m.late.Load()))
 		m.trial(ctx, member)
 		if round%reportLife != 0 {
@@ -42,15 +34,17 @@ func (m *Monitor) runTrials(ctx context.Context, member Member) {
 
 // rest waits for one round, and notes how late it woke up. A throttled process runs in bursts, and
 // a dry run or a check that falls into one looks fast.
-func (m *Monitor) rest(ctx context.Context) error {
+func (m *Monitor) rest(ctx context.Context, member Member) error {
 	var late time.Duration
 	for end := time.Now().Add(m.period); time.Now().Before(end); {
 		nap := wait.UntilTick(m.period / naps)
-		due := time.Now().Add(nap)
+		began, used := time.Now(), member.ProcessorTime()
 		if err := wait.For(ctx, nap); err != nil {
 			return err
 		}
-		late = max(late, time.Since(due))
+		took := time.Since(began)
+		late = max(late, took-nap)
+		m.standstills.note(took, member.ProcessorTime()-used, m.period)
 	}
 	m.late.Store(int64(late))
 	return nil
@@ -118,28 +112,4 @@ func (m *Monitor) diskTime(member Member) (took time.Duration, idle bool) {
 // healthy disk's queue long, but they cannot make it stand still.
 func cannotRead(reads stopwatch.Totals) bool {
 	return reads.Stuck >= stopwatch.Slow || time.Since(reads.Failing.Ended) < time.Second
-}
-
-// ProcessorTime returns how much processor time this process has used.
-func ProcessorTime() time.Duration {
-	var usage syscall.Rusage
-	if syscall.Getrusage(syscall.RUSAGE_SELF, &usage) != nil {
-		return 0
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
-}
-
-// loadMeter finds out whether the process is busy.
-type loadMeter struct {
-	at   time.Time
-	used time.Duration
-	busy bool
-}
-
-// note takes the processor time so far. It decides anew once in each window.
-func (l *loadMeter) note(used, window time.Duration) {
-	if passed := time.Since(l.at); passed >= window {
-		share := (used - l.used).Seconds() / passed.Seconds() / float64(min(runtime.GOMAXPROCS(0), usableProcessors))
-		*l = loadMeter{at: time.Now(), used: used, busy: share >= busyShare}
-	}
 }

@@ -2,7 +2,6 @@ package health
 
 import (
 	"context"
-	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -43,7 +42,9 @@ func TestAPartThatHangsShowsInTheReport(t *testing.T) {
 			defer free()
 			s := stuckMember{fakes.NewRaft(), part, freed}
 			m := NewMonitor("a", 0, hclog.NewNullLogger())
-			go m.runTrials(t.Context(), Member{Raft: s, Roster: s, Reads: s, Queued: s.queued, Standing: func() Standing { return Standing{} }})
+			go m.runTrials(t.Context(), Member{
+				Raft: s, Roster: s, Reads: s, Queued: s.queued, Standing: func() Standing { return Standing{} }, ProcessorTime: ProcessorTime,
+			})
 			for _, hangs := range []bool{true, false} {
 				time.Sleep(5 * time.Second)
 				report, err := m.CheckFitness(t.Context(), nil)
@@ -54,15 +55,4 @@ func TestAPartThatHangsShowsInTheReport(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestALeaderOnALargeHostCanBeBusy(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(64))
-	synctest.Test(t, func(t *testing.T) {
-		meter := loadMeter{at: time.Now().Add(-time.Second)}
-		meter.note(2*time.Second, time.Second)
-		if !meter.busy {
-			t.Error("two whole processors are no load")
-		}
-	})
 }

@@ -2,11 +2,13 @@ package health
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/spare"
 	"github.com/ballastdb/ballast/internal/unwell"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -24,19 +26,27 @@ type Verdict struct {
 	Silent int
 
 	slowDisks []string
-	passing   []raft.ServerID
-	reign     reign
-	amnesty   bool
-	// banned is a leader that was just deposed, or empty.
-	banned raft.ServerID
+	// doubtful has the voters that have recently failed this member's checks.
+	doubtful []raft.ServerID
+	// barred has the voters that must not be elected.
+	barred  []raft.ServerID
+	reign   reign
+	amnesty bool
 	// deposed means that a majority is willing to refuse the leader.
 	deposed bool
+	// offered is the cause for which this member should give way to its followers.
+	offered unwell.Cause
+	// excuse says why a slow leader stays.
+	excuse string
 }
 
 // Under returns a copy for the present leader, which may have been elected since the last round.
 func (v *Verdict) Under(leader raft.ServerID) Verdict {
 	now := *v
 	now.CutOff = v.CutOff && leader == v.reign.leader
+	if leader != v.reign.leader {
+		now.excuse = ""
+	}
 	return now
 }
 
@@ -46,13 +56,66 @@ func (v *Verdict) Deposes(leader raft.ServerID, term uint64) bool {
 }
 
 // Bars reports whether a member must not be elected.
-func (v *Verdict) Bars(id raft.ServerID) bool {
-	isSuspect := v.Unwell[id] != "" || id == v.banned
-	return isSuspect && !v.amnesty
+func (v *Verdict) Bars(id raft.ServerID) bool { return slices.Contains(v.barred, id) && !v.amnesty }
+
+// Doubts reports whether another voter has recently failed this member's checks.
+func (v *Verdict) Doubts(id raft.ServerID) bool { return slices.Contains(v.doubtful, id) }
+
+// GivesWay returns the cause for which this member should hand over in its term, or "".
+func (v *Verdict) GivesWay(self raft.ServerID, term uint64) unwell.Cause {
+	if v.reign != (reign{self, term}) {
+		return ""
+	}
+	return v.offered
 }
 
-// Passes reports whether another voter answers this member's checks, without a recent fault.
-func (v *Verdict) Passes(id raft.ServerID) bool { return slices.Contains(v.passing, id) }
+// Excuse returns why a slow leader stays, or "", in words that follow "because".
+func (v *Verdict) Excuse() (leader raft.ServerID, why string) { return v.reign.leader, v.excuse }
+
+// replaceable reports whether the other voters can elect one of themselves without this one.
+func (j *judge) replaceable(suspect raft.ServerID) bool {
+	var voters spare.Voters
+	if j.votes {
+		voters = append(voters, spare.Voter{Name: cluster.Name(j.self), Unreached: j.own.report.GetUnreached()})
+	}
+	for id, r := range j.others {
+		v := spare.Voter{Name: cluster.Name(id), Unreached: r.report.GetUnreached()}
+		if !j.answers(r) {
+			v = spare.VoterOf(v.Name, nil)
+		}
+		voters = append(voters, v)
+	}
+	return voters.CanReplace(cluster.Name(suspect))
+}
+
+// doubts reports whether another voter has recently failed this member's checks. Without a majority
+// to compare it with, the voter must be about as fast as this member's disk.
+func (j *judge) doubts(id raft.ServerID, r *record) bool {
+	if r.failed || r.strikes > 1 || !r.stalls.few() || j.round < r.doubtEnds {
+		return true
+	}
+	usual := max(r.distance, time.Duration(j.own.report.GetDisk()))
+	return !j.hasWitnesses(id) && r.peak() > j.grace()+slowFactor*usual
+}
+
+// offer returns the cause for which the followers offer to take over from this member, or "". Every
+// voter that answers must offer that, or complain.
+func (j *judge) offer() (cause unwell.Cause) {
+	if j.reign.leader != j.self {
+		return ""
+	}
+	for _, r := range j.others {
+		if !j.answers(r) {
+			continue
+		}
+		objects := r.report.GetOffer() != "" || r.report.GetComplaints()[string(j.self)] != ""
+		if !objects || j.reign != (reign{raft.ServerID(r.report.GetLeader()), r.report.GetTerm()}) {
+			return ""
+		}
+		cause = max(cause, unwell.Cause(r.report.GetOffer())) // any would do, but it should not vary
+	}
+	return cause
+}
 
 // opinion returns this member's complaints, as a part of its report. During an amnesty it names no
 // term, so that no other member counts on it to depose the leader.
@@ -66,7 +129,7 @@ func (j *judge) opinion() *raftv1.CheckFitnessResponse {
 	for id, r := range j.others {
 		switch cause := string(cmp.Or(r.complaint, r.stutter)); {
 		case cause == "":
-		case id == j.reign.leader && j.needsLeader:
+		case id == j.reign.leader && !j.replaceable(id):
 			report.Offer = cause
 		default:
 			report.Complaints[string(id)] = cause
@@ -79,10 +142,6 @@ func (j *judge) opinion() *raftv1.CheckFitnessResponse {
 func (j *judge) verdict() *Verdict {
 	v := &Verdict{Unwell: map[raft.ServerID]unwell.Cause{}, NoOtherReady: true, reign: j.reign, amnesty: j.round < j.amnestyEnds}
 	v.slowDisks = j.disksAbove(stalled / slowFactor)
-	// If the majority needs the deposed leader, no other voter may have a log that is long enough.
-	if j.round < j.banEnds && len(j.witnesses(j.deposed.leader)) >= j.majority() {
-		v.banned = j.deposed.leader
-	}
 	var reports []*raftv1.CheckFitnessResponse
 	if j.votes {
 		reports = append(reports, j.opinion())
@@ -100,12 +159,38 @@ func (j *judge) verdict() *Verdict {
 		if j.answers(r) {
 			reports = append(reports, r.report)
 		}
-		if j.answers(r) && r.strikes == 0 && r.stalls.few() {
-			v.passing = append(v.passing, id)
+		if j.doubts(id, r) {
+			v.doubtful = append(v.doubtful, id)
 		}
 	}
 	v.count(reports, j.majority())
+	v.barred = j.barred(v)
+	j.explain(v)
 	return v
+}
+
+// barred returns the unwell voters and a leader that was just deposed, unless the majority needs
+// them: no other voter may then have a log that is long enough.
+func (j *judge) barred(v *Verdict) []raft.ServerID {
+	suspects := slices.Collect(maps.Keys(v.Unwell))
+	if j.round < j.banEnds {
+		suspects = append(suspects, j.deposed.leader)
+	}
+	return slices.DeleteFunc(suspects, func(id raft.ServerID) bool { return !j.replaceable(id) })
+}
+
+// explain adds to a verdict whether this member gives way, or else why a slow leader stays.
+func (j *judge) explain(v *Verdict) {
+	v.excuse = j.excused.why
+	if v.amnesty && v.Unwell[j.reign.leader] != "" {
+		v.excuse = excuseAmnesty
+	}
+	if cause := j.offer(); cause != "" {
+		v.excuse = j.ownExcuse(cause)
+		if v.excuse == "" {
+			v.offered = cause
+		}
+	}
 }
 
 // count finds the members that a majority complains about.

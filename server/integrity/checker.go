@@ -41,8 +41,6 @@ type CheckerConfig struct {
 	KeepsLog func() bool
 	// Damaged asks for a snapshot that replaces the latest one.
 	Damaged func(*snapshots.DamagedError)
-	// HandOver hands leadership to any other member.
-	HandOver func(context.Context) error
 	// Pace waits until that much bulk data may be read.
 	Pace func(ctx context.Context, bytes int) error
 	// Fail stops the member.
@@ -77,7 +75,7 @@ func NewChecker(cfg CheckerConfig) *Checker {
 		Condemn: in.outvoted, Agreed: in.foundRight, Logger: in.cfg.Logger.Named("digests"),
 	})
 	in.snapshotChecker = leader.NewSnapshotChecker(leader.SnapshotCheckerConfig{
-		Raft: in.cfg.Raft, Probe: in.cfg.Snapshots.Store.Probe, HandOver: in.cfg.HandOver, Logger: in.cfg.Logger.Named("snapshots"),
+		Raft: in.cfg.Raft, Probe: in.cfg.Snapshots.Store.Probe, Logger: in.cfg.Logger.Named("snapshots"),
 	})
 	in.scrub = repair.NewScrub(repair.ScrubConfig{
 		Parts: []repair.Part{in.cfg.Machine.MemoryScrub(), in.cfg.Snapshots.Store.Scrub(), in.cfg.Machine.JournalScrub(), in.cfg.Log.Scrub()},

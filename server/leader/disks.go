@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -25,20 +24,16 @@ type DiskMonitorConfig struct {
 	Gate    *gate.Gate
 	// Own returns how much room this member's disk has.
 	Own func() resources.Level
-	// HandOver hands leadership to another member, preferably one whose disk has room.
-	HandOver func(ctx context.Context) error
 	// Memory gets the voters' answers. May be nil.
 	Memory *Memory
 	Logger hclog.Logger
 	// Period is the time between two checks. Default 1 s.
 	Period time.Duration
-	// Limit bounds a hand-over. Default 5 s.
-	Limit time.Duration
 }
 
-// DiskMonitor stops writes before the disks are full. If the leader's disk is low, it hands over to
-// a voter with room. If no majority of the voters has room, it refuses writes. It asks the other
-// voters at each check. Run is its only goroutine. docs/internals/resources.md has the rules.
+// DiskMonitor stops writes before the disks are full: it refuses them if no majority of the voters
+// has room. It asks the other voters at each check. Run is its only goroutine.
+// docs/internals/resources.md has the rules.
 type DiskMonitor struct {
 	cfg DiskMonitorConfig
 
@@ -49,7 +44,6 @@ type DiskMonitor struct {
 // NewDiskMonitor returns a Room. It does nothing until Run.
 func NewDiskMonitor(cfg DiskMonitorConfig) *DiskMonitor {
 	cfg.Period = cmp.Or(cfg.Period, time.Second)
-	cfg.Limit = cmp.Or(cfg.Limit, 5*time.Second)
 	return &DiskMonitor{cfg: cfg}
 }
 
@@ -110,10 +104,6 @@ func (r *DiskMonitor) check(ctx context.Context) {
 		r.cfg.Gate.AllowForRoom()
 		r.say("", func() { r.cfg.Logger.Info("there is enough disk space again, and writes are accepted") })
 	}
-	canLead := func(a cluster.Answer) bool { return a.Err == nil && !a.Progress.LowDisk && !a.Progress.Unwell }
-	if v.own >= resources.Low && slices.ContainsFunc(v.answers, canLead) {
-		r.handOver(ctx)
-	}
 }
 
 // say logs each message once.
@@ -156,14 +146,4 @@ func (v *voterDisks) note(id raft.ServerID, low bool) {
 	} else {
 		v.roomy++
 	}
-}
-
-func (r *DiskMonitor) handOver(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, r.cfg.Limit)
-	defer cancel()
-	if err := r.cfg.HandOver(ctx); err != nil {
-		r.cfg.Logger.Warn("this leader's disk is low, but leadership could not be handed over; the leader will try again", "error", err)
-		return
-	}
-	r.cfg.Logger.Warn("this member's disk is low: leadership was handed over")
 }

@@ -5,11 +5,11 @@
 //	clock.go              stamps proposals with the median of the voters' clocks; clock_mend.go
 //	                      moves log time forward for an operator
 //	promotion.go          makes non-voters that keep up voters
-//	handover.go           hands leadership to another member
-//	preference.go         hands over to the preferred leader
-//	disks.go              hands over if its disk is low, and refuses writes if no majority has room
+//	handovers.go          decides when it should hand leadership over; preference.go is one reason
+//	successor.go          chooses the next leader, and transfer.go hands leadership to that voter
+//	disks.go              refuses writes if no majority has room
 //	memory.go             keeps the state small enough for the smallest voter
-//	snapshot_checker.go   hands over if it cannot read its snapshot
+//	snapshot_checker.go   finds out whether it can read its snapshot
 //
 // In digests.go, every member compares its state with the others' at each checkpoint, whether it
 // leads or not. A member that the majority outvotes stops serving. docs/internals/repair.md

@@ -25,18 +25,16 @@ type SnapshotCheckerConfig struct {
 	Raft cluster.Raft
 	// Probe opens the latest snapshot and reads some of it. It returns nil if there is no snapshot.
 	// It may hang.
-	Probe func(ctx context.Context) error
-	// HandOver hands leadership to any other member.
-	HandOver func(ctx context.Context) error
-	Logger   hclog.Logger
+	Probe  func(ctx context.Context) error
+	Logger hclog.Logger
 	// Period is the time between two probes. Default 5 s.
 	Period time.Duration
-	// Limit bounds a probe and a hand-over. Default 10 s.
+	// Limit bounds a probe. Default 10 s.
 	Limit time.Duration
 }
 
-// SnapshotChecker makes sure that the leader can read its snapshot, because a member may need it.
-// The raft library lets a leader with an unreadable snapshot continue, and that member waits for
+// SnapshotChecker reports a leader that cannot read its snapshot, so that Handovers replaces it.
+// The raft library lets such a leader continue, and a member that needs the snapshot waits for
 // ever (hashicorp/raft #522). Run is its only goroutine, except for the probe.
 type SnapshotChecker struct {
 	cfg SnapshotCheckerConfig
@@ -55,8 +53,8 @@ func NewSnapshotChecker(cfg SnapshotCheckerConfig) *SnapshotChecker {
 	return &SnapshotChecker{cfg: cfg}
 }
 
-// Run probes until ctx ends, while this member leads. It waits for a hanging probe no longer than
-// Limit. The probe ends when the disk answers or the process ends.
+// Run probes until ctx ends. It waits for a hanging probe no longer than Limit. The probe ends when
+// the disk answers or the process ends.
 func (c *SnapshotChecker) Run(ctx context.Context) {
 	ticker := time.NewTicker(c.cfg.Period)
 	defer ticker.Stop()
@@ -78,14 +76,16 @@ func (c *SnapshotChecker) Conditions() []conditions.Condition {
 	if c.bad == nil {
 		return nil
 	}
-	found := conditions.SnapshotUnreadable.New("its latest snapshot cannot be read, so it hands over leadership: %v", c.bad)
+	found := conditions.SnapshotUnreadable.New("its latest snapshot cannot be read, so it leads only if no other member can: %v", c.bad)
 	return []conditions.Condition{found}
 }
 
-// step probes once if this member leads, and hands over if the probe fails.
+// step probes once if this member leads. After a failure it also probes as a follower, so that the
+// lead does not come back before the snapshot can be read.
 func (c *SnapshotChecker) step(ctx context.Context) {
-	if _, ok := cluster.Leads(c.cfg.Raft); !ok || !guard.On(guardUnreadable) {
-		c.note(nil)
+	_, leads := cluster.Leads(c.cfg.Raft)
+	wasBad := len(c.Conditions()) > 0
+	if !leads && !wasBad || !guard.On(guardUnreadable) {
 		return
 	}
 	err := c.probe(ctx)
@@ -93,14 +93,8 @@ func (c *SnapshotChecker) step(ctx context.Context) {
 		return
 	}
 	c.note(err)
-	if err == nil {
-		return
-	}
-	c.cfg.Logger.Error("the latest snapshot cannot be read; handing over leadership", "error", err)
-	ctx, cancel := context.WithTimeout(ctx, c.cfg.Limit)
-	defer cancel()
-	if err := c.cfg.HandOver(ctx); err != nil {
-		c.cfg.Logger.Warn("leadership could not be handed over; this member will try again", "error", err)
+	if err != nil && !wasBad {
+		c.cfg.Logger.Error("the latest snapshot cannot be read", "error", err)
 	}
 }
 

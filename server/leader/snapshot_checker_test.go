@@ -4,71 +4,56 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
 
-// TestLeaderThatCannotReadItsSnapshotHandsOver: it does so if reading fails or hangs, and tries
-// again if the first hand-over fails. A follower does nothing, and a leader that can read its
-// snapshot again stays leader.
+// The report outlasts the lead, so that the lead does not come back before the snapshot can be read.
 //
 // Guard "readable-snapshot" (hashicorp/raft#522). Without it, a leader that cannot read its
 // snapshot stays leader, and members that need it wait forever.
 func TestLeaderThatCannotReadItsSnapshotHandsOver(t *testing.T) {
-	failing := errors.New("input/output error")
-	hang := make(chan struct{})
-	for name, probe := range map[string]func(context.Context) error{
-		"fails": func(context.Context) error { return failing },
-		"hangs": func(context.Context) error { <-hang; return nil },
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := fakes.NewRaft()
-			handed := make(chan struct{}, 100)
-			tries := 0
-			c := NewSnapshotChecker(SnapshotCheckerConfig{
-				Raft: r, Probe: probe, Logger: hclog.NewNullLogger(), Period: time.Millisecond, Limit: 20 * time.Millisecond,
-				HandOver: func(context.Context) error {
-					if tries++; tries == 1 {
-						return errors.New("nobody is caught up")
-					}
-					r.With(func(r *fakes.Raft) { r.Role = raft.Follower })
-					handed <- struct{}{}
-					return nil
-				},
-			})
-			ctx, cancel := context.WithCancel(context.Background())
-			var running sync.WaitGroup
-			defer running.Wait()
-			defer cancel()
-			running.Go(func() { c.Run(ctx) })
-			fakes.Receive(t, "a hand-over", handed)
-			fakes.Eventually(t, "a follower has nothing to say", func() bool { return len(c.Conditions()) == 0 })
+	bubble.Test(t, func(t *testing.T) {
+		c, failure := newTrio(), errors.New("input/output error")
+		checker := NewSnapshotChecker(SnapshotCheckerConfig{
+			Raft: c.raft, Probe: func(context.Context) error { return failure }, Logger: hclog.NewNullLogger(),
 		})
-	}
-	close(hang)
+		checker.step(t.Context())
+		for _, found := range checker.Conditions() {
+			c.report("a", found.Check, "")
+		}
+		c.want(t, 2*time.Second, "b", "")
+
+		c.raft.With(func(r *fakes.Raft) { r.Role = raft.Follower })
+		if checker.step(t.Context()); len(checker.Conditions()) == 0 {
+			t.Error("as a follower, it forgets the failure")
+		}
+		failure = nil
+		if checker.step(t.Context()); len(checker.Conditions()) > 0 {
+			t.Error("the report outlasts the failure")
+		}
+	})
 }
 
 // TestSnapshotCheckerSaysWhatIsWrong: it also never runs more than one probe.
 func TestSnapshotCheckerSaysWhatIsWrong(t *testing.T) {
 	r := fakes.NewRaft()
 	begun, end := make(chan struct{}, 10), make(chan error)
-	handed := 0
 	c := NewSnapshotChecker(SnapshotCheckerConfig{
 		Raft: r, Logger: hclog.NewNullLogger(), Limit: time.Millisecond,
-		Probe:    func(context.Context) error { begun <- struct{}{}; return <-end },
-		HandOver: func(context.Context) error { handed++; return nil },
+		Probe: func(context.Context) error { begun <- struct{}{}; return <-end },
 	})
 	for range 3 {
 		c.step(t.Context())
 	}
-	if len(begun) != 1 || handed != 3 {
-		t.Errorf("%d probes under way, handed over %d times", len(begun), handed)
+	if len(begun) != 1 {
+		t.Errorf("%d probes under way", len(begun))
 	}
 	if notes := c.Conditions(); len(notes) != 1 || !strings.Contains(notes[0].What, "takes too long") {
 		t.Errorf("says %q", notes)
@@ -78,7 +63,7 @@ func TestSnapshotCheckerSaysWhatIsWrong(t *testing.T) {
 	go func() { end <- nil; close(sent) }()
 	c.step(t.Context())
 	<-sent
-	if handed != 3 || len(c.Conditions()) != 0 {
-		t.Errorf("readable again: handed over %d times, says %q", handed, c.Conditions())
+	if len(c.Conditions()) != 0 {
+		t.Errorf("readable again: says %q", c.Conditions())
 	}
 }

@@ -17,7 +17,7 @@ func (mo *monitoring) conditions() []conditions.Condition {
 		mo.parts.member.Conditions(),
 		mo.parts.census.Conditions(),
 		mo.parts.checker.Conditions(),
-		mo.leadership.preference.Conditions(),
+		mo.leadership.handovers.Conditions(),
 		mo.snapshotting.eraser.Conditions(),
 	)
 }

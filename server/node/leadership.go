@@ -8,10 +8,14 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/internal/resources"
+	"github.com/ballastdb/ballast/internal/spare"
+	"github.com/ballastdb/ballast/internal/unwell"
 	"github.com/ballastdb/ballast/internal/version"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
+	"github.com/ballastdb/ballast/server/status"
 )
 
 // leadership hands the lead to another member.
@@ -20,9 +24,9 @@ type leadership struct {
 	proposing *proposing
 	memory    *memoryWatch
 
-	peers      *cluster.StatusPeers
-	transfers  *leader.Transfers
-	preference *leader.Preference
+	peers     *cluster.StatusPeers
+	transfers *leader.Transfers
+	handovers *leader.Handovers
 	// fitness exists before the transport, which asks it. It runs as a part of the monitoring.
 	fitness *health.Monitor
 }
@@ -32,7 +36,7 @@ func (ls *leadership) openFitness() error {
 	return nil
 }
 
-func (ls *leadership) openTransfers() error {
+func (ls *leadership) openTransfers(facts func() status.Facts) error {
 	ls.peers = cluster.NewStatusPeers(ls.Host.dialOptions(grpc.WithTransportCredentials(ls.security.AnyPeer()))...)
 	ls.undo.pushClose("close connections to other members' operator services", func() error {
 		ls.peers.Close()
@@ -41,13 +45,23 @@ func (ls *leadership) openTransfers() error {
 	ls.transfers = leader.NewTransfers(leader.TransfersConfig{
 		Raft: ls.raft, LocalID: ls.id, Roster: ls.machine, Peers: ls.peers, Settings: ls.machine.Upkeep,
 		Pauser: ls.proposing.coalescer, Stored: ls.asyncLog.Stored, Succession: ls.transport, Logger: ls.Logger.Named("transfer"),
+		Doubts: func(id raft.ServerID) bool { return ls.fitness.Verdict().Doubts(id) },
+		Own: func() spare.Voter {
+			own, now := &ballastv1.StatusResponse{}, facts()
+			status.Show(own, &now)
+			return spare.VoterOf("", own)
+		},
 	})
-	ls.preference = leader.NewPreference(leader.PreferenceConfig{
-		Raft: ls.raft, LocalID: ls.id, Roster: ls.machine, Peers: ls.peers, Settings: ls.machine.Upkeep, Version: version.String(),
-		Chosen: ls.transport.Chosen, Passes: func(id raft.ServerID) bool { return ls.fitness.Verdict().Passes(id) },
-		Transfer: ls.transfers.To, Logger: ls.Logger.Named("transfer"),
+	ls.handovers = leader.NewHandovers(leader.HandoversConfig{
+		Transfers: ls.transfers, Version: version.String(), Chosen: ls.transport.Chosen,
+		GivesWay: func(term uint64) unwell.Cause { return ls.fitness.Verdict().GivesWay(ls.id, term) },
 	})
-	ls.spawn("end the watch over the preferred leader", ls.preference.Run)
+	return nil
+}
+
+// startHandovers needs the monitoring, because it reads this member's status.
+func (ls *leadership) startHandovers() error {
+	ls.spawn("end the watch for reasons to hand over", ls.handovers.Run)
 	return nil
 }
 
@@ -70,17 +84,11 @@ func (ls *leadership) writeProblem() string {
 // startRoom makes a leader watch the voters' disks.
 func (ls *leadership) startRoom() error {
 	room := leader.NewDiskMonitor(leader.DiskMonitorConfig{
-		Raft: ls.raft, LocalID: ls.id, Roster: ls.machine, Peers: ls.peers, Gate: ls.gate, HandOver: ls.toAnyOther, Memory: ls.memory.limiter,
+		Raft: ls.raft, LocalID: ls.id, Roster: ls.machine, Peers: ls.peers, Gate: ls.gate, Memory: ls.memory.limiter,
 		Own: func() resources.Level { return ls.room.Space.State().Level }, Logger: ls.Logger.Named("disk"),
 	})
 	ls.spawn("end the watch over the voters' disks", room.Run)
 	return nil
-}
-
-// toAnyOther hands leadership to any member that can take it.
-func (ls *leadership) toAnyOther(ctx context.Context) error {
-	_, err := ls.transfers.To(ctx, "")
-	return err
 }
 
 // handOverElections is how many election timeouts a hand-over may take. A running successor needs
@@ -89,7 +97,8 @@ func (ls *leadership) toAnyOther(ctx context.Context) error {
 const handOverElections = 4
 
 // handOver hands leadership to another member if this one leads. It takes at most half of the
-// shutdown's time. If it fails, the others elect a leader once this member is gone.
+// shutdown's time. It closes the gate once it has chosen that member. If it fails, the others elect
+// a leader once this member is gone.
 func (ls *leadership) handOver(ctx context.Context) {
 	if !ls.leading() {
 		return
@@ -97,9 +106,7 @@ func (ls *leadership) handOver(ctx context.Context) {
 	limit := min(ls.Config.ShutdownTimeout/2, handOverElections*ls.Config.ElectionTimeout)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if name, err := ls.transfers.To(ctx, ""); err != nil {
+	if err := ls.transfers.BeforeStop(ctx, ls.gate.Close); err != nil {
 		ls.Logger.Warn("leadership could not be handed over; the others will elect a leader", "error", err)
-	} else {
-		ls.Logger.Info("leadership is handed over", "to", name)
 	}
 }

@@ -72,13 +72,13 @@ func (mo *monitoring) startMonitoring() error {
 func (mo *monitoring) startFitness() error {
 	member := health.Member{
 		Raft: mo.raft, Roster: mo.machine, Reads: mo.proposing.reads, Disk: mo.disk, LogWrites: mo.log.Writes,
-		ProcessorTime: mo.Host.ProcessorTime, Calls: &mo.calls, DiskReads: &mo.diskReads, Transfer: mo.leadership.transfers.To,
+		ProcessorTime: mo.Host.ProcessorTime, Calls: &mo.calls, DiskReads: &mo.diskReads, GiveWay: mo.leadership.handovers.Wake,
 		DialOptions: mo.dialer().Options,
-		Link:        mo.transport.Link,
+		Unreached:   mo.reachability.Unreached,
 		DiskTimed:   mo.adaptElections,
 		Queued: func() bool {
 			operations, _, _ := mo.proposing.coalescer.Load()
-			return operations > 0
+			return operations > 0 && !mo.leadership.transfers.Pausing()
 		},
 		Standing: func() health.Standing {
 			return status.Standing(mo.progress.Facts(mo.ownFacts()), mo.room.RoomForLog() == nil)

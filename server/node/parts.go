@@ -142,7 +142,7 @@ func (n *node) attachParts() error {
 	n.parts.checker = integrity.NewChecker(integrity.CheckerConfig{
 		ID: n.id, Raft: n.raft, Dir: n.dir, Machine: n.machine, Snapshots: n.snapshots, Log: n.log, Members: n.transport, Gate: n.gate,
 		Note: n.parts.loader.Note(), KeepsLog: func() bool { return n.parts.census.Findings().KeepsLog() }, Damaged: n.foundDamaged,
-		HandOver: n.leadership.toAnyOther, Pace: n.transport.Wait, Fail: n.fail, Logger: n.Logger,
+		Pace: n.transport.Wait, Fail: n.fail, Logger: n.Logger,
 	})
 	n.parts.member = forming.NewMember(forming.MemberConfig{
 		Locator: n.locator(), Created: n.dir.Identity().CreatedAt, Permit: n.Config.Permit, Request: n.joinRequest,

@@ -84,7 +84,7 @@ func (sv *services) makeServices() error {
 		Steady: sv.promotion.Steady, Unfit: sv.memory.limiter.Unfit,
 		ConfigurationIndex: sv.configurationIndex, Audit: sv.audit.Newest, LastBackup: sv.audit.LastBackup, Clock: sv.proposing.clock,
 		Examine: health.NewExaminer(selfExaminer{sv.monitoring}).Examine, Debug: sv.debugParts, RedisScripts: sv.doors.redisScripts,
-		ConfiguredPeers: sv.Config.Peers, Preferred: sv.leadership.preference.Release,
+		ConfiguredPeers: sv.Config.Peers, Preferred: sv.leadership.handovers.Release,
 	})
 	sv.sinks = sv.operator.Sinks(sv.proposing.proposer, sv.machine)
 	sv.monitoring.workers = sv.sinks.Workers()

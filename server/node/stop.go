@@ -16,8 +16,8 @@ func (n *node) stop(pausing bool) error {
 		n.Systemd.Stopping()
 	}
 	n.room.StopWaiting()
-	n.gate.Close()
 	n.leadership.handOver(ctx)
+	n.gate.Close()
 	n.proposing.drain(ctx)
 	if err := n.undo.unwind(ctx); err != nil {
 		return fmt.Errorf("stop: %w", err)

@@ -96,7 +96,7 @@ func (n *node) build(ctx context.Context) error {
 		n.snapshotting.startMarking,
 		n.proposing.startReading,
 		n.memory.watchMemory,
-		n.leadership.openTransfers,
+		func() error { return n.leadership.openTransfers(n.front.facts) },
 		n.attachParts,
 		n.services.makeServices,
 		n.services.startReports,
@@ -110,6 +110,7 @@ func (n *node) build(ctx context.Context) error {
 		n.monitoring.startMonitoring,
 		n.monitoring.startFitness,
 		func() error { return n.front.serveCallers(n.raft.Raft) },
+		n.leadership.startHandovers,
 		n.services.watchPulse,
 	} {
 		n.buildStep.Store(int32(i + 1))

@@ -330,11 +330,8 @@ func (o *Service) voters(c change, goal cluster.Goal) spare.Voters {
 	status.Show(own, &facts)
 	voters := spare.Voters{spare.VoterOf(cluster.Name(o.localID()), own)}
 	for _, a := range cluster.AskVoters(c.ctx, o.cfg.Peers, o.cfg.Store, c.configuration, o.localID()) {
-		v := a.Progress.Voter
-		v.Name, v.Problem = cluster.Name(a.Server.ID), cmp.Or(v.Problem, a.Progress.Lag(goal))
-		if a.Err != nil {
-			v = spare.VoterOf(v.Name, nil)
-		}
+		v := a.Voter()
+		v.Problem = cmp.Or(v.Problem, a.Progress.Lag(goal))
 		voters = append(voters, v)
 	}
 	return voters

@@ -211,7 +211,7 @@ func (o *Service) TransferLeadership(
 	if _, ok := cluster.Leads(o.cfg.Raft); !ok {
 		return nil, outcome.WithLeader(outcome.NotLeader(nil), o.leader)
 	}
-	name, err := o.cfg.Transfers.ForOperator(ctx, r.GetName())
+	name, err := o.cfg.Transfers.ForOperator(ctx, r.GetName(), r.GetForce())
 	if err != nil {
 		return nil, err
 	}

@@ -59,6 +59,9 @@ func detect(f *Facts) (found []conditions.Condition) {
 	if f.Fitness.CutOff {
 		found = append(found, conditions.CannotForward.New(cannotForward))
 	}
+	if leader, why := f.Fitness.Excuse(); why != "" {
+		found = append(found, conditions.LeaderStays.New("it is slow, and keeps the lead because %s", why).About(cluster.Name(leader)))
+	}
 	if f.Raft.State != raft.Leader { // the rest is the same on all members
 		return found
 	}

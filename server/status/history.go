@@ -31,8 +31,6 @@ type HistoryFacts struct {
 	Copies  int
 	// Holder names a ready member with entries that this one lacks, or is empty.
 	Holder string
-	// Holders has all such members that are ready at present, and have room on their disks.
-	Holders []raft.ServerID
 }
 
 // holder is what another member last said about its history.
@@ -168,10 +166,6 @@ func (s *Progress) historyFacts(now time.Time, own copies.Holding) HistoryFacts 
 		mayFill := own.Lacks() > 0 && (!known || ahead && h.CanFill(own))
 		if mayFill && (h.ready || f.Holder == "" && (settling || now.Sub(h.readyAt) < holderGrace)) {
 			f.Holder = cluster.Name(server.ID)
-		}
-		// A leader with a low disk would hand the lead back.
-		if mayFill && h.ready && h.status.GetDisk().GetRoom() < ballastv1.DiskRoom_DISK_ROOM_LOW {
-			f.Holders = append(f.Holders, server.ID)
 		}
 	}
 	f.Copies = copies.Count(all).Least

@@ -81,17 +81,6 @@ func TestAShortPauseOfTheHolderOpensNoGap(t *testing.T) {
 	want("the holder stays unready", b.hears(t, holderGrace, holding(new(false))), true)
 }
 
-func TestAHolderWithALowDiskGetsNoLeadership(t *testing.T) {
-	b, other := newCopier(), holding(new(true))
-	if f := b.hears(t, 0, other); len(f.History.Holders) != 1 {
-		t.Fatalf("with room, the holders are %q", f.History.Holders)
-	}
-	other.Disk = &ballastv1.DiskStatus{Room: ballastv1.DiskRoom_DISK_ROOM_LOW}
-	if f := b.hears(t, 0, other); len(f.History.Holders) != 0 {
-		t.Errorf("without room, the holders are %q", f.History.Holders)
-	}
-}
-
 func TestAFollowerDoesNotAskItsLeaderTwice(t *testing.T) {
 	b := newCopier()
 	b.own.Raft.State = raft.Follower

@@ -62,6 +62,14 @@ func (r *Reachability) Conditions() []conditions.Condition {
 	return nil
 }
 
+// Unreached returns the names of the voters that cannot be reached.
+func (r *Reachability) Unreached() (names []string) {
+	for _, c := range r.Conditions() {
+		names = append(names, c.Member)
+	}
+	return names
+}
+
 func (r *Reachability) round(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, reachLimit)
 	defer cancel()

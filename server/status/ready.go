@@ -37,10 +37,7 @@ func Ready(f Facts) bool {
 
 // Standing returns what the checks of fitness need to know about this member.
 func Standing(f Facts, roomForLog bool) health.Standing {
-	s := health.Standing{Ready: Ready(f), Hinders: f.Install != nil || f.Progress.CatchesUp() || !roomForLog}
-	s.CouldLead = !s.Hinders && f.History.Holder == "" && f.Disk.Writable && f.Disk.Room < resources.Low
-	s.Holders = f.History.Holders
-	return s
+	return health.Standing{Ready: Ready(f), Hinders: f.Install != nil || f.Progress.CatchesUp() || !roomForLog}
 }
 
 // NotReady returns why callers should use other members for now, or nothing if this one is ready. A

@@ -134,7 +134,7 @@ func (m *monitored) regainLead() {
 		if leader, err := m.cluster.WaitLeader(ctx); err != nil || leader == m.leader {
 			return err
 		}
-		_, err := m.client.Operator().TransferLeadership(ctx, m.leader.Name)
+		_, err := m.client.Operator().ForceLeadership(ctx, m.leader.Name)
 		return err
 	})
 }

@@ -82,7 +82,7 @@ func TestLeaderThatLacksHistoryHandsOver(t *testing.T) {
 	must(t, testcluster.Until(b.ctx(), "the log is trimmed", func(context.Context) error { return firstIndexAbove(whole, index/2) }))
 	must(t, b.cluster.Join(b.ctx(), newcomer, true))
 	must(t, testcluster.Until(b.ctx(), "the new member gets the lead", func(ctx context.Context) error {
-		_, err := b.client.Operator().TransferLeadership(ctx, newcomer.Name)
+		_, err := b.client.Operator().ForceLeadership(ctx, newcomer.Name)
 		return err
 	}))
 

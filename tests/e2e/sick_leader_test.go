@@ -22,7 +22,10 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-var overloadTime = flag.Duration("overload", 0, "for how long TestLeadershipStaysUnderOverload runs; 0: not at all")
+var (
+	overloadTime  = flag.Duration("overload", 0, "for how long TestLeadershipStaysUnderOverload runs; 0: not at all")
+	overloadQuota = flag.Duration("overload-quota", 0, "for how much of every 100 ms each member runs in that test; 0: all")
+)
 
 // waitReplaced waits until another member leads, and names this one as unwell.
 func (b *bank) waitReplaced(sick *testcluster.Member) {
@@ -64,7 +67,7 @@ func TestStatusAndDoctorNameALeaderThatGaveWay(t *testing.T) {
 	b.waitSays(1, finding, "cluster", "doctor")
 
 	b.waitSays(0, "preferred_leader "+sick.Name, "settings", "set", "preferred_leader="+sick.Name)
-	b.waitSays(0, "the preferred leader, "+sick.Name+", is unwell", "status")
+	b.waitSays(0, "the preferred leader waits, because "+sick.Name+" is unwell", "status")
 	must(t, b.cluster.Heal())
 	b.waitSays(0, sick.Name+" leads in term", "status")
 	b.waitSays(0, sick.Name, "settings", "history", "preferred_leader")
@@ -116,6 +119,11 @@ func TestLeadershipStaysUnderOverload(t *testing.T) {
 	})
 	before, err := b.leader().Status(b.ctx())
 	must(t, err)
+	for _, m := range b.cluster.Members {
+		if *overloadQuota > 0 {
+			throttle(t, m.PID(), *overloadQuota, 100*time.Millisecond)
+		}
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), *overloadTime)
 	defer cancel()
 	var done, failed atomic.Int64
@@ -166,23 +174,25 @@ func overload(ctx context.Context, c *client.Client, batch int, done, failed *at
 	}
 }
 
-// The leader runs for a tenth of the time, often enough for raft's heartbeats.
-func TestAStarvedLeaderGivesWay(t *testing.T) {
-	b := openBank(t, testcluster.Options{})
-	starved := b.leader()
-	pid := starved.PID()
-	ctx, end := context.WithCancel(t.Context())
-	var starving sync.WaitGroup
-	defer starving.Wait()
-	defer end()
-	starving.Go(func() {
-		for wait.For(ctx, 30*time.Millisecond) == nil && syscall.Kill(pid, syscall.SIGSTOP) == nil {
-			time.Sleep(270 * time.Millisecond)
+// throttle lets a process run for only a part of each period, until the test ends.
+func throttle(t *testing.T, pid int, runs, period time.Duration) {
+	var throttling sync.WaitGroup
+	t.Cleanup(throttling.Wait)
+	throttling.Go(func() {
+		for wait.For(t.Context(), runs) == nil && syscall.Kill(pid, syscall.SIGSTOP) == nil {
+			time.Sleep(period - runs)
 			if err := syscall.Kill(pid, syscall.SIGCONT); err != nil {
 				t.Error(err)
 			}
 		}
 	})
+}
+
+// The leader runs for a tenth of the time, often enough for raft's heartbeats.
+func TestAStarvedLeaderGivesWay(t *testing.T) {
+	b := openBank(t, testcluster.Options{})
+	starved := b.leader()
+	throttle(t, starved.PID(), 30*time.Millisecond, 300*time.Millisecond)
 	began := time.Now()
 	must(t, testcluster.Until(b.ctx(), "another member leads", func(context.Context) error {
 		b.credit(1)

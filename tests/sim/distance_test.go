@@ -167,6 +167,7 @@ func TestADistantMemberKeepsUp(t *testing.T) {
 			w.want(time.Since(began) < time.Second, "the write was too slow")
 		},
 		"and-takes-the-lead": func(w *world, _, far *host) {
+			time.Sleep(40 * time.Second) // until its route counts as normal
 			defer w.stream(rate)()
 			time.Sleep(time.Second)
 			w.transfer(far.name)

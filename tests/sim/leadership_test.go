@@ -25,6 +25,11 @@ func (w *world) transfer(to string) {
 	w.want(err == nil, "the transfer failed: %v", err)
 }
 
+func (w *world) force(to string) {
+	_, err := w.client.Operator().ForceLeadership(context.Background(), to)
+	w.want(err == nil, "the forced transfer failed: %v", err)
+}
+
 func TestASickLeaderGivesWay(t *testing.T) {
 	t.Parallel()
 	for _, s := range sicknesses {
@@ -64,7 +69,7 @@ func TestASickMemberIsNamedAndLeadsOnlyIfNoOtherCan(t *testing.T) {
 				well = append(well, h.ip)
 			}
 		}
-		w.transfer(sick.name)
+		w.force(sick.name)
 		mend := w.network.impose(rule{from: well, to: well, ports: []uint16{memberPort}, cut: true})
 		defer mend()
 		time.Sleep(5 * time.Second)

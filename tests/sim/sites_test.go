@@ -61,6 +61,11 @@ func TestTheLeadDoesNotSwingBesideADistantVoter(t *testing.T) {
 				defer begin(sick)()
 				time.Sleep(recoveryLimit)
 				w.want(w.leader() != sick, "%s still leads", sick.name)
+				if name == "slow-link" { // its route becomes normal, so it comes back once
+					w.keepsLeader(func() { time.Sleep(40 * time.Second) })
+					time.Sleep(30 * time.Second)
+					w.want(w.leader() == sick, "%s has not come back", sick.name)
+				}
 				w.keepsLeader(func() { time.Sleep(70 * time.Second) })
 			})
 		})

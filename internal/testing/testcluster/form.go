@@ -114,7 +114,7 @@ func (c *Cluster) MakeLeader(ctx context.Context, m *Member) error {
 		if err != nil || leader == m {
 			return err
 		}
-		_, err = leader.Operator().TransferLeadership(ctx, &ballastv1.TransferLeadershipRequest{Name: m.Name})
+		_, err = leader.Operator().TransferLeadership(ctx, &ballastv1.TransferLeadershipRequest{Name: m.Name, Force: true})
 		return errors.Join(fmt.Errorf("%s leads", leader.Name), err)
 	})
 }

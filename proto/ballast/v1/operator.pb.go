@@ -3533,8 +3533,10 @@ func (x *RaiseClusterVersionResponse) GetVersion() uint32 {
 // TransferLeadershipRequest names the next leader.
 type TransferLeadershipRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Name of a voter. Empty: the leader chooses a healthy voter.
-	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Name of a voter. Empty: the leader chooses the best voter that can be elected.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Accept the named voter even if it would lead badly. It must still be able to win the election.
+	Force         bool `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3574,6 +3576,13 @@ func (x *TransferLeadershipRequest) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *TransferLeadershipRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
 }
 
 // TransferLeadershipResponse names the new leader.
@@ -6034,9 +6043,10 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\aversion\x18\x01 \x01(\rR\aversion\"O\n" +
 	"\x1bRaiseClusterVersionResponse\x12\x16\n" +
 	"\x06before\x18\x01 \x01(\rR\x06before\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\rR\aversion\"/\n" +
+	"\aversion\x18\x02 \x01(\rR\aversion\"E\n" +
 	"\x19TransferLeadershipRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"0\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\"0\n" +
 	"\x1aTransferLeadershipResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x86\t\n" +
 	"\bSettings\x126\n" +

@@ -67,7 +67,7 @@ type CheckFitnessResponse struct {
 	Work int64 `protobuf:"varint,2,opt,name=work,proto3" json:"work,omitempty"`
 	// How long a write to its disk takes, in nanoseconds.
 	Disk int64 `protobuf:"varint,3,opt,name=disk,proto3" json:"disk,omitempty"`
-	// It uses so much processor time that load may explain slow answers.
+	// It uses so much processor time that load may explain slow answers, and does not stand still.
 	Busy bool `protobuf:"varint,4,opt,name=busy,proto3" json:"busy,omitempty"`
 	// It would be ready for callers even if others were.
 	Ready bool `protobuf:"varint,5,opt,name=ready,proto3" json:"ready,omitempty"`
@@ -79,8 +79,10 @@ type CheckFitnessResponse struct {
 	// Reads of its history hang or fail.
 	CannotRead bool `protobuf:"varint,9,opt,name=cannot_read,json=cannotRead,proto3" json:"cannot_read,omitempty"`
 	// It offers to take over from its leader, for this cause. It makes an offer in place of a
-	// complaint if too few voters answer to depose that leader.
-	Offer         string `protobuf:"bytes,10,opt,name=offer,proto3" json:"offer,omitempty"`
+	// complaint if the other voters cannot elect one of themselves without that leader.
+	Offer string `protobuf:"bytes,10,opt,name=offer,proto3" json:"offer,omitempty"`
+	// Names of the voters at whose member addresses it gets no answer. Empty before 0.13.0.
+	Unreached     []string `protobuf:"bytes,11,rep,name=unreached,proto3" json:"unreached,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -185,12 +187,19 @@ func (x *CheckFitnessResponse) GetOffer() string {
 	return ""
 }
 
+func (x *CheckFitnessResponse) GetUnreached() []string {
+	if x != nil {
+		return x.Unreached
+	}
+	return nil
+}
+
 var File_raft_v1_fitness_proto protoreflect.FileDescriptor
 
 const file_raft_v1_fitness_proto_rawDesc = "" +
 	"\n" +
 	"\x15raft/v1/fitness.proto\x12\araft.v1\"\x15\n" +
-	"\x13CheckFitnessRequest\"\xe9\x02\n" +
+	"\x13CheckFitnessRequest\"\x87\x03\n" +
 	"\x14CheckFitnessResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04work\x18\x02 \x01(\x03R\x04work\x12\x12\n" +
@@ -205,7 +214,8 @@ const file_raft_v1_fitness_proto_rawDesc = "" +
 	"\vcannot_read\x18\t \x01(\bR\n" +
 	"cannotRead\x12\x14\n" +
 	"\x05offer\x18\n" +
-	" \x01(\tR\x05offer\x1a=\n" +
+	" \x01(\tR\x05offer\x12\x1c\n" +
+	"\tunreached\x18\v \x03(\tR\tunreached\x1a=\n" +
 	"\x0fComplaintsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012]\n" +

@@ -263,10 +263,12 @@ func (v clusterVersionView) grid() *render.Grid {
 }
 
 func newLeaderTransferCommand(a *cli.App) *cobra.Command {
+	var force bool
 	cmd := &cobra.Command{
-		Use:     "transfer [MEMBER]",
-		Short:   "Hand leadership to another member",
-		Long:    "Hand leadership to MEMBER, or to the voter that is most up to date. No call fails.",
+		Use:   "transfer [MEMBER]",
+		Short: "Hand leadership to another member",
+		Long: "Hand leadership to MEMBER, or to the best voter that can be elected. No call fails. Refused if MEMBER would lead " +
+			"badly, for example because it is unwell or low on disk space.",
 		Example: "  ballast leader transfer node-2",
 		Args:    cli.Args("[MEMBER]"),
 	}
@@ -278,7 +280,11 @@ func newLeaderTransferCommand(a *cli.App) *cobra.Command {
 		if err := findLeader(ctx, c); err != nil {
 			return err
 		}
-		leader, err := c.Operator().TransferLeadership(ctx, name)
+		transfer := c.Operator().TransferLeadership
+		if force {
+			transfer = c.Operator().ForceLeadership
+		}
+		leader, err := transfer(ctx, name)
 		if err != nil {
 			return cli.OperatorError(err)
 		}
@@ -286,5 +292,6 @@ func newLeaderTransferCommand(a *cli.App) *cobra.Command {
 		grid.Add(leader)
 		return a.Write(grid, map[string]string{"leader": leader})
 	})
+	cmd.Flags().BoolVar(&force, "force", false, "hand over even if MEMBER would lead badly")
 	return cmd
 }

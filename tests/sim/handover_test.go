@@ -1,0 +1,126 @@
+package sim
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/testing/slow"
+)
+
+// slowestWriteDuring writes until do has returned, and returns the time of the slowest write.
+func (w *world) slowestWriteDuring(do func()) (slowest time.Duration) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		do()
+	}()
+	for ; !isClosed(done); time.Sleep(20 * time.Millisecond) {
+		began := time.Now()
+		w.credit()
+		slowest = max(slowest, time.Since(began))
+	}
+	w.say("the slowest write took %v", slowest)
+	return slowest
+}
+
+// electionsDuring returns by how much the term of a member rises within a time.
+func (w *world) electionsDuring(h *host, d time.Duration) uint64 {
+	term := w.status(h).GetTerm()
+	time.Sleep(d)
+	return w.status(h).GetTerm() - term
+}
+
+func (w *world) wantRefusal(to *host, says string) {
+	_, err := w.client.Operator().TransferLeadership(context.Background(), to.name)
+	w.want(err != nil && strings.Contains(err.Error(), says), "the answer to a transfer to %s is %v", to.name, err)
+}
+
+func TestAFailedHandOverLetsWritesGoOn(t *testing.T) {
+	scene(t, three, func(w *world) {
+		target := w.followers()[0]
+		defer w.keepWriting()()
+		defer target.slowSyncs(600 * time.Millisecond)()
+		time.Sleep(8 * time.Second)
+		w.keepsLeader(func() { w.wantRefusal(target, "would lead badly") })
+		slowest := w.slowestWriteDuring(func() {
+			_, err := w.client.Operator().ForceLeadership(context.Background(), target.name)
+			w.say("the answer is %v", err)
+			w.want(err != nil || w.leader() == target, "the transfer has succeeded, but %s does not lead", target.name)
+		})
+		w.want(slowest < 4*time.Second, "writes were paused for too long")
+	})
+}
+
+func TestATransferToAClosedClientPortIsRefused(t *testing.T) {
+	scene(t, three, func(w *world) {
+		target := w.followers()[0]
+		defer target.closePorts(clientPort)()
+		time.Sleep(5 * time.Second)
+		w.keepsLeader(func() { w.wantRefusal(target, "does not answer at its client address") })
+	})
+}
+
+func TestAStopBesideASilentVoterHardlyPausesWrites(t *testing.T) {
+	scene(t, shape{Members: 5, LogStore: "wal"}, func(w *world) {
+		leader := w.leader()
+		defer w.isolate(w.followers()[0])()
+		time.Sleep(time.Second)
+		var up func()
+		slowest := w.slowestWriteDuring(func() { up = leader.down(terminate) })
+		up()
+		w.want(slowest < 500*time.Millisecond && w.report().Counts[handedOver] == 1, "writes waited for the silent voter")
+	})
+}
+
+func TestASlowLeaderStaysIfNoOtherVoterCanBeElected(t *testing.T) {
+	scene(t, three, func(w *world) {
+		followers := w.followers()
+		defer followers[0].block(memberPort, followers[1])()
+		defer followers[1].block(memberPort, followers[0])()
+		time.Sleep(noticeTime)
+		defer w.keepWriting()()
+		defer w.leader().slowSyncs(200 * time.Millisecond)()
+		w.keepsLeader(func() { time.Sleep(15 * time.Second) })
+		w.want(w.reports(conditions.LeaderStays), "no member says why the leader stays")
+	})
+}
+
+func TestAnUnreachableLeaderGivesWayToFollowersThatAreCutApart(t *testing.T) {
+	scene(t, three, func(w *world) {
+		followers := w.followers()
+		defer followers[0].block(memberPort, followers[1])()
+		time.Sleep(noticeTime)
+		defer w.leader().closePorts(clientPort)()
+		w.demandService(5 * time.Second)
+		w.keepsLeader(func() { time.Sleep(10 * time.Second) })
+	})
+}
+
+func TestAPreferredLeaderBehindAFirewallCostsOneElection(t *testing.T) {
+	scene(t, three, func(w *world) {
+		preferred, followers := w.leader(), w.followers()
+		check(w.prefer(preferred.name))
+		open := preferred.block(memberPort, followers...)
+		elections := w.electionsDuring(followers[0], 40*time.Second)
+		w.want(elections <= 1, "there were %d elections", elections)
+		w.wantRefusal(preferred, "cannot be elected")
+		open()
+		time.Sleep(15 * time.Second)
+		w.want(w.leader() == preferred, "%s does not lead again", preferred.name)
+	})
+}
+
+func TestAPreferredLeaderWhoseRouteGrowsComesBackAndStays(t *testing.T) {
+	slow.Test(t)
+	scene(t, three, func(w *world) {
+		preferred, followers := w.leader(), w.followers()
+		check(w.prefer(preferred.name))
+		defer w.keepWriting()()
+		defer preferred.lengthenRoute(70*time.Millisecond, followers...)()
+		elections := w.electionsDuring(followers[0], 3*time.Minute)
+		w.want(elections <= 2 && w.leader() == preferred, "after %d elections, %s leads", elections, w.leader().name)
+	})
+}
