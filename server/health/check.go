@@ -44,7 +44,9 @@ func (j *judge) measure(id raft.ServerID, r *record) (found finding) {
 	near := j.limitsWithoutDistance(id, r)
 	found.cause = near.fault(r)
 	if found.cause != unwell.Disk { // a slow disk also delays the work, and load would excuse that
-		found.cause = cmp.Or(r.fault(j.grace()+slowFactor*max(usualCost, r.distance)), found.cause)
+		// A leader's cost can have slowFactor round trips, and each of them has its jitter.
+		route := r.distance + r.distance/2
+		found.cause = cmp.Or(r.fault(j.grace()+slowFactor*max(usualCost, route)), found.cause)
 	}
 	if found.cause == unwell.Answers && !j.answers(r) {
 		found.cause = unwell.Unreachable

@@ -53,6 +53,10 @@ func TestWhichLeaderIsDeposedBesideADistantVoter(t *testing.T) {
 		"the distant leader jitters": {pattern: func(r int, _ raft.ServerID) conditions {
 			return conditions{"a": {roundTrip: 300*ms + jitter(r), work: 700 * ms}}
 		}},
+		"the distant leader's writes jitter": {pattern: func(r int, _ raft.ServerID) conditions {
+			roundTrip := 200*ms + jitter(r)/2
+			return conditions{"a": {roundTrip: roundTrip, work: 3 * roundTrip}}
+		}},
 		"three sites jitter": {pattern: func(r int, _ raft.ServerID) conditions {
 			site := func(share int) time.Duration { return 150*ms + jitter(r)*time.Duration(share)/4 }
 			return conditions{"a": {roundTrip: site(2), work: 900 * ms}, "b": {roundTrip: site(1)}, "c": {roundTrip: site(1)}}

@@ -42,9 +42,10 @@ func (m *Monitor) rest(ctx context.Context, member Member) error {
 		if err := wait.For(ctx, nap); err != nil {
 			return err
 		}
+		used = member.ProcessorTime() - used
 		took := time.Since(began)
 		late = max(late, took-nap)
-		m.standstills.note(took, member.ProcessorTime()-used, m.period)
+		m.standstills.note(took, used, m.period)
 	}
 	m.late.Store(int64(late))
 	return nil

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/spare"
 )
 
 // A leader is distant if connecting to a majority takes it distantFactor times as long as another
@@ -42,11 +43,11 @@ func checkDistance(c *diagnosis) {
 		About(c.Leader).Advise("run ballast settings set preferred_leader=%s", best.Name))
 }
 
-// wellVoters returns the voters that writes can rely on.
+// wellVoters returns the voters that would lead well.
 func (c *diagnosis) wellVoters() (list []*Member) {
 	voters := c.spareVoters()
 	for _, m := range c.examined() {
-		if m.Voter && voters.Well(m.Name) == nil {
+		if m.Voter && !voters.CanLead(m.Name).Has(spare.Unelectable|spare.Poor) {
 			list = append(list, m)
 		}
 	}
