@@ -105,4 +105,5 @@ func (m *Mark) abandon() {
 	m.abandoned = fmt.Errorf("%w; %d of %d pages were read, and the copies of changed records took %d bytes",
 		ErrTooSlow, m.read.Load(), m.pages, m.view.Memory())
 	m.view.Abandon(m.abandoned)
+	m.f.logger.Warn("a snapshot is given up and its copies are freed, so that writes go on", "index", m.header.index, "reason", m.abandoned)
 }
