@@ -110,10 +110,10 @@ func memorySpace(m *ballastv1.MemoryStatus) []Condition {
 		ballastv1.MemoryRoom_MEMORY_ROOM_LOW: "low", ballastv1.MemoryRoom_MEMORY_ROOM_TIGHT: "tight",
 		ballastv1.MemoryRoom_MEMORY_ROOM_FULL: "full",
 	}[m.GetRoom()]
-	if level == "" && (resources.MemoryNeed{Install: m.GetInstallBytes()}).AccountsFit(m.GetLimitBytes()) {
+	if level == "" && (resources.MemoryNeed{Peak: m.GetInstallBytes()}).AccountsFit(m.GetLimitBytes()) {
 		return nil
 	}
-	c := MemoryLow.New("its memory is %s: its limit is %s (%s), a restart needs %s, and receiving a snapshot %s",
+	c := MemoryLow.New("its memory is %s: its limit is %s (%s), a restart needs %s, and a snapshot %s",
 		cmp.Or(level, "too short for new accounts and labels"),
 		render.Bytes(m.GetLimitBytes()), cmp.Or(m.GetLimitFrom(), "its control group"), render.Bytes(m.GetStartBytes()),
 		render.Bytes(m.GetInstallBytes()))

@@ -1,4 +1,4 @@
-// Package faults makes one member's clock, log disk, connections and memory misbehave. A file says
+// Package faults makes one member's clock, disk, connections and memory misbehave. A file says
 // how, and may change at any time. Tests write the file. Only builds with the tag "faults" use this
 // package (server/node).
 //
@@ -32,6 +32,8 @@ type Faults struct {
 	// LogStall is how long each write of the raft log waits before it starts. The wait ends early
 	// if the file changes.
 	LogStall time.Duration `json:"log_stall,omitempty"`
+	// SnapshotStall is the same for each 256 KiB of a snapshot that begins while it is set.
+	SnapshotStall time.Duration `json:"snapshot_stall,omitempty"`
 	// StallWritesTo and StallReadsFrom are member addresses. On connections that this member opened
 	// to them, sending or receiving stalls.
 	StallWritesTo  []string `json:"stall_writes_to,omitempty"`
@@ -54,7 +56,7 @@ type Faults struct {
 
 func (f Faults) equal(g Faults) bool {
 	return f.ClockOffset == g.ClockOffset && f.DiskFree == g.DiskFree && f.DamageAccount == g.DamageAccount && f.LogStall == g.LogStall &&
-		slices.Equal(f.StallWritesTo, g.StallWritesTo) && slices.Equal(f.StallReadsFrom, g.StallReadsFrom)
+		f.SnapshotStall == g.SnapshotStall && slices.Equal(f.StallWritesTo, g.StallWritesTo) && slices.Equal(f.StallReadsFrom, g.StallReadsFrom)
 }
 
 // Write atomically replaces the file at path with f.

@@ -68,8 +68,13 @@ func (i *Injector) DiskFree(free uint64) uint64 {
 
 // BeforeLogWrite waits as long as the file says.
 func (i *Injector) BeforeLogWrite() {
+	i.stall(func(f Faults) time.Duration { return f.LogStall })
+}
+
+// stall waits for one of the file's durations, or until the file changes.
+func (i *Injector) stall(duration func(Faults) time.Duration) {
 	asked := i.Current()
-	for end := time.Now().Add(asked.LogStall); time.Now().Before(end); time.Sleep(poll) {
+	for end := time.Now().Add(duration(asked)); time.Now().Before(end); time.Sleep(poll) {
 		if !i.Current().equal(asked) {
 			return
 		}

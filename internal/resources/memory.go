@@ -83,13 +83,13 @@ func (k *MemoryMonitor) reportChange(before Level) {
 		return
 	}
 	log := k.cfg.Logger.With("was", before.String(), "is", r.Level.String(), "limit", r.Limit.Bytes, "state", r.State,
-		"start_needs", r.Start, "install_needs", r.Install)
+		"start_needs", r.Start, "install_needs", r.Peak)
 	switch {
 	case r.Level >= Tight:
 		log.Error("this member may soon fail to start, because its state needs almost all of its memory: give the member more memory; " +
 			"docs/runbooks/memory-low.md says how")
 	case r.Level == Low:
-		log.Warn("memory is low: receiving a snapshot needs a second copy of the state, and there is little or no room for that copy; " +
+		log.Warn("memory is low: a snapshot needs room beside the state, and there is little or no such room; " +
 			"docs/runbooks/memory-low.md says what to do")
 	case before > Ample:
 		log.Info("there is enough memory again")

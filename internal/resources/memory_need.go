@@ -1,7 +1,8 @@
 package resources
 
-// There is enough memory while the state fits twice. A member that installs its leader's snapshot
-// keeps the old state until the new one is complete.
+// There is enough memory while the state fits together with what a snapshot adds to it. A member
+// that writes a snapshot keeps copies of the records that change meanwhile. A member that installs
+// its leader's snapshot may also keep the old state until the new one is complete.
 
 const (
 	// maxApart is what a member needs besides its state: buffers, the newest log entries, garbage.
@@ -11,9 +12,9 @@ const (
 	// idPart divides the memory for the state: 1/idPart of it is kept for remembered operation ids,
 	// however many accounts there are, unless the settings allow fewer ids.
 	idPart = 4
-	// marginPart: memory is low while there is still room for 1/marginPart of a third state. That
-	// is for the operations that are under way when growth is stopped.
-	marginPart = 8
+	// marginPart: memory is low while the state and a snapshot still have room to grow by
+	// 1/marginPart. That is for the operations that are under way when growth is stopped.
+	marginPart = 16
 	// businessPart: new accounts and labels leave 1/businessPart of the memory unused, so that
 	// existing customers still get their holds, grants and allowances.
 	businessPart = 8
@@ -30,21 +31,23 @@ type Footprint struct {
 	IDs uint64
 	// MostIDs is what the settings allow that part to grow to. 0: not known.
 	MostIDs uint64
+	// OneState means that every member can install a snapshot without room for a second state.
+	OneState bool
 }
 
 // MemoryNeed is how much of a limited memory a state needs, in bytes.
 type MemoryNeed struct {
 	// State is the size of the state, with space for the ids that will at least be remembered.
 	State uint64
-	// Start is what a member needs to run with this state, also after a restart. Install is what it
-	// needs while it installs a snapshot.
-	Start, Install uint64
+	// Start is what a member needs to run with this state, also after a restart. Peak is what it
+	// needs while it writes or installs a snapshot.
+	Start, Peak uint64
 }
 
 // AccountsFit reports whether limit bytes of memory have room for new accounts and labels. That
 // room ends before the level becomes low. A limit of 0 is unknown.
 func (n MemoryNeed) AccountsFit(limit uint64) bool {
-	return limit == 0 || n.Install <= limit-limit/businessPart
+	return limit == 0 || n.Peak <= limit-limit/businessPart
 }
 
 // CopyLimit returns how much of limit bytes of memory the copies of changed records may take. That
@@ -60,32 +63,46 @@ func (n MemoryNeed) CopyLimit(limit uint64) uint64 {
 // apart returns what a member needs besides its state.
 func apart(limit uint64) uint64 { return min(maxApart, limit/apartPart) }
 
-// LargestState returns the largest state that fits twice into limit bytes of memory.
-func LargestState(limit uint64) uint64 { return (limit - apart(limit)) / 2 }
+// snapshotPart returns n, if a snapshot adds 1/n of the state.
+func (s Footprint) snapshotPart() uint64 {
+	if s.OneState {
+		return copyPart
+	}
+	return 1
+}
+
+// LargestState returns the largest state whose peak fits into limit bytes of memory.
+func (s Footprint) LargestState(limit uint64) uint64 {
+	part := s.snapshotPart()
+	return (limit - apart(limit)) / (part + 1) * part
+}
 
 // Needs returns how much a state needs of limit bytes of memory.
 func (s Footprint) Needs(limit uint64) MemoryNeed {
-	reserved := LargestState(limit) / idPart
+	reserved := s.LargestState(limit) / idPart
 	if s.MostIDs != 0 {
 		reserved = min(reserved, s.MostIDs)
 	}
 	state := s.Lasting + max(s.IDs, reserved)
-	return MemoryNeed{State: state, Start: state + apart(limit), Install: 2*state + apart(limit)}
+	start := state + apart(limit)
+	return MemoryNeed{State: state, Start: start, Peak: start + state/s.snapshotPart()}
 }
 
-// Next returns the new level, given the current one. It is low shortly before the state stops
-// fitting twice.
+// Next returns the new level, given the current one. It is low shortly before the peak stops
+// fitting.
 func (s Footprint) Next(now Level, limit uint64) Level {
 	if limit == 0 {
 		return Unwatched
 	}
 	need := s.Needs(limit)
-	return Thresholds{Low: need.State + need.State/marginPart}.Next(now, limit-min(limit, need.Start), false)
+	snapshot := need.Peak - need.Start
+	low := snapshot + (need.State+snapshot)/marginPart
+	return Thresholds{Low: low}.Next(now, limit-min(limit, need.Start), false)
 }
 
 // IDBudget returns how much memory the ids may take: half of what the rest of the state leaves. So
 // the ids make room as the rest grows.
 func (s Footprint) IDBudget(limit uint64) uint64 {
-	most := LargestState(limit)
+	most := s.LargestState(limit)
 	return max((most-min(most, s.Lasting))/2, most/idPart)
 }

@@ -8,7 +8,7 @@ import (
 
 func TestLevels(t *testing.T) {
 	const limit = 800 << 20
-	most := LargestState(limit)
+	most := Footprint{}.LargestState(limit)
 	level := Unwatched
 	for _, c := range []struct {
 		lasting uint64
@@ -31,20 +31,60 @@ func TestLevels(t *testing.T) {
 	}
 }
 
-// While the memory is ample the state fits twice, however much of their budget the ids then take.
+// While the memory is ample the peak fits, however much of their budget the ids then take.
 func TestAmpleLeavesRoomForAnInstall(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limit := rapid.Uint64Range(1<<20, 1<<40).Draw(t, "limit")
 		s := Footprint{Lasting: rapid.Uint64Range(0, limit).Draw(t, "lasting"), IDs: rapid.Uint64Range(0, limit).Draw(t, "ids")}
+		s.OneState = rapid.Bool().Draw(t, "one state")
 		if s.Next(Ample, limit) > Ample {
 			return
 		}
-		if s.Needs(limit).Install > limit {
-			t.Fatalf("%+v is ample in %d, and an install needs %d", s, limit, s.Needs(limit).Install)
+		if s.Needs(limit).Peak > limit {
+			t.Fatalf("%+v is ample in %d, and an install needs %d", s, limit, s.Needs(limit).Peak)
 		}
 		s.IDs = s.IDBudget(limit)
-		if s.Needs(limit).Install > limit {
-			t.Fatalf("%+v with all of its ids needs %d of %d", s, s.Needs(limit).Install, limit)
+		if s.Needs(limit).Peak > limit {
+			t.Fatalf("%+v with all of its ids needs %d of %d", s, s.Needs(limit).Peak, limit)
+		}
+	})
+}
+
+func TestAccountsThatFit(t *testing.T) {
+	const plain, signUp, defaultIDs = 192, 940, 158 << 20 // bytes of state
+	for _, c := range []struct {
+		limit, each uint64
+		oneState    bool
+		fit, unfit  uint64
+	}{
+		{512 << 20, plain, false, 540_000, 550_000},
+		{512 << 20, plain, true, 870_000, 880_000},
+		{16 << 30, signUp, false, 7_000_000, 8_000_000},
+		{16 << 30, signUp, true, 12_000_000, 13_000_000},
+	} {
+		fits := func(accounts uint64) bool {
+			s := Footprint{Lasting: accounts * c.each, MostIDs: defaultIDs, OneState: c.oneState}
+			return s.Needs(c.limit).AccountsFit(c.limit) && s.Next(Ample, c.limit) == Ample
+		}
+		if !fits(c.fit) || fits(c.unfit) {
+			t.Errorf("%+v: %v and %v", c, fits(c.fit), fits(c.unfit))
+		}
+	}
+}
+
+// While accounts fit, the copies may take all that is planned for a snapshot, and leave the room
+// for existing customers. So they are not limited while the plan has a second state.
+func TestCopiesTakeWhatIsUnused(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		limit := rapid.Uint64Range(1<<20, 1<<40).Draw(t, "limit")
+		s := Footprint{Lasting: rapid.Uint64Range(0, limit).Draw(t, "lasting"), OneState: rapid.Bool().Draw(t, "one state")}
+		need := s.Needs(limit)
+		copies := need.CopyLimit(limit)
+		if copies < need.State/4 {
+			t.Fatalf("%+v leaves %d for copies", need, copies)
+		}
+		if need.AccountsFit(limit) && (need.Start+copies < need.Peak || need.Start+copies > limit-limit/8) {
+			t.Fatalf("%+v has %d of %d for copies", need, copies, limit)
 		}
 	})
 }

@@ -70,7 +70,7 @@ func (m *Memory) check(ctx context.Context, answers []cluster.Answer) {
 	switch need := state.Needs(limit); {
 	case level >= resources.Low && m.level < resources.Low:
 		m.cfg.Logger.Error("memory is low: operations that make the state grow are refused",
-			"smallest", smallest, "limit", limit, "state", need.State, "install_needs", need.Install)
+			"smallest", smallest, "limit", limit, "state", need.State, "install_needs", need.Peak)
 	case level < resources.Low && m.level >= resources.Low:
 		m.cfg.Logger.Info("memory is sufficient again: the state may grow", "smallest", smallest, "limit", limit)
 	}
@@ -90,7 +90,7 @@ func (m *Memory) check(ctx context.Context, answers []cluster.Answer) {
 		}
 		return fmt.Sprintf("new %s are refused: the memory of %s is %s, and with this state a member may need %s; "+
 			"give it more memory (docs/runbooks/memory-low.md); %s go on, and the rest resumes by itself once there is room",
-			refused, cluster.Name(smallest), render.Bytes(limit), render.Bytes(need.Install), allowed)
+			refused, cluster.Name(smallest), render.Bytes(limit), render.Bytes(need.Peak), allowed)
 	})
 	m.fitIDs(ctx, limit, state)
 }
@@ -149,7 +149,7 @@ func (m *Memory) Unfit(limit uint64, votes bool) error {
 	case votes && !need.AccountsFit(limit):
 		return fmt.Errorf("the member's memory limit is %s (the lowest of all voters), but a voter with this state may need %s: "+
 			"accounts could no longer be created if the member became a voter; "+
-			"give it more memory", render.Bytes(limit), render.Bytes(need.Install))
+			"give it more memory", render.Bytes(limit), render.Bytes(need.Peak))
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func (c *memoryCase) told(b uint64) {
 func TestStateGrowsWithTheSmallestVoter(t *testing.T) {
 	const small, large = 400 << 20, 4 << 30
 	c := newMemoryCase(t, large)
-	c.state.Lasting = resources.LargestState(small)
+	c.state.Lasting = c.state.LargestState(small)
 	for _, step := range []struct {
 		what    string
 		limit   uint64
@@ -91,15 +91,20 @@ func TestGrowthStopsInTime(t *testing.T) {
 	for c.told(limit); c.gate.PassGrowth(gate.RunningBusiness) == nil && c.state.Lasting < limit; {
 		c.state.Lasting += 4 << 20
 	}
-	if need := c.state.Needs(limit).Install; need > limit || need < limit*9/10 {
+	if need := c.state.Needs(limit).Peak; need > limit || need < limit*9/10 {
 		t.Errorf("it stops when an install needs %d of %d", need, limit)
 	}
 }
 
 // A tenant opens accounts until that is refused. The other tenants' holds still have room.
 func TestAccountsLeaveRoomForHolds(t *testing.T) {
-	for _, limit := range []uint64{200 << 20, 1 << 30, 64 << 30} {
+	for _, one := range []struct {
+		limit    uint64
+		oneState bool
+	}{{200 << 20, false}, {1 << 30, false}, {64 << 30, false}, {200 << 20, true}, {1 << 30, true}, {64 << 30, true}} {
+		limit := one.limit
 		c := newMemoryCase(t, limit)
+		c.state.OneState = one.oneState
 		grow := func(growth gate.Growth) (added uint64) {
 			for c.told(limit); c.gate.PassGrowth(growth) == nil && c.state.Lasting < limit; c.told(limit) {
 				c.state.Lasting += limit / 1000
@@ -133,7 +138,7 @@ func TestOperationIDsGiveWay(t *testing.T) {
 	if c.told(limit); c.now != first {
 		t.Errorf("it changes from %d to %d, and nothing else did", first, c.now)
 	}
-	c.state.Lasting = resources.LargestState(limit) / 4 * 3
+	c.state.Lasting = c.state.LargestState(limit) / 4 * 3
 	if c.told(limit); c.now > first/2+80 {
 		t.Errorf("with many accounts it goes from %d to %d", first, c.now)
 	}
@@ -182,7 +187,7 @@ func TestUnfitMembers(t *testing.T) {
 			t.Errorf("%d, votes %v: %v, want %q", one.limit, one.votes, err, one.want)
 		}
 	}
-	c.state.Lasting = resources.LargestState(limit) // a member is replaced by one as large
+	c.state.Lasting = c.state.LargestState(limit) // a member is replaced by one as large
 	if err := c.Unfit(limit, true); err != nil {
 		t.Error(err)
 	}

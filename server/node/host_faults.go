@@ -3,6 +3,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/faults"
+	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // withFaults injects the faults listed in the file that BALLAST_TEST_FAULTS names. Changes to the
@@ -21,6 +23,7 @@ func (h Host) withFaults(logger hclog.Logger) Host {
 	h.Clock = injector.Now
 	h.DiskFree = injector.DiskFree
 	h.BeforeLogWrite = injector.BeforeLogWrite
+	h.FS = injector.FS(cmp.Or[vfs.FS](h.FS, vfs.OS{}))
 	h.dialMember = injector.Dial
 	h.damage = func(ctx context.Context, machine *fsm.FSM) { injector.Damage(ctx, machine.Damage) }
 	if version, err := strconv.ParseUint(os.Getenv(faults.EnvVersion), 10, 32); err == nil {

@@ -75,7 +75,7 @@ func Show(s *ballastv1.StatusResponse, f *Facts) {
 	}
 	if m := f.Memory; m != nil {
 		s.Memory = &ballastv1.MemoryStatus{
-			LimitBytes: m.Limit.Bytes, LimitFrom: m.Limit.From, UsedBytes: m.Used, StateBytes: m.State, StartBytes: m.Start, InstallBytes: m.Install,
+			LimitBytes: m.Limit.Bytes, LimitFrom: m.Limit.From, UsedBytes: m.Used, StateBytes: m.State, StartBytes: m.Start, InstallBytes: m.Peak,
 			Room: ballastv1.MemoryRoom(roomProto(m.Level)), // both have the same levels
 		}
 	}

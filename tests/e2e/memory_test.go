@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/faults"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -68,6 +69,32 @@ func (g *memoryGroup) limit(bytes int) error {
 func (g *memoryGroup) take(m *testcluster.Member) {
 	g.t.Helper()
 	must(g.t, os.WriteFile(filepath.Join(g.dir, "cgroup.procs"), []byte(strconv.Itoa(m.PID())), 0o600))
+}
+
+// openLimitedBank is openBank with each member in a group of limit bytes.
+func openLimitedBank(t *testing.T, limit int, options testcluster.Options) (*bank, []*memoryGroup) {
+	t.Helper()
+	groups := make([]*memoryGroup, options.Members)
+	for i := range groups {
+		groups[i] = newMemoryGroup(t, fmt.Sprint(t.Name(), "-", i+1), limit)
+	}
+	disk, err := os.MkdirTemp("/var/tmp", "ballast-test-") //nolint:usetesting // t.TempDir may be in memory, which would count
+	must(t, err)
+	t.Cleanup(func() { must(t, os.RemoveAll(disk)) })
+	options.Dir = disk
+	b := openBank(t, options)
+	for i, m := range b.cluster.Members {
+		groups[i].take(m)
+	}
+	must(t, testcluster.Until(b.ctx(), "the members know their limit", func(ctx context.Context) error {
+		for _, m := range b.cluster.Members[:3] {
+			if s, err := m.Status(ctx); err != nil || s.GetMemory().GetLimitBytes() != uint64(limit) {
+				return fmt.Errorf("%s: %v, %w", m.Name, s.GetMemory(), err)
+			}
+		}
+		return nil
+	}))
+	return b, groups
 }
 
 // create makes accounts until that is refused, and returns how many.
@@ -126,28 +153,10 @@ func TestStateThatOutgrowsTheMemory(t *testing.T) {
 	if long != "" {
 		limit = 400 << 20
 	}
-	groups := make([]*memoryGroup, 4)
-	for i := range groups {
-		groups[i] = newMemoryGroup(t, strconv.Itoa(i+1), limit)
-	}
+	b, groups := openLimitedBank(t, limit, testcluster.Options{Members: 4, Idle: 1, Config: map[string]string{"log_level": "info"}})
 	must(t, groups[3].limit(limit/2))
-	disk, err := os.MkdirTemp("/var/tmp", "ballast-test-") //nolint:usetesting // t.TempDir may be in memory, which would count
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(disk)) })
-	b := openBank(t, testcluster.Options{Dir: disk, Members: 4, Idle: 1, Config: map[string]string{"log_level": "info"}})
-	for i, m := range b.cluster.Members {
-		groups[i].take(m)
-	}
-	must(t, testcluster.Until(b.ctx(), "the members know their limit", func(ctx context.Context) error {
-		for _, m := range b.cluster.Members[:3] {
-			if s, err := m.Status(ctx); err != nil || s.GetMemory().GetLimitBytes() != uint64(limit) {
-				return fmt.Errorf("%s: %v, %w", m.Name, s.GetMemory(), err)
-			}
-		}
-		return nil
-	}))
 	early := client.NewID()
-	_, err = b.client.CreateAccount(b.ctx(), "early", "usd", client.Limits{}, client.WithID(early))
+	_, err := b.client.CreateAccount(b.ctx(), "early", "usd", client.Limits{}, client.WithID(early))
 	must(t, err)
 	began := time.Now()
 	made, err := b.create(5_000_000)
@@ -230,6 +239,25 @@ func TestNewClusterPlansLittleMemory(t *testing.T) {
 	}))
 }
 
+// Until the raise, an operator can go back to a release that needs room for two states.
+func TestRaiseEndsThePlanForTwoStates(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1, Env: []string{faults.EnvVersion + "=11"}})
+	awaitPlan := func(part uint64) {
+		t.Helper()
+		must(t, testcluster.Until(b.ctx(), fmt.Sprintf("a snapshot gets 1/%d of the state", part), func(ctx context.Context) error {
+			s, err := b.cluster.Member(1).Status(ctx)
+			if m := s.GetMemory(); err == nil && (m.GetStateBytes() == 0 || m.GetInstallBytes() != m.GetStartBytes()+m.GetStateBytes()/part) {
+				err = fmt.Errorf("%v", m)
+			}
+			return err
+		}))
+	}
+	awaitPlan(1)
+	_, _, err := b.client.Operator().RaiseClusterVersion(b.ctx(), 0)
+	must(t, err)
+	awaitPlan(4)
+}
+
 // show logs what the members say of their memory.
 func (b *bank) show(when string) {
 	b.t.Helper()
@@ -243,7 +271,7 @@ func (b *bank) show(when string) {
 				resident += " " + strings.Join(strings.Fields(line), " ")
 			}
 		}
-		b.t.Logf("%s: %s:%s; %v; ids are remembered for %s",
-			when, m.Name, resident, s.GetMemory(), s.GetEffectiveWindow().AsDuration().Round(time.Second))
+		b.t.Logf("%s: %s in term %d:%s; %v; ids are remembered for %s",
+			when, m.Name, s.GetTerm(), resident, s.GetMemory(), s.GetEffectiveWindow().AsDuration().Round(time.Second))
 	}
 }

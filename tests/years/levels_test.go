@@ -185,7 +185,7 @@ func (s *shop) checkSizing(f, first figures) {
 	entry := size(`its capture take (\d+) each`) + size(`or (\d+) if a subaccount pays with codes`)
 	history := float64(sinks.GetNewestSequence()-status.GetOldestSequence())*entry + newestSegment
 	for name, most := range (figures{
-		"state MiB": state + first["state MiB"], "resident MiB": 2*state + 1024,
+		"state MiB": state + first["state MiB"], "resident MiB": 1.6*state + 1024,
 		"history MiB": history, "snapshots MiB": 3 * state, "log MiB": 1024,
 	}) {
 		if f[name] > most {

@@ -2442,7 +2442,7 @@ type MemoryStatus struct {
 	StateBytes uint64 `protobuf:"varint,4,opt,name=state_bytes,json=stateBytes,proto3" json:"state_bytes,omitempty"`
 	// Bytes that a member needs to start with this state.
 	StartBytes uint64 `protobuf:"varint,5,opt,name=start_bytes,json=startBytes,proto3" json:"start_bytes,omitempty"`
-	// Bytes that it needs to install a snapshot, because it keeps the old state until then.
+	// Bytes that it needs while it writes or installs a snapshot.
 	InstallBytes uint64 `protobuf:"varint,6,opt,name=install_bytes,json=installBytes,proto3" json:"install_bytes,omitempty"`
 	// How much memory is left, as a level.
 	Room          MemoryRoom `protobuf:"varint,7,opt,name=room,proto3,enum=ballast.v1.MemoryRoom" json:"room,omitempty"`

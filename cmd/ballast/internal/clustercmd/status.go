@@ -117,7 +117,7 @@ func showStatus(ctx context.Context, a *cli.App, c *client.Client) error {
 
 func (v *statusView) summary(a *cli.App) {
 	if a.Wide && v.ReachableVoters > 0 {
-		cli.Sayf(a.Out, 2, "planned memory includes room for a second copy of the state and for future operation ids; "+
+		cli.Sayf(a.Out, 2, "planned memory includes room for snapshots and for future operation ids; "+
 			"a lower limit plans for fewer ids")
 	}
 	for _, m := range v.Members {
