@@ -7,7 +7,7 @@ import (
 
 // stop stops the member in order, within Config.ShutdownTimeout. It accepts nothing new, hands
 // leadership to another member, and answers what was accepted. Then it stops all parts in reverse
-// order of their start. If the member is pausing, its process goes on.
+// order of their start. If the member is pausing or reloading, its process goes on.
 func (n *node) stop(pausing bool) error {
 	n.Logger.Info("stopping", "timeout", n.Config.ShutdownTimeout.String())
 	ctx, cancel := context.WithTimeout(context.Background(), n.Config.ShutdownTimeout)
