@@ -107,8 +107,8 @@ type Config struct {
 	// Conflict is called when an offered snapshot is Conflicting. The log must then be cut from its
 	// index on, with raft stopped. It must not wait. Default: nothing.
 	Conflict func(index, term uint64)
-	// Reload is called once, after the Stager has returned a *pull.ReloadError. The member must then
-	// start again and load the snapshot. It must not wait. Only such a Stager needs it.
+	// Reload is called once, after the Stager has returned a *pull.ReloadError. The member must
+	// then start again and load the snapshot. It must not wait. Only such a Stager needs it.
 	Reload func(manifest []byte)
 	// PinLog keeps this member's log from index on until release is called. Default: nothing.
 	PinLog func(index uint64) (release func())

@@ -16,7 +16,9 @@ import (
 // onDisk stages without memory for two states.
 type onDisk struct{}
 
-func (onDisk) Stage(_ context.Context, _ *raft.InstallSnapshotRequest, data io.Reader, _ pull.Puller, _ func(pull.Progress)) ([]byte, error) {
+func (onDisk) Stage(
+	_ context.Context, _ *raft.InstallSnapshotRequest, data io.Reader, _ pull.Puller, _ func(pull.Progress),
+) ([]byte, error) {
 	manifest, err := io.ReadAll(data)
 	return nil, errors.Join(err, &pull.ReloadError{Manifest: manifest})
 }
