@@ -25,8 +25,8 @@ var rarePaths = map[string]string{
 	"clearing log suffix":             "uncommitted entries overwritten",
 	"this member has stopped writing": "a member stops beside a later epoch",
 	"this member keeps its log":       "a member keeps its log from a rolled-back leader",
-	"over, because it is unwell": "a leader gives way by itself",
-	"over, because this member stops":       handedOver,
+	"over, because it is unwell":      "a leader gives way by itself",
+	"over, because this member stops": handedOver,
 	"election won":                    "an election won",
 }
 
