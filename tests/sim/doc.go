@@ -7,6 +7,7 @@
 //	intermittent.go                 what comes and goes
 //	together.go                     what hits all members at once
 //	spare.go                        what lasts, while members stop that the cluster can spare
+//	leadership.go                   what lasts, while the lead is watched
 //	network.go host.go disk.go      what replaces the real world
 //	routes.go                       blocked ports, and routes that change
 //	operator.go                     follows the runbooks

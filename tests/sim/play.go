@@ -15,6 +15,7 @@ import (
 // play plays the chapters on a cluster that has been formed.
 func (w *world) play(chapters []chapter) {
 	for i, c := range chapters {
+		w.renewPreference()
 		w.say("chapter %d", i+1)
 		if c.fates != nil {
 			w.services.awaitArchive()
@@ -29,7 +30,11 @@ func (w *world) play(chapters []chapter) {
 			w.await("the version cannot be raised", commandLimit, w.raiseVersion)
 			continue
 		}
-		w.underLoad(fmt.Sprint("chapter", i+1), c.seed, func() { w.playSteps(c.steps) })
+		if c.has(oneLastingFault) {
+			w.playLasting(c.steps)
+		} else {
+			w.underLoad(fmt.Sprint("chapter", i+1), c.seed, func() { w.playSteps(c.steps) })
+		}
 		if len(w.report().Broken) > 0 {
 			return
 		}

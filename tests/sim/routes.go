@@ -5,7 +5,11 @@ import "time"
 // block drops what the host sends to one port of the others, as a firewall does. Their connections
 // to the host still work.
 func (h *host) block(port uint16, others ...*host) (open func()) {
-	return h.w.network.impose(rule{from: []string{h.ip}, to: ipsOf(others), ports: []uint16{port}, cut: true})
+	return h.w.network.block(port, []*host{h}, others)
+}
+
+func (n *network) block(port uint16, from, to []*host) (open func()) {
+	return n.impose(rule{from: ipsOf(from), to: ipsOf(to), ports: []uint16{port}, cut: true})
 }
 
 // lengthenRoute adds a time to the round trip between the host and each of the others.

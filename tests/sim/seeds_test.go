@@ -13,14 +13,19 @@ import (
 // first: it must not fail by chance.
 var (
 	quickSeeds = []uint64{185}
-	ciSeeds    = []uint64{3, 90, 68, 6}
+	ciSeeds    = []uint64{3, 90, 68, 6, 79}
 )
 
 // These stories once failed: 62802 kept a leader with a lossy link beside a distant voter, 131050
-// charged cards in an abandoned history, and the others asked for a grant that had already ended.
+// charged cards in an abandoned history, 1 and 58 let the lead swing around the preferred leader,
+// and the others asked for a grant that had already ended.
 func TestSeedsThatOnceFailed(t *testing.T) {
 	slow.Test(t)
-	for _, s := range []story{newStory(62802), newStory(80012).lightened(), newStory(80013).lightened(), newStory(131050).lightened()} {
+	stories := []story{newStory(62802)}
+	for _, seed := range []uint64{1, 58, 80012, 80013, 131050} {
+		stories = append(stories, newStory(seed).lightened())
+	}
+	for _, s := range stories {
 		t.Run(fmt.Sprint(s.seed), func(t *testing.T) {
 			t.Parallel()
 			judge(t, s.String(), spawn(t, "TestStories", nil, fmt.Sprint("-seed=", s.seed), fmt.Sprint("-light=", s.shape.Light)))
@@ -31,6 +36,7 @@ func TestSeedsThatOnceFailed(t *testing.T) {
 // Kinds of stories, beside their faults.
 const (
 	disasterWithCards = "a disaster with cards"
+	preferredLeader   = "a preferred leader"
 	twoHistories      = "an old majority beside a new history"
 )
 
@@ -60,6 +66,9 @@ func kindsOf(seeds ...uint64) map[string]bool {
 	for _, seed := range seeds {
 		s := newStory(seed)
 		kinds["the log store "+s.shape.LogStore] = true
+		if s.shape.Preferred > 0 {
+			kinds[preferredLeader] = true
+		}
 		for _, name := range faultsOf(s) {
 			kinds[name] = true
 		}

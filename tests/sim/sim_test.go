@@ -160,7 +160,7 @@ func TestASeedAlwaysGivesTheSameStory(t *testing.T) {
 		}
 	}
 	events := []fault{addMember, removeMember, replaceMember, wipeVolume, replaceDisks, rollBack, raiseVersion, intermittent}
-	for _, f := range slices.Concat(events, faults) {
+	for _, f := range slices.Concat(events, faults, []fault{blockedPort, changedRoute, oneLastingFault}) {
 		if !told[f.name] {
 			t.Errorf("no story has the fault %q", f.name)
 		}

@@ -18,7 +18,7 @@ type story struct {
 	seed     uint64
 	shape    shape
 	chapters []chapter
-	// mixed is how many chapters come before those with a theme of their own.
+	// mixed is how many chapters come before those that a light story may leave out.
 	mixed int
 }
 
@@ -40,6 +40,8 @@ type shape struct {
 	FirstVersion uint32
 	// OneState means that no member has memory for two states.
 	OneState bool
+	// Preferred counts the members from 1 to the preferred leader. 0: there is none.
+	Preferred int
 	// Light means that the callers make a quarter of their usual calls.
 	Light bool
 }
@@ -111,6 +113,7 @@ func newStory(seed uint64) story {
 			count += (members+1)/2 + 2 // those that it hits at least, the recovery, and a kill
 		}
 	}
+	s.drawLeadership(members)
 	s.mixed = len(s.chapters)
 	if r := rand.New(rand.NewPCG(seed, 7)); r.IntN(2) == 0 {
 		s.chapters = append(s.chapters, drawIntermittent(r, members))
@@ -125,34 +128,48 @@ func newStory(seed uint64) story {
 }
 
 // lightened returns the story with less load. The chapters with a theme take the most processor
-// time, so each stays in only one of eight stories.
+// time, so each stays in only one of eight stories, and a lasting fault is as short as it can be.
 func (s story) lightened() story {
 	r := rand.New(rand.NewPCG(s.seed, 41))
 	s.shape.Light = true
 	themes := slices.DeleteFunc(slices.Clone(s.chapters[s.mixed:]), func(chapter) bool { return r.IntN(8) > 0 })
 	s.chapters = slices.Concat(s.chapters[:s.mixed], themes)
+	if last := &s.chapters[s.mixed-1]; last.has(oneLastingFault) {
+		last.steps = slices.Clone(last.steps)
+		last.steps[0].lasts = shortestLasting
+	}
 	return s
 }
 
 func drawChapter(r *rand.Rand, event *fault, members int) chapter {
-	var choices []fault
-	for _, f := range faults {
-		if f.name != wrongClock || event == nil && members >= 3 {
-			choices = append(choices, slices.Repeat([]fault{f}, f.weight)...)
-		}
+	choices := weighted(faults)
+	if event != nil || members < 3 {
+		choices = slices.DeleteFunc(choices, func(f fault) bool { return f.name == wrongClock })
 	}
 	c := chapter{seed: r.Uint64(), steps: make([]step, 4+r.IntN(4))}
 	for i := range c.steps {
-		c.steps[i] = step{
-			fault: pick(r, choices...), target: pick(r, 0, r.IntN(members)), seed: r.Uint64(),
-			after: between(r, 0, pick(r, time.Second, 5*time.Second, 5*time.Second)),
-			lasts: between(r, 200*time.Millisecond, pick(r, 2*time.Second, 5*time.Second, 5*time.Second, 15*time.Second)),
-		}
+		c.steps[i] = drawStep(r, choices, members)
 	}
 	if event != nil {
 		c.steps[r.IntN(len(c.steps))].fault = *event
 	}
 	return c
+}
+
+// weighted repeats each fault by its weight.
+func weighted(faults []fault) (choices []fault) {
+	for _, f := range faults {
+		choices = append(choices, slices.Repeat([]fault{f}, f.weight)...)
+	}
+	return choices
+}
+
+func drawStep(r *rand.Rand, choices []fault, members int) step {
+	return step{
+		fault: pick(r, choices...), target: pick(r, 0, r.IntN(members)), seed: r.Uint64(),
+		after: between(r, 0, pick(r, time.Second, 5*time.Second, 5*time.Second)),
+		lasts: between(r, 200*time.Millisecond, pick(r, 2*time.Second, 5*time.Second, 5*time.Second, 15*time.Second)),
+	}
 }
 
 // drawDisaster lets members with the same fate come back at about the same time.

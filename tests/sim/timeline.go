@@ -47,6 +47,8 @@ type timeline struct {
 	mu     sync.Mutex
 	out    io.Writer
 	result report
+	// elections has the times at which a member won one.
+	elections []time.Time
 }
 
 func newTimeline(out io.Writer) *timeline {
@@ -62,6 +64,16 @@ func (t *timeline) write(who string, line []byte) {
 			t.result.Counts[path]++
 		}
 	}
+	if bytes.Contains(line, []byte("election won")) {
+		t.elections = append(t.elections, time.Now())
+	}
+}
+
+// electionsSince returns the times of the elections that were won after a time.
+func (t *timeline) electionsSince(since time.Time) []time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(t.elections), func(won time.Time) bool { return !won.After(since) })
 }
 
 // say writes a line of the story.
