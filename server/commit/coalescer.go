@@ -319,6 +319,9 @@ func (c *Coalescer) Awaits() bool { return c.flight.load() > 0 }
 // proposals in flight continue: see Idle.
 func (c *Coalescer) Pause() (resume func()) { return c.flight.pause() }
 
+// Paused reports whether Pause holds back proposals.
+func (c *Coalescer) Paused() bool { return c.flight.paused() }
+
 // Idle waits until no proposal is being made or in flight, or until ctx ends.
 func (c *Coalescer) Idle(ctx context.Context) error { return c.flight.idle(ctx) }
 

@@ -86,6 +86,12 @@ func (f *flight) pause() (resume func()) {
 	}
 }
 
+func (f *flight) paused() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.pauses > 0
+}
+
 // idle waits until nothing is in flight.
 func (f *flight) idle(ctx context.Context) error {
 	for {

@@ -102,7 +102,7 @@ func (j *judge) probationIsOver(leader *record) bool {
 	if p.kind == forSlowness {
 		return j.fast >= settling || age >= probationLimit
 	}
-	if former := j.others[p.former]; age == stallWindow && former != nil && former.stutter != "" {
+	if former := j.others[p.former]; age == stallWindow && former != nil && !former.stalls.few() {
 		return true // it has kept stalling without the lead
 	}
 	return p.former == j.reign.leader || age > stallWindow && leader.stalls.few()

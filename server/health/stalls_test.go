@@ -170,3 +170,16 @@ func TestALongQueueOfReadsIsNoFault(t *testing.T) {
 		}
 	})
 }
+
+func TestAStutterThatStaysWithTheFormerLeaderExcusesNoSuccessor(t *testing.T) {
+	causes := newCourt(nil).rule(3, func(r int, leader raft.ServerID) conditions {
+		now := conditions{"a": stutter(min(r%40, 19), stalledDisk)}
+		if leader == "b" {
+			now["b"] = unreadable
+		}
+		return now
+	})
+	if len(causes) != 2 {
+		t.Errorf("leaders were replaced for %q", causes)
+	}
+}

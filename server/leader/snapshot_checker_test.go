@@ -14,7 +14,7 @@ import (
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
 
-// The report outlasts the lead, so that the lead does not come back before the snapshot can be read.
+// The report outlasts the lead, so the lead stays away until the snapshot can be read.
 //
 // Guard "readable-snapshot" (hashicorp/raft#522). Without it, a leader that cannot read its
 // snapshot stays leader, and members that need it wait forever.

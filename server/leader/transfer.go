@@ -34,6 +34,8 @@ type Succession interface {
 const (
 	// diskWait is how long a transfer waits for this member's own disk.
 	diskWait = 500 * time.Millisecond
+	// quietLimit is how long writes are paused for a target that lacks the end of the log.
+	quietLimit = 2 * time.Second
 	// transferLimit bounds a transfer from the choice of its target on.
 	transferLimit = 5 * time.Second
 	// transferRest is the pause after a failed transfer, because raft may still be busy with it.
@@ -70,7 +72,6 @@ type Transfers struct {
 	cfg  TransfersConfig
 	busy sync.Mutex
 
-	pausing  atomic.Bool
 	restEnds atomic.Pointer[time.Time]
 }
 
@@ -109,9 +110,6 @@ func (t *Transfers) BeforeStop(ctx context.Context, chosen func()) error {
 	return err
 }
 
-// Pausing reports whether a transfer holds back proposals.
-func (t *Transfers) Pausing() bool { return t.pausing.Load() }
-
 func (t *Transfers) resting() bool { return time.Now().Before(*t.restEnds.Load()) }
 
 // transfer hands leadership to the target of a move, and returns the new leader's name.
@@ -137,28 +135,25 @@ func (t *Transfers) transfer(ctx context.Context, m move, target raft.Server) (s
 		if err := cluster.CaughtUp(ctx, t.cfg.Raft, t.cfg.Peers, cluster.KnownMember(t.cfg.Roster, target)); err != nil {
 			return "", outcome.Precondition("not caught up: %v", err)
 		}
-		defer t.pause()()
+		resume := t.cfg.Pauser.Pause()
+		defer resume()
 		if t.diskIsSlow(ctx) {
 			hand = t.appoint
 		} else if err := t.quiet(ctx, target); err != nil {
-			return "", outcome.Retryable("leadership was not handed over: %v", err)
+			return "", t.fail(target, err)
 		}
 	}
 	elected, err := hand(ctx, target, term)
 	if err != nil {
-		t.restEnds.Store(new(time.Now().Add(transferRest)))
-		return "", outcome.Retryable("leadership was not handed over to %s: %v", cluster.Name(target.ID), err)
+		return "", t.fail(target, err)
 	}
 	return t.conclude(m, target.ID, elected)
 }
 
-func (t *Transfers) pause() (resume func()) {
-	t.pausing.Store(true)
-	end := t.cfg.Pauser.Pause()
-	return func() {
-		end()
-		t.pausing.Store(false)
-	}
+// fail begins the rest after a transfer that has paused writes in vain.
+func (t *Transfers) fail(target raft.Server, err error) error {
+	t.restEnds.Store(new(time.Now().Add(transferRest)))
+	return outcome.Retryable("leadership was not handed over to %s: %v", cluster.Name(target.ID), err)
 }
 
 // conclude reports success only if the target was elected. Otherwise the error is final, because
@@ -181,6 +176,8 @@ func (t *Transfers) diskIsSlow(ctx context.Context) bool {
 
 // quiet waits until nothing is in flight and the target has the whole log.
 func (t *Transfers) quiet(ctx context.Context, target raft.Server) error {
+	ctx, cancel := context.WithTimeout(ctx, quietLimit)
+	defer cancel()
 	if err := t.cfg.Pauser.Idle(ctx); err != nil {
 		return fmt.Errorf("proposals in flight did not finish: %w", err)
 	}

@@ -78,7 +78,7 @@ func (mo *monitoring) startFitness() error {
 		DiskTimed:   mo.adaptElections,
 		Queued: func() bool {
 			operations, _, _ := mo.proposing.coalescer.Load()
-			return operations > 0 && !mo.leadership.transfers.Pausing()
+			return operations > 0 && !mo.proposing.coalescer.Paused() // a handover is no slow work
 		},
 		Standing: func() health.Standing {
 			return status.Standing(mo.progress.Facts(mo.ownFacts()), mo.room.RoomForLog() == nil)

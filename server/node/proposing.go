@@ -45,8 +45,10 @@ func (pr *proposing) startWriting() error {
 		Raft: pr.raft, Duties: pr.proposer, Clock: pr.clock, LogTime: pr.logTime, Elected: pr.raft.LeaderCh(), Self: pr.self(),
 		Announced: pr.machine.Member, FirstVersion: pr.Host.FirstVersion, ClockJumped: pr.clock.Jumped,
 		New: pr.machine.New, TestTime: pr.clock.TestTime, Survey: pr.machine.NewSurvey().Step,
-		Applied: pr.machine.Applied, Covered: pr.machine.LastCheckpointCovers, NextDue: pr.machine.NextDue, Expirable: pr.machine.Expirable,
-		Logger: pr.Logger.Named("leader"),
+		Applied: pr.machine.Applied, NextDue: pr.machine.NextDue, Expirable: pr.machine.Expirable,
+		// During a handover, the target would have to store the checkpoint too.
+		Covered: func() bool { return pr.coalescer.Paused() || pr.machine.LastCheckpointCovers() },
+		Logger:  pr.Logger.Named("leader"),
 	})
 	pr.spawn("end the leader's duties", pr.duties.Run)
 	return nil

@@ -54,6 +54,24 @@ func TestAFailedHandOverLetsWritesGoOn(t *testing.T) {
 	})
 }
 
+// With five voters, a majority would find the leader slow if the pause counted as its work.
+func TestATargetThatGetsStuckCostsAShortPauseAndNoElection(t *testing.T) {
+	scene(t, shape{Members: 5, LogStore: "wal"}, func(w *world) {
+		leader, target := w.leader(), w.followers()[0]
+		defer w.keepWriting()()
+		defer raise(&target.stuck)()
+		w.credit()
+		w.keepsLeader(func() {
+			slowest := w.slowestWriteDuring(func() {
+				err := within(7*time.Second, func(ctx context.Context) error { return errorOf(w.client.Operator().ForceLeadership(ctx, target.name)) })
+				w.want(err != nil, "%s has handed over", leader.name)
+			})
+			w.want(slowest > time.Second && slowest < 2500*time.Millisecond, "writes were not paused, or for too long")
+		})
+		time.Sleep(time.Second)
+	})
+}
+
 func TestATransferToAClosedClientPortIsRefused(t *testing.T) {
 	scene(t, three, func(w *world) {
 		target := w.followers()[0]
