@@ -65,7 +65,8 @@ func (w *world) applyAbandoned(dir string) {
 			return err
 		}
 		// Both histories have the customer's settings, and the operator keeps the cluster's own.
-		err = w.applyLoss(ctx, history, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET)
+		// Both may also have spent the same money, and the operator then writes the debit off.
+		err = w.applyLoss(ctx, history, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET, ballastv1.EntryKind_ENTRY_KIND_DEBIT)
 		return errors.Join(err, history.Close())
 	})
 }
