@@ -73,10 +73,10 @@ type situation struct {
 // NewHandovers returns a Handovers. It does nothing until Run.
 func NewHandovers(cfg HandoversConfig) *Handovers {
 	h := &Handovers{cfg: cfg, woken: make(chan struct{}, 1), preference: preference{chosen: cfg.Chosen, version: cfg.Version}}
-	urgent := backoff{first: 2 * time.Second, longest: 30 * time.Second}
+	urgent := backoff{first: 2 * time.Second, longest: time.Minute}
 	h.reasons = []*reason{
 		{forFlaw(spare.LowDisk, spare.LowDisk), urgent},
-		{givingWay, backoff{first: 10 * time.Second, longest: 10 * time.Minute}},
+		{givingWay, urgent},
 		{forFlaw(spare.BadSnapshot, spare.BadSnapshot), urgent},
 		{forFlaw(spare.LacksHistory, spare.Doubtful), urgent},
 		{h.preference.wish, backoff{first: 10 * time.Second, longest: 10 * time.Minute}},

@@ -219,6 +219,21 @@ func TestATransferSucceedsOnlyIfItsTargetLeads(t *testing.T) {
 	}
 }
 
+// A removal or an upgrade needs only that another member leads.
+func TestATransferWithoutANameReturnsWhoLeads(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		c := newTrio()
+		c.winner = "c"
+		if name, err := c.transfers.ForOperator(t.Context(), "", false); name != "c" || err != nil || c.asked[0] != "b" {
+			t.Errorf("after a handover to %q, the answer is %q, %v", c.asked, name, err)
+		}
+		c.winner = "a"
+		if name, err := c.transfers.ForOperator(t.Context(), "", false); err == nil {
+			t.Errorf("the old leader has won, and the answer is %q", name)
+		}
+	})
+}
+
 func TestOnlyANamedTargetMustNotBePoor(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		c := newTrio()

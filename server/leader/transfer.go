@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -147,7 +148,7 @@ func (t *Transfers) transfer(ctx context.Context, m move, target raft.Server) (s
 	if err != nil {
 		return "", t.fail(target, err)
 	}
-	return t.conclude(m, target.ID, elected)
+	return t.conclude(m, target, elected)
 }
 
 // fail begins the rest after a transfer that has paused writes in vain.
@@ -156,15 +157,22 @@ func (t *Transfers) fail(target raft.Server, err error) error {
 	return outcome.Retryable("leadership was not handed over to %s: %v", cluster.Name(target.ID), err)
 }
 
-// conclude reports success only if the target was elected. Otherwise the error is final, because
-// each further try would cost another election.
-func (t *Transfers) conclude(m move, target, elected raft.ServerID) (string, error) {
-	if elected != target {
-		return "", outcome.Precondition("%s did not win the election, and %s leads: check %[1]s with ballast cluster doctor",
-			cluster.Name(target), cluster.Name(elected))
+// conclude returns the new leader's name. If the move names a voter, no other one will do, and the
+// error is final, because each further try would cost another election.
+func (t *Transfers) conclude(m move, target raft.Server, elected raft.ServerID) (string, error) {
+	name := cluster.Name(elected)
+	switch {
+	case elected == target.ID:
+		t.cfg.Logger.Info("leadership is handed over, because "+m.reason, "to", name)
+	case m.name != "":
+		return "", outcome.Precondition("%s did not win the election, and %s leads: check %[1]s with ballast cluster doctor", m.name, name)
+	case elected == t.cfg.LocalID:
+		return "", t.fail(target, errors.New("it did not win the election"))
+	default:
+		t.cfg.Logger.Warn("leadership is given up, because "+m.reason+", but the chosen voter did not win the election",
+			"chosen", cluster.Name(target.ID), "leader", name)
 	}
-	t.cfg.Logger.Info("leadership is handed over, because "+m.reason, "to", cluster.Name(target))
-	return cluster.Name(target), nil
+	return name, nil
 }
 
 // diskIsSlow reports whether this member's disk still lacks a part of its log after diskWait.
