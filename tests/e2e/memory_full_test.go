@@ -44,11 +44,15 @@ func TestFullMembersSurviveSnapshots(t *testing.T) {
 	b.show("every account changed during a snapshot that hangs")
 
 	b.stallSnapshots(100 * time.Millisecond)
+	slowFrom, err := b.leader().Status(b.ctx())
+	must(t, err)
 	for _, m := range b.cluster.Members {
-		b.sweepUntil(accounts, m.Name+" completes a slow snapshot", b.snapshotAfter(m, b.leader()))
+		b.sweepUntil(accounts, m.Name+" completes a slow snapshot", func() error {
+			return hasSnapshotAfter(b.ctx(), m, slowFrom.GetCommitIndex())
+		})
 	}
 	b.stallSnapshots(0)
-	b.show("every account changed during a slow snapshot")
+	b.show("a slow snapshot is complete")
 
 	leader, away := b.leader(), b.followers()[0]
 	before, err := away.Status(b.ctx())
@@ -156,18 +160,12 @@ func (b *bank) stallSnapshots(stall time.Duration) {
 	}
 }
 
-// snapshotAfter returns a check that m has a snapshot of a later index than the leader has now.
-func (b *bank) snapshotAfter(m, leader *testcluster.Member) func() error {
-	b.t.Helper()
-	now, err := leader.Status(b.ctx())
-	must(b.t, err)
-	return func() error {
-		s, err := m.Status(b.ctx())
-		if err == nil && s.GetSnapshot().GetIndex() <= now.GetCommitIndex() {
-			err = fmt.Errorf("its snapshot is at index %d", s.GetSnapshot().GetIndex())
-		}
-		return err
+func hasSnapshotAfter(ctx context.Context, m *testcluster.Member, index uint64) error {
+	s, err := m.Status(ctx)
+	if err == nil && s.GetSnapshot().GetIndex() <= index {
+		err = fmt.Errorf("the snapshot of %s is at index %d", m.Name, s.GetSnapshot().GetIndex())
 	}
+	return err
 }
 
 func hasLogged(m *testcluster.Member, text string) error {
