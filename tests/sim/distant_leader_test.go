@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -52,4 +53,33 @@ func TestTheDoctorBringsTheLeadBackFromADistantVoter(t *testing.T) {
 		time.Sleep(recoveryLimit)
 		w.want(w.leader().name == name, "%s leads", w.leader().name)
 	})
+}
+
+// The manual's times for a failover beside a distant voter come from this scene. At 300 ms the
+// votes often split, and each further election takes about a second.
+func TestFailoverBesideADistantVoter(t *testing.T) {
+	t.Parallel()
+	for name, fail := range map[string]func(*host) func(){
+		"killed": func(h *host) func() { return h.down(kill) },
+		"silent": (*host).powerOff,
+	} {
+		for roundTrip, limit := range map[time.Duration]time.Duration{
+			60 * time.Millisecond: 3 * time.Second, 150 * time.Millisecond: 6 * time.Second, 300 * time.Millisecond: serveLimit,
+		} {
+			t.Run(fmt.Sprint(name, "-", roundTrip), func(t *testing.T) {
+				scene(t, thirdSite(roundTrip), func(w *world) {
+					w.leadFrom(w.hosts[0])
+					time.Sleep(time.Duration(w.chance()%1000) * time.Millisecond)
+					w.credit()
+					defer fail(w.hosts[0])()
+					began := time.Now()
+					w.await("writes do not resume", limit, func(ctx context.Context) error {
+						_, err := w.client.Credit(ctx, filler, 1)
+						return err
+					})
+					w.say("the next write took %v", time.Since(began).Round(10*time.Millisecond))
+				})
+			})
+		}
+	}
 }
