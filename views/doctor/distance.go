@@ -58,7 +58,7 @@ func (c *diagnosis) wellVoters() (list []*Member) {
 func (c *diagnosis) timeToMajority(from *Member) (took time.Duration, known bool) {
 	var times []time.Duration
 	for _, to := range c.wellVoters() {
-		// A busy host or a lost packet only adds time, so the fastest connection shows the distance.
+		// A busy host or a lost packet only adds time, so the fastest time shows the distance.
 		if all := append(connectTimes(from, to), connectTimes(to, from)...); len(all) > 0 {
 			times = append(times, slices.Min(all))
 		}
