@@ -1,5 +1,7 @@
 package resources
 
+import "sort"
+
 // There is enough memory while the state fits together with what a snapshot adds to it. A member
 // that writes a snapshot keeps copies of the records that change meanwhile. A member that installs
 // its leader's snapshot may also keep the old state until the new one is complete.
@@ -86,6 +88,17 @@ func (s Footprint) Needs(limit uint64) MemoryNeed {
 	state := s.Lasting + max(s.IDs, reserved)
 	start := state + apart(limit)
 	return MemoryNeed{State: state, Start: start, Peak: start + state/s.snapshotPart()}
+}
+
+// Enough returns the lowest limit, in whole MiB, that has room for new accounts. Messages name it
+// instead of a need, because the needs grow with the limit.
+func (s Footprint) Enough() uint64 {
+	const mib, mostMiB = 1 << 20, 1 << 30
+	lowest := sort.Search(mostMiB, func(n int) bool {
+		limit := uint64(n) * mib
+		return limit > 0 && s.Needs(limit).AccountsFit(limit)
+	})
+	return uint64(lowest) * mib
 }
 
 // Next returns the new level, given the current one. It is low shortly before the peak stops

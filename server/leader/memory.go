@@ -88,9 +88,13 @@ func (m *Memory) check(ctx context.Context, answers []cluster.Answer) {
 		default:
 			return ""
 		}
-		return fmt.Sprintf("new %s are refused: the memory of %s is %s, and with this state a member may need %s; "+
-			"give it more memory (docs/runbooks/memory-low.md); %s go on, and the rest resumes by itself once there is room",
-			refused, cluster.Name(smallest), render.Bytes(limit), render.Bytes(need.Peak), allowed)
+		remedy := "give it more memory"
+		if !now.OneState {
+			remedy += ", or raise the cluster version to 12"
+		}
+		return fmt.Sprintf("new %s are refused: the memory of %s is %s, and with this state a member needs at least %s; "+
+			"%s (docs/runbooks/memory-low.md); %s go on, and the rest resumes by itself once there is room",
+			refused, cluster.Name(smallest), render.Bytes(limit), render.Bytes(now.Enough()), remedy, allowed)
 	})
 	m.fitIDs(ctx, limit, state)
 }
@@ -140,16 +144,17 @@ func (m *Memory) fitIDs(ctx context.Context, limit uint64, state resources.Footp
 // vote. A member as large as the smallest voter may always replace another. A limit of 0 is
 // unknown.
 func (m *Memory) Unfit(limit uint64, votes bool) error {
-	least, need := m.least.Load(), m.cfg.State().Needs(limit)
+	least, state := m.least.Load(), m.cfg.State()
+	need, enough := state.Needs(limit), min(least, state.Enough())
 	switch {
 	case limit == 0 || least == 0 || limit >= least:
 	case need.Start > limit:
-		return fmt.Errorf("the member's memory limit is %s, but it needs %s to start with this state: give it more memory",
-			render.Bytes(limit), render.Bytes(need.Start))
+		return fmt.Errorf("the member's memory limit is %s, which is too little to start with this state: give it at least %s",
+			render.Bytes(limit), render.Bytes(enough))
 	case votes && !need.AccountsFit(limit):
-		return fmt.Errorf("the member's memory limit is %s (the lowest of all voters), but a voter with this state may need %s: "+
-			"accounts could no longer be created if the member became a voter; "+
-			"give it more memory", render.Bytes(limit), render.Bytes(need.Peak))
+		return fmt.Errorf("the member's memory limit is %s (the lowest of all voters), so "+
+			"accounts could no longer be created if the member became a voter: "+
+			"give it at least %s", render.Bytes(limit), render.Bytes(enough))
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -178,7 +179,7 @@ func TestUnfitMembers(t *testing.T) {
 	}{
 		{0, true, ""}, // not told
 		{limit, true, ""},
-		{limit / 2, true, "a voter with this state may need"},
+		{limit / 2, true, "if the member became a voter"},
 		{limit / 2, false, ""},
 		{limit / 4, false, "to start with this state"},
 	} {
@@ -186,6 +187,14 @@ func TestUnfitMembers(t *testing.T) {
 		if (err == nil) != (one.want == "") || err != nil && !strings.Contains(err.Error(), one.want) {
 			t.Errorf("%d, votes %v: %v, want %q", one.limit, one.votes, err, one.want)
 		}
+	}
+	c.state.Lasting = 50 << 20
+	advised := c.state.Enough()
+	if err := c.Unfit(limit/4, true); !strings.HasSuffix(err.Error(), "give it at least "+render.Bytes(advised)) {
+		t.Error(err)
+	}
+	if c.Unfit(advised, true) != nil || c.Unfit(advised-1<<20, true) == nil {
+		t.Errorf("%d is not the lowest limit that is accepted", advised)
 	}
 	c.state.Lasting = c.state.LargestState(limit) // a member is replaced by one as large
 	if err := c.Unfit(limit, true); err != nil {

@@ -352,9 +352,11 @@ func (b *Books) failure(ctx context.Context, err error) *outcome.Failure {
 		if f := b.cfg.Gate.Pass(); f != nil {
 			return f
 		}
-	case errors.Is(err, fsm.ErrOutrun), errors.Is(err, errIdle):
-		f := outcome.Retryable("the export was interrupted: %v; try again with a faster reader, or when fewer accounts change", err)
-		return f
+	case errors.Is(err, fsm.ErrOutrun):
+		return outcome.Retryable("the export or report was interrupted: %v; try again when fewer accounts change, "+
+			"or give the members more memory (docs/runbooks/memory-low.md)", err)
+	case errors.Is(err, errIdle):
+		return outcome.Retryable("the export was interrupted: %v; try again with a faster reader", err)
 	case errors.Is(err, fsm.ErrChanged):
 		return outcome.Retryable("the export was interrupted, because this member received a snapshot: try again")
 	case errors.Is(err, fsm.ErrMissing):
