@@ -20,11 +20,10 @@ const (
 	// banTime is how long a deposed leader gets no pre-votes. A lossy link passes many checks, so
 	// the complaints can end before the election does.
 	banTime = 20
-	// firstDoubt is how long a deposed leader stays doubtful, and longDoubt how long if it is
-	// deposed again within that time. Its fault may show only while it leads.
-	firstDoubt, longDoubt = 240, 2400
+	// doubtTime is how long a deposed leader is doubtful. Its fault may show only while it leads.
+	doubtTime = 240
 	// routeRounds is after how many answers the shortest round trip is measured anew. So a longer
-	// route is the usual one before firstDoubt has passed.
+	// route is the usual one before doubtTime has passed.
 	routeRounds = 100
 )
 
@@ -77,8 +76,8 @@ type record struct {
 	strikes int
 	// lateEnds is the round at which its last late answer is forgotten.
 	lateEnds int
-	// deposedAt is the round in which it was last deposed, or 0. It is doubtful until doubtEnds.
-	deposedAt, doubtEnds int
+	// doubtEnds is the round until which it is doubtful, because it was deposed.
+	doubtEnds int
 	// away counts the rounds in a row without an answer.
 	away int
 	// complaint is set when strikes reaches patience, until it is 0 again.
@@ -124,15 +123,6 @@ func (r *record) returns(cause unwell.Cause) bool {
 }
 
 func (r *record) acquit() { r.strikes, r.complaint = 0, "" }
-
-// noteDeposed makes the member doubtful for a while.
-func (r *record) noteDeposed(round int) {
-	doubt := firstDoubt
-	if r.deposedAt > 0 && round-r.deposedAt < longDoubt {
-		doubt = longDoubt
-	}
-	r.deposedAt, r.doubtEnds = round, round+doubt
-}
 
 // reign is a leader in its term.
 type reign struct {
@@ -214,7 +204,7 @@ func (j *judge) observe(o observation) {
 		j.deposed, j.banEnds = j.reign, j.round+banTime
 		j.changes++
 		if leader := j.others[j.reign.leader]; leader != nil {
-			leader.noteDeposed(j.round)
+			leader.doubtEnds = j.round + doubtTime
 		}
 	}
 	j.noteVacancy(o.leader == "" && len(v.Unwell) > 0)

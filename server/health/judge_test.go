@@ -264,13 +264,10 @@ func TestAnUnwellFollowerIsBarredOnlyIfAnotherVoterCanBeElected(t *testing.T) {
 
 func TestADeposedLeaderStaysDoubtful(t *testing.T) {
 	c := newCourt(nil)
-	for _, doubt := range []int{firstDoubt, longDoubt} {
-		c.reign = reign{"a", c.term + 1}
-		c.play(patience+1, conditions{"a": {disk: 200 * ms}})
-		c.reign = reign{"b", c.term + 1}
-		if !c.play(doubt-5, nil).Doubts("a") || c.play(10, nil).Doubts("a") {
-			t.Errorf("the doubt does not last for %d rounds", doubt)
-		}
+	c.play(patience+1, conditions{"a": {disk: 200 * ms}})
+	c.reign = reign{"b", 2}
+	if !c.play(doubtTime-5, nil).Doubts("a") || c.play(10, nil).Doubts("a") {
+		t.Error("the doubt does not last for a minute")
 	}
 }
 

@@ -126,9 +126,12 @@ func (h *Handovers) Wake() {
 	}
 }
 
-// Release ends the effect of an operator's earlier transfer. Call it when the preferred leader is
-// set.
-func (h *Handovers) Release() { h.preference.released.Store(h.cfg.Transfers.cfg.Raft.CurrentTerm()) }
+// Release ends the effect of an operator's earlier transfer, and the wait after setbacks. Call it
+// when the preferred leader is set.
+func (h *Handovers) Release() {
+	h.preference.released.Store(h.cfg.Transfers.cfg.Raft.CurrentTerm())
+	h.preference.renewed.Store(true)
+}
 
 // Conditions says on a leader why it has not handed over.
 func (h *Handovers) Conditions() []conditions.Condition {
@@ -183,16 +186,20 @@ func (h *Handovers) step(ctx context.Context) (stays *conditions.Condition) {
 // observe returns false if this member has no reason to hand over. It then asks no other voter.
 func (h *Handovers) observe(ctx context.Context) (s situation, ok bool) {
 	t := h.cfg.Transfers
-	term, leads := cluster.Leads(t.cfg.Raft)
-	if !leads {
+	configuration, _, err := cluster.Latest(t.cfg.Raft)
+	if err != nil {
 		return s, false
 	}
-	configuration, _, err := cluster.Latest(t.cfg.Raft)
-	if err != nil || !slices.ContainsFunc(configuration.Servers, t.isOtherVoter) {
+	preferred, _ := cluster.FindKey(configuration, t.cfg.Settings().PreferredLeader)
+	_, leader := t.cfg.Raft.LeaderWithID()
+	h.preference.watch(cluster.Name(preferred.ID), cluster.Name(leader), t.cfg.Raft.CurrentTerm())
+
+	term, leads := cluster.Leads(t.cfg.Raft)
+	if !leads || !slices.ContainsFunc(configuration.Servers, t.isOtherVoter) {
 		return s, false
 	}
 	s.term, s.unwell = term, h.cfg.GivesWay(term)
-	if preferred, found := cluster.FindKey(configuration, t.cfg.Settings().PreferredLeader); found && preferred.ID != t.cfg.LocalID {
+	if preferred.ID != t.cfg.LocalID {
 		s.preferred = cluster.Name(preferred.ID)
 	}
 	own := t.own()

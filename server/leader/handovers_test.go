@@ -199,10 +199,34 @@ func TestAPreferredLeaderThatKeepsGivingWayIsTriedSeldomAndDelaysNoLowDisk(t *te
 	bubble.Test(t, func(t *testing.T) {
 		c := newTrio()
 		c.preferred = "c"
-		c.want(t, time.Minute, "ccc", "the next try")
-		c.want(t, time.Hour, "ccccccccc", "the next try")
+		c.want(t, time.Minute, "cc", "has lost the lead repeatedly")
+		c.want(t, time.Hour, "cccccc", "has lost the lead repeatedly")
 		c.lowDisk("a", "c")
 		c.want(t, 2*time.Second, "b", "")
+	})
+}
+
+// This member has seen both losses as a follower, and has made no handover itself.
+func TestAPreferredLeaderThatHasLostTheLeadTwiceWaits(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		c := newTrio()
+		c.preferred = "c"
+		for _, leader := range []string{"c", "b", "c"} {
+			c.raft.With(func(r *fakes.Raft) { r.Role, r.Term, r.Leader = raft.Follower, r.Term+1, fakes.Voter(leader+"/1") })
+			c.want(t, 2*time.Second, "", "")
+		}
+		c.raft.With(func(r *fakes.Raft) { r.Role, r.Term, r.Leader = raft.Leader, r.Term+1, fakes.Voter("a/1") })
+		c.want(t, 9*time.Minute, "", "has lost the lead repeatedly")
+		c.Release()
+		c.want(t, 7*time.Second, "c", "")
+	})
+}
+
+func TestAReasonRestsAfterATry(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		c := newTrio()
+		c.lowDisk("a")
+		c.want(t, time.Minute, "bbbbb", "the next try")
 	})
 }
 

@@ -10,8 +10,13 @@ import (
 	"github.com/ballastdb/ballast/internal/spare"
 )
 
-// steadyTime is how long the preferred leader must be without a flaw before it takes over.
-const steadyTime = 5 * time.Second
+const (
+	// steadyTime is how long the preferred leader must be without a flaw before it takes over.
+	steadyTime = 5 * time.Second
+	// setbackTime is how long a loss of the lead is remembered, and how long the preferred leader
+	// waits after a second one. Its fault may show only while it leads.
+	setbackTime = 10 * time.Minute
+)
 
 // preference is the reason to hand leadership to the preferred leader.
 type preference struct {
@@ -19,6 +24,8 @@ type preference struct {
 	version string
 	// released is a term in which the operator's choice has ended.
 	released atomic.Uint64
+	// renewed means that an operator has just set the preferred leader.
+	renewed atomic.Bool
 
 	// steady says which voter has been without a flaw in which term, and since when.
 	steady struct {
@@ -26,6 +33,45 @@ type preference struct {
 		term  uint64
 		since time.Time
 	}
+	setbacks setbacks
+}
+
+// setbacks notes when the preferred leader loses the lead, or an election that it was to win. Every
+// member does so, because any of them may lead next.
+type setbacks struct {
+	name string
+	// due is the last term in which it led or was about to take over, or 0.
+	due uint64
+	// A setback before forgotten is a repeated one, and makes it wait until waitEnds.
+	forgotten, waitEnds time.Time
+}
+
+// watch notes which member leads in a term.
+func (p *preference) watch(preferred, leader string, term uint64) {
+	s := &p.setbacks
+	renewed := p.renewed.Swap(false)
+	if s.name != preferred || renewed {
+		*s = setbacks{name: preferred}
+	}
+	switch {
+	case leader == "":
+	case leader == preferred:
+		s.due = term
+	case s.due != 0 && term > s.due:
+		s.due = 0
+		if !p.chosen(term) {
+			s.note()
+		}
+	}
+}
+
+func (s *setbacks) note() {
+	from := time.Now()
+	if from.Before(s.forgotten) {
+		from = from.Add(setbackTime)
+		s.waitEnds = from
+	}
+	s.forgotten = from.Add(setbackTime)
 }
 
 // wish also notes for how long the preferred leader has been ready.
@@ -43,6 +89,9 @@ func (p *preference) wish(s situation) (wish, bool) {
 		w.waits = errors.New("the voters do not all run the same version")
 	case p.chosen(s.term) && p.released.Load() != s.term:
 		w.waits = errors.New("an operator has chosen this leader: to end that, run ballast leader transfer " + s.preferred)
+	case time.Now().Before(p.setbacks.waitEnds):
+		w.waits = fmt.Errorf("%s has lost the lead repeatedly, and gets it back after %v: to try now, set preferred_leader again",
+			s.preferred, setbackTime)
 	default:
 		_, w.waits = s.accepted(w.move)
 	}
@@ -51,6 +100,9 @@ func (p *preference) wish(s situation) (wish, bool) {
 	}
 	if w.waits == nil && time.Since(p.steady.since) < steadyTime {
 		w.waits = fmt.Errorf("%s must first be well for %v", s.preferred, steadyTime)
+	}
+	if w.waits == nil {
+		p.setbacks.due = s.term
 	}
 	return w, true
 }
