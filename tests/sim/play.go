@@ -106,7 +106,10 @@ func (w *world) underLoad(ledger string, seed uint64, do func()) {
 
 func (w *world) checkHistory(load *linearizability.Load, recorder *history.Recorder) {
 	var verdict *history.Verdict
-	w.await("the final state cannot be read", commandLimit, func(ctx context.Context) (err error) {
+	// The check looks up every operation, 16 at a time, and each lookup waits for the leader's
+	// majority. Each still has a time limit of its own.
+	limit := commandLimit + time.Duration(len(recorder.Calls()))*(w.shape.Distance+w.shape.Remote)/2
+	w.await("the final state cannot be read", limit, func(ctx context.Context) (err error) {
 		verdict, err = load.Check(ctx)
 		return err
 	})
