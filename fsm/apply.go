@@ -108,6 +108,7 @@ func (f *FSM) apply(log *raft.Log) (_ *Response, err error) {
 			return nil, err
 		}
 	}
+	f.endLargeReads()
 	f.index, f.term = log.Index, log.Term
 	f.since.Entries++
 	f.since.LogBytes += uint64(len(log.Data)) + entryOverhead

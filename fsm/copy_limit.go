@@ -31,7 +31,8 @@ var ErrTooSlow = errors.New("the snapshot was too slow for the writes that went 
 	"check this member's disk, or give the member more memory (docs/runbooks/memory-low.md)")
 
 // LimitCopies sets how many bytes may be used for copies of records that change while a snapshot or
-// a report reads the state. 0: no limit. One log entry may exceed the limit.
+// a report reads the state, and for what reports collect. 0: no limit. One log entry may exceed the
+// limit.
 func (f *FSM) LimitCopies(bytes uint64) { f.copyLimit.Store(bytes) }
 
 // Urgent reports whether writes will soon have to wait for the mark. Its writer should then run at

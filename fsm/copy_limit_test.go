@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm/format"
-	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
@@ -197,16 +196,4 @@ func TestBatchWaitsForALimitedTime(t *testing.T) {
 			t.Errorf("the snapshot ended with %v", err)
 		}
 	})
-}
-
-func TestReadOfAccountsEndsAtTheLimitOfCopies(t *testing.T) {
-	s := newSweep(t, sweepLimit)
-	s.mark.Release()
-	accounts, err := s.PinAccounts(1 << 30)
-	must(t, err)
-	defer accounts.Close(nil)
-	s.applyEach(t)
-	if err := accounts.Each(func(*ledger.Account) error { return nil }); !errors.Is(err, ErrOutrun) {
-		t.Errorf("the read ended with %v", err)
-	}
 }

@@ -17,6 +17,7 @@ func (f *FSM) Free() (collected func() bool) {
 	f.state = newState()
 	f.receiver = nil
 	f.pinned = nil
+	f.reads = nil
 	f.last = nil
 	select {
 	case <-f.marks:

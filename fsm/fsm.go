@@ -110,6 +110,7 @@ type FSM struct {
 	// configuration is raft's encoded configuration at index since.Configuration.
 	configuration []byte
 	pinned        *Mark         // nil: none
+	reads         []*Accounts   // the open reads of all accounts, oldest first
 	settled       atomic.Uint64 // index of a mark: see Settled
 	// snapshotSequence is the newest entry of the newest snapshot on the disk.
 	snapshotSequence atomic.Uint64

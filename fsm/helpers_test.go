@@ -72,8 +72,11 @@ func (s *script) add(kind raft.LogType, data []byte) {
 func (s *script) command(data []byte) { s.add(raft.LogCommand, data) }
 
 // operations adds a proposal; ids and stamps are filled in where they are missing.
-func (s *script) operations(ops ...format.Operation) {
-	b := proposal.NewBuilder(1)
+func (s *script) operations(ops ...format.Operation) { s.operationsOf(1, ops...) }
+
+// operationsOf proposes operations at a cluster version.
+func (s *script) operationsOf(version uint32, ops ...format.Operation) {
+	b := proposal.NewBuilder(version)
 	for i := range ops {
 		op := &ops[i]
 		if op.ID == nil {

@@ -350,7 +350,7 @@ func (r *creditRun) settle() {
 	r.export()
 	pinned, accounts := r.s.PinAccounts(noLock{}), make([]Account, r.s.AccountCount())
 	r.export = func() {
-		defer pinned.Close()
+		defer pinned.Close(nil)
 		_ = pinned.Each(func() error { return nil }, func(a *Account) error {
 			if !reflect.DeepEqual(*a, accounts[a.Slot]) {
 				r.fail("an export has %+v\na read had %+v", *a, accounts[a.Slot])

@@ -94,12 +94,24 @@ func roomIn(rolling *[MaxCaps]CapUse, calendar []CalendarCapUse) int64 {
 	return max(0, room)
 }
 
+// inheritance is what an account passes on to its children.
+type inheritance struct {
+	id        string
+	slot      uint32
+	spendable int64
+	version   uint64
+}
+
+func (a *Account) inheritance() inheritance {
+	return inheritance{id: a.ID, slot: a.Slot, spendable: a.Spendable(), version: a.Version}
+}
+
 // inherit completes an account with what follows from its parent. version says whether the rule
 // versionsIncludeAncestors is in force.
-func (a *Account) inherit(parent *Account, version bool) {
-	a.Parent, a.Available = parent.ID, a.within(parent.Spendable(), 0)
-	a.ParentSlot = parent.Slot
+func (a *Account) inherit(parent inheritance, version bool) {
+	a.Parent, a.Available = parent.id, a.within(parent.spendable, 0)
+	a.ParentSlot = parent.slot
 	if version {
-		a.Version += parent.Version
+		a.Version += parent.version
 	}
 }

@@ -193,7 +193,7 @@ func TestLabelsAgainstAModel(t *testing.T) {
 	var lock sync.Mutex
 	pinned := c.s.PinAccounts(&lock)
 	c.s.PinLabels(pinned, &lock)
-	defer pinned.Close()
+	defer pinned.Close(nil)
 	for account, want := range model {
 		if a, _ := c.s.Account([]byte(account)); !maps.Equal(a.Labels.Map(), want) {
 			t.Errorf("%s has %v, want %v", account, a.Labels.Map(), want)

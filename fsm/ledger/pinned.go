@@ -27,13 +27,14 @@ type Pinned struct {
 	heldOfGrants   map[uint32]int64
 	parentOf       map[uint32]uint32
 	expiries       pinnedExpiries
-	// labelRecords has a copy of the table of labels in pieces, and labelsOf the first record of
-	// each account: see PinLabels.
-	labelRecords [][]byte
-	labelsOf     map[uint32]uint32
+	labels         *pinnedLabels // nil: the accounts come without labels
 	// parents has the accounts that have children. A parent is read before its children.
-	parents          map[uint32]*Account
+	parents          map[uint32]inheritance
 	inheritsVersions bool
+	// indirect is how many bytes the slices and strings in these maps take. moreBytes returns the
+	// size of what a report collects besides. It may be nil.
+	indirect  uint64
+	moreBytes func() uint64
 
 	zones   zoneTable
 	ledgers []LedgerInfo
@@ -58,7 +59,7 @@ func (s *State) PinAccounts(lock sync.Locker) *Pinned {
 		accounts: s.space.ViewOf(lock, tableAccounts), zones: zoneTable{zones: slices.Clone(s.zones.zones)},
 		ledgers: s.Ledgers(), count: s.accounts.Len(), logTime: s.meta.logTime, inheritsVersions: s.follows(versionsIncludeAncestors),
 		capsOf: map[uint32][MaxCaps]CapUse{}, calendarCapsOf: map[uint32][]CalendarCapUse{}, lowOf: map[uint32]int64{},
-		walletOf: map[uint32]pinnedWallet{}, parentOf: map[uint32]uint32{}, parents: map[uint32]*Account{},
+		walletOf: map[uint32]pinnedWallet{}, parentOf: map[uint32]uint32{}, parents: map[uint32]inheritance{},
 		codeCapsOf: map[uint32][]CodeCaps{}, restrictedOf: map[uint32]restricted{}, heldOfGrants: map[uint32]int64{},
 	}
 	p.sides = []sideView{
@@ -75,30 +76,6 @@ func (s *State) PinAccounts(lock sync.Locker) *Pinned {
 	return p
 }
 
-// labelsPerPiece is the number of records in a piece of Pinned.labelRecords.
-const labelsPerPiece = page.Size / labelBytes
-
-// PinLabels makes the pinned accounts come with their labels. Reading them takes as much memory
-// again as the labels have in the state. Call it right after PinAccounts.
-func (s *State) PinLabels(p *Pinned, lock sync.Locker) {
-	p.labelsOf = map[uint32]uint32{}
-	slot := uint32(0)
-	p.sides = append(p.sides, sideView{s.space.ViewOf(lock, tableLabels), labelBytes, func(rec []byte) {
-		if slot%labelsPerPiece == 0 {
-			p.labelRecords = append(p.labelRecords, make([]byte, page.Size))
-		}
-		copy(p.labelRecord(uint64(slot)), rec)
-		if rec[offLabelFirst] != 0 {
-			p.labelsOf[le.Uint32(rec[offLabelAccount:])] = slot
-		}
-		slot++
-	}})
-}
-
-func (p *Pinned) labelRecord(slot uint64) []byte {
-	return p.labelRecords[slot/labelsPerPiece][slot%labelsPerPiece*labelBytes:][:labelBytes]
-}
-
 // These functions also get the empty records after a table's last one.
 
 func (p *Pinned) noteCaps(rec []byte) {
@@ -107,7 +84,10 @@ func (p *Pinned) noteCaps(rec []byte) {
 	}
 }
 
-func (p *Pinned) noteCapList(rec []byte) { p.capLists = append(p.capLists, slices.Clone(rec)) }
+func (p *Pinned) noteCapList(rec []byte) {
+	p.capLists = append(p.capLists, slices.Clone(rec))
+	p.indirect += capListBytes
+}
 
 func (p *Pinned) noteCalendarCaps(rec []byte) {
 	var v budget
@@ -118,8 +98,10 @@ func (p *Pinned) noteCalendarCaps(rec []byte) {
 	case v.isEmpty():
 	case !v.only.IsAll():
 		p.codeCapsOf[v.account] = v.addTo(p.codeCapsOf[v.account], p.logTime, &p.zones)
+		p.indirect += sizeOf[CodeCaps]() + uint64(len(v.set()))*sizeOf[CalendarCapUse]()
 	default:
 		p.calendarCapsOf[v.account] = v.uses(p.logTime, &p.zones)
+		p.indirect += sliceBytes(p.calendarCapsOf[v.account])
 	}
 }
 
@@ -152,7 +134,7 @@ func (p *Pinned) noteGrant(rec []byte) {
 
 func (p *Pinned) noteParent(rec []byte) {
 	if child, parent := le.Uint32(rec[8:]), le.Uint32(rec[12:]); child != 0 {
-		p.parentOf[child], p.parents[parent] = parent, nil
+		p.parentOf[child], p.parents[parent] = parent, inheritance{}
 	}
 }
 
@@ -161,19 +143,32 @@ func (p *Pinned) Count() uint64 { return p.count }
 
 // Preserved returns how many bytes are kept because of later changes. The caller has shared access.
 func (p *Pinned) Preserved() uint64 {
-	n := p.accounts.Preserved()
-	for _, side := range p.sides {
-		n += side.Preserved()
+	n := uint64(0)
+	for v := range p.views {
+		n += v.Preserved()
 	}
 	return n
 }
 
-// Close ends the view. Calling it again is harmless. The caller has exclusive access.
-func (p *Pinned) Close() {
-	p.accounts.Close()
-	for _, side := range p.sides {
-		side.Close()
+// Close ends the view and frees its copies. A running Each fails with the reason. Calling Close
+// again is harmless. The caller has exclusive access.
+func (p *Pinned) Close(reason error) {
+	for v := range p.views {
+		v.Abandon(reason)
 	}
+}
+
+// views yields the views of all pinned tables.
+func (p *Pinned) views(yield func(*page.View) bool) {
+	for _, side := range p.sides {
+		if !yield(side.View) {
+			return
+		}
+	}
+	if p.labels != nil && !yield(p.labels.view) {
+		return
+	}
+	yield(p.accounts)
 }
 
 // Each yields every account once, in order of opening, and stops at the first error. Before it
@@ -193,7 +188,14 @@ func (p *Pinned) Each(may func() error, yield func(*Account) error) error {
 		}
 	}
 	slot := uint32(0)
-	return records(p.accounts, accountBytes, may, func(rec []byte) error {
+	beforePage := func() error {
+		if err := may(); err != nil {
+			return err
+		}
+		p.labels.readPage(slot)
+		return nil
+	}
+	return records(p.accounts, accountBytes, beforePage, func(rec []byte) error {
 		if uint64(slot) == p.count {
 			return nil // the rest of the last page
 		}
@@ -239,14 +241,13 @@ func (p *Pinned) read(rec []byte, slot uint32) (Account, error) {
 	a.setWallet(&stored, p.walletOf[slot].granted, p.heldOfGrants[slot], p.walletOf[slot].debtLimit, p.restrictedOf[slot])
 	a.setLow(&stored, p.lowOf[slot])
 	a.Expiring = p.expiries.of[slot]
-	if first, ok := p.labelsOf[slot]; ok {
-		a.Labels = appendChain(nil, first, p.labelRecord)
-	}
+	a.Labels = p.labels.of(slot)
 	if parent, isChild := p.parentOf[slot]; isChild {
 		a.inherit(p.parents[parent], p.inheritsVersions)
 	}
 	if _, isParent := p.parents[slot]; isParent {
-		p.parents[slot] = new(a)
+		p.parents[slot] = a.inheritance()
+		p.indirect += uint64(len(a.ID))
 	}
 	return a, nil
 }

@@ -124,7 +124,7 @@ func (u *unit) viewAccount(t *accountDraft) Account {
 	}
 	a.Caps, a.CalendarCaps = lists[0].Caps, lists[0].CalendarCaps
 	if parent := u.parentOf(t); parent != nil {
-		a.inherit(new(u.viewAccount(parent)), false)
+		a.inherit(new(u.viewAccount(parent)).inheritance(), false)
 	}
 	return a
 }

@@ -124,7 +124,7 @@ func (s *State) AccountBySlot(slot uint32) (Account, bool) {
 	}
 	if a.flags&flagChild != 0 {
 		parent, _ := s.AccountBySlot(s.families.parents[slot])
-		found.inherit(&parent, s.follows(versionsIncludeAncestors))
+		found.inherit(parent.inheritance(), s.follows(versionsIncludeAncestors))
 	}
 	return found, true
 }

@@ -106,7 +106,7 @@ func TestSelections(t *testing.T) {
 		}
 		return nil
 	})
-	pinned.Close()
+	pinned.Close(nil)
 	if err != nil {
 		t.Error(err)
 	}

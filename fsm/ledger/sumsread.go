@@ -69,6 +69,7 @@ func (s *State) Unwritten(slot uint32) (entries []Entry) {
 // the first account that Each yields, the map has the free credit of all accounts by their slots.
 func (s *State) PinFreeCredit(p *Pinned, lock sync.Locker) map[uint32]int64 {
 	free := map[uint32]int64{}
+	p.moreBytes = func() uint64 { return mapBytes(free) }
 	p.sides = append(p.sides, sideView{s.space.ViewOf(lock, tableGrants), grantBytes, func(rec []byte) {
 		var g grant
 		if g.decode(rec); g.origin != 0 && g.free && g.active() {
@@ -99,6 +100,9 @@ type ForeignValue struct {
 // PinHoldings does the same as PinFreeCredit for the holdings.
 func (s *State) PinHoldings(p *Pinned, lock sync.Locker) *Holdings {
 	h := &Holdings{Disputed: map[uint32]int64{}}
+	p.moreBytes = func() uint64 {
+		return sliceBytes(h.Granted) + sliceBytes(h.AtFace) + sliceBytes(h.Foreign) + mapBytes(h.Disputed)
+	}
 	p.begin = func() { // without the lock, because these may be large
 		h.Granted = make([]int64, p.count)
 		h.AtFace = make([]int64, p.count)

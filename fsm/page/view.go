@@ -167,6 +167,19 @@ func (v *View) Changed(want func(id ID, index uint64) bool, yield func(Page) err
 	return nil
 }
 
+// Record copies a record of a table into buf as it was when it was pinned, and returns that part of
+// buf. Do not use it together with Pages or Changed, because the view keeps nothing of the pages
+// that they have read. The caller needs shared access, and the view must be open.
+func (v *View) Record(t *Table, slot uint64, buf []byte) []byte {
+	st := t.st
+	rec := append(buf[:0], st.get(slot)...)
+	if binary.LittleEndian.Uint64(rec) > v.index {
+		old := v.of(st).kept.of(st.number(slot))
+		copy(rec, old.record(uint64(old.places[slot%st.perPage]-1)))
+	}
+	return rec
+}
+
 // preserve copies a record that is about to change. It does nothing if the record has already
 // changed since the view was pinned, is newer than the view, or is on a page that was read.
 func (v *View) preserve(st *store, pos uint64, rec []byte) {

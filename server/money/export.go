@@ -357,6 +357,9 @@ func (b *Books) failure(ctx context.Context, err error) *outcome.Failure {
 			"or give the members more memory (docs/runbooks/memory-low.md)", err)
 	case errors.Is(err, errIdle):
 		return outcome.Retryable("the export was interrupted: %v; try again with a faster reader", err)
+	case errors.Is(err, fsm.ErrNoMemory):
+		return outcome.Retryable("the export or report was interrupted: %v; try again when no other export or report runs, "+
+			"or give the members more memory (docs/runbooks/memory-low.md)", err)
 	case errors.Is(err, fsm.ErrChanged):
 		return outcome.Retryable("the export was interrupted, because this member received a snapshot: try again")
 	case errors.Is(err, fsm.ErrMissing):
