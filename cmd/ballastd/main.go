@@ -74,10 +74,14 @@ func run(ctx context.Context, args []string, io stdio) int {
 	root.CompletionOptions.HiddenDefaultCmd = true
 	log := logqueue.New(io.err)
 	defer log.Flush()
-	root.AddCommand(initCommand(io), runCommand(io, log), configCommand(io), convertLogCommand(io), recoverCommand(io),
+	member := runCommand(io, log)
+	root.AddCommand(initCommand(io), member, configCommand(io), convertLogCommand(io), recoverCommand(io),
 		snapshotCommand(io), restoreCommand(io), backupCommand(io), archiveCommand(io), historyCommand(io),
 		joinLogsCommand(io), versionCommand(io), manpages.Command(failed))
 
+	if chosen, _, _ := root.Find(args); chosen != member { // a member has its own budget
+		defer limitGarbage()()
+	}
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		return exitDone
