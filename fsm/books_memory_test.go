@@ -55,7 +55,7 @@ func liveHeap() uint64 {
 	return stats.HeapAlloc
 }
 
-// memoryOfRead reads all accounts. It returns the last one, and how much the heap has grown by then.
+// memoryOfRead reads all accounts. It returns the last one, and the growth of the heap by then.
 func memoryOfRead(t *testing.T, f *FSM) (last ledger.Account, grown uint64) {
 	t.Helper()
 	before := liveHeap()

@@ -13,7 +13,7 @@ import (
 	"github.com/ballastdb/ballast/internal/resources"
 )
 
-// With Go's defaults, a restore may need twice the state, and a member's machine does not have that.
+// With Go's defaults, a restore may need twice the state, which is more than a member's host has.
 func TestCommandsLimitTheirGarbage(t *testing.T) {
 	if os.Getenv("GOMEMLIMIT") != "" || resources.FindMemoryLimit().Bytes == 0 {
 		t.Skip("the memory limit is set by the environment, or is not known")
