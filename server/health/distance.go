@@ -13,6 +13,9 @@ import (
 // A healthy leader's work can take several round trips to a distant voter, so the limit for the
 // whole cost grows with the distance. This file finds the faults that such a limit would hide.
 
+// latenessRounds is about how many round trips a route's lateness averages.
+const latenessRounds = 16
+
 // route learns how far away a member is. Being far away is no fault.
 type route struct {
 	// distance is the shortest round trip of the last one or two windows of routeRounds answers.
@@ -20,18 +23,21 @@ type route struct {
 	// shortest is that of the current window, which has so many answers.
 	shortest time.Duration
 	answers  int
+	// lateness is a moving average of how much the round trips exceed the distance.
+	lateness time.Duration
 }
 
 // note takes a round trip. That of a starved member cannot make the route longer.
 func (r *route) note(roundTrip time.Duration, starved bool) {
 	r.shortest = min(cmp.Or(r.shortest, roundTrip), roundTrip)
 	r.distance = min(cmp.Or(r.distance, roundTrip), roundTrip)
+	r.lateness += (roundTrip - r.distance - r.lateness) / latenessRounds
 	if starved {
 		return
 	}
 	r.answers++
 	if r.answers == routeRounds {
-		*r = route{distance: r.shortest}
+		r.distance, r.shortest, r.answers = r.shortest, 0, 0
 	}
 }
 

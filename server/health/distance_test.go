@@ -141,3 +141,15 @@ func TestAStarvedFollowersLateAnswersAreNoRoute(t *testing.T) {
 		t.Error("it may lead")
 	}
 }
+
+func TestADistantFollowerOnALossyLinkIsDoubtful(t *testing.T) {
+	for late, want := range map[time.Duration]bool{150 * ms: false, 600 * ms: true} {
+		c := newCourt(conditions{"b": {roundTrip: 260 * ms}})
+		for round := range 3 * latenessRounds {
+			c.play(1, conditions{"b": {roundTrip: 260*ms + time.Duration(min(round%3, 1))*late}})
+		}
+		if got := c.judges[0].verdict().Doubts("b"); got != want {
+			t.Errorf("two answers in three are %v late, and it is doubtful: %v", late, got)
+		}
+	}
+}

@@ -94,6 +94,9 @@ func (j *judge) doubts(id raft.ServerID, r *record) bool {
 	if r.failed || r.strikes > 1 || !r.stalls.few() || j.round < r.doubtEnds {
 		return true
 	}
+	if r.lateness > j.grace()+r.distance/2+j.own.peak() {
+		return true // on a lossy link, a distant voter passes most checks
+	}
 	usual := max(r.distance, time.Duration(j.own.report.GetDisk()))
 	return !j.hasWitnesses(id) && r.peak() > j.grace()+slowFactor*usual
 }

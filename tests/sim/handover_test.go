@@ -131,6 +131,20 @@ func TestAPreferredLeaderBehindAFirewallCostsOneElection(t *testing.T) {
 	})
 }
 
+func TestADistantPreferredLeaderOnALossyLinkStaysAway(t *testing.T) {
+	slow.Test(t)
+	scene(t, thirdSite(260*time.Millisecond), func(w *world) {
+		preferred := w.hosts[2]
+		w.leadFrom(preferred)
+		check(w.prefer(preferred.name))
+		began := time.Now()
+		defer preferred.losePackets()()
+		time.Sleep(170 * time.Second)
+		moves := len(w.electionsSince(began))
+		w.want(moves <= mostMoves, "the lead has moved %d times", moves)
+	})
+}
+
 func TestAPreferredLeaderWhoseRouteGrowsComesBackAndStays(t *testing.T) {
 	slow.Test(t)
 	scene(t, three, func(w *world) {
