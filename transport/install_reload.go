@@ -34,6 +34,7 @@ const (
 var (
 	errReloading = errors.New("the member starts again to load the snapshot, because it has no memory for two states")
 	errNotLoaded = errors.New("the member has started again without the snapshot; its log says why")
+	errLeft      = errors.New("the member was removed, or has moved to another address")
 )
 
 // reload tells the leader that this member starts again, and then does so. It acknowledges nothing,
@@ -65,6 +66,9 @@ func (p *peer) awaitReload(args *raft.InstallSnapshotRequest) (*raftv1.InstallSn
 		}
 		if err := t.leads(args.Term); err != nil {
 			return nil, p.failed("snapshot", err)
+		}
+		if !p.isCurrent() {
+			return nil, p.failed("snapshot", errLeft)
 		}
 		answer, err := p.askInstalled(ctx, args)
 		if err == nil {

@@ -37,10 +37,13 @@ func TestLeaderWaitsForAMemberThatReloads(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var deposed atomic.Bool
-			a := startMember(t, "a", func(config *Config) { config.Leading = func(uint64) bool { return !deposed.Load() } })
 			staged := make(chan []byte, 1)
 			b := startMember(t, "b", func(config *Config) {
 				config.Stager, config.Reload = onDisk{}, func(manifest []byte) { staged <- manifest }
+			})
+			a := startMember(t, "a", func(config *Config) {
+				config.Leading = func(uint64) bool { return !deposed.Load() }
+				config.Servers = func() []raft.Server { return []raft.Server{{ID: b.id, Address: b.address}} }
 			})
 			var answer raft.InstallSnapshotResponse
 			ended := make(chan error, 1)
@@ -71,6 +74,44 @@ func TestLeaderWaitsForAMemberThatReloads(t *testing.T) {
 			}
 			if c.failure != nil && (err == nil || answer.Success || !strings.Contains(err.Error(), c.failure.Error())) {
 				t.Errorf("expected %v, found %+v, %v", c.failure, answer, err)
+			}
+		})
+	}
+}
+
+// While raft waits for the answer, it sends that member no entries, not even at another address.
+func TestLeaderStopsWaitingForAMemberThatHasLeft(t *testing.T) {
+	for name, leave := range map[string]func(a *member, listed, moved raft.Server) []raft.Server{
+		"removed": func(_ *member, _, _ raft.Server) []raft.Server { return nil },
+		"listed at another address": func(_ *member, _, moved raft.Server) []raft.Server {
+			return []raft.Server{moved}
+		},
+		"found at another address": func(a *member, listed, moved raft.Server) []raft.Server {
+			a.Redirect([]raft.Server{listed}, map[raft.ServerID]raft.ServerAddress{moved.ID: moved.Address})
+			return []raft.Server{listed}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			staged := make(chan struct{})
+			b := startMember(t, "b", func(config *Config) {
+				config.Stager, config.Reload = onDisk{}, func([]byte) { close(staged) }
+			})
+			listed := raft.Server{ID: b.id, Address: b.address}
+			var servers atomic.Pointer[[]raft.Server]
+			servers.Store(&[]raft.Server{listed})
+			a := startMember(t, "a", func(config *Config) { config.Servers = func() []raft.Server { return *servers.Load() } })
+			ended := make(chan error, 1)
+			go func() {
+				_, err := offer(a, b, []byte("manifest"))
+				ended <- err
+			}()
+			<-staged
+			moved := startMember(t, "b", nil)
+			b.stop()
+			servers.Store(new(leave(a, listed, raft.Server{ID: moved.id, Address: moved.address})))
+			eventually(t, "the end of the offer", func() bool { return len(ended) > 0 })
+			if err := <-ended; !errors.Is(err, errLeft) {
+				t.Errorf("expected %v, found %v", errLeft, err)
 			}
 		})
 	}

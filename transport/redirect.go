@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -25,4 +26,15 @@ func (t *Transport) Redirect(listed []raft.Server, found map[raft.ServerID]raft.
 		return from.address == to || !slices.ContainsFunc(listed, func(s raft.Server) bool { return from == peerKey{s.ID, s.Address} })
 	})
 	return len(t.moved) > 0
+}
+
+// isCurrent reports whether the peer is a member, and its messages still go to this address.
+func (p *peer) isCurrent() bool {
+	t := p.transport
+	listed := t.config.Servers()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(listed, func(s raft.Server) bool {
+		return s.ID == p.id && cmp.Or(t.moved[peerKey{s.ID, s.Address}], s.Address) == p.address
+	})
 }
