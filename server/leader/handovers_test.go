@@ -206,6 +206,16 @@ func TestAPreferredLeaderThatKeepsGivingWayIsTriedSeldomAndDelaysNoLowDisk(t *te
 	})
 }
 
+func TestAFlawOfThePreferredLeaderIsNamedBeforeItsWait(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		c := newTrio()
+		c.preferred = "c"
+		c.want(t, time.Minute, "cc", "gets it back at 2000-01-01 00:10:")
+		c.cannotReach("c", "b")
+		c.want(t, 2*time.Second, "", "c cannot reach the member address of b")
+	})
+}
+
 // This member has seen both losses as a follower, and has made no handover itself.
 func TestAPreferredLeaderThatHasLostTheLeadTwiceWaits(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {

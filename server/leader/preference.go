@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/spare"
+	"github.com/ballastdb/ballast/internal/timetext"
 )
 
 const (
@@ -81,19 +82,20 @@ func (p *preference) wish(s situation) (wish, bool) {
 	}
 	w := wish{move: move{reason: s.preferred + " is the preferred leader", name: s.preferred, refused: orGraver(spare.Doubtful)}}
 	upgrading := slices.ContainsFunc(s.others, func(c candidate) bool { return c.Err == nil && c.Progress.Version != p.version })
+	_, flawed := s.accepted(w.move)
 	switch {
 	case !slices.ContainsFunc(s.others, func(c candidate) bool { return c.Name == s.preferred }):
 		w.waits = errors.New(s.preferred + " does not vote")
 	case upgrading:
 		p.released.Store(s.term) // an upgrade's transfer is meant only for the upgrade
 		w.waits = errors.New("the voters do not all run the same version")
+	case flawed != nil:
+		w.waits = flawed
 	case p.chosen(s.term) && p.released.Load() != s.term:
 		w.waits = errors.New("an operator has chosen this leader: to end that, run ballast leader transfer " + s.preferred)
 	case time.Now().Before(p.setbacks.waitEnds):
-		w.waits = fmt.Errorf("%s has lost the lead repeatedly, and gets it back after %v: to try now, set preferred_leader again",
-			s.preferred, setbackTime)
-	default:
-		_, w.waits = s.accepted(w.move)
+		w.waits = fmt.Errorf("%s has lost the lead repeatedly, and gets it back at %s: to try now, set preferred_leader again",
+			s.preferred, timetext.Words(p.setbacks.waitEnds.UnixNano()))
 	}
 	if w.waits != nil || p.steady.name != s.preferred || p.steady.term != s.term {
 		p.steady.name, p.steady.term, p.steady.since = s.preferred, s.term, time.Now()

@@ -268,7 +268,8 @@ func newLeaderTransferCommand(a *cli.App) *cobra.Command {
 		Use:   "transfer [MEMBER]",
 		Short: "Hand leadership to another member",
 		Long: "Hand leadership to MEMBER, or to the best voter that can be elected. No call fails. Refused if MEMBER would lead " +
-			"badly, for example because it is unwell or low on disk space.",
+			"badly, for example because it is unwell or low on disk space. After --force, such a leader may hold up writes " +
+			"until it is replaced.",
 		Example: "  ballast leader transfer node-2",
 		Args:    cli.Args("[MEMBER]"),
 	}
