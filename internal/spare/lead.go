@@ -109,6 +109,13 @@ func (vs Voters) CanLead(name string) Candidate {
 // CanReplace reports whether the other voters can elect one of themselves without the named one.
 func (vs Voters) CanReplace(name string) bool { return vs.connected(vs.usable(name), len(vs)/2+1) }
 
+// CanWinWithout reports whether a voter reaches a majority that does not include the absent one.
+func (vs Voters) CanWinWithout(name, absent string) bool {
+	unreached := vs.named(name).Unreached
+	reached := slices.DeleteFunc(vs.usable(absent), func(other string) bool { return slices.Contains(unreached, other) })
+	return len(reached) > len(vs)/2
+}
+
 // unreachedBy returns the voters that v cannot connect to, and those among them that could follow.
 func (vs Voters) unreachedBy(v Voter) (all, running []string) {
 	for _, other := range vs {

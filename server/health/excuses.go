@@ -138,7 +138,7 @@ func (j *judge) noteVacancy(vacant bool) {
 // "". The former leader saw no complaint about itself, so only this member knows of a probation.
 func (j *judge) ownExcuse(cause unwell.Cause) string {
 	switch kind := j.probation.kind; {
-	case time.Duration(j.own.report.GetDisk()) > j.grace():
+	case j.ownDiskIsSlow() && !j.hasWitnesses(j.self):
 		return excuseSlowVote
 	case kind == forStalls && cause != unwell.Unreachable,
 		kind == forSlowness && cause.MayBeLoad() && j.own.cost() < loadLimit*j.period:
@@ -146,6 +146,8 @@ func (j *judge) ownExcuse(cause unwell.Cause) string {
 	}
 	return ""
 }
+
+func (j *judge) ownDiskIsSlow() bool { return time.Duration(j.own.report.GetDisk()) > j.grace() }
 
 // excused remembers why the leader's failed checks have not counted. Like a complaint, it needs
 // patience to begin and to end.

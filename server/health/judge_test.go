@@ -291,6 +291,15 @@ func TestASlowLeaderThatStaysIsExplained(t *testing.T) {
 	}
 }
 
+// The followers see only that it gives no answer.
+func TestALeaderWithASlowDiskGivesWayToAMajorityThatCannotDeposeIt(t *testing.T) {
+	c := newCourt(nil)
+	c.play(2*patience, conditions{"a": {disk: time.Second, silent: true}, "b": {unreached: []string{"c"}}})
+	if cause := c.judges[0].verdict().GivesWay("a", 1); cause != unwell.Disk {
+		t.Errorf("it gives way for %q", cause)
+	}
+}
+
 // A member of 0.12.0 knows nothing of the member addresses, and complains where this one offers.
 func TestAnOlderFollowersComplaintDeposesNobodyAlone(t *testing.T) {
 	c := newCourt(nil)

@@ -117,6 +117,9 @@ func (j *judge) offer() (cause unwell.Cause) {
 		}
 		cause = max(cause, unwell.Cause(r.report.GetOffer())) // any would do, but it should not vary
 	}
+	if cause != "" && j.ownDiskIsSlow() {
+		return unwell.Disk // whatever else the followers see, a successor must do without this disk
+	}
 	return cause
 }
 

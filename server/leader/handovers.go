@@ -95,14 +95,28 @@ func forFlaw(flaw, limit spare.Flaws) func(situation) (wish, bool) {
 }
 
 // givingWay is the wish of an unwell leader that its followers cannot depose. A closed link between
-// the followers may be why they cannot, so it does not count against them.
+// the followers may be why they cannot.
+//
+// The best successor needs nothing from this member. This member's own measurements do not count
+// against that successor, because they show this member's fault too.
 func givingWay(s situation) (wish, bool) {
-	limit := spare.Doubtful
-	if s.unwell.MayBeLoad() {
-		limit = spare.NarrowLink // the link explains the delay, and the successor would need it too
+	m := move{reason: "it is unwell (" + s.unwell.Text() + ")", refused: orGraver(spare.LacksHistory), independent: true}
+	if _, err := s.accepted(m); err != nil {
+		m.independent = false
+		m.refused |= flawsBeside(s.unwell)
 	}
-	m := move{reason: "it is unwell (" + s.unwell.Text() + ")", refused: orGraver(limit) &^ spare.CutOff}
 	return wish{move: m}, s.unwell != ""
+}
+
+// flawsBeside returns the slight flaws that rule out a successor which needs the unwell member.
+func flawsBeside(cause unwell.Cause) spare.Flaws {
+	switch {
+	case cause == unwell.Disk:
+		return spare.Doubtful | spare.CutOff // every write would wait for the same disk
+	case cause.MayBeLoad():
+		return spare.Doubtful | spare.NarrowLink // the link explains the delay
+	}
+	return spare.Doubtful
 }
 
 // Run looks for reasons until ctx ends.

@@ -155,6 +155,16 @@ func TestWhereEachReasonTakesTheLead(t *testing.T) {
 		"all lack that history":       {arrange: func(c *trio) { c.lacksHistory("a", "b", "c") }},
 		"unwell":                      {func(c *trio) { c.unwell, c.statuses["b"] = unwell.Work, nil }, "c", ""},
 		"unwell, followers cut apart": {func(c *trio) { c.unwell = unwell.Work; c.cannotReach("b", "c"); c.cannotReach("c", "b") }, "b", ""},
+		"slow disk, one way closed":   {func(c *trio) { c.unwell = unwell.Disk; c.cannotReach("b", "c") }, "c", ""},
+		"slow disk, both ways closed": {func(c *trio) {
+			c.unwell = unwell.Disk
+			c.cannotReach("b", "c")
+			c.cannotReach("c", "b")
+		}, "", "b cannot reach the member address of c"},
+		"lossy, one way closed": {func(c *trio) { c.unwell, c.doubtful = unwell.Answers, "c"; c.cannotReach("b", "c") }, "c", ""},
+		"unwell, the only other slow": {func(c *trio) {
+			c.unwell, c.statuses["b"], c.doubtful = unwell.Work, nil, "c"
+		}, "", "c has recently been slow"},
 		"unwell, the other behind": {func(c *trio) {
 			c.unwell, c.statuses["b"], c.statuses["c"].Phase = unwell.Reads, nil, ballastv1.Phase_PHASE_CATCHING_UP_FROM_PAGES
 		}, "", "c is catching up"},

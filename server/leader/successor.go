@@ -35,6 +35,8 @@ type move struct {
 	name string
 	// refused has the flaws that the successor must not have.
 	refused spare.Flaws
+	// independent means that the successor must reach a majority without this member.
+	independent bool
 }
 
 // candidate is a voter that could take the lead.
@@ -42,6 +44,8 @@ type candidate struct {
 	spare.Candidate
 	cluster.Answer
 	stalled, preferred bool
+	// independent means that it reaches a majority without this member.
+	independent bool
 	// roundTrip is 0 if it is not known.
 	roundTrip time.Duration
 }
@@ -78,6 +82,7 @@ func (t *Transfers) survey(ctx context.Context, configuration raft.Configuration
 	s.own = voters.CanLead(own.Name)
 	for i, c := range s.others {
 		s.others[i].Candidate = voters.CanLead(cluster.Name(c.Server.ID))
+		s.others[i].independent = voters.CanWinWithout(cluster.Name(c.Server.ID), own.Name)
 	}
 	return s
 }
@@ -91,6 +96,8 @@ func (s survey) accepted(m move) (list []candidate, err error) {
 		}
 		if err := c.Check(m.refused); err != nil {
 			flaws = append(flaws, err.Error())
+		} else if m.independent && !c.independent {
+			flaws = append(flaws, c.Name+" reaches no majority without it")
 		} else {
 			list = append(list, c)
 		}

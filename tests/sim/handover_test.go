@@ -117,6 +117,26 @@ func TestAnUnreachableLeaderGivesWayToFollowersThatAreCutApart(t *testing.T) {
 	})
 }
 
+// The followers do not depose the leader, because only one of them could win an election.
+func TestASickLeaderGivesWayToTheFollowerThatReachesTheOther(t *testing.T) {
+	t.Parallel()
+	for _, s := range sicknesses {
+		if s.name == "lossy link" {
+			continue // chance decides how many tries the handover needs
+		}
+		t.Run(s.name, func(t *testing.T) {
+			scene(t, three, func(w *world) {
+				sick, followers := w.leader(), w.followers()
+				defer followers[0].block(memberPort, followers[1])()
+				time.Sleep(noticeTime)
+				defer s.begin(sick)()
+				w.demandService(recoveryLimit)
+				w.want(w.leader() == followers[1], "%s leads", w.leader().name)
+			})
+		})
+	}
+}
+
 func TestAPreferredLeaderBehindAFirewallCostsOneElection(t *testing.T) {
 	scene(t, three, func(w *world) {
 		preferred, followers := w.leader(), w.followers()
