@@ -77,10 +77,16 @@ func evenly(most time.Duration) func(chance uint64) time.Duration {
 	return func(chance uint64) time.Duration { return time.Duration(chance % uint64(most)) }
 }
 
-// rarely returns a jitter that delays one packet in ten.
+// rarely returns a jitter that delays one of every ten draws. Independent draws would sometimes
+// bunch together, and a link that is late most of the time for seconds does cost the lead.
 func rarely(by time.Duration) func(chance uint64) time.Duration {
+	var draws, late uint64
 	return func(chance uint64) time.Duration {
-		if chance%10 == 0 {
+		if draws%10 == 0 {
+			late = draws + chance%10
+		}
+		draws++
+		if draws-1 == late {
 			return by
 		}
 		return 0
