@@ -96,6 +96,9 @@ func openPipeline(p *peer) (*pipeline, error) {
 		end(err)
 		return nil, err
 	}
+	// This call turns off gRPC's transparent retry, which would wait for an absent member while it
+	// holds a lock that Send needs. The pipeline fails instead, and raft goes on without it.
+	stream.Context()
 	l := &pipeline{
 		peer: p, stream: stream, ctx: ctx, end: end,
 		flight:   newFlight(p.window.roundTrip),
