@@ -166,7 +166,8 @@ func (t *Transfers) findTarget(ctx context.Context, m move) (raft.Server, *outco
 	if _, grave := s.accepted(move{name: m.name, refused: spare.Unelectable}); grave != nil {
 		return raft.Server{}, outcome.Precondition("%s cannot be elected, because %v: repair that first", m.name, grave)
 	}
-	return raft.Server{}, outcome.Precondition("%s would lead badly, because %v: repair that first, or hand over anyway with --force", m.name, err)
+	return raft.Server{}, outcome.Precondition(
+		"%s would lead badly, because %v: repair that first, or hand over anyway with --force", m.name, err)
 }
 
 // best returns the most suitable of these candidates.
