@@ -22,6 +22,9 @@ import (
 	"github.com/ballastdb/ballast/views/doctor"
 )
 
+// The help lists the commands in the order in which newRoot adds them.
+func init() { cobra.EnableCommandSorting = false }
+
 // run executes one command line and returns its exit code.
 func run(ctx context.Context, args []string, io cli.Streams) int {
 	io = io.Guarded()
@@ -66,7 +69,6 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 
 // newRoot builds all commands, in the order in which the help lists them.
 func newRoot(a *cli.App) *cobra.Command {
-	cobra.EnableCommandSorting = false
 	root := &cobra.Command{
 		Use:           "ballast",
 		Short:         "Ballast keeps account balances correct on three or more machines.",
