@@ -85,8 +85,10 @@ func checkLevels(t *testing.T, measured []figures) {
 	}
 }
 
-func (s *site) measure() figures {
-	const roomForIDs = 158
+func (s *shop) measure() figures {
+	const roomForIDs, policyBytes = 158, 512
+	// The manual counts these records apart, and a customer gets at most one.
+	pauses := float64(s.deeds[pauseWithoutPolicy]*policyBytes) / mebibyte
 	for _, name := range []string{"heap", "goroutine"} {
 		profile := s.page("/debug/pprof/" + name + "?gc=1")
 		must(s.t, os.WriteFile(filepath.Join(s.t.ArtifactDir(), s.today()+"."+name), []byte(profile), 0o600))
@@ -101,7 +103,7 @@ func (s *site) measure() figures {
 	}
 	data := s.veteran().DataDir()
 	f := figures{
-		"state MiB":     metrics["ballast_memory_state_bytes"]/mebibyte - roomForIDs,
+		"state MiB":     metrics["ballast_memory_state_bytes"]/mebibyte - roomForIDs - pauses,
 		"heap MiB":      metrics["go_memstats_heap_alloc_bytes"] / mebibyte,
 		"resident MiB":  metrics["process_resident_memory_bytes"] / mebibyte,
 		"goroutines":    metrics["go_goroutines"],

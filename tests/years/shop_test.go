@@ -40,6 +40,8 @@ type customer struct {
 	// payments can be disputed, and charges refunded. The oldest come first.
 	payments, charges []receipt
 	leaving           bool
+	// paused is true once a customer without a top-up policy has had a chargeback.
+	paused bool
 }
 
 // receipt has the amount that a dispute or a refund moves.

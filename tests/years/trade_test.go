@@ -122,8 +122,14 @@ func (s *shop) dispute(c *customer, luck int64) {
 	s.books.Revoked += payment.amount
 	if c.tariff == byCard {
 		s.send(client.NewResumeTopUpPolicy(c.id))
+	} else if !c.paused {
+		c.paused = true
+		s.deeds[pauseWithoutPolicy]++
 	}
 }
+
+// pauseWithoutPolicy counts the customers whose first chargeback has stored a pause.
+const pauseWithoutPolicy = "pause without a policy"
 
 func oldDispute(t tariff) string { return "dispute after a year with " + string(t) }
 
