@@ -17,7 +17,9 @@ var (
 	// The doctor has real time, by which the certificates end within two minutes.
 	ofRealTime = []string{"caller-clock", "certificate-ending", "worker-certificate-ending", "certificates-not-loaded"}
 	// These have a cause only if the machine is short of processor time.
-	ofOverload = []string{"calls-wait", "writes-blocked", "unwell", "disk-slow", "slow-way", "not-replicating", "no-spare", "unreachable"}
+	ofOverload = []string{
+		"calls-wait", "writes-blocked", "unwell", "disk-slow", "slow-way", "not-replicating", "no-spare", "unreachable", "distant-leader",
+	}
 )
 
 // blame fails the test for a condition that the test has not caused.
