@@ -89,6 +89,8 @@ func (j *Judge) followHeldBack(c *change) {
 		k.toldObstacle, k.stillWaits = obstacle, true
 	case e.Kind == format.EntryTopUpOpened:
 		k.toldObstacle, k.stillWaits = ledger.ObstacleNone, false
+	case j.version == 0: // the version is not known, so the wait may end by either rule
+		k.stillWaits = k.stillWaits && c.isLow() && e.Kind != format.EntryTopUpPolicySet
 	case j.version < format.Version12:
 		k.stillWaits = k.stillWaits && c.isLow()
 	case k.edited:
