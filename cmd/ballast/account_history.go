@@ -29,6 +29,7 @@ type historyRow struct {
 	PriceUnits  string `json:"price_units,omitempty"`
 	Currency    string `json:"currency,omitempty"`
 	Spender     string `json:"spender,omitempty"`
+	Origin      string `json:"origin,omitempty"`
 }
 
 func viewHistoryRow(r *ballastv1.HistoryRow, scale uint32) historyRow {
@@ -37,6 +38,9 @@ func viewHistoryRow(r *ballastv1.HistoryRow, scale uint32) historyRow {
 		Reference: r.GetReference(), Count: r.GetCount(), Currency: r.GetCurrency(), Spender: r.GetSpender(),
 	}
 	row.Amount, row.AmountUnits = denomination{scale: scale}.withUnits(r.GetAmount())
+	if r.Origin != nil {
+		row.Origin = strings.ToLower(strings.TrimPrefix(r.GetOrigin().String(), "CREDIT_ORIGIN_"))
+	}
 	if r.Price != nil {
 		row.Price = amount.Format(r.GetPrice(), activity.ScaleOf(r.GetCurrency(), scale))
 		row.PriceUnits = strconv.FormatInt(r.GetPrice(), 10)
@@ -133,6 +137,7 @@ func (v *historyView) grid() *render.Grid {
 	}
 	addColumnIfUsed(g, render.Column{Name: "price", Right: true}, v.Rows, func(r historyRow) string { return r.Price })
 	addColumnIfUsed(g, render.Column{Name: "currency"}, v.Rows, func(r historyRow) string { return r.Currency })
+	addColumnIfUsed(g, render.Column{Name: "origin"}, v.Rows, func(r historyRow) string { return r.Origin })
 	addColumnIfUsed(g, render.Column{Name: "spender"}, v.Rows, func(r historyRow) string { return r.Spender })
 	return g
 }

@@ -14,10 +14,10 @@ func TestAccountHistory(t *testing.T) {
 
 	table := strings.Fields(s.must("account", "history", "ann", "-o", "csv"))
 	want := []string{
-		",reference,count,amount,price,currency,spender",
-		",charge,run-2,1,-4.00,,,",
-		",charge,'=run-1,1,-1.50,,,key",
-		",purchase,,1,50.00,700,JPY,",
+		",reference,count,amount,price,currency,origin,spender",
+		",charge,run-2,1,-4.00,,,,",
+		",charge,'=run-1,1,-1.50,,,,key",
+		",purchase,,1,50.00,700,JPY,pack,",
 	}
 	if len(table) != len(want) {
 		t.Fatalf("the rows are %q", table)

@@ -22,6 +22,14 @@ func (e *Entry) cutCaller(b []byte) ([]byte, error) {
 	return b[:start], nil
 }
 
+// SystemCaller is the caller of the entries that carry no caller's operation, such as expiries and
+// renewals.
+const SystemCaller = "system"
+
+// IsAutomatic reports whether the state has written the entry by itself. It is false for entries
+// from before cluster version 4.
+func (e *Entry) IsAutomatic() bool { return string(e.Caller) == SystemCaller }
+
 // PersonPrefix starts the caller of a person who is signed in to the console.
 const PersonPrefix = "console:"
 

@@ -9,7 +9,7 @@ var (
 	// systemCaller is in the entries that carry no caller's operation, such as expiries and
 	// renewals. An operation of any ledger may be the occasion to write them, so they must not name
 	// that operation's caller.
-	systemCaller = []byte("system")
+	systemCaller = []byte(SystemCaller)
 	// unknownCaller is in the entries of operations that were proposed before the cluster version
 	// was raised, and applied after it. So no entry after the first one with a caller lacks one.
 	unknownCaller = []byte("unknown")

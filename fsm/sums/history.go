@@ -118,6 +118,8 @@ const shownBefore = -1
 // groupKey has the hash of a reference, so that long references take no more memory.
 type groupKey struct {
 	kind      HistoryKind
+	origin    Origin
+	currency  string
 	reference [sha256.Size]byte
 }
 
@@ -176,7 +178,10 @@ func (h *historyPage) add(e *format.Entry) error {
 		}
 		return nil
 	}
-	key := groupKey{row.Kind, sha256.Sum256([]byte(row.Reference))}
+	key := groupKey{kind: row.Kind, origin: row.Origin, reference: sha256.Sum256([]byte(row.Reference))}
+	if g := e.More().Grant; g != nil {
+		key.currency, row.Currency = g.Value.Currency, g.Value.Currency
+	}
 	if at, known := h.groups[key]; known {
 		return h.extend(at, &row)
 	}
@@ -221,6 +226,7 @@ func (h *historyPage) extend(at int, older *HistoryRow) error {
 	}
 	var sum checked
 	sum.add(&row.Amount, older.Amount)
+	sum.add(&row.Price, older.Price)
 	return sum.err
 }
 

@@ -23,8 +23,8 @@ const (
 	Adjustment
 )
 
-// HistoryRow is a day's charges or refunds with one reference, its late expiries, or one other
-// change of the balance.
+// HistoryRow is a day's charges or refunds with one reference, what has followed from that day's
+// operations, or one other change of the customer's credit or money.
 type HistoryRow struct {
 	Kind HistoryKind
 	// Date is the day, such as 2026-11-30. Time is when the newest entry counts, in Unix
@@ -38,46 +38,73 @@ type HistoryRow struct {
 	// Price is what the customer paid, or 0. Currency is empty for the ledger's asset.
 	Price    int64
 	Currency string
+	Origin   Origin
 	// Spender is the account below that made all of the row's entries, if there is one.
 	Spender string
 
 	spender uint32 // the slot of Spender, or 0
-	// isGrouped means that the day's entries of this kind and reference share the row.
+	// isGrouped means that the day's entries with the same groupKey share the row.
 	isGrouped bool
 }
 
-// rowOf returns the row that an entry would have alone. ok is false if the entry is neither a
-// charge nor a change of the balance.
+// rowOf returns the row that an entry would have alone. ok is false if the entry is no charge, and
+// moves neither credit nor money.
 func (h *historyPage) rowOf(e *format.Entry) (row HistoryRow, ok bool, err error) {
-	p, ok := h.roles.mainPosting(e, h.account.slot)
-	if !ok {
+	row = HistoryRow{Kind: Adjustment, Time: e.EffectiveTime(), Count: 1}
+	if row.Price, row.Currency, err = h.moneyPaid(e); err != nil {
+		return row, false, err
+	}
+	p, movesCredit := h.roles.mainPosting(e, h.account.slot)
+	isRepayment := e.Kind == format.EntryCredit && e.IsAutomatic() // to the source of a revoked top-up
+	switch {
+	case movesCredit:
+		row.Amount, row.spender = p.column.change(p.amount), p.spender
+		if !isRepayment {
+			row.Kind = h.roles.historyKind(e, p.column)
+		}
+	case row.Price == 0:
 		return row, false, nil
+	case e.Kind == format.EntryGrantScheduled, e.Kind == format.EntryAllowanceGranted:
+		row.Kind = Purchase
 	}
-	row = HistoryRow{
-		Kind: h.roles.historyKind(e, p.column), Date: h.calendar.dayOf(p.booked).date, Time: p.booked,
-		Amount: p.column.change(p.amount), Count: 1, spender: p.spender,
+	row.Date = h.calendar.dayOf(row.Time).date
+	if row.Kind == Charge || row.Kind == Refund {
+		return row, true, h.describeUsage(&row, e)
 	}
-	if row.Kind != Charge && row.Kind != Refund {
-		row.isGrouped = isLateExpiry(e)
-		row.Reference = publicReference(e)
-		row.Price, row.Currency = moneyPaid(e, &row)
+	row.isGrouped = isRepayment || isConsequence(e)
+	row.Reference = publicReference(e)
+	if row.Kind == Transfer {
 		return row, true, nil
 	}
+	return row, true, h.describePayment(&row, e)
+}
+
+// describeUsage completes the row of a charge or a refund.
+func (h *historyPage) describeUsage(row *HistoryRow, e *format.Entry) (err error) {
 	row.isGrouped = true
 	if row.Reference, err = h.references.Of(e); err != nil {
-		return row, false, err
+		return err
 	}
 	hasTwin, err := h.hasCountedTwin(e)
 	if hasTwin {
 		row.Count = 0
 	}
-	return row, true, err
+	return err
 }
 
-// isLateExpiry reports whether an operation has given credit back to a grant that had ended. The
-// refund of a run does that once for each step.
-func isLateExpiry(e *format.Entry) bool {
-	return e.Kind == format.EntryGrantExpired && e.More().Due == 0
+// isConsequence reports whether the state has written an entry by itself, because an operation gave
+// credit back or reduced a plan. The refund of a run causes such entries for each of its steps.
+func isConsequence(e *format.Entry) bool {
+	if e.More().Due != 0 {
+		return false
+	}
+	switch e.Kind {
+	case format.EntryGrantExpired:
+		return true
+	case format.EntryGrantRevoked:
+		return e.IsAutomatic()
+	}
+	return e.AddsToGrant() && e.Extension.Grant.Price == 0
 }
 
 // hasCountedTwin reports whether another entry counts for the same charge or refund. A charge above
@@ -139,26 +166,4 @@ func publicReference(e *format.Entry) string {
 		return ""
 	}
 	return string(e.Reference)
-}
-
-// moneyPaid returns the money that the customer paid in an entry, or 0. It is negative if money
-// went back.
-func moneyPaid(e *format.Entry, row *HistoryRow) (price int64, currency string) {
-	x, kind := e.More(), row.Kind
-	isRevocation := kind == Adjustment && e.Kind == format.EntryGrantRevoked && x.Grant != nil
-	switch {
-	case kind == Purchase && e.Kind == format.EntryTopUpSucceeded && x.Terms != nil:
-		return x.Terms.Price, x.Terms.Currency
-	case kind == Purchase && x.Grant != nil:
-		return x.Grant.Price, x.Grant.Value.Currency
-	case x.Chargeback != nil && e.Kind == format.EntryReversal && row.Amount > 0:
-		return x.Chargeback.Amount, x.Chargeback.Currency
-	case e.Kind == format.EntryChargeback && row.Amount < 0: // the payment's source has the other sign
-		return -x.Chargeback.Amount, x.Chargeback.Currency
-	case isRevocation && x.Grant.HasReturned:
-		return -x.Grant.Returned, x.Grant.Value.Currency
-	case isRevocation:
-		return x.Grant.Value.Change, x.Grant.Value.Currency
-	}
-	return 0, ""
 }

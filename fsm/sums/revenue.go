@@ -277,7 +277,9 @@ func (r *RevenueReport) takeBack(slot uint32, toPlain, toDisputed int64) Positio
 // count counts what an entry means for one of its accounts, and takes that account back to before
 // the entry.
 func (r *RevenueReport) count(e *format.Entry, slot uint32) {
-	s := r.valueOf(e, slot)
+	s := &r.side
+	s.explain(e, slot, r.roles)
+	r.tally.err = cmp.Or(r.tally.err, s.err)
 	change := r.takeBack(slot, s.toPlain, s.disputed)
 	r.addPosition(&s.values[0].change, &change)
 

@@ -83,7 +83,7 @@ type view struct {
 	// goOn returns an error if reading should stop.
 	goOn  func() error
 	steps int
-	// records and side are the memory of recordsOf and valueOf.
+	// records and side are the memory of recordsOf and side.explain.
 	records []record
 	side    side
 }

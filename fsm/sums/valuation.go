@@ -2,7 +2,6 @@ package sums
 
 import (
 	"bytes"
-	"cmp"
 	"math/bits"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -96,12 +95,11 @@ func sideOfGrant(e *format.Entry) entrySide {
 	return debitSide
 }
 
-// valueOf returns what an entry means for the account at slot. The changes in position are only
-// those of its grants. The result is valid until the next call.
-func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
-	s, pays := &r.side, e.HasDebit && e.DebitSlot == slot
+// explain sets what an entry means for the account at slot. The changes in position are only those
+// of its grants.
+func (s *side) explain(e *format.Entry, slot uint32, roles roles) {
+	pays := e.HasDebit && e.DebitSlot == slot
 	s.setChanges(e, slot)
-	r.tally.err = cmp.Or(r.tally.err, s.err)
 	if x := e.More(); !pays && x.OtherDebt > 0 && x.Grant != nil && fills(e) && !e.AddsToGrant() {
 		s.nameOtherDebt(e)
 	}
@@ -122,15 +120,14 @@ func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
 		s.explainGrants(LineOpeningBalances, 1)
 		s.in("").lines[LineOpeningBalances] += s.toPlain
 	case e.More().Chargeback != nil:
-		s.nameChargeback(e, pays, r.roles[other])
-	case r.roles[other] == customer:
+		s.nameChargeback(e, pays, roles[other])
+	case roles[other] == customer:
 		s.nameTransfer(e, pays)
-	case r.roles[other] == expired:
+	case roles[other] == expired:
 		s.explainGrants(LineBreakage, -1)
-	case r.roles[other] == credits:
+	case roles[other] == credits:
 		s.namePayment(e, pays)
 	}
-	return s
 }
 
 // valueParts counts the grants that paid in an entry, or got money back.

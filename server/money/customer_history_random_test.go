@@ -81,7 +81,7 @@ func (r *replay) expectedHistory(feed []*ballastv1.Entry, account string, zone *
 		rows = slices.Insert(rows, 0, row)
 	}
 	for i := range rows {
-		if rows[i].kind == "late expiry" { // the history's kinds do not tell it from other expiries
+		if strings.HasPrefix(rows[i].kind, "late") { // the history's kinds do not tell it from others
 			rows[i].kind = "other"
 		}
 	}
@@ -108,9 +108,31 @@ func (r *replay) expectedRow(e *ballastv1.Entry, account string, zone *time.Loca
 	case strings.HasSuffix(e.GetDebitAccount(), "/debits"):
 		row.kind, row.reference = "refund", r.referenceOf(e)
 	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED && e.GetDueTime() == 0:
-		row.kind = "late expiry"
+		row.kind = lateKind(e)
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED && e.GetDueTime() == 0 && !strings.HasPrefix(e.GetOperationId(), "op-"):
+		row.kind = lateKind(e)
 	}
-	return row, row.amount != 0 || e.GetUncharged() != 0
+	return row, row.amount != 0 || e.GetUncharged() != 0 || movesMoney(e)
+}
+
+// lateKind tells apart the rows of what has expired or was revoked because it came back.
+func lateKind(e *ballastv1.Entry) string {
+	g := e.GetGrant()
+	origin := g.GetOrigin()
+	if origin == ballastv1.GrantOrigin_GRANT_ORIGIN_ROLLOVER {
+		origin = ballastv1.GrantOrigin_GRANT_ORIGIN_ALLOWANCE
+	}
+	return fmt.Sprint("late ", e.GetKind(), origin, g.GetValue().GetCurrency())
+}
+
+// movesMoney reports whether an entry without credit has sold something, or returned money.
+func movesMoney(e *ballastv1.Entry) bool {
+	value := e.GetGrant().GetValue()
+	switch e.GetKind() {
+	case ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED, ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED:
+		return value.GetChange() != 0 || value.GetReturned() != 0
+	}
+	return e.GetChargeback() != nil
 }
 
 // compareHistory reads an account's history in pages of a random size. Unless the account is quiet,

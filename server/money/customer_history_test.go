@@ -61,6 +61,9 @@ func rowInWords(row *ballastv1.HistoryRow) string {
 	if row.Price != nil {
 		text += fmt.Sprintf(" for %d%s", row.GetPrice(), row.GetCurrency())
 	}
+	if row.Origin != nil {
+		text += " from " + strings.ToLower(strings.TrimPrefix(row.GetOrigin().String(), "CREDIT_ORIGIN_"))
+	}
 	if row.Spender != nil {
 		text += " by " + row.GetSpender()
 	}
@@ -115,10 +118,11 @@ func TestHistoryHasARowForEachRunAndDay(t *testing.T) {
 		withReference("ticket-7", fakes.Op("sorry-1", &ballastv1.Refund{Charge: "step-1"})),
 		fakes.Op("sorry-2", &ballastv1.Refund{Charge: "step-4", Amount: new(int64(5))}))
 
-	r.wantHistory(t, "ann", "", "03-08 purchase 1000", "03-08 charge -15 in 2 of run-2", "03-08 charge -3 in 2",
+	r.wantHistory(t, "ann", "", "03-08 purchase 1000 for 1000", "03-08 charge -15 in 2 of run-2", "03-08 charge -3 in 2",
 		"03-08 charge -35 in 2 of run-1 by key-1", "03-08 refund 20 in 2 of run-1 by key-1")
-	r.wantHistory(t, "ann", "Asia/Tokyo", "03-08 purchase 1000", "03-08 charge -15 of run-1 by key-1", "03-08 charge -15 in 2 of run-2",
-		"03-08 charge -3 in 2", "03-09 charge -20 of run-1 by key-1", "03-09 refund 20 in 2 of run-1 by key-1")
+	r.wantHistory(t, "ann", "Asia/Tokyo", "03-08 purchase 1000 for 1000", "03-08 charge -15 of run-1 by key-1",
+		"03-08 charge -15 in 2 of run-2", "03-08 charge -3 in 2", "03-09 charge -20 of run-1 by key-1",
+		"03-09 refund 20 in 2 of run-1 by key-1")
 	r.wantHistory(t, "key-2", "", "03-08 charge -8 of run-2")
 	r.wantHistory(t, "bob", "")
 
@@ -157,12 +161,72 @@ func TestHistoryHasKindsAndPrices(t *testing.T) {
 	}))
 	r.Pass(t, 72*time.Hour)
 
-	r.wantHistory(t, "ann", "", "03-08 adjustment 70", "03-08 adjustment 80", "03-08 gift 200",
-		"03-08 purchase 500 of invoice-1 for 400EUR",
-		"03-08 purchase 500 for 400EUR", "03-08 purchase 500 for 400EUR", "03-08 adjustment -250 for -200EUR",
-		"03-08 adjustment -500 for -100EUR", "03-08 adjustment -500 for -400EUR", "03-08 adjustment 500 for 400EUR",
-		"03-08 transfer -30", "03-08 adjustment -40", "03-09 expiry -200", "03-10 purchase 500 for 400EUR")
-	r.wantHistory(t, "bob", "", "03-08 transfer 30", "03-08 purchase 90 for 60JPY", "03-08 purchase 50 for 45EUR")
+	r.wantHistory(t, "ann", "", "03-08 adjustment 70", "03-08 adjustment 80 from pack", "03-08 gift 200 from pack",
+		"03-08 purchase 500 of invoice-1 for 400EUR from pack", "03-08 purchase 500 for 400EUR from pack",
+		"03-08 purchase 500 for 400EUR from pack", "03-08 purchase 0 for 400EUR from pack", "03-08 adjustment -250 for -200EUR from pack",
+		"03-08 adjustment -500 for -100EUR from pack", "03-08 adjustment -500 for -400EUR from pack", "03-08 adjustment 500 for 400EUR from pack",
+		"03-08 transfer -30", "03-08 adjustment -40 for -40", "03-09 expiry -200 from pack", "03-10 purchase 500 from pack")
+	r.wantHistory(t, "bob", "", "03-08 transfer 30", "03-08 purchase 90 for 60JPY from plan", "03-08 purchase 50 for 45EUR from top_up")
+}
+
+func TestHistoryHasMoneyThatMovesNoCredit(t *testing.T) {
+	r := newCustomers(t, sums.Config{})
+	pack := func(id string, lasts time.Duration, startsAt int64) *ballastv1.Operation {
+		return fakes.Op(id, &ballastv1.CreateGrant{
+			Account: "ann", Amount: 500, Price: new(int64(400)), Currency: "EUR", ExpiresIn: int64(lasts), StartsAt: startsAt,
+		})
+	}
+	refund := func(grant string) *ballastv1.Operation {
+		return fakes.Op(grant+"/back", &ballastv1.RevokeGrant{Grant: grant, Refund: new(int64(400)), Currency: new("EUR")})
+	}
+	plan := func(id string, amount, price int64) *ballastv1.Operation {
+		return fakes.Op(id, &ballastv1.SetAllowance{
+			Account: "bob", Amount: amount, Every: "1d", Price: &price, Currency: new("EUR"), Prorate: new(true),
+		})
+	}
+	r.apply(t, pack("used", 0, 0), fakes.Debit("job", "ann", 500), pack("lapsed", time.Hour, 0), pack("disputed", time.Hour, 0),
+		pack("later", 0, r.Now.Add(48*time.Hour).UnixNano()),
+		plan("small", 1000, 2000), fakes.Debit("all", "bob", 1000), plan("smaller", 500, 1000), plan("dearer", 1000, 3000))
+	r.Pass(t, 2*time.Hour)
+	r.apply(t, refund("used"), refund("lapsed"), refund("later"),
+		fakes.Op("dispute", &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: "disputed"}}))
+
+	bought, expired := "03-08 purchase 500 for 400EUR from pack", "03-08 expiry -500 from pack"
+	back := "03-08 adjustment 0 for -400EUR from pack"
+	r.wantHistory(t, "ann", "", bought, "03-08 charge -500", bought, bought, "03-08 purchase 0 for 400EUR from pack", expired, expired,
+		back, back, back, back)
+	r.wantHistory(t, "bob", "", "03-08 purchase 1000 for 2000EUR from plan", "03-08 charge -1000", "03-08 purchase 0 for 1000EUR from plan")
+}
+
+// Face value is no money unless the ledger counts a currency.
+func TestHistoryOfCreditsHasOnlyStatedPrices(t *testing.T) {
+	r := newCustomers(t, sums.Config{})
+	r.apply(t, fakes.Op("ledger", &ballastv1.CreateLedger{Name: "credits", Asset: "credits"}),
+		fakes.Op("open", &ballastv1.CreateAccount{Account: "cy", Ledger: "credits"}), fakes.Credit("plain", "cy", 70),
+		fakes.Op("pack", &ballastv1.CreateGrant{Account: "cy", Amount: 500, Price: new(int64(400)), Currency: "EUR"}),
+		fakes.Op("dispute", &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: "plain"}}))
+	r.wantHistory(t, "cy", "", "03-08 purchase 70", "03-08 purchase 500 for 400EUR from pack", "03-08 adjustment -70")
+}
+
+// The smaller plan takes each refunded step back at once.
+func TestHistoryHasOneRowForRefundsIntoAReducedPlan(t *testing.T) {
+	r := newCustomers(t, sums.Config{})
+	plan := func(id string, amount, price int64) *ballastv1.Operation {
+		return fakes.Op(id, &ballastv1.SetAllowance{
+			Account: "ann", Amount: amount, Every: "1d", Price: &price, Currency: new("EUR"), Prorate: new(true),
+		})
+	}
+	r.apply(t, plan("large", 40, 400))
+	for step := range 40 {
+		r.apply(t, withReference("run-1", fakes.Debit(fmt.Sprint("step-", step), "ann", 1)))
+	}
+	r.apply(t, plan("small", 10, 100))
+	request := &ballastv1.RefundReferenceRequest{Account: "ann", Reference: "run-1", Id: "ticket"}
+	if _, err := ballastv1.NewCustomerServiceClient(r.Conn).RefundReference(fakes.Context(t), request); err != nil {
+		t.Fatal(err)
+	}
+	r.wantHistory(t, "ann", "", "03-08 purchase 40 for 400EUR from plan", "03-08 charge -40 in 40 of run-1",
+		"03-08 adjustment -30 in 30 for -300EUR from plan", "03-08 refund 40 in 40 of run-1")
 }
 
 // Each refunded step expires at once. A grant's own end keeps its row.
@@ -181,15 +245,16 @@ func TestHistoryHasOneRowForRefundsIntoExpiredCredit(t *testing.T) {
 	if _, err := ballastv1.NewCustomerServiceClient(r.Conn).RefundReference(fakes.Context(t), request); err != nil {
 		t.Fatal(err)
 	}
-	r.wantHistory(t, "ann", "", "03-08 gift 100", "03-08 gift 7", "03-08 charge -45 in 3 of run-1", "03-08 expiry -55", "03-08 expiry -7",
-		"03-08 refund 45 in 3 of run-1", "03-08 expiry -45 in 6")
+	r.wantHistory(t, "ann", "", "03-08 gift 100 from pack", "03-08 gift 7 from pack", "03-08 charge -45 in 3 of run-1",
+		"03-08 expiry -55 from pack", "03-08 expiry -7 from pack", "03-08 refund 45 in 3 of run-1", "03-08 expiry -45 in 6 from pack")
 }
 
-// The money of a dispute goes back to the customer, so the price is not the source's.
-func TestHistoryOfASourceHasNoPriceOfAChargeback(t *testing.T) {
-	r := newCustomers(t, sums.Config{})
+// topUpFromBob lets bob pay for a top-up of 50 for ann, and returns its id. With a lifetime, the
+// top-up buys a grant.
+func (r *reporting) topUpFromBob(t *testing.T, lifetime time.Duration) string {
+	t.Helper()
 	policy := topUpPolicy("ann")
-	policy.Threshold, policy.Amount, policy.SourceAccount = 10, 50, "bob"
+	policy.Threshold, policy.Amount, policy.SourceAccount, policy.ExpiresIn = 10, 50, "bob", int64(lifetime)
 	r.apply(t, fakes.Credit("funds", "bob", 100), fakes.Op("policy", policy))
 	leased, err := r.Money.LeaseTopUps(fakes.Context(t), &ballastv1.LeaseTopUpsRequest{Limit: 1, Timeout: int64(time.Minute)})
 	if err != nil {
@@ -199,11 +264,27 @@ func TestHistoryOfASourceHasNoPriceOfAChargeback(t *testing.T) {
 	r.apply(t, fakes.Op("paid", &ballastv1.SettleTopUp{
 		TopUp: top.GetId(), Lease: top.GetLease(), Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED,
 	}))
-	r.apply(t, fakes.Op("dispute", &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: top.GetId()}, Amount: new(int64(20))}))
+	return top.GetId()
+}
+
+// A top-up from a source is a transfer in the books, and so is its chargeback.
+func TestHistoryOfATopUpFromASourceHasNoPrices(t *testing.T) {
+	r := newCustomers(t, sums.Config{})
+	topUp := r.topUpFromBob(t, 0)
+	r.apply(t, fakes.Op("dispute", &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: topUp}, Amount: new(int64(20))}))
 	r.apply(t, fakes.Op("won", &ballastv1.Reverse{Sequence: r.Fsm.Head().Sequence}))
 
-	r.wantHistory(t, "ann", "", "03-08 purchase 50", "03-08 adjustment -20 for -20", "03-08 adjustment 20 for 20")
-	r.wantHistory(t, "bob", "", "03-08 purchase 100", "03-08 transfer -50", "03-08 adjustment 20", "03-08 adjustment -20")
+	r.wantHistory(t, "ann", "", "03-08 purchase 50 from top_up", "03-08 adjustment -20 from top_up", "03-08 adjustment 20 from top_up")
+	r.wantHistory(t, "bob", "", "03-08 purchase 100 for 100", "03-08 transfer -50", "03-08 adjustment 20 from top_up",
+		"03-08 adjustment -20 from top_up")
+}
+
+func TestHistoryOfASourceHasNoPurchaseOfCreditThatReturns(t *testing.T) {
+	r := newCustomers(t, sums.Config{})
+	topUp := r.topUpFromBob(t, 24*time.Hour)
+	r.apply(t, fakes.Debit("step-1", "ann", 5), fakes.Debit("step-2", "ann", 7), fakes.Op("end", &ballastv1.RevokeGrant{Grant: topUp}),
+		fakes.Op("sorry-1", &ballastv1.Refund{Charge: "step-1"}), fakes.Op("sorry-2", &ballastv1.Refund{Charge: "step-2"}))
+	r.wantHistory(t, "bob", "", "03-08 purchase 100 for 100", "03-08 transfer -50", "03-08 transfer 38", "03-08 adjustment 12 in 2 for 12")
 }
 
 func TestHistoryHidesWhatStaffWrote(t *testing.T) {
@@ -215,8 +296,8 @@ func TestHistoryHidesWhatStaffWrote(t *testing.T) {
 		withReference("run-1", fakes.Debit("step", "ann", 20)), byConsole("b", &ballastv1.Refund{Charge: "step"}),
 		withReference("order-7", fakes.Credit("console-game", "ann", 5)))
 	r.Pass(t, time.Hour)
-	r.wantHistory(t, "ann", "", "03-08 gift 50", "03-08 charge -20 of run-1", "03-08 refund 20 of run-1", "03-08 purchase 5 of order-7",
-		"03-08 expiry -50")
+	r.wantHistory(t, "ann", "", "03-08 gift 50 from pack", "03-08 charge -20 of run-1", "03-08 refund 20 of run-1",
+		"03-08 purchase 5 of order-7 for 5", "03-08 expiry -50 from pack")
 }
 
 // When many grants end at once, the balance changes before the entries are written.
@@ -238,7 +319,7 @@ func TestHistoryHasEntriesThatAreNotWrittenYet(t *testing.T) {
 			t.Error("ann's entries are written already")
 		}
 	})
-	const want = "[03-09 expiry -9 03-08 expiry -9 03-08 gift 9 03-08 gift 9]"
+	const want = "[03-09 expiry -9 from pack 03-08 expiry -9 from pack 03-08 gift 9 from pack 03-08 gift 9 from pack]"
 	inWords := func(rows []*ballastv1.HistoryRow) (words []string) {
 		for _, row := range rows {
 			words = append(words, rowInWords(row))

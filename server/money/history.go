@@ -78,6 +78,9 @@ func historyRowProto(row *sums.HistoryRow) *ballastv1.HistoryRow {
 		Kind: ballastv1.HistoryKind(row.Kind), Date: row.Date, Time: row.Time, Amount: row.Amount, Reference: row.Reference,
 		Count: row.Count, Spender: unlessZero(row.Spender),
 	}
+	if row.Origin != 0 {
+		p.Origin = new(ballastv1.CreditOrigin(row.Origin))
+	}
 	if row.Price != 0 {
 		p.Price, p.Currency = new(row.Price), unlessZero(row.Currency)
 	}

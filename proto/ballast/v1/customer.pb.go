@@ -96,6 +96,63 @@ func (HistoryKind) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_customer_proto_rawDescGZIP(), []int{0}
 }
 
+// CreditOrigin says where the credit of a row in a customer's history came from.
+type CreditOrigin int32
+
+const (
+	// Never sent.
+	CreditOrigin_CREDIT_ORIGIN_UNSPECIFIED CreditOrigin = 0
+	// An allowance, or its rollover.
+	CreditOrigin_CREDIT_ORIGIN_PLAN CreditOrigin = 1
+	// A grant that a caller made, whether it was paid or free.
+	CreditOrigin_CREDIT_ORIGIN_PACK CreditOrigin = 2
+	// A top-up.
+	CreditOrigin_CREDIT_ORIGIN_TOP_UP CreditOrigin = 3
+)
+
+// Enum value maps for CreditOrigin.
+var (
+	CreditOrigin_name = map[int32]string{
+		0: "CREDIT_ORIGIN_UNSPECIFIED",
+		1: "CREDIT_ORIGIN_PLAN",
+		2: "CREDIT_ORIGIN_PACK",
+		3: "CREDIT_ORIGIN_TOP_UP",
+	}
+	CreditOrigin_value = map[string]int32{
+		"CREDIT_ORIGIN_UNSPECIFIED": 0,
+		"CREDIT_ORIGIN_PLAN":        1,
+		"CREDIT_ORIGIN_PACK":        2,
+		"CREDIT_ORIGIN_TOP_UP":      3,
+	}
+)
+
+func (x CreditOrigin) Enum() *CreditOrigin {
+	p := new(CreditOrigin)
+	*p = x
+	return p
+}
+
+func (x CreditOrigin) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CreditOrigin) Descriptor() protoreflect.EnumDescriptor {
+	return file_ballast_v1_customer_proto_enumTypes[1].Descriptor()
+}
+
+func (CreditOrigin) Type() protoreflect.EnumType {
+	return &file_ballast_v1_customer_proto_enumTypes[1]
+}
+
+func (x CreditOrigin) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CreditOrigin.Descriptor instead.
+func (CreditOrigin) EnumDescriptor() ([]byte, []int) {
+	return file_ballast_v1_customer_proto_rawDescGZIP(), []int{1}
+}
+
 // ListHistoryRequest selects an account and a page.
 type ListHistoryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -180,7 +237,8 @@ func (x *ListHistoryRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
-// HistoryRow is a day's charges or refunds with one reference, an expiry, or one other change.
+// HistoryRow is a day's charges or refunds with one reference, an expiry, or one other change of
+// the customer's credit or money.
 type HistoryRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// What happened.
@@ -189,19 +247,24 @@ type HistoryRow struct {
 	Date string `protobuf:"bytes,2,opt,name=date,proto3" json:"date,omitempty"`
 	// When the row's newest entry counts, Unix nanoseconds.
 	Time int64 `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`
-	// What the row added to the balance, minor units. It is negative for charges.
+	// What the row added to the balance, minor units. It is negative for charges, and 0 if only money
+	// moved.
 	Amount int64 `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
 	// The reference. Charges and refunds have the reference in whose total they count. Empty: none.
 	Reference string `protobuf:"bytes,5,opt,name=reference,proto3" json:"reference,omitempty"`
-	// Number of charges, refunds or expiries. It is 1 for the other kinds.
+	// Number of charges, refunds, expiries or revocations that the row combines.
 	Count uint32 `protobuf:"varint,6,opt,name=count,proto3" json:"count,omitempty"`
-	// What the customer paid. It is negative if money went back. Absent: the entry has no price.
+	// What the customer paid. It is negative if money went back. Credit without a stated price costs
+	// its face value if the ledger counts a currency. Absent: no money moved.
 	Price *int64 `protobuf:"varint,7,opt,name=price,proto3,oneof" json:"price,omitempty"`
 	// The currency of `price`, which has its decimals. Absent: the ledger's asset.
 	Currency *string `protobuf:"bytes,8,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
 	// The subaccount that made all of the row's charges, refunds or its transfer. Absent: the account
 	// itself made them, or several accounts did.
-	Spender       *string `protobuf:"bytes,9,opt,name=spender,proto3,oneof" json:"spender,omitempty"`
+	Spender *string `protobuf:"bytes,9,opt,name=spender,proto3,oneof" json:"spender,omitempty"`
+	// Where the credit came from that the row adds or takes back. Absent: the row is a charge, a
+	// refund or a transfer, or it is about a plain credit.
+	Origin        *CreditOrigin `protobuf:"varint,10,opt,name=origin,proto3,enum=ballast.v1.CreditOrigin,oneof" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -297,6 +360,13 @@ func (x *HistoryRow) GetSpender() string {
 		return *x.Spender
 	}
 	return ""
+}
+
+func (x *HistoryRow) GetOrigin() CreditOrigin {
+	if x != nil && x.Origin != nil {
+		return *x.Origin
+	}
+	return CreditOrigin_CREDIT_ORIGIN_UNSPECIFIED
 }
 
 // ListHistoryResponse is a page of a customer's history.
@@ -412,7 +482,7 @@ const file_ballast_v1_customer_proto_rawDesc = "" +
 	"\tpage_size\x18\x03 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x04 \x01(\tR\tpageToken\x129\n" +
-	"\vconsistency\x18\x05 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\xab\x02\n" +
+	"\vconsistency\x18\x05 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\xed\x02\n" +
 	"\n" +
 	"HistoryRow\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.ballast.v1.HistoryKindR\x04kind\x12\x12\n" +
@@ -423,11 +493,14 @@ const file_ballast_v1_customer_proto_rawDesc = "" +
 	"\x05count\x18\x06 \x01(\rR\x05count\x12\x19\n" +
 	"\x05price\x18\a \x01(\x03H\x00R\x05price\x88\x01\x01\x12\x1f\n" +
 	"\bcurrency\x18\b \x01(\tH\x01R\bcurrency\x88\x01\x01\x12\x1d\n" +
-	"\aspender\x18\t \x01(\tH\x02R\aspender\x88\x01\x01B\b\n" +
+	"\aspender\x18\t \x01(\tH\x02R\aspender\x88\x01\x01\x125\n" +
+	"\x06origin\x18\n" +
+	" \x01(\x0e2\x18.ballast.v1.CreditOriginH\x03R\x06origin\x88\x01\x01B\b\n" +
 	"\x06_priceB\v\n" +
 	"\t_currencyB\n" +
 	"\n" +
-	"\b_spender\"\xf8\x01\n" +
+	"\b_spenderB\t\n" +
+	"\a_origin\"\xf8\x01\n" +
 	"\x13ListHistoryResponse\x12*\n" +
 	"\x04rows\x18\x01 \x03(\v2\x16.ballast.v1.HistoryRowR\x04rows\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1c\n" +
@@ -444,7 +517,12 @@ const file_ballast_v1_customer_proto_rawDesc = "" +
 	"\x11HISTORY_KIND_GIFT\x10\x04\x12\x17\n" +
 	"\x13HISTORY_KIND_EXPIRY\x10\x05\x12\x19\n" +
 	"\x15HISTORY_KIND_TRANSFER\x10\x06\x12\x1b\n" +
-	"\x17HISTORY_KIND_ADJUSTMENT\x10\a2\xae\x02\n" +
+	"\x17HISTORY_KIND_ADJUSTMENT\x10\a*w\n" +
+	"\fCreditOrigin\x12\x1d\n" +
+	"\x19CREDIT_ORIGIN_UNSPECIFIED\x10\x00\x12\x16\n" +
+	"\x12CREDIT_ORIGIN_PLAN\x10\x01\x12\x16\n" +
+	"\x12CREDIT_ORIGIN_PACK\x10\x02\x12\x18\n" +
+	"\x14CREDIT_ORIGIN_TOP_UP\x10\x032\xae\x02\n" +
 	"\x0fCustomerService\x12N\n" +
 	"\vListHistory\x12\x1e.ballast.v1.ListHistoryRequest\x1a\x1f.ballast.v1.ListHistoryResponse\x12Z\n" +
 	"\x0fRefundReference\x12\".ballast.v1.RefundReferenceRequest\x1a#.ballast.v1.RefundReferenceResponse\x12o\n" +
@@ -462,36 +540,38 @@ func file_ballast_v1_customer_proto_rawDescGZIP() []byte {
 	return file_ballast_v1_customer_proto_rawDescData
 }
 
-var file_ballast_v1_customer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_ballast_v1_customer_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_ballast_v1_customer_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_ballast_v1_customer_proto_goTypes = []any{
 	(HistoryKind)(0),                       // 0: ballast.v1.HistoryKind
-	(*ListHistoryRequest)(nil),             // 1: ballast.v1.ListHistoryRequest
-	(*HistoryRow)(nil),                     // 2: ballast.v1.HistoryRow
-	(*ListHistoryResponse)(nil),            // 3: ballast.v1.ListHistoryResponse
-	(Consistency)(0),                       // 4: ballast.v1.Consistency
-	(*ReadState)(nil),                      // 5: ballast.v1.ReadState
-	(*RefundReferenceRequest)(nil),         // 6: ballast.v1.RefundReferenceRequest
-	(*PreviewReferenceRefundRequest)(nil),  // 7: ballast.v1.PreviewReferenceRefundRequest
-	(*RefundReferenceResponse)(nil),        // 8: ballast.v1.RefundReferenceResponse
-	(*PreviewReferenceRefundResponse)(nil), // 9: ballast.v1.PreviewReferenceRefundResponse
+	(CreditOrigin)(0),                      // 1: ballast.v1.CreditOrigin
+	(*ListHistoryRequest)(nil),             // 2: ballast.v1.ListHistoryRequest
+	(*HistoryRow)(nil),                     // 3: ballast.v1.HistoryRow
+	(*ListHistoryResponse)(nil),            // 4: ballast.v1.ListHistoryResponse
+	(Consistency)(0),                       // 5: ballast.v1.Consistency
+	(*ReadState)(nil),                      // 6: ballast.v1.ReadState
+	(*RefundReferenceRequest)(nil),         // 7: ballast.v1.RefundReferenceRequest
+	(*PreviewReferenceRefundRequest)(nil),  // 8: ballast.v1.PreviewReferenceRefundRequest
+	(*RefundReferenceResponse)(nil),        // 9: ballast.v1.RefundReferenceResponse
+	(*PreviewReferenceRefundResponse)(nil), // 10: ballast.v1.PreviewReferenceRefundResponse
 }
 var file_ballast_v1_customer_proto_depIdxs = []int32{
-	4, // 0: ballast.v1.ListHistoryRequest.consistency:type_name -> ballast.v1.Consistency
-	0, // 1: ballast.v1.HistoryRow.kind:type_name -> ballast.v1.HistoryKind
-	2, // 2: ballast.v1.ListHistoryResponse.rows:type_name -> ballast.v1.HistoryRow
-	5, // 3: ballast.v1.ListHistoryResponse.state:type_name -> ballast.v1.ReadState
-	1, // 4: ballast.v1.CustomerService.ListHistory:input_type -> ballast.v1.ListHistoryRequest
-	6, // 5: ballast.v1.CustomerService.RefundReference:input_type -> ballast.v1.RefundReferenceRequest
-	7, // 6: ballast.v1.CustomerService.PreviewReferenceRefund:input_type -> ballast.v1.PreviewReferenceRefundRequest
-	3, // 7: ballast.v1.CustomerService.ListHistory:output_type -> ballast.v1.ListHistoryResponse
-	8, // 8: ballast.v1.CustomerService.RefundReference:output_type -> ballast.v1.RefundReferenceResponse
-	9, // 9: ballast.v1.CustomerService.PreviewReferenceRefund:output_type -> ballast.v1.PreviewReferenceRefundResponse
-	7, // [7:10] is the sub-list for method output_type
-	4, // [4:7] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	5,  // 0: ballast.v1.ListHistoryRequest.consistency:type_name -> ballast.v1.Consistency
+	0,  // 1: ballast.v1.HistoryRow.kind:type_name -> ballast.v1.HistoryKind
+	1,  // 2: ballast.v1.HistoryRow.origin:type_name -> ballast.v1.CreditOrigin
+	3,  // 3: ballast.v1.ListHistoryResponse.rows:type_name -> ballast.v1.HistoryRow
+	6,  // 4: ballast.v1.ListHistoryResponse.state:type_name -> ballast.v1.ReadState
+	2,  // 5: ballast.v1.CustomerService.ListHistory:input_type -> ballast.v1.ListHistoryRequest
+	7,  // 6: ballast.v1.CustomerService.RefundReference:input_type -> ballast.v1.RefundReferenceRequest
+	8,  // 7: ballast.v1.CustomerService.PreviewReferenceRefund:input_type -> ballast.v1.PreviewReferenceRefundRequest
+	4,  // 8: ballast.v1.CustomerService.ListHistory:output_type -> ballast.v1.ListHistoryResponse
+	9,  // 9: ballast.v1.CustomerService.RefundReference:output_type -> ballast.v1.RefundReferenceResponse
+	10, // 10: ballast.v1.CustomerService.PreviewReferenceRefund:output_type -> ballast.v1.PreviewReferenceRefundResponse
+	8,  // [8:11] is the sub-list for method output_type
+	5,  // [5:8] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_customer_proto_init() }
@@ -507,7 +587,7 @@ func file_ballast_v1_customer_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_customer_proto_rawDesc), len(file_ballast_v1_customer_proto_rawDesc)),
-			NumEnums:      1,
+			NumEnums:      2,
 			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   1,

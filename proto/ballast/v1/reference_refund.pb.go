@@ -308,7 +308,11 @@ type ReferenceRefund struct {
 	// Number of charges that a refusal has left to refund.
 	LeftCharges uint32 `protobuf:"varint,19,opt,name=left_charges,json=leftCharges,proto3" json:"left_charges,omitempty"`
 	// What is left of these charges, minor units.
-	Left          int64 `protobuf:"varint,20,opt,name=left,proto3" json:"left,omitempty"`
+	Left int64 `protobuf:"varint,20,opt,name=left,proto3" json:"left,omitempty"`
+	// True if this preview's `expired` and `changes` may differ from those of the real call. That
+	// happens only if the charges have made hundreds of separate debts. `charges` and `amount` are
+	// always exact.
+	Estimated     bool `protobuf:"varint,21,opt,name=estimated,proto3" json:"estimated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -483,6 +487,13 @@ func (x *ReferenceRefund) GetLeft() int64 {
 	return 0
 }
 
+func (x *ReferenceRefund) GetEstimated() bool {
+	if x != nil {
+		return x.Estimated
+	}
+	return false
+}
+
 var File_ballast_v1_reference_refund_proto protoreflect.FileDescriptor
 
 const file_ballast_v1_reference_refund_proto_rawDesc = "" +
@@ -502,7 +513,7 @@ const file_ballast_v1_reference_refund_proto_rawDesc = "" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12)\n" +
 	"\x10refund_reference\x18\x04 \x01(\tR\x0frefundReference\"U\n" +
 	"\x1ePreviewReferenceRefundResponse\x123\n" +
-	"\x06refund\x18\x01 \x01(\v2\x1b.ballast.v1.ReferenceRefundR\x06refund\"\x8f\x05\n" +
+	"\x06refund\x18\x01 \x01(\v2\x1b.ballast.v1.ReferenceRefundR\x06refund\"\xad\x05\n" +
 	"\x0fReferenceRefund\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\tR\toperation\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x1c\n" +
@@ -525,7 +536,8 @@ const file_ballast_v1_reference_refund_proto_rawDesc = "" +
 	"\arefusal\x18\x11 \x01(\v2\x12.ballast.v1.ResultR\arefusal\x12#\n" +
 	"\rrefused_entry\x18\x12 \x01(\x04R\frefusedEntry\x12!\n" +
 	"\fleft_charges\x18\x13 \x01(\rR\vleftCharges\x12\x12\n" +
-	"\x04left\x18\x14 \x01(\x03R\x04leftB\x12\n" +
+	"\x04left\x18\x14 \x01(\x03R\x04left\x12\x1c\n" +
+	"\testimated\x18\x15 \x01(\bR\testimatedB\x12\n" +
 	"\x10_oldest_sequenceB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (

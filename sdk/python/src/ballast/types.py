@@ -1502,7 +1502,8 @@ class ListReferenceTotalsAnswer(Record):
 
 
 class HistoryRow(Record):
-    """HistoryRow is a day's charges or refunds with one reference, an expiry, or one other change."""
+    """HistoryRow is a day's charges or refunds with one reference, an expiry, or one other change of the customer's
+    credit or money."""
 
     kind: Literal["charge", "refund", "purchase", "gift", "expiry", "transfer", "adjustment"]
     """What happened."""
@@ -1511,16 +1512,17 @@ class HistoryRow(Record):
     time: datetime
     """When the row's newest entry counts."""
     amount: Decimal
-    """What the row added to the balance. It is negative for charges. A decimal of the ledger, such as "5.00"."""
+    """What the row added to the balance. It is negative for charges, and 0 if only money moved. A decimal of the
+    ledger, such as "5.00"."""
     amount_units: int
     """`amount` in minor units: a whole number."""
     reference: str
     """The reference. Charges and refunds have the reference in whose total they count. Empty: none."""
     count: int
-    """Number of charges, refunds or expiries. It is 1 for the other kinds."""
+    """Number of charges, refunds, expiries or revocations that the row combines."""
     price: Decimal | None
-    """What the customer paid. It is negative if money went back. Absent: the entry has no price. A decimal of the
-    ledger, such as "5.00"."""
+    """What the customer paid. It is negative if money went back. Credit without a stated price costs its face value if
+    the ledger counts a currency. Absent: no money moved. A decimal of the ledger, such as "5.00"."""
     price_units: int | None
     """`price` in minor units: a whole number."""
     currency: str | None
@@ -1528,6 +1530,9 @@ class HistoryRow(Record):
     spender: str | None
     """The subaccount that made all of the row's charges, refunds or its transfer. Absent: the account itself made them,
     or several accounts did."""
+    origin: Literal["plan", "pack", "top_up"] | None
+    """Where the credit came from that the row adds or takes back. Absent: the row is a charge, a refund or a transfer,
+    or it is about a plain credit."""
 
 
 class ListHistoryAnswer(Record):
@@ -2105,6 +2110,9 @@ class ReferenceRefund(Record):
     """The refund's newest entry. 0: it has none."""
     oldest_sequence: int | None
     """Set if older entries have expired. Charges before this entry are not refunded."""
+    estimated: bool
+    """True if this preview's `expired` and `changes` may differ from those of the real call. That happens only if the
+    charges have made hundreds of separate debts. `charges` and `amount` are always exact."""
 
 
 class AppliedGroup(Record):

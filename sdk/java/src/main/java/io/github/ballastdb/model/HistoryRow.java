@@ -7,7 +7,8 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Instant;
 
-/** HistoryRow is a day's charges or refunds with one reference, an expiry, or one other change. */
+/** HistoryRow is a day's charges or refunds with one reference, an expiry, or one other change of the customer's
+ * credit or money. */
 public final class HistoryRow extends Model {
   @SerializedName("kind") private String kind;
   @SerializedName("date") private String date;
@@ -20,6 +21,7 @@ public final class HistoryRow extends Model {
   @SerializedName("price_units") private BigInteger priceUnits;
   @SerializedName("currency") private String currency;
   @SerializedName("spender") private String spender;
+  @SerializedName("origin") private String origin;
 
   /** What happened. Known values: charge, refund, purchase, gift, expiry, transfer, adjustment. */
   public String getKind() { return kind; }
@@ -30,7 +32,8 @@ public final class HistoryRow extends Model {
   /** When the row's newest entry counts. */
   public Instant getTime() { return time; }
 
-  /** What the row added to the balance. It is negative for charges. A decimal of the ledger, such as "5.00". */
+  /** What the row added to the balance. It is negative for charges, and 0 if only money moved. A decimal of the
+   * ledger, such as "5.00". */
   public BigDecimal getAmount() { return amount; }
 
   /** <code>amount</code> in minor units: a whole number. */
@@ -39,11 +42,11 @@ public final class HistoryRow extends Model {
   /** The reference. Charges and refunds have the reference in whose total they count. Empty: none. */
   public String getReference() { return reference; }
 
-  /** Number of charges, refunds or expiries. It is 1 for the other kinds. */
+  /** Number of charges, refunds, expiries or revocations that the row combines. */
   public long getCount() { return count; }
 
-  /** What the customer paid. It is negative if money went back. Absent: the entry has no price. A decimal of the
-   * ledger, such as "5.00". */
+  /** What the customer paid. It is negative if money went back. Credit without a stated price costs its face value
+   * if the ledger counts a currency. Absent: no money moved. A decimal of the ledger, such as "5.00". */
   public BigDecimal getPrice() { return price; }
 
   /** <code>price</code> in minor units: a whole number. */
@@ -55,4 +58,8 @@ public final class HistoryRow extends Model {
   /** The subaccount that made all of the row's charges, refunds or its transfer. Absent: the account itself made
    * them, or several accounts did. */
   public String getSpender() { return spender; }
+
+  /** Where the credit came from that the row adds or takes back. Absent: the row is a charge, a refund or a
+   * transfer, or it is about a plain credit. Known values: plan, pack, top_up. */
+  public String getOrigin() { return origin; }
 }

@@ -29,6 +29,7 @@ public final class ReferenceRefund extends Model {
   @SerializedName("newer_charges") private long newerCharges;
   @SerializedName("sequence") private long sequence;
   @SerializedName("oldest_sequence") private Long oldestSequence;
+  @SerializedName("estimated") private boolean estimated;
 
   /** The id of the refund. Empty in a preview without an id. */
   public String getOperation() { return operation; }
@@ -92,4 +93,9 @@ public final class ReferenceRefund extends Model {
 
   /** Set if older entries have expired. Charges before this entry are not refunded. */
   public Long getOldestSequence() { return oldestSequence; }
+
+  /** True if this preview's <code>expired</code> and <code>changes</code> may differ from those of the real call.
+   * That happens only if the charges have made hundreds of separate debts. <code>charges</code> and
+   * <code>amount</code> are always exact. */
+  public boolean getEstimated() { return estimated; }
 }
