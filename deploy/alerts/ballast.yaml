@@ -250,7 +250,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} takes no snapshots, and its log grows"
-          runbook: docs/runbooks/disk-full.md#what-it-looks-like
+          runbook: docs/runbooks/snapshots.md#what-it-looks-like
       - alert: BallastMemoryLow
         expr: ballast_memory_install_bytes{job="ballast"} / ballast_memory_limit_bytes{job="ballast"} > 0.8
         for: 5m
@@ -365,7 +365,7 @@ groups:
       - alert: BallastCondition
         expr: >-
           count_over_time(max by (job, instance, name) (ballast_condition{job="ballast",
-          name=~"cannot-forward|index-failing|index-uncached|snapshot-unreadable|membership-unclear|moved|erasure-overdue|http-certificate-ending|certificate-files|certificate-names|priced-top-ups-wait"})[5m:15s]) > 2
+          name=~"cannot-forward|index-failing|index-uncached|snapshot-unreadable|snapshot-refused|membership-unclear|moved|erasure-overdue|http-certificate-ending|certificate-files|certificate-names|priced-top-ups-wait"})[5m:15s]) > 2
         for: 15m
         labels: {severity: ticket}
         annotations:

@@ -45,7 +45,11 @@ func measured(s *ballastv1.StatusResponse, known []Condition) (found []Condition
 		found = append(found, NoTruth.New("writes are stopped, because no state has a majority: %s", s.GetDigestVerdictText()))
 	}
 	if problem := s.GetWriteProblem(); problem != "" {
-		found = append(found, WritesBlocked.New("it leads, but %s", problem))
+		blocked := WritesBlocked.New("it leads, but %s", problem)
+		if s.GetDisk().GetRoom() >= ballastv1.DiskRoom_DISK_ROOM_LOW {
+			blocked.Page = DiskLow.Runbook
+		}
+		found = append(found, blocked)
 	}
 	if problem := s.GetDisk().GetProblem(); problem != "" && !slices.ContainsFunc(known, IsDiskFault) {
 		found = append(found, OfDiskProblem(problem))

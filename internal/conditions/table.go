@@ -257,6 +257,13 @@ var (
 	SnapshotUnreadable = define("snapshot-unreadable", Warning, "disk-replaced.md", "BallastCondition",
 		"the leader cannot read its latest snapshot",
 		"check the disk of its host (dmesg, smartctl)", "do not copy files from another member")
+	SnapshotsFail = define("snapshots-fail", Warning, "snapshots.md", "BallastSnapshotsFail",
+		"a member's last two snapshots have failed; the alert counts three in 30 minutes",
+		"remove that cause, then run ballast snapshot take", "do not delete anything in the data directory: the member needs its log")
+	SnapshotRefused = define("snapshot-refused", Warning, "snapshots.md", "BallastCondition",
+		"a member needs the leader's snapshot, but lacks the memory or the disk space for it, or could not load it",
+		"remove that cause; the leader keeps offering its snapshot",
+		"do not stop another voter before it has caught up, and do not wipe it: it would need the same snapshot")
 	DiskSlow = define("disk-slow", Warning, "slow-member.md", "BallastSlowLogWrites",
 		"the median trial write took 25 ms; critical at 250 ms; a note at 5 ms and four times the others'",
 		"find out what else uses the disk (iostat -x 1), and whether it is failing (dmesg, smartctl); if this member leads, "+
@@ -484,9 +491,6 @@ var (
 	_ = define("restarts", Warning, "bad-configuration.md", "BallastRestarts",
 		"a member has started more than twice in 30 minutes",
 		"read its log: journalctl -u ballastd"+ifCrashing, "do not wipe its data directory")
-	_ = define("snapshots-fail", Warning, "disk-full.md", "BallastSnapshotsFail",
-		"more than two snapshots have failed in 30 minutes",
-		"check the member's log and its free disk space", "do not delete anything in the data directory")
 	_ = define("volume-replaced", Note, "blank-member.md", "BallastVolumeReplaced",
 		"a member joined again on an empty volume within the last hour",
 		"find out why its volume was lost", "do not start a member on the old volume")

@@ -19,6 +19,9 @@ func Report(s *ballastv1.StatusResponse, found []Condition) {
 	if !slices.ContainsFunc(found, SnapshotIncomplete.Is) && !slices.ContainsFunc(found, LogIncomplete.Is) {
 		found = append(ofActivity(s), found...)
 	}
+	if slices.ContainsFunc(found, SnapshotRefused.Is) {
+		found = slices.DeleteFunc(found, CatchingUp.Is)
+	}
 	if s.GetPhase() == ballastv1.Phase_PHASE_NO_LEADER && slices.ContainsFunc(found, Starting.Is) { // it is too early to tell
 		found = slices.DeleteFunc(found, FollowsNobody.Is)
 	}

@@ -9,7 +9,7 @@ import (
 // Flaws is a set of reasons against a voter as leader. A higher value is worse than a lower one.
 type Flaws uint
 
-// The flaws, from the slightest to the gravest. With all but the last one, a voter can be elected.
+// The flaws, from the slightest to the gravest. With all but the last two, a voter can be elected.
 const (
 	// NarrowLink means that the leader's appends have recently waited for the link to the voter.
 	NarrowLink Flaws = 1 << iota

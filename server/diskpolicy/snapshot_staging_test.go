@@ -107,3 +107,29 @@ func (f stagerContext) Stage(
 ) ([]byte, error) {
 	return nil, f(ctx, progress)
 }
+
+func TestRefusalLastsUntilASnapshotIsAcceptedOrNeedless(t *testing.T) {
+	why := errors.New("too small")
+	accept := stagerContext(func(ctx context.Context, progress func(pull.Progress)) error {
+		progress(pull.Progress{PagesTotal: 9})
+		return ctx.Err()
+	})
+	for name, s := range map[string]*Staging{
+		"disk":   {Stager: accept, Room: func() error { return why }},
+		"memory": {Stager: accept, Fits: func(uint64) error { return why }},
+		"reload": {Stager: stagerFunc(func(func(pull.Progress)) error { return RefusedError{why} })},
+	} {
+		offer := func() {
+			_, _ = s.Stage(t.Context(), &raft.InstallSnapshotRequest{LastLogIndex: 77}, nil, nil, func(pull.Progress) {})
+		}
+		offer()
+		if behind, caughtUp := s.Refusal(76), s.Refusal(77); !errors.Is(behind, why) || caughtUp != nil {
+			t.Errorf("%s: the refusal is %v while the member is behind, and %v afterwards", name, behind, caughtUp)
+		}
+		s.Stager, s.Room, s.Fits = accept, nil, nil
+		offer()
+		if err := s.Refusal(76); err != nil {
+			t.Errorf("%s: a snapshot was accepted, but the refusal stays: %v", name, err)
+		}
+	}
+}

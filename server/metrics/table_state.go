@@ -44,6 +44,11 @@ func snapshotTable() []scrapedMetric {
 			"because the previous one was still being written or one was being received.", of(func(s *status.SnapshotFacts) float64 {
 			return float64(s.Skipped)
 		})),
+		counter("ballast_snapshot_write_delay_seconds_total", "Seconds that writes have waited for snapshots since this member started, "+
+			"because there was little memory for the records that changed meanwhile.",
+			of(func(s *status.SnapshotFacts) float64 { return s.Delay.Seconds() })),
+		counter("ballast_snapshot_reloads_total", "Times that this process has stopped its member to load the leader's snapshot, "+
+			"because there was no memory for two states.", of(func(s *status.SnapshotFacts) float64 { return float64(s.Reloads) })),
 		gauge("ballast_snapshot_last_bytes", "Bytes written for the last snapshot: the pages that changed since the one before. "+
 			"0 if none was taken since the start.", of(func(s *status.SnapshotFacts) float64 { return float64(s.Written) })),
 		gauge("ballast_snapshot_last_seconds", "Seconds that it took to write the last snapshot. 0 if none was taken since the start.",

@@ -21,6 +21,9 @@ func (dr *drift) logDrift() error {
 	if dr.Values == nil {
 		return nil
 	}
+	if dr.drifted = dr.reloads.drifted; dr.drifted != nil {
+		return nil
+	}
 	last, err := datadir.ReadLastRun(dr.dir.Root())
 	if err != nil {
 		dr.Logger.Warn("the configuration of the last good run cannot be read", "error", err)
@@ -45,6 +48,7 @@ func (dr *drift) keepValues() {
 	if dr.Values == nil {
 		return
 	}
+	dr.reloads.drifted = dr.drifted
 	run := datadir.LastRun{At: time.Now().UTC().Truncate(time.Second), Config: config.ByKey(dr.Values)}
 	if err := dr.dir.WriteLastRun(run); err != nil {
 		dr.Logger.Warn("the configuration of this run could not be stored for comparison", "error", err)

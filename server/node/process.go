@@ -47,6 +47,8 @@ type process struct {
 	clusterClock atomic.Pointer[leader.Clock]
 	// starting answers callers until all parts have started.
 	starting *grpcserver.Starting
+	// reloads is what this run shares with the earlier and later runs of the process.
+	reloads *reloads
 	// undo stops what the parts have started.
 	undo stack
 	// failed gets the reasons to stop: a server ended by itself, the member was found corrupt or
@@ -59,7 +61,7 @@ func newProcess(options Options) *process {
 	instruments := metrics.New()
 	instruments.Panics = options.Panics
 	return &process{
-		Options: options, gate: &gate.Gate{}, metrics: instruments, started: time.Now(),
+		Options: options, gate: &gate.Gate{}, metrics: instruments, started: time.Now(), reloads: &reloads{},
 		security: access.NewSecurity(options.TLS, options.Logger.Named("access"), options.Panics),
 		undo:     stack{logger: options.Logger}, failed: make(chan error, 10),
 	}

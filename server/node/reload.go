@@ -1,14 +1,18 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/integrity"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/transport"
@@ -45,6 +49,11 @@ type reloads struct {
 	failure  error
 	failedAt time.Time
 	pause    time.Duration
+	// count is the number of reloads, whatever their result.
+	count atomic.Uint64
+	// drifted is what the first run that was up found changed since the last good run. A later run
+	// would compare the configuration with itself.
+	drifted []config.Difference
 }
 
 // noteResult records how a reload has ended.
@@ -75,16 +84,17 @@ func (n *node) mustReload(pages uint64) (bool, error) {
 	if !n.Host.NoSecondState && n.memory.monitor.FitsBeside(fsm.FootprintOf(pages)) {
 		return false, nil
 	}
-	if err := n.memory.fits(pages); err != nil {
-		return false, err
+	if err := cmp.Or(n.memory.fits(pages), n.reloads.postponed()); err != nil {
+		return false, diskpolicy.RefusedError{Reason: err}
 	}
-	return true, n.reloads.postponed()
+	return true, nil
 }
 
 // reload implements transport.Config.Reload.
 func (n *node) reload(manifest []byte) {
 	n.Logger.Info("this member has no memory for two states, so it starts again to load the leader's snapshot")
 	n.reloads.manifest, n.reloads.identity = manifest, n.identity
+	n.reloads.count.Add(1)
 	n.fail(errReload)
 }
 

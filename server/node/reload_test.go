@@ -7,8 +7,10 @@ import (
 	"net/http"
 	"path/filepath"
 	"runtime/metrics"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,9 +23,12 @@ import (
 	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/fsm/upkeep"
+	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/vfs"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/integrity"
 	"github.com/ballastdb/ballast/server/offline"
 )
@@ -51,12 +56,12 @@ func createAccounts(t *testing.T, c *client.Client, prefix string, thousands int
 	return taken
 }
 
-// A whole member, which has served metrics and a stream, frees its state before it loads the next
-// one, and passes the probe of liveness meanwhile.
-func TestReloadFreesTheOldStateFirst(t *testing.T) {
-	slow.Test(t)
-	leader := start(t, initialised(t, loopback(80)))
-	defer leader.end(t)
+// leftBehind starts a leader, and returns a stopped follower that has so many thousand accounts.
+// The follower needs the leader's snapshot, which has twice as many, at the index newest.
+func leftBehind(t *testing.T, host, thousands int, change func(*Options)) (second config.Config, newest uint64) {
+	t.Helper()
+	leader := start(t, initialised(t, loopback(host)))
+	t.Cleanup(func() { leader.end(t) })
 	cluster := uuid.MustParse(leader.status(t).GetClusterId())
 	c, err := client.New([]string{leader.config.ClientAddress})
 	must(t, err)
@@ -71,24 +76,67 @@ func TestReloadFreesTheOldStateFirst(t *testing.T) {
 		Kind: &ballastv1.Operation_CreateLedger{CreateLedger: &ballastv1.CreateLedger{Name: "usd", Asset: "USD", Scale: 6}},
 	})
 
-	second := initialised(t, loopback(81))
+	second = initialised(t, loopback(host+1))
 	second.DataDir = filepath.Join(t.TempDir(), "data")
 	_, err = offline.Init(second.DataDir, offline.NewMember{ClusterID: cluster, Name: "node-2"}, "wal", hclog.NewNullLogger())
 	must(t, err)
-	follower := start(t, second)
+	follower := startWith(t, second, change)
 	_, err = membership.Add(t.Context(), c.Operator(), second.OperatorAddress, true, membership.Silent)
 	must(t, err)
-	const thousands = 100
 	old := createAccounts(t, c, "old", thousands)
 	eventually(t, "the follower's snapshot", func() bool { return follower.status(t).GetSnapshot().GetIndex() >= old })
 	follower.end(t)
 	createAccounts(t, c, "new", thousands/2)
-	newest := createAccounts(t, c, "newest", thousands/2)
-	eventually(t, "a trimmed log", func() bool { return leader.status(t).GetLog().GetFirstIndex() > old+thousands/2 })
+	newest = createAccounts(t, c, "newest", thousands/2)
+	eventually(t, "a trimmed log", func() bool { return leader.status(t).GetLog().GetFirstIndex() > old+uint64(thousands/2) })
+	return second, newest
+}
+
+func TestMemberSaysWhyItRefusesASnapshotAndCountsItsReload(t *testing.T) {
+	configured := func(o *Options, level string) { o.Values = []config.Value{{Key: "log_level", Text: level}} }
+	second, newest := leftBehind(t, 82, 20, func(o *Options) { configured(o, "info") })
+	var limit atomic.Uint64
+	limit.Store(1 << 20)
+	follower := startWith(t, second, func(o *Options) {
+		configured(o, "warn")
+		o.Host.NoSecondState = true
+		o.Host.MemoryLimit = func() resources.MemoryLimit { return resources.MemoryLimit{Bytes: limit.Load(), From: "the test"} }
+	})
+	defer follower.end(t)
+	var found []conditions.Condition
+	eventually(t, "the refusal", func() bool {
+		found = conditions.Of(follower.status(t))
+		return slices.ContainsFunc(found, conditions.SnapshotRefused.Is)
+	})
+	said := fmt.Sprint(found)
+	if !strings.Contains(said, "does not fit in this member's memory") || strings.Contains(said, "let it continue") {
+		t.Errorf("the member says %s", said)
+	}
+
+	limit.Store(8 << 30)
+	var s *ballastv1.StatusResponse
+	eventually(t, "the leader's state", func() bool {
+		s, _ = ballastv1.NewOperatorServiceClient(follower.conn).Status(t.Context(), &ballastv1.StatusRequest{})
+		return s.GetAppliedIndex() >= newest && s.GetPhase() == ballastv1.Phase_PHASE_SERVING
+	})
+	if slices.ContainsFunc(conditions.Of(s), conditions.SnapshotRefused.Is) || !slices.Equal(s.GetDrift(), []string{"log_level"}) {
+		t.Errorf("after the reload, the member should report only its changed configuration: %s", s.GetState())
+	}
+	if _, text := visit(t, second.OperatorAddress, "/metrics"); !strings.Contains(text, "\nballast_snapshot_reloads_total 1\n") {
+		t.Error("the metrics do not count the reload")
+	}
+}
+
+// A whole member, which has served metrics and a stream, frees its state before it loads the next
+// one, and passes the probe of liveness meanwhile.
+func TestReloadFreesTheOldStateFirst(t *testing.T) {
+	slow.Test(t)
+	const thousands = 100
+	second, newest := leftBehind(t, 80, thousands, func(*Options) {})
 
 	disk := newStagingGate()
 	freed, load := make(chan uint64), make(chan struct{})
-	follower = startWith(t, second, func(o *Options) {
+	follower := startWith(t, second, func(o *Options) {
 		o.Host.NoSecondState, o.Host.FS = true, disk
 		o.Host.Collect = func(collected func() bool) bool {
 			if !collect(collected) {

@@ -133,6 +133,7 @@ func (sn *snapshotting) snapshotFacts() *status.SnapshotFacts {
 	st := sn.snapshotter.Status()
 	f := &status.SnapshotFacts{
 		Taken: st.Taken, Skipped: st.Skipped, Failed: st.Failed, Took: st.Took, Written: st.Bytes,
+		FailedInARow: st.FailedInARow, Cause: st.Cause, Delay: st.Delay, Reloads: sn.reloads.count.Load(),
 		Writing: st.Writing, WritingPages: st.Pages, WritingOf: st.OfPages,
 	}
 	d, ok := sn.snapshots.Describe()

@@ -34,6 +34,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	}
 	f.Log = mo.logFacts()
 	f.Install = mo.snapshotting.staging.Facts()
+	f.Refusal = mo.snapshotting.staging.Refusal(applied)
 	f.Transfers = mo.transferFacts()
 	f.Sent = status.SentFacts(mo.transport.Sent())
 	f.Scrub = mo.parts.checker.ScrubFacts()

@@ -32,7 +32,6 @@ type node struct {
 	doors        *doors
 	services     *services
 
-	reloads *reloads
 	// buildStep is the current step of build, from 1.
 	buildStep atomic.Int32
 }

@@ -46,7 +46,7 @@ func detect(f *Facts) (found []conditions.Condition) {
 	if f.Disk != nil && f.Disk.Err != nil {
 		found = append(found, conditions.OfDiskError(f.Disk.Err))
 	}
-	found = slices.Concat(found, ofFirstSeconds(f), atLimits(f), ofIndex(f.Journal), ofCallers(f.Callers, f.Now()))
+	found = slices.Concat(found, ofFirstSeconds(f), ofSnapshots(f), atLimits(f), ofIndex(f.Journal), ofCallers(f.Callers, f.Now()))
 	if waiting := f.Calls.Waiting; suffers(waiting) {
 		found = append(found, conditions.CallsWait.New("its callers have waited for %.0f s of the last minute", waiting.Recent.Seconds()))
 	}
@@ -114,6 +114,18 @@ func ofFirstSeconds(f *Facts) []conditions.Condition {
 		return []conditions.Condition{conditions.Starting.New(conditions.AwaitsTrialWrite)}
 	}
 	return nil
+}
+
+// ofSnapshots returns the conditions of a member that cannot take snapshots, or receive them. The
+// next snapshot makes up for a single failure.
+func ofSnapshots(f *Facts) (found []conditions.Condition) {
+	if s := f.Snapshots; s != nil && s.FailedInARow > 1 {
+		found = append(found, conditions.SnapshotsFail.New("its last %d snapshots have failed, so its log grows: %v", s.FailedInARow, s.Cause))
+	}
+	if f.Refusal != nil {
+		found = append(found, conditions.SnapshotRefused.New("it cannot catch up, because it refuses the leader's snapshot: %v", f.Refusal))
+	}
+	return found
 }
 
 // suffers reports whether callers have suffered for longer than a failover takes, and still do.

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/copies"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/unwell"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
@@ -66,5 +69,41 @@ func TestMissedRenewalsAreReported(t *testing.T) {
 	f.RenewalsOverdue = 60*24*time.Hour + time.Second
 	if found := detect(f); len(found) != 1 || !strings.Contains(found[0].What, "60d old") {
 		t.Errorf("after an outage: %v", found)
+	}
+}
+
+func TestTroubleWithSnapshotsIsNamedWithItsReason(t *testing.T) {
+	why := errors.New("the reason")
+	serving, behind := ProgressFacts{Phase: PhaseServing}, ProgressFacts{Phase: PhaseLog}
+	if got := Conditions(&Facts{Progress: serving, Snapshots: &SnapshotFacts{FailedInARow: 1, Cause: why}}); len(got) > 0 {
+		t.Errorf("a single failure gives %v", got)
+	}
+	for want, f := range map[*conditions.Kind]*Facts{
+		conditions.SnapshotsFail:   {Progress: serving, Snapshots: &SnapshotFacts{FailedInARow: 2, Cause: why}},
+		conditions.SnapshotRefused: {Progress: behind, Refusal: why},
+	} {
+		if got := Conditions(f); len(got) != 1 || !want.Is(got[0]) || !strings.HasSuffix(got[0].What, why.Error()) {
+			t.Errorf("got %v, want only %s with its reason", got, want.Name)
+		}
+		if said := Sentence(f); strings.Contains(said, "let it continue") {
+			t.Errorf("with %s, the member advises waiting: %s", want.Name, said)
+		}
+	}
+}
+
+func TestWritesThatLackDiskSpacePointToItsRunbook(t *testing.T) {
+	f := &Facts{Progress: ProgressFacts{Phase: PhaseServing}, WriteProblem: "writes are refused", Disk: &DiskFacts{Room: resources.Low}}
+	got := Conditions(f)
+	if i := slices.IndexFunc(got, conditions.WritesBlocked.Is); i < 0 || got[i].Page != "docs/runbooks/disk-full.md" {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestAHoleThatIsFetchedLacksNothing(t *testing.T) {
+	f := &Facts{Progress: ProgressFacts{Phase: PhaseJournal}, Journal: &JournalFacts{Holes: 1, Source: "b"}}
+	for _, said := range []string{Sentence(f), copies.Progress(journalProto(f))} {
+		if strings.Contains(said, " 0 ") {
+			t.Errorf("the member %s", said)
+		}
 	}
 }

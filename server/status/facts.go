@@ -42,7 +42,9 @@ type Facts struct {
 	Log             *LogFacts
 	Snapshots       *SnapshotFacts
 	Install         *InstallFacts
-	Transfers       []TransferFacts
+	// Refusal is why this member refuses the leader's snapshot, which it needs. nil: it does not.
+	Refusal   error
+	Transfers []TransferFacts
 	// Sent is what this member has sent to members that catch up since its process started.
 	Sent    SentFacts
 	Journal *JournalFacts
@@ -162,6 +164,13 @@ type SnapshotFacts struct {
 	// Taken and Failed count snapshots. Skipped counts marks without a snapshot, because the last
 	// one was still being written or another one was being installed.
 	Taken, Skipped, Failed uint64
+	// FailedInARow counts the failures since the last success, and Cause is the newest of them.
+	FailedInARow uint64
+	Cause        error
+	// Delay is how long writes have waited for snapshots in all.
+	Delay time.Duration
+	// Reloads counts how often the member has freed its state to load a leader's snapshot.
+	Reloads uint64
 	// Took is how long writing the last one took, and Written the size of its pack in bytes.
 	Took    time.Duration
 	Written uint64

@@ -173,6 +173,9 @@ func verdictProto(j leader.Judgement) ballastv1.DigestVerdict {
 func Sentence(f *Facts) string {
 	st := f.Progress
 	left := leftText(st.Left)
+	if f.Refusal != nil {
+		return "is behind, and waiting will not help"
+	}
 	switch st.Phase {
 	case PhaseBlank:
 		return "is blank: " + f.Blank
@@ -199,6 +202,9 @@ func Sentence(f *Facts) string {
 		if f.History.Counted && f.History.Copies == 0 && f.Journal.Source == "" {
 			return fmt.Sprintf("lacks %s of the history, and no member that answers has them all; balances are complete (%s)",
 				f.Journal.Missing, copies.Runbook)
+		}
+		if f.Journal.MissingEntries == 0 {
+			return copies.Fetched
 		}
 		from := "the other members"
 		if f.Journal.Source != "" {

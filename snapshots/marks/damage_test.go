@@ -5,6 +5,7 @@ import (
 	"path"
 	"testing"
 
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/wait"
@@ -54,5 +55,23 @@ func TestRoomIsCheckedForAllUnsavedChanges(t *testing.T) {
 	take()
 	if asked[0] < 10*page.Size/compression || asked[1] < asked[0] || asked[2] == 0 || asked[2] >= asked[0] {
 		t.Errorf("room was asked for %v bytes: expected all accounts twice, and then a few pages", asked)
+	}
+}
+
+func TestFailuresInARowEndWithASuccess(t *testing.T) {
+	m := alone(t)
+	full := errors.New("the disk is full")
+	for _, step := range []struct {
+		room   error
+		inARow uint64
+		cause  error
+	}{{full, 1, full}, {fsm.ErrPaused, 1, full}, {full, 2, full}, {nil, 0, nil}} {
+		m.snapshotter.cfg.Room = func(uint64) error { return step.room }
+		if _, err := m.cadence.Take(t.Context(), 0); !errors.Is(err, step.room) {
+			t.Fatalf("expected %v, found %v", step.room, err)
+		}
+		if s := m.snapshotter.Status(); s.FailedInARow != step.inARow || !errors.Is(s.Cause, step.cause) {
+			t.Errorf("after %v: %d failures in a row, because of %v", step.room, s.FailedInARow, s.Cause)
+		}
 	}
 }

@@ -51,6 +51,12 @@ type Status struct {
 	Took  time.Duration
 	// Error is the newest failure, or nil.
 	Error error
+	// FailedInARow counts the failures since the last success, and Cause is the newest of them. A
+	// snapshot that has given way to something else is not counted.
+	FailedInARow uint64
+	Cause        error
+	// Delay is how long log entries have waited for snapshots in all.
+	Delay time.Duration
 }
 
 // Snapshotter takes a snapshot at every mark that the state machine pins. Run is its only
@@ -290,12 +296,18 @@ func (c counted) Page(p page.Page) error {
 func (s *Snapshotter) note(m *fsm.Mark, written uint64, took time.Duration, err error) {
 	s.mu.Lock()
 	s.status.Writing, s.status.OfPages = 0, 0
+	s.status.Delay += m.Delay()
 	if err == nil {
 		s.status.Taken++
 		s.status.Bytes, s.status.Took = written, took
+		s.status.FailedInARow, s.status.Cause = 0, nil
 	} else {
 		s.status.Failed++
 		s.status.Error, s.failed = err, m.Index()
+		if !givenUp(err) {
+			s.status.FailedInARow++
+			s.status.Cause = err
+		}
 	}
 	s.mu.Unlock()
 
