@@ -3,7 +3,9 @@ package spare
 import (
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/copies"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 func TestCanLead(t *testing.T) {
@@ -37,5 +39,13 @@ func TestCanLead(t *testing.T) {
 		if got.Flaws != test.flaws || got.Why(got.Flaws) != test.why {
 			t.Errorf("%s: the flaws are %b, %q, want %b, %q", name, got.Flaws, got.Why(got.Flaws), test.flaws, test.why)
 		}
+	}
+}
+
+func TestAVoterThatRefusesASnapshotIsNotSaidToCatchUp(t *testing.T) {
+	s := &ballastv1.StatusResponse{Phase: ballastv1.Phase_PHASE_CATCHING_UP_FROM_LOG}
+	conditions.Report(s, []conditions.Condition{conditions.SnapshotRefused.New("it has too little memory")})
+	if got := VoterOf("a", s).Problem; got != "refuses the leader's snapshot" {
+		t.Errorf("the voter %s", got)
 	}
 }

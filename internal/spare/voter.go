@@ -1,6 +1,7 @@
 package spare
 
 import (
+	"slices"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/conditions"
@@ -80,6 +81,8 @@ func problemOf(s *ballastv1.StatusResponse) string {
 		return "has stopped writing"
 	case s.GetPhase() == ballastv1.Phase_PHASE_DIVERGED, s.GetDigestVerdict() == ballastv1.DigestVerdict_DIGEST_VERDICT_OUTVOTED:
 		return "has a different state than the others"
+	case slices.ContainsFunc(conditions.Of(s), conditions.SnapshotRefused.Is):
+		return "refuses the leader's snapshot"
 	}
 	lag := s.GetLag().GetTime().AsDuration()
 	switch s.GetPhase() {
