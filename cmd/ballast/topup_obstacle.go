@@ -94,7 +94,7 @@ func obstacleRemedy(r *ballastv1.GetTopUpPolicyResponse, resume string) string {
 			cli.ShellWord(r.GetPolicy().GetAccount()) + " --debt-limit AMOUNT. Costs beyond that limit are written off. " +
 			"Her next attempt to spend then opens a top-up."
 	case obstacle == ballastv1.TopUpObstacle_TOP_UP_OBSTACLE_BACK_OFF && activity.WaitsAfterCardTests(r):
-		return " Another card does not end this wait. If nobody is testing stolen cards, run: " + resume
+		return " Another card does not end this wait. If you trust this customer, run: " + resume
 	}
 	return ""
 }
