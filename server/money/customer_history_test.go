@@ -201,7 +201,7 @@ func TestHistoryHasMoneyThatMovesNoCredit(t *testing.T) {
 // Face value is no money unless the ledger counts a currency.
 func TestHistoryOfCreditsHasOnlyStatedPrices(t *testing.T) {
 	r := newCustomers(t, sums.Config{})
-	r.apply(t, fakes.Op("ledger", &ballastv1.CreateLedger{Name: "credits", Asset: "credits"}),
+	r.apply(t, fakes.Op("new-ledger", &ballastv1.CreateLedger{Name: "credits", Asset: "credits"}),
 		fakes.Op("open", &ballastv1.CreateAccount{Account: "cy", Ledger: "credits"}), fakes.Credit("plain", "cy", 70),
 		fakes.Op("pack", &ballastv1.CreateGrant{Account: "cy", Amount: 500, Price: new(int64(400)), Currency: "EUR"}),
 		fakes.Op("dispute", &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: "plain"}}))
