@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -96,7 +97,8 @@ func (c *Client) PayoutAll(ctx context.Context, account string, options ...OpOpt
 // part went back, add [WithDisputed].
 type Dispute struct {
 	// Payment is the id of a paid grant, of a top-up while that is remembered, or of the operation
-	// that made a credit or settled a top-up. Sequence is the number of the payment's entry.
+	// that made a credit, settled a top-up, or set an allowance that granted credit at once.
+	// Sequence is the number of the payment's entry.
 	Payment  string
 	Sequence uint64
 	// Currency is that of the disputed amount, and must be that of the payment. Empty: the ledger's
@@ -139,7 +141,8 @@ func (c *Client) FindPayment(ctx context.Context, id string) (PaymentInfo, error
 	}
 	known, err := c.Operation(ctx, id)
 	if e := known.GetEntry(); e != nil || err != nil {
-		return PaymentInfo{e.GetLedger(), e.GetScale(), e.GetGrant().GetValue().GetCurrency()}, err
+		currency := cmp.Or(e.GetGrant().GetValue().GetCurrency(), e.GetAllowance().GetCurrency())
+		return PaymentInfo{e.GetLedger(), e.GetScale(), currency}, err
 	}
 	if len(id) <= limits.Holder {
 		if t, err := c.GetTopUp(ctx, id); !errors.Is(err, ErrUnknownTopUp) {

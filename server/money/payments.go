@@ -2,7 +2,9 @@ package money
 
 import (
 	"context"
+	"errors"
 
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -51,7 +53,28 @@ func findPayment(ctx context.Context, store Store, id []byte) (sequence uint64, 
 	if !found || err != nil {
 		return 0, "", err
 	}
-	return e.Sequence, ledgerOfEntry(store, &e), nil
+	sequence, err = soldIn(store, &e)
+	return sequence, ledgerOfEntry(store, &e), err
+}
+
+// soldIn returns the entry that has the credit which an operation sold. If an allowance's terms
+// have made one grant and moved no other credit, that is the grant's entry. Otherwise it is the
+// operation's own entry. It returns 0 if this member lacks the entry.
+func soldIn(store Store, own *format.Entry) (uint64, error) {
+	effect := own.More().Effect
+	if own.Kind != format.EntryAllowanceSet || effect == nil || effect.Credit <= 0 {
+		return own.Sequence, nil
+	}
+	next, err := store.Entry(own.Sequence + 1)
+	switch {
+	case errors.Is(err, fsm.ErrUnknownEntry), errors.Is(err, fsm.ErrExpired):
+		return 0, nil
+	case err != nil:
+		return 0, err
+	case next.Kind != format.EntryAllowanceGranted || next.Amount != effect.Credit:
+		return own.Sequence, nil
+	}
+	return next.Sequence, nil
 }
 
 func (r *operationReader) payout(p *ballastv1.Payout) error {

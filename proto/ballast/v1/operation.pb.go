@@ -4300,7 +4300,8 @@ type isChargeback_Of interface {
 
 type Chargeback_Payment struct {
 	// The id of the grant, of the top-up while that is remembered, or of the operation that made
-	// the credit or settled the top-up.
+	// the credit or settled the top-up. The id of an operation that set an allowance names the grant
+	// that it made at once.
 	Payment string `protobuf:"bytes,1,opt,name=payment,proto3,oneof"`
 }
 

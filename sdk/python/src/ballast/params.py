@@ -1396,7 +1396,7 @@ class ChargebackOptions(TypedDict, total=False):
 
     payment: str
     """The id of the grant, of the top-up while that is remembered, or of the operation that made the credit or settled
-    the top-up."""
+    the top-up. The id of an operation that set an allowance names the grant that it made at once."""
     sequence: int
     """Sequence number of the payment's entry, from 1. With an `amount`, it also names a grant that is forgotten. All of
     that credit then counts as spent."""
@@ -2483,7 +2483,7 @@ class OperationChargeback(TypedDict, total=False):
 
     payment: str
     """The id of the grant, of the top-up while that is remembered, or of the operation that made the credit or settled
-    the top-up."""
+    the top-up. The id of an operation that set an allowance names the grant that it made at once."""
     sequence: int
     """Sequence number of the payment's entry, from 1. With an `amount`, it also names a grant that is forgotten. All of
     that credit then counts as spent."""

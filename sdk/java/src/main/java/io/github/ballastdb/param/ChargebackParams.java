@@ -32,7 +32,7 @@ public final class ChargebackParams extends Params {
     private Builder() {}
 
     /** The id of the grant, of the top-up while that is remembered, or of the operation that made the credit or
-     * settled the top-up. */
+     * settled the top-up. The id of an operation that set an allowance names the grant that it made at once. */
     public Builder setPayment(String value) { return set("payment", value); }
 
     /** Sequence number of the payment's entry, from 1. With an <code>amount</code>, it also names a grant that is
