@@ -49,7 +49,7 @@ func (l *Loss) Apply(ctx context.Context, processor topup.Processor) error {
 	if err := l.checkDebtLimits(ctx); err != nil {
 		return err
 	}
-	if err := a.useUpNumbers(ctx); err != nil {
+	if err := l.guardNumbers(ctx); err != nil {
 		return err
 	}
 	if err := a.applyMissing(ctx); err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/ballastdb/ballast/archive/oldhistory"
@@ -16,53 +17,24 @@ import (
 
 // Callers keep sequence numbers, to refund or charge back by them later. So a restored cluster
 // refuses a number that the lost history may have had, unless the call names its operation too.
-// Callers are spared that if new entries get higher numbers. Readers of the feed allow no gap, so
-// the lost numbers are used up with entries that move nothing. Misdirected covers the time in which
-// the cluster did not know of them, as when a history is given up.
+// Misdirected covers the time in which the cluster did not know of them, as when a history is given
+// up.
 
-// numbersPrefix begins the id of an account that exists only for those entries.
+// numbersPrefix begins the id of an account on which releases up to 0.13.0 used the lost numbers
+// up. An old history may have its entries.
 const numbersPrefix = ownPrefix + "numbers-"
 
-// useUpNumbers writes entries up to the last dropped one that a caller could name.
-func (a *applier) useUpNumbers(ctx context.Context) error {
-	last, at := uint64(0), a.live.at.Sequence
-	for _, step := range a.Old.Steps {
-		if step.Unreadable() || canBeTakenBack(step.Entry) {
-			last = step.Entry.GetSequence()
-		}
-	}
-	if err := UseUpNumbers(ctx, a.client, at, last); err != nil {
-		return err
-	}
-	return a.live.catchUp(ctx)
-}
+// end returns the number of the old history's last entry that is known.
+func (l *Loss) end() uint64 { return l.Shared + uint64(len(l.Old.Steps)) }
 
-// UseUpNumbers writes entries that move nothing, from the cluster's newest entry up to last.
-func UseUpNumbers(ctx context.Context, c *client.Client, newest, last uint64) error {
-	if last <= newest {
+// guardNumbers makes the cluster guard all numbers after the shared entries, unless it guards those
+// of the dropped entries already.
+func (l *Loss) guardNumbers(ctx context.Context) error {
+	guards := func(n *ballastv1.LostNumbers) bool { return n.GetAfter() <= l.Shared && l.end() <= n.GetHighest() }
+	if len(l.Old.Steps) == 0 || slices.ContainsFunc(l.Precautions.GetLostNumbers(), guards) {
 		return nil
 	}
-	ledgers, err := c.Ledgers(ctx)
-	if err != nil || len(ledgers) == 0 {
-		return err
-	}
-	a := &applier{Loss: &Loss{client: c}}
-	account, outcome := fmt.Sprint(numbersPrefix, newest+1), []*Item{{}}
-	err = a.send(ctx, outcome, client.NewCreateAccount(account, ledgers[0].GetName(), client.Limits{}))
-	for sequence := newest + 2; sequence < last && err == nil && outcome[0].Status != Refused; sequence++ {
-		err = a.send(ctx, outcome, client.NewSetLimits(account, client.Limits{Floor: new(int64(0))}))
-	}
-	if err == nil {
-		err = a.send(ctx, outcome, client.NewCloseAccount(account))
-	}
-	if err == nil {
-		err = a.flush(ctx)
-	}
-	if err == nil && outcome[0].Status == Refused {
-		err = fmt.Errorf("cannot write the filler entries that keep the dropped sequence numbers from being reused: "+
-			"account %s: %s", account, outcome[0].Note)
-	}
-	return err
+	return l.client.Operator().SetLostNumbers(ctx, &ballastv1.SetLostNumbersRequest{After: &l.Shared, Highest: math.MaxUint64})
 }
 
 // addMadeBy tells the cluster that the number in a reversal or a chargeback is one of its own.
@@ -98,7 +70,7 @@ func canBeTakenBack(e *ballastv1.Entry) bool {
 func (l *Loss) Misdirected(checked uint64) (items []*Item) {
 	for _, e := range l.live.takenBack {
 		target := targetOf(e)
-		if e.GetSequence() <= checked || target > l.Shared+uint64(len(l.Old.Steps)) || l.isUndone(e) || l.wasGuarded(e) {
+		if e.GetSequence() <= checked || target > l.end() || l.isUndone(e) || l.wasGuarded(e) {
 			continue
 		}
 		meant := l.oldEntry(target)

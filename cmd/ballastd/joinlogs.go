@@ -119,7 +119,6 @@ func describeJoined(j *offline.Join, into string) string {
 	if j.Doubt != "" {
 		text.WriteString("They begin a new recovery epoch.\n" +
 			"Before callers return, get back what the cluster lacks (docs/operating/dropped.md):\n" +
-			"  ballast dropped numbers HIGHEST_SEQUENCE_NUMBER\n" +
 			"  ballast dropped apply OLD_DATA_DIR --all\n")
 	}
 	return text.String()

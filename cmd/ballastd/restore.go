@@ -39,10 +39,6 @@ const defaultHoldGrace = 24 * time.Hour
 // mountTable lists the volumes that a reboot mounts.
 const mountTable = "/etc/fstab"
 
-// highestHelp explains the argument of ballast dropped numbers.
-const highestHelp = "HIGHEST is at least the last sequence number that a caller got. Until you give it, " +
-	"new entries cannot be reversed by their number alone."
-
 // restoreFlags are the flags of ballastd restore.
 type restoreFlags struct {
 	file, dir, cluster, name, logStore, memberAddress string
@@ -244,7 +240,6 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		say("  %s", feature.RaiseCommand)
 	}
 	say("  ballast dropped list %s", next.source)
-	say("  ballast dropped numbers HIGHEST")
 	if until == (archive.Until{}) {
 		say("  ballast dropped apply %s --all%s", next.source, next.processor)
 	} else { // an earlier moment is chosen to drop a mistake, which --all would repeat
@@ -255,7 +250,6 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 	if !next.forPlan {
 		say("URL is that of your top-up workers. If you have none, give no --processor.")
 	}
-	say(highestHelp)
 	if r.WorkersWait {
 		say("This cluster may be a copy, so it charges no card and sends no webhook. If it replaces production, end with:")
 		say("  ballast token confirm --allow-workers")

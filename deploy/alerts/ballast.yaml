@@ -266,12 +266,12 @@ groups:
           summary: "{{ $labels.instance }} was restored under another id: top-ups and webhooks wait until an operator allows them"
           runbook: docs/runbooks/restore-from-backup.md#before-callers-come-back
       - alert: BallastLostNumbers
-        expr: ballast_lost_numbers_unknown{job="ballast"} == 1
-        for: 15m
+        expr: ballast_lost_number_refused{job="ballast"} == 1
+        for: 0m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} refuses to reverse new entries by their number alone: run ballast dropped numbers"
-          runbook: docs/runbooks/restore-from-backup.md#before-callers-come-back
+          summary: "{{ $labels.instance }} has refused a reversal or a chargeback by a number that a restore has left in doubt"
+          runbook: docs/runbooks/restore-from-backup.md#a-call-by-number-is-refused
       - alert: BallastCertificateEnding
         # Two weeks before the end, but not before the last eighth of a short life.
         expr: >-

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 )
 
 // A restore must take its precautions at the cluster version of its backup, so it cannot add a
@@ -16,6 +17,8 @@ const (
 	originID         = precautionPrefix + "origin"
 	lostNumbersID    = precautionPrefix + "numbers after %d"
 	lostNumbersValue = "to %d since %d"
+	// stoppedEarly may follow that value. Older programs ignore it.
+	stoppedEarly = ", stopped early"
 	// nowhere is its member address, which the format requires.
 	nowhere = "127.0.0.1:0"
 
@@ -39,12 +42,16 @@ type Precautions struct {
 	Lost []LostNumbers
 }
 
-// NoEnd is LostNumbers.Highest until an operator gives it.
+// NoEnd is LostNumbers.Highest unless the lost history's end is known.
 const NoEnd = math.MaxUint64
 
 // LostNumbers are the sequence numbers above After and up to Highest, which callers may have got
 // from a lost history. GuardedSince was the newest entry when they were recorded.
-type LostNumbers struct{ After, Highest, GuardedSince uint64 }
+type LostNumbers struct {
+	After, Highest, GuardedSince uint64
+	// StoppedEarly means that the restore was told where to stop, so a mistake may follow After.
+	StoppedEarly bool
+}
 
 // LostAfter returns the lost numbers of a history that begins after an entry.
 func LostAfter(sequence uint64) LostNumbers {
@@ -66,7 +73,11 @@ func (p Precautions) HighestLost() (highest uint64) {
 
 // Record returns the record that stores the numbers. It replaces one with the same After.
 func (n LostNumbers) Record() Member {
-	return precaution(fmt.Sprintf(lostNumbersID, n.After), fmt.Sprintf(lostNumbersValue, n.Highest, n.GuardedSince))
+	value := fmt.Sprintf(lostNumbersValue, n.Highest, n.GuardedSince)
+	if n.StoppedEarly {
+		value += stoppedEarly
+	}
+	return precaution(fmt.Sprintf(lostNumbersID, n.After), value)
 }
 
 // Records returns the records that add these precautions to a roster's.
@@ -110,7 +121,7 @@ func (r *Roster) Precautions() (p Precautions) {
 		case WorkersWaitID:
 			p.WorkersWait, p.ExpirySuspended = true, m.ClientAddress == expirySuspended
 		default:
-			var n LostNumbers
+			n := LostNumbers{StoppedEarly: strings.HasSuffix(m.ClientAddress, stoppedEarly)}
 			_, err := fmt.Sscanf(m.ID+" "+m.ClientAddress, lostNumbersID+" "+lostNumbersValue, &n.After, &n.Highest, &n.GuardedSince)
 			if err == nil {
 				p.Lost = append(p.Lost, n)

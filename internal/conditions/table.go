@@ -222,9 +222,9 @@ var (
 		"to let old entries expire, set journal_retention_time again",
 		"do not allow workers while you need the old entries: that also ends the suspension")
 	LostNumbers = define("lost-numbers", Note, "restore-from-backup.md", "BallastLostNumbers",
-		"new entries cannot be reversed by their number alone, because a lost history may have had the same numbers",
-		"run ballast dropped numbers with the highest number that a caller may have",
-		"do not give too low a number: a refund could then go to another customer")
+		"a reversal or a chargeback was refused in the last hour, because a lost history may have had its sequence number too",
+		"let that caller refund by the operation's id, or add made_by to its call",
+		"do not repeat the call with the made_by of whatever entry has that number: the money could go to another customer")
 	ErasureOverdue = define("erasure-overdue", Warning, "", "BallastCondition",
 		"a member still has erased values of labels in its files, an hour after it should have removed them",
 		"read the member's log, which says why. It needs a leader, and disk space for a whole snapshot. "+

@@ -3,6 +3,7 @@ package money
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/internal/opid"
@@ -24,7 +25,21 @@ func (m *Service) isMeant(e *format.Entry, madeBy string) bool {
 		return format.SameOperationID(e.OperationID, []byte(madeBy))
 	}
 	kind := opinfo.OfEntry(ballastv1.EntryKind(e.Kind))
-	return !kind.Reversible && !kind.Payment || !m.cfg.Store.Precautions().IsLost(e.Sequence)
+	if !kind.Reversible && !kind.Payment || !m.cfg.Store.Precautions().IsLost(e.Sequence) {
+		return true
+	}
+	m.refusedLostNumber.Store(new(time.Now()))
+	return false
+}
+
+// lostNumberAlert is how long a member reports that it has refused a lost number.
+const lostNumberAlert = time.Hour
+
+// RefusedLostNumber reports whether this member has lately refused a call because it named a lost
+// number without made_by.
+func (m *Service) RefusedLostNumber() bool {
+	refused := m.refusedLostNumber.Load()
+	return refused != nil && time.Since(*refused) < lostNumberAlert
 }
 
 // mayLease refuses an operation that leases a top-up while workers wait. The leases of ballast

@@ -157,6 +157,8 @@ type Service struct {
 	decoding  *overload.Decoding
 	// askedForPriced is when a worker last asked this leader for top-ups with a price, or nil.
 	askedForPriced atomic.Pointer[time.Time]
+	// refusedLostNumber is when a call last named a lost number without made_by.
+	refusedLostNumber atomic.Pointer[time.Time]
 }
 
 const defaultTimeout = 10 * time.Second

@@ -31,8 +31,8 @@ type monitoring struct {
 	counts   resources.CountMonitor
 	workers  *operator.Workers
 	tokens   access.TokenWatch
-	// pricedTopUpsWait is that of the money service.
-	pricedTopUpsWait func() bool
+	// pricedTopUpsWait and refusedLostNumber are those of the money service.
+	pricedTopUpsWait, refusedLostNumber func() bool
 
 	reachability *status.Reachability
 }

@@ -89,6 +89,7 @@ func (sv *services) makeServices() error {
 	sv.sinks = sv.operator.Sinks(sv.proposing.proposer, sv.machine)
 	sv.monitoring.workers = sv.sinks.Workers()
 	sv.monitoring.pricedTopUpsWait = sv.money.PricedTopUpsWait
+	sv.monitoring.refusedLostNumber = sv.money.RefusedLostNumber
 	sv.spawn("end the watch over workers", sv.monitoring.workers.Run)
 	sv.spawn("end the watch over non-voters", sv.promotion.Run)
 	sv.spawn("end the watch over the roster", sv.operator.KeepRoster)

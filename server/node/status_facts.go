@@ -47,6 +47,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	f.QuotaExceeded = mo.room.QuotaExceeded()
 	f.Precautions = mo.machine.Precautions()
 	f.NumbersInDoubt = f.Precautions.HighestLost() > mo.machine.Head().Sequence
+	f.RefusedLostNumber = mo.refusedLostNumber()
 	f.PricedTopUpsWait = mo.pricedTopUpsWait()
 	f.UnservedVersion = mo.unservedVersion()
 	f.RenewalsOverdue = mo.machine.Overdue()

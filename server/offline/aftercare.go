@@ -82,7 +82,9 @@ func (a *Aftercare) plan(
 		}
 	}
 	mayBeCopy := from.cluster != self.ClusterID
-	precautions, err := takePrecautions(then.Journal.Sequence,
+	lost := roster.LostAfter(then.Journal.Sequence)
+	lost.StoppedEarly = from.stopsEarly
+	precautions, err := takePrecautions(lost,
 		roster.Precautions{Origin: from.origin, WorkersWait: mayBeCopy, ExpirySuspended: mayBeCopy && state.ExpiresByTime()})
 	if err != nil {
 		return nil, err
@@ -101,10 +103,10 @@ func (a *Aftercare) plan(
 	return entries, nil
 }
 
-// takePrecautions returns the first commands of a history that leaves its origin after an entry.
+// takePrecautions returns the first commands of a history that leaves its origin.
 // They fit every cluster version, and do not move log time.
-func takePrecautions(after uint64, precautions roster.Precautions) (commands [][]byte, _ error) {
-	precautions.Lost = []roster.LostNumbers{roster.LostAfter(after)}
+func takePrecautions(lost roster.LostNumbers, precautions roster.Precautions) (commands [][]byte, _ error) {
+	precautions.Lost = []roster.LostNumbers{lost}
 	for _, record := range precautions.Records() {
 		command, err := proposal.EncodeAnnounce(0, fsm.FirstVersion, proposal.Member(record))
 		if err != nil {

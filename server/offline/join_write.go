@@ -116,7 +116,7 @@ func (j *Join) newHistory(term uint64) (entries []*raft.Log, err error) {
 	}
 	id := j.Members[0].Dir.Identity()
 	origin := archive.History{Cluster: id.ClusterID, Epoch: id.RecoveryEpoch}
-	commands, err := takePrecautions(sequence, roster.Precautions{Origin: origin.String()})
+	commands, err := takePrecautions(roster.LostAfter(sequence), roster.Precautions{Origin: origin.String()})
 	if err != nil {
 		return nil, err
 	}

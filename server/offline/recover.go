@@ -218,7 +218,7 @@ func (r *Recovery) append(d *datadir.Dir) (err error) {
 		}
 	}
 	origin := archive.History{Cluster: r.Identity.ClusterID, Epoch: r.Identity.RecoveryEpoch}
-	commands, err := takePrecautions(r.applied, roster.Precautions{Origin: origin.String()})
+	commands, err := takePrecautions(roster.LostAfter(r.applied), roster.Precautions{Origin: origin.String()})
 	if err != nil {
 		return err
 	}

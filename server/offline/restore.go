@@ -78,6 +78,8 @@ type source struct {
 	hasNewID bool
 	// origin is the new cluster's roster.Precautions.Origin.
 	origin string
+	// stopsEarly means that the operator has chosen the moment.
+	stopsEarly bool
 	// fill makes the snapshot and the journal durable, and returns their verified state.
 	fill func(content.Place) (*fsm.Copy, error)
 }

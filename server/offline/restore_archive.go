@@ -28,7 +28,7 @@ func RestoreArchive(ctx context.Context, catalog *archive.Catalog, until archive
 	if err != nil {
 		return nil, err
 	}
-	from := source{kind: "archive", cluster: catalog.History.Cluster, origin: catalog.History.String()}
+	from := source{kind: "archive", cluster: catalog.History.Cluster, origin: catalog.History.String(), stopsEarly: until != archive.Until{}}
 	for _, h := range histories {
 		if h.Cluster == o.ClusterID {
 			from.epoch, from.hasNewID = max(from.epoch, h.Epoch), true

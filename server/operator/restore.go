@@ -34,7 +34,11 @@ func (s *RestoreService) GetPrecautions(
 		answer.ExpirySuspended = new(true)
 	}
 	for _, n := range p.Lost {
-		answer.LostNumbers = append(answer.LostNumbers, &ballastv1.LostNumbers{After: n.After, Highest: n.Highest, GuardedSince: n.GuardedSince})
+		lost := &ballastv1.LostNumbers{After: n.After, Highest: n.Highest, GuardedSince: n.GuardedSince}
+		if n.StoppedEarly {
+			lost.StoppedEarly = new(true)
+		}
+		answer.LostNumbers = append(answer.LostNumbers, lost)
 	}
 	return answer, nil
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/quantity"
@@ -90,12 +89,8 @@ func detect(f *Facts) (found []conditions.Condition) {
 	if f.Precautions.ExpirySuspended {
 		found = append(found, conditions.ExpirySuspended.New("%s", conditions.ExpirySuspended.Cause))
 	}
-	if f.NumbersInDoubt {
-		lost := conditions.LostNumbers.New("%s", conditions.LostNumbers.Cause)
-		if highest := f.Precautions.HighestLost(); highest != roster.NoEnd { // that command has not finished
-			lost = lost.Advise("run ballast dropped numbers %d", highest)
-		}
-		found = append(found, lost)
+	if f.RefusedLostNumber {
+		found = append(found, conditions.LostNumbers.New("%s", conditions.LostNumbers.Cause))
 	}
 	return found
 }

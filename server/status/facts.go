@@ -80,6 +80,8 @@ type Facts struct {
 	UnservedVersion uint32
 	// NumbersInDoubt means that new entries still get numbers that a lost history may have had.
 	NumbersInDoubt bool
+	// RefusedLostNumber means that a call has named such a number without made_by in the last hour.
+	RefusedLostNumber bool
 	// PricedTopUpsWait means, on a leader, that a top-up with a price is due and no worker asks for
 	// it.
 	PricedTopUpsWait bool

@@ -26,18 +26,16 @@ func TestAKeptNumberMovesNoMoney(t *testing.T) {
 	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
 	b.dropped(0, "apply", target, "--leave-out", "id=job-*")
 	last := b.credit(accounts)
+	if last != shared+2*accounts {
+		t.Errorf("apply has written %d entries for %d operations", last-shared-accounts, accounts)
+	}
 	b.dropped(0, "apply", target, "--leave-out", "id=job-*")
 	if next := b.credit(1); next != last+1 {
 		t.Errorf("a second run has written %d entries", next-last-1)
 	}
 	for _, old := range kept {
-		results, err := b.client.Submit(b.ctx, client.NewReversePart(old.GetSequence(), 1),
+		b.wantInDoubt(client.NewReversePart(old.GetSequence(), 1),
 			client.NewChargeback(client.Dispute{Sequence: old.GetSequence()}, client.WithDisputed(1)))
-		must(t, err)
-		if results[0].GetCode() != ballastv1.ResultCode_RESULT_CODE_NOT_REVERSIBLE ||
-			results[1].GetCode() != ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT {
-			t.Errorf("the old number %d gives %v", old.GetSequence(), results)
-		}
 	}
 }
 
@@ -64,15 +62,13 @@ func TestMisdirectedEntriesAreNamed(t *testing.T) {
 		client.NewReversePart(shared+5, 16, id("return")))
 
 	wrong := map[string]string{"repeated": "check", "refund": "check", "take-back": "check", "dispute": "check", "return": "check"}
-	b.run(0, droppedLine("list", target), fmt.Sprint("HIGHEST --after ", shared))
-	b.run(0, droppedLine("numbers", fmt.Sprint(shared+7), "--after", fmt.Sprint(shared)))
-	b.wantInDoubt(client.NewReversePart(shared+2, 1, client.WithInParts()))
 	rows, _ := b.dropped(0, "list", target)
 	wantRows(t, rows, wrong, false)
 	wantRows(t, rows, map[string]string{"right": "check"}, false)
 	apply := []string{"apply", target, "--all", "--checked", fmt.Sprint(right)}
 	rows, _ = b.dropped(1, apply...)
 	wantRows(t, rows, wrong, true)
+	b.wantInDoubt(client.NewReversePart(shared+2, 1, client.WithInParts()))
 	amounts := map[string]string{"refund": "0.02", "take-back": "0.04", "dispute": "0.08", "return": "0.16"}
 	for _, row := range rows {
 		for _, line := range regexp.MustCompile(`ballast [^;]*`).FindAllString(row.Note, -1) {
@@ -149,16 +145,17 @@ func TestANumberBeyondTheOldHistoryMovesNoMoney(t *testing.T) {
 				b.wantInDoubt(client.NewReverseAll(debit), client.NewReverseAll(credit), client.NewReverseAll(highest),
 					client.NewReverseAll(debit, client.WithMadeBy("order-0")), client.NewChargeback(client.Dispute{Sequence: credit}))
 			}
-			wantRefusals()
 			m := b.cluster.Member(1)
-			b.awaitPage(m, "/metrics", "\nballast_lost_numbers_unknown 1\n")
-			b.awaitState(m, "ballast dropped numbers")
+			b.awaitPage(m, "/metrics", "\nballast_lost_number_refused 0\n")
+			wantRefusals()
+			b.awaitPage(m, "/metrics", "\nballast_lost_number_refused 1\n")
+			b.awaitState(m, "add made_by")
 			b.submit(client.NewReverseAll(shared), client.NewChargeback(client.Dispute{Sequence: paidAgain}, client.WithMadeBy("invoice-0")))
 			b.run(0, []string{"ballast", "--timeout", "2m", "reverse", fmt.Sprint(again), "--ledger", "usd", "--made-by", "order-0"})
 
-			b.run(2, droppedLine("numbers", "9000000000"), "the limit")
+			b.awaitPage(m, "/metrics", "\nballast_lost_numbers_unknown 1\n")
 			b.run(1, droppedLine("numbers", fmt.Sprint(shared-1)), "want at least")
-			b.run(0, droppedLine("numbers", fmt.Sprint(highest+20)))
+			b.run(0, droppedLine("numbers", fmt.Sprint(highest)))
 			b.awaitPage(m, "/metrics", "\nballast_lost_numbers_unknown 0\n")
 			b.snapshot()
 			b.kill(m)
@@ -188,7 +185,7 @@ func TestARepeatedReversalHitsNoOtherEntry(t *testing.T) {
 	b.wantBalances(map[string]int64{account(0): 100 - 30, account(1): 101 - 30 + 1}, &processor{})
 }
 
-// TestLostNumbersAreNotForgotten if their command is interrupted, or repeated with a lower number.
+// TestLostNumbersAreNotForgotten if their command is repeated with a lower number.
 func TestLostNumbersAreNotForgotten(t *testing.T) {
 	b := alone(t)
 	shared := b.credit(accounts)
@@ -199,7 +196,6 @@ func TestLostNumbersAreNotForgotten(t *testing.T) {
 	b.wantInDoubt(client.NewReverseAll(early, client.ID("refund")))
 	m := b.cluster.Member(1)
 	b.awaitPage(m, "/metrics", "\nballast_lost_numbers_unknown 1\n")
-	b.awaitState(m, fmt.Sprint("ballast dropped numbers ", shared+20))
 
 	b.run(0, droppedLine("numbers", fmt.Sprint(shared), "--after", fmt.Sprint(shared)))
 	b.awaitPage(m, "/metrics", "\nballast_lost_numbers_unknown 0\n")

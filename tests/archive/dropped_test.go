@@ -59,7 +59,7 @@ func (b *bank) standing() string {
 	var text strings.Builder
 	for a, err := range b.client.ListAccounts(b.ctx, client.Filter{}) {
 		must(b.t, err)
-		if !strings.HasPrefix(a.GetId(), "@") && !strings.HasPrefix(a.GetId(), "restored-numbers-") {
+		if !strings.HasPrefix(a.GetId(), "@") {
 			fmt.Fprintln(&text, a.GetId(), a.GetPosted(), a.GetHeld(), a.GetFrozen(), a.GetClosed())
 		}
 	}

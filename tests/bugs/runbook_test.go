@@ -169,8 +169,7 @@ func TestTheRunbookRestoresEveryBalanceAndChargesNoCardTwice(t *testing.T) {
 		r.do(add, "10.77.0.2:7421", m.OperatorAddress)
 	}
 	old := crashed.DataDir() + ".old"
-	highest := r.printed(r.do(r.next("ballast dropped list"), "data.old", old), `HIGHEST is (\d+)`)
-	r.do(r.next("ballast dropped numbers"), "HIGHEST", highest)
+	r.do(r.next("ballast dropped list"), "data.old", old)
 	applied := r.do(r.next("ballast dropped apply"), "data.old", old, "https://shop.example/pay", shop.URL, "plan/secrets/topup", signing)
 	r.do(r.next("ballast token confirm"), "shop", r.printed(applied, `ballast token confirm (\w+)`))
 	if len(r.commands) > 0 {

@@ -83,7 +83,6 @@ func (w *world) playDisaster(c chapter) {
 	w.say("%s goes on in epoch %d; it has %d entries, and the archive %d", first.name, w.epoch.Load(), kept, archived)
 	abandoned := d.keepAbandoned()
 	d.rebuild(first)
-	w.setLostNumbers(max(kept, archived))
 	w.applyDropped(old)
 	for _, dir := range abandoned {
 		w.applyAbandoned(dir)

@@ -13,35 +13,6 @@ import (
 	"github.com/ballastdb/ballast/server/offline"
 )
 
-// setLostNumbers does what `ballast dropped numbers` does, with the highest number that is known of
-// the old history.
-func (w *world) setLostNumbers(highest uint64) {
-	w.observer.mu.Lock()
-	for _, p := range w.observer.payments {
-		if p.epoch != w.epoch.Load() {
-			highest = max(highest, p.sequence)
-		}
-	}
-	w.observer.mu.Unlock()
-	w.await("the lost numbers cannot be set", repairLimit, func(ctx context.Context) error {
-		operator := w.client.Operator()
-		precautions, err := operator.Precautions(ctx)
-		lost := precautions.GetLostNumbers()
-		if len(lost) == 0 {
-			return errors.Join(err, errors.New("the cluster knows of none"))
-		}
-		highest = max(highest, lost[len(lost)-1].GetAfter())
-		if err := operator.SetLostNumbers(ctx, &ballastv1.SetLostNumbersRequest{Highest: highest}); err != nil {
-			return err
-		}
-		status, err := operator.LeaderStatus(ctx)
-		if err != nil {
-			return err
-		}
-		return dropped.UseUpNumbers(ctx, w.client, status.GetJournalLength(), highest)
-	})
-}
-
 // applyDropped does what `ballast dropped apply ARCHIVE --all --processor URL` does, until nothing
 // is left for the operator.
 func (w *world) applyDropped(old archive.History) {

@@ -24,17 +24,11 @@ func callerStories() []story {
 			e.Callers.Tokens = []*ballastv1.Token{{Name: "fresh", Expires: in(90 * day)}, {Name: "shop", Expires: in(expires), EndsSoon: in(ends)}}
 		}
 	}
-	restored := func(wait bool, highest uint64) func(*Evidence, []*Member) {
-		return func(e *Evidence, members []*Member) {
-			for _, m := range members {
-				m.Status.JournalLength = 100
-			}
-			e.Callers.Precautions = &ballastv1.GetPrecautionsResponse{WorkersWait: wait, LostNumbers: []*ballastv1.LostNumbers{{Highest: highest}}}
-		}
+	restored := func(e *Evidence, _ []*Member) {
+		e.Callers.Precautions = &ballastv1.GetPrecautionsResponse{WorkersWait: true}
 	}
 	return []story{
-		{"workers-wait", Note, "", "restored under another id", restored(true, 100), nil},
-		{"lost-numbers", Note, "", "by their number alone", restored(false, 101), nil},
+		{"workers-wait", Note, "", "restored under another id", restored, nil},
 		{"worker-down", Warning, "", "postgres books has no active process", worker(), nil},
 		{"worker-down", Warning, "", "has no active process", worker(&process{Version: "0.5.0", Standby: true}), nil},
 		{"worker-behind", Warning, "", "10m0s behind", worker(&process{Version: "0.5.0", LagSeconds: 600}), nil},

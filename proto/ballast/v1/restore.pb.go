@@ -27,10 +27,13 @@ type LostNumbers struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The last entry that both histories have.
 	After uint64 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
-	// The highest lost number. 2^64-1: no operator has given it yet.
+	// The highest lost number. 2^64-1: it is not known, so all later numbers need `made_by`.
 	Highest uint64 `protobuf:"varint,2,opt,name=highest,proto3" json:"highest,omitempty"`
 	// The cluster's newest entry when it began to ask for `made_by`.
-	GuardedSince  uint64 `protobuf:"varint,3,opt,name=guarded_since,json=guardedSince,proto3" json:"guarded_since,omitempty"`
+	GuardedSince uint64 `protobuf:"varint,3,opt,name=guarded_since,json=guardedSince,proto3" json:"guarded_since,omitempty"`
+	// Present and true if the restore was told to stop at a time or an entry, so the lost history
+	// may begin with a mistake. Absent after a restore by a release before 0.14.0.
+	StoppedEarly  *bool `protobuf:"varint,4,opt,name=stopped_early,json=stoppedEarly,proto3,oneof" json:"stopped_early,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -84,6 +87,13 @@ func (x *LostNumbers) GetGuardedSince() uint64 {
 		return x.GuardedSince
 	}
 	return 0
+}
+
+func (x *LostNumbers) GetStoppedEarly() bool {
+	if x != nil && x.StoppedEarly != nil {
+		return *x.StoppedEarly
+	}
+	return false
 }
 
 // GetPrecautionsRequest asks for the precautions.
@@ -370,11 +380,13 @@ var File_ballast_v1_restore_proto protoreflect.FileDescriptor
 const file_ballast_v1_restore_proto_rawDesc = "" +
 	"\n" +
 	"\x18ballast/v1/restore.proto\x12\n" +
-	"ballast.v1\"b\n" +
+	"ballast.v1\"\x9e\x01\n" +
 	"\vLostNumbers\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
 	"\ahighest\x18\x02 \x01(\x04R\ahighest\x12#\n" +
-	"\rguarded_since\x18\x03 \x01(\x04R\fguardedSince\"\x17\n" +
+	"\rguarded_since\x18\x03 \x01(\x04R\fguardedSince\x12(\n" +
+	"\rstopped_early\x18\x04 \x01(\bH\x00R\fstoppedEarly\x88\x01\x01B\x10\n" +
+	"\x0e_stopped_early\"\x17\n" +
 	"\x15GetPrecautionsRequest\"\xd4\x01\n" +
 	"\x16GetPrecautionsResponse\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12!\n" +
@@ -436,6 +448,7 @@ func file_ballast_v1_restore_proto_init() {
 	if File_ballast_v1_restore_proto != nil {
 		return
 	}
+	file_ballast_v1_restore_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ballast_v1_restore_proto_msgTypes[2].OneofWrappers = []any{}
 	file_ballast_v1_restore_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}

@@ -70,7 +70,7 @@ func lostNamespace(t *testing.T, values string) {
 	}
 	t.Log(sh(t, restore))
 	awaitVoters(t)
-	sh(t, ballast+"dropped numbers 3; "+ballast+"dropped apply /archive/ballast --all; "+ballast+"token confirm --allow-workers")
+	sh(t, ballast+"dropped apply /archive/ballast --all; "+ballast+"token confirm --allow-workers")
 	sh(t, upgrade+"--set recovery=false --wait")
 	awaitVoters(t)
 	t.Log(sh(t, hasBalance))

@@ -212,7 +212,9 @@ func (f *droppedFlags) summarize(
 	noteLoss(a, loss, len(tokens.Revoked))
 	noteDamage(a, loss)
 	noteLapses(a, loss.Lapses())
-	notePrecautions(a, loss)
+	if loss.Precautions.GetWorkersWait() {
+		a.Note("Top-ups and webhooks wait. If this cluster replaces production, end with: ballast token confirm --allow-workers")
+	}
 	if n := len(misdirected); n > 0 {
 		a.Note("CHECK %s by a number that both histories have. Once you have repaired the wrong ones, add --checked %d.",
 			render.Count(n, "reversal or chargeback", "reversals or chargebacks"), misdirected[n-1].NewSequence)

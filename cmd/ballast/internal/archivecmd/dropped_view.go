@@ -227,8 +227,8 @@ func noteDamage(a *cli.App, loss *dropped.Loss) {
 			gap.First, gap.Last)
 	}
 	if loss.Old.Damage.EndUnknown {
-		a.Note("The state at the old history's end is not known. So tokens were not compared, --processor cannot look up later " +
-			"top-ups, and HIGHEST may be too low.")
+		a.Note("The state at the old history's end is not known. So tokens were not compared, and --processor cannot look up " +
+			"later top-ups.")
 	}
 	if loss.Incomplete() {
 		a.Note("Run the command with another member's data directory or with the archive too. If one of them is undamaged, apply it first.")
