@@ -113,7 +113,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		cli.Noun("operation", "Look up the outcome of an operation", newOperationGetCommand(a)),
 		newWatchCommand(a), newApplyCommand(a), newEachCommand(a), newImportCommand(a),
 		cli.Noun("export", "Save all accounts or entries to a file", newExportAccountsCommand(a), newExportEntriesCommand(a)),
-		newReconcileCommand(a), newCodeCommand(a),
+		newReconcileCommand(a), newShadowCommand(a), newCodeCommand(a),
 		workercmd.NewSinkCommand(a),
 	)
 	addGroup(
