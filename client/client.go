@@ -16,6 +16,7 @@ type Client struct {
 	config    *config
 	directory *directory
 	links     *links
+	scout     *scout
 	clock     *logClock
 	holds     unansweredHolds
 	charges   *chargeQueue
@@ -26,7 +27,8 @@ type Client struct {
 }
 
 // New makes a client for a cluster. endpoints are client addresses of its members, as host:port.
-// One is enough; all are better. One string may list several, separated by commas, as in
+// One is enough, because the client learns the others from it. All are better, because that one may
+// be down when the program starts. One string may list several, separated by commas, as in
 // BALLAST_ENDPOINTS. New does not connect: if the cluster is down, the first call reports it.
 func New(endpoints []string, options ...Option) (*Client, error) {
 	cfg, err := newConfig(options)
@@ -66,6 +68,7 @@ func newClient(cfg *config, endpoints []string, pool *connections) *Client {
 		config: cfg, directory: members, links: newLinks(cfg, pool, members, clock), clock: clock,
 		closing: closing, close: cancel, holds: unansweredHolds{byID: map[string]int{}},
 	}
+	c.scout = &scout{links: c.links, closing: closing}
 	c.charges = newChargeQueue(c)
 	if file, is := cfg.caller.(*tokenFile); is {
 		c.links.wg.Go(func() { file.follow(closing, cfg.logger) })

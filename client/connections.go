@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 
+	"github.com/ballastdb/ballast/internal/clusterpin"
 	"github.com/ballastdb/ballast/internal/moneywire"
 	"github.com/ballastdb/ballast/internal/resolver"
 )
@@ -112,6 +113,8 @@ type callerConn struct {
 	caller  credentials.PerRPCCredentials // nil: the connection identifies the caller
 	link    context.Context
 	forward string // the value of moneywire.ForwardHeader
+	// pin returns the value of clusterpin.Header, or "" if calls carry none.
+	pin func() string
 }
 
 // receiverKey is the context key of a *peer.Peer. gRPC sets its address if the call got a
@@ -144,6 +147,9 @@ func (c callerConn) NewStream(
 }
 
 func (c callerConn) whileLinked(ctx context.Context) (_ context.Context, end func()) {
+	if pin := c.pin(); pin != "" {
+		ctx = metadata.AppendToOutgoingContext(ctx, clusterpin.Header, pin)
+	}
 	ctx, cancel := context.WithCancel(metadata.AppendToOutgoingContext(ctx, moneywire.ForwardHeader, c.forward))
 	stop := context.AfterFunc(c.link, cancel)
 	return ctx, func() {

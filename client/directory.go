@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// maxLearned bounds the addresses learned from hints, in addition to the configured endpoints.
+// maxLearned bounds the addresses from hints and from the scout, in addition to the endpoints.
 const maxLearned = 16
 
 // directory knows the members' client addresses and which one presumably leads. All callers of a
@@ -13,14 +13,20 @@ const maxLearned = 16
 type directory struct {
 	mu       sync.Mutex
 	seeds    []string // as configured, never empty
-	learned  []string // from hints, oldest first, at most maxLearned
+	learned  []string // oldest first, at most maxLearned
 	current  string
 	readFrom int
 	avoided  []string // silent members, which get no turn
+	// fallbacks are the learned addresses that no hint has named. They go when a seed serves.
+	fallbacks []string
+	// pin names the cluster in calls to learned addresses; empty if it is not known.
+	pin string
+	// doubts wakes the scout.
+	doubts chan struct{}
 }
 
 func newDirectory(endpoints []string) *directory {
-	return &directory{seeds: endpoints, current: endpoints[0]}
+	return &directory{seeds: endpoints, current: endpoints[0], doubts: make(chan struct{}, 1)}
 }
 
 // leader returns the address to ask next.
@@ -38,16 +44,8 @@ func (d *directory) follow(from, to string) bool {
 	if to == "" || to == from {
 		return false
 	}
-	if !slices.Contains(d.seeds, to) && !slices.Contains(d.learned, to) {
-		if len(d.learned) == maxLearned {
-			oldest := 0
-			if d.learned[oldest] == d.current {
-				oldest = 1 // keep the address of the presumed leader
-			}
-			d.learned = slices.Delete(d.learned, oldest, oldest+1)
-		}
-		d.learned = append(d.learned, to)
-	}
+	d.learn(to)
+	d.fallbacks = slices.DeleteFunc(d.fallbacks, func(address string) bool { return address == to })
 	// If another caller has moved on meanwhile, its hint is as good as this one.
 	if d.current == from {
 		d.current = to
@@ -55,8 +53,80 @@ func (d *directory) follow(from, to string) bool {
 	return true
 }
 
+// learn adds an address, and reports whether it is new. The caller holds the mutex.
+func (d *directory) learn(address string) bool {
+	if slices.Contains(d.seeds, address) || slices.Contains(d.learned, address) {
+		return false
+	}
+	if len(d.learned) == maxLearned {
+		oldest := 0
+		if d.learned[oldest] == d.current {
+			oldest = 1 // keep the address of the presumed leader
+		}
+		d.learned = slices.Delete(d.learned, oldest, oldest+1)
+	}
+	d.learned = append(d.learned, address)
+	return true
+}
+
+// admitFallback lets calls use an address until withdrawFallbacks.
+func (d *directory) admitFallback(address string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.learn(address) {
+		d.fallbacks = append(d.fallbacks, address)
+	}
+}
+
+func (d *directory) withdrawFallbacks() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.learned = slices.DeleteFunc(d.learned, func(address string) bool { return slices.Contains(d.fallbacks, address) })
+	if slices.Contains(d.fallbacks, d.current) {
+		d.current = d.seeds[0]
+	}
+	d.fallbacks = nil
+}
+
+func (d *directory) usesFallbacks() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.fallbacks) > 0
+}
+
+// seedsFromCurrent returns the seeds, beginning with the presumed leader if that is one of them.
+func (d *directory) seedsFromCurrent() []string {
+	first := max(slices.Index(d.seeds, d.leader()), 0)
+	return slices.Concat(d.seeds[first:], d.seeds[:first])
+}
+
+func (d *directory) setPin(pin string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.pin = pin
+}
+
+// pinFor returns the pin for calls to an address. Addresses that the program has named have none.
+func (d *directory) pinFor(address string) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !slices.Contains(d.learned, address) {
+		return ""
+	}
+	return d.pin
+}
+
+// doubt tells the scout that an address has failed, or is overdue.
+func (d *directory) doubt() {
+	select {
+	case d.doubts <- struct{}{}:
+	default:
+	}
+}
+
 // leave moves on from an address that did not help, unless another call has already done so.
 func (d *directory) leave(from string) {
+	d.doubt()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.current == from {

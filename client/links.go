@@ -129,6 +129,16 @@ func (p *links) get(endpoint string) (*link, error) {
 	return l, err
 }
 
+// connected returns the link to an address if it has a connection, and otherwise nil.
+func (p *links) connected(endpoint string) *link {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l := p.byRoute[route{endpoint: endpoint}]; l != nil && l.isConnected() {
+		return l
+	}
+	return nil
+}
+
 // open makes a link, over a connection that is in use if shared is not nil. The caller holds the
 // mutex.
 func (p *links) open(way route, shared *connection) (*link, error) {
@@ -141,6 +151,7 @@ func (p *links) open(way route, shared *connection) (*link, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	conn := callerConn{connection: shared, caller: p.config.caller, link: ctx, forward: cmp.Or(way.leader, moneywire.ForwardNever)}
+	conn.pin = func() string { return p.directory.pinFor(way.endpoint) }
 	l := &link{
 		route: way, conn: conn, cancel: cancel, streams: make(chan struct{}, maxTries),
 		money: ballastv1.NewMoneyServiceClient(conn), operator: ballastv1.NewOperatorServiceClient(conn),

@@ -41,6 +41,8 @@ type config struct {
 	credentialsAt int
 	caller        credentials.PerRPCCredentials // sent with each call, or nil
 	now           func() time.Time
+	// withoutFallbacks: the client runs no scout.
+	withoutFallbacks bool
 	// err is the first error of an option.
 	err error
 }
@@ -69,6 +71,10 @@ func WithTransportCredentials(creds credentials.TransportCredentials) Option {
 func WithDialOptions(options ...grpc.DialOption) Option {
 	return func(c *config) { c.dialOptions = append(c.dialOptions, options...) }
 }
+
+// WithoutFallbacks keeps the client from learning the cluster's other members, and from turning to
+// them while none of its endpoints answers. It still follows a member's hint to the leader.
+func WithoutFallbacks() Option { return func(c *config) { c.withoutFallbacks = true } }
 
 // WithClock replaces the clock for new ids. Default: time.Now. Deadlines do not use it.
 func WithClock(now func() time.Time) Option { return func(c *config) { c.now = now } }

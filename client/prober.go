@@ -203,6 +203,7 @@ func (q *prober) isCutOff(p *probe, silent time.Duration) bool {
 
 // askOthers probes the other known members, and returns their number.
 func (q *prober) askOthers(every time.Duration) (others int) {
+	q.links.directory.doubt()
 	for _, endpoint := range q.links.directory.all() {
 		if endpoint == q.link.endpoint {
 			continue
@@ -257,10 +258,16 @@ func (q *prober) ask(l *link, every time.Duration) {
 	q.links.spawn(func() { p.status.Store(l.whoLeads(ctx)) })
 }
 
-// whoLeads returns the part of the member's status that says who leads. It is empty after an error.
+// briefStatus returns the part of the member's status that names the cluster and its members.
+func (l *link) briefStatus(ctx context.Context) (*ballastv1.StatusResponse, error) {
+	return l.operator.Status(metadata.AppendToOutgoingContext(ctx, moneywire.BriefHeader, "1"), &ballastv1.StatusRequest{})
+}
+
+// whoLeads returns the member's brief status. It is empty after an error, and if the member belongs
+// to another cluster.
 func (l *link) whoLeads(ctx context.Context) *ballastv1.StatusResponse {
-	s, err := l.operator.Status(metadata.AppendToOutgoingContext(ctx, moneywire.BriefHeader, "1"), &ballastv1.StatusRequest{})
-	if err != nil {
+	s, err := l.briefStatus(ctx)
+	if pin := l.conn.pin(); err != nil || pin != "" && !pinOf(s).Admits(pin) {
 		return &ballastv1.StatusResponse{}
 	}
 	l.member.Store(new(clientAddress(s, s.GetName())))

@@ -93,6 +93,7 @@ func (c *Client) ask(ctx context.Context, stale bool, ask attempt, try func(time
 		endpoint := target()
 		f := c.askOne(ctx, endpoint, stale, ask, try(time.Until(deadline)))
 		if f == nil {
+			c.scout.start()
 			return nil
 		}
 		if report = preferredError(report, f); !again(f) {

@@ -88,7 +88,7 @@ func (m *modelLeader) connect(t *testing.T, options ...Option) *Client {
 	emptyPools()
 	t.Cleanup(emptyPools)
 	const endpoint = "127.0.0.1:1" // never dialed
-	c, err := New([]string{endpoint}, options...)
+	c, err := New([]string{endpoint}, append(options, WithoutFallbacks())...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,6 +37,8 @@ type virtualCluster struct {
 	oneWay, perByte, writeTakes time.Duration
 	// committed is the commit index that the members report.
 	committed atomic.Uint64
+	// voters is how many of the members vote, from the first. A client learns only those.
+	voters atomic.Int32
 	// probes counts the calls of Status at all members.
 	probes atomic.Int64
 	// balanced has the members to which the balancer's connections lead. The last one repeats.
@@ -59,6 +61,9 @@ type virtualMember struct {
 	writes, reads  atomic.Int64
 	// outdated makes the member believe that the first member still leads in the first term.
 	outdated atomic.Bool
+	// clusterID and epoch are those of its status. Set them before calls.
+	clusterID string
+	epoch     uint64
 }
 
 // inVirtualTime runs a test with a cluster that its first member leads. It must not run in parallel
@@ -251,15 +256,18 @@ func (m *virtualMember) Status(context.Context, *ballastv1.StatusRequest) (*ball
 	v.probes.Add(1)
 	leader := v.leader.Load()
 	s := &ballastv1.StatusResponse{Name: m.name, Id: m.name, Term: v.term.Load(), Leader: leader.name, LastContact: durationpb.New(0)}
-	s.CommitIndex = v.committed.Load()
+	s.CommitIndex, s.ClusterId, s.RecoveryEpoch = v.committed.Load(), m.clusterID, m.epoch
 	if m.outdated.Load() {
 		s.Term, s.Leader = 1, v.members[0].name
 	}
 	if leader.frozen.Load() {
 		s.LastContact = durationpb.New(time.Hour)
 	}
-	for _, other := range v.members {
+	for i, other := range v.members {
 		s.Members = append(s.Members, &ballastv1.Member{Id: other.name, Name: other.name, ClientAddress: other.address})
+		if i < int(v.voters.Load()) {
+			s.Members[i].Role = ballastv1.Role_ROLE_VOTER
+		}
 	}
 	return s, nil
 }

@@ -218,7 +218,7 @@ func TestAWatchLeavesASilentMemberAndKeepsItsOwnHeartbeat(t *testing.T) {
 			case err != nil:
 				t.Fatal(err)
 			case parts == 3:
-				if took := time.Since(began); took != 10*time.Second || v.probes.Load() > 0 {
+				if took := time.Since(began); took != 10*time.Second || v.probes.Load() > 1 { // one finds the members
 					t.Fatalf("two heartbeats took %s and %d probes", took, v.probes.Load())
 				}
 				first, frozen = part.GetIndex(), time.Now()
@@ -420,6 +420,7 @@ func TestAHealthyCallerSendsNoProbes(t *testing.T) {
 		inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
 			v.oneWay, v.writeTakes = oneWay, 30*time.Millisecond
 			v.elect(1)
+			v.options = []client.Option{client.WithoutFallbacks()} // learning the members is no probe
 			c := v.client()
 			for range 10 {
 				for _, call := range callsToTheLeader {

@@ -114,6 +114,7 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int, p pri
 		endpoint := c.directory.leader()
 		results, f = c.try(ctx, endpoint, operations, count, p, alone, deadline, &stalled)
 		if f == nil {
+			c.scout.start()
 			stalled.end(track)
 			return results, outcome{}
 		}

@@ -154,6 +154,7 @@ func (w *watchSession) from(
 	started()
 	if err == nil {
 		l.forAny.heard(time.Since(began))
+		w.client.scout.start()
 	}
 	for yielded := (time.Time{}); err == nil; r, err = w.next(l.forAny, stream, cancel) {
 		stuck.Stop()

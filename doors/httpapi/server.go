@@ -44,6 +44,7 @@ type Config struct {
 	Caller func(*http.Request) (token string, refused error)
 	// SilentMembers returns how many members do not answer this member. May be nil.
 	SilentMembers func() int
+	Members       Members
 	// WatchTurns is the pool in which the member's watches take turns. nil: the door has its own.
 	WatchTurns *fair.Pool
 	// Failed is called for each request that fails on its way in. May be nil.
@@ -82,8 +83,9 @@ func New(cfg Config) *Server {
 		_, _ = w.Write(Description())
 	})
 	mux.HandleFunc("/", s.unrouted)
+	guarded := guardBrowsers(cfg.Caller == nil, checkPin(cfg.Members.Pin, keepIDs(mux)))
 	s.http = &http.Server{
-		Handler:           connlimit.Handler(cfg.Panics.Handler(requestWork, guardBrowsers(cfg.Caller == nil, keepIDs(mux)), s.answerPanic)),
+		Handler:           connlimit.Handler(cfg.Panics.Handler(requestWork, guarded, s.answerPanic)),
 		ReadHeaderTimeout: headerTime, ReadTimeout: requestTime, WriteTimeout: requestTime, IdleTimeout: cfg.IdleTimeout,
 		MaxHeaderBytes: maxHeaderBytes, ErrorLog: cfg.Logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
@@ -147,6 +149,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, route *route) err
 			return &problem{http.StatusUnauthorized, "unauthenticated", refused.Error(), nil}
 		}
 	}
+	s.nameMembers(w, r)
 	r, err := withIDFromQuery(r, route)
 	if err != nil {
 		return err

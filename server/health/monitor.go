@@ -57,6 +57,8 @@ type Member struct {
 	ProcessorTime func() time.Duration
 	// DialOptions are for connections to the other members' client addresses.
 	DialOptions []grpc.DialOption
+	// HTTPAddress is where the member serves HTTP; empty if it does not.
+	HTTPAddress string
 }
 
 // Standing is what a member knows about its ability to serve.
@@ -83,6 +85,8 @@ type Monitor struct {
 	verdict     atomic.Pointer[Verdict]
 	standstills standstillMeter
 
+	httpAddresses atomic.Pointer[[]string]
+
 	// Only Run's goroutine changes these.
 	judge   judge
 	load    loadMeter
@@ -101,6 +105,7 @@ func NewMonitor(self raft.ServerID, heartbeatTimeout time.Duration, logger hclog
 	m.standing.Store(&Standing{})
 	m.report.Store(m.judge.opinion())
 	m.verdict.Store(&Verdict{})
+	m.noteHTTPAddresses()
 	return m
 }
 
@@ -152,6 +157,7 @@ func (m *Monitor) Run(ctx context.Context, member Member) {
 
 func (m *Monitor) round(ctx context.Context, member Member) {
 	o := m.observeOthers(ctx, member)
+	m.noteHTTPAddresses()
 	disk, idle := m.diskTime(member)
 	if member.DiskTimed != nil {
 		member.DiskTimed(disk)
@@ -171,6 +177,7 @@ func (m *Monitor) round(ctx context.Context, member Member) {
 	report.Disk, report.CannotRead, report.Unreached = int64(disk), o.own.report.GetCannotRead(), o.own.report.GetUnreached()
 	report.Busy = m.load.busy && !m.standstills.repeated(m.period)
 	report.Ready = m.unready.Add(1) <= patience
+	report.HttpAddress = member.HTTPAddress
 	m.report.Store(report)
 
 	now := m.judge.verdict()

@@ -25,6 +25,8 @@ type peer struct {
 
 	mu   sync.Mutex
 	last sample
+	// httpAddress is that of the last report.
+	httpAddress string
 }
 
 func (p *peer) sample() sample {
@@ -64,7 +66,7 @@ func (p *peer) check(ctx context.Context, conn *grpc.ClientConn, limit time.Dura
 	p.calls.Stop()
 	p.last = sample{failed: status.Code(err) == codes.Unavailable || status.Code(err) == codes.DeadlineExceeded}
 	if report.GetId() == string(p.id) {
-		p.last.report = report
+		p.last.report, p.httpAddress = report, report.GetHttpAddress()
 	}
 	return p.last
 }

@@ -45,6 +45,7 @@ func (ds *doors) openDoors(watchTurns *fair.Pool) {
 // connections. An empty secret means that there is no TLS.
 func (ds *doors) doorClients() func(secret string) (*client.Client, error) {
 	shared, err := client.New([]string{ds.Config.ClientAddress}, client.WithClock(ds.timeOfDay), client.WithoutChargesDir(),
+		client.WithoutFallbacks(), // a door runs only while its own member does
 		client.WithTransportCredentials(ds.security.AnyPeer()), client.WithDialOptions(grpc.WithContextDialer(ds.dialForDoor)))
 	return func(secret string) (*client.Client, error) {
 		switch {

@@ -28,6 +28,7 @@ func (ds *doors) serveHTTP(on net.Listener, watchTurns *fair.Pool) {
 	cfg.Failed, cfg.IdleTimeout, cfg.Panics = ds.countHTTP, ds.Config.HTTPIdleTimeout, ds.Panics
 	cfg.WatchTurns = watchTurns
 	cfg.SilentMembers = func() int { return ds.monitoring.leadership.fitness.Verdict().Silent }
+	cfg.Members = httpapi.Members{Pin: ds.pin(), Own: ds.Config.HTTPAddress, Others: ds.otherHTTPAddresses}
 	if ds.TLS != nil {
 		cfg.Caller = ds.shownToken
 		on = ds.TLS.ListenHTTP(on, ds.Config.HTTPCertificate, ds.security.Guard.Refused)
@@ -66,6 +67,14 @@ func (ds *doors) serveHTTP(on net.Listener, watchTurns *fair.Pool) {
 		<-done
 		return err
 	})
+}
+
+// otherHTTPAddresses returns where the other voters serve HTTP.
+func (ds *doors) otherHTTPAddresses() []string {
+	if !ds.starting.Ended() {
+		return nil
+	}
+	return ds.monitoring.leadership.fitness.HTTPAddresses()
 }
 
 // expiringTokens returns the tokens that this member's metrics report.

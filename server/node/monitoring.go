@@ -73,6 +73,7 @@ func (mo *monitoring) startFitness() error {
 		Raft: mo.raft, Roster: mo.machine, Reads: mo.proposing.reads, Disk: mo.disk, LogWrites: mo.log.Writes,
 		ProcessorTime: mo.Host.ProcessorTime, Calls: &mo.calls, DiskReads: &mo.diskReads, GiveWay: mo.leadership.handovers.Wake,
 		DialOptions: mo.dialer().Options,
+		HTTPAddress: mo.Config.HTTPAddress,
 		Unreached:   mo.reachability.Unreached,
 		DiskTimed:   mo.adaptElections,
 		Queued: func() bool {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/internal/clusterpin"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	"github.com/ballastdb/ballast/internal/version"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
@@ -101,6 +102,11 @@ func memberIdentity(id datadir.Identity) transport.Identity {
 func serverID(id datadir.Identity) raft.ServerID { return transport.ServerID(id.Name, id.Incarnation) }
 
 func (p *process) clusterID() string { return uuid.UUID(p.identity.ClusterID).String() }
+
+// pin returns what callers name when they mean this member's cluster.
+func (p *process) pin() clusterpin.Pin {
+	return clusterpin.Pin{ClusterID: p.clusterID(), Epoch: p.identity.Epoch}
+}
 
 // self returns this member's entry for the roster.
 func (p *process) self() roster.Member {

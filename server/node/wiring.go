@@ -185,6 +185,7 @@ func (n *node) answerCallers() error {
 	options := grpcserver.Options(grpcserver.Config{Logger: n.Logger.Named("calls"), Panics: n.Panics, Observer: n.metrics})
 	options = append(options, n.starting.Measure(&n.calls)...)
 	options = append(options, money.Codec(), money.LimitUnsent(money.UnsentBytes))
+	options = append(options, grpcserver.RefuseOtherClusters(n.pin())...)
 	options = append(options, n.security.ServerOptions()...)
 	options = append(options, n.startForwarding()...)
 	options = append(options, n.recorder().ServerOptions()...)

@@ -4,6 +4,7 @@ import { checkId, newId, optionsObject } from "./encode.js";
 import { type LeaseTopUpsOptions, Routes, type SetTopUpPolicyOptions } from "./generated/routes.js";
 import type { AppliedSetting, TopUpRecord } from "./generated/types.js";
 import { type Hold, type HoldOptions, withHold } from "./hold.js";
+import type { Fallbacks } from "./fallbacks.js";
 import { Members } from "./members.js";
 import { type Meter, type MeterOptions, OpenMeter } from "./meter.js";
 import { PricedHint } from "./priced-hint.js";
@@ -39,6 +40,7 @@ const longestTimerMs = 2 ** 31 - 1;
 /** A client of one cluster. Make one and share it: its concurrent changes share requests. */
 export class Ballast extends Routes {
   readonly #queue: Queue;
+  readonly #fallbacks: Fallbacks;
   readonly #pricedHint = new PricedHint(this);
 
   constructor(options: BallastOptions = {}) {
@@ -53,6 +55,7 @@ export class Ballast extends Routes {
     if (allowPlaintext !== true) members.refuseIfExposed(); // a text such as "false" from a configuration must not allow it
     super(new Transport(members, timeoutMs, aroundCall, options.billLater !== undefined));
     this.#queue = new Queue(this, members.urls, options);
+    this.#fallbacks = members.fallbacks;
   }
 
   /**
@@ -157,7 +160,7 @@ export class Ballast extends Routes {
 
   /** Charges open meters, and tries pending charges once more. Await it before `process.exit`. */
   close(): Promise<void> {
-    return this.#queue.close();
+    return this.#queue.close().finally(() => this.#fallbacks.stop());
   }
 }
 

@@ -2,8 +2,10 @@
 import { BalancerWatchdog } from "./balancer.js";
 import { latin1, utf8 } from "./bytes.js";
 import { endsPrerendering, noStore } from "./cache.js";
+import { Fallbacks } from "./fallbacks.js";
 import type { Problem } from "./generated/types.js";
 import { runtime, type Token } from "./runtime.js";
+import { isUnprotected } from "./token.js";
 import { Latency, type Peers, SilenceError, type WaitOptions, Watchdog } from "./watchdog.js";
 import { isWorker } from "./workers.js";
 
@@ -69,6 +71,7 @@ const readSilent: Read = (response) => response.json().then(() => Number(respons
 export class Members {
   readonly urls: readonly string[];
   readonly token: Token;
+  readonly fallbacks: Fallbacks;
   readonly #peers: Peers;
   readonly #watchdogs = new Map<string, Watchdog | BalancerWatchdog>();
   readonly #answeredAt = new Map<string, number>();
@@ -80,34 +83,46 @@ export class Members {
     this.token = token;
     this.#peers = {
       urls: this.urls,
+      learned: [],
       latency: new Latency(timeoutMs),
       probe: (member, isWatched, controller) => this.#probe(member, isWatched, controller),
-      replace: (silent, substitute) => {
-        if (silent === this.current) this.#index = this.urls.indexOf(substitute);
-      },
+      replace: (silent, substitute) => this.#replace(silent, substitute),
     };
-    // Outside Node, a request must not use the timers and signals of another.
-    if (runtime.setImmediate) for (const url of this.urls) this.#watchdogs.set(url, this.newWatchdog(url));
+    this.fallbacks = new Fallbacks(this.#peers);
   }
 
   /** Throws if the token would travel to another host without TLS. */
   refuseIfExposed(): void {
-    const exposed = this.urls.map((url) => new URL(url)).find(isUnprotected);
+    const exposed = this.urls.find(isUnprotected);
     if (!exposed || !this.token()) return;
     throw new TypeError(
-      `The token would be sent to ${exposed.hostname} without TLS, so others could read it. Use https://. ` +
+      `The token would be sent to ${new URL(exposed).hostname} without TLS, so others could read it. Use https://. ` +
         "If a service mesh encrypts the traffic, pass allowPlaintext: true, or set BALLAST_ALLOW_PLAINTEXT=1.",
     );
   }
 
+  get #hasChoice(): boolean {
+    return this.urls.length + this.#peers.learned.length > 1;
+  }
+
+  /** Returns the watchdog that a member's calls share. Its kind changes when the client learns a second URL. */
+  #watchdog(member: string): Watchdog | BalancerWatchdog {
+    let watchdog = this.#watchdogs.get(member);
+    if (watchdog && watchdog instanceof Watchdog === this.#hasChoice) return watchdog;
+    watchdog = this.newWatchdog(member);
+    // Outside Node, a request must not use the timers and signals of another.
+    if (runtime.setImmediate) this.#watchdogs.set(member, watchdog);
+    return watchdog;
+  }
+
   newWatchdog(member: string): Watchdog | BalancerWatchdog {
-    if (this.urls.length > 1) return new Watchdog(member, this.#peers);
+    if (this.#hasChoice) return new Watchdog(member, this.#peers);
     const countSilent = (controller: AbortController) => this.#countSilent(controller);
     return new BalancerWatchdog({ countSilent, needsLookup: () => this.#needsLookup() }, this.#peers.latency);
   }
 
   get current(): string {
-    return this.urls[this.#index]!;
+    return this.fallbacks.inUse ?? this.urls[this.#index]!;
   }
 
   /**
@@ -125,7 +140,18 @@ export class Members {
 
   /** Moves on to the next member, unless another call has done so already. */
   leave(member: string | undefined): void {
-    if (member === this.current) this.#index = (this.#index + 1) % this.urls.length;
+    if (member !== this.current) return;
+    this.#index = (this.#index + 1) % this.urls.length;
+    void this.fallbacks.search(member);
+  }
+
+  #replace(silent: string, substitute: string): void {
+    if (!this.urls.includes(substitute)) {
+      if ((this.fallbacks.inUse ?? silent) === silent) this.fallbacks.use(substitute);
+    } else if (silent === this.current) {
+      this.#index = this.urls.indexOf(substitute);
+      this.fallbacks.use(undefined);
+    }
   }
 
   /**
@@ -134,7 +160,7 @@ export class Members {
    */
   async send(request: Request, options: SendOptions, read = readJson, controller = new AbortController()): Promise<Reply> {
     const member = this.current;
-    const watchdog = this.#watchdogs.get(member) ?? this.newWatchdog(member);
+    const watchdog = this.#watchdog(member);
     try {
       return await watchdog.wait(this.#ask(member, request, options.waitMs, read, controller), controller, options);
     } catch (thrown) {
@@ -174,6 +200,7 @@ export class Members {
       });
       const body = await (response.status === 200 ? read(response) : readProblem(response));
       this.#answeredAt.set(member, runtime.now());
+      this.fallbacks.note(member, response);
       return { member, status: response.status, replayed: response.headers.has("Idempotent-Replayed"), body };
     } catch (thrown) {
       const reason: unknown = controller.signal.reason ?? thrown; // not every runtime throws the reason
@@ -187,7 +214,8 @@ export class Members {
 
   #headersOf({ body, key, attempt, isProbe }: Request): Record<string, string> {
     const token = this.token();
-    const headers: Record<string, string> = token ? { Authorization: `Bearer ${token}` } : {};
+    const headers = { ...this.fallbacks.headers };
+    if (token) headers.Authorization = `Bearer ${token}`;
     if (body !== undefined) headers["Content-Type"] = "application/json";
     // fetch sends a byte for each character of a header, but that of a Worker sends UTF-8.
     if (key !== undefined) headers["Idempotency-Key"] = isWorker ? key : latin1(utf8(key));
@@ -198,11 +226,6 @@ export class Members {
 }
 
 class TimeoutError extends Error {}
-
-/** Reports whether requests leave this machine without TLS. */
-function isUnprotected(url: URL): boolean {
-  return url.protocol === "http:" && !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(url.hostname);
-}
 
 function checkUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;

@@ -15,3 +15,8 @@ export function tokenOf(secret: string | undefined, file: string | undefined): T
   if (secret && !tokenText.test(secret)) throw new TypeError("token: it has a space or a character that no token has.");
   return () => secret;
 }
+
+/** Reports whether requests leave this machine without TLS. */
+export function isUnprotected(url: string): boolean {
+  return url.startsWith("http:") && !/^http:\/\/(localhost|127(\.\d+){3}|\[::1\])(:\d+)?(\/|$)/.test(url);
+}

@@ -60,6 +60,8 @@ export function dismiss(probes: AbortController[]): void {
 /** What the watchdogs of a client share. */
 export interface Peers {
   readonly urls: readonly string[];
+  /** The URLs of the members that the client was not given. */
+  learned: readonly string[];
   readonly latency: Latency;
   /** Reports whether a member can serve. It does not throw. */
   probe(member: string, isWatched: boolean, controller: AbortController): Promise<boolean>;
@@ -70,7 +72,6 @@ export interface Peers {
 export class Watchdog {
   readonly #member: string;
   readonly #peers: Peers;
-  readonly #others: string[];
   readonly #waits = new Set<AbortController>();
   #timer: Timer | undefined;
   #check: AbortController | undefined;
@@ -78,7 +79,6 @@ export class Watchdog {
   constructor(member: string, peers: Peers) {
     this.#member = member;
     this.#peers = peers;
-    this.#others = peers.urls.filter((url) => url !== member);
   }
 
   /** Returns the answer, or aborts its request with a SilenceError. */
@@ -113,7 +113,7 @@ export class Watchdog {
   async #keepChecking(pauseMs: number): Promise<void> {
     const { signal } = (this.#check = new AbortController());
     while (!signal.aborted) {
-      const substitute = await this.#findSubstitute(signal);
+      const substitute = await findSubstitute(this.#member, this.#peers, signal);
       if (substitute !== undefined && !signal.aborted) {
         this.#disarm();
         this.#peers.replace(this.#member, substitute);
@@ -123,30 +123,34 @@ export class Watchdog {
       await sleep((pauseMs = Math.min(2 * pauseMs, mostPatienceMs)), { signal });
     }
   }
+}
 
-  /** Returns a member that can serve, unless the watched member can. */
-  async #findSubstitute(signal: AbortSignal): Promise<string | undefined> {
-    const probes: AbortController[] = [];
-    const probe = async (member: string) => {
-      const controller = new AbortController();
-      probes.push(controller);
-      return (await this.#peers.probe(member, member === this.#member, controller)) ? member : undefined;
-    };
-    const own = probe(this.#member);
-    const servesWithin = (ms: number) => Promise.race([own, sleep(ms, { signal })]);
-    try {
-      if ((await servesWithin(this.#peers.latency.leastPatienceMs)) || signal.aborted) return undefined;
-      const substitute = await new Promise<string | undefined>((resolve) => {
-        const others = this.#others.map(probe);
-        for (const probing of [own, ...others]) void probing.then((member) => member && resolve(member));
-        void Promise.all(others).then(() => resolve(undefined));
-        signal.onabort = () => resolve(undefined);
-      });
-      if (substitute === undefined || (await servesWithin(graceMs))) return undefined;
-      probes[0]!.abort(); // it would keep the process alive
-      return substitute;
-    } finally {
-      dismiss(probes);
-    }
+/** Returns a member that can serve, unless this member can. The client's own URLs get a head start. */
+export async function findSubstitute(member: string, peers: Peers, signal: AbortSignal): Promise<string | undefined> {
+  const probes: AbortController[] = [];
+  const probe = async (url: string) => {
+    const controller = new AbortController();
+    probes.push(controller);
+    return (await peers.probe(url, url === member, controller)) ? url : undefined;
+  };
+  const own = probe(member);
+  const others: Promise<string | undefined>[] = [];
+  const ask = (urls: readonly string[]) =>
+    new Promise<string | undefined>((resolve) => {
+      others.push(...urls.filter((url) => url !== member).map(probe));
+      for (const probing of [own, ...others]) void probing.then((url) => url && resolve(url));
+      void Promise.all(others).then(() => resolve(undefined));
+      signal.onabort = () => resolve(undefined);
+    });
+  const within = (ms: number, probing: Promise<string | undefined>) => Promise.race([probing, sleep(ms, { signal })]);
+  try {
+    if ((await within(peers.latency.leastPatienceMs, own)) || signal.aborted) return undefined;
+    const given = await within(peers.latency.patienceMs(), ask(peers.urls));
+    const substitute = given || (signal.aborted ? undefined : await ask(peers.learned));
+    if (substitute === undefined || (await within(graceMs, own))) return undefined;
+    probes[0]!.abort(); // it would keep the process alive
+    return substitute;
+  } finally {
+    dismiss(probes);
   }
 }

@@ -47,6 +47,7 @@ class Feed:
         timeout = httpx.Timeout(request.try_timeout, connect=connect_timeout(request, self._member), read=read)
         sent = http.build_request("GET", self._member + request.path, headers=self._headers, timeout=timeout)
         self._response = await http.send(sent, stream=True)
+        self._members.fallbacks.note(self._member, self._response)
         if self._response.status_code != 200:
             await self._response.aread()
             return reply_of_response(self._response, self._member)

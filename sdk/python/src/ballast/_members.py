@@ -14,6 +14,7 @@ import anyio
 import httpx
 
 from ._balancer import BalancerWatchdog
+from ._fallbacks import Fallbacks, is_checking
 from ._token import Token
 from ._watchdog import LEAST_PATIENCE, Peers, SilenceError, Watchdog
 from ._wire import Fields
@@ -41,6 +42,7 @@ def _hide_labels(record: logging.LogRecord) -> bool:
 
 
 logging.getLogger("httpx").addFilter(_hide_labels)
+logging.getLogger("httpx").addFilter(lambda _: not is_checking.get())  # an idle client must not fill the log
 
 
 class Delivery:
@@ -168,11 +170,12 @@ async def _cancellable(read: Coroutine[Any, Any, httpx.Response]) -> httpx.Respo
 class Members:
     """The connections to a cluster. All requests go to one member, until it fails or falls silent."""
 
-    def __init__(self, urls: Sequence[str], token: Token, ca: str | None, timeout: float) -> None:
+    def __init__(self, urls: Sequence[str], learned: list[str], token: Token, ca: str | None, timeout: float) -> None:
         self._urls, self._index = urls, 0
-        self._peers = Peers(urls, self._probe, self._replace, min(LEAST_PATIENCE, timeout / 8))
-        self._watchdogs = {url: self.new_watchdog(url) for url in urls}
-        headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"}
+        self._peers = Peers(urls, learned, self._probe, self._replace, min(LEAST_PATIENCE, timeout / 8))
+        self._watchdogs: dict[tuple[str, bool], Watchdog | BalancerWatchdog] = {}
+        self.fallbacks = Fallbacks(self._peers)
+        headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"} | self.fallbacks.headers
         self.token = token
         self.http = httpx.AsyncClient(
             headers=headers,
@@ -183,21 +186,35 @@ class Members:
 
     @property
     def current(self) -> str:
-        return self._urls[self._index]
+        return self.fallbacks.in_use or self._urls[self._index]
+
+    @property
+    def _has_choice(self) -> bool:
+        return len(self._urls) + len(self._peers.learned) > 1
+
+    def _watchdog(self, member: str) -> Watchdog | BalancerWatchdog:
+        """Returns the watchdog that a member's calls share. Its kind changes when the client learns a second URL."""
+        key = member, self._has_choice
+        return self._watchdogs.get(key) or self._watchdogs.setdefault(key, self.new_watchdog(member))
 
     def new_watchdog(self, member: str) -> Watchdog | BalancerWatchdog:
-        if len(self._urls) > 1:
+        if self._has_choice:
             return Watchdog(member, self._peers)
         return BalancerWatchdog(self._count_silent, self._peers)
 
     def leave(self, member: str | None) -> None:
         """Moves on to the next member, unless another call has done so."""
-        if member == self.current:
+        if member == self.current and not self.http.is_closed:
             self._index = (self._index + 1) % len(self._urls)
+            self.fallbacks.search(member)
 
     def _replace(self, silent: str, substitute: str) -> None:
-        if silent == self.current:
+        if substitute not in self._urls:
+            if self.fallbacks.in_use in (None, silent):
+                self.fallbacks.use(substitute)
+        elif silent == self.current:
             self._index = self._urls.index(substitute)
+            self.fallbacks.use(None)
 
     async def _probe(self, member: str, is_watched: bool) -> bool:
         """Reads the clock, which every role may do.
@@ -220,9 +237,12 @@ class Members:
 
     async def _read_clock(self, member: str, headers: dict[bytes, bytes]) -> httpx.Response:
         with anyio.fail_after(PROBE_TIMEOUT):
-            return await self.http.get(member + "/v1/clock", headers=self.token.headers() | headers, timeout=None)
+            response = await self.http.get(member + "/v1/clock", headers=self.token.headers() | headers, timeout=None)
+        self.fallbacks.note(member, response)
+        return response
 
     async def close(self) -> None:
+        self.fallbacks.stop()
         for watchdog in self._watchdogs.values():
             watchdog.disarm()
         for task in self._peers.tasks:
@@ -258,11 +278,12 @@ class Members:
                     headers=headers,
                     timeout=httpx.Timeout(timeout, connect=connect_timeout(request, member)),
                 )
-                response = await self._watchdogs[member].wait(
+                response = await self._watchdog(member).wait(
                     answer if request.changes else _cancellable(answer),
                     resends=request.resends,
                     on_overtaken=on_overtaken,
                 )
+            self.fallbacks.note(member, response)
         except Exception as error:  # httpx lets some errors of TLS and of anyio through
             return reply_of_error(error, member, sent)
         reply = reply_of_response(response, member)

@@ -58,6 +58,8 @@ class Settings:
     ca: str | None
     timeout: float
     around_call: AroundCall | None
+    learned: list[str] = field(default_factory=list)
+    """What the members have named. It outlasts an event loop."""
 
 
 def new_id() -> str:
@@ -84,7 +86,7 @@ class Session:
 
     def __init__(self, settings: Settings) -> None:
         self._timeout = settings.timeout
-        self._members = Members(settings.urls, settings.token, settings.ca, settings.timeout)
+        self._members = Members(settings.urls, settings.learned, settings.token, settings.ca, settings.timeout)
         self._slots = Slots(self._members)
         self._batcher = Batcher(self._members)
         self._holds = HoldOrder()

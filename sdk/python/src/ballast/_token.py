@@ -34,13 +34,17 @@ class Token:
 
     def refuse_if_exposed(self, urls: Sequence[str]) -> None:
         """Raises if the token would travel to another host without TLS."""
-        hosts = [urlsplit(url).hostname or "" for url in urls if url.startswith("http://")]
-        exposed = [host for host in hosts if not _is_loopback(host)]
+        exposed = [urlsplit(url).hostname or "" for url in urls if is_unprotected(url)]
         if self._secret and exposed:
             raise ValueError(
                 f"The token would be sent to {exposed[0]} without TLS, so others could read it. Use https://. "
                 "If a service mesh encrypts the traffic, pass allow_plaintext=True, or set BALLAST_ALLOW_PLAINTEXT=1."
             )
+
+
+def is_unprotected(url: str) -> bool:
+    """Reports whether requests leave this machine without TLS."""
+    return url.startswith("http://") and not _is_loopback(urlsplit(url).hostname or "")
 
 
 def _is_loopback(host: str) -> bool:

@@ -35,6 +35,8 @@ class Peers:
     """What the watchdogs of a client share."""
 
     urls: Sequence[str]
+    learned: list[str]
+    """The URLs of the members that the client was not given. Its sessions share this list."""
     probe: Callable[[str, bool], Coroutine[Any, Any, bool]]
     """Reports whether a member can serve, given whether it is the watched one. It does not raise."""
     replace: Callable[[str, str], None]
@@ -64,7 +66,6 @@ class Watchdog:
 
     def __init__(self, member: str, peers: Peers) -> None:
         self._member, self._peers = member, peers
-        self._others = [url for url in peers.urls if url != member]
         self._waits: set[anyio.CancelScope] = set()
         self._alarm: asyncio.TimerHandle | asyncio.Task[None] | None = None
 
@@ -106,7 +107,7 @@ class Watchdog:
 
     async def _check(self) -> None:
         pause = self._peers.patience()
-        while not (substitute := await self._find_substitute()):
+        while not (substitute := await find_substitute(self._member, self._peers)):
             await asyncio.sleep(pause := min(2 * pause, MOST_PATIENCE))
             if not self._waits:
                 break
@@ -117,21 +118,29 @@ class Watchdog:
                 scope.cancel()
             self._waits.clear()
 
-    async def _find_substitute(self) -> str | None:
-        """Returns a member that can serve, unless the watched member can."""
-        own = self._peers.start(self._peers.probe(self._member, True))
-        probes = {own: self._member}
-        try:
-            await asyncio.wait([own], timeout=self._peers.least_patience)
-            if _serves(own):
-                return None
-            probes |= {self._peers.start(self._peers.probe(url, False)): url for url in self._others}
-            while not any(map(_serves, probes)) and not all(probe.done() for probe in probes if probe is not own):
-                await asyncio.wait([probe for probe in probes if not probe.done()], return_when=asyncio.FIRST_COMPLETED)
-            await asyncio.wait([own], timeout=GRACE)
-            return None if _serves(own) else next((url for probe, url in probes.items() if _serves(probe)), None)
-        finally:
-            dismiss(probes)
+
+async def find_substitute(member: str, peers: Peers) -> str | None:
+    """Returns a member that can serve, unless this member can. The client's own URLs get a head start."""
+    own = peers.start(peers.probe(member, True))
+    probes = {own: member}
+
+    async def ask(urls: Iterable[str]) -> None:
+        probes.update({peers.start(peers.probe(url, False)): url for url in urls if url != member})
+        while not any(map(_serves, probes)) and not all(probe.done() for probe in probes if probe is not own):
+            await asyncio.wait([probe for probe in probes if not probe.done()], return_when=asyncio.FIRST_COMPLETED)
+
+    try:
+        await asyncio.wait([own], timeout=peers.least_patience)
+        if _serves(own):
+            return None
+        with anyio.move_on_after(peers.patience()):
+            await ask(peers.urls)
+        if not any(map(_serves, probes)):
+            await ask(peers.learned)
+        await asyncio.wait([own], timeout=GRACE)
+        return None if _serves(own) else next((url for probe, url in probes.items() if _serves(probe)), None)
+    finally:
+        dismiss(probes)
 
 
 def dismiss(probes: Iterable[asyncio.Task[Any]]) -> None:

@@ -98,8 +98,8 @@ public final class BallastBuilder {
     // With HTTP/2, a probe would share the connection that is stuck.
     var options = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
     var http = (ca.isEmpty() ? options : options.sslContext(trusting(ca))).build();
-    var all = Stream.of(url.split(",", -1)).map(one -> new Member(one.strip(), http, tokens));
-    var members = Members.of(all.toList(), maxRequests);
+    var urls = Stream.of(url.split(",", -1)).map(String::strip);
+    var members = Members.of(new Fallbacks(urls, http, tokens), maxRequests);
     if (!tokens.get().isEmpty() && !allowPlaintext) {
       for (Member member : members.all()) {
         require(!member.isUnprotected(), EXPOSED_TOKEN.formatted(member.host()));

@@ -8,6 +8,7 @@ import static java.lang.Math.min;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.URISyntaxException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -37,18 +38,27 @@ final class Member {
   volatile long answeredAt;
   volatile Probe lastProbe = new Probe(0, 0);
   private final HttpClient http;
+  private final Fallbacks fallbacks;
   private final long[] latencies = new long[9];
   private int nextLatency;
   private long probedAt;
   private int unansweredProbes;
   private final AtomicInteger openProbes = new AtomicInteger();
 
-  Member(String url, HttpClient http, Supplier<String> token) {
-    boolean isValid = url.matches("https?://[^@?#]+") && URI.create(url).getHost() != null;
-    require(isValid, "Expected URLs such as https://bank-1:7431, with no _ in a host's name.");
+  Member(String url, HttpClient http, Supplier<String> token, Fallbacks fallbacks) {
+    require(isValid(url), "Expected URLs such as https://bank-1:7431, with no _ in a host's name.");
     this.url = url.replaceAll("/+$", "");
     this.http = http;
     this.token = token;
+    this.fallbacks = fallbacks;
+  }
+
+  static boolean isValid(String url) {
+    try {
+      return url.matches("https?://[^@?#]+") && new URI(url).getHost() != null;
+    } catch (URISyntaxException e) {
+      return false;
+    }
   }
 
   String host() {
@@ -63,6 +73,7 @@ final class Member {
   HttpResponse<InputStream> send(Route.Request request) throws IOException, InterruptedException {
     var builder = HttpRequest.newBuilder(URI.create(url + request.target()));
     request.headers().forEach(builder::header);
+    builder.header("Ballast-Given-Urls", fallbacks.givenUrls);
     String secret = token.get();
     if (!secret.isEmpty()) {
       builder.header("Authorization", "Bearer " + secret);
@@ -73,7 +84,9 @@ final class Member {
     } else if (request == PROBE) {
       builder.timeout(Duration.ofSeconds(12));
     }
-    return http.send(builder.build(), HttpResponse.BodyHandlers.ofInputStream());
+    var response = http.send(builder.build(), HttpResponse.BodyHandlers.ofInputStream());
+    fallbacks.note(this, response);
+    return response;
   }
 
   synchronized void noteAnswer(long sentAt) {
@@ -117,10 +130,15 @@ final class Member {
     return true;
   }
 
-  private synchronized void noteProbe(long sentAt, Exchange answer) {
-    unansweredProbes = 0;
-    if (answer.status == 200 && sentAt > lastProbe.sentAt()) {
-      lastProbe = new Probe(sentAt, answer.silentMembers);
+  private void noteProbe(long sentAt, Exchange answer) {
+    synchronized (this) {
+      unansweredProbes = 0;
+      if (answer.status == 200 && sentAt > lastProbe.sentAt()) {
+        lastProbe = new Probe(sentAt, answer.silentMembers);
+      }
+    }
+    if (answer.status == 200) {
+      fallbacks.noteProbe(this, sentAt); // outside the lock, because Fallbacks calls probe
     }
   }
 }

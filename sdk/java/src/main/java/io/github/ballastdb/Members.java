@@ -2,12 +2,13 @@ package io.github.ballastdb;
 
 import com.google.gson.JsonPrimitive;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The members of a cluster. All calls use the same one, until it fails or falls silent. */
 record Members(
-    List<Member> all,
+    Fallbacks fallbacks,
     AtomicInteger index,
     Slots requests,
     Slots endings,
@@ -18,13 +19,13 @@ record Members(
   private static final JsonPrimitive BUSY = new JsonPrimitive("busy");
 
   /** While calls that end work are waiting, other calls get only half of their slots. */
-  static Members of(List<Member> all, int limit) {
+  static Members of(Fallbacks fallbacks, int limit) {
     var endings = new Slots(() -> limit);
     var requests = new Slots(() -> endings.hasBacklog() ? limit - limit / 2 : limit);
     var extensions = new Slots(() -> limit);
     var lists = new Slots(() -> Math.max(1, limit / (endings.hasBacklog() ? 32 : 16)));
     return new Members(
-        all, new AtomicInteger(), requests, endings, extensions, lists, new HoldOrder());
+        fallbacks, new AtomicInteger(), requests, endings, extensions, lists, new HoldOrder());
   }
 
   /** Work that has begun has its own slots, so that it is not lost behind a queue of new work. */
@@ -54,16 +55,22 @@ record Members(
     }
   }
 
+  /** Returns the members that the client was given. */
+  List<Member> all() {
+    return fallbacks.given;
+  }
+
   Member current() {
-    return all.get(index.get());
+    return Objects.requireNonNullElse(fallbacks.inUse(), all().get(index.get()));
   }
 
   void leave(Member failed) {
-    replace(failed, all.get((all.indexOf(failed) + 1) % all.size()));
+    replace(failed, all().get((all().indexOf(failed) + 1) % all().size()));
+    fallbacks.search();
   }
 
   /** Does nothing if another call has left that member already. */
   void replace(Member failed, Member next) {
-    index.compareAndSet(all.indexOf(failed), all.indexOf(next));
+    index.compareAndSet(all().indexOf(failed), all().indexOf(next));
   }
 }

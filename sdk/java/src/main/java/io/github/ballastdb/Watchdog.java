@@ -48,7 +48,7 @@ final class Watchdog {
         } catch (TimeoutException e) {
           if (now() >= deadline) {
             throw new TimeoutException("no answer within " + (deadline - begun) + " ms");
-          } else if (members.all().size() == 1 ? isSilentBehindBalancer() : moveIfSilent()) {
+          } else if (mayBeBalancer() ? isSilentBehindBalancer() : moveIfSilent()) {
             throw new Silence();
           }
         }
@@ -63,6 +63,10 @@ final class Watchdog {
     }
   }
 
+  private boolean mayBeBalancer() {
+    return members.all().size() == 1 && members.fallbacks().isEmpty();
+  }
+
   /** Probes the member, and then the others. The member is silent if only another one answers. */
   private boolean moveIfSilent() {
     if (now() < member.answeredAt + patience) {
@@ -71,6 +75,11 @@ final class Watchdog {
       overdueSince = now();
     }
     member.probe(1);
+    Member fallback = members.fallbacks().inUse();
+    if (fallback != null && fallback != member && fallback.answeredAt >= overdueSince) {
+      return true;
+    }
+    members.fallbacks().search();
     for (Member other : members.all()) {
       if (other != member && now() >= overdueSince + LEAST_PATIENCE_MS) {
         if (other.lastProbe.sentAt() >= overdueSince) {

@@ -1,0 +1,108 @@
+package client_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+)
+
+// loseFirst silences the first member, and lets the second lead. It returns the error of a write
+// that may take so long.
+func loseFirst(v *virtualCluster, c *client.Client, limit time.Duration) error {
+	v.members[0].freeze()
+	v.elect(1)
+	ctx, cancel := context.WithTimeout(v.t.Context(), limit)
+	defer cancel()
+	_, err := c.Credit(ctx, "alice", 1)
+	return err
+}
+
+func TestAnIdleClientLearnsThatItsClusterHasGrown(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		v.voters.Store(1)
+		c := v.client("n0:1")
+		succeed(t, time.Minute, c, readAlice())
+		time.Sleep(time.Minute)
+		v.voters.Store(3)
+		time.Sleep(4 * time.Second)
+		if err := loseFirst(v, c, time.Second); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+func TestFallbacksGetCallsOnlyWhileNoEndpointAnswers(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		v.voters.Store(3)
+		c := v.client("n0:1")
+		readsElsewhere := func() int64 {
+			before := v.members[1].reads.Load() + v.members[2].reads.Load()
+			for range 6 {
+				succeed(t, time.Second, c, readAlice(client.Stale()))
+				time.Sleep(time.Second)
+			}
+			return v.members[1].reads.Load() + v.members[2].reads.Load() - before
+		}
+		if n := readsElsewhere(); n != 0 {
+			t.Errorf("%d reads went elsewhere, although the endpoint answers", n)
+		}
+		v.members[0].silent.Store(true)
+		if n := readsElsewhere(); n != 6 {
+			t.Errorf("%d of 6 reads went elsewhere while the endpoint was silent", n)
+		}
+		v.members[0].silent.Store(false)
+		time.Sleep(6 * time.Second)
+		if n := readsElsewhere(); n != 0 {
+			t.Errorf("%d reads went elsewhere, although the endpoint answers again", n)
+		}
+	})
+}
+
+func TestAClientDoesNotFallBack(t *testing.T) {
+	for name, prepare := range map[string]func(*virtualCluster) *client.Client{
+		"past a balancer": func(v *virtualCluster) *client.Client {
+			v.balanced = []int{0}
+			return v.client(balancer)
+		},
+		"past a tunnel": func(v *virtualCluster) *client.Client { return v.client("alias-n0:1") },
+		"to another cluster": func(v *virtualCluster) *client.Client {
+			v.members[1].clusterID, v.members[2].clusterID = "other", "other"
+			return v.client("n0:1")
+		},
+		"to members from before a restore": func(v *virtualCluster) *client.Client {
+			v.members[0].epoch = 1
+			return v.client("n0:1")
+		},
+		"if it is told so": func(v *virtualCluster) *client.Client {
+			v.options = append(v.options, client.WithoutFallbacks())
+			return v.client("n0:1")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+				v.voters.Store(3)
+				c := prepare(v)
+				succeed(t, time.Minute, c, readAlice())
+				time.Sleep(time.Second)
+				if err := loseFirst(v, c, 20*time.Second); err == nil || v.members[1].writes.Load() > 0 {
+					t.Errorf("the write reached another member: %v", err)
+				}
+			})
+		})
+	}
+}
+
+func TestAFallbackThatIsOutOfReachDelaysNoCall(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		v.voters.Store(3)
+		v.members[1].silent.Store(true)
+		c := v.client("n0:1")
+		succeed(t, time.Minute, c, readAlice())
+		time.Sleep(time.Second)
+		v.members[0].freeze()
+		v.elect(2)
+		succeed(t, time.Second, c, readAlice())
+	})
+}

@@ -1,0 +1,40 @@
+package grpcserver
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/ballastdb/ballast/internal/clusterpin"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/outcome"
+)
+
+// RefuseOtherClusters returns the options with which a server refuses calls that are meant for
+// another cluster. They must come before the check of access, whose refusal would end the caller's
+// search. Status is always answered, because it names the cluster.
+func RefuseOtherClusters(own clusterpin.Pin) []grpc.ServerOption {
+	check := func(ctx context.Context, method string) error {
+		pins := metadata.ValueFromIncomingContext(ctx, clusterpin.Header)
+		if len(pins) == 0 || own.Admits(pins[0]) || method == ballastv1.OperatorService_Status_FullMethodName {
+			return nil
+		}
+		return outcome.NotDone(codes.Unavailable, clusterpin.Refusal)
+	}
+	return []grpc.ServerOption{
+		grpc.ChainUnaryInterceptor(func(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+			if err := check(ctx, info.FullMethod); err != nil {
+				return nil, err
+			}
+			return handle(ctx, request)
+		}),
+		grpc.ChainStreamInterceptor(func(service any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
+			if err := check(stream.Context(), info.FullMethod); err != nil {
+				return err
+			}
+			return handle(service, stream)
+		}),
+	}
+}
