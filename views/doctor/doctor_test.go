@@ -191,7 +191,7 @@ func stories() []story {
 		{"no-spare", Warning, "", "without node-1 or node-3, because node-2 does not answer", func(e *Evidence, _ []*Member) {
 			silence(e, "node-2")
 		}, []string{"member-silent"}},
-		{"alone", Warning, "", "the only copy", func(e *Evidence, m []*Member) { e.Members, m[0].Examination.Reaches = m[:1], nil }, nil},
+		{"alone", Warning, "", "cost all data", func(e *Evidence, m []*Member) { e.Members, m[0].Examination.Reaches = m[:1], nil }, nil},
 		{"two-voters", Warning, "", "both are needed", func(e *Evidence, m []*Member) { e.Members = m[:2] }, nil},
 		{"sink-silent", Warning, "", "connection refused", func(e *Evidence, _ []*Member) {
 			e.Sinks = []Sink{{Address: "127.0.0.1:9110", Err: "connection refused"}}

@@ -201,7 +201,7 @@ func (c *diagnosis) spareVoters() (voters spare.Voters) {
 func checkLayout(c *diagnosis) {
 	switch all, _ := c.voters(); {
 	case all == 1 && len(c.Members) == 1:
-		c.add(conditions.Alone.New("one voter is all there is: its disk has the only copy of all data"))
+		c.add(c.alone())
 	case all == 2:
 		c.add(conditions.TwoVoters.New("there are only two voters, and both are needed: that survives no more failures than one"))
 	case all%2 == 0:
