@@ -310,7 +310,7 @@ func (w *writer) member(f *Folder) error {
 	readme := fmt.Sprintf(memberReadme, f.Name, f.Host, w.ClusterID)
 	if w.InPlace {
 		data, tls = w.path(f.Name, "data"), w.path(f.Name)
-		readme = fmt.Sprintf(memberReadmeInPlace, f.Name, f.Host, w.ClusterID, f.Name)
+		readme = fmt.Sprintf(memberReadmeInPlace, f.Name, f.Host, w.ClusterID, w.addresses(memberPort))
 	}
 	configuration := fmt.Sprintf(memberConfiguration, f.Name, data, at(clientPort), at(memberPort), at(operatorPort),
 		at(httpPort), tls, tls, tls)
@@ -327,9 +327,6 @@ func (w *writer) operator() error {
 		return err
 	}
 	readme := filepath.Join(operatorFolder, "README.md")
-	if w.InPlace {
-		return w.putOnce(readme, w.operatorReadmeInPlace(), 0o600)
-	}
 	// Only new addresses change the file, so all checkouts of a plan have the same text.
 	name, env := filepath.Join(operatorFolder, "env"), fmt.Sprintf(operatorEndpoints, quote(w.addresses(clientPort)))
 	if old, _ := os.ReadFile(w.path(name)); strings.HasPrefix(string(old), env) {

@@ -1,10 +1,5 @@
 package clusterplan
 
-import (
-	"fmt"
-	"strings"
-)
-
 const authorityReadme = `# The authority
 
 ca.key makes certificates of every role, for members and operators: keep this folder off all hosts of the cluster, offline and
@@ -81,7 +76,7 @@ unset ballast_dir
 
 const operatorReadme = `# Forming the cluster %s
 
-When install.sh has run on every host, in this folder:
+When you have followed the README.md of every member, in this folder:
 
 ~~~sh
 ballast cluster form ..
@@ -94,36 +89,11 @@ Whoever has operator.key may do anything with the cluster.
 
 const memberReadmeInPlace = `# %s, at %s
 
-In this folder:
+It belongs to cluster %s. In this folder:
 
 ~~~sh
-ballastd config check --config ballastd.toml
-ballastd init --config ballastd.toml --cluster-id %s --name %s
-ballastd run --config ballastd.toml 2> ballastd.log &
+ballastd run --config ballastd.toml --permit operator --peers %s 2> ballastd.log &
 ~~~
 
-It waits then, until the cluster is formed: operator/README.md.
+The member then waits until the cluster is formed: see operator/README.md. The same command restarts the member.
 `
-
-// operatorReadmeInPlace has the commands that form the cluster, in order.
-func (p Plan) operatorReadmeInPlace() string {
-	var joins []string
-	for i, host := range p.Hosts {
-		if i > 0 {
-			joins = append(joins, "ballast members add "+OperatorAddress(host)+"\n")
-		}
-	}
-	return fmt.Sprintf(`# Forming the cluster %s
-
-When every member runs as the README.md in its folder says, in this folder, once in the cluster's life:
-
-~~~sh
-export BALLAST_CA=ca.crt BALLAST_CERT=operator.crt BALLAST_KEY=operator.key
-export BALLAST_ENDPOINTS=%s
-ballast cluster bootstrap --node %s
-%sballast status
-~~~
-
-Whoever has operator.key may do anything with the cluster.
-`, p.Name, p.addresses(clientPort), OperatorAddress(p.Hosts[0]), strings.Join(joins, ""))
-}
