@@ -13,6 +13,10 @@ func TestTheMembershipChanges(t *testing.T) {
 	tell(t,
 		story{name: "a host is added", given: planning(1, 2, 3, 4), events: "4 start; n-4 joins; 2 start; 3 start; n-2 leads; 1 start"},
 		story{
+			name: "one host becomes three", hosts: 1, given: planning(1, 2, 3),
+			events: "2 start; 3 start; n-2 joins; n-3 joins; n-2 leads; 1 start",
+		},
+		story{
 			name: "a host is replaced", given: and(planning(1, 4, 3), removing("n-2")),
 			events: "4 start; n-4 joins n-2; 2 stop; 3 start; n-3 leads; 1 start",
 		},
