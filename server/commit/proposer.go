@@ -146,7 +146,6 @@ func (p *Proposer) Forget(ctx context.Context, id raft.ServerID) error {
 // AddToken records a token.
 func (p *Proposer) AddToken(ctx context.Context, t tokens.Token) error {
 	_, err := p.propose(ctx, func(now int64, version uint32) ([]byte, error) {
-		t.Created = now
 		return proposal.EncodeAddToken(now, version, t)
 	})
 	return err
@@ -155,7 +154,6 @@ func (p *Proposer) AddToken(ctx context.Context, t tokens.Token) error {
 // RenewToken gives a token a new secret. Its old ones end by oldExpires, in Unix nanoseconds.
 func (p *Proposer) RenewToken(ctx context.Context, t tokens.Token, oldExpires int64) error {
 	_, err := p.propose(ctx, func(now int64, version uint32) ([]byte, error) {
-		t.Created = now
 		return proposal.EncodeRenewToken(now, version, t, oldExpires)
 	})
 	return err

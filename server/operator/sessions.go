@@ -45,10 +45,10 @@ func (s Sessions) OpenSession(ctx context.Context, r *raftv1.OpenSessionRequest)
 	if r.GetWrites() {
 		role = tlsauth.Writer
 	}
-	by := byLogin + access.Caller(ctx)
+	by, now := byLogin+access.Caller(ctx), s.Tokens.now()
 	made := tokens.Token{
 		Name: callername.NewSessionToken(r.GetUser()), Role: uint8(role), Hash: [32]byte(r.GetHash()), Cluster: s.Tokens.cluster,
-		Expires: s.Tokens.now().Add(callername.SessionTime).UnixNano(), By: by[:min(len(by), tokens.MaxBy)],
+		Created: now.UnixNano(), Expires: now.Add(callername.SessionTime).UnixNano(), By: by[:min(len(by), tokens.MaxBy)],
 	}
 	err := s.Tokens.change(ctx, func(ctx context.Context) (err error) {
 		if _, exists := s.find(r.GetHash()); exists {

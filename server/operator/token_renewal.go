@@ -34,7 +34,7 @@ func (t *Tokens) RenewToken(ctx context.Context, r *ballastv1.RenewTokenRequest)
 			return outcome.Precondition("the cluster has %d secrets, which is its limit: revoke a token first", tokens.MaxTokens)
 		}
 		token.Hash = [32]byte(r.GetHash())
-		token.Expires = r.GetExpires()
+		token.Created, token.Expires = t.now().UnixNano(), r.GetExpires()
 		token.Cluster = t.cluster
 		token.By = by
 		return t.commands.RenewToken(ctx, token, cmp.Or(r.GetOldExpires(), math.MaxInt64))

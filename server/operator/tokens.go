@@ -86,7 +86,8 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 	}
 	made := tokens.Token{
 		Name: r.GetName(), Role: uint8(role), Ledgers: strings.Join(r.GetLedgers(), " "), Hash: [32]byte(r.GetHash()), Cluster: t.cluster,
-		Expires: r.GetExpires(), By: access.Caller(ctx), RefundWithin: r.GetRefundWithin(), Prefix: r.GetPrefix(),
+		Created: t.now().UnixNano(), Expires: r.GetExpires(),
+		By: access.Caller(ctx), RefundWithin: r.GetRefundWithin(), Prefix: r.GetPrefix(),
 	}
 	if err := checkPrefix(made); err != nil {
 		return nil, err
@@ -132,7 +133,8 @@ func unknownToken(name string) error {
 	return outcome.NotFound("there is no token %q", outcome.Clip(tokensecret.Redact(name)))
 }
 
-// now returns the time by which tokens expire.
+// now returns the time by which tokens are made and expire. Log time would give a token a wrong
+// lifetime, because it may be that of a test clock.
 func (t *Tokens) now() time.Time {
 	if clock := t.operator.cfg.Clock; clock != nil {
 		return clock.Median()
