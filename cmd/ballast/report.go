@@ -86,7 +86,7 @@ func newReportCommand(a *cli.App) *cobra.Command {
 		defer stream.Close()
 		accountfilter.LimitFinal(stream.Head, f.selected.filter)
 		r := report.New(stream)
-		r.Labels = f.labels
+		r.Labels, r.Standby = f.labels, warnings
 		r.Revenue, r.Notes = (*report.Revenue)(revenue), f.selected.notesForThePast()
 		if f.top > 0 {
 			r.Notes = append(r.Notes, "The rows are those of the accounts that spent the most. The totals include the other accounts too.")

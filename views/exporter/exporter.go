@@ -81,6 +81,8 @@ type Writer[T any] struct {
 	Period *report.PeriodView
 	// MayHaveGrants makes the last line of a CSV file say that held or paid money may be in grants.
 	MayHaveGrants bool
+	// Standby has the ledgers that the last line of a CSV file names as being on standby.
+	Standby []string
 
 	columns []column[T]
 	format  Format
@@ -237,6 +239,9 @@ func (e *Writer[T]) last(what string, head *ballastv1.BooksHead) error {
 			quote(p.From), quote(p.Until), quote(p.Timezone), quote(p.By))
 	default:
 		ending = fmt.Sprintf(", from %s until %s by %s", cmp.Or(p.From, "the first entry"), p.Until, p.By)
+	}
+	if e.csv != nil && len(e.Standby) > 0 {
+		ending += "; on standby: " + strings.Join(e.Standby, " ")
 	}
 	if e.csv != nil && e.MayHaveGrants {
 		ending += csvtext.MayHaveGrants

@@ -63,12 +63,21 @@ type JournalOptions struct {
 	Rounded bool
 	// Raw leaves formulas unescaped.
 	Raw bool
+	// Standby says in each row's description that the ledger is on standby.
+	Standby bool
 }
 
 // WriteJournal writes the report as debits and credits that balance, in CSV with a row for each.
 // They are dated on the period's last day.
 func (r *Revenue) WriteJournal(w io.Writer, o JournalOptions) error {
-	return writeCSV(w, o.Raw, journalColumns, r.journal(o))
+	rows := r.journal(o)
+	if o.Standby {
+		description := slices.Index(journalColumns, "description")
+		for _, row := range rows {
+			row[description] += " (ledger on standby: book the journal of the system that has its money)"
+		}
+	}
+	return writeCSV(w, o.Raw, journalColumns, rows)
 }
 
 var journalColumns = []string{"journal", "date", "description", "account", "debit", "credit", "currency"}

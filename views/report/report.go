@@ -26,6 +26,8 @@ type Report struct {
 	Revenue *Revenue
 	// Notes say how the accounts were selected. They come first among the warnings.
 	Notes []string
+	// Standby has the StandbyWarnings. A workbook has them above its totals.
+	Standby []string
 	// Labels are the keys in the request's label_column.
 	Labels []string
 

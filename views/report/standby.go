@@ -2,8 +2,8 @@ package report
 
 import (
 	"context"
-	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/limits"
@@ -42,6 +42,18 @@ func StandbyWarnings(ctx context.Context, c *client.Client, ledger string, optio
 	if !onStandby[ledger] {
 		return nil, err
 	}
-	return []string{fmt.Sprintf("Ledger %s is on standby here, so another cluster or system has its money. "+
-		"Take its figures from there: plans renew here too, so these may show sales that never happened.", ledger)}, nil
+	return []string{StandbyWarning([]string{ledger})}, nil
+}
+
+// StandbyWarning says that some ledgers are on standby. It is empty if there are none.
+func StandbyWarning(ledgers []string) string {
+	const reason = " figures from there: plans renew here too, so these may show sales that never happened."
+	switch names := strings.Join(ledgers, ", "); len(ledgers) {
+	case 0:
+		return ""
+	case 1:
+		return "Ledger " + names + " is on standby here, so another cluster or system has its money. Take its" + reason
+	default:
+		return "The ledgers " + names + " are on standby here, so another cluster or system has their money. Take their" + reason
+	}
 }

@@ -15,6 +15,10 @@ import (
 // Download asks the cluster for a ledger's report and writes its workbook. If the report fails or
 // breaks off, nothing is written. labels are the keys of the labels that become columns.
 func Download(ctx context.Context, c *client.Client, w io.Writer, ledger string, period *ballastv1.Period, labels ...string) error {
+	standby, err := StandbyWarnings(ctx, c, ledger)
+	if err != nil {
+		return err
+	}
 	revenue, err := c.ExportRevenue(ctx, "", &ballastv1.ExportRevenueRequest{Ledger: ledger, Period: period})
 	if err != nil {
 		return err
@@ -25,7 +29,7 @@ func Download(ctx context.Context, c *client.Client, w io.Writer, ledger string,
 	}
 	defer stream.Close()
 	r := New(stream)
-	r.Revenue, r.Labels = (*Revenue)(revenue), labels
+	r.Revenue, r.Labels, r.Standby = (*Revenue)(revenue), labels, standby
 	return r.WriteWorkbook(w)
 }
 
@@ -84,6 +88,9 @@ func (l Layout) workbookCells(row Row, scale uint32) []any {
 
 // summary returns the totals from top to bottom, and below them what the report covers.
 func (r *Report) summary() (rows [][]any) {
+	for _, warning := range r.Standby {
+		rows = append(rows, []any{warning})
+	}
 	for _, line := range r.Lines() {
 		row := []any{line.Label}
 		for _, units := range line.Amounts {
