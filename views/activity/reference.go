@@ -3,6 +3,7 @@ package activity
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -21,27 +22,26 @@ type Total struct {
 }
 
 // PayersOf returns the customers for which a search should add up a reference: those with several
-// charges or several holds among the entries that were found. more means that the search has
-// further entries, so one is enough.
+// steps among the entries that were found. A hold and its charge are one step, but a hold in parts
+// may have any number. more means that the search has further entries, so one step is enough.
 func PayersOf(reference string, found []*ballastv1.Entry, more bool) (payers []string) {
-	type use struct {
-		payer  string
-		isHold bool
-	}
-	seen := map[use]bool{}
-	listed := map[string]bool{}
+	seen := map[string]bool{} // by payer
+	holds := map[string]bool{}
 	for i, e := range found {
 		isHold := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED
 		isCharge := opinfo.OfEntry(e.GetKind()).Charge && IsSystem(e.GetCreditAccount())
 		isExcess := i > 0 && found[i-1].GetExcess() != 0
-		if counts := isHold || isCharge; !counts || isExcess || e.GetReference() != reference {
+		if counts := isHold || isCharge; !counts || isExcess || e.GetReference() != reference || holds[HoldOf(e)] {
 			continue
 		}
-		u := use{cmp.Or(e.GetPayer(), AccountOf(e)), isHold}
-		if repeats := seen[u] || more; repeats && !listed[u.payer] {
-			payers, listed[u.payer] = append(payers, u.payer), true
+		if isHold {
+			holds[HoldOf(e)] = true
 		}
-		seen[u] = true
+		payer := cmp.Or(e.GetPayer(), AccountOf(e))
+		if several := seen[payer] || more || isHold && e.GetHold().GetInParts(); several && !slices.Contains(payers, payer) {
+			payers = append(payers, payer)
+		}
+		seen[payer] = true
 	}
 	return payers
 }

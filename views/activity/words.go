@@ -79,10 +79,15 @@ func KindForStaff(e *ballastv1.Entry) string {
 		return ""
 	case e.GetOverrun() && e.GetHold() == nil && !BeginsCharge(e):
 		return "Overrun charge"
-	case e.GetReversedSequence() != 0 && strings.HasSuffix(e.GetDebitAccount(), "/debits"):
+	case IsRefund(e):
 		return "Refund"
 	}
 	return opinfo.OfEntry(e.GetKind()).Staff
+}
+
+// IsRefund reports whether an entry gives back what a customer has used.
+func IsRefund(e *ballastv1.Entry) bool {
+	return e.GetReversedSequence() != 0 && strings.HasSuffix(e.GetDebitAccount(), "/debits")
 }
 
 // join puts a separator between the phrases that are not empty.
