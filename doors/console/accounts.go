@@ -80,8 +80,9 @@ func (v *pageRequest) readAccounts(page *accountList) error {
 	if err != nil {
 		return err
 	}
-	v.state = answer.GetState()
+	v.noteState(answer.GetState())
 	page.Accounts = answer.GetAccounts()
+	v.warnOfStandby(page.selectedLedgers()...)
 	page.linkPages(v.r.Form["page"], answer.GetNextPageToken())
 	if page.First == "" && page.Next == "" {
 		page.addUp()
@@ -190,6 +191,9 @@ func (v *pageRequest) accountsFile() error {
 	if extras.Labels, err = v.labelColumns(); err != nil {
 		return err
 	}
+	if err := v.readStandby(s.selectedLedgers()...); err != nil {
+		return err
+	}
 	accounts, err := v.exportAccounts(&ballastv1.ExportAccountsRequest{Ledger: s.Fields.Get("ledger"), Filter: s.filter})
 	if problem := whyInvalid(err); problem != "" {
 		return &noticeError{http.StatusConflict, notice{Title: "This list cannot be downloaded", Text: capitalized(problem) + "."}}
@@ -197,11 +201,11 @@ func (v *pageRequest) accountsFile() error {
 		return err
 	}
 	defer accounts.Close()
-	file := &download{to: v.w, name: "accounts-" + v.Now.Format(time.DateOnly) + ".csv", mediaType: csvType}
-	return file.end(writeAccounts(file, extras, accounts))
+	file := &download{to: v.w, name: v.fileName("accounts-" + v.Now.Format(time.DateOnly) + ".csv"), mediaType: csvType}
+	return file.end(v.writeAccounts(file, extras, accounts))
 }
 
-func writeAccounts(to io.Writer, extras exporter.Extras, accounts *client.Books[*ballastv1.Account]) error {
+func (v *pageRequest) writeAccounts(to io.Writer, extras exporter.Extras, accounts *client.Books[*ballastv1.Account]) error {
 	if _, err := io.WriteString(to, byteOrderMark); err != nil {
 		return err
 	}
@@ -217,6 +221,7 @@ func writeAccounts(to io.Writer, extras exporter.Extras, accounts *client.Books[
 			return err
 		}
 	}
+	rows.Standby = v.standby
 	return rows.End("accounts", accounts.Head, false)
 }
 

@@ -206,8 +206,9 @@ func TestLargestSpenders(t *testing.T) {
 	s.read("?top=1", first, "spent 60.00 USD", "!c-001")
 	pro := s.read(s.link(s.read("?label=plan%3Dpro"), "Largest spenders"), first, "2 Müller 000", "spent 40.00 USD", "!c-001")
 	s.read(s.link(pro, "Accounts"), "2 accounts")
+	s.read("?top=1001", "A ranking has at most 1000 accounts", first)
 	s.read("?top=5&at=2020-05", "No selected customer has spent anything")
-	for query, says := range map[string]string{"top=all": "not a number", "top=1001": "at most 1000", "top=5&at=then": `"then"`} {
+	for query, says := range map[string]string{"top=all": "not a number", "top=5&at=then": `"then"`} {
 		s.read("?"+query, says, "!c-002")
 	}
 }

@@ -41,6 +41,7 @@ var actions = []action{
 	{Name: "goodwill", Title: "Give goodwill credit", HasAmount: true, plan: planGoodwill},
 	{Name: "release", Title: "Release a hold", plan: planRelease},
 	{Name: "suspend", Title: "Suspend the account", plan: planSuspend},
+	{Name: "end-suspension", Title: "End the suspension", plan: planEndSuspension},
 	{Name: "freeze", Title: "Freeze the account", plan: planFreeze},
 	{Name: "unfreeze", Title: "Unfreeze the account", plan: planUnfreeze},
 }
@@ -92,7 +93,7 @@ func (a action) serve(v *pageRequest) error {
 	err := f.answer(v)
 	if f.posted && unanswered(err) {
 		f.Fields = sent
-		f.Unanswered, f.Reviewing = why(err), true
+		f.Unanswered, f.Reviewing = why(v.causeOf(err)), true
 		return v.render(http.StatusServiceUnavailable, "action", a.Title, f)
 	}
 	return err
@@ -116,6 +117,7 @@ func (f *form) answer(v *pageRequest) (err error) {
 		return notFound(err)
 	}
 	f.Asset = v.assetOf(f.Account.GetLedger())
+	v.warnOfStandby(f.Account.GetLedger())
 	if f.run != nil {
 		return f.run(v, f)
 	}
@@ -193,10 +195,9 @@ func (f *form) conclude(v *pageRequest, result *ballastv1.Result, repeated bool)
 		return nil
 	}
 	// A refusal is final for its id, so a form with a new id cannot do the same thing twice.
-	f.Fields.Del("id")
-	f.Fields.Del("review")
+	again := Path + f.Name + "?" + f.without("id", "review").Encode()
 	return &noticeError{http.StatusConflict, notice{
-		Title: "Nothing was done", Text: f.refusalInWords(result), Open: "Start again", To: Path + f.Name + "?" + f.Fields.Encode(),
+		Title: "Nothing was done", Text: f.refusalInWords(result), Open: "Start again", To: again,
 	}}
 }
 

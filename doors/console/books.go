@@ -29,8 +29,8 @@ type books struct {
 	ByEventTime bool
 	// Problem says why the page has no figures.
 	Problem string
-	// StandbyWarnings say that another cluster or system has the ledger's true figures.
-	StandbyWarnings []string
+	// OnStandby means that another cluster or system has the ledger's true figures.
+	OnStandby bool
 	*figures
 	// OfRevenue means that the page has Revenue in place of the figures.
 	OfRevenue bool
@@ -71,9 +71,10 @@ func (v *pageRequest) books() error {
 		return err
 	}
 	if page.Ledger != nil && page.Problem == "" {
-		if page.StandbyWarnings, err = report.StandbyWarnings(v.ctx, v.client, page.Ledger.GetName(), v.read()...); err != nil {
+		if err := v.readStandby(page.Ledger.GetName()); err != nil {
 			return err
 		}
+		page.OnStandby = len(v.standby) > 0
 		if page.OfRevenue {
 			page.Revenue, err = v.readRevenue(page)
 		} else {
@@ -111,7 +112,10 @@ func (v *pageRequest) sendFile(what, suffix, mediaType string, write func(*books
 			Title: "There is no such " + what, Text: cmp.Or(page.Problem, "There are no ledgers yet."), Open: "Open the books", To: booksPath,
 		}}
 	}
-	file := &download{to: v.w, name: page.Ledger.GetName() + "-" + page.At() + suffix, mediaType: mediaType}
+	if err := v.readStandby(page.Ledger.GetName()); err != nil {
+		return err
+	}
+	file := &download{to: v.w, name: v.fileName(page.Ledger.GetName() + "-" + page.At() + suffix), mediaType: mediaType}
 	err = file.end(write(page, file))
 	if errors.Is(err, client.ErrExpired) {
 		return &noticeError{http.StatusConflict, notice{Title: "There is no such " + what, Text: whyNoSums(err)}}

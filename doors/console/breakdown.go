@@ -78,6 +78,7 @@ func (v *pageRequest) readBreakdown(f filter, answer *ballastv1.GetUsageResponse
 }
 
 func linesByCode(entries filter, answer *ballastv1.GetUsageResponse) (lines []usageLine) {
+	entries.Kind = billedKind
 	for _, code := range answer.GetCodes() {
 		entries.Code = cmp.Or(code.GetCodeName(), strconv.FormatUint(uint64(code.GetCode()), 10))
 		lines = append(lines, lineOf(codeLabel(code), entries.address(), code.GetSums()))

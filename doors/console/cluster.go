@@ -56,7 +56,7 @@ func (v *pageRequest) cluster() error {
 
 func (v *pageRequest) readCallers(ctx context.Context, leader string) (callers doctor.Callers, err error) {
 	if leader == "" {
-		return callers, errors.New("no leader answers")
+		return callers, errNoLeader
 	}
 	// A tenant may not list the workers, and must not learn the names of tokens either.
 	if callers.Workers, err = v.client.Operator().Workers(ctx); err == nil && v.ExpiringTokens != nil {

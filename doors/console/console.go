@@ -28,16 +28,6 @@ const (
 	clusterPath  = Path + "cluster"
 )
 
-const (
-	// answerTime limits how long a page may take to get its data.
-	answerTime = 10 * time.Second
-	// searchPageTime is the limit for the parts of a page that may read all of a customer's
-	// history. Proxies usually wait for a minute.
-	searchPageTime = 45 * time.Second
-	// reportTime is the limit for the books, rankings and downloads, which read a whole ledger.
-	reportTime = 5 * time.Minute
-)
-
 // Config configures the console.
 type Config struct {
 	// Client returns the client of the caller with this token. Call done to release it. The token
@@ -103,12 +93,12 @@ func New(cfg Config) http.Handler {
 func (c *console) routes() map[string]http.HandlerFunc {
 	routes := map[string]http.HandlerFunc{
 		"GET " + customerPath + "{$}":  c.firstPage,
-		"GET " + accountsPath:          c.serve(reportTime, (*pageRequest).accountsFile),
-		"GET " + booksPath:             c.serve(reportTime, (*pageRequest).books),
-		"GET " + journalPath:           c.serve(reportTime, (*pageRequest).journal),
-		"GET " + roundedPath:           c.serve(reportTime, (*pageRequest).roundedJournal),
-		"GET " + workbookPath:          c.serve(reportTime, (*pageRequest).workbook),
-		"GET " + clusterPath:           c.serve(answerTime, (*pageRequest).cluster),
+		"GET " + accountsPath:          c.serve(asReport((*pageRequest).accountsFile)),
+		"GET " + booksPath:             c.serve(asReport((*pageRequest).books)),
+		"GET " + journalPath:           c.serve(asReport((*pageRequest).journal)),
+		"GET " + roundedPath:           c.serve(asReport((*pageRequest).roundedJournal)),
+		"GET " + workbookPath:          c.serve(asReport((*pageRequest).workbook)),
+		"GET " + clusterPath:           c.serve((*pageRequest).cluster),
 		"POST " + Path + "links":       c.makeLink,
 		"GET " + Path + "enter":        c.enter,
 		"POST " + Path + "leave":       c.leave,
@@ -116,8 +106,8 @@ func (c *console) routes() map[string]http.HandlerFunc {
 		Path:                           c.noSuchPage,
 	}
 	for _, a := range actions {
-		routes["GET "+Path+a.Name] = c.serve(answerTime, a.serve)
-		routes["POST "+Path+a.Name] = c.serve(answerTime, a.serve)
+		routes["GET "+Path+a.Name] = c.serve(a.serve)
+		routes["POST "+Path+a.Name] = c.serve(a.serve)
 	}
 	if c.Login != nil {
 		routes["GET "+loginPath] = c.loginStep(c.beginLogin)
@@ -128,9 +118,9 @@ func (c *console) routes() map[string]http.HandlerFunc {
 
 func (c *console) firstPage(w http.ResponseWriter, r *http.Request) {
 	if r.FormValue("top") != "" {
-		c.serve(reportTime, (*pageRequest).spenders)(w, r)
+		c.serve(asReport((*pageRequest).spenders))(w, r)
 	} else {
-		c.serve(answerTime, (*pageRequest).search)(w, r)
+		c.serve((*pageRequest).search)(w, r)
 	}
 }
 

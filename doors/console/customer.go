@@ -8,9 +8,7 @@ import (
 	"strconv"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/views/activity"
 )
 
 // customer is the content of the page about a customer.
@@ -25,8 +23,10 @@ type customer struct {
 	Acts bool
 	// Found is what led here, if the user did not search for the account's id.
 	Found *matches
-	Done  *receipt
-	Usage *usage
+	// Namesakes is set if the user may have meant another account.
+	Namesakes *namesakes
+	Done      *receipt
+	Usage     *usage
 	// TopUps is nil if the account that pays has never had a policy, and is not paused.
 	TopUps *topUps
 	Codes  client.Codes
@@ -41,32 +41,20 @@ type openHold struct {
 	Reference string
 }
 
-// receipt confirms an action.
-type receipt struct {
-	signature
-	Text string
-	// Sequence is the action's first entry. Several means that it has others.
-	Sequence uint64
-	Several  bool
-	// Before means that the form had taken effect already.
-	Before bool
-}
-
 func (v *pageRequest) customer(account *ballastv1.Account, found *matches) (err error) {
 	page := &customer{
 		calendar: v.calendar, Account: account, Asset: v.assetOf(account.GetLedger()), Found: found,
 		Acts: v.Writer != "" && !account.GetSystem() && !account.GetClosed(),
 	}
+	v.warnOfStandby(account.GetLedger())
 	if page.Codes, err = v.client.Codes(v.ctx, account.GetLedger(), v.read()...); err != nil {
 		return err
 	}
 	if page.credit, err = v.readCredit(account); err != nil {
 		return err
 	}
-	for _, read := range []func(*customer) error{v.readReceipt, v.readHolds} {
-		if err := read(page); err != nil {
-			return err
-		}
+	if err := v.readHolds(page); err != nil {
+		return err
 	}
 	if !account.GetSystem() {
 		v.omit("The top-ups", v.readTopUps(page))
@@ -74,65 +62,18 @@ func (v *pageRequest) customer(account *ballastv1.Account, found *matches) (err 
 	if page.Filter = v.readFilter(page); page.Filter.Narrowed() || page.Filter.Kind != "" || v.r.Form.Has("per") {
 		defer v.allowSearch()()
 	}
+	if err := v.readReceipt(page); err != nil { // that of a reference comes with a filter
+		return err
+	}
 	if err := v.readHistory(page); err != nil {
 		return err
 	}
 	if !account.GetSystem() {
 		page.Usage = v.readUsage(page)
 	}
+	page.Namesakes = v.findNamesakes(account.GetId())
 	v.readFoundTotals(found)
 	return v.render(http.StatusOK, "customer", cmp.Or(nameOf(account), account.GetId()), page)
-}
-
-// readReceipt describes the action that led to this page. Its words come from the entry, so that an
-// address cannot make the page claim anything.
-func (v *pageRequest) readReceipt(page *customer) error {
-	before := v.r.FormValue("done-before")
-	sequence, _ := strconv.ParseUint(cmp.Or(v.r.FormValue("done"), before), 10, 64)
-	if sequence == 0 {
-		return nil
-	}
-	e, err := v.entryIfShown(sequence) // if the address is old, the page needs no receipt
-	signed := signatureOf(e)
-	if signed == nil {
-		return err
-	}
-	account := activity.AccountOf(e)
-	moved := amountText(cmp.Or(e.GetAmount(), e.GetHold().GetReleased()), e.GetScale()) + " " + page.Asset
-	page.Done = &receipt{signature: *signed, Sequence: sequence, Before: before != ""}
-	switch {
-	case e.GetReversedSequence() != 0:
-		err = v.describeRefunds(page.Done, e)
-	case e.GetHold() != nil:
-		page.Done.Text = "The hold of " + moved + " on " + account + " was released."
-	case e.GetGrant() != nil:
-		page.Done.Text = moved + " of goodwill credit was given to " + account + "."
-	case e.GetFreeze().GetSuspended():
-		page.Done.Text = account + " was suspended."
-	case e.GetFreeze().GetFrozen():
-		page.Done.Text = account + " was frozen."
-	default:
-		page.Done.Text = account + " was unfrozen."
-	}
-	return err
-}
-
-// describeRefunds says what a refund, and those in its group, gave back to each account.
-func (v *pageRequest) describeRefunds(done *receipt, e *ballastv1.Entry) error {
-	group, err := v.readGroup(e)
-	if _, ofReference := opid.EntryInRefundID(e.GetOperationId()); group == nil || ofReference {
-		done.Text = "Several charges were refunded."
-		done.Several = true
-		return err
-	}
-	refunds := slices.DeleteFunc(group, func(e *ballastv1.Entry) bool { return e.GetReversedSequence() == 0 })
-	var totals totals
-	for _, refund := range refunds {
-		totals.add(refund.GetCreditAccount(), refund.GetAmount(), v.moneyOf(refund))
-	}
-	done.Text = totals.join("%s was refunded to %s.", " ")
-	done.Several = len(refunds) > 1
-	return err
 }
 
 func (v *pageRequest) readHolds(page *customer) error {

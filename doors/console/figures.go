@@ -97,6 +97,9 @@ func (v *pageRequest) readFigures(page *books) (*figures, error) {
 	return f, nil
 }
 
+// Headline returns the lines that add up to the closing balance.
+func (f *figures) Headline() []line { return f.Lines[:len(f.Lines)-1] }
+
 // Have returns the sum of the customers' cash and grants at the close, in minor units.
 func (f *figures) Have() int64 { return f.Totals.GetSums().GetClosing() + f.Debt() }
 

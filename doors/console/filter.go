@@ -27,10 +27,24 @@ var rowKinds = []rowKind{
 		return r.Shown().Class == "in" && r.Entry.GetReversedSequence() == 0
 	}},
 	{"refunds", "Refunds", kindsNamed("reversal"), func(r *row) bool { return r.Entry.GetReversedSequence() != 0 }},
+	{billedKind, "Charges and refunds", chargesHoldsAndReversals(), isBilled},
 	{"holds", "Holds", kindsNamed("hold_"), func(r *row) bool { return r.Entry.GetHold() != nil }},
 	{"top-ups", "Top-ups", kindsNamed("top_up_"), isAboutTopUps},
 	{"refused", "Refused", kindsNamed("top_up_declined"), func(r *row) bool { return r.Refused() || r.Entry.GetKind() == declinedTopUp }},
 	{"console", "By staff", activity.Filter{}, func(r *row) bool { return r.Signature() != nil }},
+}
+
+// billedKind selects the rows that a line of a breakdown adds up. Only such a line leads to it.
+const billedKind = "billed"
+
+func isBilled(r *row) bool {
+	isUse := isCharge(r.Entry, r.account) && activity.IsSystem(r.Entry.GetCreditAccount())
+	return isUse || r.Entry.GetUncharged() != 0 || activity.IsRefund(r.Entry)
+}
+
+func chargesHoldsAndReversals() activity.Filter {
+	kinds := append(*chargesAndHolds().Kinds, ballastv1.EntryKind_ENTRY_KIND_REVERSAL)
+	return activity.Filter{Kinds: &kinds}
 }
 
 func kindsWhere(wanted func(ballastv1.EntryKind) bool) activity.Filter {
@@ -169,7 +183,9 @@ func (f filter) Last(n int) string {
 }
 
 // Kinds returns the kinds to choose from.
-func (filter) Kinds() []rowKind { return rowKinds }
+func (f filter) Kinds() []rowKind {
+	return slices.DeleteFunc(slices.Clone(rowKinds), func(k rowKind) bool { return k.Name == billedKind && f.Kind != billedKind })
+}
 
 // With returns the address of the first page of a kind.
 func (f filter) With(kind string) string {

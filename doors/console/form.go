@@ -30,6 +30,8 @@ type form struct {
 	Caution string
 	// Instead leads to another form, if its Text is set.
 	Instead otherForm
+	// Warnings name what the action leaves alone, although the user may expect otherwise.
+	Warnings []warning
 	// Facts describe what the action is about. Changes and Effects say what will happen.
 	Facts   []fact
 	Changes []change
@@ -41,6 +43,8 @@ type form struct {
 	Danger bool
 	// Reviewing means that the fields are fixed, and only the button is left to press.
 	Reviewing bool
+	// Begun means that a part of the action has taken effect, so that its fields cannot change.
+	Begun bool
 	// Unanswered says why it is not known whether the action took effect.
 	Unanswered string
 
@@ -50,6 +54,12 @@ type form struct {
 }
 
 type otherForm struct{ Text, To string }
+
+// warning has a link if the Text of Other is set.
+type warning struct {
+	Text  string
+	Other otherForm
+}
 
 type fact struct {
 	Name, Value string
@@ -113,6 +123,12 @@ func (f *form) Back() string { return address(customerPath, "q", f.Fields.Get("a
 
 // Edit returns the address of the same form with its fields open.
 func (f *form) Edit() string { return Path + f.Name + "?" + f.without("review").Encode() }
+
+// Target returns the address to which the form is sent. It has the id, so that a browser which
+// restores or duplicates the tab of an unanswered form opens the same form.
+func (f *form) Target() string {
+	return Path + f.Name + "?" + f.without("review", "amount", "reason", "days").Encode()
+}
 
 // Hidden returns the fields that the user does not see.
 func (f *form) Hidden() url.Values {

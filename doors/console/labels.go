@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -31,6 +32,44 @@ func labelsOf(account *ballastv1.Account, within url.Values) (labels []label) {
 		}
 	}
 	return labels
+}
+
+// dropStrayBlanks removes the blanks around the keys and values of a selection's labels, unless an
+// account has the label with those blanks.
+func (v *pageRequest) dropStrayBlanks(fields url.Values) error {
+	for _, labels := range [][]string{fields["label"], fields["without_label"]} {
+		for i, typed := range labels {
+			if trimLabel(typed) == typed {
+				continue
+			}
+			if exists, err := v.labelExists(typed); err != nil {
+				return err
+			} else if !exists {
+				labels[i] = trimLabel(typed)
+			}
+		}
+	}
+	return nil
+}
+
+// trimLabel trims both parts of KEY=VALUE, or a key alone.
+func trimLabel(label string) string {
+	key, value, hasValue := strings.Cut(label, "=")
+	if !hasValue {
+		return strings.TrimSpace(key)
+	}
+	return strings.TrimSpace(key) + "=" + strings.TrimSpace(value)
+}
+
+// labelExists reports whether an account has a label, given as KEY=VALUE.
+func (v *pageRequest) labelExists(label string) (bool, error) {
+	if labels, wrong := limits.ParseLabels([]string{label}); wrong == nil {
+		match := client.Filter{Match: &ballastv1.AccountFilter{Labels: labels}}
+		for _, err := range v.inAllLedgers(v.ctx, match, v.read(client.WithPageSize(1))) {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // nameOf returns an account's name. It is empty if there is none, or if it has no letter or digit,

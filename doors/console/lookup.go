@@ -124,7 +124,7 @@ func (v *pageRequest) readTotal(f filter, acts bool) *referenceTotal {
 
 // readFoundTotals adds up the reference that a search has found several times.
 func (v *pageRequest) readFoundTotals(found *matches) {
-	payers := activity.PayersOf(found.Query, found.Entries, found.More != "" || v.r.Form.Has("page"))
+	payers := found.payers
 	if len(payers) == 0 {
 		return
 	}
@@ -134,7 +134,8 @@ func (v *pageRequest) readFoundTotals(found *matches) {
 	found.MoreTotals = len(payers) > activity.MaxTotals
 	for _, total := range totals {
 		link := filter{account: total.Account, Text: found.Query}.address()
-		found.Totals = append(found.Totals, referenceTotal{calendar: v.calendar, Total: total, Link: link, Acts: found.Acts})
+		acts := found.Acts && !found.closed[total.Account]
+		found.Totals = append(found.Totals, referenceTotal{calendar: v.calendar, Total: total, Link: link, Acts: acts})
 	}
 }
 

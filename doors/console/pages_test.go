@@ -76,6 +76,7 @@ func writersForms(charge uint64) [][3]string {
 		{"goodwill" + filledIn + "&amount=3", "3.00 USD", "3.00 USD of goodwill credit was given to ann"},
 		{"release" + filledIn + "&hold=job", "render-9", "The hold of 2.50 USD on ann was released"},
 		{"suspend" + filledIn, "What will happen", "ann was suspended"},
+		{"end-suspension" + filledIn, "What will happen", "The suspension of ann has ended"},
 		{"freeze" + filledIn, "What will happen", "ann was frozen"},
 		{"unfreeze" + filledIn, "What will happen", "ann was unfrozen"},
 	}

@@ -103,6 +103,20 @@ func planSuspend(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	return one(client.NewSetFrozen(f.Account.GetId(), client.Suspended)), nil
 }
 
+// planEndSuspension does not end a freeze that has replaced the suspension meanwhile.
+func planEndSuspension(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
+	if !f.Account.GetFrozen() {
+		f.Obstacle = "This account is not suspended."
+	} else if !f.Account.GetSuspended() {
+		f.Obstacle = "This account is frozen, which has replaced its suspension."
+	}
+	f.Button = "End the suspension of " + f.Account.GetId()
+	f.Effects = []string{suspensionEnds}
+	return one(client.NewSetFrozen(f.Account.GetId(), client.Thawed)), nil
+}
+
+const suspensionEnds = "The suspension ends. New work is accepted again, unless an account above this one is suspended or frozen."
+
 func planFreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	if f.Account.GetFrozen() && !f.Account.GetSuspended() {
 		f.Obstacle = "This account is frozen already."
@@ -125,7 +139,7 @@ func planUnfreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	f.Button = "Unfreeze " + f.Account.GetId()
 	f.Effects = []string{"Charges, holds and captures are accepted again, unless an account above this one is suspended or frozen."}
 	if f.Account.GetSuspended() {
-		f.Effects = []string{"The suspension ends. New work is accepted again, unless an account above this one is suspended or frozen."}
+		f.Effects = []string{suspensionEnds}
 	}
 	if f.Account.GetFrozenCredits() {
 		f.Effects = append(f.Effects, "Money can come in again. The current freeze refuses that too.")

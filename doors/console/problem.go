@@ -37,39 +37,49 @@ func (c *console) notice(w http.ResponseWriter, status int, n notice) {
 	write(w, status, "notice", &view{Title: n.Title, Page: "notice", Body: n})
 }
 
-func (c *console) badAddress(w http.ResponseWriter, problem string) {
-	c.notice(w, http.StatusBadRequest, notice{Title: "This address is not valid", Text: "Search again above. Details: " + problem})
+// explain sends a notice that still offers to sign out.
+func (v *pageRequest) explain(status int, n notice) {
+	write(v.w, status, "notice", &view{session: v.session, Title: n.Title, Page: "notice", Body: n})
+}
+
+func (v *pageRequest) badAddress(problem string) {
+	v.explain(http.StatusBadRequest, notice{Title: "This address is not valid", Text: "Search again above. Details: " + problem})
 }
 
 // failed shows why there is no answer.
-func (c *console) failed(w http.ResponseWriter, r *http.Request, err error) {
+func (v *pageRequest) failed(err error) {
 	var said *client.StatusError
 	var told *noticeError
 	switch {
 	case errors.As(err, &told):
-		c.notice(w, told.status, told.notice)
+		v.explain(told.status, told.notice)
+	case errors.Is(v.causeOf(err), errNoLeader):
+		v.explain(http.StatusServiceUnavailable, notice{
+			Title: "No answer from the cluster", Command: "ballast status",
+			Text: "Reload the page in a moment. No leader answers, so the cluster may have lost its majority.",
+		})
 	case whyInvalid(err) != "":
-		c.badAddress(w, whyInvalid(err))
+		v.badAddress(whyInvalid(err))
 	case errors.As(err, &said) && said.Code == codes.Unauthenticated:
-		c.signIn(w, r, sessionEnded)
+		v.signIn(v.w, v.r, sessionEnded)
 	case errors.As(err, &said) && said.Code == codes.PermissionDenied:
-		c.notice(w, http.StatusForbidden, notice{Title: "This session does not have permission", Text: grpctext.Plain(said.Message)})
+		v.explain(http.StatusForbidden, notice{Title: "This session does not have permission", Text: grpctext.Plain(said.Message)})
 	case errors.Is(err, client.ErrReadTooLong):
-		c.notice(w, http.StatusServiceUnavailable, notice{
+		v.explain(http.StatusServiceUnavailable, notice{
 			Title: "Too much history to read", Text: "The time for this page ran out. Go back, and choose fewer or more recent days.",
 		})
 	case errors.Is(err, client.ErrPanic) && errors.As(err, &said):
-		c.notice(w, http.StatusInternalServerError, notice{Title: "This page met a bug", Text: said.Message, Command: "ballast status"})
+		v.explain(http.StatusInternalServerError, notice{Title: "This page met a bug", Text: said.Message, Command: "ballast status"})
 	case errors.As(err, &said):
-		c.notice(w, http.StatusServiceUnavailable, notice{
+		v.explain(http.StatusServiceUnavailable, notice{
 			Title: "No answer from the cluster", Text: "Reload the page in a moment. " + grpctext.Plain(said.Message), Command: "ballast status",
 		})
 	case errors.Is(err, context.DeadlineExceeded):
-		c.notice(w, http.StatusServiceUnavailable, notice{
+		v.explain(http.StatusServiceUnavailable, notice{
 			Title: "No answer in time", Text: "Reload the page in a moment.", Command: "ballast status",
 		})
 	default:
-		c.notice(w, http.StatusServiceUnavailable, notice{Title: "No answer", Text: "Reload the page in a moment. " + err.Error()})
+		v.explain(http.StatusServiceUnavailable, notice{Title: "No answer", Text: "Reload the page in a moment. " + err.Error()})
 	}
 }
 

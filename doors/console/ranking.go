@@ -11,6 +11,9 @@ import (
 	"github.com/ballastdb/ballast/views/report"
 )
 
+// maxRanked is the most rows that a member puts into a ranking.
+const maxRanked = 1000
+
 // ranking has the selected accounts that spent the most in a period.
 type ranking struct {
 	// Books has the ledger and the period.
@@ -24,6 +27,8 @@ type ranking struct {
 	Keys      uint64
 	KeysSpent int64
 	Warnings  []string
+	// Limit is set if the address asks for more rows than a ranking can have.
+	Limit int
 }
 
 // spender is a row of a ranking. Spent is in minor units, and Share is its percentage of the first
@@ -38,6 +43,9 @@ func spent(sums *ballastv1.Sums) int64 { return sums.GetUsed() - sums.GetRefunde
 
 // spenders serves the first page with a ranking.
 func (v *pageRequest) spenders() error {
+	if day := v.r.FormValue("day"); day != "" { // the form has this field beside its list of months
+		v.r.Form.Set("at", day)
+	}
 	return v.showList(func(page *accountList) error {
 		chosen, err := v.readChoice()
 		if err != nil || chosen.Ledger == nil {
@@ -51,6 +59,10 @@ func (v *pageRequest) spenders() error {
 		if page.Problem != "" {
 			return nil
 		}
+		if top > maxRanked {
+			top, page.Ranking.Limit = maxRanked, maxRanked
+		}
+		v.warnOfStandby(chosen.Ledger.GetName())
 		err = v.readRanking(page.Ranking, &ballastv1.ExportReportRequest{
 			Ledger: chosen.Ledger.GetName(), Period: chosen.wirePeriod(), Filter: page.filter, Top: uint32(top),
 		})

@@ -17,26 +17,28 @@ const refundReferenceAction = "refund-reference"
 // and a repeat of the form finishes it.
 func answerReferenceRefund(v *pageRequest, f *form) error {
 	account, reference := f.Fields.Get("account"), f.Fields.Get("reference")
-	options := []client.OpOption{client.ID(f.Fields.Get("id"))}
-	if f.posted {
-		options = append(options, client.WithReference(f.Writer+beforeReason+f.reason()))
+	signature, err := f.referenceRefundSignature(v)
+	if err != nil {
+		return err
 	}
-	if len(f.Problems) > 0 {
-		options = nil
+	options := []client.OpOption{client.ID(f.Fields.Get("id"))}
+	if signature != "" {
+		options = append(options, client.WithReference(signature))
 	}
 	defer v.allowSearch()()
 	preview, err := v.client.PreviewReferenceRefund(v.ctx, account, reference, options...)
-	if preview == nil {
+	switch {
+	case preview == nil:
 		return f.refundNotBegun(err)
-	}
-	if errors.Is(err, client.ErrConflict) { // the form was sent before, with another reason
-		http.Redirect(v.w, v.r, Path+f.Name+"?"+f.without("id", "reason", "seen").Encode(), http.StatusSeeOther)
-		return nil
-	}
-	if preview.GetReplayed() && preview.GetSequence() != 0 {
+	case errors.Is(err, client.ErrConflict):
+		return f.concludeConflict(v, preview)
+	case preview.GetReplayed() && preview.GetSequence() != 0:
 		return showRefunded(v, preview)
 	}
 	f.describeReferenceRefund(preview)
+	if confirmed := f.posted && f.Obstacle+f.Outdated == "" && len(f.Problems) == 0; !confirmed {
+		v.omit("What the refund leaves out", v.warnOfWhatStays(f, reference))
+	}
 	switch {
 	case !f.posted:
 		return v.render(http.StatusOK, "action", f.Title, f)
@@ -49,12 +51,44 @@ func answerReferenceRefund(v *pageRequest, f *form) error {
 	switch {
 	case refund == nil:
 		return f.refundNotBegun(err)
+	case errors.Is(err, client.ErrConflict):
+		return f.concludeConflict(v, refund)
 	case refund.GetRefusal() != nil || refund.GetSequence() == 0:
 		f.Facts = nil
 		f.Obstacle = f.refundObstacle(refund)
 		return v.render(http.StatusConflict, "action", f.Title, f)
 	}
 	return showRefunded(v, refund)
+}
+
+// referenceRefundSignature returns the reference for the refund's entries, or "" if there is none
+// yet. A refund that has begun keeps its reference, because a repeat needs the same text.
+func (f *form) referenceRefundSignature(v *pageRequest) (string, error) {
+	earlier, err := v.client.Operation(v.ctx, f.Fields.Get("id"))
+	if first := earlier.GetEntry(); first != nil {
+		if signed := signatureOf(first); signed != nil {
+			f.Fields.Set("reason", signed.Reason)
+			f.Reviewing, f.Begun = true, true
+		}
+		return first.GetReference(), nil
+	}
+	if err != nil || !f.posted {
+		return "", err
+	}
+	if reason := f.reason(); len(f.Problems) == 0 {
+		return f.Writer + beforeReason + reason, nil
+	}
+	return "", nil
+}
+
+// concludeConflict shows what has used the form's id. If the form was sent from two tabs at once,
+// its address leads to the refund of the faster tab.
+func (f *form) concludeConflict(v *pageRequest, refund *ballastv1.ReferenceRefund) error {
+	if !f.posted {
+		return f.conclude(v, refund.GetRefusal(), true)
+	}
+	http.Redirect(v.w, v.r, f.Target(), http.StatusSeeOther)
+	return nil
 }
 
 // showRefunded leads to the reference's total and entries, with a receipt.
@@ -87,6 +121,9 @@ func (f *form) refundNotBegun(err error) error {
 // describeReferenceRefund writes a preview into the form.
 func (f *form) describeReferenceRefund(preview *ballastv1.ReferenceRefund) {
 	f.Facts = []fact{{Name: "Reference", Value: preview.GetReference()}}
+	if preview.GetSequence() != 0 {
+		f.Warnings = []warning{{Text: "This refund has begun, and was interrupted. This form finishes it, and refunds nothing twice."}}
+	}
 	if preview.GetRefusal() != nil || preview.GetAmount() == 0 {
 		f.Obstacle = f.refundObstacle(preview)
 		return
@@ -116,6 +153,8 @@ func (f *form) describeReferenceRefund(preview *ballastv1.ReferenceRefund) {
 func (f *form) refundObstacle(refund *ballastv1.ReferenceRefund) string {
 	result := refund.GetRefusal()
 	switch {
+	case result == nil && refund.GetNewerCharges() > 0:
+		return "Nothing was left to refund when this form was sent. To refund the newer charges, search for the reference again."
 	case result == nil:
 		return "All charges with this reference have been refunded."
 	case refund.GetLeftCharges() == 0:

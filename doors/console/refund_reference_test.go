@@ -22,13 +22,13 @@ func TestOneFormRefundsARun(t *testing.T) {
 	form = s.send("refund-reference", fieldsOf(form, "reason", "It failed"), 409, "Check the new sum", "Refund 7.00 USD")
 	s.read("?q=ann", "Available 92.50")
 	s.send("refund-reference", fieldsOf(form, "reason", "It failed"), 200,
-		"Done. Several charges were refunded", "Refunded 7.00 Net 0.00", "Available 99.50", "It failed")
+		"Done. 7.00 USD was refunded to ann", "Refunded 7.00 Net 0.00", "Available 99.50", "It failed")
 	s.read(search, "!Refund all")
 	s.read(path, "All charges with this reference have been refunded")
 
 	s.do(client.NewDebit("ann", 800, run))
 	s.send("refund-reference", fieldsOf(form, "reason", "It failed"), 200, "This was done already", "Available 91.50")
-	s.send("refund-reference", fieldsOf(form, "reason", "Another tab"), 200, "Refund 8.00 USD")
+	s.send("refund-reference", fieldsOf(form, "reason", "Another tab"), 200, "This was done already", "7.00 USD was refunded")
 	s.read("?q=ann", "Available 91.50")
 	s.read("refund-reference?account=ann&reference=run-98", "no charge with this reference")
 }

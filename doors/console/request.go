@@ -6,11 +6,11 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/report"
 )
 
 // pageRequest is one request for a page.
@@ -25,70 +25,75 @@ type pageRequest struct {
 	// fresh means that the page must show everything that was acknowledged before.
 	fresh bool
 	query string
-	state *ballastv1.ReadState // from the newest answer
+	state *ballastv1.ReadState // see noteState
+	// standby has the page's ledgers that are on standby.
+	standby []string
 	// omitted has the parts that the page lacks, each with the reason.
 	omitted map[string]string
+	assets  map[string]string // by ledger
 }
 
 // serve returns a handler that calls answer with the user's credentials, and explains its error.
-func (c *console) serve(limit time.Duration, answer func(*pageRequest) error) http.HandlerFunc {
+func (c *console) serve(answer func(*pageRequest) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		user, refused := c.session(r)
 		if refused != "" {
 			c.signIn(w, r, refused)
 			return
 		}
+		v := &pageRequest{console: c, session: user, ctx: r.Context(), w: w, r: r, omitted: map[string]string{}, assets: map[string]string{}}
 		if query, _ := url.QueryUnescape(r.URL.RawQuery); !utf8.ValidString(query) {
-			c.badAddress(w, "it has a character that is not UTF-8")
+			v.badAddress("it has a character that is not UTF-8")
 			return
 		}
 		asks, done, err := c.Client(user.token)
 		if err != nil {
-			c.failed(w, r, err)
+			v.failed(err)
 			return
 		}
 		defer done()
-		// This fails only if the connection is closed, and then so does the answer.
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(2 * limit))
-		ctx, cancel := context.WithTimeout(r.Context(), limit)
-		defer cancel()
-		v := &pageRequest{console: c, session: user, ctx: ctx, w: w, r: r, client: asks, omitted: map[string]string{}}
+		v.client = asks
+		defer v.allow(answerTime)()
 		v.readCalendar()
 		if err := answer(v); err != nil {
-			c.failed(w, r, err)
+			v.failed(err)
 		}
 	}
 }
 
-// allowSearch gives the following reads searchPageTime. Call the result when they are done.
-func (v *pageRequest) allowSearch() (done func()) {
-	_ = http.NewResponseController(v.w).SetWriteDeadline(time.Now().Add(2 * searchPageTime)) // see serve
-	v.ctx, done = context.WithTimeout(v.r.Context(), searchPageTime)
-	return done
-}
-
 // read lets any member answer from its own state, so that the console costs callers little.
 func (v *pageRequest) read(more ...client.ReadOption) []client.ReadOption {
-	options := append([]client.ReadOption{client.OnState(func(s *ballastv1.ReadState) { v.state = s })}, more...)
+	options := append([]client.ReadOption{client.OnState(v.noteState)}, more...)
 	if v.fresh {
 		return options
 	}
 	return append(options, client.Stale())
 }
 
+// noteState keeps the state of the newest answer, unless an earlier one may be old. Several members
+// may have answered for one page.
+func (v *pageRequest) noteState(s *ballastv1.ReadState) {
+	if !isOld(v.state) {
+		v.state = s
+	}
+}
+
 // omit makes the page say that a part could not be read, unless err is nil. Use it for every error
 // that does not fail the whole page.
 func (v *pageRequest) omit(part string, err error) {
 	if err != nil {
-		v.omitted[part] = strings.TrimSuffix(why(err), ".")
+		v.omitted[part] = strings.TrimSuffix(why(v.causeOf(err)), ".")
 	}
 }
 
 // assetOf returns what a ledger counts, such as EUR. It is empty if the ledger cannot be read.
 func (v *pageRequest) assetOf(ledger string) string {
-	found, err := v.client.Ledger(v.ctx, ledger, client.Stale())
-	v.omit("The ledger's asset", err)
-	return found.GetAsset()
+	if _, asked := v.assets[ledger]; !asked {
+		found, err := v.client.Ledger(v.ctx, ledger, client.Stale())
+		v.omit("The ledger's asset", err)
+		v.assets[ledger] = found.GetAsset()
+	}
+	return v.assets[ledger]
 }
 
 // address returns a path with a query of names and values. It leaves out empty values.
@@ -107,6 +112,7 @@ type view struct {
 	session
 	calendar
 	Title, Page, Query string
+	Standby            string
 	State              *ballastv1.ReadState
 	Omitted            map[string]string
 	Body               any
@@ -116,7 +122,7 @@ type view struct {
 func (v *pageRequest) render(status int, name, title string, body any) error {
 	write(v.w, status, name, &view{
 		session: v.session, calendar: v.calendar, Title: inert(title), Page: name, Query: v.query, State: v.state, Body: body,
-		Omitted: v.omitted,
+		Omitted: v.omitted, Standby: report.StandbyWarning(v.standby),
 	})
 	return nil
 }

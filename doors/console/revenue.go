@@ -86,6 +86,7 @@ func (v *pageRequest) sendJournal(options report.JournalOptions) error {
 		if err != nil {
 			return err
 		}
+		options.Standby = len(v.standby) > 0
 		return r.WriteJournal(to, options)
 	})
 }

@@ -1,14 +1,11 @@
 package console
 
 import (
-	"context"
 	"errors"
-	"iter"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -19,12 +16,12 @@ import (
 // matchesShown is the most entries, and the most refusals, on a page of what a search has found.
 const matchesShown = 100
 
-// If a page of matches has extensions of holds, which are not shown, up to refills more pages of
-// refillSize entries are read in their place.
-const refills, refillSize = 10, 1000
+// largestPage is the most entries that a member sends at a time.
+const largestPage = 1000
 
-// wordsSearched is how many words of a query are searched one by one. Each looks at every account.
-const wordsSearched = 4
+// If a page of matches has extensions of holds, which are not shown, up to refills more pages are
+// read in their place.
+const refills = 10
 
 // matches is what a search has found.
 type matches struct {
@@ -60,13 +57,16 @@ type matches struct {
 	Partly bool
 	// HistoryBegins is set if older entries have expired, Unix nanoseconds.
 	HistoryBegins int64
-}
+	// Numbered is the entry whose number the query may be, if no entry has it as an id or a
+	// reference.
+	Numbered *ballastv1.Entry
 
-// wordMatches has the first accounts that match one word of a query.
-type wordMatches struct {
-	Word     string
-	Accounts []*ballastv1.Account
-	More     bool
+	// payers are the customers for which the reference is to be added up.
+	payers []string
+	// outside has the charges that belong to a hold with the reference, but not to its total.
+	outside map[uint64]bool
+	// closed has the accounts that cannot get a refund.
+	closed map[string]bool
 }
 
 // search finds an account by its id, an operation id, a reference, or an entry number such as #17.
@@ -90,18 +90,53 @@ func (v *pageRequest) search() error {
 	if v.query == "" {
 		return v.showList(v.readAccounts)
 	}
+	if v.r.Form.Has("accounts") { // also if an account has the query as its id
+		return v.showMatches(found, v.findAccounts(v.ctx, found))
+	}
 	account, err := v.client.Account(v.ctx, v.query, v.read()...)
 	if noAccount(err) {
 		account, err = v.find(found)
 	}
-	switch {
-	case err != nil:
-		return err
-	case account == nil:
-		v.readFoundTotals(found)
-		return v.render(http.StatusOK, "search", v.query, found)
+	if err != nil || account == nil {
+		return v.showMatches(found, err)
 	}
 	return v.customer(account, found)
+}
+
+// showMatches sends the page of a search that has not led to one customer, unless it has failed.
+func (v *pageRequest) showMatches(found *matches, err error) error {
+	if err != nil {
+		return err
+	}
+	if label := trimLabel(found.Query); found.isEmpty() && found.LabelsProblem == "" {
+		if exists, err := v.labelExists(label); err != nil {
+			return err
+		} else if exists {
+			http.Redirect(v.w, v.r, address(customerPath, "label", label), http.StatusSeeOther)
+			return nil
+		}
+	}
+	ledgers := slices.Concat(ledgersOf(found.Entries), ledgersOf(found.allAccounts()))
+	if found.Numbered != nil {
+		ledgers = append(ledgers, found.Numbered.GetLedger())
+	}
+	v.warnOfStandby(ledgers...)
+	v.readFoundTotals(found)
+	return v.render(http.StatusOK, "search", v.query, found)
+}
+
+// allAccounts returns the accounts of all lists.
+func (m *matches) allAccounts() []*ballastv1.Account {
+	all := slices.Concat(m.Labelled, m.Accounts)
+	for _, word := range m.ByWord {
+		all = append(all, word.Accounts...)
+	}
+	return all
+}
+
+// isEmpty reports whether nothing matches. Accounts with a similar id are no matches.
+func (m *matches) isEmpty() bool {
+	return len(m.Entries)+len(m.Refusals)+len(m.Labelled) == 0 && m.Numbered == nil && (len(m.Accounts) == 0 || m.Similar)
 }
 
 // noAccount reports whether a text names no account. A reference may be longer than an id can be.
@@ -114,11 +149,20 @@ func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
 	if err := v.findEntries(found); err != nil {
 		return nil, err
 	}
-	if found.More == "" && !found.Partly && !v.r.Form.Has("page") {
+	paged := found.More != "" || v.r.Form.Has("page")
+	found.payers = activity.PayersOf(found.Query, found.Entries, paged)
+	charged, err := v.addChargesOfHolds(found)
+	if err != nil {
+		return nil, err
+	}
+	if !paged && !found.Partly {
 		found.Job = v.jobOf(found.Entries)
 		found.Total = v.totalOf(joinCharges(found.Entries))
 	}
-	found.Entries = joinCharges(found.Entries)
+	found.Entries = slices.DeleteFunc(joinCharges(found.Entries), func(e *ballastv1.Entry) bool {
+		return makesHold(e) && charged[e.GetHold().GetId()]
+	})
+	v.readClosed(found)
 	found.Refusals = slices.DeleteFunc(found.Refusals, found.hasCharged)
 	var accounts []string
 	for _, e := range found.Entries {
@@ -129,8 +173,10 @@ func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
 	}
 	switch accounts = slices.Compact(accounts); {
 	case len(accounts) == 0:
-		v.findLabelled(found)
-		return nil, v.guess(found)
+		if found.Numbered, err = v.entryWithNumber(found.Query); err != nil {
+			return nil, err
+		}
+		return nil, v.findAccounts(v.ctx, found)
 	case len(accounts) > 1 || accounts[0] == "":
 		return nil, nil // the matches are shown instead
 	}
@@ -168,7 +214,7 @@ func (v *pageRequest) findEntries(found *matches) error {
 		if answer.Next == "" || len(found.Entries) >= matchesShown || !slices.ContainsFunc(answer.Entries, extendsHold) {
 			break
 		}
-		if answer, err = v.client.FindPage(v.ctx, found.Query, answer.Next, v.read(client.WithPageSize(refillSize))...); err != nil {
+		if answer, err = v.client.FindPage(v.ctx, found.Query, answer.Next, v.read(client.WithPageSize(largestPage))...); err != nil {
 			return err
 		}
 		found.Entries = withoutExtensions(append(found.Entries, answer.Entries...))
@@ -182,136 +228,41 @@ func (v *pageRequest) findEntries(found *matches) error {
 		found.HistoryBegins = answer.HistoryBegins.UnixNano()
 	}
 	digits, numbered := strings.CutPrefix(found.Query, "#")
-	sequence, _ := strconv.ParseUint(digits, 10, 64)
-	if !numbered || sequence == 0 {
+	if !numbered {
 		return nil
 	}
-	entry, err := v.client.Entry(v.ctx, sequence, v.read()...)
-	if errors.Is(err, client.ErrUnknownEntry) || errors.Is(err, client.ErrExpired) {
-		return nil
+	entry, err := v.entryWithNumber(strings.TrimSpace(digits))
+	if entry != nil {
+		found.Entries = append(found.Entries, entry)
 	}
-	found.Entries = append(found.Entries, entry)
 	return err
 }
 
-// findLabelled looks at every account, so it runs only if nothing else was found.
-func (v *pageRequest) findLabelled(found *matches) {
-	if v.r.Form.Has("accounts") { // a later page of the accounts with a similar id
+// entryWithNumber returns nil if the text is not the number of an entry that can be shown.
+func (v *pageRequest) entryWithNumber(digits string) (*ballastv1.Entry, error) {
+	if sequence, wrong := strconv.ParseUint(digits, 10, 63); wrong == nil && sequence != 0 {
+		return v.entryIfShown(sequence)
+	}
+	return nil, nil
+}
+
+// readClosed finds out which of the accounts that have paid are closed.
+func (v *pageRequest) readClosed(found *matches) {
+	payers := slices.Clone(found.payers)
+	for _, e := range found.Entries {
+		if payer := e.GetDebitAccount(); payer != "" && !activity.IsSystem(payer) {
+			payers = append(payers, payer)
+		}
+	}
+	if !found.Acts || len(payers) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(v.ctx, scanTime)
-	defer cancel()
-	part, err := v.matching(ctx, found.Query)
-	found.Labelled, found.MoreLabelled = part.Items, part.Next != ""
-	if err == nil && len(part.Items) == 0 {
-		found.ByWord, err = v.findByWord(ctx, found.Query)
+	answer, err := v.client.Accounts(v.ctx, slices.Compact(slices.Sorted(slices.Values(payers))), v.read()...)
+	v.omit("Which accounts are closed", err)
+	found.closed = map[string]bool{}
+	for _, account := range answer.GetAccounts() {
+		found.closed[account.GetId()] = account.GetClosed()
 	}
-	// The request is invalid if the text is too long for a label, or the cluster has no labels yet.
-	if err != nil && whyInvalid(err) == "" {
-		found.LabelsProblem = why(err)
-	}
-}
-
-// matching reads the first accounts that match all words of a text.
-func (v *pageRequest) matching(ctx context.Context, text string) (listPart[*ballastv1.Account], error) {
-	match := &ballastv1.AccountFilter{Words: text}
-	return readPart(v, "labelled", func(options ...client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
-		return v.inAllLedgers(ctx, client.Filter{Match: match}, options)
-	})
-}
-
-// findByWord searches for each word of a query that has several.
-func (v *pageRequest) findByWord(ctx context.Context, query string) (found []wordMatches, _ error) {
-	words := strings.Fields(strings.ReplaceAll(query, ",", " "))
-	if len(words) < 2 {
-		return nil, nil
-	}
-	// An initial, or a short part of a phone number, would match almost everybody.
-	words = slices.DeleteFunc(words, func(word string) bool {
-		return len(word) < 2 || len(word) < 6 && !strings.ContainsFunc(word, unicode.IsLetter)
-	})
-	for i, word := range words[:min(len(words), wordsSearched)] {
-		if slices.Contains(words[:i], word) {
-			continue
-		}
-		part, err := v.matching(ctx, word)
-		if err != nil {
-			return found, err
-		}
-		if len(part.Items) > 0 {
-			found = append(found, wordMatches{word, part.Items, part.Next != ""})
-		}
-	}
-	slices.SortStableFunc(found, func(a, b wordMatches) int { return len(a.Accounts) - len(b.Accounts) })
-	return found, nil
-}
-
-// inAllLedgers lists accounts. A session that is limited to some ledgers must ask for each of them.
-func (v *pageRequest) inAllLedgers(ctx context.Context, f client.Filter, options []client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
-	return func(yield func(*ballastv1.Account, error) bool) {
-		for names := []string{""}; len(names) > 0; names = names[1:] {
-			f.Ledger = names[0]
-			for account, err := range v.client.ListAccounts(ctx, f, options...) {
-				if denied(err) && f.Ledger == "" {
-					var ledgers []*ballastv1.Ledger
-					ledgers, err = v.client.Ledgers(ctx, options...)
-					for _, l := range ledgers {
-						names = append(names, l.GetName())
-					}
-				}
-				if (account != nil || err != nil) && !yield(account, err) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// guess lists accounts that the user may have meant. Users type a part of an id, write capital
-// letters, and make mistakes towards its end.
-func (v *pageRequest) guess(found *matches) error {
-	letters := []rune(found.Query)
-	for _, kept := range []int{len(letters), len(letters) * 3 / 4, len(letters) / 2} {
-		prefix := string(letters[:max(kept, 1)])
-		filters := []client.Filter{{Prefix: prefix}}
-		// Ignoring the letter case takes a look at every account, like the search of labels.
-		if prefix == found.Query && found.LabelsProblem == "" && strings.ContainsFunc(prefix, unicode.IsLetter) {
-			anyCase := &ballastv1.AccountFilter{Words: prefix + "*"}
-			filters = append(filters, client.Filter{Match: anyCase})
-		}
-		if lower := strings.ToLower(prefix); lower != prefix {
-			filters = append(filters, client.Filter{Prefix: lower})
-		}
-		for _, filter := range filters {
-			if err := v.listAccounts(found, filter); err != nil || len(found.Accounts) > 0 {
-				found.Similar = kept < len(letters)
-				found.Labelled = slices.DeleteFunc(found.Labelled, found.listsByID)
-				return err
-			}
-		}
-		if len(found.Labelled)+len(found.ByWord) > 0 {
-			break
-		}
-	}
-	return nil
-}
-
-// listsByID reports whether an account is among those with a similar id.
-func (m *matches) listsByID(account *ballastv1.Account) bool {
-	return slices.ContainsFunc(m.Accounts, func(a *ballastv1.Account) bool { return a.GetId() == account.GetId() })
-}
-
-// listAccounts lists accounts by the beginning of their ids.
-func (v *pageRequest) listAccounts(found *matches, filter client.Filter) error {
-	part, err := readPart(v, "accounts", func(options ...client.ReadOption) iter.Seq2[*ballastv1.Account, error] {
-		return v.inAllLedgers(v.ctx, filter, options)
-	})
-	var said *client.StatusError
-	if errors.Is(err, client.ErrInvalid) || errors.As(err, &said) && !errors.Is(err, client.ErrUnavailable) {
-		return nil // no id can start with this text, or the user may not list accounts
-	}
-	found.Accounts, found.More = part.Items, part.Next
-	return err
 }
 
 // Owner returns the account that an entry is about.
@@ -334,13 +285,19 @@ func (*matches) Link(e *ballastv1.Entry) string {
 	return entryAddress(activity.AccountOf(e), e.GetSequence())
 }
 
-// Refund returns the address of the form that refunds an entry, or "" if the entry is no charge.
-func (*matches) Refund(e *ballastv1.Entry) string {
-	if !isCharge(e, e.GetDebitAccount()) {
+// Refund returns the address of the form that refunds an entry, or "" if there can be no refund.
+func (m *matches) Refund(e *ballastv1.Entry) string {
+	if !isCharge(e, e.GetDebitAccount()) || m.closed[e.GetDebitAccount()] {
 		return ""
 	}
 	return address(Path+"refund", "entry", strconv.FormatUint(e.GetSequence(), 10), "account", activity.AccountOf(e))
 }
+
+// Outside reports whether a charge of a hold with the reference does not count in its total.
+func (m *matches) Outside(e *ballastv1.Entry) bool { return m.outside[e.GetSequence()] }
+
+// HasOutside reports whether any charge is Outside.
+func (m *matches) HasOutside() bool { return slices.ContainsFunc(m.Entries, m.Outside) }
 
 // Reason returns in words why an operation was refused.
 func (*matches) Reason(r *ballastv1.Refusal) string {

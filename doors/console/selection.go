@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -34,6 +35,9 @@ type selection struct {
 	Problem string
 
 	filter *ballastv1.AccountFilter
+	// asked has the Fields without a ledger that the page has chosen. It also has an empty status,
+	// which keeps openCustomers away.
+	asked url.Values
 }
 
 func (v *pageRequest) readSelection() (s selection, err error) {
@@ -44,6 +48,12 @@ func (v *pageRequest) readSelection() (s selection, err error) {
 				s.Fields.Add(name, value)
 			}
 		}
+	}
+	if err := v.dropStrayBlanks(s.Fields); err != nil {
+		return s, err
+	}
+	if s.asked = maps.Clone(s.Fields); v.r.Form.Has("status") {
+		s.asked.Set("status", s.Fields.Get("status"))
 	}
 	if s.Ledgers, err = v.client.Ledgers(v.ctx, v.read()...); err != nil {
 		return s, err
@@ -62,6 +72,16 @@ func (s *selection) chooseFirstLedger() {
 	if len(s.Ledgers) > 0 {
 		s.Fields.Set("ledger", s.Ledgers[0].GetName())
 	}
+}
+
+// selectedLedgers returns the ledgers whose accounts the selection may have.
+func (s *selection) selectedLedgers() (names []string) {
+	for _, l := range s.Ledgers {
+		if !s.Fields.Has("ledger") || s.Fields.Get("ledger") == l.GetName() {
+			names = append(names, l.GetName())
+		}
+	}
+	return names
 }
 
 // parse makes the filter from the fields.
@@ -104,9 +124,23 @@ func (s *selection) IsOpenCustomers() bool {
 	return maps.EqualFunc(s.Fields, openCustomers, slices.Equal)
 }
 
-// With returns the address of the first page with one field changed. Empty: without the field.
-func (s *selection) With(name, value string) string {
-	return s.replacing(name, strings.Fields(value))
+// AccountsTab returns the address of the same selection as a list.
+func (s *selection) AccountsTab() string {
+	fields := maps.Clone(s.asked)
+	for _, ofRanking := range []string{"top", "at", "by"} {
+		fields.Del(ofRanking)
+	}
+	return (&url.URL{Path: customerPath, RawQuery: fields.Encode()}).String()
+}
+
+// RankingTab returns the address of the same selection as a ranking. That of the first page has all
+// customers, because a closed one may have spent the most.
+func (s *selection) RankingTab() string {
+	ranked := selection{Fields: s.asked}
+	if s.IsOpenCustomers() {
+		ranked.Fields = url.Values{}
+	}
+	return ranked.replacing("top", []string{strconv.Itoa(accountsShown)})
 }
 
 // Without returns the address of the first page without the condition on one label.

@@ -9,6 +9,9 @@ import (
 const (
 	// tokenCookie holds the token. Browsers accept this prefix only over TLS and for one host.
 	tokenCookie = "__Host-ballast-console"
+	// endingCookie has the token too, but is read only to end its session. A browser leaves out
+	// tokenCookie when a second sign-in comes from a mail or from the company's login.
+	endingCookie = "__Host-ballast-console-ending"
 	// writerCookie holds the name of a writer if there is no TLS. It protects nothing: every
 	// process of the machine may then do anything.
 	writerCookie = "ballast-console-writer"

@@ -140,25 +140,64 @@ func (c *console) takeLink(ctx context.Context, whole string) (token string, _ e
 // cookie only if the navigation started on this site, and a redirect would belong to the navigation
 // from the mail, the terminal or the company's login.
 func (c *console) startSession(w http.ResponseWriter, r *http.Request, token string) {
-	http.SetCookie(w, c.sessionCookie(token))
+	c.setSession(w, token)
 	setLaxCookie(w, wantedCookie, "", -1)
-	c.notice(w, http.StatusOK, notice{
-		Title: "You are signed in", Text: "The console opens by itself.", Forward: true, Open: "Open the console", To: wanted(r),
-	})
+	page := notice{Title: "You are signed in", Text: "The console opens by itself.", Forward: true, Open: "Open the console", To: wanted(r)}
+	if earlier := tokenToEnd(r); earlier != token {
+		if problem, command := c.endSession(r.Context(), earlier); problem != "" {
+			page.Text, page.Command, page.Forward = "This browser's earlier session has not ended. "+problem, command, false
+		}
+	}
+	c.notice(w, http.StatusOK, page)
 }
 
 // leave ends the browser's session, and revokes its token.
 func (c *console) leave(w http.ResponseWriter, r *http.Request) {
-	http.SetCookie(w, c.sessionCookie(""))
+	c.setSession(w, "")
 	page := notice{Title: "You are signed out", Text: "To sign in again, open a new link.", Command: "ballast console", Login: true}
 	if c.Login != nil {
 		page.Text = "You may still be signed in at your company's login. On a shared computer, sign out there too."
 		page.Command = ""
 	}
-	if cookie, err := r.Cookie(tokenCookie); err == nil && c.EndSession != nil {
-		if err := c.EndSession(r.Context(), cookie.Value); err != nil {
-			page.Text += " The session's token could not be revoked, and expires within 8 hours. Details: " + err.Error()
-		}
+	if problem, command := c.endSession(r.Context(), tokenToEnd(r)); problem != "" {
+		page = notice{Title: "Your session has not ended", Text: "This browser has forgotten the session. " + problem, Command: command}
 	}
 	c.notice(w, http.StatusOK, page)
+}
+
+// setSession gives the browser the cookies of a session. An empty value removes them.
+func (c *console) setSession(w http.ResponseWriter, value string) {
+	cookie := c.sessionCookie(value)
+	http.SetCookie(w, cookie)
+	if c.EndSession != nil {
+		setLaxCookie(w, endingCookie, value, cookie.MaxAge)
+	}
+}
+
+// tokenToEnd returns the token of the browser's session, or "".
+func tokenToEnd(r *http.Request) string {
+	for _, name := range []string{tokenCookie, endingCookie} {
+		if cookie, err := r.Cookie(name); err == nil {
+			return cookie.Value
+		}
+	}
+	return ""
+}
+
+// endSession revokes a session's token. If that fails, it returns an explanation that leads up to
+// a command for an operator.
+func (c *console) endSession(ctx context.Context, token string) (problem, command string) {
+	if token == "" || c.EndSession == nil {
+		return "", ""
+	}
+	err := c.EndSession(context.WithoutCancel(ctx), token) // also if the user closes the tab
+	if err == nil {
+		return "", ""
+	}
+	problem = "Its token could not be revoked (" + err.Error() + "), so a copy of the token works for up to 8 hours. " +
+		"Once the cluster has a leader, ask an operator to "
+	if name, _ := c.Describe(token); name != "" {
+		return problem + "run this command:", "ballast token revoke " + name
+	}
+	return problem + "find the session with this command, and to revoke it:", "ballast token list"
 }

@@ -13,7 +13,8 @@ func TestSuspendComesFirst(t *testing.T) {
 	s.signInAs("eve")
 	s.read("?q=ann", "Suspend Freeze", "!Unfreeze")
 	form := s.read("suspend?account=ann", "Work that is running still pays, even if it has no hold")
-	s.send("suspend", fieldsOf(form, "reason", "unpaid"), 200, "ann was suspended", "Suspended: no new work", "Unfreeze Freeze", "!Frozen")
+	s.send("suspend", fieldsOf(form, "reason", "unpaid"), 200, "ann was suspended", "Suspended: no new work",
+		"End suspension Freeze", "!Frozen")
 	s.do(client.NewCharge("key", 100))
 	s.read("?q=key", "ann is suspended")
 	s.read("?status=suspended", "1 account", "ann Suspended")

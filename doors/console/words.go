@@ -35,7 +35,7 @@ var words = template.FuncMap{
 		return "has expired"
 	},
 	"age":     func(nanoseconds int64) string { return left(time.Duration(nanoseconds)) },
-	"old":     func(nanoseconds int64) bool { return nanoseconds < 0 || nanoseconds > int64(oldAnswer) },
+	"old":     isOld,
 	"entries": entriesInWords,
 	"count":   plural,
 	"used":    func(size, free uint64) uint64 { return size - min(free, size) },
@@ -77,6 +77,10 @@ func bar(percent int, class string) template.HTML {
 
 // oldAnswer is the age from which a page says that its member has not heard from a leader.
 const oldAnswer = 3 * time.Second
+
+func isOld(s *ballastv1.ReadState) bool {
+	return s.GetStale() && (s.GetAge() < 0 || s.GetAge() > int64(oldAnswer))
+}
 
 // left formats a duration in its largest unit.
 func left(d time.Duration) string {

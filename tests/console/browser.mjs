@@ -4,8 +4,10 @@ import { readFile } from "node:fs/promises";
 import { actionCases } from "./actions.mjs";
 import { customerCases } from "./customers.mjs";
 import { loginCases } from "./login.mjs";
+import { outageCases } from "./outage.mjs";
 import { pictures } from "./pictures.mjs";
 import { browser, button, context, follow, given, home, link, order, page, patience, row, see, tell, wrong } from "./session.mjs";
+import { supportCases } from "./support.mjs";
 
 const choose = (name) => follow(link(name));
 const search = async (text) => { // by keyboard alone
@@ -141,12 +143,15 @@ const cases = {
     await see(`${given.other}: `);
     await order({ do: "start", member: given.other });
     await order({ do: "kill", member: given.asked });
-    await see("This member does not answer");
+    await see("The present state is not known");
+    assert.equal(await page.locator("h1:visible").count(), 1, "the old headline is shown");
     await order({ do: "start", member: given.asked });
-    await page.getByText("This member does not answer").waitFor({ state: "hidden" });
+    await page.getByText("The present state is not known").waitFor({ state: "hidden" });
     await see("Nothing is wrong");
     assert.ok(await page.evaluate(() => window.stays), "the page was loaded again");
   },
+
+  ...outageCases,
 };
 
 // How long a reader waits for the first content of each page: at the first visit ever, with a handshake and no file kept, and at the next one.
@@ -172,7 +177,8 @@ async function measure() {
   }
 }
 
-const plan = given.pictures ? pictures : given.measure ? { measure } : given.issuer ? loginCases : given.limited ? customerCases : cases;
+const oneMemberCases = { ...customerCases, ...supportCases };
+const plan = given.pictures ? pictures : given.measure ? { measure } : given.issuer ? loginCases : given.limited ? oneMemberCases : cases;
 try {
   for (const [name, look] of Object.entries(plan)) {
     const began = Date.now();

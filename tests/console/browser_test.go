@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/faults"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
@@ -56,8 +57,8 @@ type given struct {
 type said struct {
 	Case, Error string
 	// Took, and Again at the next look, in milliseconds.
-	Took, Again         int
-	Do, Member, Account string
+	Took, Again               int
+	Do, Member, Account, User string
 	// Hours is how far ahead to set the members' clocks.
 	Hours time.Duration
 }
@@ -119,6 +120,7 @@ func TestInABrowser(t *testing.T) {
 	t.Parallel()
 	chromium := findBrowser(t)
 	s := openShop(t)
+	s.openLongRun(t.Context())
 	g := given{Chromium: chromium, Names: codeNames, Month: s.month.Format("January 2006"), At: s.month.Format("2006-01")}
 	g.Links.Revoked, s.session = s.link()
 	must(t, s.operator.Operator().RevokeToken(t.Context(), s.session))
@@ -200,6 +202,24 @@ func (s *shop) obey(ctx context.Context, says said) any {
 		return leader.Name
 	case "list the actions":
 		return s.actions(ctx, says.Account)
+	case "make a session":
+		return s.makeSession(ctx, says.User)
+	case "list the tokens":
+		return s.tokenNames(ctx)
+	case "open the cases of support":
+		s.openSupportCases(ctx)
+	case "charge the run again":
+		s.submit(ctx, client.NewDebit(says.Account, 100, client.WithReference("run-of-"+says.Account)))
+	case "close":
+		s.submit(ctx, client.NewCloseAccount(says.Account))
+	case "put the ledger on standby":
+		s.putOnStandby(ctx, "moved")
+	case "slow the leader down":
+		must(s.t, s.leader(ctx).SetFaults(faults.Faults{LogStall: 200 * time.Millisecond}))
+	case "kill the majority in a refund":
+		return s.killInRefund(ctx, m, says.Account)
+	case "count the refunds":
+		return s.countRefunds(ctx, says.Account)
 	default:
 		s.t.Fatalf("the browser asks to %q", says.Do)
 	}

@@ -22,12 +22,13 @@ var hostileNames = []string{
 	"شركة النور للتجارة 24", "Z" + strings.Repeat("\u0357\u0316", 45) + "algo", "\u200B", "a&status=closed#b+c %41 ",
 }
 
-// TestCustomersInABrowser looks at the lists of 300 customers with labels.
+// TestCustomersInABrowser looks at the lists of 300 customers with labels, and then at the cases of
+// support.mjs.
 func TestCustomersInABrowser(t *testing.T) {
 	t.Parallel()
 	g := given{Chromium: findBrowser(t), Names: hostileNames}
 	s := &shop{t: t, program: filepath.Join(testbuild.Programs(t, "ballast"), "ballast")}
-	s.cluster = testcluster.Start(t, testcluster.Options{Members: 1, TLS: true, HTTP: true})
+	s.cluster = testcluster.Start(t, testcluster.Options{Members: 1, TLS: true, HTTP: true, Clock: supportsDay})
 	var err error
 	s.files, err = s.cluster.Issue(tlsauth.Operator, "ops")
 	must(t, err)

@@ -54,6 +54,23 @@ export async function order(line) {
   return JSON.parse((await answers.next()).value);
 }
 
+// newLink returns a sign-in link of the member that serves the pages, and the name of its token. Without a user, it is a reader's.
+/** @type {(user?: string) => Promise<{ link: string, name: string }>} */
+export async function newLink(user) {
+  const { secret, name } = await order({ do: "make a session", user });
+  const answer = await context.request.post(`${home}links`, { headers: { authorization: `Bearer ${secret}` } });
+  return { link: new URL((await answer.json()).path, home).href, name };
+}
+
+// signIn returns a tab of a new browser profile with a session, and the name of its token.
+/** @type {(user?: string) => Promise<{ tab: import("playwright-core").Page, name: string }>} */
+export async function signIn(user) {
+  const [tab, { link, name }] = [await openTab(await newUser()), await newLink(user)];
+  await tab.goto(link);
+  await see("Find a customer", tab);
+  return { tab, name };
+}
+
 export const see = (text, where = page) => where.getByText(text).first().waitFor();
 export const row = (text, where = page) => where.locator("tr", { hasText: text });
 

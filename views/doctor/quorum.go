@@ -16,7 +16,7 @@ import (
 func checkAnswers(c *diagnosis) {
 	all, _ := c.voters()
 	switch {
-	case len(c.answering()) == 0 && slices.ContainsFunc(c.Members, cannotCheckTokens):
+	case len(c.answering()) == 0 && slices.ContainsFunc(c.Members, (*Member).CannotCheckTokens):
 		c.add(conditions.NobodyAnswers.New("the cluster may have lost its majority: no member that was reached can check your token "+
 			"or session%s", reasons(c.Members)).
 			Advise("start the members that are down; to see which, run ballast status with a certificate, which needs no leader"))
@@ -48,8 +48,8 @@ func checkAnswers(c *diagnosis) {
 	}
 }
 
-// cannotCheckTokens reports whether a member runs, but is not in touch with a leader.
-func cannotCheckTokens(m *Member) bool {
+// CannotCheckTokens reports whether a member runs, but is not in touch with a leader.
+func (m *Member) CannotCheckTokens() bool {
 	return strings.Contains(m.Err, "cannot check whether the token")
 }
 

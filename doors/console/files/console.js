@@ -43,30 +43,53 @@ function count(before, after) {
   if (seconds > 0) after.querySelector("[data-rate]").textContent = Math.round(Math.max(0, is.entries - was.entries) / seconds);
 }
 
-// A live part is fetched anew every few seconds, while somebody looks and has nothing in it selected.
+// patch replaces only the nodes that have changed, so that the focus and a selection stay where they are.
+function patch(shown, next) {
+  const sameShape = shown.cloneNode().isEqualNode(next.cloneNode()) && shown.childNodes.length === next.childNodes.length;
+  if (!sameShape) return shown.replaceWith(next);
+  [...next.childNodes].forEach((child, i) => patch(shown.childNodes[i], child));
+}
+
+// A live part is fetched every few seconds while its tab is visible. It is marked as old if a fetch fails, or if none has
+// succeeded lately, for example because the tab was hidden or the computer was asleep.
+const [renewEvery, oldAfter] = [3000, 12_000]; // milliseconds
+let renewedAt = Date.now();
+
 async function renew() {
-  const live = document.querySelector("[data-live]");
-  const lost = document.querySelector("[data-lost]");
-  if (document.hidden || !getSelection().isCollapsed || live.contains(document.activeElement)) return;
+  const askedAt = Date.now();
   try {
     const answer = await fetch(location.href, { signal: AbortSignal.timeout(7000) });
-    if (answer.status === 401) return location.reload(); // the session has ended
+    if (answer.status === 401) location.reload(); // the session has ended
     if (!answer.ok) throw answer;
     const next = new DOMParser().parseFromString(await answer.text(), "text/html").querySelector("[data-live]");
+    const live = document.querySelector("[data-live]");
     count(live, next);
-    live.replaceWith(next);
-    lost.hidden = true;
+    patch(live, next);
+    renewedAt = askedAt;
   } catch {
-    lost.hidden = false;
+    renewedAt = 0;
+  }
+  checkAge();
+}
+
+function checkAge() {
+  const age = Math.abs(Date.now() - renewedAt); // the clock may have been set back
+  document.querySelector("[data-old]").hidden = age <= oldAfter;
+}
+
+async function keepRenewing() {
+  document.addEventListener("visibilitychange", checkAge);
+  setInterval(checkAge, 500);
+  for (;;) {
+    await new Promise((done) => setTimeout(done, renewEvery));
+    if (!document.hidden) await renew();
   }
 }
 
+// A browser may keep a whole page for its Back button, although the page forbids caching.
+addEventListener("pageshow", (event) => {
+  if (event.persisted) location.reload();
+});
+
 tellZone();
-if (document.querySelector("[data-live]")) {
-  (async () => {
-    for (;;) {
-      await new Promise((done) => setTimeout(done, 3000));
-      await renew();
-    }
-  })();
-}
+if (document.querySelector("[data-live]")) keepRenewing();
