@@ -62,7 +62,7 @@ func TestOnlyAProgramsTokenIsRenewed(t *testing.T) {
 	m.Now = time.Now()
 	ends := m.Now.Add(time.Hour).UnixNano()
 	renew := func(name string, role tlsauth.Role) error {
-		token := tokens.Token{Name: name, Role: uint8(role), Expires: ends}
+		token := tokens.Token{Name: name, Role: uint8(role), Created: m.Now.UnixNano(), Expires: ends}
 		if err := proposer.AddToken(ctx, token); err != nil {
 			t.Fatal(err)
 		}
