@@ -149,9 +149,12 @@ type attempt struct {
 func (c *comparison) nextRequest() (runs [][]attempt, ops []*ballastv1.Operation) {
 	ids := map[string]bool{}
 	for _, l := range c.lanes {
+		if len(ops) >= maxOperations {
+			break
+		}
 		var run []attempt
 		for _, a := range c.nextRun(l) {
-			if ids[a.op.GetId()] || len(ops) == maxOperations {
+			if ids[a.op.GetId()] {
 				break
 			}
 			ids[a.op.GetId()], run, ops = true, append(run, a), append(ops, a.op)

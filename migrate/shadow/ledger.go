@@ -12,6 +12,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
+const accountsPerCall = 1000
+
 var asCopy = client.WithReference(limits.StandbyReference)
 
 // openLedger makes the shadow's ledger, and puts it on standby, so that it opens no top-up and
@@ -61,7 +63,7 @@ func (s *shadow) prepare(ctx context.Context, b batch) (*work, error) {
 			names = append(names, r.Account)
 		}
 	}
-	for some := range slices.Chunk(names, batchSize) {
+	for some := range slices.Chunk(names, accountsPerCall) {
 		answer, err := s.client.Accounts(ctx, some)
 		if err != nil {
 			return nil, err

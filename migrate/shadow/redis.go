@@ -18,6 +18,9 @@ import (
 // Stream is the key to which scripts add their changes.
 const Stream = "ballast-shadow"
 
+// entriesPerCall limits the time for which a read occupies Redis.
+const entriesPerCall = 500
+
 // beforeFirst is the position in a stream that has no entry yet.
 const beforeFirst = "0-0"
 
@@ -116,25 +119,28 @@ func (r *Redis) readConnected(ctx context.Context, at position, accounts []strin
 	if at.Mark == beforeFirst && at.Replication != b.Next.Replication { // no entry shows whether the data are the same
 		return r.skipToEnd(ctx, b, gapReplaced)
 	}
-	entries, balances, err := r.snapshot(ctx, at.Mark, accounts)
-	if err != nil {
-		return batch{}, err
-	}
-	gap, err := r.findGap(ctx, at.Mark, entries)
-	if err != nil {
-		return batch{}, err
-	}
-	if gap != "" {
-		return r.skipToEnd(ctx, b, gap)
-	}
-	b.Drained = len(entries) < batchSize
-	for _, e := range entries {
-		if b.Next.Mark = e.id; e.id != at.Mark {
-			b.Records = append(b.Records, r.records(e)...)
+	for range batchSize / entriesPerCall {
+		mark := b.Next.Mark
+		entries, balances, err := r.snapshot(ctx, mark, accounts)
+		if err != nil {
+			return batch{}, err
 		}
-	}
-	if b.Drained {
-		b.Records = append(b.Records, balances...)
+		gap, err := r.findGap(ctx, mark, entries)
+		if err != nil {
+			return batch{}, err
+		}
+		if gap != "" {
+			return r.skipToEnd(ctx, b, gap)
+		}
+		for _, e := range entries {
+			if b.Next.Mark = e.id; e.id != mark {
+				b.Records = append(b.Records, r.records(e)...)
+			}
+		}
+		if len(entries) < entriesPerCall {
+			b.Records, b.Drained = append(b.Records, balances...), true
+			break
+		}
 	}
 	return b, nil
 }
@@ -194,7 +200,7 @@ func (r *Redis) findFirstGap(ctx context.Context, entries []entry) (string, erro
 		counts[fmt.Sprintf("%s", fields[i])], _ = fields[i+1].(int64)
 	}
 	added, counted := counts["entries-added"] // from Redis 7 on
-	if added > counts["length"] || !counted && len(entries) == batchSize {
+	if added > counts["length"] || !counted && len(entries) == entriesPerCall {
 		return gapTrimmed, err
 	}
 	return "", err
@@ -202,7 +208,7 @@ func (r *Redis) findFirstGap(ctx context.Context, entries []entry) (string, erro
 
 // snapshot reads the entries from mark on, and the balances of accounts, at one moment.
 func (r *Redis) snapshot(ctx context.Context, mark string, accounts []string) (entries []entry, balances []record, err error) {
-	err = errors.Join(r.conn.Send("MULTI"), r.conn.Send("XRANGE", Stream, mark, "+", "COUNT", batchSize))
+	err = errors.Join(r.conn.Send("MULTI"), r.conn.Send("XRANGE", Stream, mark, "+", "COUNT", entriesPerCall))
 	places := make([][]keys.Location, len(accounts))
 	for i, account := range accounts {
 		places[i] = r.Book.Rules.Locations(account)

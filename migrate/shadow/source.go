@@ -30,8 +30,9 @@ type Source interface {
 	close()
 }
 
-// batchSize limits the changes of one read, and so the time for which a read occupies Redis.
-const batchSize = 500
+// batchSize limits the changes of one read. A shadow that lags takes large batches, and so shares
+// its writes to the disk among more changes.
+const batchSize = 4000
 
 // position is how far a queue has been read. It is empty before the first read.
 type position struct {

@@ -32,9 +32,11 @@ func TestPace(t *testing.T) {
 	}
 	t.Run("Redis", func(t *testing.T) {
 		shop := newShop(t)
+		fill := "MSET"
 		for n := range paceAccounts {
-			shop.server.Do(t, fmt.Sprintf("SET balance:%d 1000000000", n))
+			fill += fmt.Sprintf(" balance:%d 1000000000", n)
 		}
+		shop.server.Do(t, fill)
 		debits := func(script string) func() func(call) error {
 			sha := ask(t, shop.server, "SCRIPT", "LOAD", script)
 			return func() func(call) error {

@@ -97,7 +97,7 @@ func TestBesidePostgreSQL(t *testing.T) {
 
 func TestLateCommitsFullQueueAndCrashOfPostgreSQL(t *testing.T) {
 	t.Parallel()
-	w := newWallets(t, 3, "700")
+	w := newWallets(t, 3, "4500")
 	s := shadowtest.Start(t, programs(t), w.flags()...)
 	conn, late := pgtest.Session(t, w.as("shop")), pgtest.Session(t, w.as("shop"), "BEGIN")
 	testcheck.Must(t, w.send(late, call{0, -10, "late"}))
@@ -113,10 +113,9 @@ func TestLateCommitsFullQueueAndCrashOfPostgreSQL(t *testing.T) {
 	}
 
 	s.Kill()
-	for n := range 1000 {
-		testcheck.Must(t, w.send(conn, call{2, 1, fmt.Sprint("payment-", n)}))
-	}
-	if rows := w.number(queueLength); rows > 700 || rows < 690 {
+	pgtest.Do(t, w.as("shop"), "BEGIN", "UPDATE wallets SET cents = 5300 WHERE id = 2",
+		"SELECT ballast_shadow.add('credit', '2', 1, 'payment-' || n, 299 + n, 300 + n) FROM generate_series(1, 5000) n", "COMMIT")
+	if rows := w.number(queueLength); rows > 4500 || rows < 4490 {
 		t.Fatalf("the full queue has %d rows", rows)
 	}
 	l := startLoad(t, 1, 3, func() func(call) error { return func(c call) error { return w.send(conn, c) } })
@@ -124,7 +123,7 @@ func TestLateCommitsFullQueueAndCrashOfPostgreSQL(t *testing.T) {
 	finds(t, s)
 	l.more(50)
 	l.stop()
-	if r := finds(t, s); r.GapCount != 1 || r.Gaps[0].Reason != "the queue was full" || r.Compared < 700 {
+	if r := finds(t, s); r.GapCount != 1 || r.Gaps[0].Reason != "the queue was full" || r.Compared < 4500 {
 		t.Fatalf("after the full queue: %+v", r)
 	}
 
