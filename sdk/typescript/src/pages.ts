@@ -30,6 +30,11 @@ export class Pages<Item, Page> implements AsyncIterable<Item> {
     }
   }
 
+  /** Returns one whole answer, with the position of the next page. It may be empty although a page follows. */
+  firstPage(): Promise<Page> {
+    return this.#read(this.#query);
+  }
+
   /** Returns all items, or the first `limit` of them. */
   async toArray(limit = Infinity): Promise<Item[]> {
     const items: Item[] = [];

@@ -133,7 +133,8 @@ test("lists fetch their pages, in both directions", async () => {
   const accounts = ballast.listAccounts({ prefix: "paged-", page_size: 2 });
   assert.deepEqual((await accounts.toArray()).map(({ id }) => id), [0, 1, 2, 3, 4].map((n) => `paged-${n}`));
   assert.equal((await accounts.toArray(3)).length, 3);
-  const { value: page } = await accounts.pages().next();
+  const page = await accounts.firstPage();
+  assert.deepEqual((await accounts.pages().next()).value.accounts, page.accounts);
   assert.equal((await ballast.listAccounts({ prefix: "paged-", page_token: page.next_page_token }).toArray()).length, 3);
 
   for (const amount of ["1.00", "2.00", "3.00"]) await ballast.debit(account, amount);
