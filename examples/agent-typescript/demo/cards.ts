@@ -1,7 +1,6 @@
 // Stands in for your card processor. Like a real one, it charges once for each idempotency key.
 import type { Processor } from "ballastdb";
-import type { Checkout } from "../src/customers.js";
-import { HttpError } from "../src/input.js";
+import { type Checkout, DeclineError } from "../src/payments.js";
 
 /** The first card pays, and the second is declined. */
 export const testCards = ["visa-4242", "visa-0002"];
@@ -26,7 +25,7 @@ export function simulateCards(log: (line: string) => void) {
 
   const checkout: Checkout = ({ key, card, price }) => {
     const { status, reference } = pay(key, card, price);
-    return status === "succeeded" ? Promise.resolve(reference) : Promise.reject(new HttpError(402, "Your card was declined."));
+    return status === "succeeded" ? Promise.resolve(reference) : Promise.reject(new DeclineError());
   };
 
   // The top-up's id is the idempotency key, its `payment` is the card, and its `amount` is the price.

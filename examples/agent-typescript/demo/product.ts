@@ -10,6 +10,8 @@ import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Ballast } from "ballastdb";
 import { setUpLedger } from "../src/customers.js";
+import { mailedKinds } from "../src/mails.js";
+import { renewPlans } from "../src/plan.js";
 import { createApp, type Services } from "../src/server.js";
 import { openStore } from "../src/store.js";
 import { steps } from "./agent.js";
@@ -24,7 +26,7 @@ const installedCommands = fileURLToPath(new URL("../node_modules/.bin", import.m
 interface Options {
   /** Default: any free port. */
   port?: number;
-  /** Gets a line for each mail and each payment. */
+  /** Gets a line for each mail, payment and new customer. */
   log: (line: string) => void;
   /** Takes the place of stand-ins. */
   replace?: Partial<Services>;
@@ -35,7 +37,7 @@ export async function startProduct(ballast: Ballast, endpoints: string, { port =
   await setUpLedger(ballast);
   const dir = await mkdtemp(join(tmpdir(), "agent-"));
   const { checkout, processor, payments } = simulateCards(log);
-  const { customerOf, linkFor, routes } = simulateSignIn(ballast);
+  const { customerOf, linkFor, routes } = simulateSignIn(ballast, log);
   const newSecret = () => `whsec_${randomBytes(32).toString("base64")}`;
   const services: Services = {
     ballast,
@@ -62,16 +64,29 @@ export async function startProduct(ballast: Ballast, endpoints: string, { port =
   };
   const workers = [
     ["topup", "worker", "--processor", `${url}/ballast/top-ups`],
-    ["sink", "webhook", "--name", "mails", "--url", `${url}/ballast/events`, "--after", "0"],
+    ["sink", "webhook", "--name", "mails", "--url", `${url}/ballast/events`, "--kind", mailedKinds, "--after", "0"],
   ].map((args) => startWorker(args, env));
 
+  const renew = () => renewPlans(services, services.sendMail);
+  const renewals = setInterval(() => void renew().catch(console.error), 60_000);
+
+  /** Moves the test clock a day at a time, so that each plan renews on its day. */
+  async function advance(by: string) {
+    const days = /^(\d+)d$/.exec(by)?.[1];
+    for (const step of days ? Array<string>(Number(days)).fill("1d") : [by]) {
+      await ballast.advanceClock({ by: step });
+      await renew();
+    }
+  }
+
   async function stop() {
+    clearInterval(renewals);
     await Promise.all(workers.map((stopWorker) => stopWorker()));
     server.close().closeAllConnections();
     await ballast.close();
     await rm(dir, { recursive: true, maxRetries: 5 }); // a last webhook may still be writing
   }
-  return { url, services, payments, linkFor, stop };
+  return { url, services, payments, linkFor, advance, stop };
 }
 
 /** Returns the function that stops the worker. A worker that fails prints its log. */

@@ -8,7 +8,7 @@ import { choice, HttpError, text } from "../src/input.js";
 import { answerError } from "../src/server.js";
 import { testCards } from "./cards.js";
 
-export function simulateSignIn(ballast: Ballast) {
+export function simulateSignIn(ballast: Ballast, log: (line: string) => void) {
   const sessions = new Map<string, string>();
   const customerOf = (request: Request) => sessions.get(/(?:^|; )session=([\w-]+)/.exec(request.get("Cookie") ?? "")?.[1] ?? "");
 
@@ -27,6 +27,7 @@ export function simulateSignIn(ballast: Ballast) {
     .post("/sign-up", async (request, response) => {
       const customer = `customer-${randomUUID()}`;
       await signUp(ballast, customer, text(request.body, "email"));
+      log(`new customer: ${customer}`);
       response.json({ link: linkFor(customer) });
     })
     .put("/card", async (request, response) => {

@@ -28,7 +28,7 @@ const commands = new Map<string, (argument: string) => Promise<unknown>>([
   ["unsuspend", (customer) => unsuspend(ballast, customer)],
   ["dispute", (payment) => bookDispute(ballast, payment)],
   ["resume", (customer) => resume(ballast, customer)],
-  ["advance", (by) => ballast.advanceClock({ by })],
+  ["advance", (by) => product.advance(by)],
 ]);
 
 for await (const line of createInterface(process.stdin)) {

@@ -1,9 +1,10 @@
 // Loads the page, and connects its buttons to the server's routes.
 import { showChart } from "./chart.js";
-import { call, confirm, onSubmit, openForm, SignedOutError, toast } from "./forms.js";
-import { explainRecharge, fillRecharge, markUnsaved } from "./recharge.js";
-import { cardName, showBalance, showGrants, showHistory, showKeys, showNotices, showPlan } from "./sections.js";
-import { byId, dialogById, element, formById, longDate, money, number, timezone } from "./view.js";
+import { call, confirm, onSubmit, openForm, ServerError, toast } from "./forms.js";
+import { buyPack, showPacks } from "./packs.js";
+import { markUnsaved, showRecharge, shownPrice } from "./recharge.js";
+import { showBalance, showGrants, showHistory, showKeys, showNotices, showPlan } from "./sections.js";
+import { byId, dialogById, formById, inputById, longDate, money, number, timezone } from "./view.js";
 
 /** @import { History, Overview } from "../src/overview.js" */
 
@@ -11,34 +12,52 @@ import { byId, dialogById, element, formById, longDate, money, number, timezone 
 let overview;
 /** @type {History} */
 let history;
+let shown = "";
+let loading = Promise.resolve();
 let refreshTimer = 0;
 
 /** @param {string} page */
 const fetchHistory = (page) => /** @type {Promise<History>} */ (call("GET", `/billing/history?${new URLSearchParams({ timezone, page })}`));
 const fetchOverview = () => /** @type {Promise<Overview>} */ (call("GET", `/billing/overview?${new URLSearchParams({ timezone })}`));
 
-/** Reads everything again. It does not throw, so a change that was made never looks as if it had failed. */
-async function refresh() {
-  const isFirst = overview === undefined;
-  try {
-    [overview, history] = await Promise.all([fetchOverview(), fetchHistory("")]);
-  } catch (error) {
-    const isSignedOut = error instanceof SignedOutError;
-    byId("welcome").hidden = !isSignedOut;
-    byId("billing").hidden ||= isSignedOut;
-    byId("offline").textContent = "We cannot load your billing details. Please reload the page.";
-    byId("offline").hidden = isSignedOut;
-    return;
-  }
-  if (isFirst) fillRecharge(overview);
-  for (const show of [showNotices, showBalance, showGrants, showChart, showPlan, explainRecharge]) show(overview);
-  showKeys(overview, askToRevoke);
-  showHistoryPages();
-  byId("offline").hidden = true;
+/** Reads everything again, after any read that is under way. It does not throw, so a change that was made never looks as if it had failed. */
+const refresh = () => (loading = loading.then(load).catch(showFailure));
+
+async function load() {
+  const [latest, firstPage] = await Promise.all([fetchOverview(), fetchHistory("")]);
+  byId("offline").hidden = byId("welcome").hidden = true;
   byId("billing").hidden = false;
-  clearTimeout(refreshTimer);
-  if (overview.recharge.charging) refreshTimer = window.setTimeout(() => void refresh(), 2000);
+  refreshIn(latest.recharge.charging || latest.plan.due ? 2000 : 15_000);
+  const content = JSON.stringify([{ ...latest, now: longDate(latest.now) }, firstPage.rows]);
+  if (content === shown) return; // keeps the focus, and the history's further pages
+  [overview, history, shown] = [latest, firstPage, content];
+  for (const show of [showNotices, showBalance, showGrants, showChart, showPlan, showRecharge]) show(overview);
+  showKeys(overview, askForBudget, askToRevoke);
+  showHistoryPages();
 }
+
+/** @param {unknown} error */
+function showFailure(error) {
+  const isSignedOut = error instanceof ServerError && error.status === 401;
+  byId("welcome").hidden = !isSignedOut;
+  byId("billing").hidden ||= isSignedOut;
+  byId("offline").hidden = isSignedOut;
+  refreshIn(15_000);
+}
+
+/** Another tab or device can change anything, so the page keeps reading while it is seen. @param {number} ms */
+function refreshIn(ms) {
+  clearTimeout(refreshTimer);
+  refreshTimer = window.setTimeout(refreshIfSeen, ms);
+}
+
+function refreshIfSeen() {
+  if (!document.hidden) void refresh();
+}
+window.onfocus = document.onvisibilitychange = refreshIfSeen;
+
+/** Sends a change, and shows the new state. Even a request that fails may have changed something. @type {typeof call} */
+const change = (...request) => call(...request).finally(refresh);
 
 function showHistoryPages() {
   showHistory(history.rows, overview);
@@ -56,49 +75,33 @@ onSubmit("sign-up", async (fields) => {
   location.assign(link);
 });
 
-byId("open-card").onclick = () => openForm("save-card");
+function askForCard() {
+  for (const radio of formById("save-card").querySelectorAll("input")) radio.checked = radio.value === (overview.card ?? "visa-4242");
+  openForm("save-card");
+}
+byId("open-card").onclick = askForCard;
 onSubmit("save-card", async (fields) => {
-  await call("PUT", "/demo/card", fields);
-  await refresh();
+  await change("PUT", "/demo/card", fields);
   toast("Your card is saved.");
 });
 
-// One order id serves all tries of a purchase, so a retry after a lost answer does not pay twice.
 byId("open-packs").onclick = () => {
-  if (!overview.card) return openForm("save-card");
-  const order = crypto.randomUUID();
-  showPacks(overview.card);
-  onSubmit("buy", async ({ pack }) => {
-    await call("POST", "/billing/packs", { pack, order });
-    await refresh();
-    toast("Your credits are added.");
-  });
+  if (!overview.card) return askForCard();
+  showPacks(overview);
   openForm("buy");
 };
-
-/** @param {string} card */
-function showPacks(card) {
-  const { packs, currency } = overview.catalog;
-  const choices = Object.entries(packs).map(([name, { credits, price }]) => {
-    const radio = Object.assign(document.createElement("input"), { type: "radio", name: "pack", value: name });
-    radio.onchange = () => (byId("pay").textContent = `Pay ${money(price, currency)}`);
-    return element("label", radio, element("b", `${number(credits)} credits`), element("span", money(price, currency)));
-  });
-  byId("packs-note").textContent = `${cardName(card)}. Credits last for a year.`;
-  byId("packs").replaceChildren(...choices);
-  choices[0]?.click();
-}
+window.onstorage = () => dialogById("packs-dialog").open && showPacks(overview); // another tab has begun or finished an order
+onSubmit("buy", async ({ choice }) => toast(await buyPack(overview, /** @type {string} */ (choice)).finally(refresh)));
 
 byId("change-plan").onclick = () => {
-  if (overview.plan.renews_at) return askToCancel(overview.plan.renews_at);
-  if (!overview.card) return openForm("save-card");
+  const { active, paidUntil } = overview.plan;
+  if (active && paidUntil) return askToCancel(paidUntil);
+  if (!overview.card) return askForCard();
   const { plan, currency } = overview.catalog;
-  const order = crypto.randomUUID();
-  const start = overview.plan.ends_at ? longDate(overview.plan.ends_at) : "today";
+  const start = paidUntil ? longDate(paidUntil) : "today";
   const text = `You get ${number(plan.credits)} credits a month for ${money(plan.price, currency)}, starting ${start}.`;
   confirm({ title: `Subscribe to ${plan.name}?`, text, button: "Subscribe" }, async () => {
-    await call("PUT", "/billing/plan", { order });
-    await refresh();
+    await change("PUT", "/billing/plan", { price: plan.price });
     toast("Your plan is active.");
   });
 };
@@ -107,48 +110,62 @@ byId("change-plan").onclick = () => {
 function askToCancel(end) {
   const text = `You keep this month's credits until ${longDate(end)}.`;
   confirm({ title: "Cancel your plan?", text, button: "Cancel plan" }, async () => {
-    await call("DELETE", "/billing/plan");
-    await refresh();
+    await change("DELETE", "/billing/plan");
     toast("Your plan is cancelled.");
   });
 }
 
-formById("recharge").onchange = () => {
-  explainRecharge(overview);
-  markUnsaved(true);
-};
+formById("recharge").onchange = () => markUnsaved(overview, true);
 onSubmit("recharge", async ({ on, ...terms }) => {
-  await (on ? call("PUT", "/billing/auto-recharge", terms) : call("DELETE", "/billing/auto-recharge"));
-  markUnsaved(false);
-  await refresh();
+  await (on ? change("PUT", "/billing/auto-recharge", { ...terms, price: shownPrice(overview) }) : change("DELETE", "/billing/auto-recharge"));
+  markUnsaved(overview, false);
   toast(on ? "Auto-recharge is saved." : "Auto-recharge is off.");
 });
 
+let keyOrder = crypto.randomUUID(); // stays the same until a secret has arrived
 byId("open-key").onclick = () => {
   formById("create-key").reset();
   openForm("create-key");
 };
 onSubmit("create-key", async (fields) => {
-  const { secret } = /** @type {{ secret: string }} */ (await call("POST", "/billing/keys", fields));
-  await refresh();
-  const field = /** @type {HTMLInputElement} */ (byId("secret"));
-  field.value = secret;
+  const { secret } = /** @type {{ secret: string }} */ (await change("POST", "/billing/keys", { ...fields, order: keyOrder }));
+  keyOrder = crypto.randomUUID();
+  inputById("secret").value = secret;
+  byId("copy").textContent = "Copy";
   dialogById("key-dialog").close();
-  dialogById("secret-dialog").onclose = () => (field.value = "");
   dialogById("secret-dialog").showModal();
-  field.select();
+  inputById("secret").select();
 });
+dialogById("secret-dialog").onclose = () => (inputById("secret").value = "");
+byId("copy").onclick = async () => {
+  byId("copy").textContent = await navigator.clipboard.writeText(inputById("secret").value).then(() => "Copied", () => "Cannot copy");
+};
+
+/** @param {Overview["keys"][number]} key */
+function askForBudget({ id, name, budget = "" }) {
+  byId("budget-title").textContent = `Budget of “${name}”`;
+  inputById("new-budget").value = budget;
+  onSubmit("budget", async (fields) => {
+    await change("PUT", `/billing/keys/${id}`, fields);
+    closeKeyDialog("budget-dialog", "The budget is saved.");
+  });
+  openForm("budget");
+}
 
 /** @param {Overview["keys"][number]} key */
 function askToRevoke({ id, name }) {
   const text = "Programs that use this key can start no more runs. You cannot undo this.";
   confirm({ title: `Revoke “${name}”?`, text, button: "Revoke" }, async () => {
-    await call("DELETE", `/billing/keys/${id}`);
-    await refresh();
-    dialogById("confirm-dialog").close();
-    byId("open-key").focus(); // the button that had the focus is gone
-    toast("The key is revoked.");
+    await change("DELETE", `/billing/keys/${id}`);
+    closeKeyDialog("confirm-dialog", "The key is revoked.");
   });
+}
+
+/** @param {string} id @param {string} message */
+function closeKeyDialog(id, message) {
+  dialogById(id).close();
+  byId("open-key").focus(); // the button that had the focus is gone
+  toast(message);
 }
 
 await refresh();

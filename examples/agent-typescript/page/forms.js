@@ -1,18 +1,23 @@
 // Calls the server, and runs forms. The page has a session cookie, and never talks to Ballast.
 import { byId, formById } from "./view.js";
 
-export class SignedOutError extends Error {}
+/** An answer of our server that is no success. After any other error, the request may have taken effect. */
+export class ServerError extends Error {
+  /** @param {number} status @param {string} message */
+  constructor(status, message) {
+    super(message);
+    this.status = status;
+  }
+}
 
 /** @param {string} method @param {string} path @param {object} [body] @returns {Promise<unknown>} */
 export async function call(method, path, body) {
   const request = { method, headers: { "Content-Type": "application/json" }, body: body && JSON.stringify(body) };
-  const response = await fetch(path, request).catch(() => {
-    throw new Error("We cannot reach the server. Please try again.");
-  });
-  if (response.ok) return response.json();
-  if (response.status === 401) throw new SignedOutError("Please sign in.");
-  const { error } = await /** @type {Promise<{ error: string }>} */ (response.json());
-  throw new Error(error);
+  const response = await fetch(path, { ...request, signal: AbortSignal.timeout(30_000) }).catch(() => undefined);
+  const answer = await /** @type {Promise<{ error?: string }> | undefined} */ (response?.json())?.catch(() => undefined); // a proxy may send HTML
+  if (response?.ok && answer) return answer;
+  if (response && answer?.error) throw new ServerError(response.status, answer.error);
+  throw new Error("We got no answer from the server. Please try again.");
 }
 
 /**
@@ -69,6 +74,10 @@ export function toast(text) {
   toastTimer = window.setTimeout(() => (byId("toast").textContent = ""), 4000);
 }
 
-for (const button of document.querySelectorAll("[data-close]")) {
-  button.addEventListener("click", () => button.closest("dialog")?.close());
+// A dialog stays open until its request is answered, because closing it would not stop the request.
+for (const dialog of document.querySelectorAll("dialog")) {
+  const isBusy = () => dialog.querySelector("[aria-busy=true]") !== null;
+  dialog.querySelector("[data-close]")?.addEventListener("click", () => isBusy() || dialog.close());
+  dialog.addEventListener("cancel", (event) => isBusy() && event.preventDefault());
+  dialog.addEventListener("close", () => isBusy() && dialog.showModal()); // browsers obey a second Escape
 }

@@ -8,39 +8,57 @@ const toggle = /** @type {HTMLInputElement} */ (form.elements.namedItem("on"));
 /** @param {string} name */
 const select = (name) => /** @type {HTMLSelectElement} */ (form.elements.namedItem(name));
 
-/** Shows the saved terms, which discards the customer's edits. @param {Overview} overview */
-export function fillRecharge({ recharge: { terms }, catalog: { packs, currency, rechargeThresholds, rechargeLimits } }) {
-  const packOptions = Object.entries(packs).map(([name, { credits, price }]) =>
-    option(`${number(credits)} credits for ${money(price, currency)}`, name, credits === terms?.credits),
-  );
-  const [threshold, limit] = terms ? [terms.threshold, String(terms.limit)] : ["250", "3"];
-  toggle.checked = terms !== undefined;
-  select("pack").replaceChildren(...packOptions);
-  select("threshold").replaceChildren(...rechargeThresholds.map((value) => option(`${value} credits`, value, value === threshold)));
-  select("limit").replaceChildren(...rechargeLimits.map((value) => option(counted(Number(value), "time"), value, value === limit)));
+let isUnsaved = false;
+
+/** A switch looks as if it acted at once, so say that it has not. @param {Overview} overview @param {boolean} hasEdits */
+export function markUnsaved(overview, hasEdits) {
+  isUnsaved = hasEdits;
+  showRecharge(overview);
 }
 
-/** Says what the form's terms can cost, before the customer saves them. @param {Overview} overview */
-export function explainRecharge(overview) {
+/** Shows the saved terms. If the form has other terms, a sentence says what is in force. @param {Overview} overview */
+export function showRecharge(overview) {
+  if (!isUnsaved) fill(overview);
   /** @type {HTMLFieldSetElement} */ (byId("recharge-terms")).disabled = !toggle.checked;
-  byId("recharge-summary").textContent = summaryOf(overview);
-}
-
-/** A switch looks as if it acted at once, so say that it has not. @param {boolean} isUnsaved */
-export function markUnsaved(isUnsaved) {
-  byId("unsaved").hidden = !isUnsaved;
+  const isComplete = form.checkValidity();
+  byId("recharge-summary").textContent = isComplete ? summaryOf(overview) : "";
+  byId("in-force").textContent = `${isUnsaved ? "This takes effect when you save it. " : ""}${inForce(overview)}`;
+  byId("in-force").hidden = isComplete && !isUnsaved;
   byId("save-recharge").classList.toggle("primary", isUnsaved);
 }
 
 /** @param {Overview} overview */
-function summaryOf({ catalog: { packs, currency }, balance, recharge, suspended }) {
-  if (!toggle.checked) return "Runs stop when your credits are used up.";
-  if (recharge.paused || suspended) return "Your card is not charged until our support has lifted the pause.";
-  const { price } = packs[/** @type {keyof typeof packs} */ (select("pack").value)];
-  const most = `With these terms, you pay at most ${money(Number(price) * Number(select("limit").value), currency)} in 30 days.`;
-  const isBelow = Number(balance) < Number(select("threshold").value);
-  return isBelow ? `${most} You are below the threshold, so your card may be charged at once.` : most;
+export const shownPrice = ({ catalog: { packs } }) => packs[/** @type {keyof typeof packs} */ (select("pack").value)].price;
+
+/** A saved term that the catalog does not have leaves its field empty. @param {Overview} overview */
+function fill({ recharge: { terms }, catalog: { packs, currency, rechargeThresholds, rechargeLimits } }) {
+  const offers = Object.entries(packs);
+  toggle.checked = terms !== undefined;
+  select("pack").replaceChildren(...offers.map(([name, { credits, price }]) => new Option(offerOf(credits, price, currency), name)));
+  select("threshold").replaceChildren(...rechargeThresholds.map((value) => new Option(`${value} credits`, value)));
+  select("limit").replaceChildren(...rechargeLimits.map((value) => new Option(counted(Number(value), "time"), value)));
+  if (terms) select("pack").selectedIndex = offers.findIndex(([, { credits, price }]) => credits === terms.credits && price === terms.price);
+  select("threshold").value = terms?.threshold ?? "250";
+  select("limit").value = terms ? String(terms.limit) : "3";
 }
 
-/** @param {string} text @param {string} value @param {boolean} isSelected */
-const option = (text, value, isSelected) => new Option(text, value, isSelected, isSelected);
+/** @param {Overview} overview */
+function inForce({ recharge: { terms }, catalog: { currency } }) {
+  if (!terms) return "At present, auto-recharge is off.";
+  const offer = offerOf(terms.credits ?? "0", terms.price ?? "0", currency);
+  return `The saved terms are ${offer}, when below ${terms.threshold}${terms.limit ? `, at most ${counted(Number(terms.limit), "time")}` : ""}.`;
+}
+
+/** Says what the form's terms can cost, before the customer saves them. @param {Overview} overview */
+function summaryOf(overview) {
+  const { catalog, balance, recharge, suspended } = overview;
+  if (!toggle.checked) return "Runs stop when your credits are used up.";
+  if (recharge.paused || suspended) return "Auto-recharge is paused, and charges no card.";
+  const total = Number(shownPrice(overview)) * Number(select("limit").value);
+  const most = `With these terms, you pay at most ${money(total, catalog.currency)} in 30 days.`;
+  const isBelow = Number(balance) < Number(select("threshold").value);
+  return isUnsaved && isBelow ? `${most} You are below the threshold, so your card may be charged at once.` : most;
+}
+
+/** @param {string} credits @param {string} price @param {string} currency */
+const offerOf = (credits, price, currency) => `${number(credits)} credits for ${money(price, currency)}`;

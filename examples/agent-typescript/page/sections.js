@@ -4,13 +4,23 @@ import { byId, counted, dayMs, element, longDate, money, number, shortDate } fro
 
 /** @import { History, Overview } from "../src/overview.js" */
 
+/** Why auto-recharge buys nothing, although the balance is low. @type {Record<string, string>} */
+const obstacles = {
+  count_cap: "Auto-recharge has reached your limit for 30 days. Buy credits, or raise the limit.",
+  unused: "Auto-recharge waits until you start another run, so that you do not pay for credits that expire unused.",
+  debt: "Auto-recharge waits, because you owe more than three recharges would pay. Please buy credits.",
+  grants: "Auto-recharge waits, because you have too many unused packs.",
+};
+
 /** @param {Overview} overview */
-export function showNotices({ suspended, recharge, balance }) {
+export function showNotices({ suspended, disputed, recharge, balance }) {
   const notices = [];
-  if (suspended) notices.push("Your account is suspended, so new runs are refused and your card is not charged. Please contact support.");
-  if (recharge.paused) notices.push("Auto-recharge is paused, because a payment was disputed or refunded. Please contact support.");
+  const obstacle = obstacles[recharge.obstacle ?? ""];
+  if (suspended) notices.push("Your account is suspended. No run starts, no plan renews, and your card is not charged. Please contact support.");
+  if (disputed) notices.push("A payment was disputed. You can buy nothing, no plan renews, and your card is not charged. Please contact support.");
+  else if (recharge.paused) notices.push("Auto-recharge is paused, because a payment was refunded. To end the pause, switch it off and save.");
   if (recharge.terms && recharge.declined) notices.push("Your card was declined for auto-recharge. Please change your card.");
-  if (recharge.limitReached) notices.push("Auto-recharge has reached your limit for 30 days. Buy credits, or raise the limit.");
+  if (obstacle) notices.push(obstacle);
   if (balance.startsWith("-")) notices.push(`You owe ${number(balance.slice(1))} credits. Your next credits pay for them first.`);
   byId("notices").replaceChildren(...notices.map((text) => element("p.notice", text)));
 }
@@ -24,12 +34,20 @@ export function showBalance(overview) {
   byId("outlook").textContent = overview.recharge.charging ? "Auto-recharge is under way." : pace;
 }
 
+/** @param {Overview["catalog"]} catalog @returns {Record<string, string>} */
+const sourceNames = ({ plan }) => ({
+  plan: `${plan.name} plan`,
+  pack: "Pack",
+  top_up: "Auto-recharge",
+  free: "Free credits",
+  dispute: "Payment disputed",
+});
+
 /** @param {Overview} overview */
 export function showGrants({ grants, now, catalog }) {
-  const rows = grants.map(({ origin, free, amount, left, expires_at }) => {
-    const names = { allowance: `${catalog.plan.name} plan`, rollover: "Rollover", top_up: "Auto-recharge", caller: free ? "Free credits" : "Pack" };
+  const rows = grants.map(({ source, amount, left, expires_at }) => {
     const gauge = gaugeOf(`${number(left)} of ${number(amount)} left`, Number(left) / Number(amount));
-    return element("li", element("div", element("b", names[origin]), expiryOf(expires_at, now)), gauge);
+    return element("li", element("div", element("b", sourceNames(catalog)[source] ?? "Pack"), expiryOf(expires_at, now)), gauge);
   });
   showRows("grants", rows, "You have no credits that could expire.");
 }
@@ -43,30 +61,42 @@ function expiryOf(time, now) {
 }
 
 /** @param {Overview} overview */
-export function showPlan({ plan: { renews_at, ends_at }, card, catalog: { plan, currency } }) {
-  const offer = `${plan.name} has ${number(plan.credits)} credits a month`;
-  const ending = ends_at ? `Cancelled, ends ${longDate(ends_at)}` : offer;
-  byId("plan-name").textContent = ends_at ? `${plan.name}, ${money(plan.price, currency)} a month` : "No plan";
-  byId("plan-state").textContent = renews_at ? `Renews ${longDate(renews_at)}` : ending;
-  byId("change-plan").textContent = renews_at ? "Cancel plan" : "Subscribe";
+export function showPlan(overview) {
+  const { plan: { active, paidUntil, due }, card, catalog: { plan, currency } } = overview;
+  byId("plan-name").textContent = active || paidUntil ? `${plan.name}, ${money(plan.price, currency)} a month` : "No plan";
+  byId("plan-state").textContent = stateOfPlan(overview);
+  byId("change-plan").textContent = active ? "Cancel plan" : "Subscribe";
+  const cannotPay = overview.suspended || overview.disputed;
+  byId("change-plan").toggleAttribute("disabled", due || (cannotPay && !active));
+  byId("open-packs").toggleAttribute("disabled", cannotPay);
+  byId("card-use").textContent = cannotPay ? "Is not charged" : "Pays for all purchases";
   byId("card-name").textContent = card ? cardName(card) : "No card";
   byId("open-card").textContent = card ? "Change card" : "Add card";
+}
+
+/** @param {Overview} overview */
+function stateOfPlan({ plan: { active, paidUntil, due, declined }, suspended, disputed, catalog: { plan } }) {
+  if (paidUntil) return `${active && !suspended && !disputed ? "Renews" : "Ends"} ${longDate(paidUntil)}`;
+  if (due) return "This month's payment is under way";
+  return declined ? `Your card was declined for ${plan.name}` : `${plan.name} has ${number(plan.credits)} credits a month`;
 }
 
 /** With a real processor, keep the card's brand and last digits in a label. @param {string} card */
 export const cardName = (card) => `Card ending in ${card.slice(-4)}`;
 
-/** @param {Overview} overview @param {(key: Overview["keys"][number]) => void} revoke */
-export function showKeys({ keys }, revoke) {
-  const sorted = keys.toSorted((a, b) => (a.name ?? "").localeCompare(b.name ?? ""));
+/** @typedef {(key: Overview["keys"][number]) => void} KeyAction */
+
+/** @param {Overview} overview @param {KeyAction} changeBudget @param {KeyAction} revoke */
+export function showKeys({ keys }, changeBudget, revoke) {
+  const sorted = keys.filter((key) => !key.revoked).sort((a, b) => (a.name ?? "").localeCompare(b.name ?? ""));
   const rows = sorted.map((key) => {
     const { name = "", hint = "", used = "0", budget = "0" } = key;
     const share = Number(used) / Number(budget);
-    const button = element("button", "Revoke");
-    button.ariaLabel = `Revoke ${name}`;
-    button.onclick = () => revoke(key);
+    const buttons = Object.entries({ Budget: changeBudget, Revoke: revoke }).map(([text, action]) =>
+      Object.assign(element("button", text), { ariaLabel: `${text} ${name}`, onclick: () => action(key) }),
+    );
     const gauge = gaugeOf(`${number(used)} of ${number(budget)} used this month`, share, share >= 0.8);
-    return element("li", element("div", element("b", name), element("small", `sk_…${hint}`)), gauge, button);
+    return element("li", element("div", element("b", name), element("small", `sk_…${hint}`)), gauge, ...buttons);
   });
   showRows("keys", rows, "Create a key to run the agent.");
 }
@@ -83,15 +113,17 @@ const kindNames = {
 
 /** @param {History["rows"]} history @param {Overview} overview */
 export function showHistory(history, { keys, catalog }) {
-  const rows = history.map(({ kind, date, run, steps, amount, price, key }) => {
+  const rows = history.map(({ kind, date, run, source, steps, amount, price, key, stopped }) => {
     const details = [shortDate(date)];
     const keyName = keys.find(({ id }) => id === key)?.name;
     if (kind === "charge") details.push(counted(steps, "step"));
+    if (stopped) details.push("Stopped before its end");
     if (kind === "refund") details.push("Refunded");
     if (keyName) details.push(keyName);
     if (price) details.push(money(price, catalog.currency) + (price.startsWith("-") ? " returned" : ""));
-    const credits = amount.startsWith("-") ? element("span.amount", number(amount)) : element("span.amount.plus", `+${number(amount)}`);
-    return element("li", element("div", element("b", run || kindNames[kind]), element("small", details.join(" · "))), credits);
+    const credits = Number(amount) > 0 ? element("span.amount.plus", `+${number(amount)}`) : element("span.amount", number(amount));
+    const title = run || (sourceNames(catalog)[source ?? ""] ?? kindNames[kind]);
+    return element("li", element("div", element("b", title), element("small", details.join(" · "))), credits);
   });
   showRows("history", rows, "Your runs will appear here.");
 }

@@ -22,6 +22,8 @@ export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(
 /** @param {string} id */
 export const formById = (id) => /** @type {HTMLFormElement} */ (byId(id));
 /** @param {string} id */
+export const inputById = (id) => /** @type {HTMLInputElement} */ (byId(id));
+/** @param {string} id */
 export const dialogById = (id) => /** @type {HTMLDialogElement} */ (byId(id));
 
 /** @param {string | number | bigint} credits */

@@ -10,6 +10,8 @@ export type Code = keyof typeof codes;
 
 export const trial = { credits: "500", lasts: "14d" };
 export const plan = { name: "Pro", credits: "2000", price: "16.00" };
+/** The trial and the plan are spent before packs, which have 50. So a paid grant with this priority is a month of the plan. */
+export const planPriority = 40;
 
 export const packs = {
   small: { credits: "1000", price: "10.00" },

@@ -1,11 +1,10 @@
-// Customers and what they buy. A customer is an account in Ballast, and there is no other table.
-import { type Ballast, NotFoundError } from "ballastdb";
-import { codes, currency, ledger, lowBalance, packLasts, type PackName, packs, plan, trial } from "./catalog.js";
+// Customers, their packs and their auto-recharge. A customer is an account in Ballast, and there is no other table.
+import { type Ballast, RefusedError } from "ballastdb";
+import { codes, currency, ledger, lowBalance, packLasts, type PackName, packs, planPriority, trial } from "./catalog.js";
 import { HttpError } from "./input.js";
 import { withLock } from "./lock.js";
-
-/** Takes a payment, once for each key. Returns the processor's id of the payment, or throws. */
-export type Checkout = (payment: { key: string; card: string; price: string }) => Promise<string>;
+import { cardOf, pay, readAutoRecharge, type Shop } from "./payments.js";
+import { forCustomer } from "./refusals.js";
 
 /** Is safe at every start, because a repeated id changes nothing. */
 export async function setUpLedger(ballast: Ballast) {
@@ -18,7 +17,7 @@ export async function signUp(ballast: Ballast, account: string, email: string) {
   await ballast.submitGroup(
     [
       { create_account: { account, ledger, labels: { email } } }, // a label can be erased, an id cannot
-      { create_grant: { account, amount: trial.credits, free: true, expires_in: trial.lasts, warn: "3d" } },
+      { create_grant: { account, amount: trial.credits, free: true, priority: planPriority, expires_in: trial.lasts, warn: "3d" } },
       { set_low_balance: { account, threshold: lowBalance, ignore_holds: true } },
     ],
     { id: `sign-up/${account}` },
@@ -36,13 +35,14 @@ export async function saveCard(ballast: Ballast, account: string, card: string) 
 const termsOf = (name: PackName) => ({ price: packs[name].price, currency, expires_in: packLasts, warn: "14d" });
 
 /** Repeat `order` until the call succeeds. The lock keeps two tabs from paying for the last grant that fits. */
-export async function buyPack(ballast: Ballast, checkout: Checkout, account: string, name: PackName, order: string) {
+export async function buyPack(shop: Shop, account: string, name: PackName, order: string) {
   const { credits, price } = packs[name];
   await withLock(`purchase/${account}`, async () => {
-    const card = await cardOf(ballast, account);
-    await ballast.preview([{ create_grant: { account, amount: credits, ...termsOf(name) } }]); // a refusal must come before the payment
-    const payment = await checkout({ key: `${account}/${name}/${order}`, card, price });
-    await grantPack(ballast, account, name, payment);
+    const payment = await pay(shop, account, `${name}/${order}`, price, { create_grant: { account, amount: credits, ...termsOf(name) } });
+    await grantPack(shop.ballast, account, name, payment).catch((error: unknown) => {
+      if (!(error instanceof RefusedError)) throw error;
+      throw new HttpError(503, `You have paid, but we cannot add the credits yet. ${forCustomer(error).message}`); // the page keeps the order
+    });
   });
 }
 
@@ -54,28 +54,13 @@ export async function grantPack(ballast: Ballast, account: string, name: PackNam
   await ballast.createGrant(account, packs[name].credits, { ...termsOf(name), id: payment, retry_refused: true });
 }
 
-/** The plan is an allowance, which Ballast renews. Your processor's subscription collects the later months. */
-export async function subscribe(ballast: Ballast, checkout: Checkout, account: string, order: string) {
-  const terms = { amount: plan.credits, every: "month", price: plan.price, currency };
-  await withLock(`purchase/${account}`, async () => {
-    const card = await cardOf(ballast, account);
-    const isPaid = (await readPlan(ballast, account))?.ends_at !== undefined; // by another tab, or in a cancelled month that still runs
-    const id = isPaid ? undefined : await checkout({ key: `${account}/plan/${order}`, card, price: plan.price });
-    await ballast.setAllowance(account, { ...terms, id, retry_refused: true });
-  });
-}
-
-/** The customer keeps this month's credit until it expires. */
-export async function cancelPlan(ballast: Ballast, account: string) {
-  await ballast.setAllowance(account, { off: true });
-}
-
 /**
  * Ballast calls auto-recharge a top-up policy. Build its terms here, and never pass on the
  * customer's JSON: `price` would let her choose the price, and `resume` would end a pause.
  */
 export async function startAutoRecharge(ballast: Ballast, account: string, name: PackName, threshold: string, limit: string) {
-  if ((await readAutoRecharge(ballast, account))?.paused) throw new HttpError(403, "Auto-recharge is paused. Please contact support.");
+  const card = await cardOf(ballast, account);
+  if ((await readAutoRecharge(ballast, account))?.paused) throw new HttpError(403, "A payment was refunded. Switch auto-recharge off first.");
   await ballast.setTopUpPolicy(account, {
     threshold,
     amount: packs[name].credits,
@@ -84,26 +69,11 @@ export async function startAutoRecharge(ballast: Ballast, account: string, name:
     expires_in: packLasts,
     count_cap: { limit: Number(limit), window: "30d" }, // this card's declines count, and new terms keep the count
     ignore_holds: true, // an estimate alone charges no card
-    payment_reference: await cardOf(ballast, account),
+    payment_reference: card,
   });
 }
 
 /** This ends the pause after a refund: a customer who switches auto-recharge on again agrees to be charged. */
 export async function stopAutoRecharge(ballast: Ballast, account: string) {
   await ballast.setTopUpPolicy(account, { off: true });
-}
-
-export const readPlan = (ballast: Ballast, account: string) => ballast.getAllowance(account).catch(ignoreNotFound);
-export const readAutoRecharge = (ballast: Ballast, account: string) => ballast.getTopUpPolicy(account).catch(ignoreNotFound);
-
-/** Returns the card to charge. A suspended customer can buy nothing. */
-async function cardOf(ballast: Ballast, account: string): Promise<string> {
-  const { labels, frozen } = await ballast.getAccount(account);
-  if (frozen) throw new HttpError(403, "Your account is suspended. Please contact support.");
-  if (!labels?.card) throw new HttpError(400, "Add a card first.");
-  return labels.card;
-}
-
-function ignoreNotFound(error: unknown): undefined {
-  if (!(error instanceof NotFoundError)) throw error;
 }

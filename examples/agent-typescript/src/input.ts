@@ -20,14 +20,20 @@ export function choice<T extends string>(body: unknown, field: string, choices: 
 export function text(body: unknown, field: string, mostBytes = 200): string {
   const value = fieldOf(body, field);
   const line = typeof value === "string" ? value.trim() : "";
-  const isValid = line !== "" && Buffer.byteLength(line) <= mostBytes && !/[\p{Cc}\p{Cs}]/u.test(line);
-  if (!isValid) throw new HttpError(400, `The ${field} must be one line of text, with at most ${mostBytes} bytes.`);
+  if (line === "") throw new HttpError(400, `The ${field} is missing.`);
+  if (Buffer.byteLength(line) > mostBytes) throw new HttpError(400, `The ${field} is too long.`);
+  if (/[\p{Cc}\p{Cs}]/u.test(line)) throw new HttpError(400, `The ${field} must be one line of text.`);
   return line;
 }
 
 export function credits(body: unknown, field: string): string {
   const value = fieldOf(body, field);
-  const isValid = typeof value === "string" && /^[1-9]\d{0,8}$/.test(value);
+  const isValid = typeof value === "string" && /^0*[1-9]\d{0,8}$/.test(value);
   if (!isValid) throw new HttpError(400, `The ${field} must be a whole number of credits, from 1 to 999999999.`);
-  return value;
+  return String(Number(value));
+}
+
+/** The page sends the price that it has shown, so that nobody agrees to one price and pays another. */
+export function checkShownPrice(body: unknown, price: string) {
+  if ((fieldOf(body, "price") ?? price) !== price) throw new HttpError(409, "The price has changed. Please reload the page.");
 }

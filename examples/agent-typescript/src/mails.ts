@@ -1,7 +1,10 @@
-// Turns Ballast's webhooks into mails. `ballast sink webhook` sends these kinds of events by default.
+// Turns Ballast's webhooks into mails. Give `mailedKinds` to `ballast sink webhook --kind`.
 import type { Account, Ballast, WebhookEvent } from "ballastdb";
+import { planPriority } from "./catalog.js";
 import { withLock } from "./lock.js";
 import type { Store } from "./store.js";
+
+export const mailedKinds = "low_balance,grant_ending,grant_expired,cap_alert,top_up_succeeded,top_up_declined,chargeback";
 
 export type SendMail = (mail: { to: string; text: string }) => Promise<void>;
 
@@ -24,11 +27,12 @@ async function mailOnce(ballast: Ballast, store: Store, send: SendMail, event: W
 function textOf({ type, data }: WebhookEvent, account: Account): string | undefined {
   switch (type) {
     case "low_balance":
+      if (data.low_balance?.available.startsWith("-")) return `You owe ${data.low_balance.available.slice(1)} credits.`;
       return `You have only ${data.low_balance?.available} credits left.`;
     case "grant_ending":
       return `${data.grant?.left} of your credits expire on ${data.grant?.expires_at?.slice(0, 10)}.`;
     case "grant_expired":
-      if (data.grant?.origin === "allowance") return; // the plan's credit ends every month
+      if (data.grant?.priority === planPriority && !data.grant.free) return; // the plan's credit ends every month
       if (data.due_time !== data.grant?.expires_at) return; // a refund has returned credit to a grant that had ended
       return `${data.amount} of your credits have expired.`;
     case "cap_alert":
@@ -38,5 +42,10 @@ function textOf({ type, data }: WebhookEvent, account: Account): string | undefi
     case "top_up_declined":
       if (data.top_up?.final) return "Your card was declined, and we will not try it again. Please give us another card.";
       return "Your card was declined, so auto-recharge has added nothing. Please check your card.";
+    case "chargeback":
+      return (
+        `A payment of ${data.chargeback?.amount} ${data.chargeback?.currency} was disputed, so we have taken back ${data.amount} credits. ` +
+        "We charge no card, and renew no plan. Please contact support."
+      );
   }
 }

@@ -1,5 +1,5 @@
 // Bills an agent's run. Each step is charged once, however often it is tried or the run is resumed.
-import { type Ballast, UnknownEntryError } from "ballastdb";
+import { type Ballast, RefusedError, UnknownEntryError } from "ballastdb";
 import type { Code } from "./catalog.js";
 import { HttpError } from "./input.js";
 import type { Store } from "./store.js";
@@ -46,10 +46,16 @@ export async function runAgent(ballast: Ballast, store: Store, steps: Step[], ru
   try {
     if (!(await store.get(place))) await store.add(place, await runSteps(ballast, store, steps, run));
   } catch (error) {
+    if (error instanceof RefusedError) await store.add([run.key, run.name, "refused"], true);
     if (!(await store.get(place))) throw error; // if a parallel request has failed the run, our charges need a refund too
   }
   const outcome = await store.get<Outcome>(place);
   return outcome?.text ?? refund(ballast, run);
+}
+
+/** Reports whether a step of the run was refused, and the run has not ended since. */
+export async function isStopped(store: Store, key: string, name: string): Promise<boolean> {
+  return Boolean(await store.get([key, name, "refused"])) && !(await store.get([key, name, "outcome"]));
 }
 
 async function runSteps(ballast: Ballast, store: Store, steps: Step[], run: Run): Promise<Outcome> {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Product } from "../demo/product.js";
 import { saveCard, signUp } from "../src/customers.js";
@@ -14,7 +15,7 @@ export async function until(condition: () => boolean | Promise<boolean>) {
 }
 
 /** Signs a customer up, and returns what her page and her programs can do. */
-export async function newCustomer({ url, services, linkFor }: Product, id: string, card = "visa-4242") {
+export async function newCustomer({ url, services, payments, linkFor }: Product, id: string, card = "visa-4242") {
   await signUp(services.ballast, id, `${id}@example.com`);
   await saveCard(services.ballast, id, card);
   const link = url + linkFor(id);
@@ -31,9 +32,21 @@ export async function newCustomer({ url, services, linkFor }: Product, id: strin
     call,
     overview,
     balance: async () => (await overview()).balance,
-    history: async () => (await call<History>("GET", "/billing/history?timezone=UTC")).body.rows,
-    newKey: async (budget = "1000", name = "Production") => (await call<{ secret: string }>("POST", "/billing/keys", { name, budget })).body.secret,
+    async history() {
+      const rows: History["rows"] = [];
+      let page = "";
+      do {
+        const { body } = await call<History>("GET", `/billing/history?${new URLSearchParams({ timezone: "UTC", page }).toString()}`);
+        rows.push(...body.rows);
+        page = body.next;
+      } while (page);
+      return rows;
+    },
+    /** What her card has paid for packs and plans, oldest first. */
+    paid: () => [...payments].filter(([key, { status }]) => key.startsWith(`${id}/`) && status === "succeeded").map(([, payment]) => payment),
+    newKey: async (budget = "1000", name = "Production") =>
+      (await call<{ secret: string }>("POST", "/billing/keys", { name, budget, order: randomUUID() })).body.secret,
     run: (secret: string, name: string, prompt = "e-bikes") =>
-      call<{ answer?: string; credits?: string }>("POST", "/v1/runs", { name, prompt }, { Authorization: `Bearer ${secret}` }),
+      call<{ answer?: string; credits?: string; error?: string }>("POST", "/v1/runs", { name, prompt }, { Authorization: `Bearer ${secret}` }),
   };
 }

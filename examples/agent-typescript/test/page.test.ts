@@ -1,11 +1,14 @@
 // The billing page in Chromium. Run it with `npm run test:page`, which starts its cluster.
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { after, test, type TestContext } from "node:test";
+import { promisify } from "node:util";
 import { Ballast } from "ballastdb";
-import { type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
+import { type BrowserContextOptions, chromium, type Locator, type Page, type Route } from "playwright-core";
 import { startProduct } from "../demo/product.js";
-import { bookDispute } from "../src/support.js";
+import { renewPlans } from "../src/plan.js";
+import { bookDispute, resume, suspend, unsuspend } from "../src/support.js";
 import { newCustomer, until } from "./helpers.js";
 
 const ballast = new Ballast();
@@ -13,7 +16,8 @@ const steps = [
   { name: "plan", code: "fast-model", estimate: "10", work: (text: string) => Promise.resolve({ text, cost: "3" }) } as const,
   { name: "write", code: "smart-model", estimate: "30", work: (text: string) => Promise.resolve({ text, cost: "20" }) } as const,
 ];
-const product = await startProduct(ballast, process.env.BALLAST_ENDPOINTS!, { log() {}, replace: { steps } });
+const log: string[] = [];
+const product = await startProduct(ballast, process.env.BALLAST_ENDPOINTS!, { log: (line) => log.push(line), replace: { steps } });
 const browser = await chromium.launch({
   executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
   args: ["--disable-background-networking", "--disable-component-update", "--disable-gpu"],
@@ -53,6 +57,26 @@ const send = (page: Page, method: string, path: string, body?: object) =>
     { method, path, body },
   );
 
+const dialog = (page: Page) => page.getByRole("dialog");
+const shows = (page: Page, text: string | RegExp) => page.getByText(text).waitFor();
+const returnTo = (page: Page) => page.evaluate(() => window.dispatchEvent(new Event("focus")));
+
+/** Lets the server handle the next request to this path, and then leaves the answer to `deliver`. */
+const intercept = (page: Page, path: string, deliver: (route: Route) => Promise<void>) =>
+  page.route(`**${path}`, (route) => route.fetch().then(() => deliver(route)), { times: 1 });
+const lose = (route: Route) => route.abort();
+
+async function payForPack(page: Page) {
+  await button(page, "Buy credits").click();
+  await button(page, "Pay $10.00").click();
+}
+
+async function subscribe(page: Page) {
+  await button(page, "Subscribe").click();
+  await dialog(page).getByRole("button", { name: "Subscribe" }).click();
+  await page.locator("#confirm[aria-busy=false]").waitFor({ state: "attached" });
+}
+
 async function saveRecharge(page: Page, on: boolean, terms: Record<string, string> = {}) {
   await page.getByRole("switch").setChecked(on);
   for (const [name, value] of Object.entries(terms)) await page.locator(`select[name=${name}]`).selectOption(value);
@@ -79,7 +103,7 @@ test("the page shows the balance, expiries, usage, runs, keys and auto-recharge"
   await button(page, "Show more").click();
   await button(page, "Show more").waitFor({ state: "hidden" });
   assert.equal(await rows.count(), 11);
-  assert.equal(await textOf(rows.nth(9)), "Credits bought Jan 1 · $10.00 +1,000");
+  assert.equal(await textOf(rows.nth(9)), "Pack Jan 1 · $10.00 +1,000");
 
   await saveRecharge(page, true, { pack: "medium", threshold: "100", limit: "2" });
   await page.reload();
@@ -100,6 +124,7 @@ test("a new customer does everything with the keyboard", async (t) => {
   };
   await press(page.getByLabel("Email"), ..."bob@example.com", "Enter");
   await press(button(page, "Add card"), "Enter");
+  assert.ok(log.some((line) => line.startsWith("new customer: customer-")));
   await press(button(page, "Save card"), "Enter");
   await page.getByText("Your card is saved.").waitFor();
   await press(button(page, "Buy credits"), "Enter", "ArrowDown");
@@ -174,7 +199,9 @@ test("a customer reaches no other customer's data", async (t) => {
   for (const path of ["overview?account=fay&customer=fay", "history?account=fay", `history?page=${encodeURIComponent(next)}`]) {
     assert.doesNotMatch((await send(page, "GET", `/billing/${path}&timezone=UTC`)).text, /fay/i);
   }
-  for (const id of ["fay", "eve", (await fay.overview()).keys[0]?.id]) assert.equal((await send(page, "DELETE", `/billing/keys/${id}`)).status, 404);
+  for (const id of ["fay", "eve", (await fay.overview()).keys[0]?.id]) {
+    for (const method of ["PUT", "DELETE"]) assert.equal((await send(page, method, `/billing/keys/${id}`, { budget: "1" })).status, 404);
+  }
   assert.equal((await eve.run(await eve.newKey(), "Fay's run 1", "Eve's prompt")).body.answer, "Eve's prompt");
   assert.equal((await fay.run(key, "Fay's last run")).status, 200);
 
@@ -198,7 +225,7 @@ test("a customer cannot end her own pause", async (t) => {
   await send(page, "PUT", "/billing/auto-recharge", { pack: "small", threshold: "500", limit: "5", resume: true });
   await ballast.debit("gus", "1");
   await page.reload();
-  await page.getByText("Auto-recharge is paused").waitFor();
+  await page.getByText("A payment was disputed").waitFor();
   assert.deepEqual([(await gus.overview()).recharge.charging, product.payments.size], [false, before]);
 });
 
@@ -211,9 +238,11 @@ test("a customer chooses no price, and no terms that charge her card again and a
     assert.equal((await send(page, "PUT", "/billing/auto-recharge", { ...terms, ...change })).status, 400);
   }
   const before = product.payments.size;
-  await send(page, "PUT", "/billing/auto-recharge", { ...terms, price: "0.01", amount: "1", count_cap: null });
+  assert.equal((await send(page, "PUT", "/billing/auto-recharge", { ...terms, price: "0.01" })).status, 409);
+  assert.equal((await send(page, "POST", "/billing/packs", { pack: "small", order: "1", price: "0.01" })).status, 409);
+  await send(page, "PUT", "/billing/auto-recharge", { ...terms, amount: "1", count_cap: null });
   await until(async () => (await hal.balance()) === "1050");
-  await send(page, "POST", "/billing/packs", { pack: "small", order: "1", price: "0.01", credits: "99999" });
+  await send(page, "POST", "/billing/packs", { pack: "small", order: "1", credits: "99999" });
   const prices = [...product.payments.values()].slice(before).map(({ price }) => price);
   assert.deepEqual([prices, await hal.balance()], [["10.00", "10.00"], "2050"]);
 
@@ -238,4 +267,234 @@ test("a customer's text stays text", async (t) => {
   await button(page, `Revoke ${name}`).click();
   for (const place of ["#email", "#keys", "#history", "#confirm-title"]) assert.ok((await page.locator(place).textContent())?.includes(name), place);
   assert.equal(await page.locator("body img, body script").count(), 1); // the logo
+});
+
+test("a dispute is announced, and the disputed card is not charged", async (t) => {
+  const kim = await newCustomer(product, "kim"); // she has never used auto-recharge
+  await kim.call("POST", "/billing/packs", { pack: "small", order: "1" });
+  const page = await open(t, kim.link);
+  await bookDispute(ballast, lastPayment().reference);
+  const before = product.payments.size;
+
+  await payForPack(page); // this tab does not know yet
+  await dialog(page).getByText("A payment was disputed, so we charge no card").waitFor();
+  await page.keyboard.press("Escape");
+  assert.match(await textOf(page.locator("#notices")), /A payment was disputed.* your card is not charged/);
+  assert.match(await textOf(section(page, "History")), /Payment disputed Jan 1 · \$10.00 returned −1,000/);
+  for (const name of ["Buy credits", "Subscribe"]) assert.ok(await button(page, name).isDisabled());
+  assert.match((await send(page, "PUT", "/billing/plan")).text, /A payment was disputed/);
+  await saveRecharge(page, true, { threshold: "500" });
+  assert.match(await textOf(page.locator("#recharge .error")), /A payment was disputed/);
+  assert.equal(product.payments.size, before);
+  await until(() => log.some((line) => line.startsWith("mail to kim@") && line.includes("10.00 USD was disputed")));
+
+  await resume(ballast, "kim");
+  await returnTo(page);
+  await payForPack(page);
+  await shows(page, "Your credits are added.");
+  assert.equal(await textOf(page.locator("#notices")), "");
+});
+
+test("a purchase is paid once, although its answer is lost and the dialog, the page or the tab is new", async (t) => {
+  const lea = await newCustomer(product, "lea");
+  const page = await open(t, lea.link);
+  const otherTab = await page.context().newPage();
+  await otherTab.goto(product.url);
+  await button(otherTab, "Buy credits").click();
+
+  await intercept(page, "/billing/packs", lose);
+  await payForPack(page);
+  await shows(page, "We got no answer from the server.");
+  await button(page, "Cancel").click();
+  await button(page, "Buy credits").click();
+  await intercept(page, "/billing/packs", (route) => route.fulfill({ status: 502, contentType: "text/html", body: "<h1>Bad Gateway</h1>" }));
+  await button(page, "Finish purchase").click();
+  await shows(page, "We got no answer from the server.");
+  await page.reload();
+  await button(page, "Buy credits").click();
+  await shows(page, "Your last payment has no answer yet");
+
+  await button(otherTab, "Finish purchase").click();
+  await shows(otherTab, "you have paid once");
+  assert.deepEqual([lea.paid().length, await lea.balance()], [1, "1500"]);
+  await button(page, "Pay $10.00").click(); // a second purchase that she intends is paid
+  await shows(page, "Your credits are added.");
+  assert.equal(lea.paid().length, 2);
+});
+
+test("a dialog stays open while its payment goes on, and shows the decline", async (t) => {
+  const max = await newCustomer(product, "max", "visa-0002");
+  const page = await open(t, max.link);
+  const held = new Promise<Route>((resolve) => void page.route("**/billing/packs", resolve, { times: 1 }));
+  await payForPack(page);
+  const route = await held;
+  await button(page, "Cancel").click();
+  for (let presses = 0; presses < 3; presses++) await page.keyboard.press("Escape");
+  await route.continue();
+  await dialog(page).getByText("Your card was declined.").waitFor();
+
+  await max.call("PUT", "/demo/card", { card: "visa-4242" }); // a decline ends its order, so the next try reaches the new card
+  await button(page, "Pay $10.00").click();
+  await shows(page, "Your credits are added.");
+  assert.equal(max.paid().length, 1);
+});
+
+test("a plan is paid once, although its answer is lost", async (t) => {
+  const ned = await newCustomer(product, "ned");
+  const page = await open(t, ned.link);
+  await intercept(page, "/billing/plan", lose);
+  await subscribe(page);
+  await shows(page, "We got no answer from the server.");
+  await dialog(page).getByRole("button", { name: "Subscribe" }).click();
+  await shows(page, "Your plan is active.");
+  assert.deepEqual([ned.paid().length, await ned.balance()], [1, "2500"]);
+});
+
+test("a form never shows old terms as current", async (t) => {
+  const oli = await newCustomer(product, "oli");
+  const page = await open(t, oli.link);
+  await oli.call("PUT", "/billing/auto-recharge", { pack: "large", threshold: "100", limit: "5" }); // in another tab
+  await returnTo(page);
+  await shows(page, "at most $400.00 in 30 days");
+  assert.ok(await page.getByRole("switch").isChecked());
+
+  await page.getByRole("switch").uncheck(); // her edit stays, beside what is in force
+  await oli.call("PUT", "/billing/auto-recharge", { pack: "medium", threshold: "250", limit: "5" });
+  await returnTo(page);
+  await shows(page, "This takes effect when you save it. The saved terms are 2,500 credits for $22.00, when below 250, at most 5 times.");
+  assert.ok(!(await page.getByRole("switch").isChecked()));
+
+  await ballast.setTopUpPolicy("oli", { amount: "2500", price: "19.00", currency: "USD", merge: true }); // the catalog has no such pack
+  await oli.call("PUT", "/demo/card", { card: "visa-0002" });
+  await page.clock.install();
+  await page.reload();
+  await shows(page, "The saved terms are 2,500 credits for $19.00");
+  assert.equal(await page.locator("select[name=pack]").inputValue(), "");
+  await button(page, "Change card").click();
+  assert.ok(await page.getByRole("radio", { name: /0002/ }).isChecked());
+  await page.keyboard.press("Escape");
+
+  await oli.call("DELETE", "/billing/auto-recharge"); // on another device, while she looks at this page
+  await page.clock.fastForward(15_000);
+  await shows(page, "Runs stop when your credits are used up.");
+  await page.route("**/billing/overview*", lose);
+  await returnTo(page);
+  await shows(page, "this page may be out of date");
+});
+
+test("a refusal gives its real reason, and a higher budget resumes a stopped run", async (t) => {
+  const pam = await newCustomer(product, "pam");
+  const key = await pam.newKey("50", "CI");
+  await pam.run(key, "First");
+  assert.match((await pam.run(key, "Second")).body.error!, /next step needs up to 30 credits, but this API key has 24 of its 50 left/);
+  const page = await open(t, pam.link);
+  assert.match(await textOf(section(page, "History")), /Second Jan 1 · 1 step · Stopped before its end · CI −3 First Jan 1 · 2 steps · CI/);
+
+  await button(page, "Budget CI").click();
+  await page.getByLabel("Credits a month", { exact: true }).fill("0100");
+  await button(page, "Save budget").click();
+  await shows(page, "26 of 100 used this month");
+  assert.equal((await pam.run(key, "Second")).status, 200);
+  await ballast.debit("pam", "450");
+  assert.match((await pam.run(key, "Third")).body.error!, /next step needs up to 10 credits, but your balance is 4\./);
+
+  await button(page, "Revoke CI").click();
+  await button(page, "Revoke").click();
+  await shows(page, "The key is revoked.");
+  assert.match(await textOf(section(page, "History")), /Second Jan 1 · 2 steps · CI −23/);
+});
+
+test("a key whose secret was lost is replaced, and the secret can be copied", async (t) => {
+  const quy = await newCustomer(product, "quy");
+  const page = await open(t, quy.link, { permissions: ["clipboard-read", "clipboard-write"] });
+  const create = async (name: string) => {
+    await button(page, "Create key").click();
+    await page.getByLabel("Name").fill(name);
+    await button(page, "Create").click();
+  };
+  await create(" ");
+  await shows(page, "The name is missing.");
+  await page.keyboard.press("Escape");
+  await intercept(page, "/billing/keys", lose);
+  await create("CI");
+  await shows(page, "We got no answer from the server.");
+  await page.keyboard.press("Escape");
+  await create("CI");
+  await button(page, "Copy").click();
+  await shows(page, "Copied");
+  const secret = await page.evaluate(() => navigator.clipboard.readText());
+  await button(page, "Done").click();
+  await create("Staging");
+  await button(page, "Done").click();
+  assert.match(await textOf(page.locator("#keys")), new RegExp(`^CI sk_…${secret.slice(-4)} [^…]* Staging sk_…[^…]*$`));
+  assert.equal((await quy.run(secret, "First")).status, 200);
+});
+
+// The tests below move the clock.
+
+function advanceTo(day: Date) {
+  const env = { PATH: process.env.PATH, BALLAST_ENDPOINTS: process.env.BALLAST_ENDPOINTS, ...(JSON.parse(process.env.OPERATOR_ENV!) as object) };
+  return promisify(execFile)("ballast", ["clock", "advance", "--to", day.toISOString()], { env });
+}
+
+test("the page says why auto-recharge waits after credit has expired unused", async (t) => {
+  const ray = await newCustomer(product, "ray");
+  await ray.call("PUT", "/billing/auto-recharge", { pack: "small", threshold: "100", limit: "1" });
+  await advanceTo(new Date("2027-01-15"));
+  const page = await open(t, ray.link);
+  await shows(page, "Auto-recharge waits until you start another run");
+  assert.doesNotMatch(await textOf(page.locator("#recharge")), /charged at once/);
+  assert.match((await ray.run(await ray.newKey(), "First")).body.error!, /Auto-recharge is charging your card/);
+  await until(async () => (await ray.balance()) === "1000");
+  await returnTo(page);
+  await shows(page, "Jan 15 · $10.00");
+  assert.match(await textOf(section(page, "History")), /Auto-recharge Jan 15 · \$10.00 \+1,000/);
+});
+
+test("payments, history and page agree in every month", async (t) => {
+  await advanceTo(new Date("2027-01-15T01:00:00Z"));
+  const sue = await newCustomer(product, "sue");
+  const page = await open(t, sue.link);
+  const setCard = (card: string) => sue.call("PUT", "/demo/card", { card });
+  const returnWith = (repair: () => Promise<unknown>) => repair().then(() => returnTo(page)).then(() => subscribe(page));
+  const months: [event: () => Promise<unknown>, payments: number, disputes: number, state: RegExp][] = [
+    [() => subscribe(page), 2, 0, /Renews Mar 15/],
+    [() => setCard("visa-0002"), 2, 0, /No plan Your card was declined/],
+    [() => Promise.resolve(), 2, 0, /No plan Your card was declined/],
+    [() => returnWith(() => setCard("visa-4242")), 4, 0, /Renews Jun 15/],
+    [() => suspend(ballast, "sue"), 4, 0, /No plan/],
+    [() => unsuspend(ballast, "sue"), 4, 0, /No plan/],
+    [() => subscribe(page), 6, 0, /Renews Sep 15/],
+    [() => bookDispute(ballast, sue.paid().at(-1)!.reference), 6, 1, /No plan/],
+    [() => returnWith(() => resume(ballast, "sue")), 8, 1, /Renews Nov 15/],
+    [() => sue.call("DELETE", "/billing/plan"), 8, 1, /No plan/],
+  ];
+  for (const [month, [event, payments, disputes, state]] of months.entries()) {
+    await event();
+    await advanceTo(new Date(Date.UTC(2027, month + 1, 15, 1)));
+    await renewPlans(product.services, product.services.sendMail);
+    await page.reload();
+    await section(page, "Balance").waitFor();
+    while (await button(page, "Show more").isVisible()) {
+      await button(page, "Show more").click();
+      await page.locator("#more[aria-busy=false]").waitFor({ state: "attached" });
+    }
+
+    const rows = await sue.history();
+    const sum = (values: (string | undefined)[]) => values.reduce((total, value) => total + Number(value ?? 0), 0);
+    const shown = await textOf(section(page, "History"));
+    const found = {
+      payments: sue.paid().length,
+      purchases: rows.filter(({ kind }) => kind === "purchase").length,
+      shownPurchases: shown.match(/Pro plan \w+ \d+ · \$16.00 \+2,000/g)?.length,
+      shownDisputes: shown.match(/Payment disputed \w+ \d+ · \$16.00 returned/g)?.length ?? 0,
+      money: sum(rows.map(({ price }) => price)),
+      balance: Number((await textOf(page.locator("#balance"))).replace(",", "")),
+    };
+    const [money, balance] = [sum(sue.paid().map(({ price }) => price)) - 16 * disputes, sum(rows.map(({ amount }) => amount))];
+    const wanted = { payments, purchases: payments, shownPurchases: payments, shownDisputes: disputes, money, balance };
+    assert.deepEqual({ month, ...found }, { month, ...wanted });
+    assert.match(await textOf(section(page, "Plan and card")), state);
+  }
+  assert.equal(log.filter((line) => line === "mail to sue@example.com: Your Pro plan has stopped. Your card was declined.").length, 1);
 });

@@ -4,9 +4,11 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "ballastdb/testing";
 import { startProduct } from "../demo/product.js";
-import { buyPack, type Checkout, subscribe } from "../src/customers.js";
+import { buyPack } from "../src/customers.js";
 import { authenticate } from "../src/keys.js";
 import { mailEvent } from "../src/mails.js";
+import type { Checkout } from "../src/payments.js";
+import { renewPlans, subscribe } from "../src/plan.js";
 import { runAgent, type Step, StepError } from "../src/runs.js";
 import { bookDispute, resume, suspend, unsuspend } from "../src/support.js";
 import { newCustomer, until } from "./helpers.js";
@@ -34,6 +36,7 @@ after(() => product.stop().finally(cluster.stop));
 
 const mailed = (customer: string, text: string) => until(() => log.some((line) => line.startsWith(`mail to ${customer}@`) && line.includes(text)));
 const lastPayment = () => [...product.payments.values()].at(-1)!;
+const renew = (checkout = product.services.checkout) => renewPlans({ ...product.services, checkout }, product.services.sendMail);
 const recharge = { pack: "small", threshold: "500", limit: "2" };
 
 test("the trial warns before it ends, and then expires", async () => {
@@ -57,28 +60,54 @@ test("the trial warns before it ends, and then expires", async () => {
 
 test("the plan renews every month until it is cancelled", async () => {
   const bob = await newCustomer(product, "bob");
-  const before = product.payments.size;
-  await bob.call("PUT", "/billing/plan", { order: "1" });
-  await bob.call("DELETE", "/billing/plan");
-  await bob.call("PUT", "/billing/plan", { order: "2" }); // in the same month, this neither costs nor gives anything
-  assert.deepEqual([product.payments.size - before, await bob.balance()], [1, "2500"]);
+  for (const method of ["PUT", "DELETE", "PUT"]) await bob.call(method, "/billing/plan"); // a return in the same month costs and gives nothing
+  assert.deepEqual([bob.paid().length, await bob.balance()], [1, "2500"]);
 
   await bob.run(await bob.newKey(), "first");
-  await ballast.advanceClock({ to: (await bob.overview()).plan.renews_at });
-  assert.equal(await bob.balance(), "2000");
-  await bob.call("DELETE", "/billing/plan");
-  await ballast.advanceClock({ to: (await bob.overview()).plan.ends_at });
-  assert.equal(await bob.balance(), "0");
+  await bob.call("PUT", "/billing/auto-recharge", recharge);
+  await ballast.advanceClock({ to: (await bob.overview()).plan.paidUntil });
+  await ballast.advanceClock({ by: "10m" }); // the job is late, but she has credit meanwhile
+  await Promise.all([renew(), renew()]);
+  await ballast.advanceClock({ by: "50m" });
+  assert.deepEqual([bob.paid().length, await bob.balance(), (await ballast.getTopUpPolicy("bob")).made], [2, "2000", 0]);
+  assert.match((await bob.overview()).plan.paidUntil!, /T00:00:00/);
 
-  await bob.call("PUT", "/billing/plan", { order: "3" });
-  assert.deepEqual([product.payments.size - before, await bob.balance()], [2, "2000"]);
+  await bob.call("DELETE", "/billing/auto-recharge");
+  await bob.call("DELETE", "/billing/plan");
+  await ballast.advanceClock({ by: "32d" });
+  await renew();
+  assert.deepEqual([bob.paid().length, await bob.balance()], [2, "0"]);
+  await bob.call("PUT", "/billing/plan");
+  assert.deepEqual([bob.paid().length, await bob.balance()], [3, "2000"]);
+  assert.ok(!log.some((line) => line.includes("bob@") && line.includes("2000 of your credits have expired")));
 });
 
 test("two tabs that subscribe at once pay once", async () => {
   const lea = await newCustomer(product, "lea");
-  const before = product.payments.size;
-  await Promise.allSettled(["1", "2"].map((order) => subscribe(ballast, product.services.checkout, "lea", order)));
-  assert.deepEqual([product.payments.size - before, await lea.balance()], [1, "2500"]);
+  await Promise.all([subscribe(product.services, "lea"), subscribe(product.services, "lea")]);
+  assert.deepEqual([lea.paid().length, await lea.balance()], [1, "2500"]);
+});
+
+test("a month whose payment has no answer is paid once, and arrives by itself", async () => {
+  const vic = await newCustomer(product, "vic");
+  const checkout: Checkout = (payment) => product.services.checkout(payment).then(() => Promise.reject(new Error("timeout")));
+  await assert.rejects(subscribe({ ...product.services, checkout }, "vic"), /timeout/);
+  assert.equal((await vic.call("DELETE", "/billing/plan")).status, 409);
+  await renew();
+  assert.deepEqual([vic.paid().length, await vic.balance()], [1, "2500"]);
+});
+
+test("a suspension or a chargeback in the console stops the plan too", async () => {
+  const [wes, xia] = [await newCustomer(product, "wes"), await newCustomer(product, "xia")];
+  for (const customer of [wes, xia]) await customer.call("PUT", "/billing/plan");
+  await ballast.setFrozen("wes", true, { suspended: true });
+  await ballast.chargeback({ payment: xia.paid()[0]!.reference });
+  await ballast.advanceClock({ by: "100d" });
+  await renew();
+  await mailed("wes", "plan has stopped. Your account is suspended");
+  await mailed("xia", "plan has stopped. A payment was disputed");
+  for (const customer of [wes, xia]) assert.deepEqual([customer.paid().length, (await customer.overview()).plan.active], [1, false]);
+  assert.equal((await wes.history()).filter(({ kind }) => kind === "purchase").length, 1);
 });
 
 test("no card pays for a pack that the account cannot take", async () => {
@@ -93,7 +122,7 @@ test("if two tabs buy the last pack that an account can take, only one pays", as
   const pam = await newCustomer(product, "pam");
   await Promise.all(Array.from({ length: 30 }, () => ballast.createGrant("pam", "1")));
   const before = product.payments.size;
-  await Promise.allSettled(["1", "2"].map((order) => buyPack(ballast, product.services.checkout, "pam", "small", order)));
+  await Promise.allSettled(["1", "2"].map((order) => buyPack(product.services, "pam", "small", order)));
   assert.deepEqual([product.payments.size - before, await pam.balance()], [1, "1530"]);
 });
 
@@ -105,10 +134,11 @@ test("a pack that is refused after its payment arrives when the order is repeate
     await ballast.createGrant("quy", "1", { id: "gift/quy" });
     return product.services.checkout(payment);
   };
-  await assert.rejects(buyPack(ballast, checkoutBesideGift, "quy", "small", "1"), { code: "too_many_grants" });
+  await assert.rejects(buyPack({ ...product.services, checkout: checkoutBesideGift }, "quy", "small", "1"), /You have paid.*too many unused packs/);
 
   await ballast.revokeGrant("gift/quy");
   assert.equal((await quy.call("POST", "/billing/packs", { pack: "small", order: "1" })).status, 200);
+  assert.equal((await quy.call("POST", "/billing/packs", { pack: "small", order: "1" })).status, 200); // although no further pack would fit
   assert.deepEqual([product.payments.size - before, await quy.balance()], [1, "1530"]);
 });
 
@@ -127,7 +157,7 @@ test("a pack is paid once, and lasts a year", async () => {
 test("a declined card buys nothing, until the customer changes it", async () => {
   const dan = await newCustomer(product, "dan", "visa-0002");
   assert.equal((await dan.call("POST", "/billing/packs", { pack: "small", order: "1" })).status, 402);
-  assert.equal((await dan.call("PUT", "/billing/plan", { order: "1" })).status, 402);
+  assert.equal((await dan.call("PUT", "/billing/plan")).status, 402);
   await dan.call("PUT", "/billing/auto-recharge", recharge);
   await dan.run(await dan.newKey(), "first");
   await mailed("dan", "Your card was declined");
@@ -268,22 +298,44 @@ test("support can end the pause of a customer who has never used auto-recharge",
 
 test("a dispute of the plan's payment takes back the month that it has bought", async () => {
   const tom = await newCustomer(product, "tom");
-  await tom.call("PUT", "/billing/plan", { order: "1" });
+  await tom.call("PUT", "/billing/plan");
   const payment = lastPayment().reference;
   await ballast.advanceClock({ by: "15d" }); // the trial ends
   await tom.run(await tom.newKey(), "first");
-  await ballast.advanceClock({ to: (await tom.overview()).plan.renews_at });
+  await ballast.advanceClock({ to: (await tom.overview()).plan.paidUntil });
+  await renew();
 
   await Promise.all([bookDispute(ballast, payment), bookDispute(ballast, payment)]);
   assert.equal(await tom.balance(), "1900"); // he owes what he has spent in the first month
+  await mailed("tom", "A payment of 16.00 USD was disputed, so we have taken back 2000 credits");
+
+  await resume(ballast, "tom");
+  await tom.call("PUT", "/billing/plan");
+  await bookDispute(ballast, payment); // a late repeat of the webhook
+  const { disputed, plan } = await tom.overview();
+  assert.deepEqual([disputed, plan.active], [false, true]);
 });
 
-test("a dispute of a refunded pack takes nothing more", async () => {
+test("a dispute after a refund is announced, and a debt is called a debt", async () => {
+  const yan = await newCustomer(product, "yan");
+  await yan.call("PUT", "/billing/auto-recharge", recharge);
+  await ballast.debit("yan", "1");
+  await mailed("yan", "Auto-recharge has added 1000 credits");
+  await ballast.revokeGrant(lastPayment().reference);
+  await yan.call("POST", "/billing/packs", { pack: "medium", order: "1" });
+  await ballast.debit("yan", "1104");
+  await bookDispute(ballast, yan.paid()[0]!.reference);
+  await mailed("yan", "You owe 605 credits.");
+  assert.equal((await yan.overview()).disputed, true);
+});
+
+test("a dispute of a refunded pack takes nothing more, and protects the card", async () => {
   const uma = await newCustomer(product, "uma");
   await uma.call("POST", "/billing/packs", { pack: "small", order: "1" });
   await ballast.revokeGrant(lastPayment().reference);
   await bookDispute(ballast, lastPayment().reference);
   assert.equal(await uma.balance(), "500");
+  assert.equal((await uma.call("POST", "/billing/packs", { pack: "small", order: "2" })).status, 403);
 });
 
 test("switching auto-recharge off and on ends the pause after a refund", async () => {

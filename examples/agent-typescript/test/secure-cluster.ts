@@ -10,9 +10,10 @@ const closed = once(dev, "close");
 const [line] = (await Promise.race([once(createInterface(dev.stdout), "line"), closed])) as unknown[];
 if (typeof line !== "string") throw new Error(`The cluster did not start. For the reason, run: ballast dev ${flags.join(" ")}`);
 
-const { program_env } = JSON.parse(line) as { program_env: Record<string, string> };
+const { program_env, operator_env } = JSON.parse(line) as Record<string, Record<string, string>>;
+const env = { ...process.env, ...program_env, OPERATOR_ENV: JSON.stringify(operator_env) }; // only an operator can move the clock
 const args = ["--import", "tsx", "--test", ...process.argv.slice(2), "test/page.test.ts"];
-const [code] = (await once(spawn(process.execPath, args, { env: { ...process.env, ...program_env }, stdio: "inherit" }), "close")) as unknown[];
+const [code] = (await once(spawn(process.execPath, args, { env, stdio: "inherit" }), "close")) as unknown[];
 dev.kill();
 await closed;
 process.exitCode = code === 0 ? 0 : 1;

@@ -27,11 +27,11 @@ test("the demo's link, its curl command and its prompt work, and it stops cleanl
   assert.equal(before.balance - (await overview()).balance, Number(JSON.parse(stdout).credits));
 
   const effects = {
+    "advance 30d": (now) => now.plan.paidUntil > before.plan.paidUntil && Date.parse(now.now) - Date.parse(before.now) === 30 * 24 * 60 * 60 * 1000,
     "suspend ada": (now) => now.suspended,
     "unsuspend ada": (now) => !now.suspended,
-    "dispute pay_1": (now) => now.recharge.paused,
-    "resume ada": () => output.includes("Auto-recharge has added 1000 credits"),
-    "advance 30d": (now) => now.plan.renews_at > before.plan.renews_at,
+    "dispute pay_1": (now) => now.disputed,
+    "resume ada": (now) => !now.disputed,
   };
   for (const [command, hasEffect] of Object.entries(effects)) {
     demo.stdin.write(`${command}\n`);

@@ -1,0 +1,50 @@
+// Every payment that this server asks for goes through `pay`. Ballast guards auto-recharge by itself.
+import { type Ballast, type GroupOperation, NotFoundError } from "ballastdb";
+import { HttpError } from "./input.js";
+import type { Store } from "./store.js";
+
+/**
+ * Takes a payment, once for each key, and returns the processor's id of the payment. It throws a
+ * DeclineError if the card is declined. After any other error, the card may have been charged.
+ */
+export type Checkout = (payment: { key: string; card: string; price: string }) => Promise<string>;
+
+export class DeclineError extends HttpError {
+  constructor() {
+    super(402, "Your card was declined.");
+  }
+}
+
+export interface Shop {
+  ballast: Ballast;
+  store: Store;
+  checkout: Checkout;
+}
+
+/** Pays for `goods`, once for each order, and returns the payment's id. The caller then books the goods with that id. */
+export async function pay({ ballast, store, checkout }: Shop, account: string, order: string, price: string, goods: GroupOperation) {
+  const key = `${account}/${order}`;
+  const earlier = await store.get<string>(["payment", key]); // a processor forgets its keys, Stripe after a day
+  if (earlier) return earlier;
+  const card = await cardOf(ballast, account);
+  await ballast.preview([goods]); // a refusal must come before the payment
+  const payment = await checkout({ key, card, price });
+  await store.add(["payment", key], payment);
+  return payment;
+}
+
+/** Returns the card to charge, or says why no card may be charged. */
+export async function cardOf(ballast: Ballast, account: string): Promise<string> {
+  const [{ labels, frozen }, recharge] = await Promise.all([ballast.getAccount(account), readAutoRecharge(ballast, account)]);
+  if (frozen) throw new HttpError(403, "Your account is suspended. Please contact support.");
+  if (recharge?.paused_by === "chargeback") throw new HttpError(403, "A payment was disputed, so we charge no card. Please contact support.");
+  if (!labels?.card) throw new HttpError(400, "Add a card first.");
+  return labels.card;
+}
+
+/** A dispute shows here as a pause, even if the customer has never used auto-recharge. */
+export const readAutoRecharge = (ballast: Ballast, account: string) =>
+  ballast.getTopUpPolicy(account).catch((error: unknown) => {
+    if (!(error instanceof NotFoundError)) throw error;
+    return undefined;
+  });
