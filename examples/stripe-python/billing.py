@@ -1,18 +1,19 @@
-"""Sells credit for Stripe's paid invoices. See docs/recipes/stripe-dispute.md."""
+"""Sells credit for Stripe's paid invoices, and books refunds and disputes. See docs/recipes/stripe-dispute.md."""
 
 import json
 import sys
 from calendar import monthrange
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from fractions import Fraction
+from functools import partial
 from typing import Any, NamedTuple
 
 import ballast
 import returns
-from ballast.types import GrantRecord
+from ballast.types import GrantRecord, TopUpRecord
 
 
 class Plan(NamedTuple):
@@ -30,11 +31,25 @@ PLANS = {  # by the price's id. Keep old prices for as long as they have subscri
 TRIAL_CREDIT = "10.00"
 GRACE = timedelta(days=3)  # how long credit outlasts its period, while Stripe collects
 DECIMALS = {"usd": 2, "eur": 2, "gbp": 2, "jpy": 0}  # see https://docs.stripe.com/currencies
+HIGHEST_TAX = Fraction(30, 100)  # a payment that exceeds its pack's price by more has bought something else too
 Json = dict[str, Any]
+# A repeat of a refund or a dispute would get the same error.
+FINAL = (ballast.RefusedError, ballast.InvalidRequestError, ballast.NotFoundError, ballast.HistoryExpiredError)
+
+
+class Sale(NamedTuple):
+    """What a payment has bought. Amounts are in Stripe's unit."""
+
+    grants: Sequence[Any]  # or a top-up that has bought no grant
+    currency: str
+    net: int  # the price of the credit
+    total: int  # with tax and other items
+    is_mixed: bool  # a part of the total may be for something else than credit and its tax
+    is_reduced: bool = False  # even the whole total does not say what the credit has cost
 
 
 class ByHand(Exception):
-    """The handler will never book this event. Tell a person, and answer 200."""
+    """A repeat alone will never book this event. Tell a person, and answer 200."""
 
 
 def require(is_understood: object, remedy: str) -> None:
@@ -143,22 +158,28 @@ def credited_ids(line: Json, lines: list[Json]) -> list[str]:
     return [x["id"] for x in sorted(earlier, key=period_of, reverse=True)]
 
 
-def bought_by(invoice: Json, cents: int, about: Json) -> tuple[list[GrantRecord], Decimal]:
-    """Returns an invoice's grants, and how much of some money that goes back has paid for them."""
+def sale_of_invoice(invoice: Json) -> Sale:
     lines, others = split_lines(invoice)
     total, net = invoice["total"], sum(map(net_cents, lines))
-    share, is_tax_only = Fraction(net * cents, max(total, cents, 1)), cents == total - net
     is_reduced = any(x["amount"] < 0 and (total < net or not is_proration(x)) for x in others)
-    is_unclear = not lines or is_reduced or (cents < total and (others or is_tax_only))
-    told = [int(about.get("metadata", {}).get(x, 0)) for x in ("plan_cents", "other_cents")]
-    if is_unclear or any(told):
-        remedy = f"set the metadata plan_cents and other_cents of {about['id']} to a sum of {cents}"
-        require(sum(told) == cents, remedy)
-        most = max(min(net, cents), 0)
-        require(0 <= told[0] <= most, f"give plan_cents of {about['id']} a value from 0 to {most}")
-        share = Fraction(told[0])
     grants = grants_of(invoice["customer"], [line["id"] for line in lines])
-    return grants, money(share, invoice["currency"])
+    return Sale(grants, invoice["currency"], net, total, bool(others), is_reduced or not lines)
+
+
+def share_of(sale: Sale, cents: int, about: Json, is_unclear: bool = False) -> Decimal:
+    """Returns how much of some money that goes back has paid for credit."""
+    parts = [cents, *(x["amount"] for x in about.get("live_refunds", []))]
+    is_unclear |= sale.is_reduced or (cents < sale.total and (sale.is_mixed or sale.total - sale.net in parts))
+    told = [str(about.get("metadata", {}).get(x, 0)) for x in ("plan_cents", "other_cents")]
+    if not is_unclear and told == ["0", "0"]:
+        return money(Fraction(sale.net * cents, max(sale.total, cents, 1)), sale.currency)
+    most = max(min(sale.net, cents), 0)
+    if not all(map(str.isdecimal, told)) or sum(map(int, told)) != cents or int(told[0]) > most:
+        raise ByHand(
+            f"Set the metadata plan_cents and other_cents of {about['id']} to a sum of {cents}, "
+            f"with plan_cents from 0 to {most}. Then resend the event."
+        )
+    return money(int(told[0]), sale.currency)
 
 
 def follow_invoice(invoice: Json) -> None:
@@ -176,7 +197,7 @@ def follow_invoice(invoice: Json) -> None:
     credited = invoice["pre_payment_credit_notes_amount"]
     credited -= sum(x["amount"] for x in others if x["amount"] < 0 and not is_proration(x))
     if credited:
-        bought_by(invoice, credited, invoice)  # refuses before anything is booked
+        share_of(sale_of_invoice(invoice), credited, invoice)  # refuses before anything is booked
     for line in lines:
         if line["amount"] > 0 or (line in zeros and line not in trials):
             sell(invoice, line)
@@ -187,89 +208,137 @@ def follow_invoice(invoice: Json) -> None:
         total = money(-net_cents(line), invoice["currency"])
         returns.take_back(grants, total, line["id"], returns.as_unused_time)
     if credited:
-        grants, total = bought_by(invoice, credited, invoice)
-        returns.take_back(grants, total, invoice["id"] + "-credited", returns.as_refund)
+        sale = sale_of_invoice(invoice)
+        returns.take_back(
+            sale.grants, share_of(sale, credited, invoice), invoice["id"] + "-credited", returns.as_refund
+        )
 
 
-def top_up_of(about: Json) -> returns.Payment:
-    """Returns the top-up that a charge or a dispute is about, or the grant that it has bought."""
-    charge = about.get("charge", about)  # a charge has its PaymentIntent's metadata
-    id = charge.get("metadata", {}).get("ballast_top_up")
-    for entry in returns.entries_of(about["payment_intent"] or about["id"], "top_up_succeeded"):
+def top_up_of(charge: Json) -> returns.Payment:
+    """Returns the top-up that a charge has paid, or the grant that the top-up has bought."""
+    id = charge["metadata"].get("ballast_top_up")  # a charge has its PaymentIntent's metadata
+    for entry in returns.entries_of(charge["payment_intent"] or charge["id"], "top_up_succeeded"):
         id = entry.top_up and entry.top_up.id
     if not id:
-        raise ByHand(f"{about['id']} is about neither an invoice nor a pack nor a top-up.")
+        raise ByHand(f"{charge['id']} is about neither an invoice nor a pack nor a top-up.")
     top_up = ballast.get_top_up(id)
     require(top_up.state != "open", f"the top-up {id} is not credited")
     if top_up.state != "succeeded":
-        raise ByHand(f"{about['id']} is about the top-up {id}, which has ended as {top_up.state}.")
+        raise ByHand(f"{charge['id']} is about the top-up {id}, which has ended as {top_up.state}.")
     return ballast.get_grant(id) if ballast.get_entry(top_up.last_sequence).grant else top_up
 
 
-def pack_of(about: Json, invoice: Json) -> returns.Payment | None:
-    """Returns the pack or top-up that a charge or a dispute is about, or None for a subscription."""
+def pack_of(charge: Json, invoice: Json) -> returns.Payment | None:
+    """Returns the pack or top-up that a charge has paid, or None for a subscription."""
+    if named := charge["metadata"].get("ballast_grant"):
+        return ballast.get_grant(named)
     try:
-        pack: returns.Payment = ballast.get_grant(about["payment_intent"] or about["id"])
+        pack = ballast.get_grant(charge["payment_intent"] or charge["id"])
     except ballast.NotFoundError:
-        if invoice:
-            return None
-        pack = top_up_of(about)
+        return None if invoice else top_up_of(charge)
     if invoice and split_lines(invoice)[0]:
-        raise ByHand(f"{about['id']} is about both a pack and a subscription.")
-    assets = {ledger.name: ledger.asset for ledger in ballast.list_ledgers()}
-    if (pack.currency or assets[pack.ledger]).lower() != about["currency"]:
-        raise ByHand(f"{about['id']} is in another currency than its pack.")
+        raise ByHand(f"{charge['id']} is about both a pack and a subscription.")
     return pack
 
 
-def follow_refund(charge: Json, invoice: Json) -> None:
-    id, cents = charge["id"], charge["amount_refunded"]  # the sum of all refunds
-    if not (pack := pack_of(charge, invoice)):
-        grants, total = bought_by(invoice, cents, charge)
-        returns.take_back(grants, total, id, returns.as_refund)
+def sale_of_pack(pack: returns.Payment, charge: Json) -> Sale:
+    assets = {ledger.name: ledger.asset for ledger in ballast.list_ledgers()}
+    if (pack.currency or assets[pack.ledger]).lower() != charge["currency"]:
+        raise ByHand(f"{charge['id']} is in another currency than its pack.")
+    net, total = round((pack.price or pack.amount) / money(1, charge["currency"])), charge["amount"]
+    # An imported pack has only the price of what was left, so the rest of its payment is not all tax.
+    is_mixed = total > net and (
+        total > net * (1 + HIGHEST_TAX) or ballast.get_entry(pack.first_sequence).opening_balance
+    )
+    return Sale([pack], charge["currency"], net, total, bool(is_mixed))
+
+
+def take_back(sale: Sale, total: Decimal, reference: str, way: returns.Way[Any]) -> None:
+    try:
+        returns.take_back(sale.grants, total, reference, way)
+    except returns.Uncovered as error:
+        if not sale.grants:
+            raise  # the invoice's event is late
+        raise ByHand(f"{error} The rest is booked.") from error
+
+
+def booked_by_refund_id(charge: Json) -> Decimal:
+    """The recipe for TypeScript of Ballast 0.13.0 gave each booking its refund's id as the reference."""
+    return sum(map(returns.returned, charge.get("refund_ids", [])), Decimal(0))
+
+
+def follow_refunds(sale: Sale, charge: Json) -> None:
+    """Books the sum of all refunds less what is booked, so a failed refund that is made again counts once."""
+    if cents := charge["amount_refunded"]:
+        is_cash = any(isinstance(x, TopUpRecord) for x in sale.grants)
+        total = share_of(sale, cents, charge) - booked_by_refund_id(charge)
+        take_back(sale, total, charge["id"], returns.as_reversal if is_cash else returns.as_refund)
+
+
+def follow_dispute(sale: Sale, charge: Json, dispute: Json, cents: int, pack: returns.Payment | None) -> None:
+    id = dispute["id"]
+    if cents <= 0 or returns.entries_of(f"{id}-won", "reversal"):
         return
-    share = (pack.price or pack.amount) * cents / charge["amount"]
-    total = share.quantize(money(1, charge["currency"]))
-    if isinstance(pack, GrantRecord):
-        returns.take_back([pack], total, id, returns.as_refund)
-    else:
-        returns.take_back([pack], total, id, returns.as_reversal)
+    total = share_of(sale, cents, dispute, is_unclear="other_cents" in charge["metadata"])
+    refunded = returns.returned(charge["id"]) + booked_by_refund_id(charge)  # with refunds that have failed since
+    total = min(total, money(sale.net, sale.currency) - refunded)
+    if pack and (most := returns.returnable(pack) + returns.returned(id)):
+        total = min(total, most)  # a part of the pack was revoked by hand
+    take_back(sale, total, id, returns.as_dispute)
 
 
-def follow_dispute(dispute: Json, invoice: Json) -> None:
-    id, cents, won = dispute["id"], dispute["amount"], dispute["id"] + "-won"
-    if pack := pack_of(dispute, invoice):
-        most = returns.returnable(pack) + returns.returned(id)
-        grants: Sequence[returns.Payment] = [pack]
-        total = min(money(cents, dispute["currency"]), most)
-    else:  # a dispute may include refunded money, and Stripe returns that part even if you lose
-        charge = dispute["charge"]
-        cents = min(cents, charge["amount"] - charge["amount_refunded"])
-        is_clear = "other_cents" not in charge["metadata"] or dispute["metadata"]
-        require(is_clear, f"set the metadata plan_cents and other_cents of {id}")
-        grants, total = bought_by(invoice, cents, dispute)
-    try:  # both events make the chargebacks, because they may come in either order
-        if not returns.entries_of(won, "reversal"):
-            returns.take_back(grants, total, id, returns.as_dispute)
-    finally:
-        for entry in returns.entries_of(id, "chargeback") if dispute["status"] == "won" else []:
-            key = f"{won}-{entry.sequence}"
-            ballast.reverse(entry.sequence, id=key, reference=won, retry_refused=True)
+def follow_win(chargeback: Callable[[], None], id: str) -> None:
+    """Makes the chargeback first, or a slow delivery of the dispute's first event could make it later."""
+    with suppress(ByHand, returns.Uncovered):
+        chargeback()
+    returns.give_back(id)
+
+
+def follow_charge(charge: Json, disputes: list[Json], invoice: Json) -> None:
+    """Books all that has happened to a payment, so the order of its events does not matter."""
+    pack = pack_of(charge, invoice)
+    sale = sale_of_pack(pack, charge) if pack else sale_of_invoice(invoice)
+    # A dispute may include refunded money, and Stripe returns that part even if you lose.
+    rest = charge["amount"] - charge["amount_refunded"]
+    steps: list[Callable[[], None]] = []
+    for won in (x for x in disputes if x["status"] == "won"):
+        chargeback = partial(follow_dispute, sale, charge, won, min(won["amount"], rest), pack)
+        steps.append(partial(follow_win, chargeback, won["id"]))
+    steps.append(partial(follow_refunds, sale, charge))
+    for dispute in (x for x in disputes if x["status"] != "won"):
+        steps.append(partial(follow_dispute, sale, charge, dispute, min(dispute["amount"], rest), pack))
+        rest -= dispute["amount"]
+    errors: list[Exception] = []
+    for step in steps:  # a refund that waits must not hold up a dispute
+        try:
+            step()
+        except (ByHand, returns.NotYet, *FINAL) as error:
+            errors.append(error)
+    if errors:
+        raise next((x for x in errors if isinstance(x, returns.NotYet)), errors[0])
 
 
 def handle(kind: str, about: Json, invoice: Json) -> None:
     """Books an event. For a charge or a dispute, the invoice is the one that was paid, or {}."""
+    final = ballast.AccountClosedError if kind == "invoice.paid" else FINAL
+    try:
+        dispatch(kind, about, invoice)
+    except final as error:
+        raise ByHand(f"Ballast cannot book {about['id']}: {error}") from error
+
+
+def dispatch(kind: str, about: Json, invoice: Json) -> None:
     if kind == "invoice.paid":
         follow_invoice(about)
     elif kind == "charge.refunded":
-        follow_refund(about, invoice)
+        follow_charge(about, about.get("disputes", []), invoice)
     elif kind.startswith("charge.dispute.funds_"):
-        follow_dispute(about, invoice)
+        follow_charge(about["charge"], about["charge"].get("disputes", [about]), invoice)
     elif kind == "credit_note.created" and about["type"] != "pre_payment":
         if sum(refund["amount_refunded"] for refund in about["refunds"]) != about["total"]:
             raise ByHand(f"The credit note {about['id']} is not a refund.")
-    elif kind == "refund.failed":
-        raise ByHand(f"The refund {about['id']} has failed.")
+    elif kind == "refund.failed" or (kind == "refund.updated" and about["status"] == "canceled"):
+        raise ByHand(f"The refund {about['id']} has failed. Any credit that it took stays revoked, so refund again.")
 
 
 if __name__ == "__main__":

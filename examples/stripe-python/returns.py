@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from decimal import Decimal
 from fractions import Fraction
 from typing import Any, TypeVar
@@ -20,6 +21,22 @@ class NotYet(Exception):
     """The same call can succeed later."""
 
 
+class Uncovered(NotYet):
+    """More money has gone back than is left of the grants' prices."""
+
+
+# With these refusals, spending or another delivery came between our read and our write.
+OVERTAKEN = (
+    ballast.AlreadyReversedError,
+    ballast.ConflictError,
+    ballast.ExceedsEntryError,
+    ballast.ExceedsGrantError,
+    ballast.ExceedsPaymentError,
+    ballast.GrantEndedError,
+    ballast.InsufficientFundsError,
+)
+
+
 def as_dispute(grant: Payment, money: Decimal, reference: str) -> list[Operation]:
     """Spent credit becomes debt, and the customer's top-ups are paused."""
     terms: Any = {"amount": money, "currency": grant.currency, "reference": reference}
@@ -28,7 +45,9 @@ def as_dispute(grant: Payment, money: Decimal, reference: str) -> list[Operation
 
 def as_refund(grant: GrantRecord, money: Decimal, reference: str) -> list[Operation]:
     """Spent credit is forgiven."""
-    value = (grant.deferred or 0) if grant.price else grant.left + grant.held  # at face value
+    grant = ballast.get_grant(grant.id)  # a dispute that was won may just have returned its credit
+    credit = grant.left + grant.held + (grant.waiting or 0)
+    value = (grant.deferred or 0) if grant.price else credit  # at face value
     value_kept = Fraction(value - money)
     kept = math.ceil(value_kept * grant.amount_units / Fraction(grant.price or grant.amount))
     terms: Any = {"grant": grant.id, "reference": reference}
@@ -36,7 +55,7 @@ def as_refund(grant: GrantRecord, money: Decimal, reference: str) -> list[Operat
         return [{"revoke_grant": terms | {"refund": money, "currency": grant.currency}}]
     if kept <= grant.held_units:
         raise NotYet(f"Holds have the credit of {grant.id}. Try again when they have ended.")
-    amount = Decimal(grant.left_units + grant.held_units - kept).scaleb(-grant.scale)
+    amount = credit - Decimal(kept).scaleb(-grant.scale)
     return [{"revoke_grant": terms | {"amount": amount}}] if amount > 0 else []
 
 
@@ -78,10 +97,26 @@ def take_back(grants: Sequence[P], total: Decimal, reference: str, way: Way[P]) 
     for grant in grants:
         if booked < total and (part := min(total - booked, returnable(grant))):
             if operations := way(grant, part, reference):
-                ballast.submit_group(operations, id=unrefused_id(f"{reference}-{booked:.3f}"))
+                submit(operations, f"{reference}-{booked:.3f}")
             booked += part
-    if booked < total:
-        raise NotYet(f"No grant covers {total - booked} of the {total} for {reference}.")
+    if booked < total and returned(reference) < total:  # another delivery may have booked it
+        raise Uncovered(f"No grant covers {total - booked} of the {total} for {reference}.")
+
+
+def give_back(dispute: str) -> None:
+    """Reverses the chargebacks of a dispute that you have won."""
+    won = f"{dispute}-won"
+    for entry in entries_of(dispute, "chargeback"):
+        with suppress(ballast.AlreadyReversedError):
+            ballast.reverse(entry.sequence, id=f"{won}-{entry.sequence}", reference=won, retry_refused=True)
+
+
+def submit(operations: list[Operation], step: str) -> None:
+    """Deliveries that have read the same bookings name the same step, so only one takes effect."""
+    try:
+        ballast.submit_group(operations, id=unrefused_id(step))
+    except OVERTAKEN as error:
+        raise NotYet(f"The account has changed during {step}. Try again.") from error
 
 
 def unrefused_id(prefix: str) -> str:

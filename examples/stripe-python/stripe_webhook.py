@@ -21,6 +21,18 @@ def fetch_invoice(client: stripe.StripeClient, id: str) -> Any:
     return plain(client.v1.invoices.retrieve(id)) | {"lines": {"data": lines, "has_more": False}}
 
 
+def fetch_charge(client: stripe.StripeClient, id: str, subject: str) -> Any:
+    """Returns a charge with its refunds, and with those disputes that have moved money, oldest first."""
+    charge = plain(client.v1.charges.retrieve(id))
+    refunds = [plain(x) for x in client.v1.refunds.list({"charge": id}).auto_paging_iter()]
+    live = [x for x in refunds if x["status"] not in ("failed", "canceled")]
+    disputes = [plain(x) for x in client.v1.disputes.list({"charge": id}).auto_paging_iter()]
+    # An inquiry moves no money. If the event is about a dispute, that dispute has.
+    disputes = [x for x in disputes if x["id"] == subject or not x["status"].startswith(("warning_", "prevented"))]
+    charge |= {"amount_refunded": sum(x["amount"] for x in live), "live_refunds": live}
+    return charge | {"refund_ids": [x["id"] for x in refunds], "disputes": disputes[::-1]}
+
+
 def check_paid(client: stripe.StripeClient, invoice: billing.Json, *seen: str) -> None:
     """Refuses money that was never collected. Stripe credits unused time even if it is unpaid."""
     billing.require(invoice["status"] == "paid", f"first collect the invoice {invoice['id']}")
@@ -38,15 +50,15 @@ def check_paid(client: stripe.StripeClient, invoice: billing.Json, *seen: str) -
 
 def follow(client: stripe.StripeClient, kind: str, about: billing.Json) -> None:
     """Fetches the event's object again, because a repeated event lacks metadata that is new."""
-    invoice = {}
+    invoice, charge = {}, {}
     if kind == "invoice.paid":
         check_paid(client, about := fetch_invoice(client, about["id"]), about["id"])
     elif kind == "charge.refunded":
-        about = plain(client.v1.charges.retrieve(about["id"]))
-    elif kind.startswith("charge.dispute."):
-        about = plain(client.v1.disputes.retrieve(about["id"], {"expand": ["charge"]}))
-    if kind.startswith("charge.") and about["payment_intent"]:
-        payment: Any = {"type": "payment_intent", "payment_intent": about["payment_intent"]}
+        about = charge = fetch_charge(client, about["id"], about["id"])
+    elif kind.startswith("charge.dispute.funds_"):
+        about = about | {"charge": (charge := fetch_charge(client, about["charge"], about["id"]))}
+    if charge.get("payment_intent"):
+        payment: Any = {"type": "payment_intent", "payment_intent": charge["payment_intent"]}
         for paid in client.v1.invoice_payments.list({"payment": payment}).auto_paging_iter():
             invoice = fetch_invoice(client, plain(paid)["invoice"])
     billing.handle(kind, about, invoice)

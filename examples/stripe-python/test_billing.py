@@ -139,15 +139,13 @@ class Customer:
     def refund(self, invoice, cents, *, tax=0, before=0, **metadata):
         self.move_back(cents, tax)
         self.is_forgiven = True
-        charge = {"id": "ch_" + invoice["id"], "payment_intent": "pi_" + invoice["id"], "currency": self.currency}
-        charge |= {"amount": invoice["amount_paid"], "amount_refunded": before + cents, "metadata": metadata}
+        charge = charge_of(invoice["id"], invoice["amount_paid"], before + cents, self.currency, **metadata)
         self.charges[invoice["id"]] = charge
         self.send("charge.refunded", checked(stripe.Charge, charge), invoice if "lines" in invoice else None)
 
     def dispute(self, invoice, cents, status="needs_response", **metadata):
-        charge = {"amount": invoice["amount_paid"], "amount_refunded": 0, "metadata": {}}
-        dispute = {"id": "dp_" + invoice["id"], "payment_intent": "pi_" + invoice["id"], "metadata": metadata}
-        dispute["charge"] = self.charges.get(invoice["id"], charge)
+        charge = self.charges.get(invoice["id"]) or charge_of(invoice["id"], invoice["amount_paid"], 0, self.currency)
+        dispute = {"id": "dp_" + invoice["id"], "charge": charge, "metadata": metadata}
         dispute |= {"amount": cents, "currency": self.currency, "status": status}
         kind = "charge.dispute.funds_" + ("withdrawn" if status == "needs_response" else "reinstated")
         self.send(kind, checked(stripe.Dispute, dispute), invoice if "lines" in invoice else None)
@@ -174,21 +172,27 @@ class Customer:
         return invoice
 
 
+def charge_of(name, amount, refunded, currency="usd", **metadata):
+    charge = {"id": "ch_" + name, "payment_intent": "pi_" + name, "currency": currency}
+    return charge | {"amount": amount, "amount_refunded": refunded, "metadata": metadata}
+
+
 def deliver(kind, about, invoice):
     """Gives an event to the webhook's code, and answers that code's requests with Stripe's objects."""
+    charge = about.get("charge", about)
+    refund = {"id": "re_" + charge.get("id", ""), "amount": charge.get("amount_refunded"), "status": "succeeded"}
 
     def answer(fields):
         return stripe.StripeObject.construct_from(json.loads(json.dumps(fields)), None)
 
     def find(id):
-        return next(x for x in (about, invoice, invoices.get(id)) if x and x["id"] == id)
+        return next(x for x in (charge, about, invoice, invoices.get(id)) if x and x["id"] == id)
 
-    def retrieve(id, params=None):
+    def retrieve(id):
         found = find(id)
         if "lines" in found:  # an invoice comes with only its first lines
             return answer(found | {"lines": {"data": lines_of(found)[:1], "has_more": True}})
-        is_expanded = "charge" not in found or params == {"expand": ["charge"]}
-        return answer(found if is_expanded else found | {"charge": "ch_1"})
+        return answer(found)
 
     def pages(items):
         return SimpleNamespace(auto_paging_iter=lambda: map(answer, items))
@@ -197,8 +201,10 @@ def deliver(kind, about, invoice):
     objects.list = lambda params: pages([x for x in invoices.values() if params.items() <= x.items()])
     objects.line_items = SimpleNamespace(list=lambda id: pages(lines_of(find(id))))
     payments = SimpleNamespace(list=lambda params: pages([{"invoice": invoice["id"]}] if invoice else []))
-    api = SimpleNamespace(invoices=objects, charges=objects, disputes=objects, invoice_payments=payments)
-    stripe_webhook.follow(SimpleNamespace(v1=api), kind, about)
+    api = SimpleNamespace(invoices=objects, charges=objects, invoice_payments=payments)
+    api.refunds = SimpleNamespace(list=lambda params: pages([refund] if refund["amount"] else []))
+    api.disputes = SimpleNamespace(list=lambda params: pages([] if charge is about else [about]))
+    stripe_webhook.follow(SimpleNamespace(v1=api), kind, about if charge is about else about | {"charge": charge["id"]})
 
 
 def credit_of(line):
@@ -572,13 +578,13 @@ def test_refund_of_one_item(c, item):
     others = {"overage": [c.line(900, plan="metered", quantity=9)], "vat": []}.get(item, [c.fee(900)])
     first = c.pay(c.line(2000, tax=0 if others else 900), *others)
     c.not_credit += 900 * (item == "overage")
-    with refused("plan_cents and other_cents of ch_in_.* to a sum of 900"):
+    with left_to_a_person("plan_cents and other_cents of ch_in_.* to a sum of 900"):
         c.refund(first, 900, tax=0 if item == "plan" else 900)
     assert c.credit == "100.00"
     metadata = {"plan_cents" if item == "plan" else "other_cents": "900"}
     c.refund(first, 0, before=900, **metadata)
     assert c.credit == ("55.00" if item == "plan" else "100.00")
-    with refused("to a sum of 1000"):  # the metadata is about the first refund
+    with left_to_a_person("to a sum of 1000"):  # the metadata is about the first refund
         c.refund(first, 0, before=1000, **metadata)
 
 
@@ -587,7 +593,7 @@ def test_metadata_that_the_invoice_contradicts(c, plan, other):
     first = c.subscribe(tax=380)
     c.advance("02-04")
     c.pay(c.line(2000, FEBRUARY))
-    with refused("plan_cents .* from 0 to 2000"):
+    with left_to_a_person("plan_cents .* from 0 to 2000"):
         c.refund(first, 2380, tax=380, plan_cents=plan, other_cents=other)
     c.refund(first, 0, before=2380, plan_cents="2000", other_cents="380")
     assert c.credit == "100.00"
@@ -596,7 +602,7 @@ def test_metadata_that_the_invoice_contradicts(c, plan, other):
 def test_negative_one_off_item(c):
     invoice = c.collect(c.invoice(c.fee(-1500), c.line(2000)))
     c.not_credit = 0  # the item is a discount on the plan
-    with refused("to a sum of 1500"):
+    with left_to_a_person("to a sum of 1500"):
         c.send("invoice.paid", invoice)
     assert c.credit == "0.00"
     c.send("invoice.paid", invoice | {"metadata": {"plan_cents": "1500"}})
@@ -654,7 +660,7 @@ def test_each_partial_refund_of_a_top_up_counts_once(c, terms):
 def test_refund_of_a_top_up_that_was_never_credited(c):
     ballast.set_top_up_policy(c.id, threshold="10.00", amount="50.00")
     id = ballast.get_top_up_policy(c.id).open_top_up
-    charge = {"id": "ch_2", "payment_intent": "pi_2", "amount_refunded": 5000, "metadata": {"ballast_top_up": id}}
+    charge = charge_of("2", 5000, 5000, ballast_top_up=id)
     with refused("is not credited"):
         deliver("charge.refunded", charge, None)
     ballast.settle_top_up(id, "declined")
@@ -665,7 +671,7 @@ def test_refund_of_a_top_up_that_was_never_credited(c):
 def test_top_up_that_was_settled_by_hand(c):
     paid = c.top_up(reference=False)
     with left_to_a_person("nor a top-up"):
-        deliver("charge.refunded", {"id": "ch_2", "payment_intent": "pi_2", "amount_refunded": 1}, None)
+        deliver("charge.refunded", charge_of("2", 5000, 1), None)
     c.refund(paid, 5000, ballast_top_up=paid["top_up"])
     assert c.credit == "0.00"
 
@@ -675,9 +681,7 @@ def test_pack_that_is_left_to_a_person(c):
     with left_to_a_person("both a pack and a subscription"):
         c.dispute(c.subscribe() | pack, 8000)
     with left_to_a_person("another currency"):
-        c.send(
-            "charge.refunded", {"id": "ch_1", "payment_intent": "pi_" + c.id, "currency": "jpy", "amount_refunded": 1}
-        )
+        c.send("charge.refunded", charge_of(c.id, 8000, 1, "jpy"))
     assert c.credit == "200.00"
 
 
@@ -689,7 +693,7 @@ def test_dispute_after_a_payout(c):
     c.refund(first, 1000, other_cents="1000")
     c.advance("02-10")
     c.pay(c.line(2000, ("02-10", "03-10")))
-    with refused("plan_cents and other_cents of dp_"):
+    with left_to_a_person("plan_cents and other_cents of dp_"):
         c.dispute(first, 2000)
     c.dispute(first, 2000, "lost", plan_cents="1000")
     c.move_back(1000, 0)
@@ -740,7 +744,7 @@ def test_spending_during_an_upgrade(c, monkeypatch, before, meanwhile, credit):
         return submit_group(*operations, **terms)
 
     monkeypatch.setattr(ballast, "submit_group", overtaken)
-    with pytest.raises(ballast.RefusedError):
+    with refused("has changed"):
         c.send("invoice.paid", upgrade)
     c.send("invoice.paid", upgrade)
     assert c.credit == credit
@@ -987,6 +991,12 @@ def test_won_dispute_of_a_pack_with_tax(c):
     assert c.credit == "100.00"
 
 
+def test_invoice_of_a_closed_account(c):
+    ballast.close_account(c.id)
+    with left_to_a_person("closed"):
+        c.send("invoice.paid", c.invoice(c.line(2000), status="paid"))
+
+
 def test_what_is_refused(c):
     for problem, invoice in [
         ("price_gold to PLANS", c.invoice(c.line(2000), c.line(900, plan="gold"))),
@@ -1006,7 +1016,7 @@ def test_what_is_refused(c):
         ("coupon has paid all", "invoice.paid", c.invoice(*coupon, status="paid")),
         ("credit note cn_1", "credit_note.created", checked(stripe.CreditNote, note)),
         ("re_1 has failed", "refund.failed", {"id": "re_1"}),
-        ("neither", "charge.refunded", {"id": "ch_1", "payment_intent": "pi_1", "amount_refunded": 500}),
+        ("neither", "charge.refunded", charge_of("1", 500, 500)),
     ]:
         with left_to_a_person(problem):
             c.send(kind, about)

@@ -16,7 +16,8 @@ func TestALostDisputeReturnsNoCredit(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), python, "-B", repository+"/examples/stripe-python/billing.py")
 		cmd.Env = append(cmd.Environ(), "PYTHONPATH="+repository+"/sdk/python/src", "BALLAST_URL="+e.dev.HTTP)
 		cmd.Stdin = strings.NewReader(fmt.Sprintf(`{"type": "charge.dispute.funds_%s", "data": {"object":
-			{"id": "dp_%s", "payment_intent": %q, "amount": 8000, "currency": "usd", "status": %q}}}`, funds, payment, payment, status))
+			{"id": "dp_%[2]s", "amount": 8000, "status": %[3]q, "charge": {"id": "ch_%[2]s", "payment_intent": %[2]q,
+			"amount": 8000, "amount_refunded": 0, "currency": "usd", "metadata": {}}}}}`, funds, payment, status))
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("funds_%s of %s: %v\n%s", funds, payment, err, out)
 		}

@@ -1,99 +1,194 @@
-import { type Ballast, ExceedsPaymentError, RefusedError, type TopUpRecord } from "ballastdb";
+import { type Ballast, type Entry, HistoryExpiredError, InvalidRequestError, NotFoundError, RefusedError } from "ballastdb";
 import type Stripe from "stripe";
+import {
+  asDispute, asRefund, decimal, entriesOf, exact, giveBack, min, type Payment, places, returnable, returned, takeBack, type Way,
+} from "./stripe-credit.js";
 import { stripeDecimals } from "./stripe.js";
 
+/** A payment that exceeds its pack's price by more than this has bought something else too. */
+const highestTax = 0.3;
+
+/** A repeat alone will never book the event. */
+class ByHand extends Error {}
+
+const isFinal = (error: unknown): error is Error =>
+  [ByHand, RefusedError, InvalidRequestError, NotFoundError, HistoryExpiredError].some((kind) => error instanceof kind);
+
+/** What a charge has bought. Numbers are in Stripe's unit. */
+interface Sale {
+  charge: Stripe.Charge;
+  refunds: Stripe.Refund[];
+  payment: Payment;
+  /** Stripe's unit as exact money. */
+  cent: bigint;
+  /** The price of the credit. */
+  net: number;
+  /** The price with tax and other items. */
+  total: number;
+  /** A part of the total may be for something else than credit and its tax. */
+  isMixed: boolean;
+  /** The sale is a period of a subscription. A change of plan may have moved its money to another grant. */
+  isPlan: boolean;
+}
+
 /**
- * Books the refund or the dispute of a top-up, and ignores all other events. Repeats are harmless.
- * If it throws, answer with status 500, so that Stripe sends the event again.
+ * Books the refunds and disputes of packs, plans and top-ups, and ignores all other events. Repeats are harmless.
+ * If it throws, answer with status 500, so that Stripe sends the event again. If no repeat can help, it calls `tellPerson`.
  */
-export async function bookReturn(ballast: Ballast, stripe: Stripe, event: Stripe.Event): Promise<void> {
-  if (event.type === "charge.refunded") {
-    const charge = event.data.object;
-    const topUp = await topUpOf(ballast, stripe, charge);
-    if (!topUp) return;
-    for await (const refund of stripe.refunds.list({ charge: charge.id })) {
-      if (refund.status !== "failed" && refund.status !== "canceled") await bookRefund(ballast, topUp, refund, charge.amount);
-    }
+export async function bookReturn(
+  ballast: Ballast, stripe: Stripe, event: Stripe.Event, tellPerson: (problem: string) => unknown = console.error,
+): Promise<void> {
+  try {
+    await dispatch(ballast, stripe, event);
+  } catch (error) {
+    if (!isFinal(error)) throw error;
+    await tellPerson(`Book Stripe's event ${event.id} by hand. ${error.message}`);
   }
+}
+
+async function dispatch(ballast: Ballast, stripe: Stripe, event: Stripe.Event): Promise<void> {
+  if (event.type === "charge.refunded") await followCharge(ballast, stripe, event.data.object.id);
   if (event.type === "charge.dispute.funds_withdrawn" || event.type === "charge.dispute.funds_reinstated") {
-    const dispute = event.data.object;
-    const topUp = await topUpOf(ballast, stripe, dispute);
-    if (topUp) await bookDispute(ballast, topUp, dispute);
+    await followCharge(ballast, stripe, idOf(event.data.object.charge), event.data.object.id);
+  }
+  if (event.type === "refund.failed" || (event.type === "refund.updated" && event.data.object.status === "canceled")) {
+    throw new ByHand(`The refund ${event.data.object.id} has failed. Any credit that it took stays revoked, so refund again.`);
   }
 }
 
-/** Returns the top-up that a payment was for, or undefined if no top-up has credited that payment. */
-async function topUpOf(ballast: Ballast, stripe: Stripe, { payment_intent }: Stripe.Charge | Stripe.Dispute) {
-  if (typeof payment_intent !== "string") return undefined;
-  const id = (await stripe.paymentIntents.retrieve(payment_intent)).metadata.ballast_top_up;
-  if (!id) return undefined;
-  const topUp = await ballast.getTopUp(id);
-  if (topUp.state === "succeeded") return topUp;
-  if (topUp.state === "open") throw new Error(`The top-up ${id} is open, so it has no credit to take back yet.`);
-  console.error(`The top-up ${id} has ended as ${topUp.state}. If you credited ${payment_intent} by hand, take that credit back.`);
-  return undefined;
-}
-
-/** Takes back the credit that a refund's money has bought. `paid` is the whole payment, in Stripe's unit. */
-async function bookRefund(ballast: Ballast, topUp: TopUpRecord, refund: Stripe.Refund, paid: number): Promise<void> {
-  const { version } = await ballast.getAccount(topUp.account);
-  if (await entryFor(ballast, refund.id)) return;
-  const { amount, currency } = moneyOf(refund);
-  // Two deliveries may overlap and choose different operations. With `if_version`, only one of them takes effect.
-  const first = { id: `${refund.id}-${version}`, reference: refund.id, if_version: version };
-  const second = { ...first, id: `${first.id}-spent` };
-  const { grant } = await ballast.getEntry(topUp.last_sequence);
-  if (!grant) {
-    // The plain balance cannot forgive what is spent, so that becomes debt.
-    await ballast.reverse(topUp.last_sequence, { amount, in_parts: true, ...first }).catch((error) => {
-      if (!(error instanceof RefusedError)) throw error;
-      return ballast.chargeback({ payment: topUp.id, amount, currency, ...second });
-    });
-    return;
+/** Books all that has happened to a payment, so the order of its events does not matter. */
+async function followCharge(ballast: Ballast, stripe: Stripe, id: string, subject?: string): Promise<void> {
+  const sale = await saleOf(ballast, stripe, id);
+  const all = await stripe.disputes.list({ charge: id }).autoPagingToArray({ limit: 10_000 });
+  // An inquiry moves no money. If the event is about a dispute, that dispute has.
+  const disputes = all.filter(({ id, status }) => id === subject || !/^(warning_|prevented)/.test(status)).reverse();
+  // A dispute may include refunded money, and Stripe returns that part even if you lose.
+  let rest = sale.charge.amount - sum(liveRefunds(sale));
+  const errors: unknown[] = [];
+  const goOn = (error: unknown) => errors.push(error); // a refund that waits must not hold up a dispute
+  for (const won of disputes.filter(({ status }) => status === "won")) {
+    await followWin(ballast, sale, won, Math.min(won.amount, rest)).catch(goOn);
   }
-  // This ends the grant, and forgives what is spent.
-  const endGrant = () => ballast.revokeGrant(topUp.id, { refund: amount, currency, ...second });
-  const credit = (BigInt(topUp.amount_units) * BigInt(refund.amount)) / BigInt(paid);
-  if (refund.amount === paid) await endGrant();
-  else if (credit > 0) {
-    await ballast.revokeGrant(topUp.id, { amount: decimal(credit, topUp.scale), ...first }).catch(async (error) => {
-      if (!(error instanceof RefusedError)) throw error;
-      const { left_units, held_units } = await ballast.getGrant(topUp.id);
-      const kept = BigInt(left_units) + BigInt(held_units) - credit;
-      if (kept > 0) throw new Error(`Holds have the credit of ${topUp.id}. Try again when they have ended.`, { cause: error });
-      return endGrant();
-    });
+  await followRefunds(ballast, sale).catch(goOn);
+  for (const dispute of disputes.filter(({ status }) => status !== "won")) {
+    await followDispute(ballast, sale, dispute, Math.min(dispute.amount, rest)).catch(goOn);
+    rest -= dispute.amount;
   }
+  if (errors.length > 0) throw errors.find((error) => !isFinal(error)) ?? errors[0];
 }
 
-/** Both events make the chargeback, because they may come in either order. */
-async function bookDispute(ballast: Ballast, topUp: TopUpRecord, dispute: Stripe.Dispute): Promise<void> {
-  const about = { payment: topUp.id, reference: dispute.id };
-  // A dispute may include money that was refunded. It then takes what is left of the payment, if anything is.
-  for (const terms of [{ ...moneyOf(dispute), id: dispute.id }, { id: `${dispute.id}-rest` }]) {
-    if (await entryFor(ballast, dispute.id)) break;
-    await ballast.chargeback({ ...about, ...terms }).catch((error) => {
-      if (!(error instanceof ExceedsPaymentError)) throw error;
-    });
+/** Books the sum of all refunds less what is booked, so a failed refund that is made again counts once. */
+async function followRefunds(ballast: Ballast, sale: Sale): Promise<void> {
+  const parts = liveRefunds(sale);
+  if (parts.length === 0) return;
+  const total = shareOf(sale, parts, sale.charge) - (await bookedByRefundId(ballast, sale));
+  await book(ballast, sale, total, sale.charge.id, asRefund);
+}
+
+async function followDispute(ballast: Ballast, sale: Sale, dispute: Stripe.Dispute, cents: number): Promise<void> {
+  if (cents <= 0 || (await entriesOf(ballast, `${dispute.id}-won`, "reversal")).length > 0) return;
+  const share = shareOf(sale, [cents], dispute, "other_cents" in sale.charge.metadata);
+  const refunded = (await returned(ballast, sale.charge.id)) + (await bookedByRefundId(ballast, sale)); // with refunds that have failed since
+  const total = min(share, BigInt(sale.net) * sale.cent - refunded);
+  // A part of a pack may have been revoked by hand.
+  const most = sale.isPlan ? 0n : (await returnable(ballast, sale.payment)) + (await returned(ballast, dispute.id));
+  await book(ballast, sale, most ? min(total, most) : total, dispute.id, asDispute);
+}
+
+/** Makes the chargeback first, or a slow delivery of the dispute's first event could make it later. */
+async function followWin(ballast: Ballast, sale: Sale, dispute: Stripe.Dispute, cents: number): Promise<void> {
+  await followDispute(ballast, sale, dispute, cents).catch((error: unknown) => {
+    if (!(error instanceof ByHand)) throw error;
+  });
+  await giveBack(ballast, dispute.id);
+}
+
+async function book(ballast: Ballast, { payment }: Sale, total: bigint, reference: string, way: Way): Promise<void> {
+  const uncovered = await takeBack(ballast, payment, total, reference, way);
+  if (uncovered) throw new ByHand(`No grant covers ${decimal(uncovered)} of the ${decimal(total)} for ${reference}. The rest is booked.`);
+}
+
+/** The recipe of Ballast 0.13.0 gave each booking its refund's id as the reference. */
+async function bookedByRefundId(ballast: Ballast, { refunds }: Sale): Promise<bigint> {
+  let booked = 0n;
+  for (const { id } of refunds) booked += await returned(ballast, id);
+  return booked;
+}
+
+/** Returns how much of some money that goes back has paid for credit. */
+function shareOf({ net, total, cent, isMixed }: Sale, parts: number[], about: Stripe.Charge | Stripe.Dispute, isUnclear = false): bigint {
+  const cents = sum(parts);
+  isUnclear ||= cents < total && (isMixed || [cents, ...parts].includes(total - net));
+  const { plan_cents: plan = "0", other_cents: other = "0" } = about.metadata ?? {};
+  if (!isUnclear && plan === "0" && other === "0") return BigInt(Math.round((net * cents) / Math.max(total, cents))) * cent;
+  const most = Math.min(net, cents);
+  if (!/^\d+$/.test(plan + other) || Number(plan) + Number(other) !== cents || Number(plan) > most) {
+    const remedy = `Set the metadata plan_cents and other_cents of ${about.id} to a sum of ${cents}`;
+    throw new ByHand(`${remedy}, with plan_cents from 0 to ${most}. Then resend the event.`);
   }
-  const chargeback = await entryFor(ballast, dispute.id);
-  if (chargeback && dispute.status === "won") await ballast.reverse(chargeback.sequence, { id: `${dispute.id}-won`, retry_refused: true });
+  return BigInt(plan) * cent;
 }
 
-/** Returns the entry that has booked a refund or a dispute, if there is one. */
-async function entryFor(ballast: Ballast, reference: string) {
-  const { entries, incomplete } = await ballast.find(reference);
-  if (incomplete) throw new Error("A member lacks a part of the history. Try again.");
-  return entries.find((entry) => entry.reference === reference);
-}
-
-function moneyOf({ amount, currency }: Stripe.Refund | Stripe.Dispute) {
+/** Fetches the charge again, because a repeated event lacks metadata that is new. */
+async function saleOf(ballast: Ballast, stripe: Stripe, id: string): Promise<Sale> {
+  const charge = await stripe.charges.retrieve(id);
+  const refunds = await stripe.refunds.list({ charge: id }).autoPagingToArray({ limit: 10_000 });
+  const pack = (await packOf(ballast, charge)) ?? (await topUpOf(ballast, charge));
+  const { payment, invoice } = pack ? { payment: pack, invoice: undefined } : await onlyPeriodOf(ballast, stripe, charge);
+  const currency = payment.currency || (await ballast.listLedgers()).find(({ name }) => name === payment.ledger)?.asset;
+  if (currency?.toLowerCase() !== charge.currency) throw new ByHand(`${id} is in another currency than its credit.`);
   const decimals = stripeDecimals[currency.toUpperCase()];
   if (decimals === undefined) throw new Error(`Add the currency ${currency} to stripeDecimals.`);
-  return { amount: decimal(BigInt(amount), decimals), currency: currency.toUpperCase() };
+  const cent = 10n ** BigInt(places - decimals);
+  const [net, total] = [Number(exact(payment.price ?? payment.amount) / cent), invoice?.total ?? charge.amount];
+  if (invoice && net > (invoice.total_excluding_tax ?? 0)) throw new ByHand(`The invoice ${invoice.id} is for less than its grant's price.`);
+  if (pack && !charge.metadata.ballast_grant && total > net && (await periodsOf(ballast, stripe, charge)).length > 0) {
+    throw new ByHand(`${id} is about both a pack and a subscription.`);
+  }
+  const isMixed = invoice ? net !== invoice.total_excluding_tax : await hasMoreThanTax(ballast, payment, net, total);
+  return { charge, refunds, payment, cent, net, total, isMixed, isPlan: Boolean(invoice) };
 }
 
-function decimal(units: bigint, scale: number): string {
-  const digits = String(units).padStart(scale + 1, "0");
-  return scale === 0 ? digits : `${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+/** An imported pack has only the price of what was left, so the rest of its payment is not all tax. */
+async function hasMoreThanTax(ballast: Ballast, pack: Payment, net: number, total: number): Promise<boolean> {
+  return total > net && (total > net * (1 + highestTax) || Boolean((await ballast.getEntry(pack.first_sequence)).opening_balance));
 }
+
+async function packOf(ballast: Ballast, charge: Stripe.Charge): Promise<Payment | undefined> {
+  if (charge.metadata.ballast_grant) return ballast.getGrant(charge.metadata.ballast_grant);
+  return ballast.getGrant(idOf(charge.payment_intent ?? charge)).catch((error: unknown) => {
+    if (!(error instanceof NotFoundError)) throw error;
+    return undefined;
+  });
+}
+
+/** Returns the top-up that a charge has paid, or the grant that the top-up has bought. */
+async function topUpOf(ballast: Ballast, charge: Stripe.Charge): Promise<Payment | undefined> {
+  const [settled] = await entriesOf(ballast, idOf(charge.payment_intent ?? charge), "top_up_succeeded");
+  const id = settled?.top_up?.id ?? charge.metadata.ballast_top_up; // a charge has its PaymentIntent's metadata
+  if (!id) return undefined;
+  const topUp = await ballast.getTopUp(id);
+  if (topUp.state === "open") throw new Error(`The top-up ${id} is open, so it has no credit to take back yet.`);
+  if (topUp.state !== "succeeded") throw new ByHand(`${charge.id} is about the top-up ${id}, which has ended as ${topUp.state}.`);
+  return (await ballast.getEntry(topUp.last_sequence)).grant ? ballast.getGrant(id) : topUp;
+}
+
+/** Returns the entries of the grants whose reference is the invoice that a charge has paid. */
+async function periodsOf(ballast: Ballast, stripe: Stripe, { payment_intent }: Stripe.Charge): Promise<Entry[]> {
+  if (!payment_intent) return [];
+  const { data: [paid] } = await stripe.invoicePayments.list({ payment: { type: "payment_intent", payment_intent: idOf(payment_intent) } });
+  return paid ? entriesOf(ballast, idOf(paid.invoice), "grant_created") : [];
+}
+
+async function onlyPeriodOf(ballast: Ballast, stripe: Stripe, charge: Stripe.Charge): Promise<{ payment: Payment; invoice: Stripe.Invoice }> {
+  const [sold, ...more] = await periodsOf(ballast, stripe, charge);
+  if (!sold?.grant || more.length > 0) throw new ByHand(`${charge.id} has paid for no top-up, no pack and no single period of a plan.`);
+  return { payment: await ballast.getGrant(sold.grant.id), invoice: await stripe.invoices.retrieve(sold.reference) };
+}
+
+const liveRefunds = ({ refunds }: Sale): number[] =>
+  refunds.filter(({ status }) => status !== "failed" && status !== "canceled").map(({ amount }) => amount);
+
+const sum = (numbers: number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+const idOf = (object: string | { id: string }): string => (typeof object === "string" ? object : object.id);

@@ -7,7 +7,7 @@ import { serve } from "./support.mjs";
 const failure = (status, type, more) => [status, { error: { type, message: "It failed.", ...more } }];
 
 export async function fakeStripe(t) {
-  const [intents, refunds] = [[], []];
+  const intents = [];
   const [firstAnswers, outcomes] = [new Map(), new Map()];
 
   function create(fields) {
@@ -62,14 +62,12 @@ export async function fakeStripe(t) {
     const key = request.headers["idempotency-key"];
     let answer = firstAnswers.get(key);
     if (answer) response.setHeader("Idempotent-Replayed", "true");
-    else if (pathname === "/v1/refunds") answer = [200, { object: "list", data: refunds, has_more: false }];
     else if (pathname.startsWith("/v1/charges/")) answer = [200, { outcome: outcomes.get(pathname.split("/").at(-1)) }];
-    else if (request.method === "GET" && pathname.includes("/pi_")) answer = [200, intents.find(({ id }) => pathname.endsWith(`/${id}`))];
     else if (request.method === "GET") answer = list(fields);
     else if (pathname.endsWith("/cancel")) answer = cancel(pathname.split("/").at(-2));
     else firstAnswers.set(key, (answer = structuredClone(create(fields))));
     response.writeHead(answer[0], { "Content-Type": "application/json" }).end(JSON.stringify(answer[1]));
   });
   const { hostname: host, port } = new URL(url);
-  return { intents, refunds, stripe: new Stripe("sk_test_fake", { protocol: "http", host, port, maxNetworkRetries: 0, telemetry: false }) };
+  return { intents, stripe: new Stripe("sk_test_fake", { protocol: "http", host, port, maxNetworkRetries: 0, telemetry: false }) };
 }

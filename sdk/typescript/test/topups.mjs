@@ -8,7 +8,6 @@ import { topUpHandler, verifyWebhook } from "ballastdb";
 import { startCluster } from "ballastdb/testing";
 import { Webhook } from "standardwebhooks";
 import typescript from "typescript";
-import "./stripe-returns.mjs";
 import { fakeStripe } from "./fake-stripe.mjs";
 import { available, ballast, cluster, funded, newSecret, serve, signed, until } from "./support.mjs";
 
@@ -157,4 +156,16 @@ test("a lease that passes over a top-up with a price says so, once", async (t) =
   assert.equal(mock.callCount(), 1);
   assert.match(mock.calls[0].arguments[0], /has a price.*priced: true/);
   assert.equal((await ballast.leaseTopUps({ priced: true }))[0].price, "10.00");
+});
+
+test("many top-ups in a row need a limit, and what was read keeps its price", async () => {
+  const account = await funded();
+  const small = { threshold: "100.00", amount: "10.00", price: "9.00" };
+  await assert.rejects(ballast.setTopUpPolicy(account, small), { code: "top_up_too_small", available: "33.34" });
+  await ballast.setTopUpPolicy(account, { ...small, count_cap: { limit: 20, window: "24h" } });
+  const { policy } = await ballast.getTopUpPolicy(account);
+  const { amount_units, price_units, ...terms } = policy;
+  assert.deepEqual([amount_units, price_units], ["1000", "900"]);
+  await assert.rejects(ballast.setTopUpPolicy(account, { ...terms, amount: "5000.00" }), /its price has not/);
+  await ballast.setTopUpPolicy(account, { ...terms, amount: "5000.00", price: "4500.00" });
 });
