@@ -45,15 +45,15 @@ func packPrograms(t *testing.T) string {
 // releaseURL is what the manual writes before the name of a release's file.
 var releaseURL = regexp.MustCompile(`https://github\.com/ballastdb/ballast/releases/download/v[^/]+/`)
 
-// blockOfManual returns the block of testing.md that has a text, with a folder in place of a
-// release's URL.
-func blockOfManual(t *testing.T, text, folder string) string {
+// blockOfManual returns the block of testing.md that has a text, with another URL in place of a
+// release's.
+func blockOfManual(t *testing.T, text, url string) string {
 	t.Helper()
 	page, err := os.ReadFile(inRepository(t, "docs/recipes/testing.md"))
 	must(t, err)
 	for _, block := range regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
 		if strings.Contains(block[1], text) {
-			return releaseURL.ReplaceAllLiteralString(block[1], "file://"+folder+"/")
+			return releaseURL.ReplaceAllLiteralString(block[1], url+"/")
 		}
 	}
 	t.Fatalf("testing.md has no block with %q", text)
@@ -75,7 +75,7 @@ func TestNPMInstallsThePrograms(t *testing.T) {
 	t.Parallel()
 	library, dist, project, sh := typeScript(t), packPrograms(t), t.TempDir(), withoutPrograms(t)
 	sh.run(library, "npm", "pack", "--ignore-scripts", "--pack-destination", dist)
-	write(t, project, "package.json", blockOfManual(t, "optionalDependencies", dist))
+	write(t, project, "package.json", blockOfManual(t, "optionalDependencies", "file://"+dist))
 	sh.run(project, "npm", "install", "--offline", "--ignore-scripts", "--no-audit", "--cache", t.TempDir())
 	if got := sh.run(project, "npx", "--offline", "--no-install", "ballast", "--version"); !strings.Contains(got, version.Release()) {
 		t.Errorf("the command prints %q", got)
@@ -105,7 +105,7 @@ func TestPipInstallsThePrograms(t *testing.T) {
 	sh.run(dist, base, "-m", "build", "--no-isolation", "--wheel", "--outdir", dist, inRepository(t, "sdk/python"))
 	sh.run(project, base, "-m", "venv", "--system-site-packages", "--without-pip", "installed")
 	program := filepath.Join(project, "installed/bin/python") // the environment is not activated
-	write(t, project, "requirements.txt", blockOfManual(t, "platform_machine", dist))
+	write(t, project, "requirements.txt", blockOfManual(t, "platform_machine", "file://"+dist))
 	sh.run(project, program, "-m", "pip", "install", "--no-index", "--no-cache-dir", "-r", "requirements.txt")
 	write(t, project, "test_billing.py", strings.Replace(usersPytest, "from ballast.v1 import money_pb2\n", "", 1))
 	sh.run(project, program, "-m", "pytest", "-q", "-W", "error::UserWarning", "test_billing.py")

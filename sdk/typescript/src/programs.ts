@@ -1,5 +1,7 @@
 // Where the program `ballast` is. Each system has a package with it, which a project installs beside this library.
+import { spawn } from "node:child_process";
 import { accessSync, constants, existsSync, realpathSync, statSync } from "node:fs";
+import { constants as system } from "node:os";
 import { delimiter, join } from "node:path";
 
 const packageName = `ballastdb-${process.platform}-${process.arch}`;
@@ -24,6 +26,7 @@ function programOnPath(): string | undefined {
   return (process.env.PATH ?? "")
     .split(delimiter)
     .filter((folder) => folder !== "" && !folder.endsWith(join("node_modules", ".bin")))
+    .filter((folder) => folder !== process.env.BERRY_BIN_FOLDER) // Yarn has its commands there
     .map((folder) => join(folder, "ballast"))
     .find((path) => isExecutable(path) && !isLauncher(path));
 }
@@ -42,13 +45,23 @@ function isLauncher(path: string): boolean {
   return existsSync(join(realpathSync(path), "..", "..", "dist", "programs.js"));
 }
 
-/** Prints the path for the command `ballast`, or says what to install. */
-export function printProgram(): void {
+/** Returns the path for the command `ballast`, or says what to install and exits. */
+function requireProgram(): string {
   const program = findProgram();
-  if (program === undefined) {
-    console.error(`The program ballast is not installed. ${howToInstall}`);
-    process.exitCode = 127;
-    return;
-  }
-  console.log(program);
+  if (program !== undefined) return program;
+  console.error(`The program ballast is not installed. ${howToInstall}`);
+  process.exit(127);
+}
+
+/** Prints the path for a shell, which then starts the program. */
+export function printProgram(): void {
+  console.log(requireProgram());
+}
+
+/** Runs the program, and ends with its exit code. */
+export function runProgram(args: string[]): void {
+  const child = spawn(requireProgram(), args, { stdio: "inherit" });
+  process.on("SIGINT", () => {}); // a terminal sends it to the program too, and a second one would cut the program's shutdown short
+  for (const signal of ["SIGTERM", "SIGHUP"] as const) process.on(signal, () => child.kill(signal));
+  child.on("exit", (code, signal) => process.exit(signal ? 128 + system.signals[signal] : code));
 }

@@ -70,10 +70,11 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   warnOfOtherRelease(program, release);
   const url = members.map((member) => `http://${member.http_address}`).join(",");
 
-  const handles = [dev, dev.stdin as Socket, dev.stdout as Socket, dev.stderr as Socket];
-  for (const handle of handles) handle.unref(); // a forgotten cluster must not keep the tests from ending
+  // In Bun, not every stream has these methods.
+  const handles: { ref?(): unknown; unref?(): unknown }[] = [dev, dev.stdin as Socket, dev.stdout as Socket, dev.stderr as Socket];
+  for (const handle of handles) handle.unref?.(); // a forgotten cluster must not keep the tests from ending
   const stop = async () => {
-    for (const handle of handles) handle.ref(); // `closed` also waits for the end of the output
+    for (const handle of handles) handle.ref?.(); // `closed` also waits for the end of the output
     kill();
     await closed;
   };

@@ -5,6 +5,7 @@ import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
 const run = promisify(execFile);
@@ -31,6 +32,15 @@ test("the command skips other copies of itself on PATH, and what is no program",
   const PATH = [...folders.map((folder) => join(dir, folder)), process.env.PATH].join(delimiter);
   const { stdout } = await run(join(dir, "first/ballast"), ["a b"], { cwd: dir, env: { PATH }, timeout: 20_000 });
   assert.equal(stdout, "found a b\n");
+});
+
+test("the command also runs if it is given to Node, as Yarn does", async (t) => {
+  const [wrappers, dir] = [await scratch(t), await scratch(t)];
+  await writeFile(join(wrappers, "ballast"), "#!/bin/sh\necho wrapper", { mode: 0o755 });
+  await writeFile(join(dir, "ballast"), `#!/bin/sh\ntrap 'echo "$1"; exit 3' TERM\nkill $PPID\nwhile :; do sleep 0.1; done`, { mode: 0o755 });
+  const env = { PATH: [wrappers, dir, process.env.PATH].join(delimiter), BERRY_BIN_FOLDER: wrappers };
+  const command = fileURLToPath(new URL("bin/ballast", library));
+  await assert.rejects(run(process.execPath, [command, "a b"], { cwd: dir, env, timeout: 20_000 }), { code: 3, stdout: "a b\n" });
 });
 
 test("stop returns even if the cluster's output ends after its process", async (t) => {
