@@ -30,6 +30,15 @@ var guideClients = []string{"ioredis", "node-redis", "redis-py", "go-redis"}
 type access struct {
 	sentinels []string
 	ca, token string
+	// tokenFile is for a test that replaces the token. Without it, each client gets its own file.
+	tokenFile string
+}
+
+func (a access) saveToken(t testing.TB) (path string) {
+	path = cmp.Or(a.tokenFile, filepath.Join(t.TempDir(), "token"))
+	must(t, os.WriteFile(path+".new", []byte(a.token+"\n"), 0o600))
+	must(t, os.Rename(path+".new", path))
+	return path
 }
 
 func readText(t testing.TB, path string) string {
@@ -65,7 +74,7 @@ func TestGuidePrintsTheTestedGoCode(t *testing.T) {
 
 // forBusyMachine gives handshakes more time, and repeats a first connect that fails. Benchmarks run
 // the guide's code without these changes.
-var forBusyMachine = strings.NewReplacer("connectTimeout: 500", "connectTimeout: 1500", `"socket_timeout": 0.3`, `"socket_timeout": 1`,
+var forBusyMachine = strings.NewReplacer("connectTimeout: 500", "connectTimeout: 1500", `_timeout": 0.3`, `_timeout": 1`,
 	"await redis.connect();", "while (!(await redis.connect().catch(() => false)));")
 
 // code returns the guide's connection for a library.
@@ -81,8 +90,9 @@ func (a access) code(t testing.TB, library string, resends bool) string {
 	if _, isTest := t.(*testing.T); isTest {
 		code = forBusyMachine.Replace(code)
 	}
-	token := strconv.Quote(a.token)
-	return strings.NewReplacer("ca.crt", a.ca, "process.env.BALLAST_TOKEN", token, `os.environ["BALLAST_TOKEN"]`, token).Replace(code)
+	file := strconv.Quote(a.saveToken(t))
+	return strings.NewReplacer("ca.crt", a.ca, "process.env.BALLAST_TOKEN_FILE", file, `os.environ.get("BALLAST_TOKEN_FILE")`, file).
+		Replace(code)
 }
 
 // saveForNode saves a program where it finds the clients for Node.
@@ -124,7 +134,7 @@ func (a access) goRedisOptions(t testing.TB, resends bool) *redis.FailoverOption
 		must(t, err)
 		return n
 	}
-	options := failoverOptions(a.sentinels, []byte(readText(t, a.ca)), a.token)
+	options := failoverOptions(a.sentinels, []byte(readText(t, a.ca)), a.saveToken(t))
 	options.MaxRetries = number(`MaxRetries: (-?\d+)`)
 	options.PoolTimeout = time.Duration(number(`PoolTimeout: (\d+) \* time.Millisecond`)) * time.Millisecond
 	return options

@@ -169,7 +169,7 @@ func (a access) startShop(t *testing.T, library string) shop {
 	var send sender
 	switch library {
 	case "go-redis":
-		return goRedisShop(t, redis.NewFailoverClient(failoverOptions(a.sentinels, []byte(readText(t, a.ca)), a.token)))
+		return goRedisShop(t, redis.NewFailoverClient(failoverOptions(a.sentinels, []byte(readText(t, a.ca)), a.saveToken(t))))
 	case "redis-py":
 		send = startPython(t, a.code(t, library, true)+readText(t, "testdata/overload.py"))
 	default:

@@ -62,8 +62,13 @@ func connectGuideNode(library string) func(context.Context, *driver.Turn, target
 		if err != nil {
 			return nil, err
 		}
+		tokenFile := filepath.Join(filepath.Dir(to.CA), "guide.token")
+		if err := os.WriteFile(tokenFile, []byte(to.Token), 0o600); err != nil {
+			return nil, err
+		}
 		to.checkout = filepath.Join(to.checkout, "tests", "redis", "node") // it has the clients
 		cmd := exec.CommandContext(ctx, "node", "--max-semi-space-size=64", "--input-type=module", "-e", code+guideNodeCaller)
+		cmd.Env = append(cmd.Environ(), "BALLAST_TOKEN_FILE="+tokenFile)
 		return startLibrary(t, to, cmd, redisAddress)
 	}
 }
