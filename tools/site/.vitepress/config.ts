@@ -1,5 +1,5 @@
 // The pages in docs/ are written for GitHub. This makes a site of them as they are.
-import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { slug } from "github-slugger";
 import { defineConfig, type DefaultTheme, type MarkdownEnv, type MarkdownRenderer, type SiteConfig } from "vitepress";
@@ -13,6 +13,10 @@ function isPage(file: string): boolean {
   return file.startsWith(docs + path.sep) && file.endsWith(".md");
 }
 
+function inRepository(file: string): string {
+  return `${repository}/blob/main/${path.relative(root, file)}`;
+}
+
 /** Returns where a link of a page leads on the site. What is no page stays in the repository. */
 function target(page: string, link: string): string {
   if (/^([a-z]+:|#)/.test(link)) return link;
@@ -20,7 +24,7 @@ function target(page: string, link: string): string {
     const file = path.resolve(path.dirname(page), relative);
     if (!existsSync(file)) throw new Error(`${page} has a broken link: ${link}`);
     if (file === path.join(docs, "README.md")) return "/";
-    return isPage(file) ? relative : `${repository}/blob/main/${path.relative(root, file)}`;
+    return isPage(file) ? relative : inRepository(file);
   });
 }
 
@@ -91,6 +95,15 @@ function sidebar(): DefaultTheme.SidebarItem[] {
   }));
 }
 
+/** Returns a page's Markdown with links that work from anywhere on the site. Code stays as it is. */
+function forModels(page: string, base: string): string {
+  return read(page).replace(/```[^]*?```|`[^`]*`|(?<=\]\()(?![a-z]+:)([^)#]*)(?=[)#])/g, (code: string, relative?: string): string => {
+    if (relative === undefined) return code;
+    const file = path.resolve(docs, path.dirname(page), relative || path.basename(page));
+    return isPage(file) ? base + path.relative(docs, file) : inRepository(file);
+  });
+}
+
 /** Writes the menu as llms.txt, and every page as Markdown: by itself, and together in llms-full.txt. */
 function writeForModels({ outDir, pages, site }: SiteConfig): void {
   const index = [`# ${site.title}`, "", `> ${site.description}`, "", `[llms-full.txt](${site.base}llms-full.txt) has the text of all pages.`];
@@ -101,9 +114,9 @@ function writeForModels({ outDir, pages, site }: SiteConfig): void {
   writeFileSync(path.join(outDir, "llms.txt"), index.join("\n") + "\n");
 
   const inOrder = new Set(["README.md", ...menu().flatMap((section) => section.pages), ...pages]);
-  const texts = [...inOrder].map((page) => `<!-- docs/${page} -->\n\n${read(page)}`);
+  const texts = [...inOrder].map((page) => `<!-- docs/${page} -->\n\n${forModels(page, site.base)}`);
   writeFileSync(path.join(outDir, "llms-full.txt"), texts.join("\n"));
-  for (const page of inOrder) copyFileSync(path.join(docs, page), path.join(outDir, page));
+  for (const page of inOrder) writeFileSync(path.join(outDir, page), forModels(page, site.base));
 }
 
 export default defineConfig({
