@@ -36,7 +36,7 @@ func TestGuideConnectionsSurviveARenewedToken(t *testing.T) {
 	d.saveToken(t)
 	for _, address := range d.sentinels {
 		await(t, "the old secret has ended", func(context.Context) error {
-			return contains(old.ask(t, address, "GET balance:ioredis"), "expired")
+			return contains(old.ask(t, address, "GET balance:ioredis"), "NOAUTH")
 		})
 	}
 	awaitPayments(t, payers)
