@@ -110,7 +110,7 @@ func TestRefundOfAPart(t *testing.T) {
 			client.NewCapture(id, 180, client.WithReference("request-1")),
 		)
 	}
-	s.read("?q=request-1", "ann Hold 2.00", "ann Charge -1.80")
+	s.read("?q=request-1", "ann Charge -1.80", "!Hold")
 
 	const ofAnn, ofBob = 5, 9 // the captures
 	s.do(client.NewReversePart(ofAnn, 20), client.NewReverseAll(ofBob))

@@ -213,7 +213,10 @@ func TestNoPageIsSilentlyPartial(t *testing.T) {
 		try(address, texts...)
 	}
 	for _, form := range writersForms(charge) {
-		if strings.HasPrefix(form[0], "unfreeze") {
+		switch action, _, _ := strings.Cut(form[0], "?"); action {
+		case "end-suspension":
+			s.do(client.NewSetFrozen("ann", client.Suspended))
+		case "unfreeze":
 			s.do(client.NewSetFrozen("ann", client.DebitsFrozen))
 		}
 		try(form[0], form[1])
