@@ -25,9 +25,9 @@ func ChooseOrigin(others []History, own History, origin string) (History, error)
 	return fitting[0], nil
 }
 
-// began returns when a history was restored or recovered, as far as its epoch says: see
+// Began returns when a history was restored or recovered, as far as its epoch says: see
 // offline.nextEpoch. Epochs that only count up have small upper halves.
-func (h History) began() (_ time.Time, known bool) {
+func (h History) Began() (_ time.Time, known bool) {
 	const randomBits, highestCount = 10, 1000
 	hours, milliseconds := time.Duration(h.Epoch>>32), time.Duration(uint32(h.Epoch)>>randomBits)
 	return time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).Add((hours-1)*time.Hour + milliseconds*time.Millisecond), hours > highestCount
@@ -36,6 +36,6 @@ func (h History) began() (_ time.Time, known bool) {
 // outlasts reports whether a history still ran when another one began. An end in the future is that
 // of a test clock, and proves nothing.
 func outlasts(end Moment, next *Catalog) bool {
-	began, known := next.History.began()
+	began, known := next.History.Began()
 	return known && end.Time > began.UnixNano() && !end.inFuture() && !next.beginsWith(end)
 }

@@ -108,7 +108,7 @@ func (c *Catalog) Displaced(ctx context.Context, all []History) (displaced []*Ca
 // is unknown if the archive begins later, as it does after retention.
 func (c *Catalog) beginning() (_ Moment, known bool) {
 	if len(c.Bases) > 0 && c.Bases[0].Index > 0 {
-		began, known := c.History.began()
+		began, known := c.History.Began()
 		return c.Bases[0].Moment, known && c.Bases[0].Time <= began.UnixNano()
 	}
 	if i := slices.IndexFunc(c.Logs, func(l Log) bool { return l.End.Time > 0 }); i >= 0 && len(c.Bases) > 0 {

@@ -65,7 +65,7 @@ func (r *Run) PlanRestore(ctx context.Context, source string, flags []string) er
 	for _, h := range r.hosts {
 		r.addUpdate(h)
 	}
-	preface := advise(&request, recovery, source, backup != "")
+	preface := advise(&request, recovery, r.Dir, source, backup != "")
 	if !first.HasData {
 		r.add(first.name, "restore "+strings.Join(append([]string{source}, flags...), " "), func(ctx context.Context) error {
 			return r.restore(ctx, first, request, backup)
@@ -81,29 +81,29 @@ func (r *Run) PlanRestore(ctx context.Context, source string, flags []string) er
 	return nil
 }
 
-// advise tells ballastd restore how its report must name the source and the processor, and returns
-// the lines that come before that report. Only the archive or the old data can show what came after
-// a backup.
-func advise(request *hostinstall.Restore, plan clusterplan.Recovery, source string, isBackup bool) (lines []string) {
-	words := activity.ShellWord(source) + plan.IdentityFlags
-	switch {
-	case isBackup && plan.Archive.Target == "":
-		lines = append(lines, "warning: the backup cannot show later entries.")
-	case isBackup:
-		source = plan.Archive.Target
-		words = activity.ShellWord(source) + plan.IdentityFlags
+// advise tells ballastd restore how its report must name the sources, and returns the lines that
+// come before that report.
+func advise(request *hostinstall.Restore, plan clusterplan.Recovery, dir, source string, isBackup bool) (lines []string) {
+	words := "--plan " + activity.ShellWord(dir)
+	if source != plan.Archive.Target {
+		words = activity.ShellWord(source) + " " + words
 	}
-	if filepath.IsAbs(source) && (!isBackup || plan.Archive.Target != "") {
-		lines = append(lines, "The commands below read "+source+", so mount or copy the archive to that path on this machine.")
+	folder := source
+	if isBackup {
+		folder = plan.Archive.Target
+	}
+	switch {
+	case folder == "":
+		lines = append(lines, "warning: the backup cannot show later entries.")
+	case filepath.IsAbs(folder):
+		lines = append(lines, "The command below reads "+folder+", so mount or copy the archive to that path on this machine.")
 	}
 	request.Archive.Env = maps.Clone(request.Archive.Env)
 	if request.Archive.Env == nil {
 		request.Archive.Env = map[string]string{}
 	}
-	request.Archive.Env[restoreenv.Source], request.Archive.Env[restoreenv.Processor] = words, plan.ProcessorFlags
-	return append(lines, "Run the commands below where the members' port 7401 is reachable. If an old data directory is newer than "+
-		"their source, name that directory instead. First run:",
-		"  "+strings.Join(plan.Setup, "\n  "))
+	request.Archive.Env[restoreenv.Source] = words
+	return append(lines, "Run the command below where the members' port 7401 is reachable.")
 }
 
 // firstOfRestore returns the host that restores: the host of an interrupted run, or else one that

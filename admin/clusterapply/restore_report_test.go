@@ -22,7 +22,7 @@ func TestARestoredBackupIsComparedWithTheArchive(t *testing.T) {
 		must(t, err)
 		defer backup.Close()
 		var request hostinstall.Restore
-		preface := advise(&request, plan, "bank.backup", true)
+		preface := advise(&request, plan, "plan", "bank.backup", true)
 		restore := exec.CommandContext(t.Context(), program,
 			"restore", "-", "--data-dir", filepath.Join(t.TempDir(), "data"), "--cluster-id", uuid.NewString(), "--name", "n1")
 		restore.Stdin, restore.Stderr = backup, t.Output()
@@ -33,15 +33,12 @@ func TestARestoredBackupIsComparedWithTheArchive(t *testing.T) {
 		must(t, err)
 		return strings.Join(append(preface, string(text)), "\n")
 	}
-	got := report(clusterplan.Recovery{
-		Archive: clusterplan.Worker{Target: "/srv/archive"}, IdentityFlags: " --identity key", ProcessorFlags: " --processor https://a",
-	})
-	wantText(t, got, "ballast dropped list /srv/archive --identity key\n")
-	wantText(t, got, "ballast dropped apply /srv/archive --identity key --all --processor https://a\n")
+	got := report(clusterplan.Recovery{Archive: clusterplan.Worker{Target: "/srv/archive"}})
+	wantText(t, got, "ballast cluster finish-restore bank.backup --plan plan\n")
+	wantText(t, got, "reads /srv/archive")
 	if strings.Contains(got, "Start this member") || strings.Contains(got, "URL") {
 		t.Errorf("the member runs already, and the processor is known, but the report says:\n%s", got)
 	}
 	got = report(clusterplan.Recovery{})
-	wantText(t, got, "ballast dropped apply bank.backup --all\n")
 	wantText(t, got, "warning: the backup cannot show later entries")
 }

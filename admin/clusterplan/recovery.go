@@ -1,26 +1,29 @@
 package clusterplan
 
 import (
-	"maps"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/ballastdb/ballast/internal/workerkind"
-	"github.com/ballastdb/ballast/views/activity"
 )
 
 // Recovery has what a restore needs from a plan.
 type Recovery struct {
-	// Archive has the settings with which the archive is read, and Identities the files that
-	// decrypt it. The target is empty if the plan has no archive.
+	// Archive has the settings with which a host reads the archive, and Identities the files that
+	// decrypt it there. The target is empty if the plan has no archive.
 	Archive    Worker
 	Identities []string
-	// Setup has the shell commands that give ballast dropped its environment on this machine.
-	Setup []string
-	// IdentityFlags and ProcessorFlags are for ballast dropped. Each flag begins with a space.
-	IdentityFlags, ProcessorFlags string
+
+	// The other fields are for ballast cluster finish-restore, so their paths lead into the plan.
+
+	// Env has the variables with which workers reach the archive, the database and the cards.
+	Env           map[string]string
+	IdentityFiles []string
+	// Database is the sink's connection string, or empty. Schema is empty for the default.
+	Database, Schema string
+	// Processor has the values of the flags that name the top-up worker's handlers.
+	Processor map[string]string
 }
 
 // Recovery returns the settings for a restore of the plan in dir.
@@ -29,35 +32,43 @@ func (p Plan) Recovery(dir string) (r Recovery, err error) {
 	if err == nil {
 		workers, err = p.place(workers)
 	}
+	if err != nil {
+		return r, err
+	}
 	path := func(worker, file string) string {
-		return activity.ShellWord(filepath.Join(dir, p.folderOf(workers.hostsOf(worker, p.Hosts)[0]), "workers", worker, file))
-	}
-	topUp := workerkind.Of(workerkind.TopUp).Service
-	for _, name := range []string{topUp, TrialRestore} {
-		w, planned := workers[name]
-		if planned && len(w.Env) > 0 {
-			r.Setup = append(r.Setup, "set -a; . "+path(name, EnvironmentFile)+"; set +a")
+		if filepath.IsAbs(file) {
+			return file
 		}
-		for _, variable := range slices.Sorted(maps.Keys(w.Env)) {
-			if w.Files[w.Env[variable]] != nil { // such as AWS_CA_BUNDLE
-				r.Setup = append(r.Setup, "export "+variable+"="+path(name, w.Env[variable]))
+		return filepath.Join(dir, p.folderOf(workers.hostsOf(worker, p.Hosts)[0]), "workers", worker, file)
+	}
+	topUp, postgres := workerkind.Of(workerkind.TopUp).Service, workerkind.Of(workerkind.Postgres).Service
+	r.Env = map[string]string{}
+	for _, name := range []string{postgres, topUp, TrialRestore} {
+		for variable, value := range workers[name].Env {
+			if workers[name].Files[value] != nil { // such as AWS_CA_BUNDLE
+				value = path(name, value)
 			}
+			r.Env[variable] = value
 		}
 	}
-	r.Setup = append(r.Setup, ". "+activity.ShellWord(filepath.Join(dir, operatorFolder, "env")))
 	r.Archive = workers[TrialRestore]
 	for _, match := range regexp.MustCompile(`--identity[=\s]+(\S+)`).FindAllStringSubmatch(r.Archive.Flags, -1) {
-		file := activity.ShellWord(match[1])
-		if !filepath.IsAbs(match[1]) {
-			file = path(TrialRestore, match[1])
-		}
-		r.Identities, r.IdentityFlags = append(r.Identities, match[1]), r.IdentityFlags+" --identity "+file
+		r.Identities = append(r.Identities, match[1])
+		r.IdentityFiles = append(r.IdentityFiles, path(TrialRestore, match[1]))
+	}
+	sink := workers[postgres]
+	r.Database, r.Schema = sink.Target, sink.flag("schema")
+	for file := range sink.Files { // such as sslrootcert=ca.pem
+		r.Database = strings.ReplaceAll(r.Database, "="+file, "="+path(postgres, file))
 	}
 	if w, planned := workers[topUp]; planned {
-		r.ProcessorFlags = " --processor " + activity.ShellWord(w.Target) + " --secret-file " + path(topUp, secretFile)
+		r.Processor = map[string]string{"processor": w.Target, "secret-file": path(topUp, secretFile)}
 		if strings.Contains(w.Flags, "--allow-http") {
-			r.ProcessorFlags += " --allow-http"
+			r.Processor["allow-http"] = "true"
+		}
+		if file := w.flag("authorization-file"); file != "" {
+			r.Processor["authorization-file"] = path(topUp, file)
 		}
 	}
-	return r, err
+	return r, nil
 }

@@ -83,6 +83,7 @@ func (l *Loss) Apply(ctx context.Context, processor topup.Processor) error {
 		if item.Status == Refused && mayBeNeedless(item.Entry) {
 			item.set(Automatic, "")
 		}
+		l.leaveStandby(item)
 	}
 	return nil
 }
@@ -107,6 +108,8 @@ func (a *applier) applyMissing(ctx context.Context) error {
 func (a *applier) applyUnit(ctx context.Context, unit []*Item) error {
 	first := unit[0]
 	switch e := first.Entry; {
+	case first.Partial && e.GetTopUp() != nil: // its price may be missing, so the look-ups find it
+		return nil
 	case hasOutcome(e):
 		return a.endTopUp(ctx, first)
 	case a.isFirstLeaseOfOpenTopUp(e), e.GetTopUp().GetLease() == 1 && a.deadCards[e.GetTopUp().GetId()]:

@@ -7,9 +7,7 @@ package dropped
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/ballastdb/ballast/archive/oldhistory"
@@ -18,13 +16,6 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
-
-// Source is an old history.
-type Source interface {
-	Outline(ctx context.Context) (*oldhistory.Outline, error)
-	// Rest returns what follows the entry with a sequence number.
-	Rest(ctx context.Context, after uint64) (*oldhistory.Rest, error)
-}
 
 // Status says what has become of a dropped entry.
 type Status string
@@ -46,6 +37,8 @@ const (
 	Unreadable Status = "unreadable"
 	// Check: an operator must look at it, for the reason in its note.
 	Check Status = "check"
+	// Standby: its ledger is on standby, so another system has that money.
+	Standby Status = "standby"
 )
 
 // NeedsOperator reports whether the work is not done for an item with this status.
@@ -61,7 +54,8 @@ type Item struct {
 	NewSequence uint64
 	// unanswered marks a top-up of which nothing shows that it ever existed.
 	unanswered bool
-
+	// rebuilt means that Operation was made from Entry.
+	rebuilt bool
 	// endsRefund marks the second of a refund's two reversals, which has no id of its own.
 	endsRefund bool
 }
@@ -77,6 +71,14 @@ type Loss struct {
 	Shared uint64
 	Old    *oldhistory.Rest
 	Items  []*Item
+	// Histories and Tables have what each source has added, in the order of the sources.
+	Histories, Tables []*Copy
+	// State is the history that Old has its cards and tokens from, and StateTime the log time at
+	// its end. It is nil if all histories are damaged.
+	State     *Copy
+	StateTime int64
+	// Unsearched has the accounts whose top-ups after the old history's end have unknown ids.
+	Unsearched []string
 	// Precautions are the cluster's.
 	Precautions *ballastv1.GetPrecautionsResponse
 	// Patience is how long Apply repeats failed look-ups while none succeeds. LookedUp means that
@@ -86,34 +88,34 @@ type Loss struct {
 
 	client *client.Client
 	live   *live
+	// stateEnd is the last entry of State. endsInTables means that only tables have the last entry.
+	stateEnd     uint64
+	endsInTables bool
 	// lastChange has the last dropped change of each label, and lastKept the last that is not left
 	// out.
 	lastChange, lastKept map[label]*Item
 }
 
 // Find compares a cluster with an old history. It changes nothing.
-func Find(ctx context.Context, c *client.Client, source Source, leaveOut []Pattern) (*Loss, error) {
-	outline, err := source.Outline(ctx)
-	if err != nil {
-		return nil, err
-	}
+func Find(ctx context.Context, c *client.Client, sources Sources, leaveOut []Pattern) (_ *Loss, err error) {
 	loss := &Loss{client: c}
 	if loss.Precautions, err = c.Operator().Precautions(ctx); err != nil {
 		return nil, err
 	}
-	if loss.Shared, err = lastShared(ctx, c, outline); err != nil {
-		return nil, err
-	}
-	if loss.Old, err = source.Rest(ctx, loss.Shared); err != nil {
+	if err := loss.read(ctx, sources); err != nil {
 		return nil, err
 	}
 	loss.classify()
 	loss.holdBackParts()
+	loss.linkRebuilt()
 	if err := leave(loss.Items, leaveOut); err != nil {
 		return nil, err
 	}
 	loss.findLabelChanges()
 	loss.live = newLive(c, loss.Shared, loss.Items)
+	if err := loss.live.readStandby(ctx); err != nil {
+		return nil, err
+	}
 	if err := loss.live.catchUp(ctx); err != nil {
 		return nil, err
 	}
@@ -122,46 +124,6 @@ func Find(ctx context.Context, c *client.Client, source Source, leaveOut []Patte
 		loss.checkLostValues(item)
 	}
 	return loss, nil
-}
-
-// entries is what lastShared needs of a client.
-type entries interface {
-	Entry(ctx context.Context, sequence uint64, options ...client.ReadOption) (*ballastv1.Entry, error)
-}
-
-// lastShared returns the last readable entry that the cluster has in common with an old history.
-func lastShared(ctx context.Context, c entries, old *oldhistory.Outline) (uint64, error) {
-	low, high := old.After, old.After+uint64(len(old.Marks))
-	expired := false // the cluster does not have entry low any more
-	for low < high {
-		half := high - (high-low)/2
-		readable := slices.IndexFunc(old.Marks[half-old.After-1:high-old.After], func(m uint64) bool { return m != oldhistory.Unreadable })
-		if readable < 0 {
-			high = half - 1
-			continue
-		}
-		middle := half + uint64(readable)
-		e, err := c.Entry(ctx, middle)
-		if err != nil && !errors.Is(err, client.ErrUnknownEntry) && !errors.Is(err, client.ErrExpired) {
-			return 0, err
-		}
-		mark := oldhistory.Mark(e.GetLogTime(), e.GetOperationId(), e.GetAmount(), e.GetDebitPosted(), e.GetCreditPosted())
-		if errors.Is(err, client.ErrExpired) || err == nil && mark == old.Marks[middle-old.After-1] {
-			low = middle
-			expired = err != nil
-		} else {
-			high = half - 1
-		}
-	}
-	if expired {
-		return 0, fmt.Errorf("the cluster's entries up to %d have expired, and none of its later entries is in the old history: "+
-			"cannot tell which entries are missing, or whether the old history belongs to this cluster", low)
-	}
-	if low == old.After && len(old.Marks) > 0 {
-		return 0, fmt.Errorf("the cluster has none of the old history's entries, which begin with number %d: "+
-			"check that the endpoints are those of the restored cluster", old.After+1)
-	}
-	return low, nil
 }
 
 // classify makes the items, and gives each the operation that would bring it back.
@@ -179,17 +141,20 @@ func (l *Loss) classify() {
 		switch {
 		case step.Unreadable():
 			item.Status = Unreadable
+		case step.Partial && isAsked(step.Entry) && (step.Entry.GetTopUp() == nil || isPayment(step.Entry)):
+			item.set(NotRebuilt, "the tables are those of an older sink, which has not recorded all of it: enter it by hand")
 		case isPayment(step.Entry):
 		case item.endsRefund && reversal.Operation != nil:
 			item.Status = Automatic
 		case item.endsRefund:
-			item.set(NotRebuilt, "it is the second entry of a refund that the old log does not have any more: enter it by hand")
+			item.set(NotRebuilt, "it is the second entry of a refund whose operation no source has: enter it by hand")
 		case isBookkeeping(step.Entry), !isAsked(step.Entry) || step.Entry.GetTopUp() != nil || i > 0 && l.Old.Steps[i-1].Entry.GetExcess() > 0:
 			item.Status = Automatic
 		case step.Operation != nil:
 		default:
-			if item.Operation = rebuild(step.Entry); item.Operation == nil {
-				item.set(NotRebuilt, "the old log does not have its operation any more: enter it by hand")
+			item.Operation = rebuild(step.Entry)
+			if item.rebuilt = item.Operation != nil; !item.rebuilt {
+				item.set(NotRebuilt, "no source has its operation, and its entry does not say enough: enter it by hand")
 			}
 		}
 	}
@@ -271,6 +236,9 @@ func (l *Loss) compare(item *Item, status Status) {
 		item.set(Check, "entry %d has its id, but moved %s", now.GetSequence(), money(moved, old))
 	case now.GetUncharged() != old.GetUncharged():
 		item.set(Check, "entry %d has its id, but left %s uncharged", now.GetSequence(), money(now.GetUncharged(), old))
+	case status == Applied && item.Status == Missing && l.spentSparedGrant(item, now):
+		item.set(Check, "entry %d has drawn from a grant, but the original had not, perhaps because of no_grants: correct that by hand",
+			now.GetSequence())
 	case item.Status != Present:
 		item.Status = status
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -58,6 +59,8 @@ type live struct {
 	// change while its entries are read.
 	prorated  map[uint64]*proration
 	prorating *proration
+	// standby says of each ledger whether it is on standby.
+	standby map[string]bool
 	// time is the log time of the newest entry.
 	time int64
 }
@@ -79,7 +82,7 @@ func newLive(c *client.Client, after uint64, items []*Item) *live {
 		dropped: map[string]uint64{}, settings: map[setting]*ballastv1.Entry{}, expired: map[string]int64{}, carried: map[string]int64{},
 		stoodIn: map[string]int64{}, openStandIns: map[string]bool{}, captures: map[string][]*ballastv1.Entry{}, endedHolds: map[string]bool{},
 		refunded: map[uint64]int64{}, prorated: map[uint64]*proration{}, shared: after, lapses: map[string][]Lapse{},
-		labels: map[label]labelChange{}, finalDeclines: map[string]*ballastv1.Entry{},
+		labels: map[label]labelChange{}, finalDeclines: map[string]*ballastv1.Entry{}, standby: map[string]bool{},
 	}
 	for _, item := range slices.Backward(items) {
 		l.dropped[item.Entry.GetOperationId()] = item.Entry.GetSequence()
@@ -123,6 +126,9 @@ func (l *live) see(e *ballastv1.Entry) {
 	}
 	if e.GetTopUp().GetFinal() && !own {
 		l.finalDeclines[e.GetCreditAccount()] = e
+	}
+	if e.GetFreeze() != nil && limits.StandbyLedger(e.GetCreditAccount()) != "" {
+		l.standby[e.GetLedger()] = e.GetFreeze().GetFrozen()
 	}
 	l.time = e.GetLogTime()
 	l.seeHold(e)

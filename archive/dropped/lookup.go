@@ -26,9 +26,10 @@ const (
 // its end, and those that the old cluster may have made after it. It adds an item for each that the
 // processor knows or may know.
 func (a *applier) finishTopUps(ctx context.Context) error {
-	if err := a.flush(ctx); err != nil {
+	if err := a.sync(ctx); err != nil {
 		return err
 	}
+	cards := a.Cards()
 	ledgers, err := a.client.Ledgers(ctx)
 	if err != nil {
 		return err
@@ -37,10 +38,10 @@ func (a *applier) finishTopUps(ctx context.Context) error {
 	for _, l := range ledgers {
 		currencies[l.GetName()] = l.GetAsset()
 	}
-	found := make([][]*Item, len(a.Old.Cards))
-	failures := make([]error, len(a.Old.Cards))
+	found := make([][]*Item, len(cards))
+	failures := make([]error, len(cards))
 	untried, err := inRounds(ctx, len(found), a.Patience, func(i int) bool {
-		card := a.Old.Cards[i]
+		card := cards[i]
 		found[i], failures[i] = a.lookUp(ctx, card, currencies[card.Ledger])
 		return failures[i] == nil
 	})

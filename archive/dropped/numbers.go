@@ -37,6 +37,23 @@ func (l *Loss) guardNumbers(ctx context.Context) error {
 	return l.client.Operator().SetLostNumbers(ctx, &ballastv1.SetLostNumbersRequest{After: &l.Shared, Highest: math.MaxUint64})
 }
 
+// StoppedEarly reports whether the restore was told to stop before the dropped entries.
+func (l *Loss) StoppedEarly() bool {
+	return slices.ContainsFunc(l.Precautions.GetLostNumbers(), func(n *ballastv1.LostNumbers) bool {
+		return n.GetAfter() == l.Shared && n.GetStoppedEarly()
+	})
+}
+
+// CanBeWhole reports whether an undamaged history has the last dropped entry. Tables always lag.
+func (l *Loss) CanBeWhole() bool { return l.State != nil && l.stateEnd == l.end() && !l.Incomplete() }
+
+// EndGuard lets numbers above the old history's end work without made_by. Call it only if the old
+// cluster is known to have written nothing later. What that history had left in doubt stays so.
+func (l *Loss) EndGuard(ctx context.Context) error {
+	highest := max(l.end(), l.Old.HighestLost)
+	return l.client.Operator().SetLostNumbers(ctx, &ballastv1.SetLostNumbersRequest{After: &l.Shared, Highest: highest})
+}
+
 // addMadeBy tells the cluster that the number in a reversal or a chargeback is one of its own.
 func (a *applier) addMadeBy(ctx context.Context, op *ballastv1.Operation) error {
 	sequence := cmp.Or(op.GetReverse().GetSequence(), op.GetChargeback().GetSequence())

@@ -8,7 +8,7 @@ import (
 )
 
 // rebuild returns an operation with the effect that an entry records, or nil. It is for entries
-// whose log is gone. An entry does not show its atomic group or its conditions.
+// whose log is gone, or that only tables have. An entry does not show its conditions.
 func rebuild(e *ballastv1.Entry) *ballastv1.Operation {
 	op := &ballastv1.Operation{Id: e.GetOperationId(), EventTime: e.GetEventTime(), Code: e.GetCode(), Reference: e.GetReference()}
 	if rebuildCharge(op, e) || rebuildMovement(op, e) || rebuildCredit(op, e) || rebuildChange(op, e) {

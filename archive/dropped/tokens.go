@@ -32,9 +32,9 @@ func (l *Loss) Tokens(ctx context.Context) (t Tokens, err error) {
 		return t, err
 	}
 	// The old cluster may have run on beside this one. It never knew a token that was made here.
-	parted := l.Old.Time
+	parted := l.StateTime
 	if i := slices.IndexFunc(l.Old.Steps, func(s oldhistory.Step) bool { return !s.Unreadable() }); i >= 0 {
-		parted = l.Old.Steps[i].Entry.GetLogTime()
+		parted = min(parted, l.Old.Steps[i].Entry.GetLogTime())
 	}
 	for _, token := range live {
 		newest, kept := l.oldSecret(token.GetName(), token.GetCreated(), token.GetExpires())

@@ -143,6 +143,9 @@ func (a *applier) keepOpen(ctx context.Context, item *Item) error {
 // asked.
 func (a *applier) replace(ctx context.Context, item *Item, credit bool) error {
 	id, account := item.Entry.GetTopUp().GetId(), item.Entry.GetCreditAccount()
+	if a.live.standby[item.Entry.GetLedger()] {
+		return nil
+	}
 	policy, err := a.client.GetTopUpPolicy(ctx, account)
 	if err != nil && !errors.Is(err, client.ErrNoTopUpPolicy) {
 		return err

@@ -40,6 +40,8 @@ type Rest struct {
 	Time int64
 	// ClusterVersion is the version at its end.
 	ClusterVersion uint32
+	// HighestLost is the highest number that its own earlier restores have left in doubt, or 0.
+	HighestLost uint64
 	// Cards and Tokens are those of the state at its end. They are empty if Damage.EndUnknown.
 	Cards  []Card
 	Tokens []Token
@@ -81,6 +83,8 @@ type Step struct {
 	// Payment names the card of the entry's top-up. It is empty if the state at the history's end
 	// has forgotten that top-up.
 	Payment string
+	// Partial means that Entry comes from tables whose sink has not recorded all of it.
+	Partial bool
 }
 
 // Unreadable reports whether the step only keeps the place of an entry that cannot be read. Its
@@ -164,7 +168,7 @@ func (r *Rest) Write(w io.Writer) error {
 		}
 		if len(part) == 0 {
 			return errors.Join(encoder.Encode(r.Time), encoder.Encode(r.Cards), encoder.Encode(r.Tokens), encoder.Encode(r.Damage),
-				encoder.Encode(r.Labels), encoder.Encode(r.StaffLimits), encoder.Encode(r.ClusterVersion))
+				encoder.Encode(r.Labels), encoder.Encode(r.StaffLimits), encoder.Encode(r.ClusterVersion), encoder.Encode(r.HighestLost))
 		}
 		steps = steps[len(part):]
 	}
@@ -180,7 +184,7 @@ func (r *Rest) Read(from io.Reader) error {
 		}
 		if len(part) == 0 {
 			return errors.Join(decoder.Decode(&r.Time), decoder.Decode(&r.Cards), decoder.Decode(&r.Tokens), decoder.Decode(&r.Damage),
-				decoder.Decode(&r.Labels), decoder.Decode(&r.StaffLimits), decoder.Decode(&r.ClusterVersion))
+				decoder.Decode(&r.Labels), decoder.Decode(&r.StaffLimits), decoder.Decode(&r.ClusterVersion), decoder.Decode(&r.HighestLost))
 		}
 		for _, encoded := range part {
 			step := Step{Entry: &ballastv1.Entry{}, Payment: encoded.Payment}

@@ -86,7 +86,7 @@ var mixUps = []mixUp{
 	{"sink postgres", "connect", "a database", matching("Redis", `^rediss?://`), "To read from Redis, use ballast import redis --connect"},
 	{"import redis,redis move run", "connect", "Redis", matching("PostgreSQL", `^postgres(ql)?://`), "Use ballast sink postgres --connect"},
 	{"archive verify", "until", aTime.name, aNumber, "Use --until-sequence"},
-	{"history fill,dropped list,dropped apply", "until", aTime.name, aNumber, "Give --until the time of that entry"},
+	{"history fill,dropped list,dropped apply,cluster finish-restore", "until", aTime.name, aNumber, "Give --until the time of that entry"},
 	{"topup policy", "expires", aDuration.name, aTime, "For credit that ends at a time, use ballast grant create --expires"},
 	{"topup settle", "lease", "the number of a lease", aDuration, "To set how long a lease lasts, use ballast topup lease --for"},
 	{"clock advance", "to", aTime.name, aDuration, "Leave out --to, as in: ballast clock advance 14d"},

@@ -120,7 +120,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		root, "Cluster",
 		clustercmd.NewStatusCommand(a),
 		clustercmd.NewConsoleCommand(a),
-		clustercmd.NewClusterCommand(a),
+		clustercmd.NewClusterCommand(a, archivecmd.NewFinishRestoreCommand(a, workercmd.OptionalProcessor)),
 		clustercmd.NewMembersCommand(a),
 		clustercmd.NewLeaderCommand(a),
 		clustercmd.NewSettingsCommand(a),

@@ -244,8 +244,8 @@ func (t *recoveryText) sayAfterRecovery(done offline.Done) {
 		source = t.target
 	}
 	t.say("3. before callers and top-up workers come back, get back what can be found, also the payments of cards:")
-	t.say("   ballast dropped apply %s --all --processor URL", activity.ShellWord(source))
-	t.say("   URL is that of your top-up workers. If you have none, give no --processor.")
+	t.say("   ballast cluster finish-restore %s --all --processor URL", activity.ShellWord(source))
+	t.say("   URL is that of your top-up workers. If you have none, give no --processor. Add --postgres with your sink's database.")
 }
 
 func (t *recoveryText) sayAfterSetAside(start string) {

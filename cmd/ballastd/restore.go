@@ -117,15 +117,14 @@ func (f *restoreFlags) restore(cmd *cobra.Command, io stdio, source string) erro
 	}
 	from := activity.ShellWord(source)
 	if source == "-" {
-		from = "- < BACKUP_FILE"
+		from = "- --yes < BACKUP_FILE"
 	}
 	for _, file := range f.archive.identities {
 		from += " --identity " + activity.ShellWord(file)
 	}
-	next := nextSteps{source: from, processor: " --processor URL"}
+	next := nextSteps{source: from}
 	if words, forPlan := io.lookupEnv(restoreenv.Source); forPlan {
 		next = nextSteps{source: words, forPlan: true}
-		next.processor, _ = io.lookupEnv(restoreenv.Processor)
 	}
 	_, err = fmt.Fprint(io.out, restoredText(restored, options, until, next))
 	return failed(err)
@@ -177,11 +176,11 @@ func (f *restoreFlags) options(io stdio) (*config.Loaded, offline.RestoreOptions
 	return loaded, o, nil
 }
 
-// nextSteps has the parts of the commands that follow a restore.
+// nextSteps has the parts of the command that follows a restore.
 type nextSteps struct {
-	// source names the archive or the backup. processor has flags, each after a space.
-	source, processor string
-	// forPlan means that ballast cluster restore starts the member, and knows the processor.
+	// source has the words that name the archive, the backup or the plan.
+	source string
+	// forPlan means that ballast cluster restore starts the member, and knows the workers.
 	forPlan bool
 }
 
@@ -223,12 +222,11 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		say("  hold %q of %s on account %q", h.ID, amount.Format(h.Remaining, uint32(h.Scale)), h.Account)
 	}
 	if r.TokensOff > 0 {
-		say("%s off, because one may have been revoked since. ballast dropped apply says what to do with each token.",
+		say("%s off, because one may have been revoked since. The command below asks about them.",
 			render.Count(r.TokensOff, "token is", "tokens are"))
 	}
-	isServed := r.ClusterVersion >= feature.OldestServed
-	if !isServed {
-		say("warning: %s. The first command below cannot be undone: read docs/runbooks/version-not-served.md.",
+	if r.ClusterVersion < feature.OldestServed {
+		say("warning: %s. The command below asks for the raise, which cannot be undone: read docs/runbooks/version-not-served.md.",
 			feature.NotServed(r.ClusterVersion))
 	}
 	when := "Start this member. Then, before callers and workers use it"
@@ -236,23 +234,19 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		when = "Before callers and workers use the cluster"
 	}
 	say("Later entries are dropped, including freezes and paid top-ups. %s, run:", when)
-	if !isServed {
-		say("  %s", feature.RaiseCommand)
-	}
-	say("  ballast dropped list %s", next.source)
 	if until == (archive.Until{}) {
-		say("  ballast dropped apply %s --all%s", next.source, next.processor)
-	} else { // an earlier moment is chosen to drop a mistake, which --all would repeat
-		say("  ballast dropped apply %s --leave-out MISTAKE%s", next.source, next.processor)
+		say("  ballast cluster finish-restore %s", next.source)
+	} else { // an earlier moment is chosen to drop a mistake
+		say("  ballast cluster finish-restore %s --leave-out MISTAKE", next.source)
 		say("MISTAKE selects the entries that must not come back, such as 'id=job-*'.")
 	}
-	say("If an old member's data directory is newer, give that directory as the source instead.")
+	say("If you have old members' data directories, name them too, because they may be newer.")
 	if !next.forPlan {
-		say("URL is that of your top-up workers. If you have none, give no --processor.")
+		say("Add --processor with the URL of your top-up workers, and --postgres with your sink's database.")
 	}
 	if r.WorkersWait {
-		say("This cluster may be a copy, so it charges no card and sends no webhook. If it replaces production, end with:")
-		say("  ballast token confirm --allow-workers")
+		say("This cluster may be a copy, so it charges no card and sends no webhook. The command above asks whether it replaces " +
+			"production. To allow workers later, run: ballast token confirm --allow-workers")
 	}
 	if r.ExpirySuspended {
 		say("journal_retention_time is suspended: old entries stay until you allow workers, or set the retention again.")

@@ -9,13 +9,11 @@ import (
 	"github.com/ballastdb/ballast/server/offline"
 )
 
-func TestTheRestoreOfOldDataBeginsWithTheRaise(t *testing.T) {
-	for version, first := range map[uint32]string{
-		feature.OldestServed - 1: feature.RaiseCommand, feature.OldestServed: "ballast dropped list",
-	} {
+func TestTheRestoreOfOldDataWarnsOfTheRaise(t *testing.T) {
+	for version, warns := range map[uint32]bool{feature.OldestServed - 1: true, feature.OldestServed: false} {
 		text := restoredText(&offline.Restored{ClusterVersion: version}, offline.RestoreOptions{}, archive.Until{}, nextSteps{})
-		if !strings.Contains(text, "run:\n  "+first) {
-			t.Errorf("at version %d, the first command is not %s:\n%s", version, first, text)
+		if !strings.Contains(text, "run:\n  ballast cluster finish-restore") || strings.Contains(text, "cannot be undone") != warns {
+			t.Errorf("at version %d, the restore says:\n%s", version, text)
 		}
 	}
 }

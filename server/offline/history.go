@@ -72,6 +72,7 @@ func RestOf(ctx context.Context, h History, after uint64) (*oldhistory.Rest, err
 		entries = place(entries, end-after-1, nil)
 	}
 	rest := &oldhistory.Rest{Time: state.LogTime(), ClusterVersion: state.ClusterVersion(), Damage: h.Damage()}
+	rest.HighestLost = state.Precautions().HighestLost()
 	for i, e := range entries {
 		step := oldhistory.Step{Entry: &ballastv1.Entry{Sequence: after + 1 + uint64(i)}}
 		if e != nil {

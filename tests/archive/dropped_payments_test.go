@@ -34,6 +34,8 @@ func (h oldHistory) read(ctx context.Context, decode func(io.Reader) error, flag
 	return decode(bytes.NewReader(out))
 }
 
+func (h oldHistory) String() string { return h.args[0] }
+
 func (h oldHistory) Outline(ctx context.Context) (*oldhistory.Outline, error) {
 	outline := &oldhistory.Outline{}
 	return outline, h.read(ctx, outline.Read)
@@ -70,7 +72,8 @@ func TestAWorkerSettlesWhileApplyRuns(t *testing.T) {
 	c, err := client.New(b.cluster.Endpoints(), client.WithTimeout(patience), client.WithDialOptions(grpc.WithChainUnaryInterceptor(worker)))
 	must(t, err)
 	defer c.Close()
-	loss, err := dropped.Find(b.ctx, c, oldHistory{b, []string{target, "--history", b.cluster.ID.String() + ".0"}}, nil)
+	old := oldHistory{b, []string{target, "--history", b.cluster.ID.String() + ".0"}}
+	loss, err := dropped.Find(b.ctx, c, dropped.Sources{Histories: []dropped.Source{old}}, nil)
 	must(t, err)
 	must(t, loss.Apply(b.ctx, nil))
 	if !settled {

@@ -140,7 +140,6 @@ func TestDroppedEntriesComeBack(t *testing.T) {
 			case "backup":
 				source = filepath.Join(t.TempDir(), "backup")
 				b.run(0, []string{"ballast", "--timeout", "2m", "backup", source})
-				leaveOut = append(leaveOut, "--leave-out", "id=beside-job")
 				code = 1
 				open["caps"] = "not_rebuilt"
 			}

@@ -368,10 +368,9 @@ func TestTheAdviceAfterARestoreFromStandardInput(t *testing.T) {
 	m := b.cluster.Member(1)
 	said := shell(fmt.Sprintf("ballastd restore - --config %s --cluster-id %s --name %s < BACKUP_FILE", configOf(m), b.cluster.ID, m.Name))
 	b.start(m)
-	for _, advice := range []string{`ballast dropped list .*`, `ballast dropped apply .* --all`} {
-		if out := shell(regexp.MustCompile(advice).FindString(said) + " --timeout 2m"); !strings.Contains(out, "a backup cannot show") {
-			t.Errorf("%s: %s", advice, out)
-		}
+	advice := regexp.MustCompile(`ballast cluster finish-restore .*`).FindString(said)
+	if out := shell(advice + " --timeout 2m"); !strings.Contains(out, "a backup cannot show") {
+		t.Errorf("%s: %s", advice, out)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
 		t.Errorf("temporary files are left: %v %v", left, err)

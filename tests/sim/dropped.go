@@ -44,7 +44,7 @@ func (w *world) applyAbandoned(dir string) {
 
 // applyLoss fails if an entry needs the operator, unless its kind may be left out.
 func (w *world) applyLoss(ctx context.Context, history offline.History, mayLeaveOut ...ballastv1.EntryKind) error {
-	loss, err := dropped.Find(ctx, w.client, oldHistory{history}, nil)
+	loss, err := dropped.Find(ctx, w.client, dropped.Sources{Histories: []dropped.Source{oldHistory{history}}}, nil)
 	if err != nil {
 		return err
 	}
@@ -64,6 +64,8 @@ func (w *world) applyLoss(ctx context.Context, history offline.History, mayLeave
 
 // oldHistory is a dropped.Source.
 type oldHistory struct{ history offline.History }
+
+func (oldHistory) String() string { return "the old history" }
 
 func (h oldHistory) Outline(ctx context.Context) (*oldhistory.Outline, error) {
 	return offline.OutlineOf(ctx, h.history)

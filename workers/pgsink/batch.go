@@ -119,6 +119,20 @@ func (b *batch) add(e *ballastv1.Entry) error {
 	case ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED:
 		b.open(e, e.GetCreditAccount())
 	}
+	b.post(e)
+	if e.GetHold() != nil {
+		b.hold(e)
+	}
+	b.applyToGrants(e)
+	b.setTerms(e)
+	if e.GetTopUp() != nil {
+		return b.topUp(e)
+	}
+	return nil
+}
+
+// post applies what an entry says about its accounts.
+func (b *batch) post(e *ballastv1.Entry) {
 	if account := e.GetDebitAccount(); account != "" {
 		c := b.change(e, account)
 		c.posted = numeric(e.GetDebitPosted(), e.GetScale())
@@ -133,17 +147,12 @@ func (b *batch) add(e *ballastv1.Entry) error {
 	for _, spender := range e.GetSpenders() {
 		b.change(e, spender)
 	}
-	if e.GetHold() != nil {
-		b.hold(e)
-	}
+}
+
+func (b *batch) applyToGrants(e *ballastv1.Entry) {
 	b.grants.add(e)
 	b.setGrantExtras(e)
 	b.addToGrant(e)
-	b.setTerms(e)
-	if e.GetTopUp() != nil {
-		return b.topUp(e)
-	}
-	return nil
 }
 
 func (b *batch) open(e *ballastv1.Entry, id string) {

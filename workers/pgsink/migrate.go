@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -45,6 +46,8 @@ var (
 	chargePass   = pass{version: 7, since: feature.Charges, ddl: ddl7, column: "charges_after", complete: (*batch).completeCharge}
 
 	suspensionPass = pass{version: 8, since: feature.Suspensions, ddl: ddl8, column: "suspensions_after", complete: (*batch).completeVersion11}
+
+	passes = []pass{creditPass, callerPass, additionPass, codePass, chargePass, suspensionPass}
 )
 
 // lockForMigration keeps writers and vacuums out, but no reader, so it may wait for long. The
@@ -56,7 +59,7 @@ const lockForMigration = `
 
 // migrate does the first step, for tables of an older version.
 func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) error {
-	passes := []pass{creditPass, callerPass, additionPass, codePass, chargePass, suspensionPass}[from-oldestSchemaVersion:]
+	passes := passes[from-oldestSchemaVersion:]
 	if _, err := tx.Exec(ctx, d.in(lockForMigration)); err != nil {
 		return d.explainMigration(err, from)
 	}
@@ -92,6 +95,37 @@ func (d *database) explainMigration(err error, from int) error {
 	return fmt.Errorf("%w: schema %s has version %d, and only the owner of its tables can migrate them: "+
 		"run the sink once as the owner, then give the sink's usual role its rights on any new tables: %w",
 		ErrOtherVersion, d.schema, from, err)
+}
+
+// completePasses does the second step, or what is left of it.
+func (s *sink) completePasses(ctx context.Context, d *database) error {
+	if err := s.reread(ctx, d); err != nil {
+		return err
+	}
+	if err := s.rereadCallers(ctx, d); err != nil {
+		return err
+	}
+	if err := s.rereadAdditions(ctx, d); err != nil {
+		return err
+	}
+	if err := s.rereadKept(ctx, d, codePass, "group_place, other_debt"); err != nil {
+		return err
+	}
+	if err := s.rereadKept(ctx, d, chargePass, "uncharged"); err != nil {
+		return err
+	}
+	return s.rereadKept(ctx, d, suspensionPass, "suspended")
+}
+
+// versionBefore returns the version before the first pass that is not over. columns are those of
+// position that are not null.
+func versionBefore(columns []string) int {
+	for _, p := range passes {
+		if slices.Contains(columns, p.column) {
+			return p.version - 1
+		}
+	}
+	return SchemaVersion
 }
 
 // progress returns the entry up to which a pass is done. ok is false if the pass is over.

@@ -64,18 +64,7 @@ type Config struct {
 	Standby func(bool)
 }
 
-// Pauses between sessions while the database is unavailable.
-const (
-	firstPause = 100 * time.Millisecond
-	maxPause   = 5 * time.Second
-)
-
-// repeatReason is how often the log says again what the sink waits for.
-const repeatReason = time.Minute
-
-// Run keeps the tables up to date until ctx ends or, with Once, until they are complete. It waits
-// for a database that is temporarily unavailable, and returns an error only if a person has to act.
-func Run(ctx context.Context, feed Feed, c Config) error {
+func (c Config) withDefaults() Config {
 	if c.Batch == 0 {
 		c.Batch = 5000
 	}
@@ -97,6 +86,22 @@ func Run(ctx context.Context, feed Feed, c Config) error {
 	if c.Progress == nil {
 		c.Progress = func(uint64, uint64) {}
 	}
+	return c
+}
+
+// Pauses between sessions while the database is unavailable.
+const (
+	firstPause = 100 * time.Millisecond
+	maxPause   = 5 * time.Second
+)
+
+// repeatReason is how often the log says again what the sink waits for.
+const repeatReason = time.Minute
+
+// Run keeps the tables up to date until ctx ends or, with Once, until they are complete. It waits
+// for a database that is temporarily unavailable, and returns an error only if a person has to act.
+func Run(ctx context.Context, feed Feed, c Config) error {
+	c = c.withDefaults()
 	s := &sink{config: c, feed: feed, id: rand.Int64()} // the id is no secret
 	pause := firstPause
 	for {
@@ -195,22 +200,7 @@ func (s *sink) session(ctx context.Context) (wrote bool, err error) {
 	s.opened = true
 	s.config.Standby(false)
 	defer func() { _ = d.close(s.config.Timeout) }() // everything was committed, or must not be
-	if err := s.reread(ctx, d); err != nil {
-		return false, err
-	}
-	if err := s.rereadCallers(ctx, d); err != nil {
-		return false, err
-	}
-	if err := s.rereadAdditions(ctx, d); err != nil {
-		return false, err
-	}
-	if err := s.rereadKept(ctx, d, codePass, "group_place, other_debt"); err != nil {
-		return false, err
-	}
-	if err := s.rereadKept(ctx, d, chargePass, "uncharged"); err != nil {
-		return false, err
-	}
-	if err := s.rereadKept(ctx, d, suspensionPass, "suspended"); err != nil {
+	if err := s.completePasses(ctx, d); err != nil {
 		return false, err
 	}
 	begun := d.at.Sequence
@@ -309,7 +299,8 @@ func explained(err error, d *database) error {
 	if !errors.As(err, &status) || status.Reason != ballastv1.Reason_REASON_OTHER_HISTORY {
 		return fmt.Errorf("the feed cannot continue after entry %d, the last entry in schema %s: %w", d.at.Sequence, d.schema, err)
 	}
-	return fmt.Errorf("%w: the feed cannot continue after entry %d, the last entry in schema %s: %w; create the tables again (--create) "+
-		"in another schema",
+	return fmt.Errorf("%w: the feed cannot continue after entry %d, the last entry in schema %s: %w. After a restore, these tables "+
+		"may have the only copy of the last entries: give them to ballast cluster finish-restore. Otherwise create the tables again "+
+		"(--create) in another schema",
 		ErrOtherCluster, d.at.Sequence, d.schema, err)
 }

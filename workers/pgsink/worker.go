@@ -17,11 +17,7 @@ import (
 // DATABASE.SCHEMA, with the certificate and the state of w.
 func RunWorker(ctx context.Context, cluster *client.Client, heartbeat time.Duration, c Config, w workers.Worker) error {
 	from := clientFeed{cluster, heartbeat}
-	c.Codes = func(ctx context.Context, ledger string) (client.Codes, error) { return cluster.Codes(ctx, ledger) }
-	c.Accounts = func(ctx context.Context, ids []string) ([]*ballastv1.Account, error) {
-		answer, err := cluster.Accounts(ctx, ids)
-		return answer.GetAccounts(), err
-	}
+	c.readFrom(cluster)
 	if c.Once {
 		return Run(ctx, from, c)
 	}
@@ -34,6 +30,15 @@ func RunWorker(ctx context.Context, cluster *client.Client, heartbeat time.Durat
 	w.Logger = c.Logger
 	w.Work = func(ctx context.Context) error { return Run(ctx, Current{from, from.leaderAnswers}, c) }
 	return workers.Run(ctx, cluster, w)
+}
+
+// readFrom lets the sink ask a cluster for what entries do not have.
+func (c *Config) readFrom(cluster *client.Client) {
+	c.Codes = func(ctx context.Context, ledger string) (client.Codes, error) { return cluster.Codes(ctx, ledger) }
+	c.Accounts = func(ctx context.Context, ids []string) ([]*ballastv1.Account, error) {
+		answer, err := cluster.Accounts(ctx, ids)
+		return answer.GetAccounts(), err
+	}
 }
 
 // ReportTo makes the sink with this configuration report to a monitor.

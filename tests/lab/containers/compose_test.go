@@ -118,7 +118,7 @@ func TestCompose(t *testing.T) {
 	}
 	sh(t, "podman exec -i lab_n1_1 ballastd restore - <BACKUP_FILE >advice")
 	await(t, admin+threeVotersServe)
-	t.Log(sh(t, `eval "podman exec -i lab_admin_1 $(grep 'dropped list' advice)" 2>&1`))
+	t.Log(sh(t, `eval "podman exec -i lab_admin_1 $(grep 'cluster finish-restore' advice)" 2>&1`))
 	sh(t, admin+"token confirm shop; podman cp lab_admin_1:/etc/ballast/tls/n1/ca.crt .")
 	hasBalance()
 }

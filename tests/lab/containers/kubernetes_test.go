@@ -295,7 +295,7 @@ func twoVolumesDeleted(t *testing.T, c *callers) {
 		await(t, "kubectl exec ballast-2 -- ballast cluster recover >advice 2>&1 || grep 'ballast-2 has the newest data' advice")
 		t.Log("\n" + sh(t, "cat advice; grep -q '^archive  *history' advice; grep '^  kubectl exec' advice >next; bash -e next | tee done"))
 		awaitVoters(t)
-		t.Log(sh(t, `kubectl exec ballast-2 -- $(grep -o 'ballast dropped apply .* --all' done) 2>&1`))
+		t.Log(sh(t, `kubectl exec ballast-2 -- $(grep -o 'ballast cluster finish-restore .* --all' done) --yes 2>&1`))
 	})
 	c.checkBalance(t)
 }

@@ -2,6 +2,7 @@ package archivecmd
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/ballastdb/ballast/archive/dropped"
@@ -14,10 +15,11 @@ import (
 // This file tells what a restore has done to tokens and to the limits for staff. Neither has
 // entries.
 
-// showsRevocations reports whether the source can show the last revocations of the old cluster.
+// showsRevocations reports whether the sources can show the last revocations of the old cluster.
 // An archive lacks at least the last seconds, when an operator may have revoked a thief's token.
-func (s *oldSource) showsRevocations(loss *dropped.Loss) bool {
-	return !s.isBackup && !s.isArchive() && !loss.Old.Damage.EndUnknown
+func (s *sources) showsRevocations(loss *dropped.Loss) bool {
+	i := slices.Index(loss.Histories, loss.State)
+	return i >= 0 && !s.histories[i].isBackup && !s.histories[i].isArchive() && !loss.Old.Damage.EndUnknown && loss.StateTime == loss.Old.Time
 }
 
 func noteTokens(a *cli.App, tokens dropped.Tokens) {
@@ -69,4 +71,10 @@ func noteStaffLimits(ctx context.Context, a *cli.App, loss *dropped.Loss, showsC
 		a.Note("This source cannot show whether the limits for staff changed after its end. Check each: ballast ledger staff-limit LEDGER")
 	}
 	return nil
+}
+
+func noteWorkers(a *cli.App, loss *dropped.Loss) {
+	if loss.Precautions.GetWorkersWait() {
+		a.Note("Top-ups and webhooks wait. If this cluster replaces production, end with: ballast token confirm --allow-workers")
+	}
 }

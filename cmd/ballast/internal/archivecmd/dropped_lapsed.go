@@ -3,7 +3,6 @@ package archivecmd
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/ballastdb/ballast/archive/dropped"
 	"github.com/ballastdb/ballast/client/amount"
@@ -47,18 +46,14 @@ func writeLapses(a *cli.App, lapses []dropped.Lapse) error {
 
 // noteLapses names the first accounts that may pay twice.
 func noteLapses(a *cli.App, lapses []dropped.Lapse) {
-	const named = 10
 	var accounts []string
 	for _, lapse := range lapses {
-		accounts = append(accounts, fmt.Sprintf("%q", activity.AccountOf(lapse.Entry)))
+		accounts = append(accounts, activity.AccountOf(lapse.Entry))
 	}
 	accounts = slices.Compact(accounts)
-	if len(accounts) > named {
-		accounts = append(accounts[:named], fmt.Sprintf("and %d more", len(accounts)-named))
-	}
 	if len(accounts) > 0 {
 		a.Note("CHECK these accounts, whose credit has expired since the old history's end: %s. If that credit paid for a charge, and a "+
 			"caller sends the charge again, the customer pays twice. For the whole list, run: ballast dropped list "+
-			"SOURCE --expired", strings.Join(accounts, ", "))
+			"SOURCE --expired", firstOf(accounts))
 	}
 }

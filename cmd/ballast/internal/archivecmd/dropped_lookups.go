@@ -19,6 +19,7 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/cmd/internal/durationflag"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/timetext"
 )
 
 const maxLookupRate = 10_000
@@ -72,7 +73,7 @@ func (f *lookupFlags) apply(ctx context.Context, a *cli.App, c *client.Client, l
 		return err
 	}
 	a.Note("Looking up the top-ups of %s, at most %d a second (--lookup-rate).",
-		render.Count(len(loss.Old.Cards), "account", "accounts"), f.rate)
+		render.Count(len(loss.Cards()), "account", "accounts"), f.rate)
 	if n := lookups.Answered(); n > 0 {
 		a.Note("An earlier run has got %s.", render.Count(n, "answer", "answers"))
 	}
@@ -92,4 +93,21 @@ func openAnswers(key string) (*os.File, error) {
 	}
 	name := fmt.Sprintf("lookups-%.12x", sha256.Sum256([]byte(key)))
 	return os.OpenFile(filepath.Join(dir, name), os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
+}
+
+// noteLookups says which card payments may still be missing.
+func noteLookups(a *cli.App, loss *dropped.Loss, hasProcessor bool) {
+	switch {
+	case len(loss.Cards()) == 0:
+		return
+	case !hasProcessor:
+		a.Note("Cards may have been charged after that time too: add --processor to look those top-ups up.")
+	case loss.LookedUp:
+		a.Note("The next top-ups of each policy were looked up. If a policy was set or changed after that time, its top-ups cannot be " +
+			"found this way.")
+	}
+	if len(loss.Unsearched) > 0 {
+		a.Note("CHECK the processor for charges after %s of these accounts, whose next top-ups have unknown ids: %s.",
+			timetext.Format(loss.Old.Time), firstOf(loss.Unsearched))
+	}
 }

@@ -19,11 +19,20 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 )
 
-// oldSource reads an old history through ballastd. It implements dropped.Source.
-type oldSource struct {
+// historyFlags say how old histories are read.
+type historyFlags struct {
 	history, until string
 	identities     []string
 	sendFatal      bool
+}
+
+// errOwnHistory means that an archive has no old history.
+var errOwnHistory = errors.New("the archive has only this cluster's own history. If you abandoned a restore or a recovery that was never " +
+	"archived, give its data directory instead. If you have not restored yet, do that first")
+
+// oldSource reads an old history through ballastd. It implements dropped.Source.
+type oldSource struct {
+	historyFlags
 
 	// name is the source as the operator gave it. ballastd gets args, and input as standard input.
 	name  string
@@ -64,9 +73,7 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 	}
 	others := slices.DeleteFunc(histories, func(h archive.History) bool { return h == own })
 	if len(others) == 0 {
-		err := errors.New("the archive has only this cluster's own history. If you abandoned a restore or a recovery that was never " +
-			"archived, give its data directory instead. If you have not restored yet, do that first")
-		return cli.CodeError{Code: cli.ExitFailed, Err: err}
+		return cli.CodeError{Code: cli.ExitFailed, Err: errOwnHistory}
 	}
 	precautions, err := c.Operator().Precautions(ctx)
 	if err != nil {
@@ -99,6 +106,9 @@ func (s *oldSource) isArchive() bool { return slices.Contains(s.args, "--history
 func (s *oldSource) warnOfArchiveFlags(a *cli.App) {
 	a.WarnIgnored(!s.isArchive(), "for "+s.name+", which is not an archive", "history", "identity", "until")
 }
+
+// String implements dropped.Source.
+func (s *oldSource) String() string { return s.name }
 
 // saveInput copies a backup from standard input to a temporary file, because it is read twice.
 func saveInput(in io.Reader) (path string, _ error) {

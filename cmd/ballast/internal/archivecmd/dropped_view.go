@@ -33,6 +33,8 @@ type droppedView struct {
 	Caller      string         `json:"caller"`
 	Reference   string         `json:"reference"`
 	Note        string         `json:"note"`
+	// MayConflict means that its caller's retry may be refused as a conflict.
+	MayConflict bool `json:"may_conflict"`
 
 	units int64
 	scale uint32
@@ -77,7 +79,8 @@ func droppedViews(items []*dropped.Item) []droppedView {
 			v := droppedView{
 				Account: account, Ledger: e.GetLedger(), Sequence: e.GetSequence(), Kind: activity.KindInWords(e), Mark: markOf(item),
 				Status: item.Status, NewSequence: item.NewSequence, OperationID: e.GetOperationId(), Caller: e.GetCaller(),
-				Reference: e.GetReference(), Note: item.Note, units: activity.SideOf(e, account).Units, scale: e.GetScale(),
+				Reference: e.GetReference(), Note: item.Note, MayConflict: item.MayConflict(),
+				units: activity.SideOf(e, account).Units, scale: e.GetScale(),
 			}
 			if v.units != 0 {
 				v.Change = amount.Format(v.units, v.scale)
@@ -107,12 +110,13 @@ func writeDropped(a *cli.App, items []*dropped.Item) error {
 		{Name: "caller", Wide: true},
 		{Name: "reference", Wide: true},
 		{Name: "note", Wide: true},
+		{Name: "may_conflict", Wide: true},
 	}}
 	number := func(n uint64) string { return strings.TrimPrefix(fmt.Sprint(n), "0") }
 	views := droppedViews(items)
 	for _, v := range views {
 		g.Add(v.Account, v.Ledger, number(v.Sequence), v.Time, v.Kind, v.Change, v.Mark, string(v.Status), number(v.NewSequence),
-			v.OperationID, v.Caller, v.Reference, v.Note)
+			v.OperationID, v.Caller, v.Reference, v.Note, fmt.Sprint(v.MayConflict))
 	}
 	return a.Write(g, views)
 }
@@ -194,7 +198,7 @@ func noteLoss(a *cli.App, loss *dropped.Loss, revokedTokens int) {
 	var counts []string
 	for _, status := range []dropped.Status{
 		dropped.Missing, dropped.Applied, dropped.Present, dropped.LeftOut, dropped.Automatic, dropped.Refused, dropped.NotRebuilt, dropped.Check,
-		dropped.Unreadable,
+		dropped.Unreadable, dropped.Standby,
 	} {
 		if n := statuses[status]; n > 0 {
 			counts = append(counts, fmt.Sprint(n, " ", strings.ReplaceAll(string(status), "_", " ")))
@@ -211,7 +215,8 @@ func noteLoss(a *cli.App, loss *dropped.Loss, revokedTokens int) {
 }
 
 func isSkippedErasure(item *dropped.Item) bool {
-	return markOf(item) == markErasure && slices.Contains([]dropped.Status{dropped.LeftOut, dropped.Refused, dropped.NotRebuilt}, item.Status)
+	skipped := []dropped.Status{dropped.LeftOut, dropped.Refused, dropped.NotRebuilt, dropped.Standby}
+	return markOf(item) == markErasure && slices.Contains(skipped, item.Status)
 }
 
 // noteDamage names every gap of a damaged source, and says what is missing because of the gaps.
@@ -233,4 +238,37 @@ func noteDamage(a *cli.App, loss *dropped.Loss) {
 	if loss.Incomplete() {
 		a.Note("Run the command with another member's data directory or with the archive too. If one of them is undamaged, apply it first.")
 	}
+}
+
+func noteStandby(a *cli.App, loss *dropped.Loss) {
+	for _, ledger := range loss.OnStandby() {
+		a.Note("The ledger %s is on standby, so its money and its card payments are left alone: another cluster or system has them.", ledger)
+	}
+}
+
+// noteConflicts names the first operations whose retry may be a conflict.
+func noteConflicts(a *cli.App, items []*dropped.Item) {
+	var ids []string
+	for _, item := range items {
+		if item.MayConflict() {
+			ids = append(ids, item.Entry.GetOperationId())
+		}
+	}
+	if len(ids) > 0 {
+		a.Note("These operations are rebuilt from their entries, so a caller's retry may be refused as a conflict. Such a retry moves no "+
+			"money, and the caller must take it as done: %s.", firstOf(ids))
+	}
+}
+
+// firstOf quotes the first names of a list, and counts the others.
+func firstOf(names []string) string {
+	const named = 10
+	var words []string
+	for _, name := range names[:min(len(names), named)] {
+		words = append(words, fmt.Sprintf("%q", name))
+	}
+	if len(names) > named {
+		words = append(words, fmt.Sprintf("and %d more", len(names)-named))
+	}
+	return strings.Join(words, ", ")
 }

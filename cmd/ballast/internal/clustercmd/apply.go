@@ -113,8 +113,7 @@ func newClusterRestoreCommand(a *cli.App) *cobra.Command {
 			return r.PlanRestore(ctx, strings.Join(args[1:], ""), given)
 		})
 		if p.done {
-			a.Note("Top-ups and sinks are off. Decide about the dropped entries and the tokens, as listed above. "+
-				"Then start the workers: ballast cluster apply %s", cli.ShellWord(args[0]))
+			a.Note("Top-ups and sinks are off. Go on with ballast cluster finish-restore, as shown above.")
 		}
 		return err
 	}

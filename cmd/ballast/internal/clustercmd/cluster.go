@@ -43,9 +43,9 @@ func findLeader(ctx context.Context, c *client.Client) error {
 }
 
 // NewClusterCommand returns "ballast cluster" with its verbs.
-func NewClusterCommand(a *cli.App) *cobra.Command {
+func NewClusterCommand(a *cli.App, finishRestore *cobra.Command) *cobra.Command {
 	return cli.Noun("cluster", "Plan, form, check, upgrade and recover a cluster",
-		newClusterPlanCommand(a), newClusterApplyCommand(a), newClusterRestoreCommand(a), cli.Hidden(newClusterAgentCommand(a)),
+		newClusterPlanCommand(a), newClusterApplyCommand(a), newClusterRestoreCommand(a), finishRestore, cli.Hidden(newClusterAgentCommand(a)),
 		newClusterInstallCommand(a), newClusterFormCommand(a), newClusterBootstrapCommand(a), NewDoctorCommand(a), newClusterOKToStopCommand(a),
 		newClusterUpgradeCommand(a), newClusterRaiseVersionCommand(a), newClusterRecoverCommand(a), newClusterForgetWorkerCommand(a),
 		cli.Hidden(newClusterJoinCommand(a)), cli.Hidden(NewStatusCommand(a)))

@@ -1,0 +1,271 @@
+package archivecmd
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ballastdb/ballast/archive/dropped"
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/topup"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/feature"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/timetext"
+)
+
+// finisher is one run of ballast cluster finish-restore. Each of its steps finds out from the
+// cluster and the tables what is left to do, so it keeps no record of its own.
+type finisher struct {
+	applyFlags
+	plan                        string
+	yes, dryRun                 bool
+	raise, whole, takeTables    bool
+	noLookups, noTables         bool
+	confirmTokens, allowWorkers bool
+
+	a     *cli.App
+	c     *client.Client
+	cards topup.Processor
+	loss  *dropped.Loss
+	// stuck means that tables of this cluster stay ahead of it, so their sink cannot go on.
+	stuck bool
+}
+
+// step is one change that the command announces and then makes.
+type step struct {
+	text string
+	do   func(context.Context) error
+}
+
+// NewFinishRestoreCommand returns "ballast cluster finish-restore".
+func NewFinishRestoreCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.Command {
+	f := &finisher{a: a}
+	cmd := &cobra.Command{
+		Use:   "finish-restore [SOURCE...] [--plan DIR]",
+		Short: "Bring a restored cluster back into service",
+		Long: "After a restore or a recovery, apply what any source still has, look card payments up, and rewind the sinks' tables. " +
+			"It shows its steps, asks, and is safe to repeat. A plan supplies its archive, tables, processor and credentials." + sourceHelp,
+		Example: "  ballast cluster finish-restore --plan plan\n" +
+			"  ballast cluster finish-restore s3://backups/bank --postgres dbname=billing \\\n    --processor https://shop.example/pay",
+		Args: cli.Args("[SOURCE...]"),
+	}
+	flags := cmd.Flags()
+	flags.Var(cli.NotEmpty(&f.plan), "plan", "`directory` of the cluster's plan")
+	f.register(cmd, processorFlags)
+	flags.BoolVar(&f.yes, "yes", false, "do not ask; tokens and workers then need their own flags")
+	flags.BoolVar(&f.dryRun, "dry-run", false, "only show the steps")
+	flags.BoolVar(&f.confirmTokens, "confirm-tokens", false, "switch the tokens on: none was revoked after the sources' end")
+	flags.BoolVar(&f.allowWorkers, "allow-workers", false, "let a cluster with a new id charge cards and send events")
+	flags.BoolVar(&f.raise, "raise-version", false, "raise the cluster version as far as needed; this cannot be undone")
+	flags.BoolVar(&f.whole, "whole", false, "the old cluster has written nothing after the sources' end")
+	flags.BoolVar(&f.takeTables, "take-tables", false, "rewind tables although their cluster has another id, or ran on")
+	flags.BoolVar(&f.noLookups, "no-lookups", false, "go on without a processor")
+	flags.BoolVar(&f.noTables, "no-tables", false, "do not use the plan's tables")
+	cli.MarkRare(flags, droppedPage, "history", "identity", "confirm-tokens", "allow-workers", "raise-version", "whole", "take-tables",
+		"no-lookups", "no-tables")
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		if f.all && len(f.leaveOut) > 0 {
+			return cli.Usagef(chooseAdvice)
+		}
+		if slices.Contains(args, "-") && !f.yes && !f.dryRun {
+			return cli.Usagef("Standard input has the backup, so it cannot have your answers. Add --dry-run to see the steps, and then --yes.")
+		}
+		a.In = bufio.NewReader(a.In) // all questions share what was read ahead
+		if f.plan == "" {
+			f.c, err = a.Connect()
+		} else if f.c, err = f.followPlan(flags); err == nil {
+			defer f.c.Close()
+		}
+		if err != nil {
+			return err
+		}
+		return f.run(cmd.Context(), args)
+	}
+	return cmd
+}
+
+func (f *finisher) run(ctx context.Context, names []string) (err error) {
+	var done func()
+	if f.cards, done, err = f.processor(f.a); err != nil {
+		return err
+	}
+	defer done()
+	defer f.source.close()
+	if f.loss, err = f.find(ctx, f.a, f.c, names); err != nil {
+		return err
+	}
+	f.showSources()
+	steps, err := f.steps(ctx)
+	if err != nil {
+		return err
+	}
+	for i, s := range steps {
+		cli.Sayf(f.a.Err, 4, "%2d. %s", i+1, s.text)
+	}
+	if f.dryRun {
+		return nil
+	}
+	if !f.yes && !f.a.Confirm(ctx, "Do these steps?") {
+		return cli.CodeError{Code: cli.ExitFailed, Err: errors.New("nothing was done. To go on without this question, add --yes")}
+	}
+	for i, s := range steps {
+		f.a.Note("[%d/%d] %s", i+1, len(steps), s.text)
+		if err := s.do(ctx); err != nil {
+			f.a.Note(repeatAdvice)
+			return cli.CodeError{Code: cli.ExitFailed, Err: err}
+		}
+	}
+	return f.handOver(ctx)
+}
+
+// steps returns the steps, or an error if the operator must say more first.
+func (f *finisher) steps(ctx context.Context) ([]step, error) {
+	if err := f.checkChoices(); err != nil {
+		return nil, err
+	}
+	if err := f.checkFatal(ctx, f.c, f.loss); err != nil {
+		return nil, err
+	}
+	rewinds, err := f.rewinds(ctx)
+	if err != nil {
+		return nil, err
+	}
+	steps, err := f.raises(ctx)
+	if err != nil {
+		return nil, err
+	}
+	apply := "apply " + render.Count(countOf(f.loss.Items, dropped.Missing), "operation", "operations") + " again"
+	if n := countOf(f.loss.Items, dropped.LeftOut); n > 0 {
+		apply += fmt.Sprintf(", and leave %d out", n)
+	}
+	if n := len(f.loss.Cards()); n > 0 && f.cards != nil {
+		apply += "; look up the card payments of " + render.Count(n, "account", "accounts")
+	}
+	steps = append(steps, step{apply, func(ctx context.Context) error { return f.lookups.apply(ctx, f.a, f.c, f.loss, f.cards) }})
+	if f.whole {
+		steps = append(steps, step{"let numbers above the old history's end work without made_by", f.loss.EndGuard})
+	}
+	return append(steps, rewinds...), nil
+}
+
+// checkChoices refuses to go on if a default could move money wrongly.
+func (f *finisher) checkChoices() error {
+	switch loss := f.loss; {
+	case !f.all && len(f.leaveOut) == 0 && countOf(loss.Items, dropped.Missing) > 0 && !f.keptAll():
+		return cli.Usagef("Nothing was done. The restore may have stopped before a mistake, which this command would apply again. %s "+
+			"ballast dropped list shows the operations.", chooseAdvice)
+	case f.cards == nil && !f.noLookups && len(loss.Cards()) > 0:
+		return cli.Usagef("Nothing was done. Cards may have been charged after the sources' end, and %s a top-up policy. Give --processor "+
+			"with the URL of your top-up worker's handlers. If you have no such handlers, give --no-lookups, and search the processor yourself.",
+			render.Count(len(loss.Cards()), "account has", "accounts have"))
+	case f.whole && !loss.CanBeWhole():
+		return cli.Usagef("Nothing was done. --whole needs an undamaged archive or data directory that has the last dropped entry.")
+	}
+	return nil
+}
+
+// keptAll reports whether the cluster is known to have been restored to the end of an archive.
+func (f *finisher) keptAll() bool {
+	for i, history := range f.source.histories {
+		if found := f.loss.Histories[i]; history.isArchive() && history.until == "" && found.Later == 0 && found.Shared == f.loss.Shared {
+			return !f.loss.StoppedEarly()
+		}
+	}
+	return false
+}
+
+// raises returns the step that raises the cluster version, if one is needed or wanted. The raise to
+// the floor has a question of its own, because it cannot be undone.
+func (f *finisher) raises(ctx context.Context) ([]step, error) {
+	version, err := cli.VersionInForce(ctx, f.c)
+	if err != nil {
+		return nil, err
+	}
+	wanted := uint32(feature.OldestServed)
+	switch old := f.loss.Old.ClusterVersion; {
+	case f.raise:
+		wanted = max(wanted, old)
+	case version < wanted:
+		f.a.Note("warning: %s. A raise cannot be undone, so first read docs/runbooks/version-not-served.md.", feature.NotServed(version))
+		if !f.dryRun && (f.yes || !f.a.Confirm(ctx, fmt.Sprintf("Raise the cluster version to %d?", wanted))) {
+			return nil, cli.CodeError{Code: cli.ExitFailed, Err: errors.New("nothing was done. To raise the version, add --raise-version")}
+		}
+	case version < old:
+		f.a.Note("The old history was raised to cluster version %d, and the cluster has %d. To raise it again, add --raise-version.",
+			old, version)
+	}
+	if version >= wanted {
+		return nil, nil
+	}
+	return []step{{fmt.Sprintf("raise the cluster version from %d to %d", version, wanted), func(ctx context.Context) error {
+		_, _, err := f.c.Operator().RaiseClusterVersion(ctx, wanted)
+		return cli.OperatorError(err)
+	}}}, nil
+}
+
+// handOver reports, asks for the decisions about tokens and workers, and says what comes next.
+func (f *finisher) handOver(ctx context.Context) error {
+	a, loss := f.a, f.loss
+	off, isDone, err := f.reportApplied(ctx, a, f.c, loss, f.cards != nil)
+	if err != nil {
+		return err
+	}
+	if err := f.decideTokens(ctx, off); err != nil {
+		return err
+	}
+	switch {
+	case f.cards != nil && !loss.LookedUp:
+		a.Note("Do not start the top-up workers yet, because some card payments could not be looked up. Run the same command again.")
+		return cli.CodeError{Code: cli.ExitFailed}
+	case !loss.Precautions.GetWorkersWait():
+	case f.allowWorkers || !f.yes && a.Confirm(ctx, "This cluster has a new id. Does it replace production, so that it may charge cards "+
+		"and send events?"):
+		if err := f.c.Operator().AllowWorkers(ctx); err != nil {
+			return cli.OperatorError(err)
+		}
+	default:
+		noteWorkers(a, loss)
+	}
+	if !isDone || f.stuck {
+		a.Note("Some work is left for you, as listed above. Afterwards, run the same command again.")
+	}
+	if f.plan != "" {
+		a.Note("Next, start the workers and then the callers: ballast cluster apply %s", cli.ShellWord(f.plan))
+	} else {
+		a.Note("Next, start the workers and then the callers.")
+	}
+	if !isDone || f.stuck {
+		return cli.CodeError{Code: cli.ExitFailed}
+	}
+	return nil
+}
+
+// decideTokens switches the tokens on if the operator says so. Only a person can know whether one
+// was revoked in the time that no source has.
+func (f *finisher) decideTokens(ctx context.Context, off []string) error {
+	if len(off) == 0 {
+		return nil
+	}
+	if !f.confirmTokens && !f.yes {
+		f.a.Note("These tokens are off: %s. The sources show their revocations only up to %s.",
+			strings.Join(off, ", "), timetext.Format(f.loss.StateTime))
+		f.confirmTokens = f.a.Confirm(ctx, "Are you sure that none was revoked later, so that they may be switched on?")
+	}
+	if !f.confirmTokens {
+		noteTokensOff(f.a, off, f.loss, f.source.showsRevocations(f.loss))
+		return nil
+	}
+	for _, name := range off {
+		if err := f.c.Operator().ConfirmToken(ctx, name); err != nil {
+			return cli.OperatorError(err)
+		}
+	}
+	f.a.Note("These tokens are on again: %s.", strings.Join(off, ", "))
+	return nil
+}
