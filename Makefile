@@ -181,7 +181,7 @@ compat-all: compat ## The same, and the previous release's own tests of the libr
 
 .PHONY: test-lab
 test-lab: $(TOOLBIN)/nfpm ## Three hosts with systemd, from the package (root): make test-lab RUN=TestUpgrade
-	$(GO) test -count=1 -timeout 60m -v -tags lab $(if $(RUN),-run '$(RUN)') ./tests/lab $(ARGS)
+	$(GO) test -count=1 -timeout 60m -v -tags lab $(if $(RUN),-run '$(RUN)') ./tests/lab $(ARGS) $(if $(LAB_ROUNDS),-rounds $(LAB_ROUNDS))
 
 .PHONY: test-containers
 test-containers: ## The chart on a real kubelet, and the Compose file under podman (root): make test-containers RUN=TestCompose

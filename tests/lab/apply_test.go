@@ -88,7 +88,7 @@ func TestApplyThroughALife(t *testing.T) {
 	}
 	l.succeeds("ballast cluster plan --hosts e.example,f.example,g.example")
 	l.fails(apply+withPackage+asNew, "this cluster existed before", "ballast cluster restore")
-	l.runPrinted(l.succeeds("ballast cluster restore plan"+withPackage, "--secret-file plan/", "1 token is off", examined), entries+100)
+	l.runPrinted(l.succeeds("ballast cluster restore plan"+withPackage, examined))
 	l.checkRestored(load)
 	l.refuseAnna(l.hosts[4:]...)
 	secret, _ := co.store.LookupEnv("AWS_SECRET_ACCESS_KEY")
@@ -108,15 +108,11 @@ func (l *lab) awaitArchive(co *company, entries int) {
 	l.until("the archive has everything", func(ctx context.Context) error { return l.shell(ctx, verify).Run() })
 }
 
-// runPrinted runs the commands that a restore has printed, in a shell without the store's keys.
-func (l *lab) runPrinted(report string, highest int) {
+// runPrinted runs the command that a restore has printed, in a shell without the store's keys.
+func (l *lab) runPrinted(report string) {
 	l.t.Helper()
-	commands := regexp.MustCompile(`(?m)^  (set -a|export|\.|ballast dropped)[ ;].*\n`).FindAllString(report, -1)
-	script := strings.NewReplacer("HIGHEST", fmt.Sprint(highest), "MISTAKE", "sequence=3").Replace(strings.Join(commands, ""))
-	l.succeeds("unset ${!AWS_*}\n" + script)
-	if !strings.Contains(script, "dropped apply") {
-		l.t.Error("the restore has printed no commands")
-	}
+	command := regexp.MustCompile(`(?m)^  ballast cluster finish-restore .*`).FindString(report)
+	l.succeeds("unset ${!AWS_*}\n"+strings.Replace(command, "MISTAKE", "sequence=3", 1), "Next, start the workers")
 }
 
 func (l *lab) refuseAnna(hosts ...*host) {
@@ -206,8 +202,8 @@ func TestApplyIsKilled(t *testing.T) {
 		l.on(h, "systemctl stop ballastd; mv /var/lib/ballast/data /var/lib/ballast/data.old")
 	}
 	l.fails("ballast cluster restore plan cut.backup", "ballastd restore")
-	l.killedAtEachStep("ballast cluster restore plan bank.backup", "ballast dropped list bank.backup")
-	l.succeeds(operator+"ballast dropped list bank.backup", "a backup cannot show later entries")
+	l.killedAtEachStep("ballast cluster restore plan bank.backup", "finish-restore bank.backup --plan plan")
+	l.succeeds("ballast cluster finish-restore bank.backup --plan plan", "a backup cannot show later entries")
 	l.checkRestored(load)
 }
 
@@ -259,7 +255,7 @@ trial-restore = {hosts = ["c.example"], files = ["key"], flags = "--identity key
 		l.on(h, "systemctl stop ballastd; mv /var/lib/ballast/data /var/lib/ballast/data.old")
 	}
 	l.succeeds("ballast cluster restore plan --until-sequence 2 -o json", "It ends with entry 2", `"target"`,
-		"ballast dropped list /srv/archive --identity plan/node-3/workers/trial-restore/key")
+		"reads /srv/archive", "ballast cluster finish-restore --plan plan --leave-out MISTAKE")
 }
 
 // TestApplyMakesNothingWorse meets hosts that are not ready, a second run, and wrong settings.
