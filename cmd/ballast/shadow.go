@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -109,20 +110,32 @@ func (r *shadowRun) source(a *cli.App, flags *pflag.FlagSet) (shadow.Source, err
 }
 
 // startShadowCluster runs one member on free loopback ports. It reads neither BALLAST_ENDPOINTS nor
-// any credentials, so the shadow cannot reach a real cluster by mistake.
+// any credentials, so the shadow cannot reach a real cluster by mistake. TLS and a private folder
+// keep the balances from the host's other users.
 func startShadowCluster(ctx context.Context, a *cli.App, dir string) (*client.Client, func(), error) {
 	program, err := cli.FindDaemon()
 	if err != nil {
 		return nil, nil, err
 	}
+	dir = filepath.Join(dir, "cluster")
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, nil, err
+	}
 	cluster, err := devcluster.Start(ctx, devcluster.Config{
-		Dir: filepath.Join(dir, "cluster"), Program: program, Shape: devcluster.Shape{Nodes: 1}, FreePorts: true, Restart: true,
+		Dir: dir, Program: program, Shape: devcluster.Shape{Nodes: 1}, FreePorts: true, Restart: true, TLS: true,
 		Tell: func(text string) { a.Note("%s", text) },
 	})
 	if err != nil {
 		return nil, nil, err
 	}
-	a.Note("the throw-away cluster runs at %s; its console is %s/console/", cluster.Endpoints()[0], cluster.URLs()[0])
+	if err := shadow.LimitHistory(ctx, cluster.Client()); err != nil {
+		cluster.Stop()
+		return nil, nil, err
+	}
+	files := cluster.Credentials().Operator
+	a.Note("the throw-away cluster runs. To look into it, give these flags to ballast console, or to any other command:")
+	_, _ = fmt.Fprintf(a.Err, "  --endpoints %s --ca %s --cert %s --key %s\n", // on one line, so that it can be pasted
+		cluster.Endpoints()[0], cli.ShellWord(files.CA), cli.ShellWord(files.Certificate), cli.ShellWord(files.Key))
 	return cluster.Client(), cluster.Stop, nil
 }
 
@@ -133,7 +146,7 @@ func newShadowReportCommand(a *cli.App) *cobra.Command {
 		Short: "Show what was compared, and each difference",
 		Long: "Wait until the shadow has caught up and has checked every balance. Then show how many changes it has compared, and\n" +
 			"each difference with its cause. Exits 5 if there are differences, 3 if the shadow is stopped or cannot go on, and\n" +
-			"6 if it has compared no change yet.",
+			"6 if it has compared no change yet, or a gap in the queue may hide a difference.",
 		Example: "  ballast shadow report\n  ballast shadow report -o json",
 		Args:    cli.Args(),
 	}
@@ -152,6 +165,9 @@ func newShadowReportCommand(a *cli.App) *cobra.Command {
 			return cli.CodeError{Code: cli.ExitUnavailable}
 		case report.Total() > 0:
 			return cli.CodeError{Code: cli.ExitDiffers}
+		case report.Unchecked > 0:
+			a.Note("A gap may hide a difference. For a report without gaps, stop the shadow, delete %s, and start it again.", dir)
+			return cli.CodeError{Code: cli.ExitNotCompared}
 		case report.Compared == 0:
 			a.Note("No change has been queued yet. Check that your program has the lines of docs/guides/shadow.md, and may write the queue.")
 			return cli.CodeError{Code: cli.ExitNotCompared}
@@ -213,6 +229,9 @@ func shadowSummary(r *shadow.Report) string {
 	text += cli.InBrackets(strings.Join(causes, ", ")) + "."
 	if uint64(len(r.Differences)) < r.Total() {
 		text += fmt.Sprintf(" The newest %d are listed.", len(r.Differences))
+	}
+	if r.Unchecked > 0 {
+		text += fmt.Sprintf(" Because of gaps, %s not compared.", render.Count(r.Unchecked, "balance was", "balances were"))
 	}
 	if r.GapCount > len(r.Gaps) {
 		text += fmt.Sprintf(" The queue had %d gaps, and the newest %d are listed.", r.GapCount, len(r.Gaps))

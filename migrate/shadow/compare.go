@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -16,6 +17,7 @@ type work struct {
 	batch
 	// Accounts has the accounts of the records as they were before the batch.
 	Accounts map[string]account
+	Began    time.Time
 }
 
 // account is an account in Ballast.

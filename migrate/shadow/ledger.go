@@ -5,6 +5,9 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/limits"
@@ -15,6 +18,25 @@ import (
 const accountsPerCall = 1000
 
 var asCopy = client.WithReference(limits.StandbyReference)
+
+// The shadow's own cluster keeps this much history. Entries stay for at least the window of ids, so
+// that is short too.
+const (
+	historyBytes = 4 << 30
+	idWindow     = time.Hour
+)
+
+// LimitHistory keeps the disk of the shadow's own cluster from growing without end. It leaves a
+// limit that an operator has set.
+func LimitHistory(ctx context.Context, c *client.Client) error {
+	settings, err := c.Operator().Settings(ctx)
+	if err != nil || settings.GetJournalRetentionBytes() != 0 {
+		return err
+	}
+	limited := &ballastv1.Settings{JournalRetentionBytes: new(uint64(historyBytes)), IdWindow: durationpb.New(idWindow)}
+	_, err = c.Operator().SetSettings(ctx, limited)
+	return err
+}
 
 // openLedger makes the shadow's ledger, and puts it on standby, so that it opens no top-up and
 // sends no alert. It refuses a cluster that has any other ledger.
@@ -55,7 +77,7 @@ func (s *shadow) openLedger(ctx context.Context) error {
 
 // prepare reads the accounts of a batch.
 func (s *shadow) prepare(ctx context.Context, b batch) (*work, error) {
-	w := &work{batch: b, Accounts: map[string]account{}}
+	w := &work{batch: b, Accounts: map[string]account{}, Began: now()}
 	var names []string
 	for _, r := range b.Records {
 		if _, listed := w.Accounts[r.Account]; !listed && r.Problem == "" {

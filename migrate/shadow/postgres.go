@@ -16,6 +16,8 @@ import (
 //
 // Commits overtake each other, so no number says which rows are done. The shadow deletes them
 // instead. The rows of one account are in order, because they are numbered under its lock.
+//
+// Row 0 is the shadow's own, and has a random id. Whatever empties the queue takes that row too.
 type Postgres struct {
 	// Connect is a connection string, and Query returns accounts and balances.
 	Connect, Query string
@@ -60,13 +62,21 @@ func (p *Postgres) connected(ctx context.Context, step func(context.Context) err
 	return err
 }
 
-// beginRead ends by itself if the shadow hangs. Its locks would otherwise block an ALTER TABLE, and
-// every real call behind that.
-const beginRead = `begin isolation level repeatable read read only; set local idle_in_transaction_session_timeout = '10s'`
+// Every statement runs in a transaction that begins with one of these. A pooler then keeps its
+// parts in one session. It is never serializable, because a conflict could fail a real call. It
+// ends by itself if the shadow hangs, because its locks would block an ALTER TABLE, and every real
+// call behind that.
+const (
+	endIfIdle  = `set local idle_in_transaction_session_timeout = '10s'`
+	beginRead  = `begin isolation level repeatable read read only; ` + endIfIdle
+	beginWrite = `begin isolation level read committed; ` + endIfIdle
+)
+
+const ensureRowZero = beginWrite + `; insert into ballast_shadow.queue (n, id) values (0, random()::text) on conflict do nothing; commit`
 
 func (p *Postgres) read(ctx context.Context, at position, accounts []string) (b batch, err error) {
 	err = p.connected(ctx, func(ctx context.Context) error {
-		if _, err := p.conn.Exec(ctx, beginRead); err != nil {
+		if _, err := p.conn.Exec(ctx, ensureRowZero+"; "+beginRead); err != nil {
 			return err
 		}
 		if err := p.readQueue(ctx, &b); err != nil {
@@ -88,7 +98,7 @@ func (p *Postgres) read(ctx context.Context, at position, accounts []string) (b 
 
 func (p *Postgres) readQueue(ctx context.Context, b *batch) error {
 	rows, _ := p.conn.Query(ctx, `select n, coalesce(op, ''), coalesce(account, ''), coalesce(amount, 0)::text, coalesce(id, ''),
-		coalesce(before, 0)::text, coalesce(after, 0)::text from ballast_shadow.queue order by n limit $1`, batchSize)
+		coalesce(before, 0)::text, coalesce(after, 0)::text from ballast_shadow.queue where n > 0 order by n limit $1`, batchSize)
 	var n int64
 	var q queued
 	_, err := pgx.ForEachRow(rows, []any{&n, &q.operation, &q.account, &q.amount, &q.id, &q.before, &q.after}, func() error {
@@ -102,20 +112,21 @@ func (p *Postgres) readQueue(ctx context.Context, b *batch) error {
 }
 
 const (
-	gapFull      = "the queue was full"
-	gapRestarted = "PostgreSQL was restarted or has failed over, which can empty the queue"
+	gapFull    = "the queue was full"
+	gapEmptied = "the queue was emptied, as by a crash or a failover of PostgreSQL"
 )
 
 // findGap sets the next position. Changes are dropped after the rows that fill the queue, so the
 // gap waits until those rows are read. The queue stays closed until then. Rows from before the
-// shadow's start, or from before a restart, are only removed.
+// shadow's start, or from a queue that was emptied, are only removed.
 func (p *Postgres) findGap(ctx context.Context, at position, b *batch) error {
-	var started, dropped string
+	var queue, dropped string
 	var added int64
-	err := p.conn.QueryRow(ctx, `select extract(epoch from pg_postmaster_start_time())::text, (d.last_value + d.is_called::int)::text,
-		a.last_value from ballast_shadow.dropped d, ballast_shadow.added a`).Scan(&started, &dropped, &added)
-	mark, sameRun := started+" "+dropped, strings.HasPrefix(at.Mark, started+" ")
-	if !sameRun {
+	err := p.conn.QueryRow(ctx, `select coalesce((select id from ballast_shadow.queue where n = 0), ''),
+		(d.last_value + d.is_called::int)::text, a.last_value
+		from ballast_shadow.dropped d, ballast_shadow.added a`).Scan(&queue, &dropped, &added)
+	mark, sameQueue := queue+" "+dropped, strings.HasPrefix(at.Mark, queue+" ")
+	if !sameQueue {
 		b.Records = nil
 	}
 	b.Next = at
@@ -125,10 +136,10 @@ func (p *Postgres) findGap(ctx context.Context, at position, b *batch) error {
 	b.Next.Mark, b.Done = mark, added
 	switch {
 	case at.Mark == "", at.Mark == mark:
-	case sameRun:
+	case sameQueue:
 		b.Gap = gapFull
 	default:
-		b.Gap = gapRestarted
+		b.Gap = gapEmptied
 	}
 	return err
 }
@@ -167,8 +178,14 @@ func (p *Postgres) readBalances(ctx context.Context, accounts []string, b *batch
 
 func (p *Postgres) remove(ctx context.Context, b batch) error {
 	return p.connected(ctx, func(ctx context.Context) error {
-		_, err := p.conn.Exec(ctx, `with removed as (delete from ballast_shadow.queue where n = any($1))
-			select setval('ballast_shadow.done', $2) where $2::bigint > 0`, b.Rows, b.Done)
+		if _, err := p.conn.Exec(ctx, beginWrite); err != nil {
+			return err
+		}
+		if _, err := p.conn.Exec(ctx, `with removed as (delete from ballast_shadow.queue where n = any($1))
+			select setval('ballast_shadow.done', $2) where $2::bigint > 0`, b.Rows, b.Done); err != nil {
+			return err
+		}
+		_, err := p.conn.Exec(ctx, "commit")
 		return err
 	})
 }

@@ -29,6 +29,8 @@ type Report struct {
 	// GapCount counts the gaps. Gaps lists the newest 20.
 	GapCount int   `json:"gap_count"`
 	Gaps     []Gap `json:"gaps"`
+	// Unchecked counts the balances that all gaps have copied. Each may hide a difference.
+	Unchecked uint64 `json:"unchecked"`
 	// Trouble says why the report is not current.
 	Trouble string `json:"trouble,omitempty"`
 }
@@ -62,7 +64,7 @@ type Difference struct {
 	Detail  string    `json:"detail"`
 }
 
-// Gap is a stretch of changes that the queue has lost. It is no difference.
+// Gap is a stretch of changes that the queue has lost. It is no difference, but may hide one.
 type Gap struct {
 	FoundAt time.Time `json:"found_at"`
 	Reason  string    `json:"reason"`
@@ -83,6 +85,9 @@ func (r *Report) add(c *comparison) {
 	r.Unordered += c.unordered
 	if len(r.Gaps) > 0 {
 		r.Gaps[len(r.Gaps)-1].Copied += c.copied
+	}
+	if len(r.Gaps) > 0 && r.Balances > 0 { // a gap in the first copy hides nothing
+		r.Unchecked += c.copied
 	}
 	for _, d := range c.differences {
 		if r.Counts == nil {

@@ -263,9 +263,15 @@ func (s *shadow) take(ctx context.Context, b batch) (err error) {
 	return s.finish(ctx)
 }
 
-// finish compares the pending batch. It can be repeated after any failure.
+const gapInterrupted = "the shadow was interrupted for long in the middle of a batch"
+
+// finish compares the pending batch. It can be repeated after any failure, as long as the cluster
+// remembers what it has refused.
 func (s *shadow) finish(ctx context.Context) error {
 	state, w := s.state, s.state.Pending
+	if len(w.Records) > 0 && time.Since(w.Began) > idWindow/2 {
+		w.Records, w.Gap = nil, gapInterrupted
+	}
 	if err := state.save(s.Dir); err != nil {
 		return err
 	}

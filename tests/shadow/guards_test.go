@@ -1,6 +1,9 @@
 package shadowtests
 
 import (
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -45,4 +48,44 @@ func TestShadowStaysOutOfRealClusters(t *testing.T) {
 	node := redistest.Start(t, "--cluster-enabled", "yes")
 	says(t, own, []string{"shadow", "run", "--redis", "redis://" + node.Address, "--match", "b:*", "--dir", "new"}, 1, "a Redis Cluster")
 	says(t, own, []string{"shadow", "report", "--dir", "new"}, 1, "has no shadow")
+}
+
+func TestOwnClusterIsPrivateAndLimited(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	testcheck.Must(t, os.Chmod(dir, 0o755))
+	s := shadowtest.Start(t, programs(t), newShop(t).flags("--dir", dir)...)
+	flags := clusterFlags(s)
+	in := func(line string, flags []string) []string { return append(strings.Fields(line), flags...) }
+	says(t, s, in("account list", flags), 0, "ann")
+	for _, stranger := range [][]string{flags[:2], flags[:4]} {
+		if out, _, code := s.Ballast(in("account list --timeout 1s", stranger)...); code == 0 {
+			t.Errorf("without a certificate:\n%s", out)
+		}
+	}
+	if info, err := os.Stat(filepath.Join(dir, "cluster")); err != nil || info.Mode().Perm() != 0o700 {
+		t.Errorf("the cluster's folder: %v, %v", info, err)
+	}
+	settings := says(t, s, in("settings get", flags), 0)
+	if !regexp.MustCompile(`(?s)id_window +1h.*journal_retention_bytes +4 ?GiB`).MatchString(settings) {
+		t.Errorf("the history has no limit:\n%s", settings)
+	}
+}
+
+// The cluster may have forgotten the refusals of a batch that was begun long ago.
+func TestOldBatchIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	shop := newShop(t)
+	s := shadowtest.Start(t, programs(t), shop.flags()...)
+	s.Stop()
+	path := filepath.Join(s.Dir, "ballast-shadow", "shadow.json")
+	state, err := os.ReadFile(path)
+	testcheck.Must(t, err)
+	const pending = `{"Pending": {"Began": "2020-01-01T00:00:00Z", "Next": {"Mark": "0-0"},
+		"Records": [{"Operation": "debit", "Account": "ann", "Amount": 500, "Before": 300, "After": 300}]},`
+	testcheck.Must(t, os.WriteFile(path, append([]byte(pending), state[1:]...), 0o600))
+	s.Restart()
+	if r := finds(t, s); r.Compared != 0 || r.GapCount == 0 || !strings.Contains(r.Gaps[0].Reason, "interrupted") {
+		t.Fatalf("%+v", r)
+	}
 }

@@ -3,6 +3,7 @@ package shadowtests
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -112,6 +113,12 @@ func says(t *testing.T, s *shadowtest.Shadow, args []string, code int, parts ...
 		}
 	}
 	return out
+}
+
+// clusterFlags returns the flags that the shadow prints for its cluster. The first two are the
+// endpoint.
+func clusterFlags(s *shadowtest.Shadow) []string {
+	return strings.Fields(regexp.MustCompile("--endpoints .*").FindString(s.Log()))
 }
 
 var report = []string{"shadow", "report"}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -23,7 +24,7 @@ type wallets struct {
 }
 
 const creditStatement = `UPDATE wallets SET cents = cents + $2 WHERE id = $1
-	RETURNING ballast_shadow.add('credit', id::text, $2::bigint, $3, cents - $2, cents)`
+	RETURNING ballast_shadow.add('credit', id::text, $2::numeric, $3, cents - $2, cents)`
 
 // newWallets makes accounts from 0 on, with 300 each. limit replaces the size of the queue.
 func newWallets(t *testing.T, accounts int, limit string) *wallets {
@@ -65,7 +66,7 @@ func (w *wallets) number(query string) (n uint64) {
 	return n
 }
 
-const queueLength = "SELECT count(*) FROM ballast_shadow.queue"
+const queueLength = "SELECT count(*) FROM ballast_shadow.queue WHERE n > 0"
 
 func TestBesidePostgreSQL(t *testing.T) {
 	slow.Test(t)
@@ -133,6 +134,7 @@ func TestLateCommitsFullQueueAndCrashOfPostgreSQL(t *testing.T) {
 	w.server.Up(t)
 	s.Restart()
 	finds(t, s)
+	says(t, s, report, 6, "0 differences", "Because of gaps", "A gap may hide a difference")
 	pgtest.Do(t, w.owner, "DELETE FROM wallets WHERE id = 1")
 	if r := finds(t, s, "not mirrored: 1"); r.GapCount != 2 || r.Gaps[1].Copied != 1 {
 		t.Fatalf("after the crash: %+v", r)
@@ -140,4 +142,79 @@ func TestLateCommitsFullQueueAndCrashOfPostgreSQL(t *testing.T) {
 
 	pgtest.Do(t, w.owner, "DROP SCHEMA ballast_shadow CASCADE")
 	says(t, s, report, 3, "Create the queue")
+}
+
+func TestGuidesSQLFailsNoCall(t *testing.T) {
+	t.Parallel()
+	w := newWallets(t, 1, "1000000")
+	pgtest.Do(t, w.owner, "ALTER TABLE wallets ALTER cents TYPE numeric", "CREATE ROLE worker LOGIN", "GRANT ALL ON wallets TO worker")
+	prepared := []string{"PREPARE debit AS " + w.debit, "PREPARE refusal AS " + w.refusal}
+	pgtest.Do(t, w.as("worker"), append(prepared, "EXECUTE debit (0, '12.50', 'a')", "EXECUTE refusal (0, '999.25', 'b')",
+		"BEGIN READ ONLY", "EXECUTE refusal (0, '999', 'c')", "COMMIT")...)
+	if cents := w.number("SELECT (100 * sum(amount))::bigint FROM ballast_shadow.queue"); cents != 1250+99925 {
+		t.Errorf("the queued amounts add up to %d cents", cents)
+	}
+}
+
+// When one session dies, PostgreSQL empties its unlogged tables, but keeps its start time.
+func TestOnlyAnEmptiedQueueIsAGap(t *testing.T) {
+	t.Parallel()
+	w := newWallets(t, 1, "1000000")
+	pgtest.Do(t, w.owner, "ALTER DATABASE shop SET default_transaction_isolation = serializable")
+	s := shadowtest.Start(t, programs(t), w.flags()...)
+
+	// While a serializable transaction is open, the predicate locks of others outlive their commit.
+	open := pgtest.Session(t, w.owner, "BEGIN", "SELECT 1")
+	testcheck.Must(t, w.send(pgtest.Session(t, w.as("shop")), call{0, -1, "serializable"}))
+	finds(t, s)
+	if n := w.number("SELECT count(*) FROM pg_locks WHERE mode = 'SIReadLock' AND relation::regclass::text LIKE '%queue%'"); n > 0 {
+		t.Errorf("the shadow has %d locks with which real calls can conflict", n)
+	}
+	testcheck.Must(t, open.Close(t.Context()))
+
+	s.Stop()
+	testcheck.Must(t, w.send(pgtest.Session(t, w.as("shop")), call{0, -1, "kept"}))
+	w.server.Down(t)
+	w.server.Up(t)
+	s.Restart()
+	if r := finds(t, s); r.GapCount != 0 || r.Compared != 2 {
+		t.Errorf("after a clean restart: %+v", r)
+	}
+
+	s.Stop()
+	conn := pgtest.Session(t, w.as("shop"))
+	testcheck.Must(t, w.send(conn, call{0, -1, "lost"}))
+	testcheck.Must(t, syscall.Kill(int(conn.PgConn().PID()), syscall.SIGKILL))
+	testcheck.Within(patience).Eventually(t, "an empty queue", func() bool {
+		conn, err := pgx.Connect(t.Context(), w.owner)
+		if err != nil {
+			return false
+		}
+		defer conn.Close(t.Context())
+		var rows int
+		return conn.QueryRow(t.Context(), queueLength).Scan(&rows) == nil && rows == 0
+	})
+	s.Restart()
+	if r := finds(t, s); r.GapCount != 1 || r.Unchecked != 1 {
+		t.Errorf("after the crash of a session: %+v", r)
+	}
+}
+
+func TestPromotedStandby(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	w := newWallets(t, 1, "1000000")
+	standby := w.server.Standby(t)
+	both := fmt.Sprintf("host=%s,%s user=shadow dbname=shop target_session_attrs=read-write", w.server.Host(), standby.Host())
+	s := shadowtest.Start(t, programs(t), "--postgres", both, "--query", "select id, cents from wallets")
+	testcheck.Must(t, w.send(pgtest.Session(t, w.as("shop")), call{0, -1, "before"}))
+	finds(t, s)
+	w.server.Down(t)
+	standby.Promote(t)
+	w.server, w.owner = standby, standby.Connect("shop")
+	finds(t, s)
+	testcheck.Must(t, w.send(pgtest.Session(t, w.as("shop")), call{0, -1, "after"}))
+	if r := finds(t, s); r.GapCount != 1 || r.Compared != 2 {
+		t.Fatalf("%+v", r)
+	}
 }

@@ -234,9 +234,7 @@ func TestEachCauseInRedis(t *testing.T) {
 		"moved by -3 without a queued change, before second"))
 
 	// The shadow follows rules that an operator gives to its accounts, and it uses no real id.
-	_, rest, _ := strings.Cut(s.Log(), "runs at ")
-	endpoint, _, _ := strings.Cut(rest, ";")
-	in := func(line string) []string { return append(strings.Fields(line), "--endpoints", endpoint) }
+	in := func(line string) []string { return append(strings.Fields(line), clusterFlags(s)...) }
 	says(t, s, in("account set bob --floor -500"), 0)
 	shop.moves("bob", -1200, "debit", 1200, "overdraft")
 	says(t, s, in("topup policy ann --below 600 --charge 1000"), 0)
