@@ -112,7 +112,12 @@ func (c *Cluster) start(ctx context.Context, dir string, config Config) (err err
 	if c.members, err = layOut(dir, c.record.Shape); err != nil {
 		return err
 	}
-	if err := checkPorts(c.members); err != nil {
+	if config.FreePorts {
+		err = awaitPorts(ctx, c.members)
+	} else {
+		err = checkPorts(c.members)
+	}
+	if err != nil {
 		return err
 	}
 	for i := range c.members {

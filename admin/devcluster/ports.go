@@ -1,10 +1,14 @@
 package devcluster
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"strconv"
+	"time"
+
+	"github.com/ballastdb/ballast/internal/wait"
 )
 
 // Free ports are chosen in blocks, one for each cluster. The blocks lie below the ports that
@@ -36,4 +40,16 @@ func reservePorts(shape Shape) (base int, reservation net.Listener, err error) {
 	}
 	return 0, nil, fmt.Errorf("there are not enough free ports from %d to %d: choose others with --port",
 		firstBlock, firstBlock+blocks*blockSize-1)
+}
+
+// awaitPorts waits until the ports that a cluster has once chosen are free. The members of a run
+// that was killed keep them for a moment.
+func awaitPorts(ctx context.Context, members []Member) error {
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	for {
+		if err := checkPorts(members); err == nil || wait.For(ctx, 100*time.Millisecond) != nil {
+			return err
+		}
+	}
 }
