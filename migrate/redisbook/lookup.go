@@ -17,7 +17,7 @@ import (
 
 // This file reads single accounts, for a caller that follows a server's changes.
 
-// MarkerPrefix begins the key that ballast redis move keeps in Redis. It is never a balance.
+// MarkerPrefix begins the keys that ballast redis move keeps in Redis. None is a balance.
 const MarkerPrefix = "ballast-move:"
 
 // Find returns where a key stores balances, and the name of the field. A stray key of any type
@@ -50,6 +50,8 @@ type Balance struct {
 	keys.Location
 	Exists bool
 	Units  int64
+	// Text is the balance as Redis stores it.
+	Text string
 	// Problem says why the balance cannot be read.
 	Problem string
 	// Stray means that Account is a stray key that exists. It always has a Problem.
@@ -155,6 +157,7 @@ func (b *Book) parse(balance *Balance, v value) {
 		row.Balance, row.Problem = b.decimals(v.text, v.key, b.isMinor(balance.Decimals))
 	}
 	balance.Exists, balance.whole = true, !strings.Contains(v.text, ".")
+	balance.Text = v.text
 	balance.Units, balance.Problem = importer.ReadBalance(row, b.Scale)
 	if balance.Problem != "" {
 		balance.Problem = fmt.Sprintf("key %.80q: %s", v.key, balance.Problem)

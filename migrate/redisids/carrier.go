@@ -50,8 +50,8 @@ type Carrier struct {
 	// Unread describes a key that fits a pattern and whose type fits no rule, if there was one.
 	Unread string
 
-	known   map[[16]byte]bool // true: the id has moved money in Ballast
-	pending map[string]int64  // when each id expires in Redis
+	known   map[[16]byte]bool
+	pending map[string]int64 // when each id expires in Redis
 	// These are nil without Follow.
 	keys     map[string]*keyState
 	recorded map[string]Record
@@ -67,16 +67,12 @@ func digest(id string) [16]byte {
 // Count returns how many ids Ballast is known to have.
 func (c *Carrier) Count() int { return len(c.known) }
 
-// Skip notes that an id has moved money in Ballast.
-func (c *Carrier) Skip(id string) { c.remember(id, true) }
-
 // remember notes that Ballast has an id.
-func (c *Carrier) remember(id string, movedMoney bool) {
+func (c *Carrier) remember(id string) {
 	if c.known == nil {
 		c.known = map[[16]byte]bool{}
 	}
-	key := digest(id)
-	c.known[key] = c.known[key] || movedMoney
+	c.known[digest(id)] = true
 }
 
 // BringAll brings the ids of one server. It uses no command with several keys, so the server may be
@@ -280,10 +276,7 @@ func (c *Carrier) add(ids []string, in *keyState) (seen int64) {
 	return seen
 }
 
-func (c *Carrier) knows(id string) bool {
-	_, known := c.known[digest(id)]
-	return known
-}
+func (c *Carrier) knows(id string) bool { return c.known[digest(id)] }
 
 func (c *Carrier) flushIfFull(ctx context.Context) error {
 	if len(c.pending) < perCall {
@@ -315,7 +308,7 @@ func (c *Carrier) flush(ctx context.Context) error {
 			if !opinfo.Applied(r) && !appliedHere {
 				return fmt.Errorf("cannot copy the id %q from Redis to Ballast: %w", ops[i].GetId(), client.AsRefusal(ops[i], r))
 			}
-			c.remember(ops[i].GetId(), false)
+			c.remember(ops[i].GetId())
 			delete(c.pending, ops[i].GetId())
 		}
 	}

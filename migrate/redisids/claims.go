@@ -58,7 +58,7 @@ func (c *Carrier) Follow(recorded map[string]Record, bringAll func() error) erro
 		rule.found = 0
 	}
 	for id := range recorded {
-		c.remember(id, false)
+		c.remember(id)
 	}
 	for id, expires := range c.pending { // a call has failed, and will be repeated
 		recorded[id] = Record{Brought: c.Now().UnixNano(), Expires: expires}
@@ -106,9 +106,6 @@ func (c *Carrier) noteLoss(id string, owners ...*rule) {
 // arrival notes that Redis has an id, and returns since when, at the latest.
 func (c *Carrier) arrival(id string) int64 {
 	delete(c.released, id)
-	if c.known[digest(id)] { // its money has moved in Ballast
-		return 0
-	}
 	if record, has := c.recorded[id]; has && !record.Released {
 		return record.Brought
 	}

@@ -124,9 +124,7 @@ func TestMarkersGoWhereTheirScriptHasOthers(t *testing.T) {
 	defer conn.Close()
 	rules, _ := rulesFor(t, "'SET', KEYS[2], 1, 'NX' => KEYS[2] | 'SADD', KEYS[2], ARGV[2]", "KEYS[2] .. ':' .. ARGV[2]", "paid:* seen:*")
 	server.Do(t, "SET paid:1 1", "SADD seen:alice 1")
-	carrier := &Carrier{Rules: rules, Ledger: "usd", Now: time.Now}
-	carrier.Skip("paid:1")
-	carrier.Skip("seen:alice:1")
+	carrier := &Carrier{Rules: rules, Ledger: "usd", Now: time.Now, OnlyReads: true}
 	must(t, carrier.BringAll(t.Context(), conn, nil))
 	got := fmt.Sprint(rules.Markers("paid:bob:2"), rules.Markers("seen:bob:2"))
 	if want := "[{string paid:bob:2  1 0s}] [{set seen:bob 2 present 0s}]"; got != want || rules.HasPlainIDs() {

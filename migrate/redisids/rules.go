@@ -307,6 +307,31 @@ func (r *Rules) Markers(id string) (markers []Marker) {
 	return markers
 }
 
+// Memory says how Redis would remember an id.
+type Memory struct {
+	// Lifetime is the shortest that a script gives to a marker of the id; 0: none is known.
+	Lifetime time.Duration
+	// Varies means that a script gives a marker a lifetime that depends on the call.
+	Varies bool
+	// Claimed means that a program writes a marker without a script, with a lifetime of its choice.
+	Claimed bool
+}
+
+// Memory describes the markers that Markers returns.
+func (r *Rules) Memory(id string) (m Memory) {
+	for _, rule := range r.where(func(rule *rule) bool { return !rule.isHold && len(r.markersBy(rule, id)) > 0 }) {
+		switch {
+		case rule.script == "":
+			m.Claimed = true
+		case rule.Lifetime > 0:
+			m.Lifetime = min(cmp.Or(m.Lifetime, rule.Lifetime), rule.Lifetime)
+		case !rule.Permanent:
+			m.Varies = true
+		}
+	}
+	return m
+}
+
 func (r *Rules) markersBy(rule *rule, id string) (markers []Marker) {
 	for _, call := range calls(rule.id, id, inputs{}) {
 		// A script may read a value that varies as an amount, and 0 moves nothing.

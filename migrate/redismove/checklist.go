@@ -12,7 +12,7 @@ import (
 
 // Check is one thing that the mover has checked before a switch.
 type Check struct {
-	// Topic is balances, ids, writers, way back or clients.
+	// Topic is balances, ids, writers, recharge, way back or clients.
 	Topic  string `json:"topic"`
 	Result Result `json:"result"`
 	Detail string `json:"detail"`
@@ -36,7 +36,10 @@ type checklist struct {
 	checks   []Check
 	// onlyScripts is the operator's word that no id is a claim.
 	onlyScripts bool
-	dryRun      bool
+	// rechargeStopped is the operator's word that the old auto-recharge is stopped and drained.
+	rechargeStopped bool
+	dryRun          bool
+	sharded         bool
 	// stopped means that the operator has already stopped the writes, so every scan costs downtime.
 	stopped bool
 	// other describes something in Redis that is neither a balance nor an id, if it has any.
@@ -100,7 +103,13 @@ func (m *mover) checkSetup(ctx context.Context, l *checklist) (err error) {
 	for _, topic := range []struct {
 		name  string
 		check func(context.Context, *checklist) error
-	}{{idsTopic, m.checkIDs}, {writersTopic, m.checkWriters}, {"way back", m.checkWayBack}, {"clients", m.checkClients}} {
+	}{
+		{idsTopic, m.checkIDs},
+		{writersTopic, m.checkWriters},
+		{"recharge", m.checkRecharge},
+		{"way back", m.checkWayBack},
+		{"clients", m.checkClients},
+	} {
 		l.topic = topic.name
 		if err := topic.check(ctx, l); err != nil {
 			return err
@@ -119,7 +128,7 @@ func (m *mover) warn(ctx context.Context) error {
 	if !m.phase.copiesFromRedis() {
 		return nil
 	}
-	l := &checklist{}
+	l := &checklist{rechargeStopped: true} // it must run until the switch
 	err := m.checkSetup(ctx, l)
 	m.board.setWarnings(slices.Concat(m.keyWarnings(), l.details(Blocks, Warning)))
 	return err
@@ -128,9 +137,11 @@ func (m *mover) warn(ctx context.Context) error {
 // checkAll runs the checklist of a switch, and refuses the switch if anything blocks it.
 func (m *mover) checkAll(ctx context.Context, r *request) error {
 	l := &checklist{accepted: r.Accept, onlyScripts: r.OnlyScripts, dryRun: r.DryRun, stopped: m.NoFence && !r.DryRun, topic: "balances"}
+	l.rechargeStopped = r.RechargeStopped
 	if err := errors.Join(m.checkBalances(ctx, l, r), m.checkSetup(ctx, l)); err != nil {
 		return err
 	}
+	r.sharded = l.sharded
 	if r.DryRun && m.NoFence { // the switch itself checks this during its stop
 		l.topic = writersTopic
 		awaitQuiet, _ := m.quietness()

@@ -104,7 +104,7 @@ func (m *mover) checkWriters(_ context.Context, l *checklist) error {
 	return nil
 }
 
-const aclRecipe = "make the balances read-only with ACLs (docs/guides/redis-move.md#a-redis-with-other-data)"
+const aclRecipe = "make the balances read-only with ACLs (docs/reference/redis-move.md#a-redis-with-other-data)"
 
 func (m *mover) checkWithoutFence(l *checklist) {
 	l.add(OK, "there is no fence, so you must stop the writers, or %s", aclRecipe)
@@ -139,15 +139,32 @@ func (m *mover) checkFence(l *checklist) {
 	}
 }
 
-func (m *mover) checkWayBack(ctx context.Context, l *checklist) error {
-	switch err := m.tryWayBack(ctx); {
+// checkRecharge takes the operator's word, because Redis does not know who reads a balance.
+func (m *mover) checkRecharge(_ context.Context, l *checklist) error {
+	if l.rechargeStopped {
+		l.add(OK, "you have stopped the old auto-recharge, and its payments are credited")
+	} else {
+		l.add(Blocks, "the old auto-recharge must be stopped: it would see the balances in Redis fall, charge a card, fail to "+
+			"credit, and charge again. Stop it, and wait until all its payments are credited. Then, or if you have none, "+
+			"switch with --recharge-stopped")
+	}
+	if open := m.feed.openTopUps(); open > 0 {
+		l.add(Warning, "%s in Ballast, and a worker would charge the card even if Redis has recharged the account since. "+
+			"Check them: ballast topup list --ledger %s", render.Count(open, "top-up is open", "top-ups are open"), m.Ledger)
+	}
+	return nil
+}
+
+func (m *mover) checkWayBack(ctx context.Context, l *checklist) (err error) {
+	switch l.sharded, err = m.tryWriting(ctx); {
+	case err == nil && l.sharded:
+		l.add(Warning, "the database is sharded, so the mover writes to it key by key. Going back needs Ballast, and you must "+
+			"never run two movers at a time")
 	case err == nil:
-		l.add(OK, "Redis runs the mover's transactions and scripts")
-	case isCrossSlot(err):
-		l.add(Warning, "the database is sharded, so going back writes key by key, and cannot stop another mover's writes. "+
-			"Never run two movers at a time")
+		l.add(OK, "the mover can keep Redis current, so going back needs no Ballast")
 	case errors.As(err, new(redis.Error)):
-		l.add(Warning, "going back would fail, because Redis answers: %v. Allow WATCH, MULTI, EXEC and EVAL", err)
+		l.add(Blocks, "the mover could not keep Redis current, because Redis answers: %v. Allow what the mover needs "+
+			"(docs/reference/redis-move.md#what-the-mover-needs)", err)
 	default:
 		return err
 	}

@@ -24,61 +24,43 @@ var asCopy = client.WithReference(limits.StandbyReference)
 type pair struct {
 	theirs redisbook.Balance
 	ours   *ballastv1.Account // nil: it does not exist
+	// posted is the account's balance in Ballast. After the switch, it is that at Redis's position.
+	posted int64
 }
 
 // compare reads accounts on both sides. It corrects the side that does not serve, or shows why it
 // may not.
 func (m *mover) compare(ctx context.Context, accounts []string) error {
-	pairs, err := m.readPairs(ctx, accounts)
+	read := m.readPairs
+	if m.phase.copiesToRedis() {
+		read = m.readPairsAtPosition
+	}
+	pairs, err := read(ctx, accounts)
 	if err != nil {
 		return err
 	}
-	var copies, returns []pair
+	var copies, accepted []pair
 	for _, p := range pairs {
 		d := m.difference(p)
 		m.board.setAccount(p.theirs.Account, d, m.termsOf(p.ours))
 		setOrDelete(m.debtors, p.theirs.Account, p.theirs.Units < p.ours.GetFloor())
-		differs := p.theirs.Units != p.ours.GetPosted()
+		differs := p.theirs.Units != p.posted
 		switch {
-		case d.Kind != "", p.theirs.Problem != "", m.phase == Switched, m.isElsewhere(p.ours):
+		case d.Kind != "", p.theirs.Problem != "", m.isElsewhere(p.ours):
 		case m.phase.copiesFromRedis() && (differs || p.ours == nil && p.theirs.Exists):
 			copies = append(copies, p)
-		case m.phase.copiesFromRedis():
-			delete(m.accepted, p.theirs.Account)
-		case differs, !p.theirs.Exists && p.theirs.Key != "" && hasBalance(p.ours):
-			returns = append(returns, p)
+		case differs:
+			accepted = append(accepted, p)
 		default:
-			m.noteReturned(p)
+			delete(m.accepted, p.theirs.Account)
 		}
 	}
-	for some := range slices.Chunk(returns, 4*perCall) {
-		if err := m.returnBalances(ctx, some); err != nil {
+	for some := range slices.Chunk(accepted, perScript) {
+		if err := m.overwrite(ctx, some); err != nil {
 			return err
 		}
 	}
 	return inParallel(copies, func(some []pair) error { return m.copyBalances(ctx, some) })
-}
-
-// returnBalances gives keys the balances that they have in Ballast.
-func (m *mover) returnBalances(ctx context.Context, pairs []pair) error {
-	writes := make([]write, len(pairs))
-	for i, p := range pairs {
-		writes[i] = write{key: p.theirs.Key, field: p.theirs.Field, text: p.theirs.Format(p.ours.GetPosted())}
-		delete(m.returned, p.theirs.Account)
-	}
-	if err := m.writeBehindFence(ctx, writes); err != nil {
-		m.unsure = true
-		return err
-	}
-	for _, p := range pairs {
-		m.noteReturned(p)
-	}
-	return nil
-}
-
-func (m *mover) noteReturned(p pair) {
-	m.returned[p.theirs.Account] = p.ours.GetPosted()
-	delete(m.accepted, p.theirs.Account)
 }
 
 // inParallel makes one call for each perCall items.
@@ -89,8 +71,6 @@ func inParallel[T any](items []T, call func([]T) error) error {
 	}
 	return group.Wait()
 }
-
-func hasBalance(a *ballastv1.Account) bool { return a != nil && a.GetParent() == "" && !a.GetClosed() }
 
 func (m *mover) isElsewhere(a *ballastv1.Account) bool { return a != nil && a.GetLedger() != m.Ledger }
 
@@ -104,23 +84,60 @@ func (m *mover) readPairs(ctx context.Context, accounts []string) ([]pair, error
 		return nil, err
 	}
 	marker, err := readMarker(ctx, m.conn, m.servers.markerKey) // afterwards, so that it vouches for them
-	if err == nil && m.phase.copiesFromRedis() {
+	if err == nil {
 		err = m.servers.checkMarker(marker)
 	}
 	if err != nil {
 		return nil, err
 	}
-	ours, err := m.readAccounts(ctx, slices.DeleteFunc(slices.Clone(accounts), func(id string) bool { return !importer.IsAccount(id) }))
+	ours, newest, err := m.readOurs(ctx, accounts)
 	if err != nil {
 		return nil, err
 	}
 	pairs := make([]pair, len(accounts))
-	newest := uint64(0)
 	for i, account := range accounts {
-		pairs[i] = pair{theirs[i], ours[account]}
-		newest = max(newest, ours[account].GetLastSequence())
+		pairs[i] = pair{theirs[i], ours[account], ours[account].GetPosted()}
 	}
 	return pairs, m.feed.awaitEntry(ctx, newest)
+}
+
+// readPairsAtPosition reads Ballast, brings Redis at least that far, and reads Redis.
+func (m *mover) readPairsAtPosition(ctx context.Context, accounts []string) ([]pair, error) {
+	ours, newest, err := m.readOurs(ctx, accounts)
+	if err != nil {
+		return nil, err
+	}
+	later, err := m.copyUpTo(ctx, newest, noLimit)
+	if err != nil {
+		return nil, err
+	}
+	theirs, err := m.lookUp(ctx, accounts)
+	if err != nil {
+		return nil, err
+	}
+	switch state, err := readState(ctx, m.conn, m.servers.markerKey); { // afterwards, so that it vouches for them
+	case err != nil:
+		return nil, err
+	case state != m.state:
+		return nil, errStateChanged
+	}
+	pairs := make([]pair, len(accounts))
+	for i, account := range accounts {
+		pairs[i] = pair{theirs[account], ours[account], ours[account].GetPosted()}
+		if effect, moved := later[account]; moved {
+			pairs[i].posted = effect.posted
+		}
+	}
+	return pairs, m.feed.awaitEntry(ctx, newest)
+}
+
+// readOurs reads accounts in Ballast, and returns their newest entry too.
+func (m *mover) readOurs(ctx context.Context, accounts []string) (_ map[string]*ballastv1.Account, newest uint64, _ error) {
+	ours, err := m.readAccounts(ctx, slices.DeleteFunc(slices.Clone(accounts), func(id string) bool { return !importer.IsAccount(id) }))
+	for _, a := range ours {
+		newest = max(newest, a.GetLastSequence())
+	}
+	return ours, newest, err
 }
 
 func (m *mover) readAccounts(ctx context.Context, ids []string) (map[string]*ballastv1.Account, error) {
@@ -141,14 +158,8 @@ func (m *mover) readAccounts(ctx context.Context, ids []string) (map[string]*bal
 
 // difference returns what an operator has to decide about an account. Its kind is empty if nothing.
 func (m *mover) difference(p pair) Difference {
-	theirs, posted := p.theirs, p.ours.GetPosted()
-	agreed := posted
+	theirs, posted := p.theirs, p.posted
 	movement, moved := m.feed.moved(theirs.Account)
-	if moved {
-		agreed = movement.Before
-	}
-	left, returned := m.returned[theirs.Account]
-	unknown := m.unsure && moved && !returned // what a mover has left in Redis
 	var d Difference
 	switch {
 	case theirs.Stray:
@@ -159,7 +170,7 @@ func (m *mover) difference(p pair) Difference {
 	case m.isElsewhere(p.ours):
 		return m.describe(p, Refused, "the account belongs to ledger "+p.ours.GetLedger())
 	case m.phase.copiesFromRedis() && moved:
-		d = m.describe(p, Charged, "moved by "+m.format(posted-agreed)+" in Ballast")
+		d = m.describe(p, Charged, "moved by "+m.format(posted-movement.Before)+" in Ballast")
 		d.last = movement.Last
 		return d
 	case m.phase.copiesFromRedis() && !theirs.Exists && posted != 0 && !m.MissingAsZero:
@@ -171,18 +182,14 @@ func (m *mover) difference(p pair) Difference {
 		return m.describe(p, Refused, "it differs by more than one operation can move")
 	case !m.phase.copiesFromRedis() && theirs.Key == "" && posted != 0:
 		return m.describe(p, Refused, "no rule has a key for it")
-	case m.phase == Switched && !theirs.Exists && agreed != 0:
-		d = m.describe(p, Written, "its key is gone; it had "+m.format(agreed)+" at the switch")
-	case unknown && (m.NoFence || m.fenceWasDown) && (theirs.Exists || agreed != 0):
-		d = m.describe(p, Written, "it may have been changed only by the mover, which was "+
-			"interrupted; it had "+m.format(agreed)+" at the switch")
-	case m.phase.copiesFromRedis(), !theirs.Exists, unknown:
-	case returned && theirs.Units != left:
-		d = m.describe(p, Written, "the mover had left "+m.format(left)+" there")
-	case !returned && theirs.Units != agreed:
-		d = m.describe(p, Written, "it had "+m.format(agreed)+" at the switch")
+	case m.phase.copiesFromRedis(), theirs.Units == posted:
+	case !theirs.Exists:
+		d = m.describe(p, Written, "its key is gone")
+	default:
+		d = m.describe(p, Written, "changed by "+m.format(theirs.Units-posted)+" in Redis")
+		d.distance = theirs.Units - posted
 	}
-	if seen, accepted := m.accepted[theirs.Account]; accepted && seen.Redis == d.Redis {
+	if seen, accepted := m.accepted[theirs.Account]; accepted && (seen.Redis == "") == (d.Redis == "") && seen.distance == d.distance {
 		return Difference{}
 	}
 	return d
@@ -195,7 +202,7 @@ func fitsOneOperation(from, to int64) bool {
 func (m *mover) describe(p pair, kind Kind, detail string) Difference {
 	d := Difference{Account: p.theirs.Account, Kind: kind, Detail: detail}
 	if p.ours != nil {
-		d.Ballast = amount.Format(p.ours.GetPosted(), p.ours.GetScale())
+		d.Ballast = amount.Format(p.posted, p.ours.GetScale())
 	}
 	if p.theirs.Exists && p.theirs.Problem == "" {
 		d.Redis = m.format(p.theirs.Units)

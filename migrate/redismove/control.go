@@ -46,7 +46,13 @@ type Request struct {
 	ClaimTime time.Duration
 	// OnlyScripts is the operator's word that no id is a claim. ClaimTime then has no effect.
 	OnlyScripts bool
+	// RechargeStopped is the operator's word that the old auto-recharge is stopped and drained.
+	RechargeStopped bool
+	// Book and Drop name listed entries for Back, by their sequence numbers or as AllEntries.
+	Book, Drop []string
 }
+
+func (r *Request) decides() bool { return len(r.Book)+len(r.Drop) > 0 }
 
 // Answer is the state after a step.
 type Answer struct {
@@ -56,6 +62,10 @@ type Answer struct {
 	Code string `json:"code,omitempty"`
 	// Terms are listed for Back.
 	Terms []Terms `json:"terms,omitempty"`
+	// UnbookedEntries wait for an operator, who has gone back without Ballast.
+	UnbookedEntries []Unbooked `json:"unbooked_entries,omitempty"`
+	// RedisTime is the time of Status.RedisEntry, after Leave.
+	RedisTime time.Time `json:"redis_time,omitzero"`
 	// StoppedSeconds is for how long neither side took writes in this step.
 	StoppedSeconds float64 `json:"stopped_seconds,omitempty"`
 	// Checks are what Switch has checked before it stopped any writes.
@@ -81,6 +91,7 @@ type request struct {
 	stopped  time.Duration
 	cautions []string
 	checks   []Check
+	sharded  bool              // as the checklist has found
 	doubts   map[string]string // of a dry run
 }
 
@@ -145,6 +156,7 @@ func (m *mover) serve(ctx context.Context, listener net.Listener) error {
 				_, _ = io.Copy(io.Discard, conn) // it ends with the connection
 				close(r.gone)
 			})
+			m.noticeLeaving(ctx)
 			_ = json.NewEncoder(conn).Encode(m.answer(r)) // the operator may have gone
 		})
 	}
@@ -163,7 +175,7 @@ func closeWith(ctx context.Context, c io.Closer) func() {
 // answer hands a request to the main loop, and waits for as long as that makes progress.
 func (m *mover) answer(r *request) *Answer {
 	queue, started := m.requests, time.Now()
-	for queue == nil || !m.board.status().hasDone(r.Step) {
+	for queue == nil || !m.board.status().hasDone(&r.Request) {
 		select {
 		case queue <- r:
 			queue = nil

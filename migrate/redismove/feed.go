@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/durable"
@@ -44,6 +43,8 @@ type feedNotes struct {
 	Moved    map[string]movement
 	// HasIDs means that applied ids were brought to the ledger.
 	HasIDs bool
+	// IDsExpire means that Redis forgets some of those ids.
+	IDsExpire bool
 	// Settled has the ids in doubt whose payments an operator has booked.
 	Settled map[string]bool
 	// DebtLimits has those that others than the mover have set.
@@ -101,7 +102,7 @@ func (f *feed) follow(ctx context.Context, c *client.Client, skipExpired bool) e
 
 func (f *feed) watch(ctx context.Context, c *client.Client, from client.Position) error {
 	filter := client.WithFilter(&ballastv1.WatchFilter{Ledger: f.notes.Ledger})
-	for part, err := range c.Watch(ctx, client.From(from), filter, client.WithHeartbeat(time.Second/2)) {
+	for part, err := range c.Watch(ctx, client.From(from), filter, client.WithHeartbeat(heartbeat)) {
 		if err != nil {
 			return err
 		}
@@ -109,6 +110,7 @@ func (f *feed) watch(ctx context.Context, c *client.Client, from client.Position
 		for _, e := range part.GetEntries() {
 			f.notes.Newest = e.GetSequence()
 			f.notes.HasIDs = f.notes.HasIDs || opinfo.AppliedElsewhere(e)
+			f.notes.IDsExpire = f.notes.IDsExpire || opinfo.AppliedElsewhere(e) && e.GetEventTime() != 0
 			if id, settles := strings.CutPrefix(e.GetOperationId(), settledPrefix); settles && f.notes.Phase != Rehearsing {
 				f.notes.Settled[id] = true
 			}
@@ -160,7 +162,7 @@ func (f *feed) see(e *ballastv1.Entry, account string, before int64) {
 func (f *feed) seePhase(e *ballastv1.Entry) {
 	n := &f.notes
 	phase := recordedPhase(e)
-	if n.Phase == Following && phase == Switched || n.Phase == Stopped && phase == Following {
+	if n.Phase == Following && phase == Switched || (n.Phase == Stopped || n.Phase == Settling) && phase == Following {
 		maps.DeleteFunc(n.Moved, func(_ string, m movement) bool { return m.Last < n.PhaseAt })
 		clear(n.Rehearsed)
 	}
@@ -211,6 +213,23 @@ func (f *feed) newestEntry() uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.notes.Newest
+}
+
+// skipIdle returns the feed's position if the ledger has no entry after a sequence number, and
+// otherwise that number. The entries of other ledgers in between may have expired.
+func (f *feed) skipIdle(sequence uint64) uint64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.notes.Newest > sequence {
+		return sequence
+	}
+	return max(sequence, f.notes.Position.Sequence)
+}
+
+func (f *feed) idsExpire() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.notes.IDsExpire
 }
 
 func (f *feed) hasIDs() bool {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"slices"
 	"strconv"
 
 	"github.com/gomodule/redigo/redis"
@@ -67,41 +66,45 @@ func (m *mover) raiseFence(ctx context.Context, nodes ...*node) (failed error) {
 
 // liftFence lets servers take writes. One with old balances keeps the fence until it has caught up.
 func (m *mover) liftFence(ctx context.Context) (failed error) {
-	for _, n := range m.servers.liftable() {
+	for _, n := range m.liftable() {
 		failed = errors.Join(failed, m.removeFence(ctx, n))
 	}
 	m.board.setServers(m.servers)
 	return failed
 }
 
-func (s *servers) liftable() []*node {
-	return where(s.ours, func(n *node) bool { return s.isFenced(n) && s.checkMarker(n.marker) == nil })
+func (m *mover) liftable() []*node {
+	s := m.servers
+	return where(s.ours, func(n *node) bool {
+		return s.isFenced(n) && s.checkMarker(n.marker) == nil && (m.phase != Settling || n.move.Left)
+	})
 }
 
-// mendFence raises or lifts the fence wherever it contradicts the phase. It first asks Ballast,
-// because a mover that was paused may not have seen its successor yet.
+// mendFence raises or lifts the fence wherever it contradicts the phase. It spares a server on
+// which an operator has gone back without Ballast.
 func (m *mover) mendFence(ctx context.Context) error {
 	s := m.servers
 	for _, n := range where(s.ours, s.isFenced) {
 		s.noteFence(n)
 	}
-	wrong := where(s.ours, func(n *node) bool { return !m.NoFence && !s.isFenced(n) })
-	if m.phase.copiesFromRedis() {
-		wrong = s.liftable()
+	unfenced := func() []*node {
+		return where(s.ours, func(n *node) bool { return !m.NoFence && !s.isFenced(n) && !n.move.Left })
+	}
+	wrong := unfenced()
+	if m.phase.redisServes() {
+		wrong = m.liftable()
 	}
 	if len(wrong) == 0 || m.phase == notBegun {
 		return nil
 	}
-	standby, err := m.readStandby(ctx)
-	switch {
-	case err != nil:
+	if err := m.checkInCharge(ctx); err != nil {
 		return err
-	case standby.GetVersion() != m.version:
-		return errTakenOver
-	case m.phase.copiesFromRedis():
+	}
+	if m.phase.redisServes() {
 		return m.liftFence(ctx)
 	}
-	m.fenceWasDown = m.fenceWasDown || slices.ContainsFunc(wrong, func(n *node) bool { return n.info.Primary() == "" })
+	s.survey(ctx, s.all) // Ballast may have been down meanwhile
+	wrong = unfenced()
 	if err := m.raiseFence(ctx, wrong...); err != nil {
 		return err
 	}

@@ -40,6 +40,13 @@ func (m *mover) finish(ctx context.Context, r *request) error {
 	if err := r.checkWanted(ctx); err != nil || r.DryRun {
 		return err
 	}
+	if last == Finished { // programs may go on reading the state, but no one may go back by it
+		next := m.state
+		next.Flaw = "the move is finished, and Redis has not been kept current since"
+		if err := m.setState(ctx, next); err != nil {
+			return err
+		}
+	}
 	return inOrder(ctx, func(ctx context.Context) error { return m.record(ctx, last) }, m.cleanUp)
 }
 

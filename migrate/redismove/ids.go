@@ -11,14 +11,13 @@ import (
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opinfo"
-	"github.com/ballastdb/ballast/migrate/reconcile"
 	"github.com/ballastdb/ballast/migrate/redisbook"
 	"github.com/ballastdb/ballast/migrate/redisids"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// This file keeps each side from applying an id that the other has applied. Ids come to Ballast all
-// the time, and go to Redis on the way back, so that only the last ones are left for the stop.
+// This file keeps Ballast from applying an id that Redis has applied. Ids come to Ballast all the
+// time, so that only the last ones are left for the stop. They go to Redis with their entries.
 
 func (m *mover) bringsIDs() bool {
 	return len(m.IDs.Prefixes()) > 0
@@ -75,13 +74,13 @@ func (m *mover) recordedIDs(ctx context.Context) (map[string]redisids.Record, er
 }
 
 // carryIDs brings over the ids that were applied since the last call.
-func (m *mover) carryIDs(ctx context.Context, between ...func(context.Context) error) error {
-	if (m.phase == Returning || m.phase == Stopped) && len(m.IDs.Prefixes()) > 0 {
-		if err := m.returnIDs(ctx, between); err != nil {
-			return err
-		}
+func (m *mover) carryIDs(ctx context.Context) error {
+	if !m.bringsIDs() {
+		return nil
 	}
-	if !m.bringsIDs() || m.phase == Stopped { // the keys that have changed are the mover's own
+	if !m.phase.copiesFromRedis() { // all ids are read again when Redis serves
+		m.idTracker.keys.take()
+		m.showIDs()
 		return nil
 	}
 	if m.idsScanned.IsZero() {
@@ -95,12 +94,16 @@ func (m *mover) carryIDs(ctx context.Context, between ...func(context.Context) e
 	if err := m.carrier.Bring(ctx, m.conn, m.idTracker.keys.take()); err != nil {
 		return err
 	}
+	m.showIDs()
+	return m.updateDoubts()
+}
+
+func (m *mover) showIDs() {
 	var sources []string
 	for _, source := range m.IDs.Sources() {
 		sources = append(sources, source.Text)
 	}
 	m.board.update(func(s *Status) { s.IDs, s.IDSources = m.carrier.Count(), sources })
-	return m.updateDoubts()
 }
 
 // carryIDsIfDue takes at most a fifth of the time, because each change of a set reads all of it.
@@ -109,7 +112,7 @@ func (m *mover) carryIDsIfDue(ctx context.Context) error {
 	if started.Before(m.idsDue) {
 		return nil
 	}
-	err := m.carryIDs(ctx, m.guardIfDue)
+	err := m.carryIDs(ctx)
 	m.idsDue = started.Add(5 * time.Since(started))
 	return err
 }
@@ -130,28 +133,6 @@ func (m *mover) lastSwitch(ctx context.Context) (sequence uint64, err error) {
 		return nil
 	})
 	return sequence, err
-}
-
-// returnIDs writes markers for the ids that have moved money in Ballast since the switch.
-func (m *mover) returnIDs(ctx context.Context, between []func(context.Context) error) error {
-	err := m.feed.awaitEntry(ctx, m.newest)
-	if err == nil && m.idsReturned == 0 {
-		m.idsReturned, err = m.lastSwitch(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	return m.readEntries(ctx, &ballastv1.WatchFilter{Ledger: m.Ledger}, &m.idsReturned, func(entries []*ballastv1.Entry) error {
-		if err := inOrder(ctx, between...); err != nil {
-			return err
-		}
-		for some := range slices.Chunk(m.markersFor(entries), 4*perCall) {
-			if err := m.writeBehindFence(ctx, some); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
 }
 
 // readEntries passes on the entries after a position, up to the ledger's newest one, and advances
@@ -180,28 +161,6 @@ func (m *mover) readEntries(
 	return ctx.Err()
 }
 
-// markersFor returns the markers that Redis would have if it had made the entries.
-func (m *mover) markersFor(entries []*ballastv1.Entry) (writes []write) {
-	for _, e := range entries {
-		if reconcile.Moved(e) == 0 || e.GetReference() == limits.StandbyReference {
-			continue
-		}
-		id := strings.TrimPrefix(e.GetOperationId(), settledPrefix)
-		age := max(0, time.Since(time.Unix(0, e.GetLogTime())))
-		for _, marker := range m.IDs.Markers(id) {
-			w := write{key: marker.Key, field: marker.Field, text: marker.Value, markerType: marker.Type}
-			if marker.Lifetime > 0 {
-				w.lifetime = marker.Lifetime - age
-			}
-			if marker.Lifetime == 0 || w.lifetime >= time.Millisecond {
-				writes = append(writes, w)
-				m.carrier.Skip(id)
-			}
-		}
-	}
-	return writes
-}
-
 // lackingRules says why the mover does not know where Redis has all its ids.
 func (m *mover) lackingRules() []string {
 	if len(m.IDs.Prefixes())+len(m.IDs.Unknown) == 0 && m.feed.hasIDs() {
@@ -211,23 +170,14 @@ func (m *mover) lackingRules() []string {
 }
 
 // checkIDsKept refuses to go back if Redis would lack ids that either side has applied.
-func (m *mover) checkIDsKept(ctx context.Context, r *request) error {
+func (m *mover) checkIDsKept(r *request) error {
 	if slices.Contains(r.Accept, riskIDs) {
 		return nil
 	}
 	unknown := m.lackingRules()
-	if len(m.IDs.Prefixes()) > 0 {
-		sequence, err := m.lastSwitch(ctx)
-		if err != nil {
-			return err
-		}
-		if sequence == 0 {
-			unknown = append(unknown, "entries since the switch have expired, and their ids with them")
-		}
-		if m.servers.notes.LostData {
-			unknown = append(unknown, "Redis has lost data since the switch, and the mover does not write back the ids from before the "+
-				"switch. Restore those ids from a backup of Redis first"+m.servers.adviceOnACLs())
-		}
+	if m.bringsIDs() && m.servers.notes.LostData {
+		unknown = append(unknown, "Redis has lost data since the switch, or entries have expired before it got them, and the mover "+
+			"cannot write those ids. Restore the ids from a backup of Redis first"+m.servers.adviceOnACLs())
 	}
 	if len(unknown) > 0 {
 		return refusef("%s. If you accept that a repeated change may take effect twice, "+

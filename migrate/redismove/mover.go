@@ -1,14 +1,18 @@
 // Package redismove moves the balances of a running Redis into a ledger, and back.
 //
-// One process, the mover, does all the work. It learns which accounts have changed from Redis's
-// tracking and from Ballast's feed. It then reads both balances, and corrects the side that does
-// not serve. It never replays changes, so it can do anything twice, and after any doubt it compares
-// all accounts.
+// One process, the mover, does all the work. While Redis serves, the mover learns which accounts
+// have changed from Redis's tracking and from Ballast's feed. It then reads both balances, and
+// corrects the ledger. It replays no change, so it can do anything twice, and after any doubt it
+// compares all accounts. While Ballast serves, the mover writes the feed to Redis (mirror.go),
+// together with its position (state.go), and the comparison only reports.
 //
-// Which side serves is recorded in Ballast alone (phase.go). The fence that makes Redis refuse
-// writes follows from that record (fence.go). An operator's commands reach the mover through a
-// socket (control.go). Applied ids move with the balances (ids.go), and those that prove no
-// payment are named (doubts.go). A switch begins with a checklist (checklist.go).
+// Which side serves is recorded in Ballast (phase.go). The fence that makes Redis refuse writes
+// follows from that record (fence.go). The one exception is going back while Ballast is down, which
+// is recorded in Redis (leave.go), and settled afterwards (settle.go).
+//
+// An operator's commands reach the mover through a socket (control.go). Applied ids move with the
+// balances (ids.go), and those that prove no payment are named (doubts.go). A switch begins with a
+// checklist (checklist.go).
 package redismove
 
 import (
@@ -67,13 +71,14 @@ const (
 	riskRehearsal = "rehearsal"
 	riskTerms     = "terms"
 	riskIDs       = "ids"
+	riskCopy      = "copy"
 )
 
 // The values of Options.Accept, and those of Request.Accept for Switch, Back and Finish.
 var (
 	StartRisks  = []string{riskUsed, riskSource, riskHistory, riskKeys}
 	SwitchRisks = []string{riskOtherKeys, riskReplicas, riskScripts, riskRehearsal, riskIDs}
-	BackRisks   = []string{riskTerms, riskIDs}
+	BackRisks   = []string{riskTerms, riskIDs, riskCopy}
 	FinishRisks = []string{riskReplicas}
 )
 
@@ -88,6 +93,7 @@ const (
 type mover struct {
 	Options
 	client   *client.Client
+	running  context.Context // of the main loop, for what outlasts a step
 	feed     *feed
 	board    *board
 	requests chan *request
@@ -105,16 +111,10 @@ type mover struct {
 	debtors   map[string]bool // accounts whose balance in Redis is below their floor
 	// othersExcluded means that the last full scan found only balances, ids and excluded keys.
 	othersExcluded bool
-	// returned has the balances that going back has left in Redis. If unsure is set, it may have
-	// written to other accounts too.
-	returned map[string]int64
-	unsure   bool
-	carrier  *redisids.Carrier
-	idsDue   time.Time
-	doubts   doubtNotes
-	current  *request // the step that is being taken, or nil
-	// fenceWasDown means that a primary was found without the fence since the switch.
-	fenceWasDown bool
+	carrier        *redisids.Carrier
+	idsDue         time.Time
+	doubts         doubtNotes
+	current        *request // the step that is being taken, or nil
 
 	// These last for one session.
 	conn      redis.Conn
@@ -122,8 +122,8 @@ type mover struct {
 	tracker   *tracker
 	hashes    map[string][]string // the accounts of each hash that has many
 	idTracker *tracker
-	// idsReturned is the sequence number up to which going back has written ids to Redis.
-	idsReturned uint64
+	state     moveState // as Redis has it
+	tail      *tail     // nil until entries are written to Redis
 	// idsScanned is when all ids were last read; zero if that is due.
 	idsScanned time.Time
 }
@@ -144,13 +144,13 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 	defer unlock()
 	m := &mover{Options: o, client: c, board: newBoard(o), requests: make(chan *request), accepted: map[string]Difference{}}
 	m.debtors = map[string]bool{}
-	m.returned = map[string]int64{}
 	m.carrier = &redisids.Carrier{Rules: o.IDs, Ledger: o.Ledger, Now: c.Now, Submit: m.submit}
 	m.feed, err = openFeed(o, &m.changed)
 	if err := errors.Join(err, m.loadDoubts()); err != nil {
 		return err
 	}
 	group, running := errgroup.WithContext(ctx)
+	m.running = running
 	group.Go(func() error { return m.serve(running, listener) })
 	group.Go(func() error { return m.feed.follow(running, c, slices.Contains(o.Accept, riskHistory)) })
 	group.Go(func() error { return m.work(running) })
@@ -198,7 +198,8 @@ func (m *mover) work(ctx context.Context) error {
 func (m *mover) session(ctx context.Context) error {
 	m.run = ""
 	m.hashes = map[string][]string{}
-	m.idsReturned = 0
+	defer m.disconnect()
+	defer m.closeTail()
 	err := m.guard(ctx)
 	if err != nil {
 		return err
@@ -217,7 +218,6 @@ func (m *mover) session(ctx context.Context) error {
 		}
 		defer m.idTracker.close()
 	}
-	defer m.disconnect()
 	m.board.setTrouble("")
 	m.board.note("Comparing all balances of %s with ledger %s.", primary.server, m.Ledger)
 	err = inOrder(ctx, m.guard, m.markAll, m.guard, m.begin, m.bringAllIDs, m.warn)
@@ -303,15 +303,31 @@ func (m *mover) guard(ctx context.Context) error {
 	if err := m.servers.choosePrimary(m.run); err != nil {
 		return err
 	}
-	if m.phase.copiesFromRedis() {
-		if err := m.servers.advanceMarker(ctx); err != nil {
-			return err
-		}
-	} else if err := m.servers.noteLostData(m.servers.primary.marker); err != nil {
+	if err := m.guardPrimary(ctx); err != nil {
 		return err
 	}
+	m.board.setPhase(m.phase)
 	m.board.setServers(m.servers)
 	return errors.Join(m.servers.save(), m.feed.saveIfDue())
+}
+
+// guardPrimary checks the primary's marker and state, and keeps them as the phase demands.
+func (m *mover) guardPrimary(ctx context.Context) error {
+	s := m.servers
+	m.state = s.primary.move
+	switch {
+	case m.phase.redisServes():
+		if err := s.checkMarker(s.primary.marker); err != nil {
+			return err
+		}
+		return inOrder(ctx, m.mendState, s.advanceMarker)
+	case m.state.Left && m.phase != notBegun:
+		return m.beginSettling(ctx)
+	}
+	if err := s.noteLostData(s.primary.marker); err != nil {
+		return err
+	}
+	return m.mendState(ctx)
 }
 
 // retry repeats a call until Ballast answers it. Its error is fatal, unless ctx has ended.
@@ -332,7 +348,7 @@ func (m *mover) retry(ctx context.Context, call func() error) error {
 		if unknown, is := errors.AsType[*client.UnknownOutcomeError](err); is {
 			err = unknown.Cause // without the ids
 		}
-		m.board.setTrouble("Waiting for Ballast: " + m.Describe(err))
+		m.board.setTrouble(WaitsForBallast + m.Describe(err))
 		if err := sleep(ctx, retryPause); err != nil {
 			return err
 		}

@@ -42,7 +42,8 @@ type state struct {
 	err    error
 	took   time.Duration
 	info   redisbook.Info
-	marker int64             // 0: none
+	marker int64 // 0: none
+	move   moveState
 	config map[string]string // empty if the server refuses CONFIG
 	stats  string            // INFO commandstats; empty if the server refuses that
 }
@@ -159,9 +160,11 @@ func (s *state) read(ctx context.Context, server *redisbook.Server, markerKey st
 		return err
 	}
 	s.config, err = redis.StringMap(redis.DoContext(s.conn, ctx, "CONFIG", "GET", "min-replicas-*"))
-	if errors.As(err, new(redis.Error)) {
-		return nil // only the fence needs it
+	if err != nil && !errors.As(err, new(redis.Error)) { // only the fence needs it
+		return err
 	}
+	// The state is read last, so that it explains a fence which an operator has just lifted.
+	s.move, err = readState(ctx, s.conn, markerKey)
 	return err
 }
 

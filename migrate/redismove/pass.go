@@ -80,7 +80,14 @@ func (m *mover) takeChanged(ctx context.Context) ([]string, error) {
 // compareChanged compares the accounts that have changed, and returns their number. After an error
 // the rest is forgotten, so the session must end.
 func (m *mover) compareChanged(ctx context.Context, between ...func(context.Context) error) (int, error) {
-	if err := inOrder(ctx, between...); err != nil {
+	if m.phase == Settling {
+		return 0, m.settlePass(ctx, between...)
+	}
+	prepare := func() error { return inOrder(ctx, between...) }
+	if m.phase.copiesToRedis() {
+		prepare = func() error { return m.copyArrived(ctx, between...) }
+	}
+	if err := prepare(); err != nil {
 		return 0, err
 	}
 	started := time.Now()
@@ -91,7 +98,7 @@ func (m *mover) compareChanged(ctx context.Context, between ...func(context.Cont
 	left := len(accounts)
 	for batch := range slices.Chunk(accounts, batchAccounts) {
 		m.board.progress(left)
-		if err := inOrder(ctx, between...); err != nil {
+		if err := prepare(); err != nil {
 			return 0, err
 		}
 		if err := m.compare(ctx, batch); err != nil {
@@ -99,8 +106,11 @@ func (m *mover) compareChanged(ctx context.Context, between ...func(context.Cont
 		}
 		left -= len(batch)
 	}
+	if m.phase.copiesToRedis() {
+		err = m.noteFlaw(ctx)
+	}
 	m.board.caughtUp(started)
-	return len(accounts), nil
+	return len(accounts), err
 }
 
 func (m *mover) guardIfDue(ctx context.Context) error {
@@ -123,10 +133,14 @@ func (m *mover) pass(ctx context.Context) error {
 func (m *mover) catchUp(ctx context.Context) error {
 	const patience = 4
 	for smallest, tries := math.MaxInt, 0; tries < patience; tries++ {
-		if err := m.carryIDs(ctx, m.guardIfDue); err != nil {
+		if err := m.carryIDs(ctx); err != nil {
 			return err
 		}
+		settling := m.phase == Settling // if that ends, everything is yet to be compared
 		n, err := m.compareChanged(ctx, m.guardIfDue)
+		if settling && err == nil && m.phase != Settling {
+			continue
+		}
 		if err != nil || n <= perCall {
 			return err
 		}
@@ -137,9 +151,9 @@ func (m *mover) catchUp(ctx context.Context) error {
 	return nil
 }
 
-// settle makes passes while neither side serves, until nothing has changed. Each account has then
+// drain makes passes while neither side serves, until nothing has changed. Each account has then
 // been read on both sides after its last change.
-func (m *mover) settle(ctx context.Context) error {
+func (m *mover) drain(ctx context.Context) error {
 	if err := m.carryIDs(ctx); err != nil {
 		return err
 	}

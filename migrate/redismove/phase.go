@@ -16,7 +16,8 @@ import (
 // Phase is how far a move is. It is the reference of the newest entry of the ledger's standby
 // account. That entry also freezes or thaws the account, so the record and its effect are one step.
 //
-//	Rehearsing ⇄ Following → Switched → Returning ⇄ Stopped → Following
+//	Rehearsing ⇄ Following → Switched ⇄ Stopped → Following
+//	                         Switched → Settling → Following
 //
 // A move ends as Finished while Ballast serves, and as abandoned while Redis serves.
 type Phase string
@@ -28,12 +29,15 @@ const (
 	Following Phase = "following"
 	// Rehearsing: Redis serves, and the ledger also takes charges, which will be overwritten.
 	Rehearsing Phase = "rehearsing"
-	// Switched is "go": Ballast serves, and Redis keeps the balances of that moment.
+	// Switched is "go": Ballast serves, and its entries are written to Redis behind the fence.
 	Switched Phase = "switched"
-	// Returning: Ballast serves, and its balances are written to Redis behind the fence.
-	Returning Phase = "returning"
+	// returning is Switched, as older movers have recorded it on the way back.
+	returning Phase = "returning"
 	// Stopped: neither serves, while the last balances are written to Redis.
 	Stopped Phase = "stopped"
+	// Settling: an operator has gone back without Ballast. Redis serves, and gets the entries that
+	// it lacks.
+	Settling Phase = "settling"
 	// Finished: Ballast serves for good, and Redis has no fence.
 	Finished Phase = "finished"
 	// abandoned: Redis serves, and the ledger stays on standby. Another move may begin.
@@ -43,8 +47,8 @@ const (
 const phasePrefix = "redis move: "
 
 var freezes = map[Phase]client.Freeze{
-	Following: client.FullyFrozen, Rehearsing: client.DebitsFrozen, Switched: client.Thawed, Returning: client.Thawed,
-	Stopped: client.FullyFrozen, Finished: client.Thawed, abandoned: client.FullyFrozen,
+	Following: client.FullyFrozen, Rehearsing: client.DebitsFrozen, Switched: client.Thawed, returning: client.Thawed,
+	Stopped: client.FullyFrozen, Settling: client.FullyFrozen, Finished: client.Thawed, abandoned: client.FullyFrozen,
 }
 
 // recordedPhase returns the phase that an entry of the standby account records.
@@ -65,7 +69,11 @@ func IsUnderWay(newest *ballastv1.Entry) bool {
 
 func (p Phase) copiesFromRedis() bool { return p == Following || p == Rehearsing }
 
-func (p Phase) ballastServes() bool { return p == Switched || p == Returning || p == Finished }
+func (p Phase) copiesToRedis() bool { return p == Switched || p == Stopped }
+
+func (p Phase) redisServes() bool { return p.copiesFromRedis() || p == Settling }
+
+func (p Phase) ballastServes() bool { return p == Switched || p == Finished }
 
 var errTakenOver = fatalf("another mover, or an operator, has changed the ledger's standby account, so this mover stops")
 
@@ -91,10 +99,9 @@ func (m *mover) takeOver(ctx context.Context) error {
 		case phase == Finished:
 			m.phase = phase
 			return nil
-		case phase == Stopped: // Redis may lack the last changes, and comparing everything takes long
-			phase = Returning
+		case phase == returning, phase == Stopped: // Redis may lack the last changes, and comparing everything takes long
+			phase = Switched
 		}
-		m.unsure = phase == Returning
 		if err := m.record(ctx, phase); !errors.Is(err, errTakenOver) {
 			return err
 		}
@@ -119,6 +126,9 @@ func (m *mover) begin(ctx context.Context) error {
 		return fatalf("money has moved on %s of ledger %s, and the move would block the ledger until the switch. Use a separate ledger "+
 			"for the move, or give --accept %s", render.Count(used, "account", "accounts"), m.Ledger, riskUsed)
 	}
+	if err := m.checkNoOtherMove(); err != nil && !slices.Contains(m.Accept, riskSource) {
+		return err
+	}
 	if m.version == 0 {
 		open := client.NewCreateAccount(limits.StandbyAccount(m.Ledger), m.Ledger, client.Limits{}, asCopy)
 		if _, err := m.submit(ctx, open); err != nil {
@@ -129,7 +139,10 @@ func (m *mover) begin(ctx context.Context) error {
 	if err := m.servers.advanceMarker(ctx); err != nil {
 		return err
 	}
-	return m.record(ctx, Following)
+	if err := m.record(ctx, Following); err != nil {
+		return err
+	}
+	return m.mendState(ctx)
 }
 
 // record records a phase, unless another mover has recorded one. It waits until it knows which.
@@ -151,9 +164,7 @@ func (m *mover) record(ctx context.Context, phase Phase) error {
 	}
 	if phase.copiesFromRedis() != m.phase.copiesFromRedis() {
 		clear(m.accepted)
-		clear(m.returned)
-		m.unsure, m.idsReturned = false, 0
-		m.fenceWasDown = false
+		m.closeTail()
 		if phase.copiesFromRedis() {
 			m.idsScanned = time.Time{} // for the ids that were only read
 		}

@@ -53,13 +53,33 @@ type serverNotes struct {
 // markerSlack is by how much a marker may be behind, in seconds. A failover may lose that much.
 const markerSlack = 10
 
-func openServers(o Options, begun bool) (*servers, error) {
-	trusted := !begun || slices.Contains(o.Accept, riskSource)
+func loadServers(o Options) (*servers, error) {
 	s := &servers{
 		path: filepath.Join(o.Dir, "redis.json"), markerKey: redisbook.MarkerPrefix + o.Ledger, fenceID: fenceID(o.Ledger),
-		first: o.Book.Server, trusted: trusted, noFence: o.NoFence,
+		first: o.Book.Server, noFence: o.NoFence,
 	}
-	err := load(s.path, &s.notes)
+	return s, load(s.path, &s.notes)
+}
+
+// knownServers returns the servers for a process that is not the mover, and so saves no notes.
+func knownServers(o Options) (*servers, error) {
+	s, err := loadServers(o)
+	s.path, s.notes.Primary = "", s.first.Address()
+	s.notes.Rewritten = map[string]bool{}
+	if s.notes.Fences == nil {
+		s.notes.Fences = map[string]fenceNote{}
+	}
+	for _, address := range append([]string{s.first.Address()}, s.notes.Addresses...) {
+		n, _ := s.at(address)
+		n.proven = true
+	}
+	return s, err
+}
+
+func openServers(o Options, begun bool) (*servers, error) {
+	trusted := !begun || slices.Contains(o.Accept, riskSource)
+	s, err := loadServers(o)
+	s.trusted = trusted
 	keys := fmt.Sprint(o.Book.Rules, cmp.Or(o.Book.Unit, redisbook.Major))
 	if o.Book.Unit == redisbook.Named {
 		keys += " " + string(o.Book.Size)
@@ -94,6 +114,9 @@ func openServers(o Options, begun bool) (*servers, error) {
 }
 
 func (s *servers) save() error {
+	if s.path == "" {
+		return nil
+	}
 	s.notes.Addresses = addressesOf(where(s.all, func(n *node) bool { return n.proven }))
 	return store(s.path, s.notes)
 }
@@ -259,7 +282,7 @@ func (s *servers) adviceOnACLs() string {
 		return ""
 	}
 	return ". If Redis restarted while the user default was restricted, its append-only file may still have the data " +
-		"(docs/guides/redis-move.md#a-redis-with-other-data)"
+		"(docs/reference/redis-move.md#a-redis-with-other-data)"
 }
 
 // noteLostData remembers if the primary's marker shows that it has lost data since the switch.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/redisbook"
 )
 
 // Status is the state of a move.
@@ -29,8 +30,14 @@ type Status struct {
 	IDs int `json:"ids"`
 	// IDSources say, for each script and pattern, how its ids are stored and how many were found.
 	IDSources []string `json:"id_sources,omitempty"`
-	// LagSeconds is the age of the oldest change that may not be compared yet.
+	// LagSeconds is the age of the oldest change that may not be copied and compared yet.
 	LagSeconds float64 `json:"lag_seconds"`
+	// RedisEntry is the entry up to which Redis is current; 0 while the mover copies from Redis.
+	RedisEntry uint64 `json:"redis_entry,omitempty"`
+	// Unbooked counts the entries that wait for an operator, and OpenTopUps the top-ups, while the
+	// phase is Settling.
+	Unbooked   int `json:"unbooked,omitempty"`
+	OpenTopUps int `json:"open_top_ups,omitempty"`
 	// Differ counts the accounts with a Difference, and WithTerms those with Terms.
 	Differ    int `json:"differ"`
 	WithTerms int `json:"with_terms"`
@@ -38,6 +45,9 @@ type Status struct {
 	Trouble  string   `json:"trouble"`
 	Warnings []string `json:"warnings,omitempty"`
 }
+
+// WaitsForBallast begins Status.Trouble while Ballast does not answer.
+const WaitsForBallast = "Waiting for Ballast: "
 
 // Serving says which side takes money.
 func (s Status) Serving() string {
@@ -63,18 +73,26 @@ func (s Status) String() string {
 	switch {
 	case s.Trouble != "":
 		return fmt.Sprintf("%s. %s", s.Serving(), s.Trouble)
+	case s.Phase == Settling && s.Compared:
+		return fmt.Sprintf("%s. Settling: Redis is current up to entry %d, except for %s and %s.", s.Serving(), s.RedisEntry,
+			render.Count(s.Unbooked, "listed entry", "listed entries"), render.Count(s.OpenTopUps, "open top-up", "open top-ups"))
 	case !s.Compared && s.Left == 0:
 		return s.Serving() + ". Listing the balances."
 	case !s.Compared:
 		return fmt.Sprintf("%s. Comparing %s: %d left, %s.", s.Serving(), balances, s.Left, differences)
 	}
-	return fmt.Sprintf("%s. %s, %s, lag %.2f s, %s.", s.Serving(), balances, render.Count(s.Replicas, "replica", "replicas"),
+	text := fmt.Sprintf("%s. %s, %s, lag %.2f s, %s.", s.Serving(), balances, render.Count(s.Replicas, "replica", "replicas"),
 		s.LagSeconds, differences)
+	if s.Phase == Switched && s.RedisEntry > 0 {
+		text += fmt.Sprintf(" Redis is current up to entry %d.", s.RedisEntry)
+	}
+	return text
 }
 
-// hasDone reports whether there is nothing to do for a step.
-func (s Status) hasDone(step Step) bool {
-	return step == Show || step == Switch && s.Phase.ballastServes() || step == Back && s.Phase == Following && s.Primary != "" && !s.Fenced
+// hasDone reports whether there is nothing to do for a request.
+func (s Status) hasDone(r *Request) bool {
+	isBack := s.Phase == Following && s.Primary != "" && !s.Fenced
+	return r.Step == Show || r.Step == Switch && s.Phase.ballastServes() || r.Step == Back && isBack && !r.decides()
 }
 
 // Kind says why an account differs.
@@ -105,7 +123,8 @@ type Difference struct {
 	Ballast string `json:"ballast"`
 	Detail  string `json:"detail"`
 
-	last uint64 // of Charged: the newest entry
+	last     uint64 // of Charged: the newest entry
+	distance int64  // of Written, if the key exists: what Redis has more than it should
 }
 
 // Terms is what an account has that Redis cannot hold.
@@ -131,8 +150,11 @@ type board struct {
 	terms       map[string]string
 	doubts      map[string]string // why each id is in doubt
 	refused     []Doubt
+	unbooked    []Unbooked
+	servers     []*redisbook.Server // the primary first
 	shown       []shownList
 	current     time.Time // all changes before it are compared
+	inRedis     time.Time // Redis has all entries before it
 	troubled    time.Time // since when
 	noted       time.Time
 }
@@ -153,7 +175,11 @@ func (b *board) update(change func(*Status)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.now.Differ, b.now.WithTerms = len(b.differences), len(b.terms)
+	b.now.Unbooked = len(b.unbooked)
 	b.now.LagSeconds = time.Since(b.current).Seconds()
+	if b.now.Phase == Switched {
+		b.now.LagSeconds = time.Since(earliest(b.current, b.inRedis)).Seconds()
+	}
 	change(&b.now)
 }
 
@@ -172,7 +198,11 @@ func (b *board) setPhase(phase Phase) {
 			b.say("Phase: %s.", phase)
 		}
 		if s.Phase.copiesFromRedis() != phase.copiesFromRedis() {
-			b.shown, s.Warnings = nil, nil
+			b.shown, b.inRedis = nil, time.Now()
+			s.Warnings, s.RedisEntry, s.OpenTopUps = nil, 0, 0
+		}
+		if phase == Settling { // nothing is compared
+			clear(b.differences)
 		}
 		s.Phase = phase
 	})
@@ -185,8 +215,46 @@ func (b *board) setServers(found *servers) {
 	b.update(func(s *Status) {
 		s.Primary, s.Replicas = found.primary.server.Address(), max(0, len(found.ours)-1)
 		s.Fenced = found.isFenced(found.primary)
+		b.servers = []*redisbook.Server{found.primary.server}
+		for _, n := range where(found.ours, func(n *node) bool { return n != found.primary }) {
+			b.servers = append(b.servers, n.server)
+		}
 	})
 }
+
+// serversToAsk returns the servers that may know that an operator has gone back without Ballast.
+func (b *board) serversToAsk() (servers []*redisbook.Server) {
+	b.update(func(s *Status) {
+		if s.Phase.copiesToRedis() {
+			servers = b.servers
+		}
+	})
+	return servers
+}
+
+// showLeft shows that Redis serves, before Ballast has recorded that.
+func (b *board) showLeft(entry uint64) {
+	b.update(func(s *Status) {
+		if s.Phase.copiesToRedis() {
+			b.say("An operator has gone back without Ballast. Redis is current up to entry %d.", entry)
+			s.Phase, s.RedisEntry = Settling, entry
+			s.Fenced, s.Compared = false, false
+			clear(b.differences)
+		}
+	})
+}
+
+// copied shows Redis's position, and the time before which Redis has all entries.
+func (b *board) copied(entry uint64, asOf time.Time) {
+	b.update(func(s *Status) {
+		s.RedisEntry = entry
+		if asOf.After(b.inRedis) {
+			b.inRedis = asOf
+		}
+	})
+}
+
+func (b *board) setUnbooked(list []Unbooked) { b.update(func(*Status) { b.unbooked = list }) }
 
 func (b *board) setWarnings(warnings []string) {
 	b.update(func(s *Status) {
@@ -284,7 +352,7 @@ func (b *board) differing() (accounts []string) {
 func (b *board) show(withTerms bool) *Answer {
 	a := &Answer{Differences: []Difference{}}
 	b.update(func(s *Status) {
-		a.Status, a.Refused = *s, b.refused
+		a.Status, a.Refused, a.UnbookedEntries = *s, b.refused, b.unbooked
 		var acceptable []Difference
 		var content []byte
 		for _, account := range slices.Sorted(maps.Keys(b.differences)) {
@@ -296,7 +364,7 @@ func (b *board) show(withTerms bool) *Answer {
 			acceptable = append(acceptable, d)
 			lost := d.Ballast
 			if d.Kind == Written {
-				lost = d.Redis
+				lost = fmt.Sprint(d.distance) // both balances change with each entry
 			}
 			content = fmt.Appendf(content, "%q %s %s %t %d\n", d.Account, d.Kind, lost, d.Redis == "", d.last)
 		}

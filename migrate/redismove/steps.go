@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/ballastdb/ballast/internal/render"
 )
 
@@ -69,8 +67,14 @@ func (m *mover) awaitAcknowledged(ctx context.Context) error {
 
 func (m *mover) step(ctx context.Context, r *request) error {
 	switch {
-	case r.Step == Wait, m.board.status().hasDone(r.Step):
+	case r.Step == Wait, m.board.status().hasDone(&r.Request):
 		return nil
+	case r.Step == Back && m.phase == Settling:
+		return m.decide(ctx, r)
+	case m.phase == Settling:
+		return refusef("the mover has not settled yet, so Redis may lack money. To see what is left: ballast redis move back")
+	case r.decides():
+		return refusef("no entries are listed, so there is nothing to book or drop")
 	case r.Step == Accept:
 		return m.accept(ctx, r.Code)
 	case r.Step == Finish:
@@ -169,21 +173,34 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 	}
 	since := m.client.Now().Add(-r.ClaimTime)
 	openDoubts := func(context.Context) error { return m.openDoubts(r, since) }
-	steps := []func(context.Context) error{openDoubts, m.fenceAll, m.settle, m.checkPrimary, m.checkFenced}
+	steps := []func(context.Context) error{openDoubts, m.fenceAll, m.drain, m.checkPrimary, m.checkFenced}
 	if m.NoFence {
 		awaitQuiet, checkQuiet := m.quietness()
-		steps = []func(context.Context) error{awaitQuiet, openDoubts, m.settle, m.checkPrimary, checkQuiet}
+		steps = []func(context.Context) error{awaitQuiet, openDoubts, m.drain, m.checkPrimary, checkQuiet}
 	}
 	started := time.Now()
-	err := r.duringStop(ctx, append(steps, m.checkAgreed)...)
+	err := r.duringStop(ctx, append(steps, m.checkAgreed, m.announceSwitch(r))...)
 	if err != nil {
 		return cmp.Or(m.serveFromRedis(context.WithoutCancel(ctx)), err)
 	}
 	if err := m.record(ctx, Switched); err != nil {
 		return err
 	}
+	next := m.state
+	next.Serving = servedByBallast
+	if err := m.setState(ctx, next); err != nil {
+		return fmt.Errorf("the switch is recorded, but Redis has not taken note. Check which side serves with ballast redis move status: %w", err)
+	}
 	r.stopped = time.Since(started)
 	return nil
+}
+
+// announceSwitch returns the step that gives Redis its first position. Both sides agree, and the
+// ledger has had only copies since the last record.
+func (m *mover) announceSwitch(r *request) func(context.Context) error {
+	return func(ctx context.Context) error {
+		return m.setState(ctx, moveState{Serving: servedByNeither, Entry: m.recorded, Sharded: r.sharded})
+	}
 }
 
 // fenceAll begins with the replicas, so that none can be promoted past the fence.
@@ -225,7 +242,11 @@ func (m *mover) serveFromRedis(ctx context.Context) error {
 		return errTakenOver
 	}
 	m.servers.survey(ctx, m.servers.all)
-	return m.liftFence(ctx)
+	if err := m.liftFence(ctx); err != nil || m.servers.primary.move.Serving != servedByNeither {
+		return err
+	}
+	m.state = m.servers.primary.move
+	return m.setState(ctx, moveState{Serving: servedByRedis})
 }
 
 // goBack hands the balances to Redis. If it fails before it records that, Ballast serves again.
@@ -237,7 +258,7 @@ func (m *mover) goBack(ctx context.Context, r *request) error {
 		}
 		return nil
 	}
-	checkIDs := func(ctx context.Context) error { return m.checkIDsKept(ctx, r) }
+	checkIDs := func(context.Context) error { return m.checkIDsKept(r) }
 	if err := inOrder(ctx, m.checkAgreed, checkTerms, checkIDs); err != nil {
 		return err
 	}
@@ -246,37 +267,46 @@ func (m *mover) goBack(ctx context.Context, r *request) error {
 	if r.DryRun {
 		return nil
 	}
-	record := func(phase Phase) func(context.Context) error {
-		return func(ctx context.Context) error { return m.record(ctx, phase) }
-	}
-	err := inOrder(ctx, m.replicate, record(Returning), m.markAll, m.catchUp, m.checkAgreed, checkTerms, m.checkLag(r), r.checkWanted)
-	if err != nil {
+	if err := inOrder(ctx, m.catchUp, m.checkAgreed, checkTerms, m.checkLag(r), r.checkWanted); err != nil {
 		return err
 	}
 	started := time.Now()
 	if err := m.record(ctx, Stopped); err != nil {
 		return err
 	}
-	err = r.duringStop(ctx, m.settle, m.replicate, m.checkPrimary, m.checkAgreed, checkTerms, checkIDs)
-	if err != nil {
-		return cmp.Or(m.record(ctx, Returning), err)
-	}
-	err = inOrder(ctx, record(Following), m.liftFence)
-	r.stopped = time.Since(started)
-	if err != nil {
+	copyRest := func(ctx context.Context) error {
+		_, err := m.copyUpTo(ctx, m.recorded, noLimit)
 		return err
 	}
-	return m.closeDoubts()
+	replicate := func(ctx context.Context) error { // a replica that is behind keeps the fence
+		_, err := m.replicate(ctx)
+		return err
+	}
+	err := r.duringStop(ctx, copyRest, m.drain, replicate, m.checkPrimary, m.checkAgreed, checkTerms, checkIDs)
+	if err != nil {
+		return cmp.Or(m.record(ctx, Switched), err)
+	}
+	err = m.serveFromRedisAgain(ctx)
+	r.stopped = time.Since(started)
+	return err
 }
 
-// replicate proves that the mover can write to Redis, and gives the replicas time to catch up.
-func (m *mover) replicate(ctx context.Context) error {
-	if err := m.writeBehindFence(ctx, nil); err != nil {
+// serveFromRedisAgain ends the way back, once Redis has all entries.
+func (m *mover) serveFromRedisAgain(ctx context.Context) error {
+	if err := m.record(ctx, Following); err != nil {
 		return err
 	}
-	_, err := redis.DoContext(m.conn, ctx, "WAIT", len(m.servers.primary.info.Replicas()), replicaWait.Milliseconds())
-	if err != nil && !errors.As(err, new(redis.Error)) {
+	if err := m.setState(ctx, moveState{Serving: servedByRedis}); err != nil {
 		return err
 	}
-	return m.servers.save()
+	return errors.Join(m.liftFence(ctx), m.closeDoubts())
+}
+
+// replicate marks the replicas that lack the mover's writes as old, and gives them time to catch
+// up. It reports whether all have.
+func (m *mover) replicate(ctx context.Context) (bool, error) {
+	if err := m.writeWithJump(ctx, m.state); err != nil {
+		return false, err
+	}
+	return m.awaitReplicas(ctx)
 }

@@ -70,6 +70,12 @@ func (f *feed) hasOpenTopUp(account string) bool {
 	return f.notes.TopUps[account]
 }
 
+func (f *feed) openTopUps() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.notes.TopUps)
+}
+
 func (f *feed) ownDebtLimit(account string) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()

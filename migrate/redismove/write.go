@@ -2,6 +2,8 @@ package redismove
 
 import (
 	"context"
+	_ "embed"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -9,105 +11,223 @@ import (
 	"time"
 
 	"github.com/gomodule/redigo/redis"
+
+	"github.com/ballastdb/ballast/migrate/redisbook"
 )
 
-// write is a balance for a string or a field of a hash, or the marker of an id.
-type write struct {
-	key, field, text string
-	markerType       string        // empty for a balance
-	lifetime         time.Duration // of a marker; 0: for ever
+//go:embed write.lua
+var writeScript string
+
+// script is the input of write.lua. Keys are numbered as in its KEYS.
+type script struct {
+	// Needs has a call of each command that the script may use, without the key.
+	Needs    [][]string `json:"needs,omitempty"`
+	State    []string   `json:"state,omitempty"`
+	Bookings []booking  `json:"bookings,omitempty"`
+
+	keys []string
 }
 
-// writeScript keeps the expiry of balances. HSET would erase that of a field, which exists from
-// Redis 7.4. A marker overwrites nothing, and shortens no lifetime.
-const writeScript = `for i, key in ipairs(KEYS) do
-  local field, text, marker, lifetime = unpack(ARGV, 4*i-3, 4*i)
-  if marker ~= '' then
-    local has = redis.call('TYPE', key).ok
-    if has == 'none' or has == marker then
-      if marker == 'set' then redis.call('SADD', key, field)
-      elseif marker == 'hash' then redis.call('HSETNX', key, field, text)
-      else redis.call('SET', key, text, 'NX') end
-      local left = has == 'none' and 0 or redis.call('PTTL', key)
-      if left >= 0 and left < tonumber(lifetime) then redis.call('PEXPIRE', key, lifetime) end
-    end
-  elseif field == '' then
-    redis.call('SET', key, text, 'KEEPTTL')
-  else
-    local expiry = redis.pcall('HPEXPIRETIME', key, 'FIELDS', 1, field)
-    redis.call('HSET', key, field, text)
-    if type(expiry) == 'table' and (expiry[1] or 0) > 0 then redis.call('HPEXPIREAT', key, expiry[1], 'FIELDS', 1, field) end
-  end
-end`
-
-// writeBehindFence lifts the fence, writes and raises it again in one transaction, so that no other
-// client gets in between. A script writes, because Redis would refuse to queue a plain write.
-//
-// The marker jumps, so that a replica without these writes counts as old. A marker that another
-// mover has raised stops the writes.
-func (m *mover) writeBehindFence(ctx context.Context, writes []write) error {
-	s := m.servers
-	if err := m.connect(ctx); err != nil {
-		return err
-	}
-	if err := m.conn.Send("WATCH", s.markerKey); err != nil {
-		return err
-	}
-	marker, err := readMarker(ctx, m.conn, s.markerKey)
-	if err != nil {
-		return err
-	}
-	if marker > s.notes.Marker {
-		return errTakenOver
-	}
-	if err := s.noteLostData(marker); err != nil {
-		return err
-	}
-	s.notes.Marker += markerSlack + 1
-	mark := write{key: s.markerKey, text: strconv.FormatInt(s.notes.Marker, 10)}
-	writes = append(writes, mark, mark) // twice, for the same reason as in markerScript
-	err = m.writeAtOnce(ctx, writes)
-	if isCrossSlot(err) {
-		err = m.writeKeyByKey(ctx, writes)
-	}
-	if err != nil {
-		return fmt.Errorf("write to Redis: %w", err)
-	}
-	s.trusted = false
-	return nil
+// booking is what the script does as a whole, or not at all.
+type booking struct {
+	Changes []change `json:"changes,omitempty"`
+	// IDs has the markers of the ids.
+	IDs []idMarker `json:"ids,omitempty"`
+	// IfNew and IfKnown are for a Redis that serves. They say what to do if Redis has none of the
+	// markers, and if it has any. Empty: book without looking.
+	IfNew   string `json:"if_new,omitempty"`
+	IfKnown string `json:"if_known,omitempty"`
+	// Entry is the field in the list of unbooked entries. Listing is its value; without one, the
+	// field is removed.
+	Entry   string `json:"entry,omitempty"`
+	Listing string `json:"listing,omitempty"`
 }
 
-func scriptFor(writes ...write) redis.Args {
-	var names, values redis.Args
-	for _, w := range writes {
-		names, values = names.Add(w.key), values.Add(w.field, w.text, w.markerType, w.lifetime.Milliseconds())
-	}
-	return redis.Args{writeScript, len(names)}.Add(names...).Add(values...)
+// What a booking can do.
+const (
+	doBook = "book"
+	doSkip = "skip"
+	doList = "list"
+)
+
+// change adds to a balance. If the balance still has the text Was, it gets the text Text, which
+// keeps its form. Otherwise Redis adds Amount.
+type change struct {
+	Key    int    `json:"key"`
+	Field  string `json:"field"`
+	Was    string `json:"was"`
+	Text   string `json:"text"`
+	Amount string `json:"amount"`
 }
 
-func (m *mover) writeAtOnce(ctx context.Context, writes []write) error {
-	fence := m.servers.primary.minReplicas()
-	setFence := func(value int) error {
-		if fence < fenceUnit {
-			return nil
+type idMarker struct {
+	Key   int    `json:"key"`
+	Type  string `json:"type"`
+	Field string `json:"field"`
+	Value string `json:"value"`
+	// Lifetime is in milliseconds; 0: for ever.
+	Lifetime string `json:"lifetime"`
+}
+
+// outcome counts the bookings that a script has made, and those whose ids Redis had.
+type outcome struct{ booked, skipped int }
+
+var (
+	balanceCommands = [][]string{
+		{"GET"},
+		{"SET", "0"},
+		{"INCRBY", "0"},
+		{"INCRBYFLOAT", "0"},
+		{"HGET", "f"},
+		{"HSET", "f", "0"},
+		{"HDEL", "f"},
+		{"HINCRBY", "f", "0"},
+		{"HINCRBYFLOAT", "f", "0"},
+	}
+	idCommands = [][]string{{"TYPE"}, {"PTTL"}, {"PEXPIRE", "1"}, {"SADD", "m"}, {"SISMEMBER", "m"}, {"HSETNX", "f", "0"}}
+)
+
+// newScript returns a script whose first key is the state.
+func (m *mover) newScript() *script {
+	s := &script{Needs: balanceCommands, keys: []string{m.servers.markerKey + stateSuffix}}
+	if m.IDs != nil && m.bringsIDs() {
+		s.Needs = append(s.Needs[:len(s.Needs):len(s.Needs)], idCommands...)
+	}
+	return s
+}
+
+// key adds a key, and returns its number.
+func (s *script) key(name string) int {
+	s.keys = append(s.keys, name)
+	return len(s.keys)
+}
+
+// add returns the change that adds to a balance as it was read.
+func (s *script) add(to redisbook.Balance, units int64) change {
+	c := change{Key: s.key(to.Key), Field: to.Field, Amount: to.Format(units)}
+	if sum := to.Units + units; (sum < to.Units) == (units < 0) { // otherwise Redis refuses the sum
+		c.Was, c.Text = to.Text, to.Format(sum)
+	}
+	return c
+}
+
+// markers returns the markers that Redis would have if it had applied an id some time ago.
+func (m *mover) markers(s *script, id string, age time.Duration) (markers []idMarker) {
+	for _, marker := range m.IDs.Markers(id) {
+		left := marker.Lifetime
+		if left > 0 {
+			left = max(left-max(age, 0), time.Millisecond)
 		}
-		return m.conn.Send("CONFIG", "SET", fenceSetting, value)
+		markers = append(markers, idMarker{s.key(marker.Key), marker.Type, marker.Field, marker.Value, fmt.Sprint(left.Milliseconds())})
 	}
-	if err := errors.Join(m.conn.Send("MULTI"), setFence(0), m.conn.Send("EVAL", scriptFor(writes...)...), setFence(fence)); err != nil {
-		return err
+	return markers
+}
+
+func (s *script) args() (redis.Args, error) {
+	text, err := json.Marshal(s)
+	return redis.Args{writeScript, len(s.keys)}.AddFlat(s.keys).Add(text), err
+}
+
+func (m *mover) setState(ctx context.Context, next moveState) error {
+	_, err := m.commit(ctx, m.newScript(), next)
+	return err
+}
+
+// commit runs a script and stores the next state, unless the state has changed since the mover read
+// it. It lifts the fence, writes and raises the fence again in one transaction, so that no other
+// client gets in between. A script writes, because Redis would refuse to queue a plain write.
+func (m *mover) commit(ctx context.Context, s *script, next moveState) (done outcome, err error) {
+	if err := m.connect(ctx); err != nil {
+		return done, err
+	}
+	defer func() {
+		if err != nil {
+			m.disconnect() // a transaction may be open
+		}
+	}()
+	if err := m.conn.Send("WATCH", s.keys[0]); err != nil {
+		return done, err
+	}
+	switch present, err := readState(ctx, m.conn, m.servers.markerKey); {
+	case err != nil:
+		return done, err
+	case present != m.state:
+		return done, errStateChanged
+	}
+	s.State = nil
+	for _, field := range (redis.Args{}).AddFlat(next) {
+		s.State = append(s.State, fmt.Sprint(field)) // ScanStruct reads true and false
+	}
+	reply, err := m.runBehindFence(ctx, s)
+	if err != nil {
+		return done, fmt.Errorf("write to Redis: %w", err)
+	}
+	m.state = next
+	_, err = redis.Scan(reply, &done.booked, &done.skipped)
+	return done, err
+}
+
+func (m *mover) runBehindFence(ctx context.Context, s *script) ([]any, error) {
+	args, err := s.args()
+	if err != nil {
+		return nil, err
+	}
+	// After an operator has gone back, the fence may have been lifted since the last survey.
+	primary, at := m.servers.primary, 0
+	setFence := func(int) error { return nil }
+	if m.servers.isFenced(primary) && !m.state.Left {
+		setFence, at = func(value int) error { return m.conn.Send("CONFIG", "SET", fenceSetting, value) }, 1
+	}
+	if err := errors.Join(m.conn.Send("MULTI"), setFence(0), m.conn.Send("EVAL", args...), setFence(primary.minReplicas())); err != nil {
+		return nil, err
 	}
 	replies, err := redis.Values(redis.DoContext(m.conn, ctx, "EXEC"))
-	return errors.Join(err, firstError(replies))
+	if errors.Is(err, redis.ErrNil) {
+		return nil, errStateChanged
+	}
+	if err := errors.Join(err, firstError(replies)); err != nil {
+		return nil, err
+	}
+	return redis.Values(replies[at], nil)
 }
 
-// isCrossSlot reports whether a sharded database has refused keys of several shards in one call.
-func isCrossSlot(err error) bool { return err != nil && strings.Contains(err.Error(), "CROSSSLOT") }
+// commitKeyByKey is for a sharded database, which has no fence. If the mover is interrupted, Redis
+// has all ids up to its position, and a balance that it lacks is reported as written.
+func (m *mover) commitKeyByKey(ctx context.Context, s *script, next moveState) error {
+	var ids, changes []*script
+	for _, b := range s.Bookings {
+		for _, marker := range b.IDs {
+			one := &script{}
+			marker.Key = one.key(s.keys[marker.Key-1])
+			one.Bookings = []booking{{IDs: []idMarker{marker}}}
+			ids = append(ids, one)
+		}
+		for _, c := range b.Changes {
+			one := &script{}
+			c.Key = one.key(s.keys[c.Key-1])
+			one.Bookings = []booking{{Changes: []change{c}}}
+			changes = append(changes, one)
+		}
+	}
+	if err := m.runEach(ctx, ids); err != nil {
+		return err
+	}
+	if err := m.setState(ctx, next); err != nil {
+		return err
+	}
+	return m.runEach(ctx, changes)
+}
 
-// writeKeyByKey is for a sharded database, which has no fence. No transaction spans its shards, so
-// another mover's marker stops only the next call.
-func (m *mover) writeKeyByKey(ctx context.Context, writes []write) error {
-	for _, w := range writes {
-		if err := m.conn.Send("EVAL", scriptFor(w)...); err != nil {
+func (m *mover) runEach(ctx context.Context, scripts []*script) error {
+	if err := m.connect(ctx); err != nil || len(scripts) == 0 {
+		return err
+	}
+	for _, s := range scripts {
+		args, err := s.args()
+		if err == nil {
+			err = m.conn.Send("EVAL", args...)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -115,21 +235,66 @@ func (m *mover) writeKeyByKey(ctx context.Context, writes []write) error {
 	return errors.Join(err, firstError(replies))
 }
 
-// tryWayBack sends the commands of writeBehindFence with a script that writes nothing.
-func (m *mover) tryWayBack(ctx context.Context) error {
-	if err := m.connect(ctx); err != nil {
+// write is commit for a database that may be sharded.
+func (m *mover) write(ctx context.Context, s *script, next moveState) error {
+	if m.state.Sharded {
+		return m.commitKeyByKey(ctx, s, next)
+	}
+	_, err := m.commit(ctx, s, next)
+	return err
+}
+
+// writeWithJump stores a state and lets the marker jump, so that a replica which lacks the writes
+// up to here counts as old.
+func (m *mover) writeWithJump(ctx context.Context, next moveState) error {
+	servers, s := m.servers, m.newScript()
+	marker := servers.notes.Marker + markerSlack + 1
+	jump := change{Key: s.key(servers.markerKey), Was: anyText, Text: strconv.FormatInt(marker, 10)}
+	s.Bookings = []booking{{Changes: []change{jump}}}
+	if err := m.write(ctx, s, next); err != nil {
 		return err
 	}
-	defer m.disconnect() // a refusal may leave a transaction open
-	key := m.servers.markerKey
-	script := redis.Args{"return 1", 2, key, m.anyKey()}
-	err := errors.Join(m.conn.Send("WATCH", key), m.conn.Send("MULTI"), m.conn.Send("EVAL", script...))
-	if err != nil {
-		return err
+	servers.notes.Marker, servers.trusted = marker, false
+	return servers.save()
+}
+
+// anyText, as change.Was, overwrites whatever the key has.
+const anyText = "*"
+
+// awaitReplicas gives the replicas time to get the mover's writes, and reports whether all have.
+func (m *mover) awaitReplicas(ctx context.Context) (bool, error) {
+	replicas := len(m.servers.primary.info.Replicas())
+	confirmed, err := redis.Int(redis.DoContext(m.conn, ctx, "WAIT", replicas, replicaWait.Milliseconds()))
+	if errors.As(err, new(redis.Error)) { // a hosted Redis may forbid WAIT
+		return true, nil
 	}
-	reply, err := redis.DoContext(m.conn, ctx, "EXEC")
-	replies, _ := reply.([]any)
-	return errors.Join(err, firstError(replies))
+	return confirmed >= replicas, err
+}
+
+// tryWriting sends the commands of commit with a script that writes nothing. A refusal is a
+// redis.Error.
+func (m *mover) tryWriting(ctx context.Context) (sharded bool, _ error) {
+	try := func(s *script) error {
+		args, err := s.args()
+		if err := errors.Join(err, m.connect(ctx)); err != nil {
+			return err
+		}
+		defer m.disconnect() // a refusal may leave a transaction open
+		if err := errors.Join(m.conn.Send("WATCH", s.keys[0]), m.conn.Send("MULTI"), m.conn.Send("EVAL", args...)); err != nil {
+			return err
+		}
+		reply, err := redis.DoContext(m.conn, ctx, "EXEC")
+		replies, _ := reply.([]any)
+		return errors.Join(err, firstError(replies))
+	}
+	s := m.newScript()
+	s.key(m.servers.markerKey + unbookedSuffix)
+	s.key(m.anyKey())
+	err := try(s)
+	if err != nil && strings.Contains(err.Error(), "CROSSSLOT") {
+		return true, try(m.newScript())
+	}
+	return false, err
 }
 
 // anyKey returns the key that some account would have.

@@ -24,7 +24,7 @@ return redis.call('DECRBY', KEYS[1], ARGV[1])`
 // wallets is a move whose program debits with a script, and claims the ids of payments.
 type wallets struct {
 	*move
-	door, web string
+	web string
 }
 
 func newWallets(t *testing.T, script string) *wallets {
@@ -37,7 +37,7 @@ func newWallets(t *testing.T, script string) *wallets {
 		"key = 'KEYS[1]'\namount = 'ARGV[1]'\napplied = 'balance'\nrepeated = '-1'\nunknown = '-2'\ninsufficient = '-2'\n",
 		redis.NewScript(0, script).Hash(), script, id))
 	c := startDevWith(t, []string{"BALLAST_REDIS_KEYS=wallet:{account}", "BALLAST_REDIS_SCRIPTS=" + declarations}, oneNode)
-	w := &wallets{newMove(t, c, 0), fmt.Sprint("127.0.0.1:", c.port+41), fmt.Sprint("http://127.0.0.1:", c.port+31)}
+	w := &wallets{newMove(t, c, 0), fmt.Sprint("http://127.0.0.1:", c.port+31)}
 	w.says("ledger create usd --asset USD --scale 2", 0)
 	w.command = "ballast redis move run --match 'wallet:*' --minor-units --ledger usd --ids 'paid:*,req:*' --connect redis://" +
 		w.primary.Address

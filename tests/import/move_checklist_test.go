@@ -119,8 +119,14 @@ func moveWithWarnings(m *move) {
 	_, err := m.dial(m.primary.Address).Do("CLIENT", "TRACKING", "ON")
 	m.check(err)
 	m.follow("--connect redis://mover:sesame@" + m.primary.Address + "/2")
-	out := m.says("redis move switch --dry-run", 0, "balances ok 1 balance compared", "way back warning going back would fail",
-		"clients warning programs use database 2", "1 other connection uses CLIENT TRACKING", "would go ahead, despite 4 warnings")
+	m.says("redis move switch", 1, "the mover could not keep Redis current")
+	m.primary.Do(m.t, "ACL SETUSER mover +eval -hincrby")
+	m.says("redis move switch", 1, "may not run HINCRBY")
+	m.primary.Do(m.t, "ACL SETUSER mover +hincrby")
+	m.says("redis move 'switch' --dry-run", 1, "recharge blocks the old auto-recharge must be stopped")
+	m.says("redis move 'switch'", 1, "Redis serves", "--recharge-stopped")
+	out := m.says("redis move switch --dry-run", 0, "balances ok 1 balance compared",
+		"clients warning programs use database 2", "1 other connection uses CLIENT TRACKING", "would go ahead, despite 3 warnings")
 	if strings.Contains(out, "Nothing is in the way") {
 		m.t.Error(out)
 	}
@@ -171,6 +177,7 @@ func moveBackToShards(m *move) {
 	m.follow("--no-fence --ids 'shard:*' --connect redis://" + m.shards())
 	m.says("redis move switch --claim-time 1ms", 0, "go:", "the database is sharded")
 	m.says("transfer sha shi 1.00 --id shard:2", 0)
+	m.says(m.leaving("sharded")+" --accept copy", 1, "Going back needs Ballast")
 	m.says("redis move back", 0, "back:")
 	m.answers("MGET b:sha b:shi shard:2", "[900 1100 1]")
 	m.agrees()

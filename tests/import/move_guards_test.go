@@ -94,8 +94,8 @@ func moveWithPassingDebts(m *move) {
 	}
 }
 
-// After going back was given up, Ballast serves, and the mover still writes to Redis.
-func moveWithWriterOnTheWayBack(m *move) {
+// A program's change stays in Redis, and stays visible, while the mover writes to the same keys.
+func moveWithForgottenWriter(m *move) {
 	m.primary.Do(m.t, "MSET b:walt 2000 b:wes 2000 b:will 2000")
 	m.follow("--no-fence")
 	m.says("redis move switch", 0, "go:")
@@ -103,67 +103,68 @@ func moveWithWriterOnTheWayBack(m *move) {
 	m.says("redis move status --wait", 5, "its key is gone")
 	m.says("redis move accept "+m.code(), 0)
 	m.says("debit walt 1.00", 0)
-	m.says("redis move back --max-stop 1ns", 1, "Ballast serves")
 	m.agrees()
+	m.answers("MGET b:walt b:will", "[1900 2000]")
 	m.primary.Do(m.t, "INCRBY b:walt 500", "INCRBY b:wes 500")
 	m.says("redis move back", 1, "walt written 24.00 19.00", "wes written 25.00 20.00")
+	m.says(m.leaving("writer"), 1, "2 accounts differ", "--accept copy")
 	m.primary.Do(m.t, "CLIENT KILL TYPE pubsub")
-	m.says("redis move back", 1, "2 accounts differ")
+	code := m.code()
 	m.says("credit walt 5.00", 0)
-	m.says("redis move accept "+m.code(), 0, " 0 differences")
+	m.says("redis move status --wait", 5, "walt written 29.00 24.00 changed by 5.00 in Redis")
+	m.says("redis move accept "+code, 0, " 0 differences")
 	m.says("redis move back", 0, "back:")
 	m.answers("MGET b:walt b:wes b:will", "[2400 2000 2000]")
 }
 
-// A new mover does not know what the old one wrote. So a program's change may hide even behind the
-// balance of the switch (uli), or behind that in Ballast (uma).
-func moveKilledWithWriterOnTheWayBack(m *move) {
+// A program's change must hide neither behind the balance of the switch (uli), nor behind that in
+// Ballast (uma), and the mover's own writes (ute) are no difference.
+func moveKilledWithWriter(m *move) {
 	m.primary.Do(m.t, "MSET b:udo 2000 b:uli 2000 b:uma 2000 b:uri 2000 b:ute 2000")
 	m.follow("--no-fence")
 	m.says("redis move switch", 0, "go:")
-	for _, account := range []string{"udo", "uli", "uri"} {
+	for _, account := range []string{"udo", "uli", "uri", "ute"} {
 		m.says("debit "+account+" 1.00", 0)
 	}
 	m.says("redis move back --max-stop 1ns", 1, "Ballast serves")
 	m.agrees()
 	m.killMover()
 	m.says("debit uma 1.00", 0)
-	m.says("account create unborn --ledger unsure", 0)
+	m.says("account create unborn --ledger unseen", 0)
 	m.says("credit unborn 3.00", 0)
 	m.primary.Do(m.t, "INCRBY b:udo 500", "INCRBY b:uli 100", "DECRBY b:uma 100", "DEL b:uri")
 	m.startMover("--no-fence")
 	m.says("redis move back", 1, "4 accounts differ",
-		"udo written 24.00 19.00", "uli written 20.00 19.00", "uma written 19.00 19.00", "uri written")
+		"udo written 24.00 19.00", "uli written 20.00 19.00", "uma written 18.00 19.00", "uri written")
 	m.answers("MGET b:udo b:uli", "[2400 2000]")
 	m.says("credit udo 5.00", 0)
 	m.says("redis move accept "+m.code(), 0, " 0 differences")
 	m.says("debit udo 1.00", 0)
 	m.says("redis move back", 0, "back:")
-	m.answers("MGET b:udo b:uli b:uma b:uri b:ute b:unborn", "[2300 1900 1900 1900 2000 300]")
+	m.answers("MGET b:udo b:uli b:uma b:uri b:ute b:unborn", "[2300 1900 1900 1900 1900 300]")
 }
 
-// Redis restarts without the fence while no mover runs, first after the switch and then on the way
-// back, where a new mover does not know what the old one wrote.
+// Redis restarts without the fence while no mover runs. Then it comes back without the last entry,
+// which the mover writes again.
 func moveWithRestartedRedis(m *move) {
-	writeUnfenced := func(command string) {
-		m.killMover()
-		m.primary.Do(m.t, "SAVE")
-		m.primary.Restart(m.t)
-		m.primary.Do(m.t, command)
-		m.startMover()
-	}
 	m.primary.Do(m.t, "SET b:ria 2000")
 	m.follow()
 	m.says("redis move switch", 0, "go:")
-	writeUnfenced("INCRBY b:rob 300")
+	m.killMover()
+	m.primary.Do(m.t, "SAVE")
+	m.primary.Restart(m.t)
+	m.primary.Do(m.t, "INCRBY b:rob 300")
+	m.startMover()
 	m.says("redis move finish", 1, "rob written 3.00")
 	m.answers("INCRBY b:rob 1", "NOREPLICAS")
 	m.says("redis move accept "+m.code(), 0, " 0 differences")
 
+	m.primary.Do(m.t, "SAVE")
 	m.says("debit ria 1.00", 0)
-	m.says("redis move back --max-stop 1ns", 1, "Ballast serves")
-	writeUnfenced("INCRBY b:ria 500")
-	m.says("redis move finish", 1, "ria written 24.00 19.00")
+	m.agrees()
+	m.primary.Restart(m.t)
+	m.agrees()
+	m.answers("MGET b:ria b:rob", "[1900 0]")
 }
 
 // A replica keeps the mover's key until its new primary has sent its data.

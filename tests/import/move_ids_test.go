@@ -29,12 +29,15 @@ return redis.call('DECRBY', KEYS[1], ARGV[1])`
 // shop is a move whose program calls the same scripts on both sides.
 type shop struct {
 	*move
-	door         string
+	cluster      *devCluster
 	declarations string // the file that declares its scripts
 }
 
 // newShop drafts the declarations, and starts a member with them.
-func newShop(t *testing.T) *shop {
+func newShop(t *testing.T) *shop { return newShopWith(t, 0, oneNode) }
+
+// newShopWith takes the number of Redis's replicas, and the flags of ballast dev.
+func newShopWith(t *testing.T, replicas int, flags ...string) *shop {
 	t.Helper()
 	dir := t.TempDir()
 	declarations := filepath.Join(dir, "scripts.toml")
@@ -49,8 +52,8 @@ func newShop(t *testing.T) *shop {
 	if err := os.WriteFile(declarations, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := startDevWith(t, []string{"BALLAST_REDIS_KEYS=credit:{account}", "BALLAST_REDIS_SCRIPTS=" + declarations}, oneNode)
-	s := &shop{move: newMove(t, c, 0), door: fmt.Sprint("127.0.0.1:", c.port+41), declarations: declarations}
+	c := startDevWith(t, []string{"BALLAST_REDIS_KEYS=credit:{account}", "BALLAST_REDIS_SCRIPTS=" + declarations}, flags...)
+	s := &shop{move: newMove(t, c, replicas), cluster: c, declarations: declarations}
 	s.says("ledger create usd --asset USD --scale 2", 0)
 	s.command = "ballast redis move run --match 'credit:*' --minor-units --ledger usd --connect redis://" + s.primary.Address
 	return s
@@ -122,7 +125,7 @@ func TestMoveBringsIDs(t *testing.T) {
 	s.says("redis move back", 0, "back:")
 	s.delivers(late, old, repeated)
 	s.answers("GET credit:alice", "223")
-	s.answers("DBSIZE", "6") // the session, the balance, the mover's key, and three ids
+	s.answers("DBSIZE", "7") // the session, the balance, the mover's two keys, and three ids
 	if left, err := redis.Int64(old.Do("TTL", "paid:late")); err != nil || left < 2_590_000 || left > 2_592_000 {
 		t.Errorf("the marker expires in %d s: %v", left, err)
 	}
@@ -194,7 +197,7 @@ func TestMovePaysNobodyTwice(t *testing.T) {
 		s.until("deliveries", func() bool { return t.Failed() || len(soFar()) >= before+perRound })
 	}
 
-	flags := []string{s.allow("following|the fence|going back|ids"), "--ids 'paid:*,charged'"}
+	flags := []string{s.allow("following|the fence|writing|ids"), "--ids 'paid:*,charged'"}
 	s.follow(flags...)
 	const there = "switch --claim-time 0"
 	again := 0

@@ -78,6 +78,7 @@ func (m *innerMove) run(patterns ...string) {
 func (m *innerMove) takes(step redismove.Step, refusal string, accept ...string) *redismove.Answer {
 	m.t.Helper()
 	request := redismove.Request{Step: step, Accept: append(accept, "other-keys"), MaxStop: time.Minute, ClaimTime: time.Millisecond}
+	request.RechargeStopped = true
 	answer, err := redismove.Ask(m.t.Context(), m.dir, request, patience)
 	m.check(err)
 	if !strings.Contains(answer.Error, refusal) || refusal == "" && answer.Error != "" {

@@ -25,6 +25,7 @@ type move struct {
 	client   *client.Client
 	primary  *redistest.Server
 	replicas []*redistest.Server
+	door     string // of the first member, for Redis clients
 	dir      string
 	env      []string
 	command  string // that runs the mover
@@ -34,6 +35,7 @@ type move struct {
 func newMove(t *testing.T, c *devCluster, replicas int) *move {
 	t.Helper()
 	m := &move{t: t, dir: t.TempDir(), primary: redistest.Start(t, "--repl-diskless-sync-delay", "0")}
+	m.door = fmt.Sprint("127.0.0.1:", c.port+41)
 	m.env = append(c.environ(), "PATH="+c.bin+":"+os.Getenv("PATH"))
 	var err error
 	m.client, err = client.New([]string{c.endpoints}, client.WithTimeout(patience))
@@ -148,10 +150,11 @@ func (m *move) ends(says string) {
 }
 
 // typed returns the output and the exit code of a line in the shell, with time for a busy machine.
+// A switch gets the word that no auto-recharge runs.
 func (m *move) typed(line string) (string, int) {
 	ctx, cancel := context.WithTimeout(m.t.Context(), 5*patience)
 	defer cancel()
-	patient := strings.NewReplacer("move switch", "move switch --max-stop 2m", "move back", "move back --max-stop 2m")
+	patient := strings.NewReplacer("move switch", "move switch --recharge-stopped --max-stop 2m", "move back", "move back --max-stop 2m")
 	shell := exec.CommandContext(ctx, "sh", "-c", `ballast() { command ballast --timeout 1m "$@"; }; `+patient.Replace(line))
 	shell.Dir, shell.Env = m.dir, m.env
 	shell.WaitDelay = time.Second

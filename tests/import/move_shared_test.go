@@ -33,7 +33,7 @@ func TestMoveOfASharedRedis(t *testing.T) {
 		server.Do(t, "ACL SETUSER shop on nopass ~* +@all")
 	}
 	ours := strings.NewReplacer("old:6379", servers[0].Address, "replica-1:6379", servers[1].Address, "replica-2:6379", servers[2].Address)
-	s := startSharedTraffic(m, fmt.Sprint("127.0.0.1:", c.port+41))
+	s := startSharedTraffic(m)
 	run, switchOver, goBack, finish := m.beginSharedRecipe(ours)
 	m.says("redis move switch --dry-run", 0, "#a-redis-with-other-data")
 	run(switchOver)
@@ -139,7 +139,7 @@ func (m *move) losesPaymentInRestart() bool {
 // beginSharedRecipe starts the mover as the guide does. It returns the guide's other steps, and a
 // function that types a step.
 func (m *move) beginSharedRecipe(ours *strings.Replacer) (run func(lines string), switchOver, goBack, finish string) {
-	blocks := recipeBlock.FindAllStringSubmatch(ours.Replace(m.guide(sharedSection)), -1)
+	blocks := recipeBlock.FindAllStringSubmatch(ours.Replace(m.reference(sharedSection)), -1)
 	if len(blocks) != 5 {
 		m.t.Fatalf("the recipe has %d blocks", len(blocks))
 	}
@@ -172,7 +172,6 @@ func moveWithoutUserOnReplica(m *move) {
 // sides took money, the records would show it.
 type sharedTraffic struct {
 	*move
-	door    string
 	stop    func()
 	pause   sync.RWMutex // also guards primary
 	records [20]atomic.Int64
@@ -180,8 +179,8 @@ type sharedTraffic struct {
 	rounds, charges atomic.Int64
 }
 
-func startSharedTraffic(m *move, door string) *sharedTraffic {
-	s := &sharedTraffic{move: m, door: door}
+func startSharedTraffic(m *move) *sharedTraffic {
+	s := &sharedTraffic{move: m}
 	for i := range s.records {
 		s.records[i].Store(1_000_000)
 		m.primary.Do(m.t, fmt.Sprintf("SET balance:%d 1000000", i))
@@ -194,7 +193,7 @@ func startSharedTraffic(m *move, door string) *sharedTraffic {
 	}
 	m.t.Cleanup(s.stop)
 	for _, user := range []string{"default", "shop"} {
-		conns := map[string]redis.Conn{door: m.dial(door)}
+		conns := map[string]redis.Conn{m.door: m.dial(m.door)}
 		for _, server := range append([]*redistest.Server{m.primary}, m.replicas...) {
 			conns[server.Address] = m.dial(server.Address)
 			_, err := conns[server.Address].Do("AUTH", user, "any")

@@ -26,16 +26,15 @@ var (
 	moveStop     = flag.Duration("move-stop", 0, "for how long its writes may stop; 0: any time")
 
 	consoleBlock = regexp.MustCompile("(?ms)^```console\n(.*?)^```")
-	firstBlock   = regexp.MustCompile("(?s)\\A.*?```console\n(.*?)```")
-	moveFigures  = regexp.MustCompile(`[\d.]+ (balances|ids|s\b|members?)`)
+	moveFigures  = regexp.MustCompile(`[\d.]+ (balances|ids|s\b|members?)|entry \d+`)
 	shownCode    = regexp.MustCompile(`accept [0-9a-f]{8}`)
 	refusedList  = regexp.MustCompile(`(?m)^\d+ payments? \w+ refused on standby: .*\n(  .*\n)*`)
 	debtWarning  = regexp.MustCompile(`warning: 1 balance is below 0 .*\n`)
 	varying      = regexp.MustCompile(`accept [0-9a-f]{8}|\d+ balances|[\d.]+ s\b`)
 )
 
-// The test types the guide, from its second section on, while programs change the balances. It
-// kills the mover during the first copy, and Ballast's leader after the first switch.
+// The test types the reference while programs change the balances. It kills the mover
+// during the first copy, and Ballast's leader after the first switch.
 func TestMoveThereBackAndThere(t *testing.T) {
 	t.Parallel()
 	c := startDevWith(t, []string{"BALLAST_REDIS_KEYS=balance:{account}"})
@@ -48,7 +47,7 @@ func TestMoveThereBackAndThere(t *testing.T) {
 	m.startMover()
 	c.waitForEntries(uint64(*moveBalances / 2))
 	m.follow()
-	for _, shown := range strings.Split(strings.TrimPrefix(m.guide(consoleBlock), m.guide(firstBlock)), "$ ")[1:] {
+	for _, shown := range strings.Split(m.reference(consoleBlock), "$ ")[1:] {
 		line, want, _ := strings.Cut(ours.Replace(shown), "\n")
 		w.takeLongestStop()
 		started := time.Now()
@@ -80,14 +79,17 @@ func TestMoveThereBackAndThere(t *testing.T) {
 	m.moverFinishes()
 }
 
-// The test types the first section of the guide.
+// The test types the three steps of the guide.
 func TestMoveAsUsual(t *testing.T) {
 	t.Parallel()
 	m, pay := startWithDraft(t, "balance:{account}")
 	m.replicate(redistest.Start(t))
 	m.primary.Do(t, "MSET balance:alice 5000 balance:bob 0 paid:1 1 paid:2 1")
-	for _, shown := range strings.Split(m.guide(firstBlock), "$ ")[1:] {
+	for _, shown := range strings.Split(m.guide(consoleBlock), "$ ")[1:] {
 		line, want, _ := strings.Cut(strings.NewReplacer("old:6379", m.primary.Address, "\\\n", "").Replace(shown), "\n")
+		if strings.HasPrefix(line, "ballast ledger create usd --asset USD --scale 2 ") { // startWithDraft has typed it
+			continue
+		}
 		if command, inBackground := strings.CutSuffix(line, " &"); inBackground {
 			m.command = command
 			m.startMover()
@@ -104,9 +106,12 @@ func TestMoveAsUsual(t *testing.T) {
 	}
 }
 
-// guide returns what the first group of a pattern matches in the guide.
-func (m *move) guide(pattern *regexp.Regexp) (text string) {
-	page, err := os.ReadFile("../../docs/guides/redis-move.md")
+// guide and reference return what the first group of a pattern matches in their pages.
+func (m *move) guide(pattern *regexp.Regexp) string     { return m.matches("guides", pattern) }
+func (m *move) reference(pattern *regexp.Regexp) string { return m.matches("reference", pattern) }
+
+func (m *move) matches(folder string, pattern *regexp.Regexp) (text string) {
+	page, err := os.ReadFile("../../docs/" + folder + "/redis-move.md")
 	m.check(err)
 	for _, match := range pattern.FindAllSubmatch(page, -1) {
 		text += string(match[1])

@@ -33,8 +33,8 @@ func TestMove(t *testing.T) {
 		"leftovers": {0, moveWithLeftovers},
 		"unit":      {0, moveWithAnotherUnit},
 		"debts":     {0, moveWithPassingDebts},
-		"writer":    {0, moveWithWriterOnTheWayBack},
-		"unsure":    {0, moveKilledWithWriterOnTheWayBack},
+		"writer":    {0, moveWithForgottenWriter},
+		"unseen":    {0, moveKilledWithWriter},
 		"restarted": {0, moveWithRestartedRedis},
 		"reused":    {1, moveWithReusedReplica},
 		"lagging":   {1, moveWithEmptyReplicaPromoted},
@@ -66,6 +66,12 @@ func TestMove(t *testing.T) {
 		"hidden":    {0, moveWithHiddenReplicas},
 		"idle":      {0, moveWithIdleConnections},
 		"swapped":   {0, moveWithSwappedDatabase},
+		"unbooked":  {0, moveLeftWithListedEntries},
+		"topup":     {0, moveLeftWithOpenTopUp},
+		"behind":    {1, moveLeftWithReplicaBehind},
+		"undecided": {0, moveLeftBeforeGo},
+		"older":     {0, moveBegunWithoutState},
+		"rival":     {0, moveWithTwoMovers},
 		"field":     {0, moveBackToExpiringField},
 	} {
 		t.Run(ledger, func(t *testing.T) {
@@ -269,7 +275,7 @@ func moveKilledUnderLoad(m *move) {
 // returns the flag to connect as that user.
 func (m *move) allow(purposes string) string {
 	rules := "ACL SETUSER mover on >sesame ~* &__redis__:invalidate"
-	listed := m.guide(regexp.MustCompile(`(?m)^\| (?:` + purposes + `) \|(.*)$`))
+	listed := m.reference(regexp.MustCompile(`(?m)^\| (?:` + purposes + `) \|(.*)$`))
 	for _, command := range regexp.MustCompile("`(.*?)`").FindAllStringSubmatch(listed, -1) {
 		rules += " +" + strings.Replace(command[1], " ", "|", 1)
 	}
@@ -279,7 +285,7 @@ func (m *move) allow(purposes string) string {
 
 func moveEveryFormBack(m *move) {
 	m.primary.Do(m.t, "SET b:minor -35 EX 9000", "MSET b2:major 12.5 b2:whole 12", "HSET u:field quota 700 name x", "HSET all one 1 two 2")
-	m.follow(m.allow("following|the fence|going back"), "--keys 'b:{account}, b2:{account} as decimals, u:{account} quota, all {account}'")
+	m.follow(m.allow("following|the fence|writing"), "--keys 'b:{account}, b2:{account} as decimals, u:{account} quota, all {account}'")
 	m.primary.Do(m.t, "HINCRBY all one 4", "HDEL all two", "HINCRBY u:field quota 1")
 	m.says("redis move accept "+m.code(), 0, "0 differences")
 	m.says("redis move switch", 1, `the other fields of "u:field"`)
@@ -291,7 +297,7 @@ func moveEveryFormBack(m *move) {
 	}
 	m.says("grant create one 3.00", 0)
 	m.says("redis move back", 1, "one 3.00 in grants", "--accept terms")
-	m.answers("HGET all one", "5")
+	m.answers("HINCRBY all one 1", "NOREPLICAS")
 	m.says("redis move back --accept terms", 0, "back:")
 	for command, want := range map[string]string{
 		"GET b:minor": "-30", "PERSIST b:minor": "1", "GET b2:major": "12.51", "GET b2:whole": "13", "HGET u:field quota": "702",
@@ -304,22 +310,23 @@ func moveEveryFormBack(m *move) {
 
 func moveWithoutFence(m *move) {
 	m.primary.Do(m.t, "SET hal 20.00")
-	m.command += " --keys '' --match '*' " + m.allow("following|going back")
+	m.command += " --keys '' --match '*' " + m.allow("following|writing")
 	m.follow()
 	m.says("redis move switch", 1, "refuses CONFIG", "--no-fence")
 	m.follow("--no-fence")
 	m.says("redis move switch", 0, "go:")
-	m.says("debit hal 1.00", 0)
 	m.killMover()
+	m.says("debit hal 1.00", 0)
 	m.primary.Do(m.t, "SET hal 17.50")
 	m.startMover("--no-fence")
-	m.says("redis move back", 1, "hal written 17.50 19.00 it had 20.00 at the switch")
+	m.says("redis move back", 1, "hal written 16.50 19.00 changed by -2.50 in Redis")
 	m.says("redis move accept "+m.code(), 0)
 	m.says("redis move back", 0, "back:")
 	m.answers("GET hal", "19.00")
 	m.says("redis move switch", 0, "go:")
 	m.says("redis move finish", 0, "finished: Ballast serves.")
-	m.answers("KEYS *", "[hal]")
+	m.answers("DBSIZE", "2")
+	m.answers("HGET ballast-move:hosted:state serving", "ballast")
 }
 
 func moveByImport(m *move) {

@@ -54,7 +54,7 @@ func TestImportFromRedisCluster(t *testing.T) {
 	for i := range customers {
 		cluster.Do(t, fmt.Sprintf("SET balance:{c%d} %d", i, 100*i))
 	}
-	block := m.guide(regexp.MustCompile("(?ms)^```sh\n(ballast import redis.*?)^```"))
+	block := m.reference(regexp.MustCompile("(?ms)^```sh\n(ballast import redis.*?)^```"))
 	var out string
 	for line := range strings.Lines(strings.NewReplacer("old:6379", cluster[2].Address, "\\\n", "").Replace(block)) {
 		if strings.HasPrefix(line, "#") { // the last payments before the writers stop

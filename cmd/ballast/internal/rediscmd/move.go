@@ -50,8 +50,8 @@ func newRunCommand(a *cli.App) *cobra.Command {
 		Use:   "run",
 		Short: "Copy the balances, and follow their changes",
 		Long: "Run the mover. It copies the balances into a ledger, follows their changes, and does what the other commands of\n" +
-			"ballast redis move ask. Until the switch, the ledger takes no other money. You can stop the mover at any time, and\n" +
-			"start it again with the same command.",
+			"ballast redis move ask. Until the switch, the ledger takes no other money. After it, the mover keeps Redis current.\n" +
+			"You can stop the mover at any time, and start it again with the same command.",
 		Example: "  ballast redis move run --connect redis://old --match 'balance:*' --ledger usd",
 		Args:    cli.Args(),
 	}
@@ -92,8 +92,8 @@ func newRunCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&o.MissingAsZero, "missing-as-zero", false, "take a key that was deleted for a balance of 0")
 	addDirFlag(cmd, &o.Dir)
 	addAcceptFlag(cmd, &o.Accept, redismove.StartRisks)
-	cli.MarkRare(flags, "docs/guides/redis-move.md", "accept", "keys", "major-units", "minor-units", "missing-as-zero", "round", "skip-bad",
-		"unit")
+	cli.MarkRare(flags, "docs/reference/redis-move.md", "accept", "keys", "major-units", "minor-units", "missing-as-zero", "round",
+		"skip-bad", "unit")
 	return cmd
 }
 
@@ -104,6 +104,9 @@ func asking(a *cli.App, cmd *cobra.Command, request func(args []string) redismov
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		r := request(args)
 		answer, err := redismove.Ask(cmd.Context(), dir, r, a.Timeout)
+		if errors.Is(err, redismove.ErrNoMover) && r.Step == redismove.Back {
+			return fmt.Errorf("%w. %s", err, withoutBallastAdvice)
+		}
 		if errors.Is(err, redismove.ErrNoMover) {
 			return err
 		}
@@ -130,9 +133,10 @@ func stepUnless(step redismove.Step, flag *bool, other redismove.Step) func([]st
 
 func newStatusCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "status",
-		Short:   "Show which side serves, the lag and the differences",
-		Long:    "Show which side serves, the progress, the lag and all differences. Exits 5 if accounts differ, and 3 if the mover waits.",
+		Use:   "status",
+		Short: "Show which side serves, the lag and the differences",
+		Long: "Show which side serves, the progress, the lag and all differences. After the switch, the lag is that of Redis's\n" +
+			"copy. Exits 5 if accounts differ or entries wait for your decision, and 3 if the mover waits.",
 		Example: "  ballast redis move status --wait",
 		Args:    cli.Args(),
 	}
@@ -166,28 +170,18 @@ func newAcceptCommand(a *cli.App) *cobra.Command {
 }
 
 func newSwitchCommand(a *cli.App) *cobra.Command {
-	return handingOver(a, redismove.Switch, redismove.SwitchRisks, &cobra.Command{
+	return handingOver(a, &redismove.Request{Step: redismove.Switch}, redismove.SwitchRisks, &cobra.Command{
 		Use:   "switch",
 		Short: "Stop Redis's writes, and let Ballast serve",
 		Long: "Make Redis and its replicas refuse writes, bring over the last changes, compare them, and say \"go\". Ballast then\n" +
 			"serves. If anything fails before that, Redis serves again. Ids whose payments may be missing are listed as\n" +
-			"in doubt.",
-		Example: "  ballast redis move switch --dry-run\n  ballast redis move switch",
-	})
-}
-
-func newBackCommand(a *cli.App) *cobra.Command {
-	return handingOver(a, redismove.Back, redismove.BackRisks, &cobra.Command{
-		Use:   "back",
-		Short: "Stop Ballast's writes, and let Redis serve",
-		Long: "Write the balances to Redis while Ballast serves. Then stop the ledger's writes, bring over the last changes, and\n" +
-			"let Redis serve. The mover follows Redis again, so you can switch again.",
-		Example: "  ballast redis move back --dry-run\n  ballast redis move back",
+			"in doubt. First stop the old auto-recharge, and wait until its payments are credited.",
+		Example: "  ballast redis move switch --dry-run\n  ballast redis move switch --recharge-stopped",
 	})
 }
 
 func newFinishCommand(a *cli.App) *cobra.Command {
-	return handingOver(a, redismove.Finish, redismove.FinishRisks, &cobra.Command{
+	return handingOver(a, &redismove.Request{Step: redismove.Finish}, redismove.FinishRisks, &cobra.Command{
 		Use:   "finish",
 		Short: "End the move, and lift the fence for good",
 		Long: "End the move, whichever side serves. Redis gets its setting back, and the mover exits. If Ballast serves, the old\n" +
@@ -196,8 +190,8 @@ func newFinishCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-func handingOver(a *cli.App, step redismove.Step, risks []string, cmd *cobra.Command) *cobra.Command {
-	r := redismove.Request{Step: step}
+func handingOver(a *cli.App, r *redismove.Request, risks []string, cmd *cobra.Command) *cobra.Command {
+	step := r.Step
 	cmd.Args = cli.Args()
 	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "only check that nothing is in the way")
 	if step != redismove.Finish {
@@ -207,11 +201,13 @@ func handingOver(a *cli.App, step redismove.Step, risks []string, cmd *cobra.Com
 		cmd.Flags().Lookup("dry-run").Usage = "only print the checklist"
 		durationflag.Var(cmd.Flags(), &r.ClaimTime, "claim-time", redismove.DefaultClaimTime,
 			"the longest time that a program takes from claiming an id to crediting; 0: only scripts write ids")
+		cmd.Flags().BoolVar(&r.RechargeStopped, "recharge-stopped", false,
+			"confirm that the old auto-recharge is stopped and its payments are credited, or that there is none")
 	}
 	addAcceptFlag(cmd, &r.Accept, risks)
 	return asking(a, cmd, func([]string) redismove.Request {
 		r.OnlyScripts = step == redismove.Switch && r.ClaimTime == 0
-		return r
+		return *r
 	})
 }
 
@@ -234,6 +230,9 @@ func showAnswer(a *cli.App, dir string, r redismove.Request, answer *redismove.A
 	}
 	showLists(a, a.Out, dir, r, answer)
 	cli.Sayf(a.Out, 2, "%s", headline(r, answer))
+	if len(answer.UnbookedEntries) > 0 {
+		a.Note("%s", unbookedAdvice)
+	}
 	if answer.Code != "" {
 		a.Note("To keep the balances of the side that serves: ballast redis move accept %s", answer.Code)
 	}
@@ -257,6 +256,9 @@ func showAnswer(a *cli.App, dir string, r redismove.Request, answer *redismove.A
 const checkIndent = 20
 
 func gridOf(answer *redismove.Answer) *render.Grid {
+	if len(answer.UnbookedEntries) > 0 {
+		return gridOfUnbooked(answer.UnbookedEntries)
+	}
 	if len(answer.Differences) == 0 && len(answer.Terms) > 0 {
 		g := &render.Grid{Columns: []render.Column{{Name: "account"}, {Name: "terms"}}}
 		for _, t := range answer.Terms {
@@ -276,7 +278,7 @@ func gridOf(answer *redismove.Answer) *render.Grid {
 func headline(r redismove.Request, answer *redismove.Answer) string {
 	word := map[redismove.Step]string{redismove.Switch: "go", redismove.Back: "back", redismove.Finish: "finished"}[r.Step]
 	switch {
-	case word == "", answer.Error != "":
+	case word == "", answer.Error != "", answer.Phase == redismove.Settling:
 		return answer.String()
 	case r.DryRun && r.Step == redismove.Switch && len(answer.Cautions) > 0:
 		return fmt.Sprintf("%s. The switch would go ahead, despite %s.", answer.Serving(),
@@ -285,6 +287,8 @@ func headline(r redismove.Request, answer *redismove.Answer) string {
 		return answer.Serving() + ". Nothing is in the way."
 	case r.Step == redismove.Finish:
 		return fmt.Sprintf("%s: %s.", word, answer.Serving())
+	case len(r.Book)+len(r.Drop) > 0:
+		return fmt.Sprintf("%s: %s, and the mover has settled.", word, answer.Serving())
 	case answer.StoppedSeconds == 0:
 		return fmt.Sprintf("%s: %s already.", word, answer.Serving())
 	}
@@ -294,6 +298,10 @@ func headline(r redismove.Request, answer *redismove.Answer) string {
 
 func outcomeOf(r redismove.Request, answer *redismove.Answer) error {
 	onlyShows := r.Step == redismove.Show || r.Step == redismove.Wait
+	if r.Step == redismove.Back && answer.Error != "" && strings.HasPrefix(answer.Trouble, redismove.WaitsForBallast) &&
+		answer.Phase != redismove.Settling {
+		answer.Error += ". " + withoutBallastAdvice
+	}
 	switch {
 	case answer.Unknown:
 		return cli.CodeError{Code: cli.ExitUnknown, Err: errors.New(answer.Error + ". Run this command again to learn the outcome")}
@@ -301,7 +309,7 @@ func outcomeOf(r redismove.Request, answer *redismove.Answer) error {
 		return cli.CodeError{Code: cli.ExitUnavailable}
 	case answer.Error != "":
 		return errors.New(answer.Error)
-	case onlyShows && answer.Differ > 0:
+	case onlyShows && answer.Differ+answer.Unbooked > 0:
 		return cli.CodeError{Code: cli.ExitDiffers}
 	}
 	return nil

@@ -1,0 +1,106 @@
+package redismove
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/ballastdb/ballast/internal/limits"
+)
+
+// Values of moveState.Serving. Programs read them.
+const (
+	servedByRedis   = "redis"
+	servedByBallast = "ballast"
+	// servedByNeither is written just before "go", so that the way back needs no Ballast even if
+	// the mover never learns whether "go" was recorded.
+	servedByNeither = "stopped"
+)
+
+// The mover's hashes in Redis, as suffixes of its marker. They outlast the move.
+const (
+	stateSuffix    = ":state"
+	unbookedSuffix = ":unbooked"
+)
+
+// moveState is what Redis knows of the move. It changes only in one step with the balances and ids
+// that it describes. So a restart or a failover of Redis can lose its tail, but cannot make it
+// untrue.
+type moveState struct {
+	Serving string `redis:"serving"`
+	// Entry is the position: Redis has every entry of the ledger up to this one, and no later one.
+	// It is 0 from the time when Redis serves again until the next switch.
+	Entry uint64 `redis:"entry"`
+	// Time is the log time of Entry, which tells another history from this one; 0: not known.
+	Time int64 `redis:"time"`
+	// Left means that an operator has gone back without Ballast, and that settling has not ended.
+	Left bool `redis:"left"`
+	// Flaw says why Redis is no true copy of the ledger at Entry; empty if it is one.
+	Flaw string `redis:"flaw"`
+	// Sharded means that no script can write all keys at once.
+	Sharded bool `redis:"sharded"`
+}
+
+var errStateChanged = errors.New("an operator has gone back without Ballast, or another mover writes to Redis")
+
+func readState(ctx context.Context, conn redis.Conn, markerKey string) (state moveState, _ error) {
+	fields, err := redis.Values(redis.DoContext(conn, ctx, "HGETALL", markerKey+stateSuffix))
+	if err == nil {
+		err = redis.ScanStruct(fields, &state)
+	}
+	if err != nil {
+		return state, fmt.Errorf("read the key %s with HGETALL: %w", markerKey+stateSuffix, err)
+	}
+	return state, nil
+}
+
+// mendState makes the state in Redis say what the phase says.
+func (m *mover) mendState(ctx context.Context) error {
+	wanted := m.state
+	switch m.phase {
+	case Following, Rehearsing:
+		wanted = moveState{Serving: servedByRedis}
+	case Switched:
+		wanted.Serving = servedByBallast
+	case Settling:
+		wanted.Serving, wanted.Left = servedByRedis, true
+	default:
+	}
+	if wanted == m.state {
+		return nil
+	}
+	if err := m.checkInCharge(ctx); err != nil {
+		return err
+	}
+	err := m.setState(ctx, wanted)
+	if errors.As(err, new(redis.Error)) && m.state == (moveState{}) && m.phase.copiesFromRedis() {
+		return nil // following needs no right to run scripts, and the checklist names what is missing
+	}
+	return err
+}
+
+// checkInCharge asks Ballast, because a mover that was paused may not have seen its successor yet.
+func (m *mover) checkInCharge(ctx context.Context) error {
+	standby, err := m.readStandby(ctx)
+	if err == nil && standby.GetVersion() != m.version {
+		return errTakenOver
+	}
+	return err
+}
+
+// checkNoOtherMove refuses to begin with a Redis whose money is in another cluster.
+func (m *mover) checkNoOtherMove() error {
+	const advice = "Check the endpoints, and %s. If that cluster is gone for good, and Redis has the right balances, give --accept %s"
+	standby := limits.StandbyAccount(m.Ledger)
+	switch {
+	case m.state.Left:
+		return fatalf("another cluster may have changes that this Redis lacks, because an operator went back without it. "+advice,
+			"let that move settle first", riskSource)
+	case m.state.Entry > 0:
+		return fatalf("this Redis has handed its balances over to another cluster, and %s records no such switch here. "+advice,
+			standby, "the ledger", riskSource)
+	}
+	return nil
+}

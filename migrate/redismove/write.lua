@@ -1,0 +1,84 @@
+-- Stores the state of a move, and makes the bookings that lead to it. write.go describes the input.
+-- KEYS[1] is the state. If a booking has an entry, KEYS[2] is the list of unbooked entries.
+--
+-- Redis does not undo a script that fails halfway. So the rights are checked first, where Redis can
+-- do that, and the state is written next: a repeat must never add an amount twice.
+local script, failure, booked, skipped = cjson.decode(ARGV[1]), nil, 0, 0
+
+for _, call in ipairs(redis.acl_check_cmd and script.needs or {}) do
+  if not redis.acl_check_cmd(call[1], KEYS[1], unpack(call, 2)) then
+    return redis.error_reply('NOPERM this user may not run ' .. call[1])
+  end
+end
+
+local function failed(reply) return type(reply) == 'table' and reply.err ~= nil end
+
+local function try(...)
+  local reply = redis.pcall(...)
+  if failed(reply) then failure = failure or reply end
+  return reply
+end
+
+-- change keeps the expiry of a balance. HSET would erase that of a field, which exists from Redis 7.4.
+local function change(c)
+  local key = KEYS[c.key]
+  if c.field == '' then
+    if c.was == '*' or c.text ~= '' and (redis.pcall('GET', key) or '') == c.was then
+      return try('SET', key, c.text, 'KEEPTTL')
+    end
+    return failed(redis.pcall('INCRBY', key, c.amount)) and try('INCRBYFLOAT', key, c.amount)
+  end
+  if c.text == '' or (redis.pcall('HGET', key, c.field) or '') ~= c.was then
+    return failed(redis.pcall('HINCRBY', key, c.field, c.amount)) and try('HINCRBYFLOAT', key, c.field, c.amount)
+  end
+  local expiry = redis.pcall('HPEXPIRETIME', key, 'FIELDS', 1, c.field)
+  local reply = try('HSET', key, c.field, c.text)
+  if type(expiry) == 'table' and (expiry[1] or 0) > 0 then try('HPEXPIREAT', key, expiry[1], 'FIELDS', 1, c.field) end
+  return reply
+end
+
+local function isKnown(ids)
+  for _, id in ipairs(ids) do
+    local key = KEYS[id.key]
+    if try('TYPE', key).ok == id.type and (id.type == 'string'
+        or id.type == 'set' and try('SISMEMBER', key, id.field) == 1 or id.type == 'hash' and try('HGET', key, id.field)) then
+      return true
+    end
+  end
+  return false
+end
+
+-- remember overwrites nothing, and shortens no lifetime.
+local function remember(id)
+  local key = KEYS[id.key]
+  local has = try('TYPE', key).ok
+  if has ~= 'none' and has ~= id.type then return end
+  if id.type == 'set' then try('SADD', key, id.field)
+  elseif id.type == 'hash' then try('HSETNX', key, id.field, id.value)
+  else try('SET', key, id.value, 'NX') end
+  if id.lifetime == '0' then return end
+  local left = has == 'none' and 0 or tonumber(try('PTTL', key)) or 0
+  if left >= 0 and left < tonumber(id.lifetime) then try('PEXPIRE', key, id.lifetime) end
+end
+
+-- The state is written twice, for the same reason as the marker in markerScript.
+for _ = 1, script.state and 2 or 0 do redis.call('HSET', KEYS[1], unpack(script.state)) end
+
+for _, b in ipairs(script.bookings or {}) do
+  local action = b.if_new and (isKnown(b.ids or {}) and b.if_known or b.if_new) or 'book'
+  if action == 'book' then
+    for _, c in ipairs(b.changes or {}) do
+      if failed(change(c)) and b.listing then action = 'list' end
+    end
+  end
+  if action == 'book' then
+    for _, id in ipairs(b.ids or {}) do remember(id) end
+    if b.entry and not b.listing then try('HDEL', KEYS[2], b.entry) end
+    booked = booked + 1
+  elseif action == 'list' then
+    try('HSET', KEYS[2], b.entry, b.listing)
+  else
+    skipped = skipped + 1
+  end
+end
+return failure or {booked, skipped}
