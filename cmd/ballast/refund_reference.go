@@ -107,6 +107,7 @@ type referenceRefundView struct {
 	Expired        string          `json:"expired"`
 	ExpiredUnits   string          `json:"expired_units"`
 	Changes        []*periodChange `json:"changes,omitempty"`
+	Estimated      bool            `json:"estimated,omitempty"`
 	Available      string          `json:"available"`
 	AvailableUnits string          `json:"available_units"`
 	OpenHolds      uint32          `json:"open_holds"`
@@ -127,7 +128,7 @@ func viewReferenceRefund(r *ballastv1.ReferenceRefund, isPreview bool) *referenc
 		Operation: r.GetOperation(), Result: "applied", previewView: previewView{Preview: isPreview}, Replayed: r.GetReplayed(),
 		Account: r.GetAccount(), Reference: r.GetReference(), Ledger: r.GetLedger(), Charges: r.GetCharges(), OpenHolds: r.GetOpenHolds(),
 		NewerCharges: r.GetNewerCharges(), LeftCharges: r.GetLeftCharges(), OldestSequence: r.GetOldestSequence(),
-		Changes: viewChanges(&ballastv1.Effect{Changes: r.GetChanges()}, d),
+		Changes: viewChanges(&ballastv1.Effect{Changes: r.GetChanges()}, d), Estimated: r.GetEstimated(),
 	}
 	if refused := r.GetRefusal(); refused != nil {
 		v.Result = opinfo.CodeName(refused.GetCode())
@@ -191,6 +192,9 @@ func tellReferenceRefund(a *cli.App, r *ballastv1.ReferenceRefund, view *referen
 			view.Expired, cli.ShellWord(root), cli.ShellWord(opid.OfCharge(view.Operation, "-goodwill")))
 	}
 	tellReturnedCredit(a, view.Changes)
+	if view.Estimated {
+		a.Note("What expires at once, and the money to refund, are estimates. The real command's answer has the exact figures.")
+	}
 	if r.GetOpenHolds() != 0 {
 		a.Note("Open holds with this reference: %d, for %s. They stay open, and what they charge later is not refunded.",
 			view.OpenHolds, view.Held)

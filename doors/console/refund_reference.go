@@ -139,6 +139,9 @@ func (f *form) describeReferenceRefund(preview *ballastv1.ReferenceRefund) {
 	f.Button = "Refund " + sum
 	lost := &ballastv1.Result{Effect: &ballastv1.Effect{Expired: new(preview.GetExpired()), Changes: preview.GetChanges()}}
 	f.Effects = append([]string{"What is left of each charge goes" + whereRefundsGo}, describeReturn(f.text, preview.GetScale(), lost)...)
+	if preview.GetEstimated() {
+		f.Effects = append(f.Effects, "What expires at once, and the money to return, are estimates for so long a run.")
+	}
 	if oldest := preview.GetOldestSequence(); oldest != 0 {
 		f.Effects = append(f.Effects, fmt.Sprintf("Entries before #%d have expired. Charges among them are not refunded.", oldest))
 	}

@@ -47,8 +47,8 @@ func (s *Store) ReferenceTotal(ctx context.Context, id, reference string, p Peri
 // its hold.
 type Visitor func(e *format.Entry, isExcess bool) error
 
-// VisitReference calls visit for each entry that counts as used or refunded in a reference's total
-// over all time, newest first. It fails like ReferenceTotal, or with the error of visit.
+// VisitReference calls visit for each entry that counts in a reference's total over all time,
+// newest first. It fails like ReferenceTotal, or with the error of visit.
 func (s *Store) VisitReference(ctx context.Context, id, reference string, visit Visitor) (Head, error) {
 	head, _, err := s.walkReference(ctx, id, reference, Period{}, visit)
 	return head, err
@@ -186,7 +186,7 @@ func (t *referenceTally) add(r *record, at int64) error {
 		total.countCharge(at)
 		t.counted = r.sequence
 	}
-	if err := cmp.Or(err, sum.err); err != nil || r.column == Uncharged {
+	if err := cmp.Or(err, sum.err); err != nil || r.column == Uncharged && t.entry.Amount != 0 {
 		return err
 	}
 	return t.visitEntry(isExcess)

@@ -22,7 +22,22 @@ const maxPreviewed = format.MaxGroup
 func (m *Service) Preview(ctx context.Context, r *ballastv1.PreviewRequest) (*ballastv1.PreviewResponse, error) {
 	ctx, cancel := m.withTimeout(ctx, 0)
 	defer cancel()
-	operations := r.GetOperations()
+	p, err := m.openPreview(ctx, r.GetOperations())
+	if err != nil {
+		return nil, err
+	}
+	return m.decidePreview(ctx, p)
+}
+
+// previewed has checked operations, as their caller sent them and as the state gets them.
+type previewed struct {
+	operations []*ballastv1.Operation
+	ops        []format.Operation
+	// search means that the history must be searched for some of their ids.
+	search bool
+}
+
+func (m *Service) openPreview(ctx context.Context, operations []*ballastv1.Operation) (*previewed, error) {
 	if len(operations) > maxPreviewed {
 		return nil, outcome.Invalid("operations: want 1 to %d in a preview, found %d", maxPreviewed, len(operations))
 	}
@@ -43,13 +58,17 @@ func (m *Service) Preview(ctx context.Context, r *ballastv1.PreviewRequest) (*ba
 	for i := range ops {
 		ops[i].Caller = caller
 	}
-	for search := a.search; ; search = true {
+	return &previewed{operations, ops, a.search}, nil
+}
+
+func (m *Service) decidePreview(ctx context.Context, p *previewed) (*ballastv1.PreviewResponse, error) {
+	for search := p.search; ; search = true {
 		if search {
-			if err := m.cfg.Store.Recall(ctx, ops); err != nil {
+			if err := m.cfg.Store.Recall(ctx, p.ops); err != nil {
 				return nil, notSearched(ctx, err)
 			}
 		}
-		response, results, err := m.previewWhenWritten(ctx, operations, ops)
+		response, results, err := m.previewWhenWritten(ctx, p.operations, p.ops)
 		if err != nil || !slices.ContainsFunc(results, isUndecided) {
 			return answerRead(response, err)
 		}

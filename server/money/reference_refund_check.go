@@ -15,11 +15,17 @@ import (
 // refused, it sets the refund's refusal.
 func (f *referenceRefund) check(ctx context.Context) (foreseen refundSums, _ error) {
 	f.checkDailyLimit(ctx)
+	var merged mergedReversals
 	for entries := range slices.Chunk(f.plan.open, maxPreviewed) {
 		if f.refusal != nil {
 			break
 		}
-		if err := f.checkGroup(ctx, entries, &foreseen); err != nil {
+		if err := f.checkGroup(ctx, entries, &foreseen, &merged); err != nil {
+			return refundSums{}, err
+		}
+	}
+	if f.refusal == nil && len(f.plan.open) > maxPreviewed {
+		if err := f.checkMerged(ctx, &merged, &foreseen); err != nil {
 			return refundSums{}, err
 		}
 	}
@@ -43,24 +49,29 @@ func (f *referenceRefund) checkDailyLimit(ctx context.Context) {
 	})
 }
 
-// checkGroup previews reversals as a group, so that each sees those before it. It passes over the
-// entries that somebody else refunds meanwhile.
-func (f *referenceRefund) checkGroup(ctx context.Context, entries []chargeEntry, foreseen *refundSums) error {
+// checkGroup previews reversals as a group, so that each sees those before it, and adds them to
+// merged. It passes over the entries that somebody else refunds meanwhile.
+func (f *referenceRefund) checkGroup(ctx context.Context, entries []chargeEntry, foreseen *refundSums, merged *mergedReversals) error {
 	for entries = f.withoutRefunded(entries); len(entries) > 0; entries = f.withoutRefunded(entries) {
-		results, err := f.previewGroup(ctx, entries)
+		group, err := f.money.openPreview(ctx, f.reversalsToPreview(entries))
 		if err != nil {
 			return err
 		}
+		preview, err := f.money.decidePreview(ctx, group)
+		if err != nil {
+			return err
+		}
+		results := preview.GetResults()
 		if opinfo.Applied(results[0]) {
 			for i, result := range results {
 				foreseen.add(entries[i], result.GetAmount())
 				foreseen.addEffect(result.GetEffect())
+				merged.add(entries[i], group.operations[i], &group.ops[i])
 			}
 			return nil
 		}
 		failed := int(results[0].GetFailedMember())
-		if results[failed].GetCode() != ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED {
-			f.refusal, f.refused = results[failed], entries[failed].sequence
+		if f.refuseUnlessRefunded(results[failed], entries[failed]) {
 			return nil
 		}
 		entries = slices.Delete(entries, failed, failed+1)
@@ -68,12 +79,44 @@ func (f *referenceRefund) checkGroup(ctx context.Context, entries []chargeEntry,
 	return nil
 }
 
-func (f *referenceRefund) previewGroup(ctx context.Context, entries []chargeEntry) ([]*ballastv1.Result, error) {
+// checkMerged replaces the effect of several groups, none of which has seen the others, by that of
+// the whole refund. If it cannot, the effect is an estimate.
+func (f *referenceRefund) checkMerged(ctx context.Context, merged *mergedReversals, foreseen *refundSums) error {
+	if foreseen.isEstimate = merged.isIncomplete; merged.isIncomplete || len(merged.ops) == 0 {
+		return nil
+	}
+	preview, err := f.money.decidePreview(ctx, merged.group())
+	if err != nil {
+		return err
+	}
+	results := preview.GetResults()
+	if !opinfo.Applied(results[0]) {
+		failed := results[0].GetFailedMember()
+		foreseen.isEstimate = !f.refuseUnlessRefunded(results[failed], merged.entries[failed])
+		return nil
+	}
+	foreseen.effect = nil
+	for _, result := range results {
+		foreseen.addEffect(result.GetEffect())
+	}
+	return nil
+}
+
+// refuseUnlessRefunded makes a refused reversal the refund's refusal, and reports whether it did.
+// It is no refusal that somebody else has refunded the entry.
+func (f *referenceRefund) refuseUnlessRefunded(result *ballastv1.Result, c chargeEntry) bool {
+	if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED {
+		return false
+	}
+	f.refusal, f.refused = result, c.sequence
+	return true
+}
+
+func (f *referenceRefund) reversalsToPreview(entries []chargeEntry) []*ballastv1.Operation {
 	ops := make([]*ballastv1.Operation, len(entries))
 	for i, c := range entries {
 		ops[i] = f.reversal(c, rand.Text()) // the real ids may have remembered refusals
 		ops[i].Linked = i < len(entries)-1
 	}
-	preview, err := f.money.Preview(ctx, &ballastv1.PreviewRequest{Operations: ops})
-	return preview.GetResults(), err
+	return ops
 }

@@ -32,6 +32,8 @@ type refundSums struct {
 	amount  int64
 	effect  *ballastv1.Effect
 	last    uint64 // the charge that was counted last
+	// isEstimate means that effect may differ from that of the real refund.
+	isEstimate bool
 }
 
 func sumsOf(open []chargeEntry) (sum refundSums) {

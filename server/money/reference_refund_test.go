@@ -8,6 +8,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/fsm"
@@ -242,4 +245,107 @@ func TestARepeatFindsItsReversalsAfterARestore(t *testing.T) {
 	})
 	r.wantRefund("ticket", "gave 3, left 0, newer 0")
 	r.wantPaid(0)
+}
+
+func (r *run) preview() *ballastv1.ReferenceRefund {
+	r.t.Helper()
+	request := &ballastv1.PreviewReferenceRefundRequest{Account: "ann", Reference: "run-97"}
+	answer, err := ballastv1.NewCustomerServiceClient(r.Conn).PreviewReferenceRefund(fakes.Context(r.t), request)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return answer.GetRefund()
+}
+
+// startRunWithoutMoney is startRun for a customer who has nothing yet, and may owe.
+func startRunWithoutMoney(t *testing.T) *run {
+	r := startRun(t, 1)
+	r.do(client.NewDebit("ann", annsMoney-1), fakes.Op("", &ballastv1.SetLimits{Account: "ann", Floor: new(int64(-5000))}))
+	return r
+}
+
+func planOfAnn(amount int64) *ballastv1.Operation {
+	return fakes.Op("", &ballastv1.SetAllowance{
+		Account: "ann", Amount: amount, Every: "30d", Price: &amount, Currency: new("EUR"), Prorate: new(true),
+	})
+}
+
+func TestThePreviewOfALongRunNamesWhatItsRefundDoesInBulk(t *testing.T) {
+	for name, c := range map[string]struct {
+		prepare         func(*run)
+		expired, refund int64
+	}{
+		"a smaller plan": {refund: 500, prepare: func(r *run) {
+			r.do(planOfAnn(3000))
+			r.charge(2000)
+			r.do(planOfAnn(1500))
+		}},
+		"an ended grant that pays other debt first": {expired: 300, prepare: func(r *run) {
+			r.do(fakes.Op("", &ballastv1.CreateGrant{Account: "ann", Amount: 1501, ExpiresIn: int64(time.Hour)}))
+			r.charge(1501)
+			r.do(client.NewDebit("ann", 1201))
+			r.Pass(r.t, 2*time.Hour)
+		}},
+		"debt that a smaller plan has paid": {refund: 700, prepare: func(r *run) {
+			r.charge(1200)
+			r.do(planOfAnn(3000), planOfAnn(500))
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := startRunWithoutMoney(t)
+			c.prepare(r)
+			foreseen := r.preview()
+			done, err := r.refund("ticket")
+			if err != nil {
+				t.Fatal(err)
+			}
+			figures := func(of *ballastv1.ReferenceRefund) *ballastv1.ReferenceRefund {
+				return &ballastv1.ReferenceRefund{
+					Charges: of.GetCharges(), Amount: of.GetAmount(), Expired: of.GetExpired(), Changes: of.GetChanges(), Estimated: of.GetEstimated(),
+				}
+			}
+			var refund int64
+			for _, change := range done.GetChanges() {
+				refund += change.GetRefund()
+			}
+			if !proto.Equal(figures(foreseen), figures(done)) || done.GetExpired() != c.expired || refund != c.refund {
+				t.Errorf("the preview has %v, and the refund %v; want %d expired and %d returned", foreseen, done, c.expired, c.refund)
+			}
+		})
+	}
+}
+
+// Each 1,000 reversals fit below the ceiling, but all of them do not.
+func TestALongRunIsRefusedAsAWhole(t *testing.T) {
+	r := startRun(t, 1500)
+	r.do(fakes.Op("", &ballastv1.SetLimits{Account: "ann", Ceiling: new(int64(annsMoney - 200))}))
+	r.wantRefund("ticket", "gave 0, left 1500, newer 0, CEILING_EXCEEDED")
+}
+
+// Another job's debt lies between those of any two steps.
+func TestThePreviewOfScatteredDebtsIsAnEstimate(t *testing.T) {
+	r := startRunWithoutMoney(t)
+	var ops []*ballastv1.Operation
+	for range 1001 {
+		ops = append(ops, client.NewDebit("ann", 1, client.WithReference("run-97")), client.NewDebit("ann", 1))
+	}
+	r.do(ops...)
+	if foreseen := r.preview(); !foreseen.GetEstimated() || foreseen.GetAmount() != 1002 {
+		t.Errorf("the preview has %v", foreseen)
+	}
+}
+
+func TestARunThatStayedUnchargedIsRefundedWithNothing(t *testing.T) {
+	r := startRun(t, 1)
+	r.Open(t, "bob")
+	r.do(fakes.Op("", &ballastv1.SetLimits{Account: "bob", DebtLimit: new(int64(0))}),
+		withReference("run-97", fakes.Op("", &ballastv1.Charge{Account: "bob", Amount: 5})))
+	request := &ballastv1.RefundReferenceRequest{Account: "bob", Reference: "run-97", Id: "ticket"}
+	for _, replayed := range []bool{false, true} {
+		answer, err := ballastv1.NewCustomerServiceClient(r.Conn).RefundReference(fakes.Context(t), request)
+		if got := answer.GetRefund(); err != nil || got.GetRefusal() != nil || got.GetAmount() != 0 || got.GetReplayed() != replayed {
+			t.Fatalf("the refund has %v, %v", got, err)
+		}
+		r.do(client.NewCredit("bob", 5), client.NewDebit("bob", 5, client.WithReference("run-97")))
+	}
 }

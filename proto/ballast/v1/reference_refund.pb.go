@@ -310,8 +310,8 @@ type ReferenceRefund struct {
 	// What is left of these charges, minor units.
 	Left int64 `protobuf:"varint,20,opt,name=left,proto3" json:"left,omitempty"`
 	// True if this preview's `expired` and `changes` may differ from those of the real call. That
-	// happens only if the charges have made hundreds of separate debts. `charges` and `amount` are
-	// always exact.
+	// happens only if more than 1,000 entries are left, and hundreds of them are partly refunded or
+	// were paid in another way than the entry before. `charges` and `amount` are always exact.
 	Estimated     bool `protobuf:"varint,21,opt,name=estimated,proto3" json:"estimated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

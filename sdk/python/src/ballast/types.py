@@ -2111,8 +2111,9 @@ class ReferenceRefund(Record):
     oldest_sequence: int | None
     """Set if older entries have expired. Charges before this entry are not refunded."""
     estimated: bool
-    """True if this preview's `expired` and `changes` may differ from those of the real call. That happens only if the
-    charges have made hundreds of separate debts. `charges` and `amount` are always exact."""
+    """True if this preview's `expired` and `changes` may differ from those of the real call. That happens only if more
+    than 1,000 entries are left, and hundreds of them are partly refunded or were paid in another way than the entry
+    before. `charges` and `amount` are always exact."""
 
 
 class AppliedGroup(Record):

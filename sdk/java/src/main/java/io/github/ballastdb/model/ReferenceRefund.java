@@ -95,7 +95,7 @@ public final class ReferenceRefund extends Model {
   public Long getOldestSequence() { return oldestSequence; }
 
   /** True if this preview's <code>expired</code> and <code>changes</code> may differ from those of the real call.
-   * That happens only if the charges have made hundreds of separate debts. <code>charges</code> and
-   * <code>amount</code> are always exact. */
+   * That happens only if more than 1,000 entries are left, and hundreds of them are partly refunded or were
+   * paid in another way than the entry before. <code>charges</code> and <code>amount</code> are always exact. */
   public boolean getEstimated() { return estimated; }
 }
