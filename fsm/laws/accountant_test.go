@@ -271,7 +271,12 @@ func (s *subscriber) checkPeriod() {
 	s.check(got.credit == max(plans.credit, used), 11, "a period grants something else than its plans", "%v, want %v", got, plans)
 	for i, currency := range currencies {
 		want[i] -= want[i] % s.coin(currency)
-		s.check(got.money[i] == want[i], 11, "a period costs something else than its plans", "%v, want %v", got.money, want)
+		var rounding int64 // what the use has earned stays, if the plan costs nothing
+		if s.version >= format.Version13 && s.used && s.plan.price == 0 {
+			rounding = 2 * s.coin(currency)
+		}
+		s.check(want[i] <= got.money[i] && got.money[i] <= want[i]+rounding, 11,
+			"a period costs something else than its plans", "%v, want %v", got.money, want)
 	}
 }
 
@@ -365,8 +370,14 @@ func (s *subscriber) checkReport() {
 }
 
 // report returns the revenue of all time.
-func (s *subscriber) report() revenue {
+func (s *subscriber) report(accounts ...string) (rows revenue) {
+	s.read(func(store *sums.Store) { rows = revenueOf(store, sums.Period{}, accounts...) })
+	return rows
+}
+
+// read lets do read the reports of a whole state machine.
+func (s *subscriber) read(do func(*sums.Store)) {
 	machine := s.replay()
 	defer func() { must(machine.Close()) }()
-	return revenueOf(sums.New(sums.Config{Machine: machine, Dir: "/nowhere", Logger: hclog.NewNullLogger()}), sums.Period{})
+	do(sums.New(sums.Config{Machine: machine, Dir: "/nowhere", Logger: hclog.NewNullLogger()}))
 }

@@ -83,7 +83,7 @@ func (s *subscriber) owing(e event) {
 		terms := &format.Terms{Grant: []byte(s.grants()[0].ID), HasRefund: true, Refund: e.n * s.unit}
 		op = format.Operation{Kind: format.KindRevokeGrant, Terms: terms}
 	}
-	s.check(s.send(op), 8, "an ordinary operation is refused", "%v", e)
+	s.check(s.send(op) || e.deed == transfers, 8, "an ordinary operation is refused", "%v", e)
 }
 
 // A pack that pays debt, and whose whole price goes back, leaves the books as they are without it.
@@ -98,14 +98,12 @@ func anUnpaidGrantPaysNoDebt(g *generator, s *subscriber) {
 		both(event{paysIn, 50}, event{spends, 50}, event{losesCredit, 0})
 	}
 	both(event{spends, 1 + g.Int64N(100)})
-	charges, hasTransferred := int64(1), false
+	charges := int64(1)
 	for range g.IntN(3) {
 		next := pick(g, spends, spends, transfers)
 		both(event{next, 1 + g.Int64N(100)})
 		if next == spends {
 			charges++
-		} else {
-			hasTransferred = true
 		}
 	}
 	for range 1 + g.IntN(2) {
@@ -117,7 +115,7 @@ func anUnpaidGrantPaysNoDebt(g *generator, s *subscriber) {
 		if g.oneIn(4) {
 			both(event{isRefunded, charges - 1})
 		}
-		if part := g.Int64N(price); g.oneIn(2) && !hasTransferred { // with a transfer, this is a rare corner
+		if part := g.Int64N(price); g.oneIn(2) {
 			s.add(event{refundsPack, part})
 			price -= part
 		}

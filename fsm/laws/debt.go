@@ -45,6 +45,9 @@ func (a *account) owed() int64 {
 // judgeMoney follows cash and debt through an entry.
 func (j *Judge) judgeMoney(c *change) {
 	e := c.entry
+	if e.Kind == format.EntryGrantRevoked && e.IsAutomatic() && c.amount == 0 && c.toPlain == 0 {
+		return // only a value changes, so no debt can have been paid
+	}
 	g := j.newGrant(c)
 	// Cash and grants may become free at one instant. Then either may pay the debt, although the
 	// entry of the grants comes second.

@@ -71,6 +71,29 @@ func TestNoCardIsChargedInVainInBulk(t *testing.T) {
 	search(t, history{law: 14, version: newest}, 2*histories, map[string]bool{})
 }
 
+// Version 3 waits for room for the whole amount up to the target, and later versions cut the top-up
+// to the limit. So the raise leaves a top-up that is due, and that nothing holds back.
+func TestACapsRefusalOpensNoTopUpThatARaiseHasFreed(t *testing.T) {
+	for version, opens := range map[uint32]bool{format.Version12: true, newest: false} {
+		c := newCardholder(format.Version3, time.Hour)
+		c.send(noPolicy)
+		policy := cardPolicy(time.Hour, "card-1")
+		policy.Amount, policy.TopUp.Target, policy.Caps[format.CapSum] = 0, 5000, format.Cap{Limit: 2000, Window: int64(day)}
+		c.send(policy)
+		caps := [format.MaxCaps]format.Cap{{Limit: 5, Window: int64(day)}}
+		c.send(format.Operation{Kind: format.KindSetVelocity, Credit: customerID, Caps: caps})
+		c.call(call{version: version})
+		c.tick()
+		c.send(format.Operation{Kind: format.KindDebit, Debit: customerID, Amount: 6})
+		if isOpen := c.policy().Open != ""; isOpen != opens {
+			t.Errorf("version %d: after the refusal, the policy is %+v", version, c.policy())
+		}
+		if c.send(smallCharge); c.policy().Open == "" {
+			t.Errorf("version %d: a charge opens no top-up: %+v", version, c.policy())
+		}
+	}
+}
+
 // Cluster version 10 counts every refused charge as use, so it shows that the check can fail.
 func TestLaw14FindsTheFaultsOfVersion10(t *testing.T) {
 	missing := []format.Code{format.CodeAccountFrozen, format.CodeVelocityExceeded, format.CodeInsufficientFunds}

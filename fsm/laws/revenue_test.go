@@ -56,10 +56,15 @@ type lot struct {
 	disputed bool
 	// withdrawn is set once a caller has revoked from it, and refunded if that named the money.
 	withdrawn, refunded bool
-	value               int64
+	// ended is set once a caller has revoked all of it.
+	ended bool
+	value int64
 	// kept and keptCredit are the price and the amount, less what was revoked up to its last
 	// downgrade. returned and revoked are the money and the credit of all revocations.
 	kept, keptCredit, returned, revoked int64
+	// returnsAtOldValue is set during an entry in which credit comes back at the value that it left
+	// with. The next entry about the grant corrects that.
+	returnsAtOldValue bool
 	// gained is the value that payments have added to a rollover since it was made.
 	gained int64
 	// roundings counts the revocations. Each but the first may be rounded up.
@@ -138,7 +143,7 @@ func (b *books) set(e *format.Entry, l *lot, credit, waiting int64, said format.
 		value = l.kept * (credit + waiting) / l.keptCredit
 	}
 	followsDispute := l.disputed && (said.After <= value || l.kept > 0 && said.After <= l.price)
-	if followsDispute || said.Priced && said.After != value && b.isRevalued(l, said.After < value) {
+	if followsDispute || said.Priced && l.returnsAtOldValue || said.Priced && said.After != value && b.isRevalued(l, said.After < value) {
 		value = said.After
 	}
 	if said.Priced && (said.After != value || said.Currency != l.currency) {
@@ -266,10 +271,12 @@ func (b *books) followLoss(e *format.Entry, l *lot) int64 {
 	l.disputed = l.disputed || g.Refunded
 	l.refunded = l.refunded || g.Refunded && string(e.Caller) != "system"
 	l.withdrawn = l.withdrawn || revokes && string(e.Caller) != "system"
+	isLate := l.ended && e.Amount > 0 // credit has come back, and returns its value in whole coins
+	l.ended = l.ended || revokes && !e.IsAutomatic() && g.Expires == e.Time
 	b.rows.add(l.currency, sums.LineBreakage, g.Forfeited)
 	b.rows.add(l.currency, sums.LineEarned, -g.Forfeited)
 	// A revocation that is limited to what is left of the payment keeps the rate.
-	if g.HasReturned && !l.refunded && string(e.Caller) == "system" && g.Origin == format.OriginAllowance {
+	if g.HasReturned && !l.refunded && !isLate && string(e.Caller) == "system" && g.Origin == format.OriginAllowance {
 		l.kept = max(0, l.price-l.returned-g.Returned)
 		l.keptCredit = l.amount - l.revoked
 	}
@@ -299,7 +306,10 @@ func (b *books) followParts(e *format.Entry, slot uint32, other role, isChargeba
 			continue
 		}
 		l.disputed = l.disputed || p.ChargedBack
+		undoesTransfer := e.Kind == format.EntryReversal && !isChargeback && other != debits
+		l.returnsAtOldValue = undoesTransfer || e.Kind == format.EntryDebtPaid && p.Amount < 0 && (l.disputed || l.withdrawn)
 		lost, value := b.set(e, l, p.Left+p.Held, p.Waiting, p.Value)
+		l.returnsAtOldValue = false
 		credit += lost
 		switch {
 		case e.Kind == format.EntryGrantCarried:
@@ -393,6 +403,11 @@ func (r *run) checkRevenue(store *sums.Store) (found []Violation) {
 	want, _ := r.replayRevenue(all, "b")
 	got := revenueOf(store, all, "b")
 	check(maps.Equal(got, want), "an account's revenue differs from a replay", "b has %+v, want %+v", got, want)
+	for _, id := range []string{"a", "b"} {
+		if r.judge.byID[id] != nil {
+			found = append(found, r.checkCustomer(store, id)...)
+		}
+	}
 	if r.isAllUndone() {
 		for _, row := range revenueOf(store, all) {
 			earned := row.Lines[sums.LineEarned]
@@ -413,8 +428,6 @@ func (r *run) isAllUndone() bool {
 			return false
 		case e.HasDebit && len(e.More().Parts) > 0 && r.judge.accounts[e.CreditSlot].role == customer && e.Kind != format.EntryReversal:
 			return false
-		case e.Kind == format.EntryReversal && e.More().OpeningBalance && r.refillsDisputed(e, open):
-			return false
 		case e.Kind == format.EntryChargeback:
 			open[e.Sequence] = true
 		case e.Kind == format.EntryReversal:
@@ -422,21 +435,6 @@ func (r *run) isAllUndone() bool {
 		}
 	}
 	return len(open) == 0 && !slices.ContainsFunc(r.judge.accounts, func(a *account) bool { return a.unrefunded != 0 })
-}
-
-// refillsDisputed reports whether a reversal gives credit back to a grant that one of the open
-// chargebacks has found spent since the original entry. The reference lists that as a rare corner.
-func (r *run) refillsDisputed(reversal *format.Entry, open map[uint64]bool) bool {
-	for sequence := range open {
-		x := r.entries[sequence-1].More()
-		isDisputed := func(p format.Part) bool {
-			return slices.ContainsFunc(x.Parts, func(taken format.Part) bool { return taken.First == p.First })
-		}
-		if sequence > reversal.Original && x.Overdraft > 0 && slices.ContainsFunc(reversal.More().Parts, isDisputed) {
-			return true
-		}
-	}
-	return false
 }
 
 // roundings returns how often a grant with a price has lost credit without earning it. Each time,

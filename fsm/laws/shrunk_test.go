@@ -17,16 +17,26 @@ func (s *subscriber) wantLawful(t *testing.T) {
 	}
 }
 
-// The reference lists this corner. An opening debit inherits it from transfers that spend grants.
-func TestCreditThatMovesBackToADisputedGrantLowersEarned(t *testing.T) {
+// Before version 13, the credit comes back without a value, which lowers two lines. An opening
+// debit counts as a transfer that spends grants.
+func TestCreditThatMovesBackToADisputedGrantEarnsNothing(t *testing.T) {
 	other := []byte("a")
+	transfer := func() format.Operation {
+		return format.Operation{Kind: format.KindTransfer, Credit: other, Terms: &format.Terms{SpendGrants: true}}
+	}
+	opening := func() format.Operation {
+		return format.Operation{Kind: format.KindDebit, Terms: &format.Terms{OpeningBalance: true}}
+	}
 	for _, c := range []struct {
 		version uint32
 		move    format.Operation
 		line    sums.Line
+		want    int64
 	}{
-		{format.Version5, format.Operation{Kind: format.KindTransfer, Credit: other, Terms: &format.Terms{SpendGrants: true}}, sums.LineAdded},
-		{newest, format.Operation{Kind: format.KindDebit, Terms: &format.Terms{OpeningBalance: true}}, sums.LineOpeningBalances},
+		{format.Version5, transfer(), sums.LineAdded, -300},
+		{format.Version12, opening(), sums.LineOpeningBalances, -300},
+		{newest, transfer(), sums.LineAdded, 0},
+		{newest, opening(), sums.LineOpeningBalances, 0},
 	} {
 		s := life{law: 13, version: c.version, scale: 2}.live()
 		s.send(format.Operation{Kind: format.KindCreateAccount, Ledger: []byte("usd"), Credit: other})
@@ -39,11 +49,11 @@ func TestCreditThatMovesBackToADisputedGrantLowersEarned(t *testing.T) {
 		for _, id := range []string{"move", "dispute"} {
 			s.do(action{Operation: format.Operation{Kind: format.KindReverse, ID: []byte("undo-" + id)}, of: id})
 		}
-		s.wantLines(t, map[sums.Line]int64{sums.LineSold: 1000, sums.LineChargedBack: 0, sums.LineEarned: -300, c.line: -300})
+		s.wantLines(t, map[sums.Line]int64{sums.LineSold: 1000, sums.LineChargedBack: 0, sums.LineEarned: c.want, c.line: c.want})
 		if left := s.grants()[0].Left; left != 1000 {
 			t.Errorf("at version %d, the grant has %d left", c.version, left)
 		}
-		if found := s.checkReports(); len(found) > 0 {
+		if found := s.checkReports(); len(found) > 0 && c.version == newest {
 			t.Errorf("at version %d, the reports break %v", c.version, found)
 		}
 	}

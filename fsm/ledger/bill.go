@@ -150,13 +150,25 @@ func (b *bill) setUse(used int64) {
 		b.uses = b.uses[:i+1]
 		b.uses[i].upTo = used
 	default:
-		next := use{used, max(used, b.credit.whole), money{b.wholeCost(currency), currency}}
-		if n := len(b.uses) - 1; n >= 0 && b.uses[n].credit == next.credit && b.uses[n].cost == next.cost {
-			b.uses = b.uses[:n]
-		}
-		b.uses = append(b.uses, next)
-		b.uses = b.uses[max(0, len(b.uses)-maxUses):]
+		b.addUse(use{used, max(used, b.credit.whole), money{b.wholeCost(currency), currency}})
 	}
+}
+
+// addUse records credit that was spent after all earlier uses.
+func (b *bill) addUse(next use) {
+	if n := len(b.uses) - 1; n >= 0 && b.uses[n].credit == next.credit && b.uses[n].cost == next.cost {
+		b.uses = b.uses[:n]
+	}
+	b.uses = append(b.uses, next)
+	b.uses = b.uses[max(0, len(b.uses)-maxUses):]
+}
+
+// lastUse returns how much credit the uses cover.
+func (b *bill) lastUse() int64 {
+	if len(b.uses) == 0 {
+		return 0
+	}
+	return b.uses[len(b.uses)-1].upTo
 }
 
 // owed returns what the period costs in a currency. That includes the *excess*: credit that was
@@ -191,7 +203,7 @@ func (b *bill) limitExcess(before *bill) {
 // period cost more. That price is at least the total in its currency.
 func (b *bill) limitOwed(currency string, most int64) {
 	if b.owed(currency) > most {
-		used := b.uses[len(b.uses)-1].upTo
+		used := b.lastUse()
 		b.uses = []use{{used, used, money{most, currency}}}
 	}
 }

@@ -81,7 +81,7 @@ func (p *period) takeBack(credit int64) (emptied []*grantDraft) {
 		switch {
 		case g.hasPrice() && !g.returns.refunded && !p.plan.unpriced:
 			rest := p.coins(money{p.u.restOfPrice(g), g.currency()})
-			if refund := max(0, min(-p.due(g.currency()), rest)); n > 0 || refund > 0 {
+			if refund := p.withoutRounding(g, n, max(0, min(-p.due(g.currency()), rest))); n > 0 || refund > 0 {
 				p.returnMoney(g, n, refund)
 			}
 		case n > 0:
@@ -97,6 +97,25 @@ func (p *period) takeBack(credit int64) (emptied []*grantDraft) {
 	return emptied
 }
 
+// withoutRounding returns the refund for some credit of a grant, under a plan that costs nothing.
+// The period's price and the grant's value are both rounded down, so the bill can return up to two
+// coins more than the grant loses of its value. These coins were earned, and stay. After the refund
+// of a charge they go back, so that the size of such refunds does not matter.
+func (p *period) withoutRounding(g *grantDraft, credit, refund int64) int64 {
+	if p.plan.price.amount != 0 || len(p.u.reversals) > 0 || !p.u.follows(roundingStaysEarned) {
+		return refund
+	}
+	coin := p.u.coinOf(p.wallet.owner, g.currency())
+	left := max(0, g.left+g.held-g.unpaid()-credit)
+	kept := max(left, p.u.restOfCredit(g)+p.u.undisputed(g, g.returns.covered)-credit)
+	for less := refund; less >= max(0, refund-2*coin); less -= coin {
+		if less <= g.price.value-shareOf(p.u.restOfPrice(g)-less, left, kept) {
+			return less
+		}
+	}
+	return refund
+}
+
 // returnMoney takes credit from a grant and returns money for it. Either may be 0.
 func (p *period) returnMoney(g *grantDraft, credit, amount int64) {
 	e := p.u.revokeAutomatically(g, credit)
@@ -108,6 +127,7 @@ func (p *period) returnMoney(g *grantDraft, credit, amount int64) {
 // describeNewPrice revalues a grant in the entry that has returned some of its price.
 func (p *period) describeNewPrice(e *entryDraft, g *grantDraft, returned int64) {
 	breakage := p.u.spreadAgain(g, p.u.endedStake(g))
+	p.u.mayBeOvervalued(g)
 	e.describeReturn(g, returned)
 	e.grant.Refunded = breakage != 0
 	e.grant.Forfeited = breakage
@@ -145,14 +165,22 @@ func (u *unit) spreadAgain(g *grantDraft, was stake) int64 {
 }
 
 // movePrices moves what is left of the prices of emptied grants to grants that have credit.
-// Otherwise that money would count as earned.
+// Otherwise that money would count as earned. If there is no such grant, the money of withdrawn
+// credit goes back, as if the change had come before the withdrawal.
 func (p *period) movePrices(emptied []*grantDraft) {
 	for _, g := range emptied {
-		to := p.carrier(g.currency())
-		if to == nil || !g.hasPrice() || p.u.restOfPrice(g) == 0 {
+		to, amount := p.carrier(g.currency()), p.u.restOfPrice(g)
+		if !g.hasPrice() || amount == 0 {
 			continue
 		}
-		amount := p.u.restOfPrice(g)
+		if to == nil {
+			if p.withdrawn() > 0 && g.returns.covered == 0 && p.u.follows(emptiedGrantsKeepNoMoney) {
+				amount = p.coins(money{amount, g.currency()})
+				g.price.revoked += amount
+				p.describeNewPrice(p.u.revokeAutomatically(g, 0), g, amount)
+			}
+			continue
+		}
 		p.returnMoney(g, 0, amount)
 		to.setRate(to.worthOf(p.u.restOfCredit(to)), p.u.restOfCredit(to)) // its rate so far
 		to.price.amount = saturatingAdd(to.price.amount, amount)
@@ -206,6 +234,7 @@ func (c *planChange) charge(price money) {
 	case price.amount == 0:
 	case g != nil:
 		c.grow(g, 0, price.amount)
+	case c.withdrawn() > 0 && c.used() == 0 && c.u.follows(emptiedGrantsKeepNoMoney): // it would pay for withdrawn credit
 	default:
 		c.add(c.grantID(purposePrice, c.empty), 0, optionalPrice{price, true})
 		c.empty++

@@ -237,6 +237,9 @@ func (c *claim) takeFor(r *request) bool {
 	v.breakage += own
 	g.price.expired -= own
 	pool.takeLacking(g, lacking-own)
+	if c.follows(overvalueIsWrittenDown) {
+		c.takeOvervalue(v, pool)
+	}
 	c.noteLosses(pool)
 	return true
 }

@@ -70,6 +70,9 @@ func (u *unit) restore(f *refund, t *accountDraft, disputes []*disputeDraft) Cod
 		_, openBefore = d.activeGrants(u.now())
 	}
 	payment := u.grantOf(disputes[0], t)
+	if payment != nil {
+		payment.isWon = u.follows(wonDisputesSettlePeriods)
+	}
 	hasNewRate := payment != nil && payment.returns.omitsDisputes
 	var ended stake
 	if hasNewRate {

@@ -11,7 +11,9 @@ func (u *unit) finish() {
 		u.renewRefusals()
 		u.noticeAllowanceAlerts()
 		u.noticeLows()
-		u.considerTopUps()
+		if !u.skipsTopUps {
+			u.considerTopUps()
+		}
 	}
 	u.updateWallets()
 	u.updateDebts()

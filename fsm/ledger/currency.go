@@ -62,8 +62,14 @@ func (u *unit) moneyOf(r *request, t *accountDraft, amount int64) (m money, ok b
 
 // wholeCoins rounds money down to what can be charged or refunded in the ledger of an account.
 func (u *unit) wholeCoins(t *accountDraft, m money) int64 {
-	if m.currency != "" {
-		return m.amount
+	return m.amount - m.amount%u.coinOf(t, m.currency)
+}
+
+// coinOf returns the least that can be charged or refunded in a currency, in the form in which the
+// ledger of an account has that currency.
+func (u *unit) coinOf(t *accountDraft, currency string) int64 {
+	if currency != "" {
+		return 1
 	}
-	return m.amount - m.amount%u.ledgerAt(t.ledger).coin()
+	return u.ledgerAt(t.ledger).coin()
 }

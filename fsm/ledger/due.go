@@ -281,6 +281,9 @@ func (u *unit) settle() {
 		u.returnedTo = nil
 		u.expireGrants(d, u.now())
 	}
+	if len(u.unchecked) > 0 {
+		u.writeDown()
+	}
 }
 
 // expireGrants moves what is left of the grants that have ended by an instant to the ledger's

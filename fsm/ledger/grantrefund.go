@@ -1,6 +1,10 @@
 package ledger
 
-import "github.com/ballastdb/ballast/fsm/format"
+import (
+	"slices"
+
+	"github.com/ballastdb/ballast/fsm/format"
+)
 
 // A revocation with a refund ends a grant, and the caller says how much money goes back. That money
 // comes off the grant's deferred value, then off its breakage, then off what it has earned. Value
@@ -27,7 +31,9 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 	g.revoked += g.left + g.waiting
 	g.left, g.waiting = 0, 0
 	g.returns.refunded = true
-	g.settleAhead(owed)
+	if !u.follows(creditReturnsAtItsValue) { // ahead has hidden the value of that credit
+		g.settleAhead(owed)
+	}
 	u.endRevoked(g)
 
 	taken := saturatingAdd(before-g.value(), share.paid)
@@ -48,10 +54,16 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 	ahead := g.returns.ahead
 	g.returns.ahead += cover(g.value())
 	g.price.expired -= cover(g.price.expired)
-	earned := saturatingAdd(g.worthOf(max(0, g.spent-g.unpaid())+u.creditInPool(g)), pool.loss().sum()-share.sum())
+	spentInPool := pool.loss().sum() - share.sum()
+	earned := saturatingAdd(g.worthOf(max(0, g.spent-g.unpaid())+u.creditInPool(g)), spentInPool)
 	cover(pool.takeLacking(g, u.goneWithRollovers(g, rest-max(0, earned-ahead))))
+	if u.follows(refundsClaimSpentRollovers) {
+		beyondOwn := max(0, rest-max(0, g.worthOf(g.paidCredit())-g.returns.ahead))
+		cover(min(beyondOwn, max(0, spentInPool)+pool.claimSpent(g, beyondOwn-spentInPool)))
+	}
 	u.postClaims(r, pool)
 	g.returns.ahead += rest
+	u.mayBeOvervalued(g)
 
 	e := u.post(r, format.EntryGrantRevoked, movement{from: u.levelsOf(t), to: u.creditsAccount(t.ledger), side: format.SideDebit}, credit)
 	e.describeReturn(g, amount)
@@ -87,8 +99,8 @@ func (u *unit) checkGrantRefund(r *request, g *grantDraft) (amount int64, ok boo
 // revoked from the pool counts as expired, because it may have left breakage.
 type poolCredit struct{ left, expired, spent int64 }
 
-// claimCredit finds what a grant has put into its pool. Spent credit stays there until the whole
-// price has gone back, because a chargeback makes debt of it.
+// claimCredit finds what a grant has put into its pool. Unless the whole price has gone back,
+// it leaves spent credit to claimSpent, because a chargeback makes debt of what stays.
 func (w *withdrawal) claimCredit(g *grantDraft) (found poolCredit) {
 	credit := w.u.creditInPool(g)
 	take := func(from *grantDraft, most int64) int64 {
@@ -129,6 +141,28 @@ func (w *withdrawal) claimCredit(g *grantDraft) (found poolCredit) {
 	}
 	found.expired += credit
 	return found
+}
+
+// claimSpent takes money off what a payment's credit has earned in its pool, and returns how much
+// that was. It claims the credit that the money had bought, so the refund of a charge does not
+// bring that credit back.
+func (w *withdrawal) claimSpent(g *grantDraft, amount int64) int64 {
+	spent := w.u.creditInPool(g)
+	worth := g.worthOf(spent)
+	if amount = min(amount, worth); amount <= 0 {
+		return 0
+	}
+	lost, credit := w.loss().sum(), spent-shareOf(spent, worth-amount, worth)
+	g.returns.fromPool += credit
+	for _, v := range slices.Concat(w.heirs, w.others) {
+		if n := min(credit, v.paidCredit()); n > 0 {
+			w.u.priceAtFace(v)
+			v.returns.claimed += n
+			credit -= n
+		}
+	}
+	w.settle(saturatingAdd(lost, amount))
+	return amount
 }
 
 // takeShareOfPool takes what a grant has put into its allowance's rollover. It returns the money of

@@ -44,15 +44,50 @@ func (u *unit) paidOfLine(g *grantDraft, d *debtDraft) (paid, disputed int64) {
 	return paid - g.payoffs.undone, disputed
 }
 
+// paidDebt is the credit of a grant that has paid debt, and whose payment stands. disputed is the
+// most of it that has paid debt from chargebacks.
+type paidDebt struct {
+	grant            *grantDraft
+	credit, disputed int64
+}
+
+func (u *unit) debtPaidBy(g *grantDraft) paidDebt {
+	p, charges := paidDebt{grant: g}, int64(0)
+	if t := g.wallet.owner; u.hasOwed(t) {
+		charges, p.disputed = u.paidOfLine(g, u.openDebt(t))
+	}
+	p.credit = max(0, min(charges+g.payoffs.other, g.spent)-g.unpaid())
+	return p
+}
+
+// debtPaidByHeirs returns the debt that rollovers have paid with a payment's credit. That is only
+// the credit which the refund does not find left, held or expired.
+func (u *unit) debtPaidByHeirs(g *grantDraft) (list []paidDebt) {
+	heirs, _ := u.rolloversOf(g)
+	spent := u.creditInPool(g)
+	for _, v := range heirs {
+		spent -= max(v.left, v.paidCredit()-v.spent) + u.expiredCredit(v)
+	}
+	for _, v := range heirs {
+		p := u.debtPaidBy(v)
+		if p.credit = min(p.credit, spent, v.paidCredit()-v.left); p.credit > 0 {
+			spent -= p.credit
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
 // bringDebtBack precedes a refund of a grant. The money that stays keeps paying for the debt, as
 // far as it reaches. It returns the debt that is owed again, or false if it has refused.
 func (u *unit) bringDebtBack(r *request, g *grantDraft, refund int64) (back int64, ok bool) {
-	t := g.wallet.owner
-	var charges, disputed int64
-	if u.hasOwed(t) {
-		charges, disputed = u.paidOfLine(g, u.openDebt(t))
+	t, paid := g.wallet.owner, []paidDebt{u.debtPaidBy(g)}
+	if u.follows(rolloversBringDebtBack) {
+		paid = append(paid, u.debtPaidByHeirs(g)...)
 	}
-	back = max(0, min(charges+g.payoffs.other, g.spent)-g.unpaid())
+	for _, p := range paid {
+		back += p.credit
+	}
 	if stays, worth := u.returnable(g)-refund, g.worthOf(back); stays > 0 || refund == 0 {
 		back = shareOf(back, max(0, min(refund, worth-stays)), worth)
 	}
@@ -61,23 +96,42 @@ func (u *unit) bringDebtBack(r *request, g *grantDraft, refund int64) (back int6
 	if back > 0 && !r.checkRange(mv, min(saturatingSub(t.posted, t.held), saturatingSub(plain, held)), back) {
 		return 0, false
 	}
-	other := min(back, g.payoffs.other)
+	rest := back
+	for _, p := range paid {
+		p.credit = min(p.credit, rest)
+		rest -= p.credit
+		if !u.undoPayoff(r, p) {
+			return 0, false
+		}
+	}
+	return back, true
+}
+
+// undoPayoff brings a paid debt back, other debt first. It returns false if it has refused.
+func (u *unit) undoPayoff(r *request, p paidDebt) bool {
+	g := p.grant
+	other := min(p.credit, g.payoffs.other)
 	if other > 0 {
 		v, e := u.undoPayment(g, other)
 		v.left, e.Extension.OtherDebt = other, -other
 		g.payoffs.other -= other
 	}
-	disputed = min(back-other, disputed)
-	return back, u.oweAgain(r, g, disputed, true) && u.oweAgain(r, g, back-other-disputed, false)
+	disputed := min(p.credit-other, p.disputed)
+	return u.oweAgain(r, g, disputed, true) && u.oweAgain(r, g, p.credit-other-disputed, false)
 }
 
 // undoPayment moves credit that has paid debt from the plain balance back to its grant.
 func (u *unit) undoPayment(g *grantDraft, amount int64) (*disputeDraft, *entryDraft) {
+	u.priceAtFace(g)
+	had := g.left + g.held
 	g.spent, g.left = g.spent-amount, g.left+amount
 	g.kept = true // the dispute names it
 	v, e := u.addDispute(g.wallet.owner, 0, g), u.addDebtEntry(g.wallet.owner)
 	v.sequence = 0
 	e.addPart(g, -amount, false)
+	if u.follows(creditReturnsAtItsValue) {
+		e.revaluePart(g, g.price.worth(&g.grant, had+amount)-g.price.worth(&g.grant, had))
+	}
 	return v, e
 }
 

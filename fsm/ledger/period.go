@@ -273,7 +273,10 @@ func (p *period) keepBill() {
 	}
 	p.grants[0].bill = p.bill
 	hasExcess := p.had() > p.credit.whole
-	mayComeBack := func(g *grantDraft) bool { return g.held > 0 || g.returns.covered > 0 || g.returns.omitsDisputes }
+	mayComeBack := func(g *grantDraft) bool {
+		isDisputed := p.u.follows(wonDisputesSettlePeriods) && p.u.chargedBack(g.wallet.owner, g.first).money > 0
+		return g.held > 0 || g.returns.covered > 0 || g.returns.omitsDisputes || isDisputed
+	}
 	isOpen := hasExcess || p.awaitsSchedule || slices.ContainsFunc(p.grants, mayComeBack)
 	for _, g := range p.grants {
 		g.returns.start, g.returns.end = 0, 0

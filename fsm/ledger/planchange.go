@@ -61,10 +61,12 @@ func (p *period) takeExcess() {
 	p.keepBill()
 }
 
-// collectExcess takes the credit that a downgrade found held or spent, and that has come back.
+// collectExcess takes the credit that a downgrade found held, spent or charged back, and that has
+// come back.
 func (u *unit) collectExcess(d *walletDraft) {
 	isExcess := func(g *grantDraft) bool {
-		return g.returns.end != 0 && (g.left > 0 || g.returns.covered > 0) && (!g.wasRevoked || g.returns.isCovered)
+		hasComeBack := (g.left > 0 || g.returns.covered > 0) && (!g.wasRevoked || g.returns.isCovered)
+		return g.returns.end != 0 && (hasComeBack || g.isWon)
 	}
 	if !slices.ContainsFunc(d.grants, isExcess) {
 		return
@@ -78,6 +80,9 @@ func (u *unit) collectExcess(d *walletDraft) {
 			continue
 		}
 		p.regainCovered()
+		if i := slices.IndexFunc(p.standing, func(g *grantDraft) bool { return g.isWon }); i >= 0 {
+			p.noteWonUse(p.standing[i])
+		}
 		p.noteUse()
 		if p.had() > p.credit.whole {
 			p.coverLateUse()

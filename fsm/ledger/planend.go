@@ -72,7 +72,11 @@ func (u *unit) cancelPlan(a *allowanceDraft, was *allowanceState) {
 
 // endPlan changes a period to the plan of nothing from an instant on. It never grants or charges.
 func (p *period) endPlan(at int64) {
-	if p.plan != (plan{}) || at < p.since {
+	switch {
+	case p.plan == plan{} && at >= p.since:
+	case p.u.follows(endedPlansSkipUnpaidDays) && p.hasUnpaidDays():
+		p.downgradeAt(at, plan{})
+	default:
 		p.switchAt(at, plan{})
 	}
 	p.takeExcess()

@@ -49,12 +49,7 @@ func (u *unit) returnable(g *grantDraft) int64 {
 	carriedAt := map[int64]int64{}
 	for _, v := range u.poolOf(g) {
 		if v.origin == format.OriginRollover {
-			price := v.amount
-			if v.priced {
-				price = v.price.amount
-			}
-			ofForgotten := shareOf(price, max(0, v.amount-carriedAt[v.grant.created]), v.amount)
-			paid = max(0, saturatingAdd(paid, ofForgotten)-v.revokedMoney())
+			paid = max(0, saturatingAdd(paid, v.priceOfForgotten(carriedAt))-v.revokedMoney())
 		} else {
 			paid = saturatingAdd(paid, u.restOfPrice(v))
 		}
@@ -64,6 +59,16 @@ func (u *unit) returnable(g *grantDraft) int64 {
 		}
 	}
 	return most
+}
+
+// priceOfForgotten returns what forgotten grants have paid into a rollover. carriedAt has the
+// credit that the pool's older grants have carried over, by their ends.
+func (g *grantDraft) priceOfForgotten(carriedAt map[int64]int64) int64 {
+	price := g.amount
+	if g.priced {
+		price = g.price.amount
+	}
+	return shareOf(price, max(0, g.amount-carriedAt[g.grant.created]), g.amount)
 }
 
 // revokedMoney returns what has gone back in the revocations of a paid grant.

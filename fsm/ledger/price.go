@@ -73,6 +73,22 @@ func (g *grantDraft) revalue() Value {
 	return Value{Priced: true, Currency: p.currency, Change: p.value - before, After: p.value}
 }
 
+// revaluePart gives the credit that the entry's last part has returned to a grant a value, even if
+// the grant's payment does not cover that credit any more. Otherwise the entry would count the loss
+// under its own line of the revenue report, and the payment's entry has counted it as well. The
+// caller must describe the grant in a later entry, which takes the difference off again.
+func (e *entryDraft) revaluePart(g *grantDraft, value int64) {
+	v := &e.lastPart().Value
+	v.After = saturatingAdd(v.After-v.Change, value)
+	v.Change = value
+	g.price.value = v.After
+}
+
+// hasFirstRate reports whether credit that comes back to a grant is worth what it was when it left.
+func (g *grantDraft) hasFirstRate() bool {
+	return !g.priced || g.price.unpaid+g.price.keptCredit == 0 && g.returns.claimed+g.returns.ahead == 0
+}
+
 // describeLoss records a grant in an entry that has expired or revoked some of it. A chargeback
 // needs to know what that credit was worth.
 func (e *entryDraft) describeLoss(g *grantDraft) {
@@ -110,7 +126,15 @@ func (u *unit) priceStandIn(g *grantDraft, p *Part, amount int64) {
 	if !g.priced {
 		u.addPrice(g, money{currency: p.Value.Currency})
 	}
-	g.price.amount = saturatingAdd(g.price.amount, shareOf(max(0, -p.Value.Change), amount, p.Amount))
+	g.price.amount = saturatingAdd(g.price.amount, valueOfPart(p, amount))
+}
+
+// valueOfPart returns what an amount of a paid part was worth when it left its grant.
+func valueOfPart(p *Part, amount int64) int64 {
+	if !p.Value.Priced {
+		return amount
+	}
+	return shareOf(max(0, -p.Value.Change), amount, p.Amount)
 }
 
 // priceOfAllowance returns what each period of an allowance costs.

@@ -67,8 +67,17 @@ func (u *unit) sendBack(e *entryDraft, mv movement, before int64) Code {
 	}
 	f.take(plain)
 	for _, p := range slices.Backward(source.Parts) {
-		if n := f.take(p.Amount); n > 0 {
-			u.refundTo(f, u.grantOfPart(d, &p, n), n)
+		n := f.take(p.Amount)
+		if n == 0 {
+			continue
+		}
+		g := u.grantOfPart(d, &p, n)
+		u.refundTo(f, g, n)
+		if !u.isCharge(mv.from.payer()) && !g.hasFirstRate() && u.follows(creditReturnsAtItsValue) {
+			f.entry.revaluePart(g, valueOfPart(&p, n))
+			if g.value() != g.price.value {
+				u.writeDownBy(g, 0, 0)
+			}
 		}
 	}
 	_, open := d.activeGrants(u.now())
@@ -155,4 +164,5 @@ func (u *unit) giveBack(f *refund, g *grantDraft, amount int64) {
 	}
 	f.entry.addPart(g, amount, false)
 	u.returnedTo = g.wallet
+	u.mayBeOvervalued(g)
 }

@@ -143,6 +143,9 @@ func (s *State) reportRefusal(dropped *request, out *Output) {
 	e := u.addEntry(notice, EntryCapRefused, t)
 	t.last = e.sequence
 	e.describeCap(c.budget).Refusing = s.refusingCap(res.Cap, res.CapTerms)
+	// A raise of the version may have ended the obstacle of a top-up that is due. considerRefused
+	// decides whether this refusal opens that top-up.
+	u.skipsTopUps = s.follows(refusalsDecideNoTopUp)
 	s.commit(u, out)
 }
 

@@ -108,6 +108,7 @@ func (u *unit) describeRevoked(e *entryDraft, g *grantDraft) {
 		lost := u.wholeCoins(t, money{p.value, p.currency}) - u.wholeCoins(t, money{g.value(), p.currency})
 		amount := min(lost, u.wholeCoins(t, money{u.returnable(g), p.currency}))
 		p.revoked += amount
+		u.mayBeOvervalued(g)
 		e.describeGrant(g)
 		if amount != e.returned() {
 			e.grant.HasReturned = true

@@ -24,6 +24,10 @@ type unit struct {
 	due int64
 	// committed is set once the drafts are written.
 	committed bool
+	// unchecked has the grants that writeDown must check.
+	unchecked []*grantDraft
+	// skipsTopUps means that the unit only reports something, and decides about no top-up.
+	skipsTopUps bool
 	// instants is how many instants passTime has done. If it leaves a wallet due, that is paused,
 	// and continues at resumesAt.
 	instants  int
@@ -110,9 +114,10 @@ func (s *State) newUnit() *unit {
 		clear(u.bySlot)
 	}
 	u.state = s
-	u.committed = false
+	u.committed, u.skipsTopUps = false, false
 	u.instants, u.paused = 0, nil
 	u.debtors = u.debtors[:0]
+	u.unchecked = u.unchecked[:0]
 	u.returnedTo = nil
 	u.accounts = u.accounts[:0]
 	u.newAccounts = u.newAccounts[:0]

@@ -6,8 +6,8 @@ import (
 )
 
 // A period *lacks* what its bill has beyond its standing payments. An upgrade buys all of that
-// again. A downgrade does not: it takes the *unpaid days*, which have passed and whose payment has
-// gone back, off the bill.
+// again. A downgrade or a cancellation does not: it takes the *unpaid days*, which have passed and
+// whose payment has gone back, off the bill.
 
 // unpaidDays is the credit and the money that downgrades took off the bill for a grant's payment.
 type unpaidDays struct{ credit, money int64 }
@@ -21,11 +21,16 @@ func (c *planChange) switchPlan() bool {
 	if !c.skipsUnpaidDays {
 		return c.switchAt(c.u.now(), c.next)
 	}
-	c.takeOffBill(c.dropUnpaidDays)
-	if !c.switchAt(c.u.now(), c.next) {
+	return c.downgradeAt(c.u.now(), c.next)
+}
+
+// downgradeAt is switchAt for a period with unpaid days.
+func (p *period) downgradeAt(at int64, next plan) bool {
+	p.takeOffBill(func() { p.dropUnpaidDays(at) })
+	if !p.switchAt(at, next) {
 		return false
 	}
-	c.takeOffBill(c.limitSale)
+	p.takeOffBill(p.limitSale)
 	return true
 }
 
@@ -56,16 +61,17 @@ func (p *period) hasUnpaidDays() bool {
 // paidCredit returns the credit for which a payment stands, or that was free.
 func (p *period) paidCredit() int64 { return p.had() - p.uncovered() }
 
-// dropUnpaidDays leaves on the bill only the remaining days' share of what the period lacks. That
-// counts as spread evenly over the days that the newest returned payment had bought.
-func (p *period) dropUnpaidDays() {
+// dropUnpaidDays leaves on the bill only the share of what the period lacks that falls after an
+// instant. What it lacks counts as spread evenly over the days that the newest returned payment had
+// bought.
+func (p *period) dropUnpaidDays(at int64) {
 	from := p.start
 	for _, g := range p.grants[1:] {
 		if !slices.Contains(p.standing, g) {
 			from = g.grant.created
 		}
 	}
-	rest, bought, length := p.end-p.u.now(), p.end-from, p.end-p.start
+	rest, bought, length := p.end-at, p.end-from, p.end-p.start
 	p.credit.shrinkAbove(p.paidCredit(), rest, bought, length)
 	for i := range p.costs {
 		c := &p.costs[i]
@@ -89,25 +95,25 @@ func (t *total) shrinkAbove(base, part, of, length int64) {
 
 // limitSale lowers the bill to what is paid for, plus the new plan's share of the remaining days.
 // An excess then adds nothing to the price, because a refund may have forgiven that credit.
-func (c *planChange) limitSale() {
+func (p *period) limitSale() {
 	limit := func(t *total, has, planned int64) {
 		most := total{whole: has}
-		most.add(planned, c.end-c.u.now(), c.end-c.start)
+		most.add(planned, p.end-p.since, p.end-p.start)
 		if t.whole > most.whole {
 			*t = most
 		}
 	}
-	limit(&c.credit, c.paidCredit(), c.next.amount)
-	for i := range c.costs {
-		v := &c.costs[i]
+	limit(&p.credit, p.paidCredit(), p.plan.amount)
+	for i := range p.costs {
+		v := &p.costs[i]
 		var planned int64
-		if v.currency == c.next.price.currency {
-			planned = c.next.price.amount
+		if v.currency == p.plan.price.currency {
+			planned = p.plan.price.amount
 		}
-		limit(&v.total, paidFor(c.standing, v.currency), planned)
+		limit(&v.total, paidFor(p.standing, v.currency), planned)
 	}
-	for _, currency := range c.currencies() {
-		c.limitOwed(currency, max(c.wholeCost(currency), paidFor(c.standing, currency)))
+	for _, currency := range p.currencies() {
+		p.limitOwed(currency, max(p.wholeCost(currency), paidFor(p.standing, currency)))
 	}
 }
 
@@ -159,5 +165,16 @@ func (p *period) billWonDisputes() {
 			cost.whole = saturatingAdd(cost.whole, g.unpaidDays.money)
 		}
 		g.unpaidDays = unpaidDays{}
+	}
+}
+
+// noteWonUse follows the reversal of a chargeback. What was spent of that payment counts as used
+// again, under the totals that the period had paid for, and not under those of a later downgrade.
+func (p *period) noteWonUse(won *grantDraft) {
+	if won.wasRevoked && won.left > 0 { // that credit would count as used
+		p.u.revokeLate(won)
+	}
+	if used := p.used(); used > p.lastUse() && p.had() > p.credit.whole {
+		p.addUse(use{used, p.had(), money{paidFor(p.standing, won.currency()), won.currency()}})
 	}
 }

@@ -197,6 +197,21 @@ const (
 	refusalsNameTopUps     rule = Version13 // see tellOpenTopUps
 )
 
+// refusalsDecideNoTopUp: see reportRefusal.
+const refusalsDecideNoTopUp rule = Version13
+
+// What version 13 decides differently about payments that go back.
+const (
+	creditReturnsAtItsValue    rule = Version13 // see revaluePart
+	overvalueIsWrittenDown     rule = Version13 // see writedown.go
+	refundsClaimSpentRollovers rule = Version13 // see claimSpent
+	rolloversBringDebtBack     rule = Version13 // see debtPaidByHeirs
+	endedPlansSkipUnpaidDays   rule = Version13 // see endPlan
+	wonDisputesSettlePeriods   rule = Version13 // see noteWonUse
+	emptiedGrantsKeepNoMoney   rule = Version13 // see movePrices
+	roundingStaysEarned        rule = Version13 // see withoutRounding
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

@@ -161,6 +161,8 @@ type grantDraft struct {
 	created bool
 	// revokedLate is what came back to the grant in this unit, after it was revoked.
 	revokedLate int64
+	// isWon means that this unit has reversed a chargeback of its payment.
+	isWon bool
 	// price is set if priced is.
 	price   *priceDraft
 	returns returns

@@ -23,7 +23,8 @@ func TestTheAdviceForARefusedPlanWorks(t *testing.T) {
 	c.says(t, 0, plans("s1b,ann,100,5,2026-10-20,2027-01-20\n")+" -o json", `"applied": 1`)
 }
 
-// What is left is worth 28.79415, and what was used costs 70.20585. Both are rounded down.
+// What is left is worth 28.79415, and what was used costs 70.20585. The cent between them stays
+// earned.
 func TestARunningPlanIsRefundedLikeAnOrdinaryOne(t *testing.T) {
 	t.Parallel()
 	c, _ := startForPlans(t)
@@ -36,6 +37,6 @@ func TestARunningPlanIsRefundedLikeAnOrdinaryOne(t *testing.T) {
 	c.must("clock", "advance", "--to", "2027-01-11")
 	for _, account := range []string{"moved", "ordinary"} {
 		c.must("allowance", "set", account, "--off", "--prorate")
-		c.says(t, 0, "report "+account+" --day 2027-01-11 --revenue", "deferred at opening 0 28.79", "- earned 0 -0.01", "- returned 0 28.80")
+		c.says(t, 0, "report "+account+" --day 2027-01-11 --revenue", "deferred at opening 0 28.79", "- earned 0 0.00", "- returned 0 28.79")
 	}
 }
