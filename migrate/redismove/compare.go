@@ -2,6 +2,7 @@ package redismove
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -103,14 +104,20 @@ func (m *mover) readPairs(ctx context.Context, accounts []string) ([]pair, error
 
 // readPairsAtPosition reads Ballast, brings Redis at least that far, and reads Redis.
 func (m *mover) readPairsAtPosition(ctx context.Context, accounts []string) ([]pair, error) {
-	ours, newest, err := m.readOurs(ctx, accounts)
+	var ours map[string]*ballastv1.Account
+	var newest uint64
+	later, err := m.copyDuring(ctx, func(ctx context.Context) (err error) {
+		ours, newest, err = m.readOurs(ctx, accounts)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	later, err := m.copyUpTo(ctx, newest, noLimit)
+	rest, err := m.copyUpTo(ctx, newest, noLimit)
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(later, rest)
 	theirs, err := m.lookUp(ctx, accounts)
 	if err != nil {
 		return nil, err

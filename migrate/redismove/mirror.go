@@ -64,6 +64,33 @@ func (m *mover) copyArrived(ctx context.Context, between ...func(context.Context
 	}
 }
 
+// copyDuring goes on writing entries while it reads Ballast, because an overloaded cluster delays
+// its reads first. It returns the newest balances among those entries.
+func (m *mover) copyDuring(ctx context.Context, read func(context.Context) error) (map[string]effect, error) {
+	reading, cancel := context.WithCancel(ctx)
+	defer cancel()
+	done := make(chan error, 1)
+	go func() { done <- read(reading) }()
+	effects := map[string]effect{}
+	for pause := passEvery; ; {
+		select {
+		case err := <-done:
+			return effects, err
+		case <-time.After(pause):
+		}
+		entries, err := m.copyNext(ctx, noLimit)
+		if err != nil {
+			cancel()
+			<-done
+			return nil, err
+		}
+		maps.Copy(effects, effectsOf(entries))
+		if pause = passEvery; len(entries) >= perScript {
+			pause = 0
+		}
+	}
+}
+
 // copyUpTo waits until Redis has all entries up to a sequence number, and writes none after a
 // limit. It returns the newest balances among the entries that it has written.
 func (m *mover) copyUpTo(ctx context.Context, sequence, limit uint64) (map[string]effect, error) {
