@@ -30,7 +30,9 @@ const (
 type scout struct {
 	links   *links
 	closing context.Context
-	running atomic.Bool
+	started atomic.Bool
+	// refused: a member has refused the credentials in the last round.
+	refused atomic.Bool
 
 	// Only run uses the following fields.
 
@@ -47,28 +49,38 @@ type sighting struct {
 	err     error
 }
 
-// start starts the scout, unless it runs. Call it after a call has succeeded.
+// start starts the scout, or resumes its regular rounds. Call it after a call has succeeded.
 func (s *scout) start() {
-	if !s.running.Load() && !s.links.config.withoutFallbacks && s.running.CompareAndSwap(false, true) {
+	if !s.started.Load() && !s.links.config.withoutFallbacks && s.started.CompareAndSwap(false, true) {
 		s.links.spawn(s.run)
+	}
+	if s.refused.Load() {
+		s.links.directory.doubt()
 	}
 }
 
-// run ends if the credentials are refused, so that an idle client does not look like a failing one.
+// run makes rounds until the client is closed. After its credentials were refused, only a call
+// causes the next round, so that an idle client does not look like a failing one.
 func (s *scout) run() {
-	defer s.running.Store(false)
 	d := s.links.directory
-	for status.Code(s.round()) != codes.Unauthenticated && wait.For(s.closing, scoutPause) == nil {
+	for {
+		s.refused.Store(status.Code(s.round()) == codes.Unauthenticated)
+		if wait.For(s.closing, scoutPause) != nil {
+			return
+		}
 		pause := scoutRarely
 		if len(s.members) > 0 && len(s.members) < fullCluster || d.usesFallbacks() {
 			pause = scoutOften
 		}
-		doubts := d.doubts
-		if len(s.members) == 0 { // an answer would change nothing for the calls
+		due, doubts := time.After(pause), d.doubts
+		switch {
+		case s.refused.Load():
+			due = nil
+		case len(s.members) == 0: // an answer would change nothing for the calls
 			doubts = nil
 		}
 		select {
-		case <-time.After(pause):
+		case <-due:
 		case <-doubts:
 		case <-s.closing.Done():
 			return

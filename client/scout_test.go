@@ -2,8 +2,13 @@ package client_test
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/ballastdb/ballast/client"
 )
@@ -104,5 +109,57 @@ func TestAFallbackThatIsOutOfReachDelaysNoCall(t *testing.T) {
 		v.members[0].freeze()
 		v.elect(2)
 		succeed(t, time.Second, c, readAlice())
+	})
+}
+
+func TestAWatchOutlivesItsOnlyEndpoint(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		v.voters.Store(3)
+		var killed time.Time
+		for part, err := range v.client("n0:1").Watch(t.Context(), client.WithHeartbeat(time.Second)) {
+			switch {
+			case err != nil:
+				t.Fatal(err)
+			case part.GetIndex() != 0:
+				if took := time.Since(killed); took > time.Second {
+					t.Errorf("the watch went on after %s", took)
+				}
+				return
+			case killed.IsZero():
+				time.Sleep(time.Second)
+				v.members[0].kill()
+				killed = time.Now()
+			}
+		}
+	})
+}
+
+func TestAClientFallsBackAfterItsTokenWasRefused(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		var expired atomic.Bool
+		var refusals atomic.Int64
+		check := func(
+			ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, call grpc.UnaryInvoker, options ...grpc.CallOption,
+		) error {
+			if expired.Load() {
+				refusals.Add(1)
+				return status.Error(codes.Unauthenticated, "the token has expired")
+			}
+			return call(ctx, method, request, answer, conn, options...)
+		}
+		v.voters.Store(3)
+		v.options = append(v.options, client.WithDialOptions(grpc.WithChainUnaryInterceptor(check)))
+		c := v.client("n0:1")
+		succeed(t, time.Minute, c, readAlice())
+		time.Sleep(time.Second)
+		expired.Store(true)
+		time.Sleep(time.Hour)
+		if n := refusals.Load(); n > 3 { // once by each member
+			t.Errorf("an idle client was refused %d times", n)
+		}
+		expired.Store(false)
+		if err := loseFirst(v, c, time.Second); err != nil {
+			t.Fatal(err)
+		}
 	})
 }

@@ -55,6 +55,7 @@ type virtualMember struct {
 	cluster  *virtualCluster
 	name     string
 	listener *bufconn.Listener
+	kill     func()
 	cargo    string // in each answer to GetOperation
 	// silent stops the bytes between the member and its callers. frozen stops its heartbeats too.
 	silent, frozen atomic.Bool
@@ -88,7 +89,8 @@ func inVirtualTime(t *testing.T, test func(*testing.T, *virtualCluster)) {
 			ballastv1.RegisterOperatorServiceServer(server, m)
 			ballastv1.RegisterReportServiceServer(server, reporter{place: i})
 			go server.Serve(m.listener) //nolint:errcheck // it ends with Stop
-			t.Cleanup(server.Stop)
+			m.kill = server.Stop
+			t.Cleanup(m.kill)
 			v.members = append(v.members, m)
 		}
 		v.elect(0)

@@ -121,6 +121,7 @@ func (w *watchSession) run(ctx context.Context, yield func(*ballastv1.WatchRespo
 		case f.final():
 			return f.asError()
 		}
+		c.directory.doubt()
 		w.interrupted(f.asError())
 		if w.idle++; w.idle == 1 {
 			pauses = backoff{}
