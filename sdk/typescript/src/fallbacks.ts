@@ -17,7 +17,9 @@ export class Fallbacks {
   readonly #peers: Peers;
   #mayGrow = false;
   #timer: Timer | undefined;
-  #isSearching = false;
+  #isStopped = false;
+  #search: AbortController | undefined;
+  #searchEnd: Timer | undefined;
 
   constructor(peers: Peers) {
     this.#peers = peers;
@@ -48,23 +50,33 @@ export class Fallbacks {
     this.#checkLater();
   }
 
-  /** Looks for a member that can serve, in the background. */
+  /** Looks for a member that can serve, in the background. An open probe keeps the process alive, so the search ends soon after the last try. */
   async search(failed: string): Promise<void> {
-    if (this.#isSearching || (this.#peers.learned.length === 0 && this.inUse === undefined)) return;
-    this.#isSearching = true;
-    const substitute = await findSubstitute(failed, this.#peers, new AbortController().signal);
-    this.#isSearching = false;
+    if (this.#peers.learned.length === 0 && this.inUse === undefined) return;
+    runtime.clearTimer(this.#searchEnd);
+    this.#searchEnd = unref(runtime.setTimeout(() => this.#search?.abort(), mostPatienceMs));
+    if (this.#search) return;
+    this.#search = new AbortController();
+    const substitute = await findSubstitute(failed, this.#peers, this.#search.signal);
+    this.#search = undefined;
     if (substitute !== undefined) this.#peers.replace(failed, substitute);
   }
 
-  /** Ends the checks, until the next answer. */
+  /** Ends the checks, until `resume`. */
   stop(): void {
     runtime.clearTimer(this.#timer);
     this.#timer = undefined;
+    this.#isStopped = true;
+  }
+
+  /** Lets the next answer start the checks again. */
+  resume(): void {
+    this.#isStopped = false;
   }
 
   #checkLater(): void {
-    if (this.#timer === undefined && (this.inUse !== undefined || this.#mayGrow)) this.#timer = Fallbacks.#schedule(new WeakRef(this));
+    if (this.#isStopped || this.#timer !== undefined) return;
+    if (this.inUse !== undefined || this.#mayGrow) this.#timer = Fallbacks.#schedule(new WeakRef(this));
   }
 
   /** The timer keeps neither the process nor a dropped client alive. */

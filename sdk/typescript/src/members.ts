@@ -161,6 +161,7 @@ export class Members {
   async send(request: Request, options: SendOptions, read = readJson, controller = new AbortController()): Promise<Reply> {
     const member = this.current;
     const watchdog = this.#watchdog(member);
+    this.fallbacks.resume();
     try {
       return await watchdog.wait(this.#ask(member, request, options.waitMs, read, controller), controller, options);
     } catch (thrown) {
