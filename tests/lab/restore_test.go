@@ -28,6 +28,7 @@ const (
 target = "https://10.77.0.254/pay"
 [webhook]
 target = "https://10.77.0.254/events"
+flags = "--kind all --separate-renewals"
 [postgres]
 target = "host=10.77.0.254 dbname=billing user=ballast"
 env.PGPASSWORD = '$DB_PASSWORD'

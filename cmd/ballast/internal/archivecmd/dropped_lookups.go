@@ -72,8 +72,9 @@ func (f *lookupFlags) apply(ctx context.Context, a *cli.App, c *client.Client, l
 	if err != nil {
 		return err
 	}
-	a.Note("Looking up the top-ups of %s, at most %d a second (--lookup-rate).",
-		render.Count(len(loss.Cards()), "account", "accounts"), f.rate)
+	if n := len(loss.Cards()); n > 0 {
+		a.Note("Looking up the top-ups of %s, at most %d a second (--lookup-rate).", render.Count(n, "account", "accounts"), f.rate)
+	}
 	if n := lookups.Answered(); n > 0 {
 		a.Note("An earlier run has got %s.", render.Count(n, "answer", "answers"))
 	}
