@@ -1,6 +1,8 @@
 package clusterapply
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
@@ -27,20 +29,26 @@ func TestARestore(t *testing.T) {
 		story{
 			name: "stops all workers but the archive's", workers: workers, given: wiped, restore: fromArchive,
 			events: starts + "3 restore --identity=key s3://ballast/bank",
-			says: "  set -a; . PLAN/n-3/workers/trial-restore/env; set +a\n  export AWS_CA_BUNDLE=PLAN/n-3/workers/trial-restore/ca.pem\n" +
-				"  . PLAN/operator/env\nmap[AWS_CA_BUNDLE:ca.pem " +
-				"_BALLASTD_DROPPED_PROCESSOR: --processor https://a.example --secret-file PLAN/n-2/workers/topup/secret " +
-				"_BALLASTD_DROPPED_SOURCE:s3://ballast/bank --identity PLAN/n-3/workers/trial-restore/key]",
+			says:   "map[AWS_CA_BUNDLE:ca.pem _BALLASTD_DROPPED_SOURCE:--plan PLAN]",
+			then: func(t *testing.T, w *world) { // what finish-restore takes from the plan
+				plan, err := clusterplan.Read(w.dir)
+				must(t, err)
+				r, err := plan.Recovery(w.dir)
+				must(t, err)
+				got := strings.ReplaceAll(fmt.Sprint(r.Env, r.IdentityFiles, r.Processor), w.dir, "PLAN")
+				wantText(t, got, "map[AWS_CA_BUNDLE:PLAN/n-3/workers/trial-restore/ca.pem] [PLAN/n-3/workers/trial-restore/key] "+
+					"map[processor:https://a.example secret-file:PLAN/n-2/workers/topup/secret]")
+			},
 		},
 		story{
 			name: "of a backup is compared with the archive", workers: workers, given: wiped, restore: fromBackup,
-			events: starts + "3 restore - content", says: "_SOURCE:s3://ballast/bank --identity",
+			events: starts + "3 restore - content", says: "_SOURCE:PLAN/bank.backup --plan PLAN]",
 		},
 		story{
 			name: "of a backup warns if there is no archive", given: wiped, restore: fromBackup,
 			events: "1 start; 2 start; 3 start; 1 restore - content", says: "the backup cannot show later entries",
 			then: func(t *testing.T, w *world) {
-				wantText(t, &w.said, "_SOURCE:"+w.dir+"/bank.backup]")
+				wantText(t, &w.said, "_SOURCE:"+w.dir+"/bank.backup --plan")
 				wantNothingToDo(t, w)
 			},
 		},

@@ -60,6 +60,7 @@ func TestAllDisksAreLost(t *testing.T) {
 	for round := 1; round <= *restoreRounds; round++ {
 		stop := l.spend(c, round)
 		co.worksGoOn(c)
+		l.letArchiveLag(c, co)
 		l.loseAllDisks()
 		sent := stop()
 		inTables := debitsIn(l, db)
@@ -78,6 +79,9 @@ func TestAllDisksAreLost(t *testing.T) {
 		took := time.Since(began)
 
 		restored := debitsOf(l.entries(c))
+		if len(inTables) <= len(inArchive) {
+			t.Error("the tables had nothing beyond the archive")
+		}
 		for _, had := range []map[string]int{inArchive, inTables} {
 			for id := range had {
 				if restored[id] != 1 {
@@ -133,7 +137,17 @@ func submit(ctx context.Context, c *client.Client, op *ballastv1.Operation) erro
 	return client.AsRefusal(op, results[0])
 }
 
-// loseAllDisks stops all hosts at one moment, and leaves them without Ballast and its data.
+// letArchiveLag stops the archivers while the tables get about two seconds of load. The hosts do
+// not fail at the same instant, so an archiver could otherwise upload everything.
+func (l *lab) letArchiveLag(c *client.Client, co *company) {
+	l.t.Helper()
+	for _, h := range l.hosts {
+		l.on(h, "! systemctl is-active ballast-archive || systemctl kill --signal STOP ballast-archive")
+	}
+	pgtest.Await(l.t, co.database, fmt.Sprint("(SELECT sequence FROM ballast.position) > ", len(l.entries(c))+300))
+}
+
+// loseAllDisks stops all hosts, and leaves them without Ballast and its data.
 func (l *lab) loseAllDisks() {
 	l.t.Helper()
 	for _, h := range l.hosts {
