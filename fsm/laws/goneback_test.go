@@ -156,3 +156,12 @@ func TestACancellationReturnsAtLeastWhatAFreePlanReturnsInBulk(t *testing.T) {
 		}
 	}
 }
+
+func TestASecondCancellationReturnsNoRounding(t *testing.T) {
+	l := life{law: 13, version: newest, scale: 6, events: []event{
+		{changes, 10}, {waits, 99}, {spends, 109}, {failsToPay, 28}, {waits, 173}, {resubscribes, 0}, {disputesPart, 80}, {cancels, 0},
+	}}
+	if found := l.play(); len(found) > 0 {
+		t.Error(found)
+	}
+}

@@ -106,6 +106,9 @@ func (p *period) withoutRounding(g *grantDraft, credit, refund int64) int64 {
 		return refund
 	}
 	coin := p.u.coinOf(p.wallet.owner, g.currency())
+	if credit == 0 && refund <= 2*coin && p.used() > 0 { // an earlier change may have left these coins
+		return 0
+	}
 	left := max(0, g.left+g.held-g.unpaid()-credit)
 	kept := max(left, p.u.restOfCredit(g)+p.u.undisputed(g, g.returns.covered)-credit)
 	for less := refund; less >= max(0, refund-2*coin); less -= coin {
