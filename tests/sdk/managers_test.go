@@ -53,7 +53,8 @@ func TestPackageManagers(t *testing.T) {
 	base, dist, sh := python(t, "httpx", "pip", "hatchling", "build"), packPrograms(t), withoutPrograms(t)
 	sh.run(typeScript(t), "npm", "pack", "--ignore-scripts", "--pack-destination", dist)
 	sh.run(dist, base, "-m", "build", "--no-isolation", "--wheel", "--outdir", dist, inRepository(t, "sdk/python"))
-	addEmptyHTTPX(t, dist)
+	addEmptyWheel(t, dist, "anyio", "4.0.0")
+	addEmptyWheel(t, dist, "httpx", "0.28.1")
 	release := httptest.NewServer(http.FileServer(http.Dir(dist)))
 	t.Cleanup(release.Close)
 
@@ -119,23 +120,24 @@ func folderOfNode22(t *testing.T) string {
 	return ""
 }
 
-// addEmptyHTTPX puts a wheel without code into the registry. The environments get the code from the
+// addEmptyWheel puts a wheel without code into the registry. The environments get the code from the
 // Python that they are made of.
-func addEmptyHTTPX(t *testing.T, dist string) {
+func addEmptyWheel(t *testing.T, dist, project, version string) {
+	prefix := project + "-" + version
 	var wheel bytes.Buffer
 	archive := zip.NewWriter(&wheel)
 	for name, text := range map[string]string{
-		"METADATA": "Metadata-Version: 2.1\nName: httpx\nVersion: 0.28.1\n",
+		"METADATA": "Metadata-Version: 2.1\nName: " + project + "\nVersion: " + version + "\n",
 		"WHEEL":    "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
 		"RECORD":   "",
 	} {
-		file, err := archive.Create("httpx-0.28.1.dist-info/" + name)
+		file, err := archive.Create(prefix + ".dist-info/" + name)
 		must(t, err)
 		_, err = file.Write([]byte(text))
 		must(t, err)
 	}
 	must(t, archive.Close())
-	write(t, dist, "simple/httpx/httpx-0.28.1-py3-none-any.whl", wheel.String())
+	write(t, dist, "simple/"+project+"/"+prefix+"-py3-none-any.whl", wheel.String())
 }
 
 // project is a user's folder. Its shell has an empty home, no settings but the registry, and no
