@@ -275,12 +275,26 @@ def follow_refunds(sale: Sale, charge: Json) -> None:
         take_back(sale, total, charge["id"], returns.as_reversal if is_cash else returns.as_refund)
 
 
-def follow_dispute(sale: Sale, charge: Json, dispute: Json, cents: int, pack: returns.Payment | None) -> None:
+def taken_for_failed_refunds(sale: Sale, charge: Json, refunded: Decimal, earlier_disputes: int) -> Decimal:
+    """A failed refund has taken credit and returned no money, so a dispute of that money must not take it again."""
+    if len(charge.get("live_refunds", [])) == len(charge.get("refund_ids", [])):
+        return Decimal(0)
+    gone = money(Fraction(sale.net * earlier_disputes, max(sale.total, 1)), sale.currency)
+    if cents := charge["amount_refunded"]:
+        gone += share_of(sale, cents, charge)
+    return refunded - min(refunded, gone)
+
+
+def follow_dispute(
+    sale: Sale, charge: Json, dispute: Json, cents: int, pack: returns.Payment | None, earlier: int = 0
+) -> None:
+    """`earlier` is the money of the charge's older disputes that you have not won."""
     id = dispute["id"]
     if cents <= 0 or returns.entries_of(f"{id}-won", "reversal"):
         return
     total = share_of(sale, cents, dispute, is_unclear="other_cents" in charge["metadata"])
     refunded = returns.returned(charge["id"]) + booked_by_refund_id(charge)  # with refunds that have failed since
+    total -= taken_for_failed_refunds(sale, charge, refunded, earlier)
     total = min(total, money(sale.net, sale.currency) - refunded)
     if pack and (most := returns.returnable(pack) + returns.returned(id)):
         total = min(total, most)  # a part of the pack was revoked by hand
@@ -305,9 +319,11 @@ def follow_charge(charge: Json, disputes: list[Json], invoice: Json) -> None:
         chargeback = partial(follow_dispute, sale, charge, won, min(won["amount"], rest), pack)
         steps.append(partial(follow_win, chargeback, won["id"]))
     steps.append(partial(follow_refunds, sale, charge))
+    earlier = 0
     for dispute in (x for x in disputes if x["status"] != "won"):
-        steps.append(partial(follow_dispute, sale, charge, dispute, min(dispute["amount"], rest), pack))
-        rest -= dispute["amount"]
+        cents = min(dispute["amount"], rest - earlier)
+        steps.append(partial(follow_dispute, sale, charge, dispute, cents, pack, earlier))
+        earlier += dispute["amount"]
     errors: list[Exception] = []
     for step in steps:  # a refund that waits must not hold up a dispute
         try:
@@ -316,6 +332,11 @@ def follow_charge(charge: Json, disputes: list[Json], invoice: Json) -> None:
             errors.append(error)
     if errors:
         raise next((x for x in errors if isinstance(x, returns.NotYet)), errors[0])
+    if earlier and not any(returns.returned(x["id"]) for x in disputes):
+        raise ByHand(
+            f"The dispute of {charge['id']} takes no credit, so no chargeback protects the card. "
+            "Switch the customer's top-ups off."
+        )
 
 
 def handle(kind: str, about: Json, invoice: Json) -> None:

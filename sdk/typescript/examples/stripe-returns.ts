@@ -63,18 +63,22 @@ async function followCharge(ballast: Ballast, stripe: Stripe, id: string, subjec
   // An inquiry moves no money. If the event is about a dispute, that dispute has.
   const disputes = all.filter(({ id, status }) => id === subject || !/^(warning_|prevented)/.test(status)).reverse();
   // A dispute may include refunded money, and Stripe returns that part even if you lose.
-  let rest = sale.charge.amount - sum(liveRefunds(sale));
+  const rest = sale.charge.amount - sum(liveRefunds(sale));
   const errors: unknown[] = [];
   const goOn = (error: unknown) => errors.push(error); // a refund that waits must not hold up a dispute
   for (const won of disputes.filter(({ status }) => status === "won")) {
     await followWin(ballast, sale, won, Math.min(won.amount, rest)).catch(goOn);
   }
   await followRefunds(ballast, sale).catch(goOn);
+  let earlier = 0;
   for (const dispute of disputes.filter(({ status }) => status !== "won")) {
-    await followDispute(ballast, sale, dispute, Math.min(dispute.amount, rest)).catch(goOn);
-    rest -= dispute.amount;
+    await followDispute(ballast, sale, dispute, Math.min(dispute.amount, rest - earlier), earlier).catch(goOn);
+    earlier += dispute.amount;
   }
   if (errors.length > 0) throw errors.find((error) => !isFinal(error)) ?? errors[0];
+  if (earlier > 0 && !(await Promise.all(disputes.map(({ id }) => returned(ballast, id)))).some(Boolean)) {
+    throw new ByHand(`The dispute of ${id} takes no credit, so no chargeback protects the card. Switch the customer's top-ups off.`);
+  }
 }
 
 /** Books the sum of all refunds less what is booked, so a failed refund that is made again counts once. */
@@ -85,14 +89,23 @@ async function followRefunds(ballast: Ballast, sale: Sale): Promise<void> {
   await book(ballast, sale, total, sale.charge.id, asRefund);
 }
 
-async function followDispute(ballast: Ballast, sale: Sale, dispute: Stripe.Dispute, cents: number): Promise<void> {
+/** `earlier` is the money of the charge's older disputes that you have not won. */
+async function followDispute(ballast: Ballast, sale: Sale, dispute: Stripe.Dispute, cents: number, earlier = 0): Promise<void> {
   if (cents <= 0 || (await entriesOf(ballast, `${dispute.id}-won`, "reversal")).length > 0) return;
   const share = shareOf(sale, [cents], dispute, "other_cents" in sale.charge.metadata);
   const refunded = (await returned(ballast, sale.charge.id)) + (await bookedByRefundId(ballast, sale)); // with refunds that have failed since
-  const total = min(share, BigInt(sale.net) * sale.cent - refunded);
+  const total = min(share - takenForFailedRefunds(sale, refunded, earlier), BigInt(sale.net) * sale.cent - refunded);
   // A part of a pack may have been revoked by hand.
   const most = sale.isPlan ? 0n : (await returnable(ballast, sale.payment)) + (await returned(ballast, dispute.id));
   await book(ballast, sale, most ? min(total, most) : total, dispute.id, asDispute);
+}
+
+/** A failed refund has taken credit and returned no money, so a dispute of that money must not take the credit again. */
+function takenForFailedRefunds(sale: Sale, refunded: bigint, earlierDisputes: number): bigint {
+  const parts = liveRefunds(sale);
+  if (parts.length === sale.refunds.length) return 0n;
+  const disputed = BigInt(Math.round((sale.net * earlierDisputes) / sale.total)) * sale.cent;
+  return refunded - min(refunded, disputed + (parts.length > 0 ? shareOf(sale, parts, sale.charge) : 0n));
 }
 
 /** Makes the chargeback first, or a slow delivery of the dispute's first event could make it later. */
