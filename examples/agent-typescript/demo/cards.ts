@@ -1,6 +1,6 @@
 // Stands in for your card processor. Like a real one, it charges once for each idempotency key.
 import type { Processor } from "ballastdb";
-import { type Checkout, DeclineError } from "../src/payments.js";
+import { type Checkout, DeclineError, type Shop } from "../src/payments.js";
 
 /** The first card pays, and the second is declined. */
 export const testCards = ["visa-4242", "visa-0002"];
@@ -28,11 +28,16 @@ export function simulateCards(log: (line: string) => void) {
     return status === "succeeded" ? Promise.resolve(reference) : Promise.reject(new DeclineError());
   };
 
+  const findPayment: Shop["findPayment"] = (_, key) => {
+    const payment = payments.get(key);
+    return Promise.resolve(payment?.status === "succeeded" ? payment.reference : undefined);
+  };
+
   // The top-up's id is the idempotency key, its `payment` is the card, and its `amount` is the price.
   const processor: Processor = {
     charge: (topUp) => pay(topUp.id, topUp.payment, topUp.amount, topUp.id),
     lookup: (topUp) => payments.get(topUp.id) ?? { status: "not_found" },
   };
 
-  return { checkout, processor, payments };
+  return { checkout, findPayment, processor, payments };
 }

@@ -36,7 +36,7 @@ interface Options {
 export async function startProduct(ballast: Ballast, endpoints: string, { port = 0, log, replace }: Options) {
   await setUpLedger(ballast);
   const dir = await mkdtemp(join(tmpdir(), "agent-"));
-  const { checkout, processor, payments } = simulateCards(log);
+  const { payments, ...cards } = simulateCards(log);
   const { customerOf, linkFor, routes } = simulateSignIn(ballast, log);
   const newSecret = () => `whsec_${randomBytes(32).toString("base64")}`;
   const services: Services = {
@@ -44,8 +44,7 @@ export async function startProduct(ballast: Ballast, endpoints: string, { port =
     store: await openStore(dir),
     customerOf,
     steps,
-    checkout,
-    processor,
+    ...cards,
     sendMail: ({ to, text }) => Promise.resolve(log(`mail to ${to}: ${text}`)),
     secrets: { processor: newSecret(), webhook: newSecret() },
     ...replace,

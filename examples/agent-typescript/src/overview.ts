@@ -2,7 +2,7 @@
 // have things that are not for customers, such as labels and the names of your staff.
 import type { Ballast } from "ballastdb";
 import { codes, currency, packs, plan, planPriority, rechargeLimits, rechargeThresholds } from "./catalog.js";
-import { readAutoRecharge, type Shop } from "./payments.js";
+import { isDisputed, readAutoRecharge, type Shop } from "./payments.js";
 import { planOf } from "./plan.js";
 import { isStopped } from "./runs.js";
 
@@ -30,7 +30,7 @@ export async function readOverview(ballast: Ballast, customer: string, timezone:
     card: account.labels?.card,
     balance: account.available, // without what running steps hold
     suspended: account.frozen,
-    disputed: recharge?.paused_by === "chargeback",
+    disputed: isDisputed(account, recharge),
     grants: grants.map(({ origin, free, priority, amount, left, expires_at }) => {
       const source = free ? "free" : priority === planPriority ? "plan" : origin;
       return { source, amount, left, expires_at };

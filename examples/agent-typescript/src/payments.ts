@@ -1,5 +1,5 @@
 // Every payment that this server asks for goes through `pay`. Ballast guards auto-recharge by itself.
-import { type Ballast, type GroupOperation, NotFoundError } from "ballastdb";
+import { type Account, type Ballast, type GroupOperation, NotFoundError } from "ballastdb";
 import { HttpError } from "./input.js";
 import type { Store } from "./store.js";
 
@@ -19,28 +19,31 @@ export interface Shop {
   ballast: Ballast;
   store: Store;
   checkout: Checkout;
+  /** Returns the id of the payment that has succeeded with this key, and charges nothing. It throws while that payment is pending. */
+  findPayment: (account: string, key: string) => Promise<string | undefined>;
 }
 
 /** Pays for `goods`, once for each order, and returns the payment's id. The caller then books the goods with that id. */
-export async function pay({ ballast, store, checkout }: Shop, account: string, order: string, price: string, goods: GroupOperation) {
+export async function pay({ ballast, checkout, findPayment }: Shop, account: string, order: string, price: string, goods: GroupOperation) {
   const key = `${account}/${order}`;
-  const earlier = await store.get<string>(["payment", key]); // a processor forgets its keys, Stripe after a day
+  const earlier = await findPayment(account, key); // `checkout` would charge again if the processor has forgotten the key, as Stripe does after a day
   if (earlier) return earlier;
   const card = await cardOf(ballast, account);
   await ballast.preview([goods]); // a refusal must come before the payment
-  const payment = await checkout({ key, card, price });
-  await store.add(["payment", key], payment);
-  return payment;
+  return checkout({ key, card, price });
 }
 
 /** Returns the card to charge, or says why no card may be charged. */
 export async function cardOf(ballast: Ballast, account: string): Promise<string> {
-  const [{ labels, frozen }, recharge] = await Promise.all([ballast.getAccount(account), readAutoRecharge(ballast, account)]);
-  if (frozen) throw new HttpError(403, "Your account is suspended. Please contact support.");
-  if (recharge?.paused_by === "chargeback") throw new HttpError(403, "A payment was disputed, so we charge no card. Please contact support.");
-  if (!labels?.card) throw new HttpError(400, "Add a card first.");
-  return labels.card;
+  const [customer, recharge] = await Promise.all([ballast.getAccount(account), readAutoRecharge(ballast, account)]);
+  if (customer.frozen) throw new HttpError(403, "Your account is suspended. Please contact support.");
+  if (isDisputed(customer, recharge)) throw new HttpError(403, "A payment was disputed, so we charge no card. Please contact support.");
+  if (!customer.labels?.card) throw new HttpError(400, "Add a card first.");
+  return customer.labels.card;
 }
+
+/** The label stands for a dispute that had nothing to charge back. */
+export const isDisputed = ({ labels }: Account, recharge?: { paused_by?: string }) => recharge?.paused_by === "chargeback" || labels?.disputed === "yes";
 
 /** A dispute shows here as a pause, even if the customer has never used auto-recharge. */
 export const readAutoRecharge = (ballast: Ballast, account: string) =>

@@ -1,8 +1,8 @@
-// The monthly plan. Each month is paid first, and is then a grant with the payment's id. The plan is three labels:
-//   plan        "active" while it renews, or "declined"
+// The monthly plan. Each month is paid first, and is then a grant with the payment's id. The plan is four labels:
+//   plan        "active" while it renews, "stopping" until we know whether its last payment was made, or "declined"
 //   paid_until  when the next payment is due
-//   plan_order  the key of the next payment. It changes only when that payment's outcome is known
-import { randomUUID } from "node:crypto";
+//   plan_day    the day of the month on which it renews
+//   plan_order  the number of the next payment. It goes up only when that payment's outcome is known
 import { type Account, RefusedError } from "ballastdb";
 import { currency, ledger, plan, planPriority } from "./catalog.js";
 import { HttpError } from "./input.js";
@@ -24,55 +24,73 @@ export function planOf({ labels = {} }: Account, now: string) {
 export async function subscribe(shop: Shop, account: string) {
   await withLock(`purchase/${account}`, async () => {
     await cardOf(shop.ballast, account);
-    const { labels } = await shop.ballast.getAccount(account);
-    await shop.ballast.setLabels(account, { labels: { plan: "active", plan_order: labels?.plan_order ?? randomUUID() } });
-    await collect(shop, account);
+    await shop.ballast.setLabels(account, { labels: { plan: "active" } });
+    const refusal = await collect(shop, account);
+    if (refusal) throw refusal;
   });
 }
 
 /** Ends the renewals, as a part of a group. The customer keeps this month's credit until it expires. */
-export const stopPlan = (account: string) => ({ set_labels: { account, remove: ["plan"] } });
+export const stopPlan = (account: string) => ({ set_labels: { account, labels: { plan: "stopping" } } });
 
 export async function cancelPlan({ ballast }: Shop, account: string) {
-  await withLock(`purchase/${account}`, async () => {
-    const { due } = planOf(await ballast.getAccount(account), (await ballast.getClock()).time);
-    if (due) throw new HttpError(409, "This month's payment is under way. Please try again in a minute."); // the card may have paid
-    await ballast.submitGroup([stopPlan(account)]);
-  });
+  await withLock(`purchase/${account}`, () => ballast.submitGroup([stopPlan(account)]));
 }
 
 /** Run this every minute. It collects the months that are due. If an outcome is unknown, the next run asks again. */
 export async function renewPlans(shop: Shop, sendMail: SendMail) {
   const { time: now } = await shop.ballast.getClock();
-  const renew = ({ id, labels }: Account) =>
-    withLock(`purchase/${id}`, () => collect(shop, id)).catch(async (error: unknown) => {
-      if (!(error instanceof PlanStopped)) throw error;
-      if (labels?.email) await sendMail({ to: labels.email, text: `Your ${plan.name} plan has stopped. ${error.message}` });
-    });
-  for await (const account of shop.ballast.listAccounts({ ledger, labels: { plan: "active" } })) {
-    if (planOf(account, now).due) await renew(account).catch((error: unknown) => console.error(`Cannot renew ${account.id}:`, error));
+  for (const state of ["active", "stopping"]) {
+    for await (const account of shop.ballast.listAccounts({ ledger, labels: { plan: state } })) {
+      if (state === "active" && !account.frozen && !planOf(account, now).due) continue;
+      await reviewPlan(shop, sendMail, account.id).catch((error: unknown) => console.error(`Cannot renew ${account.id}:`, error));
+    }
   }
 }
 
-class PlanStopped extends HttpError {}
+/** Collects a month that is due. If the card cannot be charged, it stops the plan, and tells the customer. */
+export async function reviewPlan(shop: Shop, sendMail: SendMail, account: string) {
+  const refusal = await withLock(`purchase/${account}`, () => collect(shop, account));
+  const to = refusal && (await shop.ballast.getAccount(account)).labels?.email;
+  if (to) await sendMail({ to, text: `Your ${plan.name} plan has stopped. ${refusal.message}` });
+}
 
-async function collect(shop: Shop, account: string) {
+/** Returns why it has stopped the plan, if it has. */
+async function collect(shop: Shop, account: string): Promise<HttpError | undefined> {
   const { ballast } = shop;
   const [{ time: now }, customer] = await Promise.all([ballast.getClock(), ballast.getAccount(account)]);
-  if (!planOf(customer, now).due) return;
-  const { paid_until = now, plan_order } = customer.labels!;
-  const end = new Date(Date.parse(now) - Date.parse(paid_until) < graceMs ? paid_until : now); // nobody pays for time without credit
-  end.setUTCMonth(end.getUTCMonth() + 1); // a month that begins on 31 January ends on 3 March
+  const { active, due } = planOf(customer, now);
+  const { plan: state, paid_until, plan_day, plan_order = "1" } = customer.labels ?? {};
+  const [order, nextOrder] = [`plan/${plan_order}`, String(Number(plan_order) + 1)];
+  const { end, day } = nextMonth(now, paid_until, plan_day);
   const terms = { price: plan.price, currency, priority: planPriority, expires_at: new Date(end.getTime() + graceMs), reference: "plan" };
   const month = { create_grant: { account, amount: plan.credits, ...terms } };
 
-  const payment = await pay(shop, account, `plan/${plan_order}`, plan.price, month).catch(async (error: unknown) => {
+  let payment: string | undefined;
+  try {
+    if (due) payment = await pay(shop, account, order, plan.price, month);
+    else if (active) await cardOf(ballast, account);
+  } catch (error) {
     if (!(error instanceof HttpError || error instanceof RefusedError)) throw error;
-    const declined = { set_labels: { account, labels: { plan: "declined" }, remove: ["plan_order"] } };
+    const declined = { set_labels: { account, labels: { plan: "declined", plan_order: nextOrder } } };
     await ballast.submitGroup([error instanceof DeclineError ? declined : stopPlan(account)]);
-    const { status, message } = forCustomer(error);
-    throw new PlanStopped(status, message);
-  });
-  const next = { set_labels: { account, labels: { paid_until: end.toISOString(), plan_order: randomUUID() } } };
-  await ballast.submitGroup([month, next], { id: payment, retry_refused: true }); // the first operation gets the group's id
+    return forCustomer(error);
+  }
+  if (state === "stopping") payment = await shop.findPayment(account, `${account}/${order}`);
+  if (payment) {
+    await ballast.preview([month]); // a refusal of the group would bind the payment's id to these dates, and a later try has others
+    const next = { set_labels: { account, labels: { paid_until: end.toISOString(), plan_day: String(day), plan_order: nextOrder } } };
+    await ballast.submitGroup([month, next], { id: payment, retry_refused: true }); // the first operation gets the group's id
+  }
+  if (state === "stopping") await ballast.setLabels(account, { remove: ["plan"] });
+}
+
+/** A plan that begins on 31 January renews on 28 February and on 31 March. After a gap, it begins anew, so nobody pays for time without credit. */
+function nextMonth(now: string, paidUntil = now, planDay?: string) {
+  const goesOn = Date.parse(now) - Date.parse(paidUntil) < graceMs;
+  const end = new Date(goesOn ? paidUntil : now);
+  const day = goesOn && planDay ? Number(planDay) : end.getUTCDate();
+  end.setUTCMonth(end.getUTCMonth() + 2, 0); // the last day of the next month
+  end.setUTCDate(Math.min(day, end.getUTCDate()));
+  return { end, day };
 }

@@ -10,7 +10,7 @@ import { authenticate, createKey, revokeKey, setBudget } from "./keys.js";
 import { mailEvent, type SendMail } from "./mails.js";
 import { readHistory, readOverview } from "./overview.js";
 import type { Shop } from "./payments.js";
-import { cancelPlan, subscribe } from "./plan.js";
+import { cancelPlan, reviewPlan, subscribe } from "./plan.js";
 import { forCustomer } from "./refusals.js";
 import { runAgent, type Step } from "./runs.js";
 
@@ -111,7 +111,8 @@ function apiRoutes({ ballast, store, steps }: Services) {
 }
 
 /** For Ballast's two workers. Both handlers verify a signature. */
-function workerRoutes({ ballast, store, processor, sendMail, secrets }: Services) {
+function workerRoutes(services: Services) {
+  const { ballast, store, processor, sendMail, secrets } = services;
   const handleTopUp = topUpHandler(processor, secrets.processor);
   return Router()
     .post(["/top-ups/charge", "/top-ups/lookup"], async (request, response) => {
@@ -121,6 +122,7 @@ function workerRoutes({ ballast, store, processor, sendMail, secrets }: Services
     .post("/events", async (request, response) => {
       const event = verifyWebhook((request.body as Buffer | undefined) ?? "", request.headers, secrets.webhook);
       await mailEvent(ballast, store, sendMail, event);
+      if (event.type === "chargeback") await reviewPlan(services, sendMail, event.data.account!); // the console and the Stripe recipe stop no plan
       response.end();
     });
 }

@@ -3,8 +3,8 @@ import { type Ballast, ExceedsPaymentError, UnknownTopUpError } from "ballastdb"
 import { stopPlan } from "./plan.js";
 
 /** Refuses new runs, stops the plan, and charges no card. Steps that are running are still charged. */
-export async function suspend(ballast: Ballast, customer: string, id?: string) {
-  await ballast.submitGroup([{ set_frozen: { account: customer, frozen: true, suspended: true } }, stopPlan(customer)], { id });
+export async function suspend(ballast: Ballast, customer: string) {
+  await ballast.submitGroup([{ set_frozen: { account: customer, frozen: true, suspended: true } }, stopPlan(customer)]);
 }
 
 export async function unsuspend(ballast: Ballast, customer: string) {
@@ -17,12 +17,15 @@ export async function bookDispute(ballast: Ballast, payment: string) {
   const operations = [{ chargeback: { payment, reference: "dispute" } }, stopPlan(account)];
   await ballast.submitGroup(operations, { id: `dispute/${payment}` }).catch(async (error: unknown) => {
     if (!(error instanceof ExceedsPaymentError)) throw error;
-    await suspend(ballast, account, `suspend/${payment}`); // the payment was refunded, so there is no chargeback that would protect the card
+    // The payment was refunded, so there is no chargeback that would protect the card.
+    const protection = [{ set_labels: { account, labels: { disputed: "yes" } } }, { set_top_up_policy: { account, off: true } }];
+    await ballast.submitGroup([...protection, stopPlan(account)], { id: `disputed/${payment}` });
   });
 }
 
 /** Ends the pause after a dispute or a refund. Auto-recharge may charge the card at once. The customer subscribes again by herself. */
 export async function resume(ballast: Ballast, customer: string) {
+  await ballast.setLabels(customer, { remove: ["disputed"] });
   await ballast.setTopUpPolicy(customer, { resume: true }).catch((error: unknown) => {
     if (!(error instanceof UnknownTopUpError)) throw error; // auto-recharge is off, and not paused
   });

@@ -36,7 +36,8 @@ after(() => product.stop().finally(cluster.stop));
 
 const mailed = (customer: string, text: string) => until(() => log.some((line) => line.startsWith(`mail to ${customer}@`) && line.includes(text)));
 const lastPayment = () => [...product.payments.values()].at(-1)!;
-const renew = (checkout = product.services.checkout) => renewPlans({ ...product.services, checkout }, product.services.sendMail);
+const renew = () => renewPlans(product.services, product.services.sendMail);
+const loseAnswer: Checkout = (payment) => product.services.checkout(payment).then(() => Promise.reject(new Error("timeout")));
 const recharge = { pack: "small", threshold: "500", limit: "2" };
 
 test("the trial warns before it ends, and then expires", async () => {
@@ -90,24 +91,68 @@ test("two tabs that subscribe at once pay once", async () => {
 
 test("a month whose payment has no answer is paid once, and arrives by itself", async () => {
   const vic = await newCustomer(product, "vic");
-  const checkout: Checkout = (payment) => product.services.checkout(payment).then(() => Promise.reject(new Error("timeout")));
-  await assert.rejects(subscribe({ ...product.services, checkout }, "vic"), /timeout/);
-  assert.equal((await vic.call("DELETE", "/billing/plan")).status, 409);
+  await assert.rejects(subscribe({ ...product.services, checkout: loseAnswer }, "vic"), /timeout/);
   await renew();
   assert.deepEqual([vic.paid().length, await vic.balance()], [1, "2500"]);
 });
 
-test("a suspension or a chargeback in the console stops the plan too", async () => {
-  const [wes, xia] = [await newCustomer(product, "wes"), await newCustomer(product, "xia")];
-  for (const customer of [wes, xia]) await customer.call("PUT", "/billing/plan");
-  await ballast.setFrozen("wes", true, { suspended: true });
-  await ballast.chargeback({ payment: xia.paid()[0]!.reference });
-  await ballast.advanceClock({ by: "100d" });
+test("a month whose payment has no answer arrives although the plan is stopped, and no stopped plan is charged", async () => {
+  const customers = await Promise.all(["abe", "bea", "ben", "cal"].map((id) => newCustomer(product, id)));
+  for (const id of ["abe", "bea", "ben"]) await assert.rejects(subscribe({ ...product.services, checkout: loseAnswer }, id), /timeout/);
+  await assert.rejects(subscribe({ ...product.services, checkout: () => Promise.reject(new Error("timeout")) }, "cal"), /timeout/);
+  await ballast.setFrozen("bea", true, { suspended: true });
+  await customers[2]!.call("DELETE", "/billing/plan");
+  for (const id of ["abe", "cal"]) await suspend(ballast, id);
   await renew();
-  await mailed("wes", "plan has stopped. Your account is suspended");
-  await mailed("xia", "plan has stopped. A payment was disputed");
-  for (const customer of [wes, xia]) assert.deepEqual([customer.paid().length, (await customer.overview()).plan.active], [1, false]);
-  assert.equal((await wes.history()).filter(({ kind }) => kind === "purchase").length, 1);
+  await renew();
+  const states = customers.map(async ({ paid, balance, overview }) => [paid().length, await balance(), (await overview()).plan.active]);
+  assert.deepEqual(await Promise.all(states), [[1, "2500", false], [1, "2500", false], [1, "2500", false], [0, "500", false]]);
+});
+
+test("a pack whose payment has no answer is paid once, although the processor has forgotten its key", async () => {
+  const dot = await newCustomer(product, "dot");
+  await assert.rejects(buyPack({ ...product.services, checkout: loseAnswer }, "dot", "small", "1"), /timeout/);
+  const checkout: Checkout = (payment) => product.services.checkout({ ...payment, key: `${payment.key}/forgotten` });
+  await buyPack({ ...product.services, checkout }, "dot", "small", "1");
+  assert.deepEqual([dot.paid().length, await dot.balance()], [1, "1500"]);
+});
+
+test("a month that is refused after its payment arrives later", async () => {
+  const eli = await newCustomer(product, "eli");
+  await Promise.all(Array.from({ length: 30 }, () => ballast.createGrant("eli", "1")));
+  const checkout: Checkout = (payment) => ballast.createGrant("eli", "1", { id: "gift/eli" }).then(() => product.services.checkout(payment));
+  await assert.rejects(subscribe({ ...product.services, checkout }, "eli"));
+  await ballast.revokeGrant("gift/eli");
+  await ballast.advanceClock({ by: "2h" });
+  await renew();
+  assert.deepEqual([eli.paid().length, await eli.balance()], [1, "2530"]);
+});
+
+test("a suspension or a chargeback in the console stops the plan before its next month", async () => {
+  const [fox, gil] = [await newCustomer(product, "fox"), await newCustomer(product, "gil")];
+  for (const customer of [fox, gil]) await customer.call("PUT", "/billing/plan");
+  await ballast.setFrozen("fox", true, { suspended: true });
+  await ballast.chargeback({ payment: gil.paid()[0]!.reference });
+  await renew();
+  assert.equal((await fox.overview()).plan.active, false);
+  await mailed("gil", "plan has stopped. A payment was disputed");
+  await Promise.all([unsuspend(ballast, "fox"), resume(ballast, "gil")]);
+  await ballast.advanceClock({ by: "32d" });
+  await renew();
+  assert.deepEqual([fox.paid().length, gil.paid().length], [1, 1]);
+});
+
+test("a plan that begins on 31 January renews on the last day of each month", async () => {
+  const year = new Date((await ballast.getClock()).time).getUTCFullYear() + 1;
+  await ballast.advanceClock({ to: `${year}-01-31T12:00:00Z` });
+  const hub = await newCustomer(product, "hub");
+  await hub.call("PUT", "/billing/plan");
+  for (const day of [/-02-2[89]T12/, /-03-31T12/, /-04-30T12/]) {
+    const { paidUntil } = (await hub.overview()).plan;
+    assert.match(paidUntil!, day);
+    await ballast.advanceClock({ to: paidUntil });
+    await renew();
+  }
 });
 
 test("no card pays for a pack that the account cannot take", async () => {
@@ -332,10 +377,23 @@ test("a dispute after a refund is announced, and a debt is called a debt", async
 test("a dispute of a refunded pack takes nothing more, and protects the card", async () => {
   const uma = await newCustomer(product, "uma");
   await uma.call("POST", "/billing/packs", { pack: "small", order: "1" });
-  await ballast.revokeGrant(lastPayment().reference);
-  await bookDispute(ballast, lastPayment().reference);
-  assert.equal(await uma.balance(), "500");
-  assert.equal((await uma.call("POST", "/billing/packs", { pack: "small", order: "2" })).status, 403);
+  await uma.call("PUT", "/billing/auto-recharge", { ...recharge, threshold: "100" });
+  await ballast.revokeGrant(uma.paid()[0]!.reference);
+  await bookDispute(ballast, uma.paid()[0]!.reference);
+  const { balance, suspended, disputed, recharge: state } = await uma.overview();
+  assert.deepEqual([balance, suspended, disputed, state.terms], ["500", false, true, undefined]);
+  assert.equal((await uma.run(await uma.newKey(), "first")).status, 200);
+  const buy = async () => (await uma.call("POST", "/billing/packs", { pack: "small", order: "2" })).status;
+  assert.equal(await buy(), 403);
+  await resume(ballast, "uma");
+  await bookDispute(ballast, uma.paid()[0]!.reference); // a late repeat of the webhook
+  assert.equal(await buy(), 200);
+
+  const val = await newCustomer(product, "val"); // has never used auto-recharge
+  await val.call("POST", "/billing/packs", { pack: "small", order: "1" });
+  await ballast.revokeGrant(val.paid()[0]!.reference);
+  await bookDispute(ballast, val.paid()[0]!.reference);
+  assert.equal((await val.overview()).disputed, true);
 });
 
 test("switching auto-recharge off and on ends the pause after a refund", async () => {
