@@ -32,7 +32,10 @@ func (v *pageRequest) readReceipt(page *customer) error {
 		return nil
 	}
 	e, err := v.entryIfShown(sequence) // if the address is old, the page needs no receipt
-	signed := signatureOf(e)
+	if e == nil {
+		return err
+	}
+	signed, err := v.signatureOfAction(e)
 	if signed == nil {
 		return err
 	}
@@ -54,6 +57,16 @@ func (v *pageRequest) readReceipt(page *customer) error {
 		page.Done.Text = v.describeThaw(e)
 	}
 	return err
+}
+
+// signatureOfAction is signatureOf, also for an entry of a refund that a colleague has begun.
+func (v *pageRequest) signatureOfAction(e *ballastv1.Entry) (*signature, error) {
+	id, _, isLater := strings.Cut(e.GetOperationId(), "/")
+	if signed := signatureOf(e); signed != nil || !isLater || e.GetReversedSequence() == 0 {
+		return signed, nil
+	}
+	first, err := v.client.Operation(v.ctx, id)
+	return signatureOf(first.GetEntry()), err
 }
 
 // describeRefunds says what a refund, and the others of its action, gave back to each account.

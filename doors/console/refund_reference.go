@@ -36,6 +36,11 @@ func answerReferenceRefund(v *pageRequest, f *form) error {
 		return showRefunded(v, preview)
 	}
 	f.describeReferenceRefund(preview)
+	if f.Obstacle == "" && preview.GetSequence() == 0 { // once the refund has begun, its charges are settled
+		if err := f.checkSeen(v, preview); err != nil {
+			return err
+		}
+	}
 	if confirmed := f.posted && f.Obstacle+f.Outdated == "" && len(f.Problems) == 0; !confirmed {
 		v.omit("What the refund leaves out", v.warnOfWhatStays(f, reference))
 	}
@@ -128,12 +133,6 @@ func (f *form) describeReferenceRefund(preview *ballastv1.ReferenceRefund) {
 		f.Obstacle = f.refundObstacle(preview)
 		return
 	}
-	// The form carries the sum that its user has seen. Once the refund has begun, it cannot grow.
-	present := strconv.FormatInt(preview.GetAmount(), 10)
-	if f.posted && preview.GetSequence() == 0 && f.Fields.Get("seen") != present {
-		f.Outdated = "Nothing was done, because the reference has had another charge or refund in the meantime. Check the new sum."
-	}
-	f.Fields.Set("seen", present)
 	sum := f.text(preview.GetAmount())
 	f.Facts = append(f.Facts, fact{Name: "Left to refund", Value: sum + " of " + plural(int(preview.GetCharges()), "charge")})
 	f.Button = "Refund " + sum
@@ -150,6 +149,27 @@ func (f *form) describeReferenceRefund(preview *ballastv1.ReferenceRefund) {
 		f.Caution = fmt.Sprintf("Work with this reference is still running: %s for %s. What it charges later is not refunded.",
 			plural(holds, "open hold"), f.text(preview.GetHeld()))
 	}
+}
+
+// checkSeen asks for another confirmation if the charges differ from those that the user has seen.
+// The sum alone cannot tell, because a run that was refunded and tried again may cost the same.
+func (f *form) checkSeen(v *pageRequest, preview *ballastv1.ReferenceRefund) error {
+	answer, err := v.client.ReferenceTotal(v.ctx, preview.GetAccount(), preview.GetReference(), nil, v.read()...)
+	if err != nil {
+		return err
+	}
+	refunded := answer.GetTotal().GetRefunded()
+	if refunded != 0 {
+		f.Facts = append(f.Facts, fact{Name: "Refunded before", Value: f.text(refunded)})
+	}
+	for field, units := range map[string]int64{"seen": preview.GetAmount(), "seen-refunded": refunded} {
+		present := strconv.FormatInt(units, 10)
+		if f.posted && f.Fields.Get(field) != present {
+			f.Outdated = "Nothing was done, because the reference has had another charge or refund in the meantime. Check the new sum."
+		}
+		f.Fields.Set(field, present)
+	}
+	return nil
 }
 
 // refundObstacle says why a refund gives back nothing more, and what is left.

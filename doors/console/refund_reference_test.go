@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/callername"
 )
 
 func TestOneFormRefundsARun(t *testing.T) {
@@ -31,4 +32,44 @@ func TestOneFormRefundsARun(t *testing.T) {
 	s.send("refund-reference", fieldsOf(form, "reason", "Another tab"), 200, "This was done already", "7.00 USD was refunded")
 	s.read("?q=ann", "Available 91.50")
 	s.read("refund-reference?account=ann&reference=run-98", "no charge with this reference")
+}
+
+// A run that is tried again often costs the same, so the sum does not tell its charges apart.
+func TestAnOldFormLeavesANewerRunOfTheSameSum(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	charge := func() {
+		s.do(client.NewDebit("ann", 100, client.WithReference("run")), client.NewDebit("ann", 200, client.WithReference("run")))
+	}
+	charge()
+	s.signInAs("eve")
+	const path = "refund-reference?account=ann&reference=run"
+	first, second := s.read(path), s.read(path)
+	s.send("refund-reference", fieldsOf(first, "reason", "It failed"), 200, "Done. 3.00 USD", "Available 100.00")
+	charge()
+	second = s.send("refund-reference", fieldsOf(second, "reason", "It failed"), 409, "Nothing was done", "Refunded before 3.00 USD")
+	s.read("?q=ann", "Available 97.00")
+	s.send("refund-reference", fieldsOf(second, "reason", "It failed again"), 200, "Done. 3.00 USD", "Available 100.00")
+}
+
+func TestAColleagueFinishesTheRefundOfARun(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	run := client.WithReference("run")
+	newest := s.do(client.NewDebit("ann", 100, run), client.NewDebit("ann", 200, run))
+	s.signInAs("bob")
+	id := fieldsOf(s.read("refund-reference?account=ann&reference=run")).Get("id")
+	first := client.NewReverseAll(newest, client.ID(id), client.WithReference("eve: It failed"), client.WithMadeBy(s.idOf(newest)))
+	first.GetReverse().InParts = true
+	_, err := s.member.Connect(t, s.member.Token(t, callername.NewSessionToken("eve"), "writer")).Submit(t.Context(), first)
+	must(t, err)
+
+	form := s.read("refund-reference?account=ann&reference=run&id="+id, "This refund has begun", "Refund 1.00 USD")
+	s.send("refund-reference", fieldsOf(form), 200, "Done. 3.00 USD was refunded to ann", "by eve", "Available 100.00")
+}
+
+func (s *site) idOf(sequence uint64) string {
+	e, err := s.client.Entry(s.t.Context(), sequence)
+	must(s.t, err)
+	return e.GetOperationId()
 }
