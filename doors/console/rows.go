@@ -109,6 +109,9 @@ func kindOf(e *ballastv1.Entry, words string) string {
 	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED && opid.ConsoleAction.MatchString(e.GetOperationId()) {
 		return "Goodwill credit"
 	}
+	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET && !e.GetFreeze().GetFrozen() && !opinfo.AppliedElsewhere(e) {
+		return "Freeze or suspension ended" // the entry does not say which
+	}
 	return cmp.Or(activity.KindForStaff(e), capitalized(words))
 }
 

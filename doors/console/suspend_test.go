@@ -24,3 +24,12 @@ func TestSuspendComesFirst(t *testing.T) {
 	s.send("freeze", fieldsOf(s.read("freeze?account=ann"), "reason", "fraud"), 200, "Frozen: only held work pays", "!no new work")
 	s.read("suspend?account=ann", "This account is frozen", "!What will happen")
 }
+
+func TestTheEndOfASuspensionIsNotCalledUnfrozen(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.signInAs("eve")
+	s.send("suspend", fieldsOf(s.read("suspend?account=ann"), "reason", "unpaid"), 200)
+	s.send("end-suspension", fieldsOf(s.read("end-suspension?account=ann"), "reason", "paid"), 200,
+		"The suspension of ann has ended", "Freeze or suspension ended", "!unfrozen")
+}
