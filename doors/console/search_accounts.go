@@ -162,10 +162,10 @@ type namesakes struct {
 }
 
 // findNamesakes returns nil if the user cannot have meant another account. It looks at every
-// account, so it searches only if the user may have typed a name: an id of letters, and no filter.
+// account, so it searches only if the user may have typed a name: an id of letters, and no link.
 func (v *pageRequest) findNamesakes(id string) *namesakes {
 	isName := !strings.ContainsFunc(id, func(r rune) bool { return !unicode.IsLetter(r) && r != ' ' })
-	if !isName || v.query != id || len(v.r.Form) > 1 {
+	if !isName || v.query != id || !v.r.Form.Has("typed") {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(v.ctx, namesakesTime)

@@ -47,3 +47,12 @@ func TestChargesThatAreFoundHaveATotal(t *testing.T) {
 	s.signInAs("anna")
 	s.read(s.link(s.read("?q=call-7"), "Refund"), "Charge 0.")
 }
+
+// The search for namesakes looks at every account, which a link to a customer must not cost.
+func TestOnlyATypedIDIsSearchedForNamesakes(t *testing.T) {
+	s := open(t)
+	s.customer("anna")
+	s.do(client.NewCreateAccount("c-17", "usd", client.Limits{}, client.WithLabels(map[string]string{"name": "Anna Schmidt"})))
+	s.read("?q=anna&typed=", "match too", "List all matches")
+	s.read("?q=anna", "!match too")
+}
