@@ -31,6 +31,10 @@ func (l *Loss) Tokens(ctx context.Context) (t Tokens, err error) {
 	if err != nil {
 		return t, err
 	}
+	_, hasTestClock, err := l.client.Clock(ctx)
+	if err != nil {
+		return t, err
+	}
 	// The old cluster may have run on beside this one. It never knew a token that was made here.
 	parted := l.StateTime
 	if i := slices.IndexFunc(l.Old.Steps, func(s oldhistory.Step) bool { return !s.Unreadable() }); i >= 0 {
@@ -45,8 +49,10 @@ func (l *Loss) Tokens(ctx context.Context) (t Tokens, err error) {
 		if kept && newest.Replaced {
 			t.Renewed = append(t.Renewed, token.GetName())
 		}
+		// A token is dated by the time of day, so its date says nothing beside a test clock.
+		wasKnown := token.GetCreated() <= parted || hasTestClock && token.GetUnconfirmed()
 		switch {
-		case !kept && token.GetCreated() <= parted && !l.Old.Damage.EndUnknown:
+		case !kept && wasKnown && !l.Old.Damage.EndUnknown:
 			t.Revoked = append(t.Revoked, token.GetName())
 		case token.GetUnconfirmed() && isInUse(token):
 			t.Off = append(t.Off, token.GetName())

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
 // A renewal is no revocation, unless it has cut the old secret short.
@@ -66,4 +67,20 @@ func TestASourceWithoutLaterRevocationsAdvisesNewSecrets(t *testing.T) {
 	if err != nil || len(tokens) != 1 || tokens[0].GetUnconfirmed() || len(tokens[0].GetSecrets()) != 1 {
 		t.Errorf("the tokens are %v, %v", tokens, err)
 	}
+}
+
+// Tokens are dated by the time of day, and entries by the test clock.
+func TestARevocationIsFoundWithATestClock(t *testing.T) {
+	t.Parallel()
+	b, target := openBank(t, testcluster.Options{Members: 1, Clock: time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)}), t.TempDir()
+	_, _, err := b.client.Operator().CreateToken(b.ctx, client.TokenTerms{Name: "leaked", Role: "writer", Expires: time.Now().Add(time.Hour)})
+	must(t, err)
+	shared := b.credit(accounts)
+	b.run(0, archiveLine("run", target))
+	b.submit(client.NewCredit(account(0), 1))
+	must(t, b.client.Operator().RevokeToken(b.ctx, "leaked"))
+	b.submit(client.NewCredit(account(0), 1))
+	b.run(0, archiveLine("run", target))
+	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
+	b.run(0, droppedLine("apply", target, "--all"), "had revoked: leaked.")
 }
