@@ -88,8 +88,13 @@ func (s *scout) run() {
 	}
 }
 
-func (s *scout) fallbacks() []string {
+// others returns the fallbacks. While no members are known, it returns the addresses from hints,
+// because the endpoints may have failed before the first round.
+func (s *scout) others() []string {
 	seeds := s.links.directory.seeds
+	if len(s.members) == 0 {
+		return s.links.directory.all()[len(seeds):]
+	}
 	return slices.DeleteFunc(slices.Clone(s.members), func(address string) bool { return slices.Contains(seeds, address) })
 }
 
@@ -100,8 +105,9 @@ func (s *scout) round() (err error) {
 	defer cancel()
 	d := s.links.directory
 	seeds := d.seedsFromCurrent()
-	groups := [][]string{seeds[:1], seeds[1:], s.fallbacks()}
-	sightings := make(chan sighting, len(seeds)+len(s.members))
+	others := s.others()
+	groups := [][]string{seeds[:1], seeds[1:], others}
+	sightings := make(chan sighting, len(seeds)+len(others))
 	var overdue <-chan time.Time
 	seedAnswered := false
 	for open := 0; open > 0 || len(groups) > 0; {
@@ -132,6 +138,10 @@ func (s *scout) round() (err error) {
 				return nil
 			case isSeed:
 				seedAnswered = true
+			case len(s.members) == 0:
+				if slices.ContainsFunc(seeds, seen.lists) {
+					s.learn(seen)
+				}
 			case seen.lists(seen.address) && pinOf(seen.status).Admits(s.pin.String()) && (hasLeader || !seedAnswered):
 				d.admitFallback(seen.address)
 				if hasLeader {

@@ -163,3 +163,20 @@ func TestAClientFallsBackAfterItsTokenWasRefused(t *testing.T) {
 		}
 	})
 }
+
+func TestAClientLearnsFromTheLeaderIfItsEndpointDiesFirst(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		v.voters.Store(3)
+		v.elect(1)
+		v.writeTakes = 20 * time.Millisecond
+		time.AfterFunc(v.writeTakes/2, v.members[0].kill) // it has named the leader
+		c := v.client("n0:1")
+		if _, err := c.Credit(t.Context(), "alice", 1); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		v.members[1].kill()
+		v.elect(2)
+		succeed(t, time.Second, c, readAlice())
+	})
+}
