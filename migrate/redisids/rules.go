@@ -11,6 +11,7 @@ package redisids
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"slices"
@@ -204,6 +205,15 @@ func (r *Rules) Prefixes() (prefixes []string) {
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(prefixes)))
+}
+
+// Fingerprint is a short text that changes with the scripts and the patterns.
+func (r *Rules) Fingerprint() string {
+	var parts []string
+	for _, rule := range r.rules {
+		parts = append(parts, fmt.Sprint(rule.script, rule.id, rule.pattern.text))
+	}
+	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q", slices.Sorted(slices.Values(parts)))))
 }
 
 // where returns the rules that meet a condition.

@@ -33,7 +33,7 @@ func Leave(ctx context.Context, o Options, r Request) (*Answer, error) {
 		return nil, err
 	}
 	m.board.setServers(s)
-	if s.primary.move == (moveState{Serving: servedByRedis}) && !s.isFenced(s.primary) { // there is no switch to undo
+	if s.primary.move.isAtRest() && !s.isFenced(s.primary) { // there is no switch to undo
 		m.board.setPhase(Following)
 		return m.board.show(false), nil
 	}

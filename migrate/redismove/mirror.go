@@ -1,6 +1,7 @@
 package redismove
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -194,20 +195,47 @@ func (m *mover) mirror(ctx context.Context, entries []*ballastv1.Entry, next mov
 	for account, effect := range effects {
 		switch b := balances[account]; {
 		case !isWritable(b):
+			if effect.added != 0 { // Ballast may fail before the account is compared
+				next.Flaw = cmp.Or(next.Flaw, "an account has no key or no readable balance")
+			}
 		case !b.Exists:
 			all.Changes = append(all.Changes, s.add(b, effect.posted))
 		case effect.added != 0:
 			all.Changes = append(all.Changes, s.add(b, effect.added))
 		}
 	}
+	all.IDs = m.markersOf(s, entries)
+	s.Bookings = []booking{all}
+	return m.write(ctx, s, next)
+}
+
+func (m *mover) markersOf(s *script, entries []*ballastv1.Entry) (markers []idMarker) {
 	for _, e := range entries {
 		if reconcile.Moved(e) != 0 && !isCopy(e) && !isAutomatic(e) {
 			id := strings.TrimPrefix(e.GetOperationId(), settledPrefix)
-			all.IDs = append(all.IDs, m.markers(s, id, m.age(e.GetLogTime()))...)
+			markers = append(markers, m.markers(s, id, m.age(e.GetLogTime()))...)
 		}
 	}
-	s.Bookings = []booking{all}
-	return m.write(ctx, s, next)
+	return markers
+}
+
+// mirrorIDsUpTo writes the ids of the entries that Redis has. The mover that copied those entries
+// had other rules for ids, or none.
+func (m *mover) mirrorIDsUpTo(ctx context.Context, position uint64) error {
+	if !m.bringsIDs() {
+		return nil
+	}
+	return m.readSinceSwitch(ctx, func(entries []*ballastv1.Entry) error {
+		entries = slices.DeleteFunc(entries, func(e *ballastv1.Entry) bool { return e.GetSequence() > position })
+		for some := range slices.Chunk(entries, perScript) {
+			s := m.newScript()
+			s.Bookings = []booking{{IDs: m.markersOf(s, some)}}
+			if err := m.write(ctx, s, m.state); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // overwrite gives keys the balances of the ledger, after an operator has accepted that.

@@ -297,7 +297,7 @@ func (m *mover) guard(ctx context.Context) error {
 		return errTakenOver
 	}
 	m.servers.survey(ctx, m.servers.all)
-	if err := m.mendFence(ctx); err != nil {
+	if err := inOrder(ctx, m.checkNotRewound, m.mendFence); err != nil {
 		return err
 	}
 	if err := m.servers.choosePrimary(m.run); err != nil {

@@ -32,6 +32,9 @@ type Unbooked struct {
 	ID      string    `json:"id"`
 	Reason  string    `json:"reason"`
 	Changes []Change  `json:"changes"`
+	// IDMissing means that Redis lacked the id when the operation was listed. If Redis gets the id
+	// later, a caller has sent the operation again.
+	IDMissing bool `json:"id_missing,omitempty"`
 }
 
 // Change is what an operation has added to a balance, as a decimal and in minor units.
@@ -49,6 +52,8 @@ const (
 	reasonOtherForm = "other"     // Redis has no such operation, so a caller would have sent another
 	reasonAutomatic = "automatic" // Redis's programs may have made the same expiry or renewal
 	reasonKey       = "key"       // a balance cannot be written
+	reasonCopy      = "copy"      // Redis is no true copy, so it may have the top-up's payment
+	reasonHistory   = "history"   // the entries from here on have expired, so no one knows their changes
 )
 
 // forgetSlack is for how much longer an id must last, so that it cannot expire during the check.
@@ -131,6 +136,8 @@ func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[st
 		if u.Reason != reasonAutomatic && !strings.HasPrefix(u.ID, settledPrefix) {
 			b.IDs = m.markers(s, u.ID, m.age(first.GetLogTime()))
 		}
+	} else if m.state.Flaw != "" { // a restored cluster settles its open top-ups a second time
+		u.Reason = reasonCopy
 	}
 	if !writable {
 		u.Reason = reasonKey
@@ -142,9 +149,24 @@ func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[st
 		b.IfKnown, u.Reason = doList, cmp.Or(u.Reason, reasonClaimed)
 	}
 	u.Reason = cmp.Or(u.Reason, reasonKey) // if Redis refuses the amount
+	u.IDMissing = len(b.IDs) > 0 && b.IfKnown == doSkip
 	listing, err := json.Marshal(u)
 	b.Listing = string(listing)
 	return b, err
+}
+
+// listExpired skips the entries up to the next position, and lists the gap. Nothing compares the
+// balances while the mover settles, so the gap would otherwise go unnoticed.
+func (m *mover) listExpired(ctx context.Context, next moveState) error {
+	first := m.state.Entry + 1
+	listing, err := json.Marshal(Unbooked{Entry: first, Reason: reasonHistory, Changes: []Change{}})
+	if err != nil {
+		return err
+	}
+	s := m.scriptWithList()
+	s.Bookings = []booking{{IfNew: doList, Entry: strconv.FormatUint(first, 10), Listing: string(listing)}}
+	_, err = m.commit(ctx, s, next)
+	return err
 }
 
 // whyNotBook says why a missing id does not prove that Redis lacks an entry; empty if it does.
@@ -350,6 +372,10 @@ func (m *mover) bookListed(ctx context.Context, list []Unbooked) error {
 	}
 	s := m.scriptWithList()
 	for _, u := range list {
+		if u.Reason == reasonHistory {
+			return refusef("entry %d cannot be booked, because it stands for entries that have expired. Book their changes in Redis "+
+				"from your own records, and drop the entry", u.Entry)
+		}
 		changes, writable := s.changesFor(u, balances)
 		if !writable {
 			return refusef("entry %d cannot be booked, because an account has no key or no readable balance in Redis. "+
@@ -359,8 +385,15 @@ func (m *mover) bookListed(ctx context.Context, list []Unbooked) error {
 		if u.Reason != reasonAutomatic {
 			b.IDs = m.markers(s, strings.TrimPrefix(u.ID, settledPrefix), 0)
 		}
+		if u.IDMissing {
+			b.IfNew, b.IfKnown = doBook, doSkip
+		}
 		s.Bookings = append(s.Bookings, b)
 	}
-	_, err = m.commit(ctx, s, m.state)
+	done, err := m.commit(ctx, s, m.state)
+	if done.skipped > 0 {
+		m.caution("%s dropped instead of booked, because a caller has sent the same id to Redis meanwhile",
+			render.Count(done.skipped, "entry was", "entries were"))
+	}
 	return err
 }

@@ -1,6 +1,7 @@
 package redismove
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +42,16 @@ type moveState struct {
 	Flaw string `redis:"flaw"`
 	// Sharded means that no script can write all keys at once.
 	Sharded bool `redis:"sharded"`
+	// IDRules is the fingerprint of the rules by which the ids up to Entry were written.
+	IDRules string `redis:"id_rules"`
+	// Since is the entry that has recorded that Redis serves; 0 from the next switch on.
+	Since uint64 `redis:"since"`
 }
+
+// isAtRest reports whether Redis serves, with no switch to undo and nothing to settle.
+func (s moveState) isAtRest() bool { return s == moveState{Serving: servedByRedis, Since: s.Since} }
+
+func (m *mover) stateAtRest() moveState { return moveState{Serving: servedByRedis, Since: m.recorded} }
 
 var errStateChanged = errors.New("an operator has gone back without Ballast, or another mover writes to Redis")
 
@@ -61,7 +71,9 @@ func (m *mover) mendState(ctx context.Context) error {
 	wanted := m.state
 	switch m.phase {
 	case Following, Rehearsing:
-		wanted = moveState{Serving: servedByRedis}
+		if !wanted.isAtRest() || wanted.Since > m.recorded {
+			wanted = m.stateAtRest()
+		}
 	case Switched:
 		wanted.Serving = servedByBallast
 	case Settling:
@@ -79,6 +91,25 @@ func (m *mover) mendState(ctx context.Context) error {
 		return nil // following needs no right to run scripts, and the checklist names what is missing
 	}
 	return err
+}
+
+// checkNotRewound lets Redis go on serving if Ballast was restored to a time before the way back.
+// Otherwise Redis would get the entries since the switch a second time.
+func (m *mover) checkNotRewound(ctx context.Context) error {
+	var since uint64
+	for _, n := range where(m.servers.ours, func(n *node) bool { return n.info.Primary() == "" }) {
+		since = max(since, n.move.Since)
+	}
+	if since == 0 || m.phase == notBegun || m.phase.copiesFromRedis() {
+		return nil
+	}
+	switched, err := m.lastSwitch(ctx)
+	if err != nil || switched == 0 || since <= switched {
+		return err
+	}
+	m.caution("Redis has served since entry %d, which this cluster lacks, as after a restore. So Redis goes on serving. "+
+		"Redis may already have the changes that are reported as charged", since)
+	return cmp.Or(m.record(ctx, Following), errors.New("the ledger is on standby again"))
 }
 
 // checkInCharge asks Ballast, because a mover that was paused may not have seen its successor yet.

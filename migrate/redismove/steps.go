@@ -199,7 +199,7 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 // ledger has had only copies since the last record.
 func (m *mover) announceSwitch(r *request) func(context.Context) error {
 	return func(ctx context.Context) error {
-		return m.setState(ctx, moveState{Serving: servedByNeither, Entry: m.recorded, Sharded: r.sharded})
+		return m.setState(ctx, moveState{Serving: servedByNeither, Entry: m.recorded, Sharded: r.sharded, IDRules: m.IDs.Fingerprint()})
 	}
 }
 
@@ -246,7 +246,7 @@ func (m *mover) serveFromRedis(ctx context.Context) error {
 		return err
 	}
 	m.state = m.servers.primary.move
-	return m.setState(ctx, moveState{Serving: servedByRedis})
+	return m.setState(ctx, m.stateAtRest())
 }
 
 // goBack hands the balances to Redis. If it fails before it records that, Ballast serves again.
@@ -296,7 +296,7 @@ func (m *mover) serveFromRedisAgain(ctx context.Context) error {
 	if err := m.record(ctx, Following); err != nil {
 		return err
 	}
-	if err := m.setState(ctx, moveState{Serving: servedByRedis}); err != nil {
+	if err := m.setState(ctx, m.stateAtRest()); err != nil {
 		return err
 	}
 	return errors.Join(m.liftFence(ctx), m.closeDoubts())

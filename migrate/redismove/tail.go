@@ -139,6 +139,10 @@ func (t *tail) await(ctx context.Context) (bool, error) {
 // openTail continues at Redis's position, or gives Redis a position if it has none for this switch.
 func (m *mover) openTail(ctx context.Context) error {
 	start, err := m.startingState(ctx)
+	if err == nil && m.phase != Settling && start.IDRules != m.IDs.Fingerprint() {
+		start.IDRules = m.IDs.Fingerprint()
+		err = m.mirrorIDsUpTo(ctx, start.Entry)
+	}
 	if err == nil && start != m.state {
 		err = m.setState(ctx, start)
 	}
@@ -166,6 +170,7 @@ func (m *mover) startingState(ctx context.Context) (moveState, error) {
 	}
 	if start.Entry < max(switched, 1) { // Redis has lost its position, or an older mover has switched
 		start.Entry, start.Time, start.Flaw = max(switched, 1), 0, "the mover has not compared it with the ledger yet"
+		start.Since = 0
 		start.Sharded, err = m.tryWriting(ctx)
 		return start, err
 	}
@@ -185,12 +190,39 @@ func (m *mover) startingState(ctx context.Context) (moveState, error) {
 	case err != nil || isOurs:
 	case !slices.Contains(m.Accept, riskHistory):
 		err = fatalf("Redis has entry %d of %s, but this cluster has not, as after a restore. So Redis may have changes that the "+
-			"ledger has lost. To go on from the ledger's present state, and to compare the balances, give --accept %s",
+			"ledger has lost. To go on from the newest entry that both have, give --accept %s",
 			start.Entry, time.Unix(0, start.Time).UTC().Format(time.RFC3339), riskHistory)
 	default:
-		start.Entry, start.Time = m.recorded, 0
+		start, err = m.lastCommonState(ctx)
+		start.Entry = max(start.Entry, switched, 1)
 	}
 	return start, err
+}
+
+// lastCommonState returns the state with the newest entry that a restored cluster shares with
+// Redis. Whatever that cluster has booked since the restore is younger than Redis's entry.
+func (m *mover) lastCommonState(ctx context.Context) (moveState, error) {
+	common := m.state
+	common.Entry, common.Time, common.Flaw = 0, 0, "Ballast was restored, and may lack changes that Redis has"
+	err := m.readSinceSwitch(ctx, func(entries []*ballastv1.Entry) error {
+		for _, e := range entries {
+			if e.GetLogTime() <= m.state.Time {
+				common.Entry, common.Time = e.GetSequence(), e.GetLogTime()
+			}
+		}
+		return nil
+	})
+	return common, err
+}
+
+// readSinceSwitch passes on the ledger's entries, beginning with the record before the switch.
+func (m *mover) readSinceSwitch(ctx context.Context, take func([]*ballastv1.Entry) error) error {
+	switched, err := m.lastSwitch(ctx)
+	if err != nil {
+		return err
+	}
+	position := max(switched, 1) - 1
+	return m.readEntries(ctx, &ballastv1.WatchFilter{Ledger: m.Ledger}, &position, take)
 }
 
 // skipExpired handles an error of the tail. If the entries that Redis lacks have expired, and the
@@ -202,10 +234,14 @@ func (m *mover) skipExpired(ctx context.Context, failure error) error {
 		return failure
 	case !slices.Contains(m.Accept, riskHistory):
 		return fatalf("Redis is current up to entry %d, and the entries before %d have expired, so Redis cannot get their changes and "+
-			"ids. To go on without them, and to compare the balances, give --accept %s", m.state.Entry, status.OldestSequence, riskHistory)
+			"ids. To go on without them, give --accept %s", m.state.Entry, status.OldestSequence, riskHistory)
 	}
 	next := m.state
 	next.Entry, next.Time, next.Flaw = status.OldestSequence-1, 0, "entries have expired before they were copied"
 	m.servers.notes.LostData = true
-	return errors.Join(failure, m.servers.save(), m.setState(ctx, next))
+	skip := m.setState
+	if m.phase == Settling {
+		skip = m.listExpired
+	}
+	return errors.Join(failure, m.servers.save(), skip(ctx, next))
 }

@@ -28,7 +28,7 @@ type script struct {
 	keys []string
 }
 
-// booking is what the script does as a whole, or not at all.
+// booking is a step of the script. One with an Entry is made as a whole, or not at all.
 type booking struct {
 	Changes []change `json:"changes,omitempty"`
 	// IDs has the markers of the ids.
@@ -37,8 +37,8 @@ type booking struct {
 	// markers, and if it has any. Empty: book without looking.
 	IfNew   string `json:"if_new,omitempty"`
 	IfKnown string `json:"if_known,omitempty"`
-	// Entry is the field in the list of unbooked entries. Listing is its value; without one, the
-	// field is removed.
+	// Entry is the field in the list of unbooked entries. Listing is its value. Without one, the
+	// entry is listed already, and is taken off the list unless Redis cannot take a change.
 	Entry   string `json:"entry,omitempty"`
 	Listing string `json:"listing,omitempty"`
 }

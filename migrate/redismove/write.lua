@@ -37,6 +37,17 @@ local function change(c)
   return reply
 end
 
+-- takesAll reports whether every change will succeed. A program may have replaced a balance since
+-- the mover read it.
+local function takesAll(changes)
+  for _, c in ipairs(changes) do
+    local text
+    if c.field == '' then text = redis.pcall('GET', KEYS[c.key]) else text = redis.pcall('HGET', KEYS[c.key], c.field) end
+    if failed(text) or text and text ~= c.was and (not tonumber(text) or text:find('[^%d.eE+-]')) then return false end
+  end
+  return true
+end
+
 local function isKnown(ids)
   for _, id in ipairs(ids) do
     local key = KEYS[id.key]
@@ -66,19 +77,18 @@ for _ = 1, script.state and 2 or 0 do redis.call('HSET', KEYS[1], unpack(script.
 
 for _, b in ipairs(script.bookings or {}) do
   local action = b.if_new and (isKnown(b.ids or {}) and b.if_known or b.if_new) or 'book'
+  if action == 'book' and b.entry and not takesAll(b.changes or {}) then action = 'list' end
   if action == 'book' then
-    for _, c in ipairs(b.changes or {}) do
-      if failed(change(c)) and b.listing then action = 'list' end
-    end
-  end
-  if action == 'book' then
+    for _, c in ipairs(b.changes or {}) do change(c) end
     for _, id in ipairs(b.ids or {}) do remember(id) end
-    if b.entry and not b.listing then try('HDEL', KEYS[2], b.entry) end
     booked = booked + 1
-  elseif action == 'list' then
-    try('HSET', KEYS[2], b.entry, b.listing)
-  else
+  elseif action == 'skip' then
     skipped = skipped + 1
+  end
+  if action == 'list' and b.listing then
+    try('HSET', KEYS[2], b.entry, b.listing)
+  elseif action ~= 'list' and b.entry and not b.listing then
+    try('HDEL', KEYS[2], b.entry)
   end
 end
 return failure or {booked, skipped}

@@ -23,7 +23,8 @@ import (
 // Its only script is chargeScript, and alice has 10.00.
 type innerMove struct {
 	*move
-	stop func()
+	stop   func()
+	accept []string // at the mover's start
 }
 
 func newInnerMove(t *testing.T, version uint32) *innerMove {
@@ -62,7 +63,7 @@ func (m *innerMove) run(patterns ...string) {
 	running.Go(func() {
 		err := redismove.Run(ctx, m.client, redismove.Options{
 			Book: book, Ledger: "usd", IDs: ids, Version: known.GetClusterVersion(), Dir: m.dir, Timeout: patience / 4,
-			Denied: func(error) bool { return false }, Describe: error.Error, Note: m.t.Logf,
+			Denied: func(error) bool { return false }, Describe: error.Error, Note: m.t.Logf, Accept: m.accept,
 		})
 		if err != nil {
 			m.t.Error(err)

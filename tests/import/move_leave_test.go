@@ -186,7 +186,7 @@ func moveBegunWithoutState(m *move) {
 	m.answers("MGET b:olaf older:1", "[1900 1]")
 
 	m.killMover()
-	m.pastFence("HSET ballast-move:older:state time 1") // as if the cluster had been restored
+	m.pastFence("HSET ballast-move:older:state entry 999999999") // as if the cluster had been restored
 	m.startMover(ids)
 	m.ends("--accept history")
 	m.follow(ids, "--accept history")

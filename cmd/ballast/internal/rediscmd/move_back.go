@@ -117,6 +117,9 @@ func gridOfUnbooked(list []redismove.Unbooked) *render.Grid {
 		{Name: "entry", Right: true}, {Name: "id"}, {Name: "account"}, {Name: "amount", Right: true}, {Name: "reason"},
 	}}
 	for _, u := range list {
+		if len(u.Changes) == 0 { // it stands for entries that have expired
+			g.Add(strconv.FormatUint(u.Entry, 10), "", "", "", u.Reason)
+		}
 		for _, c := range u.Changes {
 			g.Add(strconv.FormatUint(u.Entry, 10), u.ID, c.Account, c.Amount, u.Reason)
 		}
