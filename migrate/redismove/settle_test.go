@@ -116,3 +116,13 @@ func TestSettlingListsEntriesThatHaveExpired(t *testing.T) {
 		t.Errorf("booking the gap: %v", err)
 	}
 }
+
+// Two movers have read the list, or a script whose answer was lost has run after all.
+func TestAListedEntryIsBookedOnce(t *testing.T) {
+	m, server := newWriter(t)
+	server.Do(t, "HSET ballast-move:usd:unbooked 7 {}")
+	for range 2 {
+		must(t, m.bookListed(t.Context(), []Unbooked{{Entry: 7, Changes: []Change{{Account: "a", Units: -30}}}}))
+	}
+	m.wantBalance(t, "a", 70)
+}

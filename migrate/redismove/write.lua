@@ -77,6 +77,7 @@ for _ = 1, script.state and 2 or 0 do redis.call('HSET', KEYS[1], unpack(script.
 
 for _, b in ipairs(script.bookings or {}) do
   local action = b.if_new and (isKnown(b.ids or {}) and b.if_known or b.if_new) or 'book'
+  if b.entry and not b.listing and not try('HGET', KEYS[2], b.entry) then action = 'none' end -- it was decided meanwhile
   if action == 'book' and b.entry and not takesAll(b.changes or {}) then action = 'list' end
   if action == 'book' then
     for _, c in ipairs(b.changes or {}) do change(c) end
