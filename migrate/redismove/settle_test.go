@@ -126,3 +126,20 @@ func TestAListedEntryIsBookedOnce(t *testing.T) {
 	}
 	m.wantBalance(t, "a", 70)
 }
+
+func TestAMissingIDProvesNothingIfRedisEvictsKeys(t *testing.T) {
+	m, server := newWriter(t)
+	var err error
+	m.IDs, err = redisids.NewRules(t.Context(), nil, nil, []string{"paid:*"}, m.Book)
+	must(t, err)
+	m.feed = &feed{}
+	payment := &ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_CREDIT, OperationId: "paid:1"}
+	if reason := m.whyNotBook(payment); reason != "" {
+		t.Fatalf("before any eviction, the payment is listed as %s", reason)
+	}
+	server.Do(t, "CONFIG SET maxmemory-policy allkeys-random", "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0")
+	m.servers.survey(t.Context(), m.servers.all)
+	if reason := m.whyNotBook(payment); reason != reasonExpired {
+		t.Errorf("after an eviction, the reason is %q", reason)
+	}
+}
