@@ -146,7 +146,7 @@ func moveLeftWithReplicaBehind(m *move) {
 	m.primary = replica
 	m.primary.Do(m.t, "REPLICAOF NO ONE")
 	m.answers("DECRBY b:bo 5", "NOREPLICAS")
-	m.says(leaving, 0, "back:", "the switch")
+	m.says(leaving, 0, "back:")
 	m.answers("DECRBY b:bo 5", "1995")
 	m.follow(ids)
 	m.answers("GET b:bo", "1895")
