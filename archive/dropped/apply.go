@@ -1,6 +1,7 @@
 package dropped
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 // batchSize is how many operations go into one request. The largest group fits.
@@ -39,6 +41,8 @@ type applier struct {
 	openAtEnd map[string]bool
 	// deadCards has the ids of the top-ups whose final decline no dropped resume has followed.
 	deadCards map[string]bool
+	// lostPlans has, by account, the id of an earlier allowance's operation that is NotRebuilt.
+	lostPlans map[string]string
 }
 
 // Apply sends the missing operations in their old order, credits the card payments, and updates the
@@ -91,6 +95,7 @@ func (l *Loss) Apply(ctx context.Context, processor topup.Processor) error {
 // applyMissing sends the missing operations, and reads what has come of them.
 func (a *applier) applyMissing(ctx context.Context) error {
 	clear(a.spared)
+	a.lostPlans = map[string]string{}
 	for _, unit := range units(a.Items) {
 		if err := a.applyUnit(ctx, unit); err != nil {
 			return err
@@ -120,6 +125,8 @@ func (a *applier) applyUnit(ctx context.Context, unit []*Item) error {
 		for _, item := range unit {
 			a.spare(item)
 		}
+	case first.Status == NotRebuilt && e.GetAllowance() != nil && !e.GetAllowance().GetOff():
+		a.lostPlans[e.GetCreditAccount()] = e.GetOperationId()
 	}
 	missing := slices.DeleteFunc(slices.Clone(unit), func(item *Item) bool { return item.Status != Missing })
 	ops := make([]*ballastv1.Operation, len(missing))
@@ -127,9 +134,11 @@ func (a *applier) applyUnit(ctx context.Context, unit []*Item) error {
 		ops[i] = sameEffect(item)
 		ops[i].Linked = i+1 < len(missing)
 		a.refuseIfOutdated(item)
+		a.refuseIfPlanIsLost(item)
 		if err := a.translate(ctx, item, ops[i]); err != nil {
 			return err
 		}
+		a.allowParts(item, ops[i])
 	}
 	if i := slices.IndexFunc(missing, func(item *Item) bool { return item.Status == Refused }); i >= 0 {
 		for _, item := range missing {
@@ -156,6 +165,15 @@ func (a *applier) applyUnit(ctx context.Context, unit []*Item) error {
 		}
 	}
 	return nil
+}
+
+// refuseIfPlanIsLost refuses an item that an allowance may have paid for, while the cluster lacks
+// that allowance. The customer's own money would pay instead.
+func (a *applier) refuseIfPlanIsLost(item *Item) {
+	plan, isLost := a.lostPlans[cmp.Or(item.Entry.GetPayer(), activity.AccountOf(item.Entry))]
+	if isLost && len(a.drawn(item.Entry)) > 0 {
+		item.set(Refused, "the allowance of %q may have paid for it: first enter that operation, or leave it out", plan)
+	}
 }
 
 // refuseIfOutdated refuses an item that would undo a newer setting, such as a freeze.

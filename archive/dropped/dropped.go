@@ -57,7 +57,22 @@ type Item struct {
 	// rebuilt means that Operation was made from Entry.
 	rebuilt bool
 	// endsRefund marks the second of a refund's two reversals, which has no id of its own.
+	// The first reversal has it as its refundEnd.
 	endsRefund bool
+	refundEnd  *Item
+}
+
+// byHand ends the note of an item that is NotRebuilt. With another id, its caller's retry would
+// take effect a second time.
+const byHand = "let its caller send it again, or enter it by hand with the same id"
+
+// holdBack keeps Apply from sending a rebuilt operation.
+func (i *Item) holdBack(note string) {
+	i.Operation, i.rebuilt = nil, false
+	i.set(NotRebuilt, "%s", note)
+	if i.refundEnd != nil {
+		i.refundEnd.set(NotRebuilt, "%s", note)
+	}
 }
 
 func (i *Item) set(status Status, note string, args ...any) {
@@ -106,6 +121,9 @@ func Find(ctx context.Context, c *client.Client, sources Sources, leaveOut []Pat
 		return nil, err
 	}
 	loss.classify()
+	if err := loss.joinRefunds(ctx, c); err != nil {
+		return nil, err
+	}
 	loss.holdBackParts()
 	loss.linkRebuilt()
 	if err := leave(loss.Items, leaveOut); err != nil {
@@ -128,33 +146,35 @@ func Find(ctx context.Context, c *client.Client, sources Sources, leaveOut []Pat
 
 // classify makes the items, and gives each the operation that would bring it back.
 func (l *Loss) classify() {
-	var reversal oldhistory.Step // the latest one
+	var reversal *Item // the latest one
 	for i, step := range l.Old.Steps {
 		item := &Item{Step: step, Status: Missing}
 		l.Items = append(l.Items, item)
 		if step.Entry.GetReversedSequence() != 0 {
-			item.endsRefund = reversal.Entry != nil && step.Entry.GetOperationId() == reversal.Entry.GetOperationId()
-			if !item.endsRefund {
-				reversal = step
+			item.endsRefund = reversal != nil && step.Entry.GetOperationId() == reversal.Entry.GetOperationId()
+			if item.endsRefund {
+				reversal.refundEnd = item
+			} else {
+				reversal = item
 			}
 		}
 		switch {
 		case step.Unreadable():
 			item.Status = Unreadable
 		case step.Partial && isAsked(step.Entry) && (step.Entry.GetTopUp() == nil || isPayment(step.Entry)):
-			item.set(NotRebuilt, "the tables are those of an older sink, which has not recorded all of it: enter it by hand")
+			item.set(NotRebuilt, "the tables are those of an older sink, which has not recorded all of it: %s", byHand)
 		case isPayment(step.Entry):
-		case item.endsRefund && reversal.Operation != nil:
+		case item.endsRefund && reversal.Operation != nil && !reversal.rebuilt:
 			item.Status = Automatic
 		case item.endsRefund:
-			item.set(NotRebuilt, "it is the second entry of a refund whose operation no source has: enter it by hand")
+			item.set(NotRebuilt, "it is the second entry of a refund whose operation no source has: %s", byHand)
 		case isBookkeeping(step.Entry), !isAsked(step.Entry) || step.Entry.GetTopUp() != nil || i > 0 && l.Old.Steps[i-1].Entry.GetExcess() > 0:
 			item.Status = Automatic
 		case step.Operation != nil:
 		default:
 			item.Operation = rebuild(step.Entry)
 			if item.rebuilt = item.Operation != nil; !item.rebuilt {
-				item.set(NotRebuilt, "no source has its operation, and its entry does not say enough: enter it by hand")
+				item.set(NotRebuilt, "no source has its operation, and its entry does not say enough: %s", byHand)
 			}
 		}
 	}

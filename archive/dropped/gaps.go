@@ -49,9 +49,8 @@ func (l *Loss) holdBackFrom(sequence uint64, direction int) {
 		grouped := item.Entry.GetGroupPlace() != ballastv1.GroupPlace_GROUP_PLACE_UNSPECIFIED
 		continues := direction > 0 && item.Entry.GetOperationId() == first.GetOperationId()
 		if (grouped || continues) && item.Status == Missing && l.Old.Steps[i].Operation == nil && !isPayment(item.Entry) {
-			item.Operation, item.rebuilt = nil, false
-			item.set(NotRebuilt, "it may belong to the same operation or group as an entry that cannot be read: "+
-				"apply another member's data directory, or enter it by hand")
+			item.holdBack("it may belong to the same operation or group as an entry that cannot be read: " +
+				"apply another member's data directory, " + byHand)
 		}
 	}
 }

@@ -42,9 +42,7 @@ func link(group []*Item, isWhole bool) {
 		case isWhole:
 			item.Operation.Linked = i+1 < len(group)
 		default:
-			item.Operation, item.rebuilt = nil, false
-			item.set(NotRebuilt, "a part of its atomic group cannot be rebuilt, so no part was sent: let its caller send the group again, "+
-				"or enter it by hand")
+			item.holdBack("a part of its atomic group cannot be rebuilt, so no part was sent: " + byHand)
 		}
 	}
 }

@@ -52,6 +52,8 @@ type live struct {
 	endedHolds map[string]bool
 	// refunded has the sum of each entry's reversals.
 	refunded map[uint64]int64
+	// reversedAnew has the entries that a caller has reversed under an id that was not dropped.
+	reversedAnew map[uint64]bool
 	// takenBack has the callers' new reversals and chargebacks of entries after shared.
 	takenBack []*ballastv1.Entry
 	shared    uint64
@@ -83,6 +85,7 @@ func newLive(c *client.Client, after uint64, items []*Item) *live {
 		stoodIn: map[string]int64{}, openStandIns: map[string]bool{}, captures: map[string][]*ballastv1.Entry{}, endedHolds: map[string]bool{},
 		refunded: map[uint64]int64{}, prorated: map[uint64]*proration{}, shared: after, lapses: map[string][]Lapse{},
 		labels: map[label]labelChange{}, finalDeclines: map[string]*ballastv1.Entry{}, standby: map[string]bool{},
+		reversedAnew: map[uint64]bool{},
 	}
 	for _, item := range slices.Backward(items) {
 		l.dropped[item.Entry.GetOperationId()] = item.Entry.GetSequence()
@@ -145,6 +148,9 @@ func (l *live) see(e *ballastv1.Entry) {
 		l.expired[grant.GetId()] = cmp.Or(l.expired[grant.GetId()], grant.GetExpiresAt(), e.GetLogTime())
 	case ballastv1.EntryKind_ENTRY_KIND_REVERSAL:
 		l.refunded[e.GetReversedSequence()] += e.GetAmount()
+		if !dropped && !own {
+			l.reversedAnew[e.GetReversedSequence()] = true
+		}
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:
 		for _, part := range e.GetParts() {
 			l.carried[part.GetGrant()] += part.GetAmount()

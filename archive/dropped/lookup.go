@@ -84,9 +84,9 @@ func (a *applier) lookUp(ctx context.Context, card oldhistory.Card, currency str
 			e.TopUp.Price, e.TopUp.Currency = &charge.Price, &charge.Currency
 		}
 		item := &Item{Step: oldhistory.Step{Entry: e, Payment: charge.Payment}}
-		byHand := creditByHand(e)
+		command := creditByHand(e)
 		if a.processor == nil {
-			item.set(Check, "this top-up was open, and may have been paid: add --processor. Or look it up, and if it was paid: %s", byHand)
+			item.set(Check, "this top-up was open, and may have been paid: add --processor. Or look it up, and if it was paid: %s", command)
 			return append(items, item), nil
 		}
 		limited, cancel := context.WithTimeout(ctx, lookupTimeout)
@@ -112,7 +112,7 @@ func (a *applier) lookUp(ctx context.Context, card oldhistory.Card, currency str
 			item.set(Missing, "only the processor knows this payment")
 		case charge.Guessed:
 			e.TopUp.Amount = 0
-			item.set(Check, "the processor has this charge, but its amount is not known here. If it was paid: %s", byHand)
+			item.set(Check, "the processor has this charge, but its amount is not known here. If it was paid: %s", command)
 		default:
 			item.set(Check, "the payment is pending, so run this command again later")
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -71,7 +72,7 @@ func (l *Loss) read(ctx context.Context, sources Sources) error {
 	for _, tables := range sources.Tables {
 		found, err := l.readTables(ctx, tables)
 		if err != nil {
-			return fmt.Errorf("%s: %w", tables, err)
+			return err
 		}
 		l.Tables = append(l.Tables, found)
 	}
@@ -96,7 +97,7 @@ func readHistory(ctx context.Context, c *client.Client, source Source) (*Copy, e
 func (l *Loss) readTables(ctx context.Context, tables Tables) (found *Copy, err error) {
 	found = &Copy{Name: tables.String()}
 	if found.Shared, err = lastSharedRow(ctx, l.client, tables); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s: %w", tables, err)
 	}
 	isAhead := found.Shared < tables.Last()
 	if isAhead {
@@ -104,8 +105,11 @@ func (l *Loss) readTables(ctx context.Context, tables Tables) (found *Copy, err 
 	} else {
 		found.rest, err = tables.Abandoned(ctx)
 	}
-	if err != nil || len(found.rest.Steps) == 0 {
-		return found, err
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", tables, err)
+	}
+	if len(found.rest.Steps) == 0 {
+		return found, nil
 	}
 	known := l.end()
 	// The entries that were moved aside may be those of another abandoned history.
@@ -128,15 +132,21 @@ func (l *Loss) merge(c *Copy) error {
 		return nil
 	}
 	const advice = "so nothing was done. One of them has an earlier abandoned history, or that of a drill. " +
-		"Give only the sources of one history at a time. In an archive, --history chooses the history"
-	if steps[0].Entry.GetSequence() != l.Shared+1 {
+		"Give only the sources of one history at a time. In an archive, --history chooses the history. " +
+		"If you have restored twice, see docs/operating/dropped.md#after-a-second-restore"
+	switch first := steps[0].Entry.GetSequence(); {
+	case first > l.Shared+1:
+		return fmt.Errorf("nothing was done, because %s and the cluster share the entries up to %d, but the other sources only up to %d. "+
+			"Also name the backup or the old data directory that the cluster was restored or recovered from", c.Name, first-1, l.Shared)
+	case first <= l.Shared:
 		return fmt.Errorf("%s and the cluster differ after entry %d, but another source shares the cluster's entries up to %d, %s",
 			c.Name, c.after(), l.Shared, advice)
 	}
 	for i, step := range steps[:min(len(steps), len(l.Old.Steps))] {
 		if known := l.Old.Steps[i]; !step.Unreadable() && !known.Unreadable() && markOf(step.Entry) != markOf(known.Entry) {
-			return fmt.Errorf("entry %d is the operation %q in %s, but %q in another source, %s",
-				step.Entry.GetSequence(), step.Entry.GetOperationId(), c.Name, known.Entry.GetOperationId(), advice)
+			return fmt.Errorf("entry %d is the operation %q of %s in %s, but %q of %s in another source, %s",
+				step.Entry.GetSequence(), step.Entry.GetOperationId(), timetext.Format(step.Entry.GetLogTime()), c.Name,
+				known.Entry.GetOperationId(), timetext.Format(known.Entry.GetLogTime()), advice)
 		}
 	}
 	for i, step := range steps {

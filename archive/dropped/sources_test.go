@@ -75,6 +75,7 @@ func TestSourcesCompleteEachOtherOrAreRefused(t *testing.T) {
 		{lettered("a??def").after(1), "cdef", ""},
 		{lettered("abcdXY").after(2), "ce", `entry 5 is the operation "X"`},
 		{lettered("aXcdef").after(1), "ce", "differ after entry 1"},
+		{lettered("abcdef").after(4), "ce", "Also name the backup"},
 	} {
 		l := &Loss{Shared: 2, Old: &oldhistory.Rest{}}
 		if err := l.merge(lettered("abc?e").after(2)); err != nil {

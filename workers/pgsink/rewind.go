@@ -46,19 +46,14 @@ func (t *Tables) Rewind(ctx context.Context, cluster *client.Client, clusterID s
 		return err
 	}
 	err = pgx.BeginFunc(ctx, t.d.conn, func(tx pgx.Tx) error {
-		if err := t.d.unmoved(tx.QueryRow(ctx, t.d.in("SELECT sequence FROM %s.position FOR UPDATE"))); err != nil {
+		if err := t.unchanged(ctx); err != nil {
 			return err
 		}
 		r := &rewind{Tables: t, tx: tx, to: bigint(to), batch: newBatch(at)}
 		return r.run(ctx, cluster, clusterID)
 	})
-	switch {
-	case errors.Is(err, errMoved):
-		return ErrOtherSink
-	case isCode(err, notPermitted):
-		return fmt.Errorf("%w: connect as the owner of the tables", err)
-	case err != nil:
-		return err
+	if err != nil {
+		return explainChange(err)
 	}
 	t.d.at, t.Cluster = at, clusterID
 	return nil

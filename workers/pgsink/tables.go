@@ -150,10 +150,30 @@ func (t *Tables) Lock(ctx context.Context, waits func()) (err error) {
 		err = t.d.lock(ctx, &t.config, rand.Int64()) // the id is no secret
 	}
 	if err == nil {
-		err = t.d.verify(ctx, t.config.Timeout)
+		err = t.unchanged(ctx)
 	}
-	if errors.Is(err, ErrOtherSink) || errors.Is(err, errMoved) {
+	return explainChange(err)
+}
+
+// explainChange says why the tables could not be locked or rewound.
+func explainChange(err error) error {
+	switch {
+	case errors.Is(err, ErrOtherSink), errors.Is(err, errMoved):
 		return ErrOtherSink
+	case isCode(err, notPermitted):
+		return fmt.Errorf("%w: connect as the owner of the tables", err)
+	}
+	return err
+}
+
+// unchanged returns errMoved unless the tables end with the entry that they ended with when they
+// were opened. Its number does not show that, because another run may have rewound them and written
+// as many entries again. In a transaction, the position then stays locked.
+func (t *Tables) unchanged(ctx context.Context) error {
+	const query = "SELECT sequence FROM %s.position WHERE log_time_ns = $1 FOR UPDATE"
+	err := t.d.unmoved(t.d.conn.QueryRow(ctx, t.d.in(query), pgx.QueryExecModeExec, t.LogTime))
+	if errors.Is(err, pgx.ErrNoRows) {
+		return errMoved
 	}
 	return err
 }

@@ -53,8 +53,9 @@ func (f *finisher) lock(ctx context.Context, tables *pgsink.Tables) error {
 	}
 	err := tables.Lock(ctx, func() { f.a.Note("Waiting until no sink has %s.", tables) })
 	if errors.Is(err, pgsink.ErrOtherSink) {
-		return fmt.Errorf("nothing was done, because a sink still writes %s. If that sink's cluster still serves, this cluster is only "+
-			"a copy, and must not have these tables. Otherwise stop the sink, and run the command again", tables)
+		return fmt.Errorf("nothing was done, because a sink still writes %s, or this command has them already. If that sink's cluster "+
+			"still serves, this cluster is only a copy, and must not have these tables. Otherwise stop the sink or the other run, "+
+			"name the tables only once, and run the command again", tables)
 	}
 	return err
 }

@@ -1,0 +1,72 @@
+package dropped
+
+import (
+	"testing"
+
+	"github.com/ballastdb/ballast/archive/oldhistory"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// fromTables returns an applier for entries without operations, which follow the cluster's entries.
+func fromTables(t *testing.T, cluster lettered, rows ...*ballastv1.Entry) *applier {
+	t.Helper()
+	l := &Loss{Shared: uint64(len(cluster)), Old: &oldhistory.Rest{}}
+	for i, e := range rows {
+		e.Sequence = l.Shared + uint64(i) + 1
+		l.Old.Steps = append(l.Old.Steps, oldhistory.Step{Entry: e})
+	}
+	l.classify()
+	if err := l.joinRefunds(t.Context(), cluster); err != nil {
+		t.Fatal(err)
+	}
+	l.live = newLive(nil, l.Shared, l.Items)
+	return &applier{Loss: l, lostPlans: map[string]string{}}
+}
+
+func reversalOf(sequence uint64, id string, amount int64) *ballastv1.Entry {
+	return &ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_REVERSAL, OperationId: id, ReversedSequence: sequence, Amount: amount}
+}
+
+func TestARefundWithTwoEntriesComesBackWholeOrNotAtAll(t *testing.T) {
+	items := fromTables(t, "cc", reversalOf(2, "refund", 5), reversalOf(1, "refund", 7)).Items
+	if refund := items[0].Operation.GetRefund(); refund.GetCharge() != "c" || refund.GetAmount() != 12 || items[1].Status != Automatic {
+		t.Errorf("it sends %v, and the second entry is %s", items[0].Operation, items[1].Status)
+	}
+	items = fromTables(t, "--", reversalOf(2, "refund", 5), reversalOf(1, "refund", 7)).Items
+	if items[0].Status != NotRebuilt || items[1].Status != NotRebuilt {
+		t.Errorf("without the charge's entry, the entries are %s and %s", items[0].Status, items[1].Status)
+	}
+}
+
+// Only a reversal under a new id may be the dropped one again.
+func TestARebuiltReversalMayFollowOthers(t *testing.T) {
+	for since, want := range map[string]bool{"first": true, "by-hand": false} {
+		a := fromTables(t, "c", reversalOf(1, "first", 5), reversalOf(1, "second", 6))
+		a.live.see(reversalOf(1, since, 5))
+		op := sameEffect(a.Items[1])
+		a.allowParts(a.Items[1], op)
+		if op.GetReverse().GetInParts() != want {
+			t.Errorf("after the reversal %q, it sends %v", since, op)
+		}
+	}
+}
+
+func TestCashDoesNotPayForAPlanThatIsNotRebuilt(t *testing.T) {
+	a := fromTables(t, "c",
+		&ballastv1.Entry{
+			Kind: ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET, OperationId: "plan", CreditAccount: "ann",
+			Allowance: &ballastv1.SetAllowance{Amount: 20},
+		},
+		&ballastv1.Entry{
+			Kind: ballastv1.EntryKind_ENTRY_KIND_DEBIT, OperationId: "use", DebitAccount: "ann", CreditAccount: "@usd/debits", Amount: 15,
+			Parts: []*ballastv1.GrantPart{{Amount: 15, FirstSequence: 1}},
+		})
+	for _, unit := range units(a.Items) {
+		if err := a.applyUnit(t.Context(), unit); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if use := a.Items[1]; use.Status != Refused || len(a.queue) > 0 {
+		t.Errorf("the debit is %s, and it sends %v", use.Status, a.queue)
+	}
+}
