@@ -55,7 +55,7 @@ function summaryOf(overview) {
   if (!toggle.checked) return "Runs stop when your credits are used up.";
   if (recharge.paused || suspended) return "Auto-recharge is paused, and charges no card.";
   const total = Number(shownPrice(overview)) * Number(select("limit").value);
-  const most = `With these terms, you pay at most ${money(total, catalog.currency)} in 30 days.`;
+  const most = `With these terms, auto-recharge costs at most ${money(total, catalog.currency)} in 30 days.`;
   const isBelow = Number(balance) < Number(select("threshold").value);
   return isUnsaved && isBelow ? `${most} You are below the threshold, so your card may be charged at once.` : most;
 }

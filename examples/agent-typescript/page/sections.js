@@ -13,14 +13,18 @@ const obstacles = {
 };
 
 /** @param {Overview} overview */
-export function showNotices({ suspended, disputed, recharge, balance }) {
+export function showNotices({ suspended, disputed, recharge, balance, plan, catalog }) {
   const notices = [];
   const obstacle = obstacles[recharge.obstacle ?? ""];
   if (suspended) notices.push("Your account is suspended. No run starts, no plan renews, and your card is not charged. Please contact support.");
   if (disputed) notices.push("A payment was disputed. You can buy nothing, no plan renews, and your card is not charged. Please contact support.");
-  else if (recharge.paused) notices.push("Auto-recharge is paused, because a payment was refunded. To end the pause, switch it off and save.");
-  if (recharge.terms && recharge.declined) notices.push("Your card was declined for auto-recharge. Please change your card.");
-  if (obstacle) notices.push(obstacle);
+  if (disputed && recharge.paused) notices.push("A dispute takes back the credits that were bought. Your plan's or other credits pay for the spent part.");
+  if (!disputed && recharge.paused) notices.push("Auto-recharge is paused, because a payment was refunded. To end the pause, switch it off and save.");
+  if (!suspended && !disputed) {
+    if (plan.lapsed) notices.push(`Your card was declined, so your ${catalog.plan.name} plan has stopped. Please check your card, and subscribe again.`);
+    if (recharge.terms && recharge.declined) notices.push("Your card was declined for auto-recharge. Please change your card.");
+    if (obstacle) notices.push(obstacle);
+  }
   if (balance.startsWith("-")) notices.push(`You owe ${number(balance.slice(1))} credits. Your next credits pay for them first.`);
   byId("notices").replaceChildren(...notices.map((text) => element("p.notice", text)));
 }
@@ -62,14 +66,14 @@ function expiryOf(time, now) {
 
 /** @param {Overview} overview */
 export function showPlan(overview) {
-  const { plan: { active, paidUntil, due }, card, catalog: { plan, currency } } = overview;
-  byId("plan-name").textContent = active || paidUntil ? `${plan.name}, ${money(plan.price, currency)} a month` : "No plan";
+  const { plan: { active, paidUntil, due, price }, card, catalog: { plan, currency } } = overview;
+  byId("plan-name").textContent = active || paidUntil ? `${plan.name}, ${money(price, currency)} a month` : "No plan";
   byId("plan-state").textContent = stateOfPlan(overview);
   byId("change-plan").textContent = active ? "Cancel plan" : "Subscribe";
   const cannotPay = overview.suspended || overview.disputed;
   byId("change-plan").toggleAttribute("disabled", due || (cannotPay && !active));
   byId("open-packs").toggleAttribute("disabled", cannotPay);
-  byId("card-use").textContent = cannotPay ? "Is not charged" : "Pays for all purchases";
+  byId("card-use").textContent = !card ? "Purchases need a card" : cannotPay ? "Is not charged" : "Pays for all purchases";
   byId("card-name").textContent = card ? cardName(card) : "No card";
   byId("open-card").textContent = card ? "Change card" : "Add card";
 }
@@ -87,7 +91,7 @@ export const cardName = (card) => `Card ending in ${card.slice(-4)}`;
 /** @typedef {(key: Overview["keys"][number]) => void} KeyAction */
 
 /** @param {Overview} overview @param {KeyAction} changeBudget @param {KeyAction} revoke */
-export function showKeys({ keys }, changeBudget, revoke) {
+export function showKeys({ keys, largestEstimate }, changeBudget, revoke) {
   const sorted = keys.filter((key) => !key.revoked).sort((a, b) => (a.name ?? "").localeCompare(b.name ?? ""));
   const rows = sorted.map((key) => {
     const { name = "", hint = "", used = "0", budget = "0" } = key;
@@ -96,7 +100,11 @@ export function showKeys({ keys }, changeBudget, revoke) {
       Object.assign(element("button", text), { ariaLabel: `${text} ${name}`, onclick: () => action(key) }),
     );
     const gauge = gaugeOf(`${number(used)} of ${number(budget)} used this month`, share, share >= 0.8);
-    return element("li", element("div", element("b", name), element("small", `sk_…${hint}`)), gauge, ...buttons);
+    const title = element("div", element("b", name), element("small", `sk_…${hint}`));
+    if (Number(budget) - Number(used) < largestEstimate) {
+      title.append(element("small.soon", `Too little is left for a run: a step needs up to ${number(largestEstimate)}. Raise the budget.`));
+    }
+    return element("li", title, gauge, ...buttons);
   });
   showRows("keys", rows, "Create a key to run the agent.");
 }

@@ -4,14 +4,14 @@ import type { Ballast } from "ballastdb";
 import { codes, currency, packs, plan, planPriority, rechargeLimits, rechargeThresholds } from "./catalog.js";
 import { isDisputed, readAutoRecharge, type Shop } from "./payments.js";
 import { planOf } from "./plan.js";
-import { isStopped } from "./runs.js";
+import { isStopped, type Step } from "./runs.js";
 
 export type Overview = Awaited<ReturnType<typeof readOverview>>;
 export type History = Awaited<ReturnType<typeof readHistory>>;
 
 const dayMs = 24 * 60 * 60 * 1000;
 
-export async function readOverview(ballast: Ballast, customer: string, timezone: string) {
+export async function readOverview(ballast: Ballast, steps: Step[], customer: string, timezone: string) {
   const { time: now } = await ballast.getClock(); // in tests, this is the test clock
   const from = new Date(Date.parse(now) - 31 * dayMs); // 30 whole days in any time zone
   const [account, grants, recharge, keys, usage] = await Promise.all([
@@ -26,6 +26,7 @@ export async function readOverview(ballast: Ballast, customer: string, timezone:
     now,
     customer,
     catalog: { codes: Object.keys(codes), currency, packs, plan, rechargeLimits, rechargeThresholds },
+    largestEstimate: Math.max(...steps.map(({ estimate }) => Number(estimate))),
     email: account.labels?.email,
     card: account.labels?.card,
     balance: account.available, // without what running steps hold

@@ -1,9 +1,12 @@
-// The monthly plan. Each month is paid first, and is then a grant with the payment's id. The plan is four labels:
-//   plan        "active" while it renews, "stopping" until we know whether its last payment was made, or "declined"
-//   paid_until  when the next payment is due
-//   plan_day    the day of the month on which it renews
-//   plan_order  the number of the next payment. It goes up only when that payment's outcome is known
-import { type Account, RefusedError } from "ballastdb";
+// The monthly plan. Each month is paid first, and is then a grant with the payment's id. The plan is these labels:
+//   plan          "active" while it renews, "stopping" until we know whether its last payment was made, or "declined"
+//   plan_price    the price that the customer has agreed to. A change of the catalog reaches only new subscribers
+//   plan_credits  what that price buys
+//   paid_until    when the next payment is due
+//   paid_by       the payment of the current month
+//   plan_day      the day of the month on which it renews
+//   plan_order    the number of the next payment. It goes up only when that payment's outcome is known
+import { type Account, ExceedsPaymentError, RefusedError } from "ballastdb";
 import { currency, ledger, plan, planPriority } from "./catalog.js";
 import { HttpError } from "./input.js";
 import { withLock } from "./lock.js";
@@ -13,18 +16,26 @@ import { forCustomer } from "./refusals.js";
 
 /** A month's credit lasts this much longer, so that no run is refused and no recharge starts while the next month is collected. */
 const graceMs = 60 * 60 * 1000;
+/** The page announces a declined renewal for this long. */
+const noticeMs = 30 * 24 * 60 * 60 * 1000;
 
 export function planOf({ labels = {} }: Account, now: string) {
   const active = labels.plan === "active";
   const paidUntil = Date.parse(labels.paid_until ?? now) > Date.parse(now) ? labels.paid_until : undefined;
-  return { active, paidUntil, due: active && !paidUntil, declined: labels.plan === "declined" };
+  const declined = labels.plan === "declined";
+  const lapsed = declined && Date.parse(now) - Date.parse(labels.paid_until ?? "") < noticeMs;
+  const { plan_price: price = plan.price, plan_credits: credits = plan.credits } = labels;
+  return { active, paidUntil, due: active && !paidUntil, declined, lapsed, price, credits };
 }
 
 /** A repeat costs nothing, and neither does a return within a month that is paid. If the answer is lost, `renewPlans` finishes the purchase. */
 export async function subscribe(shop: Shop, account: string) {
   await withLock(`purchase/${account}`, async () => {
     await cardOf(shop.ballast, account);
-    await shop.ballast.setLabels(account, { labels: { plan: "active" } });
+    if ((await shop.ballast.getAccount(account)).labels?.plan !== "active") {
+      await collect(shop, account); // an earlier subscription ends on its own terms
+      await shop.ballast.setLabels(account, { labels: { plan: "active", plan_price: plan.price, plan_credits: plan.credits } });
+    }
     const refusal = await collect(shop, account);
     if (refusal) throw refusal;
   });
@@ -59,16 +70,16 @@ export async function reviewPlan(shop: Shop, sendMail: SendMail, account: string
 async function collect(shop: Shop, account: string): Promise<HttpError | undefined> {
   const { ballast } = shop;
   const [{ time: now }, customer] = await Promise.all([ballast.getClock(), ballast.getAccount(account)]);
-  const { active, due } = planOf(customer, now);
-  const { plan: state, paid_until, plan_day, plan_order = "1" } = customer.labels ?? {};
+  const { active, paidUntil, due, price, credits } = planOf(customer, now);
+  const { plan: state, paid_until, paid_by, plan_day, plan_order = "1" } = customer.labels ?? {};
   const [order, nextOrder] = [`plan/${plan_order}`, String(Number(plan_order) + 1)];
   const { end, day } = nextMonth(now, paid_until, plan_day);
-  const terms = { price: plan.price, currency, priority: planPriority, expires_at: new Date(end.getTime() + graceMs), reference: "plan" };
-  const month = { create_grant: { account, amount: plan.credits, ...terms } };
+  const terms = { price, currency, priority: planPriority, expires_at: new Date(end.getTime() + graceMs), reference: "plan" };
+  const month = { create_grant: { account, amount: credits, ...terms } };
 
   let payment: string | undefined;
   try {
-    if (due) payment = await pay(shop, account, order, plan.price, month);
+    if (due) payment = await pay(shop, account, order, price, month);
     else if (active) await cardOf(ballast, account);
   } catch (error) {
     if (!(error instanceof HttpError || error instanceof RefusedError)) throw error;
@@ -79,10 +90,23 @@ async function collect(shop: Shop, account: string): Promise<HttpError | undefin
   if (state === "stopping") payment = await shop.findPayment(account, `${account}/${order}`);
   if (payment) {
     await ballast.preview([month]); // a refusal of the group would bind the payment's id to these dates, and a later try has others
-    const next = { set_labels: { account, labels: { paid_until: end.toISOString(), plan_day: String(day), plan_order: nextOrder } } };
-    await ballast.submitGroup([month, next], { id: payment, retry_refused: true }); // the first operation gets the group's id
+    const labels = { paid_until: end.toISOString(), paid_by: payment, plan_day: String(day), plan_order: nextOrder };
+    await ballast.submitGroup([month, { set_labels: { account, labels } }], { id: payment, retry_refused: true }); // the grant gets the group's id
+  } else if (!active && paidUntil && paid_by && (await hasGoneBack(shop, paid_by))) {
+    await ballast.setLabels(account, { remove: ["paid_until"] });
   }
   if (state === "stopping") await ballast.setLabels(account, { remove: ["plan"] });
+}
+
+/** Reports whether disputes or refunds have taken all of a payment, so that nothing is left to charge back. */
+async function hasGoneBack({ ballast }: Shop, payment: string) {
+  try {
+    await ballast.preview([{ chargeback: { payment } }]);
+    return false;
+  } catch (error) {
+    if (!(error instanceof RefusedError)) throw error;
+    return error instanceof ExceedsPaymentError;
+  }
 }
 
 /** A plan that begins on 31 January renews on 28 February and on 31 March. After a gap, it begins anew, so nobody pays for time without credit. */

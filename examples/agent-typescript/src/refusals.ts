@@ -2,9 +2,9 @@
 import { InvalidRequestError, RefusedError, SignatureError } from "ballastdb";
 import { HttpError } from "./input.js";
 
-export function forCustomer(error: unknown): HttpError {
+export function forCustomer(error: unknown, isDisputed = false): HttpError {
   if (error instanceof HttpError) return error;
-  if (error instanceof RefusedError) return reasonOf(error);
+  if (error instanceof RefusedError) return reasonOf(error, isDisputed);
   if (error instanceof SignatureError) return new HttpError(401, error.message);
   if (error instanceof InvalidRequestError) return new HttpError(400, `The request is invalid (${error.field}).`);
   if (error instanceof URIError) return new HttpError(400, "The address is invalid."); // from Express
@@ -13,11 +13,12 @@ export function forCustomer(error: unknown): HttpError {
   return new HttpError(503, "Something went wrong on our side. Please try again.");
 }
 
-function reasonOf({ code, account, asked, available, cap, top_up_open }: RefusedError): HttpError {
+function reasonOf({ code, account, asked, available, cap, top_up_open }: RefusedError, isDisputed: boolean): HttpError {
   const needs = `The next step needs up to ${asked} credits`;
   const resume = "and send the run again to resume it.";
   switch (code) {
     case "insufficient_funds":
+      if (isDisputed) return new HttpError(402, `${needs}, but your balance is ${available}. A payment was disputed, so please contact support.`);
       if (top_up_open) return new HttpError(402, `Auto-recharge is charging your card. Wait a moment, ${resume}`);
       return new HttpError(402, `${needs}, but your balance is ${available}. Add credits, ${resume}`);
     case "velocity_exceeded":

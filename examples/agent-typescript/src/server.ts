@@ -1,7 +1,7 @@
 // The routes. Only this server has a token for Ballast, and that token reaches every customer.
 // So each route takes its account from the session or the API key, and never from the request.
 import { fileURLToPath } from "node:url";
-import { type Processor, topUpHandler, verifyWebhook } from "ballastdb";
+import { InsufficientFundsError, type Processor, topUpHandler, verifyWebhook } from "ballastdb";
 import express, { type ErrorRequestHandler, type Request, Router } from "express";
 import { type PackName, packs, plan, rechargeLimits, rechargeThresholds } from "./catalog.js";
 import { buyPack, startAutoRecharge, stopAutoRecharge } from "./customers.js";
@@ -9,7 +9,7 @@ import { checkShownPrice, choice, credits, HttpError, text } from "./input.js";
 import { authenticate, createKey, revokeKey, setBudget } from "./keys.js";
 import { mailEvent, type SendMail } from "./mails.js";
 import { readHistory, readOverview } from "./overview.js";
-import type { Shop } from "./payments.js";
+import { isDisputed, readAutoRecharge, type Shop } from "./payments.js";
 import { cancelPlan, reviewPlan, subscribe } from "./plan.js";
 import { forCustomer } from "./refusals.js";
 import { runAgent, type Step } from "./runs.js";
@@ -42,7 +42,7 @@ export function createApp(services: Services) {
 
 /** For the billing page. Another site cannot send JSON, PUT or DELETE here, because we allow no CORS. */
 function billingRoutes(services: Services) {
-  const { ballast, customerOf } = services;
+  const { ballast, customerOf, steps } = services;
   const packOf = ({ body }: Request) => {
     const pack = choice(body, "pack", Object.keys(packs) as PackName[]);
     checkShownPrice(body, packs[pack].price);
@@ -55,7 +55,7 @@ function billingRoutes(services: Services) {
   };
   return Router()
     .get("/overview", async (request, response) => {
-      response.json(await readOverview(ballast, me(request), text(request.query, "timezone")));
+      response.json(await readOverview(ballast, steps, me(request), text(request.query, "timezone")));
     })
     .get("/history", async (request, response) => {
       const page = request.query.page ? text(request.query, "page", 2000) : undefined;
@@ -104,7 +104,11 @@ function apiRoutes({ ballast, store, steps }: Services) {
   return Router().post("/runs", async (request, response) => {
     const key = await authenticate(ballast, request.get("Authorization")?.replace(/^Bearer /, "") ?? "");
     const run = { key, name: text(request.body, "name"), prompt: text(request.body, "prompt", 10_000) };
-    const answer = await runAgent(ballast, store, steps, run);
+    const answer = await runAgent(ballast, store, steps, run).catch(async (error: unknown) => {
+      if (!(error instanceof InsufficientFundsError)) throw error;
+      const customer = (await ballast.getAccount(key)).parent!;
+      throw forCustomer(error, isDisputed(await ballast.getAccount(customer), await readAutoRecharge(ballast, customer)));
+    });
     const { total } = await ballast.getReferenceTotal(key, run.name);
     response.json({ answer, credits: total?.used });
   });

@@ -107,7 +107,7 @@ test("the page shows the balance, expiries, usage, runs, keys and auto-recharge"
 
   await saveRecharge(page, true, { pack: "medium", threshold: "100", limit: "2" });
   await page.reload();
-  await page.getByText("at most $44.00 in 30 days").waitFor();
+  await page.getByText("auto-recharge costs at most $44.00 in 30 days").waitFor();
   const { policy } = await ballast.getTopUpPolicy("ann");
   assert.deepEqual([policy?.threshold, policy?.amount, policy?.price], ["100", "2500", "22.00"]);
 });
@@ -123,6 +123,7 @@ test("a new customer does everything with the keyboard", async (t) => {
     for (const key of keys) await page.keyboard.press(key);
   };
   await press(page.getByLabel("Email"), ..."bob@example.com", "Enter");
+  await shows(page, "Purchases need a card");
   await press(button(page, "Add card"), "Enter");
   assert.ok(log.some((line) => line.startsWith("new customer: customer-")));
   await press(button(page, "Save card"), "Enter");
@@ -279,7 +280,7 @@ test("a dispute is announced, and the disputed card is not charged", async (t) =
   await payForPack(page); // this tab does not know yet
   await dialog(page).getByText("A payment was disputed, so we charge no card").waitFor();
   await page.keyboard.press("Escape");
-  assert.match(await textOf(page.locator("#notices")), /A payment was disputed.* your card is not charged/);
+  assert.match(await textOf(page.locator("#notices")), /A payment was disputed.* your card is not charged.* other credits pay for the spent part/);
   assert.match(await textOf(section(page, "History")), /Payment disputed Jan 1 · \$10.00 returned −1,000/);
   for (const name of ["Buy credits", "Subscribe"]) assert.ok(await button(page, name).isDisabled());
   assert.match((await send(page, "PUT", "/billing/plan")).text, /A payment was disputed/);
@@ -337,6 +338,17 @@ test("a dialog stays open while its payment goes on, and shows the decline", asy
   await button(page, "Pay $10.00").click();
   await shows(page, "Your credits are added.");
   assert.equal(max.paid().length, 1);
+
+  await max.call("PUT", "/demo/card", { card: "visa-0002" });
+  await ballast.debit("max", "1450");
+  await max.call("PUT", "/billing/auto-recharge", { pack: "small", threshold: "500", limit: "1" });
+  await until(async () => (await max.overview()).recharge.declined);
+  await returnTo(page);
+  await shows(page, "Please change your card.");
+  await bookDispute(ballast, max.paid()[0]!.reference); // then another card would not help
+  await returnTo(page);
+  await shows(page, "A payment was disputed");
+  assert.doesNotMatch(await textOf(page.locator("#notices")), /change your card|Buy credits/);
 });
 
 test("a plan is paid once, although its answer is lost", async (t) => {
@@ -390,10 +402,12 @@ test("a refusal gives its real reason, and a higher budget resumes a stopped run
   const page = await open(t, pam.link);
   assert.match(await textOf(section(page, "History")), /Second Jan 1 · 1 step · Stopped before its end · CI −3 First Jan 1 · 2 steps · CI/);
 
+  assert.match(await textOf(section(page, "API keys")), /Too little is left for a run: a step needs up to 30/);
   await button(page, "Budget CI").click();
   await page.getByLabel("Credits a month", { exact: true }).fill("0100");
   await button(page, "Save budget").click();
   await shows(page, "26 of 100 used this month");
+  assert.doesNotMatch(await textOf(section(page, "API keys")), /Too little/);
   assert.equal((await pam.run(key, "Second")).status, 200);
   await ballast.debit("pam", "450");
   assert.match((await pam.run(key, "Third")).body.error!, /next step needs up to 10 credits, but your balance is 4\./);
@@ -495,6 +509,7 @@ test("payments, history and page agree in every month", async (t) => {
     const wanted = { payments, purchases: payments, shownPurchases: payments, shownDisputes: disputes, money, balance };
     assert.deepEqual({ month, ...found }, { month, ...wanted });
     assert.match(await textOf(section(page, "Plan and card")), state);
+    assert.equal(/declined, so your Pro plan has stopped/.test(await textOf(page.locator("#notices"))), month === 1);
   }
   assert.equal(log.filter((line) => line === "mail to sue@example.com: Your Pro plan has stopped. Your card was declined.").length, 1);
 });

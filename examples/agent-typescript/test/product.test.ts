@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "ballastdb/testing";
 import { startProduct } from "../demo/product.js";
+import { plan as offer } from "../src/catalog.js";
 import { buyPack } from "../src/customers.js";
 import { authenticate } from "../src/keys.js";
 import { mailEvent } from "../src/mails.js";
@@ -81,6 +82,43 @@ test("the plan renews every month until it is cancelled", async () => {
   await bob.call("PUT", "/billing/plan");
   assert.deepEqual([bob.paid().length, await bob.balance()], [3, "2000"]);
   assert.ok(!log.some((line) => line.includes("bob@") && line.includes("2000 of your credits have expired")));
+});
+
+test("a new price reaches only those who subscribe afterwards", async (t) => {
+  const [ivy, jon] = [await newCustomer(product, "ivy"), await newCustomer(product, "jon")];
+  await ivy.call("PUT", "/billing/plan");
+  await assert.rejects(subscribe({ ...product.services, checkout: loseAnswer }, "jon"), /timeout/);
+  await jon.call("DELETE", "/billing/plan");
+  const old = { ...offer };
+  t.after(() => Object.assign(offer, old));
+  Object.assign(offer, { price: "20.00", credits: "1500" });
+  for (const customer of [ivy, jon]) await customer.call("PUT", "/billing/plan"); // for ivy, this is only a repeat
+  await ballast.advanceClock({ by: "32d" });
+  await renew();
+  const states = [ivy, jon].map(async ({ paid, history, balance, overview }) => [
+    paid().map(({ price }) => price),
+    (await history()).filter(({ kind }) => kind === "purchase").map(({ price }) => price).reverse(),
+    await balance(),
+    (await overview()).plan.price,
+  ]);
+  assert.deepEqual(await Promise.all(states), [
+    [["16.00", "16.00"], ["16.00", "16.00"], "2000", "16.00"],
+    [["16.00", "20.00"], ["16.00", "20.00"], "1500", "20.00"],
+  ]);
+});
+
+test("a disputed month ends, a run does not ask for a purchase, and a return buys a new month", async () => {
+  const kit = await newCustomer(product, "kit");
+  await kit.call("PUT", "/billing/plan");
+  await ballast.debit("kit", "2500");
+  await bookDispute(ballast, kit.paid()[0]!.reference);
+  await until(async () => !(await kit.overview()).plan.paidUntil);
+  const { status, body } = await kit.run(await kit.newKey(), "first");
+  assert.equal(status, 402);
+  assert.match(body.error!, /A payment was disputed, so please contact support.$/);
+  await resume(ballast, "kit");
+  await kit.call("PUT", "/billing/plan");
+  assert.deepEqual([kit.paid().length, await kit.balance()], [2, "0"]);
 });
 
 test("two tabs that subscribe at once pay once", async () => {
