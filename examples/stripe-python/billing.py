@@ -62,6 +62,10 @@ def money(cents: int | Fraction, currency: str) -> Decimal:
     return Decimal(round(cents)).scaleb(-DECIMALS[currency])
 
 
+def in_words(cents: int, currency: str) -> str:
+    return f"{money(cents, currency) if currency in DECIMALS else f'{cents} minor units of'} {currency.upper()}"
+
+
 def period_of(line: Json) -> list[datetime]:
     return [datetime.fromtimestamp(line["period"][x], timezone.utc) for x in ("start", "end")]
 
@@ -206,12 +210,11 @@ def follow_invoice(invoice: Json) -> None:
     for line in sorted((x for x in lines if x["amount"] < 0), key=period_of):
         grants = grants_of(invoice["customer"], credited_ids(line, lines))
         total = money(-net_cents(line), invoice["currency"])
-        returns.take_back(grants, total, line["id"], returns.as_unused_time)
+        returns.take_back(grants, total, line["id"], returns.as_unused_time, invoice["currency"])
     if credited:
         sale = sale_of_invoice(invoice)
-        returns.take_back(
-            sale.grants, share_of(sale, credited, invoice), invoice["id"] + "-credited", returns.as_refund
-        )
+        total = share_of(sale, credited, invoice)
+        returns.take_back(sale.grants, total, invoice["id"] + "-credited", returns.as_refund, sale.currency)
 
 
 def top_up_of(charge: Json) -> returns.Payment:
@@ -220,11 +223,14 @@ def top_up_of(charge: Json) -> returns.Payment:
     for entry in returns.entries_of(charge["payment_intent"] or charge["id"], "top_up_succeeded"):
         id = entry.top_up and entry.top_up.id
     if not id:
-        raise ByHand(f"{charge['id']} is about neither an invoice nor a pack nor a top-up.")
+        raise ByHand(
+            f"{charge['id']} is about neither an invoice nor a pack nor a top-up. "
+            "If it has bought credit, set its metadata ballast_grant to the grant's id, and resend the event."
+        )
     top_up = ballast.get_top_up(id)
     require(top_up.state != "open", f"the top-up {id} is not credited")
     if top_up.state != "succeeded":
-        raise ByHand(f"{charge['id']} is about the top-up {id}, which has ended as {top_up.state}.")
+        raise ByHand(f"The top-up {id} of the account {top_up.account} has ended as {top_up.state}.")
     return ballast.get_grant(id) if ballast.get_entry(top_up.last_sequence).grant else top_up
 
 
@@ -237,14 +243,14 @@ def pack_of(charge: Json, invoice: Json) -> returns.Payment | None:
     except ballast.NotFoundError:
         return None if invoice else top_up_of(charge)
     if invoice and split_lines(invoice)[0]:
-        raise ByHand(f"{charge['id']} is about both a pack and a subscription.")
+        raise ByHand(f"{charge['id']} is about both a pack and a subscription. Book it by hand.")
     return pack
 
 
 def sale_of_pack(pack: returns.Payment, charge: Json) -> Sale:
     assets = {ledger.name: ledger.asset for ledger in ballast.list_ledgers()}
     if (pack.currency or assets[pack.ledger]).lower() != charge["currency"]:
-        raise ByHand(f"{charge['id']} is in another currency than its pack.")
+        raise ByHand(f"{charge['id']} is in another currency than its pack. Book it by hand.")
     net, total = round((pack.price or pack.amount) / money(1, charge["currency"])), charge["amount"]
     # An imported pack has only the price of what was left, so the rest of its payment is not all tax.
     is_mixed = total > net and (
@@ -255,7 +261,7 @@ def sale_of_pack(pack: returns.Payment, charge: Json) -> Sale:
 
 def take_back(sale: Sale, total: Decimal, reference: str, way: returns.Way[Any]) -> None:
     try:
-        returns.take_back(sale.grants, total, reference, way)
+        returns.take_back(sale.grants, total, reference, way, sale.currency)
     except returns.Uncovered as error:
         if not sale.grants:
             raise  # the invoice's event is late
@@ -308,10 +314,8 @@ def follow_win(chargeback: Callable[[], None], id: str) -> None:
     returns.give_back(id)
 
 
-def follow_charge(charge: Json, disputes: list[Json], invoice: Json) -> None:
+def follow_charge(sale: Sale, charge: Json, disputes: list[Json], pack: returns.Payment | None) -> None:
     """Books all that has happened to a payment, so the order of its events does not matter."""
-    pack = pack_of(charge, invoice)
-    sale = sale_of_pack(pack, charge) if pack else sale_of_invoice(invoice)
     # A dispute may include refunded money, and Stripe returns that part even if you lose.
     rest = charge["amount"] - charge["amount_refunded"]
     steps: list[Callable[[], None]] = []
@@ -334,32 +338,68 @@ def follow_charge(charge: Json, disputes: list[Json], invoice: Json) -> None:
         raise next((x for x in errors if isinstance(x, returns.NotYet)), errors[0])
     if earlier and not any(returns.returned(x["id"]) for x in disputes):
         raise ByHand(
-            f"The dispute of {charge['id']} takes no credit, so no chargeback protects the card. "
-            "Switch the customer's top-ups off."
+            "The dispute takes no credit, so no chargeback protects the card. Switch the customer's top-ups off."
         )
 
 
-def handle(kind: str, about: Json, invoice: Json) -> None:
-    """Books an event. For a charge or a dispute, the invoice is the one that was paid, or {}."""
-    final = ballast.AccountClosedError if kind == "invoice.paid" else FINAL
+def check_failed_refunds(sale: Sale, charge: Json, disputes: list[Json], subject: str) -> None:
+    """Asks for another refund only while the customer lacks the money, so that a repeated event does not pay twice."""
+    ids = charge.get("refund_ids", [])  # newest first
+    live = {x["id"] for x in charge.get("live_refunds", [])}
+    if len(live) == len(ids):
+        return
+    standing = [x for x in disputes if x["status"] != "won"]
+    booked = returns.returned(charge["id"]) + booked_by_refund_id(charge)
+    rest = charge["amount"] - charge["amount_refunded"]
+    for dispute in standing:
+        booked += returns.returned(dispute["id"])
+        if cents := min(dispute["amount"], rest):
+            booked -= share_of(sale, cents, dispute, is_unclear="other_cents" in charge["metadata"])
+        rest -= cents
+    if owed := taken_for_failed_refunds(sale, charge, booked, 0):
+        raise ByHand(
+            f"A refund has failed. In all, credit for {owed} {sale.currency.upper()} without tax "
+            "is revoked and not paid back, so refund that money again."
+        )
+    if subject in ids and not standing and live.isdisjoint(ids[: ids.index(subject)]):
+        raise ByHand(f"The refund {subject} has failed, and no later refund has replaced it, so refund again.")
+
+
+def follow_return(kind: str, about: Json, invoice: Json) -> None:
+    """Follows an event about a charge, its dispute or its failed refund. An alert says whose money it is."""
+    charge, account = about.get("charge", about), invoice.get("customer")
+    disputes = charge.get("disputes", [about] if kind.startswith("charge.dispute.") else [])
     try:
-        dispatch(kind, about, invoice)
-    except final as error:
-        raise ByHand(f"Ballast cannot book {about['id']}: {error}") from error
+        pack = pack_of(charge, invoice)
+        account = pack.account if pack else account
+        sale = sale_of_pack(pack, charge) if pack else sale_of_invoice(invoice)
+        if kind.startswith("charge."):
+            follow_charge(sale, charge, disputes, pack)
+        if kind.startswith("refund.") or kind == "charge.dispute.funds_reinstated":
+            check_failed_refunds(sale, charge, disputes, about["id"])
+    except (ByHand, *FINAL) as error:
+        amount = in_words(about["amount_refunded" if about is charge else "amount"], charge["currency"])
+        whose = f", account {account}" if account else ""
+        raise ByHand(f"{kind}, {amount}, charge {charge['id']}{whose}: {error}") from error
 
 
-def dispatch(kind: str, about: Json, invoice: Json) -> None:
+def is_failed_refund(kind: str, about: Json) -> bool:
+    has_failed = kind == "refund.failed" or (kind == "refund.updated" and about["status"] == "canceled")
+    return has_failed and bool(about["charge"])
+
+
+def handle(kind: str, about: Json, invoice: Json) -> None:
+    """Books an event. For a charge, a dispute or a refund, the invoice is the one that was paid, or {}."""
     if kind == "invoice.paid":
-        follow_invoice(about)
-    elif kind == "charge.refunded":
-        follow_charge(about, about.get("disputes", []), invoice)
-    elif kind.startswith("charge.dispute.funds_"):
-        follow_charge(about["charge"], about["charge"].get("disputes", [about]), invoice)
+        try:
+            follow_invoice(about)
+        except ballast.AccountClosedError as error:
+            raise ByHand(f"Ballast cannot book {about['id']}: {error}") from error
     elif kind == "credit_note.created" and about["type"] != "pre_payment":
         if sum(refund["amount_refunded"] for refund in about["refunds"]) != about["total"]:
             raise ByHand(f"The credit note {about['id']} is not a refund.")
-    elif kind == "refund.failed" or (kind == "refund.updated" and about["status"] == "canceled"):
-        raise ByHand(f"The refund {about['id']} has failed. Any credit that it took stays revoked, so refund again.")
+    elif kind == "charge.refunded" or kind.startswith("charge.dispute.funds_") or is_failed_refund(kind, about):
+        follow_return(kind, about, invoice)
 
 
 if __name__ == "__main__":

@@ -91,7 +91,7 @@ def as_unused_time(grant: GrantRecord, money: Decimal, reference: str) -> list[O
     return refund
 
 
-def take_back(grants: Sequence[P], total: Decimal, reference: str, way: Way[P]) -> None:
+def take_back(grants: Sequence[P], total: Decimal, reference: str, way: Way[P], currency: str = "") -> None:
     """Takes from grants until a total is booked under a reference. A repeat takes nothing."""
     booked = returned(reference)
     for grant in grants:
@@ -100,7 +100,8 @@ def take_back(grants: Sequence[P], total: Decimal, reference: str, way: Way[P]) 
                 submit(operations, f"{reference}-{booked:.3f}")
             booked += part
     if booked < total and returned(reference) < total:  # another delivery may have booked it
-        raise Uncovered(f"No grant covers {total - booked} of the {total} for {reference}.")
+        unit = f" {currency.upper()}".rstrip()
+        raise Uncovered(f"No grant covers {total - booked}{unit} of the {total}{unit} for {reference}.")
 
 
 def give_back(dispute: str) -> None:

@@ -55,7 +55,7 @@ def follow(client: stripe.StripeClient, kind: str, about: billing.Json) -> None:
         check_paid(client, about := fetch_invoice(client, about["id"]), about["id"])
     elif kind == "charge.refunded":
         about = charge = fetch_charge(client, about["id"], about["id"])
-    elif kind.startswith("charge.dispute.funds_"):
+    elif kind.startswith("charge.dispute.funds_") or billing.is_failed_refund(kind, about):
         about = about | {"charge": (charge := fetch_charge(client, about["charge"], about["id"]))}
     if charge.get("payment_intent"):
         payment: Any = {"type": "payment_intent", "payment_intent": charge["payment_intent"]}
@@ -74,5 +74,5 @@ def receive() -> tuple[str, int]:
     except stripe.SignatureVerificationError:
         return "", 400
     except billing.ByHand:
-        app.logger.exception("Book this event by hand")  # make this alert a person
+        app.logger.exception("Stripe's event %s needs a person", event["id"])  # make this alert a person
     return "", 200  # after any other error, Flask answers 500, and Stripe sends the event again

@@ -1015,7 +1015,6 @@ def test_what_is_refused(c):
         ("flat fee", "invoice.paid", c.invoice(c.line(0, quantity=3), c.line(5000, quantity=0), status="paid")),
         ("coupon has paid all", "invoice.paid", c.invoice(*coupon, status="paid")),
         ("credit note cn_1", "credit_note.created", checked(stripe.CreditNote, note)),
-        ("re_1 has failed", "refund.failed", {"id": "re_1"}),
         ("neither", "charge.refunded", charge_of("1", 500, 500)),
     ]:
         with left_to_a_person(problem):
@@ -1027,7 +1026,8 @@ def test_what_is_refused(c):
 def test_the_webhook_answers_200_unless_a_repeat_can_help(monkeypatch, caplog):
     monkeypatch.setenv("STRIPE_SECRET_KEY", "sk_test_1")
     monkeypatch.setenv("STRIPE_WEBHOOK_SECRET", "whsec_1")
-    body = json.dumps({"object": "event", "type": "refund.failed", "data": {"object": {"id": "re_1"}}})
+    note = {"id": "cn_1", "type": "post_payment", "total": 500, "refunds": []}
+    body = json.dumps({"id": "evt_1", "object": "event", "type": "credit_note.created", "data": {"object": note}})
     now = int(datetime.now(timezone.utc).timestamp())
     signature = stripe.WebhookSignature._compute_signature(f"{now}.{body}", "whsec_1")
 
@@ -1036,6 +1036,6 @@ def test_the_webhook_answers_200_unless_a_repeat_can_help(monkeypatch, caplog):
         return stripe_webhook.app.test_client().post("/stripe", data=body, headers=headers).status_code
 
     assert (post("forged"), post(signature)) == (400, 200)
-    assert "re_1 has failed" in caplog.text
+    assert "evt_1 needs a person" in caplog.text and "cn_1 is not a refund" in caplog.text
     monkeypatch.setattr(billing, "handle", lambda *event: billing.require(False, "wait"))
     assert post(signature) == 500

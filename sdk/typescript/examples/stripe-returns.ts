@@ -1,7 +1,7 @@
 import { type Ballast, type Entry, HistoryExpiredError, InvalidRequestError, NotFoundError, RefusedError } from "ballastdb";
 import type Stripe from "stripe";
 import {
-  asDispute, asRefund, decimal, entriesOf, exact, giveBack, min, type Payment, places, returnable, returned, takeBack, type Way,
+  asDispute, asRefund, entriesOf, exact, giveBack, min, type Payment, places, returnable, returned, takeBack, type Way,
 } from "./stripe-credit.js";
 import { stripeDecimals } from "./stripe.js";
 
@@ -38,30 +38,36 @@ interface Sale {
 export async function bookReturn(
   ballast: Ballast, stripe: Stripe, event: Stripe.Event, tellPerson: (problem: string) => unknown = console.error,
 ): Promise<void> {
+  const about = subjectOf(event);
+  const id = about?.object === "charge" ? about.id : about?.charge;
+  if (!about || !id) return;
+  const cents = about.object === "charge" ? about.amount_refunded : about.amount;
+  const facts = [event.type, format(cents, about.currency), `charge ${idOf(id)}`];
   try {
-    await dispatch(ballast, stripe, event);
+    const charge = await stripe.charges.retrieve(idOf(id)); // a repeated event lacks metadata that is new
+    const pack = (await packOf(ballast, charge)) ?? (await topUpOf(ballast, charge));
+    const { payment, invoice } = pack ? { payment: pack, invoice: undefined } : await onlyPeriodOf(ballast, stripe, charge);
+    facts.push(`account ${payment.account}`);
+    const sale = await saleOf(ballast, stripe, charge, payment, invoice);
+    const all = await stripe.disputes.list({ charge: charge.id }).autoPagingToArray({ limit: 10_000 });
+    // An inquiry moves no money. If the event is about a dispute, that dispute has.
+    const disputes = all.filter(({ id, status }) => id === about.id || !/^(warning_|prevented)/.test(status)).reverse();
+    if (about.object !== "refund") await followCharge(ballast, sale, disputes);
+    if (about.object === "refund" || event.type === "charge.dispute.funds_reinstated") await checkFailedRefunds(ballast, sale, disputes, about.id);
   } catch (error) {
     if (!isFinal(error)) throw error;
-    await tellPerson(`Book Stripe's event ${event.id} by hand. ${error.message}`);
+    await tellPerson(`Stripe's event ${event.id} needs a person (${facts.join(", ")}). ${error.message}`);
   }
 }
 
-async function dispatch(ballast: Ballast, stripe: Stripe, event: Stripe.Event): Promise<void> {
-  if (event.type === "charge.refunded") await followCharge(ballast, stripe, event.data.object.id);
-  if (event.type === "charge.dispute.funds_withdrawn" || event.type === "charge.dispute.funds_reinstated") {
-    await followCharge(ballast, stripe, idOf(event.data.object.charge), event.data.object.id);
-  }
-  if (event.type === "refund.failed" || (event.type === "refund.updated" && event.data.object.status === "canceled")) {
-    throw new ByHand(`The refund ${event.data.object.id} has failed. Any credit that it took stays revoked, so refund again.`);
-  }
+function subjectOf({ type, data }: Stripe.Event): Stripe.Charge | Stripe.Dispute | Stripe.Refund | undefined {
+  if (type === "charge.refunded" || type === "refund.failed") return data.object;
+  if (type === "charge.dispute.funds_withdrawn" || type === "charge.dispute.funds_reinstated") return data.object;
+  return type === "refund.updated" && data.object.status === "canceled" ? data.object : undefined;
 }
 
 /** Books all that has happened to a payment, so the order of its events does not matter. */
-async function followCharge(ballast: Ballast, stripe: Stripe, id: string, subject?: string): Promise<void> {
-  const sale = await saleOf(ballast, stripe, id);
-  const all = await stripe.disputes.list({ charge: id }).autoPagingToArray({ limit: 10_000 });
-  // An inquiry moves no money. If the event is about a dispute, that dispute has.
-  const disputes = all.filter(({ id, status }) => id === subject || !/^(warning_|prevented)/.test(status)).reverse();
+async function followCharge(ballast: Ballast, sale: Sale, disputes: Stripe.Dispute[]): Promise<void> {
   // A dispute may include refunded money, and Stripe returns that part even if you lose.
   const rest = sale.charge.amount - sum(liveRefunds(sale));
   const errors: unknown[] = [];
@@ -77,7 +83,30 @@ async function followCharge(ballast: Ballast, stripe: Stripe, id: string, subjec
   }
   if (errors.length > 0) throw errors.find((error) => !isFinal(error)) ?? errors[0];
   if (earlier > 0 && !(await Promise.all(disputes.map(({ id }) => returned(ballast, id)))).some(Boolean)) {
-    throw new ByHand(`The dispute of ${id} takes no credit, so no chargeback protects the card. Switch the customer's top-ups off.`);
+    throw new ByHand("The dispute takes no credit, so no chargeback protects the card. Switch the customer's top-ups off.");
+  }
+}
+
+/** Asks for another refund only while the customer lacks the money, so that a repeated event does not pay twice. */
+async function checkFailedRefunds(ballast: Ballast, sale: Sale, disputes: Stripe.Dispute[], subject: string): Promise<void> {
+  if (sale.refunds.every(isLive)) return;
+  const standing = disputes.filter(({ status }) => status !== "won");
+  let booked = (await returned(ballast, sale.charge.id)) + (await bookedByRefundId(ballast, sale));
+  let rest = sale.charge.amount - sum(liveRefunds(sale));
+  for (const dispute of standing) {
+    const cents = Math.min(dispute.amount, rest);
+    booked += await returned(ballast, dispute.id);
+    if (cents > 0) booked -= shareOf(sale, [cents], dispute, "other_cents" in sale.charge.metadata);
+    rest -= cents;
+  }
+  const owed = takenForFailedRefunds(sale, booked, 0);
+  if (owed > 0n) {
+    const money = format(Number(owed) / Number(sale.cent), sale.charge.currency);
+    throw new ByHand(`A refund has failed. In all, credit for ${money} without tax is revoked and not paid back, so refund that money again.`);
+  }
+  const place = sale.refunds.findIndex(({ id }) => id === subject); // the list is newest first
+  if (place >= 0 && standing.length === 0 && !sale.refunds.slice(0, place).some(isLive)) {
+    throw new ByHand(`The refund ${subject} has failed, and no later refund has replaced it, so refund again.`);
   }
 }
 
@@ -116,9 +145,10 @@ async function followWin(ballast: Ballast, sale: Sale, dispute: Stripe.Dispute, 
   await giveBack(ballast, dispute.id);
 }
 
-async function book(ballast: Ballast, { payment }: Sale, total: bigint, reference: string, way: Way): Promise<void> {
+async function book(ballast: Ballast, { payment, charge, cent }: Sale, total: bigint, reference: string, way: Way): Promise<void> {
   const uncovered = await takeBack(ballast, payment, total, reference, way);
-  if (uncovered) throw new ByHand(`No grant covers ${decimal(uncovered)} of the ${decimal(total)} for ${reference}. The rest is booked.`);
+  const [part, whole] = [uncovered, total].map((money) => format(Number(money) / Number(cent), charge.currency));
+  if (uncovered) throw new ByHand(`No grant covers ${part} of the ${whole} for ${reference}. The rest is booked.`);
 }
 
 /** The recipe of Ballast 0.13.0 gave each booking its refund's id as the reference. */
@@ -142,21 +172,20 @@ function shareOf({ net, total, cent, isMixed }: Sale, parts: number[], about: St
   return BigInt(plan) * cent;
 }
 
-/** Fetches the charge again, because a repeated event lacks metadata that is new. */
-async function saleOf(ballast: Ballast, stripe: Stripe, id: string): Promise<Sale> {
-  const charge = await stripe.charges.retrieve(id);
+async function saleOf(ballast: Ballast, stripe: Stripe, charge: Stripe.Charge, payment: Payment, invoice?: Stripe.Invoice): Promise<Sale> {
+  const { id } = charge;
   const refunds = await stripe.refunds.list({ charge: id }).autoPagingToArray({ limit: 10_000 });
-  const pack = (await packOf(ballast, charge)) ?? (await topUpOf(ballast, charge));
-  const { payment, invoice } = pack ? { payment: pack, invoice: undefined } : await onlyPeriodOf(ballast, stripe, charge);
   const currency = payment.currency || (await ballast.listLedgers()).find(({ name }) => name === payment.ledger)?.asset;
-  if (currency?.toLowerCase() !== charge.currency) throw new ByHand(`${id} is in another currency than its credit.`);
+  if (currency?.toLowerCase() !== charge.currency) throw new ByHand(`${id} is in another currency than its credit. Book it by hand.`);
   const decimals = stripeDecimals[currency.toUpperCase()];
   if (decimals === undefined) throw new Error(`Add the currency ${currency} to stripeDecimals.`);
   const cent = 10n ** BigInt(places - decimals);
   const [net, total] = [Number(exact(payment.price ?? payment.amount) / cent), invoice?.total ?? charge.amount];
-  if (invoice && net > (invoice.total_excluding_tax ?? 0)) throw new ByHand(`The invoice ${invoice.id} is for less than its grant's price.`);
-  if (pack && !charge.metadata.ballast_grant && total > net && (await periodsOf(ballast, stripe, charge)).length > 0) {
-    throw new ByHand(`${id} is about both a pack and a subscription.`);
+  if (invoice && net > (invoice.total_excluding_tax ?? 0)) {
+    throw new ByHand(`The invoice ${invoice.id} is for less than its grant's price. Book the event by hand.`);
+  }
+  if (!invoice && !charge.metadata.ballast_grant && total > net && (await periodsOf(ballast, stripe, charge)).length > 0) {
+    throw new ByHand(`${id} is about both a pack and a subscription. Book it by hand.`);
   }
   const isMixed = invoice ? net !== invoice.total_excluding_tax : await hasMoreThanTax(ballast, payment, net, total);
   return { charge, refunds, payment, cent, net, total, isMixed, isPlan: Boolean(invoice) };
@@ -182,7 +211,7 @@ async function topUpOf(ballast: Ballast, charge: Stripe.Charge): Promise<Payment
   if (!id) return undefined;
   const topUp = await ballast.getTopUp(id);
   if (topUp.state === "open") throw new Error(`The top-up ${id} is open, so it has no credit to take back yet.`);
-  if (topUp.state !== "succeeded") throw new ByHand(`${charge.id} is about the top-up ${id}, which has ended as ${topUp.state}.`);
+  if (topUp.state !== "succeeded") throw new ByHand(`The top-up ${id} of the account ${topUp.account} has ended as ${topUp.state}.`);
   return (await ballast.getEntry(topUp.last_sequence)).grant ? ballast.getGrant(id) : topUp;
 }
 
@@ -195,12 +224,22 @@ async function periodsOf(ballast: Ballast, stripe: Stripe, { payment_intent }: S
 
 async function onlyPeriodOf(ballast: Ballast, stripe: Stripe, charge: Stripe.Charge): Promise<{ payment: Payment; invoice: Stripe.Invoice }> {
   const [sold, ...more] = await periodsOf(ballast, stripe, charge);
-  if (!sold?.grant || more.length > 0) throw new ByHand(`${charge.id} has paid for no top-up, no pack and no single period of a plan.`);
+  if (!sold?.grant || more.length > 0) {
+    const remedy = "If it has bought credit, set its metadata ballast_grant to the grant's id, and resend the event.";
+    throw new ByHand(`${charge.id} has paid for no top-up, no pack and no single period of a plan. ${remedy}`);
+  }
   return { payment: await ballast.getGrant(sold.grant.id), invoice: await stripe.invoices.retrieve(sold.reference) };
 }
 
-const liveRefunds = ({ refunds }: Sale): number[] =>
-  refunds.filter(({ status }) => status !== "failed" && status !== "canceled").map(({ amount }) => amount);
+function format(cents: number, currency: string): string {
+  const code = currency.toUpperCase();
+  const decimals = stripeDecimals[code];
+  return decimals === undefined ? `${cents} minor units of ${code}` : `${(cents / 10 ** decimals).toFixed(decimals)} ${code}`;
+}
+
+const isLive = ({ status }: Stripe.Refund): boolean => status !== "failed" && status !== "canceled";
+
+const liveRefunds = ({ refunds }: Sale): number[] => refunds.filter(isLive).map(({ amount }) => amount);
 
 const sum = (numbers: number[]): number => numbers.reduce((a, b) => a + b, 0);
 

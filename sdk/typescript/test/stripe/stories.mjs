@@ -64,6 +64,10 @@ class Customer {
     if (failed) this.failing.set(event, failed);
     else this.failing.delete(event);
     if (told) this.told.push(told);
+    if (told && recipe === this.recipe) {
+      assert.match(told, new RegExp(`\\d\\.\\d\\d USD, charge ${this.payment.charge.id}`));
+      assert.match(told, new RegExp(`account ${this.account}|ballast_grant`));
+    }
   }
 
   async deliverAll(events, recipe) {
@@ -103,11 +107,20 @@ const steps = [
   [/^close$/, close],
   [/^late (.+)/, (c, step) => c.late.push(...c.atStripe(step))],
   [/^repeat$/, (c) => c.deliverAll(c.events)],
+  [/^failures repeat(?:: (.+))?$/, repeatFailures],
+  [/^told (.+)/, (c, text) => assert.match(c.told.at(-1), new RegExp(text))],
   [/^at once$/, (c) => Promise.all([...c.late, ...c.late.splice(0)].map((event) => c.deliver(event)))],
   [/^(\w+) 0\.13\.0: (.+)/, (c, language, step) => c.deliverAll(c.atStripe(step), oldRecipes[language])],
   [/^before the write: (.+)/, beforeTheWrite],
   [/^lose the answer$/, loseTheAnswer],
 ];
+
+/** Delivers the events of failed refunds again. They must tell a person `text`, or else nothing. */
+async function repeatFailures(customer, text = "^$") {
+  const before = customer.told.length;
+  await customer.deliverAll(customer.events.filter(({ type }) => type.startsWith("refund.")));
+  assert.match(customer.told.slice(before).join("\n"), new RegExp(text));
+}
 
 async function close({ account, payment: { charge: { metadata } } }) {
   if (metadata.ballast_top_up) await ballast.setTopUpPolicy(account, { off: true });
