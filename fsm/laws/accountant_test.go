@@ -101,6 +101,18 @@ func TestACancellationRefundsNoSpentCredit(t *testing.T) {
 	}
 }
 
+// The period had cost 15.27 when the free plan's credit was spent, so that credit stays in the rate
+// of later excess. The held credit then costs what the plan in yen asks for it.
+func TestExcessOfAFreePlanAfterAPaidOneStaysInTheRate(t *testing.T) {
+	l := life{law: 11, version: newest, scale: 2, events: []event{
+		{changes, 9}, {spends, 115}, {changes, 4}, {waits, 220}, {changes, 0}, {postpones, 54}, {holds, 252}, {cancels, 0},
+	}}
+	s := l.live()
+	if yen := booked(s.entries).money[2]; yen != 252*7001/600 || len(s.found) > 0 {
+		t.Errorf("the period costs %d JPY; violations: %v", yen, s.found)
+	}
+}
+
 // The first payment lies more rollovers back than an entry can name.
 func TestUnusedCreditIsFoundAfterManyPeriods(t *testing.T) {
 	for version, wantDebt := range map[uint32]bool{format.Version4: true, newest: false} {
@@ -245,7 +257,7 @@ func (s *subscriber) withExcess() [len(currencies)]int64 {
 	for _, p := range s.purchases {
 		if upTo, i := min(p.upTo, used), p.plan.column(); upTo > from {
 			price[i] += max(0, p.under.money[i]-plans.money[i]) * (upTo - from) / max(1, p.under.credit-plans.credit-free)
-			if s.version >= format.Version10 && (p.plan.price == 0 && p.plan.credit > 0 || p.under.money[i] == 0) {
+			if s.version >= format.Version10 && p.under.money[i] == 0 {
 				free += upTo - from
 			}
 			from = upTo

@@ -1,6 +1,7 @@
 package laws
 
 import (
+	"math"
 	"math/rand/v2"
 	"testing"
 
@@ -138,6 +139,24 @@ func TestACancellationTakesNothingFromEarnedInBulk(t *testing.T) {
 	}
 	if shortestFailure(format.Version12, histories/3, "a cancellation lowers what was earned", cancellationTakesNothingFromEarned) == nil {
 		t.Error("no life of cluster version 12 breaks the rule")
+	}
+}
+
+// The customer owes the plan's price for the time that has passed, or for the credit that she has
+// spent, whichever is more. Rounding adds less than a cent to that.
+func TestACancellationReturnsItsShareToTheCentInBulk(t *testing.T) {
+	for n := range histories * *times {
+		g := &generator{Rand: rand.New(rand.NewPCG(*seed, n))}
+		first := event{changes, 2 + g.Int64N(6)}
+		plan := first.offer()
+		spent := 1 + g.Int64N(plan.credit)
+		l := life{law: 13, version: newest, scale: pick[uint8](g, 2, 6), events: []event{first, {spends, spent}, {waits, g.Int64N(360)}}}
+		s := l.live()
+		exact := float64(plan.price) * max(float64(s.now-start)/float64(periodLength), float64(spent)/float64(plan.credit))
+		s.add(pick(g, event{cancels, 0}, event{changes, 0}))
+		if price := booked(s.entries).money[0] / s.coin(""); float64(price) > math.Ceil(exact) {
+			t.Fatalf("the period costs %d cents instead of %f after:\n%s", price, exact, l)
+		}
 	}
 }
 

@@ -307,7 +307,8 @@ func (b *books) followParts(e *format.Entry, slot uint32, other role, isChargeba
 		}
 		l.disputed = l.disputed || p.ChargedBack
 		undoesTransfer := e.Kind == format.EntryReversal && !isChargeback && other != debits
-		l.returnsAtOldValue = undoesTransfer || e.Kind == format.EntryDebtPaid && p.Amount < 0 && (l.disputed || l.withdrawn)
+		undoesPayoff := e.Kind == format.EntryDebtPaid && p.Amount < 0
+		l.returnsAtOldValue = (undoesTransfer || undoesPayoff) && (l.disputed || l.withdrawn) || undoesTransfer && l.keptCredit > 0
 		lost, value := b.set(e, l, p.Left+p.Held, p.Waiting, p.Value)
 		l.returnsAtOldValue = false
 		credit += lost
