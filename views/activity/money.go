@@ -55,6 +55,14 @@ func IsRevokedInPart(e *ballastv1.Entry) bool {
 	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED && (end == 0 || end > EffectiveTime(e))
 }
 
+// isRevaluation reports whether an entry of the kind grant_revoked only changes a grant's value. It
+// takes no credit, and returns no money.
+func isRevaluation(e *ballastv1.Entry) bool {
+	value := e.GetGrant().GetValue()
+	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED && e.GetCaller() == callername.System &&
+		e.GetAmount() == 0 && value != nil && value.Returned != nil && value.GetReturned() == 0
+}
+
 // Value is a grant's deferred value after an entry, in JSON.
 type Value struct {
 	// Currency is empty for the ledger's asset.

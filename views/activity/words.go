@@ -39,6 +39,8 @@ func KindInWords(e *ballastv1.Entry) string {
 		return "account frozen"
 	case SetsLedgerLimit(e):
 		return "ledger's limits set"
+	case isRevaluation(e):
+		return "grant revalued"
 	case IsRevokedInPart(e):
 		return "part of a grant revoked"
 	case e.GetAllowance().GetOff():

@@ -194,6 +194,9 @@ func (s Style) changeOfCredit(e *ballastv1.Entry) string {
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_EXTENDED:
 		return spaced("grant", grant, "of", account, "extended", until)
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED, ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED:
+		if isRevaluation(e) {
+			return spaced("grant", grant, "of", account, "revalued")
+		}
 		return fmt.Sprintf("%s: %s of %s, from %s", KindInWords(e), s.Amount(e.GetAmount(), scale), grant,
 			s.withBalance(id, e.GetDebitPosted(), scale))
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:

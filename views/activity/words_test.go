@@ -32,3 +32,25 @@ func TestWordsForAStopOfTopUps(t *testing.T) {
 		}
 	}
 }
+
+// Support staff must not look for credit or money that a write-down has taken.
+func TestWordsForARevaluation(t *testing.T) {
+	for _, c := range []struct {
+		caller           string
+		amount, returned int64
+		want             string
+	}{
+		{"system", 0, 0, "grant revalued"},
+		{"system", 5, 0, "part of a grant revoked"},
+		{"system", 0, 5, "part of a grant revoked"},
+		{"shop", 0, 0, "part of a grant revoked"},
+	} {
+		e := &ballastv1.Entry{
+			Kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED, Caller: c.caller, Amount: c.amount,
+			Grant: &ballastv1.GrantChange{Value: &ballastv1.GrantValue{Returned: &c.returned}},
+		}
+		if got := KindInWords(e); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
