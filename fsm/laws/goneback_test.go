@@ -122,6 +122,13 @@ func TestWholeCoinsComeOffTheDeferredValue(t *testing.T) {
 	s.wantLines(t, map[sums.Line]int64{sums.LineRevoked: 6600, sums.LineEarned: 0})
 }
 
+// The downgrade raises the rate of the credit that stays, including that of the transfer.
+func TestATransferThatIsReversedAfterADowngradeEarnsNothing(t *testing.T) {
+	s := life{law: 13, version: newest, scale: 2}.live()
+	s.add(event{overdraws, 0}, planOf400, event{givesAway, 50}, planOf100, event{getsBack, 0})
+	s.wantLines(t, map[sums.Line]int64{sums.LineRevoked: 3000, sums.LineAdded: 0, sums.LineEarned: 0})
+}
+
 // cancellationTakesNothingFromEarned uses a plan, and then ends it.
 func cancellationTakesNothingFromEarned(g *generator, s *subscriber) {
 	plan := pick(g, priceList[2:8]...)

@@ -63,8 +63,8 @@ type lot struct {
 	// downgrade. returned and revoked are the money and the credit of all revocations.
 	kept, keptCredit, returned, revoked int64
 	// returnsAtOldValue is set during an entry in which credit comes back at the value that it left
-	// with. The next entry about the grant corrects that.
-	returnsAtOldValue bool
+	// with. If that differs from its share of the price, it awaitsCorrection by the same operation.
+	returnsAtOldValue, awaitsCorrection bool
 	// gained is the value that payments have added to a rollover since it was made.
 	gained int64
 	// roundings counts the revocations. Each but the first may be rounded up.
@@ -101,6 +101,11 @@ func (r *run) replayRevenue(p sums.Period, accounts ...string) (revenue, []strin
 	b.notePosition(func(row *sums.Revenue) *sums.Position { return &row.Opening })
 	follow(p.From, p.Until)
 	b.notePosition(func(row *sums.Revenue) *sums.Position { return &row.Closing })
+	for _, l := range b.lots {
+		if l.awaitsCorrection {
+			b.problems = append(b.problems, fmt.Sprintf("credit that came back has kept its old value in %+v", *l))
+		}
+	}
 	rows := b.rows
 	for i := range r.entries {
 		if e := &r.entries[i]; e.EffectiveTime() == p.Until {
@@ -143,7 +148,9 @@ func (b *books) set(e *format.Entry, l *lot, credit, waiting int64, said format.
 		value = l.kept * (credit + waiting) / l.keptCredit
 	}
 	followsDispute := l.disputed && (said.After <= value || l.kept > 0 && said.After <= l.price)
-	if followsDispute || said.Priced && l.returnsAtOldValue || said.Priced && said.After != value && b.isRevalued(l, said.After < value) {
+	isExplained := followsDispute || said.Priced && said.After != value && b.isRevalued(l, said.After < value)
+	l.awaitsCorrection = !isExplained && said.Priced && said.After != value && l.returnsAtOldValue
+	if isExplained || l.awaitsCorrection {
 		value = said.After
 	}
 	if said.Priced && (said.After != value || said.Currency != l.currency) {
