@@ -3,10 +3,13 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
 
 const refundRun = "refund --of-reference run-97 --account ann "
@@ -89,4 +92,19 @@ func TestARunThatUsedUpTooManyGrantsIsRefundedInParts(t *testing.T) {
 	s.says(refundRun+"--id ticket-1", "would refill more grants", "one by one", "not is revoked")
 	s.do("refund step-0", "debit ann 1.00")
 	s.says(refundRun+"--id ticket-1 -o json", `"amount": "64.00"`)
+}
+
+// Another job's debt lies between those of any two steps.
+func TestThePreviewOfAScatteredRunSaysThatItEstimates(t *testing.T) {
+	m, s := startMember(t)
+	ops := []*ballastv1.Operation{fakes.Op("floor", &ballastv1.SetLimits{Account: "ann", Floor: new(int64(-5000))})}
+	for step := range 1001 {
+		debit := fakes.Op(fmt.Sprint("step-", step), &ballastv1.Debit{Account: "ann", Amount: 1})
+		debit.Reference = "run-97"
+		ops = append(ops, debit, fakes.Op(fmt.Sprint("other-", step), &ballastv1.Debit{Account: "ann", Amount: 1}))
+	}
+	m.Submit(t, strings.TrimSpace(strings.Repeat("APPLIED ", len(ops))), ops...)
+	s.says(refundRun+"--id ticket --dry-run", "10.01", "are estimates")
+	s.says(refundRun+"--id ticket --dry-run -o json", `"estimated": true`)
+	s.says(refundRun+"--id ticket -o json", `"amount": "10.01"`, "not estimated")
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/callername"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 func TestOneFormRefundsARun(t *testing.T) {
@@ -72,4 +73,26 @@ func (s *site) idOf(sequence uint64) string {
 	e, err := s.client.Entry(s.t.Context(), sequence)
 	must(s.t, err)
 	return e.GetOperationId()
+}
+
+// Another job's debt lies between those of any two steps.
+func TestTheFormOfAScatteredRunSaysThatItEstimates(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.do(client.NewDebit("ann", 10000))
+	s.signInAs("eve")
+	const path = "refund-reference?account=ann&reference=run-97"
+	charge := func(steps int) {
+		var ops []*ballastv1.Operation
+		for range steps {
+			ops = append(ops, client.NewCharge("ann", 1, client.WithReference("run-97")), client.NewCharge("ann", 1))
+		}
+		_, err := s.client.Submit(t.Context(), ops...)
+		must(t, err)
+	}
+	charge(500)
+	charge(500)
+	s.read(path, "Refund 10.00 USD", "!estimates")
+	charge(1)
+	s.read(path, "Refund 10.01 USD", "are estimates for so long a run")
 }
