@@ -190,7 +190,25 @@ func TestReviewKnowsOfMoneyThatGoesBack(t *testing.T) {
 	s.signInAs("eve")
 	form := fmt.Sprintf("refund?account=acme&entry=%d&reason=outage&review=yes&amount=100", charge)
 	review := s.read(form, "100.00 → 100.00", "100.00 USD of it is revoked at once", "of the price is booked as returned", "!lost at once")
-	s.send("refund", fieldsOf(review), 200, "Available 100.00")
+	s.send("refund", fieldsOf(review), 200, "Available 100.00", "100.00 USD of it is revoked at once", "of the price is booked as returned")
+}
+
+func TestReceiptOfARunNamesTheMoneyThatGoesBack(t *testing.T) {
+	s := open(t)
+	s.customer("acme")
+	plan := func(amount, price int64, options ...client.OpOption) {
+		terms := client.Allowance{Amount: amount, Every: client.Year}
+		s.do(client.NewSetAllowance("acme", terms, append(options, client.WithPrice(price, ""))...))
+	}
+	plan(40_000, 4000)
+	run := client.WithReference("run")
+	s.do(client.NewDebit("acme", 20_000, run), client.NewDebit("acme", 20_000, run))
+	plan(100, 10, client.WithProrate())
+	s.signInAs("eve")
+	form := fieldsOf(s.read("refund-reference?account=acme&reference=run"), "reason", "It failed")
+	for _, done := range []string{"Done. 400.00 USD", "This was done already"} {
+		s.send("refund-reference", form, 200, done, "of it is revoked at once", "of the price is booked as returned")
+	}
 }
 
 // If the cluster gives no answer, the page offers the same form again, and no new one.

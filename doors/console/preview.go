@@ -2,6 +2,8 @@ package console
 
 import (
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/issuetime"
@@ -43,7 +45,8 @@ func (f *form) preview(v *pageRequest, ops []*ballastv1.Operation) error {
 
 // describeReturn says what becomes of the credit that refunds or a release give back.
 func describeReturn(text func(int64) string, scale uint32, results ...*ballastv1.Result) (effects []string) {
-	var lost int64
+	var lost, revoked int64
+	returned := map[string]int64{} // by currency
 	for _, result := range results {
 		lost += result.GetEffect().GetExpired()
 		for _, change := range result.GetEffect().GetChanges() {
@@ -51,15 +54,19 @@ func describeReturn(text func(int64) string, scale uint32, results ...*ballastv1
 				lost += change.GetRevoked()
 				continue
 			}
-			money := activity.Plain.Money(change.GetRefund(), change.GetCurrency(), scale)
-			if change.GetCurrency() == "" {
-				money = text(change.GetRefund())
-			}
-			if change.GetRevoked() != 0 {
-				effects = append(effects, text(change.GetRevoked())+" of it is revoked at once, because its plan was reduced or its grant revoked.")
-			}
-			effects = append(effects, money+" of the price is booked as returned. Refund that money with your payment processor.")
+			revoked += change.GetRevoked()
+			returned[change.GetCurrency()] += change.GetRefund()
 		}
+	}
+	if revoked != 0 {
+		effects = append(effects, text(revoked)+" of it is revoked at once, because its plan was reduced or its grant revoked.")
+	}
+	for _, currency := range slices.Sorted(maps.Keys(returned)) {
+		money := activity.Plain.Money(returned[currency], currency, scale)
+		if currency == "" {
+			money = text(returned[currency])
+		}
+		effects = append(effects, money+" of the price is booked as returned. Refund that money once, with your payment processor.")
 	}
 	if lost > 0 {
 		effects = append(effects, text(lost)+" of it came from grants that have ended or were reduced, and is lost at once. "+

@@ -89,7 +89,26 @@ func (v *pageRequest) describeRefunds(page *customer, e *ballastv1.Entry) (err e
 	}
 	done.Text = totals.join("%s was refunded to %s.", " ")
 	done.Several = len(refunds) > 1
+	results, err := v.resultsOf(refunds)
+	v.omit("What became of the refunded credit", err)
+	done.Text = strings.Join(append([]string{done.Text}, describeReturn(v.moneyOf(e), e.GetScale(), results...)...), " ")
 	return nil
+}
+
+// resultsOf returns the answers to the refunds that gave credit back to grants. Only an answer
+// tells of credit that was lost at once, and of money to return.
+func (v *pageRequest) resultsOf(refunds []*ballastv1.Entry) (results []*ballastv1.Result, _ error) {
+	for _, refund := range refunds {
+		if len(refund.GetParts()) == 0 {
+			continue
+		}
+		answer, err := v.client.Operation(v.ctx, refund.GetOperationId())
+		if err != nil {
+			return nil, err
+		}
+		results = append(results, answer.GetResult())
+	}
+	return results, nil
 }
 
 // readReferenceRefund returns the reversals that the refund of a reference has made, up to its

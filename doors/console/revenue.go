@@ -40,7 +40,7 @@ var revenueMeanings = map[string]string{
 	"returned":                 "money that went back to them",
 	"transferred in":           "money from other customers, and balances from another system",
 	"added by spending grants": "free or discounted credit that paid for a transfer",
-	"change in receivable":     "use on credit, less what was paid of it",
+	"change in receivable":     "use on credit and debt brought over, less what was paid of it",
 	"deferred at close":        "what customers had paid for their credit at the end",
 	"receivable at close":      "what customers owe for use",
 	"owed for chargebacks":     "what customers owe for disputed payments; earned when it is paid",
