@@ -86,7 +86,10 @@ func emptyPools() {
 // connect returns a client with one link, which leads to m.
 func (m *modelLeader) connect(t *testing.T, options ...Option) *Client {
 	emptyPools()
-	t.Cleanup(emptyPools)
+	t.Cleanup(func() {
+		synctest.Wait() // the calls that Close has ended return to the pool
+		emptyPools()
+	})
 	const endpoint = "127.0.0.1:1" // never dialed
 	c, err := New([]string{endpoint}, append(options, WithoutFallbacks())...)
 	if err != nil {

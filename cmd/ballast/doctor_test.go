@@ -67,7 +67,7 @@ func TestDoctor(t *testing.T) {
 		t.Errorf("exit %d, %s", r.code, r.err)
 	}
 	for _, want := range []string{
-		"WARNING (alone): one voter", "do:     add two more", "do not: expect it to survive",
+		"WARNING (alone): there is only one voter", "do:     run an archive", "do not: keep the archive",
 		"CRITICAL (node-1, unreachable): it cannot reach node-2: member address b:1 (connection refused)",
 		"see:    docs/runbooks/", "1 of 1 members answered, 1 examined themselves", "highest severity: critical",
 	} {

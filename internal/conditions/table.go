@@ -110,7 +110,8 @@ var (
 		"remove that cause, or wait for the voters that start or catch up", "do not stop, upgrade or remove a needed voter before that")
 	Alone = define("alone", Warning, "", "",
 		"one voter, and no other member; only a note while an archiver is up to date",
-		"to survive a failure, add two more members (operating/one-host.md)", "do not keep the archive on the member's own disk")
+		"to survive a failure, add two more members: ballast members add HOST:PORT, or with a plan as in docs/operating/one-host.md",
+		"do not keep the archive on the member's own disk")
 	TwoVoters = define("two-voters", Warning, "", "",
 		"both voters are needed",
 		"add a third: ballast members add HOST:PORT", "do not remove one of them: only one copy of the data would be left")

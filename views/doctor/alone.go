@@ -19,7 +19,7 @@ func (c *diagnosis) alone() Finding {
 	target, archiver := c.bestArchiver()
 	if archiver == nil {
 		return conditions.Alone.New("%s. No archiver is working, so a lost disk would cost all data that no backup or archive has", outage).
-			Advise("run an archive (operating/archive.md), or add two more members")
+			Advise("run an archive (docs/operating/archive.md); %s", conditions.Alone.Do)
 	}
 	place := ", if the archive is on another machine"
 	if !strings.Contains(target, "://") {
