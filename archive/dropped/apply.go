@@ -134,7 +134,7 @@ func (a *applier) applyUnit(ctx context.Context, unit []*Item) error {
 		ops[i] = sameEffect(item)
 		ops[i].Linked = i+1 < len(missing)
 		a.refuseIfOutdated(item)
-		a.refuseIfPlanIsLost(item)
+		a.refuseIfCreditIsLost(item)
 		if err := a.translate(ctx, item, ops[i]); err != nil {
 			return err
 		}
@@ -167,11 +167,21 @@ func (a *applier) applyUnit(ctx context.Context, unit []*Item) error {
 	return nil
 }
 
-// refuseIfPlanIsLost refuses an item that an allowance may have paid for, while the cluster lacks
-// that allowance. The customer's own money would pay instead.
-func (a *applier) refuseIfPlanIsLost(item *Item) {
+// refuseIfCreditIsLost refuses an item that an allowance or a grant may have paid for, while that
+// one is NotRebuilt. The customer's own money would pay instead.
+func (a *applier) refuseIfCreditIsLost(item *Item) {
+	parts := a.drawn(item.Entry)
+	if activity.BeginsCharge(item.Entry) { // if its hold is refused, it debits
+		parts = slices.Concat(parts, item.Entry.GetParts())
+	}
+	for _, part := range parts {
+		made := a.oldEntry(part.GetFirstSequence())
+		if kindOf(made) == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED && a.Items[made.GetSequence()-a.Shared-1].Status == NotRebuilt {
+			item.set(Refused, "the grant %q has paid for it: first enter that operation, or leave it out", made.GetOperationId())
+		}
+	}
 	plan, isLost := a.lostPlans[cmp.Or(item.Entry.GetPayer(), activity.AccountOf(item.Entry))]
-	if isLost && len(a.drawn(item.Entry)) > 0 {
+	if isLost && len(parts) > 0 {
 		item.set(Refused, "the allowance of %q may have paid for it: first enter that operation, or leave it out", plan)
 	}
 }

@@ -10,17 +10,20 @@ import (
 
 // joinRefunds rebuilds a refund that has two entries as one operation. Its first entry alone would
 // use up the id, so the caller's retry could not bring the rest.
-func (l *Loss) joinRefunds(ctx context.Context, cluster entries) (err error) {
-	for _, item := range l.Items {
-		if !item.rebuilt || item.refundEnd == nil {
+func (l *Loss) joinRefunds(ctx context.Context, cluster entries) error {
+	for i, item := range l.Items {
+		if !item.rebuilt || item.Operation.GetReverse() == nil {
 			continue
 		}
-		charge := l.oldEntry(item.Entry.GetReversedSequence())
-		if charge == nil {
-			charge, err = cluster.Entry(ctx, item.Entry.GetReversedSequence())
-			if err != nil && !errors.Is(err, client.ErrExpired) {
+		if item.refundEnd == nil {
+			if err := l.holdBackHalfRefund(ctx, cluster, i); err != nil {
 				return err
 			}
+			continue
+		}
+		charge, err := l.anyEntry(ctx, cluster, item.Entry.GetReversedSequence())
+		if err != nil {
+			return err
 		}
 		if charge.GetOperationId() == "" {
 			item.holdBack("it is a refund with two entries, and the charge's entry is gone: " + byHand)
@@ -32,6 +35,35 @@ func (l *Loss) joinRefunds(ctx context.Context, cluster entries) (err error) {
 		item.refundEnd.set(Automatic, "")
 	}
 	return nil
+}
+
+// holdBackHalfRefund holds back the reversal of an overrun if the entry after it is not known. That
+// one may have refunded the capture too.
+func (l *Loss) holdBackHalfRefund(ctx context.Context, cluster entries, i int) error {
+	item, isCut := l.Items[i], l.endsInTables || l.Old.Damage.EndUnknown
+	if i+1 < len(l.Items) {
+		isCut = l.Items[i+1].Status == Unreadable
+	}
+	if !isCut || item.Entry.GetReversedSequence() < 2 {
+		return nil
+	}
+	capture, err := l.anyEntry(ctx, cluster, item.Entry.GetReversedSequence()-1)
+	if capture.GetExcess() > 0 {
+		item.holdBack("it may be only the first of a refund's two entries: " + byHand)
+	}
+	return err
+}
+
+// anyEntry returns a dropped or a shared entry, or nil if it has expired.
+func (l *Loss) anyEntry(ctx context.Context, cluster entries, sequence uint64) (*ballastv1.Entry, error) {
+	if sequence > l.Shared {
+		return l.oldEntry(sequence), nil
+	}
+	e, err := cluster.Entry(ctx, sequence)
+	if errors.Is(err, client.ErrExpired) {
+		return nil, nil
+	}
+	return e, err
 }
 
 // allowParts lets a rebuilt reversal follow earlier ones, since its entry does not show in_parts. A

@@ -70,3 +70,35 @@ func TestCashDoesNotPayForAPlanThatIsNotRebuilt(t *testing.T) {
 		t.Errorf("the debit is %s, and it sends %v", use.Status, a.queue)
 	}
 }
+
+func TestARefundWaitsIfTheSourceMayLackItsSecondEntry(t *testing.T) {
+	for excess, want := range map[int64]Status{0: Missing, 5: NotRebuilt} {
+		a := fromTables(t, "c",
+			&ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED, OperationId: "job", Amount: 7, Excess: excess},
+			&ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_DEBIT, OperationId: "job", Amount: 5},
+			reversalOf(3, "refund", 5))
+		a.endsInTables = true
+		if err := a.joinRefunds(t.Context(), lettered("c")); err != nil || a.Items[2].Status != want {
+			t.Errorf("after a capture with the excess %d, the refund is %s: %v", excess, a.Items[2].Status, err)
+		}
+	}
+}
+
+func TestCashDoesNotPayForAChargeWhoseCreditIsNotRebuilt(t *testing.T) {
+	for _, credit := range []*ballastv1.Entry{
+		{Kind: ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET, OperationId: "plan", CreditAccount: "ann", Allowance: &ballastv1.SetAllowance{}},
+		{Kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, OperationId: "pack", CreditAccount: "ann", Amount: 20},
+	} {
+		a := fromTables(t, "c", credit, &ballastv1.Entry{
+			Kind: ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED, OperationId: "job/charge", DebitAccount: "ann", CreditAccount: "@usd/debits",
+			Amount: 15, Uncharged: new(int64(0)), Parts: []*ballastv1.GrantPart{{Amount: 15, FirstSequence: 2}},
+		})
+		a.Items[0].holdBack("a part of its group is missing")
+		if err := a.applyUnit(t.Context(), a.Items[:1]); err != nil {
+			t.Fatal(err)
+		}
+		if a.refuseIfCreditIsLost(a.Items[1]); a.Items[1].Status != Refused {
+			t.Errorf("without the %s, the charge is %s", credit.GetOperationId(), a.Items[1].Status)
+		}
+	}
+}
