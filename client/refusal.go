@@ -157,7 +157,8 @@ var (
 	// ErrTopUpTooSmall: the policy needs more than three top-ups in a row, and states no limit.
 	ErrTopUpTooSmall = reason(ballastv1.ResultCode_RESULT_CODE_TOP_UP_TOO_SMALL)
 
-	// ErrConflict: the id was used before for another operation.
+	// ErrConflict: the id was used before for another operation. After a restore, even an exact
+	// retry can get it: take that as done, and use no new id.
 	ErrConflict = reason(ballastv1.ResultCode_RESULT_CODE_CONFLICT)
 	// ErrSuperseded: a later attempt of this operation is known.
 	ErrSuperseded = reason(ballastv1.ResultCode_RESULT_CODE_SUPERSEDED)

@@ -20,6 +20,7 @@ func TestSameCommandAgain(t *testing.T) {
 	other := s.run("debit", "alice", "6", "--id", "invoice-17")
 	for _, want := range []string{
 		`the id "invoice-17" was used before for another operation: debit of 5.00 from alice, at 2023-11-14 22:13:20 UTC`, "give it a new --id",
+		"take it as done, and use no new id",
 	} {
 		if other.code != cli.ExitFailed || !strings.Contains(other.err, want) {
 			t.Errorf("exit %d, %q is missing:\n%s", other.code, want, other.err)

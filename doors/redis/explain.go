@@ -104,8 +104,8 @@ func (c *session) refusal(ctx context.Context, op *ballastv1.Operation, r *balla
 	case isTransient(err):
 		return fmt.Sprintf("%s The id %s took effect before. Nothing moved now.", word, op.GetId())
 	case r.GetSequence() != 0:
-		return fmt.Sprintf("%s The id %s took effect before, for another change. Nothing moved now. Another change needs another id.",
-			word, op.GetId())
+		return fmt.Sprintf("%s The id %s took effect before, for another change. Nothing moved now. %s. Another change needs another id.",
+			word, op.GetId(), opinfo.RetryAfterRestore)
 	default:
 		return fmt.Sprintf("%s The id %s was refused before, for another change. Nothing moved. Another change needs another id.",
 			word, op.GetId())

@@ -36,6 +36,10 @@ const (
 		"attempt with the same [hold], so that the job is booked only once"
 )
 
+// RetryAfterRestore is a part of the advice for each conflict with an operation that took effect.
+// One that was rebuilt from its entry may differ from what its caller sent, and nothing marks it.
+const RetryAfterRestore = "After a restore, even an exact retry can get this answer: take it as done, and use no new id"
+
 var paymentNotKept = variant{when: isKind[ballastv1.Chargeback], cause: "there is no {subject} in the history that is kept"}
 
 // refusals has a row for each result code but APPLIED.
@@ -51,6 +55,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		}, {
 			when:   isKind[ballastv1.Charge],
 			remedy: "A job is charged once, so a retry must ask for the same. To see what was booked: [find]",
+		}, {
+			when: func(_ *ballastv1.Operation, r *ballastv1.Result) bool { return r.GetSequence() != 0 },
+			remedy: "A retry needs the same [reference], [code] and [event_time] too. " + RetryAfterRestore +
+				". If this is a different change, give it a new [id]",
 		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_SUPERSEDED: {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opid"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -29,7 +30,8 @@ func (r *Refused) ExplainReference(refund *ballastv1.ReferenceRefund) (cause, re
 		}
 	case ballastv1.ResultCode_RESULT_CODE_CONFLICT:
 		if refund.GetRefusedEntry() == 0 {
-			return why.Cause, "Nothing was refunded. A repeat must be the same as the first call. For another refund, use a new id."
+			return why.Cause, "Nothing was refunded. A repeat must be the same as the first call. " + opinfo.RetryAfterRestore +
+				". For another refund, use a new id."
 		}
 		why.Cause = fmt.Sprintf("another operation has used the id %q", opid.OfRefund(refund.GetOperation(), refund.GetRefusedEntry()))
 		advice = " Refund the rest with a new id."
