@@ -16,6 +16,9 @@ import (
 // batch is what one transaction writes: entries in order, and the resulting changes to ledgers,
 // accounts, holds, top-ups and grants.
 type batch struct {
+	// before is written first, in the same transaction.
+	before *batch
+
 	to      client.Position
 	logTime int64
 	entries [][]any // rows of the table
@@ -96,6 +99,15 @@ func newBatch(from client.Position) *batch {
 func (b *batch) full(e *ballastv1.Entry) bool {
 	h := b.byHold[e.GetHold().GetId()]
 	return h != nil && h.state != holdOpen
+}
+
+// continuedAfter ends a batch in the middle of a feed's part, and returns the next one. Both share
+// a transaction, because only a part's end has a link, by which a sink notices a restore.
+func (b *batch) continuedAfter(sequence uint64) *batch {
+	b.to = client.Position{Sequence: sequence}
+	next := newBatch(b.to)
+	next.before = b
+	return next
 }
 
 // add adds the next entry.

@@ -26,6 +26,8 @@ var (
 	ErrOtherVersion = errors.New("the tables have a different schema version")
 	// ErrOtherCluster means that the tables show another cluster.
 	ErrOtherCluster = errors.New("the tables hold data from another cluster")
+	// ErrOtherHistory means that the tables have this cluster's id, but other entries.
+	ErrOtherHistory = errors.New("the tables have entries that this cluster lacks, as after a restore")
 	// ErrOtherSink means that another process writes these tables.
 	ErrOtherSink = errors.New("another sink writes these tables")
 	// ErrEncoding means that the database cannot store every name.
@@ -129,7 +131,8 @@ func (d *database) checkAndReadPosition(ctx context.Context, tx pgx.Tx, c *Confi
 		return fmt.Errorf("%w: expected %d, but schema %s has %d: use the version of Ballast that created the tables, or another schema",
 			ErrOtherVersion, SchemaVersion, d.schema, version)
 	case cluster != c.ClusterID:
-		return fmt.Errorf("%w: schema %s belongs to cluster %s, but this is cluster %s: use another schema or database",
+		return fmt.Errorf("%w: schema %s belongs to cluster %s, but this is cluster %s: use another schema or database. "+
+			"If this cluster was restored to replace that one, keep the tables, and give them to ballast cluster finish-restore",
 			ErrOtherCluster, d.schema, cluster, c.ClusterID)
 	}
 	d.at = client.Position{Sequence: uint64(sequence), Link: uint64(link)} // bit for bit what was written
@@ -260,7 +263,9 @@ func passing(err error) bool {
 	default: // a standby, or a transaction that the server's own time limits ended
 		return slices.Contains([]string{"25006", "25P03", "25P04"}, code)
 	}
-	for _, lasting := range []error{ErrNoSchema, ErrOtherVersion, ErrOtherCluster, ErrEncoding, ErrPoolMode, ErrRows, opinfo.ErrNewerKind} {
+	for _, lasting := range []error{
+		ErrNoSchema, ErrOtherVersion, ErrOtherCluster, ErrOtherHistory, ErrEncoding, ErrPoolMode, ErrRows, opinfo.ErrNewerKind,
+	} {
 		if errors.Is(err, lasting) {
 			return false
 		}

@@ -234,11 +234,7 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 		}
 		for _, e := range part.GetEntries() {
 			if b.full(e) {
-				// In the middle of a part: its link is neither sent nor compared.
-				b.to = client.Position{Sequence: e.GetSequence() - 1}
-				if b, err = s.commit(ctx, d, b); err != nil {
-					return err
-				}
+				b = b.continuedAfter(e.GetSequence() - 1)
 			}
 			if err := b.add(e); err != nil {
 				return err
@@ -249,7 +245,7 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 		caughtUp := part.GetSequence() >= part.GetNewestSequence()
 		if len(b.entries) == 0 {
 			err = d.verify(ctx, s.config.Timeout)
-		} else if caughtUp || len(b.entries) >= s.config.Batch {
+		} else if caughtUp || len(b.entries) >= s.config.Batch || b.before != nil {
 			b, err = s.commit(ctx, d, b)
 		}
 		if err == nil && len(b.entries) == 0 { // the tables have the ledgers of all entries so far
@@ -299,8 +295,8 @@ func explained(err error, d *database) error {
 	if !errors.As(err, &status) || status.Reason != ballastv1.Reason_REASON_OTHER_HISTORY {
 		return fmt.Errorf("the feed cannot continue after entry %d, the last entry in schema %s: %w", d.at.Sequence, d.schema, err)
 	}
-	return fmt.Errorf("%w: the feed cannot continue after entry %d, the last entry in schema %s: %w. After a restore, these tables "+
-		"may have the only copy of the last entries: give them to ballast cluster finish-restore. Otherwise create the tables again "+
-		"(--create) in another schema",
-		ErrOtherCluster, d.at.Sequence, d.schema, err)
+	return fmt.Errorf("%w. Keep the tables, and give them to ballast cluster finish-restore: they may have the only copy of those "+
+		"entries. If there was no restore, create the tables again (--create) in another schema. "+
+		"The feed cannot continue after entry %d, the last entry in schema %s: %w",
+		ErrOtherHistory, d.at.Sequence, d.schema, err)
 }

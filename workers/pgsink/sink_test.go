@@ -255,7 +255,7 @@ func TestRefusalsOfTheSink(t *testing.T) {
 	b.breaks = 1
 	want("expired", Run(t.Context(), b, c), nil, "the oldest entry that is kept is 7")
 	pgtest.Do(t, connect, "UPDATE ballast.position SET link = link + 1")
-	want("another history", Run(t.Context(), b, c), ErrOtherCluster, "create the tables again")
+	want("another history", Run(t.Context(), b, c), ErrOtherHistory, "finish-restore")
 	pgtest.Do(t, connect, "UPDATE ballast.position SET link = link - 1, schema_version = 1")
 	want("another version", Run(t.Context(), b, c), ErrOtherVersion, "expected 8")
 	pgtest.Do(t, connect, "UPDATE ballast.position SET schema_version = 8",

@@ -30,6 +30,8 @@ type Tables struct {
 	history string
 	// version is the newest schema version whose columns all rows have.
 	version int
+	// place tells their server and database from others, whatever the connection string is.
+	place string
 }
 
 // OpenTables reads the position of tables of any version. It uses Connect, Schema and Timeout of c.
@@ -53,8 +55,9 @@ func (t *Tables) readPosition(ctx context.Context) error {
 	var sequence int64
 	var pending []string
 	const query = `SELECT schema_version, cluster_id::text, sequence, log_time_ns,
+		extract(epoch FROM pg_postmaster_start_time()) || ' ' || current_database(),
 		ARRAY(SELECT key FROM jsonb_each(jsonb_strip_nulls(to_jsonb(p)))) FROM %s.position p`
-	err := t.d.conn.QueryRow(ctx, t.d.in(query), pgx.QueryExecModeExec).Scan(&t.version, &t.Cluster, &sequence, &t.LogTime, &pending)
+	err := t.d.conn.QueryRow(ctx, t.d.in(query), pgx.QueryExecModeExec).Scan(&t.version, &t.Cluster, &sequence, &t.LogTime, &t.place, &pending)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
 		return nil
@@ -69,6 +72,11 @@ func (t *Tables) readPosition(ctx context.Context) error {
 	t.d.at = client.Position{Sequence: uint64(sequence)}
 	t.version = min(t.version, versionBefore(pending))
 	return nil
+}
+
+// Same reports whether other is a second session with the same tables, unless they are empty.
+func (t *Tables) Same(other *Tables) bool {
+	return t.place != "" && t.place == other.place && t.d.schema == other.d.schema
 }
 
 // Close ends the session, and with it the lock.

@@ -22,3 +22,12 @@ func TestALockNoticesAnotherEntryWithTheSameNumber(t *testing.T) {
 		t.Errorf("got %v, want %v", err, ErrOtherSink)
 	}
 }
+
+// Without a link, a sink that had stopped there would not notice a restore.
+func TestEveryStoredPositionHasALink(t *testing.T) {
+	c := configOf(pgtest.Start(t).Database(t, "books"), "ballast")
+	testcheck.Must(t, Create(t.Context(), &c))
+	pgtest.Do(t, c.Connect, "ALTER TABLE ballast.position ADD CHECK (sequence = 0 OR link <> 0)")
+	testcheck.Must(t, Run(t.Context(), newBook(1).grow(2000), c))
+	checkWhole(t, c.Connect)
+}

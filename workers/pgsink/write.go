@@ -16,13 +16,10 @@ func (d *database) write(ctx context.Context, b *batch) error {
 		if err := d.unmoved(tx.QueryRow(ctx, d.in("SELECT sequence FROM %s.position FOR UPDATE"))); err != nil {
 			return err
 		}
-		err := runSteps(ctx, tx, b, d.insertLedgers, d.insertAccounts, d.updateAccounts, d.insertHolds, d.updateHolds,
-			d.insertTopUps, d.updateTopUps, d.insertGrants, d.updateGrants, d.insertParts, d.sendStatements, d.insertEntries,
-			d.inheritCodes, d.updateLabels)
-		if err != nil {
+		if err := d.writeRows(ctx, tx, b); err != nil {
 			return err
 		}
-		_, err = tx.Exec(ctx, d.in("UPDATE %s.position SET sequence = $1, link = $2, log_time_ns = greatest(log_time_ns, $3)"),
+		_, err := tx.Exec(ctx, d.in("UPDATE %s.position SET sequence = $1, link = $2, log_time_ns = greatest(log_time_ns, $3)"),
 			int64(b.to.Sequence), int64(b.to.Link), b.logTime) // bit for bit
 		return err
 	})
@@ -31,6 +28,18 @@ func (d *database) write(ctx context.Context, b *batch) error {
 	}
 	d.at = b.to
 	return nil
+}
+
+// writeRows writes the rows of a batch, after those of the batches before it.
+func (d *database) writeRows(ctx context.Context, tx pgx.Tx, b *batch) error {
+	if b.before != nil {
+		if err := d.writeRows(ctx, tx, b.before); err != nil {
+			return err
+		}
+	}
+	return runSteps(ctx, tx, b, d.insertLedgers, d.insertAccounts, d.updateAccounts, d.insertHolds, d.updateHolds,
+		d.insertTopUps, d.updateTopUps, d.insertGrants, d.updateGrants, d.insertParts, d.sendStatements, d.insertEntries,
+		d.inheritCodes, d.updateLabels)
 }
 
 func runSteps(ctx context.Context, tx pgx.Tx, b *batch, steps ...func(context.Context, pgx.Tx, *batch) error) error {

@@ -118,7 +118,7 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config pgsink.Co
 		}
 	}
 	if err := pgsink.RunWorker(ctx, c, heartbeat, config, workers.Worker{Certificate: a.Cert, State: monitor.State}); err != nil {
-		if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, pgsink.ErrOtherCluster) {
+		if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, pgsink.ErrOtherHistory) {
 			return cli.CodeError{Code: cli.ExitUnavailable, Err: err}
 		}
 		return cli.CodeError{Code: cli.ExitFailed, Err: err}
