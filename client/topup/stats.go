@@ -16,6 +16,8 @@ type Stats struct {
 	InFlight int `json:"in_flight"`
 	// Heard is when the store last answered a request for leases.
 	Heard time.Time `json:"heard,omitzero"`
+	// Settled is when the store last recorded that a card was charged or declined.
+	Settled time.Time `json:"settled,omitzero"`
 	// Errors counts the calls of the store and of the processor that failed. LastError is the
 	// newest.
 	Errors      uint64    `json:"errors"`
@@ -50,8 +52,10 @@ func (s *Stats) addSettlement(status Status) {
 	switch status {
 	case Succeeded:
 		s.Succeeded++
+		s.Settled = time.Now()
 	case Declined:
 		s.Declined++
+		s.Settled = time.Now()
 	default:
 		s.Unknown++
 	}

@@ -8,16 +8,17 @@ import (
 	"github.com/ballastdb/ballast/workers"
 )
 
-// errorLasts is how long an error counts as the worker's problem. A top-up that has failed is not
-// tried again at once.
+// errorLasts is how long an error counts as the worker's problem, unless a top-up is settled
+// after it. A top-up that has failed is not tried again at once.
 const errorLasts = 2 * time.Minute
 
-func (w *Worker) state() (state workers.State) {
-	s := w.worker.Stats()
+func (w *Worker) state() workers.State { return stateOf(w.worker.Stats()) }
+
+func stateOf(s topup.Stats) (state workers.State) {
 	if !s.Heard.IsZero() {
 		state.Lag = time.Since(s.Heard)
 	}
-	if time.Since(s.LastErrorAt) < errorLasts {
+	if time.Since(s.LastErrorAt) < errorLasts && !s.Settled.After(s.LastErrorAt) {
 		state.Problem = s.LastError
 	}
 	return state

@@ -21,3 +21,13 @@ func TestAPingHasAsMuchTimeAsAHandler(t *testing.T) {
 		t.Errorf("a ping has %s: %v", processor.allowed, err)
 	}
 }
+
+func TestASettledTopUpEndsAProblem(t *testing.T) {
+	failed := time.Now()
+	for settled, want := range map[time.Duration]string{-time.Second: "connection refused", time.Second: ""} {
+		stats := topup.Stats{LastError: "connection refused", LastErrorAt: failed, Settled: failed.Add(settled)}
+		if got := stateOf(stats).Problem; got != want {
+			t.Errorf("with a settlement %s after the error, the problem is %q", settled, got)
+		}
+	}
+}
