@@ -212,7 +212,7 @@ var (
 		"do not wait for grants to expire: what expires or is used never gives room back")
 	WorkersWait = define("workers-wait", Note, "restore-from-backup.md", "BallastWorkersWait",
 		"top-ups and webhooks wait, because the cluster was restored under another id",
-		"if it replaces production, run ballast token confirm --allow-workers",
+		"if it replaces production, run ballast cluster finish-restore, or if you have, ballast token confirm --allow-workers",
 		"do not allow them in a copy whose workers reach real cards or receivers")
 	PricedTopUpsWait = define("priced-top-ups-wait", Warning, "", "BallastCondition",
 		"a top-up with a price is due, and no worker has asked for such top-ups in the last minute",

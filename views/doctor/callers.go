@@ -30,7 +30,7 @@ func checkCallers(c *diagnosis) {
 	for _, w := range c.Callers.Workers.GetWorkers() {
 		active := slices.ContainsFunc(w.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return !p.GetStandby() })
 		if !active && !c.Callers.Workers.GetIncomplete() {
-			c.add(workerDown(w))
+			c.add(c.afterRestore(workerDown(w)))
 		}
 		for _, p := range w.GetProcesses() {
 			c.process(w, p)
@@ -41,6 +41,15 @@ func checkCallers(c *diagnosis) {
 			c.add(tokenEnding(t, c.At))
 		}
 	}
+}
+
+// afterRestore adds to the advice for a worker that is down. The cluster does not know whether its
+// restore was finished, and a worker that starts too early may charge a card twice.
+func (c *diagnosis) afterRestore(f Finding) Finding {
+	if c.Callers.Precautions.GetOrigin() == "" {
+		return f
+	}
+	return f.Advise("this cluster was restored or recovered, so first run ballast cluster finish-restore, unless you have; then %s", f.Do)
 }
 
 func workerDown(w *ballastv1.Worker) Finding {

@@ -51,3 +51,14 @@ func TestASinkOfAnUnknownKindMayRunAnyVersion(t *testing.T) {
 		t.Errorf("%+v", c.found)
 	}
 }
+
+func TestAWorkerThatIsDownAfterARestoreWaitsForItsFinish(t *testing.T) {
+	for origin, want := range map[string]bool{"": false, "old": true} {
+		e := well()
+		e.Callers.Workers = &ballastv1.ListWorkersResponse{Workers: []*ballastv1.Worker{{Kind: "postgres", Name: "books"}}}
+		e.Callers.Precautions = &ballastv1.GetPrecautionsResponse{Origin: origin}
+		if found := judge(e); len(found) != 1 || strings.Contains(found[0].Do, "finish-restore") != want {
+			t.Errorf("with the origin %q, it finds %v", origin, found)
+		}
+	}
+}
