@@ -119,7 +119,8 @@ func describeJoined(j *offline.Join, into string) string {
 	if j.Doubt != "" {
 		text.WriteString("They begin a new recovery epoch.\n" +
 			"Before callers return, get back what the cluster lacks (docs/operating/dropped.md):\n" +
-			"  ballast dropped apply OLD_DATA_DIR --all\n")
+			"  ballast cluster finish-restore OLD_DATA_DIR --all\n" +
+			"Add --postgres if you have a sink, and --processor and --secret-file if you have top-ups.\n")
 	}
 	return text.String()
 }

@@ -245,7 +245,8 @@ func (t *recoveryText) sayAfterRecovery(done offline.Done) {
 	}
 	t.say("3. before callers and top-up workers come back, get back what can be found, also the payments of cards:")
 	t.say("   ballast cluster finish-restore %s --all --processor URL", activity.ShellWord(source))
-	t.say("   URL is that of your top-up workers. If you have none, give no --processor. Add --postgres with your sink's database.")
+	t.say("   URL is that of your top-up workers; add --secret-file with their secret. If you have none, give no --processor.")
+	t.say("   Add --postgres with your sink's database.")
 }
 
 func (t *recoveryText) sayAfterSetAside(start string) {

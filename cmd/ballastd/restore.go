@@ -242,7 +242,8 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 	}
 	say("If you have old members' data directories, name them too, because they may be newer.")
 	if !next.forPlan {
-		say("Add --processor with the URL of your top-up workers, and --postgres with your sink's database.")
+		say("Add --processor and --secret-file with the URL and the secret that your top-up workers use, " +
+			"and --postgres with your sink's database.")
 	}
 	if r.WorkersWait {
 		say("This cluster may be a copy, so it charges no card and sends no webhook. The command above asks whether it replaces " +

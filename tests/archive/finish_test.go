@@ -113,6 +113,8 @@ func TestTheTablesBringBackWhatTheArchiveLacks(t *testing.T) {
 	line := finishLine(b.target, "--postgres", b.database, "--processor", b.cards.url)
 	before := b.standing() + b.dump(b.database, "ballast", "")
 	b.run(2, finishLine(b.target, "--postgres", b.database, "--yes"), "--processor")
+	b.run(2, append(line, "--secret-file", filepath.Join(t.TempDir(), "none")), "that your top-up workers sign with")
+	b.run(0, append(line, "--dry-run"), "In a drill")
 	b.run(2, append(line, "--whole", "--yes"), "--whole needs")
 	b.run(0, append(line, "--dry-run"), "usd: transfer: 1, for 0.13 in all", "rewind the tables billing.ballast")
 	b.run(1, line, "nothing was done")
@@ -120,11 +122,16 @@ func TestTheTablesBringBackWhatTheArchiveLacks(t *testing.T) {
 		t.Fatal("something was changed without a yes")
 	}
 
-	said := b.answer("y\ny\n", line)
+	said := b.answer("y\ny\n", append(line, "--postgres", b.database+" application_name=again"))
 	b.wantWhole()
 	if !strings.Contains(said, `as done: "group-1", "group-2", "refund", "hold"`) || !strings.Contains(said, "on again: shop") {
 		t.Error("the report lacks the conflicts or the token")
 	}
+	if !strings.Contains(said, "Is the old cluster gone for good") || strings.Contains(said, "SOURCE") ||
+		!strings.Contains(said, "that only the processor knew") {
+		t.Error("the question does not warn of a drill, or the report has a placeholder, or does not count the looked-up payments")
+	}
+	b.run(1, []string{"ballast", "--timeout", "2m", "refund", "debit", "0.02", "--id", "refund"}, "take it as done, and use no new id")
 	last := b.credit(1)
 	b.submit(slices.Concat(b.plain, b.group)...)
 	b.run(0, append(line, "--yes"), "apply 0 operations again")
@@ -290,7 +297,10 @@ func TestTheGuardEndsWithAWholeSource(t *testing.T) {
 	must(t, m.Kill())
 	must(t, os.Rename(m.DataDir(), m.DataDir()+".old"))
 	b.restoreAgain(target)
-	b.run(0, finishLine(target, m.DataDir()+".old", "--whole", "--yes"), "apply 1 operation again")
+	said := b.run(0, finishLine(target, m.DataDir()+".old", "--whole", "--yes"), "apply 1 operation again")
+	if strings.Contains(said, "If the old cluster ran after") {
+		t.Errorf("it doubts a whole source:\n%s", said)
+	}
 	b.wantInDoubt(client.NewReverseAll(dropped))
 	b.submit(client.NewReverseAll(b.credit(1)))
 }
@@ -334,7 +344,8 @@ func TestFinishRestoreAsksForTheRaise(t *testing.T) {
 	cmd.Stdin = strings.NewReader("y\ny\n")
 	out, _ := cmd.CombinedOutput() // the backup has a top-up that needs a person
 	answer, err := b.client.Operation(b.ctx, "any")
-	if err != nil || answer.GetClusterVersion() != feature.OldestServed || !strings.Contains(string(out), "Next, start the workers") {
+	if err != nil || answer.GetClusterVersion() != feature.OldestServed || !strings.Contains(string(out), "Some work is left") ||
+		strings.Contains(string(out), "Next, start") {
 		t.Errorf("the version is %d: %v\n%s", answer.GetClusterVersion(), err, out)
 	}
 }

@@ -279,7 +279,7 @@ func TestJoinStopsAtAnEntryThatNoMemberHas(t *testing.T) {
 			damageLog(t, m, payment(8), flipBit)
 		}
 		b.joinLogs(all, 1, []string{"--into", into}, "No member has a usable copy of entry", "nothing was written")
-		b.joinLogs(all, 0, []string{"--into", into, "--phrase", b.phraseOf(all)}, "new recovery epoch", "ballast dropped apply")
+		b.joinLogs(all, 0, []string{"--into", into, "--phrase", b.phraseOf(all)}, "new recovery epoch", "cluster finish-restore")
 		b.startJoined(all, into)
 		b.expected["account-0"] -= 3 * 5
 		b.check()

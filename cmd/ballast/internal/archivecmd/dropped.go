@@ -37,6 +37,8 @@ type droppedFlags struct {
 	source   sources
 	leaveOut []string
 	checked  uint64
+	// whole means that the old cluster has written nothing after the sources' end.
+	whole bool
 }
 
 func (f *droppedFlags) register(cmd *cobra.Command) {
@@ -221,8 +223,10 @@ func (f *droppedFlags) reportApplied(
 			return nil, false, cli.OperatorError(err)
 		}
 	}
-	a.Note("If the old cluster ran after %s, callers must send what came later again. Then check ballast dropped list SOURCE --expired.",
-		timetext.Format(loss.Old.Time))
+	if !f.whole {
+		a.Note("If the old cluster ran after %s, callers must send what came later again. Then check who has paid twice: %s",
+			timetext.Format(loss.Old.Time), f.source.listExpired())
+	}
 	noteLookups(a, loss, lookedUp)
 	return tokens.Off, len(open) == 0 && !loss.Incomplete(), nil
 }
@@ -237,7 +241,7 @@ func (f *droppedFlags) summarize(ctx context.Context, a *cli.App, loss *dropped.
 	noteDamage(a, loss)
 	noteStandby(a, loss)
 	noteConflicts(a, loss.Items)
-	noteLapses(a, loss.Lapses())
+	noteLapses(a, loss.Lapses(), f.source.listExpired())
 	if n := len(misdirected); n > 0 {
 		a.Note("CHECK %s by a number that both histories have. Once you have repaired the wrong ones, add --checked %d.",
 			render.Count(n, "reversal or chargeback", "reversals or chargebacks"), misdirected[n-1].NewSequence)

@@ -45,7 +45,7 @@ func writeLapses(a *cli.App, lapses []dropped.Lapse) error {
 }
 
 // noteLapses names the first accounts that may pay twice.
-func noteLapses(a *cli.App, lapses []dropped.Lapse) {
+func noteLapses(a *cli.App, lapses []dropped.Lapse, listAll string) {
 	var accounts []string
 	for _, lapse := range lapses {
 		accounts = append(accounts, activity.AccountOf(lapse.Entry))
@@ -53,7 +53,6 @@ func noteLapses(a *cli.App, lapses []dropped.Lapse) {
 	accounts = slices.Compact(accounts)
 	if len(accounts) > 0 {
 		a.Note("CHECK these accounts, whose credit has expired since the old history's end: %s. If that credit paid for a charge, and a "+
-			"caller sends the charge again, the customer pays twice. For the whole list, run: ballast dropped list "+
-			"SOURCE --expired", firstOf(accounts))
+			"caller sends the charge again, the customer pays twice. For the whole list, run: %s", firstOf(accounts), listAll)
 	}
 }

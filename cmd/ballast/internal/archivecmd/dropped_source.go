@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/render"
 )
 
 // historyFlags say how old histories are read.
@@ -87,8 +88,9 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 		return cli.Usagef("%v", err)
 	}
 	if len(others) > 1 && s.history == "" {
-		a.Note("Reading history %s, which this cluster continues. If another of the %d old ones served your callers after it, run the "+
-			"command again with that --history. Never apply the history of a drill.", old, len(others))
+		a.Note("Reading history %s, which this cluster continues. The archive also has %s, from other restores or drills: see ballast "+
+			"archive list. If you gave up a restore that had served callers, run the command again with its --history. Never apply a drill.",
+			old, render.Count(len(others)-1, "other history", "other histories"))
 	}
 	s.args = append(s.args, "--history", old.String())
 	for _, file := range s.identities {

@@ -120,6 +120,10 @@ func (s *sources) openTables(ctx context.Context, c *client.Client) error {
 		if err != nil {
 			return cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("nothing was done, because a sink's tables cannot be read: %w", err)}
 		}
+		if slices.ContainsFunc(s.tables, tables.Same) { // a second session would wait for the lock of the first
+			_ = tables.Close() // it has only read
+			continue
+		}
 		s.tables = append(s.tables, tables)
 		if !s.owns(tables) && !strings.HasPrefix(precautions.GetOrigin(), tables.Cluster) {
 			return cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("nothing was done, because %s belong to cluster %s, which is neither "+
@@ -127,6 +131,29 @@ func (s *sources) openTables(ctx context.Context, c *client.Client) error {
 		}
 	}
 	return nil
+}
+
+// listExpired returns the command that lists the grants which have expired since the histories'
+// end. It has no connection string, because that may contain a password.
+func (s *sources) listExpired() string {
+	words := []string{"ballast", "dropped", "list"}
+	for _, history := range s.histories {
+		if history.name == s.temporary {
+			words = append(words, "-")
+		} else {
+			words = append(words, cli.ShellWord(history.name))
+		}
+	}
+	for _, file := range s.identities {
+		words = append(words, "--identity", cli.ShellWord(file))
+	}
+	if s.history != "" {
+		words = append(words, "--history", cli.ShellWord(s.history))
+	}
+	if s.until != "" {
+		words = append(words, "--until", cli.ShellWord(s.until))
+	}
+	return strings.Join(append(words, "--expired"), " ")
 }
 
 // owns reports whether tables have this cluster's id, or none yet.

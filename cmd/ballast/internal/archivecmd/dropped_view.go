@@ -209,6 +209,9 @@ func noteLoss(a *cli.App, loss *dropped.Loss, revokedTokens int) {
 			render.Count(marks[markFreeze], "freeze or thaw", "freezes or thaws"),
 			render.Count(marks[markRevocation], "revocation", "revocations"), render.Count(marks[markTopUp], "card payment", "card payments"))
 	}
+	if n := countOf(loss.Items[len(loss.Old.Steps):], dropped.Applied); n > 0 {
+		a.Note("The applied ones include %s that only the processor knew.", render.Count(n, "card payment", "card payments"))
+	}
 	if slices.ContainsFunc(loss.Items, isSkippedErasure) {
 		a.Note("Some removals of labels are left out or cannot be applied, so erased values may be back. They have the mark ERASURE.")
 	}

@@ -25,7 +25,7 @@ type finisher struct {
 	applyFlags
 	plan                        string
 	yes, dryRun                 bool
-	raise, whole, takeTables    bool
+	raise, takeTables           bool
 	noLookups, noTables         bool
 	confirmTokens, allowWorkers bool
 
@@ -35,6 +35,8 @@ type finisher struct {
 	loss  *dropped.Loss
 	// stuck means that tables of this cluster stay ahead of it, so their sink cannot go on.
 	stuck bool
+	// willRewind means that a step rewinds tables.
+	willRewind bool
 }
 
 // step is one change that the command announces and then makes.
@@ -108,10 +110,11 @@ func (f *finisher) run(ctx context.Context, names []string) (err error) {
 	for i, s := range steps {
 		cli.Sayf(f.a.Err, 4, "%2d. %s", i+1, s.text)
 	}
+	question := f.warnOfRewind()
 	if f.dryRun {
 		return nil
 	}
-	if !f.yes && !f.a.Confirm(ctx, "Do these steps?") {
+	if !f.yes && !f.a.Confirm(ctx, question) {
 		return cli.CodeError{Code: cli.ExitFailed, Err: errors.New("nothing was done. To go on without this question, add --yes")}
 	}
 	for i, s := range steps {
@@ -232,17 +235,16 @@ func (f *finisher) handOver(ctx context.Context) error {
 	default:
 		noteWorkers(a, loss)
 	}
-	if !isDone || f.stuck {
-		a.Note("Some work is left for you, as listed above. Afterwards, run the same command again.")
-	}
+	how := "."
 	if f.plan != "" {
-		a.Note("Next, start the workers and then the callers: ballast cluster apply %s", cli.ShellWord(f.plan))
-	} else {
-		a.Note("Next, start the workers and then the callers.")
+		how = ": ballast cluster apply " + cli.ShellWord(f.plan)
 	}
 	if !isDone || f.stuck {
+		a.Note("Some work is left for you, as listed above. First do what needs no caller, and run the same command again. "+
+			"Only then start the workers and the callers%s", how)
 		return cli.CodeError{Code: cli.ExitFailed}
 	}
+	a.Note("Next, start the workers and then the callers%s", how)
 	return nil
 }
 

@@ -28,12 +28,24 @@ func (f *finisher) rewinds(ctx context.Context) (steps []step, _ error) {
 		if err := f.lock(ctx, tables); err != nil {
 			return nil, cli.CodeError{Code: cli.ExitFailed, Err: err}
 		}
+		f.willRewind = true
 		rewind := fmt.Sprintf("rewind %s to entry %d, and move %s aside", tables, shared, render.Count(tables.Last()-shared, "entry", "entries"))
 		steps = append(steps,
 			step{rewind, func(ctx context.Context) error { return tables.Rewind(ctx, f.c, f.source.own.Cluster.String(), shared) }},
 			step{fmt.Sprintf("bring %s up to date", tables), func(ctx context.Context) error { return tables.CatchUp(ctx, f.c) }})
 	}
 	return steps, nil
+}
+
+// warnOfRewind names the danger of a rewind, and returns the question about the steps. A cluster
+// that is idle, and whose sink holds no lock, looks like one that is lost.
+func (f *finisher) warnOfRewind() (question string) {
+	if !f.willRewind {
+		return "Do these steps?"
+	}
+	f.a.Note("warning: a rewind takes the tables away from the old cluster, and this command cannot see whether that cluster still " +
+		"serves. In a drill, it would damage production's tables: stop here, and restore with another --cluster-id.")
+	return "Is the old cluster gone for good, so that these steps may rewind its tables?"
 }
 
 // doubtAbout says why tables may be those of a cluster that still serves, or returns "".
@@ -53,9 +65,9 @@ func (f *finisher) lock(ctx context.Context, tables *pgsink.Tables) error {
 	}
 	err := tables.Lock(ctx, func() { f.a.Note("Waiting until no sink has %s.", tables) })
 	if errors.Is(err, pgsink.ErrOtherSink) {
-		return fmt.Errorf("nothing was done, because a sink still writes %s, or this command has them already. If that sink's cluster "+
-			"still serves, this cluster is only a copy, and must not have these tables. Otherwise stop the sink or the other run, "+
-			"name the tables only once, and run the command again", tables)
+		return fmt.Errorf("nothing was done, because a sink still writes %s, or another run of this command has them. If that sink's "+
+			"cluster still serves, this cluster is only a copy, and must not have these tables. Otherwise stop the sink or the other run, "+
+			"and run the command again", tables)
 	}
 	return err
 }

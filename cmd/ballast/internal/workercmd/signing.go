@@ -1,6 +1,7 @@
 package workercmd
 
 import (
+	"cmp"
 	"os"
 
 	"github.com/hashicorp/go-hclog"
@@ -16,6 +17,8 @@ type endpointFlags struct {
 	// urlFlag is the name of the flag for the URL, and variable that of the secrets in the
 	// environment.
 	urlFlag, variable string
+	// secretAdvice says where the secret comes from. The default is makeSecret.
+	secretAdvice string
 
 	url, secretFile, authorizationFile string
 	allowHTTP                          bool
@@ -36,7 +39,7 @@ func (f *endpointFlags) endpoint(logger hclog.Logger) (*webhook.Endpoint, error)
 	}
 	var secrets *webhook.Secrets
 	var err error
-	source := "--secret-file"
+	source, advice := "--secret-file", cmp.Or(f.secretAdvice, makeSecret)
 	switch text := os.Getenv(f.variable); {
 	case f.secretFile != "":
 		secrets, err = webhook.ReadSecrets(f.secretFile, logger)
@@ -44,10 +47,10 @@ func (f *endpointFlags) endpoint(logger hclog.Logger) (*webhook.Endpoint, error)
 		source = f.variable
 		secrets, err = webhook.ParseSecrets(text)
 	default:
-		return nil, cli.Usagef("There is no secret to sign with. Set %s, or give --secret-file. %s", f.variable, makeSecret)
+		return nil, cli.Usagef("There is no secret to sign with. Set %s, or give --secret-file. %s", f.variable, advice)
 	}
 	if err != nil {
-		return nil, cli.Usagef("%s: %v. %s", source, err, makeSecret)
+		return nil, cli.Usagef("%s: %v. %s", source, err, advice)
 	}
 	endpoint, err := webhook.NewEndpoint(f.url, secrets, f.allowHTTP)
 	if err != nil {
