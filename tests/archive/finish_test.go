@@ -213,7 +213,10 @@ func TestAMistakeIsNotAppliedUnasked(t *testing.T) {
 	line := finishLine(target, "--postgres", database, "--schema", "lagging", "--postgres", database, "--schema", "ballast", "--yes")
 	b.run(2, line, "--leave-out", "--all")
 	for range 2 { // the second run finds the entries aside
-		b.run(1, append(line, "--leave-out", "id=job-*"), `id "with-caps": a part of its atomic group`, `id "half": a part`)
+		said := b.run(1, append(line, "--leave-out", "id=job-*"), `id "with-caps": a part of its atomic group`, `id "half": a part`)
+		if !strings.Contains(said, "Some work is left") || strings.Contains(said, "Next, start") {
+			t.Errorf("want one next step in:\n%s", said)
+		}
 		b.wantBalances(map[string]int64{account(0): 100, account(1): 101, account(2): 102, account(3): 98, account(4): 104}, &processor{})
 		b.run(2, line, "--leave-out")
 	}
@@ -344,8 +347,7 @@ func TestFinishRestoreAsksForTheRaise(t *testing.T) {
 	cmd.Stdin = strings.NewReader("y\ny\n")
 	out, _ := cmd.CombinedOutput() // the backup has a top-up that needs a person
 	answer, err := b.client.Operation(b.ctx, "any")
-	if err != nil || answer.GetClusterVersion() != feature.OldestServed || !strings.Contains(string(out), "Some work is left") ||
-		strings.Contains(string(out), "Next, start") {
+	if err != nil || answer.GetClusterVersion() != feature.OldestServed || !strings.Contains(string(out), "Next, start the workers") {
 		t.Errorf("the version is %d: %v\n%s", answer.GetClusterVersion(), err, out)
 	}
 }

@@ -50,7 +50,8 @@ func (b *bank) pay(first, last int) {
 
 // The ways to damage a log at an offset.
 func flipBit(data []byte, at int) (offset int, damaged []byte) { return at, []byte{data[at] ^ 1} }
-func zeroPage(_ []byte, at int) (offset int, damaged []byte)   { return at &^ 4095, make([]byte, 4096) }
+
+func zeroPage(_ []byte, at int) (offset int, damaged []byte) { return at &^ 4095, make([]byte, 4096) }
 
 // damageLog damages every copy of a text in the files of a member's raft log.
 func damageLog(t *testing.T, m *testcluster.Member, text string, how func([]byte, int) (int, []byte)) {
