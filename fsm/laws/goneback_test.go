@@ -81,6 +81,26 @@ var goneBack = map[string]struct {
 		},
 		figures{breakage: 18000, returned: 12000},
 	},
+	"the rest of a payment is disputed after a refund has forgiven some use": {
+		[]event{{buysPack, 800}, {spends, 1000}, {refundsPack, 300}, {disputesShare, share(0, 100)}},
+		figures{posted: -62500, returned: 80000},
+	},
+	"the rest of a payment is disputed after a refund of its breakage and some use": {
+		[]event{planOf400, {spends, 100}, renewal, renewal, {spends, 550}, {refundsShare, share(2, 90)}, {disputesShare, share(2, 100)}},
+		figures{posted: -4000, earned: 5000, breakage: 5000, returned: 5000},
+	},
+	"a payment with a spent rollover is half refunded and half disputed, and its last job is refunded": {
+		[]event{
+			planOf100,
+			{spends, 50},
+			renewal,
+			{spends, 150},
+			{refundsShare, share(1, 50)},
+			{disputesShare, share(1, 100)},
+			{isRefunded, 1},
+		},
+		figures{posted: 10000, returned: 2000},
+	},
 	"a part of a payment is disputed that buys no whole unit": {
 		[]event{planOf77, renewal, renewal, {disputesShare, share(2, 40)}},
 		figures{posted: 19625, breakage: 50, returned: 399},

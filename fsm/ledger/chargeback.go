@@ -219,7 +219,7 @@ func (c *claim) takeFor(r *request) bool {
 	if !ok {
 		return false
 	}
-	c.credit = shareOf(c.restOfCredit(g), amount, rest)
+	c.credit = shareOf(c.unrefunded(g, c.restOfCredit(g), rest), amount, rest)
 	inPool := c.creditInPool(g)
 	c.carried = inPool
 	pool := c.beginWithdrawal(g)
@@ -286,7 +286,7 @@ func (c *claim) takeFrom(grants []*grantDraft) {
 	}
 	for _, g := range grants {
 		expired := c.expiredCredit(g)
-		if n := c.take(g, expired); n > 0 {
+		if n := c.take(g, c.unrefunded(g, expired, g.stake().expired)); n > 0 {
 			v := c.disputeOn(g)
 			v.expired = n
 			v.breakage = shareOf(g.price.expired, n, expired)
@@ -294,8 +294,22 @@ func (c *claim) takeFrom(grants []*grantDraft) {
 		}
 	}
 	for _, g := range grants {
-		c.leaveUnpaid(g, c.take(g, max(0, g.held+g.spent-g.unpaid()-g.returns.claimed)))
+		used := max(0, g.held+g.spent-g.unpaid()-g.returns.claimed)
+		c.leaveUnpaid(g, c.take(g, c.unrefunded(g, used, g.stake().paid-g.returns.ahead)))
 	}
+}
+
+// unrefunded returns how much of some credit of a grant the claim may take. stays is the money that
+// is left for that credit. A refund of the payment has settled the rest: if that was spent, it is
+// forgiven, so a chargeback must not make debt of it.
+func (c *claim) unrefunded(g *grantDraft, credit, stays int64) int64 {
+	if g != c.payment || !g.returns.refunded || !c.follows(forgivenCreditIsNotOwed) {
+		return credit
+	}
+	if worth := g.worthOf(credit); max(0, stays) < worth {
+		return shareOf(credit, max(0, stays), worth)
+	}
+	return credit
 }
 
 // take returns how much the claim takes of an amount that a grant has.

@@ -210,6 +210,7 @@ const (
 	wonDisputesSettlePeriods   rule = Version13 // see noteWonUse
 	emptiedGrantsKeepNoMoney   rule = Version13 // see movePrices
 	roundingStaysEarned        rule = Version13 // see withoutRounding
+	forgivenCreditIsNotOwed    rule = Version13 // see unrefunded
 )
 
 // follows reports whether a rule is in force.
