@@ -27,8 +27,8 @@ func viewPaid(e *ballastv1.Entry, d denomination) (v paidView) {
 	b := e.GetChargeback()
 	if b == nil {
 		price, currency := activity.SoldFor(e)
-		if value := e.GetGrant().GetValue(); value.GetReturned() != 0 { // a downgrade lowers the price
-			price, currency = -value.GetReturned(), value.GetCurrency()
+		if returned, in := activity.ReturnedBy(e); returned != 0 { // a revocation lowers the price
+			price, currency = -returned, in
 		}
 		return paidView{priceView: viewPrice(price, currency, d)}
 	}

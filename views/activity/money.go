@@ -31,6 +31,19 @@ func SoldFor(e *ballastv1.Entry) (price int64, currency string) {
 	return g.GetValue().GetPrice(), g.GetValue().GetCurrency()
 }
 
+// ReturnedBy returns the money that has gone back with a revocation, or 0 if there is no price.
+// It is negative if a change of plan has raised the grant's price.
+func ReturnedBy(e *ballastv1.Entry) (money int64, currency string) {
+	switch value := e.GetGrant().GetValue(); {
+	case e.GetKind() != ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED || value == nil:
+	case value.Returned != nil:
+		return value.GetReturned(), value.GetCurrency()
+	case value.GetPrice() != 0: // the credit returns the value that it had
+		return -value.GetChange(), value.GetCurrency()
+	}
+	return 0, ""
+}
+
 // IsEarlierUse reports whether an entry takes what another system has spent of the period that an
 // allowance has brought as an opening balance.
 func IsEarlierUse(e *ballastv1.Entry) bool {

@@ -56,6 +56,8 @@ func (s Style) detail(e *ballastv1.Entry) (joint, text string) {
 		return ", ", s.excess(e)
 	case kind == ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID:
 		return ": ", s.Amount(max(DebtPaid(e), -DebtPaid(e)), scale)
+	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED:
+		return ", ", s.returned(e)
 	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:
 		return " ", spaced("of", s.Amount(grant.GetAmount(), scale), s.until(grant.GetExpiresAt()))
 	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED:

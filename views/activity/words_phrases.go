@@ -59,6 +59,17 @@ func (s Style) Chargeback(e *ballastv1.Entry) string {
 	return text
 }
 
+// returned says how much money has gone back with a revocation, or nothing.
+func (s Style) returned(e *ballastv1.Entry) string {
+	switch money, currency := ReturnedBy(e); {
+	case money > 0:
+		return s.Money(money, currency, e.GetScale()) + " of the price returned"
+	case money < 0:
+		return s.Money(-money, currency, e.GetScale()) + " added to the price"
+	}
+	return ""
+}
+
 // grantTerms returns the price, the codes, the start and the end of a new grant.
 func (s Style) grantTerms(g *ballastv1.GrantChange, scale uint32) string {
 	start := ""

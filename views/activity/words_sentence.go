@@ -198,7 +198,7 @@ func (s Style) changeOfCredit(e *ballastv1.Entry) string {
 			return spaced("grant", grant, "of", account, "revalued")
 		}
 		return fmt.Sprintf("%s: %s of %s, from %s", KindInWords(e), s.Amount(e.GetAmount(), scale), grant,
-			s.withBalance(id, e.GetDebitPosted(), scale))
+			s.withBalance(id, e.GetDebitPosted(), scale)) + prefixed(", ", s.returned(e))
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:
 		return spaced("rollover of", s.Amount(g.GetAmount(), scale), "for", account, until)
 	case ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET:

@@ -54,3 +54,23 @@ func TestWordsForARevaluation(t *testing.T) {
 		}
 	}
 }
+
+func TestARevocationNamesItsMoney(t *testing.T) {
+	for _, c := range []struct {
+		value *ballastv1.GrantValue
+		want  string
+	}{
+		{&ballastv1.GrantValue{Currency: "USD", Change: -1050, Returned: new(int64(1000))}, "10.00 USD of the price returned"},
+		{&ballastv1.GrantValue{Price: new(int64(800)), Change: -320}, "3.20 of the price returned"},
+		{&ballastv1.GrantValue{Returned: new(int64(-500))}, "5.00 added to the price"},
+		{&ballastv1.GrantValue{Price: new(int64(800)), Change: -320, Returned: new(int64(0))}, ""},
+		{nil, ""},
+	} {
+		e := &ballastv1.Entry{
+			Kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED, Amount: 400, Scale: 2, Grant: &ballastv1.GrantChange{Value: c.value},
+		}
+		if got := Plain.Note(e, false); got != c.want {
+			t.Errorf("%v: got %q, want %q", c.value, got, c.want)
+		}
+	}
+}
