@@ -179,7 +179,6 @@ func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 	case op.GetRevokeGrant() != nil && len(view.Changes) > 0:
 		tellRevocation(a, view)
 	case op.GetChargeback() == nil:
-		tellReturnedCredit(a, view.Changes)
 		view.tellLostCredit(a)
 	}
 }
@@ -202,14 +201,16 @@ func tellRevocation(a *cli.App, view *operationView) {
 	}
 }
 
-// tellReturnedCredit names the money that a void, a capture, a refund or a reversal has booked.
+// tellReturnedCredit names the credit that a void, a capture, a refund or a reversal has revoked,
+// and the money that it has booked. Unlike expired credit, revoked credit may have been paid back.
 func tellReturnedCredit(a *cli.App, changes []*periodChange) {
 	for _, change := range changes {
 		if change.Reinstated != "" {
 			a.Note("The payment of %s is reinstated.", change.withCurrency(change.Reinstated))
 		}
-		if money := change.moneyInWords(); money != "" && change.Revoked != "" {
-			a.Note("%s of the credit was revoked at once, because its plan was reduced or its grant revoked. %s", change.Revoked, money)
+		if money := change.moneyInWords(); change.Revoked != "" {
+			a.Note("%s of the credit was revoked at once, because its plan was reduced or its grant revoked. %s", change.Revoked,
+				cmp.Or(money, "If you have refunded the payment for that credit, the customer has that money already."))
 		} else if money != "" {
 			a.Note("%s", money)
 		}

@@ -339,8 +339,8 @@ func showAppliedGroup(a *cli.App, flags *applyFlags, views []appliedView) error 
 		if a.Format != render.JSON {
 			v.tellWarnings(a, fmt.Sprintf("Line %d: ", v.Line))
 		}
-		if v.lost != "" && a.Format != render.JSON {
-			a.Note("Line %d: %s %s", v.Line, v.lost, lostCredit)
+		if v.Expired != "" && a.Format != render.JSON {
+			a.Note("Line %d: %s %s", v.Line, v.Expired, expiredCredit)
 		}
 		for _, change := range v.Changes {
 			if a.Format != render.JSON && change.inWords() != "" {

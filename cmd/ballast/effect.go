@@ -26,9 +26,6 @@ type effectView struct {
 	RestsUntil     string          `json:"rests_until,omitempty"`
 	HeldBack       string          `json:"held_back,omitempty"`
 	Warnings       []string        `json:"warnings,omitempty"`
-
-	// lost is credit that came back and was taken at once, without money for it; empty if none was.
-	lost string
 }
 
 func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
@@ -45,13 +42,6 @@ func viewEffect(effect *ballastv1.Effect, d denomination) (v effectView) {
 	v.OwedAgain, v.OwedAgainUnits = d.unlessZero(effect.GetOwedAgain())
 	v.NextGrantAt = timetext.Format(effect.GetNextGrantAt())
 	v.Expired, v.ExpiredUnits = d.unlessZero(effect.GetExpired())
-	lost := effect.GetExpired()
-	for _, change := range v.Changes {
-		if change.moneyInWords() == "" {
-			lost += change.revoked
-		}
-	}
-	v.lost, _ = d.unlessZero(lost)
 	return v
 }
 
@@ -64,13 +54,14 @@ func (v *effectView) tellWarnings(a *cli.App, prefix string) {
 // expiredColumn is left out of narrow tables, because a note says the same.
 var expiredColumn = render.Column{Name: "expired", Right: true, Wide: true}
 
-// lostCredit follows the amount in a note.
-const lostCredit = "went back to grants that have ended, and cannot be spent. To give it anyway: ballast grant create"
+// expiredCredit follows the amount in a note.
+const expiredCredit = "went back to grants that have ended, and cannot be spent. To give it anyway: ballast grant create"
 
 // tellLostCredit says if a refund or a release has given the customer less than its amount.
 func (v *effectView) tellLostCredit(a *cli.App) {
-	if v.lost != "" {
-		a.Note("%s %s", v.lost, lostCredit)
+	tellReturnedCredit(a, v.Changes)
+	if v.Expired != "" {
+		a.Note("%s %s", v.Expired, expiredCredit)
 	}
 }
 

@@ -171,8 +171,9 @@ func TestReviewKnowsOfEndedGrants(t *testing.T) {
 	s.do(client.NewRevokeGrant("promo"))
 	s.signInAs("eve")
 	form := fmt.Sprintf("refund?account=key&entry=%d&reason=outage&review=yes&amount=", charge)
-	s.read(form+"6", "Balance of acme 94.00 → 100.00", "!lost at once")
-	review := s.read(form+"7", "Balance of acme 94.00 → 100.00", "1.00 USD of it came from grants that have ended")
+	s.read(form+"6", "Balance of acme 94.00 → 100.00", "!at once")
+	review := s.read(form+"7", "Balance of acme 94.00 → 100.00", "1.00 USD of it is revoked at once", "has that money already",
+		"!give goodwill credit")
 	s.send("refund", fieldsOf(review), 200, "7.00 USD was refunded to acme", "Available to acme, which pays 100.00")
 }
 

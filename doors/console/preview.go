@@ -45,21 +45,22 @@ func (f *form) preview(v *pageRequest, ops []*ballastv1.Operation) error {
 
 // describeReturn says what becomes of the credit that refunds or a release give back.
 func describeReturn(text func(int64) string, scale uint32, results ...*ballastv1.Result) (effects []string) {
-	var lost, revoked int64
+	var expired, revoked int64
 	returned := map[string]int64{} // by currency
 	for _, result := range results {
-		lost += result.GetEffect().GetExpired()
+		expired += result.GetEffect().GetExpired()
 		for _, change := range result.GetEffect().GetChanges() {
-			if change.GetRefund() == 0 {
-				lost += change.GetRevoked()
-				continue
-			}
 			revoked += change.GetRevoked()
-			returned[change.GetCurrency()] += change.GetRefund()
+			if change.GetRefund() != 0 {
+				returned[change.GetCurrency()] += change.GetRefund()
+			}
 		}
 	}
 	if revoked != 0 {
 		effects = append(effects, text(revoked)+" of it is revoked at once, because its plan was reduced or its grant revoked.")
+		if len(returned) == 0 {
+			effects = append(effects, "If the payment for that credit was refunded, the customer has that money already.")
+		}
 	}
 	for _, currency := range slices.Sorted(maps.Keys(returned)) {
 		money := activity.Plain.Money(returned[currency], currency, scale)
@@ -68,8 +69,8 @@ func describeReturn(text func(int64) string, scale uint32, results ...*ballastv1
 		}
 		effects = append(effects, money+" of the price is booked as returned. Refund that money once, with your payment processor.")
 	}
-	if lost > 0 {
-		effects = append(effects, text(lost)+" of it came from grants that have ended or were reduced, and is lost at once. "+
+	if expired > 0 {
+		effects = append(effects, text(expired)+" of it came from grants that have ended, and is lost at once. "+
 			"To give the customer that part too, give goodwill credit.")
 	}
 	return effects

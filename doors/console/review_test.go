@@ -115,7 +115,7 @@ func refundOfAGroup(s *site) {
 func refundOfAnOverdraft(s *site) {
 	charge := s.do(client.NewCreateAccount("owes", "usd", client.Limits{Floor: new(int64(-1000))}), client.NewDebit("owes", 500))
 	s.do(client.NewCreateGrant("owes", 600, client.GrantTerms{}, client.ID("trial")), client.NewRevokeGrant("trial"))
-	const ended = "5.00 USD of it came from grants that have ended"
+	const ended = "5.00 USD of it is revoked at once"
 	s.send("refund", fieldsOf(s.review("owes", charge, "5", "0.00 → 0.00", ended)), 200, "Balance 0.00")
 }
 
@@ -155,7 +155,7 @@ func releaseToAnEndedGrant(s *site) {
 	s.customer("guest")
 	s.do(client.NewCreateGrant("guest", 400, client.GrantTerms{}, client.ID("welcome")),
 		client.NewHold("guest", 1000, anHour, client.ID("stay")), client.NewRevokeGrant("welcome"))
-	form := s.read("release?account=guest&hold=stay", "Available to guest 94.00 → 100.00", "4.00 USD of it came from grants that have ended")
+	form := s.read("release?account=guest&hold=stay", "Available to guest 94.00 → 100.00", "4.00 USD of it is revoked at once")
 	s.send("release", fieldsOf(form, "reason", "stuck"), 200, "Available 100.00")
 }
 
