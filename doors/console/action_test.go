@@ -177,6 +177,19 @@ func TestReviewKnowsOfEndedGrants(t *testing.T) {
 	s.send("refund", fieldsOf(review), 200, "7.00 USD was refunded to acme", "Available to acme, which pays 100.00")
 }
 
+// Only for credit that has expired does the review advise goodwill credit.
+func TestReviewKnowsOfExpiredCredit(t *testing.T) {
+	s := open(t)
+	s.customer("acme")
+	trial := client.GrantTerms{Expires: client.Expiry{In: time.Second}}
+	results, err := s.client.Submit(t.Context(), client.Group(client.NewCreateGrant("acme", 400, trial), client.NewDebit("acme", 400))...)
+	must(t, err)
+	charge := results[1].GetSequence()
+	s.signInAs("eve")
+	form := fmt.Sprintf("refund?account=acme&entry=%d&reason=outage&review=yes&amount=4", charge)
+	s.expect(s.await(form, "4.00 USD of it came from grants that have ended"), "give goodwill credit", "!revoked at once")
+}
+
 // After a downgrade, a refund returns money in place of credit.
 func TestReviewKnowsOfMoneyThatGoesBack(t *testing.T) {
 	s := open(t)
