@@ -197,6 +197,8 @@ func (m *mover) mirror(ctx context.Context, entries []*ballastv1.Entry, next mov
 		case !isWritable(b):
 			if effect.added != 0 { // Ballast may fail before the account is compared
 				next.Flaw = cmp.Or(next.Flaw, "an account has no key or no readable balance")
+				m.changed.add(account)
+				m.unwritten = true
 			}
 		case !b.Exists:
 			all.Changes = append(all.Changes, s.add(b, effect.posted))
@@ -259,7 +261,7 @@ func (m *mover) noteFlaw(ctx context.Context) error {
 		next.Flaw = "it has lost data since the switch, and may lack ids"
 	case len(m.lackingRules()) > 0:
 		next.Flaw = "the mover does not know where Redis keeps all its ids, so a repeated change may take effect twice"
-	default:
+	case !m.unwritten:
 		next.Flaw = ""
 	}
 	if next == m.state {

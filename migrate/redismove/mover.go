@@ -111,10 +111,12 @@ type mover struct {
 	debtors   map[string]bool // accounts whose balance in Redis is below their floor
 	// othersExcluded means that the last full scan found only balances, ids and excluded keys.
 	othersExcluded bool
-	carrier        *redisids.Carrier
-	idsDue         time.Time
-	doubts         doubtNotes
-	current        *request // the step that is being taken, or nil
+	// unwritten means that Redis could not take a change, whose account the next pass compares.
+	unwritten bool
+	carrier   *redisids.Carrier
+	idsDue    time.Time
+	doubts    doubtNotes
+	current   *request // the step that is being taken, or nil
 
 	// These last for one session.
 	conn      redis.Conn

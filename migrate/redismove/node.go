@@ -1,6 +1,7 @@
 package redismove
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,6 +58,23 @@ func (s *state) calls(command string) int {
 		return 0
 	}
 	return n
+}
+
+// mayHaveEvicted reports whether the server may have dropped a key for lack of memory in a recent
+// period. A count of 0 says nothing about the time before a restart, a failover or a reset.
+func (s *state) mayHaveEvicted(keyExpires bool, period time.Duration) bool {
+	policy := s.info["maxmemory_policy"]
+	switch {
+	case strings.HasPrefix(policy, "volatile-") && !keyExpires:
+		return false
+	case cmp.Or(s.info["evicted_keys"], "0") != "0":
+		return true
+	case policy == "noeviction", s.info["maxmemory"] == "0":
+		return false
+	}
+	uptime, err := time.ParseDuration(s.info["uptime_in_seconds"] + "s")
+	wasPromoted := cmp.Or(s.info["second_repl_offset"], "-1") != "-1"
+	return err != nil || uptime < period || wasPromoted || s.calls("config|resetstat") > 0
 }
 
 // identity changes when the server's data may have changed without a report. SWAPDB sends none.

@@ -91,6 +91,7 @@ func (m *mover) compareChanged(ctx context.Context, between ...func(context.Cont
 		return 0, err
 	}
 	started := time.Now()
+	m.unwritten = false
 	accounts, err := m.takeChanged(ctx)
 	if err != nil {
 		return 0, err

@@ -184,7 +184,7 @@ func (m *mover) whyNotBook(e *ballastv1.Entry) string {
 		return reasonNoID
 	case memory.Varies, memory.Claimed && m.feed.idsExpire(), memory.Lifetime > 0 && m.age(e.GetLogTime())+forgetSlack > memory.Lifetime:
 		return reasonExpired
-	case cmp.Or(m.servers.primary.info["evicted_keys"], "0") != "0":
+	case m.servers.primary.mayHaveEvicted(memory.Lifetime > 0, m.age(e.GetLogTime())):
 		return reasonExpired
 	}
 	return ""

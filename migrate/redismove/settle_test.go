@@ -2,6 +2,8 @@ package redismove
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -80,6 +82,25 @@ func TestATransferIsBookedAsAWholeOrStaysListed(t *testing.T) {
 	}
 }
 
+// Redis refuses a change that the script has not foreseen, as Redis 6 does for lack of a right.
+func TestATransferThatFailsHalfwayIsUndoneAndListed(t *testing.T) {
+	for _, sender := range []int64{100, 90} { // as the mover has read it, and changed since
+		m, server := newWriter(t)
+		balances, err := m.lookUp(t.Context(), []string{"a", "b"})
+		must(t, err)
+		server.Do(t, fmt.Sprint("MSET b:b 1e5000 b:a ", sender))
+		s := m.scriptWithList()
+		s.Bookings = []booking{{Changes: []change{s.add(balances["a"], -30), s.add(balances["b"], 30)}, Entry: "7", Listing: `{"entry":7}`}}
+		if _, err := m.commit(t.Context(), s, m.state); err == nil {
+			t.Error("the failure is not reported")
+		}
+		m.wantBalance(t, "a", sender)
+		if list, err := m.readUnbooked(t.Context()); err != nil || len(list) != 1 {
+			t.Errorf("the list is %v: %v", list, err)
+		}
+	}
+}
+
 func TestAMoverWritesNothingOnceTheStateHasChanged(t *testing.T) {
 	m, server := newWriter(t)
 	server.Do(t, "HSET ballast-move:usd:state entry 7")
@@ -97,6 +118,11 @@ func TestAChangeThatRedisCannotTakeIsAFlawAtOnce(t *testing.T) {
 	must(t, m.mirror(t.Context(), []*ballastv1.Entry{debit}, moveState{Entry: 7}))
 	if m.state.Flaw == "" {
 		t.Error("Redis lacks the debit, but counts as a true copy")
+	}
+	m.feed = &feed{}
+	must(t, m.noteFlaw(t.Context())) // at the end of a pass that began before the debit
+	if m.state.Flaw == "" {
+		t.Error("the flaw is forgotten before the account is compared")
 	}
 }
 
@@ -127,19 +153,43 @@ func TestAListedEntryIsBookedOnce(t *testing.T) {
 	m.wantBalance(t, "a", 70)
 }
 
-func TestAMissingIDProvesNothingIfRedisEvictsKeys(t *testing.T) {
-	m, server := newWriter(t)
-	var err error
-	m.IDs, err = redisids.NewRules(t.Context(), nil, nil, []string{"paid:*"}, m.Book)
-	must(t, err)
-	m.feed = &feed{}
-	payment := &ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_CREDIT, OperationId: "paid:1"}
-	if reason := m.whyNotBook(payment); reason != "" {
-		t.Fatalf("before any eviction, the payment is listed as %s", reason)
-	}
-	server.Do(t, "CONFIG SET maxmemory-policy allkeys-random", "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0")
-	m.servers.survey(t.Context(), m.servers.all)
-	if reason := m.whyNotBook(payment); reason != reasonExpired {
-		t.Errorf("after an eviction, the reason is %q", reason)
+func TestAMissingIDProvesNothingIfRedisMayHaveEvictedIt(t *testing.T) {
+	const (
+		allKeys, volatile = "CONFIG SET maxmemory-policy allkeys-random", "CONFIG SET maxmemory-policy volatile-random"
+		full, roomy       = "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 1gb"
+		afterTheStart     = -time.Minute
+	)
+	for name, c := range map[string]struct {
+		commands []string
+		age      time.Duration
+		want     string
+	}{
+		"no limit":            {[]string{allKeys}, time.Hour, ""},
+		"no eviction allowed": {[]string{roomy}, time.Hour, ""},
+		"no eviction so far":  {[]string{allKeys, roomy}, afterTheStart, ""},
+		"only sessions":       {[]string{"SET session:1 x EX 600", volatile, full, roomy}, time.Hour, ""},
+		"an eviction":         {[]string{allKeys, full, roomy}, afterTheStart, reasonExpired},
+		"a limit lifted":      {[]string{allKeys, full, "CONFIG SET maxmemory 0"}, afterTheStart, reasonExpired},
+		"a restart":           {[]string{allKeys, roomy}, time.Hour, reasonExpired},
+		"a reset":             {[]string{allKeys, full, roomy, "CONFIG RESETSTAT"}, afterTheStart, reasonExpired},
+		"a failover":          {[]string{allKeys, roomy, "REPLICAOF SELF", "REPLICAOF NO ONE"}, afterTheStart, reasonExpired},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m, server := newWriter(t)
+			var err error
+			m.IDs, err = redisids.NewRules(t.Context(), nil, nil, []string{"paid:*"}, m.Book)
+			must(t, err)
+			m.feed = &feed{}
+			for _, command := range c.commands {
+				server.Do(t, strings.Replace(command, "SELF", strings.Replace(server.Address, ":", " ", 1), 1))
+			}
+			m.servers.survey(t.Context(), m.servers.all)
+			payment := &ballastv1.Entry{
+				Kind: ballastv1.EntryKind_ENTRY_KIND_CREDIT, OperationId: "paid:1", LogTime: time.Now().Add(-c.age).UnixNano(),
+			}
+			if reason := m.whyNotBook(payment); reason != c.want {
+				t.Errorf("the reason is %q, want %q", reason, c.want)
+			}
+		})
 	}
 }

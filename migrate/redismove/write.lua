@@ -48,6 +48,21 @@ local function takesAll(changes)
   return true
 end
 
+-- changeAll undoes its earlier changes if Redis refuses one all the same, as for lack of a right.
+local function changeAll(changes)
+  for i, c in ipairs(changes) do
+    if failed(change(c)) then
+      for j = i - 1, 1, -1 do
+        local done = changes[j]
+        local opposite = done.amount:match('^%-(.*)') or '-' .. done.amount
+        change({key = done.key, field = done.field, was = done.text, text = done.was, amount = opposite})
+      end
+      return false
+    end
+  end
+  return true
+end
+
 local function isKnown(ids)
   for _, id in ipairs(ids) do
     local key = KEYS[id.key]
@@ -78,9 +93,9 @@ for _ = 1, script.state and 2 or 0 do redis.call('HSET', KEYS[1], unpack(script.
 for _, b in ipairs(script.bookings or {}) do
   local action = b.if_new and (isKnown(b.ids or {}) and b.if_known or b.if_new) or 'book'
   if b.entry and not b.listing and not try('HGET', KEYS[2], b.entry) then action = 'none' end -- it was decided meanwhile
-  if action == 'book' and b.entry and not takesAll(b.changes or {}) then action = 'list' end
+  if action == 'book' and b.entry and not (takesAll(b.changes or {}) and changeAll(b.changes or {})) then action = 'list' end
   if action == 'book' then
-    for _, c in ipairs(b.changes or {}) do change(c) end
+    for _, c in ipairs(not b.entry and b.changes or {}) do change(c) end
     for _, id in ipairs(b.ids or {}) do remember(id) end
     booked = booked + 1
   elseif action == 'skip' then
