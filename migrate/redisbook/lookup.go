@@ -20,6 +20,9 @@ import (
 // MarkerPrefix begins the keys that ballast redis move keeps in Redis. None is a balance.
 const MarkerPrefix = "ballast-move:"
 
+// ShadowStream is the key to which scripts add their changes for ballast shadow.
+const ShadowStream = "ballast-shadow"
+
 // Find returns where a key stores balances, and the name of the field. A stray key of any type
 // counts as a string, so that every reader passes it on.
 func (b *Book) Find(key string) (place keys.Place, field string) {
@@ -213,7 +216,7 @@ func (b *Book) otherIn(ctx context.Context, conn redis.Conn, page []string) stri
 	samples := 3
 	for _, key := range page {
 		switch place, _ := b.Find(key); {
-		case strings.HasPrefix(key, MarkerPrefix):
+		case strings.HasPrefix(key, MarkerPrefix), key == ShadowStream:
 		case place == keys.Nowhere:
 			return fmt.Sprintf("other keys such as %.80q", key)
 		case place == keys.Field && samples > 0:

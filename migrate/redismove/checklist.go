@@ -142,6 +142,7 @@ func (m *mover) checkAll(ctx context.Context, r *request) error {
 		return err
 	}
 	r.sharded = l.sharded
+	m.board.keepWarnings(l.checks)
 	if r.DryRun && m.NoFence { // the switch itself checks this during its stop
 		l.topic = writersTopic
 		awaitQuiet, _ := m.quietness()

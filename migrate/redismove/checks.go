@@ -79,7 +79,7 @@ func (m *mover) checkIDs(ctx context.Context, l *checklist) error {
 	return err
 }
 
-func (m *mover) checkWriters(_ context.Context, l *checklist) error {
+func (m *mover) checkWriters(ctx context.Context, l *checklist) error {
 	if m.NoFence {
 		m.checkWithoutFence(l)
 	} else {
@@ -101,6 +101,24 @@ func (m *mover) checkWriters(_ context.Context, l *checklist) error {
 	case l.unexplained != "" && m.bringsIDs() && !slices.Contains(l.accepted, riskOtherKeys):
 		l.add(Warning, "Redis has %s. If they remember payments, add them to --ids. Otherwise, give --accept %s", l.unexplained, riskOtherKeys)
 	}
+	return m.checkShadow(ctx, l)
+}
+
+func (m *mover) checkShadow(ctx context.Context, l *checklist) error {
+	const noSuchKey = -2
+	left, err := redis.Int(redis.DoContext(m.conn, ctx, "PTTL", redisbook.ShadowStream))
+	switch {
+	case errors.As(err, new(redis.Error)), left == noSuchKey: // an ACL may hide the key
+		return nil
+	case err != nil:
+		return err
+	}
+	result := Blocks
+	if m.NoFence { // the shadow may be that of other balances
+		result = Warning
+	}
+	l.add(result, "Redis still has the shadow's queue. Stop the shadow, remove its lines from your scripts, and then run UNLINK %s in Redis",
+		redisbook.ShadowStream)
 	return nil
 }
 

@@ -209,6 +209,9 @@ func (m *mover) answer(r *request) *Answer {
 
 func (m *mover) show(r *request) *Answer {
 	a := m.board.show(r.Step == Back)
+	if r.Step == Show && m.feed.isSilent() { // the main loop may be idle, or in a call that has not failed yet
+		a.Trouble = cmp.Or(a.Trouble, feedIsSilent)
+	}
 	a.InDoubt, a.EarlierDoubts = m.unsettled(m.board.inDoubt())
 	return a
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/durable"
@@ -29,6 +30,7 @@ type feed struct {
 	mu       sync.Mutex
 	notes    feedNotes
 	last     *ballastv1.WatchResponse
+	heard    time.Time     // when last came
 	unsaved  int           // entries
 	advanced chan struct{} // closed and replaced with each part of the feed
 }
@@ -65,7 +67,7 @@ type movement struct {
 
 func openFeed(o Options, changed *nameSet) (*feed, error) {
 	f := &feed{
-		path: filepath.Join(o.Dir, "feed.json"), changed: changed, advanced: make(chan struct{}),
+		path: filepath.Join(o.Dir, "feed.json"), changed: changed, advanced: make(chan struct{}), heard: time.Now(),
 		notes: feedNotes{
 			Ledger: o.Ledger, Moved: map[string]movement{}, Settled: map[string]bool{},
 			DebtLimits: map[string]int64{}, TopUps: map[string]bool{}, Rehearsed: map[string]bool{},
@@ -79,7 +81,7 @@ func openFeed(o Options, changed *nameSet) (*feed, error) {
 }
 
 // follow reads the feed until ctx ends.
-func (f *feed) follow(ctx context.Context, c *client.Client, skipExpired bool) error {
+func (f *feed) follow(ctx context.Context, c *client.Client, skipExpired bool, note func(string, ...any)) error {
 	from := f.notes.Position
 	if f.notes.Newest > 0 { // a watch would wait for an entry that does not exist
 		if _, err := c.Entry(ctx, f.notes.Newest); errors.Is(err, client.ErrUnknownEntry) {
@@ -96,7 +98,11 @@ func (f *feed) follow(ctx context.Context, c *client.Client, skipExpired bool) e
 			return fmt.Errorf("entries before %d have expired, so charges among them could be overwritten unnoticed. If ledger %s had "+
 				"no such charges, give --accept %s", status.OldestSequence, f.notes.Ledger, riskHistory)
 		}
+		note("warning: entries before %d have expired, and --accept %s lets the mover go on without them", status.OldestSequence, riskHistory)
 		from = client.Position{Sequence: status.OldestSequence - 1}
+		f.mu.Lock()
+		f.notes.Newest = max(f.notes.Newest, from.Sequence) // the ledger may not have been idle
+		f.mu.Unlock()
 	}
 }
 
@@ -120,7 +126,7 @@ func (f *feed) watch(ctx context.Context, c *client.Client, from client.Position
 		}
 		f.notes.Position = client.PositionOf(part)
 		f.unsaved += len(part.GetEntries())
-		f.last = part
+		f.last, f.heard = part, time.Now()
 		close(f.advanced)
 		f.advanced = make(chan struct{})
 		f.mu.Unlock()
@@ -207,6 +213,13 @@ func (f *feed) phase() (phase Phase, sequence uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.notes.Phase, f.notes.PhaseAt
+}
+
+// isSilent reports whether Ballast has missed several heartbeats.
+func (f *feed) isSilent() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return time.Since(f.heard) > 6*heartbeat
 }
 
 func (f *feed) newestEntry() uint64 {

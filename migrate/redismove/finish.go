@@ -14,6 +14,8 @@ import (
 // errFinished ends a mover whose work is done.
 var errFinished = fatalf("the move is finished")
 
+const flawFinished = "the move is finished, and Redis has not been kept current since"
+
 // finish ends the move. The record comes first, so that no mover raises the fence again.
 func (m *mover) finish(ctx context.Context, r *request) error {
 	if m.phase == Rehearsing {
@@ -42,7 +44,7 @@ func (m *mover) finish(ctx context.Context, r *request) error {
 	}
 	if last == Finished { // programs may go on reading the state, but no one may go back by it
 		next := m.state
-		next.Flaw = "the move is finished, and Redis has not been kept current since"
+		next.Flaw = flawFinished
 		if err := m.setState(ctx, next); err != nil {
 			return err
 		}

@@ -61,8 +61,13 @@ func (m *mover) leave(ctx context.Context, r Request) error {
 	if err != nil {
 		return err
 	}
-	m.caution("Redis lacks what Ballast has booked after that entry. Until the mover has settled, that money can be spent twice, " +
-		"so a balance can fall below 0. Keep Ballast's callers and top-up workers stopped, and run the mover when Ballast is back")
+	if m.hasFinished() {
+		m.caution("Redis lacks what Ballast has booked after that entry. The move is finished, so no mover will settle those entries, " +
+			"or put the ledger on standby. Keep Ballast's callers and top-up workers stopped, and book the entries in Redis yourself")
+	} else {
+		m.caution("Redis lacks what Ballast has booked after that entry. Until the mover has settled, that money can be spent twice, " +
+			"so a balance can fall below 0. Keep Ballast's callers and top-up workers stopped, and run the mover when Ballast is back")
+	}
 	if r.DryRun {
 		return nil
 	}
@@ -114,7 +119,16 @@ func (m *mover) recordLeaving(ctx context.Context, r Request) (err error) {
 	}
 	next := m.state
 	next.Serving, next.Left = servedByRedis, true
+	if m.hasFinished() {
+		return m.setState(ctx, next)
+	}
 	return m.writeWithJump(ctx, next)
+}
+
+// hasFinished reports whether Ballast has recorded the finish. The flaw is noted before that, and
+// the marker is deleted afterwards.
+func (m *mover) hasFinished() bool {
+	return m.state.Flaw == flawFinished && m.servers.primary.marker == 0
 }
 
 func (m *mover) flawOfCopy() string {

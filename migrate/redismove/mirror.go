@@ -113,7 +113,7 @@ func (m *mover) copyUpTo(ctx context.Context, sequence, limit uint64) (map[strin
 		case err != nil:
 			return nil, m.skipExpired(ctx, err)
 		case !came:
-			m.board.setTrouble(WaitsForBallast + "its feed is silent")
+			m.board.setTrouble(feedIsSilent)
 		}
 	}
 }

@@ -64,6 +64,8 @@ const (
 	riskUsed      = "used"
 	riskSource    = "source"
 	riskHistory   = "history"
+	riskRestore   = "restore"
+	riskGap       = "gap"
 	riskKeys      = "keys"
 	riskOtherKeys = "other-keys"
 	riskReplicas  = "replicas"
@@ -76,7 +78,7 @@ const (
 
 // The values of Options.Accept, and those of Request.Accept for Switch, Back and Finish.
 var (
-	StartRisks  = []string{riskUsed, riskSource, riskHistory, riskKeys}
+	StartRisks  = []string{riskUsed, riskSource, riskHistory, riskRestore, riskGap, riskKeys}
 	SwitchRisks = []string{riskOtherKeys, riskReplicas, riskScripts, riskRehearsal, riskIDs}
 	BackRisks   = []string{riskTerms, riskIDs, riskCopy}
 	FinishRisks = []string{riskReplicas}
@@ -154,7 +156,7 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 	group, running := errgroup.WithContext(ctx)
 	m.running = running
 	group.Go(func() error { return m.serve(running, listener) })
-	group.Go(func() error { return m.feed.follow(running, c, slices.Contains(o.Accept, riskHistory)) })
+	group.Go(func() error { return m.feed.follow(running, c, slices.Contains(o.Accept, riskHistory), m.board.note) })
 	group.Go(func() error { return m.work(running) })
 	err = group.Wait()
 	if ctx.Err() != nil || errors.Is(err, errFinished) {

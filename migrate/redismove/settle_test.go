@@ -128,7 +128,7 @@ func TestAChangeThatRedisCannotTakeIsAFlawAtOnce(t *testing.T) {
 
 func TestSettlingListsEntriesThatHaveExpired(t *testing.T) {
 	m, _ := newWriter(t)
-	m.Accept = []string{riskHistory}
+	m.Accept = []string{riskGap}
 	must(t, m.setState(t.Context(), moveState{Serving: servedByRedis, Left: true, Entry: 7}))
 	err := m.skipExpired(t.Context(), errors.Join(client.ErrExpired, &client.StatusError{OldestSequence: 20}))
 	if !errors.Is(err, client.ErrExpired) || m.state.Entry != 19 {
@@ -191,5 +191,72 @@ func TestAMissingIDProvesNothingIfRedisMayHaveEvictedIt(t *testing.T) {
 				t.Errorf("the reason is %q, want %q", reason, c.want)
 			}
 		})
+	}
+}
+
+func TestAcceptingHistorySkipsNoEntryThatRedisLacks(t *testing.T) {
+	m, _ := newWriter(t)
+	m.Accept = []string{riskHistory}
+	err := m.skipExpired(t.Context(), errors.Join(client.ErrExpired, &client.StatusError{OldestSequence: 20}))
+	if !errors.As(err, new(fatalError)) || m.state.Entry != 0 {
+		t.Errorf("the position is %d: %v", m.state.Entry, err)
+	}
+}
+
+func TestGoingBackAfterTheFinishPromisesNoSettling(t *testing.T) {
+	m, _ := newWriter(t)
+	flaw := "the move is finished, and Redis has not been kept current since"
+	must(t, m.setState(t.Context(), moveState{Serving: servedByBallast, Entry: 7, Flaw: flaw}))
+	for range 2 {
+		answer, err := Leave(t.Context(), m.Options, Request{Accept: []string{riskCopy}})
+		must(t, err)
+		if warning := answer.Cautions[0]; !strings.Contains(warning, "no mover will settle") {
+			t.Error(warning)
+		}
+	}
+}
+
+func TestTheChecklistSaysToRemoveTheShadow(t *testing.T) {
+	m, server := newWriter(t)
+	m.feed = &feed{}
+	obstacles := func() string {
+		t.Helper()
+		m.servers.survey(t.Context(), m.servers.all)
+		m.Book.Unit = redisbook.Named // so that no member is asked
+		l := &checklist{rechargeStopped: true}
+		must(t, m.checkSetup(t.Context(), l))
+		return strings.Join(l.details(Blocks), "\n")
+	}
+	server.Do(t, "XADD ballast-shadow * a 1")
+	if got := obstacles(); !strings.Contains(got, "UNLINK ballast-shadow") || strings.Contains(got, riskOtherKeys) {
+		t.Errorf("with the shadow: %s", got)
+	}
+	server.Do(t, "UNLINK ballast-shadow")
+	if got := obstacles(); got != "" {
+		t.Errorf("without the shadow: %s", got)
+	}
+}
+
+func TestStatusSaysThatBallastIsSilent(t *testing.T) {
+	m, _ := newWriter(t)
+	var err error
+	m.feed, err = openFeed(m.Options, nil)
+	must(t, err)
+	show := &request{Request: Request{Step: Show}}
+	if trouble := m.show(show).Trouble; trouble != "" {
+		t.Errorf("at the start: %s", trouble)
+	}
+	m.feed.heard = time.Now().Add(-4 * time.Second)
+	if trouble := m.show(show).Trouble; !strings.HasPrefix(trouble, WaitsForBallast) {
+		t.Errorf("after 4 s of silence: %q", trouble)
+	}
+}
+
+func TestAChecklistDropsTheWarningsThatItDoesNotFind(t *testing.T) {
+	b := newBoard(Options{Note: t.Logf})
+	b.setWarnings([]string{"gone", "accepted. Its advice"})
+	b.keepWarnings([]Check{{Result: Accepted, Detail: "accepted"}})
+	if warnings := b.status().Warnings; len(warnings) != 1 || warnings[0] == "gone" {
+		t.Error(warnings)
 	}
 }

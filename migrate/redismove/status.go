@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -42,12 +43,15 @@ type Status struct {
 	Differ    int `json:"differ"`
 	WithTerms int `json:"with_terms"`
 	// Trouble says what the mover waits for; empty if it works.
-	Trouble  string   `json:"trouble"`
+	Trouble string `json:"trouble"`
+	// Warnings are what the checklist found when the mover connected, and has found ever since.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
 // WaitsForBallast begins Status.Trouble while Ballast does not answer.
 const WaitsForBallast = "Waiting for Ballast: "
+
+const feedIsSilent = WaitsForBallast + "its feed is silent"
 
 // Serving says which side takes money.
 func (s Status) Serving() string {
@@ -262,6 +266,15 @@ func (b *board) setWarnings(warnings []string) {
 		for _, warning := range warnings {
 			b.say("warning: %s", warning)
 		}
+	})
+}
+
+// keepWarnings drops the warnings that a newer checklist lacks. An accepted check has no advice.
+func (b *board) keepWarnings(checks []Check) {
+	b.update(func(s *Status) {
+		s.Warnings = slices.DeleteFunc(slices.Clone(s.Warnings), func(warning string) bool {
+			return !slices.ContainsFunc(checks, func(c Check) bool { return strings.HasPrefix(warning, c.Detail) })
+		})
 	})
 }
 

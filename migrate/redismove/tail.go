@@ -19,6 +19,8 @@ const (
 	heartbeat  = time.Second / 2
 	// noLimit is the sequence number that no entry has passed.
 	noLimit = math.MaxUint64
+
+	removeFlag = "Remove that flag before the mover's next start"
 )
 
 // tail has the ledger's entries that Redis lacks. It hands them out in order, and never divides the
@@ -188,11 +190,12 @@ func (m *mover) startingState(ctx context.Context) (moveState, error) {
 	})
 	switch {
 	case err != nil || isOurs:
-	case !slices.Contains(m.Accept, riskHistory):
+	case !slices.Contains(m.Accept, riskRestore):
 		err = fatalf("Redis has entry %d of %s, but this cluster has not, as after a restore. So Redis may have changes that the "+
 			"ledger has lost. To go on from the newest entry that both have, give --accept %s",
-			start.Entry, time.Unix(0, start.Time).UTC().Format(time.RFC3339), riskHistory)
+			start.Entry, time.Unix(0, start.Time).UTC().Format(time.RFC3339), riskRestore)
 	default:
+		m.caution("this cluster lacks Redis's entry %d, and --accept %s lets the mover go on. "+removeFlag, start.Entry, riskRestore)
 		start, err = m.lastCommonState(ctx)
 		start.Entry = max(start.Entry, switched, 1)
 	}
@@ -232,10 +235,12 @@ func (m *mover) skipExpired(ctx context.Context, failure error) error {
 	switch {
 	case !isStatus || !errors.Is(failure, client.ErrExpired):
 		return failure
-	case !slices.Contains(m.Accept, riskHistory):
+	case !slices.Contains(m.Accept, riskGap):
 		return fatalf("Redis is current up to entry %d, and the entries before %d have expired, so Redis cannot get their changes and "+
-			"ids. To go on without them, give --accept %s", m.state.Entry, status.OldestSequence, riskHistory)
+			"ids. To go on without them, give --accept %s", m.state.Entry, status.OldestSequence, riskGap)
 	}
+	m.caution("the entries from %d to %d have expired, and --accept %s lets the mover skip them. "+removeFlag,
+		m.state.Entry+1, status.OldestSequence-1, riskGap)
 	next := m.state
 	next.Entry, next.Time, next.Flaw = status.OldestSequence-1, 0, "entries have expired before they were copied"
 	m.servers.notes.LostData = true

@@ -16,7 +16,7 @@ import (
 )
 
 // Stream is the key to which scripts add their changes.
-const Stream = "ballast-shadow"
+const Stream = redisbook.ShadowStream
 
 // entriesPerCall limits the time for which a read occupies Redis.
 const entriesPerCall = 500

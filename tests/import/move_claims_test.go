@@ -52,7 +52,7 @@ func moveWithReleasedClaims(m *move) {
 		m.primary.Do(m.t, "SET rel:"+id+" 1 NX EX 86400")
 	}
 	m.primary.Do(m.t, "SET rel:expired 1 NX EX 2")
-	m.says("redis move status --wait", 0, "'rel-set' has 2 ids as set members, from a program without a script")
+	m.says("redis move status --wait -o json", 0, "'rel-set' has 2 ids as set members, from a program without a script")
 	m.primary.Do(m.t, "DEL rel:now rel:again", "SREM rel-set a")
 	m.until("an expiry", func() bool { return m.ask(m.primary, "EXISTS rel:expired") == "0" })
 	m.doubtsAre("switch --dry-run", "rel-set:a released", "rel:again released", "rel:now released")

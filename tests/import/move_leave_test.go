@@ -188,8 +188,10 @@ func moveBegunWithoutState(m *move) {
 	m.killMover()
 	m.pastFence("HSET ballast-move:older:state entry 999999999") // as if the cluster had been restored
 	m.startMover(ids)
-	m.ends("--accept history")
-	m.follow(ids, "--accept history")
+	m.ends("--accept restore")
+	m.startMover(ids, "--accept history")
+	m.ends("--accept restore")
+	m.follow(ids, "--accept restore")
 	m.says(m.leaving("older"), 0, "back:") // the mover runs, and reaches Ballast
 	m.agrees()
 	m.says("debit olaf 1.00", 1, "on standby")

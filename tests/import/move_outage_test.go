@@ -48,7 +48,13 @@ func TestLeaveBallast(t *testing.T) {
 		cut.Store(true) // the shop still reaches Ballast
 		o.awaitLoad()
 		o.leave()
-		o.says("redis move status", 0, "Redis serves")
+		o.until("the status to say that the mover waits", func() bool {
+			out, code := o.typed("ballast redis move status")
+			if !strings.Contains(out, "Redis serves") {
+				t.Fatal(out)
+			}
+			return code == 3
+		})
 		cut.Store(false)
 		o.checkSettled()
 	})

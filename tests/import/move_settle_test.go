@@ -77,7 +77,7 @@ func TestSettlingAfterARestore(t *testing.T) {
 		_, err = m.client.SettleTopUp(t.Context(), topUp.GetId(), client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED})
 		m.check(err)
 	}
-	m.accept = []string{"history"}
+	m.accept = []string{"restore"}
 	m.run("charged")
 	if listed := m.takes(redismove.Wait, "").UnbookedEntries; len(listed) != 1 || listed[0].Reason != "copy" {
 		t.Errorf("the list is %v, want the top-up", listed)

@@ -236,17 +236,10 @@ func showAnswer(a *cli.App, dir string, r redismove.Request, answer *redismove.A
 	if answer.Code != "" {
 		a.Note("To keep the balances of the side that serves: ballast redis move accept %s", answer.Code)
 	}
-	warnings := answer.Cautions
-	if r.Step == redismove.Show || r.Step == redismove.Wait {
-		warnings = answer.Warnings
-		for _, source := range answer.IDSources {
-			a.Note("ids: %s", source)
-		}
-	}
 	if showsChecks { // they include the warnings
 		return nil
 	}
-	for _, warning := range warnings {
+	for _, warning := range answer.Cautions {
 		a.Note("warning: %s", warning)
 	}
 	return nil
