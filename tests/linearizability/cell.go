@@ -40,7 +40,7 @@ type cell struct {
 	// holds and grants have the ids that were asked for, and entries the sequence numbers of
 	// movements that were acknowledged. The newest is last.
 	holds, grants []string
-	entries       []uint64
+	entries       []booked
 	// holders has the account that asked for each hold.
 	holders map[string]string
 	// jobs has the changes with a charge, which any worker may repeat. derivedIDs has the ids that
@@ -54,11 +54,12 @@ type cell struct {
 	// groupIDs says which charges began a group.
 	groupIDs map[string]bool
 	// packs and chargebacks are those of buyer that were acknowledged.
-	packs       []pack
-	chargebacks []uint64
+	packs, chargebacks []booked
 }
 
-type pack struct {
+// booked is an operation that took effect. Calls name its id with its number, because a restored
+// cluster refuses a number alone.
+type booked struct {
 	id       string
 	sequence uint64
 }
@@ -202,11 +203,11 @@ func (c *cell) learn(call *history.Call) {
 		switch ofBuyer := opinfo.IDOf(op, opinfo.Account) == c.buyer; {
 		case !call.Applied() || r.GetSequence() == 0:
 		case op.GetChargeback() != nil:
-			c.chargebacks = append(c.chargebacks, r.GetSequence())
+			c.chargebacks = append(c.chargebacks, booked{op.GetId(), r.GetSequence()})
 		case ofBuyer && op.GetCreateGrant() != nil:
-			c.packs = append(c.packs, pack{op.GetId(), r.GetSequence()})
+			c.packs = append(c.packs, booked{op.GetId(), r.GetSequence()})
 		case moves && !ofBuyer:
-			c.entries = append(c.entries, r.GetSequence())
+			c.entries = append(c.entries, booked{op.GetId(), r.GetSequence()})
 			if op.GetDebit() != nil || op.GetTransfer() != nil || op.GetCaptureHold() != nil || op.GetCharge() != nil {
 				c.charges = append(c.charges, cmp.Or(op.GetCharge().GetHold(), op.GetId()))
 				c.groupIDs[op.GetId()] = i == 0 && len(call.Operations) > 1

@@ -53,7 +53,8 @@ var kinds = []struct {
 		if len(d.entries) == 0 {
 			return &ballastv1.Debit{Account: d.spender(), Amount: d.amount()}
 		}
-		return &ballastv1.Reverse{Sequence: recent(d, d.entries), Amount: sometimes(d, 70, new(1+d.amount()/4)), InParts: d.chance(70)}
+		e := recent(d, d.entries)
+		return &ballastv1.Reverse{Sequence: e.sequence, MadeBy: e.id, Amount: sometimes(d, 70, new(1+d.amount()/4)), InParts: d.chance(70)}
 	}},
 
 	{20, func(d *drawer) proto.Message {
@@ -257,12 +258,13 @@ func (d *drawer) ofBuyer() proto.Message {
 	case n < 55:
 		return &ballastv1.Credit{Account: d.buyer, Amount: d.amount()}
 	case n < 70 && len(d.chargebacks) > 0:
-		return &ballastv1.Reverse{Sequence: recent(d, d.chargebacks)}
+		e := recent(d, d.chargebacks)
+		return &ballastv1.Reverse{Sequence: e.sequence, MadeBy: e.id}
 	}
 	pack := recent(d, d.packs)
 	k := &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: pack.id}, Amount: sometimes(d, 70, new(1+d.amount()/3))}
 	if d.chance(50) {
-		k.Of = &ballastv1.Chargeback_Sequence{Sequence: pack.sequence}
+		k.Of, k.MadeBy = &ballastv1.Chargeback_Sequence{Sequence: pack.sequence}, pack.id
 	}
 	return k
 }

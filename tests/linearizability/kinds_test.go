@@ -16,7 +16,7 @@ import (
 // A round also fails unless every kind has taken effect in it. This test says so without a cluster.
 func TestLoadHasEveryKind(t *testing.T) {
 	c, r := newCell("usd", 0, time.Now()), rand.New(rand.NewPCG(1, 1))
-	c.entries, c.packs = []uint64{1}, []pack{{"pack", 2}}
+	c.entries, c.packs = []booked{{"debit", 1}}, []booked{{"pack", 2}}
 	c.charges = []string{"charge"}
 	drawn := map[protoreflect.Name]*ballastv1.Operation{}
 	for range 5000 {
