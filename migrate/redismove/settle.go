@@ -35,7 +35,12 @@ type Unbooked struct {
 	// IDMissing means that Redis lacked the id when the operation was listed. If Redis gets the id
 	// later, a caller has sent the operation again.
 	IDMissing bool `json:"id_missing,omitempty"`
+
+	suffix string // sets it apart from an earlier entry with its number: see write.lua
 }
+
+// field returns the name of its field in Redis's list.
+func (u Unbooked) field() string { return strconv.FormatUint(u.Entry, 10) + u.suffix }
 
 // Change is what an operation has added to a balance, as a decimal and in minor units.
 type Change struct {
@@ -213,10 +218,10 @@ func (m *mover) readUnbooked(ctx context.Context) ([]Unbooked, error) {
 		return nil, err
 	}
 	list := make([]Unbooked, 0, len(listings))
-	for entry, listing := range listings {
-		var u Unbooked
+	for field, listing := range listings {
+		u := Unbooked{suffix: strings.TrimLeft(field, "0123456789")}
 		if err := json.Unmarshal([]byte(listing), &u); err != nil {
-			return nil, fmt.Errorf("the field %s of %s cannot be read: %w", entry, key, err)
+			return nil, fmt.Errorf("the field %s of %s cannot be read: %w", field, key, err)
 		}
 		list = append(list, u)
 	}
@@ -321,7 +326,7 @@ func (m *mover) decide(ctx context.Context, r *request) error {
 	}
 	s := m.scriptWithList()
 	for _, u := range drop {
-		s.Bookings = append(s.Bookings, booking{Entry: strconv.FormatUint(u.Entry, 10)})
+		s.Bookings = append(s.Bookings, booking{Entry: u.field()})
 	}
 	if _, err := m.commit(ctx, s, m.state); err != nil {
 		return err
@@ -383,7 +388,7 @@ func (m *mover) bookListed(ctx context.Context, list []Unbooked) error {
 			return refusef("entry %d cannot be booked, because an account has no key or no readable balance in Redis. "+
 				"Correct that, or drop the entry", u.Entry)
 		}
-		b := booking{Changes: changes, Entry: strconv.FormatUint(u.Entry, 10)}
+		b := booking{Changes: changes, Entry: u.field()}
 		if u.Reason != reasonAutomatic {
 			b.IDs = m.markers(s, strings.TrimPrefix(u.ID, settledPrefix), 0)
 		}

@@ -260,3 +260,22 @@ func TestAChecklistDropsTheWarningsThatItDoesNotFind(t *testing.T) {
 		t.Error(warnings)
 	}
 }
+
+// A restored cluster gives the number of a listed entry to another one.
+func TestAListedEntrySurvivesAnotherWithItsNumber(t *testing.T) {
+	m, _ := newWriter(t)
+	for _, units := range []int64{-30, -5, -5} { // the last one is a repeat
+		listing := fmt.Sprintf(`{"entry":7,"reason":"automatic","changes":[{"account":"a","units":"%d"}]}`, units)
+		s := m.scriptWithList()
+		s.Bookings = []booking{{IfNew: doList, Entry: "7", Listing: listing}}
+		_, err := m.commit(t.Context(), s, m.state)
+		must(t, err)
+	}
+	list, err := m.readUnbooked(t.Context())
+	must(t, err)
+	must(t, m.bookListed(t.Context(), list))
+	m.wantBalance(t, "a", 65)
+	if left, err := m.readUnbooked(t.Context()); err != nil || len(left) > 0 {
+		t.Errorf("the list is %v: %v", left, err)
+	}
+}

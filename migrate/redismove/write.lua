@@ -87,6 +87,13 @@ local function remember(id)
   if left >= 0 and left < tonumber(id.lifetime) then try('PEXPIRE', key, id.lifetime) end
 end
 
+-- list overwrites nothing, because a restored cluster gives a number to a second entry.
+local function list(field, listing)
+  local present = try('HGET', KEYS[2], field)
+  if type(present) == 'string' and present ~= listing then return list(field .. '+', listing) end
+  try('HSET', KEYS[2], field, listing)
+end
+
 -- The state is written twice, for the same reason as the marker in markerScript.
 for _ = 1, script.state and 2 or 0 do redis.call('HSET', KEYS[1], unpack(script.state)) end
 
@@ -102,7 +109,7 @@ for _, b in ipairs(script.bookings or {}) do
     skipped = skipped + 1
   end
   if action == 'list' and b.listing then
-    try('HSET', KEYS[2], b.entry, b.listing)
+    list(b.entry, b.listing)
   elseif action ~= 'list' and b.entry and not b.listing then
     try('HDEL', KEYS[2], b.entry)
   end
