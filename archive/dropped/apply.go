@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -43,6 +44,8 @@ type applier struct {
 	deadCards map[string]bool
 	// lostPlans has, by account, the id of an earlier allowance's operation that is NotRebuilt.
 	lostPlans map[string]string
+	// ahead is how far the cluster's clock is ahead of this machine's.
+	ahead time.Duration
 }
 
 // Apply sends the missing operations in their old order, credits the card payments, and updates the
@@ -50,6 +53,11 @@ type applier struct {
 // fails, call Find and Apply again.
 func (l *Loss) Apply(ctx context.Context, processor topup.Processor) error {
 	a := &applier{Loss: l, processor: processor, replaced: map[string]bool{}, spared: map[string]int64{}, deadCards: lastingDeclines(l.Items)}
+	now, _, err := l.client.Clock(ctx)
+	if err != nil {
+		return err
+	}
+	a.ahead = time.Until(now)
 	if err := l.checkDebtLimits(ctx); err != nil {
 		return err
 	}

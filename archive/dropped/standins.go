@@ -9,6 +9,7 @@ import (
 	"math/big"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/limits"
@@ -156,7 +157,7 @@ func (a *applier) endOf(part *ballastv1.GrantPart) int64 {
 }
 
 // now returns the cluster's time.
-func (a *applier) now() int64 { return max(a.client.Now().UnixNano(), a.live.time) }
+func (a *applier) now() int64 { return max(time.Now().Add(a.ahead).UnixNano(), a.live.time) }
 
 // spare notes what the grants keep because an item is left out.
 func (a *applier) spare(item *Item) {
