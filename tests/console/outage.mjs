@@ -5,6 +5,8 @@ import { button, follow, given, home, link, newLink, openTab, order, see, signIn
 const longPages = [
   "books", "books?view=revenue", "?top=50", "books.xlsx", "journal.csv", "journal-rounded.csv", "accounts.csv", "", "?q=runner&text=run-of-runner",
 ];
+// These pages need no leader, so a member serves them in its first second without one.
+const readsItsMember = ["", "?q=runner&text=run-of-runner"];
 // A page has 10 seconds. The rest is for a busy machine.
 const withinSeconds = 40_000;
 
@@ -46,6 +48,7 @@ export const outageCases = {
 
   async "without a majority, every page and file answers within seconds"() {
     for (const [i, { value: answer, reason }] of (await outage.pages).entries()) {
+      if (answer?.ok() && readsItsMember.includes(longPages[i])) continue;
       assert.equal(answer?.status(), 503, `/${longPages[i]}: ${reason}`);
       assert.match(await answer.text(), /Sign out[^]*No answer/);
     }
