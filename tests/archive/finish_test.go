@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -104,6 +105,21 @@ func (b *lostTail) wantWhole() {
 			FROM ballast.abandoned_entries)`)
 }
 
+// compareSteps demands that a command has done the steps that its dry run has listed.
+func (b *bank) compareSteps(command, preview, said string) {
+	b.t.Helper()
+	steps := func(text, mark string) (found []string) {
+		for _, match := range regexp.MustCompile(`(?m)^`+mark+` (.*)$`).FindAllStringSubmatch(text, -1) {
+			found = append(found, match[1])
+		}
+		return found
+	}
+	listed, done := steps(preview, ` \d\.`), steps(said, `.*\[\d/\d\]`)
+	if len(listed) == 0 || !slices.Equal(listed, done) {
+		b.t.Errorf("the dry run of %s lists %q, but the command has done %q", command, listed, done)
+	}
+}
+
 // TestTheTablesBringBackWhatTheArchiveLacks follows the runbook after the loss of all disks.
 func TestTheTablesBringBackWhatTheArchiveLacks(t *testing.T) {
 	b := loseTail(t)
@@ -116,13 +132,14 @@ func TestTheTablesBringBackWhatTheArchiveLacks(t *testing.T) {
 	b.run(2, append(line, "--secret-file", filepath.Join(t.TempDir(), "none")), "that your top-up workers sign with")
 	b.run(0, append(line, "--dry-run"), "In a drill")
 	b.run(2, append(line, "--whole", "--yes"), "--whole needs")
-	b.run(0, append(line, "--dry-run"), "usd: transfer: 1, for 0.13 in all", "rewind the tables billing.ballast")
+	preview := b.run(0, append(line, "--dry-run"), "usd: transfer: 1, for 0.13 in all", "rewind the tables billing.ballast")
 	b.run(1, line, "nothing was done")
 	if b.standing()+b.dump(b.database, "ballast", "") != before {
 		t.Fatal("something was changed without a yes")
 	}
 
 	said := b.answer("y\ny\n", append(line, "--postgres", b.database+" application_name=again"))
+	b.compareSteps("cluster finish-restore", preview, said)
 	b.wantWhole()
 	if !strings.Contains(said, `as done: "group-1", "group-2", "refund", "hold"`) || !strings.Contains(said, "on again: shop") {
 		t.Error("the report lacks the conflicts or the token")

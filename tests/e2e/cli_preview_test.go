@@ -118,6 +118,7 @@ var comparedElsewhere = map[string][]string{
 	"../import/dry_run_test.go": {"import", "import redis", "redis move switch", "redis move back", "redis move finish"},
 
 	"../../cmd/ballast/ledger_standby_test.go": {"ledger standby"},
+	"../archive/finish_test.go":                {"cluster finish-restore"},
 }
 
 // The golden help has every command, also the hidden ones.
