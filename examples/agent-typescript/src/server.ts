@@ -106,7 +106,7 @@ function apiRoutes({ ballast, store, steps }: Services) {
     const run = { key, name: text(request.body, "name"), prompt: text(request.body, "prompt", 10_000) };
     const answer = await runAgent(ballast, store, steps, run).catch(async (error: unknown) => {
       if (!(error instanceof InsufficientFundsError)) throw error;
-      const customer = (await ballast.getAccount(key)).parent!;
+      const customer = (await ballast.getAccount(key)).parent;
       throw forCustomer(error, isDisputed(await ballast.getAccount(customer), await readAutoRecharge(ballast, customer)));
     });
     const { total } = await ballast.getReferenceTotal(key, run.name);

@@ -95,11 +95,11 @@ test("a new price reaches only those who subscribe afterwards", async (t) => {
   for (const customer of [ivy, jon]) await customer.call("PUT", "/billing/plan"); // for ivy, this is only a repeat
   await ballast.advanceClock({ by: "32d" });
   await renew();
-  const states = [ivy, jon].map(async ({ paid, history, balance, overview }) => [
-    paid().map(({ price }) => price),
-    (await history()).filter(({ kind }) => kind === "purchase").map(({ price }) => price).reverse(),
-    await balance(),
-    (await overview()).plan.price,
+  const states = [ivy, jon].map(async (customer) => [
+    customer.paid().map(({ price }) => price),
+    (await customer.history()).filter(({ kind }) => kind === "purchase").map(({ price }) => price).reverse(),
+    await customer.balance(),
+    (await customer.overview()).plan.price,
   ]);
   assert.deepEqual(await Promise.all(states), [
     [["16.00", "16.00"], ["16.00", "16.00"], "2000", "16.00"],
