@@ -28,7 +28,7 @@ const paceAccounts = 2000
 // machine.
 func TestPace(t *testing.T) {
 	if *paceTime == 0 {
-		t.Skip("give -shadow.pace 2m on a quiet machine")
+		t.Skip("it needs the whole machine: add -shadow.pace 2m")
 	}
 	t.Run("Redis", func(t *testing.T) {
 		shop := newShop(t)
