@@ -29,6 +29,7 @@ func (s *Survivor) notComparable(damaged *Survivor) (err error) {
 		found = append(found, damaged.Log.Error())
 	}
 	return fmt.Errorf("%s is damaged and cannot be compared, so leave it out, but keep it. Its raft log ends at index %d, and this "+
-		"member's at index %d. After the recovery, get back what only that directory has: ballast dropped apply %[1]s --all. Found: %[4]s",
+		"member's at index %d. After the recovery, get back what only that directory has: ballast cluster finish-restore %[1]s --all. "+
+		"Found: %[4]s",
 		damaged.Dir, log.Last, s.Index, strings.Join(found, "; "))
 }
