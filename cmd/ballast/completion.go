@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +29,12 @@ var completers = map[string]func(ctx context.Context, c *client.Client, prefix s
 	"ledger": ledgerNames,
 	"member": clustercmd.MemberNames, "old": clustercmd.MemberNames,
 	"period": periodNames,
+}
+
+// asksForCompletions reports whether a shell may have sent a command line. Other commands skip
+// addCompletions, which takes longer than building all commands.
+func asksForCompletions(args []string) bool {
+	return slices.Contains(args, cobra.ShellCompRequestCmd) || slices.Contains(args, cobra.ShellCompNoDescRequestCmd)
 }
 
 // addCompletions makes shells offer accounts, ledgers and members for every argument and flag that

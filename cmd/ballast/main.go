@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/heap"
 )
 
 func main() {
@@ -21,6 +22,7 @@ func main() {
 		signal.Notify(interrupts, os.Interrupt)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	go heap.Limit(context.Background())
 	code := run(ctx, os.Args[1:], cli.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr})
 	stop()
 	signal.Stop(interrupts)

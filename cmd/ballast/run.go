@@ -31,6 +31,9 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 	a := &cli.App{Streams: io}
 	defer a.Close()
 	root := newRoot(a)
+	if asksForCompletions(args) {
+		addCompletions(a, root)
+	}
 	addCompletion(root)
 	root.SetIn(io.In)
 	root.SetOut(io.Out)
@@ -142,7 +145,6 @@ func newRoot(a *cli.App) *cobra.Command {
 		manpages.Command(func(err error) error { return err }))
 	root.AddCommand(shortcuts(a)...)
 	addAliases(root)
-	addCompletions(a, root)
 	root.SetVersionTemplate("ballast {{.Version}}\n")
 	return root
 }

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/ballastdb/ballast/client"
@@ -142,28 +143,27 @@ func headerText(name string, value []byte) (string, error) {
 	return strings.Trim(text, " \t"), nil
 }
 
-// changeRoutes are the routes that submit operations, by their paths. init sets it, because a
-// variable that the routes use cannot be computed from them.
-var changeRoutes = map[string]*route{}
-
-func init() {
-	for i := range routes {
-		if routes[i].readOperations != nil && !routes[i].isPreview() {
-			changeRoutes[routes[i].path] = &routes[i]
+// changeRoutes returns the routes that submit operations, by their paths.
+var changeRoutes = sync.OnceValue(func() map[string]*route {
+	byPath := map[string]*route{}
+	for _, r := range routes() {
+		if r.readOperations != nil && !r.isPreview() {
+			byPath[r.path] = &r
 		}
 	}
-}
+	return byPath
+})
 
 // changeAt returns the route that submits operations at a path, and the ids in the path. It returns
 // nil if there is none.
 func changeAt(path string) (*route, map[string]string) {
-	if r := changeRoutes[path]; r != nil && len(r.named) == 0 {
+	if r := changeRoutes()[path]; r != nil && len(r.named) == 0 {
 		return r, nil
 	}
 	if strings.ContainsAny(path, "?#") {
 		return nil, nil
 	}
-	for _, r := range changeRoutes {
+	for _, r := range changeRoutes() {
 		if values, matches := matchPath(r.path, path); matches {
 			return r, values
 		}

@@ -21,7 +21,7 @@ const descriptionPath = "/v1/openapi.json"
 var Description = sync.OnceValue(func() []byte {
 	schemas, paths := &schemas{}, object{}
 	places := map[string]int{}
-	for _, r := range routes {
+	for _, r := range routes() {
 		place, known := places[r.path]
 		if !known {
 			place = len(paths)
@@ -121,7 +121,7 @@ func content(form string, schema object) object {
 // name is the kind.
 func (s *schemas) group() object {
 	kinds := object{}
-	for _, name := range groupKinds {
+	for _, name := range groupKinds() {
 		kind := kindNamed(name)
 		kinds = append(kinds, property{name, s.request(describe(kind), append(fieldsOfKind(kind), details...))})
 	}

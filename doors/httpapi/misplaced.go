@@ -33,11 +33,11 @@ func misplaced(name string, named []protoreflect.FieldDescriptor) string {
 
 // beside explains an operation of a group that is not one kind with its fields inside.
 func beside(path string, given []rawProperty) error {
-	kinds := slices.DeleteFunc(slices.Clone(given), func(m rawProperty) bool { return !slices.Contains(groupKinds, m.name) })
+	kinds := slices.DeleteFunc(slices.Clone(given), func(m rawProperty) bool { return !slices.Contains(groupKinds(), m.name) })
 	switch {
 	case len(kinds) == 0:
 		return invalid(path, "expected one of %s with its fields, such as {\"credit\": {\"account\": \"alice\", \"amount\": \"5.00\"}}",
-			strings.Join(groupKinds, ", "))
+			strings.Join(groupKinds(), ", "))
 	case len(kinds) > 1:
 		return invalid(path, "found %s and %s: write one operation in each element of the list", kinds[0].name, kinds[1].name)
 	}

@@ -197,7 +197,7 @@ func (c *call) readGroup(body []byte) error {
 		if err != nil {
 			return err
 		}
-		if len(kind) != 1 || !slices.Contains(groupKinds, kind[0].name) {
+		if len(kind) != 1 || !slices.Contains(groupKinds(), kind[0].name) {
 			return beside(path, kind)
 		}
 		field, body := kindNamed(kind[0].name), kind[0].value

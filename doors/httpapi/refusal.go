@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
@@ -23,22 +24,22 @@ var statusOfFault = map[opinfo.Fault]int{
 	opinfo.Clashes:    http.StatusConflict,
 }
 
-// spellings has the names that HTTP writes differently from the wire, in lower case and without
-// underscores. The routes use it, so init adds theirs.
-var spellings = map[string]string{"id": keyHeader}
-
-func init() {
-	for _, r := range routes {
-		spellings[strings.ToLower(r.name)] = r.method + " " + r.path
+// spellings returns the names that HTTP writes differently from the wire, in lower case and without
+// underscores.
+var spellings = sync.OnceValue(func() map[string]string {
+	names := map[string]string{"id": keyHeader}
+	for _, r := range routes() {
+		names[strings.ToLower(r.name)] = r.method + " " + r.path
 	}
-}
+	return names
+})
 
 // spell prefers the refused operation's own field to a route of the same name, such as refund.
 func spell(r *refusal.Refused, name string) string {
 	if _, field := opinfo.FieldOf(r.Op, name); field != nil {
 		return name
 	}
-	if word, differs := spellings[strings.ReplaceAll(name, "_", "")]; differs {
+	if word, differs := spellings()[strings.ReplaceAll(name, "_", "")]; differs {
 		return word
 	}
 	return name

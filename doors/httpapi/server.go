@@ -75,7 +75,7 @@ func New(cfg Config) *Server {
 	s := &Server{config: cfg, callers: callers.New(cfg.Connect), places: newPlaces()}
 	mux := http.NewServeMux()
 	s.mux = mux
-	for _, r := range routes {
+	for _, r := range routes() {
 		mux.HandleFunc(r.method+" "+r.path, func(w http.ResponseWriter, request *http.Request) { s.answer(w, request, &r) })
 	}
 	mux.HandleFunc("GET "+descriptionPath, func(w http.ResponseWriter, _ *http.Request) {
