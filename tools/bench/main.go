@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/tools/bench/catchup"
 	"github.com/ballastdb/ballast/tools/bench/compare"
 	"github.com/ballastdb/ballast/tools/bench/failover"
+	"github.com/ballastdb/ballast/tools/bench/features"
 	"github.com/ballastdb/ballast/tools/bench/kinds"
 	"github.com/ballastdb/ballast/tools/bench/outgrown"
 	"github.com/ballastdb/ballast/tools/bench/overload"
@@ -45,6 +46,7 @@ func command() *cobra.Command {
 		failover.Command(),
 		failover.Elections(),
 		failover.SickLeader(),
+		features.Command(),
 		kinds.Command(),
 		outgrown.Command(),
 		overload.Command(),

@@ -18,8 +18,12 @@ func run(t *testing.T, args ...string) (report, results string, err error) {
 	t.Helper()
 	var out strings.Builder
 	results = t.TempDir()
+	dir := t.TempDir()
+	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // PostgreSQL may run as another user
+		t.Fatal(err)
+	}
 	cmd := command()
-	cmd.SetArgs(append(args, "--dir", t.TempDir(), "--out", results))
+	cmd.SetArgs(append(args, "--dir", dir, "--out", results))
 	cmd.SetOut(&out)
 	cmd.SetErr(t.Output())
 	err = cmd.ExecuteContext(t.Context())
@@ -73,6 +77,26 @@ func TestSmoke(t *testing.T) {
 		{"tails --accounts 100 --rate half --steady 1s --resync 0s --away 0s", "three replicas: p99, ms | # |"},
 	} {
 		t.Run(strings.Fields(c[0])[0], func(t *testing.T) { smoke(t, c[0], c[1:]...) })
+	}
+}
+
+// A row whose tool is missing passes only if the report names it.
+func TestEachFeatureIsMeasuredOrNamed(t *testing.T) {
+	t.Chdir("../..") // for the libraries
+	report, _, err := run(t, strings.Fields("features --accounts 200 --duration 1ms --smoke --python false")...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{
+		`\| import, command line \(row\)( \| \d[\d.,e+-]*){6} \|`,
+		`\| hold and charge, Redis \(call\)( \| \d[\d.,e+-]*){6} \|`,
+		`\| restore of an archive, ballastd `, `\| top-ups, worker `,
+		`Not run with ballast: plan, Python. It needs a Python with httpx.`,
+		`plan, TypeScript`, `plan, Java`, `PostgreSQL sink, worker`, `move from Redis: changes, worker`,
+	} {
+		if !regexp.MustCompile(want).MatchString(report) {
+			t.Errorf("want %q in\n%s", want, report)
+		}
 	}
 }
 
@@ -141,7 +165,7 @@ func TestWrongFlagsAreNamed(t *testing.T) {
 		"snapshots --accounts 0", "history --debits 5", "failover --callers cobol",
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
 		"storm --ballastd go --ballastd go", "overload --loads 0", "overload --signals", "tails --away -1s", "overload --libraries old=.",
-		"distance --round-trips 0s", "distance --duration 0s",
+		"distance --round-trips 0s", "distance --duration 0s", "features unknown", "features --accounts 5",
 	} {
 		args := strings.Fields(line)
 		report, _, err := run(t, args...)

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/childproc"
 	"github.com/ballastdb/ballast/internal/faults"
+	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -55,6 +58,7 @@ type Cluster struct {
 
 	operator Access
 	options  []client.Option
+	built    bool // ballastd was built from this tree
 }
 
 // StartCluster forms a cluster. It ends with the run or turn.
@@ -70,7 +74,7 @@ func (r *Run) StartCluster(ctx context.Context, p Program, s Shape) (*Cluster, e
 		return nil, err
 	}
 	joined := s.Voters + s.NonVoters
-	c := &Cluster{options: []client.Option{client.WithTimeout(cmp.Or(s.Timeout, Patience))}}
+	c := &Cluster{built: path == "", options: []client.Option{client.WithTimeout(cmp.Or(s.Timeout, Patience))}}
 	c.Cluster, err = testcluster.New(ctx, testcluster.Options{
 		Dir: dir, Program: path, Tuned: !r.Smoke, Members: joined + s.Spares, NonVoters: s.NonVoters, Idle: s.Spares,
 		HTTP: s.Doors, Redis: s.Doors, Clock: s.Clock, TLS: s.TLS, SharedHosts: s.SharedHosts,
@@ -97,6 +101,16 @@ func (r *Run) StartCluster(ctx context.Context, p Program, s Shape) (*Cluster, e
 		return c, c.connectWithTLS(ctx, c.Members[:s.Voters]...)
 	}
 	return c, c.Connect(c.Members[:s.Voters]...)
+}
+
+// CommandLine returns the path of the ballast that lies beside the cluster's ballastd. If that
+// ballastd was built from this tree, CommandLine builds ballast too.
+func (c *Cluster) CommandLine(ctx context.Context) (string, error) {
+	path := filepath.Join(filepath.Dir(c.Binary()), "ballast")
+	if c.built {
+		return path, testbuild.Program(ctx, path, "ballast")
+	}
+	return exec.LookPath(path)
 }
 
 // moveAway lengthens the round trips between a member and the others.

@@ -15,6 +15,7 @@ const MB = 1e6
 // report has all figures of a run.
 type report struct {
 	Tables []*table `json:"tables"`
+	Notes  []string `json:"notes,omitempty"`
 }
 
 type table struct {
@@ -89,6 +90,9 @@ func (r *report) markdown() string {
 			fmt.Fprintf(&text, "\nFailed, and without figures: %s.\n", strings.Join(t.Failed, ", "))
 		}
 		text.WriteString("\n")
+	}
+	for _, note := range r.Notes {
+		text.WriteString(note + "\n\n")
 	}
 	return text.String()
 }

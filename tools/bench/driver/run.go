@@ -101,6 +101,29 @@ func (r *Run) Alternate(ctx context.Context, title string, subjects ...Subject) 
 	return errors.Join(append(errs, context.Cause(ctx))...)
 }
 
+// Table makes a table of the report whose columns are not subjects. Call add for each value of a
+// cell, once in each round.
+func (r *Run) Table(title string, columns ...string) (add func(row, column string, value float64)) {
+	t := &table{Title: title, Subjects: columns, noRatios: true}
+	r.report.Tables = append(r.report.Tables, t)
+	return t.add
+}
+
+// Note adds a paragraph below the report's tables, unless the report already has that paragraph.
+func (r *Run) Note(format string, args ...any) {
+	if note := fmt.Sprintf(format, args...); !slices.Contains(r.report.Notes, note) {
+		r.report.Notes = append(r.report.Notes, note)
+		r.Tell("%s", note)
+	}
+}
+
+// Part calls work with a run that has its own Dir. What that run starts ends when work returns.
+func (r *Run) Part(work func(*Run) error) error {
+	part := *r
+	part.cleanups = nil
+	return part.inFolder("part-", func() error { return work(&part) })
+}
+
 // inFolder calls work with a new Dir below the present one, and cleans up after it.
 func (r *Run) inFolder(prefix string, work func() error) (err error) {
 	if r.Dir, err = r.NewFolder(prefix); err != nil {

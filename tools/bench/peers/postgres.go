@@ -212,10 +212,13 @@ func (p *Postgres) run(i int) error {
 	})
 }
 
+// ConnectionString returns the connection string of a server. The primary is server 0.
+func (p *Postgres) ConnectionString(i int) string {
+	return fmt.Sprintf("host=127.0.0.1 port=%d user=bench password=%s dbname=postgres sslmode=require", p.port+i, p.password)
+}
+
 func (p *Postgres) pool(ctx context.Context, r *driver.Run, i int) (*pgxpool.Pool, error) {
-	config, err := pgxpool.ParseConfig(fmt.Sprintf("host=127.0.0.1 port=%d user=bench password=%s dbname=postgres sslmode=require "+
-		"pool_max_conns=%d",
-		p.port+i, p.password, p.connections))
+	config, err := pgxpool.ParseConfig(fmt.Sprintf("%s pool_max_conns=%d", p.ConnectionString(i), p.connections))
 	if err != nil {
 		return nil, err
 	}
