@@ -1,10 +1,7 @@
 package pgsink
 
 import (
-	"math/big"
 	"time"
-
-	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -21,9 +18,8 @@ type batch struct {
 
 	to      client.Position
 	logTime int64
-	entries [][]any // rows of the table
+	entries newRows
 	ledgers []*ballastv1.Entry
-	opened  []openedAccount
 	// Changes to accounts, holds and top-ups, each listed once, in the order of their first entry.
 	accounts []*accountChange
 	holds    []*holdChange
@@ -42,20 +38,15 @@ type batch struct {
 	relabeled map[string]uint64
 }
 
-type openedAccount struct {
-	id, ledger string
-	system     bool
-	sequence   uint64
-	scale      uint32
-}
-
 // accountChange is what a batch changes in an account. Fields that are not valid, or not set, stay
 // as they are.
 type accountChange struct {
-	id    string
-	scale uint32
+	id     string
+	scale  uint32
+	opened uint64 // sequence; 0: before the batch
+	ledger string // if the batch opened it
 	// restricted counts if posted is valid.
-	posted, restricted pgtype.Numeric
+	posted, restricted decimal
 	held               int64 // added
 	limits             *ballastv1.LimitsAfter
 	freeze             *ballastv1.FreezeAfter
@@ -115,13 +106,12 @@ func (b *batch) add(e *ballastv1.Entry) error {
 	if err := opinfo.CheckKinds(e); err != nil {
 		return err
 	}
-	row, err := entryRow(e)
-	if err != nil {
-		return err
-	}
 	b.noteUncoded(e)
 	b.noteLabels(e)
-	b.entries, b.logTime = append(b.entries, row), e.GetLogTime()
+	if err := b.entries.entry(e); err != nil {
+		return err
+	}
+	b.logTime = e.GetLogTime()
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_LEDGER_CREATED:
 		b.ledgers = append(b.ledgers, e)
@@ -168,9 +158,8 @@ func (b *batch) applyToGrants(e *ballastv1.Entry) {
 }
 
 func (b *batch) open(e *ballastv1.Entry, id string) {
-	b.opened = append(b.opened, openedAccount{
-		id: id, ledger: e.GetLedger(), system: activity.IsSystem(id), sequence: e.GetSequence(), scale: e.GetScale(),
-	})
+	c := b.change(e, id)
+	c.opened, c.ledger = e.GetSequence(), e.GetLedger()
 }
 
 func (b *batch) change(e *ballastv1.Entry, id string) *accountChange {
@@ -235,51 +224,52 @@ func ending(kind ballastv1.EntryKind) string {
 	return holdCaptured
 }
 
-// entryColumns are the columns of a row in entries, in the order of entryRow.
+// entryColumns are the columns of a row in entries, in the order of newRows.entry.
 var entryColumns = []string{
-	"sequence", "log_time", "log_time_ns", "kind", "ledger", "debit_account", "credit_account", "amount", "debit_posted", "credit_posted",
-	"operation_id", "event_time", "event_time_ns", "code", "reference", "hold_id", "hold_remaining", "hold_released", "asked",
-	"reversed_sequence", "details", "due_time", "due_time_ns", "spenders", "caller", "inherited_code", "other_debt", "group_place",
-	"uncharged",
+	"sequence", "log_time", "log_time_ns",
+	"kind", "ledger",
+	"debit_account", "debit_posted",
+	"credit_account", "credit_posted",
+	"amount", "asked",
+	"other_debt", "uncharged",
+	"operation_id", "reference", "caller", "group_place",
+	"code", "inherited_code", "reversed_sequence",
+	"event_time", "event_time_ns",
+	"due_time", "due_time_ns",
+	"hold_id",
+	"hold_remaining", "hold_released",
+	"spenders", "details",
 }
 
-func entryRow(e *ballastv1.Entry) ([]any, error) {
+// entry adds a whole row of the table of entries.
+func (r *newRows) entry(e *ballastv1.Entry) error {
 	details, err := exporter.Details(e)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	scale := e.GetScale()
-	row := []any{
-		int64(e.GetSequence()), time.Unix(0, e.GetLogTime()).UTC(), e.GetLogTime(), opinfo.KindName(e.GetKind()), orNull(e.GetLedger()),
-		orNull(e.GetDebitAccount()), orNull(e.GetCreditAccount()), numeric(e.GetAmount(), scale), nil, nil,
-		e.GetOperationId(), nil, nil, int64(e.GetCode()), e.GetReference(), nil, nil, nil, nil, nil, orNull(details),
-		instant(e.GetDueTime()), nil, e.GetSpenders(), orNull(e.GetCaller()),
-		nil, otherDebt(e), orNull(opinfo.GroupPlaceName(e)), uncharged(e),
-	}
-	set := func(column int, is bool, value any) {
-		if is {
-			row[column] = value
-		}
-	}
-	set(8, e.GetDebitAccount() != "", numeric(e.GetDebitPosted(), scale))
-	set(9, e.GetCreditAccount() != "", numeric(e.GetCreditPosted(), scale))
-	set(11, e.GetEventTime() != 0, time.Unix(0, e.GetEventTime()).UTC())
-	set(12, e.GetEventTime() != 0, e.GetEventTime())
-	set(15, e.GetHold() != nil, e.GetHold().GetId())
-	set(16, e.GetHold() != nil, numeric(e.GetHold().GetRemaining(), scale))
-	set(17, e.GetHold() != nil, numeric(e.GetHold().GetReleased(), scale))
-	set(18, e.GetAsked() != 0, numeric(e.GetAsked(), scale))
-	set(19, e.GetReversedSequence() != 0, int64(e.GetReversedSequence()))
-	set(22, e.GetDueTime() != 0, e.GetDueTime())
-	set(25, e.GetInheritedCode() != 0, int64(e.GetInheritedCode()))
-	return row, nil
+	scale, logTime, hold := e.GetScale(), e.GetLogTime(), e.GetHold()
+	r.integer(bigint(e.GetSequence())).time(time.Unix(0, logTime)).integer(logTime)
+	r.text(opinfo.KindName(e.GetKind())).textOrNull(e.GetLedger())
+	r.textOrNull(e.GetDebitAccount()).decimal(orNone(e.GetDebitAccount() != "", e.GetDebitPosted(), scale))
+	r.textOrNull(e.GetCreditAccount()).decimal(orNone(e.GetCreditAccount() != "", e.GetCreditPosted(), scale))
+	r.decimal(numeric(e.GetAmount(), scale)).decimal(orNone(e.GetAsked() != 0, e.GetAsked(), scale))
+	r.decimal(otherDebt(e)).decimal(uncharged(e))
+	r.text(e.GetOperationId()).text(e.GetReference()).textOrNull(e.GetCaller()).textOrNull(opinfo.GroupPlaceName(e))
+	r.integer(int64(e.GetCode())).integerOrNull(int64(e.GetInheritedCode())).integerOrNull(bigint(e.GetReversedSequence()))
+	r.timeOrNull(instant(e.GetEventTime())).integerOrNull(e.GetEventTime())
+	r.timeOrNull(instant(e.GetDueTime())).integerOrNull(e.GetDueTime())
+	r.textOrNull(hold.GetId())
+	r.decimal(orNone(hold != nil, hold.GetRemaining(), scale)).decimal(orNone(hold != nil, hold.GetReleased(), scale))
+	r.textsOrNull(e.GetSpenders()).textOrNull(details)
+	r.end()
+	return nil
 }
 
-func otherDebt(e *ballastv1.Entry) pgtype.Numeric {
+func otherDebt(e *ballastv1.Entry) decimal {
 	return orNone(e.GetOtherDebt() != 0, e.GetOtherDebt(), e.GetScale())
 }
 
-func uncharged(e *ballastv1.Entry) pgtype.Numeric {
+func uncharged(e *ballastv1.Entry) decimal {
 	return orNone(activity.BeginsCharge(e), e.GetUncharged(), e.GetScale())
 }
 
@@ -299,8 +289,3 @@ func instant(nanoseconds int64) *time.Time {
 }
 
 func bigint(sequence uint64) int64 { return int64(sequence) } // sequences are far below 2^63
-
-// numeric converts an amount for PostgreSQL, with all decimal places of its scale.
-func numeric(units int64, scale uint32) pgtype.Numeric {
-	return pgtype.Numeric{Int: big.NewInt(units), Exp: -int32(scale), Valid: true}
-}

@@ -21,21 +21,31 @@ const (
 // codeNames decides when the table of codes is brought up to date.
 type codeNames struct {
 	due  time.Time
-	seen map[[2]string]bool // by ledger and name
+	seen map[codeName]bool
 	// changed has the ledgers that cannot wait until due.
 	changed []string
 }
 
-func (n *codeNames) see(e *ballastv1.Entry) {
-	name := [2]string{e.GetLedger(), e.GetCodeName()}
-	if e.GetCodeName() == "" && e.GetKind() != ballastv1.EntryKind_ENTRY_KIND_LEDGER_CREATED || n.seen[name] {
-		return
-	}
+// codeName is the name of a code in a ledger. Without a name, it stands for a new ledger.
+type codeName struct{ ledger, name string }
+
+// codeNameOf returns the name that an entry shows, if it shows one.
+func codeNameOf(e *ballastv1.Entry) (_ codeName, ok bool) {
+	isNewLedger := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_LEDGER_CREATED
+	return codeName{e.GetLedger(), e.GetCodeName()}, e.GetCodeName() != "" || isNewLedger
+}
+
+// see notes the ledgers of the names that are new.
+func (n *codeNames) see(names map[codeName]bool) {
 	if n.seen == nil {
-		n.seen = map[[2]string]bool{}
+		n.seen = map[codeName]bool{}
 	}
-	n.seen[name] = true
-	n.changed = append(n.changed, e.GetLedger())
+	for name := range names {
+		if !n.seen[name] {
+			n.seen[name] = true
+			n.changed = append(n.changed, name.ledger)
+		}
+	}
 }
 
 // nameCodes brings the table of codes up to date, if that is due.

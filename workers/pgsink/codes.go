@@ -20,7 +20,7 @@ type stretch struct{ after, until uint64 }
 
 // noteUncoded must be called before the entry joins the batch.
 func (b *batch) noteUncoded(e *ballastv1.Entry) {
-	mayBeExcess := e.GetOverrun() && !activity.BeginsCharge(e) && (len(b.entries) == 0 || b.uncoded.until == e.GetSequence()-1)
+	mayBeExcess := e.GetOverrun() && !activity.BeginsCharge(e) && (b.entries.isEmpty() || b.uncoded.until == e.GetSequence()-1)
 	inherits := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED || e.GetReversedSequence() != 0 || mayBeExcess
 	if inherits && e.InheritedCode == nil && (e.GetCode() == 0 || e.GetExcess() != 0) {
 		if b.uncoded == (stretch{}) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -279,12 +278,4 @@ func passing(err error) bool {
 func isPermanent(err error, once bool) bool {
 	var unreadable *pgconn.ParseConfigError
 	return errors.Is(err, ErrOtherSink) || errors.As(err, &unreadable) || postgres.NotConnected(err) && (once || !postgres.Away(err))
-}
-
-// orNone returns a number, or null if there is none.
-func orNone(is bool, units int64, scale uint32) pgtype.Numeric {
-	if !is {
-		return pgtype.Numeric{}
-	}
-	return numeric(units, scale)
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgtype"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -15,7 +14,7 @@ import (
 type grantChanges struct {
 	list       []*grantChange
 	bySequence map[uint64]*grantChange // by the entry that made the grant
-	parts      [][]any                 // rows of grant_parts
+	parts      newRows                 // of grant_parts
 }
 
 // grantChange is what a batch changes in one grant.
@@ -25,9 +24,9 @@ type grantChange struct {
 	// made is the entry that made the grant; nil if that was before the batch.
 	made                      *ballastv1.Entry
 	left, held                int64
-	expired, revoked, carried int64          // added
-	expires                   *time.Time     // nil: as it was
-	deferred                  pgtype.Numeric // not valid: as it was
+	expired, revoked, carried int64      // added
+	expires                   *time.Time // nil: as it was
+	deferred                  decimal    // not valid: as it was
 }
 
 // add applies what an entry says about grants.
@@ -40,9 +39,9 @@ func (g *grantChanges) add(e *ballastv1.Entry) {
 		}
 		c.revoked += chargedBack(effect, part)
 		c.setValue(part.GetValue())
-		g.parts = append(g.parts, []any{
-			bigint(c.last), i + 1, bigint(c.first), effect, numeric(part.GetAmount(), c.scale), deferredChange(part, c.scale),
-		})
+		g.parts.integer(bigint(c.last)).integer(int64(i + 1)).integer(bigint(c.first)).text(effect)
+		g.parts.decimal(numeric(part.GetAmount(), c.scale)).decimal(deferredChange(part, c.scale))
+		g.parts.end()
 	}
 	said := e.GetGrant()
 	if said == nil {
@@ -74,25 +73,31 @@ func (g *grantChanges) change(e *ballastv1.Entry, first uint64) *grantChange {
 }
 
 func (d *database) insertGrants(ctx context.Context, tx pgx.Tx, b *batch) error {
-	var rows [][]any
+	var rows newRows
 	for _, c := range b.grants.list {
 		if g := c.made.GetGrant(); g != nil {
-			rows = append(rows, []any{
-				bigint(c.first), g.GetId(), c.made.GetCreditAccount(), activity.OriginName(g.GetOrigin()), int64(g.GetPriority()), g.GetFree(),
-				numeric(g.GetAmount(), c.scale), numeric(c.left, c.scale), numeric(c.held, c.scale), numeric(c.expired, c.scale),
-				numeric(c.revoked, c.scale), numeric(c.carried, c.scale), instant(activity.EffectiveTime(c.made)), c.expires, bigint(c.last),
-				priceOf(g, c.scale), orNull(g.GetValue().GetCurrency()), c.deferred,
-			})
+			rows.integer(bigint(c.first)).text(g.GetId()).text(c.made.GetCreditAccount()).text(activity.OriginName(g.GetOrigin()))
+			rows.integer(int64(g.GetPriority())).boolean(g.GetFree())
+			for _, units := range []int64{g.GetAmount(), c.left, c.held, c.expired, c.revoked, c.carried} {
+				rows.decimal(numeric(units, c.scale))
+			}
+			rows.timeOrNull(instant(activity.EffectiveTime(c.made))).timeOrNull(c.expires).integer(bigint(c.last))
+			rows.decimal(priceOf(g, c.scale)).textOrNull(g.GetValue().GetCurrency()).decimal(c.deferred)
+			rows.end()
 		}
 	}
-	return d.copyRows(ctx, tx, "grants", rows, "created_sequence", "id", "account", "origin", "priority", "free",
-		"amount", "remaining", "held", "expired", "revoked", "carried", "created", "expires", "last_sequence", "price", "currency", "deferred")
+	return d.copyRows(ctx, tx, "grants", &rows,
+		"created_sequence", "id", "account", "origin",
+		"priority", "free",
+		"amount", "remaining", "held", "expired", "revoked", "carried",
+		"created", "expires", "last_sequence",
+		"price", "currency", "deferred")
 }
 
 // updateGrants changes grants that existed before the batch.
 func (d *database) updateGrants(ctx context.Context, tx pgx.Tx, b *batch) error {
 	var first, last []int64
-	var left, held, expired, revoked, carried, deferred []pgtype.Numeric
+	var left, held, expired, revoked, carried, deferred []decimal
 	var expires []*time.Time
 	for _, c := range b.grants.list {
 		if c.made == nil {
@@ -120,5 +125,5 @@ func (d *database) updateGrants(ctx context.Context, tx pgx.Tx, b *batch) error 
 }
 
 func (d *database) insertParts(ctx context.Context, tx pgx.Tx, b *batch) error {
-	return d.copyRows(ctx, tx, "grant_parts", b.grants.parts, "sequence", "part", "grant_sequence", "effect", "amount", "deferred_change")
+	return d.copyRows(ctx, tx, "grant_parts", &b.grants.parts, "sequence", "part", "grant_sequence", "effect", "amount", "deferred_change")
 }

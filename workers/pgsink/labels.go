@@ -58,7 +58,7 @@ func (d *database) updateLabels(ctx context.Context, tx pgx.Tx, b *batch) error 
 			}
 			d.labelsAhead = d.labelsAhead || a.GetLastSequence() > b.to.Sequence
 		}
-		isRecheck := len(b.entries) == 0
+		isRecheck := b.entries.isEmpty()
 		_, err = tx.Exec(ctx, d.in(`
 			UPDATE %s.accounts a SET labels = u.labels::jsonb, labels_sequence = CASE
 				WHEN u.newest <= $4 OR $5 AND a.labels_sequence <= $4 AND a.labels = u.labels::jsonb THEN NULL ELSE u.newest END
@@ -86,7 +86,7 @@ func (s *sink) recheckLabels(ctx context.Context, d *database) error {
 		for _, id := range ids {
 			b.relabeled[id], after = 0, id
 		}
-		if _, err := s.commit(ctx, d, b); err != nil {
+		if err := s.commit(ctx, d, b); err != nil {
 			return err
 		}
 	}

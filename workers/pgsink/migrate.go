@@ -192,7 +192,7 @@ func (s *sink) rereadFrom(ctx context.Context, d *database, p pass, done, from u
 			}
 		}
 		reached := min(part.GetSequence(), d.at.Sequence)
-		if read += len(part.GetEntries()); read < s.config.Batch && reached < d.at.Sequence {
+		if read += len(part.GetEntries()); read < s.config.cautiousBatch() && reached < d.at.Sequence {
 			continue
 		}
 		if err := s.writeReread(ctx, d, p, b, done, reached); err != nil || reached == d.at.Sequence {
@@ -229,7 +229,7 @@ func (s *sink) rereadKept(ctx context.Context, d *database, p pass, columns stri
 func (s *sink) passExpired(ctx context.Context, d *database, p pass, until uint64) error {
 	done, _, err := d.progress(ctx, p)
 	for err == nil && done < until {
-		next := min(done+uint64(s.config.Batch), until)
+		next := min(done+uint64(s.config.cautiousBatch()), until)
 		err = s.writeReread(ctx, d, p, newBatch(d.at), done, next)
 		done = next
 	}

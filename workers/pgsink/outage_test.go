@@ -106,7 +106,7 @@ func TestLostConnection(t *testing.T) {
 
 	t.Run("the sink ends its stale session", func(t *testing.T) {
 		var sinks []*running
-		for name, trigger := range map[string]string{"opening": "server_encoding", "copying": "PGCOPY", "finishing": "SET sequence"} {
+		for name, trigger := range map[string]string{"opening": "server_encoding", "copying": "\toperation-", "finishing": "SET sequence"} {
 			sinks = append(sinks, begin(t, name, server.Relay(t, "postgres", all, trigger), short))
 		}
 		for _, r := range sinks {

@@ -3,8 +3,6 @@ package pgsink
 import (
 	"slices"
 
-	"github.com/jackc/pgx/v5/pgtype"
-
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -64,7 +62,7 @@ func hasExtras(g *ballastv1.GrantChange) bool {
 	return len(g.GetOnly()) > 0 || g.GetAllowance() != "" || g.GetStartsAt() != 0
 }
 
-func restrictedOrNull(units int64, e *ballastv1.Entry) pgtype.Numeric {
+func restrictedOrNull(units int64, e *ballastv1.Entry) decimal {
 	return orNone(units != 0, units, e.GetScale())
 }
 

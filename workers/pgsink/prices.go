@@ -1,8 +1,6 @@
 package pgsink
 
 import (
-	"github.com/jackc/pgx/v5/pgtype"
-
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -10,20 +8,20 @@ import (
 // This file has the columns about prices and chargebacks.
 
 // moneyOrNull converts money in a currency, or in the ledger's asset if that is empty.
-func moneyOrNull(is bool, units int64, currency string, ledgerScale uint32) pgtype.Numeric {
+func moneyOrNull(is bool, units int64, currency string, ledgerScale uint32) decimal {
 	return orNone(is, units, activity.ScaleOf(currency, ledgerScale))
 }
 
-func priceOf(g *ballastv1.GrantChange, scale uint32) pgtype.Numeric {
+func priceOf(g *ballastv1.GrantChange, scale uint32) decimal {
 	v := g.GetValue()
 	return moneyOrNull(v != nil && v.Price != nil, v.GetPrice(), v.GetCurrency(), scale)
 }
 
-func deferredOf(v *ballastv1.GrantValue, scale uint32) pgtype.Numeric {
+func deferredOf(v *ballastv1.GrantValue, scale uint32) decimal {
 	return moneyOrNull(v != nil, v.GetDeferred(), v.GetCurrency(), scale)
 }
 
-func deferredChange(part *ballastv1.GrantPart, scale uint32) pgtype.Numeric {
+func deferredChange(part *ballastv1.GrantPart, scale uint32) decimal {
 	v := part.GetValue()
 	return moneyOrNull(v != nil, v.GetChange(), v.GetCurrency(), scale)
 }

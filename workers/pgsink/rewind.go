@@ -133,7 +133,8 @@ func (r *rewind) run(ctx context.Context, cluster *client.Client, clusterID stri
 		return err
 	}
 	d := r.d
-	if err := runSteps(ctx, r.tx, r.batch, d.updateAccounts, d.insertTopUps, d.insertGrants, d.updateGrants, d.sendStatements); err != nil {
+	err = runSteps(ctx, r.tx, r.batch, d.updateBalances, d.updateSettings, d.insertTopUps, d.insertGrants, d.updateGrants, d.sendStatements)
+	if err != nil {
 		return err
 	}
 	update := "UPDATE %s.position SET cluster_id = $1::text::uuid, sequence = $2, link = $3, " +

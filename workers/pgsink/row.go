@@ -93,7 +93,7 @@ type storedRow struct {
 	} `json:"hold"`
 }
 
-// entry is the reverse of entryRow, except for what only reports need.
+// entry is the reverse of newRows.entry, except for what only reports need.
 func (r *storedRow) entry() (e *ballastv1.Entry, err error) {
 	e = &ballastv1.Entry{}
 	if len(r.Details) > 0 {

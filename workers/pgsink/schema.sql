@@ -35,7 +35,7 @@ CREATE TABLE ballast.accounts (
     system          boolean NOT NULL, -- a ledger's own account
     opened_sequence bigint  NOT NULL,
     last_sequence   bigint  NOT NULL  -- its newest entry
-);
+) WITH (fillfactor = 50); -- leaves room for each row's next version in its page, which spares the indexes
 
 -- Every hold that there ever was. An id may come again once the cluster has forgotten it, but never twice open.
 CREATE TABLE ballast.holds (

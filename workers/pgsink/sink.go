@@ -5,6 +5,8 @@
 //	        ▲                                       ▲ └────────────── committed ─────────────────┘
 //	        └────────────── the session broke: committed or not, the position tells ─────────────
 //
+// The next batch is collected while a transaction runs: see reader.go.
+//
 // A crash of any part at any time is harmless. The tables always contain everything up to their
 // position, and any member can send what follows.
 package pgsink
@@ -18,6 +20,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/postgres"
@@ -44,7 +47,7 @@ type Config struct {
 	Codes func(ctx context.Context, ledger string) (client.Codes, error)
 	// Accounts reads up to 1,000 accounts linearizably. It is needed if the feed changes labels.
 	Accounts func(ctx context.Context, ids []string) ([]*ballastv1.Account, error)
-	// Batch is about how many entries a transaction has; default 5,000.
+	// Batch is about how many entries a transaction may have; default DefaultBatch.
 	Batch int
 	// Timeout limits connecting, each transaction, and a lock without a feed; default 30 s.
 	Timeout time.Duration
@@ -66,7 +69,7 @@ type Config struct {
 
 func (c Config) withDefaults() Config {
 	if c.Batch == 0 {
-		c.Batch = 5000
+		c.Batch = DefaultBatch
 	}
 	if c.Timeout == 0 {
 		c.Timeout = 30 * time.Second
@@ -136,7 +139,7 @@ type sink struct {
 	// waits is what the sink waits for, empty if it does not; lastReport is when the log said so.
 	waits      string
 	lastReport time.Time
-	// stoppedAt is the position of the tables when the feed fell silent.
+	// stoppedAt is the position of the tables when the feed last ended.
 	stoppedAt client.Position
 	names     codeNames
 }
@@ -217,57 +220,51 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 				"repeat the work")
 		}
 	}
+	r, from := newReader(&s.config, s.feed), d.at
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	silence := time.AfterFunc(s.config.Timeout, cancel)
-	defer silence.Stop()
-	from := d.at
-	b := newBatch(from)
-	for part, err := range s.feed.Watch(ctx, from) {
-		if !silence.Stop() {
-			s.stoppedAt = d.at
-			return errSilent
-		}
-		if err != nil {
-			s.refused = ctx.Err() == nil
-			return explained(err, d)
-		}
-		for _, e := range part.GetEntries() {
-			if b.full(e) {
-				b = b.continuedAfter(e.GetSequence() - 1)
-			}
-			if err := b.add(e); err != nil {
-				return err
-			}
-			s.names.see(e)
-		}
-		b.to = client.PositionOf(part)
-		caughtUp := part.GetSequence() >= part.GetNewestSequence()
-		if len(b.entries) == 0 {
-			err = d.verify(ctx, s.config.Timeout)
-		} else if caughtUp || len(b.entries) >= s.config.Batch || b.before != nil {
-			b, err = s.commit(ctx, d, b)
-		}
-		if err == nil && len(b.entries) == 0 { // the tables have the ledgers of all entries so far
-			err = s.nameCodes(ctx, d)
-		}
-		if err == nil && caughtUp {
-			err = s.recheckLabels(ctx, d)
-		}
-		if err != nil {
+	var reading errgroup.Group
+	reading.Go(func() error { return r.run(ctx, from) })
+	defer func() {
+		cancel()
+		_ = reading.Wait() // its error was handled, or the database has failed first
+	}()
+	for v := range r.ready {
+		if err := s.apply(ctx, d, r, v); err != nil {
 			return err
 		}
-		s.newest = part.GetNewestSequence()
+		s.newest = v.newest
 		// A session alone does not show that the database takes entries again.
 		if s.waits == "" || d.at != from || d.at.Sequence >= s.newest {
 			s.progress(d)
 		}
-		if s.config.Once && caughtUp && part.GetIndex() >= s.config.Since {
-			return nil
-		}
-		silence.Reset(s.config.Timeout)
 	}
-	return ctx.Err()
+	err := reading.Wait()
+	if refusal, ok := errors.AsType[feedError](err); ok {
+		s.refused = ctx.Err() == nil
+		return explained(refusal.error, d)
+	}
+	s.stoppedAt = d.at
+	return err
+}
+
+// apply writes a delivery, and then the names and labels that are due.
+func (s *sink) apply(ctx context.Context, d *database, r *reader, v *delivery) error {
+	s.names.see(v.names)
+	if v.entries == 0 {
+		if err := d.verify(ctx, s.config.Timeout); err != nil {
+			return err
+		}
+	} else {
+		begun := time.Now()
+		if err := s.commit(ctx, d, v.batch); err != nil {
+			return err
+		}
+		r.adapt(v.entries, time.Since(begun))
+	}
+	if err := s.nameCodes(ctx, d); err != nil || !v.caughtUp() {
+		return err
+	}
+	return s.recheckLabels(ctx, d)
 }
 
 // progress reports how far the tables are. If the sink waited, that is over.
@@ -279,14 +276,14 @@ func (s *sink) progress(d *database) {
 	s.config.Progress(d.at.Sequence, s.newest)
 }
 
-// commit writes a batch, and starts the next one.
-func (s *sink) commit(ctx context.Context, d *database, b *batch) (*batch, error) {
+// commit writes a batch.
+func (s *sink) commit(ctx context.Context, d *database, b *batch) error {
 	timed, cancel := context.WithTimeout(ctx, s.config.Timeout)
 	defer cancel()
 	if err := d.write(timed, b); err != nil {
-		return nil, fmt.Errorf("entries %d to %d: %w", d.at.Sequence+1, b.to.Sequence, err)
+		return fmt.Errorf("entries %d to %d: %w", d.at.Sequence+1, b.to.Sequence, err)
 	}
-	return newBatch(d.at), nil
+	return nil
 }
 
 // explained says what to do about a feed that cannot continue.

@@ -30,7 +30,7 @@ func (b *batch) setTerms(e *ballastv1.Entry) {
 	case e.GetLimits() != nil && activity.IsSystem(account): // the column has only an account's own limit
 	case e.GetParent() != "":
 		b.queue("UPDATE %s.accounts SET parent = $2 WHERE id = $1", account, e.GetParent())
-	case debtLimit.Valid || kind == ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET:
+	case debtLimit.valid || kind == ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET:
 		b.queue("UPDATE %s.accounts SET debt_limit = $2 WHERE id = $1 AND debt_limit IS DISTINCT FROM $2", account, debtLimit)
 	default:
 		b.setCaps(e)

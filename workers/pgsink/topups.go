@@ -1,6 +1,7 @@
 package pgsink
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -12,15 +13,15 @@ import (
 	"github.com/ballastdb/ballast/views/exporter"
 )
 
-// topUpChange is what a batch changes in a top-up. Fields that are nil stay as they are.
+// topUpChange is what a batch changes in a top-up. Fields that are nil or empty stay as they are.
 type topUpChange struct {
 	id             pgtype.UUID
 	account, state string
-	amount, price  pgtype.Numeric
+	amount, price  decimal
 	currency       string
 	lease          uint32
 	unknown        bool
-	reference      *string
+	reference      string
 	created        uint64 // sequence; 0: before the batch
 	made           time.Time
 	ended          *time.Time
@@ -56,16 +57,14 @@ func (b *batch) topUp(e *ballastv1.Entry) error {
 	default:
 		if state, ended := topUpStates[kind]; ended {
 			t.state, t.ended = state, &at
-			if reference := e.GetReference(); reference != "" {
-				t.reference = &reference
-			}
+			t.reference = cmp.Or(e.GetReference(), t.reference)
 		}
 	}
 	t.lease, t.last = said.GetLease(), e.GetSequence()
 	return nil
 }
 
-func topUpPrice(e *ballastv1.Entry) pgtype.Numeric {
+func topUpPrice(e *ballastv1.Entry) decimal {
 	t := e.GetTopUp()
 	return moneyOrNull(t.GetPrice() != 0, t.GetPrice(), t.GetCurrency(), e.GetScale())
 }
@@ -86,24 +85,19 @@ func (b *batch) completeTopUp(e *ballastv1.Entry) error {
 }
 
 func (d *database) insertTopUps(ctx context.Context, tx pgx.Tx, b *batch) error {
-	var rows [][]any
+	var rows newRows
 	for _, t := range b.topUps {
 		if t.created != 0 {
-			rows = append(rows, []any{
-				t.id, t.account, t.state, t.amount, int64(t.lease), t.unknown, t.reference, t.made, t.ended, int64(t.created),
-				int64(t.last), // sequences are far below 2^63
-				t.price, orNull(t.currency),
-			})
+			rows.text(t.id.String()).text(t.account).text(t.state).decimal(t.amount).integer(int64(t.lease)).boolean(t.unknown)
+			rows.textOrNull(t.reference).time(t.made).timeOrNull(t.ended).integer(bigint(t.created)).integer(bigint(t.last))
+			rows.decimal(t.price).textOrNull(t.currency)
+			rows.end()
 		}
 	}
-	if len(rows) == 0 {
-		return nil
-	}
-	_, err := tx.CopyFrom(ctx, pgx.Identifier{d.schema, "top_ups"}, []string{
-		"id", "account", "state", "amount", "lease", "unknown", "reference", "created", "ended", "created_sequence", "last_sequence",
-		"price", "currency",
-	}, pgx.CopyFromRows(rows))
-	return err
+	return d.copyRows(ctx, tx, "top_ups", &rows,
+		"id", "account", "state", "amount", "lease", "unknown",
+		"reference", "created", "ended", "created_sequence", "last_sequence",
+		"price", "currency")
 }
 
 // updateTopUps changes top-ups that existed before the batch.
@@ -112,7 +106,7 @@ func (d *database) updateTopUps(ctx context.Context, tx pgx.Tx, b *batch) error 
 	var states []string
 	var leases, last []int64
 	var unknown []bool
-	var references []*string
+	var references []string
 	var ended []*time.Time
 	for _, t := range b.topUps {
 		if t.created == 0 {
@@ -126,8 +120,8 @@ func (d *database) updateTopUps(ctx context.Context, tx pgx.Tx, b *batch) error 
 	}
 	tag, err := tx.Exec(ctx, d.in(`
 		UPDATE %s.top_ups t SET
-			state = u.state, lease = u.lease, unknown = t.unknown OR u.unknown, reference = coalesce(u.reference, t.reference), ended = u.ended,
-			last_sequence = u.last
+			state = u.state, lease = u.lease, unknown = t.unknown OR u.unknown, reference = coalesce(nullif(u.reference, ''), t.reference),
+			ended = u.ended, last_sequence = u.last
 		FROM unnest($1::uuid[], $2::text[], $3::bigint[], $4::bool[], $5::text[], $6::timestamptz[], $7::bigint[])
 			AS u (id, state, lease, unknown, reference, ended, last)
 		WHERE t.id = u.id AND t.state = 'open'`), ids, states, leases, unknown, references, ended, last)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgtype"
 )
 
 // write commits a batch and its position in one transaction, so the database has both or neither.
@@ -37,7 +36,7 @@ func (d *database) writeRows(ctx context.Context, tx pgx.Tx, b *batch) error {
 			return err
 		}
 	}
-	return runSteps(ctx, tx, b, d.insertLedgers, d.insertAccounts, d.updateAccounts, d.insertHolds, d.updateHolds,
+	return runSteps(ctx, tx, b, d.insertLedgers, d.insertAccounts, d.updateBalances, d.updateSettings, d.insertHolds, d.updateHolds,
 		d.insertTopUps, d.updateTopUps, d.insertGrants, d.updateGrants, d.insertParts, d.sendStatements, d.insertEntries,
 		d.inheritCodes, d.updateLabels)
 }
@@ -49,15 +48,6 @@ func runSteps(ctx context.Context, tx pgx.Tx, b *batch, steps ...func(context.Co
 		}
 	}
 	return nil
-}
-
-// copyRows inserts rows, if there are any.
-func (d *database) copyRows(ctx context.Context, tx pgx.Tx, table string, rows [][]any, columns ...string) error {
-	if len(rows) == 0 {
-		return nil
-	}
-	_, err := tx.CopyFrom(ctx, pgx.Identifier{d.schema, table}, columns, pgx.CopyFromRows(rows))
-	return err
 }
 
 // expected returns an error if a statement did not change exactly as many rows as it must.
@@ -80,108 +70,26 @@ func (d *database) insertLedgers(ctx context.Context, tx pgx.Tx, b *batch) error
 	return nil
 }
 
-func (d *database) insertAccounts(ctx context.Context, tx pgx.Tx, b *batch) error {
-	if len(b.opened) == 0 {
-		return nil
-	}
-	rows := pgx.CopyFromSlice(len(b.opened), func(i int) ([]any, error) {
-		a := &b.opened[i]
-		zero := numeric(0, a.scale)
-		return []any{
-			a.id, a.ledger, zero, zero, orNone(!a.system, 0, a.scale), false, false, false, a.system, int64(a.sequence), int64(a.sequence),
-		}, nil
-	})
-	_, err := tx.CopyFrom(ctx, pgx.Identifier{d.schema, "accounts"}, []string{
-		"id", "ledger", "posted", "held", "floor", "frozen", "frozen_credits", "closed", "system", "opened_sequence", "last_sequence",
-	}, rows)
-	return err
-}
-
-func (d *database) updateAccounts(ctx context.Context, tx pgx.Tx, b *batch) error {
-	n := len(b.accounts)
-	if n == 0 {
-		return nil
-	}
-	ids := make([]string, n)
-	last := make([]int64, n)
-	posted := make([]pgtype.Numeric, n)
-	restricted := make([]pgtype.Numeric, n)
-	held := make([]pgtype.Numeric, n)
-	floors := make([]pgtype.Numeric, n)
-	ceilings := make([]pgtype.Numeric, n)
-	lows := make([]pgtype.Numeric, n)
-	limited := make([]bool, n)
-	lowSet := make([]bool, n)
-	closed := make([]bool, n)
-	frozen := make([]*bool, n)
-	frozenCredits := make([]*bool, n)
-	suspended := make([]*bool, n)
-	for i, c := range b.accounts {
-		ids[i] = c.id
-		last[i] = int64(c.last)
-		posted[i] = c.posted
-		restricted[i] = c.restricted
-		held[i] = numeric(c.held, c.scale)
-		closed[i] = c.closed
-		if limited[i] = c.limits != nil; limited[i] {
-			floors[i] = numeric(c.limits.GetFloor(), c.scale)
-			ceilings[i] = orNone(c.limits.Ceiling != nil, c.limits.GetCeiling(), c.scale)
-		}
-		if c.freeze != nil {
-			frozen[i] = &c.freeze.Frozen
-			frozenCredits[i] = &c.freeze.FrozenCredits
-			suspended[i] = new(c.freeze.GetSuspended())
-		}
-		if lowSet[i] = c.low != nil; lowSet[i] {
-			lows[i] = orNone(c.low.GetThreshold() != 0, c.low.GetThreshold(), c.scale)
-		}
-	}
-	tag, err := tx.Exec(ctx, d.in(`
-		UPDATE %s.accounts a SET
-			posted = coalesce(u.posted, a.posted), held = a.held + u.held,
-			restricted = CASE WHEN u.posted IS NULL THEN a.restricted ELSE u.restricted END,
-			floor = CASE WHEN u.limited THEN u.floor ELSE a.floor END, ceiling = CASE WHEN u.limited THEN u.ceiling ELSE a.ceiling END,
-			low_balance = CASE WHEN u.low_set THEN u.low ELSE a.low_balance END,
-			frozen = coalesce(u.frozen, a.frozen), frozen_credits = coalesce(u.frozen_credits, a.frozen_credits),
-			suspended = coalesce(u.suspended, a.suspended), closed = a.closed OR u.closed, last_sequence = u.last
-		FROM unnest($1::text[], $2::numeric[], $3::numeric[], $4::numeric[], $5::numeric[], $6::numeric[], $7::bool[], $8::bool[],
-			$9::bool[], $10::bool[], $11::bool[], $12::bigint[], $13::numeric[], $14::bool[])
-			AS u (id, posted, held, floor, ceiling, low, limited, low_set, closed, frozen, frozen_credits, last, restricted, suspended)
-		WHERE a.id = u.id`),
-		ids, posted, held, floors, ceilings, lows, limited, lowSet, closed, frozen, frozenCredits, last, restricted, suspended)
-	if err != nil {
-		return err
-	}
-	return expected(tag.RowsAffected(), n, "accounts")
-}
-
 func (d *database) insertHolds(ctx context.Context, tx pgx.Tx, b *batch) error {
-	var made []*holdChange
+	var rows newRows
 	for _, h := range b.holds {
 		if h.created != 0 {
-			made = append(made, h)
+			rows.integer(bigint(h.created)).text(h.id).text(h.account).text(h.state)
+			rows.decimal(numeric(h.amount, h.scale)).decimal(numeric(h.captured, h.scale)).decimal(numeric(h.remaining, h.scale))
+			rows.boolean(h.inParts).time(h.expires).integer(bigint(h.last)).textOrNull(h.spender)
+			rows.end()
 		}
 	}
-	if len(made) == 0 {
-		return nil
-	}
-	rows := pgx.CopyFromSlice(len(made), func(i int) ([]any, error) {
-		h := made[i]
-		return []any{
-			int64(h.created), h.id, h.account, h.state, numeric(h.amount, h.scale), numeric(h.captured, h.scale),
-			numeric(h.remaining, h.scale), h.inParts, h.expires, bigint(h.last), orNull(h.spender),
-		}, nil
-	})
-	_, err := tx.CopyFrom(ctx, pgx.Identifier{d.schema, "holds"}, []string{
-		"created_sequence", "id", "account", "state", "amount", "captured", "remaining", "in_parts", "expires", "last_sequence", "spender",
-	}, rows)
-	return err
+	return d.copyRows(ctx, tx, "holds", &rows,
+		"created_sequence", "id", "account", "state",
+		"amount", "captured", "remaining",
+		"in_parts", "expires", "last_sequence", "spender")
 }
 
 // updateHolds changes holds that existed before the batch.
 func (d *database) updateHolds(ctx context.Context, tx pgx.Tx, b *batch) error {
 	var ids, states []string
-	var captured, remaining []pgtype.Numeric
+	var captured, remaining []decimal
 	var expires []time.Time
 	var last []int64
 	for _, h := range b.holds {
@@ -207,5 +115,5 @@ func (d *database) updateHolds(ctx context.Context, tx pgx.Tx, b *batch) error {
 }
 
 func (d *database) insertEntries(ctx context.Context, tx pgx.Tx, b *batch) error {
-	return d.copyRows(ctx, tx, "entries", b.entries, entryColumns...)
+	return d.copyRows(ctx, tx, "entries", &b.entries, entryColumns...)
 }

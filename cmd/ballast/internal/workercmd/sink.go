@@ -67,12 +67,12 @@ func newSinkPostgresCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&show, "print-schema", false, "print the statements that create the tables, and do nothing else")
 	flags.StringVar(&status, "status-address", "", "answer /status and /metrics at this `host:port` (default: nowhere)")
 	flags.BoolVar(&config.Once, "once", false, "stop when the tables are up to date")
-	flags.IntVar(&config.Batch, "batch", 5000, "about how many `entries` to write in one transaction")
+	flags.IntVar(&config.Batch, "batch", pgsink.DefaultBatch, "about how many `entries` one transaction may have")
 	return cmd
 }
 
 // maxSinkBatch limits how many entries a transaction keeps in memory.
-const maxSinkBatch = 100_000
+const maxSinkBatch = 1_000_000
 
 // sinkCreation says when a sink creates its tables first.
 type sinkCreation struct{ always, ifMissing bool }
