@@ -56,7 +56,7 @@ func Command() *cobra.Command {
 	f.StringVar(&b.python, "python", "python3", "the `path` of a Python that has httpx")
 	f.StringToStringVar(&b.libraries, "libraries", nil, "the checkout whose libraries call a --ballastd, "+
 		"as `NAME=FOLDER` (default: the working folder)")
-	f.BoolVar(&b.profile, "profile", false, "save the member's CPU profile of each row's first second, at the large size")
+	f.BoolVar(&b.profile, "profile", false, "save a CPU profile of the member for each row at the large size, of at least 1 s")
 	return driver.Command(cmd, 1, b.run)
 }
 
@@ -96,7 +96,7 @@ func (b *benchmark) selects(r row) bool {
 
 // rowsToRun returns the selected rows, and the earlier rows that make their data.
 func (b *benchmark) rowsToRun() []row {
-	rows := slices.DeleteFunc(allRows(), func(r row) bool { return !r.makesData && !b.selects(r) })
+	rows := slices.DeleteFunc(allRows(), func(r row) bool { return r.data != makesData && !b.selects(r) })
 	for !b.selects(rows[len(rows)-1]) {
 		rows = rows[:len(rows)-1]
 	}
@@ -123,7 +123,7 @@ func (b *benchmark) measureRows(ctx context.Context, run *driver.Run, p driver.P
 	for _, r := range b.rowsToRun() {
 		c, err := s.runRow(ctx, r)
 		switch {
-		case err != nil && (r.makesData || ctx.Err() != nil):
+		case err != nil && (r.data == makesData || ctx.Err() != nil):
 			return fmt.Errorf("%s: %w", r.name(), err)
 		case errors.Is(err, exec.ErrNotFound):
 			run.Note("Not run with %s: %s. %v.", p.Name, r.name(), err)

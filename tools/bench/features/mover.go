@@ -11,8 +11,8 @@ import (
 	"github.com/ballastdb/ballast/tools/bench/peers"
 )
 
-// move is a Redis with balances, and the ledger that they move to. The CPU time of Redis is not
-// counted.
+// move is a Redis with balances, and the ledger that they move to. As the guide advises, that
+// ledger is in a fresh cluster. The CPU time of Redis is not counted.
 type move struct {
 	*shop
 	redis *redis.Client

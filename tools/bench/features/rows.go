@@ -23,9 +23,19 @@ type preparation func(context.Context, *shop) (work, error)
 type row struct {
 	feature, through, unit string
 	prepare                preparation
-	// makesData says that later rows need this row, even if it is not selected.
-	makesData bool
+	data                   dataUse
 }
+
+// dataUse says what a row has to do with the data of other rows.
+type dataUse int
+
+const (
+	usesData dataUse = iota
+	// makesData rows run even if they are not selected, because later rows need their data.
+	makesData
+	// ownCluster rows begin with an empty cluster.
+	ownCluster
+)
 
 func (r row) name() string { return r.feature + ", " + r.through }
 
@@ -39,18 +49,18 @@ func entryRows() []row {
 		importUsage = "import usage.csv --ledger usd --kind-is debit --reference reference"
 	)
 	return []row{
-		{"import that opens accounts", cli, "row", importOpening, true},
-		{"each: a grant", cli, "account", command(customers, grantToAll), true},
-		{"import --dry-run", cli, "row", withUsageFile(command(usage, importUsage+" --dry-run")), false},
-		{"import", cli, "row", withUsageFile(command(usage, importUsage)), true},
-		{"import again", cli, "row", command(usage, importUsage), false},
-		{"export entries as CSV", cli, "entry", command(entries, "export entries entries.csv"), false},
-		{"export entries as NDJSON", cli, "entry", command(entries, "export entries entries.ndjson"), false},
-		{"feed", cli, "entry", command(entries, "watch --after 0 --to-newest -o json"), false},
-		{"feed", golang, "entry", followFeed, false},
-		{"webhooks", worker, "event", sendWebhooks, false},
-		{"PostgreSQL sink", worker, "entry", fillPostgres, false},
-		{"opening accounts", golang, "account", openAccounts, true},
+		{"import that opens accounts", cli, "row", importOpening, makesData},
+		{"each: a grant", cli, "account", command(customers, grantToAll), makesData},
+		{"import --dry-run", cli, "row", withUsageFile(command(usage, importUsage+" --dry-run")), usesData},
+		{"import", cli, "row", withUsageFile(command(usage, importUsage)), makesData},
+		{"import again", cli, "row", command(usage, importUsage), usesData},
+		{"export entries as CSV", cli, "entry", command(entries, "export entries entries.csv"), usesData},
+		{"export entries as NDJSON", cli, "entry", command(entries, "export entries entries.ndjson"), usesData},
+		{"feed", cli, "entry", command(entries, "watch --after 0 --to-newest -o json"), usesData},
+		{"feed", golang, "entry", followFeed, usesData},
+		{"webhooks", worker, "event", sendWebhooks, usesData},
+		{"PostgreSQL sink", worker, "entry", fillPostgres, usesData},
+		{"opening accounts", golang, "account", openAccounts, makesData},
 	}
 }
 
@@ -63,34 +73,34 @@ func accountRows() []row {
 		archive        = "archive run archive --once"
 	)
 	return []row{
-		{"export accounts", cli, "account", command(accounts, exportAccounts), false},
-		{"reconcile", cli, "account", after(exportAccounts, command(accounts, reconcile)), false},
-		{"count by label", cli, "account", command(accounts, "account list --label plan=pro --count"), false},
-		{"report", cli, "entry", command(entries, "report --ledger usd --month $month"), false},
-		{"report --revenue", cli, "entry", command(entries, "report --ledger usd --month $month --revenue"), false},
-		{"usage of the large customer", cli, "entry", command(largeUsage, "usage $large --month $month"), false},
-		{"usage by reference", cli, "entry", command(largeUsage, "usage $large --month $month --per reference"), false},
-		{"history of the large customer", cli, "page", repeated("account history $large"), false},
-		{"history of the large customer", overHTTP, "page", page("/v1/accounts/$large/history"), false},
-		{"history of a small customer", overHTTP, "page", page("/v1/accounts/$small/history"), false},
-		{"the large customer", "console", "page", page("/console/?q=$large"), false},
-		{"a small customer", "console", "page", page("/console/?q=$small"), false},
-		{"refund of a run", cli, "step", command(runLength, "refund --of-reference run-0-0 --account $large --id ticket"), false},
-		{"snapshot", cli, "account", command(accounts, "snapshot take"), false},
-		{"backup", cli, "entry", command(entries, backup), false},
-		{"backup verify", cli, "entry", after(backup, command(entries, "backup verify cluster.backup")), false},
-		{"restore of a backup", server, "entry", after(backup, restore("cluster.backup")), false},
-		{"archive", worker, "entry", command(entries, archive), false},
-		{"restore of an archive", server, "entry", after(archive, restore("archive")), false},
-		{"--version", cli, "call", repeated("--version"), false},
+		{"export accounts", cli, "account", command(accounts, exportAccounts), usesData},
+		{"reconcile", cli, "account", after(exportAccounts, command(accounts, reconcile)), usesData},
+		{"count by label", cli, "account", command(accounts, "account list --label plan=pro --count"), usesData},
+		{"report", cli, "entry", command(entries, "report --ledger usd --month $month"), usesData},
+		{"report --revenue", cli, "entry", command(entries, "report --ledger usd --month $month --revenue"), usesData},
+		{"usage of the large customer", cli, "entry", command(largeUsage, "usage $large --month $month"), usesData},
+		{"usage by reference", cli, "entry", command(largeUsage, "usage $large --month $month --per reference"), usesData},
+		{"history of the large customer", cli, "page", repeated("account history $large"), usesData},
+		{"history of the large customer", overHTTP, "page", page("/v1/accounts/$large/history"), usesData},
+		{"history of a small customer", overHTTP, "page", page("/v1/accounts/$small/history"), usesData},
+		{"the large customer", "console", "page", page("/console/?q=$large"), usesData},
+		{"a small customer", "console", "page", page("/console/?q=$small"), usesData},
+		{"refund of a run", cli, "step", command(runLength, "refund --of-reference run-0-0 --account $large --id ticket"), usesData},
+		{"snapshot", cli, "account", command(accounts, "snapshot take"), usesData},
+		{"backup", cli, "entry", command(entries, backup), usesData},
+		{"backup verify", cli, "entry", after(backup, command(entries, "backup verify cluster.backup")), usesData},
+		{"restore of a backup", server, "entry", after(backup, restore("cluster.backup")), usesData},
+		{"archive", worker, "entry", command(entries, archive), usesData},
+		{"restore of an archive", server, "entry", after(archive, restore("archive")), usesData},
+		{"--version", cli, "call", repeated("--version"), usesData},
 	}
 }
 
 func lastRows() []row {
 	return []row{
-		{"top-ups", worker, "top-up", chargeTopUps, false},
-		{"move from Redis: the first copy", worker, "key", copyRedis, false},
-		{"move from Redis: changes", worker, "change", followRedis, false},
+		{"top-ups", worker, "top-up", chargeTopUps, usesData},
+		{"move from Redis: the first copy", worker, "key", copyRedis, ownCluster},
+		{"move from Redis: changes", worker, "change", followRedis, ownCluster},
 	}
 }
 

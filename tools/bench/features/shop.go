@@ -29,6 +29,7 @@ var secret = "whsec_" + strings.Repeat("A", 43) + "="
 type shop struct {
 	*benchmark
 	*driver.Run
+	program driver.Program
 	cluster *driver.Cluster
 	member  *driver.Member
 	http    *http.Client
@@ -49,7 +50,7 @@ type shop struct {
 
 func (b *benchmark) openShop(ctx context.Context, r *driver.Run, p driver.Program, accounts int) (_ *shop, err error) {
 	s := &shop{
-		benchmark: b, Run: r, accounts: accounts, customers: accounts / 20, usage: accounts / 4,
+		benchmark: b, Run: r, program: p, accounts: accounts, customers: accounts / 20, usage: accounts / 4,
 		ran: map[string]bool{}, callers: map[string]caller{},
 	}
 	if err := os.Mkdir(filepath.Join(r.Dir, "archive"), 0o755); err != nil {
@@ -81,6 +82,11 @@ func (s *shop) newID() string {
 // runRow ends what the row has started before it returns.
 func (s *shop) runRow(ctx context.Context, r row) (c cost, err error) {
 	err = s.Part(func(part *driver.Run) error {
+		if r.data == ownCluster {
+			if s, err = s.openShop(ctx, part, s.program, s.accounts); err != nil {
+				return err
+			}
+		}
 		s.row, s.worker = part, 0
 		c, err = s.measure(ctx, r)
 		return err
@@ -106,7 +112,7 @@ func (s *shop) measure(ctx context.Context, r row) (c cost, err error) {
 			units, err = work(ctx)
 			return err
 		})
-		if err == nil && r.makesData { // the member builds its index afterwards
+		if err == nil && r.data == makesData { // the member builds its index afterwards
 			err = s.Settle(ctx, s.cluster.PIDs())
 		}
 		return err
