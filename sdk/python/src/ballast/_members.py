@@ -4,7 +4,6 @@ import asyncio
 import json
 import logging
 import re
-import ssl
 import time
 from collections.abc import AsyncIterator, Callable, Coroutine, Sequence
 from dataclasses import dataclass
@@ -15,12 +14,11 @@ import httpx
 
 from ._balancer import BalancerWatchdog
 from ._fallbacks import Fallbacks, is_checking
+from ._pools import Pools
 from ._token import Token
 from ._watchdog import LEAST_PATIENCE, Peers, SilenceError, Watchdog
 from ._wire import Fields
 
-# Enough for the single requests, and for the batches of several kinds.
-KEPT_CONNECTIONS = 48
 # If the first name server is silent, the system asks the next one after 5 s.
 LOOKUP_SECONDS = 6.0
 # A member answers every request within 10 s.
@@ -177,12 +175,8 @@ class Members:
         self.fallbacks = Fallbacks(self._peers)
         headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"} | self.fallbacks.headers
         self.token = token
-        self.http = httpx.AsyncClient(
-            headers=headers,
-            verify=ssl.create_default_context(cafile=ca),
-            limits=httpx.Limits(max_connections=None, max_keepalive_connections=KEPT_CONNECTIONS),
-            trust_env=False,  # a proxy for the internet is not the way to one's own database
-        )
+        self._pools = Pools(headers, ca)
+        self.http = self._pools.first
 
     @property
     def current(self) -> str:
@@ -247,7 +241,7 @@ class Members:
             watchdog.disarm()
         for task in self._peers.tasks:
             task.cancel()
-        await self.http.aclose()
+        await self._pools.close()
 
     async def send(self, request: Request, on_overtaken: Callable[[], None] | None = None) -> Reply:
         headers = self.token.headers()
@@ -270,8 +264,8 @@ class Members:
             return not_sent("The request was not sent.")
         try:
             # httpx limits each read, so an answer that trickles would never time out.
-            with anyio.fail_after(request.deadline - time.monotonic() + 1):
-                answer = self.http.request(
+            with anyio.fail_after(request.deadline - time.monotonic() + 1), self._pools.borrow() as http:
+                answer = http.request(
                     request.method,
                     member + request.path,
                     content=body() if request.body else None,

@@ -1,4 +1,4 @@
-"""Limits the requests that are not batched, such as reads. httpx gets slow if many requests wait in its pool."""
+"""Limits the requests that are not batched, such as reads. Each one in flight takes a connection."""
 
 import asyncio
 
