@@ -15,7 +15,6 @@ var optionalCalls = []struct {
 	{unix.SYS_MINCORE, "mincore", "searches of a cold index wait in page faults, and index-uncached is never reported"},
 	{unix.SYS_MADVISE, "madvise", "the index is not prefetched, and the state gets no huge pages"},
 	{unix.SYS_FADVISE64, "fadvise64", "the kernel reads and caches more than is needed"},
-	{unix.SYS_IO_SETUP, "io_setup", "each sync of the log blocks a processor"},
 	{unix.SYS_PRCTL, "prctl", "timers wake the member more often"},
 }
 

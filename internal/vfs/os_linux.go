@@ -18,16 +18,19 @@ const writeBackFlags = unix.SYNC_FILE_RANGE_WAIT_BEFORE | unix.SYNC_FILE_RANGE_W
 
 // WriteBack implements File. If the file system does not support it, Sync does the work.
 func (f osFile) WriteBack(offset, length int64) error {
-	for {
-		err := unix.SyncFileRange(int(f.Fd()), offset, length, writeBackFlags)
-		runtime.KeepAlive(f.File)
-		switch {
-		case err == nil || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.ESPIPE):
-			return nil
-		case !errors.Is(err, syscall.EINTR):
-			return &fs.PathError{Op: "writeback", Path: f.Name(), Err: err}
-		}
+	err := diskCall(unix.SYS_SYNC_FILE_RANGE, f.File, offset, length, writeBackFlags)
+	if err == nil || errors.Is(err, syscall.ENOSYS) || errors.Is(err, syscall.ESPIPE) {
+		return nil
 	}
+	return &fs.PathError{Op: "writeback", Path: f.Name(), Err: err}
+}
+
+// SyncData returns once everything written to f is on the disk, including f's length.
+func SyncData(f *os.File) error {
+	if err := diskCall(unix.SYS_FDATASYNC, f, 0, 0, 0); err != nil {
+		return &fs.PathError{Op: "fdatasync", Path: f.Name(), Err: err}
+	}
+	return nil
 }
 
 // Allocate implements allocator.

@@ -15,6 +15,10 @@ func (f osFile) WriteBack(_, _ int64) error {
 	return err
 }
 
+// SyncData returns once everything written to f is on the disk. On macOS, fsync(2) leaves data in
+// the drive's cache. File.Sync uses F_FULLFSYNC there, which flushes that cache too.
+func SyncData(f *os.File) error { return f.Sync() }
+
 // Allocate implements allocator. It makes the caller write zeros.
 func (osFile) Allocate(int64) error { return errors.ErrUnsupported }
 

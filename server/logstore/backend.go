@@ -120,13 +120,13 @@ func openWAL(path string, logger hclog.Logger) (backend, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the raft log %s: %w", path, err)
 	}
-	meta, files := &metadb.BoltMetaDB{}, segmentDir{root, newDataSync()}
+	meta, files := &metadb.BoltMetaDB{}, segmentDir{root}
 	log, err := openSegments(path, meta, files, logger, SegmentBytes)
 	if _, named := errors.AsType[*DamagedError](err); !named && vfs.IsDamage(err) && !errors.Is(err, syscall.EIO) { // EIO: maybe a write
 		err = &DamagedError{Reason: err}
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open the raft log %s: %w", path, err), meta.Close(), files.close())
+		return nil, errors.Join(fmt.Errorf("open the raft log %s: %w", path, err), meta.Close(), root.Close())
 	}
 	return diskWAL{log, files, func() (uint64, error, error) { return findEnd(path, meta, files) }}, nil
 }
@@ -138,15 +138,8 @@ type diskWAL struct {
 	findEnd func() (end uint64, damage, err error)
 }
 
-// StoreLogsBeside is StoreLogs, but other goroutines can use the processor during the sync.
-func (b diskWAL) StoreLogsBeside(logs []*raft.Log) error {
-	b.dir.data.beside.Store(true)
-	defer b.dir.data.beside.Store(false)
-	return b.StoreLogs(logs)
-}
-
 // Close implements backend.
-func (b diskWAL) Close() error { return errors.Join(b.walLog.Close(), b.dir.close()) }
+func (b diskWAL) Close() error { return errors.Join(b.walLog.Close(), b.dir.root.Close()) }
 
 // syncAndEvict syncs an existing log and drops it from the page cache, so that it is read from the
 // disk. The last process may have been killed between a write and its sync, and raft acknowledges

@@ -40,15 +40,15 @@ func firstStart(s *Store, p *acknowledged) error {
 	for _, do := range []func() error{
 		func() error { return p.vote(s, 1, "a") },
 		func() error { return p.append(s.StoreLogs, 1, 1, 10) },
-		func() error { return p.append(s.StoreLogsBeside, 1, 11, 20) },
-		func() error { return p.append(s.StoreLogsBeside, 1, 21, 30) },
+		func() error { return p.append(s.StoreLogs, 1, 11, 20) },
+		func() error { return p.append(s.StoreLogs, 1, 21, 30) },
 		func() error { // what a snapshot covers goes
 			s.Attach(hooks(25, 20, 1))
 			return p.remove(1, 19, func() error { return s.DeleteRange(1, 25) })
 		},
 		func() error { return p.remove(27, 30, func() error { return s.DeleteRange(27, 30) }) },
 		func() error { return p.vote(s, 2, "b") },
-		func() error { return p.append(s.StoreLogsBeside, 2, 27, 40) },
+		func() error { return p.append(s.StoreLogs, 2, 27, 40) },
 		func() error {
 			_, err := s.Rotate()
 			return err

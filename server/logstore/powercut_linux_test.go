@@ -91,7 +91,7 @@ func (f *filling) fits() uint64 {
 
 func (f *filling) append(s *Store, term uint64) error {
 	last := s.last.Load()
-	return f.p.append(s.StoreLogsBeside, term, last+1, last+f.batch)
+	return f.p.append(s.StoreLogs, term, last+1, last+f.batch)
 }
 
 // live fills the segment, cuts the end of the next one, writes it again, and opens the log once

@@ -14,7 +14,6 @@ import (
 // can stay open while the directory is renamed.
 type segmentDir struct {
 	root *os.Root
-	data *dataSync
 }
 
 // ListDir implements types.VFS.
@@ -70,5 +69,3 @@ func (d segmentDir) sync() error {
 	}
 	return errors.Join(dir.Sync(), dir.Close())
 }
-
-func (d segmentDir) close() error { return errors.Join(d.root.Close(), d.data.close()) }

@@ -123,7 +123,7 @@ func (f *segmentFile) Sync() error {
 		f.synced = err == nil
 		return err
 	}
-	if err := f.dir.data.sync(f.File); err != nil {
+	if err := vfs.SyncData(f.File); err != nil {
 		return err
 	}
 	if f.end-f.forgotten >= forgetEvery {

@@ -221,21 +221,7 @@ func (s *Store) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.Log{l
 
 // StoreLogs writes entries in one transaction. They are on the disk when the call returns nil. They
 // must continue the log without a gap.
-func (s *Store) StoreLogs(logs []*raft.Log) error { return s.append(logs, backend.StoreLogs) }
-
-// StoreLogsBeside is StoreLogs for a caller that has other work for the processor in the meantime.
-// It takes up to a tenth of a millisecond longer.
-func (s *Store) StoreLogsBeside(logs []*raft.Log) error {
-	return s.append(logs, func(b backend, logs []*raft.Log) error {
-		if files, ok := b.(diskWAL); ok {
-			return files.StoreLogsBeside(logs)
-		}
-		return b.StoreLogs(logs)
-	})
-}
-
-// append calls write to add entries at the end of the log.
-func (s *Store) append(logs []*raft.Log, write func(backend, []*raft.Log) error) error {
+func (s *Store) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return nil
 	}
@@ -250,7 +236,7 @@ func (s *Store) append(logs []*raft.Log, write func(backend, []*raft.Log) error)
 		}
 		s.closed = 0
 	}
-	if err := s.write("store entries", func() error { return write(s.backend, withChecksums(logs)) }); err != nil {
+	if err := s.write("store entries", func() error { return s.backend.StoreLogs(withChecksums(logs)) }); err != nil {
 		return err
 	}
 	if s.last.Load() == 0 {

@@ -48,7 +48,7 @@ func (st *stores) openLog() error {
 	st.log = log
 	st.undo.pushClose("close the raft log", st.log.Close)
 	st.cache = logstore.NewCache(st.log, logstore.CacheBytes)
-	st.asyncLog = logstore.NewAsyncLogStore(st.cache, st.log.StoreLogsBeside)
+	st.asyncLog = logstore.NewAsyncLogStore(st.cache, st.log.StoreLogs)
 	st.undo.pushClose("write the rest of the raft log", st.asyncLog.Close)
 	return nil
 }

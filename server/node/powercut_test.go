@@ -73,7 +73,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 	must(t, err)
 	n.undo.pushClose("close the raft log", n.log.Close)
 	n.cache = logstore.NewCache(n.log, 1<<20)
-	n.asyncLog = logstore.NewAsyncLogStore(n.cache, n.log.StoreLogsBeside)
+	n.asyncLog = logstore.NewAsyncLogStore(n.cache, n.log.StoreLogs)
 	n.undo.pushClose("write the rest of the raft log", n.asyncLog.Close)
 	n.machine, err = fsm.Open(fsm.Config{Dir: "/", FS: p.disk, Fatal: fatal})
 	must(t, err)

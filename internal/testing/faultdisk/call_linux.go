@@ -2,7 +2,6 @@ package faultdisk
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -16,10 +15,9 @@ import (
 
 // call is what an intercepted system call does to the Mem.
 type call struct {
-	name  string
-	twin  func() error
-	sync  bool         // the real files need no sync
-	after func() error // changes what the process sees; nil: nothing
+	name string
+	twin func() error
+	sync bool // the real files need no sync
 }
 
 // call decodes a system call; nil if it does not concern the Mem.
@@ -27,10 +25,6 @@ func (d *Disk) call(n *notice) *call {
 	switch n.number {
 	case unix.SYS_OPENAT, unix.SYS_MKDIRAT, unix.SYS_RENAMEAT, unix.SYS_UNLINKAT:
 		return d.nameCall(n)
-	case unix.SYS_IO_SUBMIT:
-		return d.submit(n)
-	case unix.SYS_IO_GETEVENTS:
-		return d.ended(n)
 	}
 	return d.fileCall(n)
 }
@@ -95,46 +89,6 @@ func (d *Disk) fileCall(n *notice) *call {
 	return &call{name: "sync " + name, sync: true, twin: f.Sync}
 }
 
-// submit decodes an order for the kernel's queue. In struct iocb, the descriptor is at byte 20. The
-// kernel gets a file in memory to sync instead. The result of the real sync is set when the order
-// ends.
-func (d *Disk) submit(n *notice) *call {
-	var pointer [8]byte
-	file := make([]byte, 4)
-	if read(pointer[:], n.args[2]) != nil {
-		return nil
-	}
-	at := binary.NativeEndian.Uint64(pointer[:]) + 20
-	if read(file, at) != nil {
-		return nil
-	}
-	name, ok := d.below(descriptor(uint64(binary.NativeEndian.Uint32(file))))
-	if !ok {
-		return nil
-	}
-	twin := d.twin
-	return &call{name: "queue a sync of " + name, twin: func() error {
-		f, err := twin.OpenFile(name, os.O_RDWR, 0)
-		if err == nil {
-			err = f.Sync()
-		}
-		d.queued, d.fault = err != nil, vfs.None
-		return write(binary.NativeEndian.AppendUint32(nil, uint32(d.nothing)), at)
-	}, after: func() error { return write(file, at) }}
-}
-
-// ended handles the end of a sync that must fail. In struct io_event, the result is at byte 16.
-func (d *Disk) ended(n *notice) *call {
-	if !d.queued {
-		return nil
-	}
-	d.queued = false
-	return &call{name: "end a sync", twin: func() error { return nil }, after: func() error {
-		failed := -int64(unix.EIO)
-		return write(binary.NativeEndian.AppendUint64(nil, uint64(failed)), n.args[3]+16)
-	}}
-}
-
 // path returns the path that a call names with a directory's descriptor and a string.
 func path(dir, pointer uint64) string {
 	const page = 4096
@@ -167,15 +121,10 @@ func descriptor(fd uint64) string {
 	return path
 }
 
-// read and write copy this process's memory. An address from a system call is not a pointer that Go
+// read copies this process's memory. An address from a system call is not a pointer that Go
 // knows.
 func read(to []byte, address uint64) error {
 	_, err := unix.ProcessVMReadv(os.Getpid(), local(to), remote(to, address), 0)
-	return err
-}
-
-func write(from []byte, address uint64) error {
-	_, err := unix.ProcessVMWritev(os.Getpid(), local(from), remote(from, address), 0)
 	return err
 }
 

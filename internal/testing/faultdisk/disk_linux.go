@@ -20,14 +20,12 @@ import (
 // Disk decides the file calls of this process.
 type Disk struct {
 	listener int
-	nothing  int // a file in memory
 
-	mu     sync.Mutex
-	root   string // empty: nothing is mounted
-	twin   *vfs.Mem
-	fault  vfs.Fault // of the running call
-	queued bool      // the kernel's queue holds a sync that must fail
-	wrong  error     // the first difference between the Mem and the real files
+	mu    sync.Mutex
+	root  string // empty: nothing is mounted
+	twin  *vfs.Mem
+	fault vfs.Fault // of the running call
+	wrong error     // the first difference between the Mem and the real files
 }
 
 // start intercepts the calls for the lifetime of the process.
@@ -36,11 +34,7 @@ func start() (*Disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	nothing, err := unix.MemfdCreate("nothing", unix.MFD_CLOEXEC)
-	if err != nil {
-		return nil, err
-	}
-	d := &Disk{listener: listener, nothing: nothing}
+	d := &Disk{listener: listener}
 	go d.serve()
 	return d, nil
 }
@@ -80,7 +74,7 @@ func (d *Disk) Unmount() error {
 		d.twin.Inject(nil)
 	}
 	err := d.wrong
-	d.root, d.twin, d.wrong, d.queued = "", nil, nil, false
+	d.root, d.twin, d.wrong = "", nil, nil
 	return err
 }
 
@@ -178,9 +172,6 @@ func (d *Disk) do(n *notice, c *call) (int64, syscall.Errno) {
 	value, errno := int64(0), syscall.Errno(0)
 	if !c.sync {
 		value, errno = really(n)
-	}
-	if c.after != nil {
-		decided = errors.Join(decided, c.after())
 	}
 	if d.fault != vfs.None {
 		return 0, unix.EIO

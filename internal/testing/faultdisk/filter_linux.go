@@ -14,7 +14,7 @@ const own = 0xba11a57
 // decided are the calls that change files or make them durable. write(2) is not included: the Go
 // runtime uses it, too, and would block.
 var decided = []uint32{
-	unix.SYS_PWRITE64, unix.SYS_FTRUNCATE, unix.SYS_FALLOCATE, unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_IO_SUBMIT, unix.SYS_IO_GETEVENTS,
+	unix.SYS_PWRITE64, unix.SYS_FTRUNCATE, unix.SYS_FALLOCATE, unix.SYS_FSYNC, unix.SYS_FDATASYNC,
 	unix.SYS_MKDIRAT, unix.SYS_RENAMEAT, unix.SYS_UNLINKAT,
 }
 

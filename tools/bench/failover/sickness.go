@@ -43,7 +43,7 @@ func sicknesses() []sickness {
 // slowSyncs delays every sync with strace, which slows the other system calls a little, too.
 func slowSyncs(delay time.Duration) infection {
 	return func(ctx context.Context, pid int, dir string) (func() error, error) {
-		const calls = "fsync,fdatasync,io_submit"
+		const calls = "fsync,fdatasync"
 		log := filepath.Join(dir, "strace.log")
 		strace, err := childproc.Start(childproc.Spec{Path: "strace", LogFile: log, Args: []string{
 			"-f", "-o", "/dev/null", "-p", strconv.Itoa(pid), "-e", "trace=" + calls,
