@@ -54,13 +54,16 @@ func (t *UnaryTarget) money() ballastv1.MoneyServiceClient {
 	return ballastv1.NewMoneyServiceClient(t.conns[t.next.Add(1)%uint64(len(t.conns))])
 }
 
-// Submit gives each operation an id, and counts results other than APPLIED as refused.
+// Submit gives an operation an id if it has none, and counts results other than APPLIED as refused.
 func (t *UnaryTarget) Submit(ctx context.Context, ops []*ballastv1.Operation) (refused int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, unaryTimeout)
 	defer cancel()
 	now := time.Now().UnixNano()
 	for _, op := range ops {
-		op.Id, op.IssuedAt = client.NewID(), now
+		if op.GetId() == "" {
+			op.Id = client.NewID()
+		}
+		op.IssuedAt = now
 	}
 	response, err := t.money().Submit(ctx, &ballastv1.SubmitRequest{Operations: ops})
 	if err != nil {

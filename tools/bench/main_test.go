@@ -53,7 +53,8 @@ func smoke(t *testing.T, args string, want ...string) (results string) {
 func TestSmoke(t *testing.T) {
 	for _, c := range [][]string{
 		{
-			"compare lone unary-reads redis-pipe http --accounts 100 --warmup 0s --duration 200ms --beside raft,redis,no-tls",
+			"compare lone unary-reads redis-pipe redis-float http --own-ids --accounts 100 --warmup 0s --duration 200ms " +
+				"--beside raft,redis,no-tls",
 			"| ballast | no-tls | redis-incrby | redis-script | raft |", "| p99, ms | # | # | # | # |",
 			"| ballast-http | no-tls-http |",
 		},

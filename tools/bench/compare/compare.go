@@ -26,7 +26,7 @@ type comparison struct {
 	accounts         int
 	warmup, duration time.Duration
 	beside           []string
-	profile          bool
+	ownIDs, profile  bool
 
 	systems []*system
 	pids    []int
@@ -47,6 +47,7 @@ func Command() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.IntVar(&c.accounts, "accounts", 0, "accounts in every case (default: each case's own)")
+	f.BoolVar(&c.ownIDs, "own-ids", false, "give Ballast's operations random ids like Stripe's instead of UUIDv7s")
 	f.DurationVar(&c.warmup, "warmup", time.Second, "time before each measurement")
 	f.DurationVar(&c.duration, "duration", 2*time.Second, "time of each measurement")
 	f.StringSliceVar(&c.beside, "beside", nil, "more `systems` to measure: raft, redis, postgres, "+
@@ -74,6 +75,9 @@ func (c *comparison) run(ctx context.Context, r *driver.Run, names []string) err
 	var errs []error
 	for _, each := range chosen {
 		title := fmt.Sprintf("%s, %v", each.summary, driver.Accounts{Count: each.config.Accounts})
+		if c.ownIDs {
+			title += ", own ids"
+		}
 		errs = append(errs, r.Alternate(ctx, title, c.subjects(each)...))
 	}
 	return errors.Join(errs...)
@@ -111,14 +115,20 @@ func (c *comparison) subjects(of loadCase) (subjects []driver.Subject) {
 			if c.profile && len(subjects) == 0 {
 				calls = profiled(calls, s)
 			}
-			measure := func(ctx context.Context, t *driver.Turn) error { return c.measure(ctx, t, s, calls, of.config) }
+			measure := func(ctx context.Context, t *driver.Turn) error {
+				config := load{Config: of.config, ownIDs: c.ownIDs}
+				if way == viaHTTP {
+					config.Warmup += t.Scaled(wrkHandshakes)
+				}
+				return c.measure(ctx, t, s, calls, config)
+			}
 			subjects = append(subjects, driver.Subject{Name: s.program + way, Measure: measure})
 		}
 	}
 	return subjects
 }
 
-func (c *comparison) measure(ctx context.Context, t *driver.Turn, s *system, calls caller, config workload.Config) error {
+func (c *comparison) measure(ctx context.Context, t *driver.Turn, s *system, calls caller, config load) error {
 	if err := errors.Join(t.Settle(ctx, c.pids), s.verify(ctx)); err != nil {
 		return err
 	}
@@ -141,7 +151,7 @@ func (c *comparison) measure(ctx context.Context, t *driver.Turn, s *system, cal
 
 // profiled also saves a CPU profile of the leader, over the middle of the measured time.
 func profiled(calls caller, s *system) caller {
-	return func(ctx context.Context, t *driver.Turn, config workload.Config) (workload.Result, error) {
+	return func(ctx context.Context, t *driver.Turn, config load) (workload.Result, error) {
 		var profile errgroup.Group
 		profile.Go(func() error {
 			if err := wait.For(ctx, config.Warmup+config.Duration/4); err != nil {

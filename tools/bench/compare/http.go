@@ -24,24 +24,23 @@ var wrkScript []byte
 // itself needs about 10 ms for each TLS handshake.
 const wrkHandshakes = 6 * time.Second
 
-// wrk sends credits to an address. It counts in whole seconds, so times are rounded up. One run
-// covers the handshakes and the warm-up too. The latencies include the warm-up, but no request
+// wrk sends credits to an address. It counts in whole seconds, so times are rounded up. The
+// warm-up must include wrkHandshakes. The latencies include the rest of the warm-up, but no request
 // waits behind a handshake.
 func wrk(access driver.Access, address string) caller {
-	return func(ctx context.Context, t *driver.Turn, config workload.Config) (workload.Result, error) {
+	return func(ctx context.Context, t *driver.Turn, config load) (workload.Result, error) {
 		script := filepath.Join(t.Dir, "wrk.lua")
 		if err := os.WriteFile(script, wrkScript, 0o600); err != nil {
 			return workload.Result{}, err
 		}
 		handshakes := t.Scaled(wrkHandshakes)
-		config.Warmup += handshakes
 		if t.Smoke { // on a busy machine, some of many handshakes would time out
 			config.Callers = 4
 		}
 		seconds := strconv.Itoa(int((config.Warmup + config.Duration + time.Second - 1) / time.Second))
 		cmd := exec.CommandContext(ctx, "wrk", "-t1", "-c"+strconv.Itoa(config.Callers), "-d"+seconds, "--timeout", "20", "-s", script,
 			access.URL(address), "--", strconv.Itoa(config.Accounts), strconv.Itoa(rand.N(1<<12)), fmt.Sprint(config.Warmup.Milliseconds()),
-			fmt.Sprint(handshakes.Milliseconds()))
+			fmt.Sprint(handshakes.Milliseconds()), strconv.FormatBool(config.ownIDs))
 		cmd.Env = append(cmd.Environ(), access.Env()...)
 		out, err := cmd.CombinedOutput()
 		if err != nil {
@@ -51,7 +50,7 @@ func wrk(access driver.Access, address string) caller {
 			summary, _, _ := strings.Cut(string(out), "RESULT")
 			return workload.Result{}, fmt.Errorf("wrk did not open its %d connections within %v: %s", config.Callers, handshakes, summary)
 		}
-		return readWrk(config, string(out))
+		return readWrk(config.Config, string(out))
 	}
 }
 

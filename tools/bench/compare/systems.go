@@ -3,11 +3,13 @@ package compare
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/redis/go-redis/v9"
 
 	"github.com/ballastdb/ballast/admin/workload"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/tools/bench/driver"
@@ -28,13 +30,32 @@ type system struct {
 	leader  *driver.Member
 }
 
+// load is a workload and the kind of its operations' ids.
+type load struct {
+	workload.Config
+	ownIDs bool
+}
+
 // caller makes the calls of a workload.
-type caller func(context.Context, *driver.Turn, workload.Config) (workload.Result, error)
+type caller func(context.Context, *driver.Turn, load) (workload.Result, error)
 
 func calling(target workload.Target) caller {
-	return func(ctx context.Context, _ *driver.Turn, config workload.Config) (workload.Result, error) {
-		return workload.Run(ctx, config, target)
+	return func(ctx context.Context, _ *driver.Turn, config load) (workload.Result, error) {
+		if config.ownIDs && config.Mix.Read+config.Mix.Stale == 0 {
+			return workload.Run(ctx, config.Config, withOwnIDs(target))
+		}
+		return workload.Run(ctx, config.Config, target)
 	}
+}
+
+// withOwnIDs gives each operation an id that carries no time, like that of a Stripe event.
+func withOwnIDs(target workload.Target) workload.Target {
+	return driver.TargetFunc(func(ctx context.Context, ops []*ballastv1.Operation) (int, error) {
+		for _, op := range ops {
+			op.Id = driver.StripeID("evt_", 24, rand.Int())
+		}
+		return target.Submit(ctx, ops)
+	})
 }
 
 // starter starts a system, which ends with the run.
@@ -83,7 +104,7 @@ func ballast(p driver.Program, withTLS bool) starter {
 		}
 		return &system{program: p.Name, cluster: c, leader: leader, pids: c.PIDs(), verify: verify, ways: map[string]caller{
 			viaLibrary: calling(workload.NewClientTarget(library)), viaUnary: calling(unary), viaRedis: calling(commands),
-			viaHTTP: wrk(c.Access, leader.HTTPAddress),
+			viaDecimals: calling(driver.TargetFunc(commands.SubmitDecimals)), viaHTTP: wrk(c.Access, leader.HTTPAddress),
 		}}, nil
 	}
 }

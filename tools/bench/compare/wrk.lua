@@ -1,12 +1,19 @@
--- Each request credits one of the workload's accounts, with a new UUIDv7 as its key.
+-- Each request credits one of the workload's accounts, with a new UUIDv7 or an id like Stripe's as its key.
 local ffi = require("ffi")
 ffi.cdef("typedef struct { long seconds, microseconds; } timeval; int gettimeofday(timeval *, void *);")
 local now = ffi.new("timeval")
-local accounts, run, count, form, start_at, warm_at, worker
+local accounts, run, count, own_ids, form, start_at, warm_at, worker
 
 local function milliseconds()
   ffi.C.gettimeofday(now, nil)
   return tonumber(now.seconds) * 1000 + math.floor(tonumber(now.microseconds) / 1000)
+end
+
+local function new_key(ms)
+  if own_ids then
+    return ("evt_%07x%06x%03x%08x"):format(math.random(2 ^ 28) - 1, ms % 2 ^ 24, run, count)
+  end
+  return ("%08x-%04x-7000-8%03x-%012x"):format(math.floor(ms / 65536), ms % 65536, run, count)
 end
 
 function setup(thread)
@@ -15,6 +22,7 @@ end
 
 function init(args)
   accounts, run, count = tonumber(args[1]), tonumber(args[2]), 0
+  own_ids = args[5] == "true"
   -- done reads these three globals. measured counts the requests after the warm-up, each of which follows an answer.
   warmup, measured = tonumber(args[3]), 0
   connected = 0
@@ -24,7 +32,7 @@ function init(args)
   local body = '{"account": "b%07d", "amount": "0.01"}'
   form = "POST /v1/credits HTTP/1.1\r\nHost: " .. wrk.headers["Host"] .. "\r\nContent-Type: application/json\r\n" ..
     (token ~= "" and "Authorization: Bearer " .. token .. "\r\n" or "") ..
-    "Idempotency-Key: %08x-%04x-7000-8%03x-%012x\r\nContent-Length: " .. #body:format(0) .. "\r\n\r\n" .. body
+    "Idempotency-Key: %s\r\nContent-Length: " .. #body:format(0) .. "\r\n\r\n" .. body
 end
 
 -- wrk calls delay before each request. A connection's first request waits until the others have had time to connect.
@@ -43,7 +51,7 @@ function request()
   if ms >= warm_at then
     measured = measured + 1
   end
-  return form:format(math.floor(ms / 65536), ms % 65536, run, count, math.random(accounts) - 1)
+  return form:format(new_key(ms), math.random(accounts) - 1)
 end
 
 function done(summary, latency)
