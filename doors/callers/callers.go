@@ -7,7 +7,6 @@ import (
 	"errors"
 	"maps"
 	"sync"
-	"sync/atomic"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/overload"
@@ -34,7 +33,6 @@ func IsShed(err error) bool {
 // client.
 type Callers struct {
 	connect func(token string) (*client.Client, error)
-	scales  atomic.Int64 // in the caches of all callers
 
 	mu    sync.Mutex
 	known map[string]*Caller // by token
@@ -44,7 +42,6 @@ type Callers struct {
 // Caller is one caller, identified by its token.
 type Caller struct {
 	Client  *client.Client
-	Scales  Scales // of accounts that it may see
 	Timeout overload.Timeout
 
 	token string
@@ -71,7 +68,7 @@ func (c *Callers) Enter(token string) (*Caller, error) {
 		if err != nil {
 			return nil, err
 		}
-		is = &Caller{Client: made, Scales: Scales{total: &c.scales}, token: token}
+		is = &Caller{Client: made, token: token}
 		c.known[token] = is
 	case is.idle != nil:
 		c.idle.Remove(is.idle)
@@ -84,7 +81,6 @@ func (c *Callers) Enter(token string) (*Caller, error) {
 // Leave releases a caller that Enter returned.
 func (c *Callers) Leave(is *Caller) {
 	if evicted := c.leave(is); evicted != nil {
-		evicted.Scales.clear()
 		_ = evicted.Client.Close() // it has no calls
 	}
 }

@@ -38,7 +38,6 @@ func TestIdleCallersMakeRoom(t *testing.T) {
 	if _, err := all.Enter("one more"); !errors.Is(err, ErrFull) {
 		t.Errorf("one more than can be served: %v", err)
 	}
-	there[2].Scales.Put("alice", 2)
 	for _, is := range there[:maxIdle+1] { // 0 entered twice, and stays
 		all.Leave(is)
 	}
@@ -48,25 +47,5 @@ func TestIdleCallersMakeRoom(t *testing.T) {
 	if all.known["0"] != there[0] || all.known["1"] != there[1] || all.known["2"] != nil || all.known["3"] != there[3] {
 		t.Error("another caller was removed than the one that was idle for longest")
 	}
-	if n := all.scales.Load(); n != 0 {
-		t.Errorf("%d scales still count", n)
-	}
 	enter(maxCallers)
-}
-
-func TestScalesOfAllCallersAreBounded(t *testing.T) {
-	all, enter := newCallers(t)
-	const callers = maxAllScales/maxScales + 2
-	for i := range callers {
-		is := enter(i)
-		for account := range maxScales {
-			is.Scales.Put(strconv.Itoa(account), 2)
-		}
-		if scale, known := is.Scales.Get(strconv.Itoa(maxScales - 1)); !known || scale != 2 {
-			t.Errorf("caller %d does not remember its newest account", i)
-		}
-	}
-	if n := all.scales.Load(); n > maxAllScales+callers*minScales {
-		t.Errorf("%d scales are kept", n)
-	}
 }

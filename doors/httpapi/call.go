@@ -16,7 +16,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/doors/callers"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -30,7 +29,6 @@ type call struct {
 	places *places
 	token  string         // the caller's
 	client *client.Client // the caller's client
-	scales *callers.Scales
 
 	// givenKey and givenAttempt are what the caller sent for a change, or empty.
 	givenKey, givenAttempt string
@@ -175,13 +173,18 @@ func (c *call) pass() (any, error) {
 	if err := c.client.Read(c.r.Context(), method, request, answer.Interface()); err != nil {
 		return nil, err
 	}
-	return c.writer().message(answer, nil), nil
+	var options []client.ReadOption
+	if asked, is := request.(interface{ GetConsistency() ballastv1.Consistency }); is {
+		options = freshness(asked.GetConsistency())
+	}
+	return c.writer(options...).message(answer, nil), nil
 }
 
-// writer returns a writer that looks up the scales of accounts.
-func (c *call) writer() *writer {
+// writer returns a writer that looks up the scales of accounts. The answer to a stale read passes
+// its options, because it must not wait for a leader.
+func (c *call) writer(options ...client.ReadOption) *writer {
 	return &writer{scaleOf: func(account string) *uint32 {
-		scale, _ := c.scaleOfAccount(account) // without it, the answer still has the minor units
+		scale, _ := c.scaleOfAccount(account, options...) // without it, the answer still has the minor units
 		return scale
 	}}
 }
@@ -227,5 +230,5 @@ func (c *call) operationByID() (any, error) {
 			r.Amount = cmp.Or(r.GetAmount(), entry.GetAmount()) // most results leave out what was asked for
 		}
 	}
-	return c.writer().message(answer.ProtoReflect(), scale), nil
+	return c.writer(options...).message(answer.ProtoReflect(), scale), nil
 }

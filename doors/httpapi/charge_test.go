@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/httpapi"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -90,6 +91,7 @@ func testEndingAJobNeedsNoConfirmedRead(s *site) {
 		Connect: func(string) (*client.Client, error) {
 			return client.New([]string{testaddr.Of(s.host, 7401)}, client.WithDialOptions(grpc.WithChainUnaryInterceptor(count)))
 		},
+		Scales: func(string, opinfo.Name) (uint32, bool) { return 2, true },
 		Logger: hclog.NewNullLogger(),
 	})
 	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "tcp", "127.0.0.1:0")

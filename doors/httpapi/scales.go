@@ -92,30 +92,25 @@ func (c *call) scaleOfRepeat(id string, failure error) (*uint32, error) {
 	return nil, cmp.Or(err, failure)
 }
 
-func (c *call) scaleOfAccount(id string) (*uint32, error) {
+func (c *call) scaleOfAccount(id string, options ...client.ReadOption) (*uint32, error) {
 	if id == "" {
 		return nil, invalid("account", "it is missing")
 	}
-	if scale, known := c.scales.Get(id); known {
+	if scale, known := c.config.Scales.OfAccount(c.token, id); known {
 		return &scale, nil
 	}
-	// The door's own member may answer, as long as it knows the account.
-	account, err := c.client.Account(ownmember.Only(c.r.Context()), id, client.Stale())
-	if err != nil {
-		account, err = c.client.Account(c.r.Context(), id)
-	}
+	account, err := c.client.Account(c.r.Context(), id, options...)
 	if errors.Is(err, client.ErrUnknownAccount) {
 		return nil, notFound("unknown_account", fmt.Sprintf("There is no account %q. Nothing was done.", id))
 	}
 	if err != nil {
 		return nil, err
 	}
-	c.scales.Put(id, account.GetScale())
 	return &account.Scale, nil
 }
 
 func (c *call) scaleOfLedger(name string) (*uint32, error) {
-	scale, err := c.scales.OfLedger(c.r.Context(), c.client, name)
+	scale, err := c.config.Scales.OfLedger(c.r.Context(), c.client, c.token, name)
 	if errors.Is(err, client.ErrUnknownLedger) {
 		return nil, notFound("unknown_ledger", fmt.Sprintf("There is no ledger %q that you may use. Nothing was done.", name))
 	}

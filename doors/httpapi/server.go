@@ -42,6 +42,8 @@ type Config struct {
 	Connect func(token string) (*client.Client, error)
 	// Caller returns the token of a request, or why it is refused. It is nil without TLS.
 	Caller func(*http.Request) (token string, refused error)
+	// Scales spares a change the call that asks the leader for its scale. May be nil.
+	Scales callers.Scales
 	// SilentMembers returns how many members do not answer this member. May be nil.
 	SilentMembers func() int
 	Members       Members
@@ -178,7 +180,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, route *route) err
 		}(time.Now())
 		r = r.WithContext(ctx)
 	}
-	c := &call{w: w, r: r, route: route, config: &s.config, places: s.places, token: token, client: is.Client, scales: &is.Scales}
+	c := &call{w: w, r: r, route: route, config: &s.config, places: s.places, token: token, client: is.Client}
 	answer, err := c.serve()
 	if err != nil || answer == nil {
 		return err

@@ -46,6 +46,8 @@ type Config struct {
 	Connect func(token string) (*client.Client, error)
 	// Check returns why a token is refused. It is nil without TLS, and then no token is needed.
 	Check func(ctx context.Context, token string) error
+	// Scales spares a change the call that asks the leader for its scale. May be nil.
+	Scales callers.Scales
 	// Failed is called for each command that fails on its way in, with its token if it has one. May
 	// be nil.
 	Failed func(conn net.Conn, cause callfailures.Cause, token string)

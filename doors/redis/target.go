@@ -155,7 +155,7 @@ func isUnknownAccount(err error) bool {
 }
 
 func (c *session) scale(account string) (uint32, error) {
-	if scale, known := c.caller.Scales.Get(account); known {
+	if scale, known := c.server.config.Scales.OfAccount(c.token, account); known {
 		return scale, nil
 	}
 	found, err := c.account(account)
@@ -170,15 +170,12 @@ func (c *session) account(id string) (*ballastv1.Account, error) {
 	if errors.Is(err, client.ErrUnknownAccount) {
 		return nil, unknownAccount(id)
 	}
-	if err == nil {
-		c.caller.Scales.Put(id, found.GetScale())
-	}
 	return found, err
 }
 
 // newScale returns the scale of accounts that SET ... NX opens.
 func (c *session) newScale() (uint32, error) {
-	scale, err := c.caller.Scales.OfLedger(c.callContext(), c.caller.Client, c.server.config.Ledger)
+	scale, err := c.server.config.Scales.OfLedger(c.callContext(), c.caller.Client, c.token, c.server.config.Ledger)
 	if errors.Is(err, client.ErrUnknownLedger) {
 		return 0, refuse("The ledger in this member's setting redis_ledger does not exist, or this token may not use it")
 	}

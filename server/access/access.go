@@ -119,6 +119,11 @@ func NewGuard(logger hclog.Logger) *Guard {
 	return &Guard{logger: logger, table: Rules(), logged: throttle.Throttle{Window: 10 * time.Minute, PerCaller: 16, Total: 256}}
 }
 
+// Allows reports whether a caller's role may make a call.
+func (g *Guard) Allows(method string, caller tlsauth.Identity) bool {
+	return g.table.Check(method, caller, nil) == nil
+}
+
 // ServerOptions make gRPC check every call, including streams, before it reads a message or starts
 // a handler, and say why a call was ended meanwhile.
 func (g *Guard) ServerOptions() []grpc.ServerOption {

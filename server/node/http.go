@@ -26,7 +26,7 @@ import (
 func (ds *doors) serveHTTP(on net.Listener, watchTurns *fair.Pool) {
 	cfg := httpapi.Config{Logger: ds.Logger.Named("http"), Connect: ds.doorClients(), Home: console.Path}
 	cfg.Failed, cfg.IdleTimeout, cfg.Panics = ds.countHTTP, ds.Config.HTTPIdleTimeout, ds.Panics
-	cfg.WatchTurns = watchTurns
+	cfg.WatchTurns, cfg.Scales = watchTurns, ds.ownScale
 	cfg.SilentMembers = func() int { return ds.monitoring.leadership.fitness.Verdict().Silent }
 	cfg.Members = httpapi.Members{Pin: ds.pin(), Own: ds.Config.HTTPAddress, Others: ds.otherHTTPAddresses}
 	if ds.TLS != nil {

@@ -36,7 +36,7 @@ func (ds *doors) serveRedis(on net.Listener) {
 	connect := ds.doorClients()
 	cfg := redis.Config{
 		Address: ds.Config.RedisAddress, Logger: ds.Logger.Named("redis"), Connect: connect, Ready: ds.starting.Ended,
-		Keys:  ds.Config.RedisKeys,
+		Keys: ds.Config.RedisKeys, Scales: ds.ownScale,
 		Plain: redis.PlainWrites(ds.Config.RedisPlainWrites), Ledger: ds.Config.RedisLedger,
 		TTL: ds.Config.RedisTTL, Scripts: ds.Config.RedisScripts, AnswerTime: ds.RedisAnswerTime,
 		Name: cluster.Name(ds.id), Leader: ds.leaderName, ConnectAsMember: func() (*client.Client, error) { return connect("") },
