@@ -29,6 +29,8 @@ func (r *run) findEarlier(ctx context.Context) error {
 	switch {
 	case !r.DryRun && (isRepeat || first.IsZero()): // a real run does not wait for the whole history
 		return nil
+	case first.IsZero() && r.plan.summary.Forecast != nil: // it has found the same rows, and only rows with a time get a warning
+		return nil
 	case first.IsZero():
 		return r.searchStatements(ctx, 0)
 	}
@@ -56,7 +58,12 @@ func (r *run) searchStatements(ctx context.Context, since int64) error {
 		return err
 	}
 	var knownIDs lines
-	if err := errors.Join(p.ids.intersect(ids, knownIDs.add), p.findBooked(bookings, p.appliedBefore.add)); err != nil {
+	noteBooked := func(line int) {
+		if !p.refused.has(line) { // the forecast has compared more than the booking
+			p.appliedBefore.add(line)
+		}
+	}
+	if err := errors.Join(p.ids.intersect(ids, knownIDs.add), p.findBooked(bookings, noteBooked)); err != nil {
 		return err
 	}
 	var doubtful lines

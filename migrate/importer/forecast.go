@@ -5,14 +5,18 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/ballastdb/ballast/client"
+	"golang.org/x/sync/errgroup"
+
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// A dry run asks the cluster for a preview of each operation. A preview does not see the rows
-// before it, so the forecast adds what those rows would have done (projected.go).
+// A dry run asks the cluster for a preview of each operation (preview.go). A preview does not see
+// the rows before it, so the forecast adds what those rows would have done (projected.go).
+
+// previewsAhead is how many batches may wait for their previews, or for an earlier batch.
+const previewsAhead = 8
 
 // Forecast says what a real run would report.
 type Forecast struct {
@@ -69,45 +73,43 @@ func (r *run) forecast(ctx context.Context) (err error) {
 	return err
 }
 
+// previewRows previews several batches at a time, and records them in the order of their rows.
 func (r *run) previewRows(ctx context.Context) error {
-	earlier := &earlierRows{now: r.issuedAt, accounts: map[string]*projectedAccount{}}
-	var batch []row
-	err := r.eachRow(func(next *row) error {
-		if r.plan.duplicates.has(next.line) {
-			r.report.AlreadyApplied++
-			return nil
-		}
-		batch = append(batch, *next)
-		if len(batch) < batchRows {
-			return nil
-		}
-		full := batch
-		batch = nil
-		return r.previewBatch(ctx, full, earlier)
+	group, ctx := errgroup.WithContext(ctx)
+	batches := make(chan *previewBatch, previewsAhead)
+	group.Go(func() error {
+		defer close(batches)
+		return r.eachPreviewBatch(ctx, func(batch *previewBatch) error {
+			group.Go(func() error { return r.answer(ctx, batch) })
+			select {
+			case batches <- batch:
+				return nil
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		})
 	})
-	if err != nil || len(batch) == 0 {
-		return err
-	}
-	return r.previewBatch(ctx, batch, earlier)
+	group.Go(func() error {
+		earlier := &earlierRows{now: r.issuedAt, accounts: map[string]*projectedAccount{}}
+		for batch := range batches {
+			select {
+			case results := <-batch.results:
+				r.recordPreviews(ctx, batch, results, earlier)
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		}
+		return nil
+	})
+	return group.Wait()
 }
 
-// previewBatch records the answers that rows would get.
-func (r *run) previewBatch(ctx context.Context, batch []row, earlier *earlierRows) error {
-	ops := make([]*ballastv1.Operation, len(batch))
-	for i := range batch {
-		ops[i] = r.operation(&batch[i], r.OpeningBalances)
-	}
-	results, accounts, err := r.preview(ctx, batch, ops)
-	if err == nil {
-		err = r.recogniseRepeats(ctx, batch, results)
-	}
-	if err != nil {
-		return err
-	}
+// recordPreviews records the answers that rows would get after the earlier rows.
+func (r *run) recordPreviews(ctx context.Context, batch *previewBatch, results []*ballastv1.Result, earlier *earlierRows) {
 	for i, result := range results {
-		next := &batch[i]
+		next := &batch.rows[i]
 		if !result.GetReplayed() {
-			earlier.project(next, result, accounts[next.account])
+			earlier.project(next, result, batch.accounts[i].posted)
 		}
 		switch {
 		case next.line == 0: // a balance without a file
@@ -118,53 +120,5 @@ func (r *run) previewBatch(ctx context.Context, batch []row, earlier *earlierRow
 			r.plan.appliedBefore.add(next.line)
 		}
 	}
-	r.record(ctx, batch, results)
-	return nil
-}
-
-// preview returns the answer that the operation of each row would get, and the rows' accounts. If
-// an account does not exist yet, the operation is previewed in a group that opens the account.
-func (r *run) preview(ctx context.Context, batch []row, ops []*ballastv1.Operation) (
-	[]*ballastv1.Result, map[string]*ballastv1.Account, error,
-) {
-	accounts, err := r.accountsOf(ctx, batch)
-	if err != nil {
-		return nil, nil, err
-	}
-	var all []*ballastv1.Operation
-	places := make([]int, len(ops))
-	for i, op := range ops {
-		if accounts[batch[i].account] == nil {
-			open := r.opening(batch[i].account)
-			open.Id, open.Linked = "import-preview:"+client.NewID(), true
-			all = append(all, open)
-		}
-		places[i] = len(all)
-		all = append(all, op)
-	}
-	previews, err := r.previewAll(ctx, all)
-	if err != nil {
-		return nil, nil, err
-	}
-	results := make([]*ballastv1.Result, len(ops))
-	for i, place := range places {
-		results[i] = previews[place]
-	}
-	return results, accounts, nil
-}
-
-// previewAll returns the result that each operation or group would get by itself.
-func (r *run) previewAll(ctx context.Context, ops []*ballastv1.Operation) ([]*ballastv1.Result, error) {
-	var answer *ballastv1.PreviewResponse
-	err := r.retry(ctx, func(ctx context.Context) (err error) {
-		answer, err = r.store.Preview(ctx, ops...)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	if n := len(answer.GetResults()); n != len(ops) {
-		return nil, fmt.Errorf("the cluster returned %d results for %d operations", n, len(ops))
-	}
-	return answer.GetResults(), nil
+	r.record(ctx, batch.rows, results)
 }

@@ -366,10 +366,10 @@ func (r *run) prepare(ctx context.Context, in *table.Table) error {
 			return err
 		}
 	}
-	if err := r.findEarlier(ctx); err != nil {
+	if err := r.forecast(ctx); err != nil {
 		return err
 	}
-	if err := r.forecast(ctx); err != nil {
+	if err := r.findEarlier(ctx); err != nil {
 		return err
 	}
 	if err := r.addUpNew(); err != nil {

@@ -354,7 +354,11 @@ func (r *run) sendLabels(ctx context.Context, batch []row) error {
 
 // previewLabels returns the answers that labels would get after the labels before them.
 func (r *run) previewLabels(ctx context.Context, batch []row, ops []*ballastv1.Operation) ([]*ballastv1.Result, error) {
-	results, accounts, err := r.preview(ctx, batch, ops)
+	accounts, err := r.accountsOf(ctx, batch)
+	if err != nil {
+		return nil, err
+	}
+	results, err := r.preview(ctx, batch, ops, func(i int) bool { return accounts[batch[i].account] != nil })
 	for i, result := range results {
 		account, labels := batch[i].account, accounts[batch[i].account].GetLabels()
 		if _, has := labels[batch[i].id]; has || !opinfo.Applied(result) || result.GetReplayed() {

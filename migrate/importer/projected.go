@@ -38,8 +38,8 @@ func (g projectedGrant) pays(debit *row) bool {
 }
 
 // project corrects the preview of a new row for the earlier rows, and then adds the row to them.
-// ours is the row's account, or nil.
-func (e *earlierRows) project(next *row, result *ballastv1.Result, ours *ballastv1.Account) {
+// posted is the balance of the row's account in the store.
+func (e *earlierRows) project(next *row, result *ballastv1.Result, posted int64) {
 	a := cmp.Or(e.accounts[next.account], &projectedAccount{})
 	e.accounts[next.account] = a
 	a.adjustForFunds(next, result)
@@ -60,7 +60,7 @@ func (e *earlierRows) project(next *row, result *ballastv1.Result, ours *ballast
 			e.credits += next.units
 		}
 		a.add(next)
-		result.CreditPosted = ours.GetPosted() + a.moved
+		result.CreditPosted = posted + a.moved
 		result.DebitPosted = result.GetCreditPosted()
 	}
 }

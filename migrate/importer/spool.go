@@ -14,10 +14,14 @@ import (
 type spool struct {
 	file   *os.File
 	out    *bufio.Writer
-	length int64
-	block  int64
-	starts []int64 // of blocks
+	blocks []block // rows are added to the last one, which may be empty
 	record []byte
+}
+
+// block is a part of the file that is read at once.
+type block struct {
+	start, end int64
+	rows       int
 }
 
 const spoolBlock = 256 << 10
@@ -27,17 +31,18 @@ func newSpool() (*spool, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a temporary file for the rows: %w (set TMPDIR to use another folder)", err)
 	}
-	return &spool{file: file, out: bufio.NewWriterSize(file, 64<<10), block: -1}, nil
+	return &spool{file: file, out: bufio.NewWriterSize(file, 64<<10), blocks: []block{{}}}, nil
 }
 
 func (s *spool) add(r *row) error {
-	if s.block < 0 || s.length-s.block >= spoolBlock {
-		s.block = s.length
-		s.starts = append(s.starts, s.length)
-	}
+	last := &s.blocks[len(s.blocks)-1]
 	s.record = r.append(s.record[:0])
 	length := binary.AppendUvarint(nil, uint64(len(s.record)))
-	s.length += int64(len(length) + len(s.record))
+	last.end += int64(len(length) + len(s.record))
+	last.rows++
+	if last.end-last.start >= spoolBlock {
+		s.blocks = append(s.blocks, block{start: last.end, end: last.end})
+	}
 	_, err := s.out.Write(length)
 	if err == nil {
 		_, err = s.out.Write(s.record)
@@ -50,15 +55,11 @@ func (s *spool) each(reversed bool, do func(*row) error) error {
 	if err := s.out.Flush(); err != nil {
 		return err
 	}
-	for i := range s.starts {
+	for i := range s.blocks {
 		if reversed {
-			i = len(s.starts) - 1 - i
+			i = len(s.blocks) - 1 - i
 		}
-		end := s.length
-		if i+1 < len(s.starts) {
-			end = s.starts[i+1]
-		}
-		rows, err := s.read(s.starts[i], end)
+		rows, err := s.read(s.blocks[i])
 		if err != nil {
 			return err
 		}
@@ -74,20 +75,19 @@ func (s *spool) each(reversed bool, do func(*row) error) error {
 	return nil
 }
 
-func (s *spool) read(start, end int64) ([]row, error) {
-	data := make([]byte, end-start)
-	if _, err := s.file.ReadAt(data, start); err != nil && !errors.Is(err, io.EOF) {
+func (s *spool) read(b block) ([]row, error) {
+	data := make([]byte, b.end-b.start)
+	if _, err := s.file.ReadAt(data, b.start); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	var rows []row
-	for len(data) > 0 {
+	rows := make([]row, b.rows)
+	for i := range rows {
 		length, n := binary.Uvarint(data)
 		if n <= 0 || length > uint64(len(data)-n) {
 			return nil, errors.New("the rows kept on disk are damaged")
 		}
-		var r row
-		r.decode(data[n : n+int(length)])
-		rows, data = append(rows, r), data[n+int(length):]
+		rows[i].decode(data[n : n+int(length)])
+		data = data[n+int(length):]
 	}
 	return rows, nil
 }
