@@ -86,6 +86,9 @@ func (d *Feed) Read(after, until uint64, maxBytes int) ([]StatementEntry, error)
 		if e.Sequence > until {
 			break
 		}
+		if entries == nil { // entries are large in memory, and mostly of a similar stored size
+			entries = make([]StatementEntry, 0, min(until-after, uint64(len(b)/n*5/4)))
+		}
 		entries = append(entries, StatementEntry{Entry: e})
 		after, b = e.Sequence, b[n:]
 	}

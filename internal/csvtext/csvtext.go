@@ -38,6 +38,9 @@ var (
 // Escape puts an apostrophe before a formula, at the start and after each separator. It does so too
 // if the formula already has apostrophes before it, so that Unescape returns every text as it was.
 func Escape(text string) string {
+	if isHarmless(text) {
+		return text
+	}
 	if strings.ContainsAny(text, separators) {
 		text = innerFormula.ReplaceAllString(text, "$1'$2")
 	}
@@ -60,9 +63,26 @@ func Unescape(cell string) string {
 
 // isFormula reports whether a text, after any padding, would run as a formula.
 func isFormula(text string) bool {
-	// Most cells have none of these characters, and the pattern is slower than this search.
-	return strings.ContainsAny(text, "=(|!") && firstFormula.MatchString(text)
+	return !isHarmless(text) && firstFormula.MatchString(text)
 }
+
+// isHarmless reports whether a text has no separator, and none of the characters that firstFormula
+// needs. Most cells are such texts, and this loop is much faster than a pattern or ContainsAny.
+func isHarmless(text string) bool {
+	for i := range len(text) {
+		if suspect[text[i]] {
+			return false
+		}
+	}
+	return true
+}
+
+var suspect = func() (set [256]bool) {
+	for _, b := range []byte(separators + "=(|!") {
+		set[b] = true
+	}
+	return set
+}()
 
 // Writer writes rows as CSV. Call Flush at the end.
 type Writer struct {

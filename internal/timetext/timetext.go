@@ -23,13 +23,18 @@ func Parse(text string) (time.Time, error) {
 	return time.Time{}, fmt.Errorf("%.80q: it must look like 2026-01-31, 2026-01-31 12:00:00 or 2026-01-31T12:00:00Z", text)
 }
 
+const fixedZeros = "0000-00-00T00:00:00.000000000Z"
+
 // FormatFixed formats Unix nanoseconds as RFC 3339 in UTC, always with nine decimal places. So the
 // texts sort like the times, and columns align. 0 becomes an empty text.
 func FormatFixed(nanoseconds int64) string {
 	if nanoseconds == 0 {
 		return ""
 	}
-	return time.Unix(0, nanoseconds).UTC().Format("2006-01-02T15:04:05.000000000Z")
+	// Package time formats RFC 3339 much faster than other layouts, but drops the zeros at the end.
+	text := time.Unix(0, nanoseconds).UTC().AppendFormat(make([]byte, 0, len(fixedZeros)), time.RFC3339Nano)
+	text = text[:len(text)-len("Z")]
+	return string(append(text, fixedZeros[len(text):]...))
 }
 
 // Format formats Unix nanoseconds as RFC 3339 in UTC. 0 becomes an empty text.

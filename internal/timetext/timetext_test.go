@@ -1,6 +1,7 @@
 package timetext
 
 import (
+	"math"
 	"testing"
 	"time"
 )
@@ -39,5 +40,13 @@ func TestFormatParsesBack(t *testing.T) {
 	}
 	if Format(0) != "" {
 		t.Errorf("%q", Format(0))
+	}
+}
+
+func TestFormatFixedKeepsZerosAtTheEnd(t *testing.T) {
+	for _, stamp := range []int64{1, -1, 10, 1e8, 1e9, -1e9, 1_800_000_000_120_000_000, math.MaxInt64, math.MinInt64} {
+		if got, want := FormatFixed(stamp), time.Unix(0, stamp).UTC().Format("2006-01-02T15:04:05.000000000Z"); got != want {
+			t.Errorf("%d: %s, want %s", stamp, got, want)
+		}
 	}
 }

@@ -91,6 +91,7 @@ type Writer[T any] struct {
 	book    *workbook.Writer
 	table   *workbook.Table
 	cells   []string
+	keys    []string // the names of the columns in JSON, each with its colon
 	line    []byte
 	rows    uint64
 }
@@ -133,6 +134,7 @@ func begin[T any](w io.Writer, format Format, columns []column[T]) (*Writer[T], 
 	e := &Writer[T]{columns: columns, format: format, out: bufio.NewWriterSize(w, 1<<16), cells: make([]string, len(columns))}
 	for i, c := range columns {
 		e.cells[i] = c.name
+		e.keys = append(e.keys, string(appendJSON(nil, c.name))+":")
 	}
 	switch format {
 	case CSV, RawCSV:
@@ -170,7 +172,7 @@ func (e *Writer[T]) Write(row T) error {
 		if i > 0 {
 			e.line = append(e.line, ',')
 		}
-		e.line = append(appendJSON(e.line, c.name), ':')
+		e.line = append(e.line, e.keys[i]...)
 		if v := c.of(row); v.number || v.object {
 			e.line = append(e.line, cmp.Or(v.text, "{}")...)
 		} else {

@@ -10,7 +10,12 @@ const hex = "0123456789abcdef"
 // escaped for HTML.
 func appendJSON(dst []byte, s string) []byte {
 	dst = append(dst, '"')
-	for _, r := range s {
+	plain := 0
+	for plain < len(s) && isPlain(s[plain]) {
+		plain++
+	}
+	dst = append(dst, s[:plain]...)
+	for _, r := range s[plain:] {
 		switch {
 		case r == '"' || r == '\\':
 			dst = append(dst, '\\', byte(r))
@@ -24,3 +29,6 @@ func appendJSON(dst []byte, s string) []byte {
 	}
 	return append(dst, '"')
 }
+
+// isPlain reports whether a byte is an ASCII character that needs no escape.
+func isPlain(b byte) bool { return b >= 0x20 && b < 0x7f && b != '"' && b != '\\' }
