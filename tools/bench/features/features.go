@@ -21,6 +21,7 @@ const help = `Measures each feature through each interface on one member, first 
 times as many. The figures are the CPU time of the caller and of the member for one unit of work. The
 growth is their sum at the large size, divided by their sum at the usual size. A command's start
 counts too, and so do the member's heartbeats. The CPU time of PostgreSQL and Redis does not count.
+Java's figures include its just-in-time compiler. To measure a warm JVM, raise --duration to 10s.
 
 Run it at the top of the repository. The ballast of each build must lie beside its ballastd. The Go
 library is always the one in this program. A row whose tool is missing is named as not run.
