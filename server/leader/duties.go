@@ -147,6 +147,15 @@ func (l *TermLoop) Wake() {
 	}
 }
 
+// Ready reports whether this leader may take calls in term. Its clock is set, its state has all
+// that earlier leaders committed, and a new cluster has its version.
+func (l *TermLoop) Ready(term uint64) bool {
+	l.mu.Lock()
+	marked := l.markerTerm >= term
+	l.mu.Unlock()
+	return marked && l.cfg.Clock.Ready(term)
+}
+
 // Marked waits until this member has committed its marker of term, or ctx ends.
 func (l *TermLoop) Marked(ctx context.Context, term uint64) error {
 	for {

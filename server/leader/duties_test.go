@@ -134,6 +134,25 @@ func TestNewClusterGetsItsVersion(t *testing.T) {
 	}
 }
 
+// A ready leader at version 1 would refuse writes for good, and advise raising the version.
+func TestLeaderOfANewClusterIsReadyOnlyWithItsVersion(t *testing.T) {
+	var l *TermLoop
+	readyAfterMarker := true
+	l = NewTermLoop(TermLoopConfig{
+		Clock: fakes.SetClock{}, LogTime: fakes.NoLogTime, Raft: fakes.NewRaft(), Duties: &fakeDuties{},
+		Logger: hclog.NewNullLogger(), Announced: func(string) (roster.Member, bool) { return roster.Member{}, true },
+		Applied: func() (uint64, uint64) { return 1, 1 }, Covered: func() bool { return true },
+		New: func() bool {
+			readyAfterMarker = l.Ready(5)
+			return true
+		},
+	})
+	l.Step(fakes.Context(t), time.Unix(1000, 0))
+	if readyAfterMarker || !l.Ready(5) {
+		t.Errorf("ready before the version was set: %v; afterwards: %v", readyAfterMarker, l.Ready(5))
+	}
+}
+
 // Due items expire by ticks, a limited number at a time, and only on the leader.
 func TestLeaderTicks(t *testing.T) {
 	r, d := fakes.NewRaft(), &fakeDuties{}

@@ -74,12 +74,6 @@ func (pr *proposing) awaited() bool {
 	return c != nil && c.Awaits()
 }
 
-// readyToLead reports whether this leader's clock is set for its term, and its state has everything
-// that earlier leaders committed.
-func (pr *proposing) readyToLead(term uint64) bool {
-	return pr.clock.Ready(term) && pr.machine.MarkerTerm() >= term
-}
-
 // drain waits until everything that was accepted is answered, for at most a quarter of the
 // shutdown's time.
 func (pr *proposing) drain(ctx context.Context) {

@@ -56,7 +56,7 @@ func (sv *services) makeServices() error {
 		Store: sv.machine, Gate: sv.gate, NameCode: sv.proposing.proposer.NameCode, WatchTurns: sv.watchTurns,
 		AwaitElection: sv.transport.AwaitElection, Marked: sv.proposing.duties.Marked,
 		LeaderCommit: func(ctx context.Context) uint64 { return sv.monitoring.progress.LeaderCommit(ctx) }, // progress is made later
-		Joined:       sv.inRoster, Ready: sv.proposing.readyToLead,
+		Joined:       sv.inRoster, Ready: sv.proposing.duties.Ready,
 		Leader: cluster.LeaderHint(sv.raft, sv.machine), Logger: sv.Logger.Named("money"), Calls: &sv.calls, Panics: sv.Panics,
 		Clock: sv.proposing.clock, Wake: sv.proposing.duties.Wake, Abandoned: sv.security.Guard.CountAbandoned,
 		Denied: sv.security.Guard.CountDeniedRequest,
