@@ -94,9 +94,9 @@ bench-check: ## Compare the working tree's speed with a commit, fail where it is
 .PHONY: profile
 profile: build-bench ## Profile ballastd under load anew, for the compiler: 4 minutes, on a machine with nothing else to do
 	@rm -rf .cache/profiles
-	$(BIN)/ballastbench compare bulk callers256 unary256 lone reads unary-reads redis50 redis-pipe http \
+	$(BIN)/ballastbench compare bulk callers256 unary256 lone reads unary-reads redis50 redis-float redis-pipe http \
 		--rounds 1 --warmup 2s --duration 10s --profile --out .cache/profiles
-	$(GO) tool pprof -proto -output $(PROFILE) .cache/profiles/*.pprof
+	$(GO) tool pprof -proto -output $(PROFILE) $(BIN)/ballastd .cache/profiles/*.pprof
 
 # ---- tests ----
 
