@@ -34,6 +34,15 @@ func (f *FSM) ReadIndexed(fn func(s *ledger.State, index uint64)) {
 	fn(f.state.books, f.index)
 }
 
+// ReadWouldWait reports whether a Read that began at this moment would wait for a change.
+func (f *FSM) ReadWouldWait() bool {
+	if !f.mu.TryRLock() {
+		return true
+	}
+	f.mu.RUnlock()
+	return false
+}
+
 // NextDue returns the log time, in Unix nanoseconds, at which something is due without an
 // operation, or false if nothing is: see ledger.State.NextDue.
 func (f *FSM) NextDue() (at int64, ok bool) {

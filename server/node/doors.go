@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"net"
+	"sync/atomic"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/test/bufconn"
@@ -29,6 +30,8 @@ type doors struct {
 	ownDoors *bufconn.Listener
 	// links are the console's sign-in links, which other members ask for too.
 	links console.Links
+	// overdueScales counts the reads of scales that were given up, and still wait for the state.
+	overdueScales atomic.Int64
 }
 
 // openDoors serves the doors that have an address.

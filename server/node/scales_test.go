@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -19,6 +21,7 @@ import (
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
+	"github.com/ballastdb/ballast/internal/vfs"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/offline"
@@ -102,20 +105,14 @@ func TestDoorsOfAMemberThatWasLeftBehindUseTheLeadersScales(t *testing.T) {
 
 	leader, c := start(t, first), connectTo(t, first.ClientAddress)
 	createInNewLedger(t, c, "ann", "micros", 6)
-	second := withDoors(initialised(t, loopback(91)), loopback(91))
-	second.DataDir = filepath.Join(t.TempDir(), "data")
-	joining := offline.NewMember{ClusterID: uuid.MustParse(leader.status(t).GetClusterId()), Name: "node-2"}
-	_, err := offline.Init(second.DataDir, joining, "wal", hclog.NewNullLogger())
-	must(t, err)
-	follower := start(t, second)
+	follower := followerWithDoors(t, leader, c, loopback(91), vfs.OS{})
 	defer follower.end(t)
-	_, err = membership.Add(t.Context(), c.Operator(), second.OperatorAddress, true, membership.Silent)
-	must(t, err)
+	second := follower.config
 	creditThroughDoors(t, second, c, "ann", 1_000_000)
 	leader.end(t)
 
 	recovery := plan(t, older, nil)
-	_, err = recovery.Do(t.Context(), recovery.Phrase(offline.Recover))
+	_, err := recovery.Do(t.Context(), recovery.Phrase(offline.Recover))
 	must(t, err)
 	defer start(t, older).end(t)
 	createInNewLedger(t, c, "ann", "cents", 2)
@@ -126,6 +123,76 @@ func TestDoorsOfAMemberThatWasLeftBehindUseTheLeadersScales(t *testing.T) {
 		return old.GetAccounts()[0].GetScale() == 6 && time.Duration(old.GetState().GetAge()) > leaderSilence
 	})
 	creditThroughDoors(t, second, c, "ann", 100)
+}
+
+// followerWithDoors adds a member that does not vote to the leader's cluster.
+func followerWithDoors(t *testing.T, leader *running, c *client.Client, host string, disk vfs.FS) *running {
+	t.Helper()
+	member := withDoors(initialised(t, host), host)
+	member.DataDir = filepath.Join(t.TempDir(), "data")
+	joining := offline.NewMember{ClusterID: uuid.MustParse(leader.status(t).GetClusterId()), Name: "node-2"}
+	_, err := offline.Init(member.DataDir, joining, "wal", hclog.NewNullLogger())
+	must(t, err)
+	follower := startWith(t, member, func(o *Options) { o.Host.FS = disk })
+	t.Cleanup(follower.stop)
+	_, err = membership.Add(t.Context(), c.Operator(), member.OperatorAddress, true, membership.Silent)
+	must(t, err)
+	return follower
+}
+
+// hookedJournal is a file system that calls beforeWrite before each write of the journal.
+type hookedJournal struct {
+	vfs.OS
+	beforeWrite func()
+}
+
+func (h hookedJournal) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	f, err := h.OS.OpenFile(name, flag, perm)
+	if err != nil || filepath.Base(filepath.Dir(name)) != "journal" {
+		return f, err
+	}
+	return hookedFile{f, h.beforeWrite}, nil
+}
+
+type hookedFile struct {
+	vfs.File
+	beforeWrite func()
+}
+
+func (f hookedFile) WriteAt(b []byte, offset int64) (int, error) {
+	f.beforeWrite()
+	return f.File.WriteAt(b, offset)
+}
+
+// A member writes its journal while it holds the state's lock.
+func TestDoorsDoNotWaitForTheirMembersStalledDisk(t *testing.T) {
+	t.Parallel()
+	leader := start(t, formedAndStopped(t, loopback(95)))
+	defer leader.end(t)
+	c := connectTo(t, leader.config.ClientAddress)
+	createInNewLedger(t, c, "ann", "cents", 2)
+	stall, endStall := context.WithCancel(t.Context())
+	var stalls, stalled atomic.Bool
+	follower := followerWithDoors(t, leader, c, loopback(96), hookedJournal{beforeWrite: func() {
+		if stalls.Load() {
+			stalled.Store(true)
+			<-stall.Done()
+		}
+	}})
+	defer follower.end(t)
+	defer endStall()
+	creditThroughDoors(t, follower.config, c, "ann", 100)
+	eventually(t, "the follower is ready", func() bool { return follower.status(t).GetReady() })
+
+	stalls.Store(true)
+	createInNewLedger(t, c, "bob", "micros", 6)
+	eventually(t, "a stalled write", stalled.Load)
+	defer time.AfterFunc(15*time.Second, endStall).Stop()
+	creditThroughDoors(t, follower.config, c, "ann", 100)
+	creditThroughDoors(t, follower.config, c, "bob", 1_000_000)
+	if stall.Err() != nil {
+		t.Error("the credits have waited for the follower's disk")
+	}
 }
 
 // formedAndStopped makes the data directory of a stopped member that has formed a cluster.
