@@ -175,7 +175,7 @@ class Members:
         self.fallbacks = Fallbacks(self._peers)
         headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"} | self.fallbacks.headers
         self.token = token
-        self._pools = Pools(headers, ca)
+        self._pools = Pools(headers, ca, self._peers.start)
         self.http = self._pools.first
 
     @property
