@@ -85,6 +85,19 @@ func newBatch(from client.Position) *batch {
 	}
 }
 
+// size estimates how many bytes of memory the batch and those before it take while they are
+// written.
+func (b *batch) size() (bytes int) {
+	// A large change keeps a whole entry, or has a statement of its own.
+	const smallChange, largeChange = 512, 2048
+	for ; b != nil; b = b.before {
+		bytes += b.entries.size() + b.grants.parts.size()
+		bytes += smallChange * (len(b.accounts) + len(b.holds) + len(b.topUps) + len(b.relabeled))
+		bytes += largeChange * (len(b.ledgers) + len(b.grants.list) + len(b.statements))
+	}
+	return bytes
+}
+
 // full reports whether the entry must go into another batch: its hold has the id of one that ended
 // in this batch.
 func (b *batch) full(e *ballastv1.Entry) bool {

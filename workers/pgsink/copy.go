@@ -35,6 +35,15 @@ var (
 
 func (r *newRows) isEmpty() bool { return len(r.chunks) == 0 && len(r.data) == 0 }
 
+// size returns the length of all rows in bytes.
+func (r *newRows) size() int {
+	size := len(r.data)
+	for _, chunk := range r.chunks {
+		size += len(chunk)
+	}
+	return size
+}
+
 // end ends the current row.
 func (r *newRows) end() {
 	r.data[len(r.data)-1] = '\n'

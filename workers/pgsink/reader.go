@@ -18,6 +18,18 @@ const smallBatch = 5000
 // cautiousBatch returns the size of a transaction while the database's speed is unknown.
 func (c *Config) cautiousBatch() int { return min(c.Batch, smallBatch) }
 
+// maxDeliveryBytes is enough for DefaultBatch plain debits.
+const maxDeliveryBytes = 80 << 20
+
+// deliveryBytes returns the size at which a delivery stops growing. A sink has two deliveries at a
+// time, and as much garbage, so together they take at most half of its memory.
+func (c *Config) deliveryBytes() int {
+	if c.Memory == 0 {
+		return maxDeliveryBytes
+	}
+	return int(min(c.Memory/8, maxDeliveryBytes))
+}
+
 // delivery is one or more whole parts of the feed, ready for one transaction.
 type delivery struct {
 	batch   *batch
@@ -86,7 +98,7 @@ func (r *reader) run(ctx context.Context, from client.Position) error {
 		if err := v.add(part); err != nil {
 			return err
 		}
-		mayGrow = v.entries > 0 && int64(v.entries) < r.limit.Load()
+		mayGrow = v.entries > 0 && int64(v.entries) < r.limit.Load() && v.batch.size() < r.config.deliveryBytes()
 		isLast := r.config.Once && v.caughtUp() && part.GetIndex() >= r.config.Since
 		select {
 		case r.ready <- v:

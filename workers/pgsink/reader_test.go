@@ -3,12 +3,16 @@ package pgsink
 import (
 	"context"
 	"errors"
+	"fmt"
+	"iter"
+	"runtime"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 func TestTransactionsGrowAsFarAsTheDatabaseIsFastEnough(t *testing.T) {
@@ -29,6 +33,70 @@ func TestTransactionsGrowAsFarAsTheDatabaseIsFastEnough(t *testing.T) {
 			t.Errorf("the transactions have %v entries, want %v", sizes, want)
 		}
 	})
+}
+
+// endlessFeed has entries with the longest ids, each about another account. The function completes
+// them.
+type endlessFeed func(e *ballastv1.Entry)
+
+func (f endlessFeed) Watch(context.Context, client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
+	return func(yield func(*ballastv1.WatchResponse, error) bool) {
+		for at := uint64(0); ; {
+			part := &ballastv1.WatchResponse{Sequence: at + 100, NewestSequence: 1 << 40}
+			for ; at < part.GetSequence(); at++ {
+				e := &ballastv1.Entry{Sequence: at + 1, OperationId: fmt.Sprintf("%255d", at), CreditAccount: fmt.Sprintf("%64d", at)}
+				f(e)
+				part.Entries = append(part.Entries, e)
+			}
+			if !yield(part, nil) {
+				return
+			}
+		}
+	}
+}
+
+func liveBytes() int64 {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
+}
+
+// A sink has two deliveries at a time, and as much garbage.
+func TestADeliveryTakesASmallPartOfTheMemory(t *testing.T) {
+	for name, feed := range map[string]endlessFeed{
+		"references": func(e *ballastv1.Entry) {
+			e.Kind, e.CreditAccount, e.Reference = ballastv1.EntryKind_ENTRY_KIND_CREDIT, "ann", e.GetOperationId()
+		},
+		"accounts": func(e *ballastv1.Entry) {
+			e.Kind, e.Limits = ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED, &ballastv1.LimitsAfter{}
+		},
+		"holds": func(e *ballastv1.Entry) {
+			e.Kind, e.Hold = ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED, &ballastv1.HoldChange{Id: e.GetOperationId()}
+		},
+		"grants": func(e *ballastv1.Entry) {
+			e.Kind = ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED
+			e.Grant = &ballastv1.GrantChange{Id: e.GetOperationId(), FirstSequence: e.GetSequence(), Allowance: new("plan")}
+		},
+		"allowances": func(e *ballastv1.Entry) {
+			e.Kind, e.Allowance = ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET, &ballastv1.SetAllowance{Every: "month"}
+		},
+	} {
+		t.Run(name, func(t *testing.T) { synctest.Test(t, feed.checkMemory) })
+	}
+}
+
+func (f endlessFeed) checkMemory(t *testing.T) {
+	c := Config{Memory: 128 << 20}.withDefaults()
+	r, before := newReader(&c, f), liveBytes()
+	r.limit.Store(DefaultBatch)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	go func() { _ = r.run(ctx, client.Position{}) }() // it ends with ctx
+	synctest.Wait()
+	if taken := liveBytes() - before; taken > int64(c.Memory/6) {
+		t.Errorf("%d entries take %d MB", (<-r.ready).entries, taken>>20)
+	}
 }
 
 // After a restore, the tables may have the only copy of the last entries.

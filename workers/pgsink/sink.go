@@ -49,6 +49,9 @@ type Config struct {
 	Accounts func(ctx context.Context, ids []string) ([]*ballastv1.Account, error)
 	// Batch is about how many entries a transaction may have; default DefaultBatch.
 	Batch int
+	// Memory is how many bytes the process may use; 0 if that is unknown. A low limit makes
+	// transactions smaller.
+	Memory uint64
 	// Timeout limits connecting, each transaction, and a lock without a feed; default 30 s.
 	Timeout time.Duration
 	// Once ends the sink when the tables show everything that the feed's member has. That member

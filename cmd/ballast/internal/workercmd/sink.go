@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/pgsink"
 )
@@ -86,6 +87,9 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config pgsink.Co
 	config.Logger = hclog.New(&hclog.LoggerOptions{Name: "sink", Output: a.Err})
 	config.ClusterVersion = func(ctx context.Context) (uint32, error) { return cli.VersionInForce(ctx, c) }
 	config.Timeout = sinkTimeout
+	memory := resources.FindMemoryLimit()
+	memory.Collect()
+	config.Memory = memory.Bytes
 	heartbeat := 5 * time.Second
 	if config.Once {
 		if config.Since, err = a.AppliedNow(ctx, c); err != nil {
