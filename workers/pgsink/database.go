@@ -51,6 +51,9 @@ type database struct {
 	// prevents two sinks from writing the same entries.
 	pooled bool
 	at     client.Position
+	// timeout is how long a transaction may take: Config.Timeout, or the server's limit if that is
+	// lower.
+	timeout time.Duration
 	// accounts is Config.Accounts. labelsAhead means that some rows may have a labels_sequence.
 	accounts    func(context.Context, []string) ([]*ballastv1.Account, error)
 	labelsAhead bool
@@ -84,12 +87,22 @@ func (d *database) begin(ctx context.Context, c *Config, sinkID int64) (err erro
 			return err
 		}
 	}
-	err = pgx.BeginFunc(ctx, d.conn, func(tx pgx.Tx) error { return d.checkAndReadPosition(ctx, tx, c) })
+	err = pgx.BeginFunc(ctx, d.conn, func(tx pgx.Tx) error {
+		if err := tx.QueryRow(ctx, lowestTimeout, c.Timeout).Scan(&d.timeout); err != nil {
+			return err
+		}
+		return d.checkAndReadPosition(ctx, tx, c)
+	})
 	if postgres.WithoutTransactions(err) {
 		return ErrPoolMode
 	}
 	return err
 }
+
+// lowestTimeout selects the lowest of $1 and the server's own limits. Before PostgreSQL 17, there
+// is no transaction_timeout.
+const lowestTimeout = `SELECT least($1::interval, min(nullif(current_setting(name, true), '0')::interval))
+	FROM unnest(ARRAY['statement_timeout', 'transaction_timeout']) AS name`
 
 // checkEncoding makes sure that the database can store every name as it is.
 func checkEncoding(ctx context.Context, tx pgx.Tx) error {

@@ -126,9 +126,9 @@ func (r *reader) next(mayGrow bool) *delivery {
 	return &delivery{batch: newBatch(client.Position{}), names: map[codeName]bool{}}
 }
 
-// adapt limits the next deliveries to what the database can write in a sixth of the timeout, at the
+// adapt limits the next deliveries to what the database can write in a sixth of a timeout, at the
 // speed of its last transaction.
-func (r *reader) adapt(entries int, took time.Duration) {
-	fitting := float64(entries) * r.config.Timeout.Seconds() / 6 / took.Seconds()
+func (r *reader) adapt(entries int, took, timeout time.Duration) {
+	fitting := float64(entries) * timeout.Seconds() / 6 / took.Seconds()
 	r.limit.Store(int64(max(float64(r.config.cautiousBatch()), min(fitting, float64(r.config.Batch)))))
 }

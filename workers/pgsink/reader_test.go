@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/pgtest"
+	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -26,13 +28,28 @@ func TestTransactionsGrowAsFarAsTheDatabaseIsFastEnough(t *testing.T) {
 		var sizes []int
 		for _, perSecond := range []int{8000, 1_000_000, 100, 100} {
 			synctest.Wait()
-			r.adapt(perSecond, time.Second)
+			r.adapt(perSecond, time.Second, c.Timeout)
 			sizes = append(sizes, (<-r.ready).entries)
 		}
 		if want := []int{smallBatch, 8000, c.Batch, smallBatch}; !slices.Equal(sizes, want) {
 			t.Errorf("the transactions have %v entries, want %v", sizes, want)
 		}
 	})
+}
+
+// The sleep in the trigger keeps the server below smallBatch entries in a sixth of its timeout.
+func TestTransactionsRespectTheStatementTimeoutOfTheServer(t *testing.T) {
+	connect := pgtest.Start(t).Connect("postgres")
+	pgtest.Do(t, connect, DDL("ballast"), "ALTER DATABASE postgres SET statement_timeout = '3s'",
+		"CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(count(*) / 1e4) FROM added; RETURN NULL; END'",
+		"CREATE TRIGGER slow AFTER INSERT ON ballast.entries REFERENCING NEW TABLE AS added EXECUTE FUNCTION slow()")
+	c := Config{Connect: connect, Schema: "ballast", ClusterID: cluster, Once: true}
+	var before, largest uint64
+	c.Progress = func(at, _ uint64) { before, largest = at, max(largest, at-before) }
+	testcheck.Must(t, Run(t.Context(), usageFeed{accounts: 10, debits: 4 * smallBatch}, c))
+	if largest > smallBatch {
+		t.Errorf("a transaction has %d entries, want at most %d", largest, smallBatch)
+	}
 }
 
 // endlessFeed has entries with the longest ids, each about another account. The function completes

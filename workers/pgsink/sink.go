@@ -262,7 +262,7 @@ func (s *sink) apply(ctx context.Context, d *database, r *reader, v *delivery) e
 		if err := s.commit(ctx, d, v.batch); err != nil {
 			return err
 		}
-		r.adapt(v.entries, time.Since(begun))
+		r.adapt(v.entries, time.Since(begun), d.timeout)
 	}
 	if err := s.nameCodes(ctx, d); err != nil || !v.caughtUp() {
 		return err
