@@ -9,7 +9,6 @@ import (
 
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // A dry run asks the cluster for a preview of each operation (preview.go). A preview does not see
@@ -80,7 +79,10 @@ func (r *run) previewRows(ctx context.Context) error {
 	group.Go(func() error {
 		defer close(batches)
 		return r.eachPreviewBatch(ctx, func(batch *previewBatch) error {
-			group.Go(func() error { return r.answer(ctx, batch) })
+			group.Go(func() error {
+				r.answer(ctx, batch)
+				return nil // its error must wait until the earlier batches are recorded
+			})
 			select {
 			case batches <- batch:
 				return nil
@@ -92,12 +94,11 @@ func (r *run) previewRows(ctx context.Context) error {
 	group.Go(func() error {
 		earlier := &earlierRows{now: r.issuedAt, accounts: map[string]*projectedAccount{}}
 		for batch := range batches {
-			select {
-			case results := <-batch.results:
-				r.recordPreviews(ctx, batch, results, earlier)
-			case <-ctx.Done():
-				return ctx.Err()
+			<-batch.answered
+			if batch.err != nil {
+				return batch.err
 			}
+			r.recordPreviews(ctx, batch, earlier)
 		}
 		return nil
 	})
@@ -105,8 +106,8 @@ func (r *run) previewRows(ctx context.Context) error {
 }
 
 // recordPreviews records the answers that rows would get after the earlier rows.
-func (r *run) recordPreviews(ctx context.Context, batch *previewBatch, results []*ballastv1.Result, earlier *earlierRows) {
-	for i, result := range results {
+func (r *run) recordPreviews(ctx context.Context, batch *previewBatch, earlier *earlierRows) {
+	for i, result := range batch.results {
 		next := &batch.rows[i]
 		if !result.GetReplayed() {
 			earlier.project(next, result, batch.accounts[i].posted)
@@ -120,5 +121,5 @@ func (r *run) recordPreviews(ctx context.Context, batch *previewBatch, results [
 			r.plan.appliedBefore.add(next.line)
 		}
 	}
-	r.record(ctx, batch.rows, results)
+	r.record(ctx, batch.rows, batch.results)
 }

@@ -7,7 +7,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -96,4 +99,29 @@ func TestADryRunWithoutPreviewsFindsEarlierRowsInStatements(t *testing.T) {
 	if summary := dryRunAfterImport(t, store, 2*previewsAhead*batchRows); summary.Forecast != nil || summary.AppliedBefore != 2 {
 		t.Errorf("forecast %v, %d applied before", summary.Forecast, summary.AppliedBefore)
 	}
+}
+
+// The summary must not depend on which answer arrives first.
+func TestADryRunRecordsTheBatchesBeforeOneThatFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := &watchedStore{fakeStore: newFakeStore(), beforePreview: func(ctx context.Context, first *ballastv1.Operation) error {
+			if first.GetId() == fmt.Sprint("r", batchRows) {
+				return errors.ErrUnsupported
+			}
+			return wait.For(ctx, time.Millisecond)
+		}}
+		if _, err := Run(t.Context(), store.fakeStore, optionsFor(writeFile(t, header+"r0,ann,,credit,0.01,\n"))); err != nil {
+			t.Fatal(err)
+		}
+		conflicting := header + "r0,ann,,credit,0.02,\n"
+		options := optionsFor(writeFile(t, conflicting+strings.TrimPrefix(creditsOfOne(batchRows), header)))
+		var summary *Summary
+		options.DryRun, options.OnSummary = true, func(s *Summary) { summary = s }
+		if _, err := Run(t.Context(), store, options); err != nil {
+			t.Fatal(err)
+		}
+		if summary.Forecast != nil || summary.New == nil {
+			t.Errorf("forecast %v, new %v; want no forecast, and sums without the refused row", summary.Forecast, summary.New)
+		}
+	})
 }

@@ -12,8 +12,11 @@ import (
 type previewBatch struct {
 	rows     []row
 	accounts []storedAccount // of each row
-	// results gets the answer that each row would get by itself, once.
-	results chan []*ballastv1.Result
+	// results has the answer that each row would get by itself. It and err are set before answered
+	// is closed.
+	results  []*ballastv1.Result
+	err      error
+	answered chan struct{}
 }
 
 // storedAccount is what a dry run has read of an account.
@@ -31,7 +34,7 @@ func (r *run) eachPreviewBatch(ctx context.Context, do func(*previewBatch) error
 		if err != nil {
 			return err
 		}
-		batch := &previewBatch{rows: rows, accounts: accounts, results: make(chan []*ballastv1.Result, 1)}
+		batch := &previewBatch{rows: rows, accounts: accounts, answered: make(chan struct{})}
 		rows = make([]row, 0, batchRows)
 		return do(batch)
 	}
@@ -79,21 +82,17 @@ func (r *run) storedAccountsOf(ctx context.Context, rows []row, stored map[strin
 	return accounts, nil
 }
 
-// answer gives a batch its results.
-func (r *run) answer(ctx context.Context, batch *previewBatch) error {
+// answer gives a batch its results, or an error.
+func (r *run) answer(ctx context.Context, batch *previewBatch) {
+	defer close(batch.answered)
 	ops := make([]*ballastv1.Operation, len(batch.rows))
 	for i := range batch.rows {
 		ops[i] = r.operation(&batch.rows[i], r.OpeningBalances)
 	}
-	results, err := r.preview(ctx, batch.rows, ops, func(i int) bool { return batch.accounts[i].exists })
-	if err != nil {
-		return err
+	batch.results, batch.err = r.preview(ctx, batch.rows, ops, func(i int) bool { return batch.accounts[i].exists })
+	if batch.err == nil {
+		batch.err = r.recogniseRepeats(ctx, batch.rows, batch.results)
 	}
-	if err := r.recogniseRepeats(ctx, batch.rows, results); err != nil {
-		return err
-	}
-	batch.results <- results
-	return nil
 }
 
 // preview returns the answer that the operation of each row would get. If the account of a row does
