@@ -111,7 +111,7 @@ func TestDroppedEntriesComeBackFromADamagedLog(t *testing.T) {
 
 			must(t, b.cluster.Member(1).Stop(b.ctx))
 			b.run(1, []string{"ballastd", "recover", "--config", configOf(b.cluster.Member(1)), "--compare", dir},
-				gap, "ballast dropped apply "+dir+" --all")
+				gap, "ballast cluster finish-restore "+dir)
 		})
 	}
 }
