@@ -106,8 +106,13 @@ func (s *shadow) ownID(place string) string {
 // prefix changes at a gap, because a source that has lost a change rightly takes its id again.
 //
 // The reference makes a second record with the same id a conflict, which a repeated batch is not.
-func (s *shadow) operation(r *record, place string) *ballastv1.Operation {
-	id := fmt.Sprintf("shadow-%d:%s", s.state.Generation, r.ID)
+// For the same reason, the retry of a refused id has another prefix, instead of retry_refused.
+func (s *shadow) operation(of step) *ballastv1.Operation {
+	r, place, prefix := of.record, of.place, "shadow"
+	if of.isRetry {
+		prefix = "shadow-retry"
+	}
+	id := fmt.Sprintf("%s-%d:%s", prefix, s.state.Generation, r.ID)
 	switch {
 	case r.ID == "", r.Amount == 0:
 		id = s.ownID(place)

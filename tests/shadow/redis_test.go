@@ -205,7 +205,11 @@ func TestEachCauseInRedis(t *testing.T) {
 	shop.moves("ann", -50, "charge", 50, "work")
 	shop.moves("ann", 0, "debit", 10, "refused")
 	shop.moves("ann", 1000, "credit", 1000, "")
-	shop.moves("ann", -10, "debit", 10, "refused") // a refusal is final in Ballast
+	shop.moves("ann", -10, "debit", 10, "refused") // a retry after a recharge is no difference
+	shop.moves("eve", 0, "debit", 10, "retried")
+	shop.moves("eve", 100, "credit", 100, "")
+	shop.moves("eve", -10, "debit", 10, "retried")
+	shop.moves("eve", -10, "debit", 10, "retried") // but a second charge is one
 	shop.moves("ann", 0, "debit", 0, "free")
 	shop.moves("ann", -1, "debit", 1, strings.Repeat("x", 255))
 	shop.moves("bob", 5, "credit", 5, "twice")
@@ -223,14 +227,14 @@ func TestEachCauseInRedis(t *testing.T) {
 	shop.server.Do(t, "DEL balance:idle", "SET balance:unseen 9", "SET balance:text hello")
 	s.Restart()
 	want := []string{
-		"decided otherwise: ann", "decided otherwise: ann", "decided otherwise: bob", "decided otherwise: bob", "not mirrored: new",
+		"decided otherwise: ann", "decided otherwise: eve", "decided otherwise: bob", "decided otherwise: bob", "not mirrored: new",
 		"not compared: odd", "not mirrored: idle", "not mirrored: unseen", "not compared: text",
 	}
 	finds(t, s, want...)
-	if r := finds(t, s, want...); r.Compared != 14 {
-		t.Errorf("%d changes were compared, want 14", r.Compared)
+	if r := finds(t, s, want...); r.Compared != 18 {
+		t.Errorf("%d changes were compared, want 18", r.Compared)
 	}
-	t.Log("\n" + says(t, s, report, 5, "has used this id before", "only with retry_refused", "Redis refused it; Ballast moves -20",
+	t.Log("\n" + says(t, s, report, 5, "has used this id before", "Redis refused it; Ballast moves -20",
 		"moved by -3 without a queued change, before second"))
 
 	// The shadow follows rules that an operator gives to its accounts, and it uses no real id.
