@@ -305,8 +305,7 @@ func (c *session) checkPlainWrites(steps []step) error {
 				continue
 			}
 			return refuse("This change has no id, and a client that sends it again could move money twice. "+
-				"Put an id in the key, as in INCRBY \"KEY?id=invoice-17\" -5, or use BALLAST.DEBIT KEY 5 invoice-17. Nothing was done. "+
-				"(redis_plain_writes = %q)",
+				"Repeat the command with an id in the key, as in \"KEY?id=invoice-17\". Nothing was done. (redis_plain_writes = %q)",
 				c.server.config.Plain)
 		}
 	}
