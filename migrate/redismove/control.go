@@ -199,7 +199,9 @@ func (m *mover) answer(r *request) *Answer {
 		case <-time.After(passEvery):
 			if time.Since(started) > m.Timeout+r.MaxStop && m.board.troubledFor(m.Timeout) {
 				a := m.board.show(false)
-				a.Error, a.Unknown = "the mover cannot go on", queue == nil
+				a.Error = "the mover cannot go on. Repeat the command when the cause in its status is gone. " +
+					"If Ballast never returns, go back with --without-ballast, and stop the mover"
+				a.Unknown = queue == nil
 				return a
 			}
 		}

@@ -262,7 +262,7 @@ func (m *mover) goBack(ctx context.Context, r *request) error {
 	if err := inOrder(ctx, m.checkAgreed, checkTerms, checkIDs); err != nil {
 		return err
 	}
-	m.caution("remove ?id= and ?overrun from your programs' keys when you change their address. Redis would book such changes " +
+	m.caution("if your programs add ?id= or ?overrun to keys, they must not send those to Redis. Redis would book such changes " +
 		"under other keys")
 	if r.DryRun {
 		return nil

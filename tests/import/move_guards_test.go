@@ -289,7 +289,7 @@ func moveWithStrayKeys(m *move) {
 	m.primary.Do(m.t, "SET b:stu 1000")
 	m.follow("--skip-bad")
 	m.says("redis move switch", 0, "go:")
-	m.says("redis move back", 0, "back:", "remove ?id= and ?overrun")
+	m.says("redis move back", 0, "back:", "?id= or ?overrun")
 	m.primary.Do(m.t, "INCRBY b:stu?id=payment-2 5000")
 	m.says("redis move switch", 1, "b:stu?id=payment-2 stray_key")
 	m.says("account get stu?id=payment-2", 1)
