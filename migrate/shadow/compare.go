@@ -34,8 +34,6 @@ type step struct {
 	record  *record
 	balance int64
 	place   string // unique in the batch
-	// isRetry means that Ballast has refused an earlier record with the same id.
-	isRetry bool
 }
 
 // lane has what is left to do for one account, in order.
@@ -188,7 +186,7 @@ func (c *comparison) nextRun(l *lane) (run []attempt) {
 		}
 		if r == nil {
 			a.op, balance = c.copyOperation(l.name, s.balance-balance, s.place), s.balance
-		} else if a.op = c.operation(s); a.applies {
+		} else if a.op = c.operation(r, s.place); a.applies {
 			balance += r.signedAmount()
 		}
 		a.op.IfVersion, a.op.Optimistic = version, true
@@ -208,11 +206,6 @@ func (c *comparison) judgeRun(ctx context.Context, run []attempt, results []*bal
 			current, err := c.client.Account(ctx, l.name)
 			l.Version = current.GetVersion()
 			return err
-		}
-		if a.step.record != nil && a.applies && !a.step.isRetry && wasRefusedBefore(result) {
-			a.step.isRetry = true
-			l.steps = slices.Insert(slices.Clone(a.left), 0, a.step)
-			return nil
 		}
 		moved := movement(a.op, result)
 		applied := opinfo.Applied(result) && result.GetSequence() > 0
@@ -235,10 +228,6 @@ func (c *comparison) judgeRun(ctx context.Context, run []attempt, results []*bal
 	return nil
 }
 
-func wasRefusedBefore(result *ballastv1.Result) bool {
-	return result.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT && result.GetSequence() == 0
-}
-
 // judge compares what a record has moved in the source and in Ballast.
 func (c *comparison) judge(r *record, moved int64, result *ballastv1.Result) {
 	c.compared++
@@ -250,7 +239,7 @@ func (c *comparison) judge(r *record, moved int64, result *ballastv1.Result) {
 	}
 	ours := "moves " + c.signed(moved)
 	switch {
-	case wasRefusedBefore(result):
+	case conflict && result.GetSequence() == 0:
 		ours = "has refused this id before"
 	case conflict:
 		ours = "has used this id before, and moves nothing"

@@ -106,15 +106,11 @@ func (s *shadow) ownID(place string) string {
 // prefix changes at a gap, because a source that has lost a change rightly takes its id again.
 //
 // The reference makes a second record with the same id a conflict, which a repeated batch is not.
-// For the same reason, the retry of a refused id has another prefix, instead of retry_refused.
-func (s *shadow) operation(of step) *ballastv1.Operation {
-	r, place, prefix := of.record, of.place, "shadow"
-	if of.isRetry {
-		prefix = "shadow-retry"
-	}
-	id := fmt.Sprintf("%s-%d:%s", prefix, s.state.Generation, r.ID)
+// A record that has moved nothing leaves its id free, because a caller may try that id again.
+func (s *shadow) operation(r *record, place string) *ballastv1.Operation {
+	id := fmt.Sprintf("shadow-%d:%s", s.state.Generation, r.ID)
 	switch {
-	case r.ID == "", r.Amount == 0:
+	case r.ID == "", r.Amount == 0, r.After == r.Before:
 		id = s.ownID(place)
 	case len(id) > maxID:
 		id = fmt.Sprintf("shadow-%x", sha256.Sum256([]byte(id)))

@@ -214,7 +214,7 @@ func TestEachCauseInRedis(t *testing.T) {
 	shop.moves("ann", -1, "debit", 1, strings.Repeat("x", 255))
 	shop.moves("bob", 5, "credit", 5, "twice")
 	shop.moves("bob", 5, "credit", 5, "twice")
-	shop.moves("bob", 0, "debit", 20, "blocked") // its retry is the same difference
+	shop.moves("bob", 0, "debit", 20, "blocked") // its retry is no second difference
 	shop.moves("bob", -20, "debit", 20, "blocked")
 	shop.moves("new", 40, "credit", 40, "first")
 	halfWay := "redis.call('DECRBY', KEYS[1], 3) error('before the call of shadow')"
