@@ -76,12 +76,13 @@ func (r *run) forecast(ctx context.Context) (err error) {
 func (r *run) previewRows(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	batches := make(chan *previewBatch, previewsAhead)
+	var readErr error // like the error of a batch, it must wait until the earlier batches are recorded
 	group.Go(func() error {
 		defer close(batches)
-		return r.eachPreviewBatch(ctx, func(batch *previewBatch) error {
+		readErr = r.eachPreviewBatch(ctx, func(batch *previewBatch) error {
 			group.Go(func() error {
 				r.answer(ctx, batch)
-				return nil // its error must wait until the earlier batches are recorded
+				return nil
 			})
 			select {
 			case batches <- batch:
@@ -90,6 +91,7 @@ func (r *run) previewRows(ctx context.Context) error {
 				return ctx.Err()
 			}
 		})
+		return nil
 	})
 	group.Go(func() error {
 		earlier := &earlierRows{now: r.issuedAt, accounts: map[string]*projectedAccount{}}
@@ -102,7 +104,10 @@ func (r *run) previewRows(ctx context.Context) error {
 		}
 		return nil
 	})
-	return group.Wait()
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	return readErr
 }
 
 // recordPreviews records the answers that rows would get after the earlier rows.

@@ -18,6 +18,7 @@ import (
 type watchedStore struct {
 	*fakeStore
 	beforePreview        func(ctx context.Context, first *ballastv1.Operation) error
+	unreadable           string // an account that cannot be read alone
 	statements, accounts atomic.Int64
 }
 
@@ -37,6 +38,9 @@ func (s *watchedStore) Statement(ctx context.Context, account string, before uin
 
 func (s *watchedStore) Accounts(ctx context.Context, ids []string) ([]*ballastv1.Account, int64, error) {
 	s.accounts.Add(int64(len(ids)))
+	if len(ids) == 1 && ids[0] == s.unreadable {
+		return nil, 0, errors.ErrUnsupported
+	}
 	return s.fakeStore.Accounts(ctx, ids)
 }
 
@@ -103,18 +107,25 @@ func TestADryRunWithoutPreviewsFindsEarlierRowsInStatements(t *testing.T) {
 
 // The summary must not depend on which answer arrives first.
 func TestADryRunRecordsTheBatchesBeforeOneThatFails(t *testing.T) {
+	t.Run("its preview", func(t *testing.T) { failSecondBatch(t, "") })
+	t.Run("its accounts", func(t *testing.T) { failSecondBatch(t, "bob") })
+}
+
+func failSecondBatch(t *testing.T, unreadable string) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		store := &watchedStore{fakeStore: newFakeStore(), beforePreview: func(ctx context.Context, first *ballastv1.Operation) error {
+		store := &watchedStore{fakeStore: newFakeStore(), unreadable: unreadable}
+		store.beforePreview = func(ctx context.Context, first *ballastv1.Operation) error {
 			if first.GetId() == fmt.Sprint("r", batchRows) {
 				return errors.ErrUnsupported
 			}
 			return wait.For(ctx, time.Millisecond)
-		}}
+		}
 		if _, err := Run(t.Context(), store.fakeStore, optionsFor(writeFile(t, header+"r0,ann,,credit,0.01,\n"))); err != nil {
 			t.Fatal(err)
 		}
 		conflicting := header + "r0,ann,,credit,0.02,\n"
-		options := optionsFor(writeFile(t, conflicting+strings.TrimPrefix(creditsOfOne(batchRows), header)))
+		options := optionsFor(writeFile(t, conflicting+strings.TrimPrefix(creditsOfOne(batchRows), header)+"last,bob,,credit,0.01,\n"))
 		var summary *Summary
 		options.DryRun, options.OnSummary = true, func(s *Summary) { summary = s }
 		if _, err := Run(t.Context(), store, options); err != nil {
