@@ -13,7 +13,8 @@ import (
 const scalePatience = 50 * time.Millisecond
 
 // ownScale implements callers.Scales. A member writes its journal under the state's lock, and a
-// door must not wait for a stalled disk while the leader can answer.
+// door must not wait for a stalled disk while the leader can answer. Only a read that begins in the
+// same moment as such a write still waits for it.
 func (ds *doors) ownScale(secret string, of opinfo.Name) (scale uint32, known bool) {
 	switch {
 	case !ds.starting.Ended():
