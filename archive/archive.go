@@ -14,8 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/archive/store"
 )

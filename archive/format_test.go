@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"pgregory.net/rapid"
 
 	"github.com/ballastdb/ballast/archive/store"
@@ -167,11 +167,11 @@ func TestChoose(t *testing.T) {
 		preferred uuid.UUID
 		want      History
 	}{
-		{nil, "", uuid.Nil, History{}},
+		{nil, "", uuid.Nil(), History{}},
 		{[]History{old, goldenHistory}, "", other.Cluster, goldenHistory},
-		{[]History{old, goldenHistory}, old.String(), uuid.Nil, old},
-		{[]History{old, goldenHistory}, "../x", uuid.Nil, History{}},
-		{[]History{old, goldenHistory, other}, "", uuid.Nil, History{}},
+		{[]History{old, goldenHistory}, old.String(), uuid.Nil(), old},
+		{[]History{old, goldenHistory}, "../x", uuid.Nil(), History{}},
+		{[]History{old, goldenHistory, other}, "", uuid.Nil(), History{}},
 		{[]History{old, goldenHistory, other}, "", old.Cluster, goldenHistory},
 	} {
 		if got, err := Choose(c.all, c.name, c.preferred); got != c.want || (err != nil) != (c.want == History{}) {

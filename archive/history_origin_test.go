@@ -2,8 +2,7 @@ package archive
 
 import (
 	"testing"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 func TestChooseOrigin(t *testing.T) {

@@ -4,8 +4,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // idEpoch is the oldest plausible time in an id: 2020-01-01, in Unix seconds.
@@ -75,7 +74,7 @@ func IssuedAt(id string) (int64, bool) {
 		return 0, false
 	}
 	u, err := uuid.Parse(id)
-	if err != nil || u.Version() != 7 || u.Variant() != uuid.RFC4122 {
+	if err != nil || u[6]>>4 != 7 || u[8]>>6 != 0b10 { // the version and the variant
 		return 0, false
 	}
 	milliseconds := int64(binary.BigEndian.Uint64(u[:8]) >> 16)

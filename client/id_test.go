@@ -3,8 +3,8 @@ package client
 import (
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"pgregory.net/rapid"
 )
 
@@ -22,7 +22,7 @@ func TestIDsCarryTheirTime(t *testing.T) {
 				t.Fatalf("id %q made at %v: carries %d, %v; told %v", id, at, issuedAt, ok, now)
 			}
 			u, err := uuid.Parse(id)
-			if err != nil || u.Version() != 7 || u.Variant() != uuid.RFC4122 || u.String() != id {
+			if err != nil || u[6]>>4 != 7 || u[8]>>6 != 0b10 || u.String() != id {
 				t.Fatalf("%q is not a UUIDv7 in canonical text", id)
 			}
 			if later <= id {

@@ -12,7 +12,6 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -136,7 +135,7 @@ func expect(t *testing.T, told <-chan string, want string) {
 
 func inBubble(t *testing.T, test func(t *testing.T, l *askedLane)) {
 	t.Helper()
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		l := newAskedLane(t)
 		test(t, l)
 		l.end()

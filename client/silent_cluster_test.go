@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
@@ -19,7 +20,6 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/moneywire"
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -77,7 +77,7 @@ func inVirtualTime(t *testing.T, test func(*testing.T, *virtualCluster)) {
 	}
 	emptyPools()
 	defer emptyPools()
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		v := &virtualCluster{t: t, store: newFakeStore()}
 		v.store.balances["alice"] = 0
 		for i := range 3 {

@@ -6,12 +6,11 @@ import (
 	"net"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/pki"
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/internal/testing/chaintest"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
@@ -42,7 +41,7 @@ func issueReader(t *testing.T, authorityLife, life time.Duration) (_ *pki.Author
 func TestAConnectionEndsWhenItsCertificateIsAnnouncedAndRenewed(t *testing.T) {
 	const life = 8 * time.Hour // it is announced after 6 hours, less a part of its backdating
 	for renewedAfter, closedAfter := range map[time.Duration]time.Duration{time.Hour: 6 * time.Hour, 7 * time.Hour: 7 * time.Hour} {
-		bubble.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			check, began := checker(t), time.Now()
 			authority, pair, files := issueReader(t, 10*life, life)
 			store, err := tlsauth.Open(files, nil)
@@ -63,7 +62,7 @@ func TestAConnectionEndsWhenItsCertificateIsAnnouncedAndRenewed(t *testing.T) {
 }
 
 func TestAConnectionEndsWhenOnlyItsIntermediateAuthorityIsRenewed(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		check, began := checker(t), time.Now()
 		_, _, files := issueReader(t, pki.DefaultAuthorityLife, time.Hour)
 		chaintest.Reissue(t, files, began.AddDate(0, 0, 1), began.AddDate(1, 0, 0))

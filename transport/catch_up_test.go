@@ -5,11 +5,10 @@ import (
 	"errors"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 )
 
 // trickle is a slow link: it takes each write in pieces, with a pause after each.
@@ -160,7 +159,7 @@ func TestTheWindowOfADistantWideLinkOpensInTwoSteps(t *testing.T) {
 
 // A traffic shaper passes a small burst at full speed, however narrow the link is.
 func TestBurstsGrowSlowlyAfterALateOne(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const roundTrip = 300 * time.Millisecond
 		var b bursts
 		defer b.begin(func() (time.Duration, bool) { return roundTrip, true }, new(logGrowth))()
@@ -183,7 +182,7 @@ func TestBurstsGrowSlowlyAfterALateOne(t *testing.T) {
 }
 
 func TestOnlyALastingLimitMakesALinkNarrow(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var b bursts
 		defer b.begin(func() (time.Duration, bool) { return time.Millisecond, false }, new(logGrowth))()
 		send := func(count int, rate time.Duration) (limited bool) {
@@ -210,7 +209,7 @@ func TestOnlyALastingLimitMakesALinkNarrow(t *testing.T) {
 
 // The appends are too small for the bursts to reach wideBurst.
 func TestRestartedBurstsDoNotMakeAWideLinkNarrow(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var b bursts
 		defer b.begin(func() (time.Duration, bool) { return time.Millisecond, false }, new(logGrowth))()
 		send := func(took time.Duration) {

@@ -8,11 +8,10 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 )
 
 // wiring is one member's connections to the others. It can reset them, and refuse new ones.
@@ -104,7 +103,7 @@ func replicate(t *testing.T, leader *node, nodes []*node) {
 // The test runs in virtual time, because a voter that answers late may cause a second election.
 func TestADeadLeaderIsReplacedAtOnce(t *testing.T) {
 	for _, voters := range []int{3, 5} {
-		bubble.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			c := startVirtual(t, voters, time.Hour)
 			term := c[0].raft.CurrentTerm()
 			c[0].server.Stop()

@@ -3,9 +3,8 @@ package transport
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 )
 
 func TestAppendsInFlightAreBounded(t *testing.T) {
@@ -22,7 +21,7 @@ func TestAppendsInFlightAreBounded(t *testing.T) {
 		"far, large appends":   {roundTrip: 300 * ms, sync: ms, bytes: maxFlightBytes / 4, want: 4, after: 20 * ms},
 		"very far":             {roundTrip: time.Minute, sync: ms, bytes: 100, want: maxDepth, after: 460 * ms},
 	} {
-		bubble.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			f := newFlight(func() time.Duration { return c.roundTrip })
 			f.launch(c.bytes)
 			f.land(c.bytes, c.roundTrip+c.sync)

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
@@ -122,9 +122,8 @@ func (c *Config) checkCaller(ctx context.Context, from []byte) error {
 
 // idText formats a UUID, or other bytes that a stranger sent instead.
 func idText(b []byte) string {
-	id, err := uuid.FromBytes(b)
-	if err != nil {
+	if len(b) != len(uuid.UUID{}) {
 		return fmt.Sprintf("%.16x (%d bytes)", b, len(b))
 	}
-	return id.String()
+	return uuid.UUID(b).String()
 }

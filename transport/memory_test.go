@@ -5,12 +5,12 @@ import (
 	"net"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 )
 
@@ -25,7 +25,7 @@ type network struct {
 // because time stands still while a goroutine reads from a socket.
 func inOwnTime(test func(t *testing.T, in *network)) func(*testing.T) {
 	return func(t *testing.T) {
-		bubble.Test(t, func(t *testing.T) { test(t, &network{listeners: map[string]*bufconn.Listener{}}) })
+		synctest.Test(t, func(t *testing.T) { test(t, &network{listeners: map[string]*bufconn.Listener{}}) })
 	}
 }
 

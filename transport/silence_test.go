@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
@@ -169,7 +168,7 @@ func (c virtualCluster) awaitSuccessor(t *testing.T) (*virtualMember, time.Durat
 func TestASilentLeaderIsReplacedInOneElection(t *testing.T) {
 	for _, voters := range []int{3, 5} {
 		for range 6 {
-			bubble.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c := startVirtual(t, voters, time.Hour)
 				term := c[0].raft.CurrentTerm()
 				next, took := c.replaceLeader(t)
@@ -185,7 +184,7 @@ func TestASilentLeaderIsReplacedInOneElection(t *testing.T) {
 func TestTheElectionBeginsWhenTheTimeoutHasPassed(t *testing.T) {
 	var times []time.Duration
 	for i := range 24 {
-		bubble.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			c := startVirtual(t, 3, leaderTimeout)
 			time.Sleep(time.Second + time.Duration(i)*7*time.Millisecond) // idle followers hear their last heartbeats at different times
 			_, took := c.replaceLeader(t)
@@ -199,7 +198,7 @@ func TestTheElectionBeginsWhenTheTimeoutHasPassed(t *testing.T) {
 }
 
 func TestAnUnwellVoterIsNotInTheWayOfAnEarlyElection(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := startVirtual(t, 3, time.Hour)
 		c[1].barred.Store(true)
 		if next, _ := c.replaceLeader(t); next != c[2] {
@@ -223,7 +222,7 @@ func TestLesserFaultsCauseNoElection(t *testing.T) {
 		"the followers' disks stall": func(c virtualCluster) { stall(c[1:]...) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c := startVirtual(t, 3, leaderTimeout)
 				term := c[0].raft.CurrentTerm()
 				for i := range 6 {
@@ -245,7 +244,7 @@ func TestLesserFaultsCauseNoElection(t *testing.T) {
 
 // Raft has handled nothing for a long time, but the leader's heartbeats arrive.
 func TestAFollowerThatWaitsForItsDiskKeepsItsLeader(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := startVirtual(t, 3, leaderTimeout)
 		c[1].stalled.Store(after(2 * time.Second))
 		c.write(t)

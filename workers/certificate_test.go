@@ -4,8 +4,7 @@ import (
 	"errors"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/testing/chaintest"

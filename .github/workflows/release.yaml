@@ -29,7 +29,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26" # go.mod names its first release, which lacks the security patches
+          go-version: "1.27" # go.mod names its first release, which lacks the security patches
           check-latest: true
           cache: false
       - uses: mamba-org/setup-micromamba@v3 # the wheel is built with the tools that .ci/run has tested
@@ -37,7 +37,7 @@ jobs:
           init-shell: none
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - name: Name the release
         run: |

@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 180
     # .ci/run expects root on Debian. Its tests make namespaces and mounts.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
       volumes:
         - /tmp # on a disk, because the container's overlay hides what the kernel has cached

@@ -8,8 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
@@ -62,7 +61,7 @@ func (p Plan) Apply(ctx context.Context, now time.Time, report func(change strin
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.Authority, err)
 	}
-	if p.Cluster != uuid.Nil && p.Cluster != cluster {
+	if p.Cluster != uuid.Nil() && p.Cluster != cluster {
 		return fmt.Errorf("%s belongs to cluster %s, not %s: correct the cluster's id, or leave it out", p.Authority, cluster, p.Cluster)
 	}
 	for _, c := range p.Certificates {
@@ -95,7 +94,7 @@ func (p Plan) authority(ctx context.Context, now time.Time, report func(string))
 		}
 	}
 	cluster := p.Cluster
-	if cluster == uuid.Nil {
+	if cluster == uuid.Nil() {
 		cluster = uuid.New()
 	}
 	authority, err := pki.NewAuthority(cluster, pki.DefaultAuthorityLife, now)

@@ -6,8 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/admin/hostinstall"
@@ -24,7 +23,7 @@ func TestARestoredBackupIsComparedWithTheArchive(t *testing.T) {
 		var request hostinstall.Restore
 		preface := advise(&request, plan, "plan", "bank.backup", true)
 		restore := exec.CommandContext(t.Context(), program,
-			"restore", "-", "--data-dir", filepath.Join(t.TempDir(), "data"), "--cluster-id", uuid.NewString(), "--name", "n1")
+			"restore", "-", "--data-dir", filepath.Join(t.TempDir(), "data"), "--cluster-id", uuid.New().String(), "--name", "n1")
 		restore.Stdin, restore.Stderr = backup, t.Output()
 		for name, value := range request.Archive.Env {
 			restore.Env = append(restore.Env, name+"="+value)

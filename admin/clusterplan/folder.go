@@ -13,8 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/workerkind"
 	"github.com/ballastdb/ballast/workers/webhook"

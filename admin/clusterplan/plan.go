@@ -25,8 +25,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
@@ -216,7 +215,7 @@ func Read(dir string) (p Plan, err error) {
 			p.Numbers = append(p.Numbers, i+1)
 		}
 	}
-	if p.ClusterID == uuid.Nil || len(p.Hosts) == 0 || len(p.Numbers) != len(p.Hosts) {
+	if p.ClusterID == uuid.Nil() || len(p.Hosts) == 0 || len(p.Numbers) != len(p.Hosts) {
 		return p, fmt.Errorf("%s lacks the cluster id, the hosts or the hosts' numbers: put back the file that ballast cluster plan wrote", path)
 	}
 	return p, nil

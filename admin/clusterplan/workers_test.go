@@ -8,8 +8,7 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
@@ -206,7 +205,7 @@ func TestOnlyANewClusterMayForm(t *testing.T) {
 	f.NewOn = f.Now.UTC().Format(time.DateOnly)
 	must(t, check())
 
-	must(t, os.Mkdir(filepath.Join(store, uuid.NewString()+".0"), 0o700))
+	must(t, os.Mkdir(filepath.Join(store, uuid.New().String()+".0"), 0o700))
 	wantError(t, check(), "the archive has a cluster")
 	f.workers = nil
 

@@ -10,8 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/durable"
 )
@@ -56,11 +55,7 @@ func loadRecord(dir string, wanted Shape) (*record, error) {
 	path := filepath.Join(dir, "cluster.json")
 	file, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
-		id, err := uuid.NewRandom()
-		if err != nil {
-			return nil, err
-		}
-		return &record{Version: recordVersion, ClusterID: id, Shape: wanted, Initialised: []string{}, path: path}, nil
+		return &record{Version: recordVersion, ClusterID: uuid.New(), Shape: wanted, Initialised: []string{}, path: path}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -91,7 +86,7 @@ func decodeRecord(data []byte) (*record, error) {
 	switch {
 	case r.Version != recordVersion:
 		return nil, fmt.Errorf("expected version %d, found %d (from a newer ballast?)", recordVersion, r.Version)
-	case r.ClusterID == uuid.Nil:
+	case r.ClusterID == uuid.Nil():
 		return nil, errors.New("has no cluster_id")
 	}
 	return &r, nil

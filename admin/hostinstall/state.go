@@ -10,9 +10,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"uuid"
 
 	"github.com/BurntSushi/toml"
-	"github.com/google/uuid"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/internal/durable"

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -86,7 +86,7 @@ func archiveCommand(io stdio) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		own, err := uuid.Parse(cmp.Or(cluster, uuid.Nil.String()))
+		own, err := uuid.Parse(cmp.Or(cluster, uuid.Nil().String()))
 		if err != nil {
 			return fmt.Errorf("--cluster-id: expected a UUID, found %q", cluster)
 		}

@@ -6,8 +6,7 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/store"

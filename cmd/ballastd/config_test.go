@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/pki"
@@ -93,7 +93,7 @@ func TestConfigCheck(t *testing.T) {
 func TestAnotherMembersCertificateIsRefused(t *testing.T) {
 	dir := initialised(t)
 	_, anothers := certificate(t, clusterID, "node-2", time.Hour, time.Now())
-	_, elsewhere := certificate(t, uuid.NewString(), "node-1", time.Hour, time.Now())
+	_, elsewhere := certificate(t, uuid.New().String(), "node-1", time.Hour, time.Now())
 	before := contentOf(t, dir)
 	for name, lines := range map[string]string{"another member": anothers, "another cluster": elsewhere} {
 		file := configFile(t, lines+"data_dir = '"+dir+"'\n")

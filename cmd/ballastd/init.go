@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
@@ -25,7 +25,7 @@ func initCommand(io stdio) *cobra.Command {
 			"every member. Nothing is overwritten.",
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if id, err := uuid.Parse(cluster); cluster != "" && (err != nil || id == uuid.Nil) {
+			if id, err := uuid.Parse(cluster); cluster != "" && (err != nil || id == uuid.Nil()) {
 				return fmt.Errorf("--cluster-id: expected a UUID that is not zero (uuidgen makes one), found %q", cluster)
 			}
 			if err := datadir.CheckName(name); name != "" && err != nil {
@@ -37,7 +37,7 @@ func initCommand(io stdio) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if loaded.ClusterID == uuid.Nil || loaded.Name == "" {
+			if loaded.ClusterID == uuid.Nil() || loaded.Name == "" {
 				return errors.New("give --cluster-id and --name, or set cluster_id and name in the configuration file or the environment")
 			}
 			dir := loaded.DataDir

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
@@ -145,7 +145,7 @@ func (f *restoreFlags) options(io stdio) (*config.Loaded, offline.RestoreOptions
 		return nil, o, fmt.Errorf("--hold-grace: expected 0 to %s", quantity.Duration(time.Duration(limits.MaxHoldTimeout)))
 	}
 	var err error
-	if o.ClusterID, err = uuid.Parse(f.cluster); f.cluster != "" && (err != nil || o.ClusterID == uuid.Nil) {
+	if o.ClusterID, err = uuid.Parse(f.cluster); f.cluster != "" && (err != nil || o.ClusterID == uuid.Nil()) {
 		return nil, o, fmt.Errorf("--cluster-id: expected a UUID that is not zero (uuidgen makes one), found %q", f.cluster)
 	}
 	flags := map[string]string{"data_dir": f.dir, "log_store": f.logStore, "member_address": f.memberAddress}
@@ -167,7 +167,7 @@ func (f *restoreFlags) options(io stdio) (*config.Loaded, offline.RestoreOptions
 		}
 		return member.CheckStopped(ctx, self, old)
 	}
-	if o.ClusterID == uuid.Nil || o.Name == "" {
+	if o.ClusterID == uuid.Nil() || o.Name == "" {
 		return nil, o, cmp.Or(noCertificate, errors.New("give --cluster-id and --name, or a --config that names the member's certificate"))
 	}
 	if err := datadir.CheckName(o.Name); err != nil {

@@ -7,8 +7,7 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -207,7 +206,7 @@ func TestAccountsThatDifferInBlanks(t *testing.T) {
 // Blocks of a phone call have one reference and one price. Holds with generated ids may be a retry.
 func TestBlocksOfACallAreNoDuplicates(t *testing.T) {
 	s := open(t)
-	for account, holds := range map[string][]string{"ann": {"call-7-1", "call-7-2"}, "bob": {uuid.NewString(), uuid.NewString()}} {
+	for account, holds := range map[string][]string{"ann": {"call-7-1", "call-7-2"}, "bob": {uuid.New().String(), uuid.New().String()}} {
 		s.customer(account)
 		for _, hold := range holds {
 			call := client.WithReference("call-7")

@@ -5,8 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/opid"
@@ -183,7 +182,7 @@ func (r *row) ShownReference() string {
 
 // readable returns an id unless it is a UUID, which tells a reader nothing.
 func readable(id string) string {
-	if uuid.Validate(id) == nil {
+	if _, err := uuid.Parse(id); err == nil {
 		return ""
 	}
 	return id

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ballastdb/ballast/client"
@@ -104,7 +104,7 @@ func (c *call) replaceOwnKey(results []*ballastv1.Result, err error) bool {
 	if c.givenKey != "" || !issuetime.Refused(results, err) {
 		return false
 	}
-	c.key = uuid.NewString()
+	c.key = uuid.New().String()
 	for i, op := range c.ops {
 		op.Id, op.IssuedAt = idOf(c.key, i), 0
 	}

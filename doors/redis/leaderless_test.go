@@ -5,16 +5,16 @@ import (
 	"net"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
 )
 
 func TestOnlyALongLossOfTheLeaderClosesConnections(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var leader atomic.Value
 		leader.Store("a")
 		server := New(Config{

@@ -10,8 +10,7 @@ import (
 	"fmt"
 	"net/url"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
@@ -27,7 +26,7 @@ type Authority struct {
 
 // NewAuthority makes a certificate authority for a cluster. It is valid from now on for life.
 func NewAuthority(cluster uuid.UUID, life time.Duration, now time.Time) (*Authority, error) {
-	if cluster == uuid.Nil {
+	if cluster == uuid.Nil() {
 		return nil, errors.New("the cluster's UUID is missing or zero")
 	}
 	if err := checkLife(life); err != nil {
@@ -99,7 +98,7 @@ func (a *Authority) Cluster() (uuid.UUID, error) {
 			return uuid.Parse(u.Host)
 		}
 	}
-	return uuid.Nil, fmt.Errorf("expected a URI ballast://CLUSTER/authority in the authority's certificate, found none: " +
+	return uuid.Nil(), fmt.Errorf("expected a URI ballast://CLUSTER/authority in the authority's certificate, found none: " +
 		"the certificate was not made by ballast certs ca")
 }
 

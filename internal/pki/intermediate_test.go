@@ -5,8 +5,7 @@ import (
 	"crypto/x509"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )

@@ -7,8 +7,7 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
@@ -98,7 +97,7 @@ func TestAuthorityRefusesToSign(t *testing.T) {
 		says   string
 	}{
 		{"another cluster", func(r *Request) { r.Identity.Cluster = uuid.New() }, now, "this authority belongs to cluster"},
-		{"no cluster", func(r *Request) { r.Identity.Cluster = uuid.Nil }, now, "missing or zero"},
+		{"no cluster", func(r *Request) { r.Identity.Cluster = uuid.Nil() }, now, "missing or zero"},
 		{"no role", func(r *Request) { r.Identity.Role = tlsauth.NoRole }, now, "expected a role"},
 		{"a name with a slash", func(r *Request) { r.Identity.Name = "a/b" }, now, "must begin with a letter"},
 		{"no life", func(r *Request) { r.Life = 0 }, now, "expected a certificate lifetime"},

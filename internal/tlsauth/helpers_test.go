@@ -5,8 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"

@@ -17,8 +17,7 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // scheme is the scheme of the URI with the identity.
@@ -52,7 +51,7 @@ func (i Identity) Path() string { return i.Role.String() + "/" + i.Name }
 
 // Check returns what is wrong with an identity for a new certificate.
 func (i Identity) Check() error {
-	if i.Cluster == uuid.Nil {
+	if i.Cluster == uuid.Nil() {
 		return errors.New("the cluster's UUID is missing or zero")
 	}
 	if _, err := ParseRole(i.Role.String()); err != nil {

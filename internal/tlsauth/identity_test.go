@@ -5,8 +5,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 func TestIdentityIsReadBackFromItsURI(t *testing.T) {

@@ -5,8 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/internal/callfailures"
@@ -47,7 +46,7 @@ func parseIdentity(text string) (id Identity, err error) {
 // Has reports whether an identity is in the list.
 func (w Withdrawn) Has(id Identity) bool {
 	return slices.ContainsFunc(w, func(listed Identity) bool {
-		return listed.Role == id.Role && listed.Name == id.Name && (listed.Cluster == uuid.Nil || listed.Cluster == id.Cluster)
+		return listed.Role == id.Role && listed.Name == id.Name && (listed.Cluster == uuid.Nil() || listed.Cluster == id.Cluster)
 	})
 }
 

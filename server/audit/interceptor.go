@@ -4,8 +4,8 @@ import (
 	"context"
 	"net"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/peer"
@@ -96,7 +96,7 @@ func (r *Recorder) Begin(ctx context.Context, call, request string) (ended func(
 
 func (r *Recorder) entry(ctx context.Context, call, request string) Entry {
 	return Entry{
-		ID: uuid.NewString(), Time: r.cfg.Clock().UTC(), By: r.cfg.By(ctx), From: host(ctx), Call: call, Request: request, Outcome: begun,
+		ID: uuid.New().String(), Time: r.cfg.Clock().UTC(), By: r.cfg.By(ctx), From: host(ctx), Call: call, Request: request, Outcome: begun,
 	}
 }
 

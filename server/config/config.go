@@ -9,8 +9,7 @@ package config
 
 import (
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/doors/redis/scripts"

@@ -5,8 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/forming"
@@ -34,7 +33,7 @@ func setPeers(c *Config, v string) error {
 }
 
 func setClusterID(c *Config, v string) (err error) {
-	if c.ClusterID, err = uuid.Parse(v); err != nil || c.ClusterID == uuid.Nil {
+	if c.ClusterID, err = uuid.Parse(v); err != nil || c.ClusterID == uuid.Nil() {
 		return errors.New("expected a UUID that is not zero: generate one with uuidgen")
 	}
 	return nil
@@ -71,7 +70,7 @@ func checkForming(c *Config) (problems []string) {
 			problems = append(problems, fmt.Sprintf("peers has %q: %v", peer, err))
 		}
 	}
-	if !c.TLS() && (c.ClusterID == uuid.Nil || c.Name == "") {
+	if !c.TLS() && (c.ClusterID == uuid.Nil() || c.Name == "") {
 		problems = append(problems, "without TLS, the setting peers needs cluster_id and name: give both")
 	}
 	return problems

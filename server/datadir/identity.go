@@ -6,8 +6,7 @@ import (
 	"fmt"
 	"io"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // MaxNameLen is the longest name of a member, in bytes.
@@ -45,10 +44,10 @@ func CheckName(name string) error {
 }
 
 func (id Identity) check() error {
-	if id.ClusterID == uuid.Nil {
+	if id.ClusterID == uuid.Nil() {
 		return fmt.Errorf("the cluster's UUID is missing or zero")
 	}
-	if id.Incarnation == uuid.Nil {
+	if id.Incarnation == uuid.Nil() {
 		return fmt.Errorf("the incarnation's UUID is missing or zero")
 	}
 	return CheckName(id.Name)

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
@@ -142,7 +142,7 @@ func (fo *Member) AddFacts(f *status.Facts) {
 	}
 	self, _ := fo.cfg.State.Member(string(fo.id))
 	f.AwaitsVote = !f.Raft.Voter && !self.StayNonVoter
-	if self.Replaces != uuid.Nil {
+	if self.Replaces != uuid.Nil() {
 		f.Replaced = fo.cfg.Created
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -16,7 +17,6 @@ import (
 	"github.com/ballastdb/ballast/fsm/upkeep"
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/spare"
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -172,7 +172,7 @@ func TestWhereEachReasonTakesTheLead(t *testing.T) {
 		"silent beside a narrow link": {func(c *trio) { c.unwell, c.statuses["b"], c.narrow = unwell.Unreachable, nil, "c" }, "c", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble.Test(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				c := newTrio()
 				test.arrange(c)
 				c.want(t, 2*time.Second, test.target, test.note)
@@ -185,7 +185,7 @@ func TestWhereEachReasonTakesTheLead(t *testing.T) {
 }
 
 func TestThePreferredLeaderWaitsUntilItCanLead(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := newTrio()
 		c.preferred, c.chosen = "c", true
 		c.want(t, time.Minute, "", "an operator has chosen")
@@ -206,7 +206,7 @@ func TestThePreferredLeaderWaitsUntilItCanLead(t *testing.T) {
 }
 
 func TestAPreferredLeaderThatKeepsGivingWayIsTriedSeldomAndDelaysNoLowDisk(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := newTrio()
 		c.preferred = "c"
 		c.want(t, time.Minute, "cc", "has lost the lead repeatedly")
@@ -217,7 +217,7 @@ func TestAPreferredLeaderThatKeepsGivingWayIsTriedSeldomAndDelaysNoLowDisk(t *te
 }
 
 func TestAFlawOfThePreferredLeaderIsNamedBeforeItsWait(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := newTrio()
 		c.preferred = "c"
 		c.want(t, time.Minute, "cc", "gets it back at 2000-01-01 00:10:")
@@ -228,7 +228,7 @@ func TestAFlawOfThePreferredLeaderIsNamedBeforeItsWait(t *testing.T) {
 
 // This member has seen both losses as a follower, and has made no handover itself.
 func TestAPreferredLeaderThatHasLostTheLeadTwiceWaits(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := newTrio()
 		c.preferred = "c"
 		for _, leader := range []string{"c", "b", "c"} {
@@ -243,7 +243,7 @@ func TestAPreferredLeaderThatHasLostTheLeadTwiceWaits(t *testing.T) {
 }
 
 func TestAReasonRestsAfterATry(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := newTrio()
 		c.lowDisk("a")
 		c.want(t, time.Minute, "bbbbb", "the next try")
@@ -252,7 +252,7 @@ func TestAReasonRestsAfterATry(t *testing.T) {
 
 func TestATransferSucceedsOnlyIfItsTargetLeads(t *testing.T) {
 	for _, winner := range []string{"a", "b"} {
-		bubble.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			c := newTrio()
 			c.winner = winner
 			_, err := c.transfers.ForOperator(t.Context(), "c", false)
@@ -265,7 +265,7 @@ func TestATransferSucceedsOnlyIfItsTargetLeads(t *testing.T) {
 
 // A removal or an upgrade needs only that another member leads.
 func TestATransferWithoutANameReturnsWhoLeads(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := newTrio()
 		c.winner = "c"
 		if name, err := c.transfers.ForOperator(t.Context(), "", false); name != "c" || err != nil || c.asked[0] != "b" {
@@ -279,7 +279,7 @@ func TestATransferWithoutANameReturnsWhoLeads(t *testing.T) {
 }
 
 func TestOnlyANamedTargetMustNotBePoor(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c := newTrio()
 		c.cannotReach("b", "a", "c")
 		c.lowDisk("c")

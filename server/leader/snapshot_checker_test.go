@@ -5,12 +5,12 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
 
@@ -19,7 +19,7 @@ import (
 // Guard "readable-snapshot" (hashicorp/raft#522). Without it, a leader that cannot read its
 // snapshot stays leader, and members that need it wait forever.
 func TestLeaderThatCannotReadItsSnapshotHandsOver(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		c, failure := newTrio(), errors.New("input/output error")
 		checker := NewSnapshotChecker(SnapshotCheckerConfig{
 			Raft: c.raft, Probe: func(context.Context) error { return failure }, Logger: hclog.NewNullLogger(),

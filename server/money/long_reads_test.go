@@ -5,14 +5,14 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/pace"
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 )
 
 func TestACheapReadDoesNotWaitForLongReads(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		places := New(Config{}).pageReads
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()

@@ -5,8 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
@@ -54,7 +53,7 @@ func (m *Service) LeaseTopUps(ctx context.Context, r *ballastv1.LeaseTopUpsReque
 	operations := make([]*ballastv1.Operation, len(due))
 	for i, id := range due {
 		operations[i] = &ballastv1.Operation{
-			Id: uuid.NewString(), IssuedAt: now, Reference: r.GetWorker(),
+			Id: uuid.New().String(), IssuedAt: now, Reference: r.GetWorker(),
 			Kind: &ballastv1.Operation_LeaseTopUp{LeaseTopUp: &ballastv1.LeaseTopUp{TopUp: id, Timeout: r.GetTimeout(), Priced: priced}},
 		}
 	}

@@ -3,8 +3,7 @@ package node
 import (
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/internal/connlimit"
@@ -68,7 +68,7 @@ func (o Options) ConfiguredMember() offline.NewMember {
 // checkConfigured returns a *config.Error if the keys cluster_id and name contradict the data
 // directory.
 func checkConfigured(c config.Config, found datadir.Identity) error {
-	if (c.ClusterID == uuid.Nil || c.ClusterID == found.ClusterID) && (c.Name == "" || c.Name == found.Name) {
+	if (c.ClusterID == uuid.Nil() || c.ClusterID == found.ClusterID) && (c.Name == "" || c.Name == found.Name) {
 		return nil
 	}
 	return &config.Error{Problems: []string{fmt.Sprintf(

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
@@ -19,7 +19,7 @@ import (
 // withPeers returns the configurations of three members without data, which have a valid permit.
 func withPeers(t *testing.T) (configs []config.Config) {
 	t.Helper()
-	dir, cluster := t.TempDir(), uuid.NewString()
+	dir, cluster := t.TempDir(), uuid.New().String()
 	must(t, os.WriteFile(filepath.Join(dir, "permit"), nil, 0o600))
 	hosts := []string{loopback(241), loopback(242), loopback(243)}
 	var peers []string

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -21,7 +22,6 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/diskpolicy"
@@ -292,7 +292,7 @@ func same(t *testing.T, all ...*replica) {
 
 // TestMembersCatchUp: a member that was away for longer than the log reaches back pulls only
 // changed pages, and from the follower. A new, empty member pulls from it too.
-func TestMembersCatchUp(t *testing.T) { bubble.Test(t, testMembersCatchUp) }
+func TestMembersCatchUp(t *testing.T) { synctest.Test(t, testMembersCatchUp) }
 
 func testMembersCatchUp(t *testing.T) {
 	all := formed(t)
@@ -323,7 +323,7 @@ func testMembersCatchUp(t *testing.T) {
 // TestLeaderDiesWhileStaging: a follower that is staging a snapshot answers votes, which a new
 // leader needs. The new leader offers the snapshot again, even after the follower restarts, and
 // data that has arrived is not sent again.
-func TestLeaderDiesWhileStaging(t *testing.T) { bubble.Test(t, testLeaderDiesWhileStaging) }
+func TestLeaderDiesWhileStaging(t *testing.T) { synctest.Test(t, testLeaderDiesWhileStaging) }
 
 func testLeaderDiesWhileStaging(t *testing.T) {
 	all := formed(t)
@@ -361,7 +361,7 @@ func testLeaderDiesWhileStaging(t *testing.T) {
 }
 
 // TestRestartWhileStaging: data that has arrived survives a restart and is not sent again.
-func TestRestartWhileStaging(t *testing.T) { bubble.Test(t, testRestartWhileStaging) }
+func TestRestartWhileStaging(t *testing.T) { synctest.Test(t, testRestartWhileStaging) }
 
 func testRestartWhileStaging(t *testing.T) {
 	all := formed(t)

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
@@ -91,8 +91,8 @@ func withoutBoot(c map[string][32]byte) map[string][32]byte {
 // member starts.
 func TestRefusedByTheOthers(t *testing.T) {
 	old, fresh := survivor(t, loopback(24), 1), initialised(t, loopback(25))
-	second, third := listed("node-2/"+uuid.NewString(), secondAddress), listed("node-3/"+uuid.NewString(), thirdAddress)
-	successor := listed("node-1/"+uuid.NewString(), testaddr.Of(loopback(253), 7411))
+	second, third := listed("node-2/"+uuid.New().String(), secondAddress), listed("node-3/"+uuid.New().String(), thirdAddress)
+	successor := listed("node-1/"+uuid.New().String(), testaddr.Of(loopback(253), 7411))
 	startsAndStops(t, old) // so that it records the others' addresses
 	withPeers := old
 	withPeers.Peers = []string{old.MemberAddress, secondAddress, thirdAddress}
@@ -121,7 +121,7 @@ func TestRefusedByTheOthers(t *testing.T) {
 		},
 		{
 			"an address that is another member's", fresh,
-			answersOf(0, 1000, nil, second, third, listed("node-9/"+uuid.NewString(), fresh.MemberAddress)),
+			answersOf(0, 1000, nil, second, third, listed("node-9/"+uuid.New().String(), fresh.MemberAddress)),
 			datadir.AddressTaken,
 			[]string{"member_address " + fresh.MemberAddress, "ballast members remove node-9"},
 		},
@@ -229,7 +229,7 @@ func note(t *testing.T, c config.Config) {
 // can be asked.
 func TestRefusedWhileRunning(t *testing.T) {
 	c := survivor(t, loopback(26), 1)
-	second, third := listed("node-2/"+uuid.NewString(), secondAddress), listed("node-3/"+uuid.NewString(), thirdAddress)
+	second, third := listed("node-2/"+uuid.New().String(), secondAddress), listed("node-3/"+uuid.New().String(), thirdAddress)
 	r := start(t, c)
 	r.status(t)
 	answers := answersOf(0, 1000, nil, second, third)

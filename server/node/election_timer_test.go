@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/server/config"
 )
 
@@ -17,7 +16,7 @@ import (
 //
 // Guard "election-timer".
 func TestARunningElectionTimerIsShortened(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		const configured = 500 * time.Millisecond
 		_, own := raft.NewInmemTransport("a")
 		_, voter := raft.NewInmemTransport("b")

@@ -7,11 +7,10 @@ import (
 	"os"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 )
 
 func TestANameThatDoesNotResolveYetIsWaitedFor(t *testing.T) {
@@ -28,7 +27,7 @@ func TestANameThatDoesNotResolveYetIsWaitedFor(t *testing.T) {
 		{missing, context.DeadlineExceeded, time.Hour, time.Millisecond, time.Millisecond},
 		{inUse, inUse, time.Hour, time.Hour, 0},
 	} {
-		bubble.Test(t, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), c.stop)
 			defer cancel()
 			start := time.Now()

@@ -10,7 +10,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/server/health"
 )
 
@@ -34,7 +33,7 @@ func (l *loops) Restore(io.ReadCloser) error { <-l.apply; return nil }
 func (l *loops) Snapshot() (raft.FSMSnapshot, error) { return nil, raft.ErrNothingNewToSnapshot }
 
 func TestPulse(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		l := &loops{raft: make(chan struct{}), apply: make(chan struct{})}
 		fed := &countingFSM{machine: l}
 		p := &health.Pulse{Raft: l, Batches: fed.batches}

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
 	"google.golang.org/grpc"
@@ -121,7 +121,7 @@ func (r *running) do(t *testing.T, op *ballastv1.Operation) {
 func (r *running) submit(t *testing.T, op *ballastv1.Operation) error {
 	t.Helper()
 	if op.Id == "" {
-		op.Id, op.IssuedAt = uuid.NewString(), time.Now().UnixNano()
+		op.Id, op.IssuedAt = uuid.New().String(), time.Now().UnixNano()
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()

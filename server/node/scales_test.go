@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/admin/membership"
@@ -38,7 +38,7 @@ func creditThroughDoors(t *testing.T, member config.Config, leader *client.Clien
 	t.Helper()
 	before, err := leader.Account(t.Context(), account)
 	must(t, err)
-	httpKey, redisKey := uuid.NewString(), uuid.NewString()
+	httpKey, redisKey := uuid.New().String(), uuid.New().String()
 	eventually(t, "a credit over HTTP", func() bool {
 		body := strings.NewReader(`{"account": "` + account + `", "amount": "1"}`)
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+member.HTTPAddress+"/v1/credits", body)

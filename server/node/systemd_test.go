@@ -6,18 +6,18 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
-	"github.com/ballastdb/ballast/internal/testing/bubble"
 	"github.com/ballastdb/ballast/server/config"
 )
 
 // On a completely full disk, a start waits for room and tells the service manager. It continues by
 // itself, and can be stopped meanwhile.
 func TestStartWaitsForRoom(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		n := newNode(Options{Config: config.Config{DataDir: "/d"}, Logger: hclog.NewNullLogger()})
 		full := fmt.Errorf("increase the boot counter: %w", unix.ENOSPC)
 		said := map[string]bool{}

@@ -6,8 +6,8 @@ import (
 	"os/user"
 	"strconv"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -50,7 +50,7 @@ func record(layout datadir.Layout, action string, details any) error {
 	}
 	host, _ := os.Hostname() // empty if there is none
 	return log.Append(audit.Entry{
-		ID: uuid.NewString(), Time: time.Now().UTC(), By: "user " + login, From: host, Call: action, Request: string(request),
+		ID: uuid.New().String(), Time: time.Now().UTC(), By: "user " + login, From: host, Call: action, Request: string(request),
 		Outcome: codes.OK.String(),
 	})
 }

@@ -2,8 +2,8 @@ package offline
 
 import (
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/server/datadir"
@@ -21,20 +21,13 @@ type NewMember struct {
 // Init makes the data directory of a new member, with an empty raft log of this kind. A start never
 // creates one. Errors are those of datadir.Init.
 func Init(dir string, m NewMember, logKind string, logger hclog.Logger) (datadir.Identity, error) {
-	identity, err := newIdentity(m)
-	if err != nil {
-		return datadir.Identity{}, err
-	}
+	identity := newIdentity(m)
 	return identity, datadir.Init(dir, identity, func(layout datadir.Layout) error { return makeLog(layout, logKind, logger, 0) })
 }
 
 // newIdentity returns the identity of a member that has never existed before.
-func newIdentity(m NewMember) (datadir.Identity, error) {
-	incarnation, err := uuid.NewRandom()
-	if err != nil {
-		return datadir.Identity{}, err
-	}
+func newIdentity(m NewMember) datadir.Identity {
 	return datadir.Identity{
-		ClusterID: m.ClusterID, Name: m.Name, Incarnation: incarnation, RecoveryEpoch: m.Epoch, CreatedAt: time.Now().UTC().Truncate(time.Second),
-	}, nil
+		ClusterID: m.ClusterID, Name: m.Name, Incarnation: uuid.New(), RecoveryEpoch: m.Epoch, CreatedAt: time.Now().UTC().Truncate(time.Second),
+	}
 }

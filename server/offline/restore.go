@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
@@ -111,10 +111,7 @@ func (o RestoreOptions) restore(ctx context.Context, from source) (*Restored, er
 		member.Epoch = nextEpoch(from.epoch, time.Now())
 	}
 	r := &Restored{KeepsName: keepsName}
-	var err error
-	if r.Identity, err = newIdentity(member); err != nil {
-		return nil, err
-	}
+	r.Identity = newIdentity(member)
 	stopped := func(old []roster.Member) (err error) {
 		if !keepsName { // they are another cluster's, which may go on running
 			old = nil
@@ -154,7 +151,7 @@ func (o RestoreOptions) restore(ctx context.Context, from source) (*Restored, er
 		})
 	}
 	var failed error // reads better without the steps of Init in front
-	err = datadir.Init(o.Dir, r.Identity, func(layout datadir.Layout) error {
+	err := datadir.Init(o.Dir, r.Identity, func(layout datadir.Layout) error {
 		failed = create(layout)
 		return failed
 	})

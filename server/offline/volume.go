@@ -28,10 +28,7 @@ type Volume struct {
 // exists, the member keeps that incarnation. Otherwise it gets a new one, which is only in memory
 // until Prepare.
 func OpenVolume(dir string, m NewMember, logKind string, logger hclog.Logger) (*Volume, error) {
-	identity, err := newIdentity(m)
-	if err != nil {
-		return nil, err
-	}
+	identity := newIdentity(m)
 	if found, err := datadir.ReadIdentity(dir); err == nil && found.ClusterID == m.ClusterID && found.Name == m.Name {
 		identity = found
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm/roster"
@@ -89,7 +89,7 @@ func incarnationOf(id string) uuid.UUID {
 	_, text, _ := strings.Cut(id, "/")
 	incarnation, err := uuid.Parse(text)
 	if err != nil {
-		return uuid.Nil
+		return uuid.Nil()
 	}
 	return incarnation
 }

@@ -2,8 +2,8 @@ package operator_test
 
 import (
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
@@ -20,7 +20,7 @@ func TestAStandbyIsRememberedForItsSuccessor(t *testing.T) {
 	cfg := m.OperatorConfig
 	cfg.Logger = hclog.NewNullLogger()
 	o := operator.New(cfg)
-	former := fakes.RosterMember(cluster.Name(fakes.IDB) + "/" + uuid.NewString())
+	former := fakes.RosterMember(cluster.Name(fakes.IDB) + "/" + uuid.New().String())
 	former.StayNonVoter = true
 	for _, step := range []struct {
 		announce roster.Member

@@ -3,8 +3,8 @@ package operator
 import (
 	"net"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm/roster"
@@ -24,7 +24,7 @@ func (o *Service) memberProto(s raft.Server) *ballastv1.Member {
 		boots = o.cfg.Boots(s.ID)
 	}
 	replaces := ""
-	if m.Replaces != uuid.Nil {
+	if m.Replaces != uuid.Nil() {
 		replaces = uuid.UUID(m.Replaces).String()
 	}
 	return &ballastv1.Member{

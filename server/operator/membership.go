@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc/codes"
 
@@ -309,7 +309,7 @@ func (o *Service) leavesAlone(c change, id raft.ServerID) *outcome.Failure {
 func (o *Service) replaces(id, old raft.ServerID) bool {
 	member, _ := o.cfg.Store.Member(string(id))
 	_, incarnation, _ := strings.Cut(string(old), "/")
-	return member.Replaces != uuid.Nil && uuid.UUID(member.Replaces).String() == incarnation
+	return member.Replaces != uuid.Nil() && uuid.UUID(member.Replaces).String() == incarnation
 }
 
 // safeWithout refuses to remove a voter if writes would stop. It asks again for a moment, because

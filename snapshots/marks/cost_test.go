@@ -9,8 +9,7 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
@@ -77,7 +76,7 @@ func (m *member) applyMany(n int, operation func(int) format.Operation) {
 		ops := make([]format.Operation, min(1000, n-from))
 		for i := range ops {
 			ops[i] = operation(from + i)
-			ops[i].ID = []byte(uuid.Must(uuid.NewV7()).String())
+			ops[i].ID = []byte(uuid.NewV7().String())
 			ops[i].Searched = now()
 		}
 		must(m.t, m.apply(ops...))

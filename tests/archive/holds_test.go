@@ -7,8 +7,7 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/slow"
@@ -48,7 +47,7 @@ func TestHoldsSurviveARestore(t *testing.T) {
 		return client.NewCaptureAll(job.GetId(), client.ID("job-done"))
 	}
 	name := []string{"--name", b.cluster.Member(1).Name, "--cluster-id"}
-	for _, source := range [][]string{{uuid.NewString(), file}, {b.cluster.ID.String(), target}} {
+	for _, source := range [][]string{{uuid.New().String(), file}, {b.cluster.ID.String(), target}} {
 		b.destroy()
 		if said, _ := b.restoreFirst(append(name, source...)...); !strings.Contains(said, "1500 open holds will last until") {
 			t.Errorf("the restore says:\n%s", said)
@@ -62,7 +61,7 @@ func TestHoldsSurviveARestore(t *testing.T) {
 	}
 
 	b.destroy()
-	said, _ := b.restoreFirst(append(name, uuid.NewString(), file, "--hold-grace", "0")...)
+	said, _ := b.restoreFirst(append(name, uuid.New().String(), file, "--hold-grace", "0")...)
 	if !strings.Contains(said, "Enter their captures as debits") || !strings.Contains(said, fmt.Sprintf("hold %q of 0.03", job.GetId())) {
 		t.Errorf("without a grace the restore says:\n%.1000s", said)
 	}

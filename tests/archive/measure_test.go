@@ -10,8 +10,7 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/render"
@@ -114,7 +113,7 @@ func (b *bank) measureRestore(target string, entries int) {
 	syscall.Sync()
 	began := time.Now()
 	b.run(0, []string{
-		"ballastd", "restore", target, "--data-dir", filepath.Join(b.t.TempDir(), "data"), "--cluster-id", uuid.NewString(), "--name", "n",
+		"ballastd", "restore", target, "--data-dir", filepath.Join(b.t.TempDir(), "data"), "--cluster-id", uuid.New().String(), "--name", "n",
 	})
 	b.t.Logf("RESULT restore of %s: %v\n%s", render.Count(entries, "entry", "entries"), time.Since(began).Round(100*time.Millisecond),
 		b.run(0, []string{"ballast", "archive", "list", target}))

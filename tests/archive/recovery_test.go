@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
@@ -269,7 +269,7 @@ func TestATrialRestoreStopsNoCluster(t *testing.T) {
 	b.credit(1)
 	for _, m := range b.cluster.Members {
 		question := &raftv1.CensusRequest{
-			ClusterId: b.cluster.ID[:], RecoveryEpoch: 1 << 50, Id: []byte("trial/" + uuid.NewString()), WantsData: true,
+			ClusterId: b.cluster.ID[:], RecoveryEpoch: 1 << 50, Id: []byte("trial/" + uuid.New().String()), WantsData: true,
 		}
 		must(t, m.WaitAnswers(b.ctx))
 		answer, err := raftv1.NewRaftServiceClient(dial(t, m.MemberAddress)).Census(b.ctx, question)

@@ -59,7 +59,7 @@ func TestTheImageTakesNoOldTimeZones(t *testing.T) {
 	}
 }
 
-// British Columbia has stayed at UTC-7 since 2026, which the copy in Go 1.26 does not know.
+// British Columbia has stayed at UTC-7 since 2026, which older zone files do not know.
 func TestTheImageKnowsVancouversTime(t *testing.T) {
 	zones := t.TempDir()
 	_, err := tool(t, "bash", "bash", folder+"zones.sh", zones)

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"uuid"
 
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"

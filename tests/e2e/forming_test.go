@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
@@ -221,12 +221,12 @@ func TestTheLeaderRefusesWrongRequestsToJoin(t *testing.T) {
 	follower := b.followers()[0]
 	for says, change := range map[string]func(*raftv1.JoinRequest){
 		"another process":          func(*raftv1.JoinRequest) {},
-		"check peers and cluster":  func(r *raftv1.JoinRequest) { r.ClusterId = uuid.NewString() },
+		"check peers and cluster":  func(r *raftv1.JoinRequest) { r.ClusterId = uuid.New().String() },
 		"has data, but is not":     func(r *raftv1.JoinRequest) { r.Blank = false },
-		"not among the leader's p": func(r *raftv1.JoinRequest) { r.Id, r.MemberAddress = "new/"+uuid.NewString(), "127.0.0.1:1" },
+		"not among the leader's p": func(r *raftv1.JoinRequest) { r.Id, r.MemberAddress = "new/"+uuid.New().String(), "127.0.0.1:1" },
 	} {
 		request := &raftv1.JoinRequest{
-			ClusterId: b.cluster.ID.String(), Id: follower.Name + "/" + uuid.NewString(), Blank: true, NewestClusterVersion: 99,
+			ClusterId: b.cluster.ID.String(), Id: follower.Name + "/" + uuid.New().String(), Blank: true, NewestClusterVersion: 99,
 			MemberAddress: follower.MemberAddress, ClientAddress: follower.ClientAddress, OperatorAddress: follower.OperatorAddress,
 		}
 		change(request)

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
 	"filippo.io/age"
-	"github.com/google/uuid"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/pki"
@@ -68,7 +68,7 @@ func TestApplyThroughALife(t *testing.T) {
 	status, err := c.Operator().LeaderStatus(l.ctx())
 	must(t, err)
 	_, err = c.Operator().AddMember(l.ctx(), &ballastv1.AddMemberRequest{ // as left by a blank member that has restarted
-		Id: "node-4/" + uuid.NewString(), ClusterId: status.GetClusterId(),
+		Id: "node-4/" + uuid.New().String(), ClusterId: status.GetClusterId(),
 		MemberAddress: "d.example:7411", ClientAddress: "d.example:7401", OperatorAddress: "d.example:7421",
 	})
 	must(t, err)

@@ -8,8 +8,7 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opid"
@@ -70,7 +69,7 @@ func newCell(ledger string, number int, boundary time.Time) *cell {
 		ledger: ledger, name: name, number: number, roots: []string{name + "/a0", name + "/a1", name + "/a2"},
 		team: name + "/team", key: name + "/key", buyer: name + "/buyer", boundary: boundary.Truncate(time.Second),
 		holds: []string{name + "/no hold"}, grants: []string{name + "/no grant"}, versions: map[string]uint64{},
-		topUp: &ballastv1.TopUpRecord{Id: uuid.Max.String()}, holders: map[string]string{}, derivedIDs: map[string]bool{},
+		topUp: &ballastv1.TopUpRecord{Id: uuid.Max().String()}, holders: map[string]string{}, derivedIDs: map[string]bool{},
 		groupIDs: map[string]bool{},
 	}
 }

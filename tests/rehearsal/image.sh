@@ -10,7 +10,7 @@ if (($$ != 1)); then # if it is interrupted, its processes and debootstrap's mou
 fi
 
 case $image in
-golang:1.26-bookworm) # see the Dockerfiles of docker-library/golang and docker-library/buildpack-deps
+golang:1.27-bookworm) # see the Dockerfiles of docker-library/golang and docker-library/buildpack-deps
 	packages=(ca-certificates curl gnupg netbase sq wget git mercurial openssh-client subversion procps g++ gcc libc6-dev make pkg-config)
 	;;
 hosted) # a part of what actions/runner-images lists for Ubuntu 24.04

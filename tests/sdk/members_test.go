@@ -17,8 +17,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/childproc"
@@ -133,7 +132,7 @@ func (s *shop) startWorkers(t *testing.T, endpoint string) (await func()) {
 		fixture.Start(t, childproc.Spec{Path: ballast, Args: args, Env: env})
 	}
 	return func() {
-		account := uuid.NewString()
+		account := uuid.New().String()
 		s.open(t, account, "usd", 1_00, 0)
 		_, err := s.operator.SetTopUpPolicy(t.Context(), account, client.TopUpPolicy{Threshold: 5_00, Amount: 10_00})
 		must(t, err)
@@ -147,7 +146,7 @@ func (s *shop) startWorkers(t *testing.T, endpoint string) (await func()) {
 			return os.ErrNotExist
 		}))
 		before := newShell(t).run(".", ballast, "archive", "list", archive, "-o", "json")
-		s.open(t, uuid.NewString(), "usd", 1_00, 0)
+		s.open(t, uuid.New().String(), "usd", 1_00, 0)
 		must(t, until(t, "the archive grows", func(context.Context) error {
 			if newShell(t).run(".", ballast, "archive", "list", archive, "-o", "json") == before {
 				return os.ErrNotExist

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
@@ -135,7 +135,7 @@ func (o *observer) run() {
 func (o *observer) pay(h *host, epoch uint64) uint64 {
 	ctx, cancel := context.WithTimeout(context.Background(), observeEvery)
 	defer cancel()
-	p := payment{id: must(uuid.NewV7()).String(), by: h.name, epoch: epoch, asked: time.Now()}
+	p := payment{id: uuid.NewV7().String(), by: h.name, epoch: epoch, asked: time.Now()}
 	op := client.NewCredit(till, 1, client.ID(p.id), client.WithAttempt(1), client.WithIssuedAt(p.asked))
 	ctx = metadata.AppendToOutgoingContext(ctx, moneywire.ForwardHeader, moneywire.ForwardNever) // it asks what this member does
 	answer, err := ballastv1.NewMoneyServiceClient(o.conns[h]).Submit(ctx, &ballastv1.SubmitRequest{Operations: []*ballastv1.Operation{op}})

@@ -76,7 +76,7 @@ func TestPlantedSlowdownIsCaught(t *testing.T) {
 	t.Chdir(dir)
 	write := func(steps, objects string) {
 		source := strings.NewReplacer("STEPS", steps, "OBJECTS", objects).Replace(planted)
-		for name, text := range map[string]string{"go.mod": "module p\n\ngo 1.26\n", "p_test.go": source} {
+		for name, text := range map[string]string{"go.mod": "module p\n\ngo 1.27\n", "p_test.go": source} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 				t.Fatal(err)
 			}

@@ -24,12 +24,12 @@ type system struct {
 	wheelTags []string
 }
 
-// systems are by GOOS/GOARCH. Go 1.26 needs macOS 12.
+// systems are by GOOS/GOARCH. Go 1.27 needs macOS 13.
 var systems = map[string]system{
 	"linux/amd64":  {"linux", "x64", []string{"manylinux_2_17_x86_64", "musllinux_1_1_x86_64"}},
 	"linux/arm64":  {"linux", "arm64", []string{"manylinux_2_17_aarch64", "musllinux_1_1_aarch64"}},
-	"darwin/amd64": {"darwin", "x64", []string{"macosx_12_0_x86_64"}},
-	"darwin/arm64": {"darwin", "arm64", []string{"macosx_12_0_arm64"}},
+	"darwin/amd64": {"darwin", "x64", []string{"macosx_13_0_x86_64"}},
+	"darwin/arm64": {"darwin", "arm64", []string{"macosx_13_0_arm64"}},
 }
 
 // file is a file of a package.

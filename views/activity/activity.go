@@ -11,8 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opid"
@@ -174,7 +173,8 @@ func eventsOf(entries []*ballastv1.Entry, account *ballastv1.Account, refunded r
 // is likely to be new at each retry. With other ids, equal charges are intended, as in a campaign.
 func hasUUID(e *ballastv1.Entry) bool {
 	job, _ := opid.CutStep(e.GetOperationId())
-	return uuid.Validate(cmp.Or(HoldOf(e), job)) == nil
+	_, err := uuid.Parse(cmp.Or(HoldOf(e), job))
+	return err == nil
 }
 
 // markTwice marks charges that are likely duplicates. The entries are sorted newest first.

@@ -3,8 +3,7 @@ package activity
 import (
 	"fmt"
 	"testing"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -63,7 +62,7 @@ func TestPagesJoin(t *testing.T) {
 // Of three equal charges the first was undone. Only one more is too many.
 func TestUndoneChargeHasNoDuplicate(t *testing.T) {
 	charge := func(sequence, undoneBy uint64) *Event {
-		entry := &ballastv1.Entry{OperationId: uuid.NewString()}
+		entry := &ballastv1.Entry{OperationId: uuid.New().String()}
 		return &Event{What: "debit", Reference: "order-7", units: -5, Sequence: sequence, UndoneBy: undoneBy, Entry: entry}
 	}
 	all := []*Event{charge(3, 0), charge(2, 0), charge(1, 4)}
@@ -74,7 +73,7 @@ func TestUndoneChargeHasNoDuplicate(t *testing.T) {
 
 func TestRefundsOfTwoChargesAreNoDuplicates(t *testing.T) {
 	refund := func(sequence, of uint64) *Event {
-		entry := &ballastv1.Entry{OperationId: uuid.NewString(), ReversedSequence: of}
+		entry := &ballastv1.Entry{OperationId: uuid.New().String(), ReversedSequence: of}
 		return &Event{What: "reversal", Sequence: sequence, Reference: "outage", units: 100, Entry: entry}
 	}
 	all := []*Event{refund(4, 2), refund(3, 1)}

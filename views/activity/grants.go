@@ -4,8 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -24,7 +23,7 @@ func AddSources(ctx context.Context, c *client.Client, events []*Event, options 
 	sources := map[string]Source{}
 	for _, event := range events {
 		for i, part := range event.Entry.GetParts() {
-			if id, err := uuid.Parse(part.GetGrant()); err != nil || id.Version() != derived {
+			if id, err := uuid.Parse(part.GetGrant()); err != nil || id[6]>>4 != derived {
 				continue
 			}
 			if _, known := sources[part.GetGrant()]; !known {

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/archive"
@@ -49,7 +49,7 @@ func TestAnEmptyArchiveIsNoProblemAtFirst(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		worker := &trials{every: 24 * time.Hour, logger: hclog.NewNullLogger()}
-		worker.recorded = func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, empty, uuid.Nil) }
+		worker.recorded = func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, empty, uuid.Nil()) }
 		worker.try = func(context.Context) error { return errors.New("there is nothing to restore") }
 		for _, runs := range []time.Duration{time.Minute, 2 * firstBaseTime} {
 			ctx, cancel := context.WithTimeout(t.Context(), runs)

@@ -7,8 +7,7 @@ import (
 	"os"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/pki"

@@ -39,7 +39,7 @@ var edits = []edit{
 
 	// Random numbers, the choice of a select, and the order of simultaneous timers.
 	atStart("runtime/rand.go", "rand", "if simHasTurn(getg()) { return simRandom() }"),
-	{"runtime/rand.go", `(\.cheaprand = )rand\(`, "${1}bootstrapRand("}, // a new thread must not draw from the seed
+	{"runtime/rand.go", `(\.cheaprand.* = .*)\brand\(`, "${1}bootstrapRand("}, // a new thread must not draw from the seed
 	{"runtime/select.go", `cheaprandn\(`, "randn("},
 	// A timer draws only once, because a select starts its timers in the order of their addresses.
 	atStart("runtime/time.go", "(t *timer) init", "if simHasTurn(getg()) { t.rand = rand32() }"),
@@ -49,6 +49,7 @@ var edits = []edit{
 	{"runtime/rand.go", `globalRand\.state\.Init\(`, "clear(seed[:]); ${0}"},
 	atStart("runtime/rand.go", "maps_rand", "if !simHasTurn(getg()) { return 0 }"),
 	{"internal/runtime/maps/*.go", `typ\.Hasher\(`, "simHash(typ, "},
+	{"internal/runtime/maps/runtime_fast*.go", `hash = memHash.*`, "hash = simHash(typ, abi.NoEscape(unsafe.Pointer(&key)), 0)"},
 	{"internal/runtime/maps/table.go", `(maxTableCapacity = )\d+`, "${1}8192"},
 	atStart("internal/runtime/maps/table.go", "(t *table) split",
 		`if holdsAddress(typ.Key) { fatal("a map has more than 7168 pointers as keys: simulate with OVERLAY=off") }`),

@@ -11,7 +11,7 @@ import (
 
 // editedGo is the release of Go for which the edits were written. In another release they may still
 // compile, but miss a new source of chance.
-const editedGo = "go1.26"
+const editedGo = "go1.27"
 
 // toolchain describes the Go that builds the simulator.
 type toolchain struct {

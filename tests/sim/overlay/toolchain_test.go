@@ -8,10 +8,10 @@ import (
 func TestAnUnsuitableGoIsExplained(t *testing.T) {
 	const cache = "/go/pkg/mod"
 	for _, c := range []struct{ version, root, want string }{
-		{"go1.26.8", "/usr/local/go", ""},
-		{"go1.26.0 X:jsonv2", "/go/pkg/modern", ""},
-		{"go1.27.3", "/usr/local/go", "need go1.26, but this is go1.27.3. Install go1.26"},
-		{"go1.26.8", cache + "/golang.org/toolchain@v0.0.1-go1.26.8.linux-amd64", "that it has downloaded. Install go1.26"},
+		{"go1.27.5", "/usr/local/go", ""},
+		{"go1.27.0 X:simd", "/go/pkg/modern", ""},
+		{"go1.28.3", "/usr/local/go", "need go1.27, but this is go1.28.3. Install go1.27"},
+		{"go1.27.5", cache + "/golang.org/toolchain@v0.0.1-go1.27.5.linux-amd64", "that it has downloaded. Install go1.27"},
 	} {
 		err := toolchain{Version: c.version, Root: c.root, ModuleCache: cache}.check()
 		switch {

@@ -8,8 +8,8 @@ import (
 	"os"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -270,7 +270,7 @@ func newArchiveVerifyCommand(a *cli.App) *cobra.Command {
 				}
 			}
 		})
-		if cluster := certifiedCluster(a); cluster != uuid.Nil {
+		if cluster := certifiedCluster(a); cluster != uuid.Nil() {
 			forwarded = append(forwarded, "--cluster-id="+cluster.String())
 		}
 		if !flags.Changed("every") {
@@ -290,7 +290,7 @@ func certifiedCluster(a *cli.App) uuid.UUID {
 	text, _ := pki.ReadFile(a.Cert)
 	chain, err := pki.ParseCertificates(text)
 	if err != nil {
-		return uuid.Nil
+		return uuid.Nil()
 	}
 	identity, _ := tlsauth.FromCertificate(chain[0])
 	return identity.Cluster

@@ -10,8 +10,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/oldhistory"

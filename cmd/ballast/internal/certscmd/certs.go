@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/admin/clusterplan"
@@ -187,7 +187,7 @@ func newCertsCACommand(a *cli.App) *cobra.Command {
 			return cli.Usagef("--ca-dir is missing: give the directory for the authority's files")
 		}
 		id, err := uuid.Parse(cluster)
-		if err != nil || id == uuid.Nil {
+		if err != nil || id == uuid.Nil() {
 			return cli.Usagef("--cluster-id %q: expected a UUID that is not zero: use the same UUID as for ballastd init", cluster)
 		}
 		duration, err := days("days", life)

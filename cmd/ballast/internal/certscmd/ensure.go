@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/admin/autocerts"
@@ -74,7 +74,7 @@ func (f ensureFlags) plan() (plan autocerts.Plan, err error) {
 		return plan, cli.Usagef("--every %v: expected 1s or more", f.every)
 	}
 	if f.cluster != "" {
-		if plan.Cluster, err = uuid.Parse(f.cluster); err != nil || plan.Cluster == uuid.Nil {
+		if plan.Cluster, err = uuid.Parse(f.cluster); err != nil || plan.Cluster == uuid.Nil() {
 			return plan, cli.Usagef("--cluster-id %q: expected a UUID that is not zero", f.cluster)
 		}
 	}

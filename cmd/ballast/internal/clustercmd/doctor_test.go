@@ -4,8 +4,7 @@ import (
 	"errors"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/pki"
