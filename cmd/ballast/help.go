@@ -102,7 +102,7 @@ func flagsOf(cmd *cobra.Command, full bool) string {
 	return text
 }
 
-// plain makes the help say "number" instead of Go's uint32.
+// plain makes the help say "number" instead of Go's uint32, and show a switch without a value.
 func plain(f *pflag.Flag) *pflag.Flag {
 	shown := *f
 	shown.Hidden = false
@@ -111,16 +111,22 @@ func plain(f *pflag.Flag) *pflag.Flag {
 	}
 	switch kind := f.Value.Type(); {
 	case kind == "uintSlice":
-		shown.DefValue, shown.Value = "", plainNumber{f.Value}
+		shown.DefValue, shown.Value = "", renamedType{f.Value, "number"}
 	case kind == "int", strings.HasPrefix(kind, "uint"):
-		shown.Value = plainNumber{f.Value}
+		shown.Value = renamedType{f.Value, "number"}
+	case kind == "bool":
+		shown.NoOptDefVal, shown.Value = "", renamedType{f.Value, ""}
 	}
 	return &shown
 }
 
-type plainNumber struct{ pflag.Value }
+// renamedType is a flag's value whose type has another name in the help.
+type renamedType struct {
+	pflag.Value
+	name string
+}
 
-func (plainNumber) Type() string { return "number" }
+func (r renamedType) Type() string { return r.name }
 
 // paragraph matches adjacent lines that are not indented.
 var paragraph = regexp.MustCompile(`(?m)^\S.*(\n\S.*)+`)
