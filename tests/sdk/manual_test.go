@@ -97,8 +97,8 @@ func TestTheManualPassesMypy(t *testing.T) {
 }
 
 const tsconfig = `{"compilerOptions": {
-	"strict": true, "allowJs": true, "checkJs": true, "noEmit": true, "skipLibCheck": true,
-	"target": "es2022", "module": "node16", "lib": ["es2022"], "types": ["node"], "moduleDetection": "force",
+	"strict": true, "allowJs": true, "checkJs": true, "noEmit": true, "skipLibCheck": true, "allowImportingTsExtensions": true,
+	"target": "es2025", "module": "nodenext", "lib": ["es2025"], "types": ["node"], "moduleDetection": "force",
 	"paths": {"ballastdb": ["%[1]s/dist/index.d.ts"], "ballastdb/testing": ["%[1]s/dist/testing.d.ts"], "ioredis": ["%[2]s"]}
 }}`
 
@@ -121,5 +121,5 @@ func TestTheManualPassesTsc(t *testing.T) {
 	write(t, root, "package.json", `{"type": "module"}`)
 	write(t, root, "tsconfig.json", fmt.Sprintf(tsconfig, library, ioredis))
 	must(t, os.Symlink(filepath.Join(library, "node_modules"), filepath.Join(root, "node_modules")))
-	newShell(t).run(root, "node", "node_modules/typescript/bin/tsc")
+	newShell(t).run(root, "node", "node_modules/.bin/tsc")
 }

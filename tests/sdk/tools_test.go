@@ -70,7 +70,7 @@ func typeScript(t *testing.T) string {
 	folder := inRepository(t, "sdk/typescript")
 	_, noNPM := exec.LookPath("npm")
 	if _, err := os.Stat(filepath.Join(folder, "node_modules")); err != nil || noNPM != nil {
-		t.Skip("This needs Node 20 or newer, and: npm ci --prefix sdk/typescript")
+		t.Skip("This needs Node 26 or newer, and: npm ci --prefix sdk/typescript")
 	}
 	dependOn(t, "sdk/typescript", "docs/openapi.json")
 	if output, err := buildTypeScript(); err != nil {

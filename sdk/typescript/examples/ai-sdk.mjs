@@ -1,5 +1,5 @@
 import { openai } from "@ai-sdk/openai";
-import { streamText } from "ai";
+import { createTextStreamResponse, streamText, toTextStream } from "ai";
 import { Ballast } from "ballastdb";
 
 const ballast = new Ballast();
@@ -13,19 +13,20 @@ export async function answer(customer, prompt, readerLeft) {
   const meter = await ballast.meter(customer, "0.10");
   const close = () => meter.close().catch(console.error); // an error that nothing awaits would end the process
   let counted = 0;
-  return streamText({
+  const { stream } = streamText({
     model: openai.chat("gpt-5"),
     prompt,
     abortSignal: AbortSignal.any([meter.signal, readerLeft]),
     experimental_transform: () =>
       new TransformStream({
-        async transform(part, stream) {
+        async transform(part, controller) {
           if (part.type === "text-delta" && part.text) await meter.add(costOf(counted, counted + 1)).then(() => counted++);
-          stream.enqueue(part);
+          controller.enqueue(part);
         },
       }),
-    onFinish: ({ totalUsage: { totalTokens = 0 } }) => meter.add(costOf(counted, totalTokens), { overrun: true }).catch(console.error).then(close),
+    onEnd: ({ usage: { totalTokens = 0 } }) => meter.add(costOf(counted, totalTokens), { overrun: true }).catch(console.error).then(close),
     onAbort: close,
     onError: close,
-  }).toTextStreamResponse();
+  });
+  return createTextStreamResponse({ stream: toTextStream({ stream }) });
 }

@@ -195,7 +195,7 @@ export class Members {
         method: request.body === undefined ? "GET" : "POST",
         headers: this.#headersOf(request),
         body: request.body,
-        redirect: "manual", // with "error", Node 20 ignores the signal after a garbage collection
+        redirect: "manual", // by default, a Worker's fetch refuses "error"
         signal: controller.signal,
         ...noStore,
       });
