@@ -38,5 +38,5 @@ func TestAgentExampleInABrowser(t *testing.T) {
 func TestAgentExampleFollowsItsReadme(t *testing.T) {
 	t.Parallel()
 	script := inRepository(t, "sdk/typescript/test/agent-example.mjs")
-	t.Log(newShell(t).run(agentExample(t), "node", "--import", "tsx", "--test", script))
+	t.Log(newShell(t).run(agentExample(t), "node", "--test", script))
 }

@@ -1,5 +1,5 @@
 // Stands in for your agent. Its costs follow from the prompt, and its search fails now and then.
-import { type Step, StepError } from "../src/runs.js";
+import { type Step, StepError } from "../src/runs.ts";
 
 let searches = 0;
 

@@ -1,6 +1,6 @@
 // Stands in for your card processor. Like a real one, it charges once for each idempotency key.
 import type { Processor } from "ballastdb";
-import { type Checkout, DeclineError, type Shop } from "../src/payments.js";
+import { type Checkout, DeclineError, type Shop } from "../src/payments.ts";
 
 /** The first card pays, and the second is declined. */
 export const testCards = ["visa-4242", "visa-0002"];

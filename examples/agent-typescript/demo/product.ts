@@ -9,14 +9,14 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Ballast } from "ballastdb";
-import { setUpLedger } from "../src/customers.js";
-import { mailedKinds } from "../src/mails.js";
-import { renewPlans } from "../src/plan.js";
-import { createApp, type Services } from "../src/server.js";
-import { openStore } from "../src/store.js";
-import { steps } from "./agent.js";
-import { simulateCards } from "./cards.js";
-import { simulateSignIn } from "./sign-in.js";
+import { setUpLedger } from "../src/customers.ts";
+import { mailedKinds } from "../src/mails.ts";
+import { renewPlans } from "../src/plan.ts";
+import { createApp, type Services } from "../src/server.ts";
+import { openStore } from "../src/store.ts";
+import { steps } from "./agent.ts";
+import { simulateCards } from "./cards.ts";
+import { simulateSignIn } from "./sign-in.ts";
 
 export type Product = Awaited<ReturnType<typeof startProduct>>;
 

@@ -1,9 +1,9 @@
 // Gives the demo a customer with four weeks of history, by moving the test clock.
-import { buyPack, saveCard, signUp, startAutoRecharge } from "../src/customers.js";
-import { authenticate, createKey } from "../src/keys.js";
-import { subscribe } from "../src/plan.js";
-import { runAgent } from "../src/runs.js";
-import type { Services } from "../src/server.js";
+import { buyPack, saveCard, signUp, startAutoRecharge } from "../src/customers.ts";
+import { authenticate, createKey } from "../src/keys.ts";
+import { subscribe } from "../src/plan.ts";
+import { runAgent } from "../src/runs.ts";
+import type { Services } from "../src/server.ts";
 
 export const seededDays = 28;
 

@@ -3,10 +3,10 @@
 import { randomUUID } from "node:crypto";
 import type { Ballast } from "ballastdb";
 import express, { type Request, Router } from "express";
-import { saveCard, signUp } from "../src/customers.js";
-import { choice, HttpError, text } from "../src/input.js";
-import { answerError } from "../src/server.js";
-import { testCards } from "./cards.js";
+import { saveCard, signUp } from "../src/customers.ts";
+import { choice, HttpError, text } from "../src/input.ts";
+import { answerError } from "../src/server.ts";
+import { testCards } from "./cards.ts";
 
 export function simulateSignIn(ballast: Ballast, log: (line: string) => void) {
   const sessions = new Map<string, string>();

@@ -1,9 +1,9 @@
 // npm start: a cluster, the product, a customer with a history, and a prompt for your staff's commands.
 import { createInterface } from "node:readline";
 import { startCluster } from "ballastdb/testing";
-import { bookDispute, resume, suspend, unsuspend } from "../src/support.js";
-import { startProduct } from "./product.js";
-import { seed, seededDays } from "./seed.js";
+import { bookDispute, resume, suspend, unsuspend } from "../src/support.ts";
+import { startProduct } from "./product.ts";
+import { seed, seededDays } from "./seed.ts";
 
 const cluster = await startCluster({ clock: new Date(Date.now() - seededDays * 24 * 60 * 60 * 1000) });
 const { ballast } = cluster;

@@ -1,10 +1,10 @@
 // Customers, their packs and their auto-recharge. A customer is an account in Ballast, and there is no other table.
 import { type Ballast, RefusedError } from "ballastdb";
-import { codes, currency, ledger, lowBalance, packLasts, type PackName, packs, planPriority, trial } from "./catalog.js";
-import { HttpError } from "./input.js";
-import { withLock } from "./lock.js";
-import { cardOf, pay, readAutoRecharge, type Shop } from "./payments.js";
-import { forCustomer } from "./refusals.js";
+import { codes, currency, ledger, lowBalance, packLasts, type PackName, packs, planPriority, trial } from "./catalog.ts";
+import { HttpError } from "./input.ts";
+import { withLock } from "./lock.ts";
+import { cardOf, pay, readAutoRecharge, type Shop } from "./payments.ts";
+import { forCustomer } from "./refusals.ts";
 
 /** Is safe at every start, because a repeated id changes nothing. */
 export async function setUpLedger(ballast: Ballast) {

@@ -2,8 +2,11 @@
 
 /** An error whose message is meant for the customer. */
 export class HttpError extends Error {
-  constructor(readonly status: number, message: string) {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
     super(message);
+    this.status = status;
   }
 }
 

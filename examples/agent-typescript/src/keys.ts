@@ -1,9 +1,9 @@
 // API keys. A key is a subaccount: it spends its customer's credit, up to its own budget.
 import { createHash, randomBytes } from "node:crypto";
 import { type Ballast, UnknownAccountError } from "ballastdb";
-import { mostKeys } from "./catalog.js";
-import { HttpError } from "./input.js";
-import { withLock } from "./lock.js";
+import { mostKeys } from "./catalog.ts";
+import { HttpError } from "./input.ts";
+import { withLock } from "./lock.ts";
 
 /** Every reader of Ballast sees account ids, so a key's id is only a hash of its secret. */
 const idOf = (secret: string) => `key-${createHash("sha256").update(secret).digest("hex").slice(0, 32)}`;

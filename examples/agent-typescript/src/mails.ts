@@ -1,8 +1,8 @@
 // Turns Ballast's webhooks into mails. Give `mailedKinds` to `ballast sink webhook --kind`.
 import type { Account, Ballast, WebhookEvent } from "ballastdb";
-import { planPriority } from "./catalog.js";
-import { withLock } from "./lock.js";
-import type { Store } from "./store.js";
+import { planPriority } from "./catalog.ts";
+import { withLock } from "./lock.ts";
+import type { Store } from "./store.ts";
 
 export const mailedKinds = "low_balance,grant_ending,grant_expired,cap_alert,top_up_succeeded,top_up_declined,chargeback";
 

@@ -1,10 +1,10 @@
 // What the billing page shows. It names every field that leaves the server: Ballast's answers also
 // have things that are not for customers, such as labels and the names of your staff.
 import type { Ballast } from "ballastdb";
-import { codes, currency, packs, plan, planPriority, rechargeLimits, rechargeThresholds } from "./catalog.js";
-import { isDisputed, readAutoRecharge, type Shop } from "./payments.js";
-import { planOf } from "./plan.js";
-import { isStopped, type Step } from "./runs.js";
+import { codes, currency, packs, plan, planPriority, rechargeLimits, rechargeThresholds } from "./catalog.ts";
+import { isDisputed, readAutoRecharge, type Shop } from "./payments.ts";
+import { planOf } from "./plan.ts";
+import { isStopped, type Step } from "./runs.ts";
 
 export type Overview = Awaited<ReturnType<typeof readOverview>>;
 export type History = Awaited<ReturnType<typeof readHistory>>;

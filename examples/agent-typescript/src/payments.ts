@@ -1,7 +1,7 @@
 // Every payment that this server asks for goes through `pay`. Ballast guards auto-recharge by itself.
 import { type Account, type Ballast, type GroupOperation, NotFoundError } from "ballastdb";
-import { HttpError } from "./input.js";
-import type { Store } from "./store.js";
+import { HttpError } from "./input.ts";
+import type { Store } from "./store.ts";
 
 /**
  * Takes a payment, once for each key, and returns the processor's id of the payment. It throws a

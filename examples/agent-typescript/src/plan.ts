@@ -7,12 +7,12 @@
 //   plan_day      the day of the month on which it renews
 //   plan_order    the number of the next payment. It goes up only when that payment's outcome is known
 import { type Account, ExceedsPaymentError, RefusedError } from "ballastdb";
-import { currency, ledger, plan, planPriority } from "./catalog.js";
-import { HttpError } from "./input.js";
-import { withLock } from "./lock.js";
-import type { SendMail } from "./mails.js";
-import { cardOf, DeclineError, pay, type Shop } from "./payments.js";
-import { forCustomer } from "./refusals.js";
+import { currency, ledger, plan, planPriority } from "./catalog.ts";
+import { HttpError } from "./input.ts";
+import { withLock } from "./lock.ts";
+import type { SendMail } from "./mails.ts";
+import { cardOf, DeclineError, pay, type Shop } from "./payments.ts";
+import { forCustomer } from "./refusals.ts";
 
 /** A month's credit lasts this much longer, so that no run is refused and no recharge starts while the next month is collected. */
 const graceMs = 60 * 60 * 1000;

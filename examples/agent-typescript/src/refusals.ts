@@ -1,6 +1,6 @@
 // Says why a request has failed. Ballast's own messages are written for you, so customers get these.
 import { InvalidRequestError, RefusedError, SignatureError } from "ballastdb";
-import { HttpError } from "./input.js";
+import { HttpError } from "./input.ts";
 
 export function forCustomer(error: unknown, isDisputed = false): HttpError {
   if (error instanceof HttpError) return error;

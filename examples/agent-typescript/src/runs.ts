@@ -1,8 +1,8 @@
 // Bills an agent's run. Each step is charged once, however often it is tried or the run is resumed.
 import { type Ballast, RefusedError, UnknownEntryError } from "ballastdb";
-import type { Code } from "./catalog.js";
-import { HttpError } from "./input.js";
-import type { Store } from "./store.js";
+import type { Code } from "./catalog.ts";
+import { HttpError } from "./input.ts";
+import type { Store } from "./store.ts";
 
 export interface Step {
   name: string;

@@ -3,16 +3,16 @@
 import { fileURLToPath } from "node:url";
 import { InsufficientFundsError, type Processor, topUpHandler, verifyWebhook } from "ballastdb";
 import express, { type ErrorRequestHandler, type Request, Router } from "express";
-import { type PackName, packs, plan, rechargeLimits, rechargeThresholds } from "./catalog.js";
-import { buyPack, startAutoRecharge, stopAutoRecharge } from "./customers.js";
-import { checkShownPrice, choice, credits, HttpError, text } from "./input.js";
-import { authenticate, createKey, revokeKey, setBudget } from "./keys.js";
-import { mailEvent, type SendMail } from "./mails.js";
-import { readHistory, readOverview } from "./overview.js";
-import { isDisputed, readAutoRecharge, type Shop } from "./payments.js";
-import { cancelPlan, reviewPlan, subscribe } from "./plan.js";
-import { forCustomer } from "./refusals.js";
-import { runAgent, type Step } from "./runs.js";
+import { type PackName, packs, plan, rechargeLimits, rechargeThresholds } from "./catalog.ts";
+import { buyPack, startAutoRecharge, stopAutoRecharge } from "./customers.ts";
+import { checkShownPrice, choice, credits, HttpError, text } from "./input.ts";
+import { authenticate, createKey, revokeKey, setBudget } from "./keys.ts";
+import { mailEvent, type SendMail } from "./mails.ts";
+import { readHistory, readOverview } from "./overview.ts";
+import { isDisputed, readAutoRecharge, type Shop } from "./payments.ts";
+import { cancelPlan, reviewPlan, subscribe } from "./plan.ts";
+import { forCustomer } from "./refusals.ts";
+import { runAgent, type Step } from "./runs.ts";
 
 /** All that the server needs from outside. The folder demo has stand-ins. */
 export interface Services extends Shop {

@@ -1,6 +1,6 @@
 // What only your staff and your processor's webhooks may do. No route of a customer leads here.
 import { type Ballast, ExceedsPaymentError, UnknownTopUpError } from "ballastdb";
-import { stopPlan } from "./plan.js";
+import { stopPlan } from "./plan.ts";
 
 /** Refuses new runs, stops the plan, and charges no card. Steps that are running are still charged. */
 export async function suspend(ballast: Ballast, customer: string) {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Product } from "../demo/product.js";
-import { saveCard, signUp } from "../src/customers.js";
-import type { History, Overview } from "../src/overview.js";
+import type { Product } from "../demo/product.ts";
+import { saveCard, signUp } from "../src/customers.ts";
+import type { History, Overview } from "../src/overview.ts";
 
 /** Waits for Ballast's workers, which run beside the test. */
 export async function until(condition: () => boolean | Promise<boolean>) {

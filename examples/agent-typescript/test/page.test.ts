@@ -6,10 +6,10 @@ import { after, test, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import { Ballast } from "ballastdb";
 import { type BrowserContextOptions, chromium, type Locator, type Page, type Route } from "playwright-core";
-import { startProduct } from "../demo/product.js";
-import { renewPlans } from "../src/plan.js";
-import { bookDispute, resume, suspend, unsuspend } from "../src/support.js";
-import { newCustomer, until } from "./helpers.js";
+import { startProduct } from "../demo/product.ts";
+import { renewPlans } from "../src/plan.ts";
+import { bookDispute, resume, suspend, unsuspend } from "../src/support.ts";
+import { newCustomer, until } from "./helpers.ts";
 
 const ballast = new Ballast();
 const steps = [

@@ -3,16 +3,16 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { startCluster } from "ballastdb/testing";
-import { startProduct } from "../demo/product.js";
-import { plan as offer } from "../src/catalog.js";
-import { buyPack } from "../src/customers.js";
-import { authenticate } from "../src/keys.js";
-import { mailEvent } from "../src/mails.js";
-import type { Checkout } from "../src/payments.js";
-import { renewPlans, subscribe } from "../src/plan.js";
-import { runAgent, type Step, StepError } from "../src/runs.js";
-import { bookDispute, resume, suspend, unsuspend } from "../src/support.js";
-import { newCustomer, until } from "./helpers.js";
+import { startProduct } from "../demo/product.ts";
+import { plan as offer } from "../src/catalog.ts";
+import { buyPack } from "../src/customers.ts";
+import { authenticate } from "../src/keys.ts";
+import { mailEvent } from "../src/mails.ts";
+import type { Checkout } from "../src/payments.ts";
+import { renewPlans, subscribe } from "../src/plan.ts";
+import { runAgent, type Step, StepError } from "../src/runs.ts";
+import { bookDispute, resume, suspend, unsuspend } from "../src/support.ts";
+import { newCustomer, until } from "./helpers.ts";
 
 /** A run costs 10 + 5 + 85 = 100 credits. The prompt can make a step fail. */
 const worked: string[] = [];

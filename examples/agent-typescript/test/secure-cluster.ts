@@ -12,7 +12,7 @@ if (typeof line !== "string") throw new Error(`The cluster did not start. For th
 
 const { program_env, operator_env } = JSON.parse(line) as Record<string, Record<string, string>>;
 const env = { ...process.env, ...program_env, OPERATOR_ENV: JSON.stringify(operator_env) }; // only an operator can move the clock
-const args = ["--import", "tsx", "--test", ...process.argv.slice(2), "test/page.test.ts"];
+const args = ["--test", ...process.argv.slice(2), "test/page.test.ts"];
 const [code] = (await once(spawn(process.execPath, args, { env, stdio: "inherit" }), "close")) as unknown[];
 dev.kill();
 await closed;

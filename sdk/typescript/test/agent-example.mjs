@@ -1,4 +1,4 @@
-// Does what the README of examples/agent-typescript says. It runs in that folder, with tsx.
+// Does what the README of examples/agent-typescript says. It runs in that folder.
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -6,14 +6,13 @@ import { after, test } from "node:test";
 import { promisify } from "node:util";
 import { startProduct } from "../../../examples/agent-typescript/demo/product.ts";
 import { newCustomer, until } from "../../../examples/agent-typescript/test/helpers.ts";
-import { stripeProcessor } from "../examples/stripe.ts";
-import { fakeStripe } from "./fake-stripe.mjs";
+import { fakeStripe, stripeProcessor } from "./fake-stripe.mjs";
 import { ballast, cluster } from "./support.mjs";
 
 after(cluster.stop);
 
 test("the demo's link, its curl command and its prompt work, and it stops cleanly", async (t) => {
-  const demo = spawn("node", ["--import", "tsx", "demo/start.ts"], { env: { ...process.env, PORT: "0" }, stdio: ["pipe", "pipe", "inherit"] });
+  const demo = spawn("node", ["demo/start.ts"], { env: { ...process.env, PORT: "0" }, stdio: ["pipe", "pipe", "inherit"] });
   t.after(() => demo.kill());
   let output = "";
   demo.stdout.on("data", (text) => (output += text));

@@ -1,8 +1,15 @@
 // The part of Stripe's API that the recipe uses, for the real package stripe to talk to. The name
 // of the payment method chooses what happens, as with Stripe's test cards.
+import { readFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { text } from "node:stream/consumers";
 import Stripe from "stripe";
 import { serve } from "./support.mjs";
+
+// Node would read the recipe's file as CommonJS, which is this package's type.
+const recipe = stripTypeScriptTypes(readFileSync(new URL("../examples/stripe.ts", import.meta.url), "utf8"));
+const loadable = recipe.replace('"stripe"', JSON.stringify(import.meta.resolve("stripe")));
+export const { stripeProcessor } = await import(`data:text/javascript,${encodeURIComponent(loadable)}`);
 
 const failure = (status, type, more) => [status, { error: { type, message: "It failed.", ...more } }];
 

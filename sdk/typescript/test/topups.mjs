@@ -7,15 +7,10 @@ import { test } from "node:test";
 import { topUpHandler, verifyWebhook } from "ballastdb";
 import { startCluster } from "ballastdb/testing";
 import { Webhook } from "standardwebhooks";
-import typescript from "typescript";
-import { fakeStripe } from "./fake-stripe.mjs";
+import { fakeStripe, stripeProcessor } from "./fake-stripe.mjs";
 import { available, ballast, cluster, funded, newSecret, serve, signed, until } from "./support.mjs";
 
 const read = (path) => readFileSync(new URL(path, import.meta.url), "utf8");
-const recipe = typescript.transpile(read("../examples/stripe.ts"), { target: "es2022", module: "es2022" });
-const loadable = recipe.replace('"stripe"', JSON.stringify(import.meta.resolve("stripe")));
-const { stripeProcessor } = await import(`data:text/javascript,${encodeURIComponent(loadable)}`);
-
 const secret = newSecret();
 const charge = { id: "top-up", account: "alice", ledger: "usd", currency: "USD", amount: "50.00", amount_units: "5000", scale: 2 };
 
