@@ -72,7 +72,7 @@ func findBrowser(t testing.TB) string {
 	_, noDriver := os.Stat("node_modules/playwright-core")
 	_, noProvider := os.Stat("node_modules/oidc-provider")
 	if err := errors.Join(err, noNode, noDriver, noProvider); err != nil {
-		t.Skipf("To run this test, install Debian's chromium, nodejs and npm, then run: npm ci --prefix tests/console\n%v", err)
+		t.Skipf("To run this test, install Debian's chromium and Node 26, then run: npm ci --prefix tests/console\n%v", err)
 	}
 	return chromium
 }

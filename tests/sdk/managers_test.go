@@ -46,7 +46,7 @@ with ballast.testing.Cluster() as cluster:
 func TestPackageManagers(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	modules, node := inRepository(t, "tests/sdk/managers/node_modules"), folderOfNode22(t)
+	modules := inRepository(t, "tests/sdk/managers/node_modules")
 	if _, err := os.Stat(modules); err != nil {
 		t.Skip("This needs: npm ci --ignore-scripts --prefix tests/sdk/managers")
 	}
@@ -60,7 +60,7 @@ func TestPackageManagers(t *testing.T) {
 
 	for _, m := range nodeManagers {
 		t.Run(m.name, func(t *testing.T) {
-			p := newProject(t, release.URL, m.link(t, modules), node)
+			p := newProject(t, release.URL, m.link(t, modules))
 			write(t, p.folder, "package.json", blockOfManual(t, "optionalDependencies", release.URL))
 			p.follow(m.row)
 			write(t, p.folder, "pay.mjs", usersNodeProgram)
@@ -70,7 +70,7 @@ func TestPackageManagers(t *testing.T) {
 		})
 	}
 	t.Run("the agent example with npm-12", func(t *testing.T) {
-		p, example := newProject(t, release.URL, nodeManagers[1].link(t, modules), node), inRepository(t, "examples/agent-typescript")
+		p, example := newProject(t, release.URL, nodeManagers[1].link(t, modules)), inRepository(t, "examples/agent-typescript")
 		p.run(example, "cp", ".npmrc", p.folder)
 		write(t, p.folder, "package.json", "{}") // its other dependencies would need a registry
 		commands := regexp.MustCompile("(?s)```sh\nrelease=\\S+\n(.*?)npm start").FindStringSubmatch(p.run(example, "cat", "README.md"))
@@ -106,18 +106,6 @@ func (m manager) link(t *testing.T, modules string) string {
 		must(t, os.Symlink(files[0], filepath.Join(folder, name)))
 	}
 	return folder
-}
-
-// folderOfNode22 returns the first folder on PATH whose Node can run npm 12.
-func folderOfNode22(t *testing.T) string {
-	const check = "process.exit(Number(parseInt(process.versions.node) < 22))"
-	for _, folder := range filepath.SplitList(os.Getenv("PATH")) {
-		if exec.CommandContext(t.Context(), filepath.Join(folder, "node"), "-e", check).Run() == nil {
-			return folder
-		}
-	}
-	t.Skip("This needs Node 22 or newer, anywhere on PATH.")
-	return ""
 }
 
 // addEmptyWheel puts a wheel without code into the registry. The environments get the code from the
