@@ -21,12 +21,13 @@ export async function answer(customer, prompt, readerLeft) {
       new TransformStream({
         async transform(part, controller) {
           if (part.type === "text-delta" && part.text) await meter.add(costOf(counted, counted + 1)).then(() => counted++);
+          if (part.type === "error") await close(); // onError would run before the last words have come through here
           controller.enqueue(part);
         },
+        cancel: close, // the connection to the model broke
       }),
     onEnd: ({ usage: { totalTokens = 0 } }) => meter.add(costOf(counted, totalTokens), { overrun: true }).catch(console.error).then(close),
     onAbort: close,
-    onError: close,
   });
   return createTextStreamResponse({ stream: toTextStream({ stream }) });
 }
