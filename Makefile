@@ -55,7 +55,7 @@ demo-recording: build ## Record the demo for the README
 	@$(GO) run ./examples/demo --record docs/demo.svg
 
 .PHONY: console-pictures
-console-pictures: ## Make the documentation's pictures of the console anew; needs chromium, fonts-inter, nodejs and npm
+console-pictures: ## Make the documentation's pictures of the console anew; needs chromium, fonts-inter and Node 26
 	npm ci --prefix tests/console
 	$(GO) test -count=1 -run '^TestPictures$$' ./tests/console -args -pictures ../../docs/console
 

@@ -98,7 +98,7 @@ func TestTypeScriptPrograms(t *testing.T) {
 		// Members gain routes, for which the released library has no methods.
 		skipTests(t, filepath.Join(dir, "test"), append(broken, "every route that the member serves"))
 		command(t, dir, "npm", "run", "build")
-		command(t, dir, "node", "node_modules/typescript/bin/tsc")
+		command(t, dir, "node", "node_modules/.bin/tsc")
 		runReleasedTests(t, dir, env, "node", "--test", "test/all.test.mjs")
 	})
 }

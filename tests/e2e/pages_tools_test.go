@@ -16,7 +16,7 @@ import (
 
 const (
 	typeScriptSource   = repository + "/sdk/typescript"
-	typeScriptCompiler = typeScriptSource + "/node_modules/typescript/bin/tsc"
+	typeScriptCompiler = typeScriptSource + "/node_modules/.bin/tsc"
 )
 
 // pageTools is what a reader of the manual has installed.
