@@ -30,6 +30,7 @@ func EncryptTo(public []string) (Keys, error) {
 	}
 	public = slices.Compact(slices.Sorted(slices.Values(public)))
 	lines := strings.Join(public, "\n")
+	//nolint:staticcheck // its replacement refuses the X25519 keys of existing archives, and of Debian's age-keygen
 	recipients, err := age.ParseRecipients(strings.NewReader(lines))
 	if err != nil { // its text could quote a secret key that was given by mistake
 		return Keys{}, errors.New("expected an age public key, which begins with age1: create one with age-keygen")

@@ -28,7 +28,7 @@ func FuzzJSON(f *testing.F) {
 				t.Errorf("refused: %v", err)
 			}
 		case !valid || len(got) != len(want):
-			t.Errorf("got %s, want %s", got, want)
+			t.Errorf("got %v, want %s", got, want)
 		default:
 			for _, p := range got {
 				if !bytes.Equal(p.value, want[p.name]) {

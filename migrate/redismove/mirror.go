@@ -82,7 +82,7 @@ func (m *mover) copyDuring(ctx context.Context, read func(context.Context) error
 		entries, err := m.copyNext(ctx, noLimit)
 		if err != nil {
 			cancel()
-			<-done
+			<-done //nolint:errcheck // the first error is the cause
 			return nil, err
 		}
 		maps.Copy(effects, effectsOf(entries))

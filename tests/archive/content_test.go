@@ -181,7 +181,7 @@ func TestHistoryThatExpires(t *testing.T) {
 // newKey returns keys to encrypt with, and the file with their secret.
 func newKey(t *testing.T) (public, file string) {
 	t.Helper()
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // the kind of key that the manual makes
 	must(t, err)
 	file = filepath.Join(t.TempDir(), "key.txt")
 	must(t, os.WriteFile(file, []byte(identity.String()+"\n"), 0o600))

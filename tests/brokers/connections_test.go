@@ -70,7 +70,7 @@ func testNATSToken(b *bank) {
 
 func testNKey(b *bank) {
 	newUser := func() (key nkeys.KeyPair, public, seedFile string) {
-		key, err := nkeys.CreateUser()
+		key, err := nkeys.CreateUser(nkeys.AlgEd25519)
 		must(b.t, err)
 		public, err = key.PublicKey()
 		must(b.t, err)

@@ -309,8 +309,8 @@ func testNATSLogin(b *bank) {
 
 func testNATSCredentials(b *bank) {
 	t := b.t
-	newKey := func(create func() (nkeys.KeyPair, error)) (nkeys.KeyPair, string) {
-		pair, err := create()
+	newKey := func(create func(nkeys.Alg) (nkeys.KeyPair, error)) (nkeys.KeyPair, string) {
+		pair, err := create(nkeys.AlgEd25519)
 		must(t, err)
 		public, err := pair.PublicKey()
 		must(t, err)

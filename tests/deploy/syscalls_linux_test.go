@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"uuid"
 
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"

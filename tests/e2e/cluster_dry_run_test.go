@@ -51,9 +51,10 @@ func (*blankHost) Listen([]string, *bool) error                        { return 
 func (*blankHost) Dial(hostinstall.Probe, *bool) error                 { return nil }
 func (h *blankHost) Stamp(string, *bool) error                         { return h.record("Stamp") }
 func (h *blankHost) Install(hostinstall.Update, *bool) error           { return h.record("Install") }
-func (h *blankHost) BeginRestore(hostinstall.Restore, *bool) error     { return h.record("BeginRestore") }
-func (*blankHost) FeedRestore([]byte, *bool) error                     { return nil }
-func (*blankHost) FinishRestore(bool, *string) error                   { return nil }
+
+func (h *blankHost) BeginRestore(hostinstall.Restore, *bool) error { return h.record("BeginRestore") }
+func (*blankHost) FeedRestore([]byte, *bool) error                 { return nil }
+func (*blankHost) FinishRestore(bool, *string) error               { return nil }
 
 // serve puts an ssh into a folder, which leads to this agent.
 func (h *blankHost) serve(t *testing.T, folder string) {

@@ -232,7 +232,7 @@ func (l *lab) expireMembers() {
 // restores an encrypted archive from a folder.
 func TestApplyAfterAnOutage(t *testing.T) {
 	l := openWithSSH(t)
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateX25519Identity() //nolint:staticcheck // the kind of key that the manual makes
 	must(t, err)
 	l.on(l.hosts[2], "useradd -r ballast-archive; install -d -m 0750 -o ballast-archive -g ballast-archive /srv/archive")
 	l.work(fmt.Sprintf(`echo %s > key; echo 'archive = {target = "/srv/archive", hosts = ["c.example"], flags = "--encrypt-to %s"}

@@ -105,7 +105,7 @@ func (l *lab) caller(credentials client.Option) *client.Client {
 // to a new identity, and gives the trial restore all identities so far.
 func (l *lab) describeWorkers(key, secret, password, identityFile string) {
 	l.t.Helper()
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // the kind of key that the manual makes
 	must(l.t, err)
 	must(l.t, os.WriteFile(l.file(identityFile), []byte(identity.String()+"\n"), 0o600))
 	l.t.Setenv("S3_KEY", key)

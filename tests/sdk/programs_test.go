@@ -145,7 +145,8 @@ func TestAGitURLInstallsOnlyTheCompiler(t *testing.T) {
 		return manifest.DevDependencies
 	}
 	root, library := toolsOf("package.json"), toolsOf("sdk/typescript/package.json")
-	if len(root) != 2 || "npm:typescript@"+root["typescript"] != library["@typescript/native"] || root["@types/node"] != library["@types/node"] {
+	sameCompiler := "npm:typescript@"+root["typescript"] == library["@typescript/native"]
+	if len(root) != 2 || !sameCompiler || root["@types/node"] != library["@types/node"] {
 		t.Errorf("package.json installs %v, want the library's typescript and @types/node", root)
 	}
 }

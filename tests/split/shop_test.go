@@ -234,7 +234,7 @@ func (s *side) awaitSink() {
 
 func (s *side) awaitTopUps() {
 	eventually(s.shop.t, "no top-up is open", func() bool {
-		for range s.operator.ListTopUps(s.shop.t.Context(), false) {
+		for range s.operator.ListTopUps(s.shop.t.Context(), false) { //nolint:errcheck // after an error too, the list is read again
 			return false
 		}
 		return true
