@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/ballastdb/ballast/admin/membership"
@@ -101,16 +101,26 @@ func (w *world) slowCopies(each time.Duration) (end func()) {
 	return func() { w.copyTime.Store(0) }
 }
 
-// copyDelay returns the beforeCopy of one process. After the wait it fails once, so that the member
+// copyAttempt is how long one attempt of a slow copy takes. A member can cancel a real copy, but
+// not this wait, so it must be shorter than the time that a member has to stop for a reload.
+const copyAttempt = 5 * time.Second
+
+// copyDelay returns the beforeCopy of one process. After each wait it fails, so that the member
 // must fetch again: a small history would otherwise be in its memory all along.
 func (w *world) copyDelay(ctx context.Context) func() error {
-	var waited atomic.Bool
+	began := sync.OnceValue(func() time.Time {
+		w.count("a slow copy of the history", 1)
+		return time.Now()
+	})
+	isSlow := func() bool {
+		each := time.Duration(w.copyTime.Load())
+		return each > 0 && time.Since(began()) < each
+	}
 	return func() error {
-		if w.copyTime.Load() == 0 || waited.Swap(true) {
+		if !isSlow() {
 			return nil
 		}
-		w.count("a slow copy of the history", 1)
-		for began := time.Now(); time.Since(began) < time.Duration(w.copyTime.Load()); {
+		for attempt := time.Now(); isSlow() && time.Since(attempt) < copyAttempt; {
 			if err := wait.For(ctx, 250*time.Millisecond); err != nil {
 				return err
 			}

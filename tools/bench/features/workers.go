@@ -70,8 +70,8 @@ func chargeTopUps(ctx context.Context, s *shop) (work, error) {
 }
 
 func (s *shop) hasOpenTopUp(ctx context.Context) bool {
-	for range s.cluster.Client.ListTopUps(ctx, false) {
-		return true // or an error, after which the caller asks again
+	for range s.cluster.Client.ListTopUps(ctx, false) { //nolint:errcheck // after an error, the caller asks again
+		return true
 	}
 	return false
 }
