@@ -30,7 +30,8 @@ func (r *Run) connectFormer(ctx context.Context) error {
 		if _, err := os.Stat(filepath.Join(r.Dir, name)); former.Stopped || err != nil && !named {
 			continue
 		}
-		h := &host{name: name, source: hostinstall.Source{Folder: clusterplan.Folder{Name: name, Host: former.Host, ClusterID: r.Plan.ClusterID}}}
+		folder := clusterplan.Folder{Name: name, Host: former.Host, ClusterID: clusterplan.ClusterID{UUID: r.Plan.ClusterID}}
+		h := &host{name: name, source: hostinstall.Source{Folder: folder}}
 		r.left = append(r.left, h)
 		r.Say(fmt.Sprintf("checking %s at %s, which has left the plan", name, former.Host))
 		if named {

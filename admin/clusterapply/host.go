@@ -43,7 +43,7 @@ func (h *host) ready() bool { return h.absence == nil }
 // isOurs reports whether the host has the certificate of its planned member.
 func (h *host) isOurs() bool {
 	id, found := identityIn(h.Installed, certificateFile)
-	return found && id.Cluster == h.source.Folder.ClusterID && id.Name == h.name
+	return found && id.Cluster == h.source.Folder.ClusterID.UUID && id.Name == h.name
 }
 
 func (h *host) restarts(unit string) bool {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/base64"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -24,7 +25,7 @@ import (
 type Folder struct {
 	Name      string    `json:"name"`
 	Host      string    `json:"host"`
-	ClusterID uuid.UUID `json:"cluster_id"`
+	ClusterID ClusterID `json:"cluster_id"`
 	// Peers is the key peers of the member, whose name is Name. Empty: the host has only workers.
 	Peers   string         `json:"peers,omitempty"`
 	Workers []PlacedWorker `json:"workers,omitempty"`
@@ -34,6 +35,19 @@ type Folder struct {
 	SharedKeys []string `json:"shared_keys,omitempty"`
 
 	listenHost string
+}
+
+// ClusterID is a cluster's id in a Folder. A host's agent may be of another release, and expects
+// the id in gob's binary form, which uuid.UUID lacks.
+type ClusterID struct{ uuid.UUID }
+
+// MarshalBinary implements encoding.BinaryMarshaler.
+func (id ClusterID) MarshalBinary() ([]byte, error) { return id.UUID[:], nil }
+
+// UnmarshalBinary implements encoding.BinaryUnmarshaler.
+func (id *ClusterID) UnmarshalBinary(b []byte) error {
+	_, err := binary.Decode(b, binary.BigEndian, &id.UUID)
+	return err
 }
 
 // PlacedWorker is a worker on one host. Its files are in workers/NAME.
@@ -85,7 +99,7 @@ func (w *writer) folders(workers Workers) error {
 		return err
 	}
 	for i, host := range hosts {
-		f := Folder{Name: w.folderOf(host), Host: host, ClusterID: w.ClusterID}
+		f := Folder{Name: w.folderOf(host), Host: host, ClusterID: ClusterID{w.ClusterID}}
 		if in(w.BehindNAT...)(host) {
 			f.listenHost = "0.0.0.0"
 		}

@@ -124,7 +124,7 @@ func (p Plan) place(workers Workers) (Workers, error) {
 // installing its folder stops them. A folder that an operator has deleted stays deleted.
 func (w *writer) retireFolders() error {
 	for _, former := range w.Former {
-		f := Folder{Name: w.MemberName(former.Number), Host: former.Host, ClusterID: w.ClusterID}
+		f := Folder{Name: w.MemberName(former.Number), Host: former.Host, ClusterID: ClusterID{w.ClusterID}}
 		if !exists(w.path(f.Name, folderFile)) {
 			continue
 		}

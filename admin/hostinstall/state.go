@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"uuid"
 
 	"github.com/BurntSushi/toml"
 
@@ -23,7 +22,7 @@ const stateFile = "/etc/ballast/installed.json"
 
 // state is what earlier runs have installed.
 type state struct {
-	ClusterID uuid.UUID             `json:"cluster_id"`
+	ClusterID clusterplan.ClusterID `json:"cluster_id"`
 	Name      string                `json:"name"`
 	Units     map[string]*unitState `json:"units"`
 }
