@@ -12,7 +12,7 @@ function check(charge) {
 
 const calls = {
   balance: ({ account }) => ballast.getAccount(account),
-  statement: ({ account }) => ballast.getStatement(account).firstPage(),
+  statement: ({ account }) => ballast.getStatement(account)[Symbol.asyncIterator]().next(),
   debit: ({ id, account, reference }) => ballast.debit(account, "0.07", { id, reference }),
   transfer: ({ id, account, other }) => ballast.transfer(account, other, "0.07", { id }),
   charge: ({ id, account, reference }) => ballast.charge(account, "0.07", { id, reference }).then(check),
