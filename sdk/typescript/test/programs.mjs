@@ -34,13 +34,25 @@ test("the command skips other copies of itself on PATH, and what is no program",
   assert.equal(stdout, "found a b\n");
 });
 
-test("the command also runs if it is given to Node, as Yarn does", async (t) => {
+// A busy machine can stop Node right after it has started the program. This script does so until the program has sent its signal.
+const lateSpawn = `
+  const childProcess = require("node:child_process");
+  const { spawn } = childProcess;
+  childProcess.spawn = (...args) => {
+    const child = spawn(...args);
+    while (!require("node:fs").existsSync("signalled"));
+    return child;
+  };`;
+
+test("the command also runs if it is given to Node, as Yarn does, and passes on even the earliest signal", async (t) => {
   const [wrappers, dir] = [await scratch(t), await scratch(t)];
-  await writeFile(join(wrappers, "ballast"), "#!/bin/sh\necho wrapper", { mode: 0o755 });
-  await writeFile(join(dir, "ballast"), `#!/bin/sh\ntrap 'echo "$1"; exit 3' TERM\nkill $PPID\nwhile :; do sleep 0.1; done`, { mode: 0o755 });
+  await writeFile(join(wrappers, "ballast"), "#!/bin/sh\necho wrapper | tee signalled", { mode: 0o755 });
+  const program = `#!/bin/sh\ntrap 'echo "$1"; exit 3' TERM\nkill $PPID\n: >signalled\nwhile kill -0 $PPID; do sleep 0.1; done`;
+  await writeFile(join(dir, "ballast"), program, { mode: 0o755 });
+  await writeFile(join(dir, "late-spawn.cjs"), lateSpawn);
   const env = { PATH: [wrappers, dir, process.env.PATH].join(delimiter), BERRY_BIN_FOLDER: wrappers };
-  const command = fileURLToPath(new URL("bin/ballast", library));
-  await assert.rejects(run(process.execPath, [command, "a b"], { cwd: dir, env, timeout: 20_000 }), { code: 3, stdout: "a b\n" });
+  const args = ["--require", "./late-spawn.cjs", fileURLToPath(new URL("bin/ballast", library)), "a b"];
+  await assert.rejects(run(process.execPath, args, { cwd: dir, env, timeout: 20_000 }), { code: 3, stdout: "a b\n" });
 });
 
 test("stop returns even if the cluster's output ends after its process", async (t) => {
