@@ -47,6 +47,8 @@ type limits struct {
 	delay time.Duration
 	// disk is how long a write to the disk may take.
 	disk time.Duration
+	// processorWait is how long the process may wait for a processor.
+	processorWait time.Duration
 }
 
 // fault returns why a member is above the limits, or "".
@@ -56,6 +58,8 @@ func (l limits) fault(r *record) unwell.Cause {
 		return unwell.Disk
 	case r.roundTrip-r.distance > l.delay:
 		return unwell.Answers
+	case time.Duration(r.report.GetProcessorWait()) > l.processorWait:
+		return unwell.Work
 	}
 	return ""
 }
@@ -105,5 +109,7 @@ func (j *judge) limitsWithoutDistance(id raft.ServerID, r *record) limits {
 		delay: j.grace() + slowFactor*max(delay, r.distance-distance),
 		// A successor would wait for the distant voter instead of this disk.
 		disk: j.grace() + max(slowFactor*delay, distance, r.distance),
+		// A starved voter may never answer at once, so its own distance can be a part of the fault.
+		processorWait: j.grace() + max(slowFactor*delay, distance),
 	}
 }

@@ -9,7 +9,7 @@
 //	monitor.go   it asks every voter for these times, at the address that callers use
 //	judge.go     it keeps a record of each voter
 //	check.go     it complains about a voter that stays much slower than a majority
-//	distance.go  or whose disk or link is slow, although a distant voter is slower
+//	distance.go  or whose disk, link or process is slow, although distance hides that
 //	stalls.go    or about one that stalls again and again, or cannot read its history
 //	excuses.go   unless another leader would not help
 //	verdict.go   a voter is unwell if a majority complains

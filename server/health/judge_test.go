@@ -16,6 +16,7 @@ const ms = time.Millisecond
 // condition is how a member looks to the others.
 type condition struct {
 	work, disk, roundTrip time.Duration
+	processorWait         time.Duration
 	busy, silent, older   bool
 	cannotRead, hinders   bool
 	unreached             []string
@@ -47,7 +48,8 @@ func (c *court) play(rounds int, now conditions) *Verdict {
 			for _, other := range c.judges {
 				is := now[other.self]
 				report := other.opinion()
-				report.Work, report.Disk = int64(is.work), int64(is.disk)
+				report.Work, report.Disk = int64(max(is.work, is.processorWait)), int64(is.disk)
+				report.ProcessorWait = int64(is.processorWait)
 				report.Busy, report.CannotRead, report.Unreached = is.busy, is.cannotRead, is.unreached
 				switch {
 				case other == j:

@@ -123,7 +123,7 @@ func (m *Monitor) Bars(id raft.ServerID) bool { return m.Verdict().Bars(id) }
 // CheckFitness implements raftv1.FitnessServiceServer.
 func (m *Monitor) CheckFitness(context.Context, *raftv1.CheckFitnessRequest) (*raftv1.CheckFitnessResponse, error) {
 	report := proto.CloneOf(m.report.Load())
-	report.Work = int64(m.workTime()) // the rounds may hang too
+	report.Work, report.ProcessorWait = int64(m.workTime()), m.late.Load() // the rounds may hang too
 	return report, nil
 }
 

@@ -188,7 +188,8 @@ func throttle(t *testing.T, pid int, runs, period time.Duration) {
 	})
 }
 
-// The leader runs for a tenth of the time, often enough for raft's heartbeats.
+// The leader runs for a tenth of the time, often enough for raft's heartbeats. On a fast machine,
+// that begins before the followers have measured its distance.
 func TestAStarvedLeaderGivesWay(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	starved := b.leader()

@@ -84,7 +84,9 @@ type CheckFitnessResponse struct {
 	// Names of the voters at whose member addresses it gets no answer.
 	Unreached []string `protobuf:"bytes,11,rep,name=unreached,proto3" json:"unreached,omitempty"`
 	// host:port where callers reach its HTTP port; empty: it serves no HTTP.
-	HttpAddress   string `protobuf:"bytes,12,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
+	HttpAddress string `protobuf:"bytes,12,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
+	// Its longest wait for a processor in the last round, in nanoseconds. work is at least as long.
+	ProcessorWait int64 `protobuf:"varint,13,opt,name=processor_wait,json=processorWait,proto3" json:"processor_wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -203,12 +205,19 @@ func (x *CheckFitnessResponse) GetHttpAddress() string {
 	return ""
 }
 
+func (x *CheckFitnessResponse) GetProcessorWait() int64 {
+	if x != nil {
+		return x.ProcessorWait
+	}
+	return 0
+}
+
 var File_raft_v1_fitness_proto protoreflect.FileDescriptor
 
 const file_raft_v1_fitness_proto_rawDesc = "" +
 	"\n" +
 	"\x15raft/v1/fitness.proto\x12\araft.v1\"\x15\n" +
-	"\x13CheckFitnessRequest\"\xaa\x03\n" +
+	"\x13CheckFitnessRequest\"\xd1\x03\n" +
 	"\x14CheckFitnessResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04work\x18\x02 \x01(\x03R\x04work\x12\x12\n" +
@@ -225,7 +234,8 @@ const file_raft_v1_fitness_proto_rawDesc = "" +
 	"\x05offer\x18\n" +
 	" \x01(\tR\x05offer\x12\x1c\n" +
 	"\tunreached\x18\v \x03(\tR\tunreached\x12!\n" +
-	"\fhttp_address\x18\f \x01(\tR\vhttpAddress\x1a=\n" +
+	"\fhttp_address\x18\f \x01(\tR\vhttpAddress\x12%\n" +
+	"\x0eprocessor_wait\x18\r \x01(\x03R\rprocessorWait\x1a=\n" +
 	"\x0fComplaintsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012]\n" +
