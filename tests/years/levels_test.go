@@ -86,9 +86,9 @@ func checkLevels(t *testing.T, measured []figures) {
 }
 
 func (s *shop) measure() figures {
-	const roomForIDs, pauseBytes = 158, 512 + 552 // a policy, and its memory
-	// The manual counts these records apart, and a customer gets at most one.
-	pauses := float64(s.deeds[pauseWithoutPolicy]*pauseBytes) / mebibyte
+	const roomForIDs = 158
+	// The manual counts pauses apart, and a customer gets at most one.
+	pauses := float64(s.deeds[pauseWithoutPolicy]) * s.sizeInManual(`first chargeback\s+also takes ([\d,]+) bytes`)
 	for _, name := range []string{"heap", "goroutine"} {
 		profile := s.page("/debug/pprof/" + name + "?gc=1")
 		must(s.t, os.WriteFile(filepath.Join(s.t.ArtifactDir(), s.today()+"."+name), []byte(profile), 0o600))
@@ -157,34 +157,36 @@ func mebibytesIn(path ...string) (sum float64) {
 	return sum
 }
 
+// sizeInManual returns the bytes that a pattern finds on the page about sizing, in MiB.
+func (s *shop) sizeInManual(pattern string) float64 {
+	manual, err := os.ReadFile("../../docs/operating/sizing.md")
+	must(s.t, err)
+	match := regexp.MustCompile(pattern).FindSubmatch(manual)
+	if match == nil {
+		s.t.Fatalf("the manual has no figure that matches %s", pattern)
+	}
+	bytes, err := strconv.ParseFloat(strings.ReplaceAll(string(match[1]), ",", ""), 64)
+	must(s.t, err)
+	return bytes / mebibyte
+}
+
 // checkSizing sizes a member for the shop's customers, as the manual says. The table leaves out
 // the holds that have just ended. The first month's state stands in for those.
 func (s *shop) checkSizing(f, first figures) {
-	manual, err := os.ReadFile("../../docs/operating/sizing.md")
-	must(s.t, err)
-	size := func(pattern string) float64 {
-		match := regexp.MustCompile(pattern).FindSubmatch(manual)
-		if match == nil {
-			s.t.Fatalf("the manual has no figure that matches %s", pattern)
-		}
-		bytes, err := strconv.ParseFloat(strings.ReplaceAll(string(match[1]), ",", ""), 64)
-		must(s.t, err)
-		return bytes / mebibyte
-	}
 	accounts := map[tariff]int{plain: s.deeds["key"] + len(s.erased)}
 	for _, c := range s.open {
 		accounts[c.tariff]++
 	}
 	var state float64
 	for row, count := range accounts {
-		state += float64(count) * size(string(row)+` \| ([\d,]+)`)
+		state += float64(count) * s.sizeInManual(string(row)+` \| ([\d,]+)`)
 	}
 	status, err := s.veteran().Status(s.ctx())
 	must(s.t, err)
 	sinks, err := s.client.Sinks(s.ctx(), "")
 	must(s.t, err)
 	const newestSegment = 64 // it is not compressed yet
-	entry := size(`its capture take (\d+) each`) + size(`or (\d+) if a subaccount pays with codes`)
+	entry := s.sizeInManual(`its capture take (\d+) each`) + s.sizeInManual(`or (\d+) if a subaccount pays with codes`)
 	history := float64(sinks.GetNewestSequence()-status.GetOldestSequence())*entry + newestSegment
 	for name, most := range (figures{
 		"state MiB": state + first["state MiB"], "resident MiB": 1.6*state + 1024,
