@@ -74,7 +74,7 @@ func (j *judge) noteDelays() {
 	note := func(id raft.ServerID, r *record) {
 		work := time.Duration(r.report.GetWork())
 		if id == j.reign.leader {
-			work -= slowFactor * farthest
+			work = max(work-slowFactor*farthest, time.Duration(r.report.GetProcessorWait()))
 		}
 		r.delays[j.round%patience] = r.roundTrip - r.distance + max(work, time.Duration(r.report.GetDisk()))
 	}

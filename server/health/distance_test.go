@@ -179,3 +179,11 @@ func TestADistantFollowerOnALossyLinkIsDoubtful(t *testing.T) {
 		}
 	}
 }
+
+func TestAStarvedLeadersWaitIsNotExplainedByDistance(t *testing.T) {
+	starved := condition{roundTrip: 35 * ms, processorWait: 250 * ms}
+	now := conditions{"a": starved, "b": starved, "c": {roundTrip: 35 * ms}}
+	if v := newCourt(now).play(patience, now); len(v.Unwell) > 0 {
+		t.Errorf("two of three voters are starved alike, and unwell are %v", v.Unwell)
+	}
+}

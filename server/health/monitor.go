@@ -163,7 +163,8 @@ func (m *Monitor) round(ctx context.Context, member Member) {
 		member.DiskTimed(disk)
 	}
 	o.own.report = &raftv1.CheckFitnessResponse{
-		Work: int64(m.workTime()), Disk: int64(disk), CannotRead: cannotRead(member.DiskReads.Read()), Unreached: member.Unreached(),
+		Work: int64(m.workTime()), ProcessorWait: m.late.Load(), Disk: int64(disk),
+		CannotRead: cannotRead(member.DiskReads.Read()), Unreached: member.Unreached(),
 	}
 	o.standing = *m.standing.Load()
 	m.judge.observe(o)
