@@ -60,9 +60,10 @@ export function printProgram(): void {
 
 /** Runs the program, and ends with its exit code. */
 export function runProgram(args: string[]): void {
+  const program = requireProgram();
   // The handlers come first. Otherwise an early signal would end Node, and leave the program running.
   process.on("SIGINT", () => {}); // a terminal sends it to the program too, and a second one would cut the program's shutdown short
   for (const signal of ["SIGTERM", "SIGHUP"] as const) process.on(signal, () => child.kill(signal));
-  const child = spawn(requireProgram(), args, { stdio: "inherit" });
+  const child = spawn(program, args, { stdio: "inherit" });
   child.on("exit", (code, signal) => process.exit(signal ? 128 + system.signals[signal] : code));
 }
