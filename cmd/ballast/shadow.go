@@ -236,6 +236,10 @@ func shadowSummary(r *shadow.Report) string {
 	if r.GapCount > len(r.Gaps) {
 		text += fmt.Sprintf(" The queue had %d gaps, and the newest %d are listed.", r.GapCount, len(r.Gaps))
 	}
+	if r.Retries > 0 {
+		text += fmt.Sprintf(" %s accepted after a refusal of the same id. In Ballast, such a retry needs retry_refused.",
+			render.Count(r.Retries, "change was", "changes were"))
+	}
 	if r.Unordered > 0 {
 		text += fmt.Sprintf(" %s left out, because the order of the account's changes was uncertain.",
 			render.Count(r.Unordered, "refusal was", "refusals were"))

@@ -3,7 +3,6 @@ package shadow
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
@@ -32,6 +31,7 @@ type account struct {
 // step is a record to send or, without one, a balance to copy.
 type step struct {
 	record  *record
+	retry   retry
 	balance int64
 	place   string // unique in the batch
 }
@@ -48,8 +48,8 @@ type comparison struct {
 	*shadow
 	lanes []*lane
 
-	compared, unordered, copied uint64
-	differences                 []Difference
+	compared, retries, unordered, copied uint64
+	differences                          []Difference
 	// agree says for each account whether it agrees after the batch, or cannot be compared.
 	agree map[string]bool
 }
@@ -86,8 +86,10 @@ func (s *shadow) compare(ctx context.Context, w *work) (*comparison, error) {
 // copies of the source's balances before and after it, so no difference causes the next.
 func (c *comparison) plan(w *work) {
 	lanes, expected := map[string]*lane{}, map[string]int64{}
+	c.refusals.beginBatch()
 	for i := range w.Records {
 		r := &w.Records[i]
+		retry := c.refusals.note(r)
 		l := lanes[r.Account]
 		if l == nil {
 			l = &lane{account: w.Accounts[r.Account], name: r.Account}
@@ -108,7 +110,7 @@ func (c *comparison) plan(w *work) {
 		}
 		l.steps = append(l.steps, step{balance: r.Before, place: fmt.Sprint(i, "/before")})
 		if r.Operation != check {
-			l.steps = append(l.steps, step{record: r, place: fmt.Sprint(i)}, step{balance: r.After, place: fmt.Sprint(i, "/after")})
+			l.steps = append(l.steps, step{record: r, retry: retry, place: fmt.Sprint(i)}, step{balance: r.After, place: fmt.Sprint(i, "/after")})
 		}
 		l.Stale, expected[l.name], c.agree[l.name] = false, r.After, true
 	}
@@ -180,7 +182,7 @@ func (c *comparison) nextRun(l *lane) (run []attempt) {
 			open := client.NewCreateAccount(l.name, c.state.Ledger, client.Limits{}, client.ID(c.ownID(s.place+"/open")), asCopy)
 			run, version = append(run, attempt{lane: l, op: open, left: l.steps[i:], applies: true}), 1
 		}
-		a := attempt{lane: l, step: s, left: l.steps[i+1:], applies: r == nil || r.Amount > 0 && r.After != r.Before}
+		a := attempt{lane: l, step: s, left: l.steps[i+1:], applies: r == nil || r.Amount > 0 && !r.isRefused()}
 		if a.applies && refused || len(run) >= maxRun {
 			break
 		}
@@ -209,9 +211,11 @@ func (c *comparison) judgeRun(ctx context.Context, run []attempt, results []*bal
 		}
 		moved := movement(a.op, result)
 		applied := opinfo.Applied(result) && result.GetSequence() > 0
-		switch r := a.step.record; {
-		case r != nil:
-			c.judge(r, moved, result)
+		switch {
+		case a.step.record != nil:
+			if err := c.judge(ctx, a.step, moved, result); err != nil {
+				return err
+			}
 		case !applied:
 			c.leaveOut(l, "Ballast refuses to copy the balance: "+opinfo.CodeName(result.GetCode()))
 			l.steps = nil
@@ -229,25 +233,45 @@ func (c *comparison) judgeRun(ctx context.Context, run []attempt, results []*bal
 }
 
 // judge compares what a record has moved in the source and in Ballast.
-func (c *comparison) judge(r *record, moved int64, result *ballastv1.Result) {
+func (c *comparison) judge(ctx context.Context, s step, moved int64, result *ballastv1.Result) error {
 	c.compared++
-	conflict := result.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT
-	sameID := func(d Difference) bool { return d.ID == r.ID && d.Account == r.Account }
-	if moved == r.After-r.Before ||
-		conflict && (slices.ContainsFunc(c.differences, sameID) || slices.ContainsFunc(c.state.Report.Differences, sameID)) {
-		return
+	r := s.record
+	agrees := moved == r.After-r.Before
+	switch {
+	case r.isRefused() && !agrees && s.retry == noRetry:
+		// The operation had an id of the shadow's own. With a used id, it would have moved nothing.
+		if used, err := c.wasUsedBefore(ctx, r, result.GetSequence()); used || err != nil {
+			return err
+		}
+		c.decidedOtherwise(r, moved, describe(result, c.signed(moved)))
+	case r.isRefused(): // the id's first refusal is final, or has been reported
+	case !agrees:
+		c.decidedOtherwise(r, moved, describe(result, c.signed(moved)))
+	case s.retry == changedRetry:
+		c.decidedOtherwise(r, 0, "refuses it, because this id came before with another account or amount")
+	case s.retry == exactRetry:
+		c.retries++
 	}
-	ours := "moves " + c.signed(moved)
+	return nil
+}
+
+// describe says what Ballast has done, in words that follow "Ballast".
+func describe(result *ballastv1.Result, moved string) string {
+	conflict := result.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT
 	switch {
 	case conflict && result.GetSequence() == 0:
-		ours = "has refused this id before"
+		return "has refused this id before"
 	case conflict:
-		ours = "has used this id before, and moves nothing"
+		return "has used this id before, and moves nothing"
 	case !opinfo.Applied(result):
-		ours = "refuses it: " + opinfo.CodeName(result.GetCode())
+		return "refuses it: " + opinfo.CodeName(result.GetCode())
 	}
+	return "moves " + moved
+}
+
+func (c *comparison) decidedOtherwise(r *record, moved int64, ours string) {
 	theirs := "moved " + c.signed(r.After-r.Before)
-	if r.After == r.Before {
+	if r.isRefused() {
 		theirs = "refused it"
 	}
 	c.differences = append(c.differences, Difference{

@@ -102,18 +102,33 @@ func (s *shadow) ownID(place string) string {
 	return fmt.Sprintf("%s/%d/%s", s.state.Ledger, s.state.Batches, place)
 }
 
-// operation returns the operation of a record. Its id has a prefix, so it uses up no real id. The
-// prefix changes at a gap, because a source that has lost a change rightly takes its id again.
+// idOf returns the id with which a record takes effect. It has a prefix, so it uses up no real id.
+// The prefix changes at a gap, because a source that has lost a change rightly takes its id again.
+func (s *shadow) idOf(r *record) string {
+	id := fmt.Sprintf("shadow-%d:%s", s.state.Generation, r.ID)
+	if len(id) > maxID {
+		return fmt.Sprintf("shadow-%x", sha256.Sum256([]byte(id)))
+	}
+	return id
+}
+
+// wasUsedBefore reports whether a record's id took effect before an entry.
+func (s *shadow) wasUsedBefore(ctx context.Context, r *record, sequence uint64) (bool, error) {
+	if r.ID == "" {
+		return false, nil
+	}
+	known, err := s.client.Operation(ctx, s.idOf(r))
+	return opinfo.Applied(known.GetResult()) && known.GetResult().GetSequence() < sequence, err
+}
+
+// operation returns the operation of a record.
 //
 // The reference makes a second record with the same id a conflict, which a repeated batch is not.
 // A record that has moved nothing leaves its id free, because a caller may try that id again.
 func (s *shadow) operation(r *record, place string) *ballastv1.Operation {
-	id := fmt.Sprintf("shadow-%d:%s", s.state.Generation, r.ID)
-	switch {
-	case r.ID == "", r.Amount == 0, r.After == r.Before:
+	id := s.idOf(r)
+	if r.ID == "" || r.Amount == 0 || r.isRefused() {
 		id = s.ownID(place)
-	case len(id) > maxID:
-		id = fmt.Sprintf("shadow-%x", sha256.Sum256([]byte(id)))
 	}
 	options := []client.OpOption{client.ID(id), client.WithReference(s.ownID(place))}
 	switch {

@@ -18,6 +18,8 @@ type Report struct {
 	Since  time.Time `json:"since"`
 	// Compared counts the changes that Ballast has decided too, refusals included.
 	Compared uint64 `json:"compared"`
+	// Retries counts the changes that the source has accepted after it had refused the same request.
+	Retries uint64 `json:"retries"`
 	// Unordered counts the refusals in PostgreSQL that were left out, because their place among the
 	// account's changes is unknown.
 	Unordered uint64 `json:"unordered"`
@@ -82,6 +84,7 @@ func (r *Report) Total() (n uint64) {
 
 func (r *Report) add(c *comparison) {
 	r.Compared += c.compared
+	r.Retries += c.retries
 	r.Unordered += c.unordered
 	if len(r.Gaps) > 0 {
 		r.Gaps[len(r.Gaps)-1].Copied += c.copied

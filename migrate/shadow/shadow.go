@@ -56,7 +56,8 @@ type shadow struct {
 	client *client.Client
 	state  *state
 
-	sweep *sweep // nil if none runs
+	sweep    *sweep // nil if none runs
+	refusals refusals
 	// copied has the accounts that agree again while state.Copying is set.
 	copied map[string]bool
 	// requests has the callers of Ask that wait for the next sweep.
@@ -283,6 +284,7 @@ func (s *shadow) finish(ctx context.Context) error {
 		return err
 	}
 	state.Report.add(c)
+	s.refusals.endBatch()
 	for account, agrees := range c.agree {
 		delete(state.LeftOut, account)
 		switch {

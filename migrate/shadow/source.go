@@ -76,6 +76,9 @@ type record struct {
 	Problem string `json:",omitempty"`
 }
 
+// isRefused reports whether the source has moved nothing.
+func (r *record) isRefused() bool { return r.After == r.Before }
+
 // Numbers say how a source writes amounts. The shadow keeps the source's unit.
 type Numbers struct {
 	// Scale is the number of decimals. Round rounds a number that has more.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -247,6 +248,56 @@ func TestEachCauseInRedis(t *testing.T) {
 	says(t, s, in("topup list"), 0, "There are none")
 	says(t, s, in("operation get shadow-0:fine"), 0, "-100")
 	says(t, s, in("credit ann 1 --id fine"), 0, "applied")
+}
+
+func TestIDsThatComeAgain(t *testing.T) {
+	t.Parallel()
+	type change struct {
+		op            string
+		amount, moved int
+		id            string
+	}
+	const tooMuch = 1_000_000
+	refused := func(amount int) change { return change{"debit", amount, 0, "order"} }
+	taken := func(amount int) change { return change{"debit", amount, -amount, "order"} }
+	recharge := change{"credit", tooMuch, tooMuch, ""}
+	for name, test := range map[string]struct {
+		changes     []change
+		differences int
+		text        string
+	}{
+		"a retry after a recharge":         {[]change{refused(tooMuch), recharge, taken(tooMuch)}, 0, "1 change was accepted after a refusal"},
+		"a retry that is refused for good": {[]change{refused(tooMuch), recharge, refused(tooMuch)}, 0, ""},
+		"a retry with a smaller amount":    {[]change{refused(tooMuch), taken(80)}, 1, "came before with another account or amount"},
+		"a used id with another amount":    {[]change{taken(10), refused(30)}, 0, ""},
+		"a blocked caller keeps trying":    {[]change{refused(20), refused(20), refused(20)}, 1, "Redis refused it; Ballast moves -20"},
+		"a double charge after a block":    {[]change{refused(20), taken(20), taken(20)}, 2, "has used this id before"},
+		"a double charge after a debt":     {[]change{taken(tooMuch), recharge, recharge, taken(tooMuch)}, 2, "has refused this id before"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			shop := newShop(t)
+			s := shadowtest.Start(t, programs(t), shop.flags()...)
+			code := 5 * min(test.differences, 1)
+			for _, oneBatch := range []bool{false, true} {
+				account := fmt.Sprint("in-one-batch-", oneBatch)
+				shop.moves(account, 100, "credit", 100, "")
+				if oneBatch {
+					s.Stop()
+				}
+				for _, c := range test.changes {
+					shop.moves(account, c.moved, c.op, c.amount, strings.Replace(c.id, "order", account, 1))
+					if !oneBatch {
+						s.Report()
+					}
+				}
+				if !oneBatch {
+					says(t, s, report, code, test.text)
+				}
+			}
+			s.Restart()
+			finds(t, s, slices.Repeat([]string{"decided otherwise: in-one-batch-false", "decided otherwise: in-one-batch-true"}, test.differences)...)
+		})
+	}
 }
 
 func TestLostTailIsAGapAndNoDifference(t *testing.T) {

@@ -1,0 +1,60 @@
+package shadow
+
+import (
+	"hash/maphash"
+	"maps"
+)
+
+// keptRefusals is how many of the newest refused ids are remembered, at least.
+const keptRefusals = 100_000
+
+// retry says how a record relates to an earlier one with its id, which the source has refused.
+type retry int
+
+const (
+	noRetry retry = iota
+	// exactRetry has the same operation, account and amount. Ballast takes it with retry_refused.
+	exactRetry
+	// changedRetry is a conflict for Ballast.
+	changedRetry
+)
+
+// refusals remembers the ids that the source has refused. The cluster cannot do that, because no
+// two operations of the shadow have the same content. Each map has the hash of an id, and that of
+// the id's first request.
+type refusals struct {
+	older, newer map[uint64]uint64
+	// ofBatch has the refusals of the current batch, which may have to be compared again.
+	ofBatch map[uint64]uint64
+}
+
+var refusalSeed = maphash.MakeSeed()
+
+func (f *refusals) beginBatch() { f.ofBatch = map[uint64]uint64{} }
+
+func (f *refusals) endBatch() {
+	if f.newer == nil || len(f.newer) >= keptRefusals {
+		f.older, f.newer = f.newer, map[uint64]uint64{}
+	}
+	maps.Copy(f.newer, f.ofBatch)
+}
+
+// note takes the records in the order of the queue.
+func (f *refusals) note(r *record) retry {
+	if r.ID == "" || r.Amount == 0 {
+		return noRetry
+	}
+	id := maphash.String(refusalSeed, r.ID)
+	request := maphash.Comparable(refusalSeed, record{Operation: r.Operation, Account: r.Account, Amount: r.Amount})
+	for _, known := range []map[uint64]uint64{f.older, f.newer, f.ofBatch} {
+		if first, found := known[id]; found && first == request {
+			return exactRetry
+		} else if found {
+			return changedRetry
+		}
+	}
+	if r.isRefused() {
+		f.ofBatch[id] = request
+	}
+	return noRetry
+}
