@@ -132,6 +132,37 @@ func TestMarkersGoWhereTheirScriptHasOthers(t *testing.T) {
 	}
 }
 
+// Two scripts get their whole keys, and only the lifetime of a marker shows which one has left it.
+func TestAMarkerGetsTheLifetimeOfItsPatternsScript(t *testing.T) {
+	server := redistest.Start(t)
+	conn, err := redis.DialContext(t.Context(), "tcp", server.Address)
+	must(t, err)
+	defer conn.Close()
+	const payment, debit = "SET paid:1 1", "SET sms:1 1 EX 600"
+	for name, test := range map[string]struct {
+		markers []string
+		want    time.Duration
+	}{
+		"each script has its pattern":     {[]string{payment, debit}, 10 * time.Minute},
+		"both scripts share a pattern":    {[]string{payment, debit, "SET sms:2 1"}, 0},
+		"the payments' place is unknown":  {[]string{debit}, 0},
+		"the pattern's script is unknown": {[]string{payment}, 0},
+		"neither script fits a marker":    {[]string{payment, "SET sms:1 1 EX 9000"}, 0},
+	} {
+		rules, _ := rulesFor(t, "'SET', KEYS[2], 1, 'NX' | 'SET', KEYS[2], 1, 'NX', 'EX', 600", "KEYS[2]", "paid:* sms:*")
+		server.Do(t, append([]string{"FLUSHALL"}, test.markers...)...)
+		carrier := &Carrier{Rules: rules, Ledger: "usd", Now: time.Now, OnlyReads: true}
+		must(t, carrier.BringAll(t.Context(), conn, nil))
+		got := slices.Concat(rules.Markers("paid:new"), rules.Markers("sms:new"))
+		if len(got) != 2 || got[0].Lifetime != 0 || got[1].Lifetime != test.want {
+			t.Errorf("%s: writes %v, want the second for %v", name, got, test.want)
+		}
+		if sources := fmt.Sprint(rules.Sources()); test.want != 0 && (strings.Count(sources, " 1 id ") != 4 || strings.Contains(sources, "2 ids")) {
+			t.Errorf("%s: the sources are %s", name, sources)
+		}
+	}
+}
+
 // A script that gets the keys of its holds could have any key in the patterns, also a claim. One
 // that builds them has only its own.
 func TestLossesBesideHolds(t *testing.T) {

@@ -64,9 +64,10 @@ type rule struct {
 	isHold bool
 
 	// fitted means that a marker in Redis has fitted the rule. found counts the markers that belong
-	// to the rule rather than to another one.
-	fitted bool
-	found  int
+	// to the rule rather than to another one. likely leaves out those whose lifetime points to
+	// another script.
+	fitted        bool
+	found, likely int
 }
 
 // getsKey reports whether the rule's script gets its whole key from the program.
@@ -307,7 +308,9 @@ func (m Marker) isAt(other Marker) bool {
 // Markers returns what to write, so that the scripts take a call with this id for a repeat. If an
 // id can be divided into a key and a field in several ways, there is a marker for each.
 func (r *Rules) Markers(id string) (markers []Marker) {
-	for _, rule := range r.rules {
+	// Of several rules with the same marker, the first gives its value and its lifetime.
+	unlikely := func(rule *rule) bool { return rule.script == "" || r.writesElsewhere(rule) }
+	for _, rule := range slices.Concat(r.where(func(rule *rule) bool { return !unlikely(rule) }), r.where(unlikely)) {
 		for _, m := range r.markersBy(rule, id) {
 			if !rule.isHold && !(rule.byValue() && isUUID(id) && !r.hasUUIDs) && !slices.ContainsFunc(markers, m.isAt) {
 				markers = append(markers, m)

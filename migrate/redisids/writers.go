@@ -29,14 +29,27 @@ func (r *rule) leaves(value string, left time.Duration, isNew bool) bool {
 	return left != 0 && left <= r.Lifetime+expirySlack && (!isNew || left >= r.Lifetime-lifetimeSlack)
 }
 
-// isClaim reports whether none of a key's owners is a script that could have left the key.
-func (c *Carrier) isClaim(owners []*rule, value string, state *keyState) bool {
+// writersOf returns those of a key's owners whose script could have left the key.
+func (c *Carrier) writersOf(owners []*rule, value string, state *keyState, isNew bool) []*rule {
 	var left time.Duration
 	if state.expires != 0 {
 		left = time.Unix(0, state.expires).Sub(c.Now())
 	}
+	return slices.DeleteFunc(slices.Clone(owners), func(owner *rule) bool { return !owner.leaves(value, left, isNew) })
+}
+
+// isClaim reports whether none of a key's owners is a script that could have left the key.
+func (c *Carrier) isClaim(owners []*rule, value string, state *keyState) bool {
 	isNew := c.recorded == nil // Follow has read the old keys
-	return !slices.ContainsFunc(owners, func(owner *rule) bool { return owner.leaves(value, left, isNew) })
+	return len(c.writersOf(owners, value, state, isNew)) == 0
+}
+
+// writesElsewhere reports whether the markers of a rule's pattern are those of other scripts, while
+// the rule's script has its markers in other patterns.
+func (r *Rules) writesElsewhere(of *rule) bool {
+	return of.likely == 0 &&
+		slices.ContainsFunc(r.rules, func(other *rule) bool { return other.likely > 0 && other.script == of.script }) &&
+		slices.ContainsFunc(r.rules, func(other *rule) bool { return other.likely > 0 && other.pattern.text == of.pattern.text })
 }
 
 // isScripted reports whether a script has written the markers of a key. If the script gets its key
