@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -194,9 +195,9 @@ func (m *mover) checkWayBack(ctx context.Context, l *checklist) (err error) {
 func (m *mover) checkClients(ctx context.Context, l *checklist) error {
 	m.checkMembers(ctx, l)
 	if len(m.debtors) > 0 {
-		l.add(Warning, "%s below 0 in Redis, but Ballast refuses a plain DECRBY that goes below 0. Charge finished work with "+
-			"BALLAST.CHARGE. DECRBY KEY?overrun&id=ID needs a debt limit: ballast ledger set %s --debt-limit AMOUNT",
-			render.Count(len(m.debtors), "balance is", "balances are"), m.Ledger)
+		l.add(Warning, "%s below 0 in Redis, such as that of %q. Ballast refuses a plain DECRBY that goes below 0. "+
+			"Charge finished work with BALLAST.CHARGE. DECRBY KEY?overrun&id=ID needs a debt limit: ballast ledger set %s --debt-limit AMOUNT",
+			render.Count(len(m.debtors), "balance is", "balances are"), slices.Min(slices.Collect(maps.Keys(m.debtors))), m.Ledger)
 	}
 	if database := m.Book.Server.Database(); database != 0 {
 		l.add(Warning, "programs use database %d, but Ballast has only database 0 and refuses SELECT %d. Remove the number from their URLs",

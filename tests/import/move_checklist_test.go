@@ -102,7 +102,7 @@ func TestMoveSaysHowToChargeBelowZero(t *testing.T) {
 	m.follow()
 	m.says("redis move switch --dry-run", 0, "allows changes without an id", "Nothing is in the way")
 	m.answers("DECRBY b:bob 250", "-150")
-	out := m.says("redis move switch --dry-run", 0, "clients warning 1 balance is below 0", "refuses a plain DECRBY")
+	out := m.says("redis move switch --dry-run", 0, "clients warning 1 balance is below 0", `"bob"`, "refuses a plain DECRBY")
 	_, advice, _ := strings.Cut(out, "ballast ledger set")
 	advice, _, _ = strings.Cut(advice, "AMOUNT")
 	m.says("ledger set"+advice+"5.00", 0)
