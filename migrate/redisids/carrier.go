@@ -199,16 +199,13 @@ func (c *Carrier) readKey(ctx context.Context, conn redis.Conn, key, value strin
 			c.claimed[now.owner.pattern.text] = true
 		}
 	}
-	writers := c.writersOf(owners, value, now, false)
 	take := func(member string, isNew bool) (seen int64) {
 		for _, rule := range rules {
 			ids := rule.ids(key, member)
 			rule.fitted = rule.fitted || len(ids) > 0
+			rule.outlived = rule.outlived || rule.isOutlivedBy(c.timeToLive(now))
 			if isNew && len(ids) > 0 && slices.Contains(owners, rule) {
 				rule.found++
-				if len(writers) == 0 || slices.Contains(writers, rule) {
-					rule.likely++
-				}
 			}
 			seen = max(seen, c.add(ids, now))
 		}

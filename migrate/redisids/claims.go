@@ -55,7 +55,7 @@ func (c *Carrier) Follow(recorded map[string]Record, bringAll func() error) erro
 	c.recorded = recorded
 	defer func() { c.recorded = nil }()
 	for _, rule := range c.rules {
-		rule.found, rule.likely = 0, 0
+		rule.found = 0
 	}
 	for id := range recorded {
 		c.remember(id)

@@ -62,12 +62,15 @@ type rule struct {
 	script  string // the beginning of its hash; empty if there is no script
 	// isHold means that the marker is a reservation, which other scripts read and delete.
 	isHold bool
+	// debits means that a script has the rule, and can make a plain debit.
+	debits bool
 
 	// fitted means that a marker in Redis has fitted the rule. found counts the markers that belong
-	// to the rule rather than to another one. likely leaves out those whose lifetime points to
-	// another script.
-	fitted        bool
-	found, likely int
+	// to the rule rather than to another one.
+	fitted bool
+	found  int
+	// outlived means that such a marker has lasted longer than the rule's script would let it.
+	outlived bool
 }
 
 // getsKey reports whether the rule's script gets its whole key from the program.
@@ -146,6 +149,7 @@ func (r *Rules) add(ctx context.Context, hash, source string, script scripts.Scr
 		return err
 	}
 	added := rule{Marker: marker, id: script.ID, script: fmt.Sprintf("%.8s", hash), isHold: script.Do == scripts.Hold}
+	added.debits = script.Do == scripts.Debit || script.Signed
 	patterns := slices.DeleteFunc(slices.Clone(r.patterns), func(p pattern) bool { return !mayOverlap(p.keys, marker.Key) })
 	switch {
 	case len(patterns) > 0:
@@ -308,13 +312,24 @@ func (m Marker) isAt(other Marker) bool {
 // Markers returns what to write, so that the scripts take a call with this id for a repeat. If an
 // id can be divided into a key and a field in several ways, there is a marker for each.
 func (r *Rules) Markers(id string) (markers []Marker) {
-	// Of several rules with the same marker, the first gives its value and its lifetime.
-	unlikely := func(rule *rule) bool { return rule.script == "" || r.writesElsewhere(rule) }
-	for _, rule := range slices.Concat(r.where(func(rule *rule) bool { return !unlikely(rule) }), r.where(unlikely)) {
+	for _, rule := range r.rules {
 		for _, m := range r.markersBy(rule, id) {
 			if !rule.isHold && !(rule.byValue() && isUUID(id) && !r.hasUUIDs) && !slices.ContainsFunc(markers, m.isAt) {
 				markers = append(markers, m)
 			}
+		}
+	}
+	return markers
+}
+
+// MarkersOfDebit is Markers for the id of a plain debit. Debits are many, so their keys expire as a
+// script for debits lets them, even if a script for payments could have the same key.
+func (r *Rules) MarkersOfDebit(id string) []Marker {
+	markers := r.Markers(id)
+	for i, m := range markers {
+		first := slices.IndexFunc(r.rules, func(rule *rule) bool { return rule.debits && slices.ContainsFunc(r.markersBy(rule, id), m.isAt) })
+		if m.Type == String && first >= 0 && !r.rules[first].outlived {
+			markers[i].Value, markers[i].Lifetime = cmp.Or(r.rules[first].Value, "0"), r.rules[first].Lifetime
 		}
 	}
 	return markers

@@ -31,7 +31,7 @@ var storage = map[string]string{String: "string keys", Set: "set members", Hash:
 func (r *Rules) Sources() (sources []Source) {
 	found := map[string]int{}
 	for _, rule := range r.rules {
-		found[rule.script] += rule.likely
+		found[rule.script] += rule.found
 	}
 	for _, rule := range r.rules {
 		if n, first := found[rule.script]; first && rule.script != "" {
@@ -42,12 +42,12 @@ func (r *Rules) Sources() (sources []Source) {
 	}
 	for _, p := range r.patterns {
 		var parts []string
-		for _, rule := range r.where(func(rule *rule) bool { return rule.pattern.text == p.text && rule.likely > 0 }) {
+		for _, rule := range r.where(func(rule *rule) bool { return rule.pattern.text == p.text && rule.found > 0 }) {
 			writer := "like those of script " + rule.script
 			if rule.script == "" {
 				writer = "from a program without a script"
 			}
-			parts = append(parts, fmt.Sprintf("%s as %s, %s", countIDs(rule.likely), storage[rule.Type], writer))
+			parts = append(parts, fmt.Sprintf("%s as %s, %s", countIDs(rule.found), storage[rule.Type], writer))
 		}
 		if len(parts) == 0 {
 			sources = append(sources, Source{fmt.Sprintf("the pattern '%s' has no id", p.text), true})

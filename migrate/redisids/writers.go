@@ -26,30 +26,27 @@ func (r *rule) leaves(value string, left time.Duration, isNew bool) bool {
 	case r.Lifetime == 0: // it depends on the call
 		return true
 	}
-	return left != 0 && left <= r.Lifetime+expirySlack && (!isNew || left >= r.Lifetime-lifetimeSlack)
+	return !r.isOutlivedBy(left) && (!isNew || left >= r.Lifetime-lifetimeSlack)
 }
 
-// writersOf returns those of a key's owners whose script could have left the key.
-func (c *Carrier) writersOf(owners []*rule, value string, state *keyState, isNew bool) []*rule {
-	var left time.Duration
-	if state.expires != 0 {
-		left = time.Unix(0, state.expires).Sub(c.Now())
+// isOutlivedBy reports whether a key has a longer time to live than the rule's script gives.
+func (r *rule) isOutlivedBy(left time.Duration) bool {
+	return r.Lifetime > 0 && (left == 0 || left > r.Lifetime+expirySlack)
+}
+
+// timeToLive returns 0 if the key does not expire.
+func (c *Carrier) timeToLive(state *keyState) time.Duration {
+	if state.expires == 0 {
+		return 0
 	}
-	return slices.DeleteFunc(slices.Clone(owners), func(owner *rule) bool { return !owner.leaves(value, left, isNew) })
+	return time.Unix(0, state.expires).Sub(c.Now())
 }
 
 // isClaim reports whether none of a key's owners is a script that could have left the key.
 func (c *Carrier) isClaim(owners []*rule, value string, state *keyState) bool {
+	left := c.timeToLive(state)
 	isNew := c.recorded == nil // Follow has read the old keys
-	return len(c.writersOf(owners, value, state, isNew)) == 0
-}
-
-// writesElsewhere reports whether the markers of a rule's pattern are those of other scripts, while
-// the rule's script has its markers in other patterns.
-func (r *Rules) writesElsewhere(of *rule) bool {
-	return of.likely == 0 &&
-		slices.ContainsFunc(r.rules, func(other *rule) bool { return other.likely > 0 && other.script == of.script }) &&
-		slices.ContainsFunc(r.rules, func(other *rule) bool { return other.likely > 0 && other.pattern.text == of.pattern.text })
+	return !slices.ContainsFunc(owners, func(owner *rule) bool { return owner.leaves(value, left, isNew) })
 }
 
 // isScripted reports whether a script has written the markers of a key. If the script gets its key

@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/limits"
@@ -214,8 +213,7 @@ func (m *mover) mirror(ctx context.Context, entries []*ballastv1.Entry, next mov
 func (m *mover) markersOf(s *script, entries []*ballastv1.Entry) (markers []idMarker) {
 	for _, e := range entries {
 		if reconcile.Moved(e) != 0 && !isCopy(e) && !isAutomatic(e) {
-			id := strings.TrimPrefix(e.GetOperationId(), settledPrefix)
-			markers = append(markers, m.markers(s, id, m.age(e.GetLogTime()))...)
+			markers = append(markers, m.markers(s, e)...)
 		}
 	}
 	return markers

@@ -139,7 +139,7 @@ func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[st
 	if first.GetKind() != ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED { // no caller knows a top-up's id
 		u.Reason = m.whyNotBook(first)
 		if u.Reason != reasonAutomatic && !strings.HasPrefix(u.ID, settledPrefix) {
-			b.IDs = m.markers(s, u.ID, m.age(first.GetLogTime()))
+			b.IDs = m.markers(s, first)
 		}
 	} else if m.state.Flaw != "" { // a restored cluster settles its open top-ups a second time
 		u.Reason = reasonCopy
@@ -390,7 +390,7 @@ func (m *mover) bookListed(ctx context.Context, list []Unbooked) error {
 		}
 		b := booking{Changes: changes, Entry: u.field()}
 		if u.Reason != reasonAutomatic {
-			b.IDs = m.markers(s, strings.TrimPrefix(u.ID, settledPrefix), 0)
+			b.IDs = s.aged(m.IDs.Markers(strings.TrimPrefix(u.ID, settledPrefix)), 0)
 		}
 		if u.IDMissing {
 			b.IfNew, b.IfKnown = doBook, doSkip

@@ -13,6 +13,8 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/ballastdb/ballast/migrate/redisbook"
+	"github.com/ballastdb/ballast/migrate/redisids"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 //go:embed write.lua
@@ -111,9 +113,18 @@ func (s *script) add(to redisbook.Balance, units int64) change {
 	return c
 }
 
-// markers returns the markers that Redis would have if it had applied an id some time ago.
-func (m *mover) markers(s *script, id string, age time.Duration) (markers []idMarker) {
-	for _, marker := range m.IDs.Markers(id) {
+// markers returns the markers that Redis would have if it had applied an entry's operation.
+func (m *mover) markers(s *script, e *ballastv1.Entry) []idMarker {
+	of := m.IDs.Markers
+	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_DEBIT {
+		of = m.IDs.MarkersOfDebit
+	}
+	return s.aged(of(strings.TrimPrefix(e.GetOperationId(), settledPrefix)), m.age(e.GetLogTime()))
+}
+
+// aged adds the keys of markers that were made some time ago.
+func (s *script) aged(made []redisids.Marker, age time.Duration) (markers []idMarker) {
+	for _, marker := range made {
 		left := marker.Lifetime
 		if left > 0 {
 			left = max(left-max(age, 0), time.Millisecond)

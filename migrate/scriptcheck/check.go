@@ -286,7 +286,7 @@ func (c *checker) byDesign(t trial, want prediction, o outcome) string {
 	switch {
 	case missing && !unchanged:
 		return "If a balance is missing, the script goes on. Ballast opens no account for a script, and answers " + want.situation +
-			". Open a new customer's account first, with SET KEY 0 NX."
+			". So open a new customer's account first."
 	case missing && o.crashed && want.answer.Type != scripts.Error:
 		return "The script fails with a Lua error if a balance is missing. Ballast answers " + want.situation + "."
 	case want.situation == insufficient && movedInFull && (!t.varied || c.overdraws): // not only because of what was varied
