@@ -89,7 +89,6 @@ func (c *comparison) plan(w *work) {
 	c.refusals.beginBatch()
 	for i := range w.Records {
 		r := &w.Records[i]
-		retry := c.refusals.note(r)
 		l := lanes[r.Account]
 		if l == nil {
 			l = &lane{account: w.Accounts[r.Account], name: r.Account}
@@ -110,7 +109,7 @@ func (c *comparison) plan(w *work) {
 		}
 		l.steps = append(l.steps, step{balance: r.Before, place: fmt.Sprint(i, "/before")})
 		if r.Operation != check {
-			l.steps = append(l.steps, step{record: r, retry: retry, place: fmt.Sprint(i)}, step{balance: r.After, place: fmt.Sprint(i, "/after")})
+			l.steps = append(l.steps, step{record: r, retry: c.refusals.note(r), place: fmt.Sprint(i)}, step{balance: r.After, place: fmt.Sprint(i, "/after")})
 		}
 		l.Stale, expected[l.name], c.agree[l.name] = false, r.After, true
 	}
@@ -244,11 +243,11 @@ func (c *comparison) judge(ctx context.Context, s step, moved int64, result *bal
 			return err
 		}
 		c.decidedOtherwise(r, moved, describe(result, c.signed(moved)))
-	case r.isRefused(): // the id's first refusal is final, or has been reported
+	case r.isRefused(): // both systems have refused it, or the id's first record was judged
 	case !agrees:
 		c.decidedOtherwise(r, moved, describe(result, c.signed(moved)))
 	case s.retry == changedRetry:
-		c.decidedOtherwise(r, 0, "refuses it, because this id came before with another account or amount")
+		c.decidedOtherwise(r, 0, "refuses it, because this id came before with another request")
 	case s.retry == exactRetry:
 		c.retries++
 	}

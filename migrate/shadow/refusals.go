@@ -8,15 +8,19 @@ import (
 // keptRefusals is how many of the newest refused ids are remembered, at least.
 const keptRefusals = 100_000
 
-// retry says how a record relates to an earlier one with its id, which the source has refused.
+// retry says how a record relates to an earlier one with its id.
 type retry int
 
 const (
 	noRetry retry = iota
-	// exactRetry has the same operation, account and amount. Ballast takes it with retry_refused.
+	// exactRetry repeats a refused operation, with its account and amount. Ballast takes that with
+	// retry_refused.
 	exactRetry
-	// changedRetry is a conflict for Ballast.
+	// changedRetry follows the refusal of another request, and is a conflict for Ballast.
 	changedRetry
+	// refusedRepeat is the refusal of an id that has taken effect earlier in the batch. The cluster
+	// may get the two in another order, if their accounts differ.
+	refusedRepeat
 )
 
 // refusals remembers the ids that the source has refused. The cluster cannot do that, because no
@@ -26,11 +30,13 @@ type refusals struct {
 	older, newer map[uint64]uint64
 	// ofBatch has the refusals of the current batch, which may have to be compared again.
 	ofBatch map[uint64]uint64
+	// accepted has the ids that have taken effect in that batch.
+	accepted map[uint64]bool
 }
 
 var refusalSeed = maphash.MakeSeed()
 
-func (f *refusals) beginBatch() { f.ofBatch = map[uint64]uint64{} }
+func (f *refusals) beginBatch() { f.ofBatch, f.accepted = map[uint64]uint64{}, map[uint64]bool{} }
 
 func (f *refusals) endBatch() {
 	if f.newer == nil || len(f.newer) >= keptRefusals {
@@ -53,7 +59,12 @@ func (f *refusals) note(r *record) retry {
 			return changedRetry
 		}
 	}
-	if r.isRefused() {
+	switch {
+	case !r.isRefused():
+		f.accepted[id] = true
+	case f.accepted[id]:
+		return refusedRepeat
+	default:
 		f.ofBatch[id] = request
 	}
 	return noRetry

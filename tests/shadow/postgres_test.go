@@ -96,6 +96,17 @@ func TestBesidePostgreSQL(t *testing.T) {
 	t.Log("\n" + says(t, s, report, 5, "PostgreSQL moved -500; Ballast refuses it: insufficient_funds"))
 }
 
+func TestARefusalThatIsLeftOutHidesNoLaterOne(t *testing.T) {
+	t.Parallel()
+	w := newWallets(t, 1, "4500")
+	s := shadowtest.Start(t, programs(t), w.flags()...)
+	const refuse = "SELECT ballast_shadow.add('debit', '0', 20, 'blocked', cents + %[1]d, cents + %[1]d) FROM wallets"
+	pgtest.Do(t, w.as("shop"), fmt.Sprintf(refuse, 1), fmt.Sprintf(refuse, 0))
+	if r := finds(t, s, "decided otherwise: 0"); r.Unordered != 1 {
+		t.Errorf("%d refusals were left out, want 1", r.Unordered)
+	}
+}
+
 func TestLateCommitsFullQueueAndCrashOfPostgreSQL(t *testing.T) {
 	t.Parallel()
 	w := newWallets(t, 3, "4500")

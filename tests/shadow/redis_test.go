@@ -268,7 +268,7 @@ func TestIDsThatComeAgain(t *testing.T) {
 	}{
 		"a retry after a recharge":         {[]change{refused(tooMuch), recharge, taken(tooMuch)}, 0, "1 change was accepted after a refusal"},
 		"a retry that is refused for good": {[]change{refused(tooMuch), recharge, refused(tooMuch)}, 0, ""},
-		"a retry with a smaller amount":    {[]change{refused(tooMuch), taken(80)}, 1, "came before with another account or amount"},
+		"a retry with a smaller amount":    {[]change{refused(tooMuch), taken(80)}, 1, "came before with another request"},
 		"a used id with another amount":    {[]change{taken(10), refused(30)}, 0, ""},
 		"a blocked caller keeps trying":    {[]change{refused(20), refused(20), refused(20)}, 1, "Redis refused it; Ballast moves -20"},
 		"a double charge after a block":    {[]change{refused(20), taken(20), taken(20)}, 2, "has used this id before"},
@@ -298,6 +298,19 @@ func TestIDsThatComeAgain(t *testing.T) {
 			finds(t, s, slices.Repeat([]string{"decided otherwise: in-one-batch-false", "decided otherwise: in-one-batch-true"}, test.differences)...)
 		})
 	}
+}
+
+// The shadow sends a batch account by account, here Bob's changes first.
+func TestRefusingAnotherAccountsIDIsNoDifference(t *testing.T) {
+	t.Parallel()
+	shop := newShop(t)
+	s := shadowtest.Start(t, programs(t), shop.flags()...)
+	s.Stop()
+	shop.moves("bob", -1, "debit", 1, "first")
+	shop.moves("ann", -10, "debit", 10, "taken")
+	shop.moves("bob", 0, "debit", 10, "taken")
+	s.Restart()
+	finds(t, s)
 }
 
 func TestLostTailIsAGapAndNoDifference(t *testing.T) {
