@@ -109,7 +109,8 @@ func (c *comparison) plan(w *work) {
 		}
 		l.steps = append(l.steps, step{balance: r.Before, place: fmt.Sprint(i, "/before")})
 		if r.Operation != check {
-			l.steps = append(l.steps, step{record: r, retry: c.refusals.note(r), place: fmt.Sprint(i)}, step{balance: r.After, place: fmt.Sprint(i, "/after")})
+			change := step{record: r, retry: c.refusals.note(r), place: fmt.Sprint(i)}
+			l.steps = append(l.steps, change, step{balance: r.After, place: fmt.Sprint(i, "/after")})
 		}
 		l.Stale, expected[l.name], c.agree[l.name] = false, r.After, true
 	}

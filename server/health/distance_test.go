@@ -145,18 +145,18 @@ func TestAStarvedFollowersLateAnswersAreNoRoute(t *testing.T) {
 // A process that runs in bursts answers each check in a burst. The next check then finds it
 // stopped, so that no round trip is ever short.
 func TestAMemberThatIsStarvedFromTheStartDoesNotPassForDistant(t *testing.T) {
-	far := condition{roundTrip: 300 * ms}
+	far, starved := condition{roundTrip: 300 * ms}, condition{roundTrip: 45 * ms, processorWait: 250 * ms}
 	for name, test := range map[string]struct {
 		suspect, other condition
 		want           unwell.Cause
 	}{
-		"it runs for 30 of 300 ms":           {suspect: condition{roundTrip: 45 * ms, processorWait: 250 * ms}, want: unwell.Work},
+		"it runs for 30 of 300 ms":           {suspect: starved, want: unwell.Work},
 		"it runs for 20 of 200 ms":           {suspect: condition{roundTrip: 150 * ms, processorWait: 160 * ms}, want: unwell.Work},
 		"it is distant":                      {suspect: condition{roundTrip: 45 * ms, work: 250 * ms}},
 		"it is under a quota of 100 ms":      {suspect: condition{roundTrip: 45 * ms, processorWait: 90 * ms}},
 		"it is overloaded":                   {suspect: condition{roundTrip: 45 * ms, processorWait: 250 * ms, busy: true}},
-		"another voter is starved too":       {suspect: condition{roundTrip: 45 * ms, processorWait: 250 * ms}, other: condition{processorWait: 90 * ms}},
-		"a successor would wait as long":     {suspect: condition{roundTrip: 45 * ms, processorWait: 250 * ms}, other: far},
+		"another voter is starved too":       {suspect: starved, other: condition{processorWait: 90 * ms}},
+		"a successor would wait as long":     {suspect: starved, other: far},
 		"a successor would not wait as long": {suspect: condition{processorWait: 450 * ms}, other: far, want: unwell.Work},
 	} {
 		for _, id := range []raft.ServerID{"a", "b"} { // the leader, and a follower
