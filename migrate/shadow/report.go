@@ -18,7 +18,7 @@ type Report struct {
 	Since  time.Time `json:"since"`
 	// Compared counts the changes that Ballast has decided too, refusals included.
 	Compared uint64 `json:"compared"`
-	// Retries counts the changes that the source has accepted after it had refused the same request.
+	// Retries counts the changes that the source has accepted after refusing the same request.
 	Retries uint64 `json:"retries"`
 	// Unordered counts the refusals in PostgreSQL that were left out, because their place among the
 	// account's changes is unknown.
