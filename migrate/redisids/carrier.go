@@ -203,7 +203,6 @@ func (c *Carrier) readKey(ctx context.Context, conn redis.Conn, key, value strin
 		for _, rule := range rules {
 			ids := rule.ids(key, member)
 			rule.fitted = rule.fitted || len(ids) > 0
-			rule.outlived = rule.outlived || rule.isOutlivedBy(c.timeToLive(now))
 			if isNew && len(ids) > 0 && slices.Contains(owners, rule) {
 				rule.found++
 			}

@@ -23,25 +23,17 @@ import (
 var must = testcheck.Must
 
 // rulesFor returns the rules for a script that credits KEYS[1] if a command succeeds.
-// Several scripts have " | " between their commands, and may give another id after " => ". A script
-// debits instead if its command begins with "debit ".
+// Several scripts have " | " between their commands, and may give another id after " => ".
 func rulesFor(t *testing.T, commands, id, patterns string) (rules *Rules, source string) {
 	t.Helper()
 	text, sources := "", map[string]string{}
 	for command := range strings.SplitSeq(commands, " | ") {
 		command, ownID, _ := strings.Cut(command, " => ")
-		do, change := "credit", "INCRBY"
-		if rest, debits := strings.CutPrefix(command, "debit "); debits {
-			command, do, change = rest, "debit", "DECRBY"
-		}
 		source = "local new = redis.call(" + command + ")\nif not new or new == 0 then return -1 end\n" +
-			"return redis.call('" + change + "', KEYS[1], ARGV[1])"
+			"return redis.call('INCRBY', KEYS[1], ARGV[1])"
 		sources[scripts.Hash(source)] = source
-		text += fmt.Sprintf("[[script]]\nsha1 = %q\ndo = %q\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\nid = %q\n"+
-			"applied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), do, cmp.Or(ownID, id))
-		if do == "debit" {
-			text += "insufficient = 'nil'\n"
-		}
+		text += fmt.Sprintf("[[script]]\nsha1 = %q\ndo = 'credit'\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\nid = %q\n"+
+			"applied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), cmp.Or(ownID, id))
 	}
 	declared, err := scripts.Parse(text)
 	must(t, err)
@@ -137,40 +129,6 @@ func TestMarkersGoWhereTheirScriptHasOthers(t *testing.T) {
 	got := fmt.Sprint(rules.Markers("paid:bob:2"), rules.Markers("seen:bob:2"))
 	if want := "[{string paid:bob:2  1 0s}] [{set seen:bob 2 present 0s}]"; got != want || rules.HasPlainIDs() {
 		t.Errorf("%s, want %s; plain ids: %v", got, want, rules.HasPlainIDs())
-	}
-}
-
-// Scripts that get their whole keys could each have written any marker.
-func TestOnlyADebitsMarkerGetsAShorterLifetime(t *testing.T) {
-	server := redistest.Start(t)
-	conn, err := redis.DialContext(t.Context(), "tcp", server.Address)
-	must(t, err)
-	defer conn.Close()
-	const (
-		pay, payForAnHour = "'SET', KEYS[2], 1, 'NX'", "'SET', KEYS[2], 1, 'NX', 'EX', 3600"
-		debit             = " | debit 'SET', KEYS[2], 1, 'NX', 'EX', 600"
-		payment           = "SET paid:1 1"
-	)
-	for name, test := range map[string]struct {
-		scripts        string
-		markers        []string
-		ofAny, ofDebit time.Duration
-	}{
-		"each script has its pattern":   {pay + debit, []string{payment, "SET op:1 1 EX 600"}, 0, 10 * time.Minute},
-		"the debits' ids have expired":  {pay + debit, []string{payment}, 0, 10 * time.Minute},
-		"payments expire too":           {payForAnHour + debit, []string{"SET op:1 1 EX 600"}, time.Hour, 10 * time.Minute},
-		"a program claims ids for good": {pay + debit, []string{payment, "SET op:1 done"}, 0, 0},
-		"a program claims ids for long": {pay + debit, []string{payment, "SET op:1 1 EX 9000"}, 0, 0},
-		"another debit keeps its ids":   {"debit " + pay + debit, []string{payment, "SET op:1 1 EX 600"}, 0, 0},
-	} {
-		rules, _ := rulesFor(t, test.scripts, "KEYS[2]", "paid:* op:*")
-		server.Do(t, append([]string{"FLUSHALL"}, test.markers...)...)
-		carrier := &Carrier{Rules: rules, Ledger: "usd", Now: time.Now, OnlyReads: true}
-		must(t, carrier.BringAll(t.Context(), conn, nil))
-		got := slices.Concat(rules.Markers("op:new"), rules.MarkersOfDebit("op:new"))
-		if len(got) != 2 || got[0].Lifetime != test.ofAny || got[1].Lifetime != test.ofDebit {
-			t.Errorf("%s: writes %v, want lifetimes of %v and, for a debit, %v", name, got, test.ofAny, test.ofDebit)
-		}
 	}
 }
 

@@ -62,15 +62,13 @@ type rule struct {
 	script  string // the beginning of its hash; empty if there is no script
 	// isHold means that the marker is a reservation, which other scripts read and delete.
 	isHold bool
-	// debits means that a script has the rule, and can make a plain debit.
-	debits bool
+	// actions has what the script can do.
+	actions []scripts.Action
 
 	// fitted means that a marker in Redis has fitted the rule. found counts the markers that belong
 	// to the rule rather than to another one.
 	fitted bool
 	found  int
-	// outlived means that such a marker has lasted longer than the rule's script would let it.
-	outlived bool
 }
 
 // getsKey reports whether the rule's script gets its whole key from the program.
@@ -149,7 +147,10 @@ func (r *Rules) add(ctx context.Context, hash, source string, script scripts.Scr
 		return err
 	}
 	added := rule{Marker: marker, id: script.ID, script: fmt.Sprintf("%.8s", hash), isHold: script.Do == scripts.Hold}
-	added.debits = script.Do == scripts.Debit || script.Signed
+	added.actions = []scripts.Action{script.Do}
+	if script.Signed {
+		added.actions = append(added.actions, scripts.Debit, scripts.Credit)
+	}
 	patterns := slices.DeleteFunc(slices.Clone(r.patterns), func(p pattern) bool { return !mayOverlap(p.keys, marker.Key) })
 	switch {
 	case len(patterns) > 0:
@@ -169,6 +170,11 @@ func (r *Rules) add(ctx context.Context, hash, source string, script scripts.Scr
 			"the same ids. A call of one script would be mistaken for a retry of the other. Use the ids from the drafts of ballast "+
 			"redis scripts",
 			hash, marker.Place, r.rules[i].Place))
+	}
+	if i := slices.IndexFunc(r.rules, added.needsOtherValue); i >= 0 {
+		r.Unknown = append(r.Unknown, fmt.Sprintf("script %.8s recognises an id only by the value %q, and script %s only by %q. Their calls "+
+			"look alike in Ballast, so the mover cannot tell which value to write. Let the scripts check only whether the id exists",
+			hash, marker.Value, r.rules[i].script, r.rules[i].Value))
 	}
 	for _, p := range patterns {
 		inPattern := added
@@ -317,19 +323,6 @@ func (r *Rules) Markers(id string) (markers []Marker) {
 			if !rule.isHold && !(rule.byValue() && isUUID(id) && !r.hasUUIDs) && !slices.ContainsFunc(markers, m.isAt) {
 				markers = append(markers, m)
 			}
-		}
-	}
-	return markers
-}
-
-// MarkersOfDebit is Markers for the id of a plain debit. Debits are many, so their keys expire as a
-// script for debits lets them, even if a script for payments could have the same key.
-func (r *Rules) MarkersOfDebit(id string) []Marker {
-	markers := r.Markers(id)
-	for i, m := range markers {
-		first := slices.IndexFunc(r.rules, func(rule *rule) bool { return rule.debits && slices.ContainsFunc(r.markersBy(rule, id), m.isAt) })
-		if m.Type == String && first >= 0 && !r.rules[first].outlived {
-			markers[i].Value, markers[i].Lifetime = cmp.Or(r.rules[first].Value, "0"), r.rules[first].Lifetime
 		}
 	}
 	return markers

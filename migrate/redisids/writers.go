@@ -26,25 +26,15 @@ func (r *rule) leaves(value string, left time.Duration, isNew bool) bool {
 	case r.Lifetime == 0: // it depends on the call
 		return true
 	}
-	return !r.isOutlivedBy(left) && (!isNew || left >= r.Lifetime-lifetimeSlack)
-}
-
-// isOutlivedBy reports whether a key has a longer time to live than the rule's script gives.
-func (r *rule) isOutlivedBy(left time.Duration) bool {
-	return r.Lifetime > 0 && (left == 0 || left > r.Lifetime+expirySlack)
-}
-
-// timeToLive returns 0 if the key does not expire.
-func (c *Carrier) timeToLive(state *keyState) time.Duration {
-	if state.expires == 0 {
-		return 0
-	}
-	return time.Unix(0, state.expires).Sub(c.Now())
+	return left != 0 && left <= r.Lifetime+expirySlack && (!isNew || left >= r.Lifetime-lifetimeSlack)
 }
 
 // isClaim reports whether none of a key's owners is a script that could have left the key.
 func (c *Carrier) isClaim(owners []*rule, value string, state *keyState) bool {
-	left := c.timeToLive(state)
+	var left time.Duration
+	if state.expires != 0 {
+		left = time.Unix(0, state.expires).Sub(c.Now())
+	}
 	isNew := c.recorded == nil // Follow has read the old keys
 	return !slices.ContainsFunc(owners, func(owner *rule) bool { return owner.leaves(value, left, isNew) })
 }

@@ -213,7 +213,7 @@ func (m *mover) mirror(ctx context.Context, entries []*ballastv1.Entry, next mov
 func (m *mover) markersOf(s *script, entries []*ballastv1.Entry) (markers []idMarker) {
 	for _, e := range entries {
 		if reconcile.Moved(e) != 0 && !isCopy(e) && !isAutomatic(e) {
-			markers = append(markers, m.markers(s, e)...)
+			markers = append(markers, m.markers(s, e.GetOperationId(), actionOf[e.GetKind()], m.age(e.GetLogTime()))...)
 		}
 	}
 	return markers

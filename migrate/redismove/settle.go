@@ -14,6 +14,7 @@ import (
 
 	"github.com/gomodule/redigo/redis"
 
+	"github.com/ballastdb/ballast/doors/redis/scripts"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/reconcile"
 	"github.com/ballastdb/ballast/migrate/redisbook"
@@ -32,6 +33,8 @@ type Unbooked struct {
 	ID      string    `json:"id"`
 	Reason  string    `json:"reason"`
 	Changes []Change  `json:"changes"`
+	// Action is credit, debit or transfer, and empty for any other operation.
+	Action scripts.Action `json:"action,omitempty"`
 	// IDMissing means that Redis lacked the id when the operation was listed. If Redis gets the id
 	// later, a caller has sent the operation again.
 	IDMissing bool `json:"id_missing,omitempty"`
@@ -128,6 +131,7 @@ func (m *mover) scriptWithList() *script {
 func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[string]redisbook.Balance) (booking, error) {
 	first, effects := entries[0], effectsOf(entries)
 	u := Unbooked{Entry: first.GetSequence(), Time: time.Unix(0, first.GetLogTime()).UTC(), ID: first.GetOperationId()}
+	u.Action = actionOf[first.GetKind()]
 	for _, account := range slices.Sorted(maps.Keys(effects)) {
 		u.Changes = append(u.Changes, Change{account, m.format(effects[account].added), effects[account].added})
 	}
@@ -139,7 +143,7 @@ func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[st
 	if first.GetKind() != ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED { // no caller knows a top-up's id
 		u.Reason = m.whyNotBook(first)
 		if u.Reason != reasonAutomatic && !strings.HasPrefix(u.ID, settledPrefix) {
-			b.IDs = m.markers(s, first)
+			b.IDs = m.markers(s, u.ID, u.Action, m.age(first.GetLogTime()))
 		}
 	} else if m.state.Flaw != "" { // a restored cluster settles its open top-ups a second time
 		u.Reason = reasonCopy
@@ -177,9 +181,7 @@ func (m *mover) listExpired(ctx context.Context, next moveState) error {
 // whyNotBook says why a missing id does not prove that Redis lacks an entry; empty if it does.
 func (m *mover) whyNotBook(e *ballastv1.Entry) string {
 	id, memory := e.GetOperationId(), m.IDs.Memory(e.GetOperationId())
-	isPlain := slices.Contains([]ballastv1.EntryKind{
-		ballastv1.EntryKind_ENTRY_KIND_CREDIT, ballastv1.EntryKind_ENTRY_KIND_DEBIT, ballastv1.EntryKind_ENTRY_KIND_TRANSFER,
-	}, e.GetKind())
+	_, isPlain := actionOf[e.GetKind()]
 	switch {
 	case isAutomatic(e):
 		return reasonAutomatic
@@ -390,7 +392,7 @@ func (m *mover) bookListed(ctx context.Context, list []Unbooked) error {
 		}
 		b := booking{Changes: changes, Entry: u.field()}
 		if u.Reason != reasonAutomatic {
-			b.IDs = s.aged(m.IDs.Markers(strings.TrimPrefix(u.ID, settledPrefix)), 0)
+			b.IDs = m.markers(s, u.ID, u.Action, 0)
 		}
 		if u.IDMissing {
 			b.IfNew, b.IfKnown = doBook, doSkip

@@ -199,7 +199,9 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 // ledger has had only copies since the last record.
 func (m *mover) announceSwitch(r *request) func(context.Context) error {
 	return func(ctx context.Context) error {
-		return m.setState(ctx, moveState{Serving: servedByNeither, Entry: m.recorded, Sharded: r.sharded, IDRules: m.IDs.Fingerprint()})
+		return m.setState(ctx, moveState{
+			Serving: servedByNeither, Entry: m.recorded, Sharded: r.sharded, IDRules: m.IDs.Fingerprint(), OnlyScripts: r.OnlyScripts,
+		})
 	}
 }
 

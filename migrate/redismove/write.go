@@ -12,6 +12,7 @@ import (
 
 	"github.com/gomodule/redigo/redis"
 
+	"github.com/ballastdb/ballast/doors/redis/scripts"
 	"github.com/ballastdb/ballast/migrate/redisbook"
 	"github.com/ballastdb/ballast/migrate/redisids"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -113,18 +114,17 @@ func (s *script) add(to redisbook.Balance, units int64) change {
 	return c
 }
 
-// markers returns the markers that Redis would have if it had applied an entry's operation.
-func (m *mover) markers(s *script, e *ballastv1.Entry) []idMarker {
-	of := m.IDs.Markers
-	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_DEBIT {
-		of = m.IDs.MarkersOfDebit
-	}
-	return s.aged(of(strings.TrimPrefix(e.GetOperationId(), settledPrefix)), m.age(e.GetLogTime()))
+// actionOf has the kinds of entry that a script's call can make.
+var actionOf = map[ballastv1.EntryKind]scripts.Action{
+	ballastv1.EntryKind_ENTRY_KIND_CREDIT:   scripts.Credit,
+	ballastv1.EntryKind_ENTRY_KIND_DEBIT:    scripts.Debit,
+	ballastv1.EntryKind_ENTRY_KIND_TRANSFER: scripts.Transfer,
 }
 
-// aged adds the keys of markers that were made some time ago.
-func (s *script) aged(made []redisids.Marker, age time.Duration) (markers []idMarker) {
-	for _, marker := range made {
+// markers returns the markers that Redis would have if it had applied an id some time ago.
+func (m *mover) markers(s *script, id string, action scripts.Action, age time.Duration) (markers []idMarker) {
+	op := redisids.Operation{ID: strings.TrimPrefix(id, settledPrefix), Action: action, Scripted: m.state.OnlyScripts}
+	for _, marker := range m.IDs.MarkersOf(op) {
 		left := marker.Lifetime
 		if left > 0 {
 			left = max(left-max(age, 0), time.Millisecond)

@@ -17,6 +17,8 @@ type Marker struct {
 	Type string
 	// Value is what the script stores; empty if that depends on the call or on the clock.
 	Value string
+	// Compares means that the script takes a call for new if the marker has another value.
+	Compares bool
 	// Lifetime is after how long the key expires; 0 if it does not, or if that depends on the call.
 	Lifetime time.Duration
 	// Permanent means that the key does not expire, whatever the call.
@@ -58,7 +60,21 @@ func FindMarker(ctx context.Context, source string, declared scripts.Script) (Ma
 	if s.lifetime(p.cell(other)) == lifetime {
 		m.Lifetime, m.Permanent = lifetime, lifetime == 0
 	}
+	m.Compares = m.Value != "" && s.overlooks(ctx, p, declared.Account)
 	return m, s.err
+}
+
+// overlooks reports whether the script changes a balance although its marker exists, with a number
+// or a text that another script may have stored.
+func (s *survey) overlooks(ctx context.Context, marker *place, balance scripts.Place) bool {
+	return slices.ContainsFunc([]string{"0", "other"}, func(value string) bool {
+		state := s.baselineOf(s.probe)
+		state[marker.cell(s.probe)] = value
+		o := s.observe(ctx, state, s.probe)
+		return slices.ContainsFunc(o.cells, func(c cell) bool {
+			return c.key == balance.Key.Of(s.probe) && c.field == balance.Field.Of(s.probe) && o.changed(c)
+		})
+	})
 }
 
 func sameInputs(a, b []scripts.Term) bool {

@@ -17,34 +17,6 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/relay"
 )
 
-// Both scripts get the keys of their ids from the program, so either could use any pattern.
-func TestOnlyADebitsIDExpiresInRedis(t *testing.T) {
-	t.Parallel()
-	const script = "if not redis.call('SET', KEYS[2], 1, 'NX'%s) then return -1 end return redis.call('%s', KEYS[1], ARGV[1])"
-	m := newMove(t, startDev(t, oneNode), 0)
-	var text string
-	for do, source := range map[string]string{
-		"do = 'credit'":                      fmt.Sprintf(script, "", "INCRBY"),
-		"do = 'debit'\ninsufficient = 'nil'": fmt.Sprintf(script, ", 'EX', 86400", "DECRBY"),
-	} {
-		text += fmt.Sprintf("[[script]]\nsha1 = %q\nsource = %q\nid = 'KEYS[2]'\n%s\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\n"+
-			"applied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), source, do)
-	}
-	m.check(os.WriteFile(filepath.Join(m.dir, "scripts.toml"), []byte(text), 0o600))
-	m.says("ledger create usd --asset USD --scale 2", 0)
-	m.command = "ballast redis move run --keys 'b:{account}' --ledger usd --scripts scripts.toml --connect redis://" + m.primary.Address
-	m.primary.Do(t, "MSET b:alice 5000 paid:1 1", "SET op:1 1 EX 86400")
-	m.follow("--ids 'paid:*,op:*'")
-	m.says("redis move switch --claim-time 0", 0, "go:")
-	m.says("credit alice 1.00 --id op:payment", 0)
-	m.says("debit alice 1.00 --id op:debit", 0)
-	m.says("redis move back", 0, "back:")
-	m.answers("TTL op:payment", "-1")
-	if left, err := redis.Int64(m.dial(m.primary.Address).Do("TTL", "op:debit")); err != nil || left < 86_000 || left > 86_400 {
-		t.Errorf("the debit's id expires in %d s: %v", left, err)
-	}
-}
-
 // Three scripts get the keys of their ids from the program. --ids forgets one pattern at a time.
 func TestMoveNamesAForgottenPattern(t *testing.T) {
 	t.Parallel()
