@@ -61,6 +61,12 @@ const (
 	longestChange = 7 * time.Second
 )
 
+// lastTry returns until when a call that begins now may pause. A later try would hardly be answered
+// in time, and would only turn "not done" into "unknown".
+func lastTry(deadline time.Time) time.Time {
+	return deadline.Add(-min(time.Until(deadline)/8, longestPause))
+}
+
 // tryTimeout returns how long one try may take: half of the remaining time, within bounds. If a
 // member went silent, there is still time to ask another one. The lower bound gives a busy member a
 // chance; the upper one keeps a patient caller from spending minutes on a member that is gone. A

@@ -87,6 +87,7 @@ func (c *Client) ask(ctx context.Context, stale bool, ask attempt, try func(time
 		again = func(*failure) bool { return false }
 	}
 	deadline := c.deadline(ctx)
+	last := lastTry(deadline)
 	var way retryState
 	var report *failure
 	for {
@@ -102,7 +103,7 @@ func (c *Client) ask(ctx context.Context, stale bool, ask attempt, try func(time
 			}
 			return f.asError()
 		}
-		if f.delaysOthers(ctx) || c.over(ctx, deadline) || !sleep(ctx, c.closing, c.react(f, &way), deadline) {
+		if f.delaysOthers(ctx) || c.over(ctx, deadline) || !sleep(ctx, c.closing, c.react(f, &way), last) {
 			return c.explain(ctx, report.asError())
 		}
 	}

@@ -107,6 +107,7 @@ func isLeftOpen(r *ballastv1.Result) bool {
 // there are results, track has no failure.
 func (c *Client) submit(ctx context.Context, operations []byte, count int, p priority) (results []*ballastv1.Result, track outcome) {
 	deadline := c.deadline(ctx)
+	last := lastTry(deadline)
 	var way retryState
 	var stalled stalledTries
 	var f *failure
@@ -132,7 +133,7 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int, p pri
 			break
 		}
 		pause := c.react(f, &way)
-		if !sleep(ctx, c.closing, pause, deadline) {
+		if !sleep(ctx, c.closing, pause, last) {
 			break
 		}
 	}

@@ -161,6 +161,23 @@ func TestNotDoneWhenNothingWasProposed(t *testing.T) {
 	}
 }
 
+// The pauses vary at random, so some of the calls would try again just before their deadline.
+func TestNoLateTryMakesTheOutcomeUnknown(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *virtualCluster) {
+		v.oneWay = 20 * time.Millisecond
+		v.members[0].play(func(e *exchange) error {
+			e.notDone(codes.Unavailable, 0)
+			return nil
+		})
+		c := v.client("n0:1")
+		for range 100 {
+			if _, err := c.Credit(within(t, 2*time.Second), "alice", 1); !errors.Is(err, client.ErrNotDone) {
+				t.Fatalf("the member has never proposed the credit, but the caller gets: %v", err)
+			}
+		}
+	})
+}
+
 func TestUnknownWhenTheDeadlinePassesAfterSending(t *testing.T) {
 	c, _, members := startTest(t, 1, 1)
 	members[0].play(func(*exchange) error { return nil })

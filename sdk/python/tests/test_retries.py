@@ -6,7 +6,9 @@ import json
 import socket
 import sys
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -73,6 +75,17 @@ def test_a_proxys_error_does_not_mean_not_done(proxy: Proxy, client: Ballast, al
     assert caught.value.id
     applied = client.debit(alice, "1.00", id=caught.value.id)
     assert (applied.replayed, applied.available) == (True, 9)
+
+
+def test_no_late_try_makes_the_outcome_unknown(proxy: Proxy, monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse_just_before_the_deadline(_: Seen) -> Answer:
+        monkeypatch.setattr("ballast._session.time", SimpleNamespace(monotonic=lambda: time.monotonic() + 29.1))
+        return problem(503, "unavailable")
+
+    proxy.script, proxy.then = [refuse_just_before_the_deadline], lambda _: None
+    with pytest.raises(ballast.UnavailableError):
+        Ballast(proxy.url, timeout=30).debit("alice", "1.00")
+    assert proxy.count("/v1/debits") == 1
 
 
 def test_a_refusal_settles_a_lost_answer(proxy: Proxy, alice: str) -> None:

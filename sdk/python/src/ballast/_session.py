@@ -159,6 +159,8 @@ class Session:
     async def _retry(self, request: Request, send: Callable[[Request], Awaitable[Reply]]) -> Reply:
         """Tries one member after the other, and returns the reply that settles the request."""
         in_doubt, pause, failure = False, FIRST_PAUSE, None
+        # A later try would hardly be answered in time, and would only turn "not done" into "unknown".
+        last_try = request.deadline - min(self._timeout / 8, LONGEST_PAUSE)
         while (reply := await send(request)).retryable:
             if reply.body.get("reason") == "read_too_long":  # another try would take just as long
                 raise UnavailableError(reply.body, request.id)
@@ -170,10 +172,11 @@ class Session:
             self._members.leave(reply.member)
             if reply.timed_out:
                 request.try_timeout *= 2
-            if time.monotonic() + pause >= request.deadline or self._members.http.is_closed:
+            jittered = random.uniform(pause / 2, pause)
+            if time.monotonic() + jittered >= last_try or self._members.http.is_closed:
                 error = UnavailableError(failure.body, request.id)
                 raise unknown_outcome(error) if in_doubt else error
-            await asyncio.sleep(random.uniform(pause / 2, pause))
+            await asyncio.sleep(jittered)
             pause = min(2 * pause, LONGEST_PAUSE)
         in_doubt |= reply.status != 200 and reply.met_bug and request.changes
         # Only the ledger's own refusals have an attempt. Other errors, such as that of a token
