@@ -132,8 +132,11 @@ func (c *Client) submit(ctx context.Context, operations []byte, count int, p pri
 		if c.over(ctx, deadline) {
 			break
 		}
-		pause := c.react(f, &way)
-		if !sleep(ctx, c.closing, pause, last) {
+		until := last
+		if track.maybe || len(stalled) > 0 { // the outcome is open, so even a late answer is a gain
+			until = deadline
+		}
+		if !sleep(ctx, c.closing, c.react(f, &way), until) {
 			break
 		}
 	}
