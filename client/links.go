@@ -129,14 +129,19 @@ func (p *links) get(endpoint string) (*link, error) {
 	return l, err
 }
 
-// connected returns the link to an address if it has a connection, and otherwise nil.
-func (p *links) connected(endpoint string) *link {
+// inUse returns the link to an address if it has a connection or is making one, and otherwise nil.
+// gRPC may still say "connecting" when the first call has been answered.
+func (p *links) inUse(endpoint string) *link {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l := p.byRoute[route{endpoint: endpoint}]; l != nil && l.isConnected() {
-		return l
+	l := p.byRoute[route{endpoint: endpoint}]
+	if l == nil {
+		return nil
 	}
-	return nil
+	if state := l.conn.GetState(); state != connectivity.Ready && state != connectivity.Connecting {
+		return nil
+	}
+	return l
 }
 
 // open makes a link, over a connection that is in use if shared is not nil. The caller holds the

@@ -156,7 +156,7 @@ func (s *scout) round() (err error) {
 // ask asks for a member's brief status, which every role may read. A connection that calls do not
 // use is closed afterwards.
 func (s *scout) ask(ctx context.Context, address string) sighting {
-	l := s.links.connected(address)
+	l := s.links.inUse(address)
 	if l == nil {
 		if l = s.links.openUnlisted(address); l == nil {
 			return sighting{address: address, err: ErrClosed}
