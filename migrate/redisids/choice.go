@@ -20,27 +20,38 @@ type Operation struct {
 	Scripted bool
 }
 
-// MarkersOf is Markers with the values and lifetimes that fit an operation.
-func (r *Rules) MarkersOf(op Operation) []Marker {
-	markers := r.Markers(op.ID)
-	for i, m := range markers {
+// Choice is a marker with the value and the lifetime that fit an operation.
+type Choice struct {
+	Marker
+	// MayBeClaim means that the marker's real lifetime is not known, so a new key must not expire.
+	// Lifetime then only renews a key that expires already, as a script would.
+	MayBeClaim bool
+}
+
+// MarkersOf returns the markers of an operation.
+func (r *Rules) MarkersOf(op Operation) (choices []Choice) {
+	for _, m := range r.Markers(op.ID) {
 		makers := r.where(func(rule *rule) bool {
-			return slices.Contains(rule.actions, op.Action) && slices.ContainsFunc(r.markersBy(rule, op.ID), m.isAt)
+			return rule.mayStandFor(op.Action) && slices.ContainsFunc(r.markersBy(rule, op.ID), m.isAt)
 		})
 		if len(makers) > 0 {
 			needsValue := func(rule *rule) bool { return rule.Compares || !rule.getsKey() }
-			markers[i].Value = cmp.Or(makers[max(0, slices.IndexFunc(makers, needsValue))].Value, "0")
+			m.Value = cmp.Or(makers[max(0, slices.IndexFunc(makers, needsValue))].Value, "0")
 		}
-		switch {
-		case m.Type != String, op.Action == "":
-		case len(makers) == 0, makers[0].getsKey() && !op.Scripted:
-			markers[i].Lifetime = 0 // it may be a claim, whose lifetime is not known
-		case op.Action == scripts.Debit:
+		mayBeClaim := len(makers) == 0 || makers[0].getsKey() && !op.Scripted
+		if !mayBeClaim && m.Type == String && op.Action == scripts.Debit {
 			// Debits are many, and would fill Redis if they stayed as long as payments.
-			markers[i].Lifetime = makers[0].Lifetime
+			m.Lifetime = makers[0].Lifetime
 		}
+		choices = append(choices, Choice{m, mayBeClaim})
 	}
-	return markers
+	return choices
+}
+
+// mayStandFor reports whether a repeat of an operation could be a call of the rule's script. Any
+// script may stand for an operation that none could have made, such as a grant.
+func (r *rule) mayStandFor(action scripts.Action) bool {
+	return slices.Contains(r.actions, action) || action == "" && r.script != "" && !r.isHold
 }
 
 // needsOtherValue reports whether two scripts could have the same marker for the same action, and

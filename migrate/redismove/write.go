@@ -70,6 +70,8 @@ type idMarker struct {
 	Value string `json:"value"`
 	// Lifetime is in milliseconds; 0: for ever.
 	Lifetime string `json:"lifetime"`
+	// MayBeClaim keeps a new key from expiring.
+	MayBeClaim bool `json:"may_be_claim,omitempty"`
 }
 
 // outcome counts the bookings that a script has made, and those whose ids Redis had.
@@ -129,7 +131,10 @@ func (m *mover) markers(s *script, id string, action scripts.Action, age time.Du
 		if left > 0 {
 			left = max(left-max(age, 0), time.Millisecond)
 		}
-		markers = append(markers, idMarker{s.key(marker.Key), marker.Type, marker.Field, marker.Value, fmt.Sprint(left.Milliseconds())})
+		markers = append(markers, idMarker{
+			Key: s.key(marker.Key), Type: marker.Type, Field: marker.Field, Value: marker.Value,
+			Lifetime: fmt.Sprint(left.Milliseconds()), MayBeClaim: marker.MayBeClaim,
+		})
 	}
 	return markers
 }

@@ -49,3 +49,31 @@ func TestEachIDInRedisFitsItsScript(t *testing.T) {
 		})
 	}
 }
+
+// A script keeps the ids of debits in sets that expire. A program claims the ids of payments in
+// other sets, which must stay.
+func TestASetOfClaimsDoesNotExpireLikeAScriptsSet(t *testing.T) {
+	t.Parallel()
+	const source = "if redis.call('SADD', KEYS[2], ARGV[2]) == 0 then return -1 end redis.call('EXPIRE', KEYS[2], 86400) " +
+		"return redis.call('DECRBY', KEYS[1], ARGV[1])"
+	declaration := fmt.Sprintf("[[script]]\nsha1 = %q\nsource = %q\nid = %q\ndo = 'debit'\ninsufficient = 'nil'\nkey = 'KEYS[1]'\n"+
+		"amount = 'ARGV[1]'\napplied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), source, "KEYS[2] .. ':' .. ARGV[2]")
+	m := newMove(t, startDev(t, oneNode), 0)
+	m.check(os.WriteFile(filepath.Join(m.dir, "scripts.toml"), []byte(declaration), 0o600))
+	m.says("ledger create usd --asset USD --scale 2", 0)
+	m.command = "ballast redis move run --keys 'b:{account}' --ledger usd --scripts scripts.toml --ids 'op:*' --connect redis://" +
+		m.primary.Address
+	m.primary.Do(t, "SET b:alice 5000", "SADD op:used 1", "EXPIRE op:used 3600")
+	m.follow()
+	m.says("redis move switch --claim-time 1ms", 0, "go:")
+	m.says("credit alice 1.00 --id op:paid:17", 0)
+	m.says("debit alice 1.00 --id op:used:2", 0)
+	m.says("charge alice 1.00 --id op:charged:3", 0)
+	m.says("redis move back", 0, "back:")
+	m.answers("SISMEMBER op:paid 17", "1")
+	m.answers("TTL op:paid", "-1")
+	m.answers("TTL op:charged", "-1")
+	if left, err := redis.Int64(m.dial(m.primary.Address).Do("TTL", "op:used")); err != nil || left < 86_000 {
+		t.Errorf("the script would have renewed its set, but the set expires in %d s: %v", left, err)
+	}
+}
