@@ -3,7 +3,9 @@ package redisids
 import (
 	"cmp"
 	"slices"
+	"time"
 
+	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/doors/redis/scripts"
 )
 
@@ -23,9 +25,8 @@ type Operation struct {
 // Choice is a marker with the value and the lifetime that fit an operation.
 type Choice struct {
 	Marker
-	// MayBeClaim means that the marker's real lifetime is not known, so a new key must not expire.
-	// Lifetime then only renews a key that expires already, as a script would.
-	MayBeClaim bool
+	// HasBalance means that the marker is in the hash of a balance, which must keep its expiry.
+	HasBalance bool
 }
 
 // MarkersOf returns the markers of an operation.
@@ -38,15 +39,35 @@ func (r *Rules) MarkersOf(op Operation) (choices []Choice) {
 			needsValue := func(rule *rule) bool { return rule.Compares || !rule.getsKey() }
 			m.Value = cmp.Or(makers[max(0, slices.IndexFunc(makers, needsValue))].Value, "0")
 		}
-		mayBeClaim := len(makers) == 0 || makers[0].getsKey() && !op.Scripted
-		if !mayBeClaim && m.Type == String && op.Action == scripts.Debit {
+		place, _ := r.balances.Find(m.Key)
+		hasBalance := place != keys.Nowhere
+		switch {
+		case hasBalance:
+		case len(makers) == 0, makers[0].getsKey() && !op.Scripted:
+			m.Lifetime = 0 // it may be a claim, whose lifetime is not known
+		case m.Type == String && op.Action == scripts.Debit:
 			// Debits are many, and would fill Redis if they stayed as long as payments.
-			m.Lifetime = makers[0].Lifetime
+			m.Lifetime = longest(makers[0].Lifetime, makers)
+		default:
+			m.Lifetime = longest(m.Lifetime, makers)
 		}
-		choices = append(choices, Choice{m, mayBeClaim})
+		choices = append(choices, Choice{m, hasBalance})
 	}
 	return choices
 }
+
+// longest returns the longest of a lifetime and those of some rules.
+func longest(lifetime time.Duration, rules []*rule) time.Duration {
+	for _, rule := range rules {
+		if compareLifetimes(rule.Lifetime, lifetime) > 0 {
+			lifetime = rule.Lifetime
+		}
+	}
+	return lifetime
+}
+
+// compareLifetimes is cmp.Compare, except that 0 is the longest lifetime.
+func compareLifetimes(a, b time.Duration) int { return cmp.Compare(uint64(a-1), uint64(b-1)) }
 
 // mayStandFor reports whether a repeat of an operation could be a call of the rule's script. Any
 // script may stand for an operation that none could have made, such as a grant.

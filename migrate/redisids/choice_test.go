@@ -52,26 +52,25 @@ func TestWhichScriptGivesAMarkerItsValueAndLifetime(t *testing.T) {
 	pay, use := keyScript{scripts.Credit, "'paid'", true, 0}, keyScript{scripts.Debit, "'used'", true, 600}
 	credit, debit := Operation{"op:1", scripts.Credit, true}, Operation{"op:1", scripts.Debit, true}
 	for name, test := range map[string]struct {
-		scripts    []keyScript
-		op         Operation
-		value      string
-		lifetime   time.Duration
-		mayBeClaim bool
+		scripts  []keyScript
+		op       Operation
+		value    string
+		lifetime time.Duration
 	}{
-		"a payment":                     {[]keyScript{pay, use}, credit, "paid", 0, false},
-		"a debit":                       {[]keyScript{pay, use}, debit, "used", 10 * time.Minute, false},
-		"a debit that may be a claim":   {[]keyScript{use}, Operation{"op:1", scripts.Debit, false}, "used", 10 * time.Minute, true},
-		"a payment that no script made": {[]keyScript{use}, credit, "used", 10 * time.Minute, true},
-		"another operation":             {[]keyScript{pay, use}, Operation{"op:1", "", true}, "paid", 0, false},
-		"another that may be a claim":   {[]keyScript{use}, Operation{"op:1", "", false}, "used", 10 * time.Minute, true},
-		"a payment that expires first":  {[]keyScript{{scripts.Credit, "'paid'", true, 60}, use}, credit, "paid", 10 * time.Minute, false},
-		"another debit lasts longer":    {[]keyScript{pay, use, {scripts.Debit, "'done'", false, 3600}}, debit, "used", time.Hour, false},
-		"another debit stores its cost": {[]keyScript{pay, use, {scripts.Debit, "ARGV[1]", false, 0}}, debit, "used", 0, false},
+		"a payment":                     {[]keyScript{pay, use}, credit, "paid", 0},
+		"a debit":                       {[]keyScript{pay, use}, debit, "used", 10 * time.Minute},
+		"a debit that may be a claim":   {[]keyScript{use}, Operation{"op:1", scripts.Debit, false}, "used", 0},
+		"a payment that no script made": {[]keyScript{use}, credit, "used", 0},
+		"another operation":             {[]keyScript{pay, use}, Operation{"op:1", "", true}, "paid", 0},
+		"another that may be a claim":   {[]keyScript{use}, Operation{"op:1", "", false}, "used", 0},
+		"a payment that expires first":  {[]keyScript{{scripts.Credit, "'paid'", true, 60}, use}, credit, "paid", 10 * time.Minute},
+		"another debit lasts longer":    {[]keyScript{pay, use, {scripts.Debit, "'done'", false, 3600}}, debit, "used", time.Hour},
+		"another debit stores its cost": {[]keyScript{pay, use, {scripts.Debit, "ARGV[1]", false, 0}}, debit, "used", 0},
 	} {
 		rules := rulesOfKeyScripts(t, test.scripts...)
-		want := Choice{Marker{Type: String, Key: "op:1", Value: test.value, Lifetime: test.lifetime}, test.mayBeClaim}
-		if got := rules.MarkersOf(test.op); len(got) != 1 || got[0] != want || rules.Unknown != nil {
-			t.Errorf("%s: writes %v, want %v; %q", name, got, want, rules.Unknown)
+		got := rules.MarkersOf(test.op)
+		if len(got) != 1 || got[0].Value != test.value || got[0].Lifetime != test.lifetime || rules.Unknown != nil {
+			t.Errorf("%s: writes %v, want %q for %v; %q", name, got, test.value, test.lifetime, rules.Unknown)
 		}
 	}
 }

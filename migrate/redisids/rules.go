@@ -130,10 +130,10 @@ func NewRules(ctx context.Context, declared scripts.Scripts, sources map[string]
 		}
 	}
 	// If two scripts can have the same marker, it belongs to the one that spells out more of its
-	// name. After that, the longer lifetime counts. 0 is the longest.
+	// name. After that, the longer lifetime counts.
 	slices.SortStableFunc(r.rules, func(a, b *rule) int {
 		return cmp.Or(cmp.Compare(len(constantsOf(b.Key, b.Field)), len(constantsOf(a.Key, a.Field))),
-			cmp.Compare(uint64(b.Lifetime-1), uint64(a.Lifetime-1)))
+			compareLifetimes(b.Lifetime, a.Lifetime))
 	})
 	for _, p := range r.patterns {
 		r.rules = append(r.rules, plainRules(p)...)
@@ -334,16 +334,16 @@ type Memory struct {
 	Lifetime time.Duration
 	// Varies means that a script gives a marker a lifetime that depends on the call.
 	Varies bool
-	// Claimed means that a program writes a marker without a script, with a lifetime of its choice.
+	// Claimed means that a program may write a marker without a script, with any lifetime.
 	Claimed bool
 }
 
 // Memory describes the markers that Markers returns.
-func (r *Rules) Memory(id string) (m Memory) {
-	for _, rule := range r.where(func(rule *rule) bool { return !rule.isHold && len(r.markersBy(rule, id)) > 0 }) {
+func (r *Rules) Memory(op Operation) (m Memory) {
+	for _, rule := range r.where(func(rule *rule) bool { return !rule.isHold && len(r.markersBy(rule, op.ID)) > 0 }) {
+		m.Claimed = m.Claimed || rule.script == "" || rule.getsKey() && !op.Scripted
 		switch {
 		case rule.script == "":
-			m.Claimed = true
 		case rule.Lifetime > 0:
 			m.Lifetime = min(cmp.Or(m.Lifetime, rule.Lifetime), rule.Lifetime)
 		case !rule.Permanent:

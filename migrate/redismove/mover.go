@@ -319,6 +319,7 @@ func (m *mover) guard(ctx context.Context) error {
 func (m *mover) guardPrimary(ctx context.Context) error {
 	s := m.servers
 	m.state = s.primary.move
+	m.IDs.Recall(m.state.IDEvidence)
 	switch {
 	case m.phase.redisServes():
 		if err := s.checkMarker(s.primary.marker); err != nil {

@@ -154,7 +154,7 @@ func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[st
 	if u.Reason != "" {
 		b.IfNew = doList
 	}
-	if len(b.IDs) > 0 && m.NoFence && m.IDs.Memory(u.ID).Claimed {
+	if len(b.IDs) > 0 && m.NoFence && m.IDs.Memory(m.operation(u.ID, u.Action)).Claimed {
 		b.IfKnown, u.Reason = doList, cmp.Or(u.Reason, reasonClaimed)
 	}
 	u.Reason = cmp.Or(u.Reason, reasonKey) // if Redis refuses the amount
@@ -180,8 +180,9 @@ func (m *mover) listExpired(ctx context.Context, next moveState) error {
 
 // whyNotBook says why a missing id does not prove that Redis lacks an entry; empty if it does.
 func (m *mover) whyNotBook(e *ballastv1.Entry) string {
-	id, memory := e.GetOperationId(), m.IDs.Memory(e.GetOperationId())
-	_, isPlain := actionOf[e.GetKind()]
+	id := e.GetOperationId()
+	action, isPlain := actionOf[e.GetKind()]
+	memory := m.IDs.Memory(m.operation(id, action))
 	switch {
 	case isAutomatic(e):
 		return reasonAutomatic

@@ -44,6 +44,8 @@ type moveState struct {
 	Sharded bool `redis:"sharded"`
 	// IDRules is the fingerprint of the rules by which the ids up to Entry were written.
 	IDRules string `redis:"id_rules"`
+	// IDEvidence says which of those rules the ids in Redis had confirmed by the switch.
+	IDEvidence string `redis:"id_evidence"`
 	// OnlyScripts is the operator's word at the switch that no id is a claim.
 	OnlyScripts bool `redis:"only_scripts"`
 	// Since is the entry that has recorded that Redis serves; 0 from the next switch on.

@@ -200,7 +200,8 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 func (m *mover) announceSwitch(r *request) func(context.Context) error {
 	return func(ctx context.Context) error {
 		return m.setState(ctx, moveState{
-			Serving: servedByNeither, Entry: m.recorded, Sharded: r.sharded, IDRules: m.IDs.Fingerprint(), OnlyScripts: r.OnlyScripts,
+			Serving: servedByNeither, Entry: m.recorded, Sharded: r.sharded,
+			IDRules: m.IDs.Fingerprint(), IDEvidence: m.IDs.Evidence(), OnlyScripts: r.OnlyScripts,
 		})
 	}
 }

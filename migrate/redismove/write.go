@@ -70,8 +70,8 @@ type idMarker struct {
 	Value string `json:"value"`
 	// Lifetime is in milliseconds; 0: for ever.
 	Lifetime string `json:"lifetime"`
-	// MayBeClaim keeps a new key from expiring.
-	MayBeClaim bool `json:"may_be_claim,omitempty"`
+	// HasBalance keeps a Lifetime of 0 from ending the key's expiry.
+	HasBalance bool `json:"has_balance,omitempty"`
 }
 
 // outcome counts the bookings that a script has made, and those whose ids Redis had.
@@ -89,7 +89,7 @@ var (
 		{"HINCRBY", "f", "0"},
 		{"HINCRBYFLOAT", "f", "0"},
 	}
-	idCommands = [][]string{{"TYPE"}, {"PTTL"}, {"PEXPIRE", "1"}, {"SADD", "m"}, {"SISMEMBER", "m"}, {"HSETNX", "f", "0"}}
+	idCommands = [][]string{{"TYPE"}, {"PTTL"}, {"PEXPIRE", "1"}, {"PERSIST"}, {"SADD", "m"}, {"SISMEMBER", "m"}, {"HSETNX", "f", "0"}}
 )
 
 // newScript returns a script whose first key is the state.
@@ -123,17 +123,21 @@ var actionOf = map[ballastv1.EntryKind]scripts.Action{
 	ballastv1.EntryKind_ENTRY_KIND_TRANSFER: scripts.Transfer,
 }
 
+// operation returns what the rules for ids need to know of an operation.
+func (m *mover) operation(id string, action scripts.Action) redisids.Operation {
+	return redisids.Operation{ID: id, Action: action, Scripted: m.state.OnlyScripts}
+}
+
 // markers returns the markers that Redis would have if it had applied an id some time ago.
 func (m *mover) markers(s *script, id string, action scripts.Action, age time.Duration) (markers []idMarker) {
-	op := redisids.Operation{ID: strings.TrimPrefix(id, settledPrefix), Action: action, Scripted: m.state.OnlyScripts}
-	for _, marker := range m.IDs.MarkersOf(op) {
+	for _, marker := range m.IDs.MarkersOf(m.operation(strings.TrimPrefix(id, settledPrefix), action)) {
 		left := marker.Lifetime
 		if left > 0 {
 			left = max(left-max(age, 0), time.Millisecond)
 		}
 		markers = append(markers, idMarker{
 			Key: s.key(marker.Key), Type: marker.Type, Field: marker.Field, Value: marker.Value,
-			Lifetime: fmt.Sprint(left.Milliseconds()), MayBeClaim: marker.MayBeClaim,
+			Lifetime: fmt.Sprint(left.Milliseconds()), HasBalance: marker.HasBalance,
 		})
 	}
 	return markers

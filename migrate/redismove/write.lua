@@ -82,7 +82,10 @@ local function remember(id)
   if id.type == 'set' then try('SADD', key, id.field)
   elseif id.type == 'hash' then try('HSETNX', key, id.field, id.value)
   else try('SET', key, id.value, 'NX') end
-  if id.lifetime == '0' or id.may_be_claim and has == 'none' then return end
+  if id.lifetime == '0' then
+    if has ~= 'none' and not id.has_balance then try('PERSIST', key) end
+    return
+  end
   local left = has == 'none' and 0 or tonumber(try('PTTL', key)) or 0
   if left >= 0 and left < tonumber(id.lifetime) then try('PEXPIRE', key, id.lifetime) end
 end

@@ -16,25 +16,12 @@ func TestEachIDInRedisFitsItsScript(t *testing.T) {
 	t.Parallel()
 	const script = "if redis.call('GET', KEYS[2]) == '%[1]s' then return -1 end redis.call('SET', KEYS[2], '%[1]s'%[2]s) " +
 		"return redis.call('%[3]s', KEYS[1], ARGV[1])"
-	var declarations string
-	for do, source := range map[string]string{
-		"do = 'credit'":                      fmt.Sprintf(script, "paid", "", "INCRBY"),
-		"do = 'debit'\ninsufficient = 'nil'": fmt.Sprintf(script, "used", ", 'EX', 86400", "DECRBY"),
-	} {
-		declarations += fmt.Sprintf("[[script]]\nsha1 = %q\nsource = %q\nid = 'KEYS[2]'\n%s\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\n"+
-			"applied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), source, do)
-	}
+	declarations := declare(scripts.Credit, "KEYS[2]", fmt.Sprintf(script, "paid", "", "INCRBY")) +
+		declare(scripts.Debit, "KEYS[2]", fmt.Sprintf(script, "used", ", 'EX', 86400", "DECRBY"))
 	for claimTime, expires := range map[string]bool{"0": true, "1ms": false} {
 		t.Run("claim time "+claimTime, func(t *testing.T) {
 			t.Parallel()
-			m := newMove(t, startDev(t, oneNode), 0)
-			m.check(os.WriteFile(filepath.Join(m.dir, "scripts.toml"), []byte(declarations), 0o600))
-			m.says("ledger create usd --asset USD --scale 2", 0)
-			m.command = "ballast redis move run --keys 'b:{account}' --ledger usd --scripts scripts.toml --ids 'op:*' --connect redis://" +
-				m.primary.Address
-			m.primary.Do(t, "MSET b:alice 5000 op:1 paid", "SET op:2 used EX 86400")
-			m.follow()
-			m.says("redis move switch --claim-time "+claimTime, 0, "go:")
+			m := switchedWith(t, declarations, claimTime, "SET op:1 paid", "SET op:2 used EX 86400")
 			m.killMover() // the next one must know what the switch was told
 			m.says("credit alice 1.00 --id op:payment", 0)
 			m.says("debit alice 1.00 --id op:debit", 0)
@@ -43,10 +30,53 @@ func TestEachIDInRedisFitsItsScript(t *testing.T) {
 			m.answers("GET op:payment", "paid")
 			m.answers("TTL op:payment", "-1")
 			m.answers("GET op:debit", "used")
-			if left, err := redis.Int64(m.dial(m.primary.Address).Do("TTL", "op:debit")); err != nil || (left > 86_000) != expires {
-				t.Errorf("the debit's id expires in %d s: %v", left, err)
-			}
+			m.lastsADay("op:debit", expires)
 		})
+	}
+}
+
+// declare returns the declaration of a script whose balance is KEYS[1] and whose amount is ARGV[1].
+func declare(do scripts.Action, id, source string) string {
+	text := fmt.Sprintf("[[script]]\nsha1 = %q\nsource = %q\nid = %q\ndo = %q\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\n"+
+		"applied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), source, id, do)
+	if do == scripts.Debit {
+		text += "insufficient = 'nil'\n"
+	}
+	return text
+}
+
+// declareWithSet declares a script that gets the key of its set. An empty lifetime is for ever.
+func declareWithSet(do scripts.Action, change, lifetime string) string {
+	source := "if redis.call('SADD', KEYS[2], ARGV[2]) == 0 then return -1 end "
+	if lifetime != "" {
+		source += "redis.call('EXPIRE', KEYS[2], " + lifetime + ") "
+	}
+	return declare(do, "KEYS[2] .. ':' .. ARGV[2]", source+"return redis.call('"+change+"', KEYS[1], ARGV[1])")
+}
+
+// switchedWith returns a move that has switched. Redis had alice's balance, and the ids that some
+// commands have written to keys that begin with op:.
+func switchedWith(t *testing.T, declarations, claimTime string, commands ...string) *move {
+	t.Helper()
+	m := newMove(t, startDev(t, oneNode), 0)
+	m.says("ledger create usd --asset USD --scale 2", 0)
+	m.command = "ballast redis move run --keys 'b:{account}' --ledger usd --ids 'op:*' --connect redis://" + m.primary.Address
+	if declarations != "" {
+		m.check(os.WriteFile(filepath.Join(m.dir, "scripts.toml"), []byte(declarations), 0o600))
+		m.command += " --scripts scripts.toml"
+	}
+	m.primary.Do(t, append(commands, "SET b:alice 5000")...)
+	m.follow()
+	m.says("redis move switch --claim-time "+claimTime, 0, "go:")
+	return m
+}
+
+// lastsADay checks whether a key expires in about a day, or else never.
+func (m *move) lastsADay(key string, expires bool) {
+	m.t.Helper()
+	left, err := redis.Int64(m.dial(m.primary.Address).Do("TTL", key))
+	if err != nil || expires && left < 86_000 || !expires && left != -1 {
+		m.t.Errorf("%s has a TTL of %d s: %v", key, left, err)
 	}
 }
 
@@ -54,26 +84,94 @@ func TestEachIDInRedisFitsItsScript(t *testing.T) {
 // other sets, which must stay.
 func TestASetOfClaimsDoesNotExpireLikeAScriptsSet(t *testing.T) {
 	t.Parallel()
-	const source = "if redis.call('SADD', KEYS[2], ARGV[2]) == 0 then return -1 end redis.call('EXPIRE', KEYS[2], 86400) " +
-		"return redis.call('DECRBY', KEYS[1], ARGV[1])"
-	declaration := fmt.Sprintf("[[script]]\nsha1 = %q\nsource = %q\nid = %q\ndo = 'debit'\ninsufficient = 'nil'\nkey = 'KEYS[1]'\n"+
-		"amount = 'ARGV[1]'\napplied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), source, "KEYS[2] .. ':' .. ARGV[2]")
-	m := newMove(t, startDev(t, oneNode), 0)
-	m.check(os.WriteFile(filepath.Join(m.dir, "scripts.toml"), []byte(declaration), 0o600))
-	m.says("ledger create usd --asset USD --scale 2", 0)
-	m.command = "ballast redis move run --keys 'b:{account}' --ledger usd --scripts scripts.toml --ids 'op:*' --connect redis://" +
-		m.primary.Address
-	m.primary.Do(t, "SET b:alice 5000", "SADD op:used 1", "EXPIRE op:used 3600")
-	m.follow()
-	m.says("redis move switch --claim-time 1ms", 0, "go:")
+	m := switchedWith(t, declareWithSet(scripts.Debit, "DECRBY", "86400"), "1ms", "SADD op:used 1")
 	m.says("credit alice 1.00 --id op:paid:17", 0)
-	m.says("debit alice 1.00 --id op:used:2", 0)
 	m.says("charge alice 1.00 --id op:charged:3", 0)
 	m.says("redis move back", 0, "back:")
 	m.answers("SISMEMBER op:paid 17", "1")
-	m.answers("TTL op:paid", "-1")
-	m.answers("TTL op:charged", "-1")
-	if left, err := redis.Int64(m.dial(m.primary.Address).Do("TTL", "op:used")); err != nil || left < 86_000 {
-		t.Errorf("the script would have renewed its set, but the set expires in %d s: %v", left, err)
+	m.lastsADay("op:paid", false)
+	m.lastsADay("op:charged", false)
+}
+
+// Nobody renews a set in Redis while Ballast serves, so the set is about to expire.
+func TestANewIDDoesNotExpireWithItsOldSet(t *testing.T) {
+	t.Parallel()
+	daily := declareWithSet(scripts.Debit, "DECRBY", "86400")
+	for name, test := range map[string]struct {
+		declarations, claimTime string
+		expires                 bool
+	}{
+		"a constant lifetime":          {daily, "0", true},
+		"a lifetime that varies":       {declareWithSet(scripts.Debit, "DECRBY", "ARGV[3]"), "0", false},
+		"another script's set is kept": {daily + declareWithSet(scripts.Credit, "INCRBY", ""), "0", false},
+		"a program without a script":   {"", "1ms", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := switchedWith(t, test.declarations, test.claimTime, "SADD op:used 1", "EXPIRE op:used 3600")
+			m.says("debit alice 1.00 --id op:used:2", 0)
+			m.says("redis move back", 0, "back:")
+			m.answers("SISMEMBER op:used 2", "1")
+			m.lastsADay("op:used", test.expires)
+		})
 	}
+}
+
+func TestARestartedMoverKnowsHowIDsWereKept(t *testing.T) {
+	t.Parallel()
+	m := switchedWith(t, "", "1ms", "SADD op:seen 1", "EXPIRE op:seen 3600")
+	m.killMover()
+	m.pastFence("DEL op:seen") // as if it had expired
+	m.follow()
+	m.says("credit alice 1.00 --id op:seen:17", 0)
+	m.says("redis move back", 0, "back:")
+	m.answers("SISMEMBER op:seen 17", "1")
+}
+
+// The claim has the value of the script's ids. It was repeated in Redis, and has expired since.
+func TestSettlingListsWhatAnExpiredClaimMayHaveRepeated(t *testing.T) {
+	t.Parallel()
+	pay := declare(scripts.Credit, "KEYS[2]",
+		"if not redis.call('SET', KEYS[2], '1', 'NX') then return -1 end return redis.call('INCRBY', KEYS[1], ARGV[1])")
+	m := switchedWith(t, pay, "1ms", "SET op:paid:1 1", "SET op:sms:1 1 EX 3600")
+	m.killMover()
+	m.says("debit alice 5.00 --id op:sms:2", 0)
+	m.says(m.leaving("usd"), 0, "back: Redis serves")
+	m.answers("DECRBY b:alice 500", "4500")
+	m.startMover()
+	m.listed(map[string]string{"op:sms:2": "expired"})
+	m.answers("GET b:alice", "4500")
+}
+
+// The script for debits builds keys that the script for payments could get too.
+func TestAPaymentDoesNotExpireLikeADebit(t *testing.T) {
+	t.Parallel()
+	const script = "if not redis.call('SET', %s, '1', 'NX'%s) then return -1 end return redis.call('%s', KEYS[1], ARGV[1])"
+	use := declare(scripts.Debit, "'op:' .. ARGV[2]", fmt.Sprintf(script, "'op:' .. ARGV[2]", ", 'EX', 86400", "DECRBY"))
+	pay := declare(scripts.Credit, "KEYS[2]", fmt.Sprintf(script, "KEYS[2]", "", "INCRBY"))
+	m := switchedWith(t, use+pay, "0 --accept ids", "SET op:payment-1 1", "SET op:debit-1 1 EX 86400")
+	m.says("credit alice 1.00 --id op:payment-2", 0)
+	m.says("debit alice 1.00 --id op:debit-2", 0)
+	m.says("redis move back", 0, "back:")
+	m.lastsADay("op:payment-2", false)
+	m.lastsADay("op:debit-2", true)
+}
+
+func TestAnIDLeavesTheExpiryOfABalancesHashAlone(t *testing.T) {
+	t.Parallel()
+	const source = "if redis.call('HSETNX', KEYS[1], 'op:' .. ARGV[2], 1) == 0 then return -1 end " +
+		"return redis.call('HINCRBY', KEYS[1], 'credit', ARGV[1])"
+	m := newMove(t, startDev(t, oneNode), 0)
+	pay := declare(scripts.Credit, "KEYS[1] .. ':op:' .. ARGV[2]", source) + "field = \"'credit'\"\n"
+	m.check(os.WriteFile(filepath.Join(m.dir, "scripts.toml"), []byte(pay), 0o600))
+	m.says("ledger create usd --asset USD --scale 2", 0)
+	m.command = "ballast redis move run --keys 'u:{account} credit' --ledger usd --scripts scripts.toml --ids 'u:*' --connect redis://" +
+		m.primary.Address
+	m.primary.Do(t, "HSET u:alice credit 5000 op:1 1", "EXPIRE u:alice 86400")
+	m.follow()
+	m.says("redis move switch --claim-time 0", 0, "go:")
+	m.says("credit alice 1.00 --id u:alice:op:2", 0)
+	m.says("redis move back", 0, "back:")
+	m.answers("HGET u:alice op:2", "1")
+	m.lastsADay("u:alice", true)
 }
