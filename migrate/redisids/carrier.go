@@ -190,6 +190,11 @@ func (c *Carrier) readKey(ctx context.Context, conn redis.Conn, key, value strin
 		}
 		return nil
 	}
+	if now.expires != 0 && !slices.ContainsFunc(owners, func(owner *rule) bool { return !owner.Permanent }) {
+		for _, owner := range owners {
+			owner.expiresAnyway = true
+		}
+	}
 	// If the marker may be that of a hold, its loss may be routine.
 	now.owner = owners[max(0, slices.IndexFunc(owners, func(rule *rule) bool { return rule.isHold }))]
 	if c.keys != nil {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/doors/redis/scripts"
 )
 
@@ -25,8 +24,11 @@ type Operation struct {
 // Choice is a marker with the value and the lifetime that fit an operation.
 type Choice struct {
 	Marker
-	// HasBalance means that the marker is in the hash of a balance, which must keep its expiry.
-	HasBalance bool
+	// MayBeClaim means that the right lifetime is not known, so the key should not expire.
+	MayBeClaim bool
+	// BalanceField is where the marker's hash may have a balance. Such a hash keeps expiring, and
+	// Lifetime only renews it.
+	BalanceField string
 }
 
 // MarkersOf returns the markers of an operation.
@@ -39,19 +41,13 @@ func (r *Rules) MarkersOf(op Operation) (choices []Choice) {
 			needsValue := func(rule *rule) bool { return rule.Compares || !rule.getsKey() }
 			m.Value = cmp.Or(makers[max(0, slices.IndexFunc(makers, needsValue))].Value, "0")
 		}
-		place, _ := r.balances.Find(m.Key)
-		hasBalance := place != keys.Nowhere
-		switch {
-		case hasBalance:
-		case len(makers) == 0, makers[0].getsKey() && !op.Scripted:
-			m.Lifetime = 0 // it may be a claim, whose lifetime is not known
-		case m.Type == String && op.Action == scripts.Debit:
+		if len(makers) > 0 && m.Type == String && op.Action == scripts.Debit {
 			// Debits are many, and would fill Redis if they stayed as long as payments.
-			m.Lifetime = longest(makers[0].Lifetime, makers)
-		default:
-			m.Lifetime = longest(m.Lifetime, makers)
+			m.Lifetime = makers[0].Lifetime
 		}
-		choices = append(choices, Choice{m, hasBalance})
+		m.Lifetime = longest(m.Lifetime, makers)
+		_, field := r.balances.Find(m.Key)
+		choices = append(choices, Choice{m, len(makers) == 0 || makers[0].getsKey() && !op.Scripted, field})
 	}
 	return choices
 }

@@ -7,16 +7,22 @@ import (
 	"strings"
 )
 
-// Which rules are in use is judged by the markers in Redis. Those may all expire while Ballast
-// serves, so a mover that starts later needs the evidence from the time of the switch.
+// The markers in Redis show which rules are in use, and whether a program lets them expire. They
+// may all be gone when a mover starts later, so that mover needs the evidence from the last switch.
 
-const uuidEvidence = "uuid"
+const (
+	uuidEvidence = "uuid"
+	expirySuffix = "-expires"
+)
 
 // Evidence returns words for what the markers in Redis have shown so far.
 func (r *Rules) Evidence() string {
 	var words []string
 	for _, rule := range r.where(func(rule *rule) bool { return rule.fitted }) {
 		words = append(words, rule.word())
+		if rule.expiresAnyway {
+			words = append(words, rule.word()+expirySuffix)
+		}
 	}
 	if r.hasUUIDs {
 		words = append(words, uuidEvidence)
@@ -29,6 +35,7 @@ func (r *Rules) Recall(evidence string) {
 	words := strings.Fields(evidence)
 	for _, rule := range r.rules {
 		rule.fitted = rule.fitted || slices.Contains(words, rule.word())
+		rule.expiresAnyway = rule.expiresAnyway || slices.Contains(words, rule.word()+expirySuffix)
 	}
 	r.hasUUIDs = r.hasUUIDs || slices.Contains(words, uuidEvidence)
 }

@@ -69,6 +69,8 @@ type rule struct {
 	// to the rule rather than to another one.
 	fitted bool
 	found  int
+	// expiresAnyway means that the script sets no expiry, but that a marker in Redis had one.
+	expiresAnyway bool
 }
 
 // getsKey reports whether the rule's script gets its whole key from the program.
@@ -332,7 +334,7 @@ func (r *Rules) Markers(id string) (markers []Marker) {
 type Memory struct {
 	// Lifetime is the shortest that a script gives to a marker of the id; 0: none is known.
 	Lifetime time.Duration
-	// Varies means that a script gives a marker a lifetime that depends on the call.
+	// Varies means that a marker has a lifetime that depends on the call, or on the program.
 	Varies bool
 	// Claimed means that a program may write a marker without a script, with any lifetime.
 	Claimed bool
@@ -346,7 +348,7 @@ func (r *Rules) Memory(op Operation) (m Memory) {
 		case rule.script == "":
 		case rule.Lifetime > 0:
 			m.Lifetime = min(cmp.Or(m.Lifetime, rule.Lifetime), rule.Lifetime)
-		case !rule.Permanent:
+		case !rule.Permanent, rule.expiresAnyway:
 			m.Varies = true
 		}
 	}

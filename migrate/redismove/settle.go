@@ -155,10 +155,16 @@ func (m *mover) bookingOf(s *script, entries []*ballastv1.Entry, balances map[st
 		b.IfNew = doList
 	}
 	if len(b.IDs) > 0 && m.NoFence && m.IDs.Memory(m.operation(u.ID, u.Action)).Claimed {
-		b.IfKnown, u.Reason = doList, cmp.Or(u.Reason, reasonClaimed)
+		claimed := u
+		claimed.Reason = reasonClaimed
+		listing, err := json.Marshal(claimed)
+		if err != nil {
+			return b, err
+		}
+		b.IfKnown, b.ListingIfKnown = doList, string(listing)
 	}
 	u.Reason = cmp.Or(u.Reason, reasonKey) // if Redis refuses the amount
-	u.IDMissing = len(b.IDs) > 0 && b.IfKnown == doSkip
+	u.IDMissing = len(b.IDs) > 0
 	listing, err := json.Marshal(u)
 	b.Listing = string(listing)
 	return b, err

@@ -44,7 +44,7 @@ type moveState struct {
 	Sharded bool `redis:"sharded"`
 	// IDRules is the fingerprint of the rules by which the ids up to Entry were written.
 	IDRules string `redis:"id_rules"`
-	// IDEvidence says which of those rules the ids in Redis had confirmed by the switch.
+	// IDEvidence says which of those rules the ids in Redis had confirmed by the last switch.
 	IDEvidence string `redis:"id_evidence"`
 	// OnlyScripts is the operator's word at the switch that no id is a claim.
 	OnlyScripts bool `redis:"only_scripts"`
@@ -53,9 +53,13 @@ type moveState struct {
 }
 
 // isAtRest reports whether Redis serves, with no switch to undo and nothing to settle.
-func (s moveState) isAtRest() bool { return s == moveState{Serving: servedByRedis, Since: s.Since} }
+func (s moveState) isAtRest() bool { return s == s.atRest(s.Since) }
 
-func (m *mover) stateAtRest() moveState { return moveState{Serving: servedByRedis, Since: m.recorded} }
+func (s moveState) atRest(since uint64) moveState {
+	return moveState{Serving: servedByRedis, Since: since, IDEvidence: s.IDEvidence}
+}
+
+func (m *mover) stateAtRest() moveState { return m.state.atRest(m.recorded) }
 
 var errStateChanged = errors.New("an operator has gone back without Ballast, or another mover writes to Redis")
 

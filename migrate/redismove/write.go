@@ -44,6 +44,8 @@ type booking struct {
 	// entry is listed already, and is taken off the list unless Redis cannot take a change.
 	Entry   string `json:"entry,omitempty"`
 	Listing string `json:"listing,omitempty"`
+	// ListingIfKnown takes the place of Listing if Redis has a marker.
+	ListingIfKnown string `json:"listing_if_known,omitempty"`
 }
 
 // What a booking can do.
@@ -70,8 +72,9 @@ type idMarker struct {
 	Value string `json:"value"`
 	// Lifetime is in milliseconds; 0: for ever.
 	Lifetime string `json:"lifetime"`
-	// HasBalance keeps a Lifetime of 0 from ending the key's expiry.
-	HasBalance bool `json:"has_balance,omitempty"`
+	// MayBeClaim and BalanceField are as in redisids.Choice.
+	MayBeClaim   bool   `json:"may_be_claim,omitempty"`
+	BalanceField string `json:"balance_field,omitempty"`
 }
 
 // outcome counts the bookings that a script has made, and those whose ids Redis had.
@@ -137,7 +140,7 @@ func (m *mover) markers(s *script, id string, action scripts.Action, age time.Du
 		}
 		markers = append(markers, idMarker{
 			Key: s.key(marker.Key), Type: marker.Type, Field: marker.Field, Value: marker.Value,
-			Lifetime: fmt.Sprint(left.Milliseconds()), HasBalance: marker.HasBalance,
+			Lifetime: fmt.Sprint(left.Milliseconds()), MayBeClaim: marker.MayBeClaim, BalanceField: marker.BalanceField,
 		})
 	}
 	return markers

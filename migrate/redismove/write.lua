@@ -74,7 +74,8 @@ local function isKnown(ids)
   return false
 end
 
--- remember overwrites nothing, and shortens no lifetime.
+-- remember overwrites nothing, and shortens no lifetime. If the id must stay, its set or hash loses
+-- its expiry. A balance keeps its expiry, and so does a string that another program has written.
 local function remember(id)
   local key = KEYS[id.key]
   local has = try('TYPE', key).ok
@@ -82,9 +83,10 @@ local function remember(id)
   if id.type == 'set' then try('SADD', key, id.field)
   elseif id.type == 'hash' then try('HSETNX', key, id.field, id.value)
   else try('SET', key, id.value, 'NX') end
-  if id.lifetime == '0' then
-    if has ~= 'none' and not id.has_balance then try('PERSIST', key) end
-    return
+  if id.lifetime == '0' or id.may_be_claim then
+    local hasBalance = id.type == 'hash' and id.balance_field and try('HGET', key, id.balance_field)
+    if id.type ~= 'string' and not hasBalance then try('PERSIST', key) end
+    if id.lifetime == '0' or not hasBalance then return end
   end
   local left = has == 'none' and 0 or tonumber(try('PTTL', key)) or 0
   if left >= 0 and left < tonumber(id.lifetime) then try('PEXPIRE', key, id.lifetime) end
@@ -101,7 +103,8 @@ end
 for _ = 1, script.state and 2 or 0 do redis.call('HSET', KEYS[1], unpack(script.state)) end
 
 for _, b in ipairs(script.bookings or {}) do
-  local action = b.if_new and (isKnown(b.ids or {}) and b.if_known or b.if_new) or 'book'
+  local known = b.if_new and isKnown(b.ids or {})
+  local action = known and b.if_known or b.if_new or 'book'
   if b.entry and not b.listing and not try('HGET', KEYS[2], b.entry) then action = 'none' end -- it was decided meanwhile
   if action == 'book' and b.entry and not (takesAll(b.changes or {}) and changeAll(b.changes or {})) then action = 'list' end
   if action == 'book' then
@@ -112,7 +115,7 @@ for _, b in ipairs(script.bookings or {}) do
     skipped = skipped + 1
   end
   if action == 'list' and b.listing then
-    list(b.entry, b.listing)
+    list(b.entry, known and b.listing_if_known or b.listing)
   elseif action ~= 'list' and b.entry and not b.listing then
     try('HDEL', KEYS[2], b.entry)
   end

@@ -58,16 +58,23 @@ func declareWithSet(do scripts.Action, change, lifetime string) string {
 // commands have written to keys that begin with op:.
 func switchedWith(t *testing.T, declarations, claimTime string, commands ...string) *move {
 	t.Helper()
+	m := followingWith(t, declarations, "--keys 'b:{account}' --ids 'op:*'", append(commands, "SET b:alice 5000")...)
+	m.says("redis move switch --claim-time "+claimTime, 0, "go:")
+	return m
+}
+
+// followingWith returns a move whose mover has some flags, and follows what some commands wrote.
+func followingWith(t *testing.T, declarations, flags string, commands ...string) *move {
+	t.Helper()
 	m := newMove(t, startDev(t, oneNode), 0)
 	m.says("ledger create usd --asset USD --scale 2", 0)
-	m.command = "ballast redis move run --keys 'b:{account}' --ledger usd --ids 'op:*' --connect redis://" + m.primary.Address
+	m.command = "ballast redis move run --ledger usd --connect redis://" + m.primary.Address + " " + flags
 	if declarations != "" {
 		m.check(os.WriteFile(filepath.Join(m.dir, "scripts.toml"), []byte(declarations), 0o600))
 		m.command += " --scripts scripts.toml"
 	}
-	m.primary.Do(t, append(commands, "SET b:alice 5000")...)
+	m.primary.Do(t, commands...)
 	m.follow()
-	m.says("redis move switch --claim-time "+claimTime, 0, "go:")
 	return m
 }
 
@@ -128,6 +135,57 @@ func TestARestartedMoverKnowsHowIDsWereKept(t *testing.T) {
 	m.answers("SISMEMBER op:seen 17", "1")
 }
 
+func TestASecondSwitchKnowsHowIDsWereKept(t *testing.T) {
+	t.Parallel()
+	m := switchedWith(t, "", "1ms", "SET op:paid:1 1", "SADD op:seen 1", "EXPIRE op:seen 3600")
+	m.says("redis move back", 0, "back:")
+	m.killMover()
+	m.primary.Do(t, "DEL op:seen") // as if it had expired
+	m.follow()
+	m.says("redis move switch --claim-time 1ms", 0, "go:")
+	m.says("credit alice 1.00 --id op:seen:17", 0)
+	m.says("redis move back", 0, "back:")
+	m.answers("SISMEMBER op:seen 17", "1")
+}
+
+// The script leaves the expiry of its set to the program. The set has expired before settling.
+func TestSettlingListsWhatAnExpiredSetMayHaveHad(t *testing.T) {
+	t.Parallel()
+	m := switchedWith(t, declareWithSet(scripts.Debit, "DECRBY", ""), "0", "SADD op:used 1", "EXPIRE op:used 3600")
+	m.killMover()
+	m.says("debit alice 5.00 --id op:used:2", 0)
+	m.says(m.leaving("usd"), 0, "back: Redis serves")
+	m.primary.Do(t, "DECRBY b:alice 500", "DEL op:used")
+	m.startMover()
+	m.listed(map[string]string{"op:used:2": "expired"})
+	m.answers("GET b:alice", "4500")
+}
+
+func TestWithoutTheFenceARepeatAfterTheListingIsNotBooked(t *testing.T) {
+	t.Parallel()
+	m := followingWith(t, "", "--keys 'b:{account}' --ids 'op:*' --no-fence", "SET b:alice 5000", "SET op:1 1 EX 3600")
+	m.says("redis move switch --claim-time 1ms", 0, "go:")
+	m.killMover()
+	m.says("credit alice 1.00 --id op:early", 0)
+	m.says("credit alice 2.00 --id op:late", 0)
+	m.says(m.leaving("usd"), 0, "back: Redis serves")
+	m.primary.Do(t, "SET op:early 1 EX 3600") // perhaps before the way back, with its credit in Ballast
+	m.startMover()
+	m.listed(map[string]string{"op:early": "claimed", "op:late": "expired"})
+	m.primary.Do(t, "SET op:late 1 EX 3600", "INCRBY b:alice 200")
+	m.says("redis move back --book all", 0)
+	m.answers("GET b:alice", "5300")
+}
+
+func TestAnIDLeavesTheExpiryOfAnotherStringAlone(t *testing.T) {
+	t.Parallel()
+	m := switchedWith(t, "", "1ms", "SET op:1 1")
+	m.pastFence("SET op:job worker-3 EX 86400")
+	m.says("debit alice 1.00 --id op:job", 0)
+	m.says("redis move back", 0, "back:")
+	m.lastsADay("op:job", true)
+}
+
 // The claim has the value of the script's ids. It was repeated in Redis, and has expired since.
 func TestSettlingListsWhatAnExpiredClaimMayHaveRepeated(t *testing.T) {
 	t.Parallel()
@@ -157,21 +215,17 @@ func TestAPaymentDoesNotExpireLikeADebit(t *testing.T) {
 	m.lastsADay("op:debit-2", true)
 }
 
-func TestAnIDLeavesTheExpiryOfABalancesHashAlone(t *testing.T) {
+// By its name, u:alice:paid could hold a balance too.
+func TestOnlyABalancesHashKeepsItsExpiry(t *testing.T) {
 	t.Parallel()
-	const source = "if redis.call('HSETNX', KEYS[1], 'op:' .. ARGV[2], 1) == 0 then return -1 end " +
-		"return redis.call('HINCRBY', KEYS[1], 'credit', ARGV[1])"
-	m := newMove(t, startDev(t, oneNode), 0)
-	pay := declare(scripts.Credit, "KEYS[1] .. ':op:' .. ARGV[2]", source) + "field = \"'credit'\"\n"
-	m.check(os.WriteFile(filepath.Join(m.dir, "scripts.toml"), []byte(pay), 0o600))
-	m.says("ledger create usd --asset USD --scale 2", 0)
-	m.command = "ballast redis move run --keys 'u:{account} credit' --ledger usd --scripts scripts.toml --ids 'u:*' --connect redis://" +
-		m.primary.Address
-	m.primary.Do(t, "HSET u:alice credit 5000 op:1 1", "EXPIRE u:alice 86400")
-	m.follow()
-	m.says("redis move switch --claim-time 0", 0, "go:")
-	m.says("credit alice 1.00 --id u:alice:op:2", 0)
+	m := followingWith(t, "", "--keys 'u:{account} credit' --ids 'u:*'",
+		"HSET u:alice credit 5000 op-1 1", "EXPIRE u:alice 86400", "HSET u:alice:paid p1 1", "EXPIRE u:alice:paid 3600")
+	m.says("redis move switch --claim-time 1ms", 0, "go:")
+	m.says("credit alice 1.00 --id u:alice:op-2", 0)
+	m.says("credit alice 1.00 --id u:alice:paid:p2", 0)
 	m.says("redis move back", 0, "back:")
-	m.answers("HGET u:alice op:2", "1")
+	m.answers("HGET u:alice op-2", "1")
 	m.lastsADay("u:alice", true)
+	m.answers("HGET u:alice:paid p2", "1")
+	m.lastsADay("u:alice:paid", false)
 }
