@@ -12,21 +12,38 @@ import (
 // connection could take a port before the program listens. While this process runs, no other
 // process gets these ports from FreePorts.
 func FreePorts(n int) (int, error) {
-	const lowest, end, tries = 20_000, 32_000, 100
 	if n > block {
 		return 0, fmt.Errorf("%d consecutive ports were requested, but the limit is %d", n, block)
 	}
-	for range tries {
-		base := lowest + block*rand.IntN((end-lowest)/block)
-		if claim(base) && allFree(base, n) {
+	spare.Lock()
+	defer spare.Unlock()
+	if base := spare.next; base+n <= spare.end && allFree(base, n) {
+		spare.next += n
+		return base, nil
+	}
+	for _, i := range rand.Perm((end - lowest) / block) {
+		if base := lowest + block*i; claim(base) && allFree(base, n) {
+			if n <= block/2 {
+				spare.next, spare.end = base+n, base+block
+			}
 			return base, nil
 		}
 	}
-	return 0, fmt.Errorf("could not find %d consecutive free ports from %d to %d in %d tries", n, lowest, end, tries)
+	return 0, fmt.Errorf("could not find %d consecutive free ports from %d to %d", n, lowest, end)
 }
 
-// block is how many ports are reserved together.
-const block = 48
+const (
+	lowest, end = 20_000, 32_000
+	// block is how many ports are reserved together.
+	block = 48
+)
+
+// spare is the rest of the block that the last small request has begun. All processes share 250
+// blocks, which would run out if each single port took one.
+var spare struct {
+	sync.Mutex
+	next, end int
+}
 
 // claim reserves a block of ports for the lifetime of this process. It binds the UDP port with the
 // block's first number, which only one process at a time can do.

@@ -19,3 +19,18 @@ func TestPortsAreGivenOnce(t *testing.T) {
 		t.Error("more ports than a block has were given")
 	}
 }
+
+// A process with many small servers must leave blocks for the others.
+func TestSinglePortsShareABlock(t *testing.T) {
+	given, blocks := map[int]bool{}, map[int]bool{}
+	for range block {
+		port, err := FreePorts(1)
+		if err != nil || given[port] {
+			t.Fatalf("port %d was given before: %v", port, err)
+		}
+		given[port], blocks[(port-lowest)/block] = true, true
+	}
+	if len(blocks) > block/4 { // two would do, unless another program has some of their ports
+		t.Errorf("%d ports took %d blocks", len(given), len(blocks))
+	}
+}
