@@ -273,7 +273,7 @@ func (c *Cluster) formMembers(ctx context.Context) error {
 	operator := c.client.Operator()
 	for i := range c.members {
 		m := &c.members[i]
-		status, err := membership.Await(ctx, operator, m.OperatorAddress, membership.Silent)
+		status, err := membership.AwaitOwn(ctx, operator, m.OperatorAddress)
 		if err != nil {
 			return err
 		}

@@ -54,15 +54,31 @@ const waitingFor = "waiting for an answer from "
 
 // Await waits until the member at an operator address answers.
 func Await(ctx context.Context, operator Operator, node string, say ProgressFunc) (*ballastv1.StatusResponse, error) {
+	return await(ctx, operator, node, say, mayAnswerLater)
+}
+
+// AwaitOwn is Await for a member that the caller has configured and started. If that member closes
+// a connection without an answer, no certificate is missing, so AwaitOwn asks again.
+func AwaitOwn(ctx context.Context, operator Operator, node string) (*ballastv1.StatusResponse, error) {
+	again := func(err error) bool { return mayAnswerLater(err) || strings.Contains(err.Error(), closedSilently) }
+	return await(ctx, operator, node, Silent, again)
+}
+
+// closedSilently is in gRPC's error for a connection that has ended before the server's first byte.
+const closedSilently = "server preface"
+
+func await(ctx context.Context, operator Operator, node string, say ProgressFunc, again func(error) bool) (
+	*ballastv1.StatusResponse, error,
+) {
 	if _, _, err := net.SplitHostPort(node); err != nil {
 		return nil, fmt.Errorf("%q is not HOST:PORT: give the member's operator address, such as 10.0.0.2:7421", node)
 	}
 	say("asking " + node + " who it is")
 	var status *ballastv1.StatusResponse
-	err := retry(ctx, mayAnswerLater, func() (err error) {
+	err := retry(ctx, again, func() (err error) {
 		ctx, cancel := context.WithTimeout(ctx, askTimeout)
 		defer cancel()
-		if status, err = operator.Status(ctx, node); err != nil && mayAnswerLater(err) {
+		if status, err = operator.Status(ctx, node); err != nil && again(err) {
 			say(waitingFor + node + ": " + reason(err))
 		}
 		return err
@@ -84,7 +100,7 @@ func mayAnswerLater(err error) bool {
 	case codes.Unimplemented, codes.PermissionDenied, codes.Unauthenticated, codes.InvalidArgument:
 		return false
 	}
-	return !slices.ContainsFunc([]string{"server preface", "tls: ", "x509: "}, func(sign string) bool {
+	return !slices.ContainsFunc([]string{closedSilently, "tls: ", "x509: "}, func(sign string) bool {
 		return strings.Contains(status.Message, sign)
 	})
 }
