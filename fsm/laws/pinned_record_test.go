@@ -21,7 +21,7 @@ const pinnedPerLaw = 8
 // TestRecordLogs stores the logs of a cluster version. Run it on the commit of the release, and
 // then raise newestPinned:
 //
-//	go test ./fsm/laws -run TestRecordLogs -laws.record 13
+//	go test ./fsm/laws -run TestRecordLogs -laws.record 14
 func TestRecordLogs(t *testing.T) {
 	if *record == 0 {
 		return

@@ -21,7 +21,7 @@ import (
 // changed rule lacks its gate in package ledger. Never record a released version again.
 
 // newestPinned is the newest cluster version that a release has.
-const newestPinned = 12
+const newestPinned = 13
 
 // pinnedLog is a raft log, with what the released program made of it.
 type pinnedLog struct {
