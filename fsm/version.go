@@ -5,4 +5,4 @@ package fsm
 import "github.com/ballastdb/ballast/fsm/proposal"
 
 // SupportedVersion is the newest cluster version that this program supports.
-const SupportedVersion = proposal.Version13
+const SupportedVersion = proposal.Version14

@@ -17,4 +17,5 @@ const (
 	Version11 = 11
 	Version12 = 12
 	Version13 = 13
+	Version14 = 14
 )

@@ -120,6 +120,10 @@ func (st *story) topUpCommand(words []string) bool {
 		st.index++
 		st.s.RaiseVersion(st.index, st.now, Version13)
 		st.twin.RaiseVersion(st.index, st.now, Version13)
+	case "version-14":
+		st.index++
+		st.s.RaiseVersion(st.index, st.now, Version14)
+		st.twin.RaiseVersion(st.index, st.now, Version14)
 	case "top-up":
 		if t, ok := st.s.TopUp(st.topUpID(words[1])); ok {
 			st.printf("%s %s", words[1], st.formatTopUp(&t))

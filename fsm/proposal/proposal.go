@@ -101,7 +101,8 @@ func (k Kind) String() string {
 // docs/internals/proposal.md marks with it. Version 4 names the callers of operations. Version 5
 // adds refunds, version 6 opening balances, version 7 merges and labels, version 8 the ends of
 // holds, version 10 charges, version 11 suspensions, version 12 grants that are opening
-// balances, and version 13 the terms of safe defaults. Cluster version 9 writes version 8.
+// balances, and version 13 the terms of safe defaults. A cluster version that adds no field writes
+// the format of its predecessor.
 const FormatVersion = 13
 
 // Cluster versions. The changelog says what each of them brings.
@@ -131,6 +132,8 @@ const (
 	Version12 = format.Version12
 	// Version13 books a charge in full, ends the tries of a dead card, and refuses callers' slips.
 	Version13 = format.Version13
+	// Version14 refuses ids that could take the place of other ids.
+	Version14 = format.Version14
 )
 
 // formatOf returns the format version for a cluster version.
