@@ -303,11 +303,11 @@ lint-docs: tools/site/node_modules/.package-lock.json $(NODE_MODULES) ## eslint 
 
 # ---- packages ----
 
-VERSION   ?= 0.14.0
+VERSION   ?= 0.15.0
 ARCHES    ?= amd64
 
 .PHONY: package
-package: $(TOOLBIN)/nfpm ## Debian and Red Hat packages in dist/: make package VERSION=0.14.0 ARCHES="amd64 arm64"
+package: $(TOOLBIN)/nfpm ## Debian and Red Hat packages in dist/: make package VERSION=0.15.0 ARCHES="amd64 arm64"
 	@GO=$(GO) deploy/package.sh $(VERSION) $(ARCHES)
 
 .PHONY: release

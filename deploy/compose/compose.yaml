@@ -5,7 +5,7 @@
 #   docker compose exec admin ballast status
 
 x-container: &container
-  image: ${BALLAST_IMAGE:-ghcr.io/ballastdb/ballast:0.14.0}
+  image: ${BALLAST_IMAGE:-ghcr.io/ballastdb/ballast:0.15.0}
   restart: unless-stopped
   read_only: true
   tmpfs: [/tmp]

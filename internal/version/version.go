@@ -11,7 +11,7 @@ import (
 // The linker sets these (Makefile, deploy/build.sh).
 var (
 	// number is the next release of this source.
-	number = "0.14.0"
+	number = "0.15.0"
 	// commit is the output of deploy/commit.sh.
 	commit string
 )

@@ -4,7 +4,7 @@
 
   <groupId>io.github.ballastdb</groupId>
   <artifactId>ballastdb</artifactId>
-  <version>0.14.0</version>
+  <version>0.15.0</version>
 
   <name>Ballast</name>
   <description>The Java library for Ballast, a store for prepaid balances</description>
