@@ -12,10 +12,13 @@ import (
 // library uses those only while none of its own URLs answers.
 //
 // A learned URL has the cluster's pin in its path, and not in a header. So a server that knows
-// nothing of pins finds no route, and applies nothing.
+// nothing of pins finds no route, and applies nothing. A request to one of the library's own URLs
+// has the pin in a header, because a balancer may route by the path.
 const (
+	clusterHeader = "Ballast-Cluster" // in a request, the pin that it requires; in an answer, the member's pin
 	givenHeader   = "Ballast-Given-Urls"
 	membersHeader = "Ballast-Other-Members"
+	votersHeader  = "Ballast-Voters"
 	pinnedPath    = "/cluster/"
 )
 
@@ -28,8 +31,10 @@ type Members struct {
 	Others func() []string
 }
 
-// nameMembers adds the members that the caller lacks to the answer. It tells only a caller that has
-// this member's own address, so that no caller bypasses a load balancer or a tunnel.
+// nameMembers adds the members that the caller lacks to the answer. Only a caller that has this
+// member's own address may send calls to them, so that no caller bypasses a load balancer or a
+// tunnel. Any other caller gets them in votersHeader, and only asks them whether its cluster still
+// serves.
 func (s *Server) nameMembers(w http.ResponseWriter, r *http.Request) {
 	members, header := &s.config.Members, r.Header.Get(givenHeader)
 	if header == "" || members.Others == nil {
@@ -48,8 +53,9 @@ func (s *Server) nameMembers(w http.ResponseWriter, r *http.Request) {
 		}
 		return false
 	}
-	if !isGiven(members.Own) && !strings.HasPrefix(r.RequestURI, pinnedPath) {
-		return
+	name := votersHeader
+	if isGiven(members.Own) || strings.HasPrefix(r.RequestURI, pinnedPath) {
+		name = membersHeader
 	}
 	var urls []string
 	for _, address := range slices.Concat([]string{members.Own}, members.Others()) {
@@ -57,22 +63,27 @@ func (s *Server) nameMembers(w http.ResponseWriter, r *http.Request) {
 			urls = append(urls, scheme+address+pinnedPath+members.Pin.String())
 		}
 	}
-	w.Header().Set(membersHeader, strings.Join(urls, ","))
+	w.Header().Set(name, strings.Join(urls, ","))
 }
 
-// checkPin refuses a request to a learned URL of another cluster, and otherwise removes the pin
-// from its path.
+// checkPin refuses a request that names another cluster, and otherwise removes the pin from its
+// path. Each answer to a library names the member's cluster.
 func checkPin(own clusterpin.Pin, next http.Handler) http.Handler {
+	ownText := own.String()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		rest, isPinned := strings.CutPrefix(r.URL.Path, pinnedPath)
-		pin, path, _ := strings.Cut(rest, "/")
-		switch {
-		case !isPinned || !strings.HasPrefix(path, "v1/"):
-			next.ServeHTTP(w, r)
-		case own.Admits(pin):
-			http.StripPrefix(pinnedPath+pin, next).ServeHTTP(w, r)
-		default:
-			(&problem{http.StatusServiceUnavailable, "unavailable", "Nothing was done, because " + clusterpin.Refusal + ".", nil}).write(w)
+		pin, handler := r.Header.Get(clusterHeader), next
+		if rest, isPinned := strings.CutPrefix(r.URL.Path, pinnedPath); isPinned {
+			if pinInPath, path, _ := strings.Cut(rest, "/"); pinInPath != "" && strings.HasPrefix(path, "v1/") {
+				pin, handler = pinInPath, http.StripPrefix(pinnedPath+pinInPath, next)
+			}
 		}
+		if pin != "" || r.Header.Get(givenHeader) != "" {
+			w.Header().Set(clusterHeader, ownText)
+		}
+		if pin != "" && !own.Admits(pin) {
+			(&problem{http.StatusServiceUnavailable, "unavailable", "Nothing was done, because " + clusterpin.Refusal + ".", nil}).write(w)
+			return
+		}
+		handler.ServeHTTP(w, r)
 	})
 }

@@ -18,6 +18,9 @@ func TestOnlyACallerWithAMembersOwnAddressLearns(t *testing.T) {
 		if others, named := a.header["Ballast-Other-Members"]; named != learns || named && others[0] != "" {
 			t.Errorf("a caller with %q is told %q", given, others)
 		}
+		if voters := a.header.Get("Ballast-Voters"); strings.HasPrefix(voters, s.url+"/cluster/") != (given != "" && !learns) {
+			t.Errorf("a caller with %q is told of the voters %q", given, voters)
+		}
 	}
 }
 
@@ -38,5 +41,21 @@ func TestALearnedURLLeadsOnlyToItsCluster(t *testing.T) {
 	a := s.ask("GET", own+"/v1/accounts/a%2Fb", "", "Ballast-Given-Urls", "http://gone.example:7431")
 	if !strings.Contains(a.body, `"available":"1.00"`) || a.header.Get("Ballast-Other-Members") != s.url+own {
 		t.Errorf("the answer is %s, with %v", a.body, a.header)
+	}
+}
+
+func TestARequestThatNamesItsClusterIsServedOnlyThere(t *testing.T) {
+	s := open(t)
+	s.want(200, "POST", "/v1/accounts", `{"account": "pinned", "ledger": "usd"}`)
+	own := s.ask("GET", "/v1/clock", "", "Ballast-Given-Urls", "http://lb.example").header.Get("Ballast-Cluster")
+	id, _, _ := strings.Cut(own, ".")
+	for pin, want := range map[string]int{own: 200, "another.0": 503, id + ".1": 503, "nonsense": 503} {
+		a := s.ask("POST", "/v1/credits", `{"account": "pinned", "amount": "1.00"}`, "Ballast-Cluster", pin)
+		if a.status != want || a.header.Get("Ballast-Cluster") != own {
+			t.Errorf("a credit for %q gets %d %s, with %v", pin, a.status, a.body, a.header)
+		}
+	}
+	if a := s.ask("GET", "/v1/accounts/pinned", ""); !strings.Contains(a.body, `"available":"1.00"`) {
+		t.Errorf("the account is %s", a.body)
 	}
 }
