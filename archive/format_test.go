@@ -145,7 +145,7 @@ func TestPlansCoverTheLog(t *testing.T) {
 		for end := base + 1; held[end]; end++ {
 			reachable = reachable || end >= wanted && slices.ContainsFunc(c.Logs, func(l Log) bool { return l.HasPoint && l.End.Index == end })
 		}
-		plan, err := c.planFrom(BaseName{Moment: Moment{Index: base}}, nil, Until{Index: wanted})
+		plan, err := c.planFrom(BaseName{Index: base}, nil, Until{Index: wanted})
 		if (err == nil) != reachable {
 			t.Fatalf("reachable: %v, but the plan is %+v, %v", reachable, plan, err)
 		}

@@ -100,7 +100,7 @@ func (b BaseName) Name() string {
 
 func parseBaseName(name string) (BaseName, bool) {
 	f := fields(name, basesFolder)
-	b := BaseName{Moment: Moment{Index: parseNumber(f[0]), Time: parseNameTime(f[1]), Sequence: parseNumber(f[2])}, Sum: f[3]}
+	b := BaseName{Index: parseNumber(f[0]), Time: parseNameTime(f[1]), Sequence: parseNumber(f[2]), Sum: f[3]}
 	b.HasTail = strings.HasSuffix(name, tailSuffix)
 	return b, b.Name() == name && b.Index > 0
 }

@@ -51,7 +51,7 @@ func TestBooksAreWholeOrAnError(t *testing.T) {
 	head := &ballastv1.ExportAccountsResponse{Head: &ballastv1.BooksHead{Index: 9}}
 	rows := &ballastv1.ExportAccountsResponse{Accounts: []*ballastv1.Account{{Id: "a"}, {Id: "b"}}}
 	last := func(n uint64) *ballastv1.ExportAccountsResponse {
-		return &ballastv1.ExportAccountsResponse{Rows: proto.Uint64(n)}
+		return &ballastv1.ExportAccountsResponse{Rows: new(n)}
 	}
 	for name, test := range map[string]struct {
 		pieces []*ballastv1.ExportAccountsResponse

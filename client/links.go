@@ -167,14 +167,12 @@ func (p *links) open(way route, shared *connection) (*link, error) {
 	l.lane.heard = l.forLeader.heard
 	l.reads = newReadLane(ctx, conn, ballastv1.Consistency_CONSISTENCY_LINEARIZABLE)
 	l.stale = newReadLane(ctx, conn, ballastv1.Consistency_CONSISTENCY_STALE)
-	p.wg.Add(1)
-	go func() {
-		defer p.wg.Done()
+	p.wg.Go(func() {
 		l.lane.run(ctx)
 		l.reads.close()
 		l.stale.close()
 		p.pool.release(shared)
-	}()
+	})
 	return l, nil
 }
 

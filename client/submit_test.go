@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -201,9 +202,9 @@ func TestAnswersLateTwiceAndOutOfOrder(t *testing.T) {
 		mu.Lock()
 		late = append(late, func() { e.send(answer) })
 		if len(late) == 4 || e.number > 4 {
-			for i := len(late) - 1; i >= 0; i-- {
-				late[i]()
-				late[i]()
+			for _, l := range slices.Backward(late) {
+				l()
+				l()
 			}
 			late = late[:0]
 		}

@@ -61,8 +61,7 @@ func TestWatchGoesOnElsewhere(t *testing.T) {
 	options := []client.WatchOption{
 		client.From(client.Position{Sequence: 7, Link: linkOf(7)}), client.WithHeartbeat(100 * time.Millisecond),
 		client.OnInterruption(func(err error) {
-			var s *client.StatusError
-			if errors.As(err, &s) {
+			if s, ok := errors.AsType[*client.StatusError](err); ok {
 				interruptions[s.Code]++
 			}
 		}),

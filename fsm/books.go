@@ -138,9 +138,9 @@ func (a *Accounts) checkMemory() error {
 // endLargeReads ends the reads that exceed a limit, the newest first. A reader cannot do that
 // itself while it waits for its caller. The caller holds mu.
 func (f *FSM) endLargeReads() {
-	for i := len(f.reads) - 1; i >= 0; i-- { // end removes the read
-		if err := f.reads[i].checkMemory(); err != nil {
-			f.reads[i].end(err)
+	for _, v := range slices.Backward(f.reads) { // end removes the read
+		if err := v.checkMemory(); err != nil {
+			v.end(err)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func withCustomers(t *testing.T, equip func(create format.Operation) []format.Op
 // withKey gives a customer a subaccount with a monthly cap.
 func withKey(create format.Operation) []format.Operation {
 	key := fmt.Append(nil, "key-of-", string(create.Credit))
-	monthly := format.CalendarCap{Schedule: format.Schedule{Period: format.PeriodMonth}, Limit: 500}
+	monthly := format.CalendarCap{Period: format.PeriodMonth, Limit: 500}
 	return []format.Operation{
 		create,
 		{Kind: format.KindCreateAccount, Credit: key, Terms: &format.Terms{Parent: create.Credit}},

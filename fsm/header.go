@@ -104,8 +104,8 @@ func decodeSnapshotHeader(b []byte) (h snapshotHeader, err error) {
 	h.version, h.logTime = le.Uint32(b[80:]), int64(le.Uint64(b[88:]))
 	hash, _ = page.DigestFromBytes(b[112:128])
 	h.beginning = journal.Beginning{
-		Position: journal.Position{Sequence: le.Uint64(b[96:]), Bytes: le.Uint64(b[104:]), Hash: journal.Hash(hash)},
-		Time:     int64(le.Uint64(b[128:])),
+		Sequence: le.Uint64(b[96:]), Bytes: le.Uint64(b[104:]), Hash: journal.Hash(hash),
+		Time: int64(le.Uint64(b[128:])),
 	}
 	if !bytes.Equal(h.encode(), b) {
 		return h, fmt.Errorf("%w: the header of the snapshot has fields that this program does not know", proposal.ErrNewerVersion)

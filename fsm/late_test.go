@@ -194,7 +194,7 @@ func TestPastHasExpiriesBehindATopUp(t *testing.T) {
 				b.command(proposal.EncodeRaiseVersion(b.now, 1, version))
 				b.now++
 				ann, start := []byte("ann"), b.now
-				once := format.AllowanceTerms{Amount: 5, Schedule: format.Schedule{Period: format.PeriodFixed, Length: 24 * hour}, Times: 1}
+				once := format.AllowanceTerms{Amount: 5, Period: format.PeriodFixed, Length: 24 * hour, Times: 1}
 				policy := format.TopUpFields{Threshold: 10, BackOff: 48 * hour, KeyLifetime: hour}
 				b.call(
 					format.Operation{Kind: format.KindCreateAccount, Credit: ann, Ledger: []byte("usd")},

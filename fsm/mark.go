@@ -117,7 +117,7 @@ func (s *state) position() journal.Position {
 // beginning returns where the state's journal begins.
 func (s *state) beginning() journal.Beginning {
 	f := s.books.Beginning()
-	return journal.Beginning{Position: journal.Position{Sequence: f.Sequence, Bytes: f.Bytes, Hash: journal.Hash(f.Hash)}, Time: f.Time}
+	return journal.Beginning{Sequence: f.Sequence, Bytes: f.Bytes, Hash: journal.Hash(f.Hash), Time: f.Time}
 }
 
 // Index returns the index of the newest log entry in the pinned state.

@@ -16,8 +16,7 @@ func scrubbed(t *testing.T, m *MemoryScrub) (damaged, bytes int) {
 		var err error
 		n, more, err = m.Next(t.Context())
 		bytes += n
-		var damage *page.MemoryError
-		if errors.As(err, &damage) {
+		if _, ok := errors.AsType[*page.MemoryError](err); ok {
 			damaged++
 		} else {
 			must(t, err)

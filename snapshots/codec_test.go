@@ -58,7 +58,7 @@ func TestPullGolden(t *testing.T) {
 	golden(t, "wants", encodeWants(plain, sampleWants()))
 	golden(t, "items", sampleItems())
 	golden(t, "area", appendAreaEntry(areaHead(7, plain), page.ID{Table: 3, Number: 9},
-		pageRef{index: 5, checksum: 0xabc, extent: extent{offset: 24, length: 100}}))
+		pageRef{index: 5, checksum: 0xabc, offset: 24, length: 100}))
 }
 
 // TestItemsMakeThePage: whatever is held of a page, and whatever became of it, the item makes it

@@ -16,9 +16,9 @@ func sampleManifest() *Manifest {
 		packs:  []packRef{{1, 40000}, {7, 90000}},
 		tables: []tableRef{{id: 1, record: 128, first: 0, count: 2}, {id: 9, first: 40, count: 1}},
 		pages: []pageRef{
-			{index: 10, checksum: 0xabc, extent: extent{offset: 24, length: 16384, pack: 0}},
-			{index: 12, checksum: 0xdef, extent: extent{offset: 24, length: 100, pack: 1}},
-			{index: 0x1122, checksum: 1, extent: extent{offset: 128, length: 0, pack: 1}},
+			{index: 10, checksum: 0xabc, offset: 24, length: 16384, pack: 0},
+			{index: 12, checksum: 0xdef, offset: 24, length: 100, pack: 1},
+			{index: 0x1122, checksum: 1, offset: 128, length: 0, pack: 1},
 		},
 	}
 }

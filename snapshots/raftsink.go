@@ -124,8 +124,7 @@ func (s *Sink) install() error {
 // disk, it calls drop to give everything up.
 func (s *RaftStore) publish(w *Writer, digest page.Digest, meta raftMeta, drop func() error) error {
 	err := w.Commit(digest, meta.encode())
-	var left *LeftoverError
-	if errors.As(err, &left) {
+	if _, ok := errors.AsType[*LeftoverError](err); ok {
 		s.Logger.Warn("older snapshot files were not removed, or the manifest has no spare copy; the snapshot is valid", "error", err)
 		err = nil
 	}

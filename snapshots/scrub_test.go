@@ -17,8 +17,7 @@ func pass(t *testing.T, c *Scrub, between func(step int)) (damaged []string, byt
 		var err error
 		n, more, err = c.Next(t.Context())
 		bytes += n
-		var damage *DamagedError
-		if errors.As(err, &damage) {
+		if damage, ok := errors.AsType[*DamagedError](err); ok {
 			damaged = append(damaged, path.Base(damage.File))
 		} else {
 			check(t, err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -154,9 +155,7 @@ func (g *staging) alive() error {
 func (g *staging) reportProgress() {
 	p := g.progress
 	p.ByTable = make(map[uint8]uint64, len(g.progress.ByTable))
-	for table, n := range g.progress.ByTable {
-		p.ByTable[table] = n
-	}
+	maps.Copy(p.ByTable, g.progress.ByTable)
 	g.report(p)
 }
 

@@ -166,7 +166,7 @@ func decodeAreaEntry(b []byte) (id page.ID, ref pageRef, ok bool) {
 	le := binary.LittleEndian
 	lo, _ := page.Hash(areaSeed, b[:40])
 	id = page.ID{Table: b[0], Number: le.Uint64(b[8:])}
-	ref = pageRef{index: le.Uint64(b[16:]), checksum: le.Uint64(b[24:]), extent: extent{offset: le.Uint64(b[32:]), length: le.Uint32(b[4:])}}
+	ref = pageRef{index: le.Uint64(b[16:]), checksum: le.Uint64(b[24:]), offset: le.Uint64(b[32:]), length: le.Uint32(b[4:])}
 	if length := le.Uint16(b[2:]); length > 0 {
 		ref.patch = extent{offset: ref.offset + uint64(ref.length), length: uint32(length)}
 	}

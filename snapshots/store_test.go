@@ -64,7 +64,7 @@ func (s state) digest() page.Digest {
 func (s state) each(yield func(page.Page) error) error {
 	for t, pages := range s.tables {
 		for n, index := range pages {
-			p := page.Page{ID: page.ID{Table: uint8(t + 1), Number: uint64(n)}, Index: index}
+			p := page.Page{Table: uint8(t + 1), Number: uint64(n), Index: index}
 			if t == 0 {
 				p.RecordSize = recordSize
 			}
@@ -458,9 +458,9 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%s: accepted", name)
 		}
 	}
-	check(t, w.Page(page.Page{ID: page.ID{Table: 1}, Index: 4, RecordSize: recordSize}))
+	check(t, w.Page(page.Page{Table: 1, Index: 4, RecordSize: recordSize}))
 	if err := w.Page(page.Page{
-		ID: page.ID{Table: 1, Number: 2}, Index: 9, RecordSize: recordSize, Data: make([]byte, page.Size),
+		Table: 1, Number: 2, Index: 9, RecordSize: recordSize, Data: make([]byte, page.Size),
 	}); err == nil {
 		t.Error("a gap between pages is accepted")
 	}

@@ -48,7 +48,7 @@ func listen(t testing.TB, address string) net.Listener {
 func testConfig(t testing.TB, name string, address net.Addr) Config {
 	incarnation := [16]byte{name[0]}
 	return Config{
-		Identity:     Identity{ClusterID: testCluster(), Incarnation: incarnation},
+		ClusterID: testCluster(), Incarnation: incarnation,
 		LocalID:      ServerID(name, incarnation),
 		LocalAddress: raft.ServerAddress(address.String()),
 		Logger:       hclog.NewNullLogger(),

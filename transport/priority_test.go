@@ -285,7 +285,7 @@ func TestWhoIsAwayIsOfferedTheNewest(t *testing.T) {
 func TestOfferWaitsForAnotherThatWritesIt(t *testing.T) {
 	snapshot := randomBytes(100)
 	at := func(upTo, settled uint64) *Follower {
-		return &Follower{Term: 3, UpTo: upTo, Heard: time.Now().Add(time.Hour), FollowerStatus: FollowerStatus{Settled: settled}}
+		return &Follower{Term: 3, UpTo: upTo, Heard: time.Now().Add(time.Hour), Settled: settled}
 	}
 	for name, c := range map[string]struct {
 		other  *Follower

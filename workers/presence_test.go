@@ -113,7 +113,7 @@ func TestLagGrowsOnlyWhileEntriesWait(t *testing.T) {
 
 func TestABurstLagsOnlyWhileItIsStuck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &reporter{Worker: Worker{Bursts: true}, lag: lag{newest: 100_000}}
+		r := &reporter{Bursts: true, lag: lag{newest: 100_000}}
 		for second := range uint64(1000) {
 			time.Sleep(time.Second)
 			position := 150 * min(second, 600)
@@ -130,7 +130,7 @@ func TestLongTextsFitAndNamesStayDistinct(t *testing.T) {
 	long := strings.Repeat("é\n", 200)
 	names := map[string]bool{}
 	for _, name := range []string{long + "a", long + "b"} {
-		r := (&reporter{Worker: Worker{Kind: workerkind.Archiver, Name: name}}).request(State{Problem: long})
+		r := (&reporter{Kind: workerkind.Archiver, Name: name}).request(State{Problem: long})
 		names[r.GetName()] = true
 		for text, most := range map[string]int{r.GetName(): 48, r.GetProcess().GetProblem(): workerkind.MaxText} {
 			if len(text) > most || !utf8.ValidString(text) || strings.Contains(text, "\n") {

@@ -85,11 +85,11 @@ func newBench(t *testing.T, login string) *bench {
 	script := strings.NewReplacer(">/run/", ">"+b.root+"/run/",
 		"in /var/cache /var/lib /usr/lib", "in "+b.root+"/var/cache "+b.root+"/var/lib",
 		"$made/usr/bin/ballast c", "${made:-"+b.root+"}/usr/bin/ballast c", "-w 15", "-w 0", "/usr/sbin:", b.root+"/bin:").Replace(startAgent)
-	b.dialer = dialer{script: script, silence: maxSilence, Options: Options{Say: func(text string) {
+	b.dialer = dialer{script: script, silence: maxSilence, Say: func(text string) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.said += text
-	}}}
+	}}
 	return b
 }
 
@@ -224,7 +224,7 @@ func TestOnlySilenceCounts(t *testing.T) {
 }
 
 func TestNoNameIsReadAsAnOption(t *testing.T) {
-	args := dialer{Options: Options{SSHUser: "-v"}}.arguments("a.test", false)
+	args := dialer{SSHUser: "-v"}.arguments("a.test", false)
 	if !slices.Equal(args[len(args)-5:], []string{"-l", "-v", "--", "a.test", "sh"}) || !slices.Contains(args, "BatchMode=yes") {
 		t.Errorf("ssh gets %q", args)
 	}
@@ -249,7 +249,7 @@ func TestCallsGoThroughAnyHost(t *testing.T) {
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
 
 	first, second := newBench(t, plainLogin).connect(), newBench(t, plainLogin).connect()
-	r := &Run{hosts: []*host{{}, {agent: first}, {agent: second, Facts: hostinstall.Facts{BehindNAT: true}}}}
+	r := &Run{hosts: []*host{{}, {agent: first}, {agent: second, BehindNAT: true}}}
 	r.hosts[2].source.Folder.Host = addressOf(2)
 	c, err := client.New([]string{net.JoinHostPort(addressOf(2), port)}, r.throughHosts()...)
 	must(t, err)

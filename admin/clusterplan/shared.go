@@ -265,7 +265,7 @@ func (w *writer) configure(f *Folder, initial string) error {
 		own.set("listen_host", f.listenHost)
 	}
 	f.listenHost = own.values["listen_host"]
-	copies := ""
+	var copies strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(w.shared.values)) {
 		value := forHost(key, w.shared.values[key], f.Host)
 		if other, found := own.values[key]; found && other != value && key != WithdrawnKey {
@@ -276,9 +276,9 @@ func (w *writer) configure(f *Folder, initial string) error {
 		if value != "" {
 			f.SharedKeys = append(f.SharedKeys, key)
 		}
-		copies += copied(assignment(key, value)) + "\n"
+		copies.WriteString(copied(assignment(key, value)) + "\n")
 	}
-	return w.put(own.name, copies+own.text, 0o644)
+	return w.put(own.name, copies.String()+own.text, 0o644)
 }
 
 // FilesFolder has further files for the members, in the plan and in each member's folder.

@@ -193,8 +193,7 @@ func membersOf(ctx context.Context, o Membership) ([]*ballastv1.Member, error) {
 
 // reason returns the cluster's message without codes.
 func reason(err error) string {
-	var status *client.StatusError
-	if errors.As(err, &status) {
+	if status, ok := errors.AsType[*client.StatusError](err); ok {
 		return grpctext.Plain(status.Message)
 	}
 	return err.Error()

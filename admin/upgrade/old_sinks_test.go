@@ -36,7 +36,7 @@ func TestAnUpgradeThatSkipsWorkersNamesOldSinks(t *testing.T) {
 	var said string
 	c := newFake()
 	c.workers = []*ballastv1.ListWorkersResponse{mailSink("0.8.0")}
-	w := &rollout{Options: Options{To: "0.9.0", SkipWorkers: true, Say: func(text string) { said += text }}, cluster: c}
+	w := &rollout{To: "0.9.0", SkipWorkers: true, Say: func(text string) { said += text }, cluster: c}
 	if _, err := w.raise(t.Context()); err != nil || !strings.Contains(said, "webhook mail runs 0.8.0 on web-1") {
 		t.Errorf("%v: %q", err, said)
 	}
@@ -51,7 +51,7 @@ func TestASinkWithoutAProcessIsNamedButHoldsNothingUp(t *testing.T) {
 	var said string
 	c := newFake()
 	c.workers = []*ballastv1.ListWorkersResponse{list}
-	w := &rollout{Options: Options{To: "0.9.0", Say: func(text string) { said += text }}, cluster: c}
+	w := &rollout{To: "0.9.0", Say: func(text string) { said += text }, cluster: c}
 	if _, err := w.raise(t.Context()); err != nil || !strings.Contains(said, "webhook mail is not running (version unknown)") {
 		t.Errorf("%v: %q", err, said)
 	}

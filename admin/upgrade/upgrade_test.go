@@ -226,8 +226,7 @@ func TestRaiseIsNotTriedForEver(t *testing.T) {
 	c := newFake()
 	c.refuse = &client.StatusError{Code: codes.PermissionDenied, Message: "want an operator"}
 	_, _, err := run(t, c, nil)
-	var status *client.StatusError
-	if !errors.As(err, &status) {
+	if _, ok := errors.AsType[*client.StatusError](err); !ok {
 		t.Fatalf("got %v", err)
 	}
 }

@@ -14,7 +14,7 @@ func TestADebtLimitWaitsForItsClusterVersion(t *testing.T) {
 	const before, after = feature.FullCharges - 1, feature.FullCharges
 	c := testmember.StartAt(t, before, testmember.Host(), nil)
 	lossOf := func(e *ballastv1.Entry, status Status, oldVersion uint32) *Loss {
-		item := &Item{Step: oldhistory.Step{Entry: e}, Status: status}
+		item := &Item{Entry: e, Status: status}
 		return &Loss{client: c, Old: &oldhistory.Rest{ClusterVersion: oldVersion}, Items: []*Item{item}}
 	}
 	ledger := &ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_LEDGER_CREATED}

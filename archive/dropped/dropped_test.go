@@ -37,7 +37,7 @@ func TestAPaymentCountsOnce(t *testing.T) {
 		"a credit that a second restore drops": {credit, nil, Missing},
 		"that credit, with its top-up settled": {credit, entries{first}, Present},
 	} {
-		item := &Item{Step: oldhistory.Step{Entry: c.old}, Status: Missing}
+		item := &Item{Entry: c.old, Status: Missing}
 		loss := &Loss{live: newLive(nil, 0, []*Item{item})}
 		for _, e := range c.now {
 			loss.live.see(e)

@@ -83,7 +83,7 @@ func (a *applier) lookUp(ctx context.Context, card oldhistory.Card, currency str
 		if charge.Price != 0 {
 			e.TopUp.Price, e.TopUp.Currency = &charge.Price, &charge.Currency
 		}
-		item := &Item{Step: oldhistory.Step{Entry: e, Payment: charge.Payment}}
+		item := &Item{Entry: e, Payment: charge.Payment}
 		command := creditByHand(e)
 		if a.processor == nil {
 			item.set(Check, "this top-up was open, and may have been paid: add --processor. Or look it up, and if it was paid: %s", command)

@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -94,7 +93,7 @@ func (l *Loss) Misdirected(checked uint64) (items []*Item) {
 		if !canBeTakenBack(meant) || meant.GetLogTime() > e.GetLogTime() || l.newSequence(target) == target {
 			continue
 		}
-		item := &Item{Step: oldhistory.Step{Entry: e}, NewSequence: e.GetSequence()}
+		item := &Item{Entry: e, NewSequence: e.GetSequence()}
 		item.set(Check, "entry %d names the number %d, which was the %s %q of %q in the old history. If its caller meant that: %s",
 			e.GetSequence(), target, activity.KindInWords(meant), meant.GetOperationId(), activity.AccountOf(meant), l.repair(e, target, "AMOUNT"))
 		items = append(items, item)

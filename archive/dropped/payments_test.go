@@ -50,11 +50,10 @@ func TestAChargebackNamesTheNewNumberOfItsPayment(t *testing.T) {
 	credit := func(sequence uint64) *ballastv1.Entry {
 		return &ballastv1.Entry{Sequence: sequence, Kind: ballastv1.EntryKind_ENTRY_KIND_CREDIT, OperationId: "paid"}
 	}
-	dispute := &Item{Status: Missing, Step: oldhistory.Step{
+	dispute := &Item{Status: Missing,
 		Entry:     &ballastv1.Entry{Sequence: 12, Chargeback: &ballastv1.ChargebackRecord{PaymentSequence: 11}},
-		Operation: client.NewChargeback(client.Dispute{Sequence: 11}),
-	}}
-	items := []*Item{{Step: oldhistory.Step{Entry: credit(11)}}, dispute}
+		Operation: client.NewChargeback(client.Dispute{Sequence: 11})}
+	items := []*Item{{Entry: credit(11)}, dispute}
 	a := &applier{Loss: &Loss{Shared: 10, Items: items, live: newLive(nil, 10, items)}}
 	a.live.see(credit(25))
 	op := sameEffect(dispute)
@@ -64,7 +63,7 @@ func TestAChargebackNamesTheNewNumberOfItsPayment(t *testing.T) {
 }
 
 func TestAPayoutOfAllTakesWhatItTookBefore(t *testing.T) {
-	op := sameEffect(&Item{Step: oldhistory.Step{Entry: &ballastv1.Entry{Amount: 85}, Operation: client.NewPayoutAll("ann")}})
+	op := sameEffect(&Item{Entry: &ballastv1.Entry{Amount: 85}, Operation: client.NewPayoutAll("ann")})
 	if want := (&ballastv1.Payout{Account: "ann", Amount: 85}); !proto.Equal(op.GetPayout(), want) {
 		t.Errorf("got %v", op)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -44,13 +45,14 @@ func (p *proration) String() string {
 	if p == nil {
 		return "nothing"
 	}
-	text := money(p.credit, p.set)
+	var text strings.Builder
+	text.WriteString(money(p.credit, p.set))
 	for _, currency := range slices.Sorted(maps.Keys(p.money)) {
 		if amount := p.money[currency]; amount != 0 {
-			text += fmt.Sprintf(" (price %s)", activity.Plain.Money(amount, currency, p.set.GetScale()))
+			text.WriteString(fmt.Sprintf(" (price %s)", activity.Plain.Money(amount, currency, p.set.GetScale())))
 		}
 	}
-	return text
+	return text.String()
 }
 
 // prorated returns what a dropped change of an allowance has done.

@@ -26,7 +26,7 @@ func TestAMixUpWithOneReadingIsCorrected(t *testing.T) {
 		"cluster restore plan --until 17":              "",
 	} {
 		var said strings.Builder
-		a := &cli.App{Streams: cli.Streams{Err: &said}}
+		a := &cli.App{Err: &said}
 		root := newRoot(a)
 		got := correctMixUps(a, root, strings.Fields(line))
 		if strings.Join(got, " ") != cmp.Or(want, line) || strings.HasPrefix(said.String(), "Reading ") != (want != "") {
@@ -41,7 +41,7 @@ func TestAMixUpWithOneReadingIsCorrected(t *testing.T) {
 
 func FuzzCommandsThatMoveMoneyAreNotCorrected(f *testing.F) {
 	f.Add("--label a=1,b=2 --search=c=3 --before 2027-01-01 --id")
-	a := &cli.App{Streams: cli.Streams{Err: io.Discard}}
+	a := &cli.App{Err: io.Discard}
 	root := newRoot(a)
 	f.Fuzz(func(t *testing.T, flags string) {
 		correctMixUps(a, root, strings.Split("report "+flags, " ")) // must not panic

@@ -52,8 +52,7 @@ func flagError(cmd *cobra.Command, err error) error {
 			return cli.Usagef("unknown flag: --%s. Did you mean %s?", unknown.GetSpecifiedName(), strings.Join(near, " or "))
 		}
 	}
-	var invalid *pflag.InvalidValueError
-	if errors.As(err, &invalid) {
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		name, value := invalid.GetFlag().Name, invalid.GetValue()
 		if mixedUp := mixUpOf(cmd, name, value); mixedUp != nil {
 			return mixedUp

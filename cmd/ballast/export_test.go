@@ -9,7 +9,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -30,7 +29,7 @@ func (f *fakeCluster) ExportAccounts(
 			pieces = append(pieces, &ballastv1.ExportAccountsResponse{Accounts: []*ballastv1.Account{a}})
 		}
 	}
-	last := &ballastv1.ExportAccountsResponse{Rows: proto.Uint64(uint64(len(pieces) - 1))}
+	last := &ballastv1.ExportAccountsResponse{Rows: new(uint64(len(pieces) - 1))}
 	for _, piece := range append(pieces, last) {
 		if piece == last && f.fail != nil {
 			return f.fail
@@ -54,7 +53,7 @@ func (f *fakeCluster) ExportEntries(
 			piece.Entries = append(piece.Entries, e)
 		}
 	}
-	for _, p := range []*ballastv1.ExportEntriesResponse{{Head: fakeHead}, piece, {Rows: proto.Uint64(uint64(len(piece.Entries)))}} {
+	for _, p := range []*ballastv1.ExportEntriesResponse{{Head: fakeHead}, piece, {Rows: new(uint64(len(piece.Entries)))}} {
 		if err := stream.Send(p); err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -424,8 +425,8 @@ func (f *fakeCluster) GetStatement(_ context.Context, request *ballastv1.GetStat
 	if f.allExpired || f.expired && (request.GetForward() || request.GetBeforeSequence() != 0) {
 		return nil, historyExpired()
 	}
-	for i := len(f.entries) - 1; i >= 0; i-- {
-		e := f.entries[i]
+	for _, e := range slices.Backward(f.entries) {
+
 		if e.GetDebitAccount() == request.GetAccount() || e.GetCreditAccount() == request.GetAccount() {
 			response.Entries = append(response.Entries, e)
 		}

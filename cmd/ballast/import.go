@@ -258,8 +258,7 @@ func reportWritable(path string) error {
 }
 
 func importError(err error) error {
-	var gaveUp *importer.GaveUpError
-	if errors.As(err, &gaveUp) {
+	if gaveUp, ok := errors.AsType[*importer.GaveUpError](err); ok {
 		code := cli.ExitUnavailable
 		if gaveUp.Unknown {
 			code = cli.ExitUnknown

@@ -207,8 +207,7 @@ func writeApplied(a *cli.App, what, retry string, grid *render.Grid, view any) e
 // notAnswered says how to find out the outcome of an operation. ownID means that the caller gave
 // the id, so an earlier call may have sent it.
 func notAnswered(op *ballastv1.Operation, ownID bool, err error) error {
-	var unknown *client.UnknownOutcomeError
-	if errors.As(err, &unknown) {
+	if unknown, ok := errors.AsType[*client.UnknownOutcomeError](err); ok {
 		return wordedError{err: err, text: fmt.Sprintf("outcome of operation %s unknown: %s\n"+
 			"it may have taken effect. Run the same command again with %s: it takes effect at most once.\n"+
 			"What became of it: ballast operation get %s", op.GetId(), cli.InWords(unknown.Cause), retryFlags(op), cli.ShellWord(op.GetId()))}

@@ -82,7 +82,7 @@ func TestReconciliationShowsTimesInThePeriodsZone(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer
-		a := &cli.App{Streams: cli.Streams{Out: &out, Err: &out}, Format: render.Table}
+		a := &cli.App{Out: &out, Err: &out, Format: render.Table}
 		_ = printComparison(a, &view, r) // the error is the exit code
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("--timezone %q: no %s in\n%s", zone, want, &out)
@@ -109,7 +109,7 @@ func TestMonthWithExpiredEntriesFails(t *testing.T) {
 
 func TestReportTableSaysWhatItDoesNotList(t *testing.T) {
 	var out, notes bytes.Buffer
-	a := &cli.App{Streams: cli.Streams{Out: &out, Err: &notes}, Format: render.Table}
+	a := &cli.App{Out: &out, Err: &notes, Format: render.Table}
 	r := &report.Report{
 		Head:   &ballastv1.ReportHead{Scale: 2},
 		Totals: &ballastv1.ReportTotals{},

@@ -125,7 +125,7 @@ type referenceRefundView struct {
 func viewReferenceRefund(r *ballastv1.ReferenceRefund, isPreview bool) *referenceRefundView {
 	d := denomination{ledger: r.GetLedger(), scale: r.GetScale()}
 	v := &referenceRefundView{
-		Operation: r.GetOperation(), Result: "applied", previewView: previewView{Preview: isPreview}, Replayed: r.GetReplayed(),
+		Operation: r.GetOperation(), Result: "applied", Preview: isPreview, Replayed: r.GetReplayed(),
 		Account: r.GetAccount(), Reference: r.GetReference(), Ledger: r.GetLedger(), Charges: r.GetCharges(), OpenHolds: r.GetOpenHolds(),
 		NewerCharges: r.GetNewerCharges(), LeftCharges: r.GetLeftCharges(), OldestSequence: r.GetOldestSequence(),
 		Changes: viewChanges(&ballastv1.Effect{Changes: r.GetChanges()}, d), Estimated: r.GetEstimated(),

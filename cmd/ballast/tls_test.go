@@ -59,7 +59,7 @@ func startSecured(t *testing.T) (*session, func(tlsauth.Role, ...string) []strin
 		if secret != readerToken {
 			return access.Bearer{}, errors.New("this token is unknown")
 		}
-		return access.Bearer{Identity: tlsauth.Identity{Role: tlsauth.Reader, Name: access.TokenName + "x"}}, nil
+		return access.Bearer{Role: tlsauth.Reader, Name: access.TokenName + "x"}, nil
 	})
 	server := grpc.NewServer(append(guard.ServerOptions(), grpc.Creds(store.Server(nil, guard.Refused)))...)
 	ballastv1.RegisterMoneyServiceServer(server, f)

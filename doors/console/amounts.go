@@ -38,20 +38,21 @@ func money(units int64, scale uint32) template.HTML { return grouped(amountText(
 func grouped(number string) template.HTML {
 	digits := strings.TrimLeft(number, "+-")
 	whole, fraction, _ := strings.Cut(digits, ".")
-	out := strings.TrimSuffix(number, digits)
+	var out strings.Builder
+	out.WriteString(strings.TrimSuffix(number, digits))
 	for len(whole) > 3 {
 		n := (len(whole)-1)%3 + 1
-		out += `<span class="thousands">` + html.EscapeString(whole[:n]) + `</span>`
+		out.WriteString(`<span class="thousands">` + html.EscapeString(whole[:n]) + `</span>`)
 		whole = whole[n:]
 	}
-	out += html.EscapeString(whole)
+	out.WriteString(html.EscapeString(whole))
 	switch belowCent := strings.HasPrefix(digits, "0.00"); {
 	case len(fraction) > keptDecimals && !belowCent:
-		out += "." + html.EscapeString(fraction[:keptDecimals]) + `<span class="fine">` + html.EscapeString(fraction[keptDecimals:]) + `</span>`
+		out.WriteString("." + html.EscapeString(fraction[:keptDecimals]) + `<span class="fine">` + html.EscapeString(fraction[keptDecimals:]) + `</span>`)
 	case fraction != "":
-		out += "." + html.EscapeString(fraction)
+		out.WriteString("." + html.EscapeString(fraction))
 	}
-	return template.HTML(out) // escaped above
+	return template.HTML(out.String()) // escaped above
 }
 
 // decimals returns the number of decimals of an amount.

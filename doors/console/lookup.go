@@ -113,7 +113,7 @@ func (v *pageRequest) readTotal(f filter, acts bool) *referenceTotal {
 		return nil
 	}
 	total := &referenceTotal{
-		calendar: v.calendar, Total: activity.Total{Account: f.account, Head: answer.GetHead(), ReferenceTotal: answer.GetTotal()},
+		calendar: v.calendar, Account: f.account, Head: answer.GetHead(), ReferenceTotal: answer.GetTotal(),
 		Acts: acts,
 	}
 	if f.Dated() {

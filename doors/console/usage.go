@@ -76,7 +76,7 @@ func (v *pageRequest) readUsage(page *customer) *usage {
 func (u *usage) draw(page *customer, charted period.Period, answer *ballastv1.GetUsageResponse) {
 	f := page.Filter
 	data := chartData{days: daysOf(charted, answer.GetDays()), scale: page.Account.GetScale(), link: func(date string) string {
-		return filter{account: f.account, Zone: f.Zone, days: days{From: date, To: date, ByEventTime: f.ByEventTime}}.address()
+		return filter{account: f.account, Zone: f.Zone, From: date, To: date, ByEventTime: f.ByEventTime}.address()
 	}}
 	u.Used = data.usageChart(answer.GetCodes())
 	if page.Account.GetParent() == "" {

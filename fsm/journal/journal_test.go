@@ -78,8 +78,7 @@ func serveAll(t tester, j *Journal, h *history) (at uint64) {
 	at = j.Beginning().Sequence
 	for limit := 1; ; limit = limit%700 + 97 {
 		b, err := j.ReadEntries(at, limit)
-		var missing *MissingError
-		if errors.As(err, &missing) {
+		if missing, ok := errors.AsType[*MissingError](err); ok {
 			at = missing.Hole.Until.Sequence
 			continue
 		}

@@ -137,7 +137,7 @@ func (a *account) goOn(key capKey, was *followedCap, use *format.CalendarCapUse)
 	sameWindow := was != nil && was.use.Start == use.Start && was.use.End == use.End
 	switch {
 	case len(sets) > 1: // the cap may have been another one in between
-		return &followedCap{notices: notices{unknown: true}}
+		return &followedCap{unknown: true}
 	case sameWindow, was != nil && key.period == format.PeriodTotal: // a total cap keeps its count
 		return was
 	case was == nil:

@@ -60,7 +60,7 @@ func choiceOf(kind format.Kind) choice {
 
 // action returns an action of a kind, or of another if that kind has nothing to act on.
 func (g *generator) action(kind format.Kind) action {
-	a := action{Operation: format.Operation{Kind: kind, Terms: &format.Terms{}}, account: "a"}
+	a := action{Kind: kind, Terms: &format.Terms{}, account: "a"}
 	if g.uses("two accounts") && g.oneIn(2) {
 		a.account = "b"
 	}

@@ -186,7 +186,7 @@ func TestAReversalAfterARepurchaseBringsNoDisputedCredit(t *testing.T) {
 	}}
 	s := v.play(failsToPay, false, 30, []int64{10, 20}, false)
 	s.wantLines(t, map[sums.Line]int64{sums.LineChargedBack: 300, sums.LineEarned: 0})
-	s.do(action{Operation: format.Operation{Kind: format.KindReverse, ID: s.nextID()}, of: dispute})
+	s.do(action{Kind: format.KindReverse, ID: s.nextID(), of: dispute})
 	s.wantLines(t, map[sums.Line]int64{sums.LineChargedBack: 0, sums.LineEarned: 0})
 	if left := s.grants()[0].Left; left != 100*s.unit {
 		t.Errorf("after the dispute is won, %d are left", left)

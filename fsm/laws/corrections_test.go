@@ -73,7 +73,7 @@ func (s *subscriber) owing(e event) {
 	case paysIn:
 		op.Kind = format.KindCredit
 	case losesCredit:
-		s.do(action{Operation: format.Operation{Kind: format.KindChargeback, ID: s.nextID()}, account: string(customerID), payment: 1})
+		s.do(action{Kind: format.KindChargeback, ID: s.nextID(), account: string(customerID), payment: 1})
 		return
 	case buysPack:
 		op.Kind = format.KindGrant

@@ -16,7 +16,7 @@ func (s *subscriber) undo(kind format.EntryKind, n int64) {
 	list := slices.DeleteFunc(slices.Clone(s.entries), func(e format.Entry) bool { return e.Kind != kind })
 	if len(list) > 0 {
 		id := string(list[n%int64(len(list))].OperationID)
-		s.do(action{Operation: format.Operation{Kind: format.KindReverse, ID: s.nextID()}, of: id})
+		s.do(action{Kind: format.KindReverse, ID: s.nextID(), of: id})
 	}
 }
 

@@ -142,7 +142,7 @@ func (g *generator) crowd() {
 	}
 	a := []byte("a")
 	daily := func(amount int64) format.Operation {
-		terms := &format.AllowanceTerms{Amount: amount, Schedule: format.Schedule{Period: format.PeriodDay}, Now: true}
+		terms := &format.AllowanceTerms{Amount: amount, Period: format.PeriodDay, Now: true}
 		return format.Operation{Kind: format.KindSetAllowance, Credit: a, Terms: &format.Terms{Allowance: terms}}
 	}
 	if g.isNewest() && g.oneIn(2) {
@@ -239,7 +239,7 @@ func (g *generator) add(s step) {
 func (g *generator) undoing() step {
 	a := g.action(pick(g, format.KindHold, format.KindHold, format.KindDebit, format.KindDebit, format.KindUpTo, format.KindBoundedDebit))
 	if g.isNewest() && g.oneIn(3) {
-		back := action{Operation: format.Operation{ID: a.ID, Kind: pick(g, format.KindPayout, format.KindChargeback, format.KindChargeback)}}
+		back := action{ID: a.ID, Kind: pick(g, format.KindPayout, format.KindChargeback, format.KindChargeback)}
 		back.Terms = &format.Terms{}
 		back.account = "a"
 		if choiceOf(back.Kind).fill(g, &back) {
@@ -298,8 +298,8 @@ func (g *generator) resize(s *step) {
 func (g *generator) refundAll() {
 	for _, id := range []string{"a", "b"} {
 		g.add(step{actions: []action{
-			{Operation: format.Operation{ID: g.id(), Kind: format.KindSetFrozen, Credit: []byte(id)}},
-			{Operation: format.Operation{ID: g.id(), Kind: format.KindSetLimits, Credit: []byte(id), NoCeiling: true}},
+			{ID: g.id(), Kind: format.KindSetFrozen, Credit: []byte(id)},
+			{ID: g.id(), Kind: format.KindSetLimits, Credit: []byte(id), NoCeiling: true},
 		}})
 	}
 	r := g.pair.first

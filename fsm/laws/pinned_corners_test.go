@@ -35,7 +35,7 @@ func playRefusalsByCaps(version uint32) *run {
 	rolling := format.Operation{Kind: format.KindSetVelocity, Credit: customerID}
 	rolling.Caps[0] = format.Cap{Window: int64(day), Limit: 100}
 	daily := func(limit int64) format.Operation {
-		caps := []format.CalendarCap{{Schedule: format.Schedule{Period: format.PeriodDay}, Limit: limit}}
+		caps := []format.CalendarCap{{Period: format.PeriodDay, Limit: limit}}
 		return format.Operation{Kind: format.KindSetVelocity, Credit: customerID, Terms: &format.Terms{Caps: caps}}
 	}
 	for _, op := range []format.Operation{rolling, tooLarge, daily(50), tooLarge, daily(0), tooLarge} {
@@ -55,12 +55,12 @@ func playDeclinedCard(version uint32) *run {
 // playRefundOfDebt refunds a charge that more grants have paid off than an entry can name.
 func playRefundOfDebt(version uint32) *run {
 	c := withoutCard(version)
-	daily := &format.AllowanceTerms{Amount: 1, Schedule: format.Schedule{Period: format.PeriodDay}}
+	daily := &format.AllowanceTerms{Amount: 1, Period: format.PeriodDay}
 	c.send(format.Operation{Kind: format.KindSetLimits, Credit: customerID, HasFloor: true, Floor: -300})
-	c.do(action{Operation: format.Operation{ID: []byte("job"), Kind: format.KindDebit, Debit: customerID, Amount: 600}})
+	c.do(action{ID: []byte("job"), Kind: format.KindDebit, Debit: customerID, Amount: 600})
 	c.send(format.Operation{Kind: format.KindSetAllowance, Credit: customerID, Terms: &format.Terms{Allowance: daily}})
 	c.play(&step{jump: 80 * day})
-	c.do(action{Operation: format.Operation{ID: []byte("refund"), Kind: format.KindReverse}, of: "job"})
+	c.do(action{ID: []byte("refund"), Kind: format.KindReverse, of: "job"})
 	return c.run
 }
 
@@ -90,7 +90,7 @@ func playRivals(version uint32) *run {
 		part := format.Operation{ID: []byte(job + "/part1"), Kind: format.KindDebit, Debit: customerID, Amount: 3, Terms: overrun}
 		c.do(action{Operation: part})
 	}
-	c.do(action{Operation: format.Operation{ID: []byte("job"), Kind: format.KindCharge, Debit: customerID, Amount: 5}})
+	c.do(action{ID: []byte("job"), Kind: format.KindCharge, Debit: customerID, Amount: 5})
 	return c.run
 }
 

@@ -49,7 +49,7 @@ func (s *script) open(name string, balance int64) []byte {
 // openHourly opens an account that gets two entries for each hour of an outage.
 func (s *script) openHourly(name string) []byte {
 	id := s.open(name, 100)
-	hourly := &format.AllowanceTerms{Amount: 20, Schedule: format.Schedule{Period: format.PeriodFixed, Length: int64(time.Hour)}}
+	hourly := &format.AllowanceTerms{Amount: 20, Period: format.PeriodFixed, Length: int64(time.Hour)}
 	s.must(format.Operation{Kind: format.KindSetAllowance, Credit: id, Terms: &format.Terms{Allowance: hourly}})
 	return id
 }

@@ -52,7 +52,7 @@ func (g *generator) planTerms(a *action) {
 func (g *generator) manyAllowances(account []byte) (ops []format.Operation) {
 	for i := range format.MaxAllowances + 2 {
 		terms := &format.AllowanceTerms{
-			Name: fmt.Sprint("n", i), Amount: g.amount(), Schedule: format.Schedule{Period: format.PeriodDay},
+			Name: fmt.Sprint("n", i), Amount: g.amount(), Period: format.PeriodDay,
 			Rollover: g.amount(), Times: pick[uint32](g, 0, 0, 2),
 		}
 		ops = append(ops, format.Operation{Kind: format.KindSetAllowance, Credit: account, Terms: &format.Terms{Allowance: terms}})

@@ -28,7 +28,7 @@ func (l life) playAcrossRaise() []Violation {
 		if e.Kind != format.EntryDebit && e.Kind != format.EntryChargeback {
 			continue
 		}
-		code := s.do(action{Operation: format.Operation{Kind: format.KindReverse, ID: s.nextID()}, of: string(e.OperationID)})[0].Code
+		code := s.do(action{Kind: format.KindReverse, ID: s.nextID(), of: string(e.OperationID)})[0].Code
 		s.check(code == format.CodeApplied || code == format.CodeAlreadyReversed, 8, "a reversal is refused", "entry %d: %v", e.Sequence, code)
 	}
 	after, _ := s.replayRevenue(closed, id)

@@ -176,6 +176,6 @@ func (s *subscriber) winDispute(e event) {
 	from, id := len(s.entries), string(s.nextID())
 	s.add(e)
 	if slices.ContainsFunc(s.entries[from:], func(e format.Entry) bool { return e.Kind == format.EntryChargeback }) {
-		s.do(action{Operation: format.Operation{Kind: format.KindReverse, ID: s.nextID()}, of: id})
+		s.do(action{Kind: format.KindReverse, ID: s.nextID(), of: id})
 	}
 }

@@ -45,9 +45,9 @@ func TestCreditThatMovesBackToADisputedGrantEarnsNothing(t *testing.T) {
 		c.move.Debit = customerID
 		c.move.Amount = 300
 		s.do(action{Operation: c.move})
-		s.do(action{Operation: format.Operation{Kind: format.KindChargeback, ID: []byte("dispute")}, account: "b", payment: 1})
+		s.do(action{Kind: format.KindChargeback, ID: []byte("dispute"), account: "b", payment: 1})
 		for _, id := range []string{"move", "dispute"} {
-			s.do(action{Operation: format.Operation{Kind: format.KindReverse, ID: []byte("undo-" + id)}, of: id})
+			s.do(action{Kind: format.KindReverse, ID: []byte("undo-" + id), of: id})
 		}
 		s.wantLines(t, map[sums.Line]int64{sums.LineSold: 1000, sums.LineChargedBack: 0, sums.LineEarned: c.want, c.line: c.want})
 		if left := s.grants()[0].Left; left != 1000 {
@@ -63,12 +63,12 @@ func TestCreditThatMovesBackToADisputedGrantEarnsNothing(t *testing.T) {
 func TestAnotherZoneKeepsThePeriodThatIsBoughtAgain(t *testing.T) {
 	s := life{law: 13, version: newest, scale: 2}.live()
 	set := func(amount int64, zone string, prorate bool) {
-		terms := &format.AllowanceTerms{Amount: amount, Schedule: format.Schedule{Period: format.PeriodDay, Zone: zone}, Prorate: prorate}
+		terms := &format.AllowanceTerms{Amount: amount, Period: format.PeriodDay, Zone: zone, Prorate: prorate}
 		s.send(format.Operation{Kind: format.KindSetAllowance, Credit: customerID, Terms: &format.Terms{Allowance: terms}})
 	}
 	set(100, "", false)
 	s.wait(day / 8) // until noon
-	s.do(action{Operation: format.Operation{Kind: format.KindChargeback, ID: []byte("dispute")}, account: "b", payment: 1})
+	s.do(action{Kind: format.KindChargeback, ID: []byte("dispute"), account: "b", payment: 1})
 	set(200, berlin.Name, true)
 	if account, _ := s.state.Account(customerID); account.Posted != 150 {
 		t.Errorf("the period has %d", account.Posted)

@@ -111,7 +111,7 @@ func generateLife(law int, version uint32, seed, n uint64) life {
 
 // shrink removes the events that a violation does not need.
 func (l life) shrink(rule string, play func(life) []Violation) life {
-	for i := len(l.events) - 1; i >= 0; i-- {
+	for i := range slices.Backward(l.events) {
 		shorter := l
 		shorter.events = slices.Delete(slices.Clone(l.events), i, i+1)
 		if slices.ContainsFunc(play(shorter), func(v Violation) bool { return v.Rule == rule }) {
@@ -183,7 +183,7 @@ func (s *subscriber) termsOf(o offer, prorate bool) *format.Terms {
 		Free: o.price == 0, HasPrice: o.price != 0, Price: o.price, Currency: o.currency,
 		Allowance: &format.AllowanceTerms{
 			Amount: o.credit * s.unit, Rollover: s.rollover * s.unit, Prorate: prorate, HasAlerts: true, Alerts: format.NewAlerts(50, 100),
-			Schedule: format.Schedule{Period: format.PeriodFixed, Length: int64(periodLength), From: start},
+			Period: format.PeriodFixed, Length: int64(periodLength), From: start,
 		},
 	}
 }

@@ -207,7 +207,7 @@ func (r *run) doAndUndo(s *step) bool {
 		undo := format.Operation{Kind: format.KindRefund, ID: []byte(id + "-refund"), Terms: &format.Terms{Payment: charge.ID}}
 		return applied(r.do(action{Operation: charge})) && applied(r.do(action{Operation: undo, of: id + "/charge"}))
 	case a.Kind == format.KindHold:
-		return applied(r.do(action{Operation: format.Operation{Kind: format.KindVoid, ID: []byte(id + "-void"), Hold: a.ID}}))
+		return applied(r.do(action{Kind: format.KindVoid, ID: []byte(id + "-void"), Hold: a.ID}))
 	case s.twin == undoneInParts && !refund(id, id+"-part", s.part):
 		return false
 	}

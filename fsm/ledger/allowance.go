@@ -354,8 +354,8 @@ func (u *unit) postToPeriod(a *allowanceDraft, id []byte, amount int64) *entryDr
 // termsOfGrant returns what all grants of the present period have in common.
 func (a *allowanceDraft) termsOfGrant(origin GrantOrigin) grantTerms {
 	return grantTerms{
-		grant:       grant{expires: a.window.end, origin: origin, priority: a.priority},
-		grantExtras: grantExtras{only: a.only, allowance: a.name},
+		expires: a.window.end, origin: origin, priority: a.priority,
+		only: a.only, allowance: a.name,
 	}
 }
 

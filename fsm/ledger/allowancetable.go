@@ -167,7 +167,7 @@ func (u *unit) newAllowance(d *walletDraft, name allowanceName) *allowanceDraft 
 		place = a.place
 		u.setPrice(a, money{})
 	}
-	a.allowanceRecord = allowanceRecord{allowanceExtras: allowanceExtras{name: name, place: place}}
+	a.allowanceRecord = allowanceRecord{name: name, place: place}
 	a.allowance = &a.named
 	return a
 }

@@ -18,7 +18,7 @@ func billedEntries(t testing.TB) (s *State, entries [][]byte) {
 	s.RaiseVersion(1, storyStart, format.Version5)
 	alice, usd := []byte("alice"), []byte("usd")
 	change := func(amount, price int64) format.Operation {
-		op := allowanceOf("alice", format.AllowanceTerms{Amount: amount, Prorate: true, Schedule: format.Schedule{Period: format.PeriodYear}})
+		op := allowanceOf("alice", format.AllowanceTerms{Amount: amount, Prorate: true, Period: format.PeriodYear})
 		op.Terms.HasPrice, op.Terms.Price = true, price
 		op.Terms.Currency = "JPY"
 		return op

@@ -117,7 +117,7 @@ func (s *spending) countsFor(account string) bool { return account == "a" || s.b
 // setCap sets a cap whose days begin at midnight or at noon, counted from one of several dates.
 func (r *budgetRun) setCap(id string) {
 	from := time.Date(2023, 1, 1+r.IntN(3), 12*(r.IntN(8)/7), 0, 0, 0, time.UTC).UnixNano()
-	terms := CalendarCap{Schedule: Schedule{Period: PeriodDay, From: from}, Limit: 40 * (1 + r.Int64N(4)), AlertPercent: uint8(30 * r.IntN(4))}
+	terms := CalendarCap{Period: PeriodDay, From: from, Limit: 40 * (1 + r.Int64N(4)), AlertPercent: uint8(30 * r.IntN(4))}
 	r.want(CodeApplied, Operation{Kind: KindSetVelocity, Credit: []byte(id), Terms: &Terms{Caps: []CalendarCap{terms}}})
 	c := r.caps[id]
 	if c == nil || (c.From-from)%day != 0 {

@@ -113,7 +113,7 @@ func (c *calendarCap) use(zones *zoneTable) CalendarCapUse {
 		schedule.From = 0
 	}
 	use := CalendarCapUse{
-		CalendarCap: CalendarCap{Schedule: schedule, Limit: c.limit}, Used: c.used, Start: c.window.start, End: c.window.end, Extra: c.extra,
+		Schedule: schedule, Limit: c.limit, Used: c.used, Start: c.window.start, End: c.window.end, Extra: c.extra,
 	}
 	c.alerts.describe(&use.CalendarCap)
 	return use

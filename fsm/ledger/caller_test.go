@@ -97,7 +97,7 @@ func TestCallerGolden(t *testing.T) {
 // TestTimeDoesNotBorrowACaller: the operation that happens to come next may be another tenant's.
 func TestTimeDoesNotBorrowACaller(t *testing.T) {
 	s := newCallerStory(t, Version4)
-	s.apply("token:acme", "allowance", allowanceOf("alice", AllowanceTerms{Amount: 100, Schedule: Schedule{Period: PeriodDay, Zone: "UTC"}}))
+	s.apply("token:acme", "allowance", allowanceOf("alice", AllowanceTerms{Amount: 100, Period: PeriodDay, Zone: "UTC"}))
 	s.apply("token:acme", "hold", holdOfAlice())
 	s.entries = nil
 	s.now += day

@@ -44,7 +44,7 @@ func (u *unit) holdToCharge(r *request, spender *accountDraft) (*holdDraft, form
 	case h != nil:
 	case end != nil && end.Kind != 0:
 		facts := op.GetFacts()
-		h = &holdDraft{hold: hold{account: end.Maker, state: endStates[end.Kind], parts: facts.HoldInParts, code: facts.HoldCode}}
+		h = &holdDraft{account: end.Maker, state: endStates[end.Kind], parts: facts.HoldInParts, code: facts.HoldCode}
 	case end == nil && u.state.mayHaveFreed(op.Hold):
 		return nil, format.CodeNotSearched
 	default:

@@ -59,7 +59,7 @@ func BenchmarkRenewal(b *testing.B) {
 	const accounts = 50_000
 	s, out := bank(b, accounts), Output{}
 	s.RaiseVersion(s.index+1, benchStart, Version3)
-	hourly := &Terms{Allowance: &AllowanceTerms{Amount: 100, Schedule: Schedule{Period: PeriodFixed, Length: int64(time.Hour)}}}
+	hourly := &Terms{Allowance: &AllowanceTerms{Amount: 100, Period: PeriodFixed, Length: int64(time.Hour)}}
 	applyEach(b, s, accounts, "allowance", func(account []byte) Operation {
 		return Operation{Kind: KindSetAllowance, Credit: account, Terms: hourly}
 	})

@@ -38,7 +38,7 @@ var (
 	hourly         = Schedule{Period: PeriodFixed, Length: hour}
 	calendarMonths = Schedule{Period: PeriodMonth, From: EarliestAnchor}
 	// dormant has no period that has begun.
-	dormant = AllowanceTerms{Amount: 1, Schedule: Schedule{Period: PeriodFixed, Length: hour, From: LatestAnchor}}
+	dormant = AllowanceTerms{Amount: 1, Period: PeriodFixed, Length: hour, From: LatestAnchor}
 )
 
 // The first refund pays the second debit's debt, so the grant has paid for the second debit.
@@ -176,7 +176,7 @@ func TestCallBeginsWithTheEarliestLateEntry(t *testing.T) {
 // The leader adds a zone only to the first operation of a request that needs it.
 func TestZoneIsLearntFromAnInvalidOperation(t *testing.T) {
 	c := newCluster(t, Version3)
-	op := allowanceOf("a", AllowanceTerms{Amount: 20, Schedule: Schedule{Period: PeriodDay, Zone: "Asia/Kolkata"}})
+	op := allowanceOf("a", AllowanceTerms{Amount: 20, Period: PeriodDay, Zone: "Asia/Kolkata"})
 	carrier := op
 	carrier.Facts = &Facts{Zones: []Zone{{Name: "Asia/Kolkata", Shifts: []Shift{{At: 0, Offset: 19800}}}}}
 	c.want(CodeInvalid, carrier, debit("", "a", 0))

@@ -98,7 +98,7 @@ func (u *unit) openDebt(t *accountDraft) *debtDraft {
 	}
 	slot, exists := u.state.debts.byAccount[t.slot]
 	d := reuse(&u.debts)
-	*d = debtDraft{debt: debt{account: t.slot}, slot: slot, created: !exists, owner: t, spans: d.spans[:0]}
+	*d = debtDraft{account: t.slot, slot: slot, created: !exists, owner: t, spans: d.spans[:0]}
 	if exists {
 		d.decode(u.state.debts.table.Get(uint64(slot)))
 	}

@@ -180,7 +180,7 @@ func (u *unit) hasDisputes(t *accountDraft) bool {
 // addDispute adds a dispute of the unit's next entry. g is nil for a credit.
 func (u *unit) addDispute(t *accountDraft, payment uint64, g *grantDraft) *disputeDraft {
 	v := reuse(&u.disputes)
-	*v = disputeDraft{dispute: dispute{account: t.slot, sequence: u.newestSequence() + 1, payment: payment}, created: true, draft: g}
+	*v = disputeDraft{account: t.slot, sequence: u.newestSequence() + 1, payment: payment, created: true, draft: g}
 	t.disputes = append(t.disputes, v)
 	return v
 }

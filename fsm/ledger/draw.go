@@ -1,5 +1,7 @@
 package ledger
 
+import "slices"
+
 import . "github.com/ballastdb/ballast/fsm/format"
 
 // This file decides where the money of a debit or a hold comes from: first from the account's
@@ -187,10 +189,10 @@ func (s *State) eachPin(first uint32, do func(slot, grant uint32, amount int64))
 func (s *State) commitPins(h *holdDraft) {
 	s.eachPin(h.firstPin, func(slot, _ uint32, _ int64) { s.pins.release(slot, s.index) })
 	h.firstPin = 0
-	for i := len(h.pins) - 1; i >= 0; i-- {
+	for _, v := range slices.Backward(h.pins) {
 		slot, rec := s.pins.next(s.index)
-		putI64(rec[offPinAmount:], h.pins[i].amount)
-		le.PutUint32(rec[offPinGrant:], h.pins[i].grant.slot)
+		putI64(rec[offPinAmount:], v.amount)
+		le.PutUint32(rec[offPinGrant:], v.grant.slot)
 		le.PutUint32(rec[offPinNext:], h.firstPin)
 		s.pins.table.End(uint64(slot), s.index)
 		h.firstPin = slot + 1

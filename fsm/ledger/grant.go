@@ -39,12 +39,10 @@ func (u *unit) evaluateGrant(r *request) {
 	asked, id := r.op.GetTerms(), u.textOf(r.op)
 	paid, isExact := u.moneyOf(r, t, asked.Price)
 	terms := grantTerms{
-		grant: grant{
-			amount: r.op.Amount, expires: endOfTerms(asked, cmp.Or(asked.Starts, u.now())), origin: OriginCaller,
-			priority: asked.Priority, free: asked.Free,
-		},
-		grantExtras: grantExtras{only: asked.Only, warn: asked.Warn},
-		paid:        optionalPrice{paid, asked.HasPrice},
+		amount: r.op.Amount, expires: endOfTerms(asked, cmp.Or(asked.Starts, u.now())), origin: OriginCaller,
+		priority: asked.Priority, free: asked.Free,
+		only: asked.Only, warn: asked.Warn,
+		paid: optionalPrice{paid, asked.HasPrice},
 	}
 	d := u.openWallet(t)
 	active, open := d.activeGrants(u.now())

@@ -244,10 +244,8 @@ func (s *State) Allowance(account []byte, name string) (v Allowance, known, ok b
 func (u *unit) viewAllowance(a *allowanceDraft) Allowance {
 	paid := u.priceOfAllowance(a)
 	v := Allowance{
-		AllowanceTerms: AllowanceTerms{
-			Name: a.name.String(), Off: !a.on, Amount: a.amount, Schedule: u.state.zones.scheduleOf(&a.calendar), Rollover: a.rollover,
-			Times: a.times, Alerts: a.alerts,
-		},
+		Name: a.name.String(), Off: !a.on, Amount: a.amount, Schedule: u.state.zones.scheduleOf(&a.calendar), Rollover: a.rollover,
+		Times: a.times, Alerts: a.alerts,
 		Priority: a.priority, Free: a.free, Only: a.only, Renews: a.on && a.hasPeriod(a.window.n+1), Price: paid.amount, Currency: paid.currency,
 	}
 	if a.window.n < 0 {

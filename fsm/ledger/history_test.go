@@ -170,7 +170,7 @@ func operationsOfKind() map[Kind][]func(*cluster) Operation {
 			return Operation{Terms: &terms}
 		}
 	}
-	monthly := &AllowanceTerms{Amount: 20, Schedule: Schedule{Period: PeriodMonth}}
+	monthly := &AllowanceTerms{Amount: 20, Period: PeriodMonth}
 	return map[Kind][]func(*cluster) Operation{
 		KindGrant:        {just(Operation{Credit: a, Amount: 5, Terms: &Terms{Lifetime: 60 * second, Free: true}})},
 		KindExtendGrant:  {onGrant(Terms{Lifetime: 90 * second})},
@@ -255,7 +255,7 @@ func TestHistoryAnswersLikeMemoryWithTerms(t *testing.T) {
 		"a key's hold":  {Kind: KindHold, Debit: key, Amount: 5, Timeout: second},
 		"a key's void":  {Kind: KindVoid, Hold: hold},
 		"a key's cap": {
-			Kind: KindSetVelocity, Credit: key, Terms: &Terms{Caps: []CalendarCap{{Schedule: Schedule{Period: PeriodDay}, Limit: 9}}},
+			Kind: KindSetVelocity, Credit: key, Terms: &Terms{Caps: []CalendarCap{{Period: PeriodDay, Limit: 9}}},
 		},
 		"a new key":         {Kind: KindCreateAccount, Credit: []byte("other"), Terms: &Terms{Parent: key}},
 		"an overrun":        {Kind: KindDebit, Debit: []byte("b"), Amount: 5, Terms: &Terms{Overrun: true}},

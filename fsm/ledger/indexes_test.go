@@ -60,7 +60,7 @@ func TestStretchesAgainstAList(t *testing.T) {
 			if rnd.IntN(3) == 0 && len(list) > 0 {
 				s, list = s.add(list[0].from, list[0].from+list[0].debt, -1), list[1:]
 			} else {
-				v := dispute{sequence: 1, taken: taken{from: base + rnd.Int64N(100), debt: rnd.Int64N(50)}}
+				v := dispute{sequence: 1, from: base + rnd.Int64N(100), debt: rnd.Int64N(50)}
 				s, list = s.add(v.from, v.from+v.debt, 1), append(list, v)
 			}
 			at, want := base+rnd.Int64N(160), int64(0)

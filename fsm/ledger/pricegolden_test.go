@@ -20,7 +20,7 @@ func paidEntries(t testing.TB) (s *State, entries []byte) {
 	alice, usd := []byte("alice"), []byte("usd")
 	pack := grantOf("pack", "alice", 100, day)
 	pack.Terms = &Terms{Lifetime: day, HasPrice: true, Price: 8000, Currency: "JPY"}
-	plan := allowanceOf("alice", AllowanceTerms{Amount: 10, Schedule: Schedule{Period: PeriodWeek}})
+	plan := allowanceOf("alice", AllowanceTerms{Amount: 10, Period: PeriodWeek})
 	plan.Terms.HasPrice, plan.Terms.Price = true, 7
 	var payout Entry
 	for i, op := range []Operation{

@@ -19,7 +19,7 @@ func signUps(b testing.TB, customers int) *State {
 	applyEach(b, s, customers, "trial", func(account []byte) Operation {
 		return Operation{Kind: KindGrant, Credit: account, Amount: 500, Terms: &Terms{Free: true, Lifetime: 14 * day}}
 	})
-	plan := &AllowanceTerms{Amount: 2000, Schedule: Schedule{Period: PeriodFixed, Length: 30 * day}}
+	plan := &AllowanceTerms{Amount: 2000, Period: PeriodFixed, Length: 30 * day}
 	applyEach(b, s, payers, "plan", func(account []byte) Operation {
 		return Operation{Kind: KindSetAllowance, Credit: account, Terms: &Terms{Allowance: plan, HasPrice: true, Price: 1600}}
 	})

@@ -155,7 +155,7 @@ func listAll(t *testing.T, s *State, q AccountQuery, total int) (ids []string) {
 func TestTheStateChangesDuringASearch(t *testing.T) {
 	c := newCluster(t, format.Version7)
 	c.want(format.CodeApplied, relabel("", "a", "name=Ann"), relabel("", "b", "name=Ann"))
-	search := NewSearch(AccountQuery{Filter: Filter{Labels: labelsIn("name=Ann")}, Limit: 10})
+	search := NewSearch(AccountQuery{Labels: labelsIn("name=Ann"), Limit: 10})
 	for !c.s.Step(search) {
 	}
 	c.want(format.CodeApplied, relabel("", "a", "", "name"))

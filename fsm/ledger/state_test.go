@@ -89,7 +89,7 @@ func TestListing(t *testing.T) {
 			t.Errorf("%d accounts of eur, want %d", len(got), len(want)/1000)
 		}
 		hit := sorted[len(sorted)/2]
-		if got := list(AccountQuery{Limit: 10, Filter: Filter{Prefix: hit}}); !slices.Equal(got, []string{hit}) {
+		if got := list(AccountQuery{Limit: 10, Prefix: hit}); !slices.Equal(got, []string{hit}) {
 			t.Errorf("prefix %s finds %v", hit, got)
 		}
 		if got, _ := s.Accounts(AccountQuery{Limit: 3, After: hit}); got[0].ID != sorted[len(sorted)/2+1] {

@@ -406,7 +406,7 @@ func (st *story) listHolds(words []string) {
 func (st *story) list(words []string) {
 	w, opt := options(words)
 	q := AccountQuery{
-		Filter: Filter{Prefix: opt["prefix"]}, Ledger: opt["ledger"], After: opt["after"], Limit: 100,
+		Prefix: opt["prefix"], Ledger: opt["ledger"], After: opt["after"], Limit: 100,
 		IncludeSystem: slices.Contains(w, "system"),
 	}
 	if l, ok := opt["limit"]; ok {

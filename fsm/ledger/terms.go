@@ -64,11 +64,9 @@ func (u *unit) policyTermsOf(t *accountDraft) policyTerms {
 	p := u.openPolicy(t)
 	credits, _ := u.systemAccounts(t.ledger)
 	return policyTerms{
-		TopUpTerms: format.TopUpTerms{
-			On: true, Source: p.source, Threshold: p.threshold, Amount: p.amount, Target: p.target, BackOff: p.backOff,
-			KeyLifetime: p.keyLifetime, RoundTo: p.unit, CountCap: p.caps[format.CapCount].Cap, SumCap: p.caps[format.CapSum].Cap,
-			Payment: string(p.payment[:p.paymentLen]),
-		},
+		On: true, Source: p.source, Threshold: p.threshold, Amount: p.amount, Target: p.target, BackOff: p.backOff,
+		KeyLifetime: p.keyLifetime, RoundTo: p.unit, CountCap: p.caps[format.CapCount].Cap, SumCap: p.caps[format.CapSum].Cap,
+		Payment:       string(p.payment[:p.paymentLen]),
 		grantLifetime: p.grantLifetime, ignoresHolds: t.flags&flagTopUpIgnoresHolds != 0, hasSource: p.source != credits,
 		hasPrice: p.price.isPrice(),
 	}

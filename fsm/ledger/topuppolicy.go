@@ -139,7 +139,7 @@ func (u *unit) openPolicy(t *accountDraft) *policyDraft {
 func (u *unit) createPolicy(t *accountDraft) *policyDraft {
 	credits, _ := u.systemAccounts(t.ledger)
 	t.policy = reuse(&u.policies)
-	*t.policy = policyDraft{created: true, owner: t, topUpPolicy: topUpPolicy{account: t.slot, source: credits, since: u.now()}}
+	*t.policy = policyDraft{created: true, owner: t, account: t.slot, source: credits, since: u.now()}
 	return t.policy
 }
 

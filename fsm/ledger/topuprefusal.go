@@ -79,7 +79,7 @@ func (u *unit) creditLargestTopUp(t *accountDraft, p *topUpPolicy) {
 		return
 	}
 	e := u.post(u.automatic(nil), format.EntryTopUpSucceeded, mv, amount)
-	u.buyGrant(e, mv, &topUpDraft{topUp: topUp{amount: amount, grantLifetime: p.grantLifetime, priced: p.price.isPrice()}, price: p.price})
+	u.buyGrant(e, mv, &topUpDraft{amount: amount, grantLifetime: p.grantLifetime, priced: p.price.isPrice(), price: p.price})
 	u.settle()
 	t.version = version
 }

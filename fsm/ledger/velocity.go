@@ -194,7 +194,7 @@ func (u *unit) openVelocity(t *accountDraft) *velocityDraft {
 	if exists {
 		*d = velocityDraft{slot: slot, velocity: decodeVelocity(u.state.velocity.table.Get(uint64(slot)))}
 	} else {
-		*d = velocityDraft{created: true, velocity: velocity{account: t.slot}}
+		*d = velocityDraft{created: true, account: t.slot}
 	}
 	t.velocity = d
 	return d

@@ -280,7 +280,7 @@ func TestShortCatchUpDoesNotWaitForLongOnes(t *testing.T) {
 	c.openHourly("x", "y")
 	c.open("large", 4*workPerCall)
 	c.hold("large", 4*workPerCall, hour)
-	c.want(CodeApplied, allowanceOf("a", AllowanceTerms{Amount: 20, Schedule: Schedule{Period: PeriodMonth}}))
+	c.want(CodeApplied, allowanceOf("a", AllowanceTerms{Amount: 20, Period: PeriodMonth}))
 	c.hold("b", 1, day)
 	c.advance(365 * day)
 	var requests [][]Operation

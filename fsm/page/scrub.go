@@ -54,7 +54,7 @@ func (st *store) check(number uint64) error {
 	p := &st.pages[number-st.base]
 	found := st.recompute(number)
 	if found != p.sum || !st.restIsZero(number) {
-		return &MemoryError{ID: ID{Table: st.id, Number: number}, Recorded: p.sum, Found: found}
+		return &MemoryError{Table: st.id, Number: number, Recorded: p.sum, Found: found}
 	}
 	return nil
 }

@@ -12,8 +12,7 @@ func scrub(s *Space) (damaged []ID) {
 	for more := true; more; {
 		var err error
 		more, err = s.CheckNext(&c)
-		var damage *MemoryError
-		if errors.As(err, &damage) {
+		if damage, ok := errors.AsType[*MemoryError](err); ok {
 			damaged = append(damaged, damage.ID)
 		}
 	}

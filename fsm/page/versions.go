@@ -58,7 +58,7 @@ type versionStore struct {
 
 func newVersionStore(st *store, firstPage, pages uint64) *versionStore {
 	return &versionStore{
-		arena: arena{size: st.changes, bits: uint(bits.Len64(keptChunk/st.changes)) - 1}, perPage: st.perPage, first: firstPage,
+		size: st.changes, bits: uint(bits.Len64(keptChunk/st.changes)) - 1, perPage: st.perPage, first: firstPage,
 		blocks: make([]*versionBlock, (pages+keptPages-1)/keptPages),
 	}
 }

@@ -207,7 +207,7 @@ func samples(t *testing.T) map[string][]byte {
 		}}),
 		"operations-11-total": encodeAt(t, Version11, []format.Operation{{
 			ID: []byte("cap"), Attempt: 1, Kind: format.KindSetVelocity, Credit: []byte("key"),
-			Terms: &format.Terms{Caps: []format.CalendarCap{{Schedule: format.Schedule{Period: format.PeriodTotal}, Limit: 20000}}},
+			Terms: &format.Terms{Caps: []format.CalendarCap{{Period: format.PeriodTotal, Limit: 20000}}},
 		}}),
 		"save-sink-8": must(EncodeSaveSink(sampleTime, 8, &sinks.Sink{
 			Name: "nats/events", Position: 2, Destination: sinks.Destination{Fingerprint: 3, Messages: 4, Lost: true},

@@ -12,9 +12,9 @@ func operationsWithTerms() []format.Operation {
 	alice, zone := []byte("alice"), "Europe/Berlin"
 	berlin := &format.Facts{Zones: []format.Zone{{Name: zone, Shifts: []format.Shift{{Offset: 3600}, {At: 1_806_195_600, Offset: -7200}}}}}
 	allowance := &format.AllowanceTerms{
-		Amount: 2000, Schedule: format.Schedule{Period: format.PeriodMonth, Zone: zone, From: sampleTime}, Rollover: 4000, Times: 12, Now: true,
+		Amount: 2000, Period: format.PeriodMonth, Zone: zone, From: sampleTime, Rollover: 4000, Times: 12, Now: true,
 	}
-	caps := []format.CalendarCap{{Schedule: format.Schedule{Period: format.PeriodDay, Zone: zone}, Limit: 1000, AlertPercent: 80}}
+	caps := []format.CalendarCap{{Period: format.PeriodDay, Zone: zone, Limit: 1000, AlertPercent: 80}}
 	source := &format.Extension{
 		Parts: []format.Part{{Grant: []byte("trial"), First: 4, Free: true, Amount: 3}}, Overdraft: 2,
 		Levels: []format.Level{{Slot: 5, Previous: 6}}, Payer: 2, CountedAt: sampleTime - 9, CountedBy: 7,
@@ -25,7 +25,7 @@ func operationsWithTerms() []format.Operation {
 		{Kind: format.KindRevokeGrant, Terms: &format.Terms{Grant: []byte("trial")}},
 		{Kind: format.KindSetAllowance, Credit: alice, Terms: &format.Terms{Allowance: allowance, Priority: 50}, Facts: berlin},
 		{Kind: format.KindSetAllowance, Credit: alice, Terms: &format.Terms{Allowance: &format.AllowanceTerms{
-			Amount: 1, Schedule: format.Schedule{Period: format.PeriodFixed, Length: format.MinFixedPeriod},
+			Amount: 1, Period: format.PeriodFixed, Length: format.MinFixedPeriod,
 		}}},
 		{Kind: format.KindSetAllowance, Credit: alice, Terms: &format.Terms{Allowance: &format.AllowanceTerms{Off: true}}},
 		{Kind: format.KindSetVelocity, Credit: alice, Terms: &format.Terms{Caps: caps}},
@@ -45,7 +45,7 @@ func operationsWithTerms() []format.Operation {
 func operationsWithPlans() []format.Operation {
 	alice, only := []byte("alice"), format.NewCodeSet(7, 300)
 	images := &format.AllowanceTerms{
-		Name: "images", Amount: 20, Schedule: format.Schedule{Period: format.PeriodMonth, Length: 3}, Prorate: true,
+		Name: "images", Amount: 20, Period: format.PeriodMonth, Length: 3, Prorate: true,
 		HasAlerts: true, Alerts: format.NewAlerts(50, 100),
 	}
 	later := &format.Terms{HasOnly: true, Only: only, Starts: sampleTime, Lifetime: 9, Warn: 2}
@@ -77,7 +77,7 @@ func operationsWithPayments() []format.Operation {
 		{Kind: format.KindReverse, Entry: 8, Facts: &format.Facts{Source: source}},
 		{Kind: format.KindAddExtra, Credit: alice, Amount: -5, Terms: &format.Terms{Period: format.PeriodDay}},
 		{Kind: format.KindSetVelocity, Credit: alice, Terms: &format.Terms{HasOnly: true, Only: format.NewCodeSet(7), Caps: []format.CalendarCap{
-			{Schedule: format.Schedule{Period: format.PeriodDay}, HasAlerts: true, Alerts: format.NewAlerts(50, 80)},
+			{Period: format.PeriodDay, HasAlerts: true, Alerts: format.NewAlerts(50, 80)},
 		}}},
 	})
 }

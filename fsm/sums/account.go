@@ -67,7 +67,7 @@ func readAccount(state *ledger.State, id string) (account, error) {
 
 func accountOf(state *ledger.State, found *ledger.Account) account {
 	a := account{
-		Row:  Row{Account: found.ID, Ledger: found.Ledger, Scale: found.Scale, Parent: found.Parent, System: found.System},
+		Account: found.ID, Ledger: found.Ledger, Scale: found.Scale, Parent: found.Parent, System: found.System,
 		slot: found.Slot, newest: found.LastSequence, unwritten: state.Unwritten(found.Slot),
 	}
 	a.All.Closing, a.Free.Closing = found.Posted, state.FreeCredit([]byte(found.ID))

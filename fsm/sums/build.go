@@ -85,7 +85,7 @@ func (b *builder) fromJournal(of span) error {
 	var e format.Entry
 	var slots []uint32
 	encoded, order := make([]byte, 0, 48*of.entries()), make([]placed, 0, 2*of.entries())
-	base := record{sequence: of.after, posting: posting{booked: b.LogTime}}
+	base := record{sequence: of.after, booked: b.LogTime}
 	for sequence := of.after + 1; sequence <= of.last; sequence++ {
 		if err := cmp.Or(b.step(1), b.reader.Read(sequence, &e)); err != nil {
 			return err

@@ -50,7 +50,7 @@ func (c currency) String() string {
 // call.
 func (v *view) recordsOf(e *format.Entry, slot uint32, code entryCode) []record {
 	blank := record{
-		posting:  posting{booked: e.EffectiveTime(), event: e.EventTime, column: noColumn},
+		booked: e.EffectiveTime(), event: e.EventTime, column: noColumn,
 		sequence: e.Sequence, late: e.Time - e.EffectiveTime(), kind: e.Kind, direction: fsm.Direction(e, slot),
 	}
 	blank.previous, _ = e.Previous(slot)

@@ -160,7 +160,7 @@ func (p *pass) appendRows(rows []Row, from []passRow) []Row {
 	p.store.machine.Read(func(state *ledger.State) {
 		for i := range from {
 			r := &from[i]
-			row := Row{Parent: p.parents[r.slot], System: p.roles[r.slot] != customer, Sums: Sums{All: r.all}, leftOut: r.leftOut}
+			row := Row{Parent: p.parents[r.slot], System: p.roles[r.slot] != customer, All: r.all, leftOut: r.leftOut}
 			if !r.existed() && !row.System {
 				continue
 			}

@@ -82,7 +82,7 @@ func (p *piece) last() key { return key{p.slot, p.net.sequence} }
 
 // base returns what the piece's first record is encoded against.
 func (p *piece) base() record {
-	return record{sequence: p.net.previous, posting: posting{booked: p.net.booked}}
+	return record{sequence: p.net.previous, booked: p.net.booked}
 }
 
 func (p *piece) encode(b []byte, before *piece) []byte {

@@ -50,7 +50,7 @@ func (w *summaryWriter) endPiece() {
 	if len(w.page) >= pageBytes {
 		w.endPage(groupBytes)
 	}
-	p := piece{extent: extent{offset: w.offset()}, slot: w.slot, net: w.records[0]}
+	p := piece{offset: w.offset(), slot: w.slot, net: w.records[0]}
 	p.kinds = p.net.kinds()
 	if len(w.records) > 1 {
 		p.net = netOf(w.records)
@@ -72,7 +72,7 @@ func (w *summaryWriter) endPiece() {
 // netOf returns the record that stands for consecutive records of an account: see piece.net.
 func netOf(records []record) record {
 	net := record{
-		sequence: records[len(records)-1].sequence, previous: records[0].previous, posting: posting{booked: records[0].booked, column: Used},
+		sequence: records[len(records)-1].sequence, previous: records[0].previous, booked: records[0].booked, column: Used,
 	}
 	var sum checked
 	for i := range records {

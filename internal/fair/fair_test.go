@@ -37,7 +37,7 @@ func TestWaitingCallersTakeTurns(t *testing.T) {
 		p := New(Limits{Size: 1})
 		release, _ := p.TryTake("a", 1)
 		var order strings.Builder
-		for _, caller := range strings.Fields("a a a a b b c") {
+		for caller := range strings.FieldsSeq("a a a a b b c") {
 			go func() {
 				release, err := p.Take(t.Context(), caller)
 				if err == nil {

@@ -100,14 +100,14 @@ func TestANewKindIsToldWhatIsMissing(t *testing.T) {
 		return &descriptorpb.FieldDescriptorProto{Name: &name, Number: &number, Type: &of}
 	}
 	file.MessageType = append(file.MessageType, &descriptorpb.DescriptorProto{
-		Name: proto.String("ChargeFee"),
+		Name: new("ChargeFee"),
 		Field: []*descriptorpb.FieldDescriptorProto{
 			field("fee_account", 1, descriptorpb.FieldDescriptorProto_TYPE_STRING),
 			field("fee", 2, descriptorpb.FieldDescriptorProto_TYPE_INT64),
 		},
 	})
 	kind := field("charge_fee", 999, descriptorpb.FieldDescriptorProto_TYPE_MESSAGE)
-	kind.TypeName, kind.OneofIndex = proto.String(".ballast.v1.ChargeFee"), proto.Int32(0)
+	kind.TypeName, kind.OneofIndex = new(".ballast.v1.ChargeFee"), proto.Int32(0)
 	operation := file.MessageType[0]
 	first := slices.IndexFunc(operation.Field, func(f *descriptorpb.FieldDescriptorProto) bool { return f.OneofIndex != nil })
 	operation.Field = slices.Insert(operation.Field, first, kind)

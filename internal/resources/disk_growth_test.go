@@ -7,7 +7,7 @@ import (
 )
 
 func TestTimeLeft(t *testing.T) {
-	disk := DiskState{Free: 1100, Size: 5000, Thresholds: Thresholds{Low: 100}}
+	disk := DiskState{Free: 1100, Size: 5000, Low: 100}
 	const never = -1
 	for name, c := range map[string]struct {
 		growth  Growth

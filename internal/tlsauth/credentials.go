@@ -103,9 +103,8 @@ func security() credentials.ProtocolInfo { return credentials.ProtocolInfo{Secur
 var errWrongSide = errors.New("client credentials cannot be used by a server, nor server credentials by a client")
 
 func authInfo(state tls.ConnectionState) AuthInfo {
-	return AuthInfo{TLSInfo: credentials.TLSInfo{
-		State: state, CommonAuthInfo: credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity},
-	}}
+	return AuthInfo{
+		State: state, SecurityLevel: credentials.PrivacyAndIntegrity}
 }
 
 // serverSide makes a configuration for each handshake, so that new connections use reloaded

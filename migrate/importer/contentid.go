@@ -66,13 +66,14 @@ type idColumn struct {
 
 // tag returns the LAYOUT part of ids.
 func (l layout) tag() string {
-	text := strconv.FormatBool(l.timed)
+	var text strings.Builder
+	text.WriteString(strconv.FormatBool(l.timed))
 	for _, column := range l.columns {
 		if column.name != "" { // spreadsheets add and remove empty columns at the end
-			text += "\x1F" + column.name
+			text.WriteString("\x1F" + column.name)
 		}
 	}
-	sum := sha256.Sum256([]byte(text))
+	sum := sha256.Sum256([]byte(text.String()))
 	return hex.EncodeToString(sum[:3])
 }
 

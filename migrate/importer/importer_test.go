@@ -31,7 +31,7 @@ func writeFile(t *testing.T, content string) string {
 func optionsFor(path string) Options {
 	return Options{
 		File: path, Ledger: "czk", CreateAccounts: true, StallTimeout: 10 * time.Second, Classify: classify, firstPause: time.Millisecond,
-		Mapping: Mapping{ID: "id", Account: "account", Kind: "kind", Amount: "amount", Time: "date", Expect: "balance"},
+		ID: "id", Account: "account", Kind: "kind", Amount: "amount", Time: "date", Expect: "balance",
 	}
 }
 

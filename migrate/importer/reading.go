@@ -116,8 +116,7 @@ func newReading(ctx context.Context, o *run, t *table.Table, m Mapping, ignored 
 
 func (r *reading) findColumns(ctx context.Context) error {
 	err := r.table.FindHeader(ctx, r.columns(), r.Currency)
-	var missing *table.MissingColumnError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*table.MissingColumnError](err); ok {
 		return &UsageError{Problem: r.adviceFor(missing)}
 	}
 	if err != nil {

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ballastdb/ballast/migrate/table"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -217,7 +216,7 @@ func TestMappingIsKept(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "bank.toml")
 	saved := Mapping{
 		ID: "nr", ToAccount: "shop", Amount: "sum", Signed: true, LeaveOut: map[string][]string{"state": {"open"}},
-		Decimal: "comma", Options: table.Options{Columns: []string{"nr", "sum", "state"}},
+		Decimal: "comma", Columns: []string{"nr", "sum", "state"},
 	}
 	if err := saved.Save(path); err != nil {
 		t.Fatal(err)

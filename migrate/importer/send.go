@@ -136,8 +136,7 @@ func (r *run) submit(ctx context.Context, ops []*ballastv1.Operation) (results [
 		unknown = unknown || err != nil && r.Classify(err) == Unknown
 		return err
 	})
-	var gaveUp *GaveUpError
-	if errors.As(err, &gaveUp) {
+	if gaveUp, ok := errors.AsType[*GaveUpError](err); ok {
 		gaveUp.Unknown = unknown
 	}
 	if err == nil && len(results) != len(ops) {

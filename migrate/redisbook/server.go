@@ -146,7 +146,7 @@ type read struct {
 func (b *Book) planReads(page []string) (reads []read, commands []command) {
 	for _, key := range page {
 		place, field := b.Find(key)
-		r := read{value: value{key: key, field: field}, reply: len(commands)}
+		r := read{key: key, field: field, reply: len(commands)}
 		switch place {
 		case keys.String, keys.Field:
 			commands = append(commands, readCommand(key, field))

@@ -94,9 +94,9 @@ var (
 // plainRules returns the rules for programs without scripts. The id is the key of a string, and
 // KEY:MEMBER for a set or a hash, as in the drafts of scripts.
 func plainRules(p pattern) []*rule {
-	rules := []*rule{{Marker: scriptcheck.Marker{Place: scripts.Place{Key: p.keys}, Type: String, Value: "1"}, id: p.keys, pattern: p}}
+	rules := []*rule{{Key: p.keys, Type: String, Value: "1", id: p.keys, pattern: p}}
 	for _, kind := range []string{Set, Hash} {
-		marker := scriptcheck.Marker{Place: scripts.Place{Key: p.keys, Field: scripts.Expression{anyMember}}, Type: kind, Value: "1"}
+		marker := scriptcheck.Marker{Key: p.keys, Field: scripts.Expression{anyMember}, Type: kind, Value: "1"}
 		rules = append(rules, &rule{Marker: marker, id: slices.Concat(p.keys, scripts.Expression{{Text: ":"}, anyMember}), pattern: p})
 	}
 	return rules

@@ -16,7 +16,7 @@ func TestAFenceBelongsToOneLedger(t *testing.T) {
 		"the fence above a setting":     {fenceID("usd")*fenceUnit + 2, true},
 		"the fence of a different move": {fenceID("eur") * fenceUnit, false},
 	} {
-		server := &node{state: state{config: map[string]string{fenceSetting: strconv.Itoa(c.setting)}}}
+		server := &node{config: map[string]string{fenceSetting: strconv.Itoa(c.setting)}}
 		if got := usd.isFenced(server); got != c.want {
 			t.Errorf("%s: fenced is %v, want %v", name, got, c.want)
 		}

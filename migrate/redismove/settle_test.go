@@ -242,7 +242,7 @@ func TestStatusSaysThatBallastIsSilent(t *testing.T) {
 	var err error
 	m.feed, err = openFeed(m.Options, nil)
 	must(t, err)
-	show := &request{Request: Request{Step: Show}}
+	show := &request{Step: Show}
 	if trouble := m.show(show).Trouble; trouble != "" {
 		t.Errorf("at the start: %s", trouble)
 	}

@@ -72,11 +72,12 @@ func newSurvey(ctx context.Context, source string, expressions ...scripts.Expres
 			s.probes = append(s.probes, text)
 		}
 	}
-	inputs := source
+	var inputs strings.Builder
+	inputs.WriteString(source)
 	for _, e := range expressions {
-		inputs += " " + scripts.Expression(e.Inputs()).String()
+		inputs.WriteString(" " + scripts.Expression(e.Inputs()).String())
 	}
-	s.probe = scripts.Call{Keys: make([]string, count("KEYS", inputs)), Args: make([]string, count("ARGV", inputs))}
+	s.probe = scripts.Call{Keys: make([]string, count("KEYS", inputs.String())), Args: make([]string, count("ARGV", inputs.String()))}
 	if len(s.probes) <= 2*len(s.inputs()) { // a second call needs other numbers
 		s.close()
 		return nil, errLimit
@@ -249,7 +250,7 @@ func (s *survey) notePlaces(o outcome) {
 
 // placeAt names a cell of a call with the probes by the inputs that it comes from.
 func (s *survey) placeAt(c cell) *place {
-	p := &place{Place: scripts.Place{Key: s.symbols.expression(c.key)}, kind: c.kind}
+	p := &place{Key: s.symbols.expression(c.key), kind: c.kind}
 	if c.kind == hashCell || c.kind == setCell {
 		p.Field = s.symbols.expression(c.field)
 	}

@@ -76,13 +76,14 @@ func (e *encodingError) Error() string {
 	if e.line == 0 {
 		return "is not UTF-8. Save the file as UTF-8, or name its encoding with --encoding"
 	}
-	text := fmt.Sprintf("line %d is not UTF-8. Save the file as UTF-8, or give the encoding that shows this text correctly:", e.line)
+	var text strings.Builder
+	text.WriteString(fmt.Sprintf("line %d is not UTF-8. Save the file as UTF-8, or give the encoding that shows this text correctly:", e.line))
 	for _, c := range likelyCharsets {
 		if words, err := c.NewDecoder().Bytes(bytes.Join(e.words, []byte(", "))); err == nil && !bytes.ContainsRune(words, utf8.RuneError) {
-			text += fmt.Sprintf("\n  --encoding %-12s  %s", c.name, printable(string(words)))
+			text.WriteString(fmt.Sprintf("\n  --encoding %-12s  %s", c.name, printable(string(words))))
 		}
 	}
-	return text
+	return text.String()
 }
 
 // findInvalidWords reads a text up to its first words that are not UTF-8.

@@ -243,13 +243,12 @@ func TestChangedInputIsNoticed(t *testing.T) {
 	if err := os.WriteFile(path, []byte(strings.ReplaceAll(sample, "2,alice", "2,carol")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var changed *ChangedError
 	for _, err = range table.Rows(t.Context()) {
 		if err != nil {
 			break
 		}
 	}
-	if !errors.As(err, &changed) {
+	if _, ok := errors.AsType[*ChangedError](err); !ok {
 		t.Errorf("got %v", err)
 	}
 }

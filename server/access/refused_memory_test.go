@@ -34,7 +34,7 @@ func (seemsSecured) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInf
 func TestRefusedCallsLeaveNothingBehind(t *testing.T) {
 	guard := NewGuard(hclog.NewNullLogger())
 	guard.Bearers(func(string) (Bearer, error) {
-		return Bearer{Identity: tlsauth.Identity{Role: tlsauth.Reader, Name: TokenName + "shop"}}, nil
+		return Bearer{Role: tlsauth.Reader, Name: TokenName + "shop"}, nil
 	})
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

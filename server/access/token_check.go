@@ -59,9 +59,7 @@ func (tc *TokenCheck) Bearer(secret string) (Bearer, error) {
 			t.Name, ends.UTC().Format(time.RFC3339)))
 	}
 	return Bearer{
-		Identity: tlsauth.Identity{
-			Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: TokenName + t.Name, Session: IsSession(t),
-		},
+		Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: TokenName + t.Name, Session: IsSession(t),
 		Ledgers: t.Limits(), Prefix: t.Prefix, RefundWithin: time.Duration(t.RefundWithin), Used: used,
 	}, nil
 }

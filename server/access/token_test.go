@@ -23,7 +23,7 @@ func knownTokens(secret string) (access.Bearer, error) {
 	if err != nil || role == tlsauth.Member {
 		return access.Bearer{}, errors.New("this token is " + secret)
 	}
-	return access.Bearer{Identity: tlsauth.Identity{Role: role, Name: access.TokenName + "x"}}, nil
+	return access.Bearer{Role: role, Name: access.TokenName + "x"}, nil
 }
 
 // Every call with every kind of token is answered as docs/reference/access.md says, and a refused

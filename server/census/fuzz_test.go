@@ -13,7 +13,7 @@ import (
 // what this one has forgotten, has found its original, is a confirmed leader, or is a majority of a
 // later recovery epoch.
 func FuzzCensus(f *testing.F) {
-	self := Report{ID: "node-1/" + uuid.Nil().String(), Progress: Progress{Boots: 3, Token: 7, Term: 5}, Last: 100}
+	self := Report{ID: "node-1/" + uuid.Nil().String(), Boots: 3, Token: 7, Term: 5, Last: 100}
 	for _, answer := range []*raftv1.CensusResponse{
 		{Id: []byte("node-2/x"), ConfigurationIndex: 9, Confirmed: true, Members: []*raftv1.CensusMember{
 			{Id: []byte("node-2/x"), Address: []byte("b:1"), Voter: true}, {Id: []byte("node-1/y"), Address: []byte("a:1"), Voter: true},

@@ -113,7 +113,7 @@ func (c *Census) leftBehind(log Log, answers []Answer) (Verdict, bool) {
 	if epoch == c.opening.Epoch {
 		return Verdict{}, false
 	}
-	own := append(c.ofEpoch(answers, c.opening.Epoch), Answer{ID: c.opening.ID, Configuration: Configuration{Members: log.Latest}})
+	own := append(c.ofEpoch(answers, c.opening.Epoch), Answer{ID: c.opening.ID, Members: log.Latest})
 	later := c.ofEpoch(answers, epoch)
 	if formMajority(own) || !formMajority(later) {
 		return Verdict{}, false

@@ -14,12 +14,12 @@ func voters(ids ...string) (list Members) {
 
 // follower is the answer of a member whose list may be out of date.
 func follower(id string, members Members) Answer {
-	return Answer{ID: id, Configuration: Configuration{Index: 10, Members: members}}
+	return Answer{ID: id, Index: 10, Members: members}
 }
 
 // leader is the answer of a leader that a quorum has confirmed.
 func leader(id string, index uint64, members Members) Answer {
-	return Answer{ID: id, Configuration: Configuration{Index: index, Members: members}, Confirmed: true}
+	return Answer{ID: id, Index: index, Members: members, Confirmed: true}
 }
 
 func inEpoch(epoch uint64, a Answer) Answer {
@@ -35,7 +35,7 @@ func remembering(p Progress) Answer {
 
 // c is the member that asks. Its data directory was opened three times.
 func c(address string) *Census {
-	return New(Report{ID: idC, Progress: Progress{Boots: 3, Token: 33, Term: 5}, Last: 100}, address, nil)
+	return New(Report{ID: idC, Boots: 3, Token: 33, Term: 5, Last: 100}, address, nil)
 }
 
 // Guard "rolled-back". Without it, a disk that was put back to an older copy votes again, without
@@ -113,11 +113,11 @@ func TestOnlyALeaderWithoutAPendingChangeConfirms(t *testing.T) {
 // An older disk can receive entries before it meets its witness. It has still forgotten its votes.
 func TestARollbackOutlastsCatchingUp(t *testing.T) {
 	answers := []Answer{remembering(Progress{Boots: 1, Token: 7, Term: 5, Applied: 90})}
-	older := New(Report{ID: idC, Progress: Progress{Boots: 2, Token: 8, Term: 5}, Last: 50}, "c:1", nil)
+	older := New(Report{ID: idC, Boots: 2, Token: 8, Term: 5, Last: 50}, "c:1", nil)
 	if _, rolledBack := older.Check(answers); !rolledBack {
 		t.Fatal("the older disk is not refused")
 	}
-	caughtUp := New(Report{ID: idC, Progress: Progress{Boots: 2, Token: 9, Term: 5}, Last: 100}, "c:1", nil)
+	caughtUp := New(Report{ID: idC, Boots: 2, Token: 9, Term: 5, Last: 100}, "c:1", nil)
 	caughtUp.Recall(older.Findings())
 	if v := caughtUp.Judge(Log{}, answers); v.Status != RolledBack || caughtUp.MayVoteWith(answers[0].ID) {
 		t.Errorf("at its next start it is %q", v.Status)

@@ -10,7 +10,7 @@ import (
 func TestMemory(t *testing.T) {
 	m := NewMemory(nil)
 	say := func(boots, token, term, applied, last uint64) *Progress {
-		return m.Exchange(Report{ID: idC, Last: last, Progress: Progress{Boots: boots, Token: token, Term: term, Applied: applied}})
+		return m.Exchange(Report{ID: idC, Last: last, Boots: boots, Token: token, Term: term, Applied: applied})
 	}
 	if f := say(1, 11, 2, 5, 5); f != nil {
 		t.Fatalf("remembers %v of one that it has not heard", *f)
@@ -90,7 +90,7 @@ func firstHear(m *Memory, report Report) *Progress {
 
 // reading is what a member says that was opened so many times.
 func reading(boots, term, applied, last uint64) Report {
-	return Report{ID: idC, Progress: Progress{Boots: boots, Token: 100 * boots, Term: term, Applied: applied}, Last: last}
+	return Report{ID: idC, Boots: boots, Token: 100 * boots, Term: term, Applied: applied, Last: last}
 }
 
 // overtakings are readings of one member, in the order in which they were made. In each row another

@@ -198,7 +198,7 @@ func (m *model) start(h *host) {
 	d := h.disk
 	d.boots++
 	token := m.unique()
-	opening := Report{ID: d.id, Epoch: d.epoch, Progress: Progress{Boots: d.boots, Token: token, Term: d.term}, Last: d.last()}
+	opening := Report{ID: d.id, Epoch: d.epoch, Boots: d.boots, Token: token, Term: d.term, Last: d.last()}
 	p := &process{disk: d, host: h, census: New(opening, h.address, d.heard), commit: d.snapshot}
 	m.logf("%s starts", d.id)
 	r := m.beginRound(p)

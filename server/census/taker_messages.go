@@ -176,14 +176,14 @@ func openingToWire(r Report) *raftv1.Opening {
 
 func openingFromWire(id raft.ServerID, o *raftv1.Opening) Report {
 	return Report{
-		ID: string(id), Last: o.GetLastIndex(), Progress: Progress{Boots: o.GetBoots(), Token: o.GetBootToken(), Term: o.GetTerm()},
+		ID: string(id), Last: o.GetLastIndex(), Boots: o.GetBoots(), Token: o.GetBootToken(), Term: o.GetTerm(),
 	}
 }
 
 func reportFromWire(r *raftv1.CensusRequest) Report {
 	report := Report{
 		ID: string(r.GetId()), Epoch: r.GetRecoveryEpoch(), Last: r.GetLastIndex(), QuestionOnly: r.GetQuestionOnly(),
-		Progress: Progress{Boots: r.GetBoots(), Token: r.GetBootToken(), Term: r.GetTerm(), Applied: r.GetAppliedIndex()},
+		Boots: r.GetBoots(), Token: r.GetBootToken(), Term: r.GetTerm(), Applied: r.GetAppliedIndex(),
 	}
 	if r.GetOpening() != nil {
 		opening := openingFromWire(raft.ServerID(report.ID), r.GetOpening())
@@ -206,8 +206,8 @@ func answerToWire(a Answer) *raftv1.CensusResponse {
 }
 
 func answerFromWire(r *raftv1.CensusResponse) Answer {
-	answer := Answer{ID: string(r.GetId()), Epoch: r.GetRecoveryEpoch(), Confirmed: r.GetConfirmed(), Original: r.GetOriginalAddress()}
-	answer.Index = r.GetConfigurationIndex()
+	answer := Answer{ID: string(r.GetId()), Epoch: r.GetRecoveryEpoch(), Confirmed: r.GetConfirmed(), Original: r.GetOriginalAddress(),
+		Index: r.GetConfigurationIndex()}
 	for _, m := range r.GetMembers() {
 		answer.Members = append(answer.Members, Member{ID: string(m.GetId()), Address: string(m.GetAddress()), Voter: m.GetVoter()})
 	}

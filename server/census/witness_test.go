@@ -7,13 +7,13 @@ import (
 
 // witness is c, which has heard that a had applied index 90 in term 5.
 func witness() *Census {
-	return New(Report{ID: idC, Progress: Progress{Boots: 3, Token: 33, Term: 5}, Last: 100}, "c:1",
+	return New(Report{ID: idC, Boots: 3, Token: 33, Term: 5, Last: 100}, "c:1",
 		map[string]Progress{idA: {Boots: 1, Token: 11, Term: 5, Applied: 90}})
 }
 
 // opened is the report of a at its second opening, with a log that ends at last.
 func opened(token, last uint64) Report {
-	return Report{ID: idA, Progress: Progress{Boots: 2, Token: token, Term: 5}, Last: last}
+	return Report{ID: idA, Boots: 2, Token: token, Term: 5, Last: last}
 }
 
 // Guard "keep-log". Without it, a majority on older disks overwrites the only log that has what
@@ -53,7 +53,7 @@ func TestALeaderThatLostEntriesIsRefused(t *testing.T) {
 
 func TestALateMessageFromBeforeARestartProvesNothing(t *testing.T) {
 	c, view := witness(), View{Latest: voters(idA, idB, idC)}
-	before := New(Report{ID: idA, Progress: Progress{Boots: 1, Token: 11}}, "a:1", nil)
+	before := New(Report{ID: idA, Boots: 1, Token: 11}, "a:1", nil)
 	c.Answer(New(opened(12, 95), "a:1", nil).Report(5, 95, 95), view)
 	c.Answer(before.Report(5, 92, 95), view)
 	if err := c.Admit(Offer{Leader: before.Opening(), Term: 5}); err != nil || len(c.Findings().Losers()) > 0 {
@@ -88,7 +88,7 @@ func TestCatchingUpDoesNotHideARollback(t *testing.T) {
 // Guard "superseded". Without it, an old majority takes money beside the restored cluster.
 func TestOnlyALaterHistoryAtAKnownAddressSupersedes(t *testing.T) {
 	at := func(address string, epoch uint64, members Members) Answer {
-		return Answer{ID: "a/2", Address: address, Epoch: epoch, Configuration: Configuration{Members: members}}
+		return Answer{ID: "a/2", Address: address, Epoch: epoch, Members: members}
 	}
 	for name, row := range map[string]struct {
 		answer Answer

@@ -8,7 +8,7 @@ import (
 func TestACallerThatFillsTheQueueLeavesOthersTheirTurn(t *testing.T) {
 	q := newQueue(&CoalescerConfig{QueueOps: 320, QueueBytes: 1 << 20, ProposalOps: 10, ProposalBytes: 1 << 20})
 	push := func(caller string, count int) (queued int) {
-		for q.push(&pending{Part: Part{Caller: caller, Count: count}, ctx: t.Context()}) == nil {
+		for q.push(&pending{Caller: caller, Count: count, ctx: t.Context()}) == nil {
 			queued += count
 		}
 		return queued

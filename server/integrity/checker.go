@@ -114,15 +114,13 @@ func (in *Checker) toCompare() []fsm.Checkpoint {
 // be trusted, so this member stops. If a page on disk is damaged, the next snapshot writes it
 // again, and the leader is asked for one.
 func (in *Checker) foundDamage(part string, err error) {
-	var memory *page.MemoryError
-	if errors.As(err, &memory) {
+	if memory, ok := errors.AsType[*page.MemoryError](err); ok {
 		index, _ := in.cfg.Machine.Applied()
 		in.markCorrupt(datadir.Corruption{Reason: memory.Error(), Index: index, Agreed: in.comparer.LastAgreed()})
 		return
 	}
 	in.cfg.Logger.Error("the scrub found damage", "part", part, "error", err)
-	var file *snapshots.DamagedError
-	if errors.As(err, &file) {
+	if file, ok := errors.AsType[*snapshots.DamagedError](err); ok {
 		in.cfg.Damaged(file)
 	}
 }

@@ -15,9 +15,9 @@ import (
 // 3.
 func toldIn(text string) reports {
 	r := reports{}
-	for _, member := range strings.Fields(text) {
+	for member := range strings.FieldsSeq(text) {
 		id, list, _ := strings.Cut(member, ":")
-		for _, c := range strings.Split(list, ",") {
+		for c := range strings.SplitSeq(list, ",") {
 			r[raft.ServerID(id)] = append(r[raft.ServerID(id)], fsm.Checkpoint{Index: uint64(c[0] - '0'), Digest: page.Digest{uint64(c[1])}})
 		}
 	}
@@ -25,7 +25,7 @@ func toldIn(text string) reports {
 }
 
 func idsIn(text string) (list []raft.ServerID) {
-	for _, id := range strings.Fields(text) {
+	for id := range strings.FieldsSeq(text) {
 		list = append(list, raft.ServerID(id))
 	}
 	return list

@@ -90,7 +90,7 @@ func orGraver(flaw spare.Flaws) spare.Flaws { return ^(flaw - 1) }
 // forFlaw returns the wish of a leader with a flaw, for a successor whose flaws are below limit.
 func forFlaw(flaw, limit spare.Flaws) func(situation) (wish, bool) {
 	return func(s situation) (wish, bool) {
-		return wish{move: move{reason: "it " + s.own.Why(flaw), refused: orGraver(limit)}}, s.own.Has(flaw)
+		return wish{reason: "it " + s.own.Why(flaw), refused: orGraver(limit)}, s.own.Has(flaw)
 	}
 }
 

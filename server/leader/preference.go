@@ -80,7 +80,7 @@ func (p *preference) wish(s situation) (wish, bool) {
 	if s.preferred == "" {
 		return wish{}, false
 	}
-	w := wish{move: move{reason: s.preferred + " is the preferred leader", name: s.preferred, refused: orGraver(spare.Doubtful)}}
+	w := wish{reason: s.preferred + " is the preferred leader", name: s.preferred, refused: orGraver(spare.Doubtful)}
 	upgrading := slices.ContainsFunc(s.others, func(c candidate) bool { return c.Err == nil && c.Progress.Version != p.version })
 	_, flawed := s.accepted(w.move)
 	switch {

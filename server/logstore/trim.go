@@ -1,6 +1,7 @@
 package logstore
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -257,8 +258,8 @@ func (s *Store) sample(first, last uint64) weights {
 		high = low - 1
 	}
 	older := weights{total: total}
-	for i := len(blocks) - 1; i >= 0; i-- {
-		older.blocks = append(older.blocks, blocks[i])
+	for _, block := range slices.Backward(blocks) {
+		older.blocks = append(older.blocks, block)
 	}
 	return older
 }

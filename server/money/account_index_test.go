@@ -162,7 +162,7 @@ func TestSummariesChangeNoAnswerInBulk(t *testing.T) {
 }
 
 func TestAMergeWaitsForRoom(t *testing.T) {
-	disk := resources.DiskState{Thresholds: resources.Thresholds{Low: 100}, Free: 300}
+	disk := resources.DiskState{Low: 100, Free: 300}
 	r := newReporting(t, sums.Config{SummaryEntries: 8, MergeFiles: 2, Disk: func(string) resources.DiskState { return disk }})
 	r.Open(t, "alice")
 	r.metered(t, 61)

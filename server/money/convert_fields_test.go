@@ -82,7 +82,7 @@ func TestEveryFieldOfAPreviewIsCarried(t *testing.T) {
 	}, "results", "outcomes") // submitResponse and outcomeProto convert them
 
 	account := func() *ledger.PreviewedAccount {
-		return &ledger.PreviewedAccount{Account: ledger.Account{ID: "x"}, Allowances: []ledger.Allowance{{}}, Policy: &ledger.TopUpPolicy{}}
+		return &ledger.PreviewedAccount{ID: "x", Allowances: []ledger.Allowance{{}}, Policy: &ledger.TopUpPolicy{}}
 	}
 	outcome := ledger.Outcome{Unchanged: true, Before: account(), After: account(), Grant: &ledger.Grant{}, HoldExpires: 1}
 	entry := &format.Entry{Extension: &format.Extension{Chargeback: &format.Chargeback{}}}

@@ -259,7 +259,7 @@ func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
 	var once sync.Once
 	r := newReporting(t, sums.Config{SummaryEntries: 20, Disk: func(string) resources.DiskState {
 		defer once.Do(func() { free.Store(199) }) // the first summary takes the last spare byte
-		return resources.DiskState{Thresholds: resources.Thresholds{Low: 100}, Free: free.Load()}
+		return resources.DiskState{Low: 100, Free: free.Load()}
 	}})
 	r.Open(t, "alice")
 	r.metered(t, 60)

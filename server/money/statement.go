@@ -162,12 +162,10 @@ func journalFailure(ctx context.Context, err error) *outcome.Failure {
 	case errors.Is(err, fsm.ErrHoldsUnindexed):
 		return notSearched(ctx, err)
 	}
-	var expired *journal.ExpiredError
-	if errors.As(err, &expired) {
+	if expired, ok := errors.AsType[*journal.ExpiredError](err); ok {
 		return historyExpired(expired)
 	}
-	var missing *journal.MissingError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*journal.MissingError](err); ok {
 		return outcome.Retryable("this member lacks entries %d to %d of the journal, and fetches them if another member has them: "+
 			"try again, or ask another member (any member answers a stale read); if ballast status shows 0 copies of the history, see %s",
 			missing.Hole.After.Sequence+1, missing.Hole.Until.Sequence, copies.Runbook)

@@ -36,7 +36,7 @@ func storeOfNewAuthority(t *testing.T) *tlsauth.Store {
 
 func TestTheAccessDigestDiffersOnlyIfOtherCallersAreAdmitted(t *testing.T) {
 	digest := func(store *tlsauth.Store, login config.Login) uint32 {
-		return (&process{Options: Options{TLS: store, Config: config.Config{Login: login}}}).accessDigest()
+		return (&process{TLS: store, Config: config.Config{Login: login}}).accessDigest()
 	}
 	store := storeOfNewAuthority(t)
 	seen := map[uint32]string{digest(storeOfNewAuthority(t), config.Login{}): "another authority"}

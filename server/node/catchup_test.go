@@ -93,8 +93,8 @@ func (r *replica) start() {
 		Store: r.store, Owner: diskpolicy.StateOwner{Machine: r.machine}, Fatal: fatal,
 	})
 	r.transport, err = transport.New(transport.Config{
-		Identity: transport.Identity{ClusterID: [16]byte{7}, Incarnation: [16]byte{r.name[0]}},
-		LocalID:  r.id(), LocalAddress: raft.ServerAddress(r.address), Logger: hclog.NewNullLogger(), Dial: r.wires.dial,
+		ClusterID: [16]byte{7}, Incarnation: [16]byte{r.name[0]},
+		LocalID: r.id(), LocalAddress: raft.ServerAddress(r.address), Logger: hclog.NewNullLogger(), Dial: r.wires.dial,
 		Stager: r, Pages: r.snapshots, NewestSnapshot: r.snapshots.NewestIndex, BeforeInstall: r.machine.PauseSnapshots,
 		CurrentTerm: func() uint64 { return r.raft.CurrentTerm() },
 	})

@@ -37,7 +37,7 @@ func serveCensus(t *testing.T, cluster uuid.UUID, address string, answer func() 
 	t.Helper()
 	incarnation := fakeIncarnation
 	tr, err := transport.New(transport.Config{
-		Identity: transport.Identity{ClusterID: cluster, Incarnation: incarnation}, LocalID: transport.ServerID("x", incarnation),
+		ClusterID: cluster, Incarnation: incarnation, LocalID: transport.ServerID("x", incarnation),
 		LocalAddress: raft.ServerAddress(address), Logger: hclog.NewNullLogger(), Stager: refusingStager{}, CurrentTerm: func() uint64 {
 			return 0
 		},
@@ -267,7 +267,7 @@ func TestRolledBackMemberDoesNotVote(t *testing.T) {
 		return &raftv1.CensusResponse{Id: []byte(candidate), Remembered: &raftv1.CensusMemory{AppliedIndex: 5000}}
 	})
 	request := &raft.RequestVoteRequest{
-		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate), Addr: []byte(address)}, Term: 1000,
+		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate), Addr: []byte(address), Term: 1000,
 	}
 	err := peer.RequestVote(raft.ServerID(self.GetId()), raft.ServerAddress(c.MemberAddress), request, &raft.RequestVoteResponse{})
 	if err == nil { // any error counts, because the member may end before its refusal is sent

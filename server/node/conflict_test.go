@@ -33,7 +33,7 @@ func wiredID(name string) (raft.ServerID, transport.Identity) {
 // startWired starts member b on existing disks. If they are new, it gets a configuration.
 func startWired(t *testing.T, disk *vfs.Mem, dir string, members raft.Configuration, fresh bool) *wired {
 	t.Helper()
-	w := &wired{base: base{node: newNode(Options{Logger: hclog.NewNullLogger()}), disk: disk}, served: make(chan struct{})}
+	w := &wired{node: newNode(Options{Logger: hclog.NewNullLogger()}), disk: disk, served: make(chan struct{})}
 	fatal := func(err error) { t.Errorf("fatal: %v", err) }
 	var err error
 	w.log, err = logstore.Open(logstore.Options{Dir: dir, Kind: logstore.Bolt, Logger: w.Logger, Fatal: fatal})

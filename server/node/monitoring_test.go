@@ -74,7 +74,7 @@ func TestPagesOfAMember(t *testing.T) {
 	for _, d := range metrics.Definitions() {
 		known[d.Name] = true
 	}
-	for _, line := range strings.Split(text, "\n") {
+	for line := range strings.SplitSeq(text, "\n") {
 		name, isType := strings.CutPrefix(line, "# TYPE ballast_")
 		if name, _, _ = strings.Cut(name, " "); isType && !known["ballast_"+name] {
 			t.Errorf("ballast_%s is not in docs/reference/metrics.md", name)

@@ -92,7 +92,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 	l, err := net.Listen("tcp", p.address)
 	must(t, err)
 	n.transport, err = transport.New(transport.Config{
-		Identity: transport.Identity{ClusterID: [16]byte{7}, Incarnation: [16]byte{p.name[0]}}, LocalID: n.id,
+		ClusterID: [16]byte{7}, Incarnation: [16]byte{p.name[0]}, LocalID: n.id,
 		LocalAddress: raft.ServerAddress(p.address),
 		Logger:       n.Logger, Stored: n.asyncLog.Stored, CurrentTerm: func() uint64 { return n.raft.CurrentTerm() },
 		Stager: n.snapshots, Pages: n.snapshots, NewestSnapshot: n.snapshots.NewestIndex,

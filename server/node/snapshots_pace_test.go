@@ -14,7 +14,7 @@ func TestUrgentSnapshotIsNotPaced(t *testing.T) {
 		f := newBase(t)
 		var err error
 		f.transport, err = transport.New(transport.Config{
-			Identity: transport.Identity{ClusterID: [16]byte{7}, Incarnation: [16]byte{1}}, LocalID: "a/01000000-0000-0000-0000-000000000000",
+			ClusterID: [16]byte{7}, Incarnation: [16]byte{1}, LocalID: "a/01000000-0000-0000-0000-000000000000",
 			LocalAddress: "a", Logger: f.Logger, Stager: &diskpolicy.Staging{}, Pages: f.snapshots, NewestSnapshot: f.snapshots.NewestIndex,
 			CurrentTerm: func() uint64 { return 1 },
 		})

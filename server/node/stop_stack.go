@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -33,8 +34,8 @@ func (s *stack) pushClose(what string, do func() error) {
 // unwind runs all steps, the last one first. If a step fails, the others still run.
 func (s *stack) unwind(ctx context.Context) error {
 	var errs []error
-	for i := len(s.steps) - 1; i >= 0; i-- {
-		step := s.steps[i]
+	for _, step := range slices.Backward(s.steps) {
+
 		s.logger.Debug("stopping", "step", step.what)
 		if err := step.do(ctx); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", step.what, err))

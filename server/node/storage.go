@@ -173,5 +173,5 @@ func (st *stores) configurationIndex() uint64 {
 
 // owner returns what receives snapshots into the state machine.
 func (st *stores) owner() diskpolicy.RaisingOwner {
-	return diskpolicy.RaisingOwner{StateOwner: diskpolicy.StateOwner{Machine: st.machine}, Dir: st.dir, Logger: st.Logger}
+	return diskpolicy.RaisingOwner{Machine: st.machine, Dir: st.dir, Logger: st.Logger}
 }

@@ -94,7 +94,7 @@ func TestHoldIsExtendedWhileItsAccountCatchesUp(t *testing.T) {
 		}
 	}
 	const days = 24 * time.Hour
-	hourly := &format.AllowanceTerms{Amount: 5, Schedule: format.Schedule{Period: format.PeriodFixed, Length: int64(time.Hour)}}
+	hourly := &format.AllowanceTerms{Amount: 5, Period: format.PeriodFixed, Length: int64(time.Hour)}
 	apply(then,
 		format.Operation{Kind: format.KindSetAllowance, ID: []byte("plan"), Credit: []byte("ann"), Terms: &format.Terms{Allowance: hourly}},
 		format.Operation{Kind: format.KindHold, ID: []byte("longer"), Debit: []byte("ann"), Amount: 1, Timeout: int64(301 * days)})

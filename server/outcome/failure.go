@@ -86,8 +86,7 @@ func Unknown(code codes.Code, message string, cause error) *Failure {
 
 // Of returns err as a Failure. If it is not one, it becomes an internal error with unknown outcome.
 func Of(err error) *Failure {
-	var f *Failure
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*Failure](err); ok {
 		return f
 	}
 	return Unknown(codes.Internal, "internal error: retry the same ids", err)

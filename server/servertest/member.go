@@ -31,7 +31,6 @@ import (
 	"github.com/ballastdb/ballast/server/money"
 	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
-	"github.com/ballastdb/ballast/server/status"
 )
 
 const ClusterID = "6f6f5c2e-1f53-4bb6-a3a7-000000000000"
@@ -135,8 +134,8 @@ func start(t *testing.T, dir string, segmentBytes uint64, change func(*money.Con
 	m.OperatorConfig = operator.Config{
 		Raft: m.Raft, Store: m.Fsm, Reads: reads, Commands: proposer, Transfers: transfers, Peers: m.Peers, Gate: m.Gate,
 		Snapshots: &m.Snapshots, Backups: &m.Backups, Inspector: &m.Inspector, Logger: logger, Marked: m.Terms.Marked,
-		Identity: status.Identity{Self: fakes.RosterMember(fakes.IDA), ClusterID: ClusterID, Version: "test", PID: 4711},
-		Steady:   func(raft.ServerID) error { return m.Steady },
+		Self: fakes.RosterMember(fakes.IDA), ClusterID: ClusterID, Version: "test", PID: 4711,
+		Steady: func(raft.ServerID) error { return m.Steady },
 	}
 	operator := operator.New(m.OperatorConfig)
 	m.Serve(t, money.New(cfg), operator, logger)

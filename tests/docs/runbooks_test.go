@@ -158,7 +158,7 @@ func TestCommandsOfRunbooksExist(t *testing.T) {
 func wrongCommand(program, line string, help func(words ...string) string) string {
 	words := []string{program}
 	usage := func() string { return "Usage:\n  " + strings.Join(words, " ") }
-	for _, w := range strings.Fields(line) {
+	for w := range strings.FieldsSeq(line) {
 		if !verbWord.MatchString(w) {
 			break
 		}

@@ -2,6 +2,7 @@ package importtest
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -65,9 +66,7 @@ func revenueOf(rows []warehouseRow) figures {
 			earned["earned "+currency] -= units
 		}
 	}
-	for name, units := range earned {
-		f[name] = units
-	}
+	maps.Copy(f, earned)
 	return f
 }
 

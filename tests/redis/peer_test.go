@@ -56,7 +56,7 @@ func startPeer(t testing.TB) *peer {
 	unused, err := testcluster.New(t.Context(), testcluster.Options{Dir: t.TempDir(), TLS: true})
 	must(t, err)
 	must(t, unused.Close())
-	p := &peer{t: t, access: access{ca: unused.Member(1).TLS.CA, token: "password"}}
+	p := &peer{t: t, ca: unused.Member(1).TLS.CA, token: "password"}
 	for i, m := range unused.Members {
 		host, _, _ := net.SplitHostPort(m.ClientAddress)
 		p.hosts, p.sentinels = append(p.hosts, host), append(p.sentinels, host+":26379")

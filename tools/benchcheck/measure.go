@@ -135,11 +135,12 @@ func (r result) time() float64 {
 // line formats a result for benchstat: its time divided by the first's, and the values that do not
 // depend on the machine.
 func (r result) line(name string, first result) string {
-	line := fmt.Sprintf("%s 1 %g %s", name, r.time()/first.time(), ratioUnit)
+	var line strings.Builder
+	line.WriteString(fmt.Sprintf("%s 1 %g %s", name, r.time()/first.time(), ratioUnit))
 	for _, unit := range []string{"B/op", "allocs/op"} {
 		if value, ok := r[unit]; ok {
-			line += fmt.Sprintf(" %g %s", value, unit)
+			line.WriteString(fmt.Sprintf(" %g %s", value, unit))
 		}
 	}
-	return line
+	return line.String()
 }

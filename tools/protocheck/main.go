@@ -165,7 +165,7 @@ func imageWithChangelog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, commit := range strings.Fields(commits) {
+	for commit := range strings.FieldsSeq(commits) {
 		names, err := output(ctx, "git", "diff-tree", "--no-commit-id", "--name-only", "--root", "-r", commit)
 		if err != nil {
 			return err

@@ -3,6 +3,7 @@ package activity
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/callername"
@@ -44,17 +45,18 @@ func (s Style) Change(e *ballastv1.Entry) string {
 // sources says which account spent an entry's amount, which grants paid, and since when a late
 // entry counts. Each part begins with a comma.
 func (s Style) sources(e *ballastv1.Entry) string {
-	text := prefixed(", ", s.excess(e)) + UnchargedInWords(e)
+	var text strings.Builder
+	text.WriteString(prefixed(", ", s.excess(e)) + UnchargedInWords(e))
 	if spender := Spender(e); spender != "" {
-		text += ", for " + ShellWord(spender)
+		text.WriteString(", for " + ShellWord(spender))
 	}
 	for _, part := range PartsOf(e) {
-		text += ", " + part.String()
+		text.WriteString(", " + part.String())
 	}
 	if due := e.GetDueTime(); due != 0 && due != e.GetLogTime() {
-		text += ", counts from " + s.Time(due)
+		text.WriteString(", counts from " + s.Time(due))
 	}
-	return text
+	return text.String()
 }
 
 // withBalance returns an account with its balance after an entry, such as "alice (now 5.00)".

@@ -144,7 +144,7 @@ func (c *Cluster) addListed(listing *ballastv1.Member) {
 }
 
 func (c *Cluster) add(name, address string) *Member {
-	m := &Member{Member: doctor.Member{Name: name, Err: "did not answer"}, Role: Unlisted, Address: address}
+	m := &Member{Name: name, Err: "did not answer", Role: Unlisted, Address: address}
 	c.Members = append(c.Members, m)
 	return m
 }

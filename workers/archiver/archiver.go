@@ -61,7 +61,7 @@ type Archiver struct {
 // New returns an Archiver, which does nothing until Run or Once.
 func New(cfg Config) *Archiver {
 	cfg.Interval, cfg.BaseInterval = cmp.Or(cfg.Interval, DefaultInterval), cmp.Or(cfg.BaseInterval, DefaultBaseInterval)
-	return &Archiver{cfg: cfg, monitor: monitor{logger: cfg.Logger, status: Status{Started: time.Now()}}}
+	return &Archiver{cfg: cfg, logger: cfg.Logger, status: Status{Started: time.Now()}}
 }
 
 // errStale ends a session whose picture of the store or of the cluster is out of date.

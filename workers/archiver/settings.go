@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/ballastdb/ballast/archive"
@@ -39,8 +40,8 @@ func (s *session) newSettings(ctx context.Context) (*archive.Settings, error) {
 		return nil, errOnlyOthers
 	}
 	var own, newest archive.Settings
-	for i := len(histories) - 1; i >= 0; i-- { // newest first, because its keys are the ones to name
-		other := &archive.Archive{Store: s.cfg.Store, History: histories[i]}
+	for _, historie := range slices.Backward(histories) { // newest first, because its keys are the ones to name
+		other := &archive.Archive{Store: s.cfg.Store, History: historie}
 		stored, err := other.Settings(ctx)
 		if err != nil {
 			return nil, err

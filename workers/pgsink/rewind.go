@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -137,12 +138,13 @@ func (r *rewind) run(ctx context.Context, cluster *client.Client, clusterID stri
 	if err != nil {
 		return err
 	}
-	update := "UPDATE %s.position SET cluster_id = $1::text::uuid, sequence = $2, link = $3, " +
-		"log_time_ns = (SELECT log_time_ns FROM %s.entries WHERE sequence = $2)"
+	var update strings.Builder
+	update.WriteString("UPDATE %s.position SET cluster_id = $1::text::uuid, sequence = $2, link = $3, " +
+		"log_time_ns = (SELECT log_time_ns FROM %s.entries WHERE sequence = $2)")
 	for _, p := range passes {
-		update += ", " + p.column + " = NULL"
+		update.WriteString(", " + p.column + " = NULL")
 	}
-	_, err = r.tx.Exec(ctx, d.in(update), clusterID, r.to, int64(r.batch.to.Link)) // bit for bit
+	_, err = r.tx.Exec(ctx, d.in(update.String()), clusterID, r.to, int64(r.batch.to.Link)) // bit for bit
 	return err
 }
 

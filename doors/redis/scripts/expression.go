@@ -93,19 +93,19 @@ func (e Expression) Fits(call Call) bool {
 func (e Expression) Of(call Call) string { return e.join(call, Amounts{}) }
 
 func (e Expression) join(call Call, amounts Amounts) string {
-	joined := ""
+	var joined strings.Builder
 	for _, t := range e {
 		switch t.Kind {
 		case Constant:
-			joined += t.Text
+			joined.WriteString(t.Text)
 		case Variable:
-			joined += amounts.Text(t.Text)
+			joined.WriteString(amounts.Text(t.Text))
 		default:
 			input, _ := t.Of(call)
-			joined += input
+			joined.WriteString(input)
 		}
 	}
-	return joined
+	return joined.String()
 }
 
 // ParseExpression reads an expression without variables.

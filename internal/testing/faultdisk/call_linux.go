@@ -99,9 +99,9 @@ func path(dir, pointer uint64) string {
 		if err := read(piece, pointer); err != nil {
 			return ""
 		}
-		end := bytes.IndexByte(piece, 0)
-		if end >= 0 {
-			name = append(name, piece[:end]...)
+		before, _, ok := bytes.Cut(piece, []byte{0})
+		if ok {
+			name = append(name, before...)
 			break
 		}
 		name, pointer = append(name, piece...), pointer+uint64(len(piece))

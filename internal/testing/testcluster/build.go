@@ -27,7 +27,7 @@ func ownTags() (tags []string) {
 		if setting.Key != "-tags" {
 			continue
 		}
-		for _, tag := range strings.Split(setting.Value, ",") {
+		for tag := range strings.SplitSeq(setting.Value, ",") {
 			if tag == "unguarded" {
 				tags = append(tags, tag)
 			}

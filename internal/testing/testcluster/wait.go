@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -186,18 +187,18 @@ func sameNewest(a, b *ballastv1.StatusResponse) bool {
 }
 
 func summary(statuses []*ballastv1.StatusResponse) string {
-	out := ""
+	var out strings.Builder
 	for i, s := range statuses {
 		if s == nil {
-			out += fmt.Sprintf("[node-%d does not answer] ", i+1)
+			out.WriteString(fmt.Sprintf("[node-%d does not answer] ", i+1))
 			continue
 		}
 		newest := uint64(0)
 		if len(s.Checkpoints) > 0 {
 			newest = s.Checkpoints[0].Index
 		}
-		out += fmt.Sprintf("[%s %s term %d leader %q applied %d commit %d checkpoint %d of %d members] ",
-			s.Name, s.RaftState, s.Term, s.Leader, s.AppliedIndex, s.CommitIndex, newest, len(s.Members))
+		out.WriteString(fmt.Sprintf("[%s %s term %d leader %q applied %d commit %d checkpoint %d of %d members] ",
+			s.Name, s.RaftState, s.Term, s.Leader, s.AppliedIndex, s.CommitIndex, newest, len(s.Members)))
 	}
-	return out
+	return out.String()
 }

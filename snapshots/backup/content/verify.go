@@ -83,8 +83,7 @@ func read(r *backup.Reader, to target, progress func(uint64)) (*snapshots.Import
 // damagedAt adds the place in the backup to an error. It does not do so for a targetError, which is
 // no fault of the backup.
 func damagedAt(f backup.Frame, err error) error {
-	var elsewhere *targetError
-	if errors.As(err, &elsewhere) {
+	if _, ok := errors.AsType[*targetError](err); ok {
 		return err
 	}
 	return &backup.DamagedError{Offset: f.Offset, Part: f.Kind.String(), Reason: err}

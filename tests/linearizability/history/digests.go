@@ -3,6 +3,7 @@ package history
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -38,11 +39,12 @@ func (d *Digests) Add(member string, checkpoints []*ballastv1.Checkpoint) {
 func (d *Digests) Check() (violations []Violation) {
 	for index, digests := range d.indexes {
 		if len(digests) > 1 {
-			text := fmt.Sprintf("at index %d:", index)
+			var text strings.Builder
+			text.WriteString(fmt.Sprintf("at index %d:", index))
 			for _, digest := range digests {
-				text += fmt.Sprintf(" %x by %v", digest, d.members[checkpoint{index, digest}])
+				text.WriteString(fmt.Sprintf(" %x by %v", digest, d.members[checkpoint{index, digest}]))
 			}
-			violations = append(violations, Violation{DigestsDiffer, text})
+			violations = append(violations, Violation{DigestsDiffer, text.String()})
 		}
 	}
 	return violations

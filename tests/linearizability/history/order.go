@@ -3,6 +3,7 @@ package history
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -92,11 +93,12 @@ func (c *cell) unexplained(events []*event) (violations []Violation) {
 // expectedBy describes the accounts of a read after step i.
 func (c *cell) expectedBy(i int, read *Call) string {
 	books := c.steps[i].books.AsRead(read.Read.LogTime)[0]
-	text := fmt.Sprintf("from log time %d to %d:", c.steps[i].books.Now(), c.lastsUntil(i))
+	var text strings.Builder
+	text.WriteString(fmt.Sprintf("from log time %d to %d:", c.steps[i].books.Now(), c.lastsUntil(i)))
 	for _, a := range read.Read.Accounts {
-		text += fmt.Sprintf(" {%v}", seenAt(read.Door, books.Read(a.GetId())))
+		text.WriteString(fmt.Sprintf(" {%v}", seenAt(read.Door, books.Read(a.GetId()))))
 	}
-	return text
+	return text.String()
 }
 
 func (c *cell) describe(step int) string {

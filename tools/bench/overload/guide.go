@@ -32,15 +32,15 @@ func guideBlocks(checkout string, headings ...string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var code string
+	var code strings.Builder
 	for _, heading := range headings {
 		found := regexp.MustCompile("(?s)# " + heading + "\n.*?```\\w+\n(.*?)```").FindSubmatch(text)
 		if found == nil {
 			return "", fmt.Errorf("%s has no code below the heading %q", guide, heading)
 		}
-		code += string(found[1])
+		code.WriteString(string(found[1]))
 	}
-	return code, nil
+	return code.String(), nil
 }
 
 // guideCode returns those blocks for the target's members.

@@ -69,15 +69,15 @@ func (p *plot) svg(loads []float64) string {
 			draw(`<text x="%.1f" y="%d" text-anchor="middle">%g</text>`, x(load), chartHeight+18, load)
 		}
 		for j, subject := range p.subjects {
-			var line string
+			var line strings.Builder
 			for _, load := range loads {
 				if at := (point{caller, subject, load}); p.loads[at] != nil {
 					across, height := x(driver.Median(p.loads[at])), y(driver.Median(p.goodputs[at]))
-					line += fmt.Sprintf("%.1f,%.1f ", across, height)
+					line.WriteString(fmt.Sprintf("%.1f,%.1f ", across, height))
 					draw(`<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/>`, across, height, colours[j%len(colours)])
 				}
 			}
-			draw(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2"/>`, line, colours[j%len(colours)])
+			draw(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2"/>`, line.String(), colours[j%len(colours)])
 		}
 		draw(`</g>`)
 	}

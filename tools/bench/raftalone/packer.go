@@ -45,7 +45,7 @@ type proposed struct {
 }
 
 func newPacker(members []*raft.Raft, leader *raft.Raft) *packer {
-	p := &packer{follower: follower{members: members, leader: leader}, calls: make(chan call, queued)}
+	p := &packer{members: members, leader: leader, calls: make(chan call, queued)}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	proposals := make(chan proposed, inFlight-1)
 	p.wg.Go(func() { p.propose(proposals) })

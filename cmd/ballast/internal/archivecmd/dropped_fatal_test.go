@@ -12,7 +12,7 @@ import (
 
 // A member of 0.11.0 leaves no record of its crash, and neither does one that has stayed up.
 func TestUnappliedOperationsGoOnlyToTheProgramThatHasTriedThem(t *testing.T) {
-	item := &dropped.Item{Step: oldhistory.Step{Entry: &ballastv1.Entry{Sequence: 8}}}
+	item := &dropped.Item{Entry: &ballastv1.Entry{Sequence: 8}}
 	for _, test := range []struct {
 		after   uint64
 		status  dropped.Status

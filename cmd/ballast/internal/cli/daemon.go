@@ -51,8 +51,7 @@ func (a *App) ExecDaemon(ctx context.Context, args ...string) error {
 	cmd := exec.CommandContext(ctx, daemon, args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = a.In, a.Out, a.Err
 	err = cmd.Run()
-	var ended *exec.ExitError
-	if errors.As(err, &ended) {
+	if _, ok := errors.AsType[*exec.ExitError](err); ok {
 		return CodeError{Code: ExitFailed}
 	}
 	return err

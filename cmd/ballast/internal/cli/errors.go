@@ -71,8 +71,7 @@ const noSuchService = "this is not a member's client address (or, to form a clus
 // and without the secrets of tokens.
 func InWords(err error) string {
 	text := err.Error()
-	var status *client.StatusError
-	if errors.As(err, &status) {
+	if status, ok := errors.AsType[*client.StatusError](err); ok {
 		text = strings.ReplaceAll(text, status.Error(), statusInWords(status))
 	}
 	if errors.Is(err, context.DeadlineExceeded) {

@@ -221,7 +221,7 @@ func (b *bundle) addProto(name string, message proto.Message) error {
 // addDoctor adds the findings, for people and for programs.
 func addDoctor(a *cli.App, b *bundle, v *doctorView) error {
 	var text bytes.Buffer
-	v.text(&cli.App{Streams: cli.Streams{Out: &text, Err: a.Err}, Format: render.Table})
+	v.text(&cli.App{Out: &text, Err: a.Err, Format: render.Table})
 	if err := b.add("doctor.txt", text.Bytes()); err != nil {
 		return err
 	}
