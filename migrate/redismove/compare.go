@@ -11,7 +11,6 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
-	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/migrate/importer"
@@ -277,20 +276,13 @@ func (m *mover) operationsFor(p pair) []*ballastv1.Operation {
 }
 
 // debtLimitAfter returns the option that takes back a limit which the mover has raised for a debt,
-// or nil. If that limit stayed, it would write off later charges. Before cluster version 13, a
-// limit can only fall with its debt.
+// or nil. If that limit stayed, it would write off later charges.
 func (m *mover) debtLimitAfter(p pair, raises bool) client.OpOption {
 	own, floor := p.ours.GetDebtLimit(), p.ours.GetFloor()
 	stated := p.ours.GetOwnDebtLimit()
 	if raisedBefore := own != 0 && own == floor-p.ours.GetPosted() && !holdsOrGrants(p.ours); raisedBefore {
 		own = m.feed.ownDebtLimit(p.theirs.Account)
 		stated = own != 0
-	}
-	if m.Version < feature.FullCharges {
-		if limit := max(own, floor-min(floor, p.theirs.Units)); limit < p.ours.GetDebtLimit() {
-			return client.WithDebtLimit(limit)
-		}
-		return nil
 	}
 	switch {
 	case !raises && (!p.ours.GetOwnDebtLimit() || own == p.ours.GetDebtLimit()):

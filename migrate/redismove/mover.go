@@ -27,7 +27,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/migrate/redisbook"
 	"github.com/ballastdb/ballast/migrate/redisids"
 )
@@ -39,8 +38,6 @@ type Options struct {
 	Ledger string
 	// IDs say where Redis has the ids of the changes that it has applied.
 	IDs *redisids.Rules
-	// Version is the cluster version at the start. The mover notices a raise.
-	Version uint32
 	// Dir is the folder for the mover's socket and its notes.
 	Dir string
 	// NoFence leaves it to the operator to stop Redis's writers.
@@ -108,7 +105,6 @@ type mover struct {
 	submitted sync.Mutex // guards newest while calls overlap
 	servers   *servers
 	guarded   time.Time
-	asked     time.Time // for the cluster version
 	accepted  map[string]Difference
 	debtors   map[string]bool // accounts whose balance in Redis is below their floor
 	// othersExcluded means that the last full scan found only balances, ids and excluded keys.
@@ -226,34 +222,9 @@ func (m *mover) session(ctx context.Context) error {
 	m.board.note("Comparing all balances of %s with ledger %s.", primary.server, m.Ledger)
 	err = inOrder(ctx, m.guard, m.markAll, m.guard, m.begin, m.bringAllIDs, m.warn)
 	for err == nil {
-		err = inOrder(ctx, m.checkVersionIfDue, m.pass, m.takeRequest)
+		err = inOrder(ctx, m.pass, m.takeRequest)
 	}
 	return err
-}
-
-// checkVersion ends the session if the cluster has reached a version that changes how balances
-// are copied, so that the next session uses it.
-func (m *mover) checkVersion(ctx context.Context) error {
-	if m.Version >= feature.FullCharges {
-		return nil
-	}
-	before := m.Version
-	err := m.retry(ctx, func() error {
-		known, err := m.client.Operation(ctx, m.client.NewID()) // any id will do
-		m.Version, m.asked = max(m.Version, known.GetClusterVersion()), time.Now()
-		return err
-	})
-	if err == nil && m.Version > before {
-		return fmt.Errorf("the cluster version was raised to %d", m.Version)
-	}
-	return err
-}
-
-func (m *mover) checkVersionIfDue(ctx context.Context) error {
-	if time.Since(m.asked) < guardEvery {
-		return nil
-	}
-	return m.checkVersion(ctx)
 }
 
 // connect makes sure that conn is open. Redis may have closed it as idle, which loses no change.

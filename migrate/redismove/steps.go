@@ -35,7 +35,7 @@ func (m *mover) takeRequest(ctx context.Context) error {
 		return nil
 	case r := <-m.requests:
 		m.changed.add(m.board.differing()...) // the cause of a refusal may have gone
-		if err := inOrder(ctx, m.checkVersion, m.guard, m.awaitAcknowledged, m.catchUp); err != nil {
+		if err := inOrder(ctx, m.guard, m.awaitAcknowledged, m.catchUp); err != nil {
 			r.done <- errAskAgain
 			return err
 		}

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/doors/redis/scripts"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -19,7 +18,7 @@ import (
 	"github.com/ballastdb/ballast/server/node/testmember"
 )
 
-// innerMove has its member and its mover inside the test, which can so choose the cluster version.
+// innerMove has its member and its mover inside the test.
 // Its only script is chargeScript, and alice has 10.00.
 type innerMove struct {
 	*move
@@ -27,10 +26,10 @@ type innerMove struct {
 	accept []string // at the mover's start
 }
 
-func newInnerMove(t *testing.T, version uint32) *innerMove {
+func newInnerMove(t *testing.T) *innerMove {
 	t.Helper()
 	m := &innerMove{stop: func() {}}
-	m.move = &move{t: t, dir: t.TempDir(), primary: redistest.Start(t), client: testmember.StartAt(t, version, testmember.Host(), nil)}
+	m.move = &move{t: t, dir: t.TempDir(), primary: redistest.Start(t), client: testmember.StartAt(t, 0, testmember.Host(), nil)}
 	_, err := m.client.CreateLedger(t.Context(), "usd", "USD", 2)
 	m.check(err)
 	m.primary.Do(t, "SET credit:alice 1000")
@@ -56,13 +55,11 @@ func (m *innerMove) run(patterns ...string) {
 	}
 	ids, err := redisids.NewRules(m.t.Context(), declared, map[string]string{hash: chargeScript}, patterns, book)
 	m.check(err)
-	known, err := m.client.Operation(m.t.Context(), client.NewID())
-	m.check(err)
 	ctx, cancel := context.WithCancel(m.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
 		err := redismove.Run(ctx, m.client, redismove.Options{
-			Book: book, Ledger: "usd", IDs: ids, Version: known.GetClusterVersion(), Dir: m.dir, Timeout: patience / 4,
+			Book: book, Ledger: "usd", IDs: ids, Dir: m.dir, Timeout: patience / 4,
 			Denied: func(error) bool { return false }, Describe: error.Error, Note: m.t.Logf, Accept: m.accept,
 		})
 		if err != nil {
@@ -101,7 +98,7 @@ func (m *innerMove) knows(ids ...string) {
 func TestMoveBringsIDsOfAnyAge(t *testing.T) {
 	t.Parallel()
 	const past, future = "019b76da-a800-7000-8000-000000000001", "03bb2cc3-d800-7000-8000-000000000001"
-	m := newInnerMove(t, 0)
+	m := newInnerMove(t)
 	m.primary.Do(t, "SADD charged "+past+" "+future)
 	m.run("charged")
 	m.takes(redismove.Switch, "")
@@ -111,7 +108,7 @@ func TestMoveBringsIDsOfAnyAge(t *testing.T) {
 // Keys that the operator names count although no script writes them, or the mover says why not.
 func TestMoveIgnoresNoNamedKey(t *testing.T) {
 	t.Parallel()
-	m := newInnerMove(t, 0)
+	m := newInnerMove(t)
 	m.primary.Do(t, "SADD charged a", "SET paid:b 1", "ZADD seen 1 c")
 	m.run("charged", "paid:*", "seen")
 	m.takes(redismove.Switch, `the zset "seen"`)
@@ -122,7 +119,7 @@ func TestMoveIgnoresNoNamedKey(t *testing.T) {
 // A mover that is started again without its flags for ids hands over only with --accept ids.
 func TestMoveMissesItsIDs(t *testing.T) {
 	t.Parallel()
-	m := newInnerMove(t, 0)
+	m := newInnerMove(t)
 	m.primary.Do(t, "SADD charged a")
 	m.run("charged")
 	m.takes(redismove.Wait, "")

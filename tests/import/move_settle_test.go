@@ -13,7 +13,7 @@ import (
 // newSwitchedMove returns a move after its switch. Redis has the charge "first" of 1.00.
 func newSwitchedMove(t *testing.T) *innerMove {
 	t.Helper()
-	m := newInnerMove(t, 0)
+	m := newInnerMove(t)
 	m.primary.Do(t, "SADD charged old")
 	m.run("charged")
 	m.takes(redismove.Switch, "")

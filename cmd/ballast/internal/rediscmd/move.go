@@ -72,14 +72,9 @@ func newRunCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		version, err := cli.VersionInForce(ctx, c)
-		if err != nil {
-			return err
-		}
 		o.Book.SetLedger(ledger.GetScale(), ledger.GetAsset())
 		o.Timeout = a.Timeout
 		o.Note = a.Note
-		o.Version = version
 		o.Denied, o.Describe = cli.RoleRefused, cli.InWords
 		return redismove.Run(ctx, c, o)
 	})
