@@ -8,11 +8,13 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // A single call goes at once. Many callers share a few requests. Nothing waits while no request is
 // in flight.
 func TestCallsGatherInBulk(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		l := newLane("", nil, nil, nil)
 		var flight []*request // oldest first

@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
@@ -57,6 +58,7 @@ func recordsSince(t *testing.T, f *FSM, base uint64) (newer, all int) {
 // times the state; and a manifest of at most 0.5 % of it. The one who leads sends nothing of it,
 // where another member is up to date.
 func TestBytesSentInBulk(t *testing.T) {
+	long.Sweep(t)
 	const accounts = 20_000
 	leader, err := openDurable(t, newDurableDisk(t))
 	must(t, err)
@@ -247,6 +249,7 @@ func TestReceiveBesideApply(t *testing.T) {
 // newer ones, by the log and by kills. Whenever one is installed it is, page for page, the state of
 // the others.
 func TestCatchingUpAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	for seed := range uint64(12) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		script := newScript(seed)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
@@ -256,6 +257,7 @@ type crashStory struct {
 // could hold, must find a state from which the log leads to where the others are. If the process
 // lives on, it must take the next snapshot and get there too.
 func TestSnapshotFaults(t *testing.T) {
+	long.Sweep(t)
 	log := newScript(5).grow(45).logs
 	leader, err := openDurable(t, newDurableDisk(t))
 	must(t, err)

@@ -6,12 +6,14 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // TestBytesWrittenInBulk: after one page in a hundred has changed, a snapshot writes at most
 // one fiftieth of the state, manifest and all.
 func TestBytesWrittenInBulk(t *testing.T) {
+	long.Sweep(t)
 	d, err := openDurable(t, newDurableDisk(t))
 	must(t, err)
 	s := newScript(6)

@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -89,6 +90,7 @@ var systemAccounts = []string{"@usd/credits", "@usd/debits", "@usd/expired"}
 // A past balance is the sum of the entries that count by its time, even if they were not written
 // when it was read.
 func TestPastGoesByTheDueInstantInBulk(t *testing.T) {
+	long.Sweep(t)
 	b := newBacklog(t)
 	start, inBacklog := b.now, 0
 	var reads []pastRead
@@ -228,6 +230,7 @@ func TestPastHasExpiriesBehindATopUp(t *testing.T) {
 
 // Readers begin in the middle of a backlog, and go on while it is written.
 func TestPastSumsToZeroDuringABacklogInBulk(t *testing.T) {
+	long.Sweep(t)
 	b := newBacklog(t)
 	start := b.now
 	b.now += 200 * minute

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -109,6 +110,7 @@ func pages(t *testing.T, f *FSM, q StatementQuery) (got []uint64, err error) {
 // TestPastAgainstModel: statements and balances of the past are those of a plain list of all
 // entries; where entries are missing, an answer is right as far as it goes, or says so.
 func TestPastAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	for seed := range uint64(2) {
 		script := newScript(seed).grow(60)
 		script.now += int64(8 * 24 * time.Hour) // beyond the id window

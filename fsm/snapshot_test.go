@@ -20,6 +20,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -108,6 +109,7 @@ func TestDamagedSnapshotIsNotRestored(t *testing.T) {
 // TestDamagedSnapshotIsNotReceived: it is refused before anything of it could be published, the
 // member goes on as it was, and takes a good one.
 func TestDamagedSnapshotIsNotReceived(t *testing.T) {
+	long.Test(t)
 	log := newScript(2).grow(60).logs
 	a := openOn(t, vfs.NewMem())
 	a.ApplyBatch(log)

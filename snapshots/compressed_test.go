@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
@@ -41,6 +42,7 @@ func compressFrom(t *testing.T, index uint64) {
 
 // TestCompressedInBulk repeats the tests of models, power cuts and damage with blocks and patches.
 func TestCompressedInBulk(t *testing.T) {
+	long.Sweep(t)
 	compressFrom(t, 0)
 	for name, test := range map[string]func(*testing.T){
 		"model": TestStoreAgainstModel, "damage": TestDamage, "load": TestLoad, "scrub": TestScrubReadsAllAndNamesWhatIsDamaged,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
@@ -97,6 +98,7 @@ func TestStagedSnapshotIsPublishedOnlyIfItIsValid(t *testing.T) {
 // the store is opened again, and the snapshot is loaded. A start then finds the old snapshot or the
 // new one, whole, and takes the new one in.
 func TestReloadFaults(t *testing.T) {
+	long.Sweep(t)
 	a := newMember(t)
 	old, newest := small(6, 12), small(9, 14)
 	check(t, a.persist(newest))

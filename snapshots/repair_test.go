@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
@@ -72,6 +73,7 @@ func damagesOfSnapshot() []damage {
 // start finds the damage again, or the new snapshot whole, never anything else; and mending it once
 // more works.
 func TestRepairFaults(t *testing.T) {
+	long.Sweep(t)
 	a := newMember(t)
 	older, newest := small(6, 3), small(9, 4)
 	check(t, a.persist(older))

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/snapshots/pull"
@@ -395,6 +396,7 @@ type stageStory struct {
 // installed, with {fails, fails but done, power cut after}. A start then finds the old snapshot or
 // the new one, whole, and takes the new one in.
 func TestStagingFaults(t *testing.T) {
+	long.Sweep(t)
 	a := newMember(t)
 	small := func(index uint64, n int) state {
 		st := state{index: index, tables: [2][]uint64{slices.Repeat([]uint64{5}, n), {5, index}}}
@@ -508,6 +510,7 @@ func (a *area) orNone() map[page.ID]pageRef {
 // connections that break, lie and sources that are behind, killed and cut off in between; whenever
 // it has installed one it holds exactly that state.
 func TestStagingAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		leader, other, b := newMember(t), newMember(t), newMember(t)
 		st := state{index: 1}

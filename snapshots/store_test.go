@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -172,6 +173,7 @@ func change(t *rapid.T, st *state) {
 // TestStoreAgainstModel takes snapshots of a changing state, keeps readers of old ones, opens the
 // directory again in between, and finds every snapshot as it was and the disk within its bound.
 func TestStoreAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		disk := newDisk(t)
 		s, err := Open(disk, dir)
@@ -250,6 +252,7 @@ func checkDiskUse(t *rapid.T, disk *vfs.Mem, s *Store) {
 // power cut, the newest snapshot is the one before or the new one, whole; and the next snapshot
 // works.
 func TestFaults(t *testing.T) {
+	long.Sweep(t)
 	before := state{index: 5, tables: [2][]uint64{{1, 2, 3, 4, 5}, {5, 5}}}
 	after := state{index: 9, tables: [2][]uint64{{1, 9, 9, 9, 9, 9}, {5, 5, 9}}}
 	faultsBetween(t, before, after)

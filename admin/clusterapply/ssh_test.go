@@ -21,6 +21,7 @@ import (
 
 	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -71,6 +72,7 @@ type bench struct {
 // newBench returns a host on which ssh runs these lines. $command is what ssh was asked to run.
 func newBench(t *testing.T, login string) *bench {
 	t.Helper()
+	long.Test(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("hosts run Linux")
 	}
@@ -130,6 +132,7 @@ func (b *bench) files(pattern string) []string {
 const plainLogin = `exec sh -c "$command"`
 
 func TestAnyLoginShellWorks(t *testing.T) {
+	long.Test(t)
 	for _, shell := range []string{"sh", "bash", "tcsh"} {
 		t.Run(shell, func(t *testing.T) {
 			if _, err := exec.LookPath(shell); err != nil {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/topup"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -29,6 +30,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // majority now and then and whose answers get lost, and a processor with every fault. Whatever
 // happens: each top-up is charged once at most, and what was charged is what was credited.
 func TestChargedIsCredited(t *testing.T) {
+	long.Test(t)
 	seeds := uint64(20)
 	if testing.Short() {
 		seeds = 1

@@ -10,6 +10,7 @@ import (
 	"uuid"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -177,6 +178,7 @@ func TestFiltersAndCharts(t *testing.T) {
 }
 
 func TestFiltersInBulk(t *testing.T) {
+	long.Sweep(t)
 	s := open(t)
 	s.customer("ann")
 	s.do(client.NewCredit("ann", 5), client.NewDebit("ann", 1, client.WithReference("Job-1")))

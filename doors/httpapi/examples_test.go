@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 )
 
@@ -25,6 +26,7 @@ var examples = []struct{ language, program, says, needs string }{
 
 // The examples of docs/guides/http.md do what they say.
 func TestExamplesOfTheGuide(t *testing.T) {
+	long.Test(t)
 	page, err := os.ReadFile("../../docs/guides/http.md")
 	must(t, err)
 	wire, err := filepath.Abs("../../proto")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
 )
 
@@ -89,6 +90,7 @@ func TestInlineCommands(t *testing.T) {
 
 // Each program credits alice 19.99 and 0.10 as doubles. It finds the member in HOST and PORT.
 func TestClientsWithDoubles(t *testing.T) {
+	long.Test(t)
 	for name, c := range map[string]struct {
 		installed, run []string
 		input          string

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/relay"
 )
 
@@ -51,6 +52,7 @@ func forgetful(t *testing.T, member string) (address string) {
 }
 
 func TestRedisPy(t *testing.T) {
+	long.Test(t)
 	const python = "/usr/bin/python3" // where Debian's packages go, whatever is first in PATH
 	if out, err := exec.CommandContext(t.Context(), python, "-c", "import redis").CombinedOutput(); err != nil {
 		t.Skipf("redis-py is not installed (Debian: python3-redis): %v %s", err, out)
@@ -65,6 +67,7 @@ func TestRedisPy(t *testing.T) {
 
 // phpredis cannot read an error of EXEC in exec(), so the guide has it send raw commands.
 func TestPHPRedisLearnsOfARefusal(t *testing.T) {
+	long.Test(t)
 	if out, err := exec.CommandContext(t.Context(), "php", "-r", "new Redis();").CombinedOutput(); err != nil {
 		t.Skipf("phpredis is not installed (Debian: php-cli php-redis): %v %s", err, out)
 	}
@@ -90,6 +93,7 @@ func TestPHPRedisLearnsOfARefusal(t *testing.T) {
 }
 
 func TestRedisCLI(t *testing.T) {
+	long.Test(t)
 	program, err := exec.LookPath("redis-cli")
 	if err != nil {
 		t.Skip("redis-cli is not installed (Debian: redis-tools)")

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
@@ -197,6 +198,7 @@ func TestDamagedSegmentIsNotCompressed(t *testing.T) {
 
 // Damage either changes no entry, or both Check and the member find it.
 func TestDamageAnywhereInACompressedSegment(t *testing.T) {
+	long.Test(t)
 	h := new(history).grow(80)
 	whole := compressedDisk(t, h)
 	for at := range whole.Bytes(oldestPath) {

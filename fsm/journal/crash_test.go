@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
@@ -63,6 +64,7 @@ func crossed(t *testing.T, least int, begin func() *vfs.Mem, live func(*vfs.Mem)
 // member and the filling of the hole that it leaves. Then a start must go on at the newest
 // snapshot, hold only what is right and all that was synced, and be filled to the end.
 func TestCrashLosesNothingThatWasSynced(t *testing.T) {
+	long.Sweep(t)
 	crossed(t, 30, vfs.NewMem, func(fsys *vfs.Mem) func(string, *vfs.Mem) {
 		s := &story{h: new(history).grow(120)}
 		s.live(fsys)

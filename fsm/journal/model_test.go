@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -27,6 +28,7 @@ type model struct {
 // TestAgainstModel does everything that may be done to a journal, in any order, and compares it
 // with a slice.
 func TestAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{T: t, fsys: vfs.NewMem(), h: &history{}}
 		m.reopen(t)

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -240,6 +241,7 @@ func TestFilesThatWereSetAsideAreSources(t *testing.T) {
 
 // After any crash, a source that has only the damaged blocks must be enough.
 func TestCrashDuringASplitLosesNoIntactEntry(t *testing.T) {
+	long.Sweep(t)
 	h := new(history).grow(130)
 	for _, compressed := range []bool{false, true} {
 		whole := storedDisk(t, h, compressed)

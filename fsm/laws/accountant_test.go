@@ -12,11 +12,13 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // This file has laws 11 to 13. It works from the price list and the calendar, with fractions.
 
 func TestLawsOfPlansInBulk(t *testing.T) {
+	long.Sweep(t)
 	told := map[string]bool{}
 	for law := 11; law <= 13; law++ {
 		for n := range histories / 2 * *times {
@@ -32,6 +34,7 @@ func TestLawsOfPlansInBulk(t *testing.T) {
 
 // Cluster version 4 keeps deciding as it was released, so it shows that the checks can fail.
 func TestChecksFindTheFaultsOfVersion4InBulk(t *testing.T) {
+	long.Sweep(t)
 	for law, rules := range map[int][]string{
 		11: {"a period costs something else than its plans", "a period grants something else than its plans", "a tour changes something"},
 		12: {"money has parts of a coin", "a currency changes unnamed"},
@@ -56,6 +59,7 @@ func TestChecksFindTheFaultsOfVersion4InBulk(t *testing.T) {
 
 // Version 4 may have charged too little. Neither the raise nor a later change makes up for that.
 func TestAPeriodIsChargedNothingForItsPastInBulk(t *testing.T) {
+	long.Sweep(t)
 	for n := range histories / 3 * *times {
 		l := generateLife(11, format.Version4, *seed, n)
 		s := l.live()

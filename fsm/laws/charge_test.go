@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // charge bills a job whose hold is open, has ended, was refused, never came, or is not named.
@@ -71,6 +72,7 @@ var charging = []format.Kind{
 }
 
 func TestJobsAreChargedOnceInBulk(t *testing.T) {
+	long.Sweep(t)
 	search(t, history{law: 8, version: newest, only: charging}, 2*histories, map[string]bool{})
 }
 

@@ -9,13 +9,16 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 func TestStopsReachLeasesInBulk(t *testing.T) {
+	long.Sweep(t)
 	search(t, history{law: 17, version: newest}, histories, map[string]bool{})
 }
 
 func TestLaw17FindsPlantedFaults(t *testing.T) {
+	long.Sweep(t)
 	for rule, fault := range map[string]func(c *format.TopUpChange){
 		"a lease allows a charge during a stop":          func(c *format.TopUpChange) { c.LookupOnly = false },
 		"a top-up does not go on without a stop":         func(c *format.TopUpChange) { c.LookupOnly = true },
@@ -156,6 +159,7 @@ func (s *shop) live() {
 }
 
 func TestEveryChargeIsCreditedOnceInBulk(t *testing.T) {
+	long.Sweep(t)
 	late := 0
 	for n := range shops * *times {
 		s := newShop([]uint32{format.Version11, newest}[n%2], n)

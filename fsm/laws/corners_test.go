@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // This file has lives that the generators seldom or never reach.
@@ -142,6 +143,7 @@ func (v repurchase) play(back deed, prorate bool, spent int64, parts []int64, ea
 }
 
 func TestAReversalAfterARepurchaseEndsAsOneBeforeIt(t *testing.T) {
+	long.Test(t)
 	plan, larger := offer{100, 2000, "USD"}, offer{300, 6000, "USD"}
 	then := func(events ...event) repurchase {
 		return repurchase{[]offer{plan}, plan, func(s *subscriber) { s.add(events...) }}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // This file has what cluster version 6 corrects about plans. Version 5 keeps deciding as it was
@@ -35,6 +36,7 @@ func shortestFailure(version uint32, lives uint64, rule string, property func(*g
 }
 
 func TestCorrectionsOfPlansInBulk(t *testing.T) {
+	long.Sweep(t)
 	for rule, property := range corrections {
 		t.Run(rule, func(t *testing.T) {
 			if s := shortestFailure(newest, histories/3**times, "", property); s != nil {

@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // The lists of kinds, options and entries come from package ledger, so this test fails when that
 // gets a new one which the generator lacks.
 func TestGeneratorCrossesEverythingInBulk(t *testing.T) {
+	long.Sweep(t)
 	c := coverage{used: map[format.Kind]map[string]bool{}, samples: map[format.Kind][]format.Operation{}}
 	// These are histories that TestLawsInBulk plays.
 	for n := range uint64(histories) {

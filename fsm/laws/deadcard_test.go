@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 func finalDecline() format.Operation {
@@ -162,6 +163,7 @@ func TestChangingTheCardDuringEachLeaseTestsFiveCards(t *testing.T) {
 }
 
 func TestChangingTermsObeyTheLawsOfCardsInBulk(t *testing.T) {
+	long.Sweep(t)
 	met := map[ledger.Obstacle]int{}
 	for n := range 60 * *times {
 		g := &generator{Rand: rand.New(rand.NewPCG(*seed, n))}

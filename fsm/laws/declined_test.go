@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // cardholder is an account below its threshold, whose card is always declined.
@@ -160,6 +161,7 @@ func TestDeclinesFromBeforeTheRaiseCount(t *testing.T) {
 
 // Histories of the generator seldom have eight declines in a row.
 func TestOftenDeclinedCardsObeyTheLawsInBulk(t *testing.T) {
+	long.Sweep(t)
 	most := uint32(0)
 	for n := range 40 * *times {
 		g := &generator{Rand: rand.New(rand.NewPCG(*seed, n))}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // This file has lives in which disputes stay open while the plan changes, and are won later.
@@ -141,6 +142,7 @@ func TestPaymentsOfARevokedRolloverComeOffBreakage(t *testing.T) {
 }
 
 func TestRevokedRolloversEarnOnlyByUseInBulk(t *testing.T) {
+	long.Sweep(t)
 	told := map[string]bool{}
 	for n := range histories / 6 * *times {
 		g := &generator{Rand: rand.New(rand.NewPCG(*seed, n))}
@@ -159,6 +161,7 @@ func TestRevokedRolloversEarnOnlyByUseInBulk(t *testing.T) {
 
 // However often the period was bought, the customer ends with the credit that the money has bought.
 func TestWonDisputesOfPlansLeaveWhatWasPaidForInBulk(t *testing.T) {
+	long.Sweep(t)
 	forLives(t, func(g *generator, s *subscriber) {
 		s.add(event{changes, 2}, event{spends, 1 + g.Int64N(100)}, event{failsToPay, 0}, event{resubscribes, 0})
 		for range 2 + g.IntN(6) {
@@ -176,6 +179,7 @@ func TestWonDisputesOfPlansLeaveWhatWasPaidForInBulk(t *testing.T) {
 }
 
 func TestDisputesOfPlansEarnOnlyByUseInBulk(t *testing.T) {
+	long.Sweep(t)
 	told := map[string]bool{}
 	for n := range histories / 2 * *times {
 		g := &generator{Rand: rand.New(rand.NewPCG(*seed, n))}

@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // This file has what holds for one customer's money over all time, however her payments go back.
@@ -226,6 +227,7 @@ func (s *subscriber) hasGrantsPayingOtherDebt() bool {
 }
 
 func TestCustomersEarnOnlyByUseInBulk(t *testing.T) {
+	long.Sweep(t)
 	told := map[string]bool{}
 	for n := range histories * *times {
 		l := mixedLife(n)

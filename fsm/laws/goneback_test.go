@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // This file has sequences in which money goes back, and whose figures cluster version 13 corrects.
@@ -161,6 +162,7 @@ func cancellationTakesNothingFromEarned(g *generator, s *subscriber) {
 }
 
 func TestACancellationTakesNothingFromEarnedInBulk(t *testing.T) {
+	long.Sweep(t)
 	if s := shortestFailure(newest, histories/3**times, "", cancellationTakesNothingFromEarned); s != nil {
 		t.Errorf("a life breaks %s\n%s", s.found[0], s.life)
 	}
@@ -172,6 +174,7 @@ func TestACancellationTakesNothingFromEarnedInBulk(t *testing.T) {
 // The customer owes the plan's price for the time that has passed, or for the credit that she has
 // spent, whichever is more. Rounding adds less than a cent to that.
 func TestACancellationReturnsItsShareToTheCentInBulk(t *testing.T) {
+	long.Sweep(t)
 	for n := range histories * *times {
 		g := &generator{Rand: rand.New(rand.NewPCG(*seed, n))}
 		first := event{changes, 2 + g.Int64N(6)}
@@ -189,6 +192,7 @@ func TestACancellationReturnsItsShareToTheCentInBulk(t *testing.T) {
 
 // Nothing is spent, because a free plan's credit would pay for some of an excess.
 func TestACancellationReturnsAtLeastWhatAFreePlanReturnsInBulk(t *testing.T) {
+	long.Sweep(t)
 	for n := range histories / 3 * *times {
 		g := &generator{Rand: rand.New(rand.NewPCG(*seed, n))}
 		l := life{law: 13, version: newest, scale: pick[uint8](g, 2, 6), events: []event{{changes, 2 + g.Int64N(6)}}}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 var (
@@ -61,11 +62,13 @@ func tell(h history, rule string) string {
 }
 
 func TestLawsInBulk(t *testing.T) {
+	long.Sweep(t)
 	told := map[string]bool{}
 	eachLaw(t, func(t *testing.T, law int) { search(t, history{law: law, version: newest}, histories, told) })
 }
 
 func TestLawsAfterARaiseInBulk(t *testing.T) {
+	long.Sweep(t)
 	told := map[string]bool{}
 	eachLaw(t, func(t *testing.T, law int) {
 		search(t, history{law: law, version: format.Version3, raises: true}, histories/3, told)

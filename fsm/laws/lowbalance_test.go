@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // crossing has the kinds that take an account across its threshold.
@@ -14,6 +15,7 @@ var crossing = []format.Kind{
 }
 
 func TestEntriesSayWhetherABalanceIsLowInBulk(t *testing.T) {
+	long.Sweep(t)
 	search(t, history{law: 8, version: format.Version8, raises: true, only: crossing}, histories/3, map[string]bool{})
 
 	const count = 2 * histories

@@ -7,11 +7,13 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // Two ledgers get the calls of a history, each call twice, as after a retry. The first previews
 // every call before it applies it. The previews must equal the answers, and the ledgers each other.
 func TestPreviewsEqualTheAnswersInBulk(t *testing.T) {
+	long.Sweep(t)
 	applied := map[format.Kind]bool{}
 	codes := map[format.Code]bool{}
 	topUps := 0

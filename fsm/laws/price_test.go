@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // priceTopUps may give a policy a price, remove its price, or name none.
@@ -24,11 +25,13 @@ func (g *generator) priceTopUps(a *action, present *ledger.TopUpPolicy) {
 }
 
 func TestTopUpsKeepTheirPriceInBulk(t *testing.T) {
+	long.Sweep(t)
 	search(t, history{law: 16, version: newest}, histories, map[string]bool{})
 }
 
 // The judge gets histories whose entries were changed.
 func TestLaw16FindsPlantedFaults(t *testing.T) {
+	long.Sweep(t)
 	for rule, fault := range map[string]func(e *format.Entry){
 		"a top-up has another price than it was opened with": func(e *format.Entry) {
 			if e.Kind == format.EntryTopUpLeased {

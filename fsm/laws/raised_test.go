@@ -6,6 +6,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // playAcrossRaise lives some events at cluster version 12, and the others after a raise. Then it
@@ -48,6 +49,7 @@ func (l life) playAcrossRaise() []Violation {
 }
 
 func TestPaymentsGoBackAcrossARaiseInBulk(t *testing.T) {
+	long.Sweep(t)
 	told := map[string]bool{}
 	for n := range histories / 3 * *times {
 		l := mixedLife(n)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // cure asks a preview whether a refused operation would pass after a payment like the payer's
@@ -68,6 +69,7 @@ func (g *generator) leaveTopUpUnused() {
 }
 
 func TestNoCardIsChargedInVainInBulk(t *testing.T) {
+	long.Sweep(t)
 	search(t, history{law: 14, version: newest}, 2*histories, map[string]bool{})
 }
 

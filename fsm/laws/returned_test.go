@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // This file has lives in which payments go back, and whose revenue is known without a model.
@@ -37,6 +38,7 @@ func (s *subscriber) add(events ...event) {
 }
 
 func TestUnusedCreditOfPlansCostsNothingInBulk(t *testing.T) {
+	long.Sweep(t)
 	forLives(t, func(g *generator, s *subscriber) {
 		for range 2 + g.IntN(8) {
 			s.add(event{pick(g, changes, changes, changes, revokes, disputesPart, disputesAll, failsToPay), 1 + g.Int64N(330)})
@@ -49,6 +51,7 @@ func TestUnusedCreditOfPlansCostsNothingInBulk(t *testing.T) {
 
 // The downgrade would have taken the credit anyway, so it ends at the same money.
 func TestDowngradesOfPlansCostTheSameAfterARevocationInBulk(t *testing.T) {
+	long.Sweep(t)
 	forLives(t, func(g *generator, s *subscriber) {
 		from, to := pick(g, priceList[3:7]...), pick(g, offer{}, priceList[0], priceList[2], priceList[7])
 		twin, spent := s.life.live(), 100+g.Int64N(100)
@@ -76,6 +79,7 @@ func TestAnOldDowngradeAfterARevocationIsChargedNothingForItsPast(t *testing.T) 
 }
 
 func TestUseOfPlansThatAreBoughtAgainIsEarnedInBulk(t *testing.T) {
+	long.Sweep(t)
 	forLives(t, func(g *generator, s *subscriber) {
 		plan := pick(g, priceList[2:]...)
 		s.change(plan)
@@ -96,6 +100,7 @@ func TestUseOfPlansThatAreBoughtAgainIsEarnedInBulk(t *testing.T) {
 
 // Months at different prices are carried, held and lost, but never spent.
 func TestRolloversOfPlansEarnNothingWithoutUseInBulk(t *testing.T) {
+	long.Sweep(t)
 	forLives(t, func(g *generator, s *subscriber) {
 		for range 2 + g.IntN(4) {
 			s.rollover = pick[int64](g, 50, 150, 5000, 5000)
@@ -129,6 +134,7 @@ func TestRolloversOfPlansEarnNothingWithoutUseInBulk(t *testing.T) {
 
 // Refunds and chargebacks share one cheap payment while it is in use. Then all use is undone.
 func TestPartlyReturnedPaymentsOfPlansEarnNothingWithoutUseInBulk(t *testing.T) {
+	long.Sweep(t)
 	forLives(t, func(g *generator, s *subscriber) {
 		s.setAllowance(s.termsOf(offer{100, 500 + g.Int64N(1500), "USD"}, false))
 		s.setAllowance(s.termsOf(offer{}, false))
@@ -146,6 +152,7 @@ func TestPartlyReturnedPaymentsOfPlansEarnNothingWithoutUseInBulk(t *testing.T) 
 }
 
 func TestUnpaidMonthsOfPlansLeaveNoRevenueInBulk(t *testing.T) {
+	long.Sweep(t)
 	forLives(t, func(g *generator, s *subscriber) {
 		for range 2 + g.IntN(4) {
 			s.rollover = pick[int64](g, 50, 150, 5000, 5000)

@@ -5,14 +5,17 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 func TestSuspensionsStopOnlyNewWorkInBulk(t *testing.T) {
+	long.Sweep(t)
 	search(t, history{law: 15, version: newest}, histories, map[string]bool{})
 }
 
 // The judge gets histories in which the entries tell of other stops than the ledger had.
 func TestLaw15FindsPlantedFaults(t *testing.T) {
+	long.Sweep(t)
 	for rule, fault := range map[string]func(e *format.Entry){
 		"a stopped account starts new work":        func(e *format.Entry) { e.Frozen, e.Suspended = true, true },
 		"a stopped customer's card is charged":     func(e *format.Entry) { e.Frozen, e.Suspended = true, true },

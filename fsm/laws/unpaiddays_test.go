@@ -8,6 +8,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // This file has what laws 11 and 13 say of a downgrade after a payment has gone back.
@@ -107,6 +108,7 @@ func downgradesFollowReturnedPayments(g *generator, s *subscriber) {
 
 // Cluster version 11 keeps deciding as it was released, so it shows that each property can fail.
 func TestADowngradeBuysNoUnpaidDaysInBulk(t *testing.T) {
+	long.Sweep(t)
 	for name, property := range map[string]func(*generator, *subscriber){
 		"the only payment": aDowngradeSellsOnlyTheRest,
 		"an upgrade":       aPaidPlanIsNotSoldAgain,

@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	. "github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // TestCatchUpInStepsInBulk plays random histories. At many points it lets time pass for two copies
 // of the state. One catches up each account in one step, and the other in the smallest steps, with
 // restarts between them. Both must end with the same entries and the same records.
 func TestCatchUpInStepsInBulk(t *testing.T) {
+	long.Sweep(t)
 	seen := map[string]int{}
 	for seed := range uint64(*creditSeeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

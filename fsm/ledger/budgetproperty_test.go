@@ -8,12 +8,14 @@ import (
 	"time"
 
 	. "github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // TestBudgetsAgainstModel compares the calendar caps of version 4, and their alerts, with a model
 // that keeps a list of all that was spent and held. The key "k" spends the money of "a", and both
 // have a daily cap.
 func TestBudgetsAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	seen := map[string]int{}
 	for seed := range uint64(30) {
 		r := &budgetRun{cluster: newCluster(t, Version4), Rand: rand.New(rand.NewPCG(seed, 4)), caps: map[string]*dailyCap{}, seen: seen}

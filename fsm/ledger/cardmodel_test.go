@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	. "github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // modelHistory is all that has become of an account's top-ups. The histories of the test are so
@@ -94,6 +95,7 @@ func (b *books) tellHeldBack(p modelPolicy) modelPolicy {
 // TestCardsAgainstModel compares the rules of version 13 for final declines, limits and new cards
 // with the model of TestAgainstModel.
 func TestCardsAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRunWithCards(t, Version13)
 		r.m.books.version13 = true

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	. "github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 var creditSeeds = flag.Int("credit.seeds", 40, "how many runs TestCreditAgainstModel and TestCreditWithHugeAmountsInBulk make")
@@ -20,15 +21,24 @@ var creditSeeds = flag.Int("credit.seeds", 40, "how many runs TestCreditAgainstM
 // TestCreditAgainstModel applies random operations to a state, to a twin that restarts, and to
 // creditModel. Time jumps, and a crowd of other accounts keeps the model's accounts due for a
 // while.
-func TestCreditAgainstModel(t *testing.T) { runCredit(t, true, false, Version3) }
+func TestCreditAgainstModel(t *testing.T) {
+	long.Sweep(t)
+	runCredit(t, true, false, Version3)
+}
 
 // TestCreditWithHugeAmountsInBulk does the same with amounts near 2^63, for which there is no
 // model. The books, the entries and the twin must still agree.
-func TestCreditWithHugeAmountsInBulk(t *testing.T) { runCredit(t, false, true, Version5) }
+func TestCreditWithHugeAmountsInBulk(t *testing.T) {
+	long.Sweep(t)
+	runCredit(t, false, true, Version5)
+}
 
 // TestCreditAcrossTheRaiseInBulk does the same with small amounts, so that there are many debts.
 // The laws of version 4 are judged in package laws.
-func TestCreditAcrossTheRaiseInBulk(t *testing.T) { runCredit(t, false, false, Version5) }
+func TestCreditAcrossTheRaiseInBulk(t *testing.T) {
+	long.Sweep(t)
+	runCredit(t, false, false, Version5)
+}
 
 // runCredit begins at version 3, and raises it to the newest at a step that the seed chooses.
 func runCredit(t *testing.T, withModel, huge bool, newest uint32) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	. "github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // indebted returns a cluster in which the account "c" owes an amount for the returned entry.
@@ -169,6 +170,7 @@ func TestFullestLedger(t *testing.T) {
 // Every member applies a refund before the next operation, so its cost must not grow faster than
 // the number of grants that it reaches.
 func TestRefundToManyGrantsTakesLinearTimeInBulk(t *testing.T) {
+	long.Sweep(t)
 	const periods = 30_000
 	for _, version := range []uint32{Version3, Version4} {
 		c, charge := indebted(t, version, periods)

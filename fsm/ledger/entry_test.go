@@ -14,6 +14,7 @@ import (
 
 	. "github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 var updateGolden = flag.Bool("update-golden", false, "write testdata/*.golden; they are bytes on disks, so think twice")
@@ -367,6 +368,7 @@ func checkTopUpEntry(t *testing.T, e *Entry) {
 // TestChainSeesEveryBit flips each bit of a journal of ten entries: following the chain must stop,
 // decoding or not.
 func TestChainSeesEveryBit(t *testing.T) {
+	long.Sweep(t)
 	_, journal := encodeEveryKind(t)
 	for bit := range len(journal) * 8 {
 		journal[bit/8] ^= 1 << (bit % 8)

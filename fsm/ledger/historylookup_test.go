@@ -14,6 +14,7 @@ import (
 
 	. "github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger/internal/ids"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 var lookupSeeds = flag.Uint64("lookup-seeds", 100, "how many histories TestHistoryLookupAgainstModel plays")
@@ -23,6 +24,7 @@ var lookupSeeds = flag.Uint64("lookup-seeds", 100, "how many histories TestHisto
 // refused call later, and what is repeated gets the first answer. A member that restarts again and
 // again must agree with one that never does.
 func TestHistoryLookupAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	for seed := range *lookupSeeds {
 		if err := playRecall(seed, ""); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
@@ -33,6 +35,7 @@ func TestHistoryLookupAgainstModel(t *testing.T) {
 // TestHistoryLookupWithPlantedFaults leaves out one step of what a leader does after the other: the
 // play above has to notice.
 func TestHistoryLookupWithPlantedFaults(t *testing.T) {
+	long.Sweep(t)
 	for _, bug := range []string{
 		"does not wait for the index", "stamps after the search", "searches only the first operation of a group", "believes a hole",
 		"skips old UUIDv7s",

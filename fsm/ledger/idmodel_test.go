@@ -8,6 +8,7 @@ import (
 
 	. "github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger/internal/ids"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // idModel is the rule for ids at cluster version 3, written for obviousness, on the books of the
@@ -185,6 +186,7 @@ func (m *idModel) remember(ops []Operation, results []Result, record, binds []bo
 // With enough memory it must answer as idModel does. With next to none it must still keep the
 // promises, and agree with a state that restarts.
 func TestIDsAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	for seed := range *lookupSeeds / 2 {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			p := newIDPlay(t, seed)

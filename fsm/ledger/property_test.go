@@ -13,6 +13,7 @@ import (
 
 	. "github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger/internal/ids"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 const second = int64(time.Second)
@@ -21,6 +22,7 @@ const second = int64(time.Second)
 // reloaded from its pages now and then, and to the naive model. Copies of earlier operations arrive
 // at any time: whole, with other attempts, changed, out of their group.
 func TestAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRun(t)
 		for range rapid.IntRange(1, 40).Draw(t, "proposals") {
@@ -351,6 +353,7 @@ func (r *run) compareAccounts() {
 // refused attempt never takes effect, nothing takes effect twice, and what is answered again is the
 // first answer.
 func TestFinalUnderPressureInBulk(t *testing.T) {
+	long.Sweep(t)
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { pressure(t, seed) })
 	}

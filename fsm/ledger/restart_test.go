@@ -14,6 +14,7 @@ import (
 	. "github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger/internal/ids"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // twins is a run at cluster version 2, with a leader that searches history.
@@ -32,6 +33,7 @@ func newTwins(t *rapid.T) *twins {
 // A member that restarts agrees with one that does not, for every kind of operation, and views stay
 // pinned.
 func TestRestartsAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		w := newTwins(t)
 		upgrade, done, refused := w.rnd.IntN(2)*w.rnd.IntN(100), uint64(2+w.rnd.IntN(30)), uint64(8+w.rnd.IntN(200))

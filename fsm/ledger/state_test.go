@@ -14,6 +14,7 @@ import (
 
 	. "github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // TestAmounts compares the arithmetic with big numbers, near the edges above all.
@@ -327,6 +328,7 @@ func TestApplyAllocates(t *testing.T) {
 
 // TestLedgersInBulk: the bound of ledgers is a refusal, not a wrap.
 func TestLedgersInBulk(t *testing.T) {
+	long.Sweep(t)
 	s, out := New(), Output{}
 	ops := make([]Operation, 0, MaxBatch)
 	for i := range maxLedgers + 1 {

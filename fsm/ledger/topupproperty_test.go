@@ -10,11 +10,13 @@ import (
 	"pgregory.net/rapid"
 
 	. "github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // TestTopUpsAgainstModel compares the rules of version 4 for top-ups, caps and thresholds with the
 // model of TestAgainstModel. Every operation is new, and most are about top-ups.
 func TestTopUpsAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRun(t)
 		r.index++
@@ -41,6 +43,7 @@ func TestTopUpsAgainstModel(t *testing.T) {
 // TestStopsAgainstModel compares the rules of version 12 for stops, sources and declines with the
 // same model. Its histories have no ceilings and caps, and forget nothing.
 func TestStopsAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRunWithCards(t, Version12)
 		for range 80 {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // scrub walks all pages and names those that are damaged.
@@ -22,6 +24,7 @@ func scrub(s *Space) (damaged []ID) {
 // TestScrubSeesEverything flips every bit of every page in turn, where records are and where none
 // is, also one that is changed properly afterwards, and one that was changed before it was dropped.
 func TestScrubSeesEverything(t *testing.T) {
+	long.Sweep(t)
 	r := newRig()
 	for i := range uint64(9) {
 		slot, rec := r.table.Append(1)

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // model is a space the obvious way: records by position.
@@ -116,6 +118,7 @@ func same(t *rapid.T, what string, r *rig, m *model) {
 // TestSpaceAgainstModel changes a space at random, pins views in between, and loads every view's
 // pages into a new space: it must be the state at the pin, whatever happened since.
 func TestSpaceAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRig()
 		type pin struct {
@@ -211,6 +214,7 @@ func TestViewCostsOnlyWhatChanges(t *testing.T) {
 // TestDigestSeesEverything flips every byte of a record in turn: the recomputed digest must differ
 // each time.
 func TestDigestSeesEverything(t *testing.T) {
+	long.Sweep(t)
 	r := newRig()
 	for i := range uint64(9) {
 		slot, rec := r.table.Append(1)

@@ -11,11 +11,13 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // TestAgainstModel compares with a map, and two rosters given the same commands with each other,
 // page for page.
 func TestAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		spaceA, spaceB := page.NewSpace(), page.NewSpace()
 		a, b := New(spaceA, 7), New(spaceB, 7)

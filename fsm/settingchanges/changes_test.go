@@ -10,10 +10,12 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // TestAgainstModel compares with a list, over more changes than are kept.
 func TestAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		space := page.NewSpace()
 		table := New(space, 7)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
@@ -151,6 +152,7 @@ func TestReserveFollowsTheConfiguration(t *testing.T) {
 // Nothing that goes wrong with the reserve keeps the level from being told, and what comes after a
 // power cut goes on.
 func TestReserveFaults(t *testing.T) {
+	long.Sweep(t)
 	for _, fault := range []vfs.Fault{vfs.Fail, vfs.FailPersisted, vfs.PowerCut} {
 		for at := range 12 {
 			d := newDisk(t, 100_000)

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 )
 
@@ -95,6 +96,7 @@ func TestBothBehaveAlike(t *testing.T) {
 // TestCrashLosesWhatWasNotSynced shows over many seeds that everything synced survives, and that
 // each thing that was not can both survive and be lost.
 func TestCrashLosesWhatWasNotSynced(t *testing.T) {
+	long.Sweep(t)
 	m := NewMem()
 	f := create(t, m, "/synced", "kept")
 	must(t, f.Sync())
@@ -151,6 +153,7 @@ func TestRenameIsAtomicInACrash(t *testing.T) {
 // replaced has the old or the new content, and the new one once that was reported. All small
 // records of a member are written so.
 func TestWriteFileFaults(t *testing.T) {
+	long.Sweep(t)
 	before, after := bytes.Repeat([]byte("old"), 7000), bytes.Repeat([]byte("new!"), 4000)
 	calls, cuts := 0, 0
 	for _, fault := range []Fault{Fail, FailPersisted, PowerCut} {
@@ -244,6 +247,7 @@ func TestWriteBackMakesNothingDurable(t *testing.T) {
 }
 
 func TestInjectedFaults(t *testing.T) {
+	long.Sweep(t)
 	m := NewMem()
 	f := create(t, m, "/f", "one")
 	must(t, m.SyncDir("/"))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/migrate/reconcile"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -111,6 +112,7 @@ func TestSettingsAreNoUse(t *testing.T) {
 // TestBalancesAndFaults: whatever calls fail, and wherever a run ends, each account ends with the
 // balance.
 func TestBalancesAndFaults(t *testing.T) {
+	long.Sweep(t)
 	for seed := range int64(5) {
 		store, there := newFakeStore(), elsewhere{}
 		for i := range 2000 {

@@ -9,11 +9,13 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/migrate/table"
 )
 
 // What a run remembers of a file does not grow with its rows, nor with its accounts.
 func TestMemoryIsBoundedInBulk(t *testing.T) {
+	long.Sweep(t)
 	held := func(rows int) int64 {
 		options, err := optionsFor(manyRows(t, rows)).withDefaults()
 		if err != nil {

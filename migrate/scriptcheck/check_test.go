@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/doors/redis/scripts"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // reportOf checks a script against fields that are written as fieldsOf returns them.
@@ -36,6 +37,7 @@ func reportOf(t *testing.T, name, fields string) Report {
 
 // Right declarations agree with their scripts. Each mistake in them is caught.
 func TestCheckInBulk(t *testing.T) {
+	long.Sweep(t)
 	type mistake struct{ right, wrong, in string }
 	for _, c := range []struct {
 		script, fields, note string

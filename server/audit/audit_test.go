@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -126,6 +127,7 @@ func TestLogIsBounded(t *testing.T) {
 
 // Lines written before a fault or a power cut are complete afterwards, and so are later ones.
 func TestLogFaults(t *testing.T) {
+	long.Sweep(t)
 	for _, fault := range []vfs.Fault{vfs.Fail, vfs.FailPersisted, vfs.PowerCut} {
 		for at := range 12 {
 			m := vfs.NewMem()

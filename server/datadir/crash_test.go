@@ -5,10 +5,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 )
 
 func TestCrashRecord(t *testing.T) {
+	long.Sweep(t)
 	d, err := Open(mustInit(t))
 	testcheck.Must(t, err)
 	defer d.Close()

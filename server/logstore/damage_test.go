@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
@@ -71,6 +72,7 @@ func wholeOrRefused(t *testing.T, disk *vfs.Mem, what string) {
 
 // raft-wal alone would take most of these for a torn write, or not notice them.
 func TestNoFlippedBitLosesAnEntrySilently(t *testing.T) {
+	long.Test(t)
 	for _, stopped := range []bool{true, false} {
 		whole, name, used := smallLog(t, stopped)
 		for bit := range 8 * used {

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/testing/faultdisk"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -83,7 +84,10 @@ func sweepAll(s *Store) error {
 //
 // Guard "wal-sealed". Without it, raft-wal refuses every append after a crash behind the one that
 // filled a segment.
-func TestLogFaults(t *testing.T) { crossWithFaults(t, story, 80) }
+func TestLogFaults(t *testing.T) {
+	long.Sweep(t)
+	crossWithFaults(t, story, 80)
+}
 
 func crossWithFaults(t *testing.T, story func(func() (*Store, error), *acknowledged) error, leastSteps int) {
 	eachKind(t, func(t *testing.T, kind Kind) {

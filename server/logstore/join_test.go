@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -54,6 +55,7 @@ func termsOf(t *testing.T, j *Joined, kind Kind) (terms []int) {
 }
 
 func TestJoinRespectsLogMatching(t *testing.T) {
+	long.Test(t)
 	smallSegments(t)
 	for name, c := range map[string]struct {
 		logs     [][]int
@@ -99,6 +101,7 @@ func TestJoinRespectsLogMatching(t *testing.T) {
 
 // Seeded elections and replication make three logs, which are then damaged at random.
 func TestJoinIsALeadersLogAndKnowsWhenItIsWhole(t *testing.T) {
+	long.Test(t)
 	smallSegments(t)
 	for seed := range vfs.Seeds(40) {
 		rng := rand.New(rand.NewPCG(seed, 0))

@@ -10,6 +10,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
+
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // model is what a log should hold.
@@ -80,6 +82,7 @@ func (m *model) require(t *rapid.T, s *Store) {
 // whenever the store is opened again or sweeps up, either kind of log holds what it should, and
 // nothing else is seen of it.
 func TestLogBehavesLikeItsModel(t *testing.T) {
+	long.Test(t)
 	eachKind(t, func(t *testing.T, kind Kind) {
 		rapid.Check(t, func(rt *rapid.T) {
 			// raft-wal sets 64 MiB aside for each segment.

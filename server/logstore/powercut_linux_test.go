@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/internal/testing/faultdisk"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -27,6 +28,7 @@ type filling struct {
 // Guard "wal-index". Without it, raft-wal takes a torn append for the end of a full segment, and
 // acknowledged entries cannot be read.
 func TestPowerCutFaults(t *testing.T) {
+	long.Sweep(t)
 	for _, c := range []struct {
 		name          string
 		segment       int

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/testing/faultdisk"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -85,6 +86,7 @@ func bytesRead(t *testing.T) (bytes int64) {
 
 // The store goes on after a failed rewrite if it can, and what it acknowledges then must last too.
 func TestRewriteFaults(t *testing.T) {
+	long.Sweep(t)
 	crossWithFaults(t, func(open func() (*Store, error), p *acknowledged) error {
 		s, err := open()
 		if err != nil {

@@ -9,9 +9,12 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 func TestRewriteFirstChecksThatTheCopyFits(t *testing.T) {
+	long.Test(t)
 	eachKind(t, func(t *testing.T, kind Kind) {
 		smallSegments(t)
 		for _, size := range []int{30, 700, 3_000, 100_000} {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -115,6 +116,7 @@ func TestSalvageNamesTheDamagedEntry(t *testing.T) {
 
 // Every page is zeroed and overwritten in turn, and seeded bits are flipped.
 func TestSalvageSurvivesDamageAnywhere(t *testing.T) {
+	long.Test(t)
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir, rng := t.TempDir(), rand.New(rand.NewPCG(1, 2))
 		want := usedLog(t, dir, kind)

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -45,6 +46,7 @@ func requireStart(t *testing.T, s *Store, want []*raft.Log, what string) {
 
 // Whatever is damaged, a start has everything after its snapshot, or knows what it has lost.
 func TestStartRepairsTheLogOrKnowsItsLoss(t *testing.T) {
+	long.Test(t)
 	eachKind(t, func(t *testing.T, kind Kind) {
 		source := t.TempDir()
 		rng := rand.New(rand.NewPCG(3, 4))

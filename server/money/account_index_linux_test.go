@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
@@ -28,6 +29,7 @@ func processReadBytes(t *testing.T) (bytes uint64) {
 // Ann pays and makes 100 calls on the first day, and 40,000 calls later. A newcomer with a grant
 // joins halfway. No question reads more than a twentieth of the journal's size.
 func TestQuestionsReadLittleMoreThanTheirAnswersInBulk(t *testing.T) {
+	long.Sweep(t)
 	r := reportingOf(t, servertest.NewForBulk(t), sums.Config{SummaryEntries: 64})
 	r.Open(t, "ann", "quiet")
 	calls := 0

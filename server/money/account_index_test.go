@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/sums"
 	"github.com/ballastdb/ballast/internal/resources"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
@@ -122,6 +123,7 @@ func (h *history) answers(feed []*ballastv1.Entry, seed uint64) (answers []strin
 // Random histories give the same answers without summaries, with them, and with damaged summaries,
 // also after a retention has cut the history. BALLAST_REPORT_SEEDS=200 tries more histories.
 func TestSummariesChangeNoAnswerInBulk(t *testing.T) {
+	long.Sweep(t)
 	seeds := uint64(3)
 	_, _ = fmt.Sscan(os.Getenv("BALLAST_REPORT_SEEDS"), &seeds)
 	for seed := range seeds {

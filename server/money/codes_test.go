@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/money"
 	"github.com/ballastdb/ballast/server/servertest"
@@ -189,6 +190,7 @@ func TestBadNamings(t *testing.T) {
 // A filtered statement equals the whole one without the other entries, in both directions and with
 // any size of page. A page does not look further than its limit.
 func TestFilteredStatementsSkipNothingInBulk(t *testing.T) {
+	long.Sweep(t)
 	n, random := openNamedCodes(t), rand.New(rand.NewPCG(4, 7))
 	n.do(client.NewCredit("alice", 1, client.WithReference("first")))
 	for range 3 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
@@ -17,6 +18,7 @@ import (
 // A page reads as many bytes with many older entries as with few, and a late page reads no newer
 // days. BALLAST_OLDER_ENTRIES=1000000 tries a longer history.
 func TestHistoryPageReadsOnlyItsDaysInBulk(t *testing.T) {
+	long.Sweep(t)
 	older := 50_000
 	_, _ = fmt.Sscan(os.Getenv("BALLAST_OLDER_ENTRIES"), &older)
 	few, many := bytesOfHistoryPages(t, 1000), bytesOfHistoryPages(t, older)

@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
@@ -182,6 +183,7 @@ func (h *history) compareHistory(account string, quiet bool, seen map[string]int
 // The rows equal a naive replay of the feed, and add up to the balance. BALLAST_REPORT_SEEDS=200
 // tries more histories.
 func TestRandomHistoriesAddUpInBulk(t *testing.T) {
+	long.Sweep(t)
 	seeds := uint64(3)
 	_, _ = fmt.Sscan(os.Getenv("BALLAST_REPORT_SEEDS"), &seeds)
 	seen := map[string]int{}

@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/internal/opid"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/money"
 	"github.com/ballastdb/ballast/server/servertest"
@@ -271,6 +272,7 @@ func planOfAnn(amount int64) *ballastv1.Operation {
 }
 
 func TestThePreviewOfALongRunNamesWhatItsRefundDoesInBulk(t *testing.T) {
+	long.Sweep(t)
 	for name, c := range map[string]struct {
 		prepare         func(*run)
 		expired, refund int64

@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/sums"
 	"github.com/ballastdb/ballast/internal/feature"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
@@ -301,6 +302,7 @@ func (h *history) damage() {
 // Reports, balances, usage and the totals of references equal a naive replay of the feed: without
 // summaries, with them, and after they were damaged. BALLAST_REPORT_SEEDS=200 tries more histories.
 func TestReportsEqualAReplayOfTheFeedInBulk(t *testing.T) {
+	long.Sweep(t)
 	versions := []uint32{format.Version3, feature.OldestServed, fsm.SupportedVersion}
 	seeds := uint64(6)
 	_, _ = fmt.Sscan(os.Getenv("BALLAST_REPORT_SEEDS"), &seeds)

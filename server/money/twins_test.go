@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/money"
 	"github.com/ballastdb/ballast/server/servertest"
@@ -27,6 +28,7 @@ const day = 24 * time.Hour
 
 // Two members get the same calls. One has the least memory for applied ids, and one the most.
 func TestTwins(t *testing.T) {
+	long.Test(t)
 	seen := map[string]int{}
 	for seed := range *twinSeeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
@@ -53,6 +54,7 @@ func recorded(t *testing.T, members ...*running) (leader *running) {
 }
 
 func TestAddressesChange(t *testing.T) {
+	long.Test(t)
 	c := withPeers(t)
 	var members []*running
 	restart := func(configs ...config.Config) {

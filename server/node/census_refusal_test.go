@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/internal/resources"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
@@ -90,6 +91,7 @@ func withoutBoot(c map[string][32]byte) map[string][32]byte {
 // what was found, and which commands help. Its data is not written. If only a follower says so, the
 // member starts.
 func TestRefusedByTheOthers(t *testing.T) {
+	long.Test(t)
 	old, fresh := survivor(t, loopback(24), 1), initialised(t, loopback(25))
 	second, third := listed("node-2/"+uuid.New().String(), secondAddress), listed("node-3/"+uuid.New().String(), thirdAddress)
 	successor := listed("node-1/"+uuid.New().String(), testaddr.Of(loopback(253), 7411))

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/datadir"
@@ -71,6 +72,7 @@ func endsAsDuplicate(t *testing.T, clone *running, original config.Config) {
 }
 
 func TestCopyOfADiskNeverEvictsARunningMember(t *testing.T) {
+	long.Test(t)
 	for _, store := range []string{"wal", "boltdb"} {
 		t.Run(store, func(t *testing.T) {
 			c := withPeers(t)

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ballastdb/ballast/internal/resources"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
@@ -103,6 +104,7 @@ func wantServing(t *testing.T, c config.Config, posted int64, epoch uint64) {
 // A recovery may be interrupted before or after any durable step. No member of the old epoch can
 // then lead alone, the old data is kept, and the recovery can be repeated.
 func TestRecoveryCutShortAnywhere(t *testing.T) {
+	long.Test(t)
 	errCut := errors.New("cut short")
 	steps := []string{"keep a copy of the current data", "write the new recovery epoch", "append the configuration of one member"}
 	c := survivor(t, loopback(20), 3)

@@ -21,6 +21,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/upkeep"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/snapshots"
 )
@@ -232,6 +233,7 @@ func TestCreditsAreDue(t *testing.T) {
 
 // The same where old ids are forgotten as fast as new ones come.
 func TestCreditsAreDueWhereIDsAreForgottenInBulk(t *testing.T) {
+	long.Sweep(t)
 	m := alone(t)
 	budget, err := proposal.EncodeSettings(now(), 1, "test", []proposal.Setting{{Number: proposal.SettingIDBudgetBytes, Value: 4 << 20}})
 	must(t, err)

@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/upkeep"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 var costAccounts = flag.Int("accounts", 30_000, "number of accounts in TestSnapshotsCostWhatChanged")
@@ -30,6 +31,7 @@ func customer(n int) []byte {
 // TestSnapshotsCostWhatChanged counts all new files, for long enough that patches outgrow their
 // limit and packs are rewritten.
 func TestSnapshotsCostWhatChanged(t *testing.T) {
+	long.Test(t)
 	for name, id := range map[string]func(int) []byte{"numbered": account, "like Stripe's": customer} {
 		t.Run(name, func(t *testing.T) {
 			m, n := alone(t), *costAccounts

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/wait"
 )
@@ -38,6 +39,7 @@ func (w *world) keepWriting() (stop func()) {
 }
 
 func TestALeaderThatStuttersOrCannotReadGivesWay(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		begin func(*host) func()
@@ -97,6 +99,7 @@ func TestALeaderWithASlowDiskStaysWhileAFollowerIsDown(t *testing.T) {
 }
 
 func TestIfAllDisksStutterTheLeaderStaysAndSaysSo(t *testing.T) {
+	long.Test(t)
 	scene(t, three, func(w *world) {
 		defer w.keepWriting()()
 		var cures []func()

@@ -5,10 +5,12 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 func TestDisksOfAllMembersHeal(t *testing.T) {
+	long.Test(t)
 	for seed := range vfs.Seeds(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			cluster := three

@@ -2,7 +2,7 @@
 // with their output, skips with their reason, one line for each package, the slowest packages and
 // tests, and a last line `N passed, N failed, N skipped`.
 //
-// Without -all it runs the store's quick tests, which need only Go. With -all it runs every test,
+// Without -all it runs the quick tests, which need only Go. With -all it runs every test,
 // and packages with concurrency a second time, under the race detector: see plan.go.
 // Without a C compiler, each such package counts as one skip. A test that runs twice
 // counts once. Tests with a build tag, such as "lab", are not built.
@@ -10,7 +10,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -20,6 +19,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -37,7 +37,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	timeout := flags.Duration("timeout", 40*time.Minute, "for all tests of one package")
 	verbose := flags.Bool("v", false, "print the output of passing tests too")
 	match := flags.String("run", "", "only tests that match, as in go test -run")
-	all := flags.Bool("all", false, "also sweeps, the suites in tests/, the tests that need more than Go, and the race detector")
+	all := flags.Bool("all", false, "also the long tests, the suites in tests/, and the race detector")
+	part := flags.String("part", "", "only one of these shares of the tests: "+strings.Join(parts, ", "))
+	artifacts := flags.String("artifacts", "", "the folder in which the suites keep the logs of failed clusters")
 	strict := flags.Bool("strict", false, "fail a test that is skipped for lack of a tool")
 	if err := flags.Parse(args); err != nil {
 		return 2
@@ -48,26 +50,18 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		compilePrograms(ctx)
 	}
 	packages, err := list(ctx, patterns)
-	helpers, errOfHelpers := list(ctx, []string{testHelpers})
-	if err := errors.Join(err, errOfHelpers); err != nil {
+	if err != nil {
 		fmt.Fprintln(stderr, "runtests:", err)
 		return 2
 	}
-	packages = slices.DeleteFunc(packages, goPackage.untested)
+	packages = slices.DeleteFunc(packages, func(p goPackage) bool { return p.untested() || *part != "" && partOf(p) != *part })
 	noRace := missingForRace(ctx)
-	plan := newPlan(packages, findSkipping(slices.Concat(packages, helpers)), func(p goPackage) bool { return noRace == "" && needsRace(p) })
+	plan := newPlan(packages, func(p goPackage) bool { return noRace == "" && needsRace(p) }, *match)
 
-	r := runner{report: newReport(stdout, *verbose), stderr: stderr, timeout: *timeout}
+	r := runner{report: newReport(stdout, *verbose), stderr: stderr, timeout: *timeout, artifacts: *artifacts}
 	r.report.strict = *strict
+	r.goTest(ctx, crowded, plan.quick) // right after `make test`, go test has these results in its cache
 	if !*all {
-		if flags.NArg() > 0 { // a package that is named runs, even if it is only a supporting one
-			plan.quick.packages = slices.Concat(plan.racing.packages, plan.unraced)
-		}
-		if *match != "" {
-			plan.quick.flags = append(plan.quick.flags, "-run", *match)
-		}
-		r.runQuick(ctx, plan)
-		fmt.Fprintln(stdout, "\n`make test-all` adds the other packages, sweeps, the race detector, and tests that need more than Go.")
 		return r.report.finish()
 	}
 	for _, p := range packages {
@@ -75,48 +69,43 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 			r.report.count(p.ImportPath, "race detector", outcome{"skip", noRace})
 		}
 	}
-	if *match != "" {
-		plan = plan.matching(*match)
-	}
-	r.runQuick(ctx, plan) // right after `make test`, go test has these results in its cache
-	r.runOthers(ctx, plan)
+	r.runOthers(ctx, plan, batchOf(r.report.with("long")))
 	return r.report.finish()
 }
 
-// testHelpers are the packages through which tests of other packages can skip.
-const testHelpers = "github.com/ballastdb/ballast/internal/testing/..."
-
 // runner runs go test, and passes its output to the report.
 type runner struct {
-	report  *report
-	stderr  io.Writer
-	timeout time.Duration
+	report    *report
+	stderr    io.Writer
+	timeout   time.Duration
+	artifacts string
 }
 
 // crowded runs more packages at a time than there are processors, because many wait for timers.
 var crowded = []string{"-p", strconv.Itoa(runtime.NumCPU() + 2)}
 
-func (r runner) runQuick(ctx context.Context, p plan) { r.goTest(ctx, crowded, p.quick) }
-
-// runOthers runs the suites, then all other tests, and last the suite that needs the whole machine.
-func (r runner) runOthers(ctx context.Context, p plan) {
+// runOthers runs the suites, then the race detector and the long tests that the quick run has left
+// out, and last the suite that needs the whole machine.
+func (r runner) runOthers(ctx context.Context, p plan, leftOut batch) {
 	ofSuites := []string{"-parallel", clusters}
 	if dir := scratch(); dir != "" {
 		defer os.RemoveAll(dir)
 		ofSuites = append(ofSuites, "-exec", fmt.Sprintf("env TMPDIR=%[1]s GOTMPDIR=%[1]s", dir))
 	}
-	together, alone := p.suites.apart(wholeMachine)
+	if r.artifacts != "" {
+		ofSuites = append(ofSuites, "-artifacts", "-outputdir", r.artifacts)
+	}
 	// The suites leave the processors idle at times, and the compiler uses that time. No test runs
 	// at the low priority: if the members of a cluster do not run for seconds, they elect new
 	// leaders, which is not what the test is about.
 	var both sync.WaitGroup
-	both.Go(func() { r.goTest(ctx, ofSuites, together) })
+	both.Go(func() { r.goTest(ctx, ofSuites, p.suites) })
 	both.Go(func() { compileIdly(ctx, p.racing) })
 	both.Wait()
 	both.Go(func() { r.goTest(ctx, nil, p.racing) })
-	both.Go(func() { r.goTest(ctx, nil, p.rest) })
+	both.Go(func() { r.goTest(ctx, nil, leftOut) })
 	both.Wait()
-	r.goTest(ctx, ofSuites, alone)
+	r.goTest(ctx, ofSuites, p.alone)
 }
 
 // compilePrograms fills Go's build cache before any test builds a program. Otherwise that test and
@@ -131,7 +120,7 @@ func compileIdly(ctx context.Context, b batch) {
 	if len(b.packages) == 0 {
 		return
 	}
-	args := slices.Concat([]string{"-n", "10", "go", "test", "-vet=off", "-exec", "true"}, b.flags, b.importPaths())
+	args := slices.Concat([]string{"-n", "10", "go", "test", "-vet=off", "-exec", "true"}, b.flags, b.packages)
 	_ = interruptible(ctx, "nice", args...).Run()
 }
 
@@ -151,10 +140,10 @@ func (r runner) goTest(ctx context.Context, flags []string, b batch) {
 		return
 	}
 	// make lint vets.
-	args := slices.Concat([]string{"test", "-json", "-vet=off", "-timeout", r.timeout.String()}, flags, b.flags, b.importPaths())
+	args := slices.Concat([]string{"test", "-json", "-vet=off", "-timeout", r.timeout.String()}, flags, b.flags, b.packages)
 	command := interruptible(ctx, "go", args...)
 	// Property tests try the same cases in every run, unless the caller's environment has a seed.
-	command.Env = append([]string{"RAPID_SEED=1"}, os.Environ()...)
+	command.Env = slices.Concat([]string{"RAPID_SEED=1"}, os.Environ(), b.env)
 	command.Stderr = r.stderr
 	out, err := command.StdoutPipe()
 	if err == nil {

@@ -24,22 +24,6 @@ type goPackage struct {
 	GoFiles      []string
 	TestGoFiles  []string
 	XTestGoFiles []string
-
-	// source and tests are the files that parse. go test reports the others.
-	source, tests []*ast.File
-}
-
-func (p *goPackage) parse() {
-	read := func(names []string) (files []*ast.File) {
-		for _, name := range names {
-			if file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution); err == nil {
-				files = append(files, file)
-			}
-		}
-		return files
-	}
-	p.source = read(p.GoFiles)
-	p.tests = read(slices.Concat(p.TestGoFiles, p.XTestGoFiles))
 }
 
 func (p goPackage) untested() bool { return len(p.TestGoFiles)+len(p.XTestGoFiles) == 0 }
@@ -64,7 +48,6 @@ func list(ctx context.Context, patterns []string) ([]goPackage, error) {
 		} else if err != nil {
 			return nil, fmt.Errorf("go list: %w", err)
 		}
-		p.parse()
 		packages = append(packages, p)
 	}
 }
@@ -72,7 +55,10 @@ func list(ctx context.Context, patterns []string) ([]goPackage, error) {
 // concurrent reports whether the package or its tests start goroutines, or use what only concurrent
 // code needs.
 func concurrent(p goPackage) bool {
-	return slices.ContainsFunc(slices.Concat(p.source, p.tests), fileConcurrent)
+	return slices.ContainsFunc(slices.Concat(p.GoFiles, p.TestGoFiles, p.XTestGoFiles), func(name string) bool {
+		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
+		return err == nil && fileConcurrent(file) // go test reports a file that does not parse
+	})
 }
 
 func fileConcurrent(file *ast.File) bool {
@@ -90,18 +76,6 @@ func fileConcurrent(file *ast.File) bool {
 		return !found
 	})
 	return found
-}
-
-// testNames returns the names of a package's tests and fuzzers.
-func testNames(p goPackage) (names []string) {
-	for _, file := range p.tests {
-		for _, d := range file.Decls {
-			if f, ok := d.(*ast.FuncDecl); ok && (strings.HasPrefix(f.Name.Name, "Test") || strings.HasPrefix(f.Name.Name, "Fuzz")) {
-				names = append(names, f.Name.Name)
-			}
-		}
-	}
-	return names
 }
 
 // missingForRace returns what the race detector lacks on this machine; empty if nothing.

@@ -1,159 +1,116 @@
 package main
 
 import (
+	"maps"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
+const module = "github.com/ballastdb/ballast/"
+
+// racedAlways are the packages in which most goroutines meet. The race detector compiles everything
+// again, so only the slow tier runs it on the other packages.
+var racedAlways = []string{
+	"client", "doors/redis", "fsm", "server/commit", "server/leader", "server/logstore", "server/node", "transport", "workers",
+}
+
+// wholeMachine is the suite that keeps every processor busy, and would starve other clusters.
+const wholeMachine = module + "tests/years"
+
+// parts are the shares of all tests that separate machines can run side by side.
+var parts = []string{"packages", "e2e", "sdk", "others"}
+
+// partOf returns the part that has a package. The two longest suites are parts of their own.
+func partOf(p goPackage) string {
+	switch name := path.Base(p.ImportPath); {
+	case !isSuite(p):
+		return "packages"
+	case slices.Contains(parts, name):
+		return name
+	}
+	return "others"
+}
+
 // batch is one run of go test.
 type batch struct {
-	flags    []string
-	packages []goPackage
+	flags, env []string
+	packages   []string
 }
 
-func (b batch) importPaths() (paths []string) {
-	for _, p := range b.packages {
-		paths = append(paths, p.ImportPath)
-	}
-	return paths
-}
-
-// apart divides a batch into the packages that do not match the pattern, and those that do.
-func (b batch) apart(pattern *regexp.Regexp) (others, matching batch) {
-	others.flags, matching.flags = b.flags, b.flags
-	for _, p := range b.packages {
-		if pattern.MatchString(p.ImportPath) {
-			matching.packages = append(matching.packages, p)
-		} else {
-			others.packages = append(others.packages, p)
-		}
-	}
-	return others, matching
-}
-
-// wholeMachine matches the suite that keeps every processor busy, and would starve other clusters.
-var wholeMachine = regexp.MustCompile(`/tests/years$`)
-
-// plan divides the tests among the runs of go test. Every test is in at least one.
+// plan divides the packages among the runs of go test. Each test decides by itself in which of its
+// package's runs it takes part: see the packages long and slow.
 type plan struct {
-	// quick needs only Go. It is all of `make test`.
+	// quick has all packages but the suites. It is all of `make test`.
 	quick batch
-	// suites are the folders in tests/, which mostly wait for other processes.
-	suites batch
 	// racing are packages with concurrency, under the race detector.
 	racing batch
-	// rest is what quick leaves out and racing does not have.
-	rest batch
-	// unraced are the packages that are neither in suites nor in racing.
-	unraced []goPackage
+	// suites are the folders in tests/, which mostly wait for other processes.
+	suites batch
+	// alone is the suite that needs the whole machine.
+	alone batch
 }
 
-// sweeps matches the names of tests that try many cases in one goroutine, such as faults at each
-// call, operations compared with a model, or every bit flipped, and those that measure sizes with
-// much data. They take too long for `make test`.
-var sweeps = regexp.MustCompile("Faults$|AgainstModel$|InBulk$|^TestCrash|SeesEvery")
-
-// neverRaced matches the tests in which the race detector finds nothing, and which it makes ten
-// times slower.
-var neverRaced = regexp.MustCompile(sweeps.String() + "|^TestStories$")
-
-// supporting matches the packages that work beside a cluster, or build, test or demonstrate the
-// product. Compiling their tests costs more than running them, so `make test` has only those that
-// run whole clusters.
-var (
-	supporting    = regexp.MustCompile(`/(admin|archive|migrate|workers|tools|examples|tests|internal/(testing|lint))(/|$)`)
-	wholeClusters = regexp.MustCompile(`/(admin/devcluster|examples/demo|tests/sim)$`)
-)
-
-// peripheral matches small packages at the edge of the store. Each links gRPC or a whole member for
-// its tests, which takes seconds, so `make test` leaves them out too.
-var peripheral = regexp.MustCompile(`/(cmd/ballast/internal|client/ballasttest|doors/(callers|console/login)|` +
-	`server/(metrics|offline|outcome|status)|snapshots/backup|views)(/|$)`)
-
-// inQuick reports whether `make test` has tests of a package.
-func inQuick(p goPackage) bool {
-	return wholeClusters.MatchString(p.ImportPath) || !supporting.MatchString(p.ImportPath) && !peripheral.MatchString(p.ImportPath)
-}
-
-// racedAlways matches the packages in which most goroutines meet. The race detector compiles
-// everything again, so only the slow tier runs it on the other packages.
-var racedAlways = regexp.MustCompile(`/(client|fsm|transport|server/(commit|leader|logstore|node)|doors/redis|workers)$`)
-
-// newPlan divides the tests of the packages. raced says which of them the race detector runs.
-func newPlan(packages []goPackage, s skipping, raced func(goPackage) bool) plan {
-	var p plan
-	var others []goPackage
-	for _, pkg := range packages {
-		if isSuite(pkg) {
-			p.suites.packages = append(p.suites.packages, pkg)
-		} else {
-			others = append(others, pkg)
-		}
+// newPlan divides the packages. raced says which of them the race detector runs. If match is not
+// empty, only the tests that match it run.
+func newPlan(packages []goPackage, raced func(goPackage) bool, match string) plan {
+	var run []string
+	if match != "" {
+		run = []string{"-run", match}
 	}
-	// The pattern applies to all packages, so it also leaves out other tests of the same name.
-	leftOut := s.tests(others)
-	var rest []string
-	for _, pkg := range others {
-		isQuick := inQuick(pkg)
-		if isQuick {
-			p.quick.packages = append(p.quick.packages, pkg)
-		}
-		isRaced := raced(pkg)
-		if isRaced {
-			p.racing.packages = append(p.racing.packages, pkg)
-		} else {
-			p.unraced = append(p.unraced, pkg)
-		}
-		missing := slices.DeleteFunc(testNames(pkg), func(name string) bool {
-			if slices.Contains(lengthy, name) {
-				return false
-			}
-			return isQuick && !slices.Contains(leftOut, name) && !sweeps.MatchString(name) || isRaced && !neverRaced.MatchString(name)
-		})
-		if len(missing) > 0 {
-			p.rest.packages = append(p.rest.packages, pkg)
-			rest = append(rest, missing...)
-		}
-	}
-	p.quick.flags = []string{"-skip", anyOf(slices.Concat(leftOut, lengthy)) + "|" + sweeps.String()}
-	notRaced := neverRaced.String()
-	if !slow.Enabled() {
-		notRaced += "|" + anyOf(lengthy)
-	}
-	// With -short, property tests try fewer cases. quick or rest tries all.
-	p.racing.flags = []string{"-race", "-pgo=off", "-short", "-skip", notRaced}
-	p.rest.flags = []string{"-run", anyOf(rest)}
 	// The cache of go test sees only the files of a test's own module, so a suite's result would
 	// outlive changes to the programs and the manual. Any count turns the cache off.
+	ofSuites := run
 	if !strings.Contains(os.Getenv("GOFLAGS"), "-count=") {
-		p.suites.flags = []string{"-count=1"}
+		ofSuites = slices.Concat(run, []string{"-count=1"})
+	}
+	p := plan{
+		quick: batch{flags: run, env: []string{long.QuickVariable + "=1"}},
+		// With -short, property tests try fewer cases.
+		racing: batch{flags: slices.Concat(run, []string{"-race", "-pgo=off", "-short"})},
+		suites: batch{flags: ofSuites},
+		alone:  batch{flags: ofSuites},
+	}
+	for _, pkg := range packages {
+		switch {
+		case pkg.ImportPath == wholeMachine:
+			p.alone.packages = append(p.alone.packages, pkg.ImportPath)
+		case isSuite(pkg):
+			p.suites.packages = append(p.suites.packages, pkg.ImportPath)
+		default:
+			p.quick.packages = append(p.quick.packages, pkg.ImportPath)
+		}
+		if raced(pkg) {
+			p.racing.packages = append(p.racing.packages, pkg.ImportPath)
+		}
 	}
 	return p
 }
 
-// matching returns a plan that runs each test that matches the pattern once.
-func (p plan) matching(pattern string) plan {
-	run := []string{"-run", pattern}
-	return plan{
-		suites: batch{slices.Concat(p.suites.flags, run), p.suites.packages},
-		racing: batch{[]string{"-race", "-pgo=off", "-run", pattern}, p.racing.packages},
-		rest:   batch{run, p.unraced},
+// batchOf returns a run of these tests. It also runs their namesakes in the same packages.
+func batchOf(tests []testID) batch {
+	names, packages := map[string]bool{}, map[string]bool{}
+	for _, id := range tests {
+		name, _, _ := strings.Cut(id.test, "/")
+		names[name], packages[id.pkg] = true, true
 	}
+	pattern := "^(" + strings.Join(slices.Sorted(maps.Keys(names)), "|") + ")$"
+	return batch{flags: []string{"-run", pattern}, packages: slices.Sorted(maps.Keys(packages))}
 }
 
 // isSuite reports whether a package is a folder in tests/. The packages below those are libraries
 // with quick tests of their own. The simulator is no suite, because it waits for nothing.
 func isSuite(p goPackage) bool {
-	return path.Base(path.Dir(p.ImportPath)) == "tests" && path.Base(p.ImportPath) != "sim"
+	return path.Dir(p.ImportPath) == module+"tests" && path.Base(p.ImportPath) != "sim"
 }
 
 // needsRace reports whether the race detector runs a package. Below tests/, the concurrency is in
 // other processes, which are built without it.
 func needsRace(p goPackage) bool {
-	return !strings.Contains(p.ImportPath, "/tests/") && concurrent(p) && (slow.Enabled() || racedAlways.MatchString(p.ImportPath))
+	folder := strings.TrimPrefix(p.ImportPath, module)
+	return slices.Contains(racedAlways, folder) || slow.Enabled() && !strings.HasPrefix(folder, "tests/") && concurrent(p)
 }

@@ -7,9 +7,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // event is one line of `go test -json`.
@@ -43,12 +46,17 @@ type report struct {
 // testID names a test. Without a test, it stands for the package as a whole.
 type testID struct{ pkg, test string }
 
-// outcome is pass, skip or fail, or slow for a test that is left to the slow tier. A skip has a
+// outcome is pass, skip or fail, or long or slow for a test that is left to that tier. A skip has a
 // reason.
 type outcome struct{ action, reason string }
 
 // severity orders the actions from the best to the worst.
-var severity = map[string]int{"slow": 1, "pass": 2, "skip": 3, "fail": 4}
+var severity = map[string]int{"long": 1, "slow": 2, "pass": 3, "skip": 4, "fail": 5}
+
+// excused matches the reasons for a skip that no installation removes: the test runs only on
+// request, the machine does not allow it, or it needs data that is not in the repository.
+var excused = regexp.MustCompile(`add -\w|make console-pictures|kernel|(needs|only|not) root|mount|control groups|cannot limit memory|` +
+	`file system|no disk behind it|BALLAST_BANK_DATA|BALLAST_TEST_REDIS`)
 
 type packageRun struct {
 	tests  map[string]*testRun
@@ -184,6 +192,8 @@ func (r *report) closePackage(e event, p *packageRun) {
 			fmt.Fprintf(r.out, "\n--- FAIL: %s (%s)\n%s", name, e.Package, indent(t.output.String()))
 		case t.action == "fail" && t.output.Len() > 0:
 			fmt.Fprintf(r.out, "\n--- FAIL: %s (%s, its subtests failed)\n%s", name, e.Package, indent(t.output.String()))
+		case t.action == "skip" && strings.Contains(t.output.String(), long.Reason):
+			r.count(e.Package, name, outcome{action: "long"})
 		case t.action == "skip" && strings.Contains(t.output.String(), "BALLAST_SLOW"):
 			r.count(e.Package, name, outcome{action: "slow"})
 		case t.action == "skip":
@@ -192,6 +202,8 @@ func (r *report) closePackage(e event, p *packageRun) {
 		case t.action == "pass" && !t.parent:
 			passes++
 			r.count(e.Package, name, outcome{action: "pass"})
+		case t.action == "pass" && r.outcomes[testID{e.Package, name}].action == "long":
+			delete(r.outcomes, testID{e.Package, name}) // it counts as its subtests
 		}
 		if r.verbose && t.action != "fail" {
 			fmt.Fprint(r.out, t.output.String())
@@ -269,6 +281,9 @@ func (r *report) finish() int {
 	}
 	for _, id := range skips {
 		fmt.Fprintf(r.out, "  %s %s: %s\n", id.pkg, id.test, r.outcomes[id].reason)
+	}
+	if left := len(r.with("long")); left > 0 {
+		fmt.Fprintf(r.out, "\nTests left to `make test-all`, which also runs the suites and the race detector: %d\n", left)
 	}
 	if left := len(r.with("slow")); left > 0 {
 		fmt.Fprintf(r.out, "\nTests left to `make test-slow`: %d\n", left)

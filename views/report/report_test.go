@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -44,6 +45,7 @@ for sheet in openpyxl.load_workbook(io.BytesIO(sys.stdin.buffer.read())):
 // openpyxl shares no code with our writer. It marks texts with s, numbers with n and formulas with
 // f.
 func TestAnotherProgramReadsTheWorkbook(t *testing.T) {
+	long.Test(t)
 	interpreters := []string{"python3", "/usr/bin/python3"} // only the system's has the system's packages
 	found := slices.IndexFunc(interpreters, func(name string) bool {
 		return exec.CommandContext(t.Context(), name, "-c", "import openpyxl").Run() == nil

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/pgtest"
 )
 
@@ -85,6 +86,7 @@ func TestThroughPgBouncer(t *testing.T) {
 // startPgBouncer runs a pooler before a database, and gives its connection string.
 func startPgBouncer(t *testing.T, connect, mode string) string {
 	t.Helper()
+	long.Test(t)
 	program, err := exec.LookPath("pgbouncer")
 	if err != nil {
 		t.Skip("no PgBouncer is installed here (Debian: apt-get install pgbouncer)")

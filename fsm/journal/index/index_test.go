@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/panics"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -233,6 +234,7 @@ func (m *model) checkReference(t tester, reference uint16) {
 
 // TestAgainstModel has all happen to a journal that may, and searches.
 func TestAgainstModel(t *testing.T) {
+	long.Sweep(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{fsys: vfs.NewMem()}
 		m.open(t)

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 const variable = "BALLAST_BANK_DATA"
@@ -14,6 +16,7 @@ const variable = "BALLAST_BANK_DATA"
 // environment names none, and fails it if the files are not there.
 func Dir(t testing.TB) string {
 	t.Helper()
+	long.Test(t)
 	dir := os.Getenv(variable)
 	if dir == "" {
 		t.Skipf("set %s to the directory with the bank's transactions: see docs/internals/testing.md", variable)

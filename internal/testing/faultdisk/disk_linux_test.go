@@ -10,12 +10,14 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // TestRealFilesUnderFaults: the calls of a library that knows nothing of it fail, and are lost with
 // the power, as the disk in memory has it.
 func TestRealFilesUnderFaults(t *testing.T) {
+	long.Sweep(t)
 	Run(t, func(d *Disk) {
 		mem := vfs.NewMem()
 		var fault atomic.Int64

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // child is set in the environment of a process whose calls are intercepted.
@@ -19,6 +21,7 @@ const impossible = "the file calls cannot be taken over: "
 // does not allow it, the test is skipped with a message.
 func Run(t *testing.T, do func(*Disk)) {
 	t.Helper()
+	long.Test(t)
 	if os.Getenv(child) == "" {
 		names := strings.Split(t.Name(), "/")
 		for i, name := range names {

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // ownNetwork tells a test that it runs in a network of its own.
@@ -51,6 +53,7 @@ func EnterWithResolver(t *testing.T, resolvConf string) bool {
 // enter is Enter with more namespaces.
 func enter(t *testing.T, unshare uintptr) bool {
 	t.Helper()
+	long.Test(t)
 	if os.Getenv(ownNetwork) != "" {
 		if err := raiseLoopback(); err != nil {
 			t.Fatal(err)

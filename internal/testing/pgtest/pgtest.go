@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/testing/long"
 )
 
 // patience limits every wait. On a busy machine, a server may take long to start.
@@ -44,6 +45,7 @@ func Start(t *testing.T) *Server {
 // newServer returns a server that has no data yet.
 func newServer(t *testing.T) *Server {
 	t.Helper()
+	long.Test(t)
 	bin, err := programs()
 	if err != nil {
 		t.Skip(err)
@@ -131,6 +133,7 @@ func prepare(t *testing.T) (*Server, error) {
 // means the user of this process.
 func Credential(t *testing.T) (credential *syscall.Credential, dir string) {
 	t.Helper()
+	long.Test(t)
 	s, err := prepare(t)
 	if err != nil {
 		t.Skip(err)

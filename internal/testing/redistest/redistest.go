@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
 )
 
@@ -32,6 +33,7 @@ type Server struct {
 // BALLAST_TEST_REDIS names another program than redis-server.
 func Start(t *testing.T, settings ...string) *Server {
 	t.Helper()
+	long.Test(t)
 	program, err := exec.LookPath(cmp.Or(os.Getenv("BALLAST_TEST_REDIS"), "redis-server"))
 	if err != nil {
 		t.Skip("no Redis server is installed here (Debian: apt-get install redis-server)")

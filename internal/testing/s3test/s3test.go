@@ -16,6 +16,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
@@ -48,6 +49,7 @@ func (s *Server) LookupEnv(name string) (string, bool) {
 // Start starts a store that ends with the test. It skips the test if weed is not on PATH.
 func Start(t *testing.T) *Server {
 	t.Helper()
+	long.Test(t)
 	weed, err := exec.LookPath("weed")
 	if err != nil {
 		t.Skip("weed is not on PATH: install SeaweedFS (micromamba create -p DIR -c conda-forge seaweedfs)")

@@ -19,6 +19,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/internal/testing/long"
 	"github.com/ballastdb/ballast/internal/testing/testcheck"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/snapshots"
@@ -234,6 +235,7 @@ func requireRestored(t *testing.T, fsys vfs.FS, want string) {
 // after}: the restore says that it failed, and after the directories were emptied another one
 // succeeds.
 func TestRestoreFaults(t *testing.T) {
+	long.Sweep(t)
 	from := sample(t)
 	want, b := portrait(t, from), take(t, from)
 	for _, fault := range []vfs.Fault{vfs.Fail, vfs.FailPersisted, vfs.PowerCut} {
