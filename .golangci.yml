@@ -18,6 +18,7 @@ linters:
     - unconvert    # conversions that do nothing hide those that do
     - lll          # a line that passes column 140 is not read to its end
     - usetesting   # tests leave nothing behind: t.TempDir, t.Context
+    - modernize    # the analyzers of go fix, so that the code keeps up with Go
   settings:
     errcheck:
       exclude-functions:
