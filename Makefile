@@ -114,7 +114,7 @@ test-slow: ## All that test-all runs, and the tests of the slow tier
 
 .PHONY: test-portable
 test-portable: ## Test storage and real clusters with the fallbacks that macOS uses
-	$(GO) test -vet=off -short -skip 'AgainstModel$$|InBulk$$' -tags portable ./admin/devcluster ./fsm/journal ./internal/childproc \
+	$(GO) test -vet=off -skip 'AgainstModel$$|InBulk$$' -tags portable ./admin/devcluster ./fsm/journal ./internal/childproc \
 		./internal/resources ./internal/vfs ./server/logstore ./snapshots $(ARGS)
 	BALLAST_SLOW=1 $(GO) test -count=1 -vet=off -tags portable -run '^TestRealTransactionsWithTheLeaderKilledTwice$$' ./tests/import $(ARGS)
 
@@ -197,9 +197,12 @@ rehearse: ## Run GitHub's jobs for a tag in fresh Debian roots, and upload nothi
 lint fmt: export GOLANGCI_LINT_CACHE := $(CURDIR)/.cache/golangci-lint
 
 .PHONY: lint
-lint: $(TOOLBIN)/golangci-lint deadcode ## Linters (.golangci.yml says why each), and the check for dead code
+lint: lint-tools deadcode ## Linters (.golangci.yml says why each), and the check for dead code
 	GOFLAGS="$(SHARED_GOFLAGS)" $(TOOLBIN)/golangci-lint run ./... ./tests/... ./examples/redis/...
 	cd tools/bench && GOFLAGS="$(SHARED_GOFLAGS)" ../../$(TOOLBIN)/golangci-lint run ./...
+
+.PHONY: lint-tools
+lint-tools: $(TOOLBIN)/golangci-lint $(TOOLBIN)/deadcode
 
 # Nothing of cross-check is run, so the compiler need not optimise it.
 UNOPTIMISED := '-gcflags=all=-N -l -dwarf=false' $(RARE_GC)

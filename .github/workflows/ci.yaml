@@ -19,7 +19,25 @@ jobs:
     if: ${{ !inputs.slow }}
     uses: ./.github/workflows/steps.yaml
     with:
-      steps: test test-all
+      steps: test tests-packages
+
+  e2e:
+    if: ${{ !inputs.slow }}
+    uses: ./.github/workflows/steps.yaml
+    with:
+      steps: tests-e2e
+
+  sdk:
+    if: ${{ !inputs.slow }}
+    uses: ./.github/workflows/steps.yaml
+    with:
+      steps: tests-sdk
+
+  other-suites:
+    if: ${{ !inputs.slow }}
+    uses: ./.github/workflows/steps.yaml
+    with:
+      steps: tests-others
 
   simulate:
     uses: ./.github/workflows/steps.yaml

@@ -49,3 +49,13 @@ jobs:
         run: |
           mount -o remount,exec,size=8g /dev/shm # for the tests' files and programs; Docker gives it 64 MiB and noexec
           .ci/run ${{ inputs.steps }}
+      - name: Keep the logs of failed clusters
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs of ${{ inputs.steps }}
+          include-hidden-files: true
+          if-no-files-found: ignore
+          path: |
+            .cache/artifacts
+            .cache/*.out

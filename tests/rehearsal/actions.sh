@@ -16,6 +16,7 @@ actions/checkout)
 actions/cache) # Go's caches of the machine that rehearses
 	printf 'GOMODCACHE=/var/cache/go/modules\nGOCACHE=/var/cache/go/build\n' >>"$GITHUB_ENV"
 	;;
+actions/upload-artifact) ;; # the rehearsal keeps each job's files anyway
 actions/setup-go) # as in a first run, its cache is empty
 	echo /usr/local/go/bin >>"$GITHUB_PATH"
 	echo GOTOOLCHAIN=local >>"$GITHUB_ENV"

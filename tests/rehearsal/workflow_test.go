@@ -38,13 +38,13 @@ func TestGitHubRunsEachStepOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lists := regexp.MustCompile(`\nsteps=\((.*)\)\nslow_steps=\((.*)\)`).FindStringSubmatch(string(script))
+	lists := regexp.MustCompile(`\nsteps=\((.*)\)\nslow_steps=\((.*)\)\nparts=\((.*?)\)`).FindStringSubmatch(string(script))
 	if lists == nil {
 		t.Fatal(".ci/run has no lists of steps")
 	}
 	includedInSlow := func(name string) bool { return slices.Contains([]string{"test", "test-all", "compat"}, name) }
 	for file, want := range map[string][]string{
-		"ci.yaml":      strings.Fields(lists[1]),
+		"ci.yaml":      strings.Fields(strings.Replace(lists[1], "test-all", lists[3], 1)),
 		"release.yaml": slices.DeleteFunc(strings.Fields(lists[1]+" "+lists[2]), includedInSlow),
 	} {
 		jobs, err := readJobs("../..", ".github/workflows/"+file, nil)
