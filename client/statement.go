@@ -74,7 +74,6 @@ func (c *Client) StatementPage(
 	request := &ballastv1.GetStatementRequest{
 		Account: account, AfterSequence: of.After, BeforeSequence: of.Before, FromTime: nanoseconds(of.From), UntilTime: nanoseconds(of.Until),
 		Forward: of.Forward, PageSize: r.pageSize, Consistency: r.consistency,
-		NameRoot: true, // members of the previous release name the root only then
 	}
 	page := &ballastv1.GetStatementResponse{}
 	var err error

@@ -7,15 +7,12 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"os"
 	"time"
 
 	"google.golang.org/grpc/credentials"
 
-	"github.com/ballastdb/ballast/internal/feature"
-	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/tokensecret"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -62,7 +59,7 @@ type TokenTerms struct {
 	// Ledgers restrict the token, at most 8. If there are none, it is valid for all ledgers.
 	Ledgers []string
 	// Prefix, such as "acme/", is what every id and account of the token must begin with. UUIDs,
-	// and ids that Ballast derives, are exempt. It needs Ledgers, and cluster version 13.
+	// and ids that Ballast derives, are exempt. It needs Ledgers.
 	Prefix string
 	// Expires is when the token expires.
 	Expires time.Time
@@ -77,11 +74,6 @@ func (o *Operator) CreateToken(ctx context.Context, terms TokenTerms) (Token, *b
 	if err := checkTokenName(terms.Name); err != nil {
 		return "", nil, err
 	}
-	if terms.Prefix != "" { // an older leader would ignore it
-		if err := o.c.requireVersion(ctx, opinfo.Need{Version: feature.TokenPrefixes, Field: "prefix"}); err != nil {
-			return "", nil, err
-		}
-	}
 	secret, hash := newSecret()
 	var answer *ballastv1.CreateTokenResponse
 	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
@@ -93,10 +85,6 @@ func (o *Operator) CreateToken(ctx context.Context, terms TokenTerms) (Token, *b
 	})
 	if err != nil {
 		return "", nil, err
-	}
-	if answer.GetToken().GetPrefix() != terms.Prefix { // a restore has lowered the version
-		return "", nil, fmt.Errorf("%w: the leader is older than 0.14.0, and has made the token %s without its prefix. "+
-			"Its secret was discarded: revoke the token, and upgrade all members", errors.ErrUnsupported, terms.Name)
 	}
 	return secret, answer.GetToken(), nil
 }

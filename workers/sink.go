@@ -136,7 +136,7 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 		if holder == "" || holder == s.holder || time.Since(since) >= time.Duration(record.GetLease()) {
 			record.Holder, record.Lease = s.holder, int64(s.Lease)
 			asked := time.Now()
-			saved, err := s.Cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: record, HolderReports: true})
+			saved, err := s.Cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: record})
 			if err != nil {
 				return nil, err
 			}

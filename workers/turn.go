@@ -165,9 +165,7 @@ func (t *Turn) save(ctx context.Context, d Delivery, holder string) error {
 		wanted.Holder = holder
 		d.Fill(wanted, t.read.Sequence)
 		asked := time.Now()
-		answer, err := t.Cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{
-			Sink: wanted, ReadSequence: t.read.Sequence, ReadLink: t.read.Link, HolderReports: true,
-		})
+		answer, err := t.Cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: wanted, ReadSequence: t.read.Sequence, ReadLink: t.read.Link})
 		stored := answer.GetSink()
 		switch {
 		case err != nil:

@@ -174,7 +174,6 @@ func (w *rollout) raise(ctx context.Context) (Result, error) {
 	if w.KeepClusterVersion || w.goesBack {
 		return Result{v.clusterVersion, v.clusterVersion}, nil
 	}
-	w.warnOfOldSinks(ctx, v)
 	for {
 		once, cancel := context.WithTimeout(ctx, 2*askTimeout)
 		before, after, err := w.cluster.RaiseClusterVersion(once, 0)

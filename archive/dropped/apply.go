@@ -58,9 +58,6 @@ func (l *Loss) Apply(ctx context.Context, processor topup.Processor) error {
 		return err
 	}
 	a.ahead = time.Until(now)
-	if err := l.checkDebtLimits(ctx); err != nil {
-		return err
-	}
 	if err := l.guardNumbers(ctx); err != nil {
 		return err
 	}

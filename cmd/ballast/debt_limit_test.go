@@ -7,7 +7,7 @@ import (
 )
 
 func TestACostIsBookedWhileAnotherJobHoldsTheMoney(t *testing.T) {
-	s := startAtVersion(t, feature.FullCharges)
+	s := startAtVersion(t, feature.OldestServed)
 	s.do("credit ann 10.00", "hold create ann 1.00 --id small", "hold create ann 9.00 --id large")
 	s.says("charge ann 3.00 --hold small -o json", `"amount": "3.00"`, `"uncharged": "0.00"`, `"available": "-2.00"`)
 	s.do("hold void large")
@@ -15,7 +15,7 @@ func TestACostIsBookedWhileAnotherJobHoldsTheMoney(t *testing.T) {
 }
 
 func TestWorkThatWasHeldBeforeAFreezeIsPaid(t *testing.T) {
-	s := startAtVersion(t, feature.FullCharges)
+	s := startAtVersion(t, feature.OldestServed)
 	s.do("credit ann 10.00", "hold create ann 5.00 --id job")
 	s.says("account freeze ann", "not will be refused")
 	s.says("hold capture job", "is frozen")
@@ -24,7 +24,7 @@ func TestWorkThatWasHeldBeforeAFreezeIsPaid(t *testing.T) {
 }
 
 func TestOneCommandLiftsTheLimitOfAnOlderLedger(t *testing.T) {
-	s := startAtVersion(t, feature.FullCharges-1)
+	s := startAtVersion(t, feature.OldestServed-1)
 	const signUp = "account create cy --ledger usd --debt-limit 0 --id sign-up"
 	s.do(signUp, "credit bob 1.00", "hold create bob 1.00")
 	s.says("account freeze bob", "will be refused")
@@ -39,7 +39,7 @@ func TestOneCommandLiftsTheLimitOfAnOlderLedger(t *testing.T) {
 }
 
 func TestDebtLimitsAreStatedAndRemoved(t *testing.T) {
-	s := startAtVersion(t, feature.FullCharges)
+	s := startAtVersion(t, feature.OldestServed)
 	s.says("ledger set usd", "nothing to set")
 	s.says("ledger set usd --debt-limit 1 --no-debt-limit", "cannot be used together")
 	s.says("ledger set usd --debt-limit -1", "0 or above")
@@ -57,7 +57,7 @@ func TestDebtLimitsAreStatedAndRemoved(t *testing.T) {
 }
 
 func TestOneWrongChargeDoesNotEmptyACard(t *testing.T) {
-	s := startAtVersion(t, feature.FullCharges)
+	s := startAtVersion(t, feature.OldestServed)
 	s.do("credit ann 10.00", "topup policy ann --below 5.00 --charge 20.00", "charge ann 5000.00 --id wrong")
 	s.says("topup policy ann", "owes more than three top-ups would pay")
 	s.says("account activity ann", "the debt exceeds three top-ups")

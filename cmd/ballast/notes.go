@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -80,7 +79,6 @@ func (n *notes) tell(ctx context.Context) {
 		}
 		n.tellLeasedTopUp(ctx, subject(op))
 	case op.GetSetFrozen().GetFrozen():
-		n.tellRunningWork(ctx)
 		n.tellLeasedTopUp(ctx, subject(op))
 	case op.GetSetFrozen() != nil:
 		n.tellThaw(ctx)
@@ -101,19 +99,6 @@ func (n *notes) tell(ctx context.Context) {
 		}
 	case op.GetSetTopUpPolicy() != nil:
 		n.tellObstacle(ctx, subject(op))
-	}
-}
-
-// tellRunningWork warns that a freeze before cluster version 13 makes the work of open holds free.
-func (n *notes) tellRunningWork(ctx context.Context) {
-	if known, err := n.c.Operation(ctx, n.op.GetId()); err != nil || known.GetClusterVersion() >= feature.FullCharges {
-		return
-	}
-	for _, err := range n.c.ListHolds(ctx, subject(n.op)) {
-		if err == nil {
-			n.say("The account has open holds, whose charges will be refused. To stop only new work, use account suspend instead of the freeze.")
-		}
-		break // one hold is enough
 	}
 }
 

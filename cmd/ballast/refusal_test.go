@@ -51,7 +51,7 @@ func TestRefusalsNameWhatExists(t *testing.T) {
 }
 
 func TestARefusedOverrunNamesTheCharge(t *testing.T) {
-	s := startAtVersion(t, feature.FinalDeclines)
+	s := startAtVersion(t, feature.OldestServed)
 	s.do("credit ann 1.00")
 	s.says("debit ann 3 --overrun", "would pass is 1.00", "an overrun needs a stated debt limit", "use ballast charge")
 	s.do("hold create ann 1.00 --id job")
@@ -60,7 +60,7 @@ func TestARefusedOverrunNamesTheCharge(t *testing.T) {
 }
 
 func TestAFrozenAccountSaysThatAHoldIsUnknown(t *testing.T) {
-	for _, version := range []uint32{feature.OldestServed, feature.FinalDeclines} {
+	for _, version := range []uint32{feature.OldestServed} {
 		s := startAtVersion(t, version)
 		s.do("credit ann 1.00", "hold create ann 1.00 --id job", "account freeze ann")
 		s.says("charge ann 0.10 --hold nosuch", `no hold "nosuch" is known`, "Check the id of the hold", "with the same --hold",

@@ -13,7 +13,6 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/cmd/internal/durationflag"
-	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
@@ -183,14 +182,7 @@ func newTopUpSettleCommand(a *cli.App) *cobra.Command {
 		if err := flags.apply(c, op); err != nil {
 			return err
 		}
-		if err := submit(ctx, a, c, &flags, op, d); err != nil || !settlement.Final {
-			return err
-		}
-		if known, err := c.Operation(ctx, op.GetId()); err == nil && known.GetClusterVersion() < feature.FinalDeclines {
-			a.Note("The card will be tried again, because --final needs cluster version %d. To stop that, give the policy --off.",
-				feature.FinalDeclines)
-		}
-		return nil
+		return submit(ctx, a, c, &flags, op, d)
 	})
 	cmd.Flags().BoolVar(&settlement.Final, "final", false, "the declined card must not be tried again")
 	cmd.Flags().StringVar(&settlement.Reason, "reason", "", "short `text` that says why the card was declined")

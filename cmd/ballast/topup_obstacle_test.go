@@ -31,7 +31,7 @@ func TestAFullCapOutlastsTheBackOff(t *testing.T) {
 }
 
 func TestTheWaitAfterFiveCardsHasItsCause(t *testing.T) {
-	s := startAtVersion(t, feature.FinalDeclines)
+	s := startAtVersion(t, feature.OldestServed)
 	for i := range 5 {
 		s.do(fmt.Sprint("topup policy ann --below 900.00 --charge 900.00 --payment empty-", i))
 		s.do("topup settle " + openTopUpOf(t, s, "ann") + " declined")
@@ -46,7 +46,7 @@ func TestTheWaitAfterFiveCardsHasItsCause(t *testing.T) {
 }
 
 func TestALargeDebtHasItsRemedies(t *testing.T) {
-	s := startAtVersion(t, feature.FinalDeclines)
+	s := startAtVersion(t, feature.OldestServed)
 	s.do("charge ann 900.00", "topup policy ann --below 10.00 --charge 50.00")
 	s.says("topup policy ann", "refund it", "ballast account set ann --debt-limit AMOUNT")
 	s.do("account set ann --debt-limit 1000.00")

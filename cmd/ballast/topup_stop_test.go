@@ -100,7 +100,7 @@ func TestAPauseBeforeTheFirstPolicyCanBeSeenAndEnded(t *testing.T) {
 }
 
 func TestAFinalDeclineHoldsUntilTheCardChanges(t *testing.T) {
-	s := startAtVersion(t, feature.FinalDeclines)
+	s := startAtVersion(t, feature.OldestServed)
 	s.do("topup policy ann --below 900.00 --charge 900.00 --payment card-1")
 	settle := "topup settle " + openTopUpOf(t, s, "ann")
 	s.says(settle+" succeeded --final", "must be declined")
@@ -115,15 +115,8 @@ func TestAFinalDeclineHoldsUntilTheCardChanges(t *testing.T) {
 	s.says("debit ann 800.00", "a top-up is under way")
 }
 
-func TestVersion12BooksAFinalDeclineAsAnOrdinaryOne(t *testing.T) {
-	s := startAtVersion(t, feature.OldestServed)
-	s.do("topup policy ann --below 900.00 --charge 900.00 --payment card-1")
-	s.says("topup settle "+openTopUpOf(t, s, "ann")+" declined --final --reason stolen_card", "applied", "will be tried again")
-	s.says("topup policy ann -o json", `"declined_in_a_row": 1`, `"held_back": "back_off"`, "not stolen_card")
-}
-
 func TestAStricterLimitChargesNoCard(t *testing.T) {
-	s := startAtVersion(t, feature.FinalDeclines)
+	s := startAtVersion(t, feature.OldestServed)
 	s.do("topup policy ann --below 9000.00 --charge 50.00 --sum 100.00/7d")
 	for range 2 {
 		s.do("topup settle " + openTopUpOf(t, s, "ann") + " succeeded")
@@ -133,7 +126,7 @@ func TestAStricterLimitChargesNoCard(t *testing.T) {
 }
 
 func TestSmallTopUpsNeedALimit(t *testing.T) {
-	s := startAtVersion(t, feature.FinalDeclines)
+	s := startAtVersion(t, feature.OldestServed)
 	s.says("topup policy ann --below 100 --charge 5", "more than three times in a row", "at least 33.34", "--count or --sum")
 	s.do("topup policy ann --below 100 --charge 50")
 	s.says("topup policy ann", "of 10 in 24h")
@@ -143,7 +136,7 @@ func TestSmallTopUpsNeedALimit(t *testing.T) {
 }
 
 func TestEveryReadShowsAPause(t *testing.T) {
-	s := startAtVersion(t, feature.FinalDeclines)
+	s := startAtVersion(t, feature.OldestServed)
 	s.do("credit ann 5.00 --id pack")
 	s.says("chargeback pack", "has no top-up policy", "is paused", "--resume", "not The top-up policy of")
 	s.says("topup policy ann --below 10.00", "a policy needs --below", "not is off")

@@ -16,14 +16,14 @@ var statementFilters = fieldsOf((&ballastv1.FilterStatementRequest{}).ProtoRefle
 // statementRoute returns the route that reads a statement. The wire has one call with filters and
 // one without.
 func statementRoute(path, name, summary string) route {
-	r := read(path, "MoneyService.GetStatement", name, summary).without("name_root")
+	r := read(path, "MoneyService.GetStatement", name, summary)
 	plain := r.input
 	r.input = slices.Concat(plain, statementFilters)
 	return r.servedBy(func(c *call) (any, error) { return c.statement(plain) })
 }
 
 func (c *call) statement(plain []protoreflect.FieldDescriptor) (any, error) {
-	request := &ballastv1.GetStatementRequest{NameRoot: true} // a leader of the previous release names the root only then
+	request := &ballastv1.GetStatementRequest{}
 	filter, r := &ballastv1.FilterStatementRequest{Statement: request}, &reader{}
 	if err := c.readPath(r, request.ProtoReflect()); err != nil {
 		return nil, err

@@ -5,7 +5,7 @@ import "fmt"
 // OldestServed is the oldest cluster version at which members take operations. It is the newest
 // version of the previous release. Below it, members still open, replay and restore their data, and
 // answer reads and operators.
-const OldestServed = 12
+const OldestServed = 13
 
 // RaiseCommand is the command that takes a cluster to OldestServed.
 var RaiseCommand = fmt.Sprint("ballast cluster raise-version ", OldestServed)

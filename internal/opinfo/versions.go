@@ -3,7 +3,6 @@ package opinfo
 import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/ballastdb/ballast/internal/feature"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -11,15 +10,9 @@ import (
 // Operation. An older leader would ignore such a field and report success, so the client library
 // does not send it there. A test in server/money compares this table with the state machine's.
 //
-// The table has only what is newer than feature.OldestServed. It also leaves out `replace`,
-// `forfeit` and `restored`, which only pass guards that such a leader lacks.
-// `final` and `reason` are left out too, because a decline must be booked at every version.
-var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
-	"Operation":    {"set_ledger_limits": feature.FullCharges},
-	"CreateLedger": {"debt_limit": feature.FullCharges},
-	"SetLimits":    {"no_debt_limit": feature.FullCharges},
-	"SetAllowance": {"opening_balance": feature.OpeningPlans},
-}
+// The table has only what is newer than feature.OldestServed, by the names of the message and the
+// field. It leaves out fields that only pass a guard which an older leader lacks.
+var since = map[protoreflect.Name]map[protoreflect.Name]uint32{}
 
 // Need is the cluster version that a request needs, and the path of the field that needs it. The
 // zero value means that every leader either understands the request or refuses it.

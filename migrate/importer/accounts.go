@@ -184,15 +184,6 @@ func (r *run) ledgersOf(ctx context.Context, ids []string) (map[string]string, e
 	return ledgers, err
 }
 
-func (r *run) clusterVersion(ctx context.Context) (uint32, error) {
-	var version uint32
-	err := r.retry(ctx, func(ctx context.Context) (err error) {
-		version, err = r.store.ClusterVersion(ctx)
-		return err
-	})
-	return version, err
-}
-
 // eachRow calls do with every row to send, in the order of time.
 func (r *run) eachRow(do func(*row) error) error {
 	return r.plan.spool.each(r.plan.newestFirst, func(next *row) error {

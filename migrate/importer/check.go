@@ -78,7 +78,6 @@ type plan struct {
 	// which the import leaves as they are.
 	differing  []DifferingRow
 	debtLimits []*ballastv1.Operation // to send before the rows
-	debtors    map[string]int64       // whose limits are lowered after the rows, with the lowest limit of each
 	indebted   map[string]bool        // whose limit an import may have raised for a debt
 	overruns   lines                  // the debits of a file that leave a debt
 	stops      []string               // why nothing may be sent until the user has decided

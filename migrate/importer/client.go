@@ -78,12 +78,6 @@ func (s ClientStore) AccountIDs(ctx context.Context, ledger string) iter.Seq2[st
 	}
 }
 
-// ClusterVersion implements Store.
-func (s ClientStore) ClusterVersion(ctx context.Context) (uint32, error) {
-	answer, err := s.Operation(ctx, client.NewID()) // a read that every writer may make
-	return answer.GetClusterVersion(), err
-}
-
 // Time implements Store.
 func (s ClientStore) Time(ctx context.Context) (time.Time, error) {
 	now, _, err := s.Clock(ctx)

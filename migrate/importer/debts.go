@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/feature"
 	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -65,7 +64,6 @@ func newNoDebtLimit(account string, version uint64) *ballastv1.Operation {
 
 // planFileDebts raises each account's limit to its deepest debt.
 func (p *plan) planFileDebts(projections map[string]*projection) {
-	p.debtors = map[string]int64{}
 	for _, name := range slices.Sorted(maps.Keys(projections)) {
 		of := projections[name]
 		if of.shortLine != 0 {
@@ -76,22 +74,13 @@ func (p *plan) planFileDebts(projections map[string]*projection) {
 			p.noteIndebted(name)
 			p.debtLimits = append(p.debtLimits, newDebtLimit(name, of.ours.GetVersion(), limit))
 		}
-		if limit > of.openingLimit && !of.keepsLimit {
-			p.debtors[name] = of.openingLimit
-		}
 	}
 }
 
 // takeBackDebtLimits gives each debtor the limit that it had before an import raised it.
 func (r *run) takeBackDebtLimits(ctx context.Context) error {
-	if len(r.plan.indebted)+len(r.plan.debtors) == 0 {
+	if len(r.plan.indebted) == 0 {
 		return nil
-	}
-	switch version, err := r.clusterVersion(ctx); {
-	case err != nil:
-		return err
-	case version < feature.FullCharges:
-		return r.lowerDebtLimits(ctx)
 	}
 	var mu sync.Mutex
 	var limits []*ballastv1.Operation
@@ -147,27 +136,10 @@ func (r *run) restoringDebtLimit(ctx context.Context, a *ballastv1.Account) (*ba
 	return newDebtLimit(a.GetId(), a.GetVersion(), *own), nil
 }
 
-// lowerDebtLimits leaves each debtor of a file a limit of what it owes after its last row, or
-// the limit that it was opened with, if that is higher. Before cluster version 13, no limit can be
-// lower.
-func (r *run) lowerDebtLimits(ctx context.Context) error {
-	var limits []*ballastv1.Operation
-	err := r.eachAccount(ctx, slices.Sorted(maps.Keys(r.plan.debtors)), func(a *ballastv1.Account) {
-		if limit := max(r.plan.debtors[a.GetId()], a.GetFloor()-a.GetPosted()); limit < a.GetDebtLimit() {
-			limits = append(limits, newDebtLimit(a.GetId(), a.GetVersion(), limit))
-		}
-	})
-	if err != nil {
-		return err
-	}
-	return r.setDebtLimits(ctx, limits)
-}
-
 // accountHistory is what resumeDebts needs from a statement.
 type accountHistory struct {
-	openedByImport, hasOwnLimits bool
-	openingLimit                 int64
-	movements                    int
+	openedByImport bool
+	movements      int
 }
 
 // resumeDebts lets a run continue or repeat an earlier one, and returns the rows that are booked.
@@ -184,10 +156,7 @@ func (r *run) resumeDebts(ctx context.Context, projections map[string]*projectio
 		histories[account] = h
 		return func(e *ballastv1.Entry) error {
 			id := e.GetOperationId()
-			if id == accountOperation(r.IDPrefix, account) {
-				h.openedByImport, h.openingLimit = true, e.GetLimits().GetDebtLimit()
-			}
-			h.hasOwnLimits = h.hasOwnLimits || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET && !strings.HasPrefix(id, debtID)
+			h.openedByImport = h.openedByImport || id == accountOperation(r.IDPrefix, account)
 			if strings.HasPrefix(id, debtID) {
 				p.noteIndebted(account)
 			}
@@ -220,11 +189,7 @@ func (r *run) resumeDebts(ctx context.Context, projections map[string]*projectio
 	}
 	maps.DeleteFunc(histories, func(_ string, h *accountHistory) bool { return !h.openedByImport || h.movements > 0 })
 	return booked, r.eachAccount(ctx, slices.Collect(maps.Keys(histories)), func(a *ballastv1.Account) {
-		h := histories[a.GetId()]
-		projections[a.GetId()] = &projection{
-			ours: a, floor: a.GetFloor(), balance: a.GetPosted(),
-			debtLimit: a.GetDebtLimit(), openingLimit: h.openingLimit, keepsLimit: h.hasOwnLimits,
-		}
+		projections[a.GetId()] = &projection{ours: a, floor: a.GetFloor(), balance: a.GetPosted(), debtLimit: a.GetDebtLimit()}
 	})
 }
 

@@ -91,8 +91,6 @@ func (s *fakeStore) Codes(context.Context, string) ([]*ballastv1.NamedCode, erro
 	return []*ballastv1.NamedCode{{Code: 101, Name: "gpt-4", FormerNames: []string{"gpt4"}}, {Code: 102, Name: "whisper"}}, nil
 }
 
-func (s *fakeStore) ClusterVersion(context.Context) (uint32, error) { return 13, nil }
-
 func (s *fakeStore) Preview(_ context.Context, ops ...*ballastv1.Operation) (*ballastv1.PreviewResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

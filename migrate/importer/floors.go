@@ -25,11 +25,8 @@ type projection struct {
 	// unsortedLine is the first row that is older than the account's row before it.
 	unsortedLine int
 	eventTime    int64
-	// debtLimit is the account's limit before the rows, and openingLimit the limit that it is
-	// opened with.
-	debtLimit, openingLimit int64
-	// keepsLimit means that an operator has set the account's limits.
-	keepsLimit bool
+	// debtLimit is the account's limit before the rows.
+	debtLimit int64
 }
 
 // add reports whether a row is a debit that goes below the floor.
@@ -65,7 +62,7 @@ func (r *run) checkFloors(ctx context.Context) error {
 		case a.rows == 1 && !accepted:
 			single.add(a.line)
 		case accepted || a.rows > 1 && len(projections) < floorCheckAccounts:
-			projections[a.name] = &projection{floor: r.floor, debtLimit: r.debtLimit, openingLimit: r.debtLimit}
+			projections[a.name] = &projection{floor: r.floor, debtLimit: r.debtLimit}
 		}
 		return nil
 	})

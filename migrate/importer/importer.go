@@ -39,8 +39,6 @@ import (
 
 // Store is what an import needs from the client library. The context limits each call.
 type Store interface {
-	// ClusterVersion returns the cluster version that is in force.
-	ClusterVersion(ctx context.Context) (uint32, error)
 	// Submit applies operations in order and returns a result for each.
 	Submit(ctx context.Context, ops ...*ballastv1.Operation) ([]*ballastv1.Result, error)
 	// Preview returns the result that each operation or group would get by itself.

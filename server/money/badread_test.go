@@ -57,7 +57,6 @@ var badReads = map[string][]any{
 
 	"GetStatementRequest.account": badLookup, "GetStatementRequest.before_sequence": money.Anything,
 	"GetStatementRequest.after_sequence": money.Anything, "GetStatementRequest.forward": money.Anything,
-	"GetStatementRequest.name_root": money.Anything,
 	"GetStatementRequest.from_time": {int64(-1), int64(math.MinInt64)}, "GetStatementRequest.until_time": {int64(-1), int64(math.MinInt64)},
 	"GetPastBalanceRequest.account": badLookup, "GetPastBalanceRequest.consistency": badConsistency,
 	"GetPastBalanceRequest.sequence": money.Anything, "GetPastBalanceRequest.time": {int64(0), int64(-1), int64(math.MinInt64)},

@@ -23,7 +23,7 @@ func sinkServices(t *testing.T, version uint32) (*servertest.Member, *operator.S
 }
 
 func saveSink(ctx context.Context, sinks *operator.Sinks, s *ballastv1.Sink) (*ballastv1.SaveSinkResponse, error) {
-	return sinks.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: s, HolderReports: true})
+	return sinks.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: s})
 }
 
 func reportOf(kind, name string) *ballastv1.ReportWorkerRequest {

@@ -1159,7 +1159,7 @@ type Ledger struct {
 	// Decimal places of a minor unit.
 	Scale uint32 `protobuf:"varint,3,opt,name=scale,proto3" json:"scale,omitempty"`
 	// The debt limit of every account that states none of its own, minor units. Absent: charges are
-	// booked in full, or the member is older than 0.14.0.
+	// booked in full.
 	DebtLimit     *int64 `protobuf:"varint,4,opt,name=debt_limit,json=debtLimit,proto3,oneof" json:"debt_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1294,8 +1294,7 @@ type Account struct {
 	// Neither the account nor its ledger states a debt limit, so charges are booked in full. Absent:
 	// false.
 	NoDebtLimit *bool `protobuf:"varint,30,opt,name=no_debt_limit,json=noDebtLimit,proto3,oneof" json:"no_debt_limit,omitempty"`
-	// `debt_limit` is the account's own, and not its ledger's. Absent: false, or the member is older
-	// than 0.14.0.
+	// `debt_limit` is the account's own, and not its ledger's. Absent: false.
 	OwnDebtLimit  *bool `protobuf:"varint,31,opt,name=own_debt_limit,json=ownDebtLimit,proto3,oneof" json:"own_debt_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2315,8 +2314,8 @@ type Entry struct {
 	Uncharged *int64 `protobuf:"varint,80,opt,name=uncharged,proto3,oneof" json:"uncharged,omitempty"`
 	// Top-up held back: what it waits for.
 	HeldBack *TopUpHeldBack `protobuf:"bytes,81,opt,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
-	// Present and true if this chargeback or refund has paused the account's top-ups. Absent before
-	// cluster version 13.
+	// Present and true if this chargeback or refund has paused the account's top-ups. Absent in an
+	// entry that is older than cluster version 13.
 	PausesTopUps  *bool `protobuf:"varint,82,opt,name=pauses_top_ups,json=pausesTopUps,proto3,oneof" json:"pauses_top_ups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3498,10 +3497,7 @@ type GetStatementRequest struct {
 	// Only entries that count from before this instant, Unix nanoseconds. 0: to the newest.
 	UntilTime int64 `protobuf:"varint,7,opt,name=until_time,json=untilTime,proto3" json:"until_time,omitempty"`
 	// Oldest first.
-	Forward bool `protobuf:"varint,8,opt,name=forward,proto3" json:"forward,omitempty"`
-	// It has no effect. For an account with a parent, entries always name the root that paid, as the
-	// feed does.
-	NameRoot      bool `protobuf:"varint,9,opt,name=name_root,json=nameRoot,proto3" json:"name_root,omitempty"`
+	Forward       bool `protobuf:"varint,8,opt,name=forward,proto3" json:"forward,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3588,13 +3584,6 @@ func (x *GetStatementRequest) GetUntilTime() int64 {
 func (x *GetStatementRequest) GetForward() bool {
 	if x != nil {
 		return x.Forward
-	}
-	return false
-}
-
-func (x *GetStatementRequest) GetNameRoot() bool {
-	if x != nil {
-		return x.NameRoot
 	}
 	return false
 }
@@ -5166,8 +5155,8 @@ type GetTopUpPolicyResponse struct {
 	// Log time at which the pause began, Unix nanoseconds. Absent if there is no pause, or if it began
 	// before cluster version 13.
 	PausedAt *int64 `protobuf:"varint,14,opt,name=paused_at,json=pausedAt,proto3,oneof" json:"paused_at,omitempty"`
-	// What has caused the pause: "refund" or "chargeback". Absent if there is no pause, if it began
-	// before cluster version 12, and before cluster version 13.
+	// What has caused the pause: "refund" or "chargeback". Absent if there is no pause, or if it began
+	// before cluster version 12.
 	PausedBy *string `protobuf:"bytes,15,opt,name=paused_by,json=pausedBy,proto3,oneof" json:"paused_by,omitempty"`
 	// The policy's card has had a final decline. No top-up opens until the card changes, or the policy
 	// is resumed.
@@ -6475,7 +6464,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\breleased\x18\x04 \x01(\x03R\breleased\x12\x18\n" +
 	"\aexpires\x18\x05 \x01(\x03R\aexpires\x12\x19\n" +
 	"\bin_parts\x18\x06 \x01(\bR\ainParts\x12\x14\n" +
-	"\x05ended\x18\a \x01(\bR\x05ended\"\xca\x02\n" +
+	"\x05ended\x18\a \x01(\bR\x05ended\"\xbe\x02\n" +
 	"\x13GetStatementRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12'\n" +
 	"\x0fbefore_sequence\x18\x02 \x01(\x04R\x0ebeforeSequence\x12\x1b\n" +
@@ -6485,8 +6474,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\tfrom_time\x18\x06 \x01(\x03R\bfromTime\x12\x1d\n" +
 	"\n" +
 	"until_time\x18\a \x01(\x03R\tuntilTime\x12\x18\n" +
-	"\aforward\x18\b \x01(\bR\aforward\x12\x1b\n" +
-	"\tname_root\x18\t \x01(\bR\bnameRoot\"\xe8\x01\n" +
+	"\aforward\x18\b \x01(\bR\aforwardJ\x04\b\t\x10\n" +
+	"R\tname_root\"\xe8\x01\n" +
 	"\x14GetStatementResponse\x12+\n" +
 	"\aentries\x18\x01 \x03(\v2\x11.ballast.v1.EntryR\aentries\x120\n" +
 	"\x14next_before_sequence\x18\x02 \x01(\x04R\x12nextBeforeSequence\x12\x14\n" +

@@ -211,7 +211,6 @@ const (
 	// A person in the console would give more goodwill and refunds today than the ledger allows.
 	ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED ResultCode = 56
 	// A charger named a hold that a writer has made with `no_grants`, for a transfer or a payout.
-	// Before cluster version 13, a writer's charge gets this refusal too.
 	ResultCode_RESULT_CODE_HOLD_RESERVED ResultCode = 57
 	// The allowance is switched off or has ended, and the operation has `keep_off` or `merge`.
 	ResultCode_RESULT_CODE_ALLOWANCE_OFF ResultCode = 58
@@ -1091,7 +1090,7 @@ type Operation_Charge struct {
 }
 
 type Operation_SetLedgerLimits struct {
-	// States or removes a ledger's debt limit. Needs cluster version 13.
+	// States or removes a ledger's debt limit.
 	SetLedgerLimits *SetLedgerLimits `protobuf:"bytes,60,opt,name=set_ledger_limits,json=setLedgerLimits,proto3,oneof"`
 }
 
@@ -1385,8 +1384,8 @@ type CreateLedger struct {
 	// Decimal places of a minor unit, 0 to 18: at scale 6 one unit is a millionth.
 	Scale uint32 `protobuf:"varint,3,opt,name=scale,proto3" json:"scale,omitempty"`
 	// The debt limit of every account that states none of its own, in minor units, at least 0.
-	// Absent: charges are booked in full. Needs cluster version 13. A ledger that is created before
-	// that version has the limit 0.
+	// Absent: charges are booked in full. A ledger that was created before cluster version 13 has
+	// the limit 0.
 	DebtLimit     *int64 `protobuf:"varint,4,opt,name=debt_limit,json=debtLimit,proto3,oneof" json:"debt_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1528,8 +1527,8 @@ type CreateAccount struct {
 	// The highest balance that a credit may leave, in minor units, at least 0. Absent: no ceiling.
 	Ceiling *int64 `protobuf:"varint,4,opt,name=ceiling,proto3,oneof" json:"ceiling,omitempty"`
 	// How far a charge or an overrun may take `available` below 0, in minor units, at least 0.
-	// Absent: the account follows its ledger. Before cluster version 13, 0 means the same. A retry
-	// that differs only in 0 or absence gets the first answer.
+	// Absent: the account follows its ledger. A retry that differs only in 0 or absence gets the
+	// first answer.
 	DebtLimit *int64 `protobuf:"varint,5,opt,name=debt_limit,json=debtLimit,proto3,oneof" json:"debt_limit,omitempty"`
 	// The account whose money this one spends, under the caps and freezes of every level. The new
 	// account has its parent's ledger, so `ledger` may be empty, and no floor, ceiling or debt limit.
@@ -1701,11 +1700,10 @@ type SetLimits struct {
 	Ceiling *int64 `protobuf:"varint,3,opt,name=ceiling,proto3,oneof" json:"ceiling,omitempty"`
 	// Removes the ceiling. Cannot be combined with `ceiling`.
 	NoCeiling bool `protobuf:"varint,4,opt,name=no_ceiling,json=noCeiling,proto3" json:"no_ceiling,omitempty"`
-	// The account's own debt limit, at least 0. It may be less than the account owes. Before cluster
-	// version 13, that is refused as INSUFFICIENT_FUNDS.
+	// The account's own debt limit, at least 0. It may be less than the account owes.
 	DebtLimit *int64 `protobuf:"varint,5,opt,name=debt_limit,json=debtLimit,proto3,oneof" json:"debt_limit,omitempty"`
 	// Removes the account's own debt limit, so that it follows its ledger. Cannot be combined with
-	// `debt_limit`. Needs cluster version 13.
+	// `debt_limit`.
 	NoDebtLimit   bool `protobuf:"varint,6,opt,name=no_debt_limit,json=noDebtLimit,proto3" json:"no_debt_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2686,8 +2684,8 @@ func (x *CaptureHold) GetSpendGrants() bool {
 // becomes debt. If the account or its ledger states a debt limit, the cost beyond that limit stays
 // uncharged. So a lack of money never refuses a charge.
 //
-// From cluster version 13 on, a charge that names a hold of the account passes a freeze. A charge
-// is refused as OVERFLOW if it leaves a debt above a sixteenth of what the ledger can still take.
+// A charge that names a hold of the account passes a freeze. A charge is refused as OVERFLOW if it
+// leaves a debt above a sixteenth of what the ledger can still take.
 //
 // With a hold, the server replaces the operation's id by HOLD/charge, so a job is charged once.
 type Charge struct {
@@ -2903,8 +2901,7 @@ type SetTopUpPolicy struct {
 	// opens while the source is suspended or frozen.
 	SourceAccount string `protobuf:"bytes,6,opt,name=source_account,json=sourceAccount,proto3" json:"source_account,omitempty"`
 	// Limits the number of top-ups in a sliding window, including the declined ones of the present
-	// card. From cluster version 13 on, a new policy with neither this nor `sum_cap` gets a limit of
-	// 10 in 24 hours.
+	// card. A new policy with neither this nor `sum_cap` gets a limit of 10 in 24 hours.
 	CountCap *TopUpCount `protobuf:"bytes,7,opt,name=count_cap,json=countCap,proto3" json:"count_cap,omitempty"`
 	// Limits the sum that was charged, or may have been, in a sliding window. The limit must be at
 	// least the amount. Absent: no limit.
@@ -3338,10 +3335,10 @@ type SettleTopUp struct {
 	// charging.
 	Lease uint32 `protobuf:"varint,3,opt,name=lease,proto3" json:"lease,omitempty"`
 	// Only with DECLINED: the card must not be tried again. No top-up opens until the policy has
-	// another card, or is resumed. Before cluster version 13, it is booked as an ordinary decline.
+	// another card, or is resumed.
 	Final *bool `protobuf:"varint,4,opt,name=final,proto3,oneof" json:"final,omitempty"`
 	// Only with DECLINED: why, such as "stolen_card". Up to 64 bytes of UTF-8 without control
-	// characters. Before cluster version 13, it is not stored.
+	// characters.
 	Reason        *string `protobuf:"bytes,5,opt,name=reason,proto3,oneof" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3906,9 +3903,8 @@ type SetAllowance struct {
 	// Not together with `merge`. This field is not content.
 	Replace *bool `protobuf:"varint,22,opt,name=replace,proto3,oneof" json:"replace,omitempty"`
 	// The plan is running in another system, where its present period was sold. That period is no new
-	// sale, and the account gets only `left`. It needs `from`, `left` and `period_ends_at`, and
-	// cluster version 13. If the account has or had this allowance, it is refused as
-	// ALLOWANCE_EXISTS.
+	// sale, and the account gets only `left`. It needs `from`, `left` and `period_ends_at`. If the
+	// account has or had this allowance, it is refused as ALLOWANCE_EXISTS.
 	OpeningBalance *bool `protobuf:"varint,23,opt,name=opening_balance,json=openingBalance,proto3,oneof" json:"opening_balance,omitempty"`
 	// With `opening_balance`: what is left of the present period, in minor units: 0 to `amount`.
 	Left *int64 `protobuf:"varint,24,opt,name=left,proto3,oneof" json:"left,omitempty"`
@@ -4377,9 +4373,9 @@ type Result struct {
 	NextAllowanceAt *int64 `protobuf:"varint,16,opt,name=next_allowance_at,json=nextAllowanceAt,proto3,oneof" json:"next_allowance_at,omitempty"`
 	// APPLIED: the part of a charge's cost that was not booked, minor units. Absent: nothing.
 	Uncharged *int64 `protobuf:"varint,17,opt,name=uncharged,proto3,oneof" json:"uncharged,omitempty"`
-	// A refused attempt to spend, from cluster version 13 on: the account that pays has an open
-	// top-up, which this refusal may have opened. Ask the customer to wait instead of paying again. A
-	// repeated answer has the current value. Absent: it has none, or its top-ups are stopped.
+	// A refused attempt to spend: the account that pays has an open top-up, which this refusal may
+	// have opened. Ask the customer to wait instead of paying again. A repeated answer has the
+	// current value. Absent: it has none, or its top-ups are stopped.
 	TopUpOpen *bool `protobuf:"varint,18,opt,name=top_up_open,json=topUpOpen,proto3,oneof" json:"top_up_open,omitempty"`
 	// APPLIED: what an allowance's terms, a revocation, a chargeback, its reversal or extra room did.
 	// A void, a capture, a refund or a reversal has it too, if credit that came back was revoked or

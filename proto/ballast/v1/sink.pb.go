@@ -382,9 +382,7 @@ type SaveSinkRequest struct {
 	// history that a restore has replaced, nothing is saved, and the reason is OTHER_HISTORY.
 	ReadSequence uint64 `protobuf:"varint,2,opt,name=read_sequence,json=readSequence,proto3" json:"read_sequence,omitempty"`
 	// WatchResponse.link of that position. 0: not compared.
-	ReadLink uint64 `protobuf:"fixed64,3,opt,name=read_link,json=readLink,proto3" json:"read_link,omitempty"`
-	// The holder also calls WorkerService.ReportWorker.
-	HolderReports bool `protobuf:"varint,4,opt,name=holder_reports,json=holderReports,proto3" json:"holder_reports,omitempty"`
+	ReadLink      uint64 `protobuf:"fixed64,3,opt,name=read_link,json=readLink,proto3" json:"read_link,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -438,13 +436,6 @@ func (x *SaveSinkRequest) GetReadLink() uint64 {
 		return x.ReadLink
 	}
 	return 0
-}
-
-func (x *SaveSinkRequest) GetHolderReports() bool {
-	if x != nil {
-		return x.HolderReports
-	}
-	return false
 }
 
 // SaveSinkResponse says whether the sink was saved.
@@ -623,12 +614,11 @@ const file_ballast_v1_sink_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"d\n" +
 	"\x11ListSinksResponse\x12&\n" +
 	"\x05sinks\x18\x01 \x03(\v2\x10.ballast.v1.SinkR\x05sinks\x12'\n" +
-	"\x0fnewest_sequence\x18\x02 \x01(\x04R\x0enewestSequence\"\xa0\x01\n" +
+	"\x0fnewest_sequence\x18\x02 \x01(\x04R\x0enewestSequence\"\x8f\x01\n" +
 	"\x0fSaveSinkRequest\x12$\n" +
 	"\x04sink\x18\x01 \x01(\v2\x10.ballast.v1.SinkR\x04sink\x12#\n" +
 	"\rread_sequence\x18\x02 \x01(\x04R\freadSequence\x12\x1b\n" +
-	"\tread_link\x18\x03 \x01(\x06R\breadLink\x12%\n" +
-	"\x0eholder_reports\x18\x04 \x01(\bR\rholderReports\"w\n" +
+	"\tread_link\x18\x03 \x01(\x06R\breadLinkJ\x04\b\x04\x10\x05R\x0eholder_reports\"w\n" +
 	"\x10SaveSinkResponse\x12\x14\n" +
 	"\x05saved\x18\x01 \x01(\bR\x05saved\x12$\n" +
 	"\x04sink\x18\x02 \x01(\v2\x10.ballast.v1.SinkR\x04sink\x12'\n" +

@@ -250,8 +250,7 @@ type CreateTokenRequest struct {
 	RefundWithin int64 `protobuf:"varint,6,opt,name=refund_within,json=refundWithin,proto3" json:"refund_within,omitempty"`
 	// What every id and account that the token creates or asks about must begin with, such as
 	// "acme/". UUIDs, and ids that Ballast derives, are exempt. It has at most 64 bytes, ends in '/',
-	// and needs `ledgers` and cluster version 13. A leader before 0.14.0 ignores it, so hand the
-	// secret out only if the answer's token has the same value.
+	// and needs `ledgers`.
 	Prefix        string `protobuf:"bytes,7,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -129,9 +129,6 @@ func newClusterRaiseVersionCommand(a *cli.App) *cobra.Command {
 				return cli.Usagef("VERSION %q: want a whole number of 1 or more, such as 2", args[0])
 			}
 		}
-		if err := checkSinks(ctx, a, c, uint32(wanted)); err != nil {
-			return err
-		}
 		before, after, err := c.Operator().RaiseClusterVersion(ctx, uint32(wanted))
 		if err != nil {
 			return cli.OperatorError(err)
